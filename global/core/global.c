@@ -2,23 +2,75 @@
 
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
+#include "common/core/engine/deferred_replies.h"
 #include "common/core/integrations/secret_files.h"
+#include "global/core/api/alerts_api.h"
 #include "global/core/api/alerts_view.h"
-#include "global/core/federation/anti_entropy.h"
-#include "global/core/federation/heartbeats.h"
+#include "global/core/api/bulk_actions.h"
+#include "global/core/config/config.h"
+#include "global/core/digest.h"
+#include "global/core/federation/federation_metrics.h"
 #include "global/core/federation/ingest.h"
+#include "global/core/federation/mirror_exchange.h"
+#include "global/core/federation/routes.h"
 #include "global/core/health/job_heartbeats.h"
+#include "global/core/health/oncall_gaps.h"
 #include "global/core/health/snitch.h"
+#include "global/core/health/system_incidents.h"
+#include "global/core/incident/ack_coverage.h"
+#include "global/core/incident/actions.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/recovery_buffer.h"
+#include "global/core/incident/throttle.h"
+#include "global/core/incident/timeline_mirror.h"
+#include "global/core/lifecycle/generations.h"
+#include "global/core/lifecycle/incident_mirror.h"
+#include "global/core/lifecycle/incident_rows.h"
+#include "global/core/lifecycle/lifecycle.h"
+#include "global/core/lifecycle/pending_actions.h"
+#include "global/core/lifecycle/pending_writes.h"
+#include "global/core/lifecycle/reassign.h"
+#include "global/core/lifecycle/recovery.h"
+#include "global/core/lifecycle/retention.h"
+#include "global/core/lifecycle/review.h"
+#include "global/core/lifecycle/startup.h"
+#include "global/core/node/limits.h"
 #include "global/core/node/node.h"
+#include "global/core/node/refusals.h"
 #include "global/core/node/rows.h"
+#include "global/core/node/state.h"
+#include "global/core/node/table_limits.h"
+#include "global/core/oncall/overrides.h"
 #include "global/core/oncall/reload_notices.h"
+#include "global/core/oncall/user_notices.h"
+#include "global/core/paging/ack_links.h"
+#include "global/core/paging/escalate.h"
+#include "global/core/paging/followups.h"
+#include "global/core/paging/pages.h"
+#include "global/core/paging/phone_mirror.h"
+#include "global/core/paging/phone_opt_outs.h"
+#include "global/core/paging/responders.h"
+#include "global/core/paging/shift_changes.h"
 #include "global/core/paging/unreachable_sites.h"
+#include "global/core/replication/cluster.h"
+#include "global/core/replication/mirrors.h"
+#include "global/core/replication/node_status.h"
 #include "global/core/shutdown.h"
+#include "global/core/silences/silences.h"
+#include "global/core/sites/clock_skew.h"
+#include "global/core/sites/members.h"
 #include "global/core/sites/paging_duty.h"
 #include "global/core/sites/sites.h"
+#include "global/core/sites/streams.h"
+#include "global/core/standby/handback.h"
+#include "global/core/standby/journal.h"
+#include "global/core/standby/journal_timeline.h"
+#include "global/core/webhooks/pagerduty_acks.h"
 #include "global/core/webhooks/pagerduty_lookups.h"
+#include "global/core/webhooks/twilio_acks.h"
 
 #include <assert.h>
+#include <stdio.h>
 
 #define STOOD_STILL_MS (10 * MS_PER_S) /* beyond the wake-up that was asked for */
 
@@ -27,118 +79,7 @@ static struct global *from_engine(struct engine *e)
     return CONTAINER_OF(e, struct global, engine);
 }
 
-uint64_t global_txn(struct global *g, struct out *out)
-{
-    /* The fate of every transaction so far may have been told: only a new one will be reported. */
-    if (g->failing && !out_has_rows(out))
-        out_put(out, GLOBAL_ROW_META, STR("probe"), STR("{}"));
-    return out_has_rows(out) ? out_txn(out) : out_txn(out) - 1;
-}
-
-void global_reply_stored(struct global *g, struct out *out, const struct engine_reply *reply)
-{
-    (void)out;
-    *VEC_PUSH(&g->replies) = *reply;
-}
-
-const char *refusal_name(enum refusal why)
-{
-    static const char *const names[REFUSALS] = {
-        [REFUSED_IDENTITY] = "identity",
-        [REFUSED_BAD_REQUEST] = "bad_request",
-        [REFUSED_NOT_FOUND] = "not_found",
-        [REFUSED_FOREIGN_STREAM] = "foreign_stream",
-        [REFUSED_TOO_MANY_STREAMS] = "too_many_streams",
-        [REFUSED_TOO_MANY_MEMBERS] = "too_many_members",
-        [REFUSED_FENCED] = "fenced",
-        [REFUSED_NEED_BASE] = "need_base",
-        [REFUSED_UNKNOWN_KIND] = "unknown_kind",
-        [REFUSED_TOO_LARGE] = "too_large",
-        [REFUSED_ECHO] = "echo",
-        [REFUSED_MAC] = "mac",
-        [REFUSED_LINK] = "link",
-        [REFUSED_TOO_MANY_MIRRORS] = "too_many_mirrors",
-    };
-
-    assert(why < REFUSALS);
-    return names[why];
-}
-
-/* What an honest edge runs into in the ordinary course of things is no warning. */
-static bool refusal_ordinary(enum refusal why)
-{
-    return why == REFUSED_NEED_BASE || why == REFUSED_ECHO || why == REFUSED_LINK;
-}
-
-void global_count_refusal(struct global *g, struct out *out, const struct engine_request *r,
-                          enum refusal why)
-{
-    const struct identity *id = &r->who.identity;
-
-    g->counts.refused[why]++;
-    if (why == REFUSED_TOO_MANY_STREAMS || why == REFUSED_TOO_MANY_MEMBERS)
-        full_refused(g, why == REFUSED_TOO_MANY_STREAMS ? FULL_STREAMS : FULL_MEMBERS);
-    out_ledger(out, &(struct ledger_row){.verdict = LEDGER_REFUSED,
-                                         .site = str_from(id->site),
-                                         .node = str_from(id->node),
-                                         .cause = str_from(refusal_name(why))});
-    OUT_LOG(out, refusal_ordinary(why) ? LOG_DEBUG : LOG_WARN, "federation", "refused",
-            KV("cause", refusal_name(why)), KV("site", id->site), KV("node", id->node),
-            KV("path", r->path));
-}
-
-void global_refuse(struct global *g, struct out *out, const struct engine_request *r,
-                   enum refusal why, int status, const char *detail)
-{
-    struct engine_reply reply = {
-        .request_id = r->id, .status = status, .content_type = "application/json"};
-    struct json_writer w;
-    struct buf b;
-
-    global_count_refusal(g, out, r, why);
-    json_begin(&w, &b);
-    json_put_str(&w, "error", str_from(refusal_name(why)));
-    if (detail != NULL)
-        json_put_str(&w, "detail", str_from(detail));
-    reply.body = arena_str(out_arena(out), json_end(&w));
-    buf_clear(&b);
-    if (status == 503)
-        reply.headers[0] = (struct engine_header){.name = "Retry-After", .value = STR("5")};
-    out_reply(out, &reply);
-}
-
-/* ---- requests ---- */
-
-static const struct route {
-    const char *method, *path;
-    void (*handle)(struct global *g, const struct engine_request *r, struct out *out);
-} routes[] = {
-    {"POST", "/federation/v1/batches", ingest_request},
-    {"POST", "/federation/v1/heartbeats", heartbeat_request},
-    {"POST", "/federation/v1/digests", digest_request},
-    {"GET", "/federation/v1/directives", directives_request},
-    {"POST", "/federation/v1/journal", journal_request},
-};
-
-static void on_federation(struct global *g, const struct engine_request *r, struct out *out)
-{
-    if (r->who.kind != PRINCIPAL_PEER || r->who.identity.kind != IDENTITY_EDGE) {
-        global_refuse(g, out, r, REFUSED_IDENTITY, r->who.kind == PRINCIPAL_NONE ? 401 : 403, NULL);
-        return;
-    }
-    for (size_t i = 0; i < ARRAY_SIZE(routes); i++) {
-        if (!str_eq_c(r->path, routes[i].path))
-            continue;
-        if (str_eq_c(r->method, routes[i].method))
-            routes[i].handle(g, r, out);
-        else
-            out_reply_error(out, r->id, 405, "method_not_allowed");
-        return;
-    }
-    global_refuse(g, out, r, REFUSED_NOT_FOUND, 404, NULL);
-}
-
-/* ---- life ---- */
+/* ---- inputs ---- */
 
 static bool restore_meta(struct global *g, const struct row_op *row)
 {
@@ -149,9 +90,7 @@ static bool restore_meta(struct global *g, const struct row_op *row)
     if (json_parse_object(row->value, &o, NULL) < 0)
         return false;
     if (str_eq_c(row->key, "directives")) {
-        ok = JSON_GET(o, NULL, INTO("epoch", &g->mirrors.epoch), INTO("ver", &g->mirrors.ver)) == 0;
-        g->mirrors.sent_ver = g->mirrors.ver; /* an earlier version did not say */
-        ok = ok && json_get_u64(o, "told", &g->mirrors.sent_ver, NULL) == 0;
+        ok = mirrors_restore_counters(g, o);
     } else if (str_eq_c(row->key, "node")) {
         ok = json_get_str(o, "uuid", &uuid, NULL) == 0 && uuid.n == sizeof(g->uuid) - 1;
         if (ok)
@@ -194,7 +133,7 @@ static void on_restore(struct global *g, const struct row_op *row, struct out *o
     }
     if (ok)
         return;
-    g->counts.rows_damaged++;
+    g->context.rows_damaged++;
     OUT_LOG(out, LOG_ERROR, "restore", "a row of the store is not understood and left out",
             KV("kind", row->kind), KV("key", row->key));
 }
@@ -217,7 +156,7 @@ static void tell_config(const struct global *g, const char *cause, struct out *o
 {
     char hash[17];
 
-    (void)snprintf(hash, sizeof(hash), "%016lx", g->config->hash);
+    (void)snprintf(hash, sizeof(hash), "%016lx", g->context.config->hash);
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_CONFIG,
                                          .what = str_from(hash),
                                          .cause = str_from(cause)});
@@ -225,27 +164,29 @@ static void tell_config(const struct global *g, const char *cause, struct out *o
 
 static void on_start(struct global *g, const struct engine_start *start, struct out *out)
 {
-    g->started = true;
-    g->started_mono_ms = g->now.mono_ms;
-    g->fresh = start->fresh;
-    g->crashed = !start->clean && !start->fresh;
-    memcpy(g->boot, start->boot, sizeof(g->boot));
+    g->context.started = true;
+    g->context.started_mono_ms = g->context.now.mono_ms;
+    g->context.fresh = start->fresh;
+    g->context.crashed = !start->clean && !start->fresh;
+    memcpy(g->context.boot, start->boot, sizeof(g->context.boot));
     put_node(g, start, out);
+    reminders_start(g);
     streams_start(g);
     members_start(g);
     mirrors_start(g, start, out);
+    global_silences_start(g, out);
+    overrides_start(g, out);
+    phone_news_start(g, out);
+    deeds_start(g);
     incident_start(g, out);
+    system_incidents_start(g, out);
+    uncovered_start(g);
     global_monitors_start(g);
     global_cluster_start(g, start, out);
     tell_config(g, "start", out);
-    OUT_LOG(out, LOG_INFO, "global", "started", KV("node", g->node), KV("members", g->members.n),
-            KV("streams", HASH_COUNT(g->streams.by_uuid)), KV("mirrors", g->mirrors.n));
-}
-
-void global_retire(struct global *g, struct global_config *c)
-{
-    if (c != NULL)
-        *VEC_PUSH(&g->retired) = c;
+    OUT_LOG(out, LOG_INFO, "global", "started", KV("node", g->context.name),
+            KV("members", member_count(g)), KV("streams", stream_count(g)),
+            KV("mirrors", mirror_count(g)));
 }
 
 static void release_retired(struct global *g)
@@ -255,54 +196,75 @@ static void release_retired(struct global *g)
     g->retired.n = 0;
 }
 
+static void on_schedules_changed(struct global *g)
+{
+    uncovered_changed(g);
+    shift_changes_recheck(g);
+}
+
 static void on_config(struct global *g, struct global_config *config, struct out *out)
 {
-    struct global_config *old = g->config;
+    struct global_config *old = g->context.config;
 
-    g->config = config;
-    g->configs++;
+    g->context.config = config;
+    g->context.configs++;
     on_call_reloaded(g, old, out);
     incident_on_config(g, old, out);
+    on_schedules_changed(g);
     global_monitors_config(g);
     global_retire(g, old);
-    if (g->started)
+    if (g->context.started)
         tell_config(g, "reload", out);
 }
 
 static void on_stored(struct global *g, uint64_t txn, enum store_result result, struct out *out)
 {
-    g->failing = result != STORE_OK;
-    if (g->failing)
-        g->counts.store_failures++;
-    deferred_stored(g->deferred, out, txn, result);
-    if (g->failing)
+    g->context.failing = result != STORE_OK;
+    if (g->context.failing)
+        g->context.store_failures++;
+    deferred_stored(g->context.deferred, out, txn, result);
+    if (g->context.failing)
         return;
     streams_on_stored(g);
     mirrors_on_stored(g, out);
 }
 
+/* Offers the result to each module that sends, until one of them recognizes it. */
+static void on_delivered(struct global *g, const struct engine_delivery *d, struct out *out)
+{
+    if (global_snitch_delivered(g, d, out) || pages_on_delivered(g, d, out) ||
+        pagerduty_delivered(g, d, out) || paged_on_delivered(g, d, out))
+        return;
+    reminders_on_delivered(g, d, out);
+}
+
 static void on_gone(struct global *g, uint64_t request_id)
 {
-    deferred_gone(g->deferred, request_id);
+    deferred_gone(g->context.deferred, request_id);
     ingest_gone(g, request_id);
     mirrors_on_gone(g, request_id);
-    global_api_gone(g, request_id);
+    alerts_list_gone(g, request_id);
+    acts_gone(g, request_id);
+    many_gone(g, request_id);
     overview_members_gone(g, request_id);
 }
+
+/* ---- the step ---- */
 
 /* What the last step has left, and what is due by now: a term that has lapsed must not serve the
  * input. */
 static void begin_step(struct global *g, struct now now, struct out *out)
 {
-    g->now = now;
-    g->now.wall_ms += g->clocks.corrected_ms;
+    g->context.now = now;
+    g->context.now.wall_ms += clocks_corrected_ms(g);
     release_retired(g); /* the last step's output has been carried out */
     global_cluster_begin(g, out);
-    if (!g->started)
+    if (!g->context.started)
         return;
-    if (g->now.mono_ms - g->wake_mono_ms > STOOD_STILL_MS) { /* it was we who heard nobody */
+    if (g->context.now.mono_ms - g->wake_mono_ms >
+        STOOD_STILL_MS) { /* it was we who heard nobody */
         sites_watch_all(g);
-        monitors_give_time(&g->monitors, g->now);
+        global_monitors_give_time(g);
         global_peers_give_time(g);
     }
     sites_tick(g, out);
@@ -317,7 +279,7 @@ static int64_t run_others(struct global *g, struct out *out)
     int64_t wake = ingest_run(g, out);
 
     /* Before pages run: it may end their wait for answers. */
-    if (g->stopping && !g->handed_over)
+    if (g->context.stopping && !g->context.handed_over)
         wake = min_i64(wake, hand_over(g, out));
     global_cluster_run(g, out);
     wake = min_i64(wake, members_tick(g, out));
@@ -328,6 +290,48 @@ static int64_t run_others(struct global *g, struct out *out)
     wake = min_i64(wake, clocks_run(g, out));
     wake = min_i64(wake, overview_members_run(g, out));
     return min_i64(wake, full_run(g, out));
+}
+
+/* What people did, whom they silence, who owns what, and what is forgotten: before any step is
+ * claimed by it. */
+static int64_t run_decisions(struct global *g, struct out *out)
+{
+    int64_t wake;
+
+    acts_step(g, out);
+    wake = min_i64(global_silences_step(g, out), overrides_step(g, out));
+    wake = min_i64(wake, standby_tell(g, out));
+    wake = min_i64(wake, owners_step(g, out));
+    wake = min_i64(wake, incidents_purge(g, out));
+    wake = min_i64(wake, recovered_step(g, out));
+    wake = min_i64(wake, uncovered_run(g, out));
+    wake = min_i64(wake, shift_changes_run(g));
+    opt_outs_step(g, out);
+    return min_i64(wake, global_peers_send(g, out));
+}
+
+/* Claims escalation steps, sends pages and answers the requests that wait for them. */
+static int64_t run_incidents(struct global *g, struct out *out)
+{
+    int64_t wake = run_decisions(g, out);
+
+    responders_tick(g);
+    pace_tick(g);
+    incidents_escalate(g, out);
+    /* Before pages leave: a claim's row has to be in this step's transaction, as its pages wait for
+     * that. */
+    incidents_flush(g, out);
+    wake = min_i64(wake, pages_tick(g, out));
+    paged_tick(g, out);
+    wake = min_i64(wake, incidents_review_restored(g));
+    incidents_flush(g, out); /* what a page's end changed */
+    wake = min_i64(wake, waiting_acks_step(g, out));
+    wake = min_i64(wake, waiting_deeds_step(g, out));
+    wake = min_i64(wake, responders_next_ms(g));
+    wake = min_i64(wake, reminders_tick(g, out));
+    wake = min_i64(wake, pagerduty_lookups_step(g, out));
+    wake = min_i64(wake, pace_next_ms(g));
+    return min_i64(wake, min_i64(paged_next_ms(g), incidents_next_due_ms(g)));
 }
 
 /* What others are told of the step: a snitch outside, the other nodes, and those who wait for an
@@ -341,17 +345,15 @@ static int64_t end_step(struct global *g, struct out *out)
     /* Last: a reply waits for the transaction of this step, and only now it is known whether there
      * is one. */
     for (size_t i = 0; i < g->replies.n; i++)
-        deferred_reply(g->deferred, out, global_txn(g, out), &g->replies.v[i]);
+        deferred_reply(g->context.deferred, out, global_txn(g, out), &g->replies.v[i]);
     g->replies.n = 0;
     many_collect(g, out);
     /* What begin_step does when its time has come. */
-    wake = min_i64(wake, heap_next_ms(&g->streams.silence));
-    wake = min_i64(wake, heap_next_ms(&g->streams.duty));
-    return min_i64(wake, heap_next_ms(&g->streams.poll));
+    return min_i64(wake, streams_next_ms(g));
 }
 
 /* What happens at a global node, once for each input. Whatever can end or change an incident comes
- * before incident_step, which claims steps and pages: no page can be taken back. */
+ * before run_incidents, which claims steps and pages: no page can be taken back. */
 static int64_t step(struct engine *e, const struct engine_input *in, struct out *out)
 {
     struct global *g = from_engine(e);
@@ -370,12 +372,12 @@ static int64_t step(struct engine *e, const struct engine_input *in, struct out 
         break;
     case ENGINE_REQUEST:
         if (in->request.listener == LISTENER_FEDERATION)
-            on_federation(g, &in->request, out);
+            federation_request(g, &in->request, out);
         else
             global_polled_request(g, &in->request, out);
         break;
     case ENGINE_MORE:
-        global_api_more(g, in->request_id, out);
+        alerts_list_more(g, in->request_id, out);
         break;
     case ENGINE_GONE:
         on_gone(g, in->request_id);
@@ -384,22 +386,21 @@ static int64_t step(struct engine *e, const struct engine_input *in, struct out 
         on_stored(g, in->stored.txn, in->stored.result, out);
         break;
     case ENGINE_DELIVERED:
-        if (!global_snitch_delivered(g, &in->delivery, out))
-            pages_on_delivered(g, &in->delivery, out);
+        on_delivered(g, &in->delivery, out);
         break;
     case ENGINE_FILES:
-        secret_files_free(g->files);
-        g->files = in->files;
+        secret_files_free(g->context.files);
+        g->context.files = in->files;
         break;
     case ENGINE_HEALTH:
-        g->health = in->health;
-        if (g->started)
+        g->context.health = in->health;
+        if (g->context.started)
             incident_on_health(g, out);
         break;
     case ENGINE_STOP:
-        g->stopping = true;
+        g->context.stopping = true;
         overview_members_stop(g, out);
-        g->stop_mono_ms = g->now.mono_ms;
+        g->stop_mono_ms = g->context.now.mono_ms;
         break;
     case ENGINE_CLUSTER:
         global_cluster_input(g, &in->cluster);
@@ -408,86 +409,164 @@ static int64_t step(struct engine *e, const struct engine_input *in, struct out 
     case ENGINE_TICK:
         break;
     }
-    if (!g->started)
+    if (!g->context.started)
         return TIME_NEVER;
     wake = run_others(g, out);
-    wake = min_i64(wake, incident_step(g, out));
+    wake = min_i64(wake, run_incidents(g, out));
     wake = min_i64(wake, end_step(g, out));
-    g->wake_mono_ms = max_i64(wake, g->now.mono_ms);
+    g->wake_mono_ms = max_i64(wake, g->context.now.mono_ms);
     return wake;
+}
+
+/* ---- assembly ---- */
+
+static const struct global_events events = {
+    .on_full = incident_on_full,
+    .on_member = incident_on_member,
+    .on_past_end = incident_on_past_end,
+    .on_heir = incident_on_heir,
+    .drop_member = incident_drop_member,
+    .resolved_elsewhere = incident_resolved_elsewhere,
+    .on_site = incident_on_site,
+    .on_site_heard = unreachable_on_heard,
+    .on_duty_change = incident_on_duty_change,
+    .on_clock = incident_on_clock,
+    .on_mirror = incident_on_mirror,
+    .on_mirror_reset = timeline_keep,
+    .on_node_gone = incident_on_node_gone,
+    .on_silent_node = incident_on_silent_node,
+    .on_ack_asked = incident_on_ack_asked,
+    .on_ack_holds = incident_on_ack_holds,
+    .write_job_heartbeats = global_monitors_tell,
+    .on_job_heartbeats = global_monitors_take,
+    .on_overrides_changed = on_schedules_changed,
+    .on_silences_changed = incident_on_silences_changed,
+    .on_opt_out = incident_on_opt_out,
+    .standby_holds = standby_holds,
+    .standby_may_have_paged = standby_may_have_paged,
+};
+
+static void new_modules(struct global *g, const struct global_options *options)
+{
+    uint64_t seed = fnv1a_64(FNV1A_64_BASIS, g->context.name, strlen(g->context.name));
+
+    g->table_limits = table_limits_new();
+    g->refusals = refusals_new();
+    g->streams = streams_new();
+    g->members = members_new();
+    g->clocks = clocks_new();
+    g->mirrors = mirrors_new();
+    g->cluster = global_cluster_new(&options->cluster);
+    g->peers = global_peers_new();
+    g->overrides = overrides_new();
+    g->reminders = reminders_new();
+    g->silences = global_silences_new();
+    g->incidents = incidents_new();
+    g->throttle = throttle_new();
+    g->recovery_buffer = recovery_buffer_new();
+    g->actions = actions_new();
+    g->pages = pages_new(seed);
+    g->followups = paged_state_new(seed);
+    g->escalate_state = escalate_state_new();
+    g->responders = responders_new();
+    g->shift_changes = shift_changes_new();
+    g->unreachable_sites = unreachable_sites_new();
+    g->phone_news = phone_news_new();
+    g->opt_outs = opt_outs_new();
+    g->ack_links = ack_links_new();
+    g->lifecycle = lifecycle_new();
+    g->retention = retention_new();
+    g->recovery = recovery_new();
+    g->owners = owners_new();
+    g->pending_writes = pending_writes_new();
+    g->waiting_deeds = waiting_deeds_new();
+    g->standby_timeline = standby_timeline_new();
+    g->monitors = global_monitors_new();
+    g->snitch = global_snitch_new();
+    g->uncovered = uncovered_new();
+    g->ingest = ingest_new();
+    g->federation_counts = federation_counts_new();
+    g->pagerduty_lookups = pagerduty_lookups_new();
+    g->pagerduty_acks = pagerduty_acks_new();
+    g->phone_answers = phone_answers_new();
+    g->manies = manies_new();
+    g->alerts_api = alerts_api_new();
+    g->alerts_view = alerts_view_new();
+}
+
+/* A module may use those that are freed after it. */
+static void free_modules(struct global *g)
+{
+    incident_free_all(g);
+    for (struct site *s = site_first(g); s != NULL; s = site_next(s))
+        standby_forget(s);
+    alerts_view_free(g);
+    alerts_api_free(g);
+    manies_free(g);
+    phone_answers_free(g);
+    pagerduty_acks_free(g);
+    pagerduty_lookups_free(g);
+    federation_counts_free(g);
+    ingest_free(g);
+    uncovered_free(g);
+    global_snitch_free(g);
+    global_monitors_free(g);
+    standby_timeline_free(g);
+    waiting_deeds_free(g);
+    pending_writes_free(g);
+    owners_free(g);
+    recovery_free(g);
+    retention_free(g);
+    lifecycle_free(g);
+    ack_links_free(g);
+    opt_outs_free(g);
+    phone_news_free(g);
+    unreachable_sites_free(g);
+    shift_changes_free(g);
+    responders_free(g);
+    escalate_state_free(g);
+    paged_state_free(g);
+    pages_free(g);
+    actions_free(g);
+    recovery_buffer_free(g);
+    throttle_free(g);
+    incidents_free(g);
+    global_silences_free(g);
+    reminders_free(g);
+    overrides_free(g);
+    global_peers_free(g);
+    global_cluster_free(g);
+    mirrors_free(g);
+    clocks_free(g);
+    members_free(g);
+    streams_free(g);
+    refusals_free(g);
+    table_limits_free(g);
 }
 
 static void free_global(struct engine *e)
 {
     struct global *g = from_engine(e);
 
-    overview_members_free(g);
-    ingest_clear(g);
-    many_clear(g);
-    incident_free_all(g);
-    global_cluster_clear(g);
-    mirrors_clear(g);
-    members_clear(g);
-    streams_clear(g);
-    deferred_free(g->deferred);
+    free_modules(g);
+    deferred_free(g->context.deferred);
     release_retired(g);
     VEC_CLEAR(&g->retired);
-    global_config_unref(g->config);
-    secret_files_free(g->files);
-    free(g->host);
+    global_config_unref(g->context.config);
+    secret_files_free(g->context.files);
+    free(g->context.host);
     VEC_CLEAR(&g->replies);
-    monitors_clear(&g->monitors);
-    free(g->external_url);
-    free(g->cluster_name);
-    free(g->cluster_label);
-    free(g->version);
+    free(g->context.external_url);
+    free(g->context.version);
     free(g);
-}
-
-static uint64_t digest_str(struct str s)
-{
-    return fnv1a_64(FNV1A_64_BASIS, s.p, s.n);
-}
-
-static uint64_t digest_labels(struct labels l)
-{
-    return labels_fingerprint(l);
 }
 
 static uint64_t digest(const struct engine *e)
 {
-    const struct global *g = (const struct global *)(const void *)e; /* e is its first member */
-    uint64_t sum = incident_digest(g);
-
-    for (const struct stream *s = g->streams.by_uuid; s != NULL; s = s->hh.next) {
-        uint64_t h = digest_str(str_from(s->uuid));
-
-        h = hash_mix(h, digest_str(str_from(s->node)));
-        h = hash_mix(hash_mix(h, s->at.epoch), s->at.cursor);
-        sum += hash_mix(hash_mix(h, s->at.live_from), s->at.live_to);
-    }
-    for (const struct member *m = member_first(g); m != NULL; m = member_next(m)) {
-        uint64_t h = hash_mix(digest_str(str_from(m->stream->uuid)), m->fp);
-
-        h = hash_mix(hash_mix(h, m->s.epoch), m->s.seq);
-        h = hash_mix(h, (uint64_t)m->s.firing | (uint64_t)m->holds_open << 1);
-        h = hash_mix(h, digest_str(m->s.suppressed));
-        sum += hash_mix(h, digest_labels(m->s.labels));
-    }
-    for (const struct mirror *m = g->mirrors.by_key; m != NULL; m = m->hh.next) {
-        uint64_t h = hash_mix(digest_str(m->incident), digest_str(m->origin));
-
-        sum += hash_mix(hash_mix(hash_mix(h, m->epoch), m->ver), digest_str(m->body));
-    }
-    return sum;
+    return global_digest((const struct global *)(const void *)e); /* e is its first member */
 }
 
 static const struct engine_ops ops = {.step = step, .free = free_global, .digest = digest};
-
-static char *copy(struct str s)
-{
-    return xstrndup(s.n > 0 ? s.p : "", s.n);
-}
 
 struct engine *global_new(const struct global_options *options)
 {
@@ -497,29 +576,23 @@ struct engine *global_new(const struct global_options *options)
     assert(identity_name_valid(node));
     g->engine =
         (struct engine){.ops = &ops, .next_txn = 1, .any_order_kinds = GLOBAL_ROWS_IN_ANY_ORDER};
-    memcpy(g->node, node.p, node.n);
-    g->external_url = xstrdup(options->external_url != NULL ? options->external_url : "");
-    g->host = xstrdup(options->host != NULL ? options->host : "");
-    g->zones = options->zones;
-    g->aws = options->aws;
-    g->version = xstrdup(options->version != NULL ? options->version : "");
-    g->limits = options->limits;
-    g->cluster_options = options->cluster;
-    g->cluster_options.name = str_from(g->cluster_name = copy(options->cluster.name));
-    g->cluster_options.label = str_from(g->cluster_label = copy(options->cluster.label));
-    if (g->limits.members_max == 0)
-        g->limits.members_max = GLOBAL_MEMBERS_MAX;
-    if (g->limits.incidents_max == 0)
-        g->limits.incidents_max = GLOBAL_INCIDENTS_MAX;
-    if (g->limits.streams_max == 0)
-        g->limits.streams_max = GLOBAL_STREAMS_MAX;
-    if (g->limits.mirrors_max == 0)
-        g->limits.mirrors_max = GLOBAL_MIRRORS_MAX;
-    g->deferred = deferred_new();
-    streams_init(&g->streams);
-    ingest_init(&g->ingest);
-    members_init(&g->members);
-    mirrors_init(&g->mirrors);
-    many_init(g);
+    memcpy(g->context.name, node.p, node.n);
+    g->context.external_url = xstrdup(options->external_url != NULL ? options->external_url : "");
+    g->context.host = xstrdup(options->host != NULL ? options->host : "");
+    g->context.zones = options->zones;
+    g->context.aws = options->aws;
+    g->context.version = xstrdup(options->version != NULL ? options->version : "");
+    g->context.limits = options->limits;
+    if (g->context.limits.members_max == 0)
+        g->context.limits.members_max = GLOBAL_MEMBERS_MAX;
+    if (g->context.limits.incidents_max == 0)
+        g->context.limits.incidents_max = GLOBAL_INCIDENTS_MAX;
+    if (g->context.limits.streams_max == 0)
+        g->context.limits.streams_max = GLOBAL_STREAMS_MAX;
+    if (g->context.limits.mirrors_max == 0)
+        g->context.limits.mirrors_max = GLOBAL_MIRRORS_MAX;
+    g->context.deferred = deferred_new();
+    g->context.events = &events;
+    new_modules(g, options);
     return &g->engine;
 }

@@ -1,8 +1,13 @@
 #include "global/core/shutdown.h"
 
-#include "global/core/incident/incident.h"
+#include "global/core/federation/mirror_exchange.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/throttle.h"
+#include "global/core/node/state.h"
 #include "global/core/paging/pages.h"
+#include "global/core/replication/mirrors.h"
 #include "global/core/sites/paging_duty.h"
+#include "global/core/sites/streams.h"
 
 #define LOOK_AGAIN_MS 20
 
@@ -11,26 +16,20 @@ static int64_t answers_until(const struct global *g)
     return g->stop_mono_ms + HAND_OVER_MS;
 }
 
-static bool is_sending(const struct global *g)
-{
-    return g->pages != NULL && g->pages->attempts.by_send != NULL;
-}
-
 /* Is there anything of ours that the other nodes could not hear yet? */
 static bool is_unsent(const struct global *g)
 {
-    const struct mirror *last = TAILQ_LAST(&g->mirrors.own, mirror_list);
-    const struct incidents *t = g->incidents;
+    const struct mirror *last = mirror_own_last(g);
 
-    return (t != NULL && (!TAILQ_EMPTY(&t->dirty) || heap_first(&t->paced) != NULL)) ||
+    return incidents_have_dirty(g) || pace_next_ms(g) != TIME_NEVER ||
            (last != NULL && last->pending);
 }
 
 /* An edge that grants us hears of the end by the answer to its poll: that has to be there. */
 static bool is_unheard(const struct global *g)
 {
-    for (const struct stream *s = g->streams.by_uuid; s != NULL; s = s->hh.next) {
-        if (s->duty_until_mono_ms > g->now.mono_ms && s->poll_request == 0)
+    for (const struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
+        if (s->duty_until_mono_ms > g->context.now.mono_ms && s->poll_request == 0)
             return true;
     }
     return false;
@@ -39,23 +38,25 @@ static bool is_unheard(const struct global *g)
 /* Whether there is a reason to stay, with time left for it. */
 static bool must_stay(struct global *g)
 {
-    if (is_sending(g) && !g->answers_over) {
-        g->answers_over = g->now.mono_ms >= answers_until(g); /* in this step pages.c marks them */
+    if (pages_in_flight(g) && !g->context.answers_over) {
+        g->context.answers_over =
+            g->context.now.mono_ms >= answers_until(g); /* in this step pages.c marks them */
         return true;
     }
     if (g->send_until_mono_ms == 0)
-        g->send_until_mono_ms = g->now.mono_ms + HAND_OVER_SEND_MS;
-    return (is_unsent(g) || is_unheard(g)) && g->now.mono_ms < g->send_until_mono_ms;
+        g->send_until_mono_ms = g->context.now.mono_ms + HAND_OVER_SEND_MS;
+    return (is_unsent(g) || is_unheard(g)) && g->context.now.mono_ms < g->send_until_mono_ms;
 }
 
 int64_t hand_over(struct global *g, struct out *out)
 {
     if (must_stay(g)) {
         out_stay(out);
-        return g->send_until_mono_ms == 0 && !g->answers_over ? answers_until(g)
-                                                              : g->now.mono_ms + LOOK_AGAIN_MS;
+        return g->send_until_mono_ms == 0 && !g->context.answers_over
+                   ? answers_until(g)
+                   : g->context.now.mono_ms + LOOK_AGAIN_MS;
     }
-    g->handed_over = true;
+    g->context.handed_over = true;
     duty_release(g, out);
     mirrors_stop(g, out);
     return TIME_NEVER;

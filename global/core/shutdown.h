@@ -4,10 +4,13 @@
  * arrived. */
 #pragma once
 
-#include "global/core/node/node.h"
+#include "common/base/base.h"
 
 #define HAND_OVER_MS (8 * MS_PER_S)
 #define HAND_OVER_SEND_MS MS_PER_S /* for the last message: a disk that hangs holds up no stop */
 
-/* In each step of a node that stops, until g->handed_over; the next wake-up (mono). */
+struct global;
+struct out;
+
+/* In each step of a node that stops, until `handed_over` is set; the next wake-up (mono). */
 int64_t hand_over(struct global *g, struct out *out);

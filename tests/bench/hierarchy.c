@@ -1,10 +1,13 @@
 #include "tests/bench/hierarchy.h"
+#include "global/core/global.h"
+#include "global/core/incident/incident_table.h"
 
 #include "common/base/json/json.h"
 #include "common/base/vec.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/incident.h"
 #include "global/core/node/node.h"
+#include "global/core/node/state.h"
 #include "global/core/replication/mirror_codec.h"
 
 #include <stdio.h>
@@ -255,7 +258,7 @@ static void grant(struct node *n, size_t edge)
                 "{\"v\":1,\"stream\":\"" STREAM_FMT "\",\"epoch\":1,\"boot\":\"9f\",\"high\":0,"
                 "\"settled\":true,\"firing\":0,\"holder\":\"\",\"echo\":{\"node\":\"%s\","
                 "\"boot\":\"" BOOT "\",\"mono_ms\":%ld}}",
-                edge, ((struct global *)n->engine)->node, n->now.mono_ms);
+                edge, node_name((struct global *)n->engine), n->now.mono_ms);
     post(n, edge, "/federation/v1/heartbeats", buf_str(&b));
 }
 
@@ -318,8 +321,8 @@ static void node_free(struct node *n, size_t incidents)
     const struct global *g = (const struct global *)n->engine;
     struct row *r, *next;
 
-    if (g->incidents->n != incidents || g->counts.rows_damaged > 0) {
-        (void)fprintf(stderr, "%s has %zu incidents, not %zu\n", g->node, g->incidents->n,
+    if (incident_count(g) != incidents || node_context(g)->rows_damaged > 0) {
+        (void)fprintf(stderr, "%s has %zu incidents, not %zu\n", node_name(g), incident_count(g),
                       incidents);
         exit(1);
     }
@@ -347,7 +350,7 @@ static void stop(struct node *n)
 {
     char name[IDENTITY_NAME_MAX + 1];
 
-    memcpy(name, ((struct global *)n->engine)->node, sizeof(name));
+    memcpy(name, node_name((struct global *)n->engine), sizeof(name));
     engine_free(n->engine);
     make(n, name);
     HASH_SORT(n->disk, by_key);
@@ -431,7 +434,7 @@ static void run_full(size_t size, size_t sites)
 {
     struct part p = {.node = node_new("g1", sites), .alerts = {.n = size, .batch = 1}};
 
-    ((struct global *)p.node->engine)->limits.incidents_max = size / 2;
+    ((struct global *)p.node->engine)->context.limits.incidents_max = size / 2;
     meter_run(part_alerts, &p);
     node_free(p.node, size);
 }
@@ -441,7 +444,7 @@ static void part_join(void *arg)
 {
     const struct part *p = arg;
     const struct global *other = (const struct global *)p->other->engine;
-    const struct mirror *m = TAILQ_FIRST(&other->mirrors.own);
+    const struct mirror *m = mirror_own_first(other);
 
     while (m != NULL) {
         struct buf b CLEARED = BUF_EMPTY;

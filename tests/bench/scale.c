@@ -6,6 +6,11 @@
  *
  * An incident's alerts are of one site; with a negative number of incidents, of all sites. Fails
  * unless each incident is paged, and once. */
+#include "global/core/config/config.h"
+#include "global/core/global.h"
+#include "global/core/node/refusals.h"
+#include "global/core/replication/mirrors.h"
+#include "global/core/sites/members.h"
 #include "tests/bench/scale_net.h"
 
 #include "common/base/buf.h"
@@ -203,8 +208,8 @@ static void storm(struct net *net, struct load *l)
 
         printf(
             "%-8s %zu alerts, %zu mirrors; refused for want of room: %lu batches, %lu journals\n",
-            name, g->members.n, g->mirrors.n, g->counts.refused[REFUSED_TOO_MANY_MEMBERS],
-            g->counts.refused[REFUSED_TOO_MANY_MIRRORS]);
+            name, member_count(g), mirror_count(g), refusal_count(g, REFUSED_TOO_MANY_MEMBERS),
+            refusal_count(g, REFUSED_TOO_MANY_MIRRORS));
         tell_node(name, &net->nodes[i], (double)s);
     }
     tell_node("an edge", &net->nodes[net->globals_n], (double)s);

@@ -1,7 +1,10 @@
 /* What global nodes say to each other over their cluster, before it is known who says it. */
 #include "tests/fuzz/fuzz.h"
 
+#include "common/base/err.h"
+#include "common/core/model/cert_identity.h"
 #include "global/core/replication/cluster_message.h"
+#include "global/core/replication/mirror_codec.h"
 
 static void check_bounds(const struct cluster_message *w)
 {

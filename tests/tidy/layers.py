@@ -26,7 +26,7 @@ COMPONENTS = {
     "common/core": ("common/base", "metrics model schema mute gossip/wire gossip engine template/defaults template integrations "
                     "integrations/services receivers route config alerts group notify monitoring api api/overview web"),
     "edge/core": (SHARED, "config node spool uplink alerts cluster standby health api ."),
-    "global/core": (SHARED, "config node sites replication oncall silences incident paging standby lifecycle health federation "
+    "global/core": (SHARED, "config node sites replication oncall silences incident paging lifecycle standby health federation "
                     "webhooks api ."),
     "common/io": (SHARED, "sys tls store history server client cluster recorder"),
     "common/daemon": (RUNTIME, "."),
@@ -42,7 +42,6 @@ UNLIMITED_DIRECTORY = "common/core/integrations/services"  # It grows with the l
 MAX_VISIBILITY = 15
 PRIVATE_STRUCTS = ("edge", "global")
 
-
 @functools.cache
 def locate(path: str) -> tuple[str, int] | None:
     """Returns the component of a file and the position of its directory, or None if COMPONENTS does not list the directory."""
@@ -53,22 +52,18 @@ def locate(path: str) -> tuple[str, int] | None:
                 return component, position
     return None
 
-
 def may_use(user: str, used: str) -> bool:
     here, there = locate(user), locate(used)
     if here is None or there is None:
         return here is None  # An unlisted directory is reported once, by check_directories.
     return there[1] <= here[1] if here[0] == there[0] else there[0] in COMPONENTS[here[0]][0].split()
 
-
 def read_sources(source: Path) -> dict[str, str]:
     paths = [p for top in ("common", "edge", "global") for p in (source / top).rglob("*") if p.suffix in (".c", ".cc", ".h")]
     return {str(p.relative_to(source)): p.read_text(encoding="utf-8") for p in sorted(paths)}
 
-
 def includes(text: str) -> list[str]:
     return re.findall(r'^\s*#\s*include\s+"([^"]+)"', text, re.M)
-
 
 def check_directories(files: dict[str, str]) -> Iterator[str]:
     for directory in sorted({os.path.dirname(name) for name in files}):
@@ -78,13 +73,11 @@ def check_directories(files: dict[str, str]) -> Iterator[str]:
         if count > MAX_SOURCES and directory != UNLIMITED_DIRECTORY:
             yield f"{directory}: has {count} source files, more than {MAX_SOURCES}; split it by subject"
 
-
 def check_includes(files: dict[str, str]) -> Iterator[str]:
     for name, text in files.items():
         for header in includes(text):
             if not may_use(name, header):
                 yield f"{name}: must not include {header}"
-
 
 def check_calls(files: dict[str, str], source: Path, build: Path) -> Iterator[str]:
     objects = {}
@@ -103,7 +96,6 @@ def check_calls(files: dict[str, str], source: Path, build: Path) -> Iterator[st
         if kind == "U" and symbol in definitions and not may_use(name, definitions[symbol]):
             yield f"{name}: must not use {symbol}, which is defined in {definitions[symbol]}"
 
-
 def visibility(files: dict[str, str], struct: str) -> list[str]:
     """Returns the source files that can see the members of the struct, directly or through any chain of headers."""
     included = {name: includes(text) for name, text in files.items()}
@@ -112,12 +104,10 @@ def visibility(files: dict[str, str], struct: str) -> list[str]:
         seeing |= more
     return sorted(name for name in seeing if not name.endswith(".h"))
 
-
 def check_visibility(files: dict[str, str]) -> Iterator[str]:
     for struct in PRIVATE_STRUCTS:
         if (count := len(visibility(files, struct))) > MAX_VISIBILITY:
             yield f"struct {struct} is visible to {count} source files, more than {MAX_VISIBILITY}"
-
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -132,7 +122,6 @@ def main() -> int:
     sizes = ", ".join(f"struct {struct} is visible to {len(visibility(files, struct))}" for struct in PRIVATE_STRUCTS)
     print(f"{len(violations)} violations in {len(files)} files; {sizes}")
     return 1 if violations else 0
-
 
 if __name__ == "__main__":
     sys.exit(main())

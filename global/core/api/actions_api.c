@@ -1,22 +1,23 @@
 /* Requests for deeds, and their answers: 200 once the node that pages has it, too. */
+#include "global/core/api/actions_api.h"
+
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
+#include "global/core/config/config.h"
 #include "global/core/config/permissions.h"
 #include "global/core/incident/actions.h"
+#include "global/core/incident/incident.h"
+#include "global/core/lifecycle/pending_actions.h"
 #include "global/core/lifecycle/pending_writes.h"
 #include "global/core/lifecycle/reassign.h"
+#include "global/core/node/node.h"
 #include "global/core/paging/ack_links.h"
+#include "global/core/paging/ack_revoke.h"
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
 
-struct waiting_deed {
-    uint64_t request_id;
-    char incident[INCIDENT_ID_N + 1];
-    char id[sizeof(((struct deed *)0)->id)];
-    bool asked, kept; /* the other nodes; and the one that pages says so */
-    int64_t until_mono_ms;
-};
+#include <stdio.h>
 
 static void copy(char *to, size_t size, struct str from)
 {
@@ -57,11 +58,8 @@ static bool do_and_answer(struct global *g, const struct engine_request *r, stru
                           struct deed *d, struct out *out)
 {
     bool is_new = deed_do(g, i, d, out);
-    struct waiting_deed *w = VEC_PUSH(&g->waiting_deeds);
 
-    *w = (struct waiting_deed){.request_id = r->id, .until_mono_ms = g->now.mono_ms + ACK_WAIT_MS};
-    copy(w->incident, sizeof(w->incident), incident_id(i));
-    copy(w->id, sizeof(w->id), str_from(d->id));
+    deed_answer_later(g, r->id, i, d);
     return is_new;
 }
 
@@ -134,7 +132,7 @@ static bool read_whom(const struct global *g, const struct engine_request *r, st
         out_reply_error(out, r->id, 400, "the body names a user, a schedule or a team");
         return false;
     }
-    if (targets_exist(g->config, ret->whom, str_from(ret->name)))
+    if (targets_exist(node_config(g), ret->whom, str_from(ret->name)))
         return true;
     out_reply_error(out, r->id, 400, "no %s %s in global.yml", ret->whom, ret->name);
     return false;
@@ -163,11 +161,13 @@ void deed_post_responder(struct global *g, const struct engine_request *r, struc
 static bool may_reassign(const struct global *g, const struct engine_request *r,
                          const struct incident *i, const struct deed *d, struct out *out)
 {
-    const struct team *to =
-        strcmp(d->whom, "team") == 0 ? global_config_find_team(g->config, str_from(d->name)) : NULL;
+    const struct team *to = strcmp(d->whom, "team") == 0
+                                ? global_config_find_team(node_config(g), str_from(d->name))
+                                : NULL;
 
-    if (authority_over(g->config, r->who.user, i->team) ||
-        (to != NULL ? authority_over(g->config, r->who.user, to) : str_eq_c(r->who.user, d->name)))
+    if (authority_over(node_config(g), r->who.user, i->team) ||
+        (to != NULL ? authority_over(node_config(g), r->who.user, to)
+                    : str_eq_c(r->who.user, d->name)))
         return true;
     out_reply_error(out, r->id, 403, STR_FMT " is no member of %s, nor of a team above it",
                     STR_ARG(r->who.user), i->team_name);
@@ -208,88 +208,4 @@ void deed_post_reassign(struct global *g, const struct engine_request *r, struct
         }
         reassign(g, r, i, &d, out);
     }
-}
-
-/* ---- answers ---- */
-
-bool deed_is_kept(const struct global *g, const struct incident *i, struct str id)
-{
-    char name[sizeof(DEEDS_KEY) + INCIDENT_ID_N];
-    const struct mirror *m;
-
-    (void)snprintf(name, sizeof(name), DEEDS_KEY "%s", i->id);
-    m = mirror_find(g, str_from(g->node), str_from(name));
-    return deed_find(i, id) != NULL && m != NULL && !m->pending;
-}
-
-void deed_on_kept(struct global *g, struct str incident, struct str id)
-{
-    VEC_EACH (&g->waiting_deeds, struct waiting_deed, w)
-        w->kept |= w->asked && str_eq_c(incident, w->incident) && str_eq_c(id, w->id);
-}
-
-/* Nobody else is to hear of it before it counts. */
-static bool is_ours(const struct global *g, const struct incident *i)
-{
-    struct str winner;
-    enum pager who = escalate_pager(g, i, &winner);
-
-    return i->resolved || who == PAGER_SELF ||
-           (g->config->nodes_n <= 1 && g->cluster.nodes_n == 0 &&
-            (winner.n == 0 || str_eq_c(winner, g->node)));
-}
-
-/* True when it is over. */
-static bool serve(struct global *g, struct waiting_deed *w, struct out *out)
-{
-    const struct incident *i = incident_get(g, str_from(w->incident));
-    bool late = w->until_mono_ms <= g->now.mono_ms;
-
-    if (g->failing) {
-        out_reply_error(out, w->request_id, 503, "not_stored");
-        return true;
-    }
-    if (i != NULL && deed_find(i, str_from(w->id)) != NULL && !deed_is_kept(g, i, str_from(w->id)))
-        return false; /* its fate is the commit's */
-    if (i == NULL || w->kept || is_ours(g, i)) {
-        act_answer(g, w->request_id, i, true, out);
-        return true;
-    }
-    if (!w->asked && !late)
-        w->asked = global_cluster_ask_ack(g, incident_id(i), str_from(w->id));
-    if (w->asked && !late)
-        return false;
-    act_answer(g, w->request_id, i, false, out);
-    return true;
-}
-
-int64_t waiting_deeds_step(struct global *g, struct out *out)
-{
-    int64_t wake = TIME_NEVER;
-
-    for (size_t n = 0; n < g->waiting_deeds.n;) {
-        if (serve(g, &g->waiting_deeds.v[n], out)) {
-            VEC_REMOVE(&g->waiting_deeds, n);
-            continue;
-        }
-        if (g->waiting_deeds.v[n].until_mono_ms > g->now.mono_ms)
-            wake = min_i64(wake, g->waiting_deeds.v[n].until_mono_ms);
-        n++;
-    }
-    return wake;
-}
-
-void waiting_deeds_gone(struct global *g, uint64_t request_id)
-{
-    for (size_t n = 0; n < g->waiting_deeds.n; n++) {
-        if (g->waiting_deeds.v[n].request_id == request_id) {
-            VEC_REMOVE(&g->waiting_deeds, n);
-            return;
-        }
-    }
-}
-
-void waiting_deeds_clear(struct global *g)
-{
-    VEC_CLEAR(&g->waiting_deeds);
 }

@@ -4,8 +4,17 @@
 #include "common/base/json/json.h"
 #include "common/core/api/etag.h"
 #include "common/core/api/overview/overview.h"
+#include "global/core/api/routes.h"
+#include "global/core/config/config.h"
 #include "global/core/incident/incident.h"
 #include "global/core/node/node.h"
+#include "global/core/silences/silences.h"
+#include "global/core/sites/members.h"
+#include "global/core/sites/streams.h"
+
+struct alerts_view {
+    struct overviews *overviews; /* NULL until the first request */
+};
 
 /* Whatever is shown has a row, but for what follows from the time, and from the configuration. */
 static uint64_t version(void *arg)
@@ -13,7 +22,7 @@ static uint64_t version(void *arg)
     const struct global *g = arg;
     uint64_t silences = silence_set_changes(global_silences_set(g));
 
-    return hash_mix(hash_mix(g->engine.next_txn, silences), g->configs);
+    return hash_mix(hash_mix(node_next_txn(g), silences), node_context(g)->configs);
 }
 
 static void *begin(void *arg, const struct overview_query *q UNUSED)
@@ -34,7 +43,7 @@ static void end(void *arg, void *walk)
 
 static const struct team *team_of(const struct global *g, const struct member *m)
 {
-    return m->incident != NULL ? m->incident->team : team_owner(g->config, m->s.labels);
+    return m->incident != NULL ? m->incident->team : team_owner(node_config(g), m->s.labels);
 }
 
 static bool passes(const struct global *g, const struct overview_query *q, const struct member *m)
@@ -104,7 +113,7 @@ static bool look(void *arg, void *walk, const struct overview_query *q, struct o
 /* What was counted may have ended meanwhile, and its stream may be gone. */
 static const struct member *find(const struct global *g, struct overview_ref ref)
 {
-    for (const struct stream *s = g->streams.by_uuid; s != NULL; s = s->hh.next) {
+    for (const struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
         if (hash_of(s) == ref.v[1])
             return member_find(g, s, ref.v[0]);
     }
@@ -166,40 +175,50 @@ static bool list(struct global *g, const struct engine_request *r, struct out *o
     if ((!completes && !str_eq_c(r->path, "/api/tocsin/v1/alerts")) ||
         !str_eq_c(r->method, "GET") || r->who.kind != PRINCIPAL_USER)
         return false;
-    if (g->overviews == NULL)
-        g->overviews = overviews_new(&(struct overview_source){.arg = g,
-                                                               .by = STR("alertname"),
-                                                               .version = version,
-                                                               .begin = begin,
-                                                               .look = look,
-                                                               .end = end,
-                                                               .open_group = open_group,
-                                                               .write_alert = write_alert});
-    overviews_request(g->overviews, r, completes, MATCHER_FALLBACK, str_from(g->boot), g->now, out);
+    if (node_alerts_view(g)->overviews == NULL)
+        node_alerts_view(g)->overviews =
+            overviews_new(&(struct overview_source){.arg = g,
+                                                    .by = STR("alertname"),
+                                                    .version = version,
+                                                    .begin = begin,
+                                                    .look = look,
+                                                    .end = end,
+                                                    .open_group = open_group,
+                                                    .write_alert = write_alert});
+    overviews_request(node_alerts_view(g)->overviews, r, completes, MATCHER_FALLBACK,
+                      str_from(node_context(g)->boot), node_now(g), out);
     return true;
 }
 
 void overview_members_gone(struct global *g, uint64_t request_id)
 {
-    if (g->overviews != NULL)
-        overviews_gone(g->overviews, request_id);
+    if (node_alerts_view(g)->overviews != NULL)
+        overviews_gone(node_alerts_view(g)->overviews, request_id);
 }
 
 void overview_members_stop(struct global *g, struct out *out)
 {
-    if (g->overviews != NULL)
-        overviews_stop(g->overviews, out);
+    if (node_alerts_view(g)->overviews != NULL)
+        overviews_stop(node_alerts_view(g)->overviews, out);
 }
 
-void overview_members_free(struct global *g)
+struct alerts_view *alerts_view_new(void)
 {
-    overviews_free(g->overviews);
+    return xcalloc(1, sizeof(struct alerts_view));
+}
+
+void alerts_view_free(struct global *g)
+{
+    overviews_free(node_alerts_view(g)->overviews);
+    free(node_alerts_view(g));
 }
 
 int64_t overview_members_run(struct global *g, struct out *out)
 {
-    return g->overviews != NULL ? overviews_run(g->overviews, str_from(g->boot), g->now, out)
-                                : TIME_NEVER;
+    return node_alerts_view(g)->overviews != NULL
+               ? overviews_run(node_alerts_view(g)->overviews, str_from(node_context(g)->boot),
+                               node_now(g), out)
+               : TIME_NEVER;
 }
 
 /* Whoever else may see them, and as whom: that is decided for each request. */
@@ -219,15 +238,21 @@ void global_polled_request(struct global *g, const struct engine_request *r, str
 {
     struct str tag;
 
-    if (g->started && list(g, r, out))
+    if (node_context(g)->started && list(g, r, out))
         return;
-    if (!g->started || !is_polled(r)) {
+    if (!node_context(g)->started || !is_polled(r)) {
         global_api_request(g, r, out); /* it knows whom to refuse */
         return;
     }
-    tag = poll_tag(r, str_from(g->boot), version(g), g->now, out_arena(out));
+    tag = poll_tag(r, str_from(node_context(g)->boot), version(g), node_now(g), out_arena(out));
     if (!poll_answered(r, tag, out)) {
         global_api_request(g, r, out);
         poll_mark(r, tag, out);
     }
+}
+
+void overview_members_metrics(const struct global *g, struct metrics *m)
+{
+    if (node_alerts_view(g)->overviews != NULL)
+        overviews_metrics(node_alerts_view(g)->overviews, m);
 }

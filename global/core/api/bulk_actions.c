@@ -4,8 +4,20 @@
 #include "common/core/api/misnamed_fields.h"
 #include "common/core/model/matcher.h"
 #include "global/core/api/incident_view.h"
+#include "global/core/api/routes.h"
+#include "global/core/config/config.h"
 #include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/system_alert.h"
+#include "global/core/node/node.h"
+#include "global/core/sites/members.h"
 #include "global/core/sites/request_codec.h"
+
+struct manies {
+    TAILQ_HEAD(, many) list;
+    size_t n;
+    uint64_t next_id;
+};
 
 struct one {
     char incident[INCIDENT_ID_N + 1];
@@ -48,38 +60,47 @@ static const struct restricting_field restricting[] = {
     {"most", json_type_int, "max maximum limit at_most"},
 };
 
-void many_init(struct global *g)
-{
-    TAILQ_INIT(&g->manies.list);
-    g->manies.next_id = MANY_FIRST_ID;
-}
-
 static void many_free(struct global *g, struct many *m)
 {
     for (size_t n = 0; n < m->n; n++)
         free(m->v[n].answer);
     free(m->v);
-    TAILQ_REMOVE(&g->manies.list, m, link);
-    g->manies.n--;
+    TAILQ_REMOVE(&node_manies(g)->list, m, link);
+    node_manies(g)->n--;
     free(m);
 }
 
-void many_clear(struct global *g)
+struct manies *manies_new(void)
+{
+    struct manies *t = xcalloc(1, sizeof(*t));
+
+    TAILQ_INIT(&t->list);
+    t->next_id = MANY_FIRST_ID;
+    return t;
+}
+
+void manies_free(struct global *g)
 {
     struct many *m;
 
-    while ((m = TAILQ_FIRST(&g->manies.list)) != NULL)
+    while ((m = TAILQ_FIRST(&node_manies(g)->list)) != NULL)
         many_free(g, m);
+    free(node_manies(g));
 }
 
 void many_gone(struct global *g, uint64_t request_id)
 {
     struct many *m;
 
-    TAILQ_FOREACH (m, &g->manies.list, link) {
+    TAILQ_FOREACH (m, &node_manies(g)->list, link) {
         if (m->request_id == request_id)
             m->request_id = 0; /* what it has begun goes on */
     }
+}
+
+size_t many_count(const struct global *g)
+{
+    return node_manies(g)->n;
 }
 
 /* ---- which ---- */
@@ -130,11 +151,9 @@ static size_t find(const struct global *g, const struct wish *w, const struct ma
                    struct incident **ret)
 {
     const char *state = find_verb(w->act)->state;
-    struct incident *i;
     size_t n = 0;
 
-    TAILQ_FOREACH_REVERSE(i, &g->incidents->list, incident_list, list_link)
-    {
+    for (struct incident *i = incident_last(g); i != NULL; i = incident_prev(i)) {
         if (i->resolved || (state != NULL && strcmp(state, incident_state(i)) != 0) ||
             (w->team.n > 0 && !str_eq_c(w->team, i->team_name)) || !is_at(i, w->site) ||
             !has_alert(g, i, matchers) || !is_meant(i, w->only))
@@ -173,13 +192,13 @@ static void ask_all(struct global *g, const struct engine_request *r, const stru
     struct engine_request one = *r;
 
     *m = (struct many){.request_id = r->id,
-                       .first_id = g->manies.next_id,
+                       .first_id = node_manies(g)->next_id,
                        .v = xcalloc(n + 1, sizeof(*m->v)),
                        .n = n,
                        .waiting = n};
-    g->manies.next_id += n;
-    g->manies.n++;
-    TAILQ_INSERT_TAIL(&g->manies.list, m, link);
+    node_manies(g)->next_id += n;
+    node_manies(g)->n++;
+    TAILQ_INSERT_TAIL(&node_manies(g)->list, m, link);
     if (wish->with != NULL)
         one.body =
             arena_str(out_arena(out),
@@ -213,13 +232,13 @@ static void act(struct global *g, const struct engine_request *r, const struct w
     struct incident **v = ARENA_ARRAY(out_arena(out), struct incident *, MANY_MAX);
     size_t n = find(g, w, matchers, v);
 
-    if (n == 0 && w->team.n > 0 && global_config_find_team(g->config, w->team) == NULL)
+    if (n == 0 && w->team.n > 0 && global_config_find_team(node_config(g), w->team) == NULL)
         out_reply_error(out, r->id, 400, "no team " STR_FMT " in global.yml", STR_ARG(w->team));
     else if (n > w->most)
         out_reply_error(out, r->id, 409, "%zu incidents match, more than %lu", n, w->most);
     else if (w->dry_run || n == 0)
         put_incidents(g, v, n, r->id, out);
-    else if (g->manies.n >= MANY_AT_ONCE)
+    else if (node_manies(g)->n >= MANY_AT_ONCE)
         out_reply_error(out, r->id, 503, "%d such requests are under way", MANY_AT_ONCE);
     else
         ask_all(g, r, w, v, n, out);
@@ -299,7 +318,7 @@ static void take(struct global *g, const struct engine_reply *reply)
 {
     struct many *m;
 
-    TAILQ_FOREACH (m, &g->manies.list, link) {
+    TAILQ_FOREACH (m, &node_manies(g)->list, link) {
         uint64_t at = reply->request_id - m->first_id;
 
         if (reply->request_id < m->first_id || at >= m->n || m->v[at].status != 0)
@@ -341,12 +360,12 @@ void many_collect(struct global *g, struct out *out)
     struct many *m, *next;
     size_t n;
 
-    if (g->manies.n == 0)
+    if (node_manies(g)->n == 0)
         return;
     n = out_take_replies(out, MANY_FIRST_ID, &v);
     for (size_t k = 0; k < n; k++)
         take(g, &v[k]);
-    TAILQ_FOREACH_SAFE (m, &g->manies.list, link, next) {
+    TAILQ_FOREACH_SAFE (m, &node_manies(g)->list, link, next) {
         if (m->waiting > 0)
             continue;
         if (m->request_id != 0)

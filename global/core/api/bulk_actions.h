@@ -11,17 +11,14 @@
 #define MANY_FIRST_ID ((uint64_t)1 << 63) /* of our own requests; no client's has so high an id */
 
 struct global;
-struct many;
+struct manies;
 
-struct manies {
-    TAILQ_HEAD(, many) list;
-    size_t n;
-    uint64_t next_id;
-};
+struct manies *manies_new(void);
+void manies_free(struct global *g);
 
-void many_init(struct global *g);
 void many_post(struct global *g, const struct engine_request *r, struct out *out);
 /* What this step has answered. After all that answers, as those replies are no client's. */
 void many_collect(struct global *g, struct out *out);
 void many_gone(struct global *g, uint64_t request_id);
-void many_clear(struct global *g);
+/* Returns the number of bulk requests that are in progress. */
+size_t many_count(const struct global *g);

@@ -5,9 +5,15 @@
 #include "common/core/api/http.h"
 #include "common/core/template/gotime.h"
 #include "global/core/api/ics.h"
+#include "global/core/config/config.h"
+#include "global/core/config/people.h"
+#include "global/core/config/schedule.h"
 #include "global/core/config/time_zones.h"
 #include "global/core/node/node.h"
+#include "global/core/oncall/overrides.h"
 #include "global/core/paging/ack_links.h"
+
+#include <stdio.h>
 
 #define KEY_N 32 /* hex digits: 128 bits */
 #define MONTHS_BACK 1
@@ -30,7 +36,7 @@ static void make_key(const struct global *g, struct subject of, char ret[KEY_N +
     struct str name = of.schedule != NULL ? of.schedule->name : of.person->user.name;
     struct str text = of.schedule != NULL ? of.schedule->calendar : of.person->calendar;
 
-    hmac_sha256(g->config->secret,
+    hmac_sha256(node_config(g)->secret,
                 arena_fmt(a, "calendar\n%s\n" STR_FMT "\n" STR_FMT,
                           of.schedule != NULL ? "schedule" : "user", STR_ARG(name), STR_ARG(text)),
                 mac);
@@ -67,7 +73,7 @@ static void show_address(const struct global *g, const struct engine_request *r,
 void calendar_of_schedule(struct global *g, const struct engine_request *r, struct out *out)
 {
     struct str name = name_in_path(r, "/api/v1/schedules/");
-    struct subject of = {.schedule = global_config_find_schedule(g->config, name)};
+    struct subject of = {.schedule = global_config_find_schedule(node_config(g), name)};
 
     if (of.schedule != NULL)
         show_address(g, r, of, out);
@@ -79,7 +85,7 @@ void calendar_of_schedule(struct global *g, const struct engine_request *r, stru
 void calendar_of_user(struct global *g, const struct engine_request *r, struct out *out)
 {
     struct str name = name_in_path(r, "/api/v1/users/");
-    struct subject of = {.person = global_config_find_user(g->config, name)};
+    struct subject of = {.person = global_config_find_user(node_config(g), name)};
 
     if (of.person != NULL)
         show_address(g, r, of, out);
@@ -118,8 +124,8 @@ static struct changes changes_of(const struct writer *w, const struct schedule *
 {
     struct changes ret = {.last_ms = w->from_ms};
 
-    for (size_t i = 0; i < w->g->overrides.n; i++) {
-        const struct override *o = &w->g->overrides.v[i];
+    for (size_t i = 0; i < overrides_all(w->g).n; i++) {
+        const struct override *o = &overrides_all(w->g).v[i];
 
         /* One that only touches it has made it shorter. */
         if (!str_eq_c(s->name, o->schedule) || o->ends_wall_ms < from_ms ||
@@ -169,7 +175,7 @@ static void add_event(struct writer *w, const struct schedule *s, int64_t from_m
 static struct shift next_shift(struct writer *w, const struct schedule *s,
                                struct schedule_overrides o, int64_t from_ms, int64_t end_ms)
 {
-    struct interval_zones zones = zones_of_templates(&w->g->zones);
+    struct interval_zones zones = zones_of_templates(&node_context(w->g)->zones);
     struct shift ret = schedule_at(s, o, from_ms, zones);
 
     while (ret.until_wall_ms < end_ms && ++w->looks < w->looks_max) {
@@ -192,7 +198,7 @@ static void add_schedule(struct writer *w, const struct schedule *s)
     while (at_ms < w->until_ms && w->events < EVENTS_MAX && ++w->looks < w->looks_max) {
         struct shift shift = next_shift(w, s, o, at_ms, w->until_ms + SHIFT_MS_MAX);
 
-        if (shift.until_wall_ms > w->g->now.wall_ms && shift.person != NULL &&
+        if (shift.until_wall_ms > node_now(w->g).wall_ms && shift.person != NULL &&
             (w->only == NULL || shift.person == w->only))
             add_event(w, s, at_ms, &shift);
         at_ms = shift.until_wall_ms;
@@ -208,9 +214,9 @@ static bool may_have(const struct global *g, const struct schedule *s, const str
                 return true;
         }
     }
-    for (size_t i = 0; i < g->overrides.n; i++) {
-        if (str_eq_c(s->name, g->overrides.v[i].schedule) &&
-            str_eq_c(p->user.name, g->overrides.v[i].user))
+    for (size_t i = 0; i < overrides_all(g).n; i++) {
+        if (str_eq_c(s->name, overrides_all(g).v[i].schedule) &&
+            str_eq_c(p->user.name, overrides_all(g).v[i].user))
             return true;
     }
     return false;
@@ -238,8 +244,8 @@ static struct str write_calendar(const struct global *g, struct subject of, stru
 {
     struct writer w = {.g = g,
                        .only = of.person,
-                       .from_ms = month_ms(g->now.wall_ms, -MONTHS_BACK),
-                       .until_ms = month_ms(g->now.wall_ms, MONTHS_AHEAD),
+                       .from_ms = month_ms(node_now(g).wall_ms, -MONTHS_BACK),
+                       .until_ms = month_ms(node_now(g).wall_ms, MONTHS_AHEAD),
                        .arena = a};
     struct str name = of.schedule != NULL ? of.schedule->name : of.person->user.name, ret;
     int64_t parts = 0;
@@ -252,12 +258,12 @@ static struct str write_calendar(const struct global *g, struct subject of, stru
     ics_add_text(&w.b, "X-WR-CALNAME", arena_fmt(a, "on call: " STR_FMT, STR_ARG(name)));
     ics_add(&w.b, "REFRESH-INTERVAL;VALUE=DURATION", STR("PT1H"));
     ics_add(&w.b, "X-PUBLISHED-TTL", STR("PT1H"));
-    for (size_t i = 0; i < g->config->schedules_n; i++)
-        parts += is_part(g, of, &g->config->schedules[i]);
+    for (size_t i = 0; i < node_config(g)->schedules_n; i++)
+        parts += is_part(g, of, &node_config(g)->schedules[i]);
     w.looks_max = LOOKS_MAX / max_i64(parts, 1); /* so that none of them is missing */
-    for (size_t i = 0; i < g->config->schedules_n; i++) {
-        if (is_part(g, of, &g->config->schedules[i]))
-            add_schedule(&w, &g->config->schedules[i]);
+    for (size_t i = 0; i < node_config(g)->schedules_n; i++) {
+        if (is_part(g, of, &node_config(g)->schedules[i]))
+            add_schedule(&w, &node_config(g)->schedules[i]);
     }
     if (w.events == 0)
         add_nothing(&w.b);
@@ -277,10 +283,10 @@ static bool find_subject(const struct global *g, const struct engine_request *r,
     struct str key = http_param_get(&q, "key");
     char wanted[KEY_N + 1];
 
-    ret->schedule = global_config_find_schedule(g->config, http_param_get(&q, "schedule"));
+    ret->schedule = global_config_find_schedule(node_config(g), http_param_get(&q, "schedule"));
     if (ret->schedule == NULL)
-        ret->person = global_config_find_user(g->config, http_param_get(&q, "user"));
-    if ((ret->schedule == NULL && ret->person == NULL) || g->config->secret.n == 0)
+        ret->person = global_config_find_user(node_config(g), http_param_get(&q, "user"));
+    if ((ret->schedule == NULL && ret->person == NULL) || node_config(g)->secret.n == 0)
         return false;
     make_key(g, *ret, wanted, a);
     return key.n == KEY_N && bytes_eq_const_time(key.p, wanted, KEY_N);
@@ -297,7 +303,7 @@ void calendar_get(struct global *g, const struct engine_request *r, struct out *
         out_reply_error(out, r->id, 405, "method not allowed");
         return;
     }
-    if (!g->started || !find_subject(g, r, a, &of)) {
+    if (!node_context(g)->started || !find_subject(g, r, a, &of)) {
         out_reply_error(out, r->id, 404,
                         "no such calendar; tocsinctl schedule calendar shows its "
                         "present address");

@@ -6,9 +6,9 @@
 
 #include "common/core/engine/engine.h"
 
-struct global;
-
 #define CALENDAR_PATH "/calendar.ics"
+
+struct global;
 
 void calendar_get(struct global *g, const struct engine_request *r, struct out *out);
 /* Its address, for whoever has a login. */

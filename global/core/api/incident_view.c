@@ -2,12 +2,19 @@
 
 #include "common/base/json/json.h"
 #include "common/base/vec.h"
+#include "global/core/api/silences_api.h"
+#include "global/core/api/timeline_view.h"
 #include "global/core/incident/ack_coverage.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/system_alert.h"
 #include "global/core/lifecycle/incident_json.h"
 #include "global/core/lifecycle/reassign.h"
+#include "global/core/node/node.h"
 #include "global/core/paging/escalate.h"
+#include "global/core/paging/paging_node.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
+#include "global/core/sites/members.h"
 #include "global/core/standby/handback.h"
 
 #define MEMBERS_SHOWN_MAX 1000
@@ -105,11 +112,12 @@ void incident_view_fields(struct json_writer *w, const struct global *g, const s
     if (i->new_alerts.n > 0)
         json_put_u64(w, "new_alerts", new_alerts_count(g, i));
     if (due != TIME_NEVER) {
-        due = max_i64(max_i64(due, standby_until_mono(g, i)), g->now.mono_ms);
-        json_put_time(w, "next_step_at", g->now.wall_ms + due - g->now.mono_ms);
+        due = max_i64(max_i64(due, standby_until_mono(g, i)), node_now(g).mono_ms);
+        json_put_time(w, "next_step_at", node_now(g).wall_ms + due - node_now(g).mono_ms);
     }
     if (ack_ends != TIME_NEVER)
-        json_put_time(w, "ack_ends_at", g->now.wall_ms + max_i64(0, ack_ends - g->now.mono_ms));
+        json_put_time(w, "ack_ends_at",
+                      node_now(g).wall_ms + max_i64(0, ack_ends - node_now(g).mono_ms));
     else if (i->terminal != NULL || next.paused != NULL)
         json_put_str(w, "terminal", str_from(i->terminal != NULL ? i->terminal : next.paused));
     (void)escalate_pager(g, i, &winner);
@@ -205,7 +213,7 @@ static void add_pages(struct json_writer *w, const struct global *g, const struc
         json_open_object(w);
         JSON_PUT(w, KV("target", k->target), KV("reason", k->reason), KV("accepted", k->done),
                  KV("refused", k->failed));
-        if (!k->done && !k->failed && k->due_wall_ms > g->now.wall_ms &&
+        if (!k->done && !k->failed && k->due_wall_ms > node_now(g).wall_ms &&
             (is_responder_reason(k->reason) ? responder_waits(i, k->reason)
                                             : !i->resolved && !incident_acked(i)))
             json_put_time(w, "due_at", k->due_wall_ms);

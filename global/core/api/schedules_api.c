@@ -4,7 +4,10 @@
 #include "common/base/text/time_text.h"
 #include "common/core/api/http.h"
 #include "common/core/api/misnamed_fields.h"
+#include "global/core/config/config.h"
+#include "global/core/config/people.h"
 #include "global/core/config/permissions.h"
+#include "global/core/config/schedule.h"
 #include "global/core/config/time_zones.h"
 #include "global/core/lifecycle/pending_writes.h"
 #include "global/core/node/node.h"
@@ -13,6 +16,7 @@
 #include "global/core/paging/contact_status.h"
 
 #include <errno.h>
+#include <stdio.h>
 
 #define SHIFTS_MAX 1000            /* in one answer */
 #define SHOWN_MS (14 * MS_PER_DAY) /* when nothing is said */
@@ -38,7 +42,7 @@ static struct view view(const struct global *g, const struct schedule *s, struct
     return (struct view){.g = g,
                          .s = s,
                          .overrides = overrides_of(g, s, a),
-                         .zones = zones_of_templates(&g->zones),
+                         .zones = zones_of_templates(&node_context(g)->zones),
                          .arena = a,
                          .w = w};
 }
@@ -99,7 +103,7 @@ static void reply(struct json_writer *w, struct buf *b, const struct engine_requ
 static bool read_hour(const struct global *g, struct str zone, struct str text, int64_t after_ms,
                       int64_t *ret_ms)
 {
-    struct interval_zones zones = zones_of_templates(&g->zones);
+    struct interval_zones zones = zones_of_templates(&node_context(g)->zones);
     int64_t day_ms = after_ms + interval_offset_ms(zone, after_ms, zones);
     char whole[] = "1970-01-02 00:00";
     int64_t ms = 0;
@@ -127,7 +131,7 @@ static int read_time(const struct global *g, const struct schedule *s, const cha
     if (text.n == 0)
         return 0;
     if (local_time_parse(text, &ms)) {
-        ms = zone_first_shown(zone, ms, zones_of_templates(&g->zones));
+        ms = zone_first_shown(zone, ms, zones_of_templates(&node_context(g)->zones));
     } else if (read_hour(g, zone, text, after_ms, &ms)) {
         *ret = ms;
         return 0;
@@ -148,7 +152,7 @@ static bool get_time(const struct global *g, const struct engine_request *r,
     struct http_params q = http_query_parse(r->query, out_arena(out));
     struct err err;
 
-    if (read_time(g, s, name, http_param_get(&q, name), g->now.wall_ms, ret, &err) == 0)
+    if (read_time(g, s, name, http_param_get(&q, name), node_now(g).wall_ms, ret, &err) == 0)
         return true;
     out_reply_error(out, r->id, 400, "%s", err.text);
     return false;
@@ -238,8 +242,8 @@ void on_call_list(struct global *g, const struct engine_request *r, struct out *
 {
     struct http_params q = http_query_parse(r->query, out_arena(out));
     struct str name = http_param_get(&q, "team");
-    const struct team *team = global_config_find_team(g->config, name);
-    int64_t at = g->now.wall_ms;
+    const struct team *team = global_config_find_team(node_config(g), name);
+    int64_t at = node_now(g).wall_ms;
     struct json_writer w;
     struct buf b;
 
@@ -253,8 +257,8 @@ void on_call_list(struct global *g, const struct engine_request *r, struct out *
     json_put_i64(&w, "v", 1);
     json_put_time(&w, "at", at);
     json_key_array(&w, "oncall");
-    for (size_t i = 0; team == NULL && i < g->config->teams_n; i++) {
-        const struct team *t = &g->config->teams[i];
+    for (size_t i = 0; team == NULL && i < node_config(g)->teams_n; i++) {
+        const struct team *t = &node_config(g)->teams[i];
 
         for (size_t k = 0; k < t->roles_n; k++)
             put_role(g, t, &t->roles[k], at, &w, out);
@@ -277,13 +281,13 @@ void schedules_list(struct global *g, const struct engine_request *r, struct out
     json_begin(&w, &b);
     json_put_i64(&w, "v", 1);
     json_key_array(&w, "schedules");
-    for (size_t i = 0; i < g->config->schedules_n; i++) {
-        struct view v = view(g, &g->config->schedules[i], &w, out_arena(out));
+    for (size_t i = 0; i < node_config(g)->schedules_n; i++) {
+        struct view v = view(g, &node_config(g)->schedules[i], &w, out_arena(out));
 
         json_open_object(&w);
         json_put_str(&w, "name", v.s->name);
         json_put_str(&w, "time_zone", v.s->time_zone);
-        (void)put_now(&v, g->now.wall_ms);
+        (void)put_now(&v, node_now(g).wall_ms);
         json_close_object(&w);
     }
     json_close_array(&w);
@@ -304,7 +308,7 @@ static const struct schedule *find_schedule(const struct global *g, const struct
                                             struct out *out)
 {
     struct str name = path_name(r, "/api/v1/schedules/");
-    const struct schedule *s = global_config_find_schedule(g->config, name);
+    const struct schedule *s = global_config_find_schedule(node_config(g), name);
 
     if (s == NULL)
         out_reply_error(out, r->id, 404, "no schedule " STR_FMT " in global.yml",
@@ -332,11 +336,11 @@ static void put_shifts(const struct view *v, int64_t from, int64_t until)
 /* until TIME_NEVER: all that are to come, as whoever has mistaken the year looks for it here. */
 static void put_overrides(const struct view *v, int64_t from, int64_t until)
 {
-    const struct overrides *all = &v->g->overrides;
+    struct override_list all = overrides_all(v->g);
 
     json_key_array(v->w, "overrides");
-    for (size_t i = 0; i < all->n; i++) {
-        const struct override *o = &all->v[i];
+    for (size_t i = 0; i < all.n; i++) {
+        const struct override *o = &all.v[i];
 
         if (!str_eq_c(v->s->name, o->schedule) || o->ends_wall_ms <= from ||
             o->starts_wall_ms >= until)
@@ -356,7 +360,7 @@ static void put_overrides(const struct view *v, int64_t from, int64_t until)
 void schedule_show(struct global *g, const struct engine_request *r, struct out *out)
 {
     const struct schedule *s = find_schedule(g, r, out);
-    int64_t from = g->now.wall_ms, until = 0;
+    int64_t from = node_now(g).wall_ms, until = 0;
     bool bounded;
     struct json_writer w;
     struct view v;
@@ -401,7 +405,7 @@ static bool is_used_by(const struct schedule *s, const struct team *t)
 /* Whoever is on it, and who speaks for a team that it serves; of one that serves none, for root. */
 static bool may_change(const struct global *g, const struct schedule *s, struct str login)
 {
-    const struct global_config *c = g->config;
+    const struct global_config *c = node_config(g);
     bool used = false;
 
     for (size_t i = 0; i < s->layers_n; i++) {
@@ -467,13 +471,13 @@ static bool has_effect(const struct global *g, const struct schedule *s, const s
     if (before.n > 0)
         memcpy(v, before.v, before.n * sizeof(*v));
     v[before.n] = (struct schedule_override){
-        .person = global_config_find_user(g->config, str_from(o->user)),
-        .instead_of = global_config_find_user(g->config, str_from(o->instead_of)),
+        .person = global_config_find_user(node_config(g), str_from(o->user)),
+        .instead_of = global_config_find_user(node_config(g), str_from(o->instead_of)),
         .swap = o->swap,
         .starts_wall_ms = o->starts_wall_ms,
         .ends_wall_ms = o->ends_wall_ms};
     while (at < o->ends_wall_ms && o->instead_of[0] != '\0') {
-        struct interval_zones zones = zones_of_templates(&g->zones);
+        struct interval_zones zones = zones_of_templates(&node_context(g)->zones);
         struct shift was = schedule_at(s, before, at, zones);
         struct shift is = schedule_at(s, (struct schedule_overrides){v, before.n + 1}, at, zones);
 
@@ -502,7 +506,7 @@ static int check_users(const struct global *g, const struct wish *w, struct err 
     if (w->user.n == 0)
         return err_set(err, -EINVAL, "user is missing: who takes over");
     for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
-        if (names[i]->n > 0 && global_config_find_user(g->config, *names[i]) == NULL)
+        if (names[i]->n > 0 && global_config_find_user(node_config(g), *names[i]) == NULL)
             return err_set(err, -EINVAL, "no user " STR_FMT " in global.yml",
                            STR_ARG(str_sub(*names[i], 0, 100)));
     }
@@ -516,7 +520,7 @@ static int check_users(const struct global *g, const struct wish *w, struct err 
 static int read_times(const struct global *g, const struct schedule *s, const struct wish *w,
                       struct override *o, struct err *err)
 {
-    int64_t now = g->now.wall_ms, lasts_ms = 0;
+    int64_t now = node_now(g).wall_ms, lasts_ms = 0;
 
     o->starts_wall_ms = now;
     if (read_time(g, s, "from", w->from, now, &o->starts_wall_ms, err) < 0 ||
@@ -581,7 +585,7 @@ static struct str substitute_warning(const struct global *g, const struct overri
     struct buf text = BUF_EMPTY;
 
     for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
-        const struct person *p = global_config_find_user(g->config, str_from(names[i]));
+        const struct person *p = global_config_find_user(node_config(g), str_from(names[i]));
         struct str warning = p != NULL ? person_contact_warning(g, p, a) : STR_EMPTY;
 
         if (warning.n > 0)
@@ -653,7 +657,7 @@ void override_delete(struct global *g, const struct engine_request *r, struct ou
                         STR_ARG(str_sub(id, 0, 100)));
         return;
     }
-    s = global_config_find_schedule(g->config, str_from(o->schedule));
+    s = global_config_find_schedule(node_config(g), str_from(o->schedule));
     if ((s != NULL && !check_right(g, r, s, out)) || !act_may_begin(g, r, out))
         return;
     if (s != NULL)

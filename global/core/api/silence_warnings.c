@@ -1,6 +1,7 @@
 #include "global/core/api/silence_warnings.h"
 
-#include "global/core/node/node.h"
+#include "global/core/sites/members.h"
+#include "global/core/sites/streams.h"
 
 #define SITES_NAMED_MAX 20
 
@@ -31,20 +32,20 @@ static struct str sites_known(const struct global *g, struct arena *a)
     struct buf b = BUF_EMPTY;
     size_t n = 0;
 
-    for (const struct site *s = g->streams.sites; s != NULL && n < SITES_NAMED_MAX; s = s->hh.next)
+    for (const struct site *s = site_first(g); s != NULL && n < SITES_NAMED_MAX; s = site_next(s))
         buf_add_fmt(&b, "%s%s", n++ > 0 ? ", " : "", s->name);
-    if (HASH_COUNT(g->streams.sites) > n)
+    if (site_count(g) > n)
         buf_add_str(&b, STR(" …"));
     return buf_take(&b, a);
 }
 
 static struct str doubt_of_sites(const struct global *g, const struct matchers *m, struct arena *a)
 {
-    for (const struct site *s = g->streams.sites; s != NULL; s = s->hh.next) {
+    for (const struct site *s = site_first(g); s != NULL; s = site_next(s)) {
         if (is_site(m, s))
             return STR_EMPTY;
     }
-    if (g->streams.sites == NULL)
+    if (site_first(g) == NULL)
         return STR("no site has been heard yet");
     return arena_fmt(a, "there is no such site; there are " STR_FMT, STR_ARG(sites_known(g, a)));
 }
@@ -73,7 +74,7 @@ static struct str doubt_of_label(const struct global *g, const struct matcher *m
 {
     if (str_eq_c(m->name, "alertname"))
         return doubt_of_name(g, m, a);
-    if (g->members.n == 0 || is_known_label(g, m->name))
+    if (member_count(g) == 0 || is_known_label(g, m->name))
         return STR_EMPTY;
     if (matcher_matches(m, (struct labels){0})) /* absent is what is asked for */
         return arena_fmt(

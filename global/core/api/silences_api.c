@@ -1,14 +1,19 @@
 /* Silences as Alertmanager's clients ask for them: amtool, karma, Grafana. */
+#include "global/core/api/silences_api.h"
+
 #include "common/core/api/api_silences.h"
 #include "common/core/model/matcher_disjoint.h"
 #include "common/core/mute/silence_check.h"
 #include "global/core/api/silence_warnings.h"
+#include "global/core/config/config.h"
 #include "global/core/config/permissions.h"
 #include "global/core/config/time_zones.h"
+#include "global/core/lifecycle/pending_writes.h"
 #include "global/core/node/node.h"
 #include "global/core/silences/recurring.h"
 #include "global/core/silences/silence_scope.h"
 #include "global/core/silences/silence_teams.h"
+#include "global/core/silences/silences.h"
 
 #define COMPONENT "silence"
 
@@ -57,9 +62,9 @@ void global_silences_list(struct global *g, const struct engine_request *r, stru
     }
     n = silence_set_query(
         global_silences_set(g),
-        &(struct silence_query){.states = api_silence_states(&q), .filter = &filter}, g->now, a,
-        &v);
-    reply_list(v, n, r, g->now, out);
+        &(struct silence_query){.states = api_silence_states(&q), .filter = &filter}, node_now(g),
+        a, &v);
+    reply_list(v, n, r, node_now(g), out);
     matchers_clear(&filter);
 }
 
@@ -75,7 +80,7 @@ void global_silence_show(struct global *g, const struct engine_request *r, struc
     }
     buf_init(&b, 0);
     json_writer_init(&w, &b);
-    api_silence_write(&w, s, g->now);
+    api_silence_write(&w, s, node_now(g));
     api_reply(out, r, 200, arena_str(out_arena(out), buf_str(&b)));
     buf_clear(&b);
 }
@@ -104,21 +109,21 @@ static void reply_stored(struct global *g, const struct engine_request *r, struc
 /* What its text says is wrong; empty: nothing. */
 static struct str objection(const struct global *g, const struct silence *s, struct arena *a)
 {
-    const char *words = api_silence_objection(s, g->now);
+    const char *words = api_silence_objection(s, node_now(g));
     struct err err;
 
     if (words != NULL)
         return str_from(words);
-    if (silence_repeat_check(s, &g->zones, &err) < 0)
+    if (silence_repeat_check(s, &node_context(g)->zones, &err) < 0)
         return arena_str(a, str_from(err.text));
     return global_silence_too_large(s) ? STR("silence too large") : STR_EMPTY;
 }
 
 static bool is_somebody(const struct global *g, struct str login, struct arena *a)
 {
-    const bool *mine = authority_teams(g->config, login, a);
+    const bool *mine = authority_teams(node_config(g), login, a);
 
-    for (size_t i = 0; i < g->config->teams_n; i++) {
+    for (size_t i = 0; i < node_config(g)->teams_n; i++) {
         if (mine[i])
             return true;
     }
@@ -130,10 +135,10 @@ static bool is_somebody(const struct global *g, struct str login, struct arena *
 static bool may_change(const struct global *g, struct str login, const struct silence *s,
                        struct arena *a)
 {
-    const bool *theirs = silence_teams(g->config, s, a);
-    const bool *mine = authority_teams(g->config, login, a);
+    const bool *theirs = silence_teams(node_config(g), s, a);
+    const bool *mine = authority_teams(node_config(g), login, a);
 
-    for (size_t i = 0; i < g->config->teams_n; i++) {
+    for (size_t i = 0; i < node_config(g)->teams_n; i++) {
         if (theirs[i] && !mine[i])
             return false;
     }
@@ -154,11 +159,12 @@ static struct str no_authority(const struct global *g, const struct silence *s, 
         return arena_fmt(a,
                          "the silence is of " STR_FMT ", who speaks for more teams: make another",
                          STR_ARG(old->created_by));
-    if (!silence_scope(g->config, silence_teams(g->config, s, a), &s->sets[0], a, &sets, &n) ||
+    if (!silence_scope(node_config(g), silence_teams(node_config(g), s, a), &s->sets[0], a, &sets,
+                       &n) ||
         n > 0)
         return STR_EMPTY;
-    if (silence_scope(g->config, authority_teams(g->config, s->created_by, a), &s->sets[0], a,
-                      &sets, &n) &&
+    if (silence_scope(node_config(g), authority_teams(node_config(g), s->created_by, a),
+                      &s->sets[0], a, &sets, &n) &&
         n == 0)
         return arena_fmt(a, "only alerts of other teams than those of " STR_FMT " can match",
                          STR_ARG(s->created_by));
@@ -171,7 +177,7 @@ static const struct silence *edited_by(const struct global *g, const struct sile
 {
     const struct silence *old = silence_set_find(global_silences_set(g), s->id);
 
-    return old != NULL && silence_state(old, g->now) != SILENCE_EXPIRED ? old : NULL;
+    return old != NULL && silence_state(old, node_now(g)) != SILENCE_EXPIRED ? old : NULL;
 }
 
 bool global_silence_read(struct global *g, const struct engine_request *r, struct silence *ret,
@@ -189,7 +195,7 @@ bool global_silence_read(struct global *g, const struct engine_request *r, struc
         return false;
     }
     s.created_by = r->who.user; /* whatever the text says: authority is the login's */
-    silence_record_teams(&s, edited_by(g, &s), g->config, a);
+    silence_record_teams(&s, edited_by(g, &s), node_config(g), a);
     why = objection(g, &s, a);
     if (why.n == 0 && silence_copy_checked(&s, false, a, ret, &err) < 0)
         why = arena_str(a, str_from(err.text));
@@ -255,7 +261,8 @@ static bool plan_return(struct global *g, const struct silence *s, struct arena 
 
     if (old == NULL || !silence_repeats(old) || silence_repeats(s))
         return false;
-    next = silence_repeat_next(old, &g->zones, (struct now){.wall_ms = old->ends_wall_ms}, a);
+    next = silence_repeat_next(old, &node_context(g)->zones,
+                               (struct now){.wall_ms = old->ends_wall_ms}, a);
     next.id = STR_EMPTY;
     return silence_copy_checked(&next, false, a, ret, NULL) == 0;
 }
@@ -266,8 +273,8 @@ static struct str leave_return(struct global *g, struct silence *next, struct ou
     struct arena *a = out_arena(out);
     struct silence_change change;
     struct err err;
-    int rc = silence_set_put(global_silences_set(g), next, g->now, global_silences_rand(g), &change,
-                             &err);
+    int rc = silence_set_put(global_silences_set(g), next, node_now(g), global_silences_rand(g),
+                             &change, &err);
 
     silence_clear(next);
     if (rc < 0)
@@ -277,7 +284,8 @@ static struct str leave_return(struct global *g, struct silence *next, struct ou
     return arena_fmt(
         a, "only this time has changed; it comes back as it was at " STR_FMT,
         STR_ARG(zone_rfc3339(a, labels_get(change.silence->annotations, STR(REPEAT_ZONE)),
-                             change.silence->starts_wall_ms, zones_of_templates(&g->zones))));
+                             change.silence->starts_wall_ms,
+                             zones_of_templates(&node_context(g)->zones))));
 }
 
 void global_silences_post(struct global *g, const struct engine_request *r, struct out *out)
@@ -294,8 +302,8 @@ void global_silences_post(struct global *g, const struct engine_request *r, stru
     if (!act_may_begin(g, r, out) || !global_silence_read(g, r, &s, out))
         return;
     returns = plan_return(g, &s, a, &next);
-    rc =
-        silence_set_put(global_silences_set(g), &s, g->now, global_silences_rand(g), &change, &err);
+    rc = silence_set_put(global_silences_set(g), &s, node_now(g), global_silences_rand(g), &change,
+                         &err);
     silence_clear(&s);
     if (rc < 0) {
         if (returns)

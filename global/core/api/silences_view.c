@@ -1,13 +1,22 @@
 /* What silences do at this moment, and what one would do: GET /api/v1/silences and
  * POST /api/v1/silences/preview. */
+#include "global/core/api/silences_view.h"
+
 #include "common/core/api/api_silences.h"
 #include "common/core/mute/silence_check.h"
 #include "global/core/api/silence_warnings.h"
+#include "global/core/api/silences_api.h"
+#include "global/core/config/config.h"
 #include "global/core/config/time_zones.h"
 #include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/system_alert.h"
+#include "global/core/node/node.h"
 #include "global/core/silences/recurring.h"
 #include "global/core/silences/silence_scope.h"
 #include "global/core/silences/silence_teams.h"
+#include "global/core/silences/silences.h"
+#include "global/core/sites/members.h"
 
 #define SHOWN_ENDED_MS MS_PER_DAY /* what has ended is listed so long */
 #define COMPARED_MAX 2000000      /* alerts with silences, for one list */
@@ -31,7 +40,7 @@ static void add_silence(struct json_writer *w, const struct global *g, const str
 
     matchers_add_text(&b, &s->sets[0]);
     json_open_object(w);
-    JSON_PUT(w, KV("id", s->id), KV("state", state_of(s, g->now)), KV("matchers", buf_str(&b)),
+    JSON_PUT(w, KV("id", s->id), KV("state", state_of(s, node_now(g))), KV("matchers", buf_str(&b)),
              KV("created_by", s->created_by), KV("comment", s->comment),
              KV_TIME("starts_at", s->starts_wall_ms), KV_TIME("ends_at", s->ends_wall_ms));
     if (silence_repeats(s))
@@ -39,7 +48,7 @@ static void add_silence(struct json_writer *w, const struct global *g, const str
     if (count)
         json_put_u64(w, "alerts", global_silences_count(g, s, NULL));
     json_put_bool(w, "at_edges", global_silences_whole(g, s));
-    silence_teams_write(w, g->config, s);
+    silence_teams_write(w, node_config(g), s);
     json_close_object(w);
     buf_clear(&b);
 }
@@ -49,7 +58,7 @@ void global_silences_overview(struct global *g, const struct engine_request *r, 
     static const struct silence_query all = {.states = BIT(SILENCE_PENDING) | BIT(SILENCE_ACTIVE) |
                                                        BIT(SILENCE_EXPIRED)};
     const struct silence *const *v;
-    size_t n = silence_set_query(global_silences_set(g), &all, g->now, out_arena(out), &v);
+    size_t n = silence_set_query(global_silences_set(g), &all, node_now(g), out_arena(out), &v);
     size_t compared = 0;
     struct json_writer w;
     struct buf b;
@@ -58,9 +67,9 @@ void global_silences_overview(struct global *g, const struct engine_request *r, 
     json_put_i64(&w, "v", 1);
     json_key_array(&w, "silences");
     for (size_t i = 0; i < n; i++) {
-        if (v[i]->ends_wall_ms < g->now.wall_ms - SHOWN_ENDED_MS)
+        if (v[i]->ends_wall_ms < node_now(g).wall_ms - SHOWN_ENDED_MS)
             continue;
-        compared += g->members.n;
+        compared += member_count(g);
         add_silence(&w, g, v[i], compared <= COMPARED_MAX);
     }
     json_close_array(&w);
@@ -76,10 +85,11 @@ static bool is_about(const struct global *g, const struct silence *s, const stru
 
     if (i->system != NULL)
         return matchers_match(&s->sets[0], i->system->labels) &&
-               silence_covers_team(g->config, s, team_owner(g->config, i->system->labels));
+               silence_covers_team(node_config(g), s,
+                                   team_owner(node_config(g), i->system->labels));
     TAILQ_FOREACH (m, &i->members, incident_link) {
         if (member_holds_open(g, m) && matchers_match(&s->sets[0], m->s.labels) &&
-            silence_covers_team(g->config, s, team_owner(g->config, m->s.labels)))
+            silence_covers_team(node_config(g), s, team_owner(node_config(g), m->s.labels)))
             return true;
     }
     return false;
@@ -87,11 +97,10 @@ static bool is_about(const struct global *g, const struct silence *s, const stru
 
 static void add_incidents(struct json_writer *w, const struct global *g, const struct silence *s)
 {
-    const struct incident *i;
     size_t n = 0;
 
     json_key_array(w, "incidents");
-    TAILQ_FOREACH (i, &g->incidents->list, list_link) {
+    for (const struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         if (i->resolved || n == INCIDENTS_SHOWN_MAX || !is_about(g, s, i))
             continue;
         n++;
@@ -109,8 +118,10 @@ static void add_next(struct json_writer *w, const struct global *g, const struct
 
     json_key_array(w, "next");
     for (size_t i = 0; i < NEXT_SHOWN && silence_repeats(s); i++) {
-        next = silence_repeat_next(&next, &g->zones, (struct now){.wall_ms = next.ends_wall_ms}, a);
-        json_add_str(w, zone_rfc3339(a, zone, next.starts_wall_ms, zones_of_templates(&g->zones)));
+        next = silence_repeat_next(&next, &node_context(g)->zones,
+                                   (struct now){.wall_ms = next.ends_wall_ms}, a);
+        json_add_str(w, zone_rfc3339(a, zone, next.starts_wall_ms,
+                                     zones_of_templates(&node_context(g)->zones)));
     }
     json_close_array(w);
 }
@@ -130,11 +141,11 @@ void global_silences_preview(struct global *g, const struct engine_request *r, s
     alerts = global_silences_count(g, &s, &others);
     json_begin(&w, &b);
     JSON_PUT(&w, KV("v", 1), KV("alerts", alerts), KV("of_other_teams", others),
-             kv_bool("at_edges", silence_scope(g->config, silence_teams(g->config, &s, a),
+             kv_bool("at_edges", silence_scope(node_config(g), silence_teams(node_config(g), &s, a),
                                                &s.sets[0], a, &sets, &n)));
     add_incidents(&w, g, &s);
     add_next(&w, g, &s, a);
-    silence_teams_write(&w, g->config, &s);
+    silence_teams_write(&w, node_config(g), &s);
     doubt = silence_doubt(g, &s, a);
     if (doubt.n > 0)
         json_put_str(&w, "warning", doubt);

@@ -1,33 +1,30 @@
 #include "global/core/api/site_delete.h"
 
+#include "global/core/config/config.h"
 #include "global/core/config/permissions.h"
-#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
 #include "global/core/lifecycle/pending_writes.h"
 #include "global/core/node/node.h"
-#include "global/core/node/rows.h"
 #include "global/core/replication/mirrors.h"
+#include "global/core/sites/sites.h"
 #include "global/core/sites/stream_eviction.h"
-#include "global/core/standby/handback.h"
+#include "global/core/sites/streams.h"
+#include "global/core/standby/journal.h"
 
 static const char path_begin[] = "/api/v1/sites/";
 
 static void forget_site(struct global *g, struct site *site, struct out *out)
 {
-    struct incident *i;
-
     streams_forget_all(g, site, out);
-    g->streams.silent_sites--;
-    site->silent = false;
-    incident_on_site(g, site, false, out);
-    TAILQ_FOREACH (i, &g->incidents->list, list_link) {
+    site_retire(g, site, out);
+    for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         if (i->ended_site == site)
             i->ended_site = NULL;
     }
-    out_delete(out, GLOBAL_ROW_SITE, str_from(site->name));
+
     standby_forget(site);
     mirrors_forget_site(site);
-    HASH_DEL(g->streams.sites, site);
-    free(site);
+    site_forget(g, site, out);
 }
 
 void site_delete(struct global *g, const struct engine_request *r, struct out *out)
@@ -39,7 +36,7 @@ void site_delete(struct global *g, const struct engine_request *r, struct out *o
         out_reply_error(out, r->id, 404, "no site " STR_FMT, STR_ARG(str_sub(name, 0, 63)));
         return;
     }
-    if (!authority_over(g->config, r->who.user, g->config->root)) {
+    if (!authority_over(node_config(g), r->who.user, node_config(g)->root)) {
         out_reply_error(out, r->id, 403, STR_FMT " is no member of the team " TEAM_ROOT,
                         STR_ARG(r->who.user));
         return;
@@ -54,7 +51,7 @@ void site_delete(struct global *g, const struct engine_request *r, struct out *o
         return;
     OUT_LOG(out, LOG_WARN, "sites", "site retired", KV("site", site->name), KV("by", r->who.user));
     out_reply_json(out, r->id, 200,
-                   arena_fmt(out_arena(out), "{\"v\":1,\"node\":\"%s\",\"site\":\"%s\"}", g->node,
-                             site->name));
+                   arena_fmt(out_arena(out), "{\"v\":1,\"node\":\"%s\",\"site\":\"%s\"}",
+                             node_name(g), site->name));
     forget_site(g, site, out);
 }

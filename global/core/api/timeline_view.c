@@ -1,9 +1,12 @@
 /* One timeline of what all nodes have written down. It follows from that alone, so it is the same
  * wherever one asks. */
-#include "global/core/incident/timeline.h"
+#include "global/core/api/timeline_view.h"
 
 #include "common/base/vec.h"
+#include "global/core/incident/actions.h"
 #include "global/core/incident/incident.h"
+#include "global/core/incident/timeline.h"
+#include "global/core/incident/timeline_mirror.h"
 
 static int cmp(int64_t a, int64_t b)
 {

@@ -10,8 +10,8 @@
 #include "common/core/schema/nodes_load.h"
 #include "common/core/template/template.h"
 #include "global/core/config/history_config.h"
+#include "global/core/config/pagerduty_config.h"
 #include "global/core/config/people.h"
-#include "global/core/webhooks/pagerduty_acks.h"
 
 #define TEAM_ROOT "root"
 #define TEAMS_MAX 5000

@@ -1,9 +1,12 @@
 #include "global/core/federation/anti_entropy.h"
 
+#include "global/core/federation/federation_internal.h"
 #include "global/core/node/node.h"
+#include "global/core/sites/members.h"
 #include "global/core/sites/request_codec.h"
 
 #include <errno.h>
+#include <stdio.h>
 
 #define DIGEST_BYTES_MAX KIB(64)
 
@@ -83,13 +86,13 @@ static void answer(struct global *g, const struct engine_request *r, const struc
     wire_open(&w, &b);
     json_key(&w, "match");
     if (!comparable) {
-        g->counts.digests_later++;
+        node_federation_counts(g)->digests_later++;
         json_add_null(&w);
     } else if (memcmp(ours, theirs, sizeof(ours)) == 0) {
-        g->counts.digests_matched++;
+        node_federation_counts(g)->digests_matched++;
         json_add_bool(&w, true);
     } else {
-        g->counts.digests_differed++;
+        node_federation_counts(g)->digests_differed++;
         json_add_bool(&w, false);
         put_have(&w, s, theirs, ours);
     }

@@ -3,9 +3,9 @@
 
 #include "common/core/engine/engine.h"
 
-struct global;
-
 #define DIGEST_BUCKETS 256
 #define DIGEST_ANSWER_BUCKETS 16
+
+struct global;
 
 void digest_request(struct global *g, const struct engine_request *r, struct out *out);

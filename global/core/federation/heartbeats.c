@@ -1,9 +1,15 @@
 #include "global/core/federation/heartbeats.h"
 
+#include "global/core/federation/federation_internal.h"
+#include "global/core/federation/ingest.h"
 #include "global/core/node/node.h"
+#include "global/core/node/refusals.h"
+#include "global/core/sites/clock_skew.h"
+#include "global/core/sites/members.h"
 #include "global/core/sites/paging_duty.h"
 #include "global/core/sites/request_codec.h"
 #include "global/core/sites/sites.h"
+#include "global/core/sites/streams.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -96,7 +102,7 @@ static void keep_former(const struct global *g, struct stream *s, const struct h
     if (h->holder.n > 0 || s->holder[0] == '\0' || str_eq_c(h->boot, s->boot))
         return;
     memcpy(s->former_holder, s->holder, sizeof(s->former_holder));
-    s->former_until_mono_ms = g->now.mono_ms + DUTY_LEASE_MS;
+    s->former_until_mono_ms = node_now(g).mono_ms + DUTY_LEASE_MS;
 }
 
 static void take(const struct global *g, struct stream *s, const struct heartbeat *h)
@@ -108,7 +114,7 @@ static void take(const struct global *g, struct stream *s, const struct heartbea
     memcpy(s->holder, h->holder.p, h->holder.n);
     memset(s->granter, 0, sizeof(s->granter));
     memcpy(s->granter, h->granter.p, h->granter.n);
-    if (s->holder[0] != '\0' && strcmp(s->holder, g->node) != 0)
+    if (s->holder[0] != '\0' && strcmp(s->holder, node_name(g)) != 0)
         memcpy(s->site->other_holder, s->holder, sizeof(s->holder));
     clocks_heard(g, s, h->wall_ms, h->corrected_ms);
     s->settled = h->settled;
@@ -130,7 +136,7 @@ static void put_streams(struct json_writer *w, const struct global *g, const str
         JSON_OBJECT(w, KV("node", s->node), KV("stream", s->uuid),
                     kv_bool("live", stream_live(s) && s->last_heard_mono_ms >= 0),
                     KV("holder", s->holder),
-                    kv_bool("grants", s->duty_until_mono_ms > g->now.mono_ms));
+                    kv_bool("grants", s->duty_until_mono_ms > node_now(g).mono_ms));
     }
     json_close_array(w);
 }
@@ -143,13 +149,14 @@ static void answer(struct global *g, const struct engine_request *r, const struc
 
     wire_open(&w, &b);
     json_key_object(&w, "token");
-    JSON_PUT(&w, KV("node", g->node), KV("boot", g->boot), KV("mono_ms", g->now.mono_ms));
+    JSON_PUT(&w, KV("node", node_name(g)), KV("boot", node_context(g)->boot),
+             KV("mono_ms", node_now(g).mono_ms));
     json_close_object(&w);
-    json_put_i64(&w, "wall_ms", g->now.wall_ms - g->clocks.corrected_ms);
-    json_put_i64(&w, "corrected_ms", g->clocks.corrected_ms);
+    json_put_i64(&w, "wall_ms", node_now(g).wall_ms - clocks_corrected_ms(g));
+    json_put_i64(&w, "corrected_ms", clocks_corrected_ms(g));
     wire_put_position(&w, &s->stored);
     JSON_PUT(&w, KV("taken", s->at.epoch == epoch ? s->at.cursor : 0),
-             KV("released", g->handed_over), KV("edges", (uint64_t)HASH_COUNT(g->streams.by_uuid)));
+             KV("released", node_context(g)->handed_over), KV("edges", (uint64_t)stream_count(g)));
     ingest_put_kinds(&w);
     put_streams(&w, g, s);
     out_reply_json(out, r->id, 200, wire_close(&w, &b, out));
@@ -164,16 +171,16 @@ void heartbeat_request(struct global *g, const struct engine_request *r, struct 
 
     if (s == NULL)
         return;
-    if (read_heartbeat(body, g->now, &h, &err) < 0) {
+    if (read_heartbeat(body, node_now(g), &h, &err) < 0) {
         wire_bad_request(g, r, &err, out);
     } else {
-        g->counts.heartbeats++;
+        node_federation_counts(g)->heartbeats++;
         /* A store with an older epoch is a copy: the answer's epoch tells it so. */
         if (h.epoch >= s->at.epoch) {
             take(g, s, &h);
             if (h.echo.given && duty_grant(g, s, h.echo.node, h.echo.boot, h.echo.mono_ms, out))
-                g->counts.grants++;
-            else if (h.echo.given && !g->stopping)
+                node_federation_counts(g)->grants++;
+            else if (h.echo.given && !node_context(g)->stopping)
                 global_count_refusal(g, out, r, REFUSED_ECHO);
             members_review_site(g, s->site, out);
         }

@@ -1,9 +1,16 @@
 #include "global/core/federation/ingest.h"
 
 #include "common/base/json/json_fields.h"
+#include "common/core/engine/deferred_replies.h"
+#include "global/core/federation/federation_internal.h"
+#include "global/core/lifecycle/generations.h"
 #include "global/core/node/node.h"
+#include "global/core/node/refusals.h"
+#include "global/core/sites/clock_skew.h"
 #include "global/core/sites/member_row.h"
+#include "global/core/sites/members.h"
 #include "global/core/sites/request_codec.h"
+#include "global/core/sites/streams.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -14,6 +21,14 @@
 #define SLICE_QUICK_MS 20
 #define SLICE_SLOW_MS 100
 #define SLICE_WAIT_MS MS_PER_S /* for a disk that hangs */
+
+struct ingest {
+    TAILQ_HEAD(ingest_jobs, ingest_job) jobs; /* batches that are taken in slices */
+    size_t jobs_n;
+    size_t rows;         /* of a slice: more where they are stored quickly */
+    uint64_t txn;        /* of the last one */
+    int64_t put_mono_ms; /* when it was taken */
+};
 
 /* What edges send up. A new kind is a row here and a function that takes it (false: it was known
  * already); an edge says it by spool_append; docs/formats/federation.md has what it means. */
@@ -219,7 +234,7 @@ static bool seen(const struct stream_position *at, uint64_t seq)
 static void note_duplicate(struct global *g, const struct stream *s, const struct batch_row *row,
                            struct str cause, struct out *out)
 {
-    g->counts.rows_duplicate++;
+    node_federation_counts(g)->rows_duplicate++;
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_DUPLICATE,
                                          .cause = cause,
                                          .site = str_from(s->site->name),
@@ -233,11 +248,11 @@ static void note_duplicate(struct global *g, const struct stream *s, const struc
  * ended alerts are forgotten as soon as the table fills. */
 static bool room_for(const struct global *g, const struct stream *s, const struct batch *b)
 {
-    size_t most = g->limits.members_max, fresh = 0, firing = 0;
+    size_t most = node_context(g)->limits.members_max, fresh = 0, firing = 0;
 
-    if (g->members.n + b->rows_n <= most)
+    if (member_count(g) + b->rows_n <= most)
         return true;
-    if (g->members.n > 2 * most + BATCH_ROWS_MAX) /* some ends are kept, against another edge */
+    if (member_count(g) > 2 * most + BATCH_ROWS_MAX) /* some ends are kept, against another edge */
         most = 0;
     for (size_t i = 0; i < b->rows_n; i++) {
         const struct batch_row *row = &b->rows[i];
@@ -245,7 +260,7 @@ static bool room_for(const struct global *g, const struct stream *s, const struc
         fresh += row->kind->apply == member_apply && (row->state.firing || most == 0) &&
                  member_find(g, s, row->fp) == NULL;
     }
-    for (const struct stream *it = g->streams.by_uuid; it != NULL && fresh > 0; it = it->hh.next)
+    for (const struct stream *it = stream_first(g); it != NULL && fresh > 0; it = stream_next(it))
         firing += it->firing_n;
     return firing + fresh <= most;
 }
@@ -343,7 +358,7 @@ static bool take_slice(struct global *g, const struct engine_request *r, struct 
         return false;
     }
     if (!room_for(g, s, b)) {
-        g->members.next_order++; /* who looks for room there looks again */
+        members_note_change(g); /* who looks for room there looks again */
         global_refuse(g, out, r, REFUSED_TOO_MANY_MEMBERS, 503, NULL);
         return false;
     }
@@ -359,7 +374,7 @@ static bool take_slice(struct global *g, const struct engine_request *r, struct 
         if (unseen && is_overruled(g, s, row, out_arena(out)))
             note_duplicate(g, s, row, STR("overruled"), out);
         else if (unseen && row->kind->apply(g, s, row->fp, &row->state, out))
-            g->counts.rows_applied++;
+            node_federation_counts(g)->rows_applied++;
         else
             note_duplicate(g, s, row, STR_EMPTY, out);
     }
@@ -395,16 +410,17 @@ static bool run_job(struct global *g, struct ingest_job *j, size_t rows, struct 
 
 static bool is_stored(const struct global *g) /* the last slice, or nothing is */
 {
-    return g->failing || deferred_stored_txn(g->deferred) >= g->ingest.txn;
+    return node_context(g)->failing ||
+           deferred_stored_txn(node_context(g)->deferred) >= node_ingest(g)->txn;
 }
 
 /* Many rows at once would hold up whatever else comes in, in this step and behind its transaction:
  * the next ones wait until those before are stored. */
 int64_t ingest_run(struct global *g, struct out *out)
 {
-    struct ingest *t = &g->ingest;
+    struct ingest *t = node_ingest(g);
     struct ingest_job *j = TAILQ_FIRST(&t->jobs);
-    int64_t took_ms = g->now.mono_ms - t->put_mono_ms;
+    int64_t took_ms = node_now(g).mono_ms - t->put_mono_ms;
 
     if (j == NULL)
         return TIME_NEVER;
@@ -422,10 +438,10 @@ int64_t ingest_run(struct global *g, struct out *out)
         TAILQ_INSERT_TAIL(&t->jobs, j, link);
     }
     t->txn = out_has_rows(out) ? out_txn(out) : 0; /* all of it may have been known */
-    t->put_mono_ms = g->now.mono_ms;
+    t->put_mono_ms = node_now(g).mono_ms;
     if (TAILQ_EMPTY(&t->jobs))
         return TIME_NEVER;
-    return is_stored(g) ? g->now.mono_ms : t->put_mono_ms + SLICE_WAIT_MS;
+    return is_stored(g) ? node_now(g).mono_ms : t->put_mono_ms + SLICE_WAIT_MS;
 }
 
 /* What has been taken of it stays: the edge sends it again, or hears of it by a heartbeat. */
@@ -433,28 +449,37 @@ void ingest_gone(struct global *g, uint64_t request_id)
 {
     struct ingest_job *j;
 
-    TAILQ_FOREACH (j, &g->ingest.jobs, link) {
+    TAILQ_FOREACH (j, &node_ingest(g)->jobs, link) {
         if (j->request.id != request_id)
             continue;
-        TAILQ_REMOVE(&g->ingest.jobs, j, link);
-        g->ingest.jobs_n--;
+        TAILQ_REMOVE(&node_ingest(g)->jobs, j, link);
+        node_ingest(g)->jobs_n--;
         job_free(j);
         return;
     }
 }
 
-void ingest_init(struct ingest *t)
+size_t ingest_job_count(const struct global *g)
 {
-    *t = (struct ingest){.rows = SLICE_ROWS};
-    TAILQ_INIT(&t->jobs);
+    return node_ingest(g)->jobs_n;
 }
 
-void ingest_clear(struct global *g)
+struct ingest *ingest_new(void)
+{
+    struct ingest *t = xcalloc(1, sizeof(*t));
+
+    t->rows = SLICE_ROWS;
+    TAILQ_INIT(&t->jobs);
+    return t;
+}
+
+void ingest_free(struct global *g)
 {
     struct ingest_job *j, *next;
 
-    TAILQ_FOREACH_SAFE (j, &g->ingest.jobs, link, next)
+    TAILQ_FOREACH_SAFE (j, &node_ingest(g)->jobs, link, next)
         job_free(j);
+    free(node_ingest(g));
 }
 
 /* ---- a request ---- */
@@ -464,7 +489,7 @@ void ingest_request(struct global *g, const struct engine_request *r, struct out
     const struct json_view *body = NULL;
     struct arena *a = arena_new(KIB(60));
     struct stream *s = wire_request(g, r, BATCH_BYTES_MAX, a, &body, out);
-    struct ingest *t = &g->ingest;
+    struct ingest *t = node_ingest(g);
     struct ingest_job *j;
     struct batch *b;
     struct err err;
@@ -492,10 +517,10 @@ void ingest_request(struct global *g, const struct engine_request *r, struct out
     for (size_t i = 0; i < b->rows_n; i++) /* an edge's clock may be another one */
         b->rows[i].state.first_seen_wall_ms =
             clocks_translate(s, b->rows[i].state.first_seen_wall_ms);
-    g->counts.batches++;
-    g->counts.voids += b->voids_n;
-    g->counts.texts_cut += b->limits.cut;
-    g->counts.site_overwritten += b->limits.site_overwritten;
+    node_federation_counts(g)->batches++;
+    node_federation_counts(g)->voids += b->voids_n;
+    node_federation_counts(g)->texts_cut += b->limits.cut;
+    node_federation_counts(g)->site_overwritten += b->limits.site_overwritten;
     if (b->rows_n > t->rows && t->jobs_n < JOBS_MAX) { /* in slices: ingest_run */
         TAILQ_INSERT_TAIL(&t->jobs, j, link);
         t->jobs_n++;

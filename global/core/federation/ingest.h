@@ -7,28 +7,22 @@
 #include "common/base/queue.h"
 #include "common/core/engine/engine.h"
 
-struct global;
-
 #define BATCH_BYTES_MAX MIB(4)
 #define BATCH_ROWS_MAX 2000
 #define BATCH_VOIDS_MAX \
     4001 /* between, before and after the rows, and neighbours left unmerged \
           */
 
-struct ingest_job;
+struct global;
+struct ingest;
 
-struct ingest {
-    TAILQ_HEAD(ingest_jobs, ingest_job) jobs; /* batches that are taken in slices */
-    size_t jobs_n;
-    size_t rows;         /* of a slice: more where they are stored quickly */
-    uint64_t txn;        /* of the last one */
-    int64_t put_mono_ms; /* when it was taken */
-};
+struct ingest *ingest_new(void);
+void ingest_free(struct global *g);
 
-void ingest_init(struct ingest *t);
-void ingest_clear(struct global *g);
 int64_t ingest_run(struct global *g, struct out *out);   /* in each step; the next wake-up, mono */
 void ingest_gone(struct global *g, uint64_t request_id); /* its client has left */
+/* Returns the number of batches that are being applied in slices. */
+size_t ingest_job_count(const struct global *g);
 
 /* "kinds": the kinds of rows that this node knows. */
 void ingest_put_kinds(struct json_writer *w);

@@ -1,17 +1,23 @@
 /* Directives down by long polls, other nodes' mirrors in by the journal. */
+#include "global/core/federation/mirror_exchange.h"
+
 #include "common/base/vec.h"
+#include "common/core/engine/deferred_replies.h"
+#include "global/core/federation/federation_internal.h"
+#include "global/core/lifecycle/pending_writes.h"
 #include "global/core/node/node.h"
+#include "global/core/node/refusals.h"
 #include "global/core/replication/mirror_codec.h"
+#include "global/core/replication/mirrors.h"
 #include "global/core/sites/request_codec.h"
+#include "global/core/sites/streams.h"
 #include "global/core/standby/handback.h"
+#include "global/core/standby/journal.h"
 
 #include <errno.h>
 
 #define JOURNAL_BYTES_MAX MIB(4)
 #define JOURNAL_MIRRORS_MAX 2000
-/* An edge that knows a newer epoch of ours than we do has seen a store that we have lost. One that
- * claims more than this has not. */
-#define EPOCH_JUMP_MAX 1000000
 
 /* ---- long polls ---- */
 
@@ -20,7 +26,7 @@
  */
 static bool waits_for_own(const struct global *g, const struct stream *s)
 {
-    return !s->names_kinds && g->now.mono_ms < s->own_until_mono_ms;
+    return !s->names_kinds && node_now(g).mono_ms < s->own_until_mono_ms;
 }
 
 static bool is_newer(const struct mirror_links *v, uint64_t since)
@@ -40,7 +46,7 @@ static bool is_newer(const struct mirror_links *v, uint64_t since)
 static bool has_news(const struct global *g, const struct stream *s)
 {
     return !waits_for_own(g, s) && (is_newer(&s->site->mirrors, s->poll_since) ||
-                                    is_newer(&g->mirrors.everywhere, s->poll_since));
+                                    is_newer(mirrors_for_all_sites(g), s->poll_since));
 }
 
 static const struct mirror_link *first_after(const struct mirror_links *v, uint64_t since)
@@ -75,38 +81,24 @@ static const struct mirror *next_of(struct news *n)
     return l->mirror;
 }
 
-const struct mirror *mirror_own_after(const struct mirrors *t, uint64_t since)
-{
-    const struct mirror *m, *first = NULL;
-
-    TAILQ_FOREACH_REVERSE(m, &t->own, mirror_list, link)
-    {
-        if (m->ver <= since)
-            break;
-        first = m;
-    }
-    return first;
-}
-
 /* Answers the stream's poll with everything durable that it has not, as far as one answer goes. */
 static void answer_poll(struct global *g, struct stream *s, struct out *out)
 {
-    const struct mirrors *t = &g->mirrors;
     bool nothing = waits_for_own(g, s);
     struct news news = {.site = NULL};
     const struct mirror *m;
-    uint64_t upto = nothing ? 0 : t->sent_ver;
+    uint64_t upto = nothing ? 0 : mirrors_sent_ver(g);
     size_t bytes = 0;
     struct json_writer w;
     struct buf b;
 
     wire_open(&w, &b);
     standby_write_key(g, s->site, &w);
-    json_put_u64(&w, "epoch", t->epoch);
+    json_put_u64(&w, "epoch", mirrors_epoch(g));
     json_key_array(&w, "mirrors");
     if (!nothing)
         news = (struct news){first_after(&s->site->mirrors, s->poll_since),
-                             first_after(&t->everywhere, s->poll_since)};
+                             first_after(mirrors_for_all_sites(g), s->poll_since)};
     while ((m = next_of(&news)) != NULL && !m->pending) {
         if (bytes > 0 && bytes + m->body.n > POLL_ANSWER_MAX) {
             upto = TAILQ_PREV(m, mirror_list, link)->ver;
@@ -119,14 +111,13 @@ static void answer_poll(struct global *g, struct stream *s, struct out *out)
         json_close_object(&w);
     }
     json_close_array(&w);
-    if (g->handed_over)
+    if (node_context(g)->handed_over)
         json_put_bool(&w, "released", true);
     json_put_u64(&w, "upto", upto > s->poll_since ? upto : s->poll_since);
     out_reply_json(out, s->poll_request, 200, wire_close(&w, &b, out));
-    s->poll_request = 0;
-    heap_remove(&g->streams.poll, &s->poll);
-    g->counts.polls_answered++;
-    g->mirrors.step_bytes += bytes;
+    stream_poll_end(g, s);
+
+    mirrors_add_step_bytes(g, bytes);
 }
 
 /* Streams whose polls wait for what has just become durable. */
@@ -135,13 +126,13 @@ struct woken {
     size_t n, cap;
 };
 
-static void wake_site(const struct mirrors *t, struct site *site, struct woken *w)
+static void wake_site(const struct global *g, struct site *site, struct woken *w)
 {
     struct stream *s;
 
-    if (site->woken_ver == t->sent_ver)
+    if (site->woken_ver == mirrors_sent_ver(g))
         return;
-    site->woken_ver = t->sent_ver;
+    site->woken_ver = mirrors_sent_ver(g);
     TAILQ_FOREACH (s, &site->streams, site_link) {
         if (s->poll_request != 0)
             *VEC_PUSH(w) = s;
@@ -160,17 +151,17 @@ static void answer_news(struct global *g, struct stream *s, struct out *out)
 {
     if (s->poll_request == 0 || !has_news(g, s))
         return;
-    if (g->mirrors.step_bytes < POLL_STEP_BYTES)
+    if (mirrors_step_bytes(g) < POLL_STEP_BYTES)
         answer_poll(g, s, out);
-    else if (s->poll.at_ms > g->now.mono_ms)
-        heap_set(&g->streams.poll, &s->poll, g->now.mono_ms);
+    else if (s->poll.at_ms > node_now(g).mono_ms)
+        stream_poll_set_due(g, s, node_now(g).mono_ms);
 }
 
 /* Those of the sites only, unless it is for every edge. */
 static void answer_woken(struct global *g, struct woken *w, bool all, struct out *out)
 {
     if (all) {
-        for (struct stream *s = g->streams.by_uuid; s != NULL; s = s->hh.next)
+        for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s))
             answer_news(g, s, out);
         return;
     }
@@ -182,56 +173,48 @@ static void answer_woken(struct global *g, struct woken *w, bool all, struct out
 
 void mirrors_on_stored(struct global *g, struct out *out)
 {
-    struct mirrors *t = &g->mirrors;
-    uint64_t stored = deferred_stored_txn(g->deferred), sent = t->sent_ver;
+    uint64_t stored = deferred_stored_txn(node_context(g)->deferred), sent = mirrors_sent_ver(g);
     struct woken woken = {.v = NULL};
     bool all = false;
-    struct mirror *m;
 
-    TAILQ_FOREACH_REVERSE(m, &t->own, mirror_list, link)
-    {
-        if (!m->pending)
-            break;
+    for (struct mirror *m = mirror_own_last(g); m != NULL && m->pending;
+         m = TAILQ_PREV(m, mirror_list, link)) {
         if (m->txn > stored)
             continue;
-        m->pending = false;
-        if (m->ver > t->sent_ver)
-            t->sent_ver = m->ver;
+        mirror_note_stored(g, m);
         all |= m->all_sites;
         for (size_t i = 0; i < m->sites_n; i++) {
             if (m->sites[i] != NULL)
-                wake_site(t, m->sites[i], &woken);
+                wake_site(g, m->sites[i], &woken);
         }
     }
-    if (t->sent_ver != sent)
+    if (mirrors_sent_ver(g) != sent)
         answer_woken(g, &woken, all, out);
     VEC_CLEAR(&woken);
 }
 
 void mirrors_tick(struct global *g, struct out *out)
 {
-    struct heap_node *n;
+    struct stream *s;
 
     mirrors_follow_key(g, out);
-    while ((n = heap_first(&g->streams.poll)) != NULL && n->at_ms <= g->now.mono_ms &&
-           g->mirrors.step_bytes < POLL_STEP_BYTES)
-        answer_poll(g, CONTAINER_OF(n, struct stream, poll), out);
+    while ((s = stream_poll_first_due(g)) != NULL && mirrors_step_bytes(g) < POLL_STEP_BYTES)
+        answer_poll(g, s, out);
 }
 
 void mirrors_on_gone(struct global *g, uint64_t request_id)
 {
-    for (struct stream *s = g->streams.by_uuid; s != NULL; s = s->hh.next) {
+    for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
         if (s->poll_request != request_id)
             continue;
-        s->poll_request = 0;
-        heap_remove(&g->streams.poll, &s->poll);
+        stream_poll_end(g, s);
         return;
     }
 }
 
 void mirrors_stop(struct global *g, struct out *out)
 {
-    for (struct stream *s = g->streams.by_uuid; s != NULL; s = s->hh.next) {
+    for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
         if (s->poll_request != 0)
             answer_poll(g, s, out);
     }
@@ -240,7 +223,7 @@ void mirrors_stop(struct global *g, struct out *out)
 /* "I have stored all up to since" */
 static void confirm(struct global *g, struct stream *s, uint64_t since, struct out *out)
 {
-    uint64_t confirmed = since < g->mirrors.sent_ver ? since : g->mirrors.sent_ver;
+    uint64_t confirmed = since < mirrors_sent_ver(g) ? since : mirrors_sent_ver(g);
 
     if (confirmed <= s->confirmed_ver)
         return;
@@ -261,20 +244,8 @@ static bool read_poll(struct str query, struct str *ret_stream, uint64_t *ret_ep
     return str_to_u64(epoch, ret_epoch) && str_to_u64(since, ret_since);
 }
 
-bool mirrors_known_elsewhere(struct global *g, uint64_t epoch, uint64_t since, struct out *out)
-{
-    const struct mirrors *t = &g->mirrors;
-
-    if (epoch > t->epoch && epoch - t->epoch > EPOCH_JUMP_MAX)
-        return false;
-    if (epoch > t->epoch || (epoch == t->epoch && since > t->ver))
-        mirrors_new_epoch(g, epoch + 1, out);
-    return true;
-}
-
 void directives_request(struct global *g, const struct engine_request *r, struct out *out)
 {
-    struct mirrors *t = &g->mirrors;
     uint64_t epoch, since;
     struct str uuid;
     struct stream *s;
@@ -291,20 +262,20 @@ void directives_request(struct global *g, const struct engine_request *r, struct
         global_refuse(g, out, r, REFUSED_BAD_REQUEST, 400, "no epoch of this node");
         return;
     }
-    g->counts.polls++;
+    node_federation_counts(g)->polls++;
     s->names_kinds = names_kinds;
-    same_epoch = epoch == t->epoch;
+    same_epoch = epoch == mirrors_epoch(g);
     if (s->poll_request != 0)
         answer_poll(g, s, out); /* its client has gone on to this one */
     s->poll_request = r->id;
     s->poll_since = same_epoch ? since : 0;
     if (same_epoch)
         confirm(g, s, since, out);
-    if (!same_epoch || g->handed_over || has_news(g, s))
+    if (!same_epoch || node_context(g)->handed_over || has_news(g, s))
         answer_poll(g, s, out);
     else
-        heap_set(&g->streams.poll, &s->poll,
-                 waits_for_own(g, s) ? s->own_until_mono_ms : g->now.mono_ms + POLL_HOLD_MS);
+        stream_poll_set_due(
+            g, s, waits_for_own(g, s) ? s->own_until_mono_ms : node_now(g).mono_ms + POLL_HOLD_MS);
 }
 
 /* ---- journal ---- */
@@ -339,10 +310,7 @@ static bool take_mirrors(struct global *g, const struct engine_request *r,
     for (size_t i = 0; i < n; i++) {
         switch (mirror_receive(g, &v[i], out)) {
         case MIRROR_NEW:
-            g->counts.mirrors_received++;
-            break;
         case MIRROR_OLD:
-            g->counts.mirrors_duplicate++;
             break;
         case MIRROR_FORGED:
             global_count_refusal(g, out, r, REFUSED_MAC);
@@ -388,7 +356,7 @@ void journal_request(struct global *g, const struct engine_request *r, struct ou
     } else if (!take_mirrors(g, r, v, n, out)) {
         global_refuse(g, out, r, REFUSED_TOO_MANY_MIRRORS, 503, NULL);
     } else {
-        g->counts.journals++;
+        node_federation_counts(g)->journals++;
         standby_acknowledge(g, s->site, out);
         global_reply_stored(g, out,
                             &(struct engine_reply){.request_id = r->id,

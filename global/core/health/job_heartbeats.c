@@ -1,44 +1,72 @@
 #include "global/core/health/job_heartbeats.h"
 
+#include "common/base/json/json.h"
+#include "common/core/metrics/metrics.h"
+#include "common/core/monitoring/heartbeat_monitors.h"
+#include "global/core/config/config.h"
+#include "global/core/health/system_incidents.h"
 #include "global/core/node/node.h"
 #include "global/core/node/rows.h"
+#include "global/core/replication/node_status.h"
+#include "global/core/sites/clock_skew.h"
 
 #define ROOM_EACH (MONITOR_NAME_MAX + 64) /* in a message: a name, a time, and the ends of it */
 
 /* ---- life ---- */
 
+struct monitors *global_monitors_new(void)
+{
+    return xcalloc(1, sizeof(struct monitors));
+}
+
+void global_monitors_free(struct global *g)
+{
+    monitors_clear(node_monitors(g));
+    free(node_monitors(g));
+}
+
 void global_monitors_config(struct global *g)
 {
-    monitors_config(&g->monitors, &g->config->heartbeats, g->now);
+    monitors_config(node_monitors(g), &node_config(g)->heartbeats, node_now(g));
 }
 
 bool global_monitors_restore(struct global *g, const struct row_op *row)
 {
     struct err err;
 
-    return monitors_restore(&g->monitors, row->key, row->value, g->now, &err) == 0;
+    return monitors_restore(node_monitors(g), row->key, row->value, node_now(g), &err) == 0;
 }
 
 void global_monitors_start(struct global *g)
 {
-    monitors_give_time(&g->monitors, g->now);
-    for (size_t i = 0; i < g->monitors.n; i++)
-        g->monitors.v[i].raised = g->monitors.v[i].missing;
+    monitors_give_time(node_monitors(g), node_now(g));
+    for (size_t i = 0; i < node_monitors(g)->n; i++)
+        node_monitors(g)->v[i].raised = node_monitors(g)->v[i].missing;
+}
+
+void global_monitors_give_time(struct global *g)
+{
+    monitors_give_time(node_monitors(g), node_now(g));
+}
+
+void global_monitors_metrics(const struct global *g, struct metrics *m)
+{
+    monitors_metrics(node_monitors(g), m);
 }
 
 int64_t global_monitors_run(struct global *g, struct out *out)
 {
-    int64_t wake = monitors_run(&g->monitors, g->now);
+    int64_t wake = monitors_run(node_monitors(g), node_now(g));
 
-    for (size_t i = 0; i < g->monitors.n; i++) {
-        struct monitor *m = &g->monitors.v[i];
+    for (size_t i = 0; i < node_monitors(g)->n; i++) {
+        struct monitor *m = &node_monitors(g)->v[i];
 
         if (m->missing == m->raised)
             continue;
         m->raised = m->missing;
         incident_on_heartbeat(g, m, out);
     }
-    monitors_put_rows(&g->monitors, GLOBAL_ROW_MONITOR, out);
+    monitors_put_rows(node_monitors(g), GLOBAL_ROW_MONITOR, out);
     return wake;
 }
 
@@ -46,18 +74,18 @@ int64_t global_monitors_run(struct global *g, struct out *out)
 
 void global_monitors_tell(struct global *g, struct json_writer *w, size_t room)
 {
-    if (g->monitors.n == 0)
+    if (node_monitors(g)->n == 0)
         return;
     json_key_object(w, "heartbeats");
-    for (size_t i = 0; i < g->monitors.n; i++) {
-        struct monitor *m = &g->monitors.v[i];
+    for (size_t i = 0; i < node_monitors(g)->n; i++) {
+        struct monitor *m = &node_monitors(g)->v[i];
 
-        if (m->own_mono_ms == TIME_NEVER || g->now.mono_ms - m->own_mono_ms >= m->every_ms ||
+        if (m->own_mono_ms == TIME_NEVER || node_now(g).mono_ms - m->own_mono_ms >= m->every_ms ||
             room < ROOM_EACH)
             continue;
         room -= ROOM_EACH;
         m->said_mono_ms = m->own_mono_ms;
-        json_put_i64(w, m->name, g->now.wall_ms - (g->now.mono_ms - m->own_mono_ms));
+        json_put_i64(w, m->name, node_now(g).wall_ms - (node_now(g).mono_ms - m->own_mono_ms));
     }
     json_close_object(w);
 }
@@ -65,14 +93,15 @@ void global_monitors_tell(struct global *g, struct json_writer *w, size_t room)
 /* Their clock may be behind ours without anybody's saying so: better late than a false alarm. */
 void global_monitors_take(struct global *g, struct json_object *heartbeats)
 {
-    for (size_t i = 0; heartbeats != NULL && i < g->monitors.n; i++) {
-        struct monitor *m = &g->monitors.v[i];
+    for (size_t i = 0; heartbeats != NULL && i < node_monitors(g)->n; i++) {
+        struct monitor *m = &node_monitors(g)->v[i];
         int64_t at_wall_ms = 0;
 
         (void)!json_get_i64(heartbeats, m->name, &at_wall_ms, NULL);
         if (at_wall_ms > 0)
-            monitors_heard_ago(&g->monitors, m,
-                               max_i64(g->now.wall_ms - at_wall_ms - CLOCKS_AGREE_MS, 0), g->now);
+            monitors_heard_ago(node_monitors(g), m,
+                               max_i64(node_now(g).wall_ms - at_wall_ms - CLOCKS_AGREE_MS, 0),
+                               node_now(g));
     }
 }
 
@@ -80,7 +109,7 @@ void global_monitors_take(struct global *g, struct json_object *heartbeats)
 static void note(struct global *g, const struct monitor *m)
 {
     if (m->missing || m->own_mono_ms - m->said_mono_ms >= m->every_ms / 8)
-        g->global_peers.changed = true;
+        global_peers_changed(g);
 }
 
 /* ---- the API ---- */
@@ -93,7 +122,7 @@ void global_monitors_list(struct global *g, const struct engine_request *r, stru
     json_begin(&w, &b);
     json_put_i64(&w, "v", 1);
     json_key(&w, "heartbeats");
-    monitors_add_json(&g->monitors, &w);
+    monitors_add_json(node_monitors(g), &w);
     out_reply_json(out, r->id, 200, arena_str(out_arena(out), json_end(&w)));
     buf_clear(&b);
 }
@@ -106,13 +135,13 @@ void global_monitor_post(struct global *g, const struct engine_request *r, struc
 
     while (name.n > 0 && name.p[name.n - 1] == '/')
         name.n--;
-    m = monitors_find(&g->monitors, name);
+    m = monitors_find(node_monitors(g), name);
     if (m == NULL || m->rule == NULL) {
         out_reply_error(out, r->id, 404, "no heartbeat " STR_FMT " in global.yml",
                         STR_ARG(str_sub(name, 0, 100)));
         return;
     }
-    monitors_heard(&g->monitors, m, g->now);
+    monitors_heard(node_monitors(g), m, node_now(g));
     note(g, m);
     OUT_LOG(out, LOG_DEBUG, "heartbeat", "heard", KV("name", name), KV("user", r->who.user),
             KV("from", r->from));

@@ -8,16 +8,20 @@
 struct global;
 struct json_object;
 struct json_writer;
-struct monitor;
+struct metrics;
+struct monitors;
 
-void global_monitors_config(struct global *g); /* a new one is in g->config */
+struct monitors *global_monitors_new(void);
+void global_monitors_free(struct global *g);
+
+void global_monitors_config(struct global *g); /* a new one is in node_config(g) */
 bool global_monitors_restore(struct global *g, const struct row_op *row);
 void global_monitors_start(struct global *g);
+/* Restarts the deadlines, because this node was unable to receive heartbeats. */
+void global_monitors_give_time(struct global *g);
+void global_monitors_metrics(const struct global *g, struct metrics *m);
 /* In every step, before the incidents' part. Returns the next wake-up (mono). */
 int64_t global_monitors_run(struct global *g, struct out *out);
-
-/* system.c: it is missing, or not any more. */
-void incident_on_heartbeat(struct global *g, const struct monitor *m, struct out *out);
 
 /* What this node has heard is a member of the register that tells the others of itself
  * (global_peers.h), and so reaches them through the edges, too. room: bytes. */

@@ -3,10 +3,18 @@
 #include "common/base/hash.h"
 #include "common/base/vec.h"
 #include "common/core/template/gotime.h"
+#include "global/core/config/config.h"
+#include "global/core/config/people.h"
 #include "global/core/config/policy_reach.h"
+#include "global/core/config/schedule.h"
 #include "global/core/config/time_zones.h"
-#include "global/core/incident/incident.h"
+#include "global/core/health/system_incidents.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/system_alert.h"
 #include "global/core/node/node.h"
+#include "global/core/oncall/overrides.h"
+
+#include <stdio.h>
 
 #define SETTLE_MS \
     (2 * MS_PER_MIN) /* after a start, until other nodes have told their overrides \
@@ -22,6 +30,20 @@
 #define TEAMS_AT_ONCE 50
 #define INCIDENTS_AT_ONCE 50
 #define DAYS_MAX 1000 /* that are told; beyond, the log says it */
+
+struct uncovered_day { /* that has an incident; it begins at 10:00 */
+    char *team;
+    char day[11]; /* 2026-12-24 */
+};
+
+struct uncovered {
+    int64_t look_mono_ms;        /* the next time */
+    struct uncovered_look *look; /* under way; NULL */
+    struct {
+        struct uncovered_day *v;
+        size_t n, cap;
+    } told;
+};
 
 /* A look goes through all schedules, then through all teams. */
 struct uncovered_look {
@@ -49,7 +71,7 @@ struct uncovered_look {
 
 static void end_look(struct global *g)
 {
-    struct uncovered_look *l = g->uncovered.look;
+    struct uncovered_look *l = node_uncovered(g)->look;
 
     if (l == NULL)
         return;
@@ -58,19 +80,19 @@ static void end_look(struct global *g)
     free(l->gaps);
     VEC_CLEAR(&l->found);
     free(l);
-    g->uncovered.look = NULL;
+    node_uncovered(g)->look = NULL;
 }
 
 static void begin_look(struct global *g)
 {
     struct uncovered_look *l = xcalloc(1, sizeof(*l));
 
-    l->from_ms = l->at_ms = g->now.wall_ms - BACK_MS;
-    l->until_ms = g->now.wall_ms + AHEAD_MS;
-    l->again_ms = g->now.wall_ms + LOOK_AGAIN_MS;
-    l->schedules_n = g->config->schedules_n;
+    l->from_ms = l->at_ms = node_now(g).wall_ms - BACK_MS;
+    l->until_ms = node_now(g).wall_ms + AHEAD_MS;
+    l->again_ms = node_now(g).wall_ms + LOOK_AGAIN_MS;
+    l->schedules_n = node_config(g)->schedules_n;
     l->gaps = xcalloc(l->schedules_n + 1, sizeof(*l->gaps));
-    g->uncovered.look = l;
+    node_uncovered(g)->look = l;
 }
 
 /* ---- schedules ---- */
@@ -91,9 +113,9 @@ static bool is_short(const struct gap *gap)
 /* Some shifts of the present schedule. */
 static void look_at_schedule(struct global *g, struct uncovered_look *l, struct arena *a)
 {
-    const struct schedule *s = &g->config->schedules[l->schedule];
+    const struct schedule *s = &node_config(g)->schedules[l->schedule];
     struct schedule_overrides overrides = overrides_of(g, s, a);
-    struct interval_zones zones = zones_of_templates(&g->zones);
+    struct interval_zones zones = zones_of_templates(&node_context(g)->zones);
     struct gaps *gaps = &l->gaps[l->schedule];
 
     for (size_t n = 0; n < SHIFTS_AT_ONCE && l->at_ms < l->until_ms; n++) {
@@ -156,27 +178,27 @@ static void add_found(struct uncovered_look *l, const struct found *new)
 
 static void look_at_team(struct global *g, struct uncovered_look *l, const struct team *t)
 {
-    struct interval_zones zones = zones_of_templates(&g->zones);
+    struct interval_zones zones = zones_of_templates(&node_context(g)->zones);
     struct reach r = {.wakes = true}; /* of no interest here */
     struct found found = {.team = t};
     struct gaps gaps;
 
     reach_add_policy(&r, t);
-    gaps = reach_gaps(&r, g->config, l->gaps);
+    gaps = reach_gaps(&r, node_config(g), l->gaps);
     VEC_EACH (&r.schedules, const struct schedule *, s)
-        found.schedules += hash_mix(0, (uint64_t)(*s - g->config->schedules) + 1);
+        found.schedules += hash_mix(0, (uint64_t)(*s - node_config(g)->schedules) + 1);
     VEC_EACH (&gaps, const struct gap, gap) {
         int64_t day_ms, told_ms;
 
-        if (is_short(gap) || gap->until_ms <= g->now.wall_ms)
+        if (is_short(gap) || gap->until_ms <= node_now(g).wall_ms)
             continue;
         found.s = r.schedules.v[0];
         found.first = *gap;
         day_ms = day_of(found.s, gap->from_ms, zones);
         told_ms = zone_first_shown(found.s->time_zone, day_ms - MS_PER_DAY + DAY_BEGINS_MS, zones);
-        l->again_ms = min_i64(l->again_ms, told_ms > g->now.wall_ms ? told_ms : gap->until_ms);
+        l->again_ms = min_i64(l->again_ms, told_ms > node_now(g).wall_ms ? told_ms : gap->until_ms);
         day_text(found.day, day_ms);
-        if (told_ms <= g->now.wall_ms)
+        if (told_ms <= node_now(g).wall_ms)
             add_found(l, &found);
     }
     VEC_CLEAR(&gaps);
@@ -189,14 +211,16 @@ static struct str summary_of(const struct global *g, const struct uncovered_look
                              const struct found *f, struct arena *a)
 {
     struct str zone = f->s->time_zone;
-    bool begun = f->first.from_ms <= g->now.wall_ms;
-    struct str from = begun ? STR("now")
-                            : arena_fmt(a, "from " STR_FMT,
-                                        STR_ARG(zone_words(a, zone, f->first.from_ms, &g->zones)));
-    struct str until = f->first.until_ms < l->until_ms
-                           ? arena_fmt(a, "%s " STR_FMT, begun ? ", until" : " to",
-                                       STR_ARG(zone_words(a, zone, f->first.until_ms, &g->zones)))
-                           : STR(" on");
+    bool begun = f->first.from_ms <= node_now(g).wall_ms;
+    struct str from =
+        begun ? STR("now")
+              : arena_fmt(a, "from " STR_FMT,
+                          STR_ARG(zone_words(a, zone, f->first.from_ms, &node_context(g)->zones)));
+    struct str until =
+        f->first.until_ms < l->until_ms
+            ? arena_fmt(a, "%s " STR_FMT, begun ? ", until" : " to",
+                        STR_ARG(zone_words(a, zone, f->first.until_ms, &node_context(g)->zones)))
+            : STR(" on");
     struct str more =
         f->more > 0 ? arena_fmt(a, ", and %zu times more that day", f->more) : STR_EMPTY;
     struct str also = STR_EMPTY;
@@ -242,7 +266,7 @@ static void add_told(struct uncovered *u, struct str team, struct str day)
 /* False: there is more to tell. */
 static bool tell(struct global *g, const struct uncovered_look *l, struct out *out)
 {
-    struct uncovered *u = &g->uncovered;
+    struct uncovered *u = node_uncovered(g);
     size_t n = 0;
 
     for (size_t i = u->told.n; i-- > 0;) {
@@ -271,57 +295,62 @@ static bool tell(struct global *g, const struct uncovered_look *l, struct out *o
 
 void uncovered_start(struct global *g)
 {
-    const struct incident *i;
-
-    g->uncovered.look_mono_ms = g->now.mono_ms + SETTLE_MS;
-    TAILQ_FOREACH (i, &g->incidents->list, list_link) {
+    node_uncovered(g)->look_mono_ms = node_now(g).mono_ms + SETTLE_MS;
+    for (const struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         if (i->system != NULL && !i->system->over &&
             str_eq(labels_get(i->system->labels, STR("alertname")), STR(NOBODY_ALERTNAME)))
-            add_told(&g->uncovered, labels_get(i->system->labels, STR("team")),
+            add_told(node_uncovered(g), labels_get(i->system->labels, STR("team")),
                      labels_get(i->system->labels, STR("day")));
     }
 }
 
-void uncovered_clear(struct global *g)
+struct uncovered *uncovered_new(void)
+{
+    return xcalloc(1, sizeof(struct uncovered));
+}
+
+void uncovered_free(struct global *g)
 {
     end_look(g);
-    VEC_EACH (&g->uncovered.told, struct uncovered_day, d)
+    VEC_EACH (&node_uncovered(g)->told, struct uncovered_day, d)
         free(d->team);
-    VEC_CLEAR(&g->uncovered.told);
+    VEC_CLEAR(&node_uncovered(g)->told);
+    free(node_uncovered(g));
 }
 
 void uncovered_changed(struct global *g)
 {
     end_look(g);
-    if (g->started)
-        g->uncovered.look_mono_ms = max_i64(g->now.mono_ms, g->started_mono_ms + SETTLE_MS);
+    if (node_context(g)->started)
+        node_uncovered(g)->look_mono_ms =
+            max_i64(node_now(g).mono_ms, node_context(g)->started_mono_ms + SETTLE_MS);
 }
 
 int64_t uncovered_run(struct global *g, struct out *out)
 {
-    struct uncovered *u = &g->uncovered;
+    struct uncovered *u = node_uncovered(g);
     struct uncovered_look *l;
 
-    if (g->config->schedules_n == 0 && u->told.n == 0)
+    if (node_config(g)->schedules_n == 0 && u->told.n == 0)
         return TIME_NEVER;
-    if (g->now.mono_ms < u->look_mono_ms)
+    if (node_now(g).mono_ms < u->look_mono_ms)
         return u->look_mono_ms;
     if (u->look == NULL)
         begin_look(g);
     l = u->look;
     if (l->schedule < l->schedules_n) {
         look_at_schedule(g, l, out_arena(out));
-        return g->now.mono_ms;
+        return node_now(g).mono_ms;
     }
-    for (size_t n = 0; n < TEAMS_AT_ONCE && l->team < g->config->teams_n; n++)
-        look_at_team(g, l, g->config->deepest_first[g->config->teams_n - ++l->team]);
-    if (l->team < g->config->teams_n || !tell(g, l, out))
-        return g->now.mono_ms;
+    for (size_t n = 0; n < TEAMS_AT_ONCE && l->team < node_config(g)->teams_n; n++)
+        look_at_team(g, l, node_config(g)->deepest_first[node_config(g)->teams_n - ++l->team]);
+    if (l->team < node_config(g)->teams_n || !tell(g, l, out))
+        return node_now(g).mono_ms;
     if (l->left_out > 0)
         OUT_LOG(out, LOG_ERROR, "schedule",
                 "too many hours without anybody on call: not all are told", KV("told", l->found.n),
                 KV("left_out", l->left_out));
-    u->look_mono_ms = g->now.mono_ms + max_i64(MS_PER_S, l->again_ms - g->now.wall_ms);
+    u->look_mono_ms = node_now(g).mono_ms + max_i64(MS_PER_S, l->again_ms - node_now(g).wall_ms);
     end_look(g);
     return u->look_mono_ms;
 }
@@ -330,5 +359,5 @@ void uncovered_metrics(const struct global *g, struct metrics *m)
 {
     metrics_gauge(m, "tocsin_global_nobody_on_call",
                   "Days, of all teams, with an hour for which nobody is on call; told a day ahead.",
-                  (int64_t)g->uncovered.told.n);
+                  (int64_t)node_uncovered(g)->told.n);
 }

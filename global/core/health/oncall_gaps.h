@@ -13,25 +13,13 @@
 #include "common/core/metrics/metrics.h"
 
 struct global;
-struct uncovered_look;
+struct uncovered;
 
-struct uncovered_day { /* that has an incident; it begins at 10:00 */
-    char *team;
-    char day[11]; /* 2026-12-24 */
-};
-
-struct uncovered {
-    int64_t look_mono_ms;        /* the next time */
-    struct uncovered_look *look; /* under way; NULL */
-    struct {
-        struct uncovered_day *v;
-        size_t n, cap;
-    } told;
-};
+struct uncovered *uncovered_new(void);
+void uncovered_free(struct global *g);
 
 void uncovered_start(struct global *g); /* incidents have been restored */
 void uncovered_changed(
     struct global *g); /* the configuration or an override: before the next run */
 int64_t uncovered_run(struct global *g, struct out *out); /* once a step; the next wake-up, mono */
-void uncovered_clear(struct global *g);
 void uncovered_metrics(const struct global *g, struct metrics *m);

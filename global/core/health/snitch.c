@@ -1,12 +1,25 @@
 #include "global/core/health/snitch.h"
 
+#include "common/core/metrics/metrics.h"
+#include "global/core/config/config.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/pages.h"
 #include "global/core/sites/paging_duty.h"
+#include "global/core/sites/streams.h"
+
+struct snitch *global_snitch_new(void)
+{
+    return xcalloc(1, sizeof(struct snitch));
+}
+
+void global_snitch_free(struct global *g)
+{
+    free(node_snitch(g));
+}
 
 static bool is_unheld(const struct global *g, const struct site *s)
 {
-    return !s->silent && s->last_heard_mono_ms >= 0 && duty_until(g, s) <= g->now.mono_ms &&
+    return !s->silent && s->last_heard_mono_ms >= 0 && duty_until(g, s) <= node_now(g).mono_ms &&
            duty_holder(g, s).n == 0;
 }
 
@@ -21,11 +34,11 @@ static bool any_unheld(const struct global *g)
 
 static const char *what_is_wrong(const struct global *g)
 {
-    if (g->stopping)
+    if (node_context(g)->stopping)
         return "stopping";
-    if (g->failing || g->health.store_failing)
+    if (node_context(g)->failing || node_context(g)->health.store_failing)
         return "the store fails";
-    if (g->pages != NULL && slots_reach_nobody(&g->pages->attempts.slots))
+    if (pages_reach_nobody(g))
         return "no receiver accepts anything";
     if (any_unheld(g))
         return "no global node may page for a site";
@@ -34,14 +47,20 @@ static const char *what_is_wrong(const struct global *g)
 
 int64_t global_snitch_run(struct global *g, struct out *out)
 {
-    const struct snitch_config *c = &g->config->snitch;
+    const struct snitch_config *c = &node_config(g)->snitch;
 
-    if (g->now.mono_ms < snitch_next_ms(&g->snitch, c))
-        return snitch_next_ms(&g->snitch, c);
-    return snitch_run(&g->snitch, c, g->config->global.http_config, what_is_wrong(g), g->now, out);
+    if (node_now(g).mono_ms < snitch_next_ms(node_snitch(g), c))
+        return snitch_next_ms(node_snitch(g), c);
+    return snitch_run(node_snitch(g), c, node_config(g)->global.http_config, what_is_wrong(g),
+                      node_now(g), out);
 }
 
 bool global_snitch_delivered(struct global *g, const struct engine_delivery *d, struct out *out)
 {
-    return snitch_delivered(&g->snitch, &g->config->snitch, d, g->now, out);
+    return snitch_delivered(node_snitch(g), &node_config(g)->snitch, d, node_now(g), out);
+}
+
+void global_snitch_metrics(const struct global *g, struct metrics *m)
+{
+    snitch_metrics(node_snitch(g), &node_config(g)->snitch, m);
 }

@@ -1,45 +1,22 @@
 /* What becomes a system incident: a silent site or node, a wrong clock, a missing heartbeat, a full
  * table, a certificate of this node that ends, or an hour for which nobody is on call. */
+#include "global/core/health/system_incidents.h"
+
 #include "common/base/text/time_text.h"
-#include "global/core/api/api.h"
-#include "global/core/health/job_heartbeats.h"
-#include "global/core/paging/escalate.h"
-#include "global/core/sites/sites.h"
+#include "common/core/monitoring/heartbeat_monitors.h"
+#include "global/core/config/config.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/system_alert.h"
+#include "global/core/lifecycle/lifecycle.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/phone_opt_outs.h"
+#include "global/core/sites/streams.h"
 #include "global/core/standby/handback.h"
 
 #include <stdlib.h>
 
-struct system_alert *system_alert_new(struct labels labels, struct str summary)
-{
-    struct system_alert *s = xcalloc(1, sizeof(*s));
-
-    s->arena = arena_new(512);
-    s->labels = labels_copy(s->arena, labels);
-    s->summary = arena_str(s->arena, summary);
-    return s;
-}
-
-void system_alert_free(struct system_alert *s)
-{
-    if (s == NULL)
-        return;
-    arena_free(s->arena);
-    free(s);
-}
-
-bool system_alert_local(const struct system_alert *s)
-{
-    return labels_get(s->labels, STR("node")).n > 0;
-}
-
-const struct team *system_alert_team(const struct global_config *c, struct labels labels)
-{
-    bool nobody = str_eq(labels_get(labels, STR("alertname")), STR(NOBODY_ALERTNAME));
-    const struct team *t =
-        nobody ? global_config_find_team(c, labels_get(labels, STR("team"))) : NULL;
-
-    return t != NULL ? t : team_owner(c, labels);
-}
+#define OPT_OUT_ALERTNAME "TocsinContactUnreachable"
 
 /* ---- sites ---- */
 
@@ -53,7 +30,7 @@ void incident_on_site(struct global *g, struct site *site, bool silent, struct o
     struct system_alert alert = {
         .labels = {v, ARRAY_SIZE(v)},
         .summary = arena_fmt(a, "no edge of site %s has been heard by %s%s" STR_FMT, site->name,
-                             g->node, open.n > 0 ? "; open there: " : "", STR_ARG(open)),
+                             node_name(g), open.n > 0 ? "; open there: " : "", STR_ARG(open)),
         .over = !silent};
     struct incident *i = incident_system(
         g, arena_fmt(a, "TocsinSiteSilent\xff%s", site->name), &alert, STR("site-silent"),
@@ -62,6 +39,14 @@ void incident_on_site(struct global *g, struct site *site, bool silent, struct o
 
     if (silent && i != NULL && !i->resolved)
         (void)incident_add_site(i, str_from(site->name));
+}
+
+void system_incidents_start(struct global *g, struct out *out)
+{
+    for (struct site *s = site_first(g); s != NULL; s = site_next(s)) {
+        if (s->silent) /* nothing new where the incident is known */
+            incident_on_site(g, s, true, out);
+    }
 }
 
 /* ---- global nodes ---- */
@@ -83,7 +68,7 @@ void incident_on_silent_node(struct global *g, struct str node, bool silent, str
                         {STR_INIT("severity"), STR_INIT("warning")}};
     struct system_alert alert = {
         .labels = {v, ARRAY_SIZE(v)},
-        .summary = arena_fmt(a, "neither %s nor any edge hears global node " STR_FMT, g->node,
+        .summary = arena_fmt(a, "neither %s nor any edge hears global node " STR_FMT, node_name(g),
                              STR_ARG(node)),
         .over = !silent};
 
@@ -180,23 +165,46 @@ void incident_on_nobody(struct global *g, struct str team, const char *day, stru
         "somebody is on call then, or the hour has passed", out);
 }
 
+/* ---- phones ---- */
+
+void incident_on_opt_out(struct global *g, const struct opt_out *o, bool active, struct out *out)
+{
+    struct arena *a = out_arena(out);
+    struct label v[] = {{STR_INIT("alertname"), STR_INIT(OPT_OUT_ALERTNAME)},
+                        {STR_INIT("name"), str_from(o->name)},
+                        {STR_INIT("severity"), STR_INIT("warning")}};
+    struct system_alert alert = {
+        .labels = {v, ARRAY_SIZE(v)},
+        .summary = arena_fmt(a,
+                             "%s replied STOP, so Twilio sends no text messages to that phone, "
+                             "including pages. Reply START from the phone to receive them again.",
+                             o->name),
+        .over = !active};
+
+    (void)incident_system(g, arena_fmt(a, OPT_OUT_ALERTNAME "\xff%s\xff%u", o->name, o->checksum),
+                          &alert, STR("contact-unreachable"),
+                          arena_fmt(a, OPT_OUT_ALERTNAME " %s", o->name),
+                          "the phone receives text messages again, or its number was removed", out);
+}
+
 /* ---- room ---- */
 
 void incident_on_full(struct global *g, const char *what, bool full, struct out *out)
 {
     struct arena *a = out_arena(out);
     struct label v[] = {{STR_INIT("alertname"), STR_INIT("TocsinTableFull")},
-                        {STR_INIT("node"), str_from(g->node)},
+                        {STR_INIT("node"), str_from(node_name(g))},
                         {STR_INIT("severity"), STR_INIT("critical")},
                         {STR_INIT("what"), str_from(what)}};
     struct system_alert alert = {
         .labels = {v, ARRAY_SIZE(v)},
         .summary = arena_fmt(a, "global node %s has no room for more %s: edges wait with theirs",
-                             g->node, what),
+                             node_name(g), what),
         .over = !full};
 
-    (void)incident_system(g, arena_fmt(a, "TocsinTableFull\xff%s\xff%s", g->node, what), &alert,
-                          STR("table-full"), arena_fmt(a, "TocsinTableFull %s %s", g->node, what),
+    (void)incident_system(g, arena_fmt(a, "TocsinTableFull\xff%s\xff%s", node_name(g), what),
+                          &alert, STR("table-full"),
+                          arena_fmt(a, "TocsinTableFull %s %s", node_name(g), what),
                           "nobody was refused for a while", out);
 }
 
@@ -228,12 +236,12 @@ static struct str certificate_summary(const struct global *g, const char *what, 
                                       struct arena *a)
 {
     struct str at =
-        left_ms == TIME_NEVER ? STR_EMPTY : time_rfc3339_ms(a, g->now.wall_ms + left_ms);
+        left_ms == TIME_NEVER ? STR_EMPTY : time_rfc3339_ms(a, node_now(g).wall_ms + left_ms);
 
     return arena_fmt(a,
                      "the %s of global node %s (--federation.%s-file) %s at " STR_FMT " " STR_FMT
                      " UTC: %s edges cannot connect",
-                     what, g->node, strcmp(what, "certificate") == 0 ? "cert" : what,
+                     what, node_name(g), strcmp(what, "certificate") == 0 ? "cert" : what,
                      left_ms <= 0 ? "has ended" : "ends", STR_ARG(str_sub(at, 0, 10)),
                      STR_ARG(str_sub(at, 11, 16)),
                      strcmp(what, "crl") == 0 ? "a week later" : "from then on");
@@ -244,7 +252,7 @@ static void on_band(struct global *g, const char *what, const struct band *band,
 {
     struct arena *a = out_arena(out);
     struct label v[] = {{STR_INIT("alertname"), STR_INIT("TocsinCertificateExpiring")},
-                        {STR_INIT("node"), str_from(g->node)},
+                        {STR_INIT("node"), str_from(node_name(g))},
                         {STR_INIT("severity"), band->severity},
                         {STR_INIT("what"), str_from(what)},
                         {STR_INIT("within"), band->within}};
@@ -254,9 +262,9 @@ static void on_band(struct global *g, const char *what, const struct band *band,
                                  .over = now != band};
 
     (void)incident_system(
-        g, arena_fmt(a, "TocsinCertificateExpiring\xff%s\xff%s%s", g->node, what, band->key),
+        g, arena_fmt(a, "TocsinCertificateExpiring\xff%s\xff%s%s", node_name(g), what, band->key),
         &alert, STR("certificate-expiring"),
-        arena_fmt(a, "TocsinCertificateExpiring %s %s " STR_FMT, g->node, what,
+        arena_fmt(a, "TocsinCertificateExpiring %s %s " STR_FMT, node_name(g), what,
                   STR_ARG(band->within)),
         now == NULL ? "renewed" : "told anew, as it ends within another time", out);
 }
@@ -264,7 +272,7 @@ static void on_band(struct global *g, const char *what, const struct band *band,
 static void on_certificate(struct global *g, const char *what, int64_t ends_wall_ms,
                            struct out *out)
 {
-    int64_t left_ms = ends_wall_ms == TIME_NEVER ? TIME_NEVER : ends_wall_ms - g->now.wall_ms;
+    int64_t left_ms = ends_wall_ms == TIME_NEVER ? TIME_NEVER : ends_wall_ms - node_now(g).wall_ms;
 
     for (size_t n = 0; n < ARRAY_SIZE(bands); n++)
         on_band(g, what, &bands[n], left_ms, out);
@@ -274,25 +282,25 @@ static void on_web_config(struct global *g, struct out *out)
 {
     struct arena *a = out_arena(out);
     struct label v[] = {{STR_INIT("alertname"), STR_INIT("TocsinWebConfigRejected")},
-                        {STR_INIT("node"), str_from(g->node)},
+                        {STR_INIT("node"), str_from(node_name(g))},
                         {STR_INIT("severity"), STR_INIT("warning")}};
     struct system_alert alert = {
         .labels = {v, ARRAY_SIZE(v)},
         .summary = STR("The new --web.config.file has no logins, so the previous file and its "
                        "users stay active. Keep at least one user, or restart the node to apply "
                        "the change."),
-        .over = !g->health.authentication_removed};
+        .over = !node_context(g)->health.authentication_removed};
 
-    (void)incident_system(g, arena_fmt(a, "TocsinWebConfigRejected\xff%s", g->node), &alert,
+    (void)incident_system(g, arena_fmt(a, "TocsinWebConfigRejected\xff%s", node_name(g)), &alert,
                           STR("web-config-rejected"),
-                          arena_fmt(a, "TocsinWebConfigRejected %s", g->node),
+                          arena_fmt(a, "TocsinWebConfigRejected %s", node_name(g)),
                           "the file was reloaded", out);
 }
 
 void incident_on_health(struct global *g, struct out *out)
 {
     on_web_config(g, out);
-    on_certificate(g, "certificate", g->health.cert_ends_wall_ms, out);
-    on_certificate(g, "ca", g->health.ca_ends_wall_ms, out);
-    on_certificate(g, "crl", g->health.crl_ends_wall_ms, out);
+    on_certificate(g, "certificate", node_context(g)->health.cert_ends_wall_ms, out);
+    on_certificate(g, "ca", node_context(g)->health.ca_ends_wall_ms, out);
+    on_certificate(g, "crl", node_context(g)->health.crl_ends_wall_ms, out);
 }

@@ -1,10 +1,18 @@
 #include "global/core/incident/ack_coverage.h"
 
 #include "common/base/vec.h"
+#include "global/core/config/config.h"
+#include "global/core/config/people.h"
 #include "global/core/config/policy_reach.h"
+#include "global/core/config/schedule.h"
 #include "global/core/config/time_zones.h"
+#include "global/core/incident/acks.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"
 #include "global/core/oncall/overrides.h"
+#include "global/core/sites/members.h"
+#include "global/core/sites/stream_cursors.h"
 
 /* ---- what is covered ---- */
 
@@ -39,7 +47,7 @@ static void count(struct global *g, struct incident *i, struct member *m)
     if (i->new_alerts.n == 0)
         i->new_alerts.since_mono_ms = 0;
     else if (i->new_alerts.since_mono_ms == 0)
-        i->new_alerts.since_mono_ms = g->now.mono_ms;
+        i->new_alerts.since_mono_ms = node_now(g).mono_ms;
 }
 
 /* What one edge of a site has told, and an ack covers, is the same alert at the others. */
@@ -183,8 +191,8 @@ int64_t new_alerts_due_mono(const struct global *g, const struct incident *i)
 void new_alerts_begin(struct global *g, struct incident *i)
 {
     i->new_alerts.rounds++;
-    i->new_alerts.wall_ms = g->now.wall_ms;
-    i->new_alerts.mono_ms = g->now.mono_ms;
+    i->new_alerts.wall_ms = node_now(g).wall_ms;
+    i->new_alerts.mono_ms = node_now(g).mono_ms;
 }
 
 void new_alerts_merge(const struct global *g, struct incident *i, uint64_t rounds, int64_t wall_ms)
@@ -193,8 +201,8 @@ void new_alerts_merge(const struct global *g, struct incident *i, uint64_t round
         return;
     i->new_alerts.rounds = (unsigned)rounds;
     i->new_alerts.wall_ms = wall_ms;
-    i->new_alerts.mono_ms =
-        g->now.mono_ms - clamp_i64(g->now.wall_ms - wall_ms, 0, apart_ms(i->new_alerts.rounds));
+    i->new_alerts.mono_ms = node_now(g).mono_ms - clamp_i64(node_now(g).wall_ms - wall_ms, 0,
+                                                            apart_ms(i->new_alerts.rounds));
 }
 
 /* Every node has to find the same one. One that was taken back counts when no other is left: its
@@ -216,14 +224,14 @@ const struct person *new_alerts_last_acker(const struct global *g, const struct 
 {
     const struct ack *last = last_ack(i);
 
-    return last != NULL ? global_config_find_user(g->config, str_from(last->user)) : NULL;
+    return last != NULL ? global_config_find_user(node_config(g), str_from(last->user)) : NULL;
 }
 
 /* On call at that time, by any of the schedules. */
 static bool was_on_call(const struct global *g, const struct reach *by, const struct person *p,
                         int64_t wall_ms, struct arena *a)
 {
-    struct interval_zones zones = zones_of_templates(&g->zones);
+    struct interval_zones zones = zones_of_templates(&node_context(g)->zones);
 
     VEC_EACH (&by->schedules, const struct schedule *, s) {
         if (schedule_at(*s, overrides_of(g, *s, a), wall_ms, zones).person == p)
@@ -243,9 +251,9 @@ const struct person *new_alerts_acker(const struct global *g, const struct incid
         return NULL;
     a = arena_new(0);
     reach_add_policy(&by, i->team);
-    reach_add_policy(&by, g->config->root); /* which follows it */
+    reach_add_policy(&by, node_config(g)->root); /* which follows it */
     relieved = was_on_call(g, &by, p, last_ack(i)->at_wall_ms, a) &&
-               !was_on_call(g, &by, p, g->now.wall_ms, a);
+               !was_on_call(g, &by, p, node_now(g).wall_ms, a);
     reach_clear(&by);
     arena_free(a);
     return relieved ? NULL : p;

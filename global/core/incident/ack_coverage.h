@@ -9,11 +9,18 @@
  */
 #pragma once
 
-#include "global/core/incident/incident.h"
+#include "common/base/base.h"
 
 #define NEW_ALERTS_GATHER_MS (30 * MS_PER_S)
 #define NEW_ALERTS_APART_MS (5 * MS_PER_MIN) /* doubles with each lap */
 #define NEW_ALERTS_APART_MS_MAX (60 * MS_PER_MIN)
+
+struct ack;
+struct global;
+struct incident;
+struct member;
+struct person;
+struct stream;
 
 /* m has come to i. */
 void new_alerts_join(struct global *g, struct incident *i, struct member *m);
@@ -48,3 +55,8 @@ const struct person *new_alerts_acker(const struct global *g, const struct incid
 const struct person *new_alerts_last_acker(const struct global *g, const struct incident *i);
 /* Alerts, each once, that fire and that no ack covers. */
 size_t new_alerts_count(const struct global *g, const struct incident *i);
+
+/* m's stream is forgotten next. What people know of m they know of that episode of `heir`, which
+ * goes on with the same alert. */
+void incident_on_heir(struct global *g, struct member *m, const struct stream *heir, uint64_t epoch,
+                      uint64_t episode);

@@ -1,6 +1,12 @@
 #include "global/core/incident/ack_reopen.h"
 
 #include "common/base/vec.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/refire.h"
+#include "global/core/node/node.h"
+#include "global/core/sites/members.h"
+#include "global/core/sites/stream_cursors.h"
 
 /* It was given when the alert fired as it does now. */
 static bool is_since(const struct ack *a, const struct member *m)
@@ -53,6 +59,6 @@ void ack_again_review(struct global *g, struct incident *i)
     }
     if (!news)
         return;
-    i->reopened_mono_ms = g->now.mono_ms;
+    i->reopened_mono_ms = node_now(g).mono_ms;
     incident_changed(g, i);
 }

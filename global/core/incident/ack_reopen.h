@@ -4,7 +4,11 @@
  * another one does, and the ack of an edge may come with a beginning that it is for. */
 #pragma once
 
-#include "global/core/incident/incident.h"
+#include "common/base/base.h"
+
+struct global;
+struct incident;
+struct member;
 
 /* The incident was over, and m has it go on. */
 void ack_again_reopened(struct incident *i, const struct member *m);

@@ -3,7 +3,34 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/metrics/metrics.h"
+#include "global/core/config/config.h"
 #include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/timeline.h"
+#include "global/core/node/node.h"
+#include "global/core/replication/mirrors.h"
+
+#include <stdio.h>
+
+struct actions {
+    uint64_t last_number;
+    uint64_t counts[DEED_KINDS];
+};
+
+struct actions *actions_new(void)
+{
+    return xcalloc(1, sizeof(struct actions));
+}
+
+void actions_free(struct global *g)
+{
+    free(node_actions(g));
+}
+
+uint64_t actions_next_number(struct global *g)
+{
+    return ++node_actions(g)->last_number;
+}
 
 static const struct json_field fields[] = {
     JSON_FIELD(struct deed, "id", id),
@@ -119,7 +146,7 @@ struct new_entry deed_entry(const struct deed *d, struct arena *a)
 static const struct deed *find_same(const struct global *g, const struct incident *i,
                                     const struct deed *d)
 {
-    int64_t since_mono_ms = g->now.mono_ms - kinds[kind_of(d)].repeats_ms;
+    int64_t since_mono_ms = node_now(g).mono_ms - kinds[kind_of(d)].repeats_ms;
 
     VEC_EACH (&i->deeds, const struct deed, other) {
         if (strcmp(other->what, d->what) == 0 && strcmp(other->by, d->by) == 0 &&
@@ -141,16 +168,16 @@ bool deed_do(struct global *g, struct incident *i, struct deed *d, struct out *o
         *d = *same;
         return false;
     }
-    text = arena_fmt(out_arena(out), "%s\n%s\n%s\n%lu\ndeed", i->id, g->node, g->boot,
-                     ++g->incidents->ack_count);
+    text = arena_fmt(out_arena(out), "%s\n%s\n%s\n%lu\ndeed", i->id, node_name(g),
+                     node_context(g)->boot, actions_next_number(g));
     sha256_hex(text.p, text.n, hex);
     memcpy(d->id, hex, sizeof(d->id) - 1);
-    d->at_wall_ms = g->now.wall_ms;
+    d->at_wall_ms = node_now(g).wall_ms;
     if (i->deeds.n > 0) /* whatever the clocks were */
         d->at_wall_ms = max_i64(d->at_wall_ms, i->deeds.v[i->deeds.n - 1].at_wall_ms + 1);
-    d->heard_mono_ms = g->now.mono_ms;
+    d->heard_mono_ms = node_now(g).mono_ms;
     (void)insert(i, d);
-    g->incidents->counts.deeds[kind_of(d)]++;
+    node_actions(g)->counts[kind_of(d)]++;
     said = deed_entry(d, out_arena(out));
     timeline_add(g, i, &said, max_i64(d->at_wall_ms, i->timeline.order_ms + 1), out);
     OUT_LOG(out, LOG_INFO, "incident", "somebody has acted", KV("incident", incident_id(i)),
@@ -239,12 +266,12 @@ static bool merge(struct global *g, struct incident *i, struct json_object *list
         if (!json_object_is_type(it.o, json_type_object) ||
             JSON_GET_FIELDS(it.o, fields, &d, NULL) < 0 || strlen(d.id) != sizeof(d.id) - 1 ||
             d.what[0] == '\0') {
-            g->incidents->counts.refused++;
+            mirrors_note_bad_body(g);
             continue;
         }
-        d.heard_mono_ms = g->now.mono_ms;
+        d.heard_mono_ms = node_now(g).mono_ms;
         if (shown) /* by the process before */
-            d.heard_mono_ms -= max_i64(0, g->now.wall_ms - d.at_wall_ms);
+            d.heard_mono_ms -= max_i64(0, node_now(g).wall_ms - d.at_wall_ms);
         if (!insert(i, &d)) {
             news |= note_paged(i, &d);
             continue;
@@ -286,28 +313,28 @@ void deeds_take(struct global *g, struct str origin, struct str name, struct str
 {
     struct incident *i = incident_get(g, str_sub(name, strlen(DEEDS_KEY), name.n));
     struct mirror *m = mirror_find(g, origin, name);
-    bool ours = str_eq_c(origin, g->node);
+    bool ours = str_eq_c(origin, node_name(g));
     int64_t over = over_wall_ms(body);
 
     if (m != NULL && !m->own)
         m->over_wall_ms = over;
     if (i != NULL)
         take(g, i, body, false);
-    if (i != NULL && ours && g->started)
+    if (i != NULL && ours && node_context(g)->started)
         incident_changed(g, i);
-    else if (i == NULL && ours && m == NULL && over == 0 && g->started)
+    else if (i == NULL && ours && m == NULL && over == 0 && node_context(g)->started)
         mirror_touch(g, name, NULL, 0, body, out);
 }
 
 void deeds_join(struct global *g, struct incident *i, struct out *out)
 {
     struct str name = name_of(i, out_arena(out));
-    const struct mirror *m = mirror_find(g, str_from(g->node), name);
+    const struct mirror *m = mirror_find(g, str_from(node_name(g)), name);
 
     if (m != NULL)
         take(g, i, m->body, false);
-    for (size_t n = 0; n < g->config->nodes_n; n++) {
-        m = mirror_find(g, g->config->nodes[n].name, name);
+    for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
+        m = mirror_find(g, node_config(g)->nodes[n].name, name);
         if (m != NULL && !m->own)
             take(g, i, m->body, false);
     }
@@ -317,7 +344,7 @@ void deeds_start(struct global *g)
 {
     struct mirror *m;
 
-    TAILQ_FOREACH (m, &g->mirrors.own, link) {
+    for (m = mirror_own_first(g); m != NULL; m = TAILQ_NEXT(m, link)) {
         struct incident *i =
             str_starts(m->incident, STR(DEEDS_KEY))
                 ? incident_get(g, str_sub(m->incident, strlen(DEEDS_KEY), m->incident.n))
@@ -338,16 +365,27 @@ void deeds_purge(struct global *g, struct out *out)
 {
     struct mirror *m, *next;
 
-    TAILQ_FOREACH_SAFE (m, &g->mirrors.own, link, next) {
+    for (m = mirror_own_first(g); m != NULL; m = next) {
+        next = TAILQ_NEXT(m, link);
         if (!str_starts(m->incident, STR(DEEDS_KEY)))
             continue;
         if (incident_get(g, str_sub(m->incident, strlen(DEEDS_KEY), m->incident.n)) != NULL)
             m->over_wall_ms = 0;
         else if (m->over_wall_ms == 0)
-            m->over_wall_ms = g->now.wall_ms;
-        else if (g->now.wall_ms - m->over_wall_ms > g->config->retention_ms)
+            m->over_wall_ms = node_now(g).wall_ms;
+        else if (node_now(g).wall_ms - m->over_wall_ms > node_config(g)->retention_ms)
             mirror_drop(g, m, out);
     }
+}
+
+bool deed_is_kept(const struct global *g, const struct incident *i, struct str id)
+{
+    char name[sizeof(DEEDS_KEY) + INCIDENT_ID_N];
+    const struct mirror *m;
+
+    (void)snprintf(name, sizeof(name), DEEDS_KEY "%s", i->id);
+    m = mirror_find(g, str_from(node_name(g)), str_from(name));
+    return deed_find(i, id) != NULL && m != NULL && !m->pending;
 }
 
 void deeds_metrics(const struct global *g, struct metrics *m)
@@ -357,5 +395,5 @@ void deeds_metrics(const struct global *g, struct metrics *m)
     for (enum deed_kind k = 0; k < DEED_KINDS; k++)
         metrics_u64(m, "tocsin_global_acts_total",
                     &(struct metric_label){"what", str_from(deed_word(k))}, 1,
-                    g->incidents->counts.deeds[k]);
+                    node_actions(g)->counts[k]);
 }

@@ -18,7 +18,7 @@
 #define DEED_TEXT_MAX 1000 /* as at an edge */
 #define DEED_ACK_N 16      /* of an ack's id */
 
-struct engine_request;
+struct actions;
 struct global;
 struct incident;
 struct metrics;
@@ -52,6 +52,12 @@ struct deeds { /* oldest first */
     size_t n, cap;
 };
 
+struct actions *actions_new(void);
+void actions_free(struct global *g);
+/* Returns a number that is unique in this process, for the ID of an action or an
+ * acknowledgement. */
+uint64_t actions_next_number(struct global *g);
+
 const char *deed_word(enum deed_kind kind);
 const struct deed *deed_find(const struct incident *i, struct str id); /* NULL */
 
@@ -80,30 +86,7 @@ void deeds_forget(struct global *g, const struct incident *i, struct out *out);
 /* Own registers of incidents that have not come back for `retention`. */
 void deeds_purge(struct global *g, struct out *out);
 
-/* ---- deeds_api.c ---- */
-
-/* Requests whose deed is on its way to the disk and to the node that pages. */
-struct waiting_deeds {
-    struct waiting_deed *v;
-    size_t n, cap;
-};
-
-void deed_post_note(struct global *g, const struct engine_request *r, struct incident *i,
-                    struct out *out);
-void deed_post_escalate(struct global *g, const struct engine_request *r, struct incident *i,
-                        struct out *out);
-void deed_post_reassign(struct global *g, const struct engine_request *r, struct incident *i,
-                        struct out *out);
-void deed_post_responder(struct global *g, const struct engine_request *r, struct incident *i,
-                         struct out *out);
-
-/* Answers what can be answered; the next wake-up, mono. */
-int64_t waiting_deeds_step(struct global *g, struct out *out);
-void waiting_deeds_gone(struct global *g, uint64_t request_id);
-void waiting_deeds_clear(struct global *g);
 /* The deed is on this node's disk, and told: what another one asks. */
 bool deed_is_kept(const struct global *g, const struct incident *i, struct str id);
-/* Another node answers that. */
-void deed_on_kept(struct global *g, struct str incident, struct str id);
 
 void deeds_metrics(const struct global *g, struct metrics *m);

@@ -1,6 +1,8 @@
 #include "global/core/incident/firing_index.h"
 
 #include "common/base/vec.h"
+#include "global/core/incident/incident.h"
+#include "global/core/sites/members.h"
 
 /* Of the site among `firsts`, or where it would go. */
 static size_t place_of(const struct incident *i, const struct site *site)

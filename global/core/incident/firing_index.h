@@ -2,7 +2,11 @@
  * most questions need one of each site, or those of one. */
 #pragma once
 
-#include "global/core/incident/incident.h"
+#include "common/base/base.h"
+
+struct incident;
+struct member;
+struct site;
 
 void holding_set(struct incident *i, struct member *m, bool held);
 

@@ -4,6 +4,8 @@
 #include "common/base/vec.h"
 #include "common/core/model/standby_id.h"
 #include "global/core/incident/incident.h"
+#include "global/core/sites/members.h"
+#include "global/core/sites/stream_cursors.h"
 
 static uint64_t name_of(const struct member *m)
 {

@@ -4,6 +4,9 @@
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/timeline_mirror.h"
+#include "global/core/node/node.h"
 #include "global/core/node/rows.h"
 #include "global/core/replication/mirrors.h"
 
@@ -94,7 +97,7 @@ static void put_row(const struct global *g, const struct incident *i,
         json_put_str(&w, "id", said.id);
     if (said.as.n > 0)
         json_put_str(&w, "incident", said.as);
-    json_put_str(&w, "node", said.node.n > 0 ? said.node : str_from(g->node));
+    json_put_str(&w, "node", said.node.n > 0 ? said.node : str_from(node_name(g)));
     if (said.key.n > 0)
         json_put_str(&w, "key", said.key);
     if (e->order_ms != e->at_wall_ms)
@@ -133,7 +136,7 @@ static bool restore(const struct global *g, struct incident *i, const struct jso
         return false;
     if (e.order_ms == 0)
         e.order_ms = e.at_wall_ms;
-    if (str_eq_c(said.node, g->node))
+    if (str_eq_c(said.node, node_name(g)))
         said.node = STR_EMPTY;
     e.texts = pack(&said);
     (void)insert(&i->timeline, &e);
@@ -202,7 +205,7 @@ void timeline_add(struct global *g, struct incident *i, const struct new_entry *
     struct timeline *t = &i->timeline;
     struct timeline_entry e = {.n = t->next++, .order_ms = order_ms, .texts = pack(entry)};
 
-    e.at_wall_ms = entry->at_wall_ms != 0 ? entry->at_wall_ms : g->now.wall_ms;
+    e.at_wall_ms = entry->at_wall_ms != 0 ? entry->at_wall_ms : node_now(g).wall_ms;
     if (t->n >= TIMELINE_MAX)
         timeline_make_room(i, out);
     put_row(g, i, insert(t, &e), out);
@@ -214,8 +217,8 @@ void incident_add_entry_of(struct global *g, struct incident *i, struct out *out
                            const struct new_entry *entry)
 {
     timeline_add(g, i, entry,
-                 entry->at_wall_ms != 0 ? min_i64(entry->at_wall_ms, g->now.wall_ms)
-                                        : max_i64(g->now.wall_ms, i->timeline.order_ms + 1),
+                 entry->at_wall_ms != 0 ? min_i64(entry->at_wall_ms, node_now(g).wall_ms)
+                                        : max_i64(node_now(g).wall_ms, i->timeline.order_ms + 1),
                  out);
 }
 

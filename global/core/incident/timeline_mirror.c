@@ -1,12 +1,16 @@
 /* What this node has written down of an incident, on its way to the others: the newest entries in
  * the incident's mirror, which leaves then anyway, and all of a long timeline in a mirror of its
  * own, now and then (docs/formats/federation.md). */
-#include "global/core/incident/timeline.h"
+#include "global/core/incident/timeline_mirror.h"
 
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
+#include "global/core/config/config.h"
 #include "global/core/incident/incident.h"
-#include "global/core/lifecycle/recovery_buffer.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/recovery_buffer.h"
+#include "global/core/incident/timeline.h"
+#include "global/core/node/node.h"
 #include "global/core/replication/mirrors.h"
 
 #include <assert.h>
@@ -201,7 +205,7 @@ void timeline_take(struct global *g, struct str origin, struct str name, struct 
 {
     struct incident *i = incident_get(g, str_sub(name, strlen(TIMELINE_KEY), name.n));
     struct mirror *m = mirror_find(g, origin, name);
-    bool ours = str_eq_c(origin, g->node);
+    bool ours = str_eq_c(origin, node_name(g));
     const struct json_view *o = NULL;
     struct str state = STR_EMPTY;
     struct arena *a CLEARED_ARENA = arena_new(0);
@@ -278,11 +282,11 @@ void timeline_gather(const struct global *g, const struct incident *i, struct ar
         *VEC_PUSH(ret) =
             (struct told_entry){.said = said,
                                 .order_ms = e->order_ms,
-                                .node = said.node.n > 0 ? said.node : str_from(g->node)};
+                                .node = said.node.n > 0 ? said.node : str_from(node_name(g))};
     }
     ret->left_out = t->next > t->n ? t->next - t->n : 0;
-    for (size_t n = 0; n < g->config->nodes_n; n++) {
-        if (!str_eq_c(g->config->nodes[n].name, g->node))
-            gather_node(g, i, g->config->nodes[n].name, a, ret);
+    for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
+        if (!str_eq_c(node_config(g)->nodes[n].name, node_name(g)))
+            gather_node(g, i, node_config(g)->nodes[n].name, a, ret);
     }
 }

@@ -2,13 +2,19 @@
 
 #include "common/base/vec.h"
 #include "common/core/model/reopen.h"
+#include "global/core/config/config.h"
+#include "global/core/incident/grouping.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/refire.h"
+#include "global/core/node/node.h"
+#include "global/core/sites/members.h"
 
 /* It closed at that time: does it go on when its alert fires now? */
 static bool reopens(const struct global *g, int64_t resolved_wall_ms, bool forced)
 {
-    int64_t age = g->now.wall_ms - resolved_wall_ms;
+    int64_t age = node_now(g).wall_ms - resolved_wall_ms;
 
-    return !forced && age >= 0 && age < g->config->reopen_window_ms;
+    return !forced && age >= 0 && age < node_config(g)->reopen_window_ms;
 }
 
 /* Past every closed one that we or another node know of, unless that closed a moment ago and would
@@ -42,7 +48,7 @@ bool generation_is_unused(const struct global *g, const struct incident *i)
 {
     const struct dedup *d = dedup_find(g, str_from(i->dedup_key));
 
-    return g->config->nodes_n > 1 && i->system == NULL && i->at.step < 0 && i->at.lap == 0 &&
+    return node_config(g)->nodes_n > 1 && i->system == NULL && i->at.step < 0 && i->at.lap == 0 &&
            i->acks.n == 0 && i->owner.n == 0 && i->deeds.n == 0 && i->paged.n == 0 && !i->forced &&
            i->known_as.n == 0 && /* a site's edges have told nobody, either */
            !i->recovered && d != NULL && d->last == i && d->mirror_generation < i->generation;
@@ -54,16 +60,15 @@ void generation_use_again(struct global *g, struct incident *i)
         free(*site);
     i->sites.n = 0;
     i->ended_site = NULL;
-    i->opened_wall_ms = g->now.wall_ms;
-    TAILQ_REMOVE(&g->incidents->list, i, list_link); /* which is by age */
-    TAILQ_INSERT_TAIL(&g->incidents->list, i, list_link);
+    i->opened_wall_ms = node_now(g).wall_ms;
+    incident_move_last(g, i);
 }
 
 void generation_note_pause(const struct global *g, struct incident *last, const struct member *m)
 {
     if (incident_is_told(last, m))
-        last->resolved_mono_ms = g->now.mono_ms;
+        last->resolved_mono_ms = node_now(g).mono_ms;
     else
         last->resolved_mono_ms =
-            min_i64(last->resolved_mono_ms, g->now.mono_ms - incident_pause_ms(g, last, m));
+            min_i64(last->resolved_mono_ms, node_now(g).mono_ms - incident_pause_ms(g, last, m));
 }

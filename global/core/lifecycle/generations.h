@@ -5,7 +5,13 @@
  * other. */
 #pragma once
 
-#include "global/core/incident/incident.h"
+#include "common/base/base.h"
+
+struct arena;
+struct dedup;
+struct global;
+struct incident;
+struct member;
 
 /* Of a new incident. */
 uint64_t generation_next(const struct global *g, const struct dedup *d);
@@ -16,3 +22,10 @@ void generation_use_again(struct global *g, struct incident *i);
 /* The last incident of the key is over here, and m fires: since when was it, in that alert's eyes?
  * What the others have told of this very firing goes on. */
 void generation_note_pause(const struct global *g, struct incident *last, const struct member *m);
+
+/* m fires by the word of an edge that has an old backup, and is in no list. Has its incident ended
+ * since, by what any node has told? */
+bool incident_ended_since(const struct global *g, const struct member *m, struct arena *a);
+/* Returns whether another node has seen this alert resolve while this node did not hear its site.
+ */
+bool incident_resolved_elsewhere(const struct global *g, const struct member *m, struct arena *a);

@@ -3,8 +3,16 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/model/labels_json.h"
+#include "global/core/config/config.h"
+#include "global/core/incident/acks.h"
+#include "global/core/incident/forced_alerts.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/system_alert.h"
+#include "global/core/incident/timeline_mirror.h"
+#include "global/core/paging/deliveries.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/targets.h"
+#include "global/core/sites/stream_cursors.h"
 
 /* Runs of fields that both have, in their order. */
 #define FIELD(name, member, ...) JSON_FIELD(struct incident, name, member, __VA_ARGS__)

@@ -4,7 +4,8 @@
 
 #include "common/base/json/json.h"
 #include "common/base/json/json_view.h"
-#include "global/core/incident/incident.h"
+
+struct incident;
 
 /* What a body leaves out to stay within its bound, step by step: the timeline then goes
  * by itself; the sites are for people; those

@@ -1,13 +1,28 @@
 /* An incident's position as it travels to the other nodes, and what they tell of it
  * (docs/formats/federation.md). */
-#include "global/core/incident/incident.h"
+#include "global/core/lifecycle/incident_mirror.h"
 
 #include "common/base/vec.h"
+#include "global/core/config/config.h"
 #include "global/core/incident/ack_coverage.h"
+#include "global/core/incident/acks.h"
+#include "global/core/incident/actions.h"
+#include "global/core/incident/forced_alerts.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/recovery_buffer.h"
+#include "global/core/incident/system_alert.h"
+#include "global/core/incident/timeline_mirror.h"
+#include "global/core/lifecycle/force_resolve.h"
 #include "global/core/lifecycle/incident_json.h"
+#include "global/core/lifecycle/lifecycle.h"
+#include "global/core/lifecycle/lifecycle_internal.h"
 #include "global/core/lifecycle/reassign.h"
 #include "global/core/lifecycle/recovery.h"
-#include "global/core/lifecycle/recovery_buffer.h"
+#include "global/core/lifecycle/retention.h"
+#include "global/core/node/node.h"
+#include "global/core/oncall/overrides.h"
+#include "global/core/paging/deliveries.h"
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/pages.h"
@@ -15,7 +30,13 @@
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
 #include "global/core/paging/unreachable_sites.h"
-#include "global/core/sites/paging_duty.h"
+#include "global/core/replication/cluster.h"
+#include "global/core/replication/mirrors.h"
+#include "global/core/replication/node_status.h"
+#include "global/core/silences/silences.h"
+#include "global/core/sites/members.h"
+#include "global/core/sites/stream_cursors.h"
+#include "global/core/sites/streams.h"
 
 #include <assert.h>
 
@@ -44,7 +65,7 @@ void incident_send_mirror(struct global *g, struct incident *i, struct out *out)
     size_t n = mirror_sites(g, i, out_arena(out), &sites);
     struct json_writer w;
     struct buf b;
-    const struct mirror *sent = mirror_find(g, str_from(g->node), incident_id(i));
+    const struct mirror *sent = mirror_find(g, str_from(node_name(g)), incident_id(i));
     /* An edge that has received the mirror once must also learn that the incident is resolved. */
     bool to_all =
         i->system != NULL || (sent != NULL && sent->all_sites) || unreachable_needs_relay(g, i);
@@ -67,7 +88,7 @@ void incident_send_mirror(struct global *g, struct incident *i, struct out *out)
         if (fits)
             mirror_touch(g, incident_id(i), sites, to_all ? 0 : n, buf_str(&b), out);
         else
-            g->incidents->counts.mirrors_cut++;
+            node_lifecycle(g)->counts.mirrors_cut++;
         buf_clear(&b);
     }
     assert(fits);
@@ -118,7 +139,7 @@ static bool merge_acks(struct global *g, struct incident *i, const struct incide
         marks_cancel_pending(i);
     if (said->restart.lap > i->restart.lap) {
         i->restart = said->restart;
-        i->restart.mono_ms = g->now.mono_ms;
+        i->restart.mono_ms = node_now(g).mono_ms;
         changed = true;
     }
     return changed;
@@ -283,7 +304,7 @@ static bool is_news(const struct global *g, const struct dedup *d, const struct 
 {
     if (said->generation != d->mirror_generation)
         return said->generation > d->mirror_generation;
-    if (str_eq_c(origin, g->node))
+    if (str_eq_c(origin, node_name(g)))
         return d->mirror_own && said->resolved;
     return said->resolved || d->mirror_open || d->mirror_own || global_peer_alive(g, origin);
 }
@@ -295,7 +316,7 @@ static struct dedup *note_generation(struct global *g, const struct incident *sa
 
     if (is_news(g, d, said, origin)) {
         d->mirror_generation = said->generation;
-        d->mirror_own = str_eq_c(origin, g->node);
+        d->mirror_own = str_eq_c(origin, node_name(g));
         d->mirror_open = !said->resolved;
         d->mirror_forced = said->forced;
         d->mirror_resolved_wall_ms = said->resolved_wall_ms;
@@ -331,7 +352,7 @@ static bool is_left_behind(const struct global *g, const struct incident *i,
                            const struct incident *said, struct str origin)
 {
     return !said->resolved && !global_peer_alive(g, origin) &&
-           g->now.wall_ms - last_deed(said) > g->config->retention_ms &&
+           node_now(g).wall_ms - last_deed(said) > node_config(g)->retention_ms &&
            (i == NULL || !fires_since(i, last_deed(said)));
 }
 
@@ -374,11 +395,12 @@ void incident_on_mirror(struct global *g, struct str origin, struct str incident
         phone_news_take(g, origin, body, out);
         return;
     }
-    g->crashed |= g->fresh && str_eq_c(origin, g->node); /* there was a store before */
+    if (node_context(g)->fresh && str_eq_c(origin, node_name(g))) /* there was a store before */
+        node_note_crash(g);
     said = xcalloc(1, sizeof(*said));
     if (json_view_parse_object(body, a, &o, NULL) < 0 || !incident_read_mirrored(o, said) ||
         !is_of(said, incident)) {
-        g->incidents->counts.refused++;
+        mirrors_note_bad_body(g);
     } else if (!is_left_behind(g, i, said, origin)) {
         struct mirror *m = mirror_find(g, origin, incident);
         struct dedup *d = note_generation(g, said, origin);
@@ -389,9 +411,9 @@ void incident_on_mirror(struct global *g, struct str origin, struct str incident
         if (i == NULL) {
             incident_follow(g, d, out);
             i = recover_ended(g, d, said, out);
-            if (i == NULL && str_eq_c(origin, g->node))
+            if (i == NULL && str_eq_c(origin, node_name(g)))
                 i = incident_get(g, incident); /* it was opened by that */
-            if (i == NULL && str_eq_c(origin, g->node)) {
+            if (i == NULL && str_eq_c(origin, node_name(g))) {
                 recovered_note(g, incident, said, body);
                 former_keep(g, incident, body, last_deed(said));
             }
@@ -404,7 +426,7 @@ void incident_on_mirror(struct global *g, struct str origin, struct str incident
                 members_review_site(g, site_find(g, str_from(i->firsts.v[0].site->name)), out);
             if (i->forced && last != NULL && last->generation < i->generation)
                 incident_take_forced(g, i, last, out);
-            if (str_eq_c(origin, g->node))
+            if (str_eq_c(origin, node_name(g)))
                 timeline_take_back(g, i, o, out);
         }
     }

@@ -3,15 +3,27 @@
 #include "common/base/json/json.h"
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
-#include "global/core/incident/ack_coverage.h"
-#include "global/core/paging/escalate.h"
-#include "global/core/paging/pages.h"
-#include "global/core/paging/responders.h"
-#include "global/core/paging/targets.h"
+#include "common/core/engine/deferred_replies.h"
+#include "global/core/config/config.h"
+#include "global/core/incident/acks.h"
+#include "global/core/incident/actions.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/system_alert.h"
+#include "global/core/lifecycle/ack_propagation.h"
+#include "global/core/lifecycle/force_resolve.h"
+#include "global/core/lifecycle/lifecycle_internal.h"
+#include "global/core/lifecycle/pending_actions.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/ack_revoke.h"
+#include "global/core/paging/paging_node.h"
 #include "global/core/paging/unreachable_sites.h"
+#include "global/core/replication/cluster.h"
+#include "global/core/replication/mirrors.h"
 #include "global/core/sites/paging_duty.h"
 #include "global/core/sites/request_codec.h"
-#include "global/core/standby/ack_propagation.h"
+
+#include <stdio.h>
 
 struct act {
     enum act_kind kind;
@@ -33,6 +45,21 @@ struct waiting_ack {
     int64_t until_mono_ms;
 };
 
+struct acts { /* that are on their way to the disk, oldest first; few, as commits are quick */
+    struct act *v;
+    size_t n, cap;
+};
+
+struct waiting_acks {
+    struct waiting_ack *v;
+    size_t n, cap;
+};
+
+struct pending_writes {
+    struct acts acts;
+    struct waiting_acks waiting_acks;
+};
+
 static void copy(char *to, size_t size, struct str from)
 {
     (void)snprintf(to, size, STR_FMT, STR_ARG(from));
@@ -45,7 +72,7 @@ static void refuse(uint64_t request_id, struct out *out)
 
 bool act_may_begin(struct global *g, const struct engine_request *r, struct out *out)
 {
-    if (!g->failing)
+    if (!node_context(g)->failing)
         return true;
     (void)global_txn(g, out); /* whoever asks again may find that the store works */
     refuse(r->id, out);
@@ -54,7 +81,7 @@ bool act_may_begin(struct global *g, const struct engine_request *r, struct out 
 
 static struct act *add(struct global *g, struct incident *i, enum act_kind kind, struct out *out)
 {
-    struct act *a = VEC_PUSH(&g->acts);
+    struct act *a = VEC_PUSH(&node_pending_writes(g)->acts);
 
     *a = (struct act){.kind = kind, .txn = out_txn(out)};
     i->row_hash = 0; /* there has to be that transaction */
@@ -77,7 +104,7 @@ void act_note(struct global *g, struct incident *i, enum act_kind kind, uint64_t
 
 bool act_is_unstored(const struct global *g, struct str ack)
 {
-    VEC_EACH (&g->acts, struct act, a) {
+    VEC_EACH (&node_pending_writes(g)->acts, struct act, a) {
         if (a->kind == ACT_ACK && str_eq_c(ack, a->ack))
             return true;
     }
@@ -119,10 +146,11 @@ static void answer_stored(const struct global *g, const struct act *a, struct ou
 
 void acts_step(struct global *g, struct out *out)
 {
-    struct acts *t = &g->acts;
+    struct acts *t = &node_pending_writes(g)->acts;
     size_t done = 0;
 
-    for (; done < t->n && t->v[done].txn <= deferred_stored_txn(g->deferred); done++) {
+    for (; done < t->n && t->v[done].txn <= deferred_stored_txn(node_context(g)->deferred);
+         done++) {
         if (t->v[done].request_id != 0)
             answer_stored(g, &t->v[done], out);
     }
@@ -130,7 +158,8 @@ void acts_step(struct global *g, struct out *out)
         t->n -= done;
         memmove(t->v, t->v + done, t->n * sizeof(*t->v));
     }
-    while (g->failing && t->n > 0) { /* the newest first, as they may build on each other */
+    while (node_context(g)->failing &&
+           t->n > 0) { /* the newest first, as they may build on each other */
         struct act a = t->v[--t->n];
 
         take_back(g, &a, out);
@@ -140,234 +169,28 @@ void acts_step(struct global *g, struct out *out)
 void acts_gone(struct global *g, uint64_t request_id)
 {
     waiting_deeds_gone(g, request_id);
-    VEC_EACH (&g->acts, struct act, a) {
+    VEC_EACH (&node_pending_writes(g)->acts, struct act, a) {
         if (a->request_id == request_id)
             a->request_id = 0;
     }
-    for (size_t n = 0; n < g->waiting_acks.n; n++) {
-        if (g->waiting_acks.v[n].request_id == request_id) {
-            VEC_REMOVE(&g->waiting_acks, n);
+    for (size_t n = 0; n < node_pending_writes(g)->waiting_acks.n; n++) {
+        if (node_pending_writes(g)->waiting_acks.v[n].request_id == request_id) {
+            VEC_REMOVE(&node_pending_writes(g)->waiting_acks, n);
             return;
         }
     }
 }
 
-void acts_clear(struct global *g)
+struct pending_writes *pending_writes_new(void)
 {
-    VEC_CLEAR(&g->acts);
-    VEC_CLEAR(&g->waiting_acks);
+    return xcalloc(1, sizeof(struct pending_writes));
 }
 
-/* ---- acks ---- */
-
-struct ack *ack_find(struct incident *i, struct str id)
+void pending_writes_free(struct global *g)
 {
-    VEC_EACH (&i->acks, struct ack, a) {
-        if (str_eq_c(id, a->id))
-            return a;
-    }
-    return NULL;
-}
-
-void ack_clear(struct ack *a)
-{
-    known_clear(&a->known);
-    free(a->comment);
-    free(a->user);
-}
-
-void comment_set(char **to, struct str comment)
-{
-    comment = str_sub(comment, 0, utf8_cut(comment, MIRROR_COMMENT_MAX));
-    free(*to);
-    *to = comment.n > 0 ? xstrndup(comment.p, comment.n) : NULL;
-}
-
-/* A revoked one may go: whoever was notified of it was notified of its end, or will be by another
- * node. */
-static void forget_revoked(struct incident *i)
-{
-    for (size_t n = 0; n < i->acks.n; n++) {
-        if (i->acks.v[n].revoked) {
-            ack_clear(&i->acks.v[n]);
-            VEC_REMOVE(&i->acks, n);
-            return;
-        }
-    }
-}
-
-int ack_cmp(int64_t at_wall_ms, struct str id, const struct ack *b)
-{
-    return at_wall_ms != b->at_wall_ms ? (at_wall_ms < b->at_wall_ms ? -1 : 1)
-                                       : str_cmp(id, str_from(b->id));
-}
-
-/* All hold. The oldest one goes, and the next covers what it did; all nodes keep the same ones.
- * False: the new one is older than those. */
-static bool fold_oldest(struct incident *i, struct str id, int64_t at_wall_ms)
-{
-    size_t oldest = 0, next;
-
-    for (size_t n = 1; n < i->acks.n; n++) {
-        const struct ack *a = &i->acks.v[n];
-
-        if (ack_cmp(a->at_wall_ms, str_from(a->id), &i->acks.v[oldest]) < 0)
-            oldest = n;
-    }
-    if (ack_cmp(at_wall_ms, id, &i->acks.v[oldest]) <= 0)
-        return false;
-    next = oldest > 0 ? 0 : 1;
-    known_add_all(&i->acks.v[next].known, &i->acks.v[oldest].known);
-    i->acks.v[next].bounded &= i->acks.v[oldest].bounded;
-    ack_clear(&i->acks.v[oldest]);
-    VEC_REMOVE(&i->acks, oldest);
-    return true;
-}
-
-struct ack *ack_add(const struct global *g, struct incident *i, struct str id, struct str user,
-                    int64_t at_wall_ms)
-{
-    struct ack *a;
-
-    if (id.n == 0 || id.n >= sizeof(a->id))
-        return NULL;
-    if (i->acks.n >= INCIDENT_ACKS_MAX)
-        forget_revoked(i);
-    if (i->acks.n >= INCIDENT_ACKS_MAX && !fold_oldest(i, id, at_wall_ms))
-        return NULL;
-    user = str_sub(user, 0, ACK_USER_MAX);
-    a = VEC_PUSH(&i->acks);
-    *a = (struct ack){.user = xstrndup(user.p, user.n),
-                      .at_wall_ms = at_wall_ms,
-                      .at_mono_ms = g->now.mono_ms - max_i64(0, g->now.wall_ms - at_wall_ms)};
-    memcpy(a->id, id.p, id.n);
-    return a;
-}
-
-/* What follows from a new ack; cause: the ledger's word for where it came from. */
-static void ack_taken(struct global *g, struct incident *i, const struct ack *a, struct str comment,
-                      const char *cause, struct out *out)
-{
-    struct str id = str_from(a->id), user = str_from(a->user);
-
-    new_alerts_review(g, i);
-    responders_note_answers(g, i);
-    act_note_ack(g, i, id, out);
-    g->incidents->counts.acks++;
-    out_ledger(out, &(struct ledger_row){.verdict = LEDGER_ACK,
-                                         .incident = incident_id(i),
-                                         .generation = i->generation,
-                                         .what = id,
-                                         .target = user,
-                                         .cause = str_from(cause)});
-    incident_add_entry_once(g, i, out, "acknowledged", user, comment, id);
-    incident_log(g, i, out, "acked");
-    pages_drop(g, i, "acked", out);
-    incident_changed(g, i);
-}
-
-void incident_take_foreign_ack(struct global *g, struct incident *i, const struct foreign_ack *f,
-                               struct out *out)
-{
-    struct ack *a = ack_add(g, i, f->id, f->user, f->at_wall_ms);
-
-    if (a == NULL)
-        return;
-    comment_set(&a->comment, f->comment);
-    if (f->late)
-        new_alerts_cover_paged(i, a);
-    else
-        new_alerts_cover(i, a);
-    ack_taken(g, i, a, f->comment, "service", out);
-}
-
-void incident_take_ack(struct global *g, struct incident *i, struct str user, struct str comment,
-                       struct out *out)
-{
-    char hex[2 * SHA256_BYTES + 1];
-    struct str text = arena_fmt(out_arena(out), "%s\n%s\n%s\n%lu", i->id, g->node, g->boot,
-                                ++g->incidents->ack_count);
-    int64_t at_wall_ms = g->now.wall_ms;
-    struct ack *a;
-
-    VEC_EACH (&i->acks, const struct ack, other) { /* the newest, whatever the clock was */
-        if (i->acks.n >= INCIDENT_ACKS_MAX)
-            at_wall_ms = max_i64(at_wall_ms, other->at_wall_ms + (other->at_wall_ms < INT64_MAX));
-    }
-    sha256_hex(text.p, text.n, hex);
-    a = ack_add(g, i, (struct str){hex, 16}, user, at_wall_ms);
-    if (a == NULL)
-        return; /* no clock says what those do that it has */
-    comment_set(&a->comment, comment);
-    new_alerts_cover(i, a);
-    ack_taken(g, i, a, comment, "api", out);
-}
-
-void incident_drop_ack(struct global *g, struct incident *i, struct str id, struct out *out)
-{
-    struct ack *a = ack_find(i, id);
-
-    if (a == NULL || a->revoked)
-        return;
-    responders_forget_answer(g, i, a);
-    a->revoked = true;
-    new_alerts_review(g, i);
-    incident_add_entry_once(g, i, out, "unacknowledged", str_from(a->user),
-                            STR("it could not be stored"), id);
-    if (!incident_acked(i))
-        incident_log(g, i, out, "ack refused");
-    incident_changed(g, i);
-}
-
-/* Each node takes back by itself what has outlived its time: by what it holds, they know that it is
- * the same. */
-static struct str newest_that_holds(const struct incident *i)
-{
-    const struct ack *newest = NULL;
-
-    VEC_EACH (&i->acks, const struct ack, a) {
-        if (!a->revoked && (newest == NULL || ack_cmp(a->at_wall_ms, str_from(a->id), newest) > 0))
-            newest = a;
-    }
-    return newest != NULL ? str_from(newest->id) : STR_EMPTY;
-}
-
-void incident_revoke_acks(struct global *g, struct incident *i, struct str who, const char *why,
-                          struct out *out)
-{
-    struct str key = newest_that_holds(i);
-
-    if (incident_acked(i))
-        marks_cancel_pending(i);
-    VEC_EACH (&i->acks, struct ack, a)
-        a->revoked = true;
-    new_alerts_review(g, i);
-    incident_add_entry_once(g, i, out, "unacknowledged", who, str_from(why), key);
-    incident_log(g, i, out, "unacked");
-    incident_changed(g, i);
-}
-
-bool incident_revoke_foreign_acks(struct global *g, struct incident *i, struct str prefix,
-                                  int64_t before_wall_ms, struct str who, const char *why,
-                                  struct out *out)
-{
-    struct str key = newest_that_holds(i);
-    bool any = false, was_acked = incident_acked(i);
-
-    VEC_EACH (&i->acks, struct ack, a) {
-        if (a->revoked || a->at_wall_ms >= before_wall_ms || !str_starts(str_from(a->id), prefix))
-            continue;
-        a->revoked = any = true;
-    }
-    if (!any)
-        return false;
-    new_alerts_review(g, i);
-    if (was_acked && !incident_has_ack(i))
-        escalate_restart(g, i, STR_EMPTY);
-    incident_add_entry_once(g, i, out, "unacknowledged", who, str_from(why), key);
-    incident_log(g, i, out, "unacked");
-    incident_changed(g, i);
-    return true;
+    VEC_CLEAR(&node_pending_writes(g)->acts);
+    VEC_CLEAR(&node_pending_writes(g)->waiting_acks);
+    free(node_pending_writes(g));
 }
 
 /* ---- does an ack hold where the incident is paged? ---- */
@@ -392,13 +215,13 @@ void ack_answer_later(struct global *g, uint64_t request_id, const struct incide
                       struct str user, ack_answer_fn answer)
 {
     const struct ack *a = ack_of(i, user);
-    struct waiting_ack *w = VEC_PUSH(&g->waiting_acks);
+    struct waiting_ack *w = VEC_PUSH(&node_pending_writes(g)->waiting_acks);
     struct str winner;
 
     *w = (struct waiting_ack){.request_id = request_id,
                               .answer = answer,
                               .here = escalate_pager(g, i, &winner) == PAGER_SELF,
-                              .until_mono_ms = g->now.mono_ms + ACK_WAIT_MS};
+                              .until_mono_ms = node_now(g).mono_ms + ACK_WAIT_MS};
     copy(w->incident, sizeof(w->incident), incident_id(i));
     if (a != NULL)
         copy(w->ack, sizeof(w->ack), str_from(a->id));
@@ -409,8 +232,8 @@ void ack_answer_later(struct global *g, uint64_t request_id, const struct incide
 /* There are no others. A node whose configuration names none may meet them all the same. */
 static bool is_alone(const struct global *g, struct str winner)
 {
-    return g->config->nodes_n <= 1 && g->cluster.nodes_n == 0 &&
-           (winner.n == 0 || str_eq_c(winner, g->node));
+    return node_config(g)->nodes_n <= 1 && global_cluster_node_count(g) == 0 &&
+           (winner.n == 0 || str_eq_c(winner, node_name(g)));
 }
 
 /* Has the ack reached whoever could page next? The streams that grant us duty have it; it is no
@@ -434,7 +257,7 @@ static bool holds_here(const struct global *g, const struct waiting_ack *w)
 {
     struct incident *i = incident_get(g, str_from(w->incident));
     const struct ack *a = i != NULL ? ack_find(i, str_from(w->ack)) : NULL;
-    const struct mirror *m = mirror_find(g, str_from(g->node), str_from(w->incident));
+    const struct mirror *m = mirror_find(g, str_from(node_name(g)), str_from(w->incident));
 
     if (i != NULL && deed_is_kept(g, i, str_from(w->ack)))
         return true;
@@ -468,7 +291,7 @@ void act_answer(struct global *g, uint64_t request_id, const struct incident *i,
     wire_open(&json, &b);
     json_put_bool(&json, "effective", holds);
     if (!holds && i != NULL && escalate_pager(g, i, &winner) != PAGER_SELF)
-        pager = global_config_find_node(g->config, winner);
+        pager = global_config_find_node(node_config(g), winner);
     if (pager != NULL) {
         JSON_PUT(&json, KV("node", pager->name), KV("url", pager->url));
     }
@@ -481,7 +304,7 @@ static void answer(struct global *g, const struct waiting_ack *w, bool holds, st
 {
     const struct incident *i = incident_get(g, str_from(w->incident));
 
-    g->incidents->counts.acks_in_transit += !holds;
+    node_lifecycle(g)->counts.acks_in_transit += !holds;
     if (w->answer != NULL)
         w->answer(g, w->request_id, i, holds ? ACK_HOLDS : ACK_IN_TRANSIT, out);
     else
@@ -520,12 +343,12 @@ int64_t waiting_acks_step(struct global *g, struct out *out)
 {
     int64_t wake = TIME_NEVER;
 
-    for (size_t n = 0; n < g->waiting_acks.n;) {
-        struct waiting_ack *w = &g->waiting_acks.v[n];
-        bool late = w->until_mono_ms <= g->now.mono_ms;
+    for (size_t n = 0; n < node_pending_writes(g)->waiting_acks.n;) {
+        struct waiting_ack *w = &node_pending_writes(g)->waiting_acks.v[n];
+        bool late = w->until_mono_ms <= node_now(g).mono_ms;
 
         if (w->request_id != 0 ? serve_client(g, w, late, out) : serve_node(g, w, late)) {
-            VEC_REMOVE(&g->waiting_acks, n);
+            VEC_REMOVE(&node_pending_writes(g)->waiting_acks, n);
             continue;
         }
         if (!late)
@@ -547,12 +370,12 @@ void incident_on_ack_asked(struct global *g, struct str node, struct str inciden
     struct waiting_ack *w;
     size_t asked = 0;
 
-    VEC_EACH (&g->waiting_acks, struct waiting_ack, it)
+    VEC_EACH (&node_pending_writes(g)->waiting_acks, struct waiting_ack, it)
         asked += it->request_id == 0;
     if (asked >= ACKS_ASKED_MAX || incident.n != INCIDENT_ID_N || ack.n >= sizeof(w->ack))
         return;
-    w = VEC_PUSH(&g->waiting_acks);
-    *w = (struct waiting_ack){.until_mono_ms = g->now.mono_ms + ACK_WAIT_MS};
+    w = VEC_PUSH(&node_pending_writes(g)->waiting_acks);
+    *w = (struct waiting_ack){.until_mono_ms = node_now(g).mono_ms + ACK_WAIT_MS};
     copy(w->asker, sizeof(w->asker), node);
     copy(w->incident, sizeof(w->incident), incident);
     copy(w->ack, sizeof(w->ack), ack);
@@ -560,15 +383,15 @@ void incident_on_ack_asked(struct global *g, struct str node, struct str inciden
 
 void incident_on_ack_holds(struct global *g, struct str incident, struct str ack)
 {
-    VEC_EACH (&g->waiting_acks, struct waiting_ack, w)
+    VEC_EACH (&node_pending_writes(g)->waiting_acks, struct waiting_ack, w)
         w->holds |= w->asked && str_eq_c(incident, w->incident) && str_eq_c(ack, w->ack);
     deed_on_kept(g, incident, ack);
 }
 
 void waiting_acks_refuse(struct global *g, struct str ack, struct out *out)
 {
-    for (size_t n = 0; n < g->waiting_acks.n;) {
-        const struct waiting_ack *w = &g->waiting_acks.v[n];
+    for (size_t n = 0; n < node_pending_writes(g)->waiting_acks.n;) {
+        const struct waiting_ack *w = &node_pending_writes(g)->waiting_acks.v[n];
 
         if (w->request_id == 0 || !str_eq_c(ack, w->ack)) {
             n++;
@@ -578,6 +401,11 @@ void waiting_acks_refuse(struct global *g, struct str ack, struct out *out)
             w->answer(g, w->request_id, incident_get(g, str_from(w->incident)), ACK_REFUSED, out);
         else
             refuse(w->request_id, out);
-        VEC_REMOVE(&g->waiting_acks, n);
+        VEC_REMOVE(&node_pending_writes(g)->waiting_acks, n);
     }
+}
+
+size_t waiting_acks_count(const struct global *g)
+{
+    return node_pending_writes(g)->waiting_acks.n;
 }

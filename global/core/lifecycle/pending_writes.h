@@ -11,15 +11,12 @@
 
 struct global;
 struct incident;
-struct act;
-struct waiting_ack;
+struct pending_writes;
 
 enum act_kind { ACT_ACK, ACT_UNACK, ACT_RESOLVE };
 
-struct acts { /* that are on their way to the disk, oldest first; few, as commits are quick */
-    struct act *v;
-    size_t n, cap;
-};
+struct pending_writes *pending_writes_new(void);
+void pending_writes_free(struct global *g);
 
 /* False while the store fails: the request has been answered 503. */
 bool act_may_begin(struct global *g, const struct engine_request *r, struct out *out);
@@ -32,16 +29,11 @@ bool act_is_unstored(const struct global *g, struct str ack);
 /* What the disk has taken or refused by now. Before incidents are written: it changes them. */
 void acts_step(struct global *g, struct out *out);
 void acts_gone(struct global *g, uint64_t request_id); /* its client has left; what it did stays */
-void acts_clear(struct global *g);
 
 /* Acks whose answer waits: 200 promises that no later step fires, whichever node dies now. So the
  * ack must be durable on the node that pages, and the edges that grant it duty must have it, too:
  * the next one learns of it before it gets the duty. When another node pages, it is asked over the
  * cluster. What has not come true after ACK_WAIT_MS is answered 202: kept, and on its way. */
-struct waiting_acks {
-    struct waiting_ack *v;
-    size_t n, cap;
-};
 
 enum ack_outcome {
     ACK_HOLDS,
@@ -62,3 +54,12 @@ void act_answer(struct global *g, uint64_t request_id, const struct incident *i,
 int64_t waiting_acks_step(struct global *g, struct out *out);
 /* The disk did not take it: 503 to all who wait for it. */
 void waiting_acks_refuse(struct global *g, struct str ack, struct out *out);
+size_t waiting_acks_count(const struct global *g);
+
+/* Another node, which does not page, asks whether an ack that it took holds where the incident is
+ * paged; the answer is global_cluster_answer_ack. And the answer to a question of ours. */
+void incident_on_ack_asked(struct global *g, struct str node, struct str incident, struct str ack);
+void incident_on_ack_holds(struct global *g, struct str incident, struct str ack);
+
+/* Some stream has confirmed more directives: mirror_confirmed may have become true. */
+void incident_on_confirmed(struct global *g, struct out *out);

@@ -1,51 +1,47 @@
 #include "global/core/lifecycle/reassign.h"
 
 #include "common/base/vec.h"
+#include "global/core/config/config.h"
+#include "global/core/incident/actions.h"
+#include "global/core/incident/grouping.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/timeline.h"
+#include "global/core/lifecycle/lifecycle_internal.h"
+#include "global/core/node/node.h"
 #include "global/core/paging/escalate.h"
+#include "global/core/paging/paging_node.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
 #include "global/core/replication/node_status.h"
+#include "global/core/sites/members.h"
 #include "global/core/sites/paging_duty.h"
+
+#include <stdio.h>
 
 #define LOOK_MS MS_PER_S /* whether the other nodes have the same configuration by now */
 
-static const struct team *common_team(const struct team *a, const struct team *b)
+struct owners {
+    uint64_t agreed; /* global_config.owners that all live nodes had */
+    int64_t look_mono_ms;
+};
+
+struct owners *owners_new(void)
 {
-    while (a != b) {
-        if (a->depth >= b->depth)
-            a = a->parent;
-        else
-            b = b->parent;
-    }
-    return a;
+    return xcalloc(1, sizeof(struct owners));
 }
 
-const struct team *owner_wanted(const struct global *g, const struct incident *i)
+void owners_free(struct global *g)
 {
-    const struct team *present = global_config_find_team(g->config, str_from(i->team_name));
-    const struct team *all = NULL;
-    const struct member *m;
-
-    if (i->system != NULL)
-        return system_alert_team(g->config, i->system->labels);
-    TAILQ_FOREACH (m, &i->members, incident_link) {
-        const struct team *t;
-
-        if (!member_holds_open(g, m))
-            continue;
-        t = team_owner(g->config, m->s.labels);
-        if (t == present)
-            return present;
-        all = all == NULL ? t : common_team(all, t);
-    }
-    return all;
+    free(node_owners(g));
 }
 
 /* ---- keys ---- */
 
 static bool may_reopen(const struct global *g, const struct incident *i)
 {
-    return !i->forced && g->now.mono_ms - i->resolved_mono_ms < g->config->reopen_window_ms;
+    return !i->forced &&
+           node_now(g).mono_ms - i->resolved_mono_ms < node_config(g)->reopen_window_ms;
 }
 
 void owner_link(struct global *g, struct incident *i, struct out *out)
@@ -58,7 +54,7 @@ void owner_link(struct global *g, struct incident *i, struct out *out)
     owner = owner_wanted(g, i);
     i->owner.linked = false;
     TAILQ_FOREACH (m, &i->members, incident_link) {
-        if (i->resolved || team_owner(g->config, m->s.labels) == owner)
+        if (i->resolved || team_owner(node_config(g), m->s.labels) == owner)
             i->owner.linked |=
                 dedup_link(g, incident_key_of(g, m, out_arena(out)), str_from(i->dedup_key));
     }
@@ -88,20 +84,21 @@ static void set_owner(struct global *g, struct incident *i, uint64_t n, struct s
 
 static bool is_given(const struct global *g, const struct incident *i)
 {
-    return i->owner.lap > 0 && global_config_find_team(g->config, str_from(i->team_name)) != NULL;
+    return i->owner.lap > 0 &&
+           global_config_find_team(node_config(g), str_from(i->team_name)) != NULL;
 }
 
 void owner_give_team(struct global *g, struct incident *i, struct str team, struct out *out)
 {
     escalate_begin_lap(g, i, out);
-    set_owner(g, i, i->owner.n + 1, team, str_from(g->node), i->at.lap, out);
+    set_owner(g, i, i->owner.n + 1, team, str_from(node_name(g)), i->at.lap, out);
 }
 
 void owner_give_user(struct global *g, struct incident *i, struct str user, struct out *out)
 {
     struct str team = arena_str(out_arena(out), str_from(i->team_name));
 
-    set_owner(g, i, i->owner.n + 1, team, str_from(g->node), i->owner.lap, out);
+    set_owner(g, i, i->owner.n + 1, team, str_from(node_name(g)), i->owner.lap, out);
     (void)snprintf(i->owner.user, sizeof(i->owner.user), STR_FMT, STR_ARG(user));
 }
 
@@ -128,7 +125,7 @@ static void end_other_rules(const struct global *g, struct incident *i)
     VEC_EACH (&i->marks, struct mark, m) {
         if (m->done || m->failed || is_responder_reason(m->reason) ||
             (deed_is(wish, DEED_ESCALATED) ? !is_awake(wish, str_from(m->target))
-                                           : mark_due_mono(g, m) <= g->now.mono_ms)) {
+                                           : mark_due_mono(g, m) <= node_now(g).mono_ms)) {
             i->marks.v[kept++] = *m;
             continue;
         }
@@ -145,16 +142,16 @@ void owner_review(struct global *g, struct incident *i, struct out *out)
 
     if (!i->resolved)
         end_other_rules(g, i);
-    if (i->resolved || i->owner.under == g->config->owners ||
-        g->incidents->owners_agreed != g->config->owners ||
+    if (i->resolved || i->owner.under == node_config(g)->owners ||
+        node_owners(g)->agreed != node_config(g)->owners ||
         escalate_pager(g, i, &winner) != PAGER_SELF)
         return;
     owner = owner_wanted(g, i);
-    i->owner.under = g->config->owners;
+    i->owner.under = node_config(g)->owners;
     if (owner == NULL || str_eq_c(owner->name, i->team_name) || is_given(g, i))
         return;
-    g->incidents->counts.owners_changed++;
-    set_owner(g, i, i->owner.n + 1, owner->name, str_from(g->node), 0, out);
+    node_lifecycle(g)->counts.owners_changed++;
+    set_owner(g, i, i->owner.n + 1, owner->name, str_from(node_name(g)), 0, out);
     if (targets_owe_new_owner(g, i))
         escalate_begin_anew(g, i, out);
 }
@@ -162,25 +159,33 @@ void owner_review(struct global *g, struct incident *i, struct out *out)
 /* A node that has just started knows only after a while who lives. */
 static bool may_decide(const struct global *g)
 {
-    return g->config->nodes_n <= 1 ||
-           (g->now.mono_ms - g->started_mono_ms >= DUTY_LEASE_MS && global_peers_agree(g));
+    return node_config(g)->nodes_n <= 1 ||
+           (node_now(g).mono_ms - node_context(g)->started_mono_ms >= DUTY_LEASE_MS &&
+            global_peers_agree(g));
 }
 
 int64_t owners_step(struct global *g, struct out *out)
 {
-    struct incidents *t = g->incidents;
+    struct owners *t = node_owners(g);
     struct incident *i;
 
-    if (g->now.mono_ms < t->owners_look_mono_ms)
-        return t->owners_look_mono_ms;
+    if (t->agreed == node_config(g)->owners)
+        return TIME_NEVER;
+    if (node_now(g).mono_ms < t->look_mono_ms)
+        return t->look_mono_ms;
     if (!may_decide(g)) {
-        t->owners_look_mono_ms = g->now.mono_ms + LOOK_MS;
-        return t->owners_look_mono_ms;
+        t->look_mono_ms = node_now(g).mono_ms + LOOK_MS;
+        return t->look_mono_ms;
     }
-    t->owners_agreed = g->config->owners;
-    TAILQ_FOREACH (i, &t->list, list_link)
+    t->agreed = node_config(g)->owners;
+    for (i = incident_first(g); i != NULL; i = incident_next(i))
         owner_review(g, i, out);
     return TIME_NEVER;
+}
+
+void owners_on_config(struct global *g)
+{
+    node_owners(g)->look_mono_ms = 0;
 }
 
 bool owner_merge(struct global *g, struct incident *i, const struct incident *said, struct out *out)
@@ -204,7 +209,7 @@ bool owner_merge(struct global *g, struct incident *i, const struct incident *sa
 
 struct str owner_reason(const struct global *g, const struct incident *i, struct arena *a)
 {
-    const struct team *present = global_config_find_team(g->config, str_from(i->team_name));
+    const struct team *present = global_config_find_team(node_config(g), str_from(i->team_name));
     const struct team *owner = owner_wanted(g, i);
     struct str reason;
     struct buf b;

@@ -11,11 +11,17 @@
  * node and from that node's own reload on. */
 #pragma once
 
-#include "global/core/incident/incident.h"
+#include "common/base/str.h"
 
-/* By the present configuration: the team that it has while any alert is still that one's; else
- * whoever owns them all, or the nearest team above those that do. NULL: nothing fires. */
-const struct team *owner_wanted(const struct global *g, const struct incident *i);
+struct arena;
+struct global;
+struct incident;
+struct out;
+struct owners;
+
+struct owners *owners_new(void);
+void owners_free(struct global *g);
+
 /* Its alerts have other keys by the present configuration: those lead to it. */
 void owner_link(struct global *g, struct incident *i, struct out *out);
 /* Has another team become the owner? No-op while that is not this node's to decide. */
@@ -23,6 +29,8 @@ void owner_review(struct global *g, struct incident *i, struct out *out);
 /* The same for all open incidents, after a change of the configuration, once the live nodes agree;
  * the next wake-up. */
 int64_t owners_step(struct global *g, struct out *out);
+/* Call it after a reload, so that owners_step checks the other nodes immediately. */
+void owners_on_config(struct global *g);
 /* Somebody gives it to a team, or to a user. Acks end. */
 void owner_give_team(struct global *g, struct incident *i, struct str team, struct out *out);
 void owner_give_user(struct global *g, struct incident *i, struct str user, struct out *out);

@@ -3,11 +3,21 @@
 #include "common/base/json/json.h"
 #include "common/base/vec.h"
 #include "common/core/integrations/notice_alerts.h"
+#include "global/core/config/config.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/timeline.h"
 #include "global/core/lifecycle/incident_json.h"
-#include "global/core/lifecycle/reassign.h"
+#include "global/core/lifecycle/incident_mirror.h"
+#include "global/core/lifecycle/retention.h"
+#include "global/core/node/node.h"
 #include "global/core/paging/followups.h"
+#include "global/core/replication/mirrors.h"
 #include "global/core/sites/members.h"
 #include "global/core/sites/sites.h"
+#include "global/core/sites/streams.h"
+
+#include <stdio.h>
 
 #define OF_USE_MS MS_PER_H       /* after the end: then nobody is told of it any more */
 #define PAST_MS (10 * MS_PER_S)  /* after reopen_window: what edges still tell of it has come */
@@ -16,6 +26,18 @@
 #define LOOK_LAST_MS MS_PER_DAY /* after the start */
 #define LOST_MAX 1000
 #define LOST_BYTES_MAX MIB(16)
+
+struct lost_incident {
+    char id[INCIDENT_ID_N + 1];
+    char *body;
+};
+
+/* The incidents that recovered_note has recorded. */
+struct recovery {
+    struct lost_incident *v;
+    size_t n, cap, bytes;
+    int64_t look_mono_ms;
+};
 
 static struct incident *recover(struct global *g, struct dedup *d, const struct incident *said,
                                 int64_t resolved_wall_ms, struct out *out)
@@ -29,11 +51,11 @@ static struct incident *recover(struct global *g, struct dedup *d, const struct 
     i->owner.n = said->owner.n;
     memcpy(i->owner.by, said->owner.by, sizeof(i->owner.by));
     i->opened_wall_ms = said->opened_wall_ms;
-    i->step_mono_ms = i->heard_mono_ms = g->now.mono_ms;
+    i->step_mono_ms = i->heard_mono_ms = node_now(g).mono_ms;
     i->resolved = i->recovered = true;
     i->resolved_wall_ms = resolved_wall_ms;
-    i->resolved_mono_ms = g->now.mono_ms - clamp_i64(g->now.wall_ms - resolved_wall_ms, 0,
-                                                     g->config->reopen_window_ms);
+    i->resolved_mono_ms = node_now(g).mono_ms - clamp_i64(node_now(g).wall_ms - resolved_wall_ms, 0,
+                                                          node_config(g)->reopen_window_ms);
     incident_bind(g, i);
     incident_add_entry(g, i, out, "resolved", STR_EMPTY,
                        STR("this node had lost it: told by what the others have kept"));
@@ -45,8 +67,8 @@ static struct incident *recover(struct global *g, struct dedup *d, const struct 
 struct incident *recover_ended(struct global *g, struct dedup *d, const struct incident *said,
                                struct out *out)
 {
-    bool is_recent =
-        g->now.wall_ms - said->resolved_wall_ms <= g->config->reopen_window_ms + OF_USE_MS;
+    bool is_recent = node_now(g).wall_ms - said->resolved_wall_ms <=
+                     node_config(g)->reopen_window_ms + OF_USE_MS;
     bool may_still_fire = said->forced && said->forced_alerts.n > 0;
 
     if (!said->resolved || d->generation >= said->generation ||
@@ -57,14 +79,14 @@ struct incident *recover_ended(struct global *g, struct dedup *d, const struct i
 
 static int64_t wait_ms(const struct global *g, int64_t over_wall_ms)
 {
-    return g->config->reopen_window_ms + PAST_MS - (g->now.wall_ms - over_wall_ms);
+    return node_config(g)->reopen_window_ms + PAST_MS - (node_now(g).wall_ms - over_wall_ms);
 }
 
 void recover_later(struct global *g, const struct incident *said)
 {
-    int64_t at = g->now.mono_ms + max_i64(wait_ms(g, said->resolved_wall_ms), MS_PER_S);
+    int64_t at = node_now(g).mono_ms + max_i64(wait_ms(g, said->resolved_wall_ms), MS_PER_S);
 
-    g->incidents->purge_mono_ms = min_i64(g->incidents->purge_mono_ms, at);
+    incidents_purge_by(g, at);
 }
 
 int64_t recover_past(struct global *g, struct mirror *m, struct out *out)
@@ -134,60 +156,68 @@ static bool look(struct global *g, const struct lost_incident *l, struct out *ou
         struct dedup *d = dedup_get(g, str_from(said->dedup_key));
 
         if (d->generation < said->generation)
-            (void)recover(g, d, said, g->now.wall_ms, out);
+            (void)recover(g, d, said, node_now(g).wall_ms, out);
         done = true;
     }
     if (incident_get(g, str_from(l->id)) != NULL) /* who was paged */
-        incident_on_mirror(g, str_from(g->node), str_from(l->id), str_from(l->body), out);
+        incident_on_mirror(g, str_from(node_name(g)), str_from(l->id), str_from(l->body), out);
     incident_free(said);
     return done;
 }
 
 static void forget(struct global *g, size_t at)
 {
-    struct lost_incident *l = &g->incidents->lost.v[at];
+    struct lost_incident *l = &node_recovery(g)->v[at];
 
-    g->incidents->lost.bytes -= strlen(l->body);
+    node_recovery(g)->bytes -= strlen(l->body);
     free(l->body);
-    VEC_REMOVE(&g->incidents->lost, at);
+    VEC_REMOVE(node_recovery(g), at);
 }
 
 void recovered_note(struct global *g, struct str incident, const struct incident *said,
                     struct str body)
 {
-    struct incidents *t = g->incidents;
+    struct recovery *t = node_recovery(g);
     struct lost_incident *l;
 
-    if (said->resolved || t->lost.n >= LOST_MAX || t->lost.bytes + body.n > LOST_BYTES_MAX ||
-        g->now.wall_ms - said->opened_wall_ms > g->config->retention_ms ||
+    if (said->resolved || t->n >= LOST_MAX || t->bytes + body.n > LOST_BYTES_MAX ||
+        node_now(g).wall_ms - said->opened_wall_ms > node_config(g)->retention_ms ||
         !paged_await_end(g, &said->paged))
         return;
-    l = VEC_PUSH(&t->lost);
+    l = VEC_PUSH(t);
     (void)snprintf(l->id, sizeof(l->id), STR_FMT, STR_ARG(incident));
     l->body = xstrndup(body.p, body.n);
-    t->lost.bytes += body.n;
-    t->lost.look_mono_ms = max_i64(g->now.mono_ms, g->started_mono_ms) + LOOK_AFTER_MS;
+    t->bytes += body.n;
+    t->look_mono_ms =
+        max_i64(node_now(g).mono_ms, node_context(g)->started_mono_ms) + LOOK_AFTER_MS;
 }
 
 int64_t recovered_step(struct global *g, struct out *out)
 {
-    struct incidents *t = g->incidents;
+    struct recovery *t = node_recovery(g);
 
-    if (t->lost.n == 0)
+    if (t->n == 0)
         return TIME_NEVER;
-    if (g->now.mono_ms < t->lost.look_mono_ms)
-        return t->lost.look_mono_ms;
-    for (size_t i = t->lost.n; i-- > 0;) {
-        if (look(g, &t->lost.v[i], out) || g->now.mono_ms - g->started_mono_ms > LOOK_LAST_MS)
+    if (node_now(g).mono_ms < t->look_mono_ms)
+        return t->look_mono_ms;
+    for (size_t i = t->n; i-- > 0;) {
+        if (look(g, &t->v[i], out) ||
+            node_now(g).mono_ms - node_context(g)->started_mono_ms > LOOK_LAST_MS)
             forget(g, i);
     }
-    t->lost.look_mono_ms = g->now.mono_ms + LOOK_EVERY_MS;
-    return t->lost.n > 0 ? t->lost.look_mono_ms : TIME_NEVER;
+    t->look_mono_ms = node_now(g).mono_ms + LOOK_EVERY_MS;
+    return t->n > 0 ? t->look_mono_ms : TIME_NEVER;
 }
 
-void recovered_clear(struct global *g)
+struct recovery *recovery_new(void)
 {
-    while (g->incidents->lost.n > 0)
-        forget(g, g->incidents->lost.n - 1);
-    VEC_CLEAR(&g->incidents->lost);
+    return xcalloc(1, sizeof(struct recovery));
+}
+
+void recovery_free(struct global *g)
+{
+    while (node_recovery(g)->n > 0)
+        forget(g, node_recovery(g)->n - 1);
+    VEC_CLEAR(node_recovery(g));
+    free(node_recovery(g));
 }

@@ -7,8 +7,17 @@
  */
 #pragma once
 
-#include "global/core/incident/incident.h"
-#include "global/core/replication/mirrors.h"
+#include "common/base/str.h"
+
+struct dedup;
+struct global;
+struct incident;
+struct mirror;
+struct out;
+struct recovery;
+
+struct recovery *recovery_new(void);
+void recovery_free(struct global *g);
 
 /* Another node's word, or ours from before, of an incident that is not here. NULL: nobody is to
  * hear anything. */
@@ -22,4 +31,3 @@ int64_t recover_past(struct global *g, struct mirror *m, struct out *out);
 void recovered_note(struct global *g, struct str incident, const struct incident *said,
                     struct str body);
 int64_t recovered_step(struct global *g, struct out *out); /* once a step; the next wake-up, mono */
-void recovered_clear(struct global *g);

@@ -1,135 +1,124 @@
-/* struct global, for the files of global/core. */
+/* What every module of a global node may use: the context of the current step, the store's
+ * transactions and the accessor for its own state. `struct global` itself is opaque
+ * (node/state.h). */
 #pragma once
 
-#include "common/core/engine/deferred_replies.h"
 #include "common/core/engine/engine.h"
-#include "common/core/model/link_rate_limit.h"
-#include "common/core/monitoring/heartbeat_monitors.h"
-#include "global/core/api/bulk_actions.h"
-#include "global/core/config/config.h"
-#include "global/core/federation/ingest.h"
-#include "global/core/global.h"
-#include "global/core/health/oncall_gaps.h"
-#include "global/core/incident/actions.h"
-#include "global/core/lifecycle/pending_writes.h"
-#include "global/core/node/events.h"
-#include "global/core/oncall/overrides.h"
-#include "global/core/paging/phone_mirror.h"
-#include "global/core/replication/cluster.h"
-#include "global/core/replication/mirrors.h"
-#include "global/core/replication/node_status.h"
-#include "global/core/silences/silences.h"
-#include "global/core/sites/clock_skew.h"
-#include "global/core/sites/members.h"
-#include "global/core/sites/streams.h"
-#include "global/core/sites/table_limits.h"
-#include "global/core/webhooks/twilio_acks.h"
+#include "common/core/template/template.h"
+#include "global/core/node/limits.h"
 
-struct incidents; /* the incident side's state; made by incident_on_config or incident_start */
+struct ack_links;
+struct actions;
+struct alerts_api;
+struct alerts_view;
+struct aws_environment;
+struct clocks;
+struct deferred;
+struct escalate_state;
+struct federation_counts;
+struct global;
+struct global_cluster;
+struct global_config;
+struct global_events;
+struct global_peers;
+struct global_silences;
+struct incidents;
+struct ingest;
+struct lifecycle;
+struct manies;
+struct members;
+struct mirrors;
+struct monitors;
+struct opt_outs;
+struct overrides;
+struct owners;
+struct paged_state;
+struct pagerduty_acks;
+struct pagerduty_lookups;
 struct pages;
-struct api;
-struct overviews;
+struct pending_writes;
+struct phone_answers;
+struct phone_news;
+struct recovery;
+struct recovery_buffer;
+struct refusals;
+struct reminders;
+struct responders;
+struct retention;
+struct shift_changes;
+struct snitch;
+struct standby_timeline;
+struct streams;
+struct table_limits;
+struct throttle;
+struct uncovered;
+struct unreachable_sites;
+struct waiting_deeds;
 
-enum refusal {
-    REFUSED_IDENTITY,
-    REFUSED_BAD_REQUEST,
-    REFUSED_NOT_FOUND,
-    REFUSED_FOREIGN_STREAM,
-    REFUSED_TOO_MANY_STREAMS,
-    REFUSED_TOO_MANY_MEMBERS,
-    REFUSED_FENCED,
-    REFUSED_NEED_BASE,
-    REFUSED_UNKNOWN_KIND,
-    REFUSED_TOO_LARGE,
-    REFUSED_ECHO,
-    REFUSED_MAC,
-    REFUSED_LINK,
-    REFUSED_TOO_MANY_MIRRORS,
-    REFUSALS
-};
+/* The part of the node that all modules may read. Only global.c, shutdown.c and node.c write it. */
+struct node_context {
+    struct now now;               /* of this step; sites/clock_skew.h corrects the wall time */
+    struct global_config *config; /* owned; NULL before the first ENGINE_CONFIG */
+    uint64_t configs;             /* the number of configurations loaded so far */
+    struct secret_files *files;   /* NULL before the first ENGINE_FILES */
+    struct engine_health health;
+    const struct global_events *events;
 
-struct global_counts {
-    uint64_t batches, rows_applied, rows_duplicate, voids;
-    uint64_t refused[REFUSALS];
-    uint64_t heartbeats, grants;
-    uint64_t streams_forgotten; /* made room */
-    uint64_t digests_matched, digests_differed, digests_later;
-    uint64_t mirrors_set, mirrors_received, mirrors_duplicate, journals, polls, polls_answered;
-    uint64_t mirrors_dropped;  /* others that made room */
-    uint64_t texts_cut;        /* labels or annotations cut to their bound */
-    uint64_t site_overwritten; /* rows whose site label was not that of the certificate */
-    uint64_t rows_damaged;     /* of the store, left out at the start */
-    uint64_t store_failures;
-};
-
-struct global {
-    struct engine engine; /* first */
-    char node[IDENTITY_NAME_MAX + 1];
+    /* Copied from `struct global_options`. */
+    char name[IDENTITY_NAME_MAX + 1];
     char *external_url, *version, *host;
-    bool by_link; /* the request that is being answered has the key of a page's link: links.h */
     struct template_zones zones;
     const struct aws_environment *aws;
     struct global_limits limits;
-    struct global_config *config; /* owned; NULL before the first ENGINE_CONFIG */
-    struct {
-        struct global_config **v;
-        size_t n, cap;
-    } retired; /* released when the next step begins: what goes out may lend from them */
-    struct secret_files *files; /* NULL before the first ENGINE_FILES */
 
-    struct now now; /* of this step; the wall time as clocks.h corrects it */
-    struct clocks clocks;
-    int64_t wake_mono_ms; /* when the last one wanted the next at the latest */
+    /* The life of this process. */
     char boot[17];
-    char uuid[37]; /* of this node's store */
-    struct engine_health health;
-    bool started, stopping;
-    bool handed_over;  /* stopping, and whoever pages next has been told all (hand_over.h) */
-    bool answers_over; /* stopping, and no longer waiting for receivers */
-    int64_t stop_mono_ms, send_until_mono_ms; /* the latter: 0 while answers are waited for */
-    bool fresh;                               /* it began with an empty store */
-    bool crashed; /* the last process did not end in order, or its store is lost */
     int64_t started_mono_ms;
+    bool started, stopping;
+    bool fresh;   /* the process started with an empty database */
+    bool crashed; /* the previous process did not shut down cleanly, or its database was lost */
+    bool answers_over; /* stopping, and no longer waiting for receivers */
+    bool handed_over; /* stopping, and the next paging node has been sent everything (shutdown.h) */
 
-    struct deferred *deferred;
-    struct {
-        struct engine_reply *v;
-        size_t n, cap;
-    } replies; /* of this step, that wait for its transaction; texts lent until its end */
-    /* A transaction failed and none was stored since: memory is ahead of the disk, which the store
-     * mends by itself (io/store.h). What is promised meanwhile waits for a later transaction. */
+    /* The store. */
+    struct deferred *deferred; /* replies and sends that wait for a transaction */
+    /* A transaction has failed and none has been stored since, so memory is ahead of the disk. The
+     * store retries by itself. Until it succeeds, replies wait for a later transaction. */
     bool failing;
-
-    struct streams streams;
-    struct ingest ingest;
-    struct members members;
-    struct mirrors mirrors;
-    struct cluster_options cluster_options; /* lends the two names */
-    char *cluster_name, *cluster_label;
-    struct global_cluster cluster;
-    struct global_peers global_peers;
-    struct monitors monitors; /* global_monitors.h */
-    struct snitch snitch;     /* global_snitch.h */
-    struct incidents *incidents;
-    struct pages *pages;
-    struct api *api;
-    struct overviews *overviews; /* overview_members.h; NULL: nobody has asked */
-    uint64_t configs;            /* taken so far */
-    struct acts acts;
-    struct global_silences *silences; /* NULL before ENGINE_START */
-    struct reminders *reminders;      /* NULL: there was none yet */
-    struct overrides overrides;
-    struct uncovered uncovered;
-    struct pagerduty_acks pagerduty;
-    struct waiting_acks waiting_acks;
-    struct phone_answers phone_answers;
-    struct phone_news phone_news;
-    struct link_tries link_tries;
-    struct waiting_deeds waiting_deeds;
-    struct manies manies;
-    struct full full[FULL_TABLES];
-    struct global_counts counts;
+    uint64_t store_failures;
+    uint64_t rows_damaged; /* rows that were skipped at the start */
 };
+
+/* `struct global` starts with these members, which lets the accessors below be inline. */
+struct node_head {
+    struct engine engine; /* first */
+    struct node_context context;
+};
+
+static inline const struct node_context *node_context(const struct global *g)
+{
+    return (const void *)((const char *)g + offsetof(struct node_head, context));
+}
+
+static inline struct now node_now(const struct global *g)
+{
+    return node_context(g)->now;
+}
+
+static inline struct global_config *node_config(const struct global *g)
+{
+    return node_context(g)->config;
+}
+
+static inline const char *node_name(const struct global *g)
+{
+    return node_context(g)->name;
+}
+
+static inline const struct global_events *node_events(const struct global *g)
+{
+    return node_context(g)->events;
+}
 
 /* The transaction that a reply or a send must wait for: this step's if it has rows, else the newest
  * one. While the store fails it makes sure that there is one whose fate is yet to be told. */
@@ -137,14 +126,85 @@ uint64_t global_txn(struct global *g, struct out *out);
 /* A reply that promises durability of everything that this step does: after the commit, or 503.
  * Its texts must live until the end of the step. */
 void global_reply_stored(struct global *g, struct out *out, const struct engine_reply *reply);
-/* Counts, writes LEDGER_REFUSED and answers {"error":"<word>"} with the status. */
-void global_refuse(struct global *g, struct out *out, const struct engine_request *r,
-                   enum refusal why, int status, const char *detail);
-void global_count_refusal(struct global *g, struct out *out, const struct engine_request *r,
-                          enum refusal why); /* without the answer */
-const char *refusal_name(enum refusal why);
-/* tocsin_global_*: appends exposition text, incident_metrics included. */
-void global_metrics(const struct global *g, struct buf *b);
 
 /* Gives up a reference, once what goes out in this step has gone. */
 void global_retire(struct global *g, struct global_config *c);
+
+/* Returns the number of the next transaction. It changes whenever a step has written rows. */
+uint64_t node_next_txn(const struct global *g);
+/* Sets `crashed`, because a mirror shows that this node had a database before. */
+void node_note_crash(struct global *g);
+
+/* ---- the state of each module ---- */
+
+/* Each type is defined by the module that owns it, so only that module can use the result. The
+ * pointers are never NULL and do not change while the node exists. */
+#define NODE_STATE __attribute__((pure, returns_nonnull))
+
+/* node/ */
+NODE_STATE struct table_limits *node_table_limits(const struct global *g);
+NODE_STATE struct refusals *node_refusals(const struct global *g);
+
+/* sites/ */
+NODE_STATE struct streams *node_streams(const struct global *g);
+NODE_STATE struct members *node_members(const struct global *g);
+NODE_STATE struct clocks *node_clocks(const struct global *g);
+
+/* replication/ */
+NODE_STATE struct mirrors *node_mirrors(const struct global *g);
+NODE_STATE struct global_cluster *node_cluster(const struct global *g);
+NODE_STATE struct global_peers *node_peers(const struct global *g);
+
+/* oncall/ */
+NODE_STATE struct overrides *node_overrides(const struct global *g);
+NODE_STATE struct reminders *node_reminders(const struct global *g);
+
+/* silences/ */
+NODE_STATE struct global_silences *node_silences(const struct global *g);
+
+/* incident/ */
+NODE_STATE struct incidents *node_incidents(const struct global *g);
+NODE_STATE struct throttle *node_throttle(const struct global *g);
+NODE_STATE struct recovery_buffer *node_recovery_buffer(const struct global *g);
+NODE_STATE struct actions *node_actions(const struct global *g);
+
+/* paging/ */
+NODE_STATE struct pages *node_pages(const struct global *g);
+NODE_STATE struct paged_state *node_followups(const struct global *g);
+NODE_STATE struct escalate_state *node_escalate_state(const struct global *g);
+NODE_STATE struct responders *node_responders(const struct global *g);
+NODE_STATE struct shift_changes *node_shift_changes(const struct global *g);
+NODE_STATE struct unreachable_sites *node_unreachable_sites(const struct global *g);
+NODE_STATE struct phone_news *node_phone_news(const struct global *g);
+NODE_STATE struct opt_outs *node_opt_outs(const struct global *g);
+NODE_STATE struct ack_links *node_ack_links(const struct global *g);
+
+/* lifecycle/ */
+NODE_STATE struct lifecycle *node_lifecycle(const struct global *g);
+NODE_STATE struct retention *node_retention(const struct global *g);
+NODE_STATE struct recovery *node_recovery(const struct global *g);
+NODE_STATE struct owners *node_owners(const struct global *g);
+NODE_STATE struct pending_writes *node_pending_writes(const struct global *g);
+NODE_STATE struct waiting_deeds *node_waiting_deeds(const struct global *g);
+
+/* standby/ */
+NODE_STATE struct standby_timeline *node_standby_timeline(const struct global *g);
+
+/* health/ */
+NODE_STATE struct monitors *node_monitors(const struct global *g);
+NODE_STATE struct snitch *node_snitch(const struct global *g);
+NODE_STATE struct uncovered *node_uncovered(const struct global *g);
+
+/* federation/ */
+NODE_STATE struct ingest *node_ingest(const struct global *g);
+NODE_STATE struct federation_counts *node_federation_counts(const struct global *g);
+
+/* webhooks/ */
+NODE_STATE struct pagerduty_lookups *node_pagerduty_lookups(const struct global *g);
+NODE_STATE struct pagerduty_acks *node_pagerduty_acks(const struct global *g);
+NODE_STATE struct phone_answers *node_phone_answers(const struct global *g);
+
+/* api/ */
+NODE_STATE struct manies *node_manies(const struct global *g);
+NODE_STATE struct alerts_api *node_alerts_api(const struct global *g);
+NODE_STATE struct alerts_view *node_alerts_view(const struct global *g);

@@ -3,15 +3,28 @@
 #include "common/base/hash.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
+#include "global/core/config/config.h"
+#include "global/core/config/people.h"
+#include "global/core/config/schedule.h"
 #include "global/core/config/time_zones.h"
+#include "global/core/node/events.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/shift_changes.h"
+#include "global/core/replication/mirrors.h"
+
+#include <stdio.h>
 
 #define COMPONENT "schedule"
 /* After their end, while there is room: calendars begin with the last month (calendar.c). An event
  * that an override has cut would else be whole again there, as programs have seen it before. */
 #define SHOWN_MS (62 * MS_PER_DAY)
 #define REPEATS_MS (30 * MS_PER_S) /* of who asks again, as no answer came */
+
+struct overrides {
+    struct override *v; /* by (n, node) */
+    size_t n, cap;
+    int64_t next_wall_ms; /* when one ends, or is forgotten */
+    uint64_t refused;
+};
 
 static const struct json_field fields[] = {
     JSON_FIELD(struct override, "id", id),
@@ -31,7 +44,7 @@ static const struct json_field fields[] = {
 
 static struct override *find(const struct global *g, struct str id)
 {
-    VEC_EACH (&g->overrides, struct override, o) {
+    VEC_EACH (node_overrides(g), struct override, o) {
         if (str_eq_c(id, o->id))
             return o;
     }
@@ -41,6 +54,11 @@ static struct override *find(const struct global *g, struct str id)
 const struct override *override_find(const struct global *g, struct str id)
 {
     return find(g, id);
+}
+
+struct override_list overrides_all(const struct global *g)
+{
+    return (struct override_list){.v = node_overrides(g)->v, .n = node_overrides(g)->n};
 }
 
 /* ---- registers ---- */
@@ -81,7 +99,7 @@ static int compare(const struct override *a, const struct override *b)
 
 static struct override *insert(struct global *g, const struct override *o)
 {
-    struct overrides *t = &g->overrides;
+    struct overrides *t = node_overrides(g);
     size_t at = t->n;
 
     (void)VEC_PUSH(t);
@@ -89,8 +107,7 @@ static struct override *insert(struct global *g, const struct override *o)
         t->v[at] = t->v[at - 1];
     t->v[at] = *o;
     t->next_wall_ms = 0;
-    uncovered_changed(g);
-    shift_changes_recheck(g);
+    node_events(g)->on_overrides_changed(g);
     return &t->v[at];
 }
 
@@ -99,10 +116,10 @@ static bool has_room(const struct global *g)
 {
     size_t n = 0;
 
-    if (g->overrides.n < OVERRIDES_MAX)
+    if (node_overrides(g)->n < OVERRIDES_MAX)
         return true;
-    VEC_EACH (&g->overrides, const struct override, o)
-        n += o->ends_wall_ms + OVERRIDES_KEPT_MS > g->now.wall_ms;
+    VEC_EACH (node_overrides(g), const struct override, o)
+        n += o->ends_wall_ms + OVERRIDES_KEPT_MS > node_now(g).wall_ms;
     return n < OVERRIDES_MAX;
 }
 
@@ -112,19 +129,19 @@ void overrides_take(struct global *g, struct str origin, struct str name, struct
 {
     struct override said = {.n = 0}, *o;
     struct mirror *m = mirror_find(g, origin, name);
-    bool ours = str_eq_c(origin, g->node);
+    bool ours = str_eq_c(origin, node_name(g));
 
     if (!read_override(body, &said) || !str_eq(name_of(&said, out_arena(out)), name)) {
-        g->overrides.refused++;
+        node_overrides(g)->refused++;
         return;
     }
     if (m != NULL && !m->own)
-        m->over_wall_ms = said.ends_wall_ms <= g->now.wall_ms ? said.ends_wall_ms : 0;
-    if (said.ends_wall_ms + SHOWN_MS <= g->now.wall_ms)
+        m->over_wall_ms = said.ends_wall_ms <= node_now(g).wall_ms ? said.ends_wall_ms : 0;
+    if (said.ends_wall_ms + SHOWN_MS <= node_now(g).wall_ms)
         return;
     o = find(g, str_from(said.id));
     if (o == NULL && !has_room(g)) {
-        g->overrides.refused++;
+        node_overrides(g)->refused++;
         return;
     }
     if (m != NULL && !m->own)
@@ -133,11 +150,10 @@ void overrides_take(struct global *g, struct str origin, struct str name, struct
         o = insert(g, &said);
     } else if (said.cancelled && !o->cancelled) {
         o->cancelled = true;
-        uncovered_changed(g);
-        shift_changes_recheck(g);
-        ours |= mirror_find(g, str_from(g->node), name) != NULL;
+        node_events(g)->on_overrides_changed(g);
+        ours |= mirror_find(g, str_from(node_name(g)), name) != NULL;
     }
-    if (ours && g->started)
+    if (ours && node_context(g)->started)
         tell(g, o, out);
 }
 
@@ -147,21 +163,28 @@ void overrides_start(struct global *g, struct out *out)
 {
     struct mirror *m, *next;
 
-    HASH_ITER (hh, g->mirrors.by_key, m, next) {
+    for (m = mirror_first(g); m != NULL; m = next) {
+        next = mirror_next(m);
         if (str_starts(m->incident, STR(OVERRIDE_KEY)))
             overrides_take(g, m->origin, m->incident, m->body, out);
     }
 }
 
-void overrides_clear(struct global *g)
+struct overrides *overrides_new(void)
 {
-    VEC_CLEAR(&g->overrides);
+    return xcalloc(1, sizeof(struct overrides));
+}
+
+void overrides_free(struct global *g)
+{
+    VEC_CLEAR(node_overrides(g));
+    free(node_overrides(g));
 }
 
 static void forget(struct global *g, size_t at, struct out *out)
 {
-    mirror_forget(g, name_of(&g->overrides.v[at], out_arena(out)), out);
-    VEC_REMOVE(&g->overrides, at);
+    mirror_forget(g, name_of(&node_overrides(g)->v[at], out_arena(out)), out);
+    VEC_REMOVE(node_overrides(g), at);
 }
 
 static size_t first_to_end(const struct overrides *t)
@@ -175,8 +198,8 @@ static size_t first_to_end(const struct overrides *t)
 
 int64_t overrides_step(struct global *g, struct out *out)
 {
-    struct overrides *t = &g->overrides;
-    int64_t now = g->now.wall_ms;
+    struct overrides *t = node_overrides(g);
+    int64_t now = node_now(g).wall_ms;
 
     while (t->n > OVERRIDES_MAX)
         forget(g, first_to_end(t), out);
@@ -187,7 +210,7 @@ int64_t overrides_step(struct global *g, struct out *out)
             forget(g, i, out);
         } else if (o->ends_wall_ms <= now && !o->over) {
             o->over = true;
-            if (mirror_find(g, str_from(g->node), name_of(o, out_arena(out))) != NULL)
+            if (mirror_find(g, str_from(node_name(g)), name_of(o, out_arena(out))) != NULL)
                 tell(g, o, out);
         }
     }
@@ -197,19 +220,19 @@ int64_t overrides_step(struct global *g, struct out *out)
             t->next_wall_ms =
                 min_i64(t->next_wall_ms, o->over ? o->ends_wall_ms + SHOWN_MS : o->ends_wall_ms);
     }
-    return t->next_wall_ms == TIME_NEVER ? TIME_NEVER : g->now.mono_ms + t->next_wall_ms - now;
+    return t->next_wall_ms == TIME_NEVER ? TIME_NEVER : node_now(g).mono_ms + t->next_wall_ms - now;
 }
 
 void overrides_metrics(const struct global *g, struct metrics *m)
 {
     int64_t in_force = 0;
 
-    VEC_EACH (&g->overrides, const struct override, o)
-        in_force += !o->cancelled && o->starts_wall_ms <= g->now.wall_ms && !o->over;
+    VEC_EACH (node_overrides(g), const struct override, o)
+        in_force += !o->cancelled && o->starts_wall_ms <= node_now(g).wall_ms && !o->over;
     metrics_gauge(m, "tocsin_global_overrides", "Overrides of schedules in force.", in_force);
     metrics_counter(m, "tocsin_global_overrides_refused_total",
                     "Overrides of other nodes that were not understood, or found no room.",
-                    g->overrides.refused);
+                    node_overrides(g)->refused);
 }
 
 /* ---- making ---- */
@@ -230,7 +253,7 @@ static bool says_the_same(const struct override *a, const struct override *b)
 /* Nobody has put another one in its place since. */
 static bool is_last_word(const struct global *g, const struct override *o)
 {
-    for (const struct override *v = o + 1; v < g->overrides.v + g->overrides.n; v++) {
+    for (const struct override *v = o + 1; v < node_overrides(g)->v + node_overrides(g)->n; v++) {
         if (!v->cancelled && strcmp(v->schedule, o->schedule) == 0 &&
             v->starts_wall_ms < o->ends_wall_ms && v->ends_wall_ms > o->starts_wall_ms)
             return false;
@@ -240,7 +263,7 @@ static bool is_last_word(const struct global *g, const struct override *o)
 
 const struct override *override_same(const struct global *g, const struct override *o)
 {
-    VEC_EACH (&g->overrides, const struct override, v) {
+    VEC_EACH (node_overrides(g), const struct override, v) {
         if (!v->cancelled && says_the_same(v, o) && is_last_word(g, v))
             return v;
     }
@@ -251,13 +274,13 @@ bool override_make(struct global *g, struct override *o, struct out *out)
 {
     uint64_t n = 0, hash;
 
-    VEC_EACH (&g->overrides, const struct override, v)
+    VEC_EACH (node_overrides(g), const struct override, v)
         n = v->n > n ? v->n : n;
     if (!has_room(g))
         return false;
     o->n = n + 1;
-    memcpy(o->node, g->node, sizeof(o->node));
-    o->made_wall_ms = g->now.wall_ms;
+    memcpy(o->node, node_name(g), sizeof(o->node));
+    o->made_wall_ms = node_now(g).wall_ms;
     hash = xxh64(o->node, strlen(o->node), hash_mix(o->n, (uint64_t)o->made_wall_ms));
     (void)snprintf(o->id, sizeof(o->id), "%016llx", (unsigned long long)hash);
     tell(g, insert(g, o), out);
@@ -272,8 +295,7 @@ void override_cancel(struct global *g, struct str id, struct out *out)
     struct override *o = find(g, id);
 
     o->cancelled = true;
-    uncovered_changed(g);
-    shift_changes_recheck(g);
+    node_events(g)->on_overrides_changed(g);
     tell(g, o, out);
     OUT_LOG(out, LOG_INFO, COMPONENT, "override taken back", KV("schedule", o->schedule),
             KV("user", o->user), KV("id", o->id));
@@ -284,10 +306,10 @@ void override_cancel(struct global *g, struct str id, struct out *out)
 struct schedule_overrides overrides_under(const struct global *g, const struct global_config *c,
                                           const struct schedule *s, struct arena *a)
 {
-    struct schedule_override *v = ARENA_ARRAY(a, struct schedule_override, g->overrides.n);
+    struct schedule_override *v = ARENA_ARRAY(a, struct schedule_override, node_overrides(g)->n);
     size_t n = 0;
 
-    VEC_EACH (&g->overrides, const struct override, o) {
+    VEC_EACH (node_overrides(g), const struct override, o) {
         const struct person *person, *instead;
 
         if (o->cancelled || !str_eq_c(s->name, o->schedule))
@@ -308,14 +330,14 @@ struct schedule_overrides overrides_under(const struct global *g, const struct g
 struct schedule_overrides overrides_of(const struct global *g, const struct schedule *s,
                                        struct arena *a)
 {
-    return overrides_under(g, g->config, s, a);
+    return overrides_under(g, node_config(g), s, a);
 }
 
 struct shift on_call(const struct global *g, const struct schedule *s)
 {
     struct arena *a = arena_new(0);
-    struct shift ret =
-        schedule_at(s, overrides_of(g, s, a), g->now.wall_ms, zones_of_templates(&g->zones));
+    struct shift ret = schedule_at(s, overrides_of(g, s, a), node_now(g).wall_ms,
+                                   zones_of_templates(&node_context(g)->zones));
 
     arena_free(a);
     return ret;
@@ -324,15 +346,15 @@ struct shift on_call(const struct global *g, const struct schedule *s)
 /* By the names that it has: somebody has left, or a schedule is called otherwise now. */
 static bool is_void(const struct global *g, const struct override *o)
 {
-    return global_config_find_schedule(g->config, str_from(o->schedule)) == NULL ||
-           global_config_find_user(g->config, str_from(o->user)) == NULL ||
+    return global_config_find_schedule(node_config(g), str_from(o->schedule)) == NULL ||
+           global_config_find_user(node_config(g), str_from(o->user)) == NULL ||
            (o->instead_of[0] != '\0' &&
-            global_config_find_user(g->config, str_from(o->instead_of)) == NULL);
+            global_config_find_user(node_config(g), str_from(o->instead_of)) == NULL);
 }
 
 void overrides_log_void(const struct global *g, struct out *out)
 {
-    VEC_EACH (&g->overrides, const struct override, o) {
+    VEC_EACH (node_overrides(g), const struct override, o) {
         if (!o->cancelled && !o->over && is_void(g, o))
             OUT_LOG(out, LOG_WARN, COMPONENT, "an override names what the configuration lacks",
                     KV("schedule", o->schedule), KV("user", o->user),

@@ -17,6 +17,8 @@
 
 struct global;
 struct global_config;
+struct overrides;
+struct schedule;
 
 struct override { /* as a person has asked for it; names that the configuration may have lost */
     char id[OVERRIDE_ID_N + 1];
@@ -31,15 +33,15 @@ struct override { /* as a person has asked for it; names that the configuration 
     bool over; /* its end has been told */
 };
 
-struct overrides {
-    struct override *v; /* by (n, node) */
-    size_t n, cap;
-    int64_t next_wall_ms; /* when one ends, or is forgotten */
-    uint64_t refused;
+struct override_list {
+    const struct override *v;
+    size_t n;
 };
 
+struct overrides *overrides_new(void);
+void overrides_free(struct global *g);
+
 void overrides_start(struct global *g, struct out *out);
-void overrides_clear(struct global *g);
 /* A register of that name, from whatever node. */
 void overrides_take(struct global *g, struct str origin, struct str name, struct str body,
                     struct out *out);
@@ -67,4 +69,7 @@ const struct override *override_same(const struct global *g, const struct overri
 /* Completes o and has it in force. False: there is no room. */
 bool override_make(struct global *g, struct override *o, struct out *out);
 const struct override *override_find(const struct global *g, struct str id); /* NULL */
+/* Returns all overrides in the order in which they apply. The list is valid until the next
+ * change. */
+struct override_list overrides_all(const struct global *g);
 void override_cancel(struct global *g, struct str id, struct out *out);

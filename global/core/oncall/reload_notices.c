@@ -1,7 +1,11 @@
 #include "global/core/oncall/reload_notices.h"
 
+#include "global/core/config/config.h"
+#include "global/core/config/people.h"
+#include "global/core/config/schedule.h"
 #include "global/core/config/time_zones.h"
 #include "global/core/node/node.h"
+#include "global/core/oncall/overrides.h"
 #include "global/core/oncall/user_notices.h"
 
 /* The holder of a duty under one configuration: a schedule, a fixed person, or neither. */
@@ -37,7 +41,8 @@ static struct shift shift_at(const struct global *g, const struct rota *r, int64
 {
     if (r->schedule == NULL)
         return (struct shift){.person = r->person, .until_wall_ms = TIME_NEVER};
-    return schedule_at(r->schedule, r->overrides, wall_ms, zones_of_templates(&g->zones));
+    return schedule_at(r->schedule, r->overrides, wall_ms,
+                       zones_of_templates(&node_context(g)->zones));
 }
 
 static struct str name_of(const struct person *p)
@@ -68,11 +73,11 @@ static struct str start_words(const struct global *g, const struct comparison *c
 {
     struct str zone = reader->user.time_zone;
 
-    if (h->starts_wall_ms <= g->now.wall_ms)
+    if (h->starts_wall_ms <= node_now(g).wall_ms)
         return STR("now");
     if (zone.n == 0 && c->after.schedule != NULL)
         zone = c->after.schedule->time_zone;
-    return zone_words(a, zone, h->starts_wall_ms, &g->zones);
+    return zone_words(a, zone, h->starts_wall_ms, &node_context(g)->zones);
 }
 
 /* A user whom the reload removed is notified with the contacts of the old configuration. */
@@ -80,7 +85,7 @@ static void notify(struct global *g, const struct comparison *c, const struct ha
                    const struct person *reader, struct out *out)
 {
     struct arena *a = out_arena(out);
-    const struct person *current = global_config_find_user(g->config, reader->user.name);
+    const struct person *current = global_config_find_user(node_config(g), reader->user.name);
     struct reminder_text text = {
         .about = c->duty,
         .reason = REMINDER_ON_CALL,
@@ -101,7 +106,7 @@ static void announce(struct global *g, const struct comparison *c, const struct 
     OUT_LOG(out, LOG_WARN, "schedule", "the new configuration puts somebody else on call",
             KV("schedule", c->duty), KV("before", name_of(h->from)), KV("now", name_of(h->to)),
             KV_TIME("from", h->starts_wall_ms));
-    if (!g->started || !reminder_is_ours(g, c->duty))
+    if (!node_context(g)->started || !reminder_is_ours(g, c->duty))
         return;
     if (h->from != NULL)
         notify(g, c, h, h->from, out);
@@ -113,13 +118,13 @@ static void compare_now(struct global *g, const struct comparison *c, struct out
 {
     struct handover h;
 
-    if (find_handover(g, c, g->now.wall_ms, g->now.wall_ms + 1, &h))
+    if (find_handover(g, c, node_now(g).wall_ms, node_now(g).wall_ms + 1, &h))
         announce(g, c, &h, out);
 }
 
 static bool was_removed(const struct global *g, const struct person *p)
 {
-    return p != NULL && global_config_find_user(g->config, p->user.name) == NULL;
+    return p != NULL && global_config_find_user(node_config(g), p->user.name) == NULL;
 }
 
 /* The person who arranged a substitute counts on it, so the loss of a future override is news, too.
@@ -131,8 +136,9 @@ static void compare_overrides(struct global *g, const struct comparison *c, stru
         struct handover h;
 
         if ((was_removed(g, o->person) || was_removed(g, o->instead_of)) &&
-            find_handover(g, c, max_i64(o->starts_wall_ms, g->now.wall_ms), o->ends_wall_ms, &h) &&
-            h.starts_wall_ms > g->now.wall_ms)
+            find_handover(g, c, max_i64(o->starts_wall_ms, node_now(g).wall_ms), o->ends_wall_ms,
+                          &h) &&
+            h.starts_wall_ms > node_now(g).wall_ms)
             announce(g, c, &h, out);
     }
 }
@@ -146,7 +152,7 @@ static void compare_schedule(struct global *g, struct global_config *old, const 
     if (before == NULL)
         return; /* a new schedule matters only through a role that uses it */
     c.before = rota_of(g, old, before, NULL, a);
-    c.after = rota_of(g, g->config, s, NULL, a);
+    c.after = rota_of(g, node_config(g), s, NULL, a);
     compare_now(g, &c, out);
     compare_overrides(g, &c, out);
 }
@@ -166,13 +172,13 @@ static void compare_role(struct global *g, struct global_config *old, const stru
     c.duty =
         arena_fmt(out_arena(out), STR_FMT " of " STR_FMT, STR_ARG(role->role), STR_ARG(t->name));
     c.before = rota_of(g, old, before->schedule, before->person, a);
-    c.after = rota_of(g, g->config, role->schedule, role->person, a);
+    c.after = rota_of(g, node_config(g), role->schedule, role->person, a);
     compare_now(g, &c, out);
 }
 
 void on_call_reloaded(struct global *g, struct global_config *old, struct out *out)
 {
-    const struct global_config *c = g->config;
+    const struct global_config *c = node_config(g);
     struct arena *a CLEARED_ARENA = arena_new(0);
 
     overrides_log_void(g, out);

@@ -3,6 +3,8 @@
  * Every node logs the change, and one of them sends the messages when it reloads. */
 #pragma once
 
+#include "common/base/base.h"
+
 struct global;
 struct global_config;
 struct out;

@@ -1,5 +1,8 @@
 #include "global/core/oncall/shift_notices.h"
 
+#include "global/core/config/config.h"
+#include "global/core/config/people.h"
+#include "global/core/config/schedule.h"
 #include "global/core/config/time_zones.h"
 #include "global/core/node/node.h"
 #include "global/core/oncall/overrides.h"
@@ -24,14 +27,15 @@ struct change {
 static struct str when(const struct global *g, const struct news *n, const struct person *reader,
                        int64_t starts_wall_ms, int64_t ends_wall_ms, struct arena *a)
 {
-    const struct schedule *s = global_config_find_schedule(g->config, str_from(n->of->schedule));
+    const struct schedule *s =
+        global_config_find_schedule(node_config(g), str_from(n->of->schedule));
     struct str zone = reader->user.time_zone;
 
     if (zone.n == 0 && s != NULL)
         zone = s->time_zone;
     return arena_fmt(a, "from " STR_FMT " to " STR_FMT,
-                     STR_ARG(zone_words(a, zone, starts_wall_ms, &g->zones)),
-                     STR_ARG(zone_words(a, zone, ends_wall_ms, &g->zones)));
+                     STR_ARG(zone_words(a, zone, starts_wall_ms, &node_context(g)->zones)),
+                     STR_ARG(zone_words(a, zone, ends_wall_ms, &node_context(g)->zones)));
 }
 
 /* gains: the reader is the one who takes over. */
@@ -77,7 +81,7 @@ static void tell_named(struct global *g, const struct news *n, const char *name,
                        struct out *out)
 {
     const struct override *o = n->of;
-    struct change c = {.person = global_config_find_user(g->config, str_from(name)),
+    struct change c = {.person = global_config_find_user(node_config(g), str_from(name)),
                        .starts_wall_ms = o->starts_wall_ms,
                        .ends_wall_ms = o->ends_wall_ms};
 
@@ -113,15 +117,15 @@ static size_t find_others(const struct global *g, const struct override *o,
                           struct schedule_overrides before, struct change v[OTHERS_MAX],
                           struct arena *a)
 {
-    const struct schedule *s = global_config_find_schedule(g->config, str_from(o->schedule));
-    struct interval_zones zones = zones_of_templates(&g->zones);
+    const struct schedule *s = global_config_find_schedule(node_config(g), str_from(o->schedule));
+    struct interval_zones zones = zones_of_templates(&node_context(g)->zones);
     struct schedule_overrides after;
     size_t n = 0;
 
     if (s == NULL)
         return 0;
     after = overrides_of(g, s, a);
-    for (int64_t at = max_i64(o->starts_wall_ms, g->now.wall_ms); at < o->ends_wall_ms;) {
+    for (int64_t at = max_i64(o->starts_wall_ms, node_now(g).wall_ms); at < o->ends_wall_ms;) {
         struct shift was = schedule_at(s, before, at, zones), is = schedule_at(s, after, at, zones);
         int64_t until = min_i64(min_i64(was.until_wall_ms, is.until_wall_ms), o->ends_wall_ms);
 

@@ -5,13 +5,16 @@
 #include "common/core/metrics/metrics.h"
 #include "common/core/mute/silence.h"
 #include "common/core/notify/attempt.h"
+#include "global/core/config/config.h"
+#include "global/core/config/people.h"
 #include "global/core/config/policy_reach.h"
 #include "global/core/config/time_zones.h"
-#include "global/core/paging/pages.h"
-#include "global/core/sites/paging_duty.h"
+#include "global/core/node/node.h"
+#include "global/core/replication/cluster.h"
 
 #define COMPONENT "reminders"
-#define LAST_MS MS_PER_H /* then it is given up */
+#define LAST_MS MS_PER_H          /* then it is given up */
+#define ANSWER_MS (30 * MS_PER_S) /* the timeout of a receiver that has none of its own */
 
 struct reminder {
     struct global_config *config; /* counted: the receiver's settings lie in it */
@@ -34,23 +37,9 @@ struct reminders {
     } count;
 };
 
-static struct reminders *get(struct global *g)
-{
-    struct reminders *t = g->reminders;
-
-    if (t != NULL)
-        return t;
-    t = g->reminders = xcalloc(1, sizeof(*t));
-    heap_init(&t->next);
-    TAILQ_INIT(&t->list);
-    rand_seed(&t->rand, fnv1a_64(FNV1A_64_BASIS, g->boot, strlen(g->boot)));
-    attempts_init(&t->attempts, COMPONENT, "id", &t->rand);
-    return t;
-}
-
 static void drop(struct global *g, struct reminder *r, struct out *out)
 {
-    struct reminders *t = g->reminders;
+    struct reminders *t = node_reminders(g);
 
     (void)attempt_stop(&t->attempts, &r->attempt, out);
     heap_remove(&t->next, &r->next);
@@ -62,30 +51,44 @@ static void drop(struct global *g, struct reminder *r, struct out *out)
     free(r);
 }
 
+struct reminders *reminders_new(void)
+{
+    struct reminders *t = xcalloc(1, sizeof(*t));
+
+    heap_init(&t->next);
+    TAILQ_INIT(&t->list);
+    attempts_init(&t->attempts, COMPONENT, "id", &t->rand);
+    return t;
+}
+
 void reminders_free(struct global *g)
 {
+    struct reminders *t = node_reminders(g);
     struct reminder *r;
 
-    if (g->reminders == NULL)
-        return;
-    while ((r = TAILQ_FIRST(&g->reminders->list)) != NULL)
+    while ((r = TAILQ_FIRST(&t->list)) != NULL)
         drop(g, r, NULL);
-    heap_clear(&g->reminders->next);
-    attempts_clear(&g->reminders->attempts);
-    free(g->reminders);
-    g->reminders = NULL;
+    heap_clear(&t->next);
+    attempts_clear(&t->attempts);
+    free(node_reminders(g));
+}
+
+void reminders_start(struct global *g)
+{
+    rand_seed(&node_reminders(g)->rand,
+              fnv1a_64(FNV1A_64_BASIS, node_context(g)->boot, strlen(node_context(g)->boot)));
 }
 
 /* ---- who tells whom ---- */
 
 bool reminder_is_ours(const struct global *g, struct str subject)
 {
-    uint64_t own = rendezvous_weight(str_from(g->node), subject);
+    uint64_t own = rendezvous_weight(str_from(node_name(g)), subject);
 
-    for (size_t n = 0; n < g->config->nodes_n; n++) {
-        struct str name = g->config->nodes[n].name;
+    for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
+        struct str name = node_config(g)->nodes[n].name;
 
-        if (!str_eq_c(name, g->node) && global_peer_alive(g, name) &&
+        if (!str_eq_c(name, node_name(g)) && global_peer_alive(g, name) &&
             rendezvous_weight(name, subject) > own)
             return false;
     }
@@ -145,7 +148,7 @@ static const struct notice *notice_of(const struct global *g, const struct remin
 
     *alert = (struct notice_alert){.labels = labels,
                                    .annotations = said,
-                                   .starts_wall_ms = g->now.wall_ms,
+                                   .starts_wall_ms = node_now(g).wall_ms,
                                    .ends_wall_ms = WALL_ABSENT,
                                    .fp = labels_fingerprint(labels)};
     *n = (struct notice){.receiver = to->name,
@@ -156,7 +159,7 @@ static const struct notice *notice_of(const struct global *g, const struct remin
                          .common_annotations = said,
                          .alerts = alert,
                          .alerts_n = 1,
-                         .external_url = str_from(g->external_url),
+                         .external_url = str_from(node_context(g)->external_url),
                          .reason = str_from(t->reason)};
     return n;
 }
@@ -168,7 +171,7 @@ static void add(struct global *g, const struct reminder_text *t, const struct pe
     struct arena *a = arena_new(0);
 
     r->texts = a;
-    r->config = global_config_ref(t->config != NULL ? t->config : g->config);
+    r->config = global_config_ref(t->config != NULL ? t->config : node_config(g));
     r->call.notice = notice_of(g, t, p, to, a);
     r->attempt = (struct attempt){
         .to = &to->v[entry],
@@ -177,11 +180,11 @@ static void add(struct global *g, const struct reminder_text *t, const struct pe
         .entry = arena_fmt(a, STR_FMT "/" STR_FMT "/%s[%zu]", STR_ARG(p->user.name),
                            STR_ARG(to->name), to->v[entry].integration->name, to->v[entry].index),
         .about = arena_str(a, t->about),
-        .answer_ms = PAGE_ANSWER_MS,
-        .deadline_mono_ms = g->now.mono_ms + LAST_MS};
-    TAILQ_INSERT_TAIL(&g->reminders->list, r, link);
-    g->reminders->n++;
-    heap_set(&g->reminders->next, &r->next, g->now.mono_ms);
+        .answer_ms = ANSWER_MS,
+        .deadline_mono_ms = node_now(g).mono_ms + LAST_MS};
+    TAILQ_INSERT_TAIL(&node_reminders(g)->list, r, link);
+    node_reminders(g)->n++;
+    heap_set(&node_reminders(g)->next, &r->next, node_now(g).mono_ms);
 }
 
 void reminder_tell(struct global *g, const struct reminder_text *t, const struct person *p,
@@ -191,7 +194,7 @@ void reminder_tell(struct global *g, const struct reminder_text *t, const struct
 
     if (to == NULL)
         return;
-    if (get(g)->n + to->n > REMINDERS_MAX) {
+    if (node_reminders(g)->n + to->n > REMINDERS_MAX) {
         OUT_LOG(out, LOG_WARN, COMPONENT, "too many reminders: somebody is not told",
                 KV("id", t->about), KV("user", p->user.name));
         return;
@@ -205,22 +208,22 @@ void reminder_tell(struct global *g, const struct reminder_text *t, const struct
 static struct str summary(const struct global *g, const struct silence *s, size_t firing,
                           const struct person *p, struct arena *a)
 {
-    bool over = s->ends_wall_ms <= g->now.wall_ms;
-    struct str zone = p->user.time_zone.n > 0 ? p->user.time_zone : g->config->time_zone;
+    bool over = s->ends_wall_ms <= node_now(g).wall_ms;
+    struct str zone = p->user.time_zone.n > 0 ? p->user.time_zone : node_config(g)->time_zone;
     struct buf matchers CLEARED = BUF_EMPTY;
 
     matchers_add_text(&matchers, &s->sets[0]);
     return arena_fmt(a, "your silence of %s %s " STR_FMT "; %zu alert%s that it silence%s %s%s",
                      matchers.p, over ? "has ended at" : "ends at",
-                     STR_ARG(zone_words(a, zone, s->ends_wall_ms, &g->zones)), firing,
+                     STR_ARG(zone_words(a, zone, s->ends_wall_ms, &node_context(g)->zones)), firing,
                      firing == 1 ? "" : "s", over ? "d" : "s", firing == 1 ? "fires" : "fire",
                      over && firing > 0 ? " and will be paged" : "");
 }
 
 void reminder_add(struct global *g, const struct silence *s, size_t firing, struct out *out)
 {
-    const struct person *p = global_config_find_user(g->config, s->created_by);
-    bool over = s->ends_wall_ms <= g->now.wall_ms;
+    const struct person *p = global_config_find_user(node_config(g), s->created_by);
+    bool over = s->ends_wall_ms <= node_now(g).wall_ms;
 
     if (p != NULL && reminder_is_ours(g, s->id))
         reminder_tell(g,
@@ -237,7 +240,7 @@ void reminder_add(struct global *g, const struct silence *s, size_t firing, stru
 
 static void go_on(struct global *g, struct reminder *r, enum attempt_state state, struct out *out)
 {
-    struct reminders *t = g->reminders;
+    struct reminders *t = node_reminders(g);
 
     if (state == ATTEMPT_UNDER_WAY)
         return;
@@ -251,7 +254,7 @@ static void go_on(struct global *g, struct reminder *r, enum attempt_state state
                 KV("target", r->attempt.entry));
     } else {
         t->count.given_up++;
-        attempt_say_lost(&t->attempts, &r->attempt, "somebody could not be told", g->now, out);
+        attempt_say_lost(&t->attempts, &r->attempt, "somebody could not be told", node_now(g), out);
     }
     drop(g, r, out);
 }
@@ -262,51 +265,49 @@ static void send_reminder(struct global *g, struct reminder *r, struct out *out)
         r->call.arena = arena_new(0);
     arena_reset(r->call.arena);
     r->env = (struct integration_env){.templates = r->config->templates,
-                                      .zones = g->zones,
-                                      .host = str_from(g->host),
-                                      .aws = g->aws};
+                                      .zones = node_context(g)->zones,
+                                      .host = str_from(node_context(g)->host),
+                                      .aws = node_context(g)->aws};
     r->call.env = &r->env;
     r->call.config = r->attempt.to->config;
-    go_on(g, r, attempt_begin(&g->reminders->attempts, &r->attempt, g->now, out), out);
+    go_on(g, r, attempt_begin(&node_reminders(g)->attempts, &r->attempt, node_now(g), out), out);
 }
 
 int64_t reminders_tick(struct global *g, struct out *out)
 {
-    struct reminders *t = g->reminders;
+    struct reminders *t = node_reminders(g);
     struct heap_node *n;
     struct attempt *a;
 
-    if (t == NULL || t->n == 0)
+    if (t->n == 0)
         return TIME_NEVER;
-    t->attempts.files = g->files;
-    attempts_tick(&t->attempts, g->now, out);
-    while ((n = heap_first(&t->next)) != NULL && n->at_ms <= g->now.mono_ms) {
+    t->attempts.files = node_context(g)->files;
+    attempts_tick(&t->attempts, node_now(g), out);
+    while ((n = heap_first(&t->next)) != NULL && n->at_ms <= node_now(g).mono_ms) {
         struct reminder *r = CONTAINER_OF(n, struct reminder, next);
 
         heap_remove(&t->next, n);
-        if (attempt_ask(&t->attempts, &r->attempt, g->now))
+        if (attempt_ask(&t->attempts, &r->attempt, node_now(g)))
             send_reminder(g, r, out);
     }
-    while ((a = attempts_next(&t->attempts, g->now)) != NULL)
+    while ((a = attempts_next(&t->attempts, node_now(g))) != NULL)
         send_reminder(g, CONTAINER_OF(a, struct reminder, attempt), out);
     return min_i64(heap_next_ms(&t->next), attempts_next_ms(&t->attempts));
 }
 
 void reminders_on_delivered(struct global *g, const struct engine_delivery *d, struct out *out)
 {
-    enum attempt_state state = ATTEMPT_UNKNOWN;
     struct attempt *a;
+    enum attempt_state state =
+        attempts_delivered(&node_reminders(g)->attempts, d, &a, node_now(g), out);
 
-    if (g->reminders != NULL)
-        state = attempts_delivered(&g->reminders->attempts, d, &a, g->now, out);
     if (state != ATTEMPT_UNKNOWN)
         go_on(g, CONTAINER_OF(a, struct reminder, attempt), state, out);
 }
 
 void reminders_metrics(const struct global *g, struct metrics *m)
 {
-    static const struct reminders none;
-    const struct reminders *t = g->reminders != NULL ? g->reminders : &none;
+    const struct reminders *t = node_reminders(g);
 
     metrics_counter(m, "tocsin_global_silence_reminders_total",
                     "Messages to people about their silences and shifts that were accepted.",

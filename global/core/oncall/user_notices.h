@@ -8,18 +8,18 @@
 
 #include "common/core/engine/engine.h"
 
+#define REMINDERS_MAX 1000 /* on their way; more are only in the log */
+
+/* Why a message comes: what templates see as the notification's reason. */
+#define REMINDER_SILENCE "silence"
+#define REMINDER_ON_CALL "on call"
+
 struct global;
 struct global_config;
 struct metrics;
 struct person;
 struct reminders;
 struct silence;
-
-#define REMINDERS_MAX 1000 /* on their way; more are only in the log */
-
-/* Why a message comes: what templates see as the notification's reason. */
-#define REMINDER_SILENCE "silence"
-#define REMINDER_ON_CALL "on call"
 
 struct reminder_text {
     struct str about;          /* the id of what it speaks of */
@@ -29,6 +29,12 @@ struct reminder_text {
     /* The configuration that defines the person, if it is not the current one; else NULL. */
     struct global_config *config;
 };
+
+struct reminders *reminders_new(void);
+void reminders_free(struct global *g);
+/* Seeds the retry jitter from the boot ID. Call it before the first message. */
+void reminders_start(struct global *g);
+
 /* True at one of the live nodes, so that a message about `subject` is sent once. */
 bool reminder_is_ours(const struct global *g, struct str subject);
 /* This node tells p. */
@@ -41,5 +47,4 @@ void reminder_add(struct global *g, const struct silence *s, size_t firing, stru
 int64_t reminders_tick(struct global *g, struct out *out);
 /* The answer to one; any other is ignored. */
 void reminders_on_delivered(struct global *g, const struct engine_delivery *d, struct out *out);
-void reminders_free(struct global *g);
 void reminders_metrics(const struct global *g, struct metrics *m);

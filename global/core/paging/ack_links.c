@@ -1,20 +1,40 @@
 #include "global/core/paging/ack_links.h"
 
 #include "common/core/model/ack_link_key.h"
+#include "common/core/model/link_rate_limit.h"
 #include "global/core/config/config.h"
+#include "global/core/config/people.h"
 #include "global/core/incident/incident.h"
+#include "global/core/node/node.h"
+#include "global/core/node/refusals.h"
+
+struct ack_links {
+    struct link_tries tries;
+    bool by_link; /* the current request was admitted by the key of a link */
+};
+
+struct ack_links *ack_links_new(void)
+{
+    return xcalloc(1, sizeof(struct ack_links));
+}
+
+void ack_links_free(struct global *g)
+{
+    free(node_ack_links(g));
+}
 
 struct str link_base(const struct global *g)
 {
-    return g->config->web_url.n > 0 ? g->config->web_url : str_from(g->external_url);
+    return node_config(g)->web_url.n > 0 ? node_config(g)->web_url
+                                         : str_from(node_context(g)->external_url);
 }
 
 struct str link_url(const struct global *g, const struct incident *i, const struct person *to,
                     struct arena *a)
 {
-    struct str key =
-        to != NULL ? act_link_key(a, g->config->secret, str_from(i->id), to->user.name, g->now)
-                   : STR_EMPTY;
+    struct str key = to != NULL ? act_link_key(a, node_config(g)->secret, str_from(i->id),
+                                               to->user.name, node_now(g))
+                                : STR_EMPTY;
 
     return arena_fmt(a, STR_FMT "/#/incidents/%s%s" STR_FMT, STR_ARG(link_base(g)), i->id,
                      key.n > 0 ? "?key=" : "", STR_ARG(key));
@@ -29,7 +49,7 @@ struct str link_key(const struct engine_request *r)
 
 struct str link_comment(const struct global *g, struct str comment, struct out *out)
 {
-    return g->by_link ? act_link_comment(out_arena(out), comment) : comment;
+    return node_ack_links(g)->by_link ? act_link_comment(out_arena(out), comment) : comment;
 }
 
 static void ask_to_wait(struct global *g, const struct engine_request *r, int64_t wait_ms,
@@ -50,7 +70,8 @@ static void ask_to_wait(struct global *g, const struct engine_request *r, int64_
 bool link_admits(struct global *g, const struct engine_request *r, struct str incident,
                  struct engine_request *ret, struct out *out)
 {
-    int64_t wait_ms = link_tries_wait_ms(&g->link_tries, r->from, link_key(r), g->now);
+    int64_t wait_ms =
+        link_tries_wait_ms(&node_ack_links(g)->tries, r->from, link_key(r), node_now(g));
     struct str user = STR_EMPTY;
     enum act_link is;
 
@@ -58,12 +79,14 @@ bool link_admits(struct global *g, const struct engine_request *r, struct str in
         ask_to_wait(g, r, wait_ms, out);
         return false;
     }
-    is = act_link_check(out_arena(out), g->config->secret, incident, link_key(r), g->now, &user);
-    link_tries_note(&g->link_tries, r->from, link_key(r), is != ACT_LINK_WRONG, g->now);
-    if (is == ACT_LINK_HOLDS && global_config_find_user(g->config, user) != NULL) {
+    is = act_link_check(out_arena(out), node_config(g)->secret, incident, link_key(r), node_now(g),
+                        &user);
+    link_tries_note(&node_ack_links(g)->tries, r->from, link_key(r), is != ACT_LINK_WRONG,
+                    node_now(g));
+    if (is == ACT_LINK_HOLDS && global_config_find_user(node_config(g), user) != NULL) {
         *ret = *r;
         ret->who = (struct principal){.kind = PRINCIPAL_USER, .user = user};
-        g->by_link = true;
+        node_ack_links(g)->by_link = true;
         return true;
     }
     global_count_refusal(g, out, r, REFUSED_LINK);
@@ -76,4 +99,14 @@ bool link_admits(struct global *g, const struct engine_request *r, struct str in
                         STR_FMT " is no user of this tier any more: the link has ended, log in",
                         STR_ARG(user));
     return false;
+}
+
+void link_reset(struct global *g)
+{
+    node_ack_links(g)->by_link = false;
+}
+
+bool link_is_used(const struct global *g)
+{
+    return node_ack_links(g)->by_link;
 }

@@ -7,7 +7,8 @@
 #include "common/core/integrations/services/registry.h"
 #include "common/core/integrations/services/twilio.h"
 #include "common/core/schema/schema_walk.h"
-#include "global/core/node/node.h"
+#include "global/core/config/people.h"
+#include "global/core/paging/phone_opt_outs.h"
 
 #define USER_FIELD ".User."
 

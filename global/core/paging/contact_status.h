@@ -1,9 +1,13 @@
 /* Whether a person's contact methods can work, as far as a node can tell without sending a page. */
 #pragma once
 
-#include "global/core/config/people.h"
+#include "common/base/str.h"
 
+struct arena;
 struct global;
+struct person;
+struct receiver;
+struct receiver_integration;
 
 /* True if the template mentions `.User.NAME`. */
 bool contact_is_used(struct str template, struct str name);

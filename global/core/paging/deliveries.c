@@ -5,6 +5,9 @@
 #include "common/base/vec.h"
 #include "common/core/integrations/services/registry.h"
 #include "common/core/integrations/services/twilio.h"
+#include "global/core/config/config.h"
+#include "global/core/config/people.h"
+#include "global/core/node/node.h"
 #include "global/core/paging/pages.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
@@ -143,7 +146,7 @@ void deliveries_accept(const struct global *g, struct incident *i, const struct 
 {
     struct delivery d;
 
-    if (!may_report(target_receiver(g->config, str_from(p->target), NULL))) {
+    if (!may_report(target_receiver(node_config(g), str_from(p->target), NULL))) {
         if (is_responder_reason(p->reason))
             return;
         i->deliveries.reached = this_round(i);
@@ -270,14 +273,14 @@ bool deliveries_round_reached(const struct incident *i)
 bool target_is_in_policy(const struct global *g, const struct incident *i, struct str target)
 {
     return i->at.to_acker || targets_name(g, i->team, target) ||
-           (i->at.phase > 0 && targets_name(g, g->config->root, target));
+           (i->at.phase > 0 && targets_name(g, node_config(g)->root, target));
 }
 
 static bool is_off_call(const struct global *g, const struct incident *i, const char *target)
 {
     const struct person *person;
 
-    (void)target_receiver(g->config, str_from(target), &person);
+    (void)target_receiver(node_config(g), str_from(target), &person);
     return person != NULL && !target_is_in_policy(g, i, str_from(target));
 }
 
@@ -300,7 +303,7 @@ static bool flag_still_counts(const struct global *g, const struct incident *i)
     if (!has_flag(i, i->deliveries.reached) || has_flag(i, i->deliveries.reopened))
         return false;
     VEC_EACH (&i->notified, const struct notified_receiver, r) {
-        if (r->accepted && !may_report(target_receiver(g->config, str_from(r->name), NULL)) &&
+        if (r->accepted && !may_report(target_receiver(node_config(g), str_from(r->name), NULL)) &&
             !is_off_call(g, i, r->name))
             return true;
     }

@@ -2,24 +2,55 @@
 
 #include "common/base/vec.h"
 #include "common/core/model/reopen.h"
+#include "global/core/config/config.h"
+#include "global/core/config/people.h"
 #include "global/core/config/policy_reach.h"
 #include "global/core/incident/ack_coverage.h"
-#include "global/core/lifecycle/reassign.h"
+#include "global/core/incident/actions.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/timeline.h"
+#include "global/core/node/events.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/ack_revoke.h"
 #include "global/core/paging/pages.h"
+#include "global/core/paging/paging_node.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/shift_changes.h"
 #include "global/core/paging/targets.h"
 #include "global/core/paging/undelivered.h"
 #include "global/core/paging/unreachable_sites.h"
-#include "global/core/standby/handback.h"
+#include "global/core/replication/cluster.h"
+#include "global/core/sites/members.h"
+
+#include <stdio.h>
 
 #define COMPONENT "escalate"
+
+struct escalate_state {
+    struct escalation_counts counts;
+};
+
+struct escalate_state *escalate_state_new(void)
+{
+    return xcalloc(1, sizeof(struct escalate_state));
+}
+
+void escalate_state_free(struct global *g)
+{
+    free(node_escalate_state(g));
+}
+
+const struct escalation_counts *escalation_counts(const struct global *g)
+{
+    return &node_escalate_state(g)->counts;
+}
 
 /* ---- what is next ---- */
 
 const struct team *escalate_team(const struct global *g, const struct incident *i, unsigned phase)
 {
-    return phase == 0 ? i->team : g->config->root;
+    return phase == 0 ? i->team : node_config(g)->root;
 }
 
 const struct policy *escalate_policy(const struct global *g, const struct incident *i,
@@ -36,7 +67,7 @@ static bool woke_nobody(const struct global *g, const struct incident *i, const 
 
     VEC_EACH (&i->marks, const struct mark, m) {
         const struct person *person;
-        const struct receiver *to = target_receiver(g->config, str_from(m->target), &person);
+        const struct receiver *to = target_receiver(node_config(g), str_from(m->target), &person);
 
         if (is_responder_reason(m->reason))
             continue;
@@ -115,7 +146,7 @@ bool escalate_is_restarting(const struct incident *i)
 void escalate_restart(struct global *g, struct incident *i, struct str skip)
 {
     i->restart.lap = i->at.lap + 1;
-    i->restart.mono_ms = g->now.mono_ms;
+    i->restart.mono_ms = node_now(g).mono_ms;
     (void)snprintf(i->restart.skip, sizeof(i->restart.skip), STR_FMT, STR_ARG(skip));
     incident_changed(g, i);
 }
@@ -137,7 +168,7 @@ struct next_step escalate_after(const struct global *g, const struct incident *i
     struct next_step next = {.exists = true, .at = i->at};
     size_t step = i->at.step < 0 ? 0 : (size_t)i->at.step;
     unsigned rounds = i->at.round - i->at.first_round; /* before the present one */
-    bool is_root = i->at.phase > 0 || i->team == g->config->root, asleep;
+    bool is_root = i->at.phase > 0 || i->team == node_config(g)->root, asleep;
 
     if (escalate_is_restarting(i))
         return restart_step(g, i);
@@ -266,13 +297,13 @@ static int64_t ack_outlived_mono(const struct global *g, const struct incident *
         if (!a->revoked && !a->outlived)
             return TIME_NEVER;
     }
-    return reopen_ack_ends_mono(i->reopened_mono_ms, g->config->reopen_window_ms);
+    return reopen_ack_ends_mono(i->reopened_mono_ms, node_config(g)->reopen_window_ms);
 }
 
 bool escalate_is_long_over(const struct global *g, const struct incident *i)
 {
-    return i->terminal != NULL &&
-           g->now.mono_ms - i->step_mono_ms >= max_i64(OWED_LAST_MS, escalate_after(g, i).delay_ms);
+    return i->terminal != NULL && node_now(g).mono_ms - i->step_mono_ms >=
+                                      max_i64(OWED_LAST_MS, escalate_after(g, i).delay_ms);
 }
 
 static void note_terminal(struct global *g, struct incident *i, struct out *out)
@@ -286,7 +317,7 @@ static void note_terminal(struct global *g, struct incident *i, struct out *out)
     if (next.exists || next.terminal == NULL || i->terminal != NULL)
         return;
     i->terminal = xstrdup(next.terminal);
-    g->incidents->counts.terminal++;
+    node_escalate_state(g)->counts.terminal++;
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_TERMINAL,
                                          .incident = incident_id(i),
                                          .generation = i->generation,
@@ -318,6 +349,31 @@ static int64_t next_due(const struct global *g, const struct incident *i)
                    ack_outlived_mono(g, i));
 }
 
+/* A step that happened elsewhere or before a restart: its age comes from wall clocks, so it is
+ * bounded by what the step may last: a wrong clock makes the next step at most a whole delay late,
+ * or early, but never lost. */
+void incident_adopt_step(struct global *g, struct incident *i, struct position at,
+                         int64_t step_wall_ms)
+{
+    const struct policy *p;
+    int64_t age, delay;
+
+    i->at = at;
+    incident_count_rounds(i, at.round);
+    if (at.phase > 0 && i->team != NULL) /* the owner's, of which an earlier version says nothing */
+        incident_count_rounds(i, i->team->policy->repeat);
+    i->step_wall_ms = step_wall_ms;
+    delay = escalate_after(g, i).delay_ms;
+    /* A step that reached nobody gets its full delay back if a later page reaches someone. */
+    p = escalate_policy(g, i, at.phase);
+    if (at.step >= 0 && (size_t)at.step < p->steps_n)
+        delay = max_i64(delay, p->steps[at.step].delay_ms);
+    age = clamp_i64(node_now(g).wall_ms - step_wall_ms, 0, delay);
+    i->step_mono_ms = node_now(g).mono_ms - age;
+    i->heard_mono_ms = node_now(g).mono_ms;
+    i->other_since_mono_ms = 0;
+}
+
 /* When this node has to look at the incident again. It is a wake-up, no job: escalate_fire asks all
  * of it once more, since an ack or a resolve may come in between. */
 void escalate_schedule(struct global *g, struct incident *i)
@@ -327,16 +383,18 @@ void escalate_schedule(struct global *g, struct incident *i)
     enum pager who;
 
     who = due == TIME_NEVER ? PAGER_NONE : escalate_pager(g, i, &winner);
-    if (who != PAGER_OTHER || due > g->now.mono_ms)
+    if (who != PAGER_OTHER || due > node_now(g).mono_ms)
         i->other_since_mono_ms = 0;
     else if (i->other_since_mono_ms == 0)
-        i->other_since_mono_ms = g->now.mono_ms;
+        i->other_since_mono_ms = node_now(g).mono_ms;
     if (who == PAGER_NONE)
         due = TIME_NEVER;        /* a change of duty brings it back */
     else if (who == PAGER_OTHER) /* unless it loses the duty before that, which nobody may say */
-        due = min_i64(takeover_mono(g, i, due, winner), max_i64(due, g->now.mono_ms) + TAKEOVER_MS);
-    if (due <= g->now.mono_ms && !escalate_may_send(g, i))
-        due = g->now.mono_ms + DUTY_RECHECK_MS; /* the term is about to be renewed, or to end */
+        due = min_i64(takeover_mono(g, i, due, winner),
+                      max_i64(due, node_now(g).mono_ms) + TAKEOVER_MS);
+    if (due <= node_now(g).mono_ms && !escalate_may_send(g, i))
+        due =
+            node_now(g).mono_ms + DUTY_RECHECK_MS; /* the term is about to be renewed, or to end */
     incident_due(g, i, due);
 }
 
@@ -347,7 +405,8 @@ void escalate_schedule(struct global *g, struct incident *i)
  * it had. */
 static bool is_relived(const struct global *g, const struct incident *i)
 {
-    int64_t started_wall_ms = g->now.wall_ms - (g->now.mono_ms - g->started_mono_ms);
+    int64_t started_wall_ms =
+        node_now(g).wall_ms - (node_now(g).mono_ms - node_context(g)->started_mono_ms);
     int64_t fired_wall_ms = started_wall_ms + 1;
     const struct member *m;
 
@@ -358,19 +417,23 @@ static bool is_relived(const struct global *g, const struct incident *i)
             fired_wall_ms = min_i64(fired_wall_ms, m->s.first_seen_wall_ms);
     }
     return fired_wall_ms <= started_wall_ms &&
-           (i->at.step < 0 || g->now.mono_ms - i->begun_mono_ms <= started_wall_ms - fired_wall_ms);
+           (i->at.step < 0 ||
+            node_now(g).mono_ms - i->begun_mono_ms <= started_wall_ms - fired_wall_ms);
 }
 
 /* A restored step that was overdue is due at the start, not before. */
 static enum claim how_claimed(const struct global *g, const struct incident *i, enum pager who,
                               int64_t due_mono_ms)
 {
-    if (who == PAGER_OTHER || pager_came_blind(g, i, due_mono_ms) || standby_may_have_paged(g, i))
+    if (who == PAGER_OTHER || pager_came_blind(g, i, due_mono_ms) ||
+        node_events(g)->standby_may_have_paged(g, i))
         return CLAIM_TAKEN_OVER;
     if (i->in_vain > 0 && (i->claim == CLAIM_TAKEN_OVER || i->claim == CLAIM_HERE_AGAIN))
         return i->claim; /* of a step that found nobody: this one pages in its place */
-    return g->crashed && (due_mono_ms <= g->started_mono_ms || is_relived(g, i)) ? CLAIM_HERE_AGAIN
-                                                                                 : CLAIM_HERE;
+    return node_context(g)->crashed &&
+                   (due_mono_ms <= node_context(g)->started_mono_ms || is_relived(g, i))
+               ? CLAIM_HERE_AGAIN
+               : CLAIM_HERE;
 }
 
 static const char *claim_cause(enum claim how)
@@ -390,7 +453,7 @@ static void begin_news(struct global *g, struct incident *i, struct out *out)
     size_t n = new_alerts_count(g, i);
 
     new_alerts_begin(g, i);
-    g->incidents->counts.new_alerts_laps++;
+    node_escalate_state(g)->counts.new_alerts_laps++;
     incident_log(g, i, out, "uncovered");
     incident_add_entry(g, i, out, "new alerts", STR_EMPTY,
                        arena_fmt(out_arena(out), "%zu that no ack covers", n));
@@ -407,7 +470,7 @@ static void leave_step(struct global *g, struct incident *i, bool goes_on, struc
         pages_drop(g, i, "superseded", out);
         marks_clear(i);
     }
-    i->step_mono_ms = i->heard_mono_ms = g->now.mono_ms;
+    i->step_mono_ms = i->heard_mono_ms = node_now(g).mono_ms;
     i->other_since_mono_ms = 0;
 }
 
@@ -416,8 +479,9 @@ static bool is_last_silent_round(const struct global *g, const struct incident *
 {
     bool begins = i->at.step < 0 || at->phase != i->at.phase || at->round != i->at.round;
 
-    return incident_is_unreachable(g, i) && escalate_team(g, i, at->phase) == g->config->root &&
-           !at->to_acker && (begins || i->last_silent_round);
+    return incident_is_unreachable(g, i) &&
+           escalate_team(g, i, at->phase) == node_config(g)->root && !at->to_acker &&
+           (begins || i->last_silent_round);
 }
 
 /* The position moves on to the next step. Returns why those whom that names are paged. */
@@ -446,7 +510,7 @@ static const char *take_step(struct global *g, struct incident *i, enum pager wh
     if (handed_over)
         i->at.step = (int)targets_first_step(g, i, escalate_team(g, i, i->at.phase));
     incident_count_rounds(i, i->at.round);
-    i->step_wall_ms = g->now.wall_ms;
+    i->step_wall_ms = node_now(g).wall_ms;
     incident_note_known(i, &i->notified_known);
     if (incident_severity(g, i) > i->severity_paged)
         i->severity_paged = incident_severity(g, i);
@@ -459,7 +523,7 @@ static void tell_claimed(struct global *g, struct incident *i, struct out *out)
 {
     const struct policy *p = escalate_policy(g, i, i->at.phase);
 
-    g->incidents->counts.claims++;
+    node_escalate_state(g)->counts.claims++;
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_STEP_CLAIMED,
                                          .incident = incident_id(i),
                                          .generation = i->generation,
@@ -476,7 +540,7 @@ static void tell_claimed(struct global *g, struct incident *i, struct out *out)
     if (i->in_vain > 0) {
         bool whole_round = found_nobody(i, p);
 
-        g->incidents->counts.in_vain += whole_round;
+        node_escalate_state(g)->counts.in_vain += whole_round;
         incident_add_entry(g, i, out, "nobody", STR_EMPTY,
                            whole_round ? STR("a whole round has found nobody")
                                        : STR("the step has found nobody"));
@@ -494,19 +558,19 @@ static bool must_wait(const struct global *g, const struct incident *i, enum pag
     if (who != PAGER_OTHER)
         return false;
     return (i->other_since_mono_ms == 0 && !global_node_gone(g, winner)) ||
-           takeover_mono(g, i, next_due(g, i), winner) > g->now.mono_ms;
+           takeover_mono(g, i, next_due(g, i), winner) > node_now(g).mono_ms;
 }
 
 /* Acks that hold no longer go before any claim. True: the incident has changed by that, so it comes
  * back with what is due then. */
 static bool end_acks(struct global *g, struct incident *i, struct out *out)
 {
-    if (ack_outlived_mono(g, i) <= g->now.mono_ms) {
+    if (ack_outlived_mono(g, i) <= node_now(g).mono_ms) {
         incident_revoke_acks(g, i, STR("reopen_window"), "it was over, and fires again", out);
         escalate_begin_lap(g, i, out);
         return true;
     }
-    if (escalate_ack_ends_mono(g, i) <= g->now.mono_ms) {
+    if (escalate_ack_ends_mono(g, i) <= node_now(g).mono_ms) {
         incident_revoke_acks(g, i, STR("ack_timeout"), "nobody resolved it in time", out);
         escalate_restart(g, i, STR_EMPTY);
         return true;
@@ -528,14 +592,14 @@ static bool may_claim(struct global *g, struct incident *i, enum pager who, stru
     if (who != PAGER_NONE && end_acks(g, i, out))
         return false;
     *ret = escalate_next(g, i);
-    if (ret->due_mono_ms > g->now.mono_ms || who == PAGER_NONE || !escalate_may_send(g, i)) {
+    if (ret->due_mono_ms > node_now(g).mono_ms || who == PAGER_NONE || !escalate_may_send(g, i)) {
         escalate_schedule(g, i);
         return false;
     }
-    if (standby_holds(g, i, out))
+    if (node_events(g)->standby_holds(g, i, out))
         return false;
     if (who == PAGER_OTHER) {
-        g->incidents->counts.takeovers++;
+        node_escalate_state(g)->counts.takeovers++;
         out_ledger(out, &(struct ledger_row){.verdict = LEDGER_NOT_OWNER,
                                              .incident = incident_id(i),
                                              .node = winner,
@@ -606,8 +670,8 @@ static void claim_before_policy(struct global *g, struct incident *i)
     i->at.step = 0;
     i->at.to_acker = true;
     i->claim = CLAIM_HERE;
-    i->step_wall_ms = g->now.wall_ms;
-    i->step_mono_ms = i->heard_mono_ms = g->now.mono_ms;
+    i->step_wall_ms = node_now(g).wall_ms;
+    i->step_mono_ms = i->heard_mono_ms = node_now(g).mono_ms;
     incident_changed(g, i);
 }
 
@@ -618,7 +682,6 @@ void escalate_review(struct global *g, struct incident *i, struct out *out)
     unsigned severity;
     struct str winner;
 
-    owner_review(g, i, out);
     if (i->at.step < 0 && incident_acked(i) && responders_wait(i) &&
         escalate_pager(g, i, &winner) == PAGER_SELF)
         claim_before_policy(g, i);

@@ -6,7 +6,6 @@
 #pragma once
 
 #include "global/core/incident/incident.h"
-#include "global/core/paging/paging_node.h"
 
 #define TAKEOVER_MS 5000
 #define DUTY_RECHECK_MS 500
@@ -14,6 +13,11 @@
     (30 * MS_PER_S) /* all targets of a step refused finally: do not wait its whole delay */
 
 #define OWED_LAST_MS MS_PER_H /* after the last step of a policy that stops, or its whole delay */
+
+struct escalate_state;
+struct global;
+struct policy;
+struct team;
 
 struct next_step {
     bool exists;
@@ -23,6 +27,14 @@ struct next_step {
     int64_t delay_ms;    /* after the present one */
     int64_t due_mono_ms; /* escalate_next only; TIME_NEVER: nobody is to be paged */
 };
+
+struct escalation_counts {
+    uint64_t claims, takeovers, terminal, new_alerts_laps, in_vain;
+};
+
+struct escalate_state *escalate_state_new(void);
+void escalate_state_free(struct global *g);
+const struct escalation_counts *escalation_counts(const struct global *g);
 
 /* For what is new in an acknowledged incident the policy begins anew. */
 struct next_step escalate_next(const struct global *g, const struct incident *i);
@@ -51,6 +63,9 @@ void escalate_fire(struct global *g, struct incident *i,
 void escalate_begin_anew(struct global *g, struct incident *i, struct out *out);
 /* … and for the whole incident, as if nobody had been notified. */
 void escalate_begin_lap(struct global *g, struct incident *i, struct out *out);
-/* What has changed but for the steps: whose policy it is, whether that has ended, and who is owed a
+/* What has changed but for the steps: whether the policy has ended, and who is owed a
  * page for a higher severity or a crossed threshold of sites. */
 void escalate_review(struct global *g, struct incident *i, struct out *out);
+
+void incident_adopt_step(struct global *g, struct incident *i, struct position at,
+                         int64_t step_wall_ms);

@@ -6,17 +6,24 @@
 #include "common/core/integrations/page_address.h"
 #include "common/core/metrics/metrics.h"
 #include "common/core/model/reopen.h"
-#include "global/core/oncall/user_notices.h"
+#include "global/core/config/config.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/timeline.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/escalate.h"
 #include "global/core/paging/open_service_pages.h"
 #include "global/core/paging/page_content.h"
 #include "global/core/paging/pages.h"
 #include "global/core/paging/reopen_pages.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
+#include "global/core/replication/cluster.h"
 #include "global/core/sites/paging_duty.h"
-#include "global/core/sites/sites.h"
+#include "global/core/sites/streams.h"
 
 #include <assert.h>
+#include <stdio.h>
 
 #define COMPONENT "paged"
 #define FORMER_KEY_MS MS_PER_MIN /* how long a key that may have been revoked is retried */
@@ -58,10 +65,10 @@ struct paged_state *paged_state_new(uint64_t seed)
     return s;
 }
 
-void paged_state_free(struct paged_state *s)
+void paged_state_free(struct global *g)
 {
-    if (s == NULL)
-        return;
+    struct paged_state *s = node_followups(g);
+
     heap_clear(&s->next);
     attempts_clear(&s->attempts);
     free(s);
@@ -110,7 +117,7 @@ static struct paged *find(const struct paged_list *l, const char *target, const 
 
 static void free_message(struct global *g, struct paged_message *m, struct out *out)
 {
-    struct paged_state *s = g->incidents->paged;
+    struct paged_state *s = node_followups(g);
 
     (void)attempt_stop(&s->attempts, &m->attempt, out);
     heap_remove(&s->next, &m->next);
@@ -139,7 +146,7 @@ static void make_room(struct global *g, struct incident *i, struct out *out)
         at++;
     if (at == i->paged.n) {
         at = 0;
-        g->incidents->paged->counts.forgotten++;
+        node_followups(g)->counts.forgotten++;
         OUT_LOG(out, LOG_WARN, COMPONENT, "too many were paged: one will not hear of the end",
                 KV("incident", incident_id(i)), KV("target", str_from(i->paged.v[0]->target)));
     }
@@ -163,7 +170,7 @@ static struct paged *add(struct global *g, struct incident *i, struct str target
         p = new_paged(str_from(name), str_from(entry), str_from(kept));
         *VEC_PUSH(&i->paged) = p;
     }
-    (void)snprintf(p->by, sizeof(p->by), "%s", g->node);
+    (void)snprintf(p->by, sizeof(p->by), "%s", node_name(g));
     p->n++;
     p->owner = i->owner.n;
     p->heard = NOTICE_PAGE;
@@ -383,7 +390,7 @@ static int64_t resolved_delay_ms(const struct global *g, const struct incident *
     if (i->forced)
         return 0;
     return reopen_resolved_delay_ms(incident_is_flapping(i) || !paged_wants_resolved(g, p),
-                                    g->config->reopen_window_ms);
+                                    node_config(g)->reopen_window_ms);
 }
 
 static struct owed owed(const struct global *g, const struct incident *i, const struct paged *p)
@@ -411,17 +418,17 @@ static struct owed owed(const struct global *g, const struct incident *i, const 
 
 static bool is_ours(const struct global *g, const struct paged *p)
 {
-    return strcmp(p->by, g->node) == 0;
+    return strcmp(p->by, node_name(g)) == 0;
 }
 
 static bool is_first_of_the_living(const struct global *g, const struct incident *i)
 {
-    uint64_t own = rendezvous_weight(str_from(g->node), incident_id(i));
+    uint64_t own = rendezvous_weight(str_from(node_name(g)), incident_id(i));
 
-    for (size_t n = 0; n < g->config->nodes_n; n++) {
-        struct str name = g->config->nodes[n].name;
+    for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
+        struct str name = node_config(g)->nodes[n].name;
 
-        if (!str_eq_c(name, g->node) && global_peer_alive(g, name) &&
+        if (!str_eq_c(name, node_name(g)) && global_peer_alive(g, name) &&
             rendezvous_weight(name, incident_id(i)) > own)
             return false;
     }
@@ -447,12 +454,12 @@ static int64_t turn_mono_ms(const struct global *g, const struct incident *i, co
 {
     struct str by = str_from(p->by);
 
-    if (g->config->nodes_n > 1 || i->recovered)
-        due_mono_ms = max_i64(due_mono_ms, g->started_mono_ms + DUTY_LEASE_MS);
+    if (node_config(g)->nodes_n > 1 || i->recovered)
+        due_mono_ms = max_i64(due_mono_ms, node_context(g)->started_mono_ms + DUTY_LEASE_MS);
     if (is_ours(g, p))
         return due_mono_ms;
     if (global_peer_alive(g, by) || !is_first_of_the_living(g, i))
-        return max_i64(due_mono_ms, g->now.mono_ms) + PAGED_TAKEOVER_MS;
+        return max_i64(due_mono_ms, node_now(g).mono_ms) + PAGED_TAKEOVER_MS;
     if (global_node_gone(g, by) || has_lost_duty(g, i, by))
         return due_mono_ms + TAKEOVER_MS;
     return due_mono_ms + PAGED_TAKEOVER_MS;
@@ -462,7 +469,7 @@ static int64_t turn_mono_ms(const struct global *g, const struct incident *i, co
  * no event reports that. */
 static int64_t wake_mono_ms(const struct global *g, const struct paged_message *m)
 {
-    int64_t recheck_mono_ms = max_i64(m->due_mono_ms, g->now.mono_ms) + TAKEOVER_MS;
+    int64_t recheck_mono_ms = max_i64(m->due_mono_ms, node_now(g).mono_ms) + TAKEOVER_MS;
 
     return min_i64(turn_mono_ms(g, m->incident, m->to, m->due_mono_ms), recheck_mono_ms);
 }
@@ -471,7 +478,7 @@ static int64_t wake_mono_ms(const struct global *g, const struct paged_message *
  * acknowledged. `n` grows because `heard` goes down (see paged_merge). */
 static void note_reopened(const struct global *g, const struct incident *i, struct paged *p)
 {
-    (void)snprintf(p->by, sizeof(p->by), "%s", g->node);
+    (void)snprintf(p->by, sizeof(p->by), "%s", node_name(g));
     p->reopened_n = p->n++;
     p->heard = incident_acked(i) && p->key[0] == '\0' ? NOTICE_ACKNOWLEDGED : NOTICE_PAGE;
     open_page_resume(g, i, p, 0);
@@ -481,7 +488,8 @@ static const char *cause_of(const struct global *g, const struct paged_message *
 {
     if (!is_ours(g, m->to))
         return "takeover";
-    return (g->crashed || m->incident->recovered) && m->due_mono_ms <= g->started_mono_ms
+    return (node_context(g)->crashed || m->incident->recovered) &&
+                   m->due_mono_ms <= node_context(g)->started_mono_ms
                ? "restart"
                : "";
 }
@@ -511,7 +519,7 @@ static void withdraw(struct global *g, struct paged_message *m, enum notice_even
 
 void paged_review(struct global *g, struct incident *i, struct out *out)
 {
-    if (!g->started)
+    if (!node_context(g)->started)
         return;
     firing_again_review(g, i, out);
     VEC_EACH (&i->paged, struct paged *, it) {
@@ -540,8 +548,8 @@ void paged_review(struct global *g, struct incident *i, struct out *out)
                                                          .must_arrive = true,
                                                          .repeats = true}};
         p->message->cause = cause_of(g, p->message);
-        heap_set(&g->incidents->paged->next, &p->message->next,
-                 max_i64(g->now.mono_ms, wake_mono_ms(g, p->message)));
+        heap_set(&node_followups(g)->next, &p->message->next,
+                 max_i64(node_now(g).mono_ms, wake_mono_ms(g, p->message)));
     }
 }
 
@@ -564,7 +572,7 @@ static void accepted(struct global *g, struct paged_message *m, struct out *out)
 {
     struct str what = str_from(notice_event_name(m->event));
 
-    g->incidents->paged->counts.told[m->event]++;
+    node_followups(g)->counts.told[m->event]++;
     OUT_LOG(out, LOG_INFO, COMPONENT, "those who were paged have been told",
             KV("incident", incident_id(m->incident)), KV("target", str_from(m->to->target)),
             KV("what", what), KV("possible_duplicate", m->cause));
@@ -577,7 +585,7 @@ static void accepted(struct global *g, struct paged_message *m, struct out *out)
 
 static void give_up(struct global *g, struct paged_message *m, struct str why, struct out *out)
 {
-    g->incidents->paged->counts.given_up++;
+    node_followups(g)->counts.given_up++;
     incident_add_entry(
         g, m->incident, out, "not told", str_from(m->to->target),
         arena_fmt(out_arena(out), "%s: " STR_FMT, notice_event_name(m->event), STR_ARG(why)));
@@ -589,25 +597,26 @@ static bool is_former_key_done(const struct global *g, const struct paged_messag
 {
     return m->call.to_former_key && !m->to_current_key &&
            (state == ATTEMPT_ACCEPTED || state == ATTEMPT_REFUSED ||
-            (state == ATTEMPT_FAILED && g->now.mono_ms - m->first_mono_ms > FORMER_KEY_MS));
+            (state == ATTEMPT_FAILED && node_now(g).mono_ms - m->first_mono_ms > FORMER_KEY_MS));
 }
 
 static void go_on(struct global *g, struct paged_message *m, enum attempt_state state,
                   struct out *out)
 {
-    struct paged_state *s = g->incidents->paged;
+    struct paged_state *s = node_followups(g);
 
     if (is_former_key_done(g, m, state)) {
         m->to_current_key = true;
         m->attempt.unsure |= state == ATTEMPT_ACCEPTED; /* for withdraw() */
-        heap_set(&s->next, &m->next, g->now.mono_ms);
+        heap_set(&s->next, &m->next, node_now(g).mono_ms);
         paged_review(g, m->incident, out);
     } else if (state == ATTEMPT_ACCEPTED) {
         accepted(g, m, out);
     } else if (state == ATTEMPT_REFUSED ||
-               (state == ATTEMPT_FAILED && g->now.mono_ms - m->first_mono_ms > PAGED_LAST_MS)) {
+               (state == ATTEMPT_FAILED &&
+                node_now(g).mono_ms - m->first_mono_ms > PAGED_LAST_MS)) {
         attempt_say_lost(&s->attempts, &m->attempt, "message to those who were paged given up",
-                         g->now, out);
+                         node_now(g), out);
         give_up(g, m, str_from(m->attempt.error), out);
     } else if (state == ATTEMPT_FAILED) {
         if (m->attempt.unanswered)
@@ -619,7 +628,7 @@ static void go_on(struct global *g, struct paged_message *m, enum attempt_state 
 
 const struct receiver_integration *paged_integration(const struct global *g, const struct paged *p)
 {
-    const struct receiver *r = target_receiver(g->config, str_from(p->target), NULL);
+    const struct receiver *r = target_receiver(node_config(g), str_from(p->target), NULL);
 
     for (size_t n = 0; r != NULL && n < r->n; n++) {
         char entry[64];
@@ -649,21 +658,21 @@ bool paged_await_end(const struct global *g, const struct paged_list *l)
 
 static void send_message(struct global *g, struct paged_message *m, struct out *out)
 {
-    struct paged_state *s = g->incidents->paged;
+    struct paged_state *s = node_followups(g);
 
-    m->first_mono_ms = min_i64(m->first_mono_ms, g->now.mono_ms);
+    m->first_mono_ms = min_i64(m->first_mono_ms, node_now(g).mono_ms);
     if (m->call.arena == NULL)
         m->call.arena = arena_new(0);
     arena_reset(m->call.arena);
     m->env = (struct integration_env){.templates = m->config->templates,
-                                      .zones = g->zones,
-                                      .host = str_from(g->host),
-                                      .aws = g->aws};
+                                      .zones = node_context(g)->zones,
+                                      .host = str_from(node_context(g)->host),
+                                      .aws = node_context(g)->aws};
     m->call.env = &m->env;
     m->call.config = m->attempt.to->config;
     m->call.notice =
         paged_notice(g, m->incident, m->to, m->event, m->cause, m->to_current_key, m->call.arena);
-    go_on(g, m, attempt_begin(&s->attempts, &m->attempt, g->now, out), out);
+    go_on(g, m, attempt_begin(&s->attempts, &m->attempt, node_now(g), out), out);
 }
 
 static void bind(struct global *g, struct paged_message *m, const struct receiver_integration *to,
@@ -671,7 +680,7 @@ static void bind(struct global *g, struct paged_message *m, const struct receive
 {
     if (m->config != NULL)
         global_retire(g, m->config);
-    m->config = global_config_ref(g->config);
+    m->config = global_config_ref(node_config(g));
     free(m->name);
     m->name = xstrdup(name.p);
     m->attempt.entry = str_from(m->name);
@@ -680,72 +689,71 @@ static void bind(struct global *g, struct paged_message *m, const struct receive
 
 static void try_send(struct global *g, struct paged_message *m, struct out *out)
 {
-    struct paged_state *s = g->incidents->paged;
+    struct paged_state *s = node_followups(g);
     int64_t at = turn_mono_ms(g, m->incident, m->to, m->due_mono_ms);
     const struct receiver_integration *to = paged_integration(g, m->to);
 
     m->pages_n = m->to->n;
     /* firing_again_may_notify comes first, because a page does not wait for this node's turn. */
-    if (g->stopping ||
+    if (node_context(g)->stopping ||
         (m->event == NOTICE_REOPENED && !firing_again_may_notify(g, m->incident, m->to, out)) ||
-        at > g->now.mono_ms) {
+        at > node_now(g).mono_ms) {
         (void)attempt_stop(&s->attempts, &m->attempt, out);
-        heap_set(&s->next, &m->next, max_i64(wake_mono_ms(g, m), g->now.mono_ms + MS_PER_S));
+        heap_set(&s->next, &m->next, max_i64(wake_mono_ms(g, m), node_now(g).mono_ms + MS_PER_S));
     } else if (to == NULL) {
         give_up(g, m, STR("the receiver is gone"), out);
     } else if (!notice_is_wanted(to, m->event)) {
         done(g, m, out);
     } else {
-        if (m->config != g->config)
+        if (m->config != node_config(g))
             bind(g, m, to, arena_fmt(out_arena(out), "%s/%s", m->to->target, m->to->entry));
-        if (attempt_ask(&s->attempts, &m->attempt, g->now))
+        if (attempt_ask(&s->attempts, &m->attempt, node_now(g)))
             send_message(g, m, out);
     }
 }
 
 int64_t paged_next_ms(const struct global *g)
 {
-    const struct paged_state *s = g->incidents->paged;
+    const struct paged_state *s = node_followups(g);
 
     return min_i64(heap_next_ms(&s->next), attempts_next_ms(&s->attempts));
 }
 
 void paged_tick(struct global *g, struct out *out)
 {
-    struct paged_state *s = g->incidents->paged;
+    struct paged_state *s = node_followups(g);
     struct heap_node *n;
     struct attempt *a;
 
-    if (s->config != g->config || s->attempts.files != g->files) {
+    if (s->config != node_config(g) || s->attempts.files != node_context(g)->files) {
         slots_forget(&s->attempts.slots);
-        s->config = g->config;
-        s->attempts.files = g->files;
+        s->config = node_config(g);
+        s->attempts.files = node_context(g)->files;
     }
-    attempts_tick(&s->attempts, g->now, out);
-    while ((n = heap_first(&s->next)) != NULL && n->at_ms <= g->now.mono_ms) {
+    attempts_tick(&s->attempts, node_now(g), out);
+    while ((n = heap_first(&s->next)) != NULL && n->at_ms <= node_now(g).mono_ms) {
         heap_remove(&s->next, n);
         try_send(g, CONTAINER_OF(n, struct paged_message, next), out);
     }
-    while ((a = attempts_next(&s->attempts, g->now)) != NULL)
+    while ((a = attempts_next(&s->attempts, node_now(g))) != NULL)
         try_send(g, CONTAINER_OF(a, struct paged_message, attempt), out);
 }
 
-void paged_on_delivered(struct global *g, const struct engine_delivery *d, struct out *out)
+bool paged_on_delivered(struct global *g, const struct engine_delivery *d, struct out *out)
 {
     struct attempt *a;
     enum attempt_state state =
-        attempts_delivered(&g->incidents->paged->attempts, d, &a, g->now, out);
+        attempts_delivered(&node_followups(g)->attempts, d, &a, node_now(g), out);
 
-    if (state != ATTEMPT_UNKNOWN)
-        go_on(g, CONTAINER_OF(a, struct paged_message, attempt), state, out);
-    else
-        reminders_on_delivered(g, d, out);
+    if (state == ATTEMPT_UNKNOWN)
+        return false;
+    go_on(g, CONTAINER_OF(a, struct paged_message, attempt), state, out);
+    return true;
 }
 
 void paged_metrics(const struct global *g, struct metrics *m)
 {
-    static const struct paged_state none;
-    const struct paged_state *s = g->incidents != NULL ? g->incidents->paged : &none;
+    const struct paged_state *s = node_followups(g);
 
     metrics_family(m, "tocsin_global_paged_told_total", "counter",
                    "Messages that those who were paged have got since, by what has become of it.");

@@ -20,7 +20,10 @@
 #define PAGED_TAKEOVER_MS MS_PER_MIN /* after a node that may only be cut off */
 #define PAGED_LAST_MS MS_PER_H       /* then a message that nobody takes is given up */
 
+struct global;
+struct page;
 struct paged_message;
+struct paged_state; /* of a node */
 
 struct paged {
     char *target;                   /* as a mark's */
@@ -38,10 +41,8 @@ struct paged {
     struct paged_message *message; /* due or under way; NULL */
 };
 
-struct paged_state; /* of a node */
-
 struct paged_state *paged_state_new(uint64_t seed);
-void paged_state_free(struct paged_state *s);
+void paged_state_free(struct global *g);
 
 /* A page was accepted there, or may have been. */
 void paged_add(struct global *g, struct incident *i, struct str target,
@@ -52,7 +53,8 @@ void paged_add_sent(struct global *g, const struct page *page, struct out *out);
 void paged_review(struct global *g, struct incident *i, struct out *out);
 void paged_tick(struct global *g, struct out *out); /* sends what is due */
 int64_t paged_next_ms(const struct global *g);
-void paged_on_delivered(struct global *g, const struct engine_delivery *d, struct out *out);
+/* Returns false if the result does not belong to a follow-up. */
+bool paged_on_delivered(struct global *g, const struct engine_delivery *d, struct out *out);
 /* What another node, or the row, says. True: it is news. */
 bool paged_merge(struct incident *i, const struct paged_list *said);
 /* Whether a later page to the same integration has taken the place of `p`. */

@@ -2,6 +2,10 @@
 
 #include "common/base/aead.h"
 #include "common/base/vec.h"
+#include "global/core/config/config.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/followups.h"
+#include "global/core/paging/pages.h"
 #include "global/core/paging/targets.h"
 
 #define PURPOSE STR("tocsin page address")
@@ -20,7 +24,7 @@ static void set_address(const struct global *g, struct paged *p, struct str addr
     if (address.n == 0)
         return;
     buf_add_char(&b, ENCRYPTED);
-    if (g->config->secret.n == 0 || !seal_text(&b, g->config->secret, PURPOSE, address)) {
+    if (node_config(g)->secret.n == 0 || !seal_text(&b, node_config(g)->secret, PURPOSE, address)) {
         buf_reset(&b);
         buf_add_char(&b, PLAIN);
         buf_add_str(&b, address);
@@ -40,7 +44,7 @@ struct str open_page_address(const struct global *g, const struct paged *p, stru
     if (p->address != NULL && p->address[0] == PLAIN)
         return arena_str(a, str_from(p->address + 1));
     if (open_page_address_is_encrypted(p) &&
-        unseal_text(&b, g->config->secret, PURPOSE, str_from(p->address + 1)))
+        unseal_text(&b, node_config(g)->secret, PURPOSE, str_from(p->address + 1)))
         return arena_str(a, buf_str(&b));
     return STR_EMPTY;
 }
@@ -56,7 +60,7 @@ static uint64_t level_of(const struct incident *i)
 static bool is_open(const struct global *g, const struct incident *i, const struct paged *p,
                     const struct receiver_integration *to)
 {
-    int64_t left_s = (int64_t)p->open_until_s - g->now.wall_ms / MS_PER_S;
+    int64_t left_s = (int64_t)p->open_until_s - node_now(g).wall_ms / MS_PER_S;
 
     /* Too much time is left if a clock has stepped back or retrigger_after was lowered. */
     return p->heard == NOTICE_PAGE && p->owner == i->owner.n && p->level >= level_of(i) &&
@@ -94,7 +98,7 @@ void open_page_continue(const struct global *g, const struct page *page, struct 
 
 static void open_for(const struct global *g, struct paged *p, int64_t ms, uint64_t level)
 {
-    p->open_until_s = ms > 0 ? (uint64_t)((g->now.wall_ms + ms) / MS_PER_S) : 0;
+    p->open_until_s = ms > 0 ? (uint64_t)((node_now(g).wall_ms + ms) / MS_PER_S) : 0;
     p->level = ms > 0 ? level : 0;
 }
 

@@ -9,8 +9,14 @@
  * peers, and keeps the address out of its mirrors. */
 #pragma once
 
-#include "global/core/paging/followups.h"
-#include "global/core/paging/pages.h"
+#include "common/base/str.h"
+
+struct arena;
+struct global;
+struct incident;
+struct notice_page;
+struct page;
+struct paged;
 
 /* Fills in `key`, `address` and `repeats_open` if the page is a plain repeat of an open one. */
 void open_page_continue(const struct global *g, const struct page *page, struct notice_page *ret,

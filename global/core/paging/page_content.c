@@ -5,10 +5,20 @@
 #include "common/base/vec.h"
 #include "common/core/integrations/notice_alerts.h"
 #include "common/core/model/reopen.h"
+#include "global/core/config/config.h"
+#include "global/core/config/people.h"
+#include "global/core/incident/actions.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/system_alert.h"
+#include "global/core/node/node.h"
 #include "global/core/paging/ack_links.h"
+#include "global/core/paging/followups.h"
 #include "global/core/paging/open_service_pages.h"
+#include "global/core/paging/pages.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
+#include "global/core/sites/members.h"
 
 #define PAGE_ALERTS_MAX 30 /* in one message; the rest is counted */
 
@@ -126,7 +136,8 @@ static struct notice_page *about(const struct global *g, const struct incident *
         .team = arena_str(a, str_from(i->team_name)),
         .severity =
             str_from(severity_name(severity != SEVERITY_NONE ? severity : i->severity_paged)),
-        .ack_url = arena_fmt(a, "%s/api/v1/incidents/%s/ack", g->external_url, i->id)};
+        .ack_url =
+            arena_fmt(a, "%s/api/v1/incidents/%s/ack", node_context(g)->external_url, i->id)};
     return ret;
 }
 
@@ -135,12 +146,13 @@ static void set_clock(const struct global *g, const struct person *to, struct no
                       struct arena *a)
 {
     struct str zone =
-        to != NULL && to->user.time_zone.n > 0 ? to->user.time_zone : g->config->time_zone;
+        to != NULL && to->user.time_zone.n > 0 ? to->user.time_zone : node_config(g)->time_zone;
     struct str name = STR_EMPTY;
     int offset_s = 0;
 
-    if (zone.n == 0 || str_eq_c(zone, "UTC") || g->zones.at == NULL ||
-        !g->zones.at(zone, page->opened_wall_ms / MS_PER_S, &offset_s, &name, g->zones.arg))
+    if (zone.n == 0 || str_eq_c(zone, "UTC") || node_context(g)->zones.at == NULL ||
+        !node_context(g)->zones.at(zone, page->opened_wall_ms / MS_PER_S, &offset_s, &name,
+                                   node_context(g)->zones.arg))
         return;
     page->clock_offset_s = offset_s;
     page->clock = arena_str(a, name);
@@ -154,14 +166,14 @@ static const struct notice *notice_of(const struct global *g, const struct incid
     bool over = page->event == NOTICE_RESOLVED;
     struct notice_alert *alerts;
     const struct person *person;
-    const struct receiver *to = target_receiver(g->config, page->target, &person);
+    const struct receiver *to = target_receiver(node_config(g), page->target, &person);
 
     page->url = link_url(g, i, person, a);
-    page->stores_keys = g->config->secret.n > 0;
+    page->stores_keys = node_config(g)->secret.n > 0;
     set_clock(g, person, page, a);
     *n = (struct notice){.receiver = to != NULL ? to->name : page->target,
                          .user = person != NULL ? &person->user : NULL,
-                         .external_url = str_from(g->external_url),
+                         .external_url = str_from(node_context(g)->external_url),
                          .reason = page->reason,
                          .resolved = notice_event_closes(page->event),
                          .page = page};

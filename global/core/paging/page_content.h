@@ -2,8 +2,12 @@
  * they are when the message leaves. */
 #pragma once
 
-#include "global/core/paging/followups.h"
-#include "global/core/paging/pages.h"
+#include "common/core/model/notice.h"
+
+struct global;
+struct incident;
+struct page;
+struct paged;
 
 /* All of it lies in the arena, but for the page's own texts. */
 const struct notice *page_notice(const struct global *g, const struct page *p, struct arena *a);

@@ -1,19 +1,42 @@
 #include "global/core/paging/pages.h"
 
 #include "common/base/vec.h"
+#include "common/core/engine/deferred_replies.h"
+#include "common/core/metrics/metrics.h"
+#include "global/core/config/config.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/timeline.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/deliveries.h"
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/page_content.h"
+#include "global/core/paging/paging_node.h"
+#include "global/core/paging/phone_opt_outs.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
 #include "global/core/paging/undelivered.h"
 #include "global/core/paging/unreachable_sites.h"
+#include "global/core/replication/cluster.h"
 
 #define COMPONENT "pages"
 /* With so many pages owed, answers are stored together: a commit for every few would take a sixth
  * of the time, and hold up the rest. A crash then repeats those of so long, too. */
 #define STORM_PAGES 200
 #define STORM_WAIT_MS 4
+
+struct pages {
+    struct attempts attempts;
+    const struct global_config *config; /* that receivers' answers are remembered of */
+    struct heap next;                   /* pages that wait for their time */
+    TAILQ_HEAD(, page) waiting; /* … for a commit, and no longer than COMMIT_WAIT_MS; by txn */
+    struct rand rand;
+    size_t n;
+    struct {
+        uint64_t sent, accepted, failed, given_up, possible_duplicates, dropped;
+    } counts;
+};
 
 struct pages *pages_new(uint64_t seed)
 {
@@ -26,13 +49,13 @@ struct pages *pages_new(uint64_t seed)
     return p;
 }
 
-void pages_free(struct pages *p)
+void pages_free(struct global *g)
 {
-    if (p == NULL)
-        return;
-    heap_clear(&p->next);
-    attempts_clear(&p->attempts);
-    free(p);
+    struct pages *t = node_pages(g);
+
+    heap_clear(&t->next);
+    attempts_clear(&t->attempts);
+    free(t);
 }
 
 static void stop_waiting(struct pages *t, struct page *p)
@@ -45,7 +68,7 @@ static void stop_waiting(struct pages *t, struct page *p)
 /* out: what is on its way is cancelled. */
 static void free_page(struct global *g, struct page *p, struct out *out)
 {
-    struct pages *t = g->pages;
+    struct pages *t = node_pages(g);
 
     (void)attempt_stop(&t->attempts, &p->attempt, out);
     heap_remove(&t->next, &p->next);
@@ -92,7 +115,7 @@ static void drop_page(struct global *g, struct page *p, const char *cause, struc
         note_paged(g, p, out);
     if (out != NULL)
         tell(out, LEDGER_PAGE_DROPPED, p, cause);
-    g->pages->counts.dropped++;
+    node_pages(g)->counts.dropped++;
     free_page(g, p, out);
 }
 
@@ -111,7 +134,7 @@ static uint64_t integration_bit(size_t integration)
 static void unmark(const struct global *g, struct incident *i, struct str entry, struct arena *a)
 {
     VEC_EACH (&i->marks, struct mark, m) {
-        const struct receiver *r = target_receiver(g->config, str_from(m->target), NULL);
+        const struct receiver *r = target_receiver(node_config(g), str_from(m->target), NULL);
 
         for (size_t n = 0; r != NULL && n < r->n; n++) {
             if (!str_eq(entry_name(m->target, &r->v[n], a), entry))
@@ -129,7 +152,7 @@ static void forget_mail(struct global *g, struct incident *i, struct out *out)
 {
     struct str entry;
 
-    while ((entry = attempts_forget_late(&g->pages->attempts, incident_id(i), out)).n > 0)
+    while ((entry = attempts_forget_late(&node_pages(g)->attempts, incident_id(i), out)).n > 0)
         unmark(g, i, entry, out_arena(out));
 }
 
@@ -180,7 +203,7 @@ void pages_drop_waiting(struct global *g, struct incident *i, const char *cause,
 /* Why the page may have been sent before; "" when it can't have been. */
 static const char *cause_of(const struct global *g, const struct incident *i, struct mark *m)
 {
-    if (mark_due_mono(g, m) > g->now.mono_ms)
+    if (mark_due_mono(g, m) > node_now(g).mono_ms)
         return "";
     if (m->unsure)
         return "ambiguous_send";
@@ -208,7 +231,7 @@ static void make_page(struct global *g, struct incident *i, struct mark *m, size
                       struct arena *a)
 {
     struct page *p = xcalloc(1, sizeof(*p));
-    int64_t at = g->now.mono_ms;
+    int64_t at = node_now(g).mono_ms;
 
     /* Whoever claimed the step is sending by now: a page from here, too, would be one too many. */
     if (!m->own && i->claim == CLAIM_OTHER)
@@ -221,7 +244,7 @@ static void make_page(struct global *g, struct incident *i, struct mark *m, size
     p->integration = integration;
     p->cause = cause_of(g, i, m);
     p->due_mono_ms = mark_due_mono(g, m);
-    p->config = global_config_ref(g->config);
+    p->config = global_config_ref(node_config(g));
     p->attempt = (struct attempt){.call = &p->call,
                                   .env = &p->env,
                                   .about = incident_id(i),
@@ -230,8 +253,8 @@ static void make_page(struct global *g, struct incident *i, struct mark *m, size
                                   .must_arrive = true};
     page_key(i, m, integration, a, p->dedup_key);
     TAILQ_INSERT_TAIL(&i->pages, p, link);
-    heap_set(&g->pages->next, &p->next, max_i64(at, p->due_mono_ms));
-    g->pages->n++;
+    heap_set(&node_pages(g)->next, &p->next, max_i64(at, p->due_mono_ms));
+    node_pages(g)->n++;
 }
 
 static bool has_pages(const struct incident *i, const struct mark *m)
@@ -274,13 +297,13 @@ static bool is_leaving(const struct incident *i, const struct mark *m)
  * arrived all the same, and whoever has them is to hear how it went on. */
 static void note_before_crash(struct global *g, struct incident *i, struct out *out)
 {
-    if (!g->crashed || i->claim != CLAIM_RESTORED)
+    if (!node_context(g)->crashed || i->claim != CLAIM_RESTORED)
         return;
     VEC_EACH (&i->marks, struct mark, m) {
-        const struct receiver *r = target_receiver(g->config, str_from(m->target), NULL);
+        const struct receiver *r = target_receiver(node_config(g), str_from(m->target), NULL);
 
         if (m->own || m->done || m->failed || m->unsure || is_leaving(i, m) ||
-            mark_due_mono(g, m) > g->started_mono_ms)
+            mark_due_mono(g, m) > node_context(g)->started_mono_ms)
             continue;
         for (size_t n = 0; r != NULL && n < r->n; n++) {
             char key[DEDUP_KEY_N + 1];
@@ -297,7 +320,8 @@ static void note_before_crash(struct global *g, struct incident *i, struct out *
 static bool drop_needless(struct global *g, struct incident *i, struct out *out)
 {
     pages_drop_done(g, i, out);
-    if (!g->started) /* rows that are still to be restored may say that it is acknowledged */
+    if (!node_context(g)
+             ->started) /* rows that are still to be restored may say that it is acknowledged */
         return false;
     if (wanted(g, i, "step"))
         return true;
@@ -317,7 +341,7 @@ static const struct receiver *receiver_of(struct global *g, struct incident *i, 
                                           enum pager who, struct out *out)
 {
     struct str target = str_from(i->marks.v[mark].target);
-    const struct receiver *r = target_receiver(g->config, target, NULL);
+    const struct receiver *r = target_receiver(node_config(g), target, NULL);
     bool replaced;
 
     if (r != NULL && r->n > 0)
@@ -372,9 +396,9 @@ static void give_up(struct global *g, struct page *p, const char *cause, struct 
     struct incident *i = p->incident;
     struct mark *m = mark_find(i, str_from(p->target), str_from(p->reason));
 
-    g->pages->counts.given_up++;
+    node_pages(g)->counts.given_up++;
     tell(out, LEDGER_PAGE_DROPPED, p, cause);
-    attempt_say_lost(&g->pages->attempts, &p->attempt, "page given up", g->now, out);
+    attempt_say_lost(&node_pages(g)->attempts, &p->attempt, "page given up", node_now(g), out);
     incident_add_entry(g, i, out, "page refused", str_from(p->target), str_from(p->attempt.error));
     opt_outs_on_rejection(g, p, out);
     free_page(g, p, out);
@@ -400,7 +424,7 @@ static bool same_receiver(const struct global_config *a, const struct global_con
 void pages_on_config(const struct global *g, struct incident *i, const struct global_config *old)
 {
     VEC_EACH (&i->marks, struct mark, m) {
-        if (m->by == 0 || same_receiver(old, g->config, str_from(m->target)))
+        if (m->by == 0 || same_receiver(old, node_config(g), str_from(m->target)))
             continue;
         m->by = 0;
         m->unsure = true;
@@ -416,7 +440,7 @@ static void accepted(struct global *g, struct page *p, struct out *out)
                   p->call.left_open ? ", the service is still escalating the previous page" : "",
                   p->cause[0] != '\0' ? ", perhaps sent before: " : "", p->cause);
 
-    g->pages->counts.accepted++;
+    node_pages(g)->counts.accepted++;
     tell(out, LEDGER_PAGED, p, p->cause);
     OUT_LOG(out, LOG_INFO, COMPONENT, "paged", KV("incident", incident_id(i)),
             KV("target", str_from(p->target)), KV("step", p->at.step + 1),
@@ -427,7 +451,7 @@ static void accepted(struct global *g, struct page *p, struct out *out)
     deliveries_accept(g, i, p);
     notified_add(&i->notified, str_from(p->target), true);
     note_paged(g, p, out);
-    if (m != NULL && same_receiver(p->config, g->config, str_from(p->target)))
+    if (m != NULL && same_receiver(p->config, node_config(g), str_from(p->target)))
         m->by |= integration_bit(p->integration);
     else if (m != NULL)
         m->unsure = true;
@@ -441,15 +465,15 @@ static void accepted(struct global *g, struct page *p, struct out *out)
 
 static void try_again(struct global *g, struct page *p, struct out *out)
 {
-    g->pages->counts.failed++;
+    node_pages(g)->counts.failed++;
     if (p->attempt.unanswered) {
         p->cause = "ambiguous_send";
-        g->pages->counts.possible_duplicates++;
+        node_pages(g)->counts.possible_duplicates++;
     }
     if (p->incident->resolved)
         drop_page(g, p, "resolved", out);
     else
-        heap_set(&g->pages->next, &p->next, p->attempt.again_mono_ms);
+        heap_set(&node_pages(g)->next, &p->next, p->attempt.again_mono_ms);
 }
 
 static void go_on(struct global *g, struct page *p, enum attempt_state state, struct out *out)
@@ -473,22 +497,22 @@ static int64_t not_before(struct global *g, struct page *p, struct out *out)
 {
     struct str winner;
 
-    if (p->due_mono_ms > g->now.mono_ms)
+    if (p->due_mono_ms > node_now(g).mono_ms)
         return p->due_mono_ms;
     if (p->incident->claim < CLAIM_TAKEN_OVER &&
         escalate_pager(g, p->incident, &winner) == PAGER_OTHER &&
         !global_node_gone(g, winner)) /* it sends, or has gone unseen */
-        return g->now.mono_ms + OWED_WAIT_MS;
+        return node_now(g).mono_ms + OWED_WAIT_MS;
     if (!escalate_may_send(g, p->incident))
-        return g->now.mono_ms + DUTY_RECHECK_MS;
+        return node_now(g).mono_ms + DUTY_RECHECK_MS;
     if (p->txn != 0)
-        return g->now.mono_ms;
+        return node_now(g).mono_ms;
     p->txn = max_i64(1, (int64_t)global_txn(g, out));
-    if (g->failing || deferred_stored_txn(g->deferred) >= p->txn)
-        return g->now.mono_ms;
+    if (node_context(g)->failing || deferred_stored_txn(node_context(g)->deferred) >= p->txn)
+        return node_now(g).mono_ms;
     p->waiting = true;
-    TAILQ_INSERT_TAIL(&g->pages->waiting, p, waiting_link);
-    return g->now.mono_ms + COMMIT_WAIT_MS;
+    TAILQ_INSERT_TAIL(&node_pages(g)->waiting, p, waiting_link);
+    return node_now(g).mono_ms + COMMIT_WAIT_MS;
 }
 
 /* Finds the entry of the receiver that it is for. A new configuration may have mended that: what is
@@ -499,13 +523,13 @@ static bool bind(struct global *g, struct page *p, struct arena *a)
     const struct receiver *new = old;
     const struct receiver_integration *to;
 
-    if (p->config != g->config) {
-        new = target_receiver(g->config, str_from(p->target), NULL);
+    if (p->config != node_config(g)) {
+        new = target_receiver(node_config(g), str_from(p->target), NULL);
         if (new == NULL || new->n != old->n ||
             new->v[p->integration].integration != old->v[p->integration].integration)
             return false;
         global_retire(g, p->config);
-        p->config = global_config_ref(g->config);
+        p->config = global_config_ref(node_config(g));
     }
     to = &new->v[p->integration];
     if (p->attempt.to != to) {
@@ -528,9 +552,9 @@ static bool may_leave(struct global *g, struct page *p, struct out *out)
         return false;
     }
     at = not_before(g, p, out);
-    if (at > g->now.mono_ms) {
-        (void)attempt_stop(&g->pages->attempts, &p->attempt, out);
-        heap_set(&g->pages->next, &p->next, at);
+    if (at > node_now(g).mono_ms) {
+        (void)attempt_stop(&node_pages(g)->attempts, &p->attempt, out);
+        heap_set(&node_pages(g)->next, &p->next, at);
         return false;
     }
     if (!bind(g, p, out_arena(out))) {
@@ -545,7 +569,7 @@ static bool may_leave(struct global *g, struct page *p, struct out *out)
  * now, and the configuration may have mended what failed. */
 static void try_send(struct global *g, struct page *p, struct out *out)
 {
-    struct attempts *m = &g->pages->attempts;
+    struct attempts *m = &node_pages(g)->attempts;
     bool first = p->attempt.tries == 0;
     enum attempt_state state;
 
@@ -554,22 +578,22 @@ static void try_send(struct global *g, struct page *p, struct out *out)
     if (incident_is_unreachable(g, p->incident))
         p->cause = SITE_SILENT_CAUSE;
     p->attempt.repeats = p->incident->page_accepted;
-    if (!attempt_ask(m, &p->attempt, g->now))
+    if (!attempt_ask(m, &p->attempt, node_now(g)))
         return;
     if (p->call.arena == NULL)
         p->call.arena = arena_new(0);
     arena_reset(p->call.arena);
     p->env = (struct integration_env){.templates = p->config->templates,
-                                      .zones = g->zones,
-                                      .host = str_from(g->host),
-                                      .aws = g->aws};
+                                      .zones = node_context(g)->zones,
+                                      .host = str_from(node_context(g)->host),
+                                      .aws = node_context(g)->aws};
     p->call.env = &p->env;
     p->call.config = p->attempt.to->config;
     p->call.notice = page_notice(g, p, p->call.arena);
-    state = attempt_begin(m, &p->attempt, g->now, out);
+    state = attempt_begin(m, &p->attempt, node_now(g), out);
     if (state == ATTEMPT_UNDER_WAY || state == ATTEMPT_ACCEPTED) {
-        g->pages->counts.possible_duplicates += first && p->cause[0] != '\0';
-        g->pages->counts.sent++;
+        node_pages(g)->counts.possible_duplicates += first && p->cause[0] != '\0';
+        node_pages(g)->counts.sent++;
         tell(out, LEDGER_PAGE_SENT, p, p->cause);
     }
     go_on(g, p, state, out);
@@ -579,7 +603,7 @@ static void try_send(struct global *g, struct page *p, struct out *out)
  */
 static void hand_over(struct global *g)
 {
-    for (struct attempt *a = g->pages->attempts.by_send; a != NULL; a = a->hh.next) {
+    for (struct attempt *a = node_pages(g)->attempts.by_send; a != NULL; a = a->hh.next) {
         const struct page *p = CONTAINER_OF(a, struct page, attempt);
         struct mark *m = mark_find(p->incident, str_from(p->target), str_from(p->reason));
 
@@ -592,46 +616,83 @@ static void hand_over(struct global *g)
 
 int64_t pages_tick(struct global *g, struct out *out)
 {
-    struct pages *t = g->pages;
+    struct pages *t = node_pages(g);
     struct heap_node *n;
     struct attempt *a;
     struct page *p;
 
-    if (t->config != g->config || t->attempts.files != g->files) {
+    if (t->config != node_config(g) || t->attempts.files != node_context(g)->files) {
         slots_forget(&t->attempts.slots); /* what receivers answered before may be mended */
-        t->config = g->config;
-        t->attempts.files = g->files;
+        t->config = node_config(g);
+        t->attempts.files = node_context(g)->files;
     }
-    if (g->answers_over)
+    if (node_context(g)->answers_over)
         hand_over(g);
-    attempts_tick(&t->attempts, g->now, out);
+    attempts_tick(&t->attempts, node_now(g), out);
     while ((p = TAILQ_FIRST(&t->waiting)) != NULL &&
-           (g->failing || deferred_stored_txn(g->deferred) >= p->txn)) {
+           (node_context(g)->failing || deferred_stored_txn(node_context(g)->deferred) >= p->txn)) {
         stop_waiting(t, p);
-        heap_set(&t->next, &p->next, g->now.mono_ms);
+        heap_set(&t->next, &p->next, node_now(g).mono_ms);
     }
-    while ((n = heap_first(&t->next)) != NULL && n->at_ms <= g->now.mono_ms) {
+    while ((n = heap_first(&t->next)) != NULL && n->at_ms <= node_now(g).mono_ms) {
         heap_remove(&t->next, n);
         p = CONTAINER_OF(n, struct page, next);
         stop_waiting(t, p);
         try_send(g, p, out);
     }
-    while ((a = attempts_next(&t->attempts, g->now)) != NULL)
+    while ((a = attempts_next(&t->attempts, node_now(g))) != NULL)
         try_send(g, CONTAINER_OF(a, struct page, attempt), out);
     return min_i64(heap_next_ms(&t->next), attempts_next_ms(&t->attempts));
 }
 
 /* ---- the answer ---- */
 
-void pages_on_delivered(struct global *g, const struct engine_delivery *d, struct out *out)
+bool pages_on_delivered(struct global *g, const struct engine_delivery *d, struct out *out)
 {
     struct attempt *a;
-    enum attempt_state state = attempts_delivered(&g->pages->attempts, d, &a, g->now, out);
+    enum attempt_state state =
+        attempts_delivered(&node_pages(g)->attempts, d, &a, node_now(g), out);
 
-    if (g->pages->n > STORM_PAGES)
+    if (node_pages(g)->n > STORM_PAGES)
         out_let_rows_wait(out, STORM_WAIT_MS);
-    if (state != ATTEMPT_UNKNOWN)
-        go_on(g, CONTAINER_OF(a, struct page, attempt), state, out);
-    else if (!pagerduty_delivered(g, d, out))
-        paged_on_delivered(g, d, out);
+    if (state == ATTEMPT_UNKNOWN)
+        return false;
+    go_on(g, CONTAINER_OF(a, struct page, attempt), state, out);
+    return true;
+}
+
+void page_make_due(struct global *g, struct page *p)
+{
+    p->due_mono_ms = node_now(g).mono_ms;
+    heap_set(&node_pages(g)->next, &p->next, node_now(g).mono_ms);
+}
+
+bool pages_in_flight(const struct global *g)
+{
+    return node_pages(g)->attempts.by_send != NULL;
+}
+
+bool pages_reach_nobody(const struct global *g)
+{
+    return slots_reach_nobody(&node_pages(g)->attempts.slots);
+}
+
+void pages_metrics(const struct global *g, struct metrics *m)
+{
+    metrics_gauge(m, "tocsin_global_pages_under_way", "Pages not accepted yet.",
+                  (int64_t)node_pages(g)->n);
+    metrics_counter(m, "tocsin_global_page_attempts_total", "Pages sent, retries included.",
+                    node_pages(g)->counts.sent);
+    metrics_counter(m, "tocsin_global_pages_total", "Pages accepted by a receiver.",
+                    node_pages(g)->counts.accepted);
+    metrics_counter(m, "tocsin_global_page_failures_total", "Attempts that failed.",
+                    node_pages(g)->counts.failed);
+    metrics_counter(
+        m, "tocsin_global_pages_given_up_total",
+        "Pages refused finally, or not accepted long after a policy that stops had ended.",
+        node_pages(g)->counts.given_up);
+    metrics_counter(m, "tocsin_global_possible_duplicates_total",
+                    "Pages that may have been sent before.",
+                    node_pages(g)->counts.possible_duplicates);
+    attempts_metrics(&node_pages(g)->attempts, m);
 }

@@ -26,6 +26,10 @@
 #define PAGE_ANSWER_MS (30 * MS_PER_S)
 #define COMMIT_WAIT_MS (3 * MS_PER_S) /* a disk that hangs must not hold a page */
 
+struct global;
+struct global_config;
+struct pages;
+
 struct page {
     struct incident *incident;
     uint64_t generation;
@@ -46,20 +50,8 @@ struct page {
     TAILQ_ENTRY(page) link, waiting_link;
 };
 
-struct pages {
-    struct attempts attempts;
-    const struct global_config *config; /* that receivers' answers are remembered of */
-    struct heap next;                   /* pages that wait for their time */
-    TAILQ_HEAD(, page) waiting; /* … for a commit, and no longer than COMMIT_WAIT_MS; by txn */
-    struct rand rand;
-    size_t n;
-    struct {
-        uint64_t sent, accepted, failed, given_up, possible_duplicates, dropped;
-    } counts;
-};
-
 struct pages *pages_new(uint64_t seed);
-void pages_free(struct pages *p);
+void pages_free(struct global *g);
 /* The key of a page of the present step: the same on every attempt and from every node. */
 void page_key(const struct incident *i, const struct mark *m, size_t integration, struct arena *a,
               char ret[DEDUP_KEY_N + 1]);
@@ -75,3 +67,14 @@ void pages_drop_done(struct global *g, struct incident *i, struct out *out);
  * the incident reopen. Without it a page would come twice though nothing failed. */
 void pages_drop_waiting(struct global *g, struct incident *i, const char *cause, struct out *out);
 int64_t pages_tick(struct global *g, struct out *out); /* sends what is due; next time */
+
+/* Returns false if the result does not belong to a page. */
+bool pages_on_delivered(struct global *g, const struct engine_delivery *d, struct out *out);
+
+/* Makes a page due immediately, whatever the notification rules of its recipient say. */
+void page_make_due(struct global *g, struct page *p);
+/* Returns whether a page has been sent and still awaits the receiver's response. */
+bool pages_in_flight(const struct global *g);
+/* See slots_reach_nobody. */
+bool pages_reach_nobody(const struct global *g);
+void pages_metrics(const struct global *g, struct metrics *m);

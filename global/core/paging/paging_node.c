@@ -1,8 +1,16 @@
 #include "global/core/paging/paging_node.h"
 
 #include "common/base/vec.h"
+#include "global/core/config/config.h"
 #include "global/core/incident/firing_index.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/system_alert.h"
+#include "global/core/node/node.h"
 #include "global/core/paging/unreachable_sites.h"
+#include "global/core/replication/cluster.h"
+#include "global/core/replication/mirrors.h"
+#include "global/core/replication/node_status.h"
+#include "global/core/sites/members.h"
 #include "global/core/sites/paging_duty.h"
 #include "global/core/sites/sites.h"
 
@@ -56,11 +64,12 @@ static void consider_alive(const struct global *g, const struct incident *i, str
     bool is_silent = str_eq_c(labels_get(l, STR("alertname")), "TocsinSiteSilent");
     struct str site = is_silent ? labels_get(l, STR("site")) : STR_EMPTY;
 
-    consider(c, str_from(g->node));
-    for (size_t n = 0; n < g->config->nodes_n; n++) {
-        struct str name = g->config->nodes[n].name;
+    consider(c, str_from(node_name(g)));
+    for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
+        struct str name = node_config(g)->nodes[n].name;
 
-        if (!str_eq_c(name, g->node) && global_peer_alive(g, name) && !hears_site(g, name, site))
+        if (!str_eq_c(name, node_name(g)) && global_peer_alive(g, name) &&
+            !hears_site(g, name, site))
             consider(c, name);
     }
 }
@@ -91,9 +100,9 @@ enum pager escalate_pager(const struct global *g, const struct incident *i, stru
     bool self = false;
 
     if (i->system != NULL) {
-        self = !g->stopping;
+        self = !node_context(g)->stopping;
         if (system_alert_local(i->system))
-            consider(&c, str_from(g->node));
+            consider(&c, str_from(node_name(g)));
         else
             consider_alive(g, i, &c);
     }
@@ -102,14 +111,14 @@ enum pager escalate_pager(const struct global *g, const struct incident *i, stru
 
         if (!site_counts(g, first))
             continue;
-        if (!self && duty_until(g, first->site) > g->now.mono_ms) {
+        if (!self && duty_until(g, first->site) > node_now(g).mono_ms) {
             self = true;
-            consider(&c, str_from(g->node));
+            consider(&c, str_from(node_name(g)));
         }
         TAILQ_FOREACH (s, &first->site->streams, site_link) {
             struct str holder = duty_granted_by(g, s);
 
-            if (holder.n > 0 && !str_eq(holder, c.winner) && !str_eq_c(holder, g->node))
+            if (holder.n > 0 && !str_eq(holder, c.winner) && !str_eq_c(holder, node_name(g)))
                 consider(&c, holder);
         }
     }
@@ -118,14 +127,14 @@ enum pager escalate_pager(const struct global *g, const struct incident *i, stru
     } else if (incident_is_unreachable(g, i)) {
         c.winner = STR_EMPTY;
         consider_unheard(g, i, &c);
-        self = c.winner.n == 0 && !g->stopping;
+        self = c.winner.n == 0 && !node_context(g)->stopping;
         if (self)
             c.winner = unreachable_pager(g, i);
     }
     *ret_winner = c.winner;
     if (!self)
         return PAGER_NONE;
-    return str_eq_c(c.winner, g->node) ? PAGER_SELF : PAGER_OTHER;
+    return str_eq_c(c.winner, node_name(g)) ? PAGER_SELF : PAGER_OTHER;
 }
 
 /* No edge's grant stands before an incident about a site, and an edge grants only a node that has
@@ -133,19 +142,20 @@ enum pager escalate_pager(const struct global *g, const struct incident *i, stru
  * to tell it: the incident may have been acknowledged, or be over, since it went down. */
 static bool may_have_heard(const struct global *g, const struct incident *i)
 {
-    return system_alert_local(i->system) || g->config->nodes_n <= 1 ||
-           g->now.mono_ms - g->started_mono_ms >= DUTY_LEASE_MS;
+    return system_alert_local(i->system) || node_config(g)->nodes_n <= 1 ||
+           node_now(g).mono_ms - node_context(g)->started_mono_ms >= DUTY_LEASE_MS;
 }
 
 bool escalate_may_send(const struct global *g, const struct incident *i)
 {
     if (i->system != NULL)
-        return !g->stopping && may_have_heard(g, i);
+        return !node_context(g)->stopping && may_have_heard(g, i);
     VEC_EACH (&i->firsts, const struct first_holding, first) {
-        if (duty_until(g, first->site) > g->now.mono_ms + PAGE_TERM_MS && site_counts(g, first))
+        if (duty_until(g, first->site) > node_now(g).mono_ms + PAGE_TERM_MS &&
+            site_counts(g, first))
             return true;
     }
-    return !g->stopping && incident_is_unreachable(g, i);
+    return !node_context(g)->stopping && incident_is_unreachable(g, i);
 }
 
 /* May another node page it as well? What is about a site needs no grant, and of an incident with
@@ -155,7 +165,7 @@ static bool is_paged_by_others(const struct global *g, const struct incident *i)
     if (i->system != NULL)
         return !system_alert_local(i->system);
     VEC_EACH (&i->firsts, const struct first_holding, first) {
-        if (duty_until(g, first->site) <= g->now.mono_ms)
+        if (duty_until(g, first->site) <= node_now(g).mono_ms)
             return true;
     }
     return false;
@@ -164,10 +174,10 @@ static bool is_paged_by_others(const struct global *g, const struct incident *i)
 /* A node that nobody hears may be cut off. It does not learn of the ack, and goes on. */
 static bool is_any_unheard(const struct global *g)
 {
-    for (size_t n = 0; n < g->config->nodes_n; n++) {
-        struct str name = g->config->nodes[n].name;
+    for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
+        struct str name = node_config(g)->nodes[n].name;
 
-        if (!str_eq_c(name, g->node) && !global_peer_alive(g, name))
+        if (!str_eq_c(name, node_name(g)) && !global_peer_alive(g, name))
             return true;
     }
     return false;
@@ -191,8 +201,8 @@ static bool site_is_split(const struct global *g, const struct stream *of)
             continue;
         if (duty_for_stream(g, s))
             here = true;
-        else if (g->now.mono_ms - s->last_heard_mono_ms >= DUTY_LEASE_MS ||
-                 (s->holder[0] != '\0' && strcmp(s->holder, g->node) != 0 &&
+        else if (node_now(g).mono_ms - s->last_heard_mono_ms >= DUTY_LEASE_MS ||
+                 (s->holder[0] != '\0' && strcmp(s->holder, node_name(g)) != 0 &&
                   !duty_left_to_another(s)))
             elsewhere = true;
     }
@@ -203,10 +213,10 @@ static bool is_split(const struct global *g, const struct incident *i)
 {
     bool alone = true;
 
-    for (size_t n = 0; n < g->config->nodes_n && alone; n++) {
-        struct str name = g->config->nodes[n].name;
+    for (size_t n = 0; n < node_config(g)->nodes_n && alone; n++) {
+        struct str name = node_config(g)->nodes[n].name;
 
-        alone = str_eq_c(name, g->node) || !global_peer_alive(g, name);
+        alone = str_eq_c(name, node_name(g)) || !global_peer_alive(g, name);
     }
     if (alone)
         return false;
@@ -228,7 +238,7 @@ static bool is_split(const struct global *g, const struct incident *i)
  * knows of the other before both have paged the first step: one of them says so. */
 static bool is_opened_apart(const struct global *g, const struct incident *i)
 {
-    uint64_t weight = rendezvous_weight(str_from(g->node), incident_id(i));
+    uint64_t weight = rendezvous_weight(str_from(node_name(g)), incident_id(i));
     const struct global_peer *f = NULL;
 
     if (i->at.step >= 0 || i->system != NULL || i->rule == NULL || i->rule->mode != RULE_MERGE ||
@@ -248,13 +258,13 @@ static bool is_paged_unheard(const struct global *g, const struct incident *i)
     bool any_gone = is_any_unheard(g);
     const struct member *m;
 
-    if (i->at.step >= 0 || g->config->nodes_n <= 1)
+    if (i->at.step >= 0 || node_config(g)->nodes_n <= 1)
         return false;
     TAILQ_FOREACH (m, &i->members, incident_link) {
         const struct site *site = m->stream->site;
 
         if (!member_holds_open(g, m) && !member_suppressed(m) &&
-            (any_gone || g->now.mono_ms - m->opened_mono_ms < DUTY_BLIND_MS) &&
+            (any_gone || node_now(g).mono_ms - m->opened_mono_ms < DUTY_BLIND_MS) &&
             (!site->duty || site->duty_since_mono_ms > m->opened_mono_ms))
             return true;
     }

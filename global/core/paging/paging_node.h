@@ -1,9 +1,13 @@
 /* Decides which global node pages an incident, and whether another node may be paging it too. */
 #pragma once
 
-#include "global/core/incident/incident.h"
+#include "common/base/base.h"
 
 #define PAGE_TERM_MS 8000 /* that must be left of the term for a page to leave */
+
+struct global;
+struct incident;
+struct str;
 
 enum pager {
     PAGER_NONE,  /* no duty here for any live member: stale */

@@ -2,7 +2,35 @@
 
 #include "common/base/hash.h"
 #include "common/base/json/json_fields.h"
+#include "global/core/config/config.h"
 #include "global/core/node/node.h"
+#include "global/core/paging/phone_opt_outs.h"
+#include "global/core/paging/undelivered.h"
+#include "global/core/replication/mirrors.h"
+
+/* Hashes. A ring of so many as there were; likewise below. */
+struct phone_known {
+    uint64_t v[PHONE_KNOWN_MAX];
+    size_t n;
+};
+
+struct phone_news {
+    struct phone_known answers, pages; /* those that were not delivered, by their keys */
+    uint64_t used[PHONE_USED_MAX];     /* this node's own */
+    size_t used_n;
+    struct undelivered lost[PHONE_LOST_MAX];
+    size_t lost_n;
+};
+
+struct phone_news *phone_news_new(void)
+{
+    return xcalloc(1, sizeof(struct phone_news));
+}
+
+void phone_news_free(struct global *g)
+{
+    free(node_phone_news(g));
+}
 
 static const struct json_field fields[] = {
     JSON_FIELD(struct undelivered, "incident", incident),
@@ -42,7 +70,7 @@ static uint64_t hash_of(const char *page)
 /* A node's name may be longer than that of a register. */
 static struct str name_of(const struct global *g, struct arena *a)
 {
-    return arena_fmt(a, PHONE_KEY "%016lx", xxh64(g->node, strlen(g->node), 0));
+    return arena_fmt(a, PHONE_KEY "%016lx", xxh64(node_name(g), strlen(node_name(g)), 0));
 }
 
 /* The newest of a ring, oldest first. */
@@ -51,8 +79,10 @@ static size_t first_of(size_t n, size_t max)
     return n > max ? n - max : 0;
 }
 
-static void write_body(struct json_writer *w, const struct phone_news *t, size_t first_lost)
+static void write_body(struct json_writer *w, const struct global *g, size_t first_lost)
 {
+    const struct phone_news *t = node_phone_news(g);
+
     json_open_object(w);
     json_key_array(w, "used");
     for (size_t i = first_of(t->used_n, PHONE_USED_MAX); i < t->used_n; i++)
@@ -65,13 +95,13 @@ static void write_body(struct json_writer *w, const struct phone_news *t, size_t
         json_close_object(w);
     }
     json_close_array(w);
-    opt_outs_write(w, &t->opt_outs);
+    opt_outs_write(w, g);
     json_close_object(w);
 }
 
 void phone_news_publish(struct global *g, struct out *out)
 {
-    const struct phone_news *t = &g->phone_news;
+    const struct phone_news *t = node_phone_news(g);
     bool fits = false;
 
     for (size_t first = first_of(t->lost_n, PHONE_LOST_MAX); !fits; first++) {
@@ -80,7 +110,7 @@ void phone_news_publish(struct global *g, struct out *out)
 
         buf_init(&b, MIRROR_BODY_MAX);
         json_writer_init(&w, &b);
-        write_body(&w, t, first);
+        write_body(&w, g, first);
         fits = !b.overflow;
         if (fits)
             mirror_touch(g, name_of(g, out_arena(out)), NULL, 0, buf_str(&b), out);
@@ -125,10 +155,10 @@ static void take_lost(struct global *g, struct json_object *list, bool ours, boo
 
         if (!json_object_is_type(it.o, json_type_object) ||
             JSON_GET_FIELDS(it.o, fields, &u, NULL) < 0 ||
-            !note(&g->phone_news.pages, hash_of(u.page)))
+            !note(&node_phone_news(g)->pages, hash_of(u.page)))
             continue;
         if (ours)
-            add_lost(&g->phone_news, &u);
+            add_lost(node_phone_news(g), &u);
         if (act)
             undelivered_take(g, &u, out);
     }
@@ -143,8 +173,8 @@ static bool take(struct global *g, struct str body, bool ours, bool act, struct 
     if (json_parse_object(body, &o, NULL) == 0 &&
         JSON_GET(o, NULL, INTO_ARRAY("used", &used), INTO_ARRAY("lost", &lost),
                  INTO_ARRAY("opt_outs", &opt_outs)) == 0) {
-        news = take_used(&g->phone_news, used, ours) && ours;
-        news |= opt_outs_merge(&g->phone_news.opt_outs, opt_outs);
+        news = take_used(node_phone_news(g), used, ours) && ours;
+        news |= opt_outs_merge(g, opt_outs);
         take_lost(g, lost, ours, act, out);
     }
     json_object_put(o);
@@ -154,7 +184,7 @@ static bool take(struct global *g, struct str body, bool ours, bool act, struct 
 /* What was known before has been acted upon: it is in the incidents' rows. */
 void phone_news_start(struct global *g, struct out *out)
 {
-    const struct mirror *own = mirror_find(g, str_from(g->node), name_of(g, out_arena(out)));
+    const struct mirror *own = mirror_find(g, str_from(node_name(g)), name_of(g, out_arena(out)));
 
     if (own != NULL)
         (void)take(g, own->body, true, false, out);
@@ -167,9 +197,9 @@ void phone_news_start(struct global *g, struct out *out)
 /* Ours comes back when the store had lost it: it is said again. */
 void phone_news_take(struct global *g, struct str origin, struct str body, struct out *out)
 {
-    bool ours = str_eq_c(origin, g->node);
+    bool ours = str_eq_c(origin, node_name(g));
 
-    if (take(g, body, ours, true, out) && g->started)
+    if (take(g, body, ours, true, out) && node_context(g)->started)
         phone_news_publish(g, out);
 }
 
@@ -180,9 +210,9 @@ enum { SEED_ANSWER = 0, SEED_OTHER_KEY = 2 };
 
 static bool use(struct global *g, uint64_t hash, struct out *out)
 {
-    if (!note(&g->phone_news.answers, hash))
+    if (!note(&node_phone_news(g)->answers, hash))
         return false;
-    add_used(&g->phone_news, hash);
+    add_used(node_phone_news(g), hash);
     phone_news_publish(g, out);
     return true;
 }
@@ -199,16 +229,16 @@ void phone_note_other_key(struct global *g, struct str sid, struct out *out)
 
 bool phone_key_was_pressed(const struct global *g, struct str sid)
 {
-    return is_known(&g->phone_news.answers, xxh64(sid.p, sid.n, SEED_ANSWER)) ||
-           is_known(&g->phone_news.answers, xxh64(sid.p, sid.n, SEED_OTHER_KEY));
+    return is_known(&node_phone_news(g)->answers, xxh64(sid.p, sid.n, SEED_ANSWER)) ||
+           is_known(&node_phone_news(g)->answers, xxh64(sid.p, sid.n, SEED_OTHER_KEY));
 }
 
 bool phone_lose(struct global *g, const struct undelivered *u, struct out *out)
 {
-    if (!note(&g->phone_news.pages, hash_of(u->page)))
+    if (!note(&node_phone_news(g)->pages, hash_of(u->page)))
         return false;
-    add_lost(&g->phone_news, u);
-    if (g->config->nodes_n > 1)
+    add_lost(node_phone_news(g), u);
+    if (node_config(g)->nodes_n > 1)
         phone_news_publish(g, out);
     undelivered_take(g, u, out);
     return true;

@@ -6,28 +6,20 @@
  * incidents (mirrors.h). */
 #pragma once
 
-#include "global/core/paging/phone_opt_outs.h"
-#include "global/core/paging/undelivered.h"
+#include "common/base/str.h"
 
 #define PHONE_KEY "phone/"
 #define PHONE_KNOWN_MAX 2048 /* of all nodes; beyond, the oldest are forgotten */
 #define PHONE_USED_MAX 512   /* that a node tells */
 #define PHONE_LOST_MAX 32
 
-/* Hashes. A ring of so many as there were; likewise below. */
-struct phone_known {
-    uint64_t v[PHONE_KNOWN_MAX];
-    size_t n;
-};
+struct global;
+struct out;
+struct phone_news;
+struct undelivered;
 
-struct phone_news {
-    struct phone_known answers, pages; /* those that were not delivered, by their keys */
-    uint64_t used[PHONE_USED_MAX];     /* this node's own */
-    size_t used_n;
-    struct undelivered lost[PHONE_LOST_MAX];
-    size_t lost_n;
-    struct opt_outs opt_outs;
-};
+struct phone_news *phone_news_new(void);
+void phone_news_free(struct global *g);
 
 /* Before any register is taken. */
 void phone_news_start(struct global *g, struct out *out);

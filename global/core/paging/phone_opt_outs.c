@@ -3,11 +3,33 @@
 #include "common/base/hash.h"
 #include "common/base/json/json_fields.h"
 #include "common/core/integrations/services/twilio.h"
+#include "global/core/config/config.h"
+#include "global/core/config/people.h"
+#include "global/core/node/events.h"
+#include "global/core/node/node.h"
 #include "global/core/paging/contact_status.h"
 #include "global/core/paging/pages.h"
+#include "global/core/paging/phone_mirror.h"
 #include "global/core/paging/targets.h"
 
-#define ALERTNAME "TocsinContactUnreachable"
+#include <stdio.h>
+
+struct opt_outs {
+    struct opt_out v[OPT_OUTS_MAX];
+    size_t n;
+    uint64_t reviewed_config; /* node_context.configs when the incidents were last updated; 0:
+                                 outdated */
+};
+
+struct opt_outs *opt_outs_new(void)
+{
+    return xcalloc(1, sizeof(struct opt_outs));
+}
+
+void opt_outs_free(struct global *g)
+{
+    free(node_opt_outs(g));
+}
 
 static const struct json_field fields[] = {
     JSON_FIELD(struct opt_out, "name", name),
@@ -63,8 +85,9 @@ static bool merge(struct opt_outs *t, const struct opt_out *o)
     return true;
 }
 
-bool opt_outs_merge(struct opt_outs *t, struct json_object *list)
+bool opt_outs_merge(struct global *g, struct json_object *list)
 {
+    struct opt_outs *t = node_opt_outs(g);
     bool changed = false;
 
     JSON_EACH (list, it) {
@@ -77,8 +100,10 @@ bool opt_outs_merge(struct opt_outs *t, struct json_object *list)
     return changed;
 }
 
-void opt_outs_write(struct json_writer *w, const struct opt_outs *t)
+void opt_outs_write(struct json_writer *w, const struct global *g)
 {
+    const struct opt_outs *t = node_opt_outs(g);
+
     if (t->n == 0)
         return;
     json_key_array(w, "opt_outs");
@@ -92,7 +117,7 @@ void opt_outs_write(struct json_writer *w, const struct opt_outs *t)
 
 bool opt_out_applies(const struct global *g, struct str name, struct str number)
 {
-    const struct opt_outs *t = &g->phone_news.opt_outs;
+    const struct opt_outs *t = node_opt_outs(g);
     size_t i = index_of(t, name, checksum_of(number));
 
     return i < t->n && t->v[i].stopped;
@@ -132,16 +157,16 @@ static bool is_active(const struct global *g, const struct opt_out *o, struct ar
 {
     struct str name = str_from(o->name);
 
-    return o->stopped &&
-           (person_is_texted(global_config_find_user(g->config, name), o->checksum, STR_EMPTY, a) ||
-            receiver_texts(receivers_find(&g->config->receivers, name), NULL, o->checksum,
-                           STR_EMPTY, a));
+    return o->stopped && (person_is_texted(global_config_find_user(node_config(g), name),
+                                           o->checksum, STR_EMPTY, a) ||
+                          receiver_texts(receivers_find(&node_config(g)->receivers, name), NULL,
+                                         o->checksum, STR_EMPTY, a));
 }
 
 /* Ends the entries of phones that have left the configuration, so that they can be replaced. */
 static void end_obsolete(struct global *g, struct arena *a)
 {
-    struct opt_outs *t = &g->phone_news.opt_outs;
+    struct opt_outs *t = node_opt_outs(g);
 
     for (size_t i = 0; i < t->n; i++) {
         if (t->v[i].stopped && !is_active(g, &t->v[i], a)) {
@@ -153,8 +178,8 @@ static void end_obsolete(struct global *g, struct arena *a)
 
 static bool set(struct global *g, struct str name, unsigned checksum, bool stopped, struct out *out)
 {
-    struct opt_outs *t = &g->phone_news.opt_outs;
-    struct opt_out o = {.checksum = checksum, .version = g->now.wall_ms, .stopped = stopped};
+    struct opt_outs *t = node_opt_outs(g);
+    struct opt_out o = {.checksum = checksum, .version = node_now(g).wall_ms, .stopped = stopped};
     size_t i = index_of(t, name, checksum);
 
     if (i < t->n && t->v[i].stopped && stopped)
@@ -175,7 +200,7 @@ static bool set(struct global *g, struct str name, unsigned checksum, bool stopp
 
 void opt_outs_set(struct global *g, struct str number, bool stopped, struct out *out)
 {
-    const struct global_config *c = g->config;
+    const struct global_config *c = node_config(g);
     unsigned checksum = checksum_of(number);
     bool changed = false;
 
@@ -193,7 +218,7 @@ void opt_outs_set(struct global *g, struct str number, bool stopped, struct out 
 
 void opt_outs_on_delivery(struct global *g, struct str number, struct out *out)
 {
-    const struct opt_outs *t = &g->phone_news.opt_outs;
+    const struct opt_outs *t = node_opt_outs(g);
 
     for (size_t i = 0; i < t->n; i++) {
         if (t->v[i].stopped && t->v[i].checksum == checksum_of(number)) {
@@ -213,38 +238,19 @@ void opt_outs_on_rejection(struct global *g, const struct page *p, struct out *o
         ((const struct twilio_config *)to->config)->answer_url.n == 0 ||
         !str_contains(str_from(p->attempt.error), STR("error " TWILIO_OPTED_OUT ")")))
         return;
-    (void)target_receiver(g->config, str_from(p->target), &person);
+    (void)target_receiver(node_config(g), str_from(p->target), &person);
     opt_outs_set(g, entry_phone_number(to, person, out_arena(out)), true, out);
 }
 
 /* ---- incidents ---- */
 
-static void update_incident(struct global *g, const struct opt_out *o, struct out *out)
-{
-    struct arena *a = out_arena(out);
-    struct label v[] = {{STR_INIT("alertname"), STR_INIT(ALERTNAME)},
-                        {STR_INIT("name"), str_from(o->name)},
-                        {STR_INIT("severity"), STR_INIT("warning")}};
-    struct system_alert alert = {
-        .labels = {v, ARRAY_SIZE(v)},
-        .summary = arena_fmt(a,
-                             "%s replied STOP, so Twilio sends no text messages to that phone, "
-                             "including pages. Reply START from the phone to receive them again.",
-                             o->name),
-        .over = !is_active(g, o, a)};
-
-    (void)incident_system(g, arena_fmt(a, ALERTNAME "\xff%s\xff%u", o->name, o->checksum), &alert,
-                          STR("contact-unreachable"), arena_fmt(a, ALERTNAME " %s", o->name),
-                          "the phone receives text messages again, or its number was removed", out);
-}
-
 void opt_outs_step(struct global *g, struct out *out)
 {
-    struct opt_outs *t = &g->phone_news.opt_outs;
+    struct opt_outs *t = node_opt_outs(g);
 
-    if (t->reviewed_config == g->configs)
+    if (t->reviewed_config == node_context(g)->configs)
         return;
-    t->reviewed_config = g->configs;
+    t->reviewed_config = node_context(g)->configs;
     for (size_t i = 0; i < t->n; i++)
-        update_incident(g, &t->v[i], out);
+        node_events(g)->on_opt_out(g, &t->v[i], is_active(g, &t->v[i], out_arena(out)), out);
 }

@@ -12,6 +12,8 @@
 #define OPT_OUTS_MAX 128 /* a phone that has replied START makes room for a new entry */
 
 struct global;
+struct json_object;
+struct opt_outs;
 struct out;
 struct page;
 
@@ -22,11 +24,8 @@ struct opt_out {
     bool stopped;
 };
 
-struct opt_outs {
-    struct opt_out v[OPT_OUTS_MAX];
-    size_t n;
-    uint64_t reviewed_config; /* global.configs when the incidents were last updated; 0: outdated */
-};
+struct opt_outs *opt_outs_new(void);
+void opt_outs_free(struct global *g);
 
 /* Records the state for every user and receiver whose text messages go to this number. */
 void opt_outs_set(struct global *g, struct str number, bool stopped, struct out *out);
@@ -38,5 +37,5 @@ bool opt_out_applies(const struct global *g, struct str name, struct str number)
 /* Once per step: opens and resolves the incidents. */
 void opt_outs_step(struct global *g, struct out *out);
 
-void opt_outs_write(struct json_writer *w, const struct opt_outs *t);
-bool opt_outs_merge(struct opt_outs *t, struct json_object *list); /* true on any change */
+void opt_outs_write(struct json_writer *w, const struct global *g);
+bool opt_outs_merge(struct global *g, struct json_object *list); /* true on any change */

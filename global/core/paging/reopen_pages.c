@@ -2,8 +2,15 @@
 
 #include "common/base/vec.h"
 #include "common/core/model/reopen.h"
-#include "global/core/paging/escalate.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/deliveries.h"
+#include "global/core/paging/followups.h"
+#include "global/core/paging/pagerduty_ack_id.h"
+#include "global/core/paging/paging_node.h"
 #include "global/core/paging/targets.h"
+#include "global/core/sites/members.h"
 #include "global/core/sites/sites.h"
 
 /* How long the notice waits for the duty holder to page the current step instead. */
@@ -62,7 +69,7 @@ static void page_step_again(struct global *g, struct incident *i, uint64_t seria
     for (size_t n = i->marks.n; n-- > before;) {
         struct mark *m = &i->marks.v[n];
 
-        if (!is_page_owed(i, before, m->target, g->now.mono_ms))
+        if (!is_page_owed(i, before, m->target, node_now(g).mono_ms))
             continue;
         free(m->target);
         free(m->reason);
@@ -103,7 +110,7 @@ int64_t firing_again_notice_mono(const struct global *g, const struct incident *
         return i->reopened_mono_ms;
     if (is_page_owed(i, i->marks.n, p->target, TIME_NEVER))
         return TIME_NEVER;
-    return is_handled(p) ? i->reopened_mono_ms : g->now.mono_ms + PAGER_WAIT_MS;
+    return is_handled(p) ? i->reopened_mono_ms : node_now(g).mono_ms + PAGER_WAIT_MS;
 }
 
 bool firing_again_may_notify(struct global *g, struct incident *i, const struct paged *p,

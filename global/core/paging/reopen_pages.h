@@ -6,7 +6,12 @@
  * flapping, and its resolved notification waits for reopen_window. */
 #pragma once
 
-#include "global/core/paging/followups.h"
+#include "common/base/base.h"
+
+struct global;
+struct incident;
+struct out;
+struct paged;
 
 /* Pages the current step again if that is needed and this node pages the incident. */
 void firing_again_review(struct global *g, struct incident *i, struct out *out);

@@ -2,9 +2,34 @@
 
 #include "common/base/vec.h"
 #include "common/core/integrations/notice_alerts.h"
+#include "global/core/config/config.h"
+#include "global/core/config/people.h"
 #include "global/core/config/policy_reach.h"
+#include "global/core/incident/actions.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/timeline.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/deliveries.h"
 #include "global/core/paging/escalate.h"
+#include "global/core/paging/paging_node.h"
 #include "global/core/paging/targets.h"
+
+#include <stdio.h>
+
+struct responders {
+    int64_t review_mono_ms; /* when to look for responders that no node has paged; 0: never */
+};
+
+struct responders *responders_new(void)
+{
+    return xcalloc(1, sizeof(struct responders));
+}
+
+void responders_free(struct global *g)
+{
+    free(node_responders(g));
+}
 
 bool is_responder_reason(const char *reason)
 {
@@ -108,7 +133,7 @@ static bool answers(const struct global *g, const struct incident *i, const stru
         if (has_known(d, b) && strcmp(a->user, b->user) == 0)
             return false;
     }
-    return belongs(g->config, d, str_from(a->user));
+    return belongs(node_config(g), d, str_from(a->user));
 }
 
 void responders_note_answers(struct global *g, struct incident *i)
@@ -211,10 +236,10 @@ void responder_say(const struct incident *i, const char *reason, struct notice_p
  * other's, so each node uses only its own share of the numbers. */
 static unsigned next_number(const struct global *g, unsigned last)
 {
-    unsigned rank = 0, nodes = g->config->nodes_n > 0 ? (unsigned)g->config->nodes_n : 1;
+    unsigned rank = 0, nodes = node_config(g)->nodes_n > 0 ? (unsigned)node_config(g)->nodes_n : 1;
 
-    for (size_t n = 0; n < g->config->nodes_n; n++)
-        rank += str_cmp(g->config->nodes[n].name, str_from(g->node)) < 0;
+    for (size_t n = 0; n < node_config(g)->nodes_n; n++)
+        rank += str_cmp(node_config(g)->nodes[n].name, str_from(node_name(g))) < 0;
     return last + 1 + (rank + nodes - last % nodes) % nodes;
 }
 
@@ -269,16 +294,16 @@ void responders_review(struct global *g, struct incident *i, struct out *out)
         own = escalate_pager(g, i, &winner) == PAGER_SELF;
         if (!own && d->told)
             continue; /* the node that pages decides by itself whether it has heard of that */
-        if (own || late <= g->now.mono_ms)
+        if (own || late <= node_now(g).mono_ms)
             call(g, i, d, own, out);
         else
-            g->incidents->responders_mono_ms = min_i64(responders_next_ms(g), late);
+            node_responders(g)->review_mono_ms = min_i64(responders_next_ms(g), late);
     }
 }
 
 int64_t responders_next_ms(const struct global *g)
 {
-    int64_t at = g->incidents->responders_mono_ms;
+    int64_t at = node_responders(g)->review_mono_ms;
 
     return at == 0 ? TIME_NEVER : at;
 }
@@ -286,18 +311,17 @@ int64_t responders_next_ms(const struct global *g)
 void responders_review_later(struct global *g, struct incident *i)
 {
     i->review_later = true;
-    g->incidents->responders_mono_ms = min_i64(responders_next_ms(g), g->now.mono_ms + TAKEOVER_MS);
+    node_responders(g)->review_mono_ms =
+        min_i64(responders_next_ms(g), node_now(g).mono_ms + TAKEOVER_MS);
 }
 
 /* Rare, so all incidents. */
 void responders_tick(struct global *g)
 {
-    struct incident *i;
-
-    if (responders_next_ms(g) > g->now.mono_ms)
+    if (responders_next_ms(g) > node_now(g).mono_ms)
         return;
-    g->incidents->responders_mono_ms = 0;
-    TAILQ_FOREACH (i, &g->incidents->list, list_link) {
+    node_responders(g)->review_mono_ms = 0;
+    for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         if ((i->deeds.n > 0 || i->review_later) && !i->resolved)
             incident_changed(g, i);
         i->review_later = false;

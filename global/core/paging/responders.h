@@ -6,9 +6,19 @@
 #pragma once
 
 #include "common/base/json/json.h"
-#include "global/core/incident/incident.h"
 
 #define RESPONDER_REASON "responder:"
+
+struct ack;
+struct deed;
+struct global;
+struct incident;
+struct notice_page;
+struct out;
+struct responders;
+
+struct responders *responders_new(void);
+void responders_free(struct global *g);
 
 bool is_responder_reason(const char *reason);
 /* Returns whether the action is a request for responders that is still unanswered. */
@@ -33,7 +43,6 @@ bool responder_is_called(const struct incident *i, const char *target);
 /* Has nobody got the page that it asks for? */
 bool responder_failed(const struct incident *i, const struct deed *d);
 
-struct notice_page;
 /* Who has asked for them, and what they said: when the page is for that reason. */
 void responder_say(const struct incident *i, const char *reason, struct notice_page *page,
                    struct arena *a);

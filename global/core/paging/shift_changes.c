@@ -1,11 +1,22 @@
 #include "global/core/paging/shift_changes.h"
 
 #include "common/base/vec.h"
+#include "global/core/config/config.h"
+#include "global/core/config/people.h"
 #include "global/core/config/policy_reach.h"
+#include "global/core/config/schedule.h"
 #include "global/core/config/time_zones.h"
+#include "global/core/incident/actions.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/node/node.h"
+#include "global/core/oncall/overrides.h"
 #include "global/core/paging/escalate.h"
+#include "global/core/paging/paging_node.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
+
+#include <stdio.h>
 
 /* A node that starts looks this far back for a shift change that it has missed. */
 #define LOOK_BACK_MS MS_PER_DAY
@@ -21,6 +32,7 @@ struct shift_change {
 struct shift_changes {
     struct shift_change *v; /* in the order of the configuration's schedules */
     size_t n;
+    bool started; /* shift_changes_run has been called */
     int64_t latest_wall_ms;
     int64_t checked_wall_ms, next_wall_ms; /* Nothing changes between these times. */
 };
@@ -35,25 +47,29 @@ static void clear_changes(struct shift_changes *t)
     free(t->v);
 }
 
-void shift_changes_free(struct shift_changes *t)
+struct shift_changes *shift_changes_new(void)
 {
-    if (t != NULL)
-        clear_changes(t);
-    free(t);
+    return xcalloc(1, sizeof(struct shift_changes));
+}
+
+void shift_changes_free(struct global *g)
+{
+    clear_changes(node_shift_changes(g));
+    free(node_shift_changes(g));
 }
 
 void shift_changes_recheck(struct global *g)
 {
-    if (g->incidents != NULL && g->incidents->shift_changes != NULL)
-        g->incidents->shift_changes->next_wall_ms = INT64_MIN;
+
+    node_shift_changes(g)->next_wall_ms = INT64_MIN;
 }
 
 /* ---- watching the schedules ---- */
 
 static struct shift_change *find(const struct global *g, const struct schedule *s)
 {
-    const struct shift_changes *t = g->incidents->shift_changes;
-    size_t first = (size_t)(s - g->config->schedules); /* It only moves in a reload. */
+    const struct shift_changes *t = node_shift_changes(g);
+    size_t first = (size_t)(s - node_config(g)->schedules); /* It only moves in a reload. */
 
     for (size_t n = 0; n < t->n; n++) {
         struct shift_change *c = &t->v[(first + n) % t->n];
@@ -81,28 +97,29 @@ static int64_t follow(const struct global *g, const struct schedule *s, struct s
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
     struct schedule_overrides overrides = overrides_of(g, s, a);
-    int64_t at = g->now.wall_ms - (c->incoming == NULL ? LOOK_BACK_MS : 0);
+    int64_t at = node_now(g).wall_ms - (c->incoming == NULL ? LOOK_BACK_MS : 0);
 
     do {
-        struct shift shift = schedule_at(s, overrides, at, zones_of_templates(&g->zones));
+        struct shift shift =
+            schedule_at(s, overrides, at, zones_of_templates(&node_context(g)->zones));
 
         observe(c, shift.person, at);
         at = shift.until_wall_ms;
-    } while (at <= g->now.wall_ms);
+    } while (at <= node_now(g).wall_ms);
     return at;
 }
 
 /* Returns whether any schedule has changed hands. */
 static bool follow_all(const struct global *g, struct shift_changes *t)
 {
-    struct shift_changes updated = {.v = xcalloc(g->config->schedules_n + 1, sizeof(*t->v)),
-                                    .n = g->config->schedules_n,
-                                    .checked_wall_ms = g->now.wall_ms,
-                                    .next_wall_ms = g->now.wall_ms + RECHECK_MS};
+    struct shift_changes updated = {.v = xcalloc(node_config(g)->schedules_n + 1, sizeof(*t->v)),
+                                    .n = node_config(g)->schedules_n,
+                                    .checked_wall_ms = node_now(g).wall_ms,
+                                    .next_wall_ms = node_now(g).wall_ms + RECHECK_MS};
     bool changed = false;
 
     for (size_t n = 0; n < updated.n; n++) {
-        const struct schedule *s = &g->config->schedules[n];
+        const struct schedule *s = &node_config(g)->schedules[n];
         struct shift_change *old = find(g, s), *c = &updated.v[n];
         const char *before;
 
@@ -124,20 +141,18 @@ static bool follow_all(const struct global *g, struct shift_changes *t)
 
 int64_t shift_changes_run(struct global *g)
 {
-    struct shift_changes *t = g->incidents->shift_changes;
-    bool is_start = t == NULL; /* A start reviews all open incidents anyway. */
-    struct incident *i;
+    struct shift_changes *t = node_shift_changes(g);
+    bool is_start = !t->started; /* A start reviews all open incidents anyway. */
 
-    if (is_start)
-        t = g->incidents->shift_changes = xcalloc(1, sizeof(*t));
-    if ((g->now.wall_ms >= t->next_wall_ms || g->now.wall_ms < t->checked_wall_ms) &&
+    t->started = true;
+    if ((node_now(g).wall_ms >= t->next_wall_ms || node_now(g).wall_ms < t->checked_wall_ms) &&
         follow_all(g, t) && !is_start) {
-        TAILQ_FOREACH (i, &g->incidents->list, list_link) {
+        for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
             if (!i->resolved)
                 incident_changed(g, i);
         }
     }
-    return t->n == 0 ? TIME_NEVER : g->now.mono_ms + (t->next_wall_ms - g->now.wall_ms);
+    return t->n == 0 ? TIME_NEVER : node_now(g).mono_ms + (t->next_wall_ms - node_now(g).wall_ms);
 }
 
 /* ---- one incident ---- */
@@ -165,7 +180,7 @@ static bool is_still_named(const struct global *g, const struct incident *i, con
     if (request != NULL)
         return targets_call_names(g, request->whom, str_from(request->name), target);
     return targets_name(g, i->team, target) ||
-           (i->at.phase > 0 && targets_name(g, g->config->root, target));
+           (i->at.phase > 0 && targets_name(g, node_config(g)->root, target));
 }
 
 /* Another node's mirror can bring back the rules of a person from an earlier shift, so every user
@@ -211,7 +226,7 @@ static void bind(struct global *g, struct incident *i, const struct person *p, c
 static void page_incoming(struct global *g, struct incident *i, const struct shift_change *c,
                           const struct deed *request)
 {
-    const struct person *p = global_config_find_user(g->config, str_from(c->incoming));
+    const struct person *p = global_config_find_user(node_config(g), str_from(c->incoming));
     char reason[64] = "shift_change";
 
     if (p == NULL)
@@ -223,7 +238,7 @@ static void page_incoming(struct global *g, struct incident *i, const struct shi
          * happens once, at the moment of the change. */
         (void)snprintf(reason, sizeof(reason), "%s", m->reason);
         if (m->done && m->due_wall_ms == 0 && strstr(reason, REMINDER) == NULL &&
-            c->wall_ms == g->now.wall_ms)
+            c->wall_ms == node_now(g).wall_ms)
             bind(g, i, p, reason);
         return;
     }
@@ -272,8 +287,8 @@ static void apply_to_policy(struct global *g, struct incident *i, int64_t since_
 
 static void apply_to_request(struct global *g, struct incident *i, const struct deed *d)
 {
-    const struct schedule *s = global_config_find_schedule(g->config, str_from(d->name));
-    const struct team *team = global_config_find_team(g->config, str_from(d->name));
+    const struct schedule *s = global_config_find_schedule(node_config(g), str_from(d->name));
+    const struct team *team = global_config_find_team(node_config(g), str_from(d->name));
     struct reach reach = {0};
 
     if (strcmp(d->whom, "schedule") == 0 && s != NULL)
@@ -285,7 +300,7 @@ static void apply_to_request(struct global *g, struct incident *i, const struct 
 
 void shift_changes_apply(struct global *g, struct incident *i, int64_t since_wall_ms)
 {
-    const struct shift_changes *t = g->incidents->shift_changes;
+    const struct shift_changes *t = node_shift_changes(g);
 
     if (t == NULL || t->latest_wall_ms <= i->opened_wall_ms)
         return;

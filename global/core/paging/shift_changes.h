@@ -12,7 +12,9 @@ struct global;
 struct incident;
 struct shift_changes;
 
-void shift_changes_free(struct shift_changes *t);
+struct shift_changes *shift_changes_new(void);
+void shift_changes_free(struct global *g);
+
 /* Call this after the overrides or the configuration have changed. */
 void shift_changes_recheck(struct global *g);
 /* Detects shift changes and has the open incidents reviewed. Returns the next wake-up (mono). */

@@ -1,9 +1,17 @@
 #include "global/core/paging/targets.h"
 
 #include "common/base/vec.h"
+#include "global/core/config/config.h"
+#include "global/core/config/people.h"
 #include "global/core/incident/ack_coverage.h"
+#include "global/core/incident/incident.h"
+#include "global/core/node/node.h"
+#include "global/core/oncall/overrides.h"
+#include "global/core/paging/deliveries.h"
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/responders.h"
+
+#include <stdio.h>
 
 /* ---- one mark, one receiver ---- */
 
@@ -310,8 +318,8 @@ static struct mark *owe(const struct global *g, struct incident *i, const struct
     if (m == NULL) {
         m = mark_add(i, t->text, reason, true);
         if (m != NULL && t->after_ms > 0) {
-            m->due_mono_ms = g->now.mono_ms + t->after_ms;
-            m->due_wall_ms = g->now.wall_ms + t->after_ms;
+            m->due_mono_ms = node_now(g).mono_ms + t->after_ms;
+            m->due_wall_ms = node_now(g).wall_ms + t->after_ms;
         }
     } else if (t->after_ms == 0) {
         m->due_mono_ms = m->due_wall_ms = 0;
@@ -322,8 +330,9 @@ static struct mark *owe(const struct global *g, struct incident *i, const struct
 int64_t mark_due_mono(const struct global *g, struct mark *m)
 {
     if (m->due_wall_ms != 0 && m->due_mono_ms == 0) /* another node's, or from before a restart */
-        m->due_mono_ms = g->now.mono_ms +
-                         max_i64(0, min_i64(m->due_wall_ms - g->now.wall_ms, USER_AFTER_MS_MAX));
+        m->due_mono_ms =
+            node_now(g).mono_ms +
+            max_i64(0, min_i64(m->due_wall_ms - node_now(g).wall_ms, USER_AFTER_MS_MAX));
     return m->due_mono_ms;
 }
 
@@ -337,7 +346,7 @@ static unsigned reminder_number(const char *reason)
 
 static bool is_due(const struct global *g, struct mark *m)
 {
-    return !m->failed && mark_due_mono(g, m) <= g->now.mono_ms;
+    return !m->failed && mark_due_mono(g, m) <= node_now(g).mono_ms;
 }
 
 /* Does b remind of the same as a, and later? */
@@ -385,7 +394,7 @@ void marks_leave_step(const struct global *g, struct incident *i, bool goes_on)
     VEC_EACH (&i->marks, struct mark, m) {
         const struct person *p;
 
-        (void)target_receiver(g->config, str_from(m->target), &p);
+        (void)target_receiver(node_config(g), str_from(m->target), &p);
         if (responder_waits(i, m->reason) ||
             (!m->done && !m->failed &&
              (is_responder_reason(m->reason) || (goes_on && p != NULL)))) {
@@ -463,7 +472,7 @@ bool targets_exist(const struct global_config *c, const char *whom, struct str n
 static void name_called(const struct global *g, const char *whom, struct str name,
                         struct named *ret)
 {
-    const struct global_config *c = g->config;
+    const struct global_config *c = node_config(g);
 
     if (!targets_exist(c, whom, name)) /* by this node's configuration */
         return;

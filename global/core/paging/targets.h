@@ -4,10 +4,20 @@
 
 #include "common/base/json/json.h"
 #include "common/base/json/json_view.h"
-#include "global/core/incident/incident.h"
 
 /* Behind a reason, with a number: by their own rules the person hears of it there once more. */
 #define REMINDER ":reminder:"
+
+struct global;
+struct global_config;
+struct incident;
+struct mark;
+struct notified;
+struct person;
+struct position;
+struct receiver;
+struct team;
+
 /* Of several that are due at the same time, after an ack that has ended or a while without the
  * receiver, the last one will do. None is waited for where the page was refused for good. */
 void reminders_thin(const struct global *g, struct incident *i);

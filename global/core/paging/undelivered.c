@@ -2,9 +2,16 @@
 
 #include "common/base/vec.h"
 #include "common/core/model/reopen.h"
+#include "global/core/config/config.h"
+#include "global/core/config/people.h"
 #include "global/core/config/policy_reach.h"
-#include "global/core/paging/escalate.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/timeline.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/deliveries.h"
 #include "global/core/paging/pages.h"
+#include "global/core/paging/paging_node.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
 
@@ -52,7 +59,7 @@ static bool is_way(const struct global *g, const struct incident *i, const struc
                    const struct person *who, struct str reason, bool *ret_wakes)
 {
     const struct person *person = NULL;
-    const struct receiver *r = target_receiver(g->config, str_from(m->target), &person);
+    const struct receiver *r = target_receiver(node_config(g), str_from(m->target), &person);
 
     *ret_wakes = r != NULL && receiver_wakes(r);
     return person == who && r != NULL && !mark_reached_nobody(i, m) && shares_rules(reason, m) &&
@@ -63,13 +70,12 @@ static void make_due(struct global *g, struct incident *i, struct mark *m)
 {
     struct page *p;
 
-    m->due_mono_ms = g->now.mono_ms;
-    m->due_wall_ms = g->now.wall_ms;
+    m->due_mono_ms = node_now(g).mono_ms;
+    m->due_wall_ms = node_now(g).wall_ms;
     TAILQ_FOREACH (p, &i->pages, link) {
         if (strcmp(p->target, m->target) != 0 || strcmp(p->reason, m->reason) != 0)
             continue;
-        p->due_mono_ms = g->now.mono_ms;
-        heap_set(&g->pages->next, &p->next, g->now.mono_ms);
+        page_make_due(g, p);
     }
 }
 
@@ -83,7 +89,7 @@ static bool use_next_method(struct global *g, struct incident *i, const struct p
     VEC_EACH (&i->marks, struct mark, m) {
         if (!is_way(g, i, m, who, reason, &wakes) || str_eq_c(target, m->target))
             continue;
-        if (mark_due_mono(g, m) <= g->now.mono_ms) {
+        if (mark_due_mono(g, m) <= node_now(g).mono_ms) {
             if (wakes)
                 return true;
             continue;
@@ -106,7 +112,7 @@ void person_hurry(struct global *g, struct incident *i, struct str target, struc
     const struct person *who = NULL;
     char *base;
 
-    (void)target_receiver(g->config, target, &who);
+    (void)target_receiver(node_config(g), target, &who);
     if (who == NULL || !pages_here(g, i) || use_next_method(g, i, who, target, reason) ||
         !is_firing_again(reason) || mark_find(i, target, reason) == NULL)
         return;
@@ -123,7 +129,7 @@ void person_hurry(struct global *g, struct incident *i, struct str target, struc
 static bool is_worth_waiting_for(const struct global *g, const struct mark *m)
 {
     const struct person *person;
-    const struct receiver *r = target_receiver(g->config, str_from(m->target), &person);
+    const struct receiver *r = target_receiver(node_config(g), str_from(m->target), &person);
 
     if (strstr(m->reason, REDIAL) != NULL)
         return true;
@@ -145,7 +151,7 @@ bool step_reached_nobody(const struct global *g, const struct incident *i)
         if (is_responder_reason(m->reason) || mark_reached_nobody(i, m) ||
             mark_is_outdated(g, i, m))
             continue;
-        if (m->done || mark_due_mono(g, m) <= g->now.mono_ms || is_worth_waiting_for(g, m))
+        if (m->done || mark_due_mono(g, m) <= node_now(g).mono_ms || is_worth_waiting_for(g, m))
             return false;
     }
     return true;
@@ -180,8 +186,8 @@ static void redial(struct global *g, struct incident *i, const struct delivery *
         return;
     if (d->accepted && d->integration < 64) /* the other entries must not page again */
         m->by = ~((uint64_t)1 << d->integration);
-    m->due_mono_ms = max_i64(g->now.mono_ms, d->known_mono_ms + REDIAL_AFTER_MS);
-    m->due_wall_ms = g->now.wall_ms + (m->due_mono_ms - g->now.mono_ms);
+    m->due_mono_ms = max_i64(node_now(g).mono_ms, d->known_mono_ms + REDIAL_AFTER_MS);
+    m->due_wall_ms = node_now(g).wall_ms + (m->due_mono_ms - node_now(g).mono_ms);
 }
 
 static bool still_matters(const struct incident *i, const struct delivery *d)
@@ -229,7 +235,7 @@ void undelivered_review(struct global *g, struct incident *i, struct out *out)
         if (!d->failed || d->handled)
             continue;
         if (d->known_mono_ms == 0)
-            d->known_mono_ms = g->now.mono_ms;
+            d->known_mono_ms = node_now(g).mono_ms;
         if (!handles_reports(g, i)) {
             if (escalate_pager(g, i, &winner) == PAGER_OTHER)
                 responders_review_later(g, i);

@@ -1,12 +1,37 @@
 #include "global/core/paging/unreachable_sites.h"
 
 #include "common/base/vec.h"
+#include "global/core/config/config.h"
 #include "global/core/incident/firing_index.h"
+#include "global/core/incident/incident.h"
+#include "global/core/node/events.h"
+#include "global/core/node/node.h"
+#include "global/core/replication/cluster.h"
+#include "global/core/replication/node_status.h"
+#include "global/core/sites/members.h"
 #include "global/core/sites/paging_duty.h"
 #include "global/core/sites/sites.h"
+#include "global/core/sites/streams.h"
+
+#include <stdio.h>
 
 /* While a site is not heard, the other nodes' duty and liveness are checked this often. */
 #define RECHECK_MS (2 * MS_PER_S)
+
+struct unreachable_sites {
+    size_t n;
+    int64_t check_mono_ms; /* when unreachable_run has to check the sites again */
+};
+
+struct unreachable_sites *unreachable_sites_new(void)
+{
+    return xcalloc(1, sizeof(struct unreachable_sites));
+}
+
+void unreachable_sites_free(struct global *g)
+{
+    free(node_unreachable_sites(g));
+}
 
 /* ---- sites ---- */
 
@@ -28,20 +53,21 @@ static int64_t unheard_mono(const struct global *g, const struct site *site)
 {
     int64_t earlier_ms = max_i64(0, silent_after_ms(g) - DUTY_LEASE_MS);
 
-    return max_i64(silent_mono(site) - earlier_ms, g->started_mono_ms + DUTY_LEASE_MS);
+    return max_i64(silent_mono(site) - earlier_ms,
+                   node_context(g)->started_mono_ms + DUTY_LEASE_MS);
 }
 
 static bool is_live(const struct global *g, struct str node)
 {
-    return str_eq_c(node, g->node) || global_peer_alive(g, node);
+    return str_eq_c(node, node_name(g)) || global_peer_alive(g, node);
 }
 
 static struct str first_live_node(const struct global *g)
 {
-    struct str first = str_from(g->node);
+    struct str first = str_from(node_name(g));
 
-    for (size_t n = 0; n < g->config->nodes_n; n++) {
-        struct str name = g->config->nodes[n].name;
+    for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
+        struct str name = node_config(g)->nodes[n].name;
 
         if (str_cmp(name, first) < 0 && is_live(g, name))
             first = name;
@@ -66,14 +92,14 @@ static void set_pager(struct global *g, struct site *site, struct str pager, str
 {
     if (str_eq_c(pager, site->unreachable_pager))
         return;
-    g->streams.unreachable_sites += pager.n > 0;
-    g->streams.unreachable_sites -= site->unreachable_pager[0] != '\0';
+    node_unreachable_sites(g)->n += pager.n > 0;
+    node_unreachable_sites(g)->n -= site->unreachable_pager[0] != '\0';
     (void)snprintf(site->unreachable_pager, sizeof(site->unreachable_pager), STR_FMT,
                    STR_ARG(pager));
     if (pager.n > 0)
         OUT_LOG(out, LOG_WARN, "sites", "no global node can reach the site", KV("site", site->name),
                 KV("paged_by", pager));
-    incident_on_duty_change(g, site, out);
+    node_events(g)->on_duty_change(g, site, out);
 }
 
 static struct str choose_pager(const struct global *g, const struct site *site, struct str fallback)
@@ -87,15 +113,15 @@ static struct str choose_pager(const struct global *g, const struct site *site, 
 
 int64_t unreachable_run(struct global *g, struct out *out)
 {
-    struct streams *t = &g->streams;
+    struct unreachable_sites *t = node_unreachable_sites(g);
     struct str fallback;
 
-    if (t->sites == NULL)
+    if (site_first(g) == NULL)
         return TIME_NEVER;
-    if (g->now.mono_ms < t->unreachable_mono_ms)
-        return t->unreachable_mono_ms;
+    if (node_now(g).mono_ms < t->check_mono_ms)
+        return t->check_mono_ms;
     fallback = first_live_node(g);
-    t->unreachable_mono_ms = g->now.mono_ms + min_i64(DUTY_LEASE_MS, silent_after_ms(g));
+    t->check_mono_ms = node_now(g).mono_ms + min_i64(DUTY_LEASE_MS, silent_after_ms(g));
     for (struct site *site = site_first(g); site != NULL; site = site_next(site)) {
         int64_t at = unheard_mono(g, site);
 
@@ -103,13 +129,13 @@ int64_t unreachable_run(struct global *g, struct out *out)
             set_pager(g, site, STR(""), out);
             continue;
         }
-        if (at <= g->now.mono_ms) {
+        if (at <= node_now(g).mono_ms) {
             set_pager(g, site, choose_pager(g, site, fallback), out);
-            at = g->now.mono_ms + RECHECK_MS;
+            at = node_now(g).mono_ms + RECHECK_MS;
         }
-        t->unreachable_mono_ms = min_i64(t->unreachable_mono_ms, at);
+        t->check_mono_ms = min_i64(t->check_mono_ms, at);
     }
-    return t->unreachable_mono_ms;
+    return t->check_mono_ms;
 }
 
 /* Its edges may bring an acknowledgement, so nothing is sent until they grant paging duty. */
@@ -134,7 +160,7 @@ static const struct site *first_site(const struct global *g, const struct incide
 {
     const struct site *found = NULL;
 
-    if (g->streams.unreachable_sites == 0)
+    if (node_unreachable_sites(g)->n == 0)
         return NULL;
     VEC_EACH (&i->firsts, const struct first_holding, first) {
         if (!has_unsuppressed(first))
@@ -157,8 +183,9 @@ struct str unreachable_pager(const struct global *g, const struct incident *i)
 {
     const struct site *site = first_site(g, i);
 
-    return str_from(
-        i->claim == CLAIM_RESTORED && last_holder(site).n == 0 ? g->node : site->unreachable_pager);
+    return str_from(i->claim == CLAIM_RESTORED && last_holder(site).n == 0
+                        ? node_name(g)
+                        : site->unreachable_pager);
 }
 
 int64_t unreachable_silent_mono(const struct incident *i)
@@ -176,10 +203,10 @@ bool unreachable_needs_relay(const struct global *g, const struct incident *i)
 {
     if (!incident_is_unreachable(g, i))
         return false;
-    for (size_t n = 0; n < g->config->nodes_n; n++) {
-        struct str name = g->config->nodes[n].name;
+    for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
+        struct str name = node_config(g)->nodes[n].name;
 
-        if (!str_eq_c(name, g->node) && global_cluster_life(g, name) != CLUSTER_LIFE_ALIVE &&
+        if (!str_eq_c(name, node_name(g)) && global_cluster_life(g, name) != CLUSTER_LIFE_ALIVE &&
             global_peer_alive(g, name))
             return true;
     }

@@ -7,9 +7,18 @@
  * node also continues the policy, until it has run one round of root's policy. */
 #pragma once
 
-#include "global/core/incident/incident.h"
+#include "common/base/str.h"
 
 #define SITE_SILENT_CAUSE "site_silent" /* the value of possible_duplicate in these pages */
+
+struct global;
+struct incident;
+struct out;
+struct site;
+struct unreachable_sites;
+
+struct unreachable_sites *unreachable_sites_new(void);
+void unreachable_sites_free(struct global *g);
 
 /* Updates the sites' state. Returns the next wake-up (mono). */
 int64_t unreachable_run(struct global *g, struct out *out);

@@ -1,9 +1,15 @@
+#include "global/core/replication/cluster.h"
+
 #include "common/base/hash.h"
+#include "common/core/api/cluster_status.h"
 #include "common/core/gossip/wire/parts.h"
 #include "common/core/metrics/metrics.h"
+#include "global/core/node/events.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/pages.h"
+#include "global/core/replication/cluster_internal.h"
 #include "global/core/replication/cluster_message.h"
+#include "global/core/replication/cluster_mirrors.h"
+#include "global/core/replication/mirrors.h"
 #include "global/core/sites/paging_duty.h"
 
 static const char *const refusal_names[CLUSTER_REFUSALS] = {[CLUSTER_REFUSED_FORM] = "form",
@@ -14,9 +20,9 @@ static const char *const refusal_names[CLUSTER_REFUSALS] = {[CLUSTER_REFUSED_FOR
 
 static struct cluster_node *node_find(const struct global *g, struct str name)
 {
-    for (size_t i = 0; i < g->cluster.nodes_n; i++) {
-        if (str_eq_c(name, g->cluster.nodes[i].name))
-            return &g->cluster.nodes[i];
+    for (size_t i = 0; i < node_cluster(g)->nodes_n; i++) {
+        if (str_eq_c(name, node_cluster(g)->nodes[i].name))
+            return &node_cluster(g)->nodes[i];
     }
     return NULL;
 }
@@ -24,17 +30,17 @@ static struct cluster_node *node_find(const struct global *g, struct str name)
 /* NULL: there is no room, or it says that it is us. */
 static struct cluster_node *node_of(struct global *g, const struct cluster_message *w)
 {
-    struct global_cluster *m = &g->cluster;
+    struct global_cluster *m = node_cluster(g);
     struct cluster_node *n = node_find(g, w->node);
 
-    if (str_eq_c(w->node, g->node) || w->peer.n > CLUSTER_PEER_MAX)
+    if (str_eq_c(w->node, node_name(g)) || w->peer.n > CLUSTER_PEER_MAX)
         return NULL;
     if (n == NULL && m->nodes_n == CLUSTER_NODES_MAX)
         return NULL;
     if (n == NULL) {
         n = &m->nodes[m->nodes_n++];
         memcpy(n->name, w->node.p, w->node.n);
-        n->ask_mono_ms = n->answer_mono_ms = g->now.mono_ms;
+        n->ask_mono_ms = n->answer_mono_ms = node_now(g).mono_ms;
     }
     memcpy(n->peer, w->peer.p, w->peer.n);
     n->peer[w->peer.n] = '\0';
@@ -46,14 +52,19 @@ enum cluster_life global_cluster_life(const struct global *g, struct str node)
     const struct cluster_node *n = node_find(g, node);
     const struct gossip_peer *m;
 
-    if (g->cluster.base.gossip == NULL)
+    if (node_cluster(g)->base.gossip == NULL)
         return CLUSTER_LIFE_UNKNOWN;
-    m = gossip_find(g->cluster.base.gossip, n != NULL ? str_from(n->peer) : node);
+    m = gossip_find(node_cluster(g)->base.gossip, n != NULL ? str_from(n->peer) : node);
     if (m == NULL) /* the dead are forgotten after a while */
         return n != NULL ? CLUSTER_LIFE_GONE : CLUSTER_LIFE_UNKNOWN;
     if (m->state == GOSSIP_SUSPECT || !m->ours)
         return CLUSTER_LIFE_UNKNOWN;
     return m->state == GOSSIP_ALIVE ? CLUSTER_LIFE_ALIVE : CLUSTER_LIFE_GONE;
+}
+
+bool global_peer_alive(const struct global *g, struct str name)
+{
+    return global_cluster_life(g, name) == CLUSTER_LIFE_ALIVE || peer_heard_lately(g, name);
 }
 
 bool global_node_gone(const struct global *g, struct str node)
@@ -63,29 +74,45 @@ bool global_node_gone(const struct global *g, struct str node)
     return n != NULL && n->gone;
 }
 
+bool global_cluster_enabled(const struct global *g)
+{
+    return node_cluster(g)->base.gossip != NULL;
+}
+
+size_t global_cluster_node_count(const struct global *g)
+{
+    return node_cluster(g)->nodes_n;
+}
+
+void global_cluster_status(const struct global *g, struct arena *a, struct api_status *s)
+{
+    cluster_status(&node_cluster(g)->base, a, s);
+}
+
 static void look_who_is_gone(struct global *g, struct out *out)
 {
-    struct global_cluster *m = &g->cluster;
+    struct global_cluster *m = node_cluster(g);
 
-    if (g->now.mono_ms < m->look_mono_ms)
+    if (node_now(g).mono_ms < m->look_mono_ms)
         return;
     m->look_mono_ms = TIME_NEVER;
     for (size_t i = 0; i < m->nodes_n; i++) {
         struct cluster_node *n = &m->nodes[i];
         struct str name = str_from(n->name);
         bool dead = global_cluster_life(g, name) == CLUSTER_LIFE_GONE;
-        int64_t heard = dead ? max_i64(peer_heard_mono(g, name), g->started_mono_ms) : 0;
-        bool gone = dead && g->now.mono_ms - heard > PEER_ALIVE_MS;
+        int64_t heard =
+            dead ? max_i64(peer_heard_mono(g, name), node_context(g)->started_mono_ms) : 0;
+        bool gone = dead && node_now(g).mono_ms - heard > PEER_ALIVE_MS;
 
         if (dead) /* edges may have heard it since, or not any more */
-            m->look_mono_ms = g->now.mono_ms + CLUSTER_LOOK_MS;
+            m->look_mono_ms = node_now(g).mono_ms + CLUSTER_LOOK_MS;
         if (gone == n->gone)
             continue;
         n->gone = gone;
         if (gone)
             OUT_LOG(out, LOG_WARN, "cluster",
                     "a global node is gone: neither we nor any edge hears it", KV("node", name));
-        incident_on_node_gone(g);
+        node_events(g)->on_node_gone(g);
     }
 }
 
@@ -94,23 +121,25 @@ static void look_who_is_gone(struct global *g, struct out *out)
 static bool send_about_ack(struct global *g, const struct cluster_node *n,
                            enum cluster_message_kind kind, struct str incident, struct str ack)
 {
-    struct cluster_message w = {.node = str_from(g->node),
-                                .peer = gossip_self(g->cluster.base.gossip)->name,
+    struct cluster_message w = {.node = str_from(node_name(g)),
+                                .peer = gossip_self(node_cluster(g)->base.gossip)->name,
                                 .kind = kind,
                                 .incident = incident,
                                 .ack = ack};
     struct buf data CLEARED = BUF_EMPTY;
 
     cluster_message_add(g, &data, &w);
-    return cluster_send(&g->cluster.base, str_from(n->peer), STR(PART_MIRRORS), buf_str(&data));
+    return cluster_send(&node_cluster(g)->base, str_from(n->peer), STR(PART_MIRRORS),
+                        buf_str(&data));
 }
 
 bool global_cluster_ask_ack(struct global *g, struct str incident, struct str ack)
 {
     bool asked = false;
 
-    for (size_t i = 0; i < g->cluster.nodes_n; i++)
-        asked |= send_about_ack(g, &g->cluster.nodes[i], CLUSTER_MESSAGE_ACK_ASK, incident, ack);
+    for (size_t i = 0; i < node_cluster(g)->nodes_n; i++)
+        asked |=
+            send_about_ack(g, &node_cluster(g)->nodes[i], CLUSTER_MESSAGE_ACK_ASK, incident, ack);
     return asked;
 }
 
@@ -127,7 +156,7 @@ void global_cluster_answer_ack(struct global *g, struct str node, struct str inc
 
 static void refuse(struct global *g, enum cluster_refusal why, const char *text, struct out *out)
 {
-    uint64_t n = ++g->cluster.count.refused[why];
+    uint64_t n = ++node_cluster(g)->count.refused[why];
 
     if ((n & (n - 1)) == 0) /* 1, 2, 4, 8 …: it may come again and again */
         OUT_LOG(out, LOG_WARN, "cluster", "a word of a global node is refused",
@@ -150,10 +179,10 @@ static void act_on_message(struct global *g, const struct cluster_message *w, st
         cluster_mirrors_answer(g, n, w, out);
         break;
     case CLUSTER_MESSAGE_ACK_ASK:
-        incident_on_ack_asked(g, w->node, w->incident, w->ack);
+        node_events(g)->on_ack_asked(g, w->node, w->incident, w->ack);
         break;
     case CLUSTER_MESSAGE_ACK_HOLDS:
-        incident_on_ack_holds(g, w->incident, w->ack);
+        node_events(g)->on_ack_holds(g, w->incident, w->ack);
         break;
     default: /* of a later version */
         break;
@@ -187,22 +216,22 @@ static void take_message(struct global *g, struct str bytes, struct out *out)
     else if (str_eq_c(p.key, PART_MIRRORS))
         take_data(g, p.data, out);
     else
-        g->cluster.count.unknown_parts++;
+        node_cluster(g)->count.unknown_parts++;
 }
 
 static void take_events(struct global *g, struct out *out)
 {
     struct gossip_event ev;
 
-    while (cluster_next_event(&g->cluster.base, &ev, out)) {
+    while (cluster_next_event(&node_cluster(g)->base, &ev, out)) {
         if (ev.kind == GOSSIP_MESSAGE)
             take_message(g, ev.bytes, out);
         if (ev.kind == GOSSIP_JOINED && ev.peer.ours) {
-            g->cluster.have_mono_ms = g->now.mono_ms;
+            node_cluster(g)->have_mono_ms = node_now(g).mono_ms;
             cluster_mirrors_joined(g, ev.peer.name);
         }
         if (ev.kind == GOSSIP_JOINED || ev.kind == GOSSIP_GONE)
-            g->cluster.look_mono_ms = g->now.mono_ms;
+            node_cluster(g)->look_mono_ms = node_now(g).mono_ms;
         if (ev.kind == GOSSIP_STOOD_STILL)
             OUT_LOG(out, LOG_WARN, "cluster", "this process stood still for seconds");
     }
@@ -212,23 +241,23 @@ static void take_events(struct global *g, struct out *out)
 
 void global_cluster_begin(struct global *g, struct out *out)
 {
-    cluster_begin(&g->cluster.base, g->now, out);
+    cluster_begin(&node_cluster(g)->base, node_now(g), out);
 }
 
 void global_cluster_input(struct global *g, const struct engine_cluster_input *in)
 {
-    if (g->cluster.base.gossip != NULL)
-        cluster_input(&g->cluster.base, in);
+    if (node_cluster(g)->base.gossip != NULL)
+        cluster_input(&node_cluster(g)->base, in);
 }
 
 void global_cluster_run(struct global *g, struct out *out)
 {
-    struct cluster *m = &g->cluster.base;
+    struct cluster *m = &node_cluster(g)->base;
 
     if (m->gossip == NULL)
         return;
     cluster_run(m);
-    if (g->handed_over)
+    if (node_context(g)->handed_over)
         cluster_leave(m);
     take_events(g, out);
     if (cluster_has_settled(m))
@@ -241,34 +270,56 @@ int64_t global_cluster_end(struct global *g, struct out *out)
 {
     int64_t wake;
 
-    if (g->cluster.base.gossip == NULL)
+    if (node_cluster(g)->base.gossip == NULL)
         return TIME_NEVER;
-    wake = min_i64(cluster_mirrors_send(g), g->cluster.look_mono_ms);
+    wake = min_i64(cluster_mirrors_send(g), node_cluster(g)->look_mono_ms);
     take_events(g, out); /* of what the rest of the step has sent */
-    return min_i64(wake, cluster_end(&g->cluster.base, out));
+    return min_i64(wake, cluster_end(&node_cluster(g)->base, out));
 }
 
 /* ---- life ---- */
 
+static char *copy(struct str s)
+{
+    return xstrndup(s.n > 0 ? s.p : "", s.n);
+}
+
 void global_cluster_start(struct global *g, const struct engine_start *start, struct out *out)
 {
-    struct global_cluster *m = &g->cluster;
-    struct cluster_options o = g->cluster_options;
+    struct global_cluster *m = node_cluster(g);
+    struct cluster_options o = m->options;
 
     o.seed = xxh64(start->boot, strlen(start->boot), 0);
-    if (o.name.n == 0 || !cluster_start(&m->base, &o, g->now, out))
+    if (o.name.n == 0 || !cluster_start(&m->base, &o, node_now(g), out))
         return;
     m->nodes = xcalloc(CLUSTER_NODES_MAX, sizeof(*m->nodes));
-    m->sent_epoch = g->mirrors.epoch; /* whoever has less of what was sent before will ask */
-    m->sent_ver = g->mirrors.sent_ver;
-    m->have_mono_ms = g->now.mono_ms;
+    m->sent_epoch = mirrors_epoch(g); /* whoever has less of what was sent before will ask */
+    m->sent_ver = mirrors_sent_ver(g);
+    m->have_mono_ms = node_now(g).mono_ms;
     m->retry_mono_ms = TIME_NEVER;
 }
 
-void global_cluster_clear(struct global *g)
+struct global_cluster *global_cluster_new(const struct cluster_options *options)
 {
-    cluster_clear(&g->cluster.base);
-    free(g->cluster.nodes);
+    struct global_cluster *t = xcalloc(1, sizeof(*t));
+
+    t->name = copy(options->name);
+    t->label = copy(options->label);
+    t->options = *options;
+    t->options.name = str_from(t->name);
+    t->options.label = str_from(t->label);
+    return t;
+}
+
+void global_cluster_free(struct global *g)
+{
+    struct global_cluster *t = node_cluster(g);
+
+    cluster_clear(&t->base);
+    free(t->nodes);
+    free(t->name);
+    free(t->label);
+    free(node_cluster(g));
 }
 
 /* ---- metrics ---- */
@@ -281,7 +332,7 @@ static void by(struct metrics *m, const char *name, const char *label, const cha
 
 void global_cluster_metrics(const struct global *g, struct metrics *m)
 {
-    const struct global_cluster *cluster = &g->cluster;
+    const struct global_cluster *cluster = node_cluster(g);
     struct arena *a = arena_new(0);
     const char *name = "tocsin_global_mesh_words_total";
 

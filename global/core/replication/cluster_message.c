@@ -1,7 +1,9 @@
 #include "global/core/replication/cluster_message.h"
 
 #include "common/core/gossip/wire/protobuf.h"
-#include "global/core/node/node.h"
+#include "common/core/model/cert_identity.h"
+#include "global/core/replication/mirror_codec.h"
+#include "global/core/replication/mirrors.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -3,9 +3,14 @@
 #pragma once
 
 #include "common/base/arena.h"
-#include "global/core/replication/mirror_codec.h"
 
 #define CLUSTER_MESSAGE_MIRRORS_MAX 2000
+
+struct buf;
+struct err;
+struct global;
+struct mirror;
+struct mirror_wire;
 
 enum cluster_message_kind {
     CLUSTER_MESSAGE_HAVE =

@@ -1,17 +1,23 @@
 /* Mirrors over the cluster: each global node sends its own registers, and takes others'. */
+#include "global/core/replication/cluster_mirrors.h"
+
 #include "common/core/gossip/wire/parts.h"
 #include "global/core/node/node.h"
+#include "global/core/replication/cluster.h"
+#include "global/core/replication/cluster_internal.h"
 #include "global/core/replication/cluster_message.h"
+#include "global/core/replication/mirror_codec.h"
+#include "global/core/replication/mirrors.h"
 
 #define MESSAGE_BYTES_MAX POLL_ANSWER_MAX
 
 static struct cluster_message message_of(const struct global *g, enum cluster_message_kind kind)
 {
-    return (struct cluster_message){.node = str_from(g->node),
-                                    .peer = gossip_self(g->cluster.base.gossip)->name,
+    return (struct cluster_message){.node = str_from(node_name(g)),
+                                    .peer = gossip_self(node_cluster(g)->base.gossip)->name,
                                     .kind = kind,
-                                    .epoch = g->mirrors.epoch,
-                                    .last = g->mirrors.sent_ver,
+                                    .epoch = mirrors_epoch(g),
+                                    .last = mirrors_sent_ver(g),
                                     .incident = STR_EMPTY,
                                     .ack = STR_EMPTY};
 }
@@ -21,11 +27,10 @@ static struct cluster_message message_of(const struct global *g, enum cluster_me
 /* Our durable registers after w->since, as many as one message takes; sets w->upto. */
 static void add_mirrors(const struct global *g, struct cluster_message *w, struct buf *b)
 {
-    const struct mirrors *t = &g->mirrors;
     size_t n = 0;
 
-    w->upto = t->sent_ver > w->since ? t->sent_ver : w->since;
-    for (const struct mirror *m = mirror_own_after(t, w->since); m != NULL && !m->pending;
+    w->upto = mirrors_sent_ver(g) > w->since ? mirrors_sent_ver(g) : w->since;
+    for (const struct mirror *m = mirror_own_after(g, w->since); m != NULL && !m->pending;
          m = TAILQ_NEXT(m, link)) {
         if (n > 0 && (b->n + m->body.n > MESSAGE_BYTES_MAX || n == CLUSTER_MESSAGE_MIRRORS_MAX)) {
             w->upto = TAILQ_PREV(m, mirror_list, link)->ver;
@@ -61,17 +66,17 @@ static bool send_all(struct global_cluster *m, struct str data)
 
 static void send_changes(struct global *g, bool changed)
 {
-    struct global_cluster *m = &g->cluster;
-    const struct mirrors *t = &g->mirrors;
-    int64_t now = g->now.mono_ms;
+    struct global_cluster *m = node_cluster(g);
+    int64_t now = node_now(g).mono_ms;
     struct cluster_message w;
     struct buf data CLEARED = BUF_EMPTY;
 
     /* Of a new epoch only that there is one: the others ask for all of it. */
-    w = mirrors_since(g, t->epoch == m->sent_epoch ? m->sent_ver : t->sent_ver, &data);
+    w = mirrors_since(g, mirrors_epoch(g) == m->sent_epoch ? m->sent_ver : mirrors_sent_ver(g),
+                      &data);
     if (send_all(m, buf_str(&data))) {
-        m->sent_epoch = t->epoch;
-        m->sent_ver = t->sent_ver; /* of what was too much for one message they ask, too */
+        m->sent_epoch = mirrors_epoch(g);
+        m->sent_ver = mirrors_sent_ver(g); /* of what was too much for one message they ask, too */
         m->count.messages_out++;
         m->count.mirrors_sent += w.mirrors_n;
         m->have_mono_ms = now + (changed ? CLUSTER_CONFIRM_MS : CLUSTER_HAVE_MS);
@@ -86,18 +91,18 @@ static void send_changes(struct global *g, bool changed)
 void cluster_mirrors_answer(struct global *g, struct cluster_node *n,
                             const struct cluster_message *w, struct out *out)
 {
-    struct global_cluster *m = &g->cluster;
+    struct global_cluster *m = node_cluster(g);
     uint64_t since;
     struct buf data CLEARED = BUF_EMPTY;
 
     m->count.questions_in++;
     if (!mirrors_known_elsewhere(g, w->epoch, w->since, out))
         return;
-    since = w->epoch == g->mirrors.epoch ? w->since : 0;
-    if (g->now.mono_ms < n->answer_mono_ms && since == n->answered_since)
+    since = w->epoch == mirrors_epoch(g) ? w->since : 0;
+    if (node_now(g).mono_ms < n->answer_mono_ms && since == n->answered_since)
         return; /* it has that answer, or its question came twice */
     n->answered_since = since;
-    n->answer_mono_ms = g->now.mono_ms + CLUSTER_ASK_MS / 2;
+    n->answer_mono_ms = node_now(g).mono_ms + CLUSTER_ASK_MS / 2;
     m->count.mirrors_sent += mirrors_since(g, since, &data).mirrors_n;
     m->count.messages_out +=
         cluster_send(&m->base, str_from(n->peer), STR(PART_MIRRORS), buf_str(&data));
@@ -114,17 +119,17 @@ static void ask_after(struct global *g, struct str peer, uint64_t epoch, uint64_
     w.since = since;
     w.last = 0;
     cluster_message_add(g, &data, &w);
-    g->cluster.count.questions_out +=
-        cluster_send(&g->cluster.base, peer, STR(PART_MIRRORS), buf_str(&data));
+    node_cluster(g)->count.questions_out +=
+        cluster_send(&node_cluster(g)->base, peer, STR(PART_MIRRORS), buf_str(&data));
 }
 
 /* Until what is missing has come. Returns when to come again. */
 static int64_t ask_on(struct global *g)
 {
-    int64_t now = g->now.mono_ms, wake = TIME_NEVER;
+    int64_t now = node_now(g).mono_ms, wake = TIME_NEVER;
 
-    for (size_t i = 0; i < g->cluster.nodes_n; i++) {
-        struct cluster_node *n = &g->cluster.nodes[i];
+    for (size_t i = 0; i < node_cluster(g)->nodes_n; i++) {
+        struct cluster_node *n = &node_cluster(g)->nodes[i];
 
         if (!n->asking || global_cluster_life(g, str_from(n->name)) == CLUSTER_LIFE_GONE)
             continue;
@@ -139,9 +144,9 @@ static int64_t ask_on(struct global *g)
 
 void cluster_mirrors_joined(struct global *g, struct str peer)
 {
-    for (size_t i = 0; i < g->cluster.nodes_n; i++) {
-        if (str_eq_c(peer, g->cluster.nodes[i].peer)) {
-            g->cluster.nodes[i].asking = true;
+    for (size_t i = 0; i < node_cluster(g)->nodes_n; i++) {
+        if (str_eq_c(peer, node_cluster(g)->nodes[i].peer)) {
+            node_cluster(g)->nodes[i].asking = true;
             return;
         }
     }
@@ -156,14 +161,12 @@ static bool take(struct global *g, const struct cluster_message *w, struct out *
     for (size_t i = 0; i < w->mirrors_n; i++) {
         switch (mirror_receive(g, &w->mirrors[i], out)) {
         case MIRROR_NEW:
-            g->counts.mirrors_received++;
-            g->cluster.count.mirrors_taken++;
+            node_cluster(g)->count.mirrors_taken++;
             break;
         case MIRROR_OLD:
-            g->counts.mirrors_duplicate++;
             break;
         case MIRROR_FORGED: /* sealed by an older key, perhaps: asking again would not help */
-            g->cluster.count.refused[CLUSTER_REFUSED_SEAL]++;
+            node_cluster(g)->count.refused[CLUSTER_REFUSED_SEAL]++;
             break;
         case MIRROR_NO_ROOM:
             room = false;
@@ -182,17 +185,17 @@ static bool follows(const struct cluster_node *n, const struct cluster_message *
 void cluster_mirrors_take(struct global *g, struct cluster_node *n, const struct cluster_message *w,
                           struct out *out)
 {
-    g->cluster.count.messages_in++;
+    node_cluster(g)->count.messages_in++;
     if (!take(g, w, out)) {
-        g->cluster.count.refused[CLUSTER_REFUSED_ROOM]++;
+        node_cluster(g)->count.refused[CLUSTER_REFUSED_ROOM]++;
         n->asking = true;
-        n->ask_mono_ms = g->now.mono_ms + CLUSTER_FULL_MS;
+        n->ask_mono_ms = node_now(g).mono_ms + CLUSTER_FULL_MS;
         return;
     }
     if (follows(n, w) && (w->epoch > n->epoch || w->upto > n->upto)) {
         n->epoch = w->epoch;
         n->upto = w->upto;
-        n->ask_mono_ms = g->now.mono_ms;
+        n->ask_mono_ms = node_now(g).mono_ms;
     }
     /* One that has less than we have of it may have lost its store: our question tells it so. */
     n->asking = w->epoch != n->epoch || w->last != n->upto;
@@ -202,10 +205,9 @@ void cluster_mirrors_take(struct global *g, struct cluster_node *n, const struct
 
 int64_t cluster_mirrors_send(struct global *g)
 {
-    struct global_cluster *m = &g->cluster;
-    const struct mirrors *t = &g->mirrors;
-    int64_t now = g->now.mono_ms;
-    bool changed = t->epoch != m->sent_epoch || t->sent_ver != m->sent_ver;
+    struct global_cluster *m = node_cluster(g);
+    int64_t now = node_now(g).mono_ms;
+    bool changed = mirrors_epoch(g) != m->sent_epoch || mirrors_sent_ver(g) != m->sent_ver;
     bool may = m->retry_mono_ms == TIME_NEVER || now >= m->retry_mono_ms;
 
     if (gossip_present_ours(m->base.gossip) <= 1) /* whoever joins is notified, and asks */

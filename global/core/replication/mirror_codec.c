@@ -3,7 +3,9 @@
 #include "common/base/ascii.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/utf8.h"
+#include "global/core/config/config.h"
 #include "global/core/node/node.h"
+#include "global/core/replication/mirrors.h"
 
 #include <errno.h>
 
@@ -72,7 +74,7 @@ void mirror_write(struct json_writer *w, const struct mirror *m)
 
 static struct str secret(const struct global *g)
 {
-    return g->config != NULL ? g->config->secret : STR_EMPTY;
+    return node_config(g) != NULL ? node_config(g)->secret : STR_EMPTY;
 }
 
 void global_seal(const struct global *g, struct str text, char ret[MIRROR_MAC_HEX + 1])

@@ -3,21 +3,41 @@
 #include "common/base/bytes.h"
 #include "common/base/json/json_fields.h"
 #include "common/core/engine/epoch_step.h"
+#include "common/core/metrics/metrics.h"
+#include "global/core/config/config.h"
+#include "global/core/node/events.h"
 #include "global/core/node/node.h"
 #include "global/core/node/rows.h"
 #include "global/core/replication/mirror_codec.h"
 #include "global/core/sites/paging_duty.h"
 #include "global/core/sites/sites.h"
+#include "global/core/sites/streams.h"
 
 #include <assert.h>
 
-void mirrors_init(struct mirrors *t)
-{
-    *t = (struct mirrors){.epoch = 1};
-    TAILQ_INIT(&t->own);
-    TAILQ_INIT(&t->others);
-    TAILQ_INIT(&t->everywhere);
-}
+/* An edge that knows a newer epoch of ours than we do has seen a store that we have lost. One that
+ * claims more than this has not. */
+#define EPOCH_JUMP_MAX 1000000
+
+struct mirrors {
+    struct mirror *by_key;
+    struct mirror_group *by_incident;
+    struct mirror_list own, others;
+    struct mirror_links everywhere; /* own that go to every edge, by ver */
+    size_t n, others_n;
+    uint64_t key_hash;    /* of the key that our registers are sealed with; 0: not looked at yet */
+    int64_t room_mono_ms; /* when to look again for some that can go: there were none */
+    uint64_t epoch;       /* directive epoch of this node, from 1 */
+    uint64_t ver;         /* the last one given */
+    uint64_t sent_ver;    /* durable, polls were woken for it */
+    bool counted_on;      /* in this step */
+    size_t step_bytes;    /* of the bodies that polls were answered with in it */
+    struct {
+        uint64_t set, received, duplicate;
+        uint64_t dropped; /* mirrors of other nodes that were evicted to make room */
+        uint64_t bad_bodies;
+    } counts;
+};
 
 static void mirror_free(struct mirror *m)
 {
@@ -28,19 +48,31 @@ static void mirror_free(struct mirror *m)
     free(m);
 }
 
-void mirrors_clear(struct global *g)
+struct mirrors *mirrors_new(void)
+{
+    struct mirrors *t = xcalloc(1, sizeof(*t));
+
+    t->epoch = 1;
+    TAILQ_INIT(&t->own);
+    TAILQ_INIT(&t->others);
+    TAILQ_INIT(&t->everywhere);
+    return t;
+}
+
+void mirrors_free(struct global *g)
 {
     struct mirror_group *group, *next_group;
     struct mirror *m, *next;
 
-    HASH_ITER (hh, g->mirrors.by_key, m, next) {
-        HASH_DEL(g->mirrors.by_key, m);
+    HASH_ITER (hh, node_mirrors(g)->by_key, m, next) {
+        HASH_DEL(node_mirrors(g)->by_key, m);
         mirror_free(m);
     }
-    HASH_ITER (hh, g->mirrors.by_incident, group, next_group) {
-        HASH_DEL(g->mirrors.by_incident, group);
+    HASH_ITER (hh, node_mirrors(g)->by_incident, group, next_group) {
+        HASH_DEL(node_mirrors(g)->by_incident, group);
         free(group);
     }
+    free(node_mirrors(g));
 }
 
 static struct str make_key(char *b, size_t size, struct str origin, struct str incident)
@@ -62,13 +94,38 @@ struct mirror *mirror_find(const struct global *g, struct str origin, struct str
     if (origin.n > IDENTITY_NAME_MAX || incident.n > MIRROR_INCIDENT_MAX)
         return NULL;
     key = make_key(text, sizeof(text), origin, incident);
-    HASH_FIND(hh, g->mirrors.by_key, key.p, key.n, m);
+    HASH_FIND(hh, node_mirrors(g)->by_key, key.p, key.n, m);
     return m;
+}
+
+struct mirror *mirror_first(const struct global *g)
+{
+    return node_mirrors(g)->by_key;
+}
+
+struct mirror *mirror_next(const struct mirror *m)
+{
+    return m->hh.next;
+}
+
+struct mirror *mirror_own_first(const struct global *g)
+{
+    return TAILQ_FIRST(&node_mirrors(g)->own);
+}
+
+struct mirror *mirror_own_last(const struct global *g)
+{
+    return TAILQ_LAST(&node_mirrors(g)->own, mirror_list);
+}
+
+const struct mirror_links *mirrors_for_all_sites(const struct global *g)
+{
+    return &node_mirrors(g)->everywhere;
 }
 
 struct mirror *mirror_other_first(const struct global *g)
 {
-    return TAILQ_FIRST(&g->mirrors.others);
+    return TAILQ_FIRST(&node_mirrors(g)->others);
 }
 
 struct mirror *mirror_other_next(const struct mirror *m)
@@ -80,7 +137,7 @@ struct mirror *mirror_other_of(const struct global *g, struct str incident)
 {
     struct mirror_group *group;
 
-    HASH_FIND(hh, g->mirrors.by_incident, incident.p, incident.n, group);
+    HASH_FIND(hh, node_mirrors(g)->by_incident, incident.p, incident.n, group);
     return group != NULL ? TAILQ_FIRST(&group->list) : NULL;
 }
 
@@ -169,14 +226,14 @@ static struct mirror *mirror_make(struct global *g, struct str origin, struct st
     m->key_n = key.n;
     m->origin = (struct str){.p = m->key, .n = origin.n};
     m->incident = (struct str){.p = m->key + origin.n + 1, .n = incident.n};
-    m->own = str_eq_c(origin, g->node);
+    m->own = str_eq_c(origin, node_name(g));
     if (m->own)
-        file_own(&g->mirrors, m);
+        file_own(node_mirrors(g), m);
     else
-        file_other(&g->mirrors, m);
-    HASH_ADD_KEYPTR(hh, g->mirrors.by_key, m->key, m->key_n, m);
-    g->mirrors.n++;
-    g->mirrors.others_n += !m->own;
+        file_other(node_mirrors(g), m);
+    HASH_ADD_KEYPTR(hh, node_mirrors(g)->by_key, m->key, m->key_n, m);
+    node_mirrors(g)->n++;
+    node_mirrors(g)->others_n += !m->own;
     return m;
 }
 
@@ -218,7 +275,7 @@ void mirrors_end_step(struct global *g, struct out *out)
 {
     struct buf b CLEARED = BUF_EMPTY;
     struct json_writer w = {.out = &b};
-    struct mirrors *t = &g->mirrors;
+    struct mirrors *t = node_mirrors(g);
 
     t->step_bytes = 0;
     if (!t->counted_on)
@@ -265,7 +322,7 @@ static bool restore_sites(struct global *g, struct mirror *m, const struct json_
             sites[known++] = site;
     }
     /* When no site of it is known any more, every edge is the safe choice. */
-    set_sites(&g->mirrors, m, sites, known);
+    set_sites(node_mirrors(g), m, sites, known);
     free((void *)sites);
     return true;
 }
@@ -292,6 +349,15 @@ bool mirror_restore(struct global *g, const struct row_op *row, struct arena *a)
     return json_view_parse_object(row->value, a, &o, NULL) == 0 && restore(g, o);
 }
 
+bool mirrors_restore_counters(struct global *g, struct json_object *row)
+{
+    struct mirrors *t = node_mirrors(g);
+    bool ok = JSON_GET(row, NULL, INTO("epoch", &t->epoch), INTO("ver", &t->ver)) == 0;
+
+    t->sent_ver = t->ver; /* an earlier version did not say */
+    return ok && json_get_u64(row, "told", &t->sent_ver, NULL) == 0;
+}
+
 /* ---- our own registers ---- */
 
 /* A new version of a register of ours. It is pending, and told to nobody, until this step's
@@ -299,7 +365,7 @@ bool mirror_restore(struct global *g, const struct row_op *row, struct arena *a)
  * whoever had heard of it would not listen again. */
 static void issue(struct global *g, struct mirror *m, struct out *out)
 {
-    struct mirrors *t = &g->mirrors;
+    struct mirrors *t = node_mirrors(g);
 
     m->epoch = t->epoch;
     m->ver = ++t->ver;
@@ -314,18 +380,18 @@ static void issue(struct global *g, struct mirror *m, struct out *out)
 void mirror_touch(struct global *g, struct str incident, struct site *const *sites, size_t sites_n,
                   struct str body, struct out *out)
 {
-    struct mirror *m = mirror_find(g, str_from(g->node), incident);
+    struct mirror *m = mirror_find(g, str_from(node_name(g)), incident);
 
     assert(incident.n > 0 && incident.n <= MIRROR_INCIDENT_MAX && body.n <= MIRROR_BODY_MAX);
     if (m != NULL && str_eq(m->body, body) && same_sites(m, sites, sites_n))
         return;
     if (m == NULL)
-        m = mirror_make(g, str_from(g->node), incident);
+        m = mirror_make(g, str_from(node_name(g)), incident);
     set_body(m, body);
-    set_sites(&g->mirrors, m, sites, sites_n);
+    set_sites(node_mirrors(g), m, sites, sites_n);
     issue(g, m, out);
-    g->mirrors.counted_on = true;
-    g->counts.mirrors_set++;
+    node_mirrors(g)->counted_on = true;
+    node_mirrors(g)->counts.set++;
 }
 
 bool mirror_for_site(const struct mirror *m, const struct site *site)
@@ -341,11 +407,11 @@ bool mirror_for_site(const struct mirror *m, const struct site *site)
 
 bool mirror_confirmed(const struct global *g, struct str incident)
 {
-    const struct mirror *m = mirror_find(g, str_from(g->node), incident);
+    const struct mirror *m = mirror_find(g, str_from(node_name(g)), incident);
 
     if (m == NULL)
         return false;
-    for (const struct stream *s = g->streams.by_uuid; s != NULL; s = s->hh.next) {
+    for (const struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
         if (stream_live(s) && duty_known_to(g, s) && mirror_for_site(m, s->site) &&
             s->confirmed_ver < m->ver)
             return false;
@@ -355,9 +421,9 @@ bool mirror_confirmed(const struct global *g, struct str incident)
 
 bool mirror_is_elsewhere(const struct global *g, struct str incident)
 {
-    const struct mirror *m = mirror_find(g, str_from(g->node), incident);
+    const struct mirror *m = mirror_find(g, str_from(node_name(g)), incident);
 
-    for (const struct stream *s = g->streams.by_uuid; m != NULL && s != NULL; s = s->hh.next) {
+    for (const struct stream *s = stream_first(g); m != NULL && s != NULL; s = stream_next(s)) {
         if (stream_live(s) && mirror_for_site(m, s->site) && s->confirmed_ver >= m->ver)
             return true;
     }
@@ -366,7 +432,7 @@ bool mirror_is_elsewhere(const struct global *g, struct str incident)
 
 bool mirror_reached(const struct global *g, struct str incident, const struct site *site)
 {
-    const struct mirror *m = mirror_find(g, str_from(g->node), incident);
+    const struct mirror *m = mirror_find(g, str_from(node_name(g)), incident);
     const struct stream *s;
 
     TAILQ_FOREACH (s, &site->streams, site_link) {
@@ -380,18 +446,18 @@ void mirror_drop(struct global *g, struct mirror *m, struct out *out)
 {
     out_delete(out, GLOBAL_ROW_MIRROR, (struct str){.p = m->key, .n = m->key_n});
     if (m->own)
-        unfile_own(&g->mirrors, m);
+        unfile_own(node_mirrors(g), m);
     else
-        unfile_other(&g->mirrors, m);
-    HASH_DEL(g->mirrors.by_key, m);
-    g->mirrors.n--;
-    g->mirrors.others_n -= !m->own;
+        unfile_other(node_mirrors(g), m);
+    HASH_DEL(node_mirrors(g)->by_key, m);
+    node_mirrors(g)->n--;
+    node_mirrors(g)->others_n -= !m->own;
     mirror_free(m);
 }
 
 void mirror_forget(struct global *g, struct str incident, struct out *out)
 {
-    struct mirror *m = mirror_find(g, str_from(g->node), incident), *next;
+    struct mirror *m = mirror_find(g, str_from(node_name(g)), incident), *next;
 
     if (m != NULL)
         mirror_drop(g, m, out);
@@ -404,7 +470,7 @@ void mirror_forget(struct global *g, struct str incident, struct out *out)
 /* What came after that version once more, under new ones. */
 static void issue_after(struct global *g, uint64_t ver, struct out *out)
 {
-    struct mirrors *t = &g->mirrors;
+    struct mirrors *t = node_mirrors(g);
     struct mirror *last = TAILQ_LAST(&t->own, mirror_list), *m, *next;
 
     TAILQ_FOREACH_SAFE (m, &t->own, link, next) {
@@ -421,17 +487,41 @@ static void issue_after(struct global *g, uint64_t ver, struct out *out)
  * all of ours are told again, and whoever has heard of later numbers takes them all the same. */
 void mirrors_new_epoch(struct global *g, uint64_t epoch, struct out *out)
 {
-    struct mirrors *t = &g->mirrors;
+    struct mirrors *t = node_mirrors(g);
 
     t->epoch = epoch;
     t->sent_ver = 0;
-    for (struct stream *s = g->streams.by_uuid; s != NULL; s = s->hh.next) {
+    for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
         s->confirmed_ver = 0;
-        s->own_until_mono_ms = g->now.mono_ms + OWN_WAIT_MS;
+        s->own_until_mono_ms = node_now(g).mono_ms + OWN_WAIT_MS;
         if (s->poll_request != 0 && !s->names_kinds && s->poll.at_ms > s->own_until_mono_ms)
-            heap_set(&g->streams.poll, &s->poll, s->own_until_mono_ms);
+            stream_poll_set_due(g, s, s->own_until_mono_ms);
     }
     issue_after(g, 0, out);
+}
+
+const struct mirror *mirror_own_after(const struct global *g, uint64_t since)
+{
+    const struct mirror *m, *first = NULL;
+
+    TAILQ_FOREACH_REVERSE(m, &node_mirrors(g)->own, mirror_list, link)
+    {
+        if (m->ver <= since)
+            break;
+        first = m;
+    }
+    return first;
+}
+
+bool mirrors_known_elsewhere(struct global *g, uint64_t epoch, uint64_t since, struct out *out)
+{
+    const struct mirrors *t = node_mirrors(g);
+
+    if (epoch > t->epoch && epoch - t->epoch > EPOCH_JUMP_MAX)
+        return false;
+    if (epoch > t->epoch || (epoch == t->epoch && since > t->ver))
+        mirrors_new_epoch(g, epoch + 1, out);
+    return true;
 }
 
 static int by_ver(const void *a, const void *b)
@@ -477,15 +567,15 @@ static bool is_sealed(const struct global *g, const struct mirror *m)
 /* Another key: what we have said under the old one would be refused when it comes back. */
 void mirrors_follow_key(struct global *g, struct out *out)
 {
-    struct str key = g->config != NULL ? g->config->secret : STR_EMPTY;
+    struct str key = node_config(g) != NULL ? node_config(g)->secret : STR_EMPTY;
     uint64_t hash = fnv1a_64(FNV1A_64_BASIS, key.p, key.n);
-    const struct mirror *m = TAILQ_LAST(&g->mirrors.own, mirror_list);
+    const struct mirror *m = TAILQ_LAST(&node_mirrors(g)->own, mirror_list);
 
-    if (hash == g->mirrors.key_hash)
+    if (hash == node_mirrors(g)->key_hash)
         return;
-    g->mirrors.key_hash = hash;
+    node_mirrors(g)->key_hash = hash;
     if (key.n > 0 && m != NULL && !is_sealed(g, m))
-        mirrors_new_epoch(g, g->mirrors.epoch + 1, out);
+        mirrors_new_epoch(g, node_mirrors(g)->epoch + 1, out);
 }
 
 /* Of a register that changes while its last version is on its way to the disk only the new one is
@@ -493,7 +583,7 @@ void mirrors_follow_key(struct global *g, struct out *out)
  * never ask for it. */
 void mirrors_start(struct global *g, const struct engine_start *start, struct out *out)
 {
-    struct mirrors *t = &g->mirrors;
+    struct mirrors *t = node_mirrors(g);
     uint64_t sent = t->sent_ver;
 
     sort_own(t);
@@ -512,16 +602,16 @@ void mirrors_start(struct global *g, const struct engine_start *start, struct ou
 static bool may_go(const struct global *g, const struct mirror *m, bool only_over)
 {
     return m->over_wall_ms != 0 || (!only_over && !str_eq_c(m->incident, "node") &&
-                                    mirror_find(g, str_from(g->node), m->incident) != NULL);
+                                    mirror_find(g, str_from(node_name(g)), m->incident) != NULL);
 }
 
 /* Some at a time, as each look goes through all of them. */
 static bool drop_others(struct global *g, bool only_over, struct out *out)
 {
-    size_t most = g->limits.mirrors_max / 16 + 1, n = 0;
+    size_t most = node_context(g)->limits.mirrors_max / 16 + 1, n = 0;
     struct mirror *m, *next;
 
-    TAILQ_FOREACH_SAFE (m, &g->mirrors.others, link, next) {
+    TAILQ_FOREACH_SAFE (m, &node_mirrors(g)->others, link, next) {
         if (n == most)
             break;
         if (!may_go(g, m, only_over))
@@ -529,21 +619,21 @@ static bool drop_others(struct global *g, bool only_over, struct out *out)
         mirror_drop(g, m, out);
         n++;
     }
-    g->counts.mirrors_dropped += n;
+    node_mirrors(g)->counts.dropped += n;
     return n > 0;
 }
 
 static bool has_room(struct global *g, struct out *out)
 {
-    struct mirrors *t = &g->mirrors;
+    struct mirrors *t = node_mirrors(g);
 
-    if (t->others_n < g->limits.mirrors_max)
+    if (t->others_n < node_context(g)->limits.mirrors_max)
         return true;
-    if (g->now.mono_ms < t->room_mono_ms)
+    if (node_now(g).mono_ms < t->room_mono_ms)
         return false;
     if (drop_others(g, true, out) || drop_others(g, false, out))
         return true;
-    t->room_mono_ms = g->now.mono_ms + MS_PER_S;
+    t->room_mono_ms = node_now(g).mono_ms + MS_PER_S;
     return false;
 }
 
@@ -559,10 +649,10 @@ bool mirror_is_old(const struct global *g, const struct mirror_wire *w)
     return is_old(mirror_find(g, w->origin, w->incident), w);
 }
 
-enum mirror_verdict mirror_receive(struct global *g, const struct mirror_wire *w, struct out *out)
+static enum mirror_verdict receive(struct global *g, const struct mirror_wire *w, struct out *out)
 {
     struct mirror *m = mirror_find(g, w->origin, w->incident);
-    bool own = str_eq_c(w->origin, g->node);
+    bool own = str_eq_c(w->origin, node_name(g));
 
     if (is_old(m, w)) /* most are: each comes over the cluster, and by every edge of its sites */
         return MIRROR_OLD;
@@ -571,25 +661,99 @@ enum mirror_verdict mirror_receive(struct global *g, const struct mirror_wire *w
     if (own) {
         /* What we have said before our store lost it. We are its one writer: take the position in,
          * and say it again under a version of our own. */
-        if (w->epoch > g->mirrors.epoch ||
-            (w->epoch == g->mirrors.epoch && w->ver > g->mirrors.ver))
+        if (w->epoch > node_mirrors(g)->epoch ||
+            (w->epoch == node_mirrors(g)->epoch && w->ver > node_mirrors(g)->ver))
             mirrors_new_epoch(g, w->epoch + 1, out);
-        incident_on_mirror(g, w->origin, w->incident, w->body, out);
+        node_events(g)->on_mirror(g, w->origin, w->incident, w->body, out);
         return MIRROR_NEW;
     }
     if (m == NULL && !has_room(g, out))
         return MIRROR_NO_ROOM;
     if (m == NULL)
         m = mirror_make(g, w->origin, w->incident);
-    unfile_other(&g->mirrors, m);
-    file_other(&g->mirrors, m);
+    unfile_other(node_mirrors(g), m);
+    file_other(node_mirrors(g), m);
     if (m->body.n > 0 && w->epoch > m->epoch)
-        timeline_keep(g, m, w->body, out);
+        node_events(g)->on_mirror_reset(g, m, w->body, out);
     m->epoch = w->epoch;
     m->ver = w->ver;
     set_body(m, w->body);
     memcpy(m->mac, w->mac.p, MIRROR_MAC_HEX);
     mirror_put(m, out);
-    incident_on_mirror(g, m->origin, m->incident, m->body, out);
+    node_events(g)->on_mirror(g, m->origin, m->incident, m->body, out);
     return MIRROR_NEW;
+}
+
+enum mirror_verdict mirror_receive(struct global *g, const struct mirror_wire *w, struct out *out)
+{
+    struct mirrors *t = node_mirrors(g);
+    enum mirror_verdict verdict = receive(g, w, out);
+
+    t->counts.received += verdict == MIRROR_NEW;
+    t->counts.duplicate += verdict == MIRROR_OLD;
+    return verdict;
+}
+
+/* ---- versions and counters ---- */
+
+size_t mirror_count(const struct global *g)
+{
+    return node_mirrors(g)->n;
+}
+
+uint64_t mirrors_epoch(const struct global *g)
+{
+    return node_mirrors(g)->epoch;
+}
+
+uint64_t mirrors_sent_ver(const struct global *g)
+{
+    return node_mirrors(g)->sent_ver;
+}
+
+void mirror_note_stored(struct global *g, struct mirror *m)
+{
+    struct mirrors *t = node_mirrors(g);
+
+    m->pending = false;
+    if (m->ver > t->sent_ver)
+        t->sent_ver = m->ver;
+}
+
+void mirrors_add_step_bytes(struct global *g, size_t bytes)
+{
+    node_mirrors(g)->step_bytes += bytes;
+}
+
+size_t mirrors_step_bytes(const struct global *g)
+{
+    return node_mirrors(g)->step_bytes;
+}
+
+void mirrors_note_bad_body(struct global *g)
+{
+    node_mirrors(g)->counts.bad_bodies++;
+}
+
+uint64_t mirrors_bad_body_count(const struct global *g)
+{
+    return node_mirrors(g)->counts.bad_bodies;
+}
+
+void mirrors_metrics(const struct global *g, struct metrics *m)
+{
+    const struct mirrors *t = node_mirrors(g);
+
+    metrics_gauge(m, "tocsin_global_mirrors", "Directive registers kept, of all nodes.",
+                  (int64_t)t->n);
+    metrics_counter(m, "tocsin_global_mirrors_dropped_total",
+                    "Registers of other nodes that made room at the bound.", t->counts.dropped);
+    metrics_counter(m, "tocsin_global_mirrors_set_total",
+                    "Versions given to registers of this node.", t->counts.set);
+    metrics_family(m, "tocsin_global_mirrors_received_total", "counter",
+                   "Mirrors of other nodes, by result.");
+    metrics_u64(m, "tocsin_global_mirrors_received_total",
+                &(struct metric_label){"result", STR("new")}, 1, t->counts.received);
+    metrics_u64(m, "tocsin_global_mirrors_received_total",
+                &(struct metric_label){"result", STR("duplicate")}, 1, t->counts.duplicate);
 }

@@ -6,17 +6,24 @@
 
 #include "common/base/map.h"
 #include "common/base/queue.h"
-#include "global/core/sites/streams.h"
 
 #define MIRROR_INCIDENT_MAX 64
 #define MIRROR_BODY_MAX KIB(64)
 #define MIRROR_MAC_HEX 64
-#define POLL_HOLD_MS (25 * MS_PER_S)
 #define OWN_WAIT_MS (5 * MS_PER_S) /* for edges to bring back what we said before a restore */
 #define POLL_ANSWER_MAX MIB(1)     /* bytes of bodies in one answer; the next poll gets the rest */
-#define POLL_STEP_BYTES \
-    MIB(4) /* … and in the answers of one step; other polls wait for the next \
-            */
+
+struct arena;
+struct engine_start;
+struct global;
+struct json_object;
+struct metrics;
+struct mirror_links;
+struct mirror_wire;
+struct mirrors;
+struct out;
+struct row_op;
+struct site;
 
 /* Others' registers of one incident. */
 struct mirror_group {
@@ -54,23 +61,10 @@ struct mirror {
     UT_hash_handle hh;
 };
 
-struct mirrors {
-    struct mirror *by_key;
-    struct mirror_group *by_incident;
-    TAILQ_HEAD(mirror_list, mirror) own, others;
-    struct mirror_links everywhere; /* own that go to every edge, by ver */
-    size_t n, others_n;
-    uint64_t key_hash;    /* of the key that our registers are sealed with; 0: not looked at yet */
-    int64_t room_mono_ms; /* when to look again for some that can go: there were none */
-    uint64_t epoch;       /* directive epoch of this node, from 1 */
-    uint64_t ver;         /* the last one given */
-    uint64_t sent_ver;    /* durable, polls were woken for it */
-    bool counted_on;      /* in this step */
-    size_t step_bytes;    /* of the bodies that polls were answered with in it */
-};
+TAILQ_HEAD(mirror_list, mirror);
 
-void mirrors_init(struct mirrors *t);
-void mirrors_clear(struct global *g);
+struct mirrors *mirrors_new(void);
+void mirrors_free(struct global *g);
 
 /* Sets this node's register of the incident: a new ver, written in this step's transaction, sent to
  * the edges once that is stored. sites: those that had a member; none (sites_n 0) means every edge.
@@ -96,6 +90,14 @@ void mirror_forget(struct global *g, struct str incident, struct out *out);
 void mirror_drop(struct global *g, struct mirror *m, struct out *out); /* this one only */
 
 struct mirror *mirror_find(const struct global *g, struct str origin, struct str incident);
+/* Iterates over the mirrors of all nodes, in order of creation. */
+struct mirror *mirror_first(const struct global *g);
+struct mirror *mirror_next(const struct mirror *m);
+/* This node's mirrors form a `struct mirror_list`, ordered by version and linked by `link`. */
+struct mirror *mirror_own_first(const struct global *g);
+struct mirror *mirror_own_last(const struct global *g);
+/* Returns this node's mirrors that go to every edge, ordered by version. */
+const struct mirror_links *mirrors_for_all_sites(const struct global *g);
 /* Registers of other nodes, oldest arrival first. */
 struct mirror *mirror_other_first(const struct global *g);
 struct mirror *mirror_other_next(const struct mirror *m);
@@ -104,18 +106,37 @@ struct mirror *mirror_other_of(const struct global *g, struct str incident);
 struct mirror *mirror_other_of_next(const struct mirror *m);
 
 bool mirror_restore(struct global *g, const struct row_op *row, struct arena *a);
-struct mirror_wire;
+/* Restores the row that mirrors_end_step writes. */
+bool mirrors_restore_counters(struct global *g, struct json_object *row);
 bool mirror_is_old(const struct global *g, const struct mirror_wire *w); /* it would not be taken */
 
 void mirrors_end_step(struct global *g, struct out *out); /* the row of its counters */
 void mirrors_start(struct global *g, const struct engine_start *start, struct out *out);
 /* The configuration may have another key. */
 void mirrors_follow_key(struct global *g, struct out *out);
-void mirrors_on_stored(struct global *g, struct out *out); /* wakes long polls */
-void mirrors_tick(struct global *g, struct out *out);      /* long polls that are due */
-void mirrors_on_gone(struct global *g, uint64_t request_id);
-void mirrors_stop(struct global *g, struct out *out); /* answers all long polls */
 
-/* Requests: GET directives, POST journal. */
-void directives_request(struct global *g, const struct engine_request *r, struct out *out);
-void journal_request(struct global *g, const struct engine_request *r, struct out *out);
+enum mirror_verdict { MIRROR_NEW, MIRROR_OLD, MIRROR_FORGED, MIRROR_NO_ROOM };
+
+enum mirror_verdict mirror_receive(struct global *g, const struct mirror_wire *w, struct out *out);
+bool mirror_for_site(const struct mirror *m, const struct site *site); /* does it get it? */
+/* Our first register after `since`; NULL: there is none. The list is by ver and news is short. */
+const struct mirror *mirror_own_after(const struct global *g, uint64_t since);
+/* Somebody has our registers up to there. If this node has not said as much, its store is an older
+ * one or new: then all go out again under a newer epoch. False: that can be no epoch of ours. */
+bool mirrors_known_elsewhere(struct global *g, uint64_t epoch, uint64_t since, struct out *out);
+/* All of ours once more, under a new epoch: an older one is known out there. */
+void mirrors_new_epoch(struct global *g, uint64_t epoch, struct out *out);
+
+size_t mirror_count(const struct global *g);
+uint64_t mirrors_epoch(const struct global *g);
+/* Returns the highest version of this node's mirrors that is stored and may therefore be sent. */
+uint64_t mirrors_sent_ver(const struct global *g);
+/* Records that the transaction of a pending mirror has been committed. */
+void mirror_note_stored(struct global *g, struct mirror *m);
+/* Counts the bytes of mirror bodies that long polls have been answered with in this step. */
+void mirrors_add_step_bytes(struct global *g, size_t bytes);
+size_t mirrors_step_bytes(const struct global *g);
+/* Counts the mirrors whose body could not be parsed. */
+void mirrors_note_bad_body(struct global *g);
+uint64_t mirrors_bad_body_count(const struct global *g);
+void mirrors_metrics(const struct global *g, struct metrics *m);

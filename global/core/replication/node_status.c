@@ -2,10 +2,16 @@
 
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
-#include "global/core/health/job_heartbeats.h"
+#include "global/core/config/config.h"
+#include "global/core/node/events.h"
 #include "global/core/node/node.h"
+#include "global/core/replication/cluster.h"
+#include "global/core/replication/mirrors.h"
 #include "global/core/sites/paging_duty.h"
 #include "global/core/sites/sites.h"
+#include "global/core/sites/streams.h"
+
+#include <stdio.h>
 
 #define WATCH_MS (10 * MS_PER_S)
 
@@ -19,16 +25,29 @@ struct global_peer {
     bool silent, judged;   /* judged: since our start */
 };
 
-void global_peers_clear(struct global *g)
+struct global_peers {
+    struct global_peer *v;
+    size_t n, cap;
+    bool changed; /* there is something to tell */
+    int64_t told_mono_ms, watch_mono_ms;
+};
+
+struct global_peers *global_peers_new(void)
 {
-    VEC_EACH (&g->global_peers, struct global_peer, f)
+    return xcalloc(1, sizeof(struct global_peers));
+}
+
+void global_peers_free(struct global *g)
+{
+    VEC_EACH (node_peers(g), struct global_peer, f)
         free(f->duty);
-    VEC_CLEAR(&g->global_peers);
+    VEC_CLEAR(node_peers(g));
+    free(node_peers(g));
 }
 
 static struct global_peer *find(const struct global *g, struct str name)
 {
-    VEC_EACH (&g->global_peers, struct global_peer, f) {
+    VEC_EACH (node_peers(g), struct global_peer, f) {
         if (str_eq_c(name, f->name))
             return f;
     }
@@ -66,18 +85,18 @@ void global_peer_take(struct global *g, struct str origin, struct str body)
     struct json_object *o = NULL, *heartbeats = NULL;
     struct global_peer *f = find(g, origin);
 
-    if (str_eq_c(origin, g->node) || !identity_name_valid(origin) ||
+    if (str_eq_c(origin, node_name(g)) || !identity_name_valid(origin) ||
         json_parse_object(body, &o, NULL) < 0)
         return;
-    if (f == NULL && g->global_peers.n < CONFIG_NODES_MAX) {
-        f = VEC_PUSH(&g->global_peers);
-        *f = (struct global_peer){.heard_mono_ms = g->now.mono_ms};
+    if (f == NULL && node_peers(g)->n < CONFIG_NODES_MAX) {
+        f = VEC_PUSH(node_peers(g));
+        *f = (struct global_peer){.heard_mono_ms = node_now(g).mono_ms};
         memcpy(f->name, origin.p, origin.n);
     }
     if (f != NULL)
         take(f, o);
     if (JSON_GET(o, NULL, INTO_OBJECT("heartbeats", &heartbeats)) == 0)
-        global_monitors_take(g, heartbeats);
+        node_events(g)->on_job_heartbeats(g, heartbeats);
     json_object_put(o);
 }
 
@@ -88,39 +107,44 @@ static void add_body(struct buf *b, struct global *g)
     struct json_writer w = {.out = b};
 
     json_open_object(&w);
-    JSON_PUT(&w, KV_HEX("owners", g->config->owners));
+    JSON_PUT(&w, KV_HEX("owners", node_config(g)->owners));
     json_key_array(&w, "duty");
     for (const struct site *s = site_first(g); s != NULL; s = site_next(s)) {
         if (s->duty && b->n + sizeof(s->name) + 8 < MIRROR_BODY_MAX)
             json_add_str(&w, str_from(s->name));
     }
     json_close_array(&w);
-    global_monitors_tell(g, &w, MIRROR_BODY_MAX - b->n);
+    node_events(g)->write_job_heartbeats(g, &w, MIRROR_BODY_MAX - b->n);
     json_close_object(&w);
 }
 
 int64_t global_peers_send(struct global *g, struct out *out)
 {
-    struct global_peers *t = &g->global_peers;
+    struct global_peers *t = node_peers(g);
     struct buf b CLEARED = BUF_UP_TO(MIRROR_BODY_MAX);
 
-    if (!t->changed || g->config->nodes_n <= 1)
+    if (!t->changed || node_config(g)->nodes_n <= 1)
         return TIME_NEVER;
-    if (t->told_mono_ms > 0 && g->now.mono_ms < t->told_mono_ms + GLOBAL_PEER_APART_MS)
+    if (t->told_mono_ms > 0 && node_now(g).mono_ms < t->told_mono_ms + GLOBAL_PEER_APART_MS)
         return t->told_mono_ms + GLOBAL_PEER_APART_MS;
     t->changed = false;
-    t->told_mono_ms = g->now.mono_ms;
+    t->told_mono_ms = node_now(g).mono_ms;
     add_body(&b, g);
     mirror_touch(g, STR(GLOBAL_PEER_KEY), NULL, 0, buf_str(&b), out);
     return TIME_NEVER;
+}
+
+void global_peers_changed(struct global *g)
+{
+    node_peers(g)->changed = true;
 }
 
 /* ---- silence ---- */
 
 static bool is_expected(const struct global *g, struct str name)
 {
-    for (size_t n = 0; n < g->config->nodes_n; n++) {
-        if (str_eq(g->config->nodes[n].name, name))
+    for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
+        if (str_eq(node_config(g)->nodes[n].name, name))
             return true;
     }
     return false;
@@ -135,32 +159,32 @@ static void watch(struct global *g, struct global_peer *f, struct out *out)
     bool silent;
 
     if (life == CLUSTER_LIFE_ALIVE || !is_expected(g, name))
-        heard = g->now.mono_ms;
+        heard = node_now(g).mono_ms;
     if (life == CLUSTER_LIFE_UNKNOWN && heard < 0) { /* there is nobody who could know */
-        f->heard_mono_ms = g->now.mono_ms;
+        f->heard_mono_ms = node_now(g).mono_ms;
         return;
     }
     if (heard > f->heard_mono_ms)
         f->heard_mono_ms = heard;
-    else if (g->now.mono_ms - f->heard_mono_ms < silent_after_ms(g))
+    else if (node_now(g).mono_ms - f->heard_mono_ms < silent_after_ms(g))
         return;
-    silent = g->now.mono_ms - f->heard_mono_ms >= silent_after_ms(g);
+    silent = node_now(g).mono_ms - f->heard_mono_ms >= silent_after_ms(g);
     if (f->judged && silent == f->silent)
         return;
     f->judged = true;
     f->silent = silent;
-    incident_on_silent_node(g, name, silent, out);
+    node_events(g)->on_silent_node(g, name, silent, out);
 }
 
 int64_t global_peers_watch(struct global *g, struct out *out)
 {
-    struct global_peers *t = &g->global_peers;
+    struct global_peers *t = node_peers(g);
 
     if (t->n == 0)
         return TIME_NEVER;
-    if (g->now.mono_ms < t->watch_mono_ms)
+    if (node_now(g).mono_ms < t->watch_mono_ms)
         return t->watch_mono_ms;
-    t->watch_mono_ms = g->now.mono_ms + WATCH_MS;
+    t->watch_mono_ms = node_now(g).mono_ms + WATCH_MS;
     VEC_EACH (t, struct global_peer, f) {
         watch(g, f, out);
         if (!f->silent)
@@ -171,20 +195,20 @@ int64_t global_peers_watch(struct global *g, struct out *out)
 
 void global_peers_give_time(struct global *g)
 {
-    VEC_EACH (&g->global_peers, struct global_peer, f)
-        f->heard_mono_ms = g->now.mono_ms;
+    VEC_EACH (node_peers(g), struct global_peer, f)
+        f->heard_mono_ms = node_now(g).mono_ms;
 }
 
 /* ---- asking ---- */
 
 bool global_peers_agree(const struct global *g)
 {
-    for (size_t n = 0; n < g->config->nodes_n; n++) {
-        struct str name = g->config->nodes[n].name;
+    for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
+        struct str name = node_config(g)->nodes[n].name;
         const struct global_peer *f = find(g, name);
 
-        if (!str_eq_c(name, g->node) && global_peer_alive(g, name) &&
-            (f == NULL || f->owners != g->config->owners))
+        if (!str_eq_c(name, node_name(g)) && global_peer_alive(g, name) &&
+            (f == NULL || f->owners != node_config(g)->owners))
             return false;
     }
     return true;
@@ -194,12 +218,12 @@ const struct global_peer *global_peer_on_duty(const struct global *g, struct str
                                               const struct global_peer *after)
 {
     char word[IDENTITY_NAME_MAX + 3];
-    const struct global_peer *f = after != NULL ? after + 1 : g->global_peers.v;
+    const struct global_peer *f = after != NULL ? after + 1 : node_peers(g)->v;
 
     if (site.n > IDENTITY_NAME_MAX)
         return NULL;
     (void)snprintf(word, sizeof(word), "\n" STR_FMT "\n", STR_ARG(site));
-    for (; f != NULL && f < g->global_peers.v + g->global_peers.n; f++) {
+    for (; f != NULL && f < node_peers(g)->v + node_peers(g)->n; f++) {
         if (strstr(f->duty, word) != NULL && global_peer_alive(g, str_from(f->name)))
             return f;
     }
@@ -211,7 +235,7 @@ bool global_peers_share_site(const struct global *g, struct str site)
     const struct site *s = site_find(g, site);
 
     return s != NULL && s->last_heard_mono_ms >= 0 &&
-           g->now.mono_ms - s->last_heard_mono_ms < DUTY_LEASE_MS;
+           node_now(g).mono_ms - s->last_heard_mono_ms < DUTY_LEASE_MS;
 }
 
 static bool has_unshared(const struct global *g, const struct global_peer *f)
@@ -228,12 +252,12 @@ static bool has_unshared(const struct global *g, const struct global_peer *f)
 const struct global_peer *global_peer_apart(const struct global *g, const struct global_peer *after)
 {
     struct global_peer *f =
-        after != NULL ? g->global_peers.v + (after - g->global_peers.v) + 1 : g->global_peers.v;
+        after != NULL ? node_peers(g)->v + (after - node_peers(g)->v) + 1 : node_peers(g)->v;
 
-    for (; f != NULL && f < g->global_peers.v + g->global_peers.n; f++) {
-        if (g->now.mono_ms >= f->look_mono_ms) { /* in a storm of incidents not for each */
+    for (; f != NULL && f < node_peers(g)->v + node_peers(g)->n; f++) {
+        if (node_now(g).mono_ms >= f->look_mono_ms) { /* in a storm of incidents not for each */
             f->apart = has_unshared(g, f);
-            f->look_mono_ms = g->now.mono_ms + MS_PER_S;
+            f->look_mono_ms = node_now(g).mono_ms + MS_PER_S;
         }
         if (f->apart && global_peer_alive(g, str_from(f->name)))
             return f;

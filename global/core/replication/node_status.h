@@ -12,19 +12,17 @@
 
 struct global;
 struct global_peer;
+struct global_peers;
 
-struct global_peers {
-    struct global_peer *v;
-    size_t n, cap;
-    bool changed; /* there is something to tell */
-    int64_t told_mono_ms, watch_mono_ms;
-};
+struct global_peers *global_peers_new(void);
+void global_peers_free(struct global *g);
 
-void global_peers_clear(struct global *g);
 /* body: JSON, else unchecked. */
 void global_peer_take(struct global *g, struct str origin, struct str body);
 /* Ours, when it has changed; the next wake-up. */
 int64_t global_peers_send(struct global *g, struct out *out);
+/* Has this node's status sent again, because something in it has changed. */
+void global_peers_changed(struct global *g);
 
 /* One that has told something, and is configured, becomes an incident when neither this node nor
  * any edge has heard it for silent_after. The next wake-up. */

@@ -3,6 +3,7 @@
 #include "common/base/map.h"
 #include "common/core/mute/org_silence_copy.h"
 #include "common/core/mute/silence_row.h"
+#include "global/core/config/config.h"
 #include "global/core/silences/silence_scope.h"
 #include "global/core/silences/silence_teams.h"
 

@@ -4,11 +4,11 @@
 
 #include "common/base/json/json.h"
 #include "common/core/mute/silence.h"
-#include "global/core/config/config.h"
 
 #define SILENCE_TOLD_MAX 128 /* sets that a silence has ever had */
 #define SILENCE_TOLD_BYTES_MAX KIB(24)
 
+struct global_config;
 struct silence_told;
 
 struct silences_edges {

@@ -1,6 +1,7 @@
 #include "global/core/silences/silence_scope.h"
 
 #include "common/core/model/matcher_disjoint.h"
+#include "global/core/config/config.h"
 
 #define SETS_MAX 256      /* before they are joined */
 #define TERMS_MAX 64      /* in a set */

@@ -4,9 +4,13 @@
  * in their clusters, apply such sets as they are. Pure. */
 #pragma once
 
-#include "global/core/config/config.h"
+#include "common/base/base.h"
 
 #define SILENCE_PLAIN_MAX 32
+
+struct arena;
+struct global_config;
+struct matchers;
 
 /* Sets, of which one holds for just those alerts that match `m` and belong to one of `teams` (by
  * index); none (*ret_n 0): there are no such alerts. They lie in the arena and lend texts;

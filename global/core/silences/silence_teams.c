@@ -1,5 +1,6 @@
 #include "global/core/silences/silence_teams.h"
 
+#include "global/core/config/config.h"
 #include "global/core/config/permissions.h"
 
 bool silence_has_team_record(const struct silence *s)

@@ -8,10 +8,12 @@
 
 #include "common/base/json/json.h"
 #include "common/core/mute/silence.h"
-#include "global/core/config/config.h"
 
 #define SILENCE_TEAMS "covered_teams"
 #define SILENCE_TEAMS_NONE "(none)" /* not a valid team name; an annotation cannot be empty */
+
+struct global_config;
+struct team;
 
 bool silence_has_team_record(const struct silence *s);
 bool silence_covers_team(const struct global_config *c, const struct silence *s,

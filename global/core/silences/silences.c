@@ -3,12 +3,18 @@
 #include "common/base/hash.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
+#include "common/core/engine/deferred_replies.h"
 #include "common/core/mute/silence_row.h"
-#include "global/core/incident/incident.h"
+#include "global/core/config/config.h"
+#include "global/core/node/events.h"
+#include "global/core/node/node.h"
 #include "global/core/oncall/user_notices.h"
+#include "global/core/replication/mirrors.h"
+#include "global/core/replication/node_status.h"
 #include "global/core/silences/edge_matchers.h"
 #include "global/core/silences/recurring.h"
 #include "global/core/silences/silence_teams.h"
+#include "global/core/sites/members.h"
 
 #define COMPONENT "silence"
 #define ID_N 36
@@ -27,7 +33,7 @@ struct silence_names {
 };
 
 struct global_silences {
-    struct silence_set *set;
+    struct silence_set *set; /* NULL until the node has started */
     struct rand rand;
     struct silence_names changed;       /* begun, ended or edited since the last look */
     struct silence_names unstored;      /* made here, and on their way to the disk, oldest first */
@@ -67,17 +73,17 @@ static void on_change(const struct silence *s, void *arg)
 
 struct silence_set *global_silences_set(const struct global *g)
 {
-    return g->silences->set;
+    return node_silences(g)->set;
 }
 
 struct rand *global_silences_rand(const struct global *g)
 {
-    return &g->silences->rand;
+    return &node_silences(g)->rand;
 }
 
 bool global_silences_whole(const struct global *g, const struct silence *s)
 {
-    return silences_edges_whole(&g->silences->edges, s->id);
+    return silences_edges_whole(&node_silences(g)->edges, s->id);
 }
 
 bool global_silence_too_large(const struct silence *s)
@@ -104,9 +110,9 @@ static void tell(struct global *g, const struct silence *s, struct out *out)
 
     json_begin(&w, &b);
     silence_row_write(&w, s);
-    silences_edges_write(&g->silences->edges, s->id, &w);
+    silences_edges_write(&node_silences(g)->edges, s->id, &w);
     json_put_bool(&w, "scoped", true);
-    if (silence_state(s, g->now) == SILENCE_EXPIRED)
+    if (silence_state(s, node_now(g)) == SILENCE_EXPIRED)
         JSON_PUT(&w, KV("state", "resolved"), KV("resolved_at_ms", s->ends_wall_ms));
     mirror_touch(g, name_of(s->id, out_arena(out)), NULL, 0, json_end(&w), out);
     buf_clear(&b);
@@ -114,7 +120,7 @@ static void tell(struct global *g, const struct silence *s, struct out *out)
 
 static bool has_own(const struct global *g, struct str id, struct arena *a)
 {
-    return mirror_find(g, str_from(g->node), name_of(id, a)) != NULL;
+    return mirror_find(g, str_from(node_name(g)), name_of(id, a)) != NULL;
 }
 
 /* Puts another version in the place of the one that is there. */
@@ -124,9 +130,9 @@ static const struct silence *replace(struct global *g, const struct silence *wit
     const struct silence *s;
     struct err err;
 
-    if (silence_set_merge(g->silences->set, with, g->now, &err) != SILENCE_MERGED)
+    if (silence_set_merge(node_silences(g)->set, with, node_now(g), &err) != SILENCE_MERGED)
         return NULL;
-    s = silence_set_find(g->silences->set, id);
+    s = silence_set_find(node_silences(g)->set, id);
     tell(g, s, out);
     return s;
 }
@@ -136,16 +142,16 @@ static const struct silence *replace(struct global *g, const struct silence *wit
  * page is better than a missed one. */
 static void add_team_record(struct global *g, struct str id, struct out *out)
 {
-    const struct silence *s = silence_set_find(g->silences->set, id);
+    const struct silence *s = silence_set_find(node_silences(g)->set, id);
     struct arena *a CLEARED_ARENA = arena_new(0);
     struct silence next;
 
     if (s == NULL || silence_has_team_record(s) ||
-        (silence_state(s, g->now) == SILENCE_EXPIRED && !silence_repeats(s)))
+        (silence_state(s, node_now(g)) == SILENCE_EXPIRED && !silence_repeats(s)))
         return;
     next = *s;
-    silence_record_teams(&next, NULL, g->config, a);
-    if (!silences_edges_confirm_teams(&g->silences->edges, g->config, s, a) ||
+    silence_record_teams(&next, NULL, node_config(g), a);
+    if (!silences_edges_confirm_teams(&node_silences(g)->edges, node_config(g), s, a) ||
         global_silence_too_large(&next)) {
         next.annotations =
             labels_with(a, s->annotations, STR(SILENCE_TEAMS), STR(SILENCE_TEAMS_NONE));
@@ -156,7 +162,7 @@ static void add_team_record(struct global *g, struct str id, struct out *out)
     if (!silence_has_team_record(&next))
         return;
     next.updated_wall_us++;
-    (void)silences_edges_compile(&g->silences->edges, g->config, &next);
+    (void)silences_edges_compile(&node_silences(g)->edges, node_config(g), &next);
     (void)replace(g, &next, out);
 }
 
@@ -176,31 +182,31 @@ static bool merge(struct global *g, struct str origin, struct str name, struct s
 {
     struct mirror *m = mirror_find(g, origin, name);
     /* Our own mirror has come back after a database loss, and must be stored again. */
-    bool recovered = m == NULL && str_eq_c(origin, g->node);
+    bool recovered = m == NULL && str_eq_c(origin, node_name(g));
     struct silence s;
     struct err err;
 
     if (silence_row_parse(body, out_arena(out), &s, &err) < 0 || s.id.n != ID_N ||
         !str_eq(name_of(s.id, out_arena(out)), name)) {
-        g->silences->count.refused++;
+        node_silences(g)->count.refused++;
         return false;
     }
     if (m != NULL && !m->own)
-        m->over_wall_ms = silence_state(&s, g->now) == SILENCE_EXPIRED ? s.ends_wall_ms : 0;
-    switch (silence_set_merge(g->silences->set, &s, g->now, &err)) {
+        m->over_wall_ms = silence_state(&s, node_now(g)) == SILENCE_EXPIRED ? s.ends_wall_ms : 0;
+    switch (silence_set_merge(node_silences(g)->set, &s, node_now(g), &err)) {
     case SILENCE_MERGED:
-        silences_edges_read(&g->silences->edges, s.id, body);
+        silences_edges_read(&node_silences(g)->edges, s.id, body);
         /* Keep our own mirror current, because those of other nodes may be evicted. */
         if (recovered || has_own(g, s.id, out_arena(out)))
-            tell(g, silence_set_find(g->silences->set, s.id), out);
+            tell(g, silence_set_find(node_silences(g)->set, s.id), out);
         return true;
     case SILENCE_INVALID:
     case SILENCE_FULL:
-        g->silences->count.refused++;
+        node_silences(g)->count.refused++;
         break;
     case SILENCE_OLD:
         if (recovered)
-            tell(g, silence_set_find(g->silences->set, s.id), out);
+            tell(g, silence_set_find(node_silences(g)->set, s.id), out);
         break;
     case SILENCE_GONE:
         break;
@@ -219,7 +225,8 @@ void global_silences_take(struct global *g, struct str origin, struct str name, 
     if (!merge(g, origin, name, body, out) || is_scoped(body, out_arena(out)))
         return;
     add_team_record(g, id_of(name), out);
-    queue_compile(g->silences, id_of(name)); /* an older node may have widened the edges' copies */
+    queue_compile(node_silences(g),
+                  id_of(name)); /* an older node may have widened the edges' copies */
 }
 
 static void on_gone(const struct silence *s, void *arg)
@@ -237,12 +244,14 @@ size_t global_silences_match(const struct global *g, struct labels l, struct are
 {
     const struct silence *const *v = NULL;
     const struct silence **mine;
-    size_t n = g->silences != NULL ? silence_set_match(g->silences->set, l, g->now, a, &v) : 0;
+    size_t n = node_silences(g)->set != NULL
+                   ? silence_set_match(node_silences(g)->set, l, node_now(g), a, &v)
+                   : 0;
     size_t mine_n = 0;
 
     mine = ARENA_ARRAY(a, const struct silence *, n);
     for (size_t i = 0; i < n; i++) {
-        if (silence_covers_team(g->config, v[i], team_owner(g->config, l)))
+        if (silence_covers_team(node_config(g), v[i], team_owner(node_config(g), l)))
             mine[mine_n++] = v[i];
     }
     *ret = mine;
@@ -255,7 +264,7 @@ bool global_silences_mute(const struct global *g, struct labels l)
     struct arena *a;
     bool silenced;
 
-    if (g->silences == NULL || !silence_set_mutes(g->silences->set, l, g->now))
+    if (node_silences(g)->set == NULL || !silence_set_mutes(node_silences(g)->set, l, node_now(g)))
         return false;
     a = arena_new(0);
     silenced = global_silences_match(g, l, a, &v) > 0;
@@ -280,37 +289,33 @@ static bool matches_any(const struct global_silences *t, struct labels l)
  * when that is less work or the configuration is another one. */
 static void review(struct global *g, struct out *out)
 {
-    struct global_silences *t = g->silences;
-    bool all = t->changed.n > LOOKS_MAX || t->config != g->config;
-    struct incident *i;
+    struct global_silences *t = node_silences(g);
+    bool all = t->changed.n > LOOKS_MAX || t->config != node_config(g);
 
     for (struct member *m = member_first(g); m != NULL; m = member_next(m)) {
         if (!member_holds_open(g, m) || (!all && !matches_any(t, m->s.labels)) ||
             global_silences_mute(g, m->s.labels) == m->silenced)
             continue;
-        incident_on_member(g, m, m->silenced ? MEMBER_UNSUPPRESSED : MEMBER_SUPPRESSED, out);
+        node_events(g)->on_member(g, m, m->silenced ? MEMBER_UNSUPPRESSED : MEMBER_SUPPRESSED, out);
     }
-    TAILQ_FOREACH (i, &g->incidents->list, list_link) {
-        if (i->system != NULL && !i->resolved)
-            incident_changed(g, i);
-    }
+    node_events(g)->on_silences_changed(g);
 }
 
 /* ---- the end ---- */
 
 const struct silence *global_silences_end(struct global *g, struct str id, struct out *out)
 {
-    const struct silence *s = silence_set_find(g->silences->set, id);
+    const struct silence *s = silence_set_find(node_silences(g)->set, id);
     struct silence last;
 
-    if (s == NULL || (silence_state(s, g->now) == SILENCE_EXPIRED && !silence_repeats(s)))
+    if (s == NULL || (silence_state(s, node_now(g)) == SILENCE_EXPIRED && !silence_repeats(s)))
         return NULL;
     last = *s;
     last.annotations = labels_with(out_arena(out), s->annotations, STR(REPEAT_EVERY), STR_EMPTY);
-    last.starts_wall_ms = min_i64(s->starts_wall_ms, g->now.wall_ms);
-    last.ends_wall_ms = min_i64(s->ends_wall_ms, g->now.wall_ms);
+    last.starts_wall_ms = min_i64(s->starts_wall_ms, node_now(g).wall_ms);
+    last.ends_wall_ms = min_i64(s->ends_wall_ms, node_now(g).wall_ms);
     last.expires_wall_ms = WALL_ABSENT;
-    last.updated_wall_us = max_i64(g->now.wall_ms * 1000, s->updated_wall_us + 1);
+    last.updated_wall_us = max_i64(node_now(g).wall_ms * 1000, s->updated_wall_us + 1);
     return replace(g, &last, out);
 }
 
@@ -322,7 +327,7 @@ size_t global_silences_count(const struct global *g, const struct silence *s, si
         if (!matchers_match(&s->sets[0], m->s.labels) || !member_holds_open(g, m) ||
             member_repeats(g, m, NULL))
             continue;
-        if (silence_covers_team(g->config, s, team_owner(g->config, m->s.labels)))
+        if (silence_covers_team(node_config(g), s, team_owner(node_config(g), m->s.labels)))
             mine++;
         else
             others++;
@@ -356,23 +361,24 @@ static bool is_forgotten(const struct silence *s)
 /* What is over comes back, or its register says that it is over. */
 static void follow_ends(struct global *g, struct out *out)
 {
-    const struct silence_names *changed = &g->silences->changed;
+    const struct silence_names *changed = &node_silences(g)->changed;
 
     for (size_t i = 0, n = changed->n; i < n; i++) { /* more are added on the way */
         struct str id = arena_str(out_arena(out), str_from(changed->v[i].id));
-        const struct silence *s = silence_set_find(g->silences->set, id);
+        const struct silence *s = silence_set_find(node_silences(g)->set, id);
         struct silence next;
         size_t firing;
 
-        if (s == NULL || silence_state(s, g->now) != SILENCE_EXPIRED)
+        if (s == NULL || silence_state(s, node_now(g)) != SILENCE_EXPIRED)
             continue;
         firing = log_end(g, s, "silence has ended", out);
         if (is_forgotten(s))
             reminder_add(g, s, firing, out);
         if (silence_repeats(s)) {
-            next = silence_repeat_next(s, &g->zones, g->now, out_arena(out));
+            next = silence_repeat_next(s, &node_context(g)->zones, node_now(g), out_arena(out));
             (void)replace(g, &next, out);
-            queue_compile(g->silences, id); /* the teams may have changed while it was expired */
+            queue_compile(node_silences(g),
+                          id); /* the teams may have changed while it was expired */
         } else if (has_own(g, id, out_arena(out))) {
             tell(g, s, out);
         }
@@ -383,17 +389,18 @@ static void follow_ends(struct global *g, struct out *out)
 static void remind(struct global *g, struct out *out)
 {
     static const struct silence_query active = {.states = BIT(SILENCE_ACTIVE)};
-    int64_t next = TIME_NEVER, last = g->silences->reminded_wall_ms;
-    int64_t started_wall_ms = g->now.wall_ms - (g->now.mono_ms - g->started_mono_ms);
+    int64_t next = TIME_NEVER, last = node_silences(g)->reminded_wall_ms;
+    int64_t started_wall_ms =
+        node_now(g).wall_ms - (node_now(g).mono_ms - node_context(g)->started_mono_ms);
     const struct silence *const *v;
-    size_t n = silence_set_query(g->silences->set, &active, g->now, out_arena(out), &v);
+    size_t n = silence_set_query(node_silences(g)->set, &active, node_now(g), out_arena(out), &v);
 
     for (size_t i = 0; i < n; i++) {
         int64_t at = v[i]->ends_wall_ms - MS_PER_DAY;
 
         if (at <= v[i]->starts_wall_ms || at <= last)
             continue;
-        if (at > g->now.wall_ms) {
+        if (at > node_now(g).wall_ms) {
             next = min_i64(next, at);
             continue;
         }
@@ -403,8 +410,8 @@ static void remind(struct global *g, struct out *out)
         if (is_forgotten(v[i]) && at > started_wall_ms - RESTART_MS) /* else it was told before */
             reminder_add(g, v[i], firing, out);
     }
-    g->silences->reminded_wall_ms = g->now.wall_ms;
-    g->silences->remind_wall_ms = next;
+    node_silences(g)->reminded_wall_ms = node_now(g).wall_ms;
+    node_silences(g)->remind_wall_ms = next;
 }
 
 /* ---- life ---- */
@@ -414,11 +421,11 @@ static void note_missed(struct global *g, struct out *out)
 {
     static const struct silence_query over = {.states = BIT(SILENCE_EXPIRED)};
     const struct silence *const *v;
-    size_t n = silence_set_query(g->silences->set, &over, g->now, out_arena(out), &v);
+    size_t n = silence_set_query(node_silences(g)->set, &over, node_now(g), out_arena(out), &v);
 
     for (size_t i = 0; i < n; i++) {
         if (silence_repeats(v[i]))
-            add_name(&g->silences->changed, v[i]->id, 0);
+            add_name(&node_silences(g)->changed, v[i]->id, 0);
     }
 }
 
@@ -427,7 +434,7 @@ static void add_team_records(struct global *g, struct out *out)
     static const struct silence_query all = {.states = BIT(SILENCE_PENDING) | BIT(SILENCE_ACTIVE) |
                                                        BIT(SILENCE_EXPIRED)};
     const struct silence *const *v;
-    size_t n = silence_set_query(g->silences->set, &all, g->now, out_arena(out), &v);
+    size_t n = silence_set_query(node_silences(g)->set, &all, node_now(g), out_arena(out), &v);
     struct str *ids = ARENA_ARRAY(out_arena(out), struct str, n);
 
     for (size_t i = 0; i < n; i++) /* a change to the set invalidates v */
@@ -438,16 +445,17 @@ static void add_team_records(struct global *g, struct out *out)
 
 void global_silences_start(struct global *g, struct out *out)
 {
-    struct global_silences *t = xcalloc(1, sizeof(*t));
+    struct global_silences *t = node_silences(g);
     struct mirror *m, *next;
 
     t->set = silence_set_new((struct silence_options){.silences_max = GLOBAL_SILENCES_MAX,
                                                       .silence_bytes_max = GLOBAL_SILENCE_BYTES_MAX,
                                                       .retention_ms = GLOBAL_SILENCES_KEPT_MS});
-    rand_seed(&t->rand,
-              xxh64(g->boot, sizeof(g->boot), fnv1a_64(FNV1A_64_BASIS, g->node, strlen(g->node))));
-    g->silences = t;
-    HASH_ITER (hh, g->mirrors.by_key, m, next) {
+    rand_seed(&t->rand, xxh64(node_context(g)->boot, sizeof(node_context(g)->boot),
+                              fnv1a_64(FNV1A_64_BASIS, node_name(g), strlen(node_name(g)))));
+
+    for (m = mirror_first(g); m != NULL; m = next) {
+        next = mirror_next(m);
         if (str_starts(m->incident, STR(GLOBAL_SILENCE_KEY)))
             (void)merge(g, m->origin, m->incident, m->body, out);
     }
@@ -455,46 +463,50 @@ void global_silences_start(struct global *g, struct out *out)
     silence_set_watch(t->set, on_change, t);
     for (struct member *a = member_first(g); a != NULL; a = member_next(a))
         member_set_silenced(a, global_silences_mute(g, a->s.labels));
-    t->config = g->config;
-    t->reminded_wall_ms = g->now.wall_ms - MS_PER_DAY;
+    t->config = node_config(g);
+    t->reminded_wall_ms = node_now(g).wall_ms - MS_PER_DAY;
     note_missed(g, out);
+}
+
+struct global_silences *global_silences_new(void)
+{
+    return xcalloc(1, sizeof(struct global_silences));
 }
 
 void global_silences_free(struct global *g)
 {
-    if (g->silences == NULL)
-        return;
-    silence_set_free(g->silences->set);
-    VEC_CLEAR(&g->silences->changed);
-    VEC_CLEAR(&g->silences->unstored);
-    VEC_CLEAR(&g->silences->compile);
-    silences_edges_clear(&g->silences->edges);
-    free(g->silences);
-    g->silences = NULL;
+    struct global_silences *t = node_silences(g);
+
+    silence_set_free(t->set);
+    VEC_CLEAR(&t->changed);
+    VEC_CLEAR(&t->unstored);
+    VEC_CLEAR(&t->compile);
+    silences_edges_clear(&t->edges);
+    free(node_silences(g));
 }
 
 void global_silences_changed(struct global *g, const struct silence *s, bool created,
                              struct out *out)
 {
-    if (silence_state(s, g->now) != SILENCE_EXPIRED)
-        (void)silences_edges_compile(&g->silences->edges, g->config, s);
+    if (silence_state(s, node_now(g)) != SILENCE_EXPIRED)
+        (void)silences_edges_compile(&node_silences(g)->edges, node_config(g), s);
     tell(g, s, out);
     if (created)
-        add_name(&g->silences->unstored, s->id, out_txn(out));
+        add_name(&node_silences(g)->unstored, s->id, out_txn(out));
 }
 
 /* Whoever was answered 503 does not know the id of what would silence on. */
 static void take_back(struct global *g, struct out *out)
 {
-    struct silence_names *t = &g->silences->unstored;
+    struct silence_names *t = &node_silences(g)->unstored;
     size_t done = 0;
 
-    while (done < t->n && t->v[done].txn <= deferred_stored_txn(g->deferred))
+    while (done < t->n && t->v[done].txn <= deferred_stored_txn(node_context(g)->deferred))
         done++;
     t->n -= done;
     if (t->n > 0)
         memmove(t->v, t->v + done, t->n * sizeof(*t->v));
-    while (g->failing && t->n > 0) {
+    while (node_context(g)->failing && t->n > 0) {
         struct str id = str_from(t->v[--t->n].id);
 
         if (global_silences_end(g, id, out) == NULL)
@@ -508,10 +520,10 @@ static void follow_time(struct global *g, struct out *out)
 {
     struct silence_names gone = {0};
 
-    silence_set_tick(g->silences->set, g->now, on_gone, &gone);
+    silence_set_tick(node_silences(g)->set, node_now(g), on_gone, &gone);
     VEC_EACH (&gone, const struct silence_name, n) {
         mirror_forget(g, name_of(str_from(n->id), out_arena(out)), out);
-        silences_edges_drop(&g->silences->edges, str_from(n->id));
+        silences_edges_drop(&node_silences(g)->edges, str_from(n->id));
     }
     VEC_CLEAR(&gone);
 }
@@ -522,15 +534,15 @@ static void follow_time(struct global *g, struct out *out)
 static void begin_compiling(struct global *g, struct out *out)
 {
     static const struct silence_query open = {.states = BIT(SILENCE_PENDING) | BIT(SILENCE_ACTIVE)};
-    struct global_silences *t = g->silences;
+    struct global_silences *t = node_silences(g);
     const struct silence *const *v;
     size_t n;
 
-    if (t->compiled == g->config->owners || !global_peers_agree(g))
+    if (t->compiled == node_config(g)->owners || !global_peers_agree(g))
         return;
-    t->compiled = g->config->owners;
+    t->compiled = node_config(g)->owners;
     t->compile.n = 0;
-    n = silence_set_query(t->set, &open, g->now, out_arena(out), &v);
+    n = silence_set_query(t->set, &open, node_now(g), out_arena(out), &v);
     for (size_t i = 0; i < n; i++)
         add_name(&t->compile, v[i]->id, 0);
 }
@@ -544,15 +556,15 @@ static void compile(struct global *g, struct str id, struct out *out)
     struct err err;
 
     add_team_record(g, id, out);
-    s = silence_set_find(g->silences->set, id);
-    if (s == NULL || silence_state(s, g->now) == SILENCE_EXPIRED ||
-        !silences_edges_compile(&g->silences->edges, g->config, s))
+    s = silence_set_find(node_silences(g)->set, id);
+    if (s == NULL || silence_state(s, node_now(g)) == SILENCE_EXPIRED ||
+        !silences_edges_compile(&node_silences(g)->edges, node_config(g), s))
         return;
     next = *s;
     next.updated_wall_us++;
-    if (silence_set_merge(g->silences->set, &next, g->now, &err) != SILENCE_MERGED)
+    if (silence_set_merge(node_silences(g)->set, &next, node_now(g), &err) != SILENCE_MERGED)
         return;
-    tell(g, silence_set_find(g->silences->set, id), out);
+    tell(g, silence_set_find(node_silences(g)->set, id), out);
     OUT_LOG(out, LOG_INFO, COMPONENT, "teams have changed, and what a silence means at the edges",
             KV("id", id));
 }
@@ -560,7 +572,7 @@ static void compile(struct global *g, struct str id, struct out *out)
 /* False: there are more. */
 static bool compile_some(struct global *g, struct out *out)
 {
-    struct silence_names *t = &g->silences->compile;
+    struct silence_names *t = &node_silences(g)->compile;
 
     if (t->n == 0 || !global_peers_agree(g))
         return true;
@@ -574,25 +586,25 @@ static bool compile_some(struct global *g, struct out *out)
 
 int64_t global_silences_step(struct global *g, struct out *out)
 {
-    struct global_silences *t = g->silences;
+    struct global_silences *t = node_silences(g);
     int64_t next;
 
     take_back(g, out);
     follow_time(g, out);
     begin_compiling(g, out);
-    if (t->changed.n > 0 || t->config != g->config) {
+    if (t->changed.n > 0 || t->config != node_config(g)) {
         follow_ends(g, out);
         review(g, out);
         t->changed.n = 0;
-        t->config = g->config;
+        t->config = node_config(g);
         t->remind_wall_ms = 0;
     }
-    if (t->remind_wall_ms <= g->now.wall_ms)
+    if (t->remind_wall_ms <= node_now(g).wall_ms)
         remind(g, out);
     if (!compile_some(g, out) || t->changed.n > 0)
-        return g->now.mono_ms;
+        return node_now(g).mono_ms;
     next = min_i64(silence_set_next_wall_ms(t->set), t->remind_wall_ms);
-    return next == TIME_NEVER ? next : g->now.mono_ms + max_i64(next - g->now.wall_ms, 0);
+    return next == TIME_NEVER ? next : node_now(g).mono_ms + max_i64(next - node_now(g).wall_ms, 0);
 }
 
 void global_silences_metrics(const struct global *g, struct metrics *m)
@@ -601,9 +613,9 @@ void global_silences_metrics(const struct global *g, struct metrics *m)
     struct silence_stats s;
     int64_t silenced = 0;
 
-    if (g->silences == NULL)
+    if (node_silences(g)->set == NULL)
         return;
-    s = silence_set_stats(g->silences->set, g->now);
+    s = silence_set_stats(node_silences(g)->set, node_now(g));
     metrics_family(m, name, "gauge", "Silences of the organisation, by state.");
     for (enum silence_state i = SILENCE_PENDING; i <= SILENCE_EXPIRED; i++)
         metrics_u64(m, name, &(struct metric_label){"state", str_from(silence_state_text(i))}, 1,
@@ -614,5 +626,5 @@ void global_silences_metrics(const struct global *g, struct metrics *m)
                   silenced);
     metrics_counter(m, "tocsin_global_silences_refused_total",
                     "Silences of other nodes that were not understood, or found no room.",
-                    g->silences->count.refused);
+                    node_silences(g)->count.refused);
 }

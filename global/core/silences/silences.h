@@ -16,12 +16,13 @@
 #define GLOBAL_SILENCES_KEPT_MS (5 * MS_PER_DAY) /* after their end, as Alertmanager does */
 
 struct global;
-struct member;
 struct global_silences;
+
+struct global_silences *global_silences_new(void);
+void global_silences_free(struct global *g);
 
 /* ENGINE_START: takes what the registers say, before any incident is looked at. */
 void global_silences_start(struct global *g, struct out *out);
-void global_silences_free(struct global *g);
 /* A register of that name, from whatever node. */
 void global_silences_take(struct global *g, struct str origin, struct str name, struct str body,
                           struct out *out);
@@ -34,29 +35,10 @@ size_t global_silences_match(const struct global *g, struct labels l, struct are
                              const struct silence *const **ret);
 bool global_silences_mute(const struct global *g, struct labels l);
 
-/* "silenced_by": who silences an alert of these labels, until when and why. */
-void global_silences_view(struct json_writer *w, const struct global *g, struct labels l);
 void global_silences_metrics(const struct global *g, struct metrics *m);
 
-/* ---- silences_api.c: Alertmanager's requests ---- */
-
-void global_silences_list(struct global *g, const struct engine_request *r, struct out *out);
-void global_silences_post(struct global *g, const struct engine_request *r, struct out *out);
-void global_silence_show(struct global *g, const struct engine_request *r, struct out *out);
-void global_silence_delete(struct global *g, const struct engine_request *r, struct out *out);
-
-/* The silence that the body of a POST describes, by its login, with compiled matchers: to be given
- * to silence_clear. Some alert may be silenced by it. False: answered, and nothing to clear. */
-bool global_silence_read(struct global *g, const struct engine_request *r, struct silence *ret,
-                         struct out *out);
-
-/* ---- silences_view.c: what they do ---- */
-
-void global_silences_overview(struct global *g, const struct engine_request *r, struct out *out);
-void global_silences_preview(struct global *g, const struct engine_request *r, struct out *out);
-
-/* For both: the set, and what follows from a change by a request. created: it is taken back should
- * the store refuse it. */
+/* For the API: the set, and what follows from a change by a request. created: it is taken back
+ * should the store refuse it. */
 struct silence_set *global_silences_set(const struct global *g);
 struct rand *global_silences_rand(const struct global *g);
 /* Whether its JSON would exceed GLOBAL_SILENCE_TEXT_MAX. */

@@ -3,22 +3,40 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/metrics/metrics.h"
+#include "global/core/node/events.h"
 #include "global/core/node/node.h"
 #include "global/core/node/rows.h"
 #include "global/core/sites/sites.h"
+#include "global/core/sites/streams.h"
 
 #include <stdlib.h>
 
 #define COMPARE_MS (30 * MS_PER_S)
 #define WRONG_MS (5 * MS_PER_MIN) /* from here on somebody is told */
 
+struct clocks {
+    int64_t corrected_ms; /* most clocks are so far ahead of this machine's: `now` is corrected */
+    int64_t compare_mono_ms;
+    enum clock_verdict verdict; /* of this node's */
+};
+
+struct clocks *clocks_new(void)
+{
+    return xcalloc(1, sizeof(struct clocks));
+}
+
+void clocks_free(struct global *g)
+{
+    free(node_clocks(g));
+}
+
 void clocks_heard(const struct global *g, struct stream *s, int64_t wall_ms, int64_t corrected_ms)
 {
-    int64_t ahead_ms = wall_ms - (g->now.wall_ms - g->clocks.corrected_ms);
+    int64_t ahead_ms = wall_ms - (node_now(g).wall_ms - node_clocks(g)->corrected_ms);
 
     s->clock_known = wall_ms > 0;
     s->clock_ahead_ms = ahead_ms;
-    s->time_ahead_ms = ahead_ms + corrected_ms - g->clocks.corrected_ms;
+    s->time_ahead_ms = ahead_ms + corrected_ms - node_clocks(g)->corrected_ms;
 }
 
 int64_t clocks_translate(const struct stream *s, int64_t wall_ms)
@@ -26,6 +44,11 @@ int64_t clocks_translate(const struct stream *s, int64_t wall_ms)
     bool off = s->clock_known && llabs(s->time_ahead_ms) >= CLOCKS_AGREE_MS;
 
     return off && wall_ms > 0 ? wall_ms - s->time_ahead_ms : wall_ms;
+}
+
+int64_t clocks_corrected_ms(const struct global *g)
+{
+    return node_clocks(g)->corrected_ms;
 }
 
 /* How far the machine's clock of each live edge is ahead of ours. */
@@ -38,7 +61,7 @@ static struct witnesses find_witnesses(const struct global *g)
 {
     struct witnesses w = {0};
 
-    for (const struct stream *s = g->streams.by_uuid; s != NULL; s = s->hh.next) {
+    for (const struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
         if (s->clock_known && stream_live(s))
             *VEC_PUSH(&w) = s->clock_ahead_ms;
     }
@@ -81,7 +104,7 @@ static void review(struct global *g, enum clock_verdict *verdict, struct str sit
     if (wrong && *verdict != CLOCK_WRONG && *verdict != CLOCK_DOUBTED) {
         *verdict = CLOCK_DOUBTED;
     } else if (*verdict != (wrong ? CLOCK_WRONG : CLOCK_RIGHT)) {
-        incident_on_clock(g, site, node, wrong, ahead_ms, out);
+        node_events(g)->on_clock(g, site, node, wrong, ahead_ms, out);
         *verdict = wrong ? CLOCK_WRONG : CLOCK_RIGHT;
     }
 }
@@ -89,7 +112,7 @@ static void review(struct global *g, enum clock_verdict *verdict, struct str sit
 /* When this machine was started, by its own clock. */
 static int64_t booted_wall_ms(const struct global *g, int64_t corrected_ms)
 {
-    return g->now.wall_ms - corrected_ms - g->now.mono_ms;
+    return node_now(g).wall_ms - corrected_ms - node_now(g).mono_ms;
 }
 
 static void put(const struct global *g, int64_t corrected_ms, struct out *out)
@@ -98,7 +121,7 @@ static void put(const struct global *g, int64_t corrected_ms, struct out *out)
     struct json_writer w = {.out = &b};
 
     JSON_OBJECT(&w, KV("corrected_ms", corrected_ms),
-                KV("booted_ms", booted_wall_ms(g, g->clocks.corrected_ms)));
+                KV("booted_ms", booted_wall_ms(g, node_clocks(g)->corrected_ms)));
     out_put(out, GLOBAL_ROW_META, STR("clock"), buf_str(&b));
 }
 
@@ -109,7 +132,7 @@ bool clocks_restore(struct global *g, struct json_object *row)
     if (JSON_GET(row, NULL, INTO("corrected_ms", &corrected_ms), INTO("booted_ms", &booted_ms)) < 0)
         return false;
     if (llabs(booted_wall_ms(g, 0) - booted_ms) < CLOCKS_AGREE_MS)
-        g->clocks.corrected_ms = corrected_ms;
+        node_clocks(g)->corrected_ms = corrected_ms;
     return true;
 }
 
@@ -121,40 +144,41 @@ static void compare(struct global *g, struct out *out)
 
     if (all.n == 0) /* nobody is heard, as after a start: what was known holds */
         return;
-    if (ahead != g->clocks.corrected_ms &&
-        (ahead == 0 || llabs(ahead - g->clocks.corrected_ms) >= CLOCKS_AGREE_MS)) {
+    if (ahead != node_clocks(g)->corrected_ms &&
+        (ahead == 0 || llabs(ahead - node_clocks(g)->corrected_ms) >= CLOCKS_AGREE_MS)) {
         OUT_LOG(out, LOG_WARN, "clocks",
                 ahead == 0 ? "this machine's clock is right again"
                            : "this machine's clock is wrong: the time is what most others say",
                 KV("ahead_ms", -ahead), KV("agree", most), KV("of", all.n + 1));
         put(g, ahead, out);
-        g->clocks.corrected_ms = ahead;
+        node_clocks(g)->corrected_ms = ahead;
     }
-    review(g, &g->clocks.verdict, STR_EMPTY, str_from(g->node), -g->clocks.corrected_ms, out);
-    for (struct stream *s = g->streams.by_uuid; s != NULL; s = s->hh.next) {
+    review(g, &node_clocks(g)->verdict, STR_EMPTY, str_from(node_name(g)),
+           -node_clocks(g)->corrected_ms, out);
+    for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
         if (s->clock_known && stream_live(s))
             review(g, &s->clock_verdict, str_from(s->site->name), str_from(s->node),
-                   s->clock_ahead_ms - g->clocks.corrected_ms, out);
+                   s->clock_ahead_ms - node_clocks(g)->corrected_ms, out);
     }
     VEC_CLEAR(&all);
 }
 
 int64_t clocks_run(struct global *g, struct out *out)
 {
-    if (g->streams.by_uuid == NULL)
+    if (stream_first(g) == NULL)
         return TIME_NEVER;
-    if (g->now.mono_ms >= g->clocks.compare_mono_ms) {
+    if (node_now(g).mono_ms >= node_clocks(g)->compare_mono_ms) {
         compare(g, out);
-        g->clocks.compare_mono_ms = g->now.mono_ms + COMPARE_MS;
+        node_clocks(g)->compare_mono_ms = node_now(g).mono_ms + COMPARE_MS;
     }
-    return g->clocks.compare_mono_ms;
+    return node_clocks(g)->compare_mono_ms;
 }
 
 void clocks_metrics(const struct global *g, struct metrics *m)
 {
     metrics_family(m, "tocsin_global_edge_clock_ahead_seconds", "gauge",
                    "By how much an edge's clock is ahead of this machine's.");
-    for (const struct stream *s = g->streams.by_uuid; s != NULL; s = s->hh.next) {
+    for (const struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
         struct metric_label labels[] = {{"node", str_from(s->node)},
                                         {"site", str_from(s->site->name)}};
 
@@ -164,5 +188,5 @@ void clocks_metrics(const struct global *g, struct metrics *m)
     }
     metrics_gauge(m, "tocsin_clock_corrected_seconds",
                   "By how much most clocks are ahead of this machine's, which does not count then.",
-                  g->clocks.corrected_ms / MS_PER_S);
+                  node_clocks(g)->corrected_ms / MS_PER_S);
 }

@@ -4,23 +4,26 @@
  * machine's, the node goes by it, as schedules and silences name hours. */
 #pragma once
 
-#include "global/core/sites/streams.h"
+#include "common/base/base.h"
 
 #define CLOCKS_AGREE_MS MS_PER_MIN /* heartbeats are under way for seconds at most */
 
+struct clocks;
+struct global;
 struct json_object;
 struct metrics;
+struct out;
+struct stream;
 
-struct clocks {
-    int64_t corrected_ms; /* most clocks are so far ahead of this machine's: `now` is corrected */
-    int64_t compare_mono_ms;
-    enum clock_verdict verdict; /* of this node's */
-};
+struct clocks *clocks_new(void);
+void clocks_free(struct global *g);
 
 /* A heartbeat tells the clock of its machine, and by how much the edge has corrected it. */
 void clocks_heard(const struct global *g, struct stream *s, int64_t wall_ms, int64_t corrected_ms);
 /* A time that this stream's edge has told, by our clock. */
 int64_t clocks_translate(const struct stream *s, int64_t wall_ms);
+/* Returns the correction that is added to this machine's wall clock. */
+int64_t clocks_corrected_ms(const struct global *g);
 /* The row of the correction. It holds as long as nobody has set this machine's clock. */
 bool clocks_restore(struct global *g, struct json_object *row);
 /* Compares them now and then; the next time (mono). */

@@ -5,7 +5,8 @@
 
 #include "common/base/json/json.h"
 #include "common/base/json/json_view.h"
-#include "global/core/sites/members.h"
+
+struct member_state;
 
 struct member_row_limits {
     uint64_t cut;              /* texts that were cut or left out */

@@ -1,19 +1,28 @@
 #include "global/core/sites/members.h"
 
 #include "common/base/json/json_fields.h"
+#include "global/core/node/events.h"
 #include "global/core/node/node.h"
 #include "global/core/node/rows.h"
 #include "global/core/sites/member_row.h"
 #include "global/core/sites/sites.h"
+#include "global/core/sites/streams.h"
 
 #include <assert.h>
+#include <stdio.h>
 
-void members_init(struct members *t)
+struct members {
+    struct member *by_key; /* uthash */
+    size_t n;
+    uint64_t next_order;
+    TAILQ_HEAD(, member) orphans; /* resolved without an incident, by time */
+    TAILQ_HEAD(, member) ended;   /* all that are resolved, by time */
+    TAILQ_HEAD(, member_cursor) cursors;
+};
+
+static struct str incident_id_of(const struct member *m)
 {
-    *t = (struct members){0};
-    TAILQ_INIT(&t->orphans);
-    TAILQ_INIT(&t->ended);
-    TAILQ_INIT(&t->cursors);
+    return m->incident != NULL ? str_from(m->incident_id) : STR_EMPTY;
 }
 
 static void member_free(struct member *m)
@@ -23,14 +32,25 @@ static void member_free(struct member *m)
     free(m);
 }
 
-void members_clear(struct global *g)
+struct members *members_new(void)
+{
+    struct members *t = xcalloc(1, sizeof(*t));
+
+    TAILQ_INIT(&t->orphans);
+    TAILQ_INIT(&t->ended);
+    TAILQ_INIT(&t->cursors);
+    return t;
+}
+
+void members_free(struct global *g)
 {
     struct member *m, *next;
 
-    HASH_ITER (hh, g->members.by_key, m, next) {
-        HASH_DEL(g->members.by_key, m);
+    HASH_ITER (hh, node_members(g)->by_key, m, next) {
+        HASH_DEL(node_members(g)->by_key, m);
         member_free(m);
     }
+    free(node_members(g));
 }
 
 struct member *member_find(const struct global *g, const struct stream *s, uint64_t fp)
@@ -38,13 +58,13 @@ struct member *member_find(const struct global *g, const struct stream *s, uint6
     struct member_key key = {.stream = s, .fp = fp};
     struct member *m = NULL;
 
-    HASH_FIND(hh, g->members.by_key, &key, sizeof(key), m);
+    HASH_FIND(hh, node_members(g)->by_key, &key, sizeof(key), m);
     return m;
 }
 
 struct member *member_first(const struct global *g)
 {
-    return g->members.by_key;
+    return node_members(g)->by_key;
 }
 
 struct member *member_next(const struct member *m)
@@ -55,23 +75,49 @@ struct member *member_next(const struct member *m)
 void member_cursor_init(struct global *g, struct member_cursor *c)
 {
     c->next = member_first(g);
-    TAILQ_INSERT_TAIL(&g->members.cursors, c, link);
+    TAILQ_INSERT_TAIL(&node_members(g)->cursors, c, link);
 }
 
 void member_cursor_clear(struct global *g, struct member_cursor *c)
 {
-    TAILQ_REMOVE(&g->members.cursors, c, link);
+    TAILQ_REMOVE(&node_members(g)->cursors, c, link);
+}
+
+size_t member_count(const struct global *g)
+{
+    return node_members(g)->n;
+}
+
+uint64_t members_version(const struct global *g)
+{
+    return node_members(g)->next_order;
+}
+
+void members_note_change(struct global *g)
+{
+    node_members(g)->next_order++;
+}
+
+struct member *member_first_ended(const struct global *g)
+{
+    return TAILQ_FIRST(&node_members(g)->ended);
+}
+
+void member_requeue_ended(struct global *g, struct member *m)
+{
+    TAILQ_REMOVE(&node_members(g)->ended, m, ended_link);
+    TAILQ_INSERT_TAIL(&node_members(g)->ended, m, ended_link);
 }
 
 static void file_at(struct global *g, struct member *m, struct stream *s)
 {
     m->key = (struct member_key){.stream = s, .fp = m->fp};
     m->stream = s;
-    HASH_ADD(hh, g->members.by_key, key, sizeof(m->key), m);
+    HASH_ADD(hh, node_members(g)->by_key, key, sizeof(m->key), m);
     TAILQ_INSERT_TAIL(&s->members, m, stream_link);
     s->members_n++;
     s->firing_n += m->s.firing;
-    g->members.n++;
+    node_members(g)->n++;
 }
 
 static struct member *member_make(struct global *g, struct stream *s, uint64_t fp)
@@ -245,12 +291,13 @@ static void review(struct global *g, struct member *m, struct out *out)
     if (stream_live(m->stream))
         holds = m->holds_open || m->stream->back_mono_ms == 0 || !member_ended_elsewhere(g, m);
     else
-        holds = m->holds_open && !is_released(g, m) &&
-                !(m->stream->site->silent && incident_resolved_elsewhere(g, m, out_arena(out)));
+        holds =
+            m->holds_open && !is_released(g, m) &&
+            !(m->stream->site->silent && node_events(g)->resolved_elsewhere(g, m, out_arena(out)));
     if (holds == m->holds_open)
         return;
     m->holds_open = holds;
-    incident_on_member(g, m, holds ? MEMBER_HELD : MEMBER_RELEASED, out);
+    node_events(g)->on_member(g, m, holds ? MEMBER_HELD : MEMBER_RELEASED, out);
     member_put(m, out);
 }
 
@@ -272,7 +319,7 @@ void members_review_site(struct global *g, struct site *site, struct out *out)
 
     TAILQ_FOREACH (s, &site->streams, site_link) {
         bool caught_up =
-            s->back_mono_ms > 0 && g->now.mono_ms - s->back_mono_ms >= MEMBER_CATCH_UP_MS;
+            s->back_mono_ms > 0 && node_now(g).mono_ms - s->back_mono_ms >= MEMBER_CATCH_UP_MS;
 
         if (caught_up)
             s->back_mono_ms = 0;
@@ -383,16 +430,16 @@ static const char *const change_names[] = {
 static void file_ended(struct global *g, struct member *m)
 {
     if (m->ended)
-        TAILQ_REMOVE(&g->members.ended, m, ended_link);
+        TAILQ_REMOVE(&node_members(g)->ended, m, ended_link);
     m->ended = !m->s.firing;
     if (m->ended)
-        TAILQ_INSERT_TAIL(&g->members.ended, m, ended_link);
+        TAILQ_INSERT_TAIL(&node_members(g)->ended, m, ended_link);
     if (m->orphan_mono_ms >= 0)
-        TAILQ_REMOVE(&g->members.orphans, m, orphan_link);
+        TAILQ_REMOVE(&node_members(g)->orphans, m, orphan_link);
     m->orphan_mono_ms = -1;
     if (m->ended && m->incident == NULL) {
-        m->orphan_mono_ms = g->now.mono_ms;
-        TAILQ_INSERT_TAIL(&g->members.orphans, m, orphan_link);
+        m->orphan_mono_ms = node_now(g).mono_ms;
+        TAILQ_INSERT_TAIL(&node_members(g)->orphans, m, orphan_link);
     }
 }
 
@@ -404,10 +451,10 @@ static enum member_change take_row(struct global *g, struct member *m,
 
     set_state(m, row);
     set_doubt(m, false);
-    m->changed_order = ++g->members.next_order;
-    m->changed_wall_ms = g->now.wall_ms;
+    m->changed_order = ++node_members(g)->next_order;
+    m->changed_wall_ms = node_now(g).wall_ms;
     if (change == MEMBER_OPENED)
-        m->opened_mono_ms = g->now.mono_ms;
+        m->opened_mono_ms = node_now(g).mono_ms;
     m->holds_open = row->firing; /* its stream was heard just now */
     return change;
 }
@@ -427,7 +474,7 @@ static void note_change(struct global *g, struct member *m, enum member_change c
                         .epoch = m->s.epoch,
                         .seq = m->s.seq,
                         .ver = change == MEMBER_REFRESHED ? 0 : labels_fingerprint(m->s.labels),
-                        .incident = incident_id(m->incident),
+                        .incident = incident_id_of(m),
                         .cause = str_from(change_names[change]),
                         .reason = m->s.reason});
     file_ended(g, m);
@@ -444,13 +491,13 @@ bool member_apply(struct global *g, struct stream *s, uint64_t fp, const struct 
     if (known && !newer(row, &m->s)) {
         if (m->s.firing && !row->firing && row->epoch == m->s.epoch &&
             row->episode < m->s.episode) /* the live lane was ahead */
-            incident_on_past_end(g, m, row->ends_wall_ms, out);
+            node_events(g)->on_past_end(g, m, row->ends_wall_ms, out);
         return false;
     }
     if (!known)
         m = member_make(g, s, fp);
     change = take_row(g, m, row, known);
-    incident_on_member(g, m, change, out);
+    node_events(g)->on_member(g, m, change, out);
     note_change(g, m, change, out);
     return true;
 }
@@ -480,7 +527,7 @@ void member_put(struct member *m, struct out *out)
     json_put_bool(&w, "released", m->s.firing && !m->holds_open);
     json_put_u64(&w, "order", m->changed_order);
     json_put_i64(&w, "changed_ms", m->changed_wall_ms);
-    json_put_str(&w, "incident", incident_id(m->incident));
+    json_put_str(&w, "incident", incident_id_of(m));
     if (m->joined.episode != m->s.episode || m->joined.epoch != m->s.epoch) {
         json_put_u64(&w, "joined_epoch", m->joined.epoch);
         json_put_u64(&w, "joined_episode", m->joined.episode);
@@ -501,20 +548,20 @@ static void unfile(struct global *g, struct member *m, struct out *out)
     m->stream->firing_n -= m->s.firing;
     m->stream->members_n--;
     TAILQ_REMOVE(&m->stream->members, m, stream_link);
-    TAILQ_FOREACH (c, &g->members.cursors, link) {
+    TAILQ_FOREACH (c, &node_members(g)->cursors, link) {
         if (c->next == m)
             c->next = member_next(m);
     }
-    HASH_DEL(g->members.by_key, m);
-    g->members.n--;
+    HASH_DEL(node_members(g)->by_key, m);
+    node_members(g)->n--;
 }
 
 void member_forget(struct global *g, struct member *m, struct out *out)
 {
     if (m->orphan_mono_ms >= 0)
-        TAILQ_REMOVE(&g->members.orphans, m, orphan_link);
+        TAILQ_REMOVE(&node_members(g)->orphans, m, orphan_link);
     if (m->ended)
-        TAILQ_REMOVE(&g->members.ended, m, ended_link);
+        TAILQ_REMOVE(&node_members(g)->ended, m, ended_link);
     unfile(g, m, out);
     member_free(m);
 }
@@ -536,13 +583,13 @@ int64_t members_tick(struct global *g, struct out *out)
 {
     struct member *m, *next;
 
-    TAILQ_FOREACH_SAFE (m, &g->members.orphans, orphan_link, next) {
-        if (m->orphan_mono_ms + MEMBER_ORPHAN_MS > g->now.mono_ms)
+    TAILQ_FOREACH_SAFE (m, &node_members(g)->orphans, orphan_link, next) {
+        if (m->orphan_mono_ms + MEMBER_ORPHAN_MS > node_now(g).mono_ms)
             return m->orphan_mono_ms + MEMBER_ORPHAN_MS;
         if (m->incident == NULL) {
             member_forget(g, m, out);
         } else { /* it was given one since */
-            TAILQ_REMOVE(&g->members.orphans, m, orphan_link);
+            TAILQ_REMOVE(&node_members(g)->orphans, m, orphan_link);
             m->orphan_mono_ms = -1;
         }
     }
@@ -583,8 +630,8 @@ static bool restore_member(struct global *g, struct stream *s, uint64_t fp,
     m->changed_wall_ms = changed;
     if (incident.n > 0)
         m->restored_incident = xstrndup(incident.p, incident.n);
-    if (order > g->members.next_order)
-        g->members.next_order = order;
+    if (order > node_members(g)->next_order)
+        node_members(g)->next_order = order;
     return true;
 }
 

@@ -21,7 +21,6 @@
 #include "common/base/map.h"
 #include "common/base/queue.h"
 #include "common/core/model/labels.h"
-#include "global/core/node/events.h"
 #include "global/core/sites/streams.h"
 
 #define MEMBER_LABELS_MAX 64
@@ -32,6 +31,10 @@
 #define MEMBER_URL_MAX KIB(2)
 #define MEMBER_ORPHAN_MS MS_PER_H
 #define MEMBER_CATCH_UP_MS (6 * MS_PER_MIN) /* by then an edge gives up what no source repeats */
+
+struct global;
+struct incident;
+struct members;
 
 struct member_key {
     const struct stream *stream;
@@ -65,6 +68,7 @@ struct member {
     int64_t opened_mono_ms;  /* when its episode was first heard of; 0: before this process */
 
     struct incident *incident; /* the incident side's; NULL: none */
+    const char *incident_id;   /* borrowed from `incident`, and valid only while that is set */
     bool silenced;             /* … a silence of the organisation matches it (silences.h) */
     bool silenced_by_copy;     /* Its edge reports a silence, presumably its copy of that one. */
     struct {
@@ -92,17 +96,8 @@ struct member_cursor {
     TAILQ_ENTRY(member_cursor) link;
 };
 
-struct members {
-    struct member *by_key; /* uthash */
-    size_t n;
-    uint64_t next_order;
-    TAILQ_HEAD(, member) orphans; /* resolved without an incident, by time */
-    TAILQ_HEAD(, member) ended;   /* all that are resolved, by time */
-    TAILQ_HEAD(, member_cursor) cursors;
-};
-
-void members_init(struct members *t);
-void members_clear(struct global *g);
+struct members *members_new(void);
+void members_free(struct global *g);
 
 struct member *member_find(const struct global *g, const struct stream *s, uint64_t fp);
 /* Walk: all of them, in order of their first row. */
@@ -110,6 +105,14 @@ struct member *member_first(const struct global *g);
 struct member *member_next(const struct member *m);
 void member_cursor_init(struct global *g, struct member_cursor *c); /* at the first one */
 void member_cursor_clear(struct global *g, struct member_cursor *c);
+size_t member_count(const struct global *g);
+/* Returns a number that increases whenever a member changes or members_note_change is called. */
+uint64_t members_version(const struct global *g);
+void members_note_change(struct global *g);
+/* Returns the first member in the eviction queue, which holds the resolved members, or NULL. */
+struct member *member_first_ended(const struct global *g);
+/* Moves a resolved member to the end of that queue. */
+void member_requeue_ended(struct global *g, struct member *m);
 
 /* Takes a row over (copying), tells the incidents, puts the row. False when the register is as new:
  * a no-op. The caller has checked the bounds. */

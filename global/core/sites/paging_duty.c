@@ -1,11 +1,14 @@
 #include "global/core/sites/paging_duty.h"
 
+#include "global/core/node/events.h"
 #include "global/core/node/node.h"
 #include "global/core/sites/sites.h"
+#include "global/core/sites/sites_internal.h"
+#include "global/core/sites/streams.h"
 
 bool duty_for_stream(const struct global *g, const struct stream *s)
 {
-    return !g->stopping && s->duty_until_mono_ms > g->now.mono_ms;
+    return !node_context(g)->stopping && s->duty_until_mono_ms > node_now(g).mono_ms;
 }
 
 int64_t duty_until(const struct global *g, const struct site *site)
@@ -23,24 +26,24 @@ int64_t duty_until(const struct global *g, const struct site *site)
 bool duty_reported_lately(const struct global *g, const struct stream *s)
 {
     return s->holder[0] != '\0' && s->last_heard_mono_ms >= 0 &&
-           g->now.mono_ms - s->last_heard_mono_ms < DUTY_LEASE_MS;
+           node_now(g).mono_ms - s->last_heard_mono_ms < DUTY_LEASE_MS;
 }
 
 struct str duty_granted_by(const struct global *g, const struct stream *s)
 {
     if (duty_reported_lately(g, s))
         return str_from(s->holder);
-    return g->now.mono_ms < s->former_until_mono_ms ? str_from(s->former_holder) : STR_EMPTY;
+    return node_now(g).mono_ms < s->former_until_mono_ms ? str_from(s->former_holder) : STR_EMPTY;
 }
 
 struct str duty_holder(const struct global *g, const struct site *site)
 {
     const struct stream *s;
 
-    if (duty_until(g, site) > g->now.mono_ms)
-        return str_from(g->node);
+    if (duty_until(g, site) > node_now(g).mono_ms)
+        return str_from(node_name(g));
     TAILQ_FOREACH (s, &site->streams, site_link) {
-        if (duty_reported_lately(g, s) && strcmp(s->holder, g->node) != 0)
+        if (duty_reported_lately(g, s) && strcmp(s->holder, node_name(g)) != 0)
             return str_from(s->holder);
     }
     return STR_EMPTY;
@@ -49,7 +52,8 @@ struct str duty_holder(const struct global *g, const struct site *site)
 bool duty_known_to(const struct global *g, const struct stream *s)
 {
     return duty_for_stream(g, s) ||
-           (!g->stopping && strcmp(s->holder, g->node) == 0 && duty_reported_lately(g, s));
+           (!node_context(g)->stopping && strcmp(s->holder, node_name(g)) == 0 &&
+            duty_reported_lately(g, s));
 }
 
 bool duty_left_to_another(const struct stream *s)
@@ -79,8 +83,8 @@ static int64_t heard_until(const struct global *g, struct str name, int64_t enou
 {
     int64_t heard = -1;
 
-    for (const struct stream *s = g->streams.by_uuid; s != NULL && heard < enough_mono_ms;
-         s = s->hh.next) {
+    for (const struct stream *s = stream_first(g); s != NULL && heard < enough_mono_ms;
+         s = stream_next(s)) {
         for (size_t i = 0; i < s->peers_n && s->last_heard_mono_ms >= 0; i++) {
             if (str_eq_c(name, s->peers[i].name))
                 heard = max_i64(heard, s->peers[i].heard_mono_ms);
@@ -94,12 +98,11 @@ int64_t peer_heard_mono(const struct global *g, struct str name)
     return heard_until(g, name, TIME_NEVER);
 }
 
-bool global_peer_alive(const struct global *g, struct str name)
+bool peer_heard_lately(const struct global *g, struct str name)
 {
-    int64_t since_mono_ms = max_i64(g->now.mono_ms - PEER_ALIVE_MS, 0);
+    int64_t since_mono_ms = max_i64(node_now(g).mono_ms - PEER_ALIVE_MS, 0);
 
-    return global_cluster_life(g, name) == CLUSTER_LIFE_ALIVE ||
-           heard_until(g, name, since_mono_ms) >= since_mono_ms;
+    return heard_until(g, name, since_mono_ms) >= since_mono_ms;
 }
 
 bool duty_came_blind(const struct global *g, const struct site *site, int64_t due_mono_ms,
@@ -111,14 +114,14 @@ bool duty_came_blind(const struct global *g, const struct site *site, int64_t du
         due_mono_ms > site->duty_since_mono_ms + DUTY_BLIND_MS)
         return false;
     heard = peer_heard_mono(g, str_from(site->duty_from));
-    return g->now.mono_ms - heard > PEER_ALIVE_MS && known_mono_ms <= heard + DUTY_BLIND_MS;
+    return node_now(g).mono_ms - heard > PEER_ALIVE_MS && known_mono_ms <= heard + DUTY_BLIND_MS;
 }
 
 size_t duty_count(const struct global *g)
 {
     size_t n = 0;
 
-    for (const struct stream *s = g->streams.by_uuid; s != NULL; s = s->hh.next)
+    for (const struct stream *s = stream_first(g); s != NULL; s = stream_next(s))
         n += duty_for_stream(g, s);
     return n;
 }
@@ -126,18 +129,18 @@ size_t duty_count(const struct global *g)
 /* Tells the incidents when the site's duty has come or gone. */
 static void tell(struct global *g, struct site *site, struct out *out)
 {
-    bool duty = duty_until(g, site) > g->now.mono_ms;
+    bool duty = duty_until(g, site) > node_now(g).mono_ms;
 
     if (duty == site->duty)
         return;
     site->duty = duty;
     if (duty) {
-        site->duty_since_mono_ms = g->now.mono_ms;
+        site->duty_since_mono_ms = node_now(g).mono_ms;
         memcpy(site->duty_from, site->other_holder, sizeof(site->duty_from));
         site->other_holder[0] = '\0';
     }
     OUT_LOG(out, LOG_INFO, "duty", duty ? "duty taken" : "duty ended", KV("site", site->name));
-    incident_on_duty_change(g, site, out);
+    node_events(g)->on_duty_change(g, site, out);
 }
 
 bool duty_grant(struct global *g, struct stream *s, struct str node, struct str boot,
@@ -145,20 +148,20 @@ bool duty_grant(struct global *g, struct stream *s, struct str node, struct str 
 {
     int64_t until;
 
-    if (!str_eq_c(node, g->node) || !str_eq_c(boot, g->boot) || token_mono_ms < 0 ||
-        token_mono_ms > g->now.mono_ms || g->stopping)
+    if (!str_eq_c(node, node_name(g)) || !str_eq_c(boot, node_context(g)->boot) ||
+        token_mono_ms < 0 || token_mono_ms > node_now(g).mono_ms || node_context(g)->stopping)
         return false;
     until = token_mono_ms + DUTY_LEASE_MS;
-    if (until <= g->now.mono_ms)
+    if (until <= node_now(g).mono_ms)
         return false;
     if (until <= s->duty_until_mono_ms)
         return true; /* an older echo, overtaken */
     s->duty_until_mono_ms = until;
-    heap_set(&g->streams.duty, &s->duty, until);
+    heap_set(&node_streams(g)->duty, &s->duty, until);
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_DUTY,
                                          .site = str_from(s->site->name),
                                          .stream = str_from(s->uuid),
-                                         .node = str_from(g->node),
+                                         .node = str_from(node_name(g)),
                                          .until_mono_ms = until});
     tell(g, s->site, out);
     return true;
@@ -166,10 +169,10 @@ bool duty_grant(struct global *g, struct stream *s, struct str node, struct str 
 
 void duty_tick(struct global *g, struct out *out)
 {
-    struct heap *h = &g->streams.duty;
+    struct heap *h = &node_streams(g)->duty;
     struct heap_node *n;
 
-    while ((n = heap_first(h)) != NULL && n->at_ms <= g->now.mono_ms) {
+    while ((n = heap_first(h)) != NULL && n->at_ms <= node_now(g).mono_ms) {
         struct stream *s = CONTAINER_OF(n, struct stream, duty);
 
         heap_remove(h, n);
@@ -180,8 +183,8 @@ void duty_tick(struct global *g, struct out *out)
 
 void duty_release(struct global *g, struct out *out)
 {
-    for (struct stream *s = g->streams.by_uuid; s != NULL; s = s->hh.next) {
-        heap_remove(&g->streams.duty, &s->duty);
+    for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
+        heap_remove(&node_streams(g)->duty, &s->duty);
         s->duty_until_mono_ms = 0;
         tell(g, s->site, out);
     }

@@ -4,10 +4,15 @@
  * new boot holds nothing. After ENGINE_STOP there is none. */
 #pragma once
 
-#include "global/core/sites/streams.h"
+#include "common/base/str.h"
 
 #define DUTY_LEASE_MS (30 * MS_PER_S)
 #define PEER_ALIVE_MS (25 * MS_PER_S)
+
+struct global;
+struct out;
+struct site;
+struct stream;
 
 /* When this node's duty for the site ends, in mono_ms of this node; 0 or past: it has none. A send
  * may be started while now + its time-out < duty_until. */
@@ -41,9 +46,8 @@ bool duty_came_blind(const struct global *g, const struct site *site, int64_t du
 #define DUTY_BLIND_MS (10 * MS_PER_S)
 /* When some edge was last answered by that global node; -1: not that we know. */
 int64_t peer_heard_mono(const struct global *g, struct str name);
-/* Is this other global node alive to the cluster, or does some live edge report that it was
- * answered by it within PEER_ALIVE_MS? */
-bool global_peer_alive(const struct global *g, struct str name);
+/* Returns whether that global node has answered some edge within PEER_ALIVE_MS. */
+bool peer_heard_lately(const struct global *g, struct str name);
 
 /* The echo of a heartbeat. Refused (false) when it is not this node's, of another boot, from the
  * future or lapsed already. */

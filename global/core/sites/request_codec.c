@@ -1,6 +1,7 @@
 #include "global/core/sites/request_codec.h"
 
-#include "global/core/node/node.h"
+#include "global/core/node/refusals.h"
+#include "global/core/sites/streams.h"
 
 static struct stream *open_named(struct global *g, const struct engine_request *r,
                                  const struct json_view *body, struct out *out)

@@ -1,9 +1,13 @@
 #include "global/core/sites/sites.h"
 
 #include "common/base/json/json.h"
+#include "global/core/config/config.h"
+#include "global/core/node/events.h"
 #include "global/core/node/node.h"
 #include "global/core/node/rows.h"
-#include "global/core/paging/unreachable_sites.h"
+#include "global/core/sites/members.h"
+#include "global/core/sites/sites_internal.h"
+#include "global/core/sites/streams.h"
 
 /* The wall time in a site's row is for people: it need not be fresher than this. */
 #define SITE_ROW_EVERY_MS MS_PER_H
@@ -16,8 +20,9 @@ bool stream_live(const struct stream *s)
 
 int64_t silent_after_ms(const struct global *g)
 {
-    return g->config != NULL && g->config->silent_after_ms > 0 ? g->config->silent_after_ms
-                                                               : SILENT_AFTER_MS;
+    return node_config(g) != NULL && node_config(g)->silent_after_ms > 0
+               ? node_config(g)->silent_after_ms
+               : SILENT_AFTER_MS;
 }
 
 static void site_put(const struct site *site, struct out *out)
@@ -33,12 +38,12 @@ static void site_put(const struct site *site, struct out *out)
 
 void sites_watch(struct global *g, struct stream *s)
 {
-    heap_set(&g->streams.silence, &s->silence, g->now.mono_ms + silent_after_ms(g));
+    heap_set(&node_streams(g)->silence, &s->silence, node_now(g).mono_ms + silent_after_ms(g));
 }
 
 void sites_watch_all(struct global *g)
 {
-    for (struct stream *s = g->streams.by_uuid; s != NULL; s = s->hh.next) {
+    for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
         if (!s->silent)
             sites_watch(g, s);
     }
@@ -47,11 +52,11 @@ void sites_watch_all(struct global *g)
 static void site_changed(struct global *g, struct site *site, bool silent, struct out *out)
 {
     site->silent = silent;
-    site->since_wall_ms = g->now.wall_ms;
+    site->since_wall_ms = node_now(g).wall_ms;
     if (silent)
-        g->streams.silent_sites++;
+        node_streams(g)->silent_sites++;
     else
-        g->streams.silent_sites--;
+        node_streams(g)->silent_sites--;
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_SITE,
                                          .site = str_from(site->name),
                                          .cause = silent ? STR("silent") : STR("heard")});
@@ -59,16 +64,16 @@ static void site_changed(struct global *g, struct site *site, bool silent, struc
             silent ? "site is silent" : "site is heard again", KV("site", site->name));
     if (silent)
         members_review_site(g, site, out);
-    incident_on_site(g, site, silent, out);
+    node_events(g)->on_site(g, site, silent, out);
 }
 
 /* What waited is told within minutes; after reopen_window nobody asks any more. */
 int64_t site_unheard_since(const struct global *g, const struct site *site)
 {
-    bool is_back =
-        site->back_mono_ms > 0 && g->now.mono_ms - site->back_mono_ms < g->config->reopen_window_ms;
+    bool is_back = site->back_mono_ms > 0 &&
+                   node_now(g).mono_ms - site->back_mono_ms < node_config(g)->reopen_window_ms;
 
-    return is_back ? site->away_mono_ms : g->now.mono_ms;
+    return is_back ? site->away_mono_ms : node_now(g).mono_ms;
 }
 
 void site_heard(struct global *g, struct stream *s, struct out *out)
@@ -76,22 +81,23 @@ void site_heard(struct global *g, struct stream *s, struct out *out)
     struct site *site = s->site;
     bool was_silent = s->silent;
 
-    if (site->last_heard_mono_ms >= 0 && g->now.mono_ms - site->last_heard_mono_ms >= AWAY_MS) {
+    if (site->last_heard_mono_ms >= 0 &&
+        node_now(g).mono_ms - site->last_heard_mono_ms >= AWAY_MS) {
         site->away_mono_ms = site->last_heard_mono_ms;
-        site->back_mono_ms = g->now.mono_ms;
+        site->back_mono_ms = node_now(g).mono_ms;
     }
-    s->last_heard_mono_ms = site->last_heard_mono_ms = g->now.mono_ms;
+    s->last_heard_mono_ms = site->last_heard_mono_ms = node_now(g).mono_ms;
     if (site->last_heard_wall_ms == 0 ||
-        g->now.wall_ms - site->last_heard_wall_ms >= SITE_ROW_EVERY_MS ||
-        g->now.wall_ms < site->last_heard_wall_ms) {
-        site->last_heard_wall_ms = g->now.wall_ms;
+        node_now(g).wall_ms - site->last_heard_wall_ms >= SITE_ROW_EVERY_MS ||
+        node_now(g).wall_ms < site->last_heard_wall_ms) {
+        site->last_heard_wall_ms = node_now(g).wall_ms;
         site_put(site, out);
     }
     s->silent = false;
     sites_watch(g, s);
-    unreachable_on_heard(g, site, out);
+    node_events(g)->on_site_heard(g, site, out);
     if (was_silent) {
-        s->back_mono_ms = g->now.mono_ms;
+        s->back_mono_ms = node_now(g).mono_ms;
         s->said_epoch = 0; /* it has more rows by now than its last heartbeat told of */
         stream_put(s, out);
     }
@@ -99,7 +105,7 @@ void site_heard(struct global *g, struct stream *s, struct out *out)
         site_changed(g, site, false, out);
     members_on_heard(g, s, was_silent, out);
     if (was_silent) /* a step that was due meanwhile waits for nothing else */
-        incident_on_duty_change(g, site, out);
+        node_events(g)->on_duty_change(g, site, out);
 }
 
 static bool site_has_live_stream(const struct site *site)
@@ -116,22 +122,29 @@ static bool site_has_live_stream(const struct site *site)
 void site_start(struct global *g, struct site *site)
 {
     site->silent = !site_has_live_stream(site);
-    g->streams.silent_sites += site->silent;
-    site->since_wall_ms = site->silent ? site->last_heard_wall_ms : g->now.wall_ms;
+    node_streams(g)->silent_sites += site->silent;
+    site->since_wall_ms = site->silent ? site->last_heard_wall_ms : node_now(g).wall_ms;
+}
+
+void site_retire(struct global *g, struct site *site, struct out *out)
+{
+    node_streams(g)->silent_sites--;
+    site->silent = false;
+    node_events(g)->on_site(g, site, false, out);
 }
 
 void sites_tick(struct global *g, struct out *out)
 {
-    struct heap *h = &g->streams.silence;
+    struct heap *h = &node_streams(g)->silence;
     struct heap_node *n;
 
-    while ((n = heap_first(h)) != NULL && n->at_ms <= g->now.mono_ms) {
+    while ((n = heap_first(h)) != NULL && n->at_ms <= node_now(g).mono_ms) {
         struct stream *s = CONTAINER_OF(n, struct stream, silence);
 
         heap_remove(h, n);
         if (!s->silent) {
             s->silent = true;
-            s->silence_order = ++g->streams.silences;
+            s->silence_order = ++node_streams(g)->silences;
             stream_put(s, out);
         }
         members_on_silent_stream(g, s, out);

@@ -1,8 +1,13 @@
-/* Sites live and silent; streams.h has the structures. On each change incident_on_site is called.
+/* Sites live and silent; streams.h has the structures. Each change raises the on_site event.
  */
 #pragma once
 
-#include "global/core/sites/streams.h"
+#include "common/base/base.h"
+
+struct global;
+struct out;
+struct site;
+struct stream;
 
 /* The stream was heard: ends its silence and that of its site, and doubts about its members. */
 void site_heard(struct global *g, struct stream *s, struct out *out);
@@ -13,6 +18,8 @@ void sites_watch(struct global *g, struct stream *s);
 void sites_watch_all(struct global *g); /* the same for all that are not silent */
 /* After the rows were given: a site that was silent before is silent still. */
 void site_start(struct global *g, struct site *site);
+/* Ends the silence of a site that is about to be deleted. */
+void site_retire(struct global *g, struct site *site, struct out *out);
 /* Streams whose silence is due by now, and then sites without any live stream. */
 void sites_tick(struct global *g, struct out *out);
 /* Heard within silent_after. After a restart a stream that was silent before is not live until it

@@ -1,6 +1,7 @@
 #include "global/core/sites/stream_cursors.h"
 
 #include "common/base/vec.h"
+#include "global/core/sites/streams.h"
 
 void known_clear(struct known *k)
 {

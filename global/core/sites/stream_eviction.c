@@ -1,6 +1,10 @@
 #include "global/core/sites/stream_eviction.h"
 
+#include "global/core/node/events.h"
 #include "global/core/node/node.h"
+#include "global/core/sites/members.h"
+#include "global/core/sites/sites_internal.h"
+#include "global/core/sites/streams.h"
 
 static bool same_node(const struct stream *a, const struct stream *b)
 {
@@ -34,7 +38,7 @@ static struct stream *find_oldest(const struct global *g, const struct site *sit
 {
     struct stream *oldest = NULL;
 
-    for (struct stream *s = g->streams.by_uuid; s != NULL; s = s->hh.next) {
+    for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
         if ((site == NULL || s->site == site) && may_go(s, newcomer) &&
             (oldest == NULL || goes_before(s, oldest)))
             oldest = s;
@@ -89,17 +93,17 @@ static void hand_over(struct global *g, struct member *m, struct out *out)
         struct member *old = member_find(g, heir, m->fp);
 
         if (old != NULL)
-            incident_drop_member(g, old, out);
-        incident_on_heir(g, m, heir, 0, m->s.episode);
+            node_events(g)->drop_member(g, old, out);
+        node_events(g)->on_heir(g, m, heir, 0, m->s.episode);
         member_move(g, m, heir, out);
         return;
     }
     if (same != NULL)
-        incident_on_heir(g, m, same->stream, same->joined.epoch, same->joined.episode);
+        node_events(g)->on_heir(g, m, same->stream, same->joined.epoch, same->joined.episode);
     m->holds_open = false;
     if (alone)
-        incident_on_member(g, m, MEMBER_RELEASED, out);
-    incident_drop_member(g, m, out);
+        node_events(g)->on_member(g, m, MEMBER_RELEASED, out);
+    node_events(g)->drop_member(g, m, out);
 }
 
 static void give_up(struct global *g, struct stream *s, struct out *out)
@@ -116,7 +120,7 @@ static void forget(struct global *g, struct stream *s, struct out *out)
     OUT_LOG(out, LOG_INFO, "federation", "old stream forgotten to make room",
             KV("site", s->site->name), KV("node", s->node), KV("stream", s->uuid),
             KV("firing", s->firing_n));
-    g->counts.streams_forgotten++;
+    node_streams(g)->forgotten++;
     give_up(g, s, out);
 }
 
@@ -130,7 +134,7 @@ bool stream_make_room(struct global *g, const struct identity *newcomer, struct 
 {
     struct site *site = site_find(g, str_from(newcomer->site));
     bool site_full = site != NULL && site->streams_n >= STREAMS_PER_SITE_MAX;
-    bool full = HASH_COUNT(g->streams.by_uuid) >= g->limits.streams_max;
+    bool full = stream_count(g) >= node_context(g)->limits.streams_max;
     struct stream *s = site_full ? find_oldest(g, site, newcomer) : NULL;
 
     if (site_full && s == NULL && site->streams_n >= STREAMS_LIVE_PER_SITE_MAX)
@@ -157,7 +161,7 @@ void streams_drop_former(struct global *g, struct out *out)
 {
     struct stream *oldest = NULL;
 
-    for (struct stream *s = g->streams.by_uuid; s != NULL; s = s->hh.next) {
+    for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
         if (s->silent && s->members_n > 0 && (oldest == NULL || goes_before(s, oldest)) &&
             lives_again(s))
             oldest = s;

@@ -6,7 +6,12 @@
  * that there is no room is no end of an alert. */
 #pragma once
 
-#include "global/core/sites/streams.h"
+#include "common/base/base.h"
+
+struct global;
+struct identity;
+struct out;
+struct site;
 
 /* False: every stream is in use, or the last one of a site whose alerts fire. */
 bool stream_make_room(struct global *g, const struct identity *newcomer, struct out *out);

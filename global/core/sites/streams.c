@@ -1,27 +1,31 @@
 #include "global/core/sites/streams.h"
 
 #include "common/base/json/json_fields.h"
+#include "common/core/engine/deferred_replies.h"
 #include "global/core/node/node.h"
+#include "global/core/node/refusals.h"
 #include "global/core/node/rows.h"
 #include "global/core/sites/request_codec.h"
 #include "global/core/sites/sites.h"
+#include "global/core/sites/sites_internal.h"
 #include "global/core/sites/stream_eviction.h"
-#include "global/core/standby/handback.h"
 
 #include <assert.h>
 
-void streams_init(struct streams *t)
+struct streams *streams_new(void)
 {
-    *t = (struct streams){0};
+    struct streams *t = xcalloc(1, sizeof(*t));
+
     heap_init(&t->silence);
     heap_init(&t->duty);
     heap_init(&t->poll);
     TAILQ_INIT(&t->dirty);
+    return t;
 }
 
-void streams_clear(struct global *g)
+void streams_free(struct global *g)
 {
-    struct streams *t = &g->streams;
+    struct streams *t = node_streams(g);
     struct stream *s, *s_next;
     struct site *site, *site_next_one;
 
@@ -34,16 +38,16 @@ void streams_clear(struct global *g)
     }
     HASH_ITER (hh, t->sites, site, site_next_one) {
         HASH_DEL(t->sites, site);
-        standby_forget(site);
         free(site);
     }
+    free(node_streams(g));
 }
 
 struct site *site_find(const struct global *g, struct str name)
 {
     struct site *site = NULL;
 
-    HASH_FIND(hh, g->streams.sites, name.p, name.n, site);
+    HASH_FIND(hh, node_streams(g)->sites, name.p, name.n, site);
     return site;
 }
 
@@ -51,18 +55,43 @@ struct stream *stream_find(const struct global *g, struct str uuid)
 {
     struct stream *s = NULL;
 
-    HASH_FIND(hh, g->streams.by_uuid, uuid.p, uuid.n, s);
+    HASH_FIND(hh, node_streams(g)->by_uuid, uuid.p, uuid.n, s);
     return s;
 }
 
 struct site *site_first(const struct global *g)
 {
-    return g->streams.sites;
+    return node_streams(g)->sites;
 }
 
 struct site *site_next(const struct site *s)
 {
     return s->hh.next;
+}
+
+size_t site_count(const struct global *g)
+{
+    return HASH_COUNT(node_streams(g)->sites);
+}
+
+size_t site_silent_count(const struct global *g)
+{
+    return node_streams(g)->silent_sites;
+}
+
+size_t stream_count(const struct global *g)
+{
+    return HASH_COUNT(node_streams(g)->by_uuid);
+}
+
+uint64_t stream_evicted_count(const struct global *g)
+{
+    return node_streams(g)->forgotten;
+}
+
+struct stream *stream_first(const struct global *g)
+{
+    return node_streams(g)->by_uuid;
 }
 
 static void copy_name(char *to, size_t size, struct str s)
@@ -84,8 +113,8 @@ static struct site *site_make(struct global *g, struct str name)
     TAILQ_INIT(&site->streams);
     TAILQ_INIT(&site->mirrors);
     site->last_heard_mono_ms = -1;
-    site->since_wall_ms = g->now.wall_ms;
-    HASH_ADD_KEYPTR(hh, g->streams.sites, site->name, name.n, site);
+    site->since_wall_ms = node_now(g).wall_ms;
+    HASH_ADD_KEYPTR(hh, node_streams(g)->sites, site->name, name.n, site);
     return site;
 }
 
@@ -100,7 +129,7 @@ static struct stream *stream_make(struct global *g, struct str uuid, struct site
     copy_name(s->node, sizeof(s->node), node);
     s->last_heard_mono_ms = -1;
     TAILQ_INIT(&s->members);
-    HASH_ADD_KEYPTR(hh, g->streams.by_uuid, s->uuid, uuid.n, s);
+    HASH_ADD_KEYPTR(hh, node_streams(g)->by_uuid, s->uuid, uuid.n, s);
     s->number = s->hh.prev != NULL ? ((const struct stream *)s->hh.prev)->number + 1 : 1;
     TAILQ_FOREACH (it, &site->streams, site_link) {
         int order = strcmp(s->node, it->node);
@@ -118,7 +147,7 @@ static struct stream *stream_make(struct global *g, struct str uuid, struct site
 
 void stream_forget(struct global *g, struct stream *s, struct out *out)
 {
-    struct streams *t = &g->streams;
+    struct streams *t = node_streams(g);
 
     assert(TAILQ_EMPTY(&s->members));
     out_delete(out, GLOBAL_ROW_STREAM, str_from(s->uuid));
@@ -131,6 +160,13 @@ void stream_forget(struct global *g, struct stream *s, struct out *out)
     heap_remove(&t->poll, &s->poll);
     HASH_DEL(t->by_uuid, s);
     free(s);
+}
+
+void site_forget(struct global *g, struct site *site, struct out *out)
+{
+    out_delete(out, GLOBAL_ROW_SITE, str_from(site->name));
+    HASH_DEL(node_streams(g)->sites, site);
+    free(site);
 }
 
 static bool uuid_valid(struct str uuid)
@@ -207,7 +243,7 @@ void stream_changed(struct global *g, struct stream *s, struct out *out)
 
     stream_put(s, out);
     if (last == 0)
-        TAILQ_INSERT_TAIL(&g->streams.dirty, s, dirty_link);
+        TAILQ_INSERT_TAIL(&node_streams(g)->dirty, s, dirty_link);
     if (last > 0 && s->under_way[last - 1].txn == out_txn(out)) {
         s->under_way[last - 1].at = s->at;
         return;
@@ -222,8 +258,8 @@ void stream_changed(struct global *g, struct stream *s, struct out *out)
 
 void streams_on_stored(struct global *g)
 {
-    struct streams *t = &g->streams;
-    uint64_t stored = deferred_stored_txn(g->deferred);
+    struct streams *t = node_streams(g);
+    uint64_t stored = deferred_stored_txn(node_context(g)->deferred);
     struct stream *s, *next;
 
     TAILQ_FOREACH_SAFE (s, &t->dirty, dirty_link, next) {
@@ -275,8 +311,8 @@ static bool restore_stream(struct global *g, struct str uuid, struct json_object
     s->at = s->stored = at;
     s->silent = silent;
     s->silence_order = silence_order;
-    if (silence_order > g->streams.silences)
-        g->streams.silences = silence_order;
+    if (silence_order > node_streams(g)->silences)
+        node_streams(g)->silences = silence_order;
     return true;
 }
 
@@ -309,8 +345,37 @@ bool site_restore(struct global *g, const struct row_op *row)
 
 void streams_start(struct global *g)
 {
-    for (struct stream *s = g->streams.by_uuid; s != NULL; s = s->hh.next)
+    for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s))
         sites_watch(g, s);
-    for (struct site *site = g->streams.sites; site != NULL; site = site_next(site))
+    for (struct site *site = node_streams(g)->sites; site != NULL; site = site_next(site))
         site_start(g, site);
+}
+
+/* ---- deadlines ---- */
+
+void stream_poll_set_due(struct global *g, struct stream *s, int64_t at_mono_ms)
+{
+    heap_set(&node_streams(g)->poll, &s->poll, at_mono_ms);
+}
+
+void stream_poll_end(struct global *g, struct stream *s)
+{
+    s->poll_request = 0;
+    heap_remove(&node_streams(g)->poll, &s->poll);
+}
+
+struct stream *stream_poll_first_due(const struct global *g)
+{
+    struct heap_node *n = heap_first(&node_streams(g)->poll);
+
+    return n != NULL && n->at_ms <= node_now(g).mono_ms ? CONTAINER_OF(n, struct stream, poll)
+                                                        : NULL;
+}
+
+int64_t streams_next_ms(const struct global *g)
+{
+    const struct streams *t = node_streams(g);
+
+    return min_i64(min_i64(heap_next_ms(&t->silence), heap_next_ms(&t->duty)),
+                   heap_next_ms(&t->poll));
 }

@@ -13,8 +13,11 @@
 #include "common/core/engine/engine.h"
 
 struct global;
-struct member;
-struct mirror_link;
+struct standby_done;
+struct streams;
+
+struct streams *streams_new(void);
+void streams_free(struct global *g);
 
 TAILQ_HEAD(mirror_links, mirror_link);
 
@@ -121,24 +124,21 @@ struct stream {
     uint64_t number; /* rises in the order of first use */
 };
 
-struct streams {
-    struct stream *by_uuid; /* uthash */
-    struct site *sites;     /* uthash, in order of first use */
-    struct heap silence, duty, poll;
-    TAILQ_HEAD(, stream) dirty;
-    size_t silent_sites, unreachable_sites;
-    int64_t unreachable_mono_ms; /* when unreachable_run has to check the sites again */
-    int64_t tell_mono_ms;        /* no site's is earlier */
-    uint64_t silences;           /* of streams, so far: an order without a clock */
-};
-
-void streams_init(struct streams *t);
-void streams_clear(struct global *g);
-
 struct site *site_find(const struct global *g, struct str name);     /* NULL when unknown */
 struct stream *stream_find(const struct global *g, struct str uuid); /* NULL when unknown */
 struct site *site_first(const struct global *g);                     /* in order of first use */
 struct site *site_next(const struct site *s);
+size_t site_count(const struct global *g);
+size_t site_silent_count(const struct global *g);
+size_t stream_count(const struct global *g);
+uint64_t stream_evicted_count(const struct global *g);
+/* Iterates over all streams in order of first use. */
+struct stream *stream_first(const struct global *g);
+
+static inline struct stream *stream_next(const struct stream *s)
+{
+    return s->hh.next;
+}
 
 /* The stream that a request of `who` names, bound to it at the first use. On a refusal it answers
  * the request (400, 403 foreign_stream or identity, 503 too_many_streams), counts it and returns
@@ -150,8 +150,19 @@ void stream_changed(struct global *g, struct stream *s,
                     struct out *out); /* `at` did: put the row */
 void stream_put(struct stream *s, struct out *out);
 void stream_forget(struct global *g, struct stream *s, struct out *out); /* it has no members */
+/* Deletes a site that has no streams, and its row. No other module may still refer to it. */
+void site_forget(struct global *g, struct site *site, struct out *out);
 bool stream_restore(struct global *g, const struct row_op *row);
 bool site_restore(struct global *g, const struct row_op *row);
 
 void streams_start(struct global *g);     /* counts silence from now */
 void streams_on_stored(struct global *g); /* everything up to deferred_stored_txn is durable */
+
+/* Sets the time by which the stream's long poll must be answered. */
+void stream_poll_set_due(struct global *g, struct stream *s, int64_t at_mono_ms);
+/* Forgets the long poll, because it was answered or its client has disconnected. */
+void stream_poll_end(struct global *g, struct stream *s);
+/* Returns a stream whose long poll must be answered now, or NULL. */
+struct stream *stream_poll_first_due(const struct global *g);
+/* Returns the earliest deadline (mono) of any stream: its silence, its duty or its long poll. */
+int64_t streams_next_ms(const struct global *g);

@@ -3,12 +3,21 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/model/standby_id.h"
+#include "global/core/config/config.h"
 #include "global/core/incident/ack_coverage.h"
+#include "global/core/incident/acks.h"
+#include "global/core/incident/actions.h"
 #include "global/core/incident/firing_index.h"
 #include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/timeline.h"
+#include "global/core/node/node.h"
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/pages.h"
-#include "global/core/sites/sites.h"
+#include "global/core/sites/members.h"
+#include "global/core/sites/stream_cursors.h"
+#include "global/core/standby/journal.h"
+#include "global/core/standby/journal_timeline.h"
 
 #define CLOCKS_MS MS_PER_MIN       /* an edge's may be so far off before clocks.c translates */
 #define TOGETHER_MS (5 * MS_PER_S) /* what an edge brings after a cut */
@@ -72,7 +81,7 @@ static void write_fields(const struct global *g, const struct incident *i, const
     json_put_i64(w, "next_ms", next.exists ? next.delay_ms : -1);
     json_put_i64(w, "ack_timeout_ms", escalate_policy(g, i, i->at.phase)->ack_timeout_ms);
     if (i->at.step >= 0 && i->claim >= CLAIM_TAKEN_OVER) /* we took it, and need no wall clock */
-        json_put_i64(w, "step_ago_ms", g->now.mono_ms - i->step_mono_ms);
+        json_put_i64(w, "step_ago_ms", node_now(g).mono_ms - i->step_mono_ms);
     json_key_array(w, "standby");
     for (const struct member *m = holding_at(i, site); m != NULL; m = holding_next(m)) {
         struct names x = names_of(m);
@@ -188,7 +197,7 @@ static struct ack *take_ack(struct global *g, struct incident *i, const struct s
                                          .target = by,
                                          .cause = STR("edge")});
     standby_tell_ack(g, i, d, out);
-    if (d->ack.timeout_ms > 0 && g->now.mono_ms - d->ack.mono_ms >= d->ack.timeout_ms) {
+    if (d->ack.timeout_ms > 0 && node_now(g).mono_ms - d->ack.mono_ms >= d->ack.timeout_ms) {
         a->revoked = true;
         incident_add_entry_once(g, i, out, "unacknowledged", STR("ack_timeout"),
                                 STR("it timed out while the site was on standby"), id);
@@ -221,8 +230,8 @@ static bool cover(struct global *g, struct incident *i, const struct member *m,
  * heard of by then we know it whatever has been done to our clock since. */
 static bool fired_at(const struct global *g, const struct member *m, int64_t wall_ms)
 {
-    int64_t ago_ms = g->now.wall_ms - wall_ms;
-    bool heard = m->opened_mono_ms > 0 && m->opened_mono_ms <= g->now.mono_ms - ago_ms;
+    int64_t ago_ms = node_now(g).wall_ms - wall_ms;
+    bool heard = m->opened_mono_ms > 0 && m->opened_mono_ms <= node_now(g).mono_ms - ago_ms;
 
     return member_holds_open(g, m) && (heard || m->s.first_seen_wall_ms <= wall_ms + CLOCKS_MS);
 }
@@ -336,11 +345,9 @@ static bool acknowledge(struct global *g, struct incident *i, struct out *out)
 
 void standby_acknowledge(struct global *g, const struct site *site, struct out *out)
 {
-    struct incident *i;
-
     if (site->standby == NULL)
         return;
-    TAILQ_FOREACH (i, &g->incidents->list, list_link) {
+    for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         if (!i->resolved && i->system == NULL)
             (void)acknowledge(g, i, out);
     }
@@ -353,7 +360,7 @@ bool standby_holds(struct global *g, struct incident *i, struct out *out)
     if (acknowledge(g, i, out)) /* the alerts came after the journal */
         return true;
     until = standby_until_mono(g, i);
-    if (until <= g->now.mono_ms)
+    if (until <= node_now(g).mono_ms)
         return false;
     incident_due(g, i, until);
     return true;
@@ -373,7 +380,7 @@ bool standby_may_have_paged(const struct global *g, const struct incident *i)
         last = x;
         if (d != NULL && d->steps > 0 && !d->paged && member_holds_open(g, m) &&
             (i->at.step < 0 || d->step_mono_ms > i->step_mono_ms) &&
-            g->now.mono_ms < d->step_mono_ms + d->next_ms)
+            node_now(g).mono_ms < d->step_mono_ms + d->next_ms)
             return true;
     }
     return false;
@@ -386,10 +393,9 @@ bool standby_may_have_paged(const struct global *g, const struct incident *i)
 struct str standby_open_at(const struct global *g, const struct site *site, struct arena *a)
 {
     struct str text = STR_EMPTY;
-    const struct incident *i;
     size_t n = 0;
 
-    TAILQ_FOREACH (i, &g->incidents->list, list_link) {
+    for (const struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         bool of_site = false;
 
         VEC_EACH (&i->sites, char *const, name)

@@ -1,12 +1,17 @@
 /* What a site's edges did while they reached no global node, as they bring it. */
+#include "global/core/standby/journal.h"
+
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
+#include "global/core/config/config.h"
 #include "global/core/node/node.h"
 #include "global/core/replication/mirror_codec.h"
+#include "global/core/replication/mirrors.h"
 #include "global/core/sites/members.h"
-#include "global/core/standby/handback.h"
+#include "global/core/standby/journal_pages.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #define DONE_MAX 20000          /* records of a site */
@@ -158,11 +163,11 @@ int standby_take_journal(struct global *g, const struct stream *s, struct json_o
     struct standby_done done;
 
     JSON_EACH (list, it) {
-        if (read_done(it.o, g->now, &done, err) < 0)
+        if (read_done(it.o, node_now(g), &done, err) < 0)
             return -EINVAL;
     }
     JSON_EACH (list, it) {
-        if (read_done(it.o, g->now, &done, NULL) < 0)
+        if (read_done(it.o, node_now(g), &done, NULL) < 0)
             continue;
         take(s->site, &done, it.o);
         standby_keep_pages(g, s, it.o);
@@ -195,8 +200,8 @@ void standby_write_key(const struct global *g, const struct site *site, struct j
 {
     char text[sizeof("site key ") + IDENTITY_NAME_MAX], key[MIRROR_MAC_HEX + 1];
 
-    json_put_i64(w, "reopen_window_ms", g->config->reopen_window_ms);
-    if (g->config->secret.n == 0)
+    json_put_i64(w, "reopen_window_ms", node_config(g)->reopen_window_ms);
+    if (node_config(g)->secret.n == 0)
         return;
     (void)snprintf(text, sizeof(text), "site key %s", site->name);
     global_seal(g, str_from(text), key);

@@ -1,9 +1,15 @@
 /* The pages of a site's edges, as their journals bring them (standby_told.c tells them to people).
  */
+#include "global/core/standby/journal_pages.h"
+
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "global/core/node/node.h"
-#include "global/core/standby/handback.h"
+#include "global/core/sites/streams.h"
+#include "global/core/standby/journal.h"
+#include "global/core/standby/journal_timeline.h"
+
+#include <stdio.h>
 
 #define PAGES_MAX 200 /* of a record: all edges of the site together */
 #define ID_N 16
@@ -47,7 +53,6 @@ void standby_keep_pages(struct global *g, const struct stream *s, struct json_ob
         p.at_wall_ms = standby_time(p.at_wall_ms);
         (void)snprintf(p.edge, sizeof(p.edge), "%s", s->node);
         *VEC_PUSH(&d->pages) = p;
-        s->site->tell_mono_ms = g->now.mono_ms + SETTLE_MS;
-        g->streams.tell_mono_ms = 0;
+        standby_tell_at(g, s->site, node_now(g).mono_ms + SETTLE_MS);
     }
 }

@@ -3,11 +3,32 @@
  * before the site came back has no incident here: then one is made, and resolved.
  *
  * The rows of what happened come with the journal, in any order: a moment later all are there. */
-#include "global/core/api/api.h"
-#include "global/core/incident/incident.h"
-#include "global/core/standby/handback.h"
+#include "global/core/standby/journal_timeline.h"
 
 #include "common/base/vec.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/timeline.h"
+#include "global/core/lifecycle/lifecycle.h"
+#include "global/core/node/node.h"
+#include "global/core/sites/members.h"
+#include "global/core/sites/streams.h"
+#include "global/core/standby/handback.h"
+#include "global/core/standby/journal.h"
+
+struct standby_timeline {
+    int64_t tell_mono_ms; /* no site has an earlier tell_mono_ms */
+};
+
+struct standby_timeline *standby_timeline_new(void)
+{
+    return xcalloc(1, sizeof(struct standby_timeline));
+}
+
+void standby_timeline_free(struct global *g)
+{
+    free(node_standby_timeline(g));
+}
 
 /* After a restart the edges bring once more what is there already, perhaps in the incident before.
  */
@@ -145,17 +166,23 @@ int64_t standby_tell(struct global *g, struct out *out)
 {
     int64_t wake = TIME_NEVER;
 
-    if (g->now.mono_ms < g->streams.tell_mono_ms)
-        return g->streams.tell_mono_ms;
+    if (node_now(g).mono_ms < node_standby_timeline(g)->tell_mono_ms)
+        return node_standby_timeline(g)->tell_mono_ms;
     for (struct site *site = site_first(g); site != NULL; site = site_next(site)) {
         if (site->tell_mono_ms == 0)
             continue;
-        if (site->tell_mono_ms > g->now.mono_ms) {
+        if (site->tell_mono_ms > node_now(g).mono_ms) {
             wake = min_i64(wake, site->tell_mono_ms);
             continue;
         }
         site->tell_mono_ms = 0;
         tell_site(g, site, out);
     }
-    return g->streams.tell_mono_ms = wake;
+    return node_standby_timeline(g)->tell_mono_ms = wake;
+}
+
+void standby_tell_at(struct global *g, struct site *site, int64_t at_mono_ms)
+{
+    site->tell_mono_ms = at_mono_ms;
+    node_standby_timeline(g)->tell_mono_ms = 0;
 }

@@ -4,13 +4,23 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/integrations/integration.h"
+#include "global/core/config/config.h"
+#include "global/core/incident/actions.h"
 #include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/timeline.h"
+#include "global/core/incident/timeline_mirror.h"
+#include "global/core/lifecycle/acknowledge.h"
 #include "global/core/node/node.h"
+#include "global/core/paging/ack_revoke.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/open_service_pages.h"
+#include "global/core/paging/pagerduty_ack_id.h"
 #include "global/core/paging/pages.h"
+#include "global/core/webhooks/pagerduty_event.h"
 #include "global/core/webhooks/pagerduty_lookups.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #define COMPONENT "pagerduty"
@@ -18,53 +28,35 @@
 #define LATE_MS (30 * MS_PER_S) /* from then on it covers only what people had been paged for … */
 #define OLD_MS (48 * MS_PER_H)  /* PagerDuty sends none again after that */
 #define HEX_N (2 * SHA256_BYTES)
-#define RESOLVED_THERE "resolved at PagerDuty"
 #define STANDBY_PAGE_ID_N 16
 #define DONE_THERE "at PagerDuty"
-#define ACK_PREFIX_N 11 /* pd-, and what stands for the page */
 
-#define KEYS_OF struct pagerduty_acks_config
-static const struct config_field fields[] = {
-    KEY_AT(webhook_secrets, secrets, SECRET_LIST,
-           "What PagerDuty shows once for each webhook subscription (version 3) to "
-           "`/api/v1/pagerduty`.",
-           .required = true),
-    KEY(api_key, SECRET,
-        "A read-only key of PagerDuty's REST API. Needed for services that make alerts as well as "
-        "incidents, as new ones do."),
-    KEY(api_url, URL, "`https://api.eu.pagerduty.com` for accounts in the EU.",
-        .fallback = "https://api.pagerduty.com"),
+struct pagerduty_acks {
+    uint64_t results[PAGERDUTY_RESULTS];
 };
-const struct config_section pagerduty_acks_section = {"pagerduty", KEYS(fields)};
+
+struct pagerduty_acks *pagerduty_acks_new(void)
+{
+    return xcalloc(1, sizeof(struct pagerduty_acks));
+}
+
+void pagerduty_acks_free(struct global *g)
+{
+    free(node_pagerduty_acks(g));
+}
+
+void pagerduty_count(struct global *g, enum pagerduty_result result)
+{
+    node_pagerduty_acks(g)->results[result]++;
+}
 
 /* ---- what it does ---- */
-
-/* Acks of one page begin alike, into whichever incident its alert is merged there; those of one
- * event end alike, at whichever node. */
-static void ack_id(struct str key, const struct pagerduty_said *said, char ret[ACK_PREFIX_N + 17])
-{
-    (void)snprintf(ret, ACK_PREFIX_N + 17, "pd-%08x%016llx", (unsigned)xxh64(key.p, key.n, 0),
-                   (unsigned long long)xxh64(said->event, strlen(said->event), 0));
-}
-
-bool pagerduty_was_resolved_there(const struct incident *i, struct str key)
-{
-    char id[ACK_PREFIX_N + 17];
-
-    ack_id(key, &(struct pagerduty_said){0}, id);
-    VEC_EACH (&i->acks, const struct ack, a) {
-        if (!a->revoked && strncmp(a->id, id, ACK_PREFIX_N) == 0 && a->comment != NULL &&
-            strcmp(a->comment, RESOLVED_THERE) == 0)
-            return true;
-    }
-    return false;
-}
 
 static bool has_ack_of(const struct incident *i, const char *id)
 {
     VEC_EACH (&i->acks, const struct ack, a) {
         if (str_starts(str_from(a->id), STR("pd-")) &&
-            str_ends(str_from(a->id), str_from(id + ACK_PREFIX_N)))
+            str_ends(str_from(a->id), str_from(id + PAGERDUTY_ACK_PREFIX_N)))
             return true;
     }
     return false;
@@ -114,7 +106,7 @@ static bool has_ended_there(const struct incident *i, struct str key, int64_t ac
 /* Webhooks arrive in any order, so the acknowledgement that this event ended may still arrive. */
 static void note_ack_end(struct global *g, struct incident *i, struct str key, int64_t at_wall_ms)
 {
-    at_wall_ms = min_i64(at_wall_ms, g->now.wall_ms);
+    at_wall_ms = min_i64(at_wall_ms, node_now(g).wall_ms);
     VEC_EACH (&i->paged, struct paged *, p) {
         if (!str_eq_c(key, (*p)->key) || at_wall_ms <= (*p)->triggered_wall_ms)
             continue;
@@ -140,14 +132,14 @@ static void stop_reusing(struct global *g, struct incident *i, struct str key)
 static enum pagerduty_result take_ack(struct global *g, struct incident *i, struct str key,
                                       const struct pagerduty_said *said, struct out *out)
 {
-    char id[ACK_PREFIX_N + 17];
+    char id[PAGERDUTY_ACK_PREFIX_N + 17];
 
-    ack_id(key, said, id);
+    pagerduty_ack_id(key, said->event, id);
     if (has_ack_of(i, id))
         return PAGERDUTY_REPEATED;
     if (has_ended_there(i, key, said->at_wall_ms))
         return PAGERDUTY_OLD;
-    if (said->at_wall_ms < min_i64(last_request_wall_ms(g, i), g->now.wall_ms)) {
+    if (said->at_wall_ms < min_i64(last_request_wall_ms(g, i), node_now(g).wall_ms)) {
         OUT_LOG(out, LOG_INFO, COMPONENT,
                 "ignoring an acknowledgement from before the incident was unacknowledged, "
                 "escalated or reassigned",
@@ -159,10 +151,11 @@ static enum pagerduty_result take_ack(struct global *g, struct incident *i, stru
         g, i,
         &(struct foreign_ack){.id = str_from(id),
                               .user = str_from(said->who),
-                              .comment = said->deed == PAGERDUTY_RESOLVE ? STR(RESOLVED_THERE)
-                                                                         : STR(DONE_THERE),
-                              .at_wall_ms = min_i64(said->at_wall_ms, g->now.wall_ms),
-                              .late = g->now.wall_ms - said->at_wall_ms > LATE_MS},
+                              .comment = said->deed == PAGERDUTY_RESOLVE
+                                             ? STR(PAGERDUTY_RESOLVED_THERE)
+                                             : STR(DONE_THERE),
+                              .at_wall_ms = min_i64(said->at_wall_ms, node_now(g).wall_ms),
+                              .late = node_now(g).wall_ms - said->at_wall_ms > LATE_MS},
         out);
     note_heard(i, key, said);
     return PAGERDUTY_TAKEN;
@@ -187,17 +180,17 @@ static void note_triggered(const struct global *g, struct incident *i, struct st
 static enum pagerduty_result act(struct global *g, struct incident *i, struct str key,
                                  const struct pagerduty_said *said, struct out *out)
 {
-    char id[ACK_PREFIX_N + 17];
+    char id[PAGERDUTY_ACK_PREFIX_N + 17];
 
     if (i->resolved)
         return PAGERDUTY_UNKNOWN;
     if (said->deed != PAGERDUTY_UNACK)
         return take_ack(g, i, key, said, out);
     note_ack_end(g, i, key, said->at_wall_ms);
-    ack_id(key, said, id);
-    if (!incident_revoke_foreign_acks(g, i, (struct str){id, ACK_PREFIX_N}, said->at_wall_ms,
-                                      said->person ? str_from(said->who) : STR("PagerDuty"),
-                                      DONE_THERE, out))
+    pagerduty_ack_id(key, said->event, id);
+    if (!incident_revoke_foreign_acks(
+            g, i, (struct str){id, PAGERDUTY_ACK_PREFIX_N}, said->at_wall_ms,
+            said->person ? str_from(said->who) : STR("PagerDuty"), DONE_THERE, out))
         return PAGERDUTY_REPEATED;
     if (!incident_has_ack(i))
         note_triggered(g, i, key);
@@ -228,12 +221,9 @@ static bool has_standby_page(const struct incident *i, struct str key)
 
 static struct incident *find_paged(const struct global *g, struct str key)
 {
-    struct incident *i;
-
     if (key.n != DEDUP_KEY_N)
         return NULL;
-    TAILQ_FOREACH_REVERSE(i, &g->incidents->list, incident_list, list_link)
-    {
+    for (struct incident *i = incident_last(g); i != NULL; i = incident_prev(i)) {
         if (has_page(i, key) || has_standby_page(i, key))
             return i;
     }
@@ -266,7 +256,7 @@ static void answer(struct global *g, uint64_t request_id, enum pagerduty_result 
                                                                         : 200,
                                  .content_type = "application/json"};
 
-    g->pagerduty.results[result]++;
+    pagerduty_count(g, result);
     reply.body = arena_fmt(out_arena(out), "{\"v\":1,\"result\":\"%s\"}", result_names[result]);
     if (result == PAGERDUTY_TAKEN || result == PAGERDUTY_REPEATED) /* that may not be stored yet */
         global_reply_stored(g, out, &reply);
@@ -323,13 +313,13 @@ static void on_said(struct global *g, const struct engine_request *r,
     if (said->deed == PAGERDUTY_NOTHING || (!said->person && said->deed != PAGERDUTY_UNACK))
         answer(g, r->id, PAGERDUTY_IGNORED, out);
     else if (said->deed != PAGERDUTY_UNACK && /* that ends but what is older still */
-             llabs(g->now.wall_ms - said->at_wall_ms) > OLD_MS)
+             llabs(node_now(g).wall_ms - said->at_wall_ms) > OLD_MS)
         answer(g, r->id, PAGERDUTY_OLD, out);
-    else if (g->failing || !g->started)
+    else if (node_context(g)->failing || !node_context(g)->started)
         answer(g, r->id, PAGERDUTY_FAILED, out);
     else if (i != NULL)
         answer(g, r->id, act(g, i, key, said, out), out);
-    else if (g->config->pagerduty.api_key.n > 0)
+    else if (node_config(g)->pagerduty.api_key.n > 0)
         queue_lookup(g, r->id, said, out);
     else
         answer(g, r->id, PAGERDUTY_UNKNOWN, out);
@@ -343,11 +333,11 @@ void pagerduty_hook(struct global *g, const struct engine_request *r, struct out
 
     if (!str_eq_c(r->method, "POST")) {
         out_reply_error(out, r->id, 405, "method not allowed");
-    } else if (g->config->pagerduty.secrets.n == 0) {
+    } else if (node_config(g)->pagerduty.secrets.n == 0) {
         out_reply_error(out, r->id, 404, "pagerduty.webhook_secrets is not set in global.yml");
     } else if (r->body.n > BODY_MAX) {
         out_reply_error(out, r->id, 413, "no webhook of PagerDuty is as long");
-    } else if (!is_signed(&g->config->pagerduty, r)) {
+    } else if (!is_signed(&node_config(g)->pagerduty, r)) {
         OUT_LOG(out, LOG_WARN, COMPONENT, "a webhook without a right signature",
                 KV("from", r->from));
         answer(g, r->id, PAGERDUTY_FORGED, out);
@@ -363,13 +353,13 @@ void pagerduty_metrics(const struct global *g, struct metrics *m)
 {
     const char *name = "tocsin_global_pagerduty_webhooks_total";
 
-    if (g->config->pagerduty.secrets.n == 0)
+    if (node_config(g)->pagerduty.secrets.n == 0)
         return;
     metrics_family(m, name, "counter", "Webhooks of PagerDuty, by what has come of them.");
     for (size_t i = 0; i < PAGERDUTY_RESULTS; i++)
         metrics_u64(m, name, &(struct metric_label){"result", str_from(result_names[i])}, 1,
-                    g->pagerduty.results[i]);
+                    node_pagerduty_acks(g)->results[i]);
     metrics_gauge(m, "tocsin_global_pagerduty_webhooks_pending",
                   "Stored PagerDuty webhooks that are waiting for a lookup in its REST API.",
-                  (int64_t)g->pagerduty.lookups.n);
+                  (int64_t)pagerduty_lookup_count(g));
 }

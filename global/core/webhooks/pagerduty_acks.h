@@ -15,13 +15,8 @@
 #include "common/core/schema/schema.h"
 
 struct global;
-struct incident;
-
-struct pagerduty_acks_config {
-    struct str_list secrets; /* none: there are no webhooks */
-    struct str api_key, api_url;
-};
-extern const struct config_section pagerduty_acks_section;
+struct pagerduty_acks;
+struct pagerduty_said;
 
 enum pagerduty_result { /* of a webhook */
                         PAGERDUTY_TAKEN,
@@ -34,25 +29,14 @@ enum pagerduty_result { /* of a webhook */
                         PAGERDUTY_RESULTS
 };
 
-struct pagerduty_lookup;
-
-struct pagerduty_acks {
-    struct {
-        struct pagerduty_lookup *v; /* in the order of arrival */
-        size_t n, cap;
-    } lookups;
-    size_t running; /* requests to the REST API */
-    uint64_t last_seq;
-    int64_t look_mono_ms;         /* no lookup can start before this */
-    int64_t paused_until_mono_ms; /* after a 429 */
-    uint64_t results[PAGERDUTY_RESULTS];
-};
+struct pagerduty_acks *pagerduty_acks_new(void);
+void pagerduty_acks_free(struct global *g);
+/* Counts the outcome of a webhook for the metrics. */
+void pagerduty_count(struct global *g, enum pagerduty_result result);
 
 void pagerduty_hook(struct global *g, const struct engine_request *r, struct out *out);
-/* False: it is no answer of the REST API. */
-bool pagerduty_delivered(struct global *g, const struct engine_delivery *d, struct out *out);
-/* Whether the incident is acknowledged because a person resolved this page in PagerDuty. Released
- * nodes record such a page as NOTICE_RESOLVED. */
-bool pagerduty_was_resolved_there(const struct incident *i, struct str key);
-void pagerduty_clear(struct global *g);
 void pagerduty_metrics(const struct global *g, struct metrics *m);
+
+/* Applies the webhook to the page with this key. */
+enum pagerduty_result pagerduty_apply(struct global *g, struct str key,
+                                      const struct pagerduty_said *said, struct out *out);

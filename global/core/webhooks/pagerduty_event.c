@@ -3,6 +3,9 @@
 #include "common/base/ascii.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
+#include "global/core/incident/incident.h"
+
+#include <stdio.h>
 
 static struct json_object *object_in(struct json_object *o, const char *name)
 {

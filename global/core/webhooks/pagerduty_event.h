@@ -6,6 +6,8 @@
 
 #define PAGERDUTY_ID_MAX 64
 
+struct json_object;
+
 enum pagerduty_deed { PAGERDUTY_NOTHING, PAGERDUTY_ACK, PAGERDUTY_RESOLVE, PAGERDUTY_UNACK };
 
 struct pagerduty_said {

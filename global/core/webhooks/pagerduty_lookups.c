@@ -2,7 +2,11 @@
 
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
+#include "global/core/config/config.h"
+#include "global/core/node/node.h"
 #include "global/core/node/rows.h"
+#include "global/core/webhooks/pagerduty_acks.h"
+#include "global/core/webhooks/pagerduty_event.h"
 
 #define COMPONENT "pagerduty"
 #define CONCURRENCY 8
@@ -27,6 +31,17 @@ struct pagerduty_lookup {
     enum pagerduty_result result; /* so far */
 };
 
+struct pagerduty_lookups {
+    struct {
+        struct pagerduty_lookup *v; /* in the order of arrival */
+        size_t n, cap;
+    } lookups;
+    size_t running; /* requests to the REST API */
+    uint64_t last_seq;
+    int64_t look_mono_ms;         /* no lookup can start before this */
+    int64_t paused_until_mono_ms; /* after a 429 */
+};
+
 /* ---- the queue ---- */
 
 static const struct json_field fields[] = {
@@ -42,7 +57,7 @@ static struct str row_key_of(const struct pagerduty_lookup *l, struct out *out)
     return arena_fmt(out_arena(out), PAGERDUTY_ROW_PREFIX "%016lx", l->seq);
 }
 
-static struct pagerduty_lookup *append(struct pagerduty_acks *t, uint64_t seq,
+static struct pagerduty_lookup *append(struct pagerduty_lookups *t, uint64_t seq,
                                        const struct pagerduty_said *said)
 {
     struct pagerduty_lookup l = {.seq = seq,
@@ -61,7 +76,7 @@ static struct pagerduty_lookup *append(struct pagerduty_acks *t, uint64_t seq,
 
 bool pagerduty_lookup_add(struct global *g, const struct pagerduty_said *said, struct out *out)
 {
-    struct pagerduty_acks *t = &g->pagerduty;
+    struct pagerduty_lookups *t = node_pagerduty_lookups(g);
     struct pagerduty_lookup *l = NULL;
     struct json_writer w;
     struct buf b;
@@ -98,13 +113,18 @@ bool pagerduty_lookup_restore(struct global *g, struct str row_key, struct json_
         action > PAGERDUTY_UNACK)
         return false;
     said.deed = action;
-    (void)append(&g->pagerduty, seq, &said); /* rows come in the order of their keys */
+    (void)append(node_pagerduty_lookups(g), seq, &said); /* rows come in the order of their keys */
     return true;
+}
+
+size_t pagerduty_lookup_count(const struct global *g)
+{
+    return node_pagerduty_lookups(g)->lookups.n;
 }
 
 static void finish(struct global *g, struct pagerduty_lookup *l, struct out *out)
 {
-    struct pagerduty_acks *t = &g->pagerduty;
+    struct pagerduty_lookups *t = node_pagerduty_lookups(g);
 
     for (struct pagerduty_lookup *next = l + 1; next < t->lookups.v + t->lookups.n; next++) {
         if (strcmp(next->said.incident, l->said.incident) == 0) {
@@ -112,7 +132,7 @@ static void finish(struct global *g, struct pagerduty_lookup *l, struct out *out
             break;
         }
     }
-    t->results[l->result]++;
+    pagerduty_count(g, l->result);
     out_delete(out, GLOBAL_ROW_META, row_key_of(l, out));
     VEC_REMOVE(&t->lookups, (size_t)(l - t->lookups.v));
 }
@@ -121,13 +141,13 @@ static void finish(struct global *g, struct pagerduty_lookup *l, struct out *out
 
 static void request_alerts(struct global *g, struct pagerduty_lookup *l, struct out *out)
 {
-    const struct pagerduty_acks_config *c = &g->config->pagerduty;
+    const struct pagerduty_acks_config *c = &node_config(g)->pagerduty;
     struct arena *a = out_arena(out);
     struct str base = c->api_url;
 
     while (base.n > 0 && base.p[base.n - 1] == '/')
         base.n--;
-    g->pagerduty.running++;
+    node_pagerduty_lookups(g)->running++;
     l->send_id =
         out_send(out, &(struct engine_send){
                           .way = SEND_RECEIVER,
@@ -138,19 +158,19 @@ static void request_alerts(struct global *g, struct pagerduty_lookup *l, struct 
                           .headers = {{"Authorization",
                                        arena_fmt(a, "Token token=" STR_FMT, STR_ARG(c->api_key))},
                                       {"Accept", STR("application/vnd.pagerduty+json;version=2")}},
-                          .http = g->config->global.http_config,
+                          .http = node_config(g)->global.http_config,
                           .timeout_ms = TIMEOUT_MS});
 }
 
 int64_t pagerduty_lookups_step(struct global *g, struct out *out)
 {
-    struct pagerduty_acks *t = &g->pagerduty;
+    struct pagerduty_lookups *t = node_pagerduty_lookups(g);
 
     /* If a reload has removed the key, the webhooks wait until it is back. */
-    if (t->lookups.n == 0 || g->stopping || g->config->pagerduty.api_key.n == 0)
+    if (t->lookups.n == 0 || node_context(g)->stopping || node_config(g)->pagerduty.api_key.n == 0)
         return TIME_NEVER;
     t->look_mono_ms = max_i64(t->look_mono_ms, t->paused_until_mono_ms);
-    if (g->now.mono_ms < t->look_mono_ms)
+    if (node_now(g).mono_ms < t->look_mono_ms)
         return t->look_mono_ms;
     t->look_mono_ms = TIME_NEVER; /* a response or a new webhook resets it */
     for (size_t n = 0; n < t->lookups.n && t->running < CONCURRENCY; n++) {
@@ -158,7 +178,7 @@ int64_t pagerduty_lookups_step(struct global *g, struct out *out)
 
         if (l->blocked || l->send_id != 0)
             continue;
-        if (l->due_mono_ms <= g->now.mono_ms)
+        if (l->due_mono_ms <= node_now(g).mono_ms)
             request_alerts(g, l, out);
         else
             t->look_mono_ms = min_i64(t->look_mono_ms, l->due_mono_ms);
@@ -204,7 +224,7 @@ static enum progress read_alerts(struct global *g, const struct engine_delivery 
 
     if (d->outcome == SEND_ANSWERED && d->status == 404)
         return LOOKUP_DONE;
-    if (d->outcome != SEND_ANSWERED || d->status != 200 || g->failing)
+    if (d->outcome != SEND_ANSWERED || d->status != 200 || node_context(g)->failing)
         return LOOKUP_FAILED;
     if (d->error.n > 0) {
         request_fewer(l);
@@ -227,8 +247,8 @@ static void retry_later(struct global *g, const struct engine_delivery *d,
     bool first = l->first_failure_mono_ms == TIME_NEVER;
 
     if (first)
-        l->first_failure_mono_ms = g->now.mono_ms;
-    if (g->now.mono_ms - l->first_failure_mono_ms > GIVE_UP_MS) {
+        l->first_failure_mono_ms = node_now(g).mono_ms;
+    if (node_now(g).mono_ms - l->first_failure_mono_ms > GIVE_UP_MS) {
         OUT_LOG(out, LOG_ERROR, COMPONENT,
                 "webhook dropped because PagerDuty's REST API has failed for an hour",
                 KV("incident", l->said.incident), KV("status", d->status), KV("err", d->error));
@@ -241,10 +261,10 @@ static void retry_later(struct global *g, const struct engine_delivery *d,
                 "cannot read an incident's alerts from PagerDuty; retrying",
                 KV("incident", l->said.incident), KV("status", d->status), KV("err", d->error));
     l->retry_ms = clamp_i64(max_i64(2 * l->retry_ms, d->retry_after_ms), MS_PER_S, RETRY_MAX_MS);
-    l->due_mono_ms = g->now.mono_ms + l->retry_ms;
+    l->due_mono_ms = node_now(g).mono_ms + l->retry_ms;
     if (d->status == 429) /* the limit applies to the API key */
-        g->pagerduty.paused_until_mono_ms =
-            max_i64(g->pagerduty.paused_until_mono_ms, l->due_mono_ms);
+        node_pagerduty_lookups(g)->paused_until_mono_ms =
+            max_i64(node_pagerduty_lookups(g)->paused_until_mono_ms, l->due_mono_ms);
 }
 
 static void on_response(struct global *g, const struct engine_delivery *d,
@@ -253,8 +273,8 @@ static void on_response(struct global *g, const struct engine_delivery *d,
     enum progress progress = read_alerts(g, d, l, out);
 
     l->send_id = 0;
-    g->pagerduty.running--;
-    g->pagerduty.look_mono_ms = 0;
+    node_pagerduty_lookups(g)->running--;
+    node_pagerduty_lookups(g)->look_mono_ms = 0;
     if (progress == LOOKUP_FAILED) {
         retry_later(g, d, l, out);
         return;
@@ -269,7 +289,7 @@ static void on_response(struct global *g, const struct engine_delivery *d,
 
 bool pagerduty_delivered(struct global *g, const struct engine_delivery *d, struct out *out)
 {
-    VEC_EACH (&g->pagerduty.lookups, struct pagerduty_lookup, l) {
+    VEC_EACH (&node_pagerduty_lookups(g)->lookups, struct pagerduty_lookup, l) {
         if (l->send_id != 0 && l->send_id == d->send_id) {
             on_response(g, d, l, out);
             return true;
@@ -278,7 +298,13 @@ bool pagerduty_delivered(struct global *g, const struct engine_delivery *d, stru
     return false;
 }
 
-void pagerduty_clear(struct global *g)
+struct pagerduty_lookups *pagerduty_lookups_new(void)
 {
-    VEC_CLEAR(&g->pagerduty.lookups);
+    return xcalloc(1, sizeof(struct pagerduty_lookups));
+}
+
+void pagerduty_lookups_free(struct global *g)
+{
+    VEC_CLEAR(&node_pagerduty_lookups(g)->lookups);
+    free(node_pagerduty_lookups(g));
 }

@@ -9,16 +9,25 @@
 #include "common/core/integrations/services/twilio.h"
 #include "common/core/integrations/services/twiml.h"
 #include "common/core/receivers/receivers.h"
+#include "global/core/config/config.h"
+#include "global/core/config/people.h"
 #include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/timeline_mirror.h"
+#include "global/core/lifecycle/ack_propagation.h"
+#include "global/core/lifecycle/acknowledge.h"
 #include "global/core/lifecycle/pending_writes.h"
+#include "global/core/node/node.h"
 #include "global/core/paging/contact_status.h"
+#include "global/core/paging/deliveries.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/pages.h"
 #include "global/core/paging/phone_mirror.h"
+#include "global/core/paging/phone_opt_outs.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
-#include "global/core/standby/ack_propagation.h"
 #include "global/core/webhooks/sms_reply.h"
+#include "global/core/webhooks/twilio_status.h"
 
 #define COMPONENT "phone"
 #define ACCOUNTS_MAX 64 /* whose signatures are tried */
@@ -26,6 +35,31 @@
 #define SID_N 34
 #define ID_DIGITS_SHOWN 8
 #define RECENT_TEXT_MS (15 * MS_PER_MIN) /* how long a reply to a text message is expected */
+
+struct phone_answers { /* of this process */
+    uint64_t counts[PHONE_RESULTS];
+    uint64_t undelivered; /* pages */
+    struct {
+        uint64_t number; /* its hash */
+        int64_t mono_ms;
+    } hints[PHONE_HINTS_MAX]; /* a ring */
+    size_t hints_n;           /* ever given */
+};
+
+struct phone_answers *phone_answers_new(void)
+{
+    return xcalloc(1, sizeof(struct phone_answers));
+}
+
+void phone_answers_free(struct global *g)
+{
+    free(node_phone_answers(g));
+}
+
+void phone_count_undelivered(struct global *g)
+{
+    node_phone_answers(g)->undelivered++;
+}
 
 /* Who is paged at a number. */
 struct called {
@@ -54,8 +88,8 @@ static const struct twilio_config *entry_at(const struct receiver *r, size_t i)
 /* Of the first entry that calls and takes answers. */
 static struct twiml_voice voice_of(const struct global *g)
 {
-    for (size_t i = 0; i < g->config->receivers.n; i++) {
-        const struct receiver *r = &g->config->receivers.v[i];
+    for (size_t i = 0; i < node_config(g)->receivers.n; i++) {
+        const struct receiver *r = &node_config(g)->receivers.v[i];
 
         for (size_t k = 0; k < r->n; k++) {
             const struct twilio_config *c = entry_at(r, k);
@@ -97,7 +131,7 @@ static void say(struct global *g, uint64_t request_id, bool call, struct str tex
 static void end(struct global *g, const struct answer *a, enum phone_result result, struct str text,
                 struct out *out)
 {
-    g->phone_answers.counts[result]++;
+    node_phone_answers(g)->counts[result]++;
     say(g, a->request_id, a->call, text, out);
 }
 
@@ -147,9 +181,7 @@ static bool is_sid(struct str sid)
 /* Twilio posts again when it got no answer; and whoever copied a request can. */
 static struct incident *find_repeated(const struct global *g, struct str sid, struct ack **ret)
 {
-    struct incident *i;
-
-    TAILQ_FOREACH (i, &g->incidents->list, list_link) {
+    for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         VEC_EACH (&i->acks, struct ack, a) {
             if (a->comment != NULL && str_contains(str_from(a->comment), sid)) {
                 *ret = a;
@@ -177,7 +209,7 @@ static void repeat(struct global *g, const struct answer *a, const struct incide
             arena_fmt(out_arena(out), "%s: this answer has been counted before.", i->title), out);
         return;
     }
-    g->phone_answers.counts[PHONE_REPEATED]++;
+    node_phone_answers(g)->counts[PHONE_REPEATED]++;
     ack_answer_later(g, a->request_id, i, str_from(ack->user),
                      a->call ? answer_call : answer_message);
 }
@@ -195,11 +227,11 @@ static void acknowledge(struct global *g, const struct answer *a, struct inciden
     } else if (incident_acked(i) && !responders_await(i, user)) {
         end(g, a, PHONE_NOTHING,
             arena_fmt(out_arena(out), "%s: %s has acknowledged it already.", i->title, who), out);
-    } else if (g->failing) {
+    } else if (node_context(g)->failing) {
         (void)global_txn(g, out); /* whoever asks again may find that the store works */
         say_outcome(g, a->request_id, a->call, i, ACK_REFUSED, out);
     } else {
-        g->phone_answers.counts[PHONE_ACKED]++;
+        node_phone_answers(g)->counts[PHONE_ACKED]++;
         incident_take_ack(g, i, user,
                           arena_fmt(out_arena(out), "by %s " STR_FMT,
                                     a->call ? "phone call" : "text message", STR_ARG(a->sid)),
@@ -216,7 +248,7 @@ static void ask_again(struct global *g, const struct answer *a, struct out *out)
     struct twiml_voice voice = voice_of(g);
     struct buf b = BUF_EMPTY;
 
-    g->phone_answers.counts[PHONE_UNCLEAR]++;
+    node_phone_answers(g)->counts[PHONE_UNCLEAR]++;
     if (http_param_get(&a->form, "Digits").n == 1)
         phone_note_other_key(g, a->sid, out);
     buf_add_str(&b, STR("<Gather numDigits=\"1\" timeout=\"10\">"));
@@ -250,7 +282,7 @@ static void add_called(struct called *c, struct str name, bool person)
 
 static struct called called_at(const struct global *g, struct str number, struct arena *a)
 {
-    const struct global_config *config = g->config;
+    const struct global_config *config = node_config(g);
     struct called ret = {.number = number};
 
     ret.v = arena_alloc(a, (config->users_n + config->receivers.n + 1) * sizeof(*ret.v));
@@ -315,7 +347,7 @@ static bool entry_texts(const struct global *g, const char *target, size_t entry
                         const struct called *c, struct arena *a)
 {
     const struct person *person;
-    const struct receiver *r = target_receiver(g->config, str_from(target), &person);
+    const struct receiver *r = target_receiver(node_config(g), str_from(target), &person);
     struct str to;
 
     if (r == NULL || entry >= r->n || !entry_sends_texts(&r->v[entry]) ||
@@ -350,7 +382,7 @@ static bool was_texted(const struct global *g, const struct incident *i, const s
     const struct page *page;
 
     VEC_EACH (&i->paged, struct paged *, p) {
-        const struct receiver *r = target_receiver(g->config, str_from((*p)->target), NULL);
+        const struct receiver *r = target_receiver(node_config(g), str_from((*p)->target), NULL);
 
         for (size_t n = 0; r != NULL && n < r->n; n++) {
             if (entry_reached(g, i, (*p)->target, n, c, a) &&
@@ -380,7 +412,7 @@ static struct last_texts last_texts_of(const struct global *g, const struct inci
 
     timeline_gather(g, i, a, &entries);
     VEC_EACH (&entries, const struct told_entry, e) {
-        const struct receiver *r = target_receiver(g->config, e->said.who, NULL);
+        const struct receiver *r = target_receiver(node_config(g), e->said.who, NULL);
         int64_t *last = str_eq_c(e->said.what, "paged") ? &ret.page_ms : &ret.notice_ms;
 
         if (r == NULL || (last == &ret.notice_ms && !str_eq_c(e->said.what, "told")))
@@ -420,13 +452,13 @@ static bool may_answer_another(const struct global *g, const struct incident *me
                                const struct called *c, struct arena *a)
 {
     struct last_texts own = last_texts_of(g, meant, c, a);
-    int64_t page_ms = own.page_ms != 0 ? own.page_ms : g->now.wall_ms;
-    int64_t recent_ms = is_confirmed(g, meant, c, a) ? TIME_NEVER : g->now.wall_ms - RECENT_TEXT_MS;
+    int64_t page_ms = own.page_ms != 0 ? own.page_ms : node_now(g).wall_ms;
+    int64_t recent_ms =
+        is_confirmed(g, meant, c, a) ? TIME_NEVER : node_now(g).wall_ms - RECENT_TEXT_MS;
     int64_t resolved_from_ms =
-        min_i64(page_ms, recent_ms) - g->config->reopen_window_ms - PAGED_LAST_MS;
-    const struct incident *i;
+        min_i64(page_ms, recent_ms) - node_config(g)->reopen_window_ms - PAGED_LAST_MS;
 
-    TAILQ_FOREACH (i, &g->incidents->list, list_link) {
+    for (const struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         struct str user = paged_as(i, c);
         struct last_texts other;
 
@@ -464,10 +496,7 @@ static void add_candidate(struct candidates *c, struct incident *i)
 static void look(struct global *g, const struct called *c, struct str id, struct choice *ret,
                  struct arena *a)
 {
-    struct incident *i;
-
-    TAILQ_FOREACH_REVERSE(i, &g->incidents->list, incident_list, list_link)
-    {
+    for (struct incident *i = incident_last(g); i != NULL; i = incident_prev(i)) {
         struct str user = paged_as(i, c);
         bool open = !i->resolved && (!incident_acked(i) || responders_await(i, user)), meant;
 
@@ -554,7 +583,7 @@ static bool is_keyword(const struct answer *a)
 static void note_stopped(struct global *g, const struct answer *a, const struct called *c,
                          struct out *out)
 {
-    g->phone_answers.counts[PHONE_STOPPED]++;
+    node_phone_answers(g)->counts[PHONE_STOPPED]++;
     OUT_LOG(out, LOG_ERROR, COMPONENT,
             "somebody has answered STOP: Twilio sends them no page until they answer START",
             KV("who", c->n > 0 ? c->v[0].name : STR("nobody who is paged")));
@@ -576,16 +605,16 @@ static bool was_told(const struct phone_answers *p, uint64_t number, int64_t mon
 static void hint(struct global *g, const struct answer *a, struct str number,
                  enum phone_result result, struct str text, struct out *out)
 {
-    struct phone_answers *p = &g->phone_answers;
+    struct phone_answers *p = node_phone_answers(g);
     uint64_t hash = xxh64(number.p, number.n, 0);
 
-    if (was_told(p, hash, g->now.mono_ms)) {
+    if (was_told(p, hash, node_now(g).mono_ms)) {
         p->counts[result]++;
         answer(a->request_id, STR_EMPTY, out);
         return;
     }
     p->hints[p->hints_n % PHONE_HINTS_MAX].number = hash;
-    p->hints[p->hints_n++ % PHONE_HINTS_MAX].mono_ms = g->now.mono_ms;
+    p->hints[p->hints_n++ % PHONE_HINTS_MAX].mono_ms = node_now(g).mono_ms;
     end(g, a, result, text, out);
 }
 
@@ -605,7 +634,7 @@ static void take_text(struct global *g, const struct answer *a, struct out *out)
     if (says_yes(a) ? has_opted_out(g, &c) : is_keyword(a)) {
         if (opts_in(a) && c.n > 0 && phone_use(g, a->sid, out))
             opt_outs_set(g, number, false, out);
-        g->phone_answers.counts[PHONE_KEYWORD]++;
+        node_phone_answers(g)->counts[PHONE_KEYWORD]++;
         answer(a->request_id, STR_EMPTY, out);
         return;
     }
@@ -665,8 +694,8 @@ static bool is_signed(const struct global *g, const struct engine_request *r, st
     const struct twilio_config *last = NULL;
     size_t tried = 0;
 
-    for (size_t i = 0; i < g->config->receivers.n && tried < ACCOUNTS_MAX; i++) {
-        const struct receiver *to = &g->config->receivers.v[i];
+    for (size_t i = 0; i < node_config(g)->receivers.n && tried < ACCOUNTS_MAX; i++) {
+        const struct receiver *to = &node_config(g)->receivers.v[i];
 
         for (size_t k = 0; k < to->n; k++) {
             const struct twilio_config *c = entry_at(to, k);
@@ -675,7 +704,7 @@ static bool is_signed(const struct global *g, const struct engine_request *r, st
                 continue;
             last = c;
             tried++;
-            if (r->signature.n > 0 && twilio_has_signed(c, g->files, &posted, a))
+            if (r->signature.n > 0 && twilio_has_signed(c, node_context(g)->files, &posted, a))
                 return true;
         }
     }
@@ -715,7 +744,7 @@ void phone_answer(struct global *g, const struct engine_request *r, struct out *
     } else if (r->body.n > TWILIO_ANSWER_BYTES_MAX) {
         out_reply_error(out, r->id, 413, "larger than what Twilio posts");
     } else if (!is_signed(g, r, out_arena(out), &any)) {
-        g->phone_answers.counts[PHONE_FORGED] += any;
+        node_phone_answers(g)->counts[PHONE_FORGED] += any;
         if (any)
             OUT_LOG(
                 out, LOG_WARN, COMPONENT,
@@ -744,9 +773,10 @@ void phone_metrics(const struct global *g, struct metrics *m)
     for (size_t i = 0; i < PHONE_RESULTS; i++) {
         struct metric_label label = {"result", str_from(names[i])};
 
-        metrics_u64(m, "tocsin_global_phone_answers_total", &label, 1, g->phone_answers.counts[i]);
+        metrics_u64(m, "tocsin_global_phone_answers_total", &label, 1,
+                    node_phone_answers(g)->counts[i]);
     }
     metrics_counter(m, "tocsin_global_pages_undelivered_total",
                     "Pages that Twilio took and could not deliver, and calls that nobody answered.",
-                    g->phone_answers.undelivered);
+                    node_phone_answers(g)->undelivered);
 }

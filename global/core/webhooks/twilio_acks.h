@@ -8,7 +8,7 @@
 #include "common/core/metrics/metrics.h"
 
 struct global;
-struct http_params;
+struct phone_answers;
 
 enum phone_result {
     PHONE_ACKED,    /* it was taken, wherever it holds by now */
@@ -28,19 +28,10 @@ enum phone_result {
 #define PHONE_HINT_EVERY_MS (10 * MS_PER_MIN)
 #define PHONE_HINTS_MAX 256
 
-struct phone_answers { /* of this process */
-    uint64_t counts[PHONE_RESULTS];
-    uint64_t undelivered; /* pages */
-    struct {
-        uint64_t number; /* its hash */
-        int64_t mono_ms;
-    } hints[PHONE_HINTS_MAX]; /* a ring */
-    size_t hints_n;           /* ever given */
-};
+struct phone_answers *phone_answers_new(void);
+void phone_answers_free(struct global *g);
 
 void phone_answer(struct global *g, const struct engine_request *r, struct out *out);
-/* The same request, with its query and its form, if it is about a page that was sent: false if it
- * is not. */
-bool phone_report(struct global *g, const struct engine_request *r, const struct http_params *query,
-                  const struct http_params *form, struct out *out);
+/* Counts a page that Twilio could not deliver. */
+void phone_count_undelivered(struct global *g);
 void phone_metrics(const struct global *g, struct metrics *m);

@@ -1,11 +1,18 @@
 /* What Twilio says of a page that it took, once it knows: https://www.twilio.com/docs/messaging/
  * guides/outbound-message-status-in-status-callbacks; of a call, when it is over. */
+#include "global/core/webhooks/twilio_status.h"
+
 #include "common/core/api/http.h"
 #include "common/core/integrations/phone_number.h"
 #include "common/core/integrations/services/twilio.h"
-#include "global/core/incident/incident.h"
-#include "global/core/node/node.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/paging/deliveries.h"
 #include "global/core/paging/phone_mirror.h"
+#include "global/core/paging/phone_opt_outs.h"
+#include "global/core/paging/undelivered.h"
+#include "global/core/webhooks/twilio_acks.h"
+
+#include <stdio.h>
 
 /* The statuses that mean that the page reached nobody. A call is also `completed` if voicemail
  * answers it (https://www.twilio.com/docs/voice/api/call-resource), so only a key press proves that
@@ -73,7 +80,7 @@ static void note_end(struct global *g, size_t end, const struct http_params *que
         return;
     if (str_eq_c(code, TWILIO_OPTED_OUT))
         opt_outs_set(g, recipient(form, out), true, out);
-    g->phone_answers.undelivered++;
+    phone_count_undelivered(g);
     OUT_LOG(out, LOG_WARN, "phone", "a page was not delivered", KV("incident", u.incident),
             KV("target", u.target), KV("why", u.why));
 }

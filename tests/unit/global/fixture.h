@@ -1,21 +1,20 @@
-/* A global engine with a store of its own in virtual time. The hooks of the incident side are weak
- * recorders, so that these tests see what ingest tells it and nothing else; with FIXTURE_INCIDENTS
- * they are the real ones, and world.config_text is the configuration. */
+/* A global engine with its own store, in virtual time. By default the events about members,
+ * sites, duty and mirrors (node/events.h) are only recorded, so a test sees exactly what sites/
+ * and replication/ report. With FIXTURE_INCIDENTS all events have their real handlers, and
+ * world.config_text is the configuration. */
 #pragma once
 
 #include "common/base/json/json.h"
 #include "common/base/vec.h"
-#include "global/core/api/alerts_view.h"
+#include "global/core/api/metrics.h"
 #include "global/core/config/config.h"
-#include "global/core/health/job_heartbeats.h"
+#include "global/core/global.h"
+#include "global/core/node/events.h"
 #include "global/core/node/node.h"
 #include "global/core/node/rows.h"
-#include "global/core/oncall/overrides.h"
-#include "global/core/oncall/reload_notices.h"
-#include "global/core/sites/paging_duty.h"
+#include "global/core/node/state.h"
+#include "global/core/sites/members.h"
 #include "global/core/sites/sites.h"
-#include "global/core/standby/handback.h"
-#include "global/core/webhooks/pagerduty_lookups.h"
 #include "tests/lib/test.h"
 
 #define UUID_A "11111111-1111-4111-8111-111111111111"
@@ -77,8 +76,6 @@ struct world {
                        const struct engine_cluster *cluster); /* NULL: nobody listens */
 };
 
-#ifdef FIXTURE_INCIDENTS
-
 static inline struct global_config *world_config(const struct world *w)
 {
     struct global_config *c = NULL;
@@ -93,236 +90,78 @@ static inline struct global_config *world_config(const struct world *w)
     return c;
 }
 
-#else
+#ifndef FIXTURE_INCIDENTS
 
-/* ---- what the hooks heard ---- */
+#define MINIMAL_CONFIG \
+    "receivers: [{name: r, webhook_configs: [{url: 'http://r/'}]}]\n" \
+    "escalation_policies: [{name: p, steps: [{notify: [{receiver: r}]}]}]\n" \
+    "teams: [{name: root, escalation_policy: p}]\n"
+
+/* ---- recorded events ---- */
 
 static struct {
     size_t changes[MEMBER_HELD + 1];
-    size_t site_silent, site_heard, duty, confirmed, mirrors;
+    size_t site_silent, site_heard, duty, mirrors;
     char last_mirror[64];
 } heard;
 
-#define WEAK __attribute__((weak))
-
-WEAK void incident_on_member(struct global *g, struct member *m, enum member_change change,
-                             struct out *out)
+static void record_member(struct global *g UNUSED, struct member *m UNUSED,
+                          enum member_change change, struct out *out UNUSED)
 {
-    (void)g, (void)m, (void)out;
     heard.changes[change]++;
 }
-WEAK bool incident_resolved_elsewhere(const struct global *g, const struct member *m,
-                                      struct arena *a)
+
+static void record_site(struct global *g UNUSED, struct site *site UNUSED, bool silent,
+                        struct out *out UNUSED)
 {
-    (void)g, (void)m, (void)a;
-    return false;
-}
-WEAK bool incident_ended_since(const struct global *g, const struct member *m, struct arena *a)
-{
-    (void)g, (void)m, (void)a;
-    return false;
-}
-WEAK void incident_on_past_end(struct global *g, struct member *m, int64_t ended_wall_ms,
-                               struct out *out)
-{
-    (void)g, (void)m, (void)ended_wall_ms, (void)out;
-}
-WEAK void standby_acknowledge(struct global *g, const struct site *site, struct out *out)
-{
-    (void)g, (void)site, (void)out;
-}
-WEAK void incident_on_heir(struct global *g, struct member *m, const struct stream *heir,
-                           uint64_t epoch, uint64_t episode)
-{
-    (void)g, (void)m, (void)heir, (void)epoch, (void)episode;
-}
-WEAK void incident_drop_member(struct global *g, struct member *m, struct out *out)
-{
-    member_forget(g, m, out);
-}
-WEAK void incident_on_heartbeat(struct global *g, const struct monitor *m, struct out *out)
-{
-    (void)g, (void)m, (void)out;
-}
-WEAK void incident_on_site(struct global *g, struct site *site, bool silent, struct out *out)
-{
-    (void)g, (void)site, (void)out;
     if (silent)
         heard.site_silent++;
     else
         heard.site_heard++;
 }
-WEAK void incident_on_silent_node(struct global *g, struct str node, bool silent, struct out *out)
-{
-    (void)g, (void)node, (void)silent, (void)out;
-}
-WEAK void incident_on_clock(struct global *g, struct str site, struct str node, bool wrong,
-                            int64_t ahead_ms, struct out *out)
-{
-    (void)g, (void)site, (void)node, (void)wrong, (void)ahead_ms, (void)out;
-}
-WEAK void incident_on_full(struct global *g, const char *what, bool full, struct out *out)
-{
-    (void)g, (void)what, (void)full, (void)out;
-}
 
-WEAK void incident_on_health(struct global *g, struct out *out)
+static void record_duty_change(struct global *g UNUSED, struct site *site UNUSED,
+                               struct out *out UNUSED)
 {
-    (void)g, (void)out;
-}
-WEAK void incident_on_mirror(struct global *g, struct str origin, struct str incident,
-                             struct str body, struct out *out)
-{
-    (void)g, (void)origin, (void)body, (void)out;
-    heard.mirrors++;
-    (void)snprintf(heard.last_mirror, sizeof(heard.last_mirror), STR_FMT, STR_ARG(incident));
-}
-WEAK void timeline_keep(struct global *g, const struct mirror *before, struct str now,
-                        struct out *out)
-{
-    (void)g, (void)before, (void)now, (void)out;
-}
-WEAK void incident_on_ack_asked(struct global *g, struct str node, struct str incident,
-                                struct str ack)
-{
-    (void)g, (void)node, (void)incident, (void)ack;
-}
-WEAK void incident_on_ack_holds(struct global *g, struct str incident, struct str ack)
-{
-    (void)g, (void)incident, (void)ack;
-}
-WEAK void incident_on_node_gone(struct global *g)
-{
-    (void)g;
-}
-WEAK void incident_write_hint(const struct global *g, const struct stream *s, struct str incident,
-                              struct json_writer *w)
-{
-    (void)g, (void)s, (void)incident, (void)w;
-}
-
-WEAK void incident_on_confirmed(struct global *g, struct out *out)
-{
-    (void)g, (void)out;
-    heard.confirmed++;
-}
-WEAK void incident_on_duty_change(struct global *g, struct site *site, struct out *out)
-{
-    (void)g, (void)site, (void)out;
     heard.duty++;
 }
-WEAK void incident_on_config(struct global *g, const struct global_config *old, struct out *out)
+
+static void record_mirror(struct global *g UNUSED, struct str origin UNUSED, struct str name,
+                          struct str body UNUSED, struct out *out UNUSED)
 {
-    (void)g, (void)old, (void)out;
+    heard.mirrors++;
+    (void)snprintf(heard.last_mirror, sizeof(heard.last_mirror), STR_FMT, STR_ARG(name));
 }
-/* A test may have something done inside the next step. */
+
+static struct global_events test_events; /* a test may replace further callbacks */
+
+/* If a test sets this, it is called once, at the start of the next step. */
 static void (*inside_step)(struct global *g, struct out *out);
-WEAK int64_t incident_step(struct global *g, struct out *out)
+static const struct engine_ops *real_ops;
+
+static int64_t step_with_hook(struct engine *e, const struct engine_input *in, struct out *out)
 {
     if (inside_step != NULL)
-        inside_step(g, out);
+        inside_step((struct global *)e, out);
     inside_step = NULL;
-    return TIME_NEVER;
-}
-WEAK bool incident_restore_row(struct global *g, const struct row_op *row, struct out *out)
-{
-    (void)g, (void)row, (void)out;
-    return false;
-}
-WEAK void incident_start(struct global *g, struct out *out)
-{
-    (void)g, (void)out;
-}
-WEAK void many_init(struct global *g)
-{
-    (void)g;
-}
-WEAK void many_collect(struct global *g, struct out *out)
-{
-    (void)g, (void)out;
-}
-WEAK void many_clear(struct global *g)
-{
-    (void)g;
-}
-WEAK struct str incident_id(const struct incident *i)
-{
-    (void)i;
-    return STR_EMPTY;
-}
-WEAK uint64_t incident_digest(const struct global *g)
-{
-    (void)g;
-    return 0;
-}
-WEAK void incident_free_all(struct global *g)
-{
-    (void)g;
-}
-WEAK void incident_metrics(const struct global *g, struct buf *b)
-{
-    (void)g, (void)b;
-}
-WEAK void global_api_request(struct global *g, const struct engine_request *r, struct out *out)
-{
-    (void)g;
-    out_reply_error(out, r->id, 404, "none");
-}
-WEAK void global_api_more(struct global *g, uint64_t request_id, struct out *out)
-{
-    (void)g, (void)request_id, (void)out;
-}
-WEAK void global_api_gone(struct global *g, uint64_t request_id)
-{
-    (void)g, (void)request_id;
-}
-WEAK void on_call_reloaded(struct global *g, struct global_config *old, struct out *out)
-{
-    (void)g, (void)old, (void)out;
-}
-WEAK bool pagerduty_lookup_restore(struct global *g, struct str key, struct json_object *o)
-{
-    (void)g, (void)key, (void)o;
-    return false;
-}
-WEAK void global_polled_request(struct global *g, const struct engine_request *r, struct out *out)
-{
-    global_api_request(g, r, out);
-}
-WEAK void overview_members_gone(struct global *g, uint64_t request_id)
-{
-    (void)g, (void)request_id;
-}
-WEAK void overview_members_stop(struct global *g, struct out *out)
-{
-    (void)g, (void)out;
-}
-WEAK void overview_members_free(struct global *g)
-{
-    (void)g;
-}
-WEAK int64_t overview_members_run(struct global *g, struct out *out)
-{
-    (void)g, (void)out;
-    return TIME_NEVER;
-}
-WEAK void pages_on_delivered(struct global *g, const struct engine_delivery *d, struct out *out)
-{
-    (void)g, (void)d, (void)out;
-}
-/* The configuration of these tests has nothing in it but what ingest reads. */
-WEAK void global_config_unref(struct global_config *c)
-{
-    free(c);
+    return real_ops->step(e, in, out);
 }
 
-static inline struct global_config *world_config(const struct world *w)
+static inline void record_events(struct global *g)
 {
-    struct global_config *c = xcalloc(1, sizeof(*c));
+    static struct engine_ops ops;
 
-    c->silent_after_ms = SILENT_AFTER_MS;
-    c->secret = str_from(w->secret);
-    return c;
+    test_events = *g->context.events;
+    test_events.on_member = record_member;
+    test_events.on_site = record_site;
+    test_events.on_duty_change = record_duty_change;
+    test_events.on_mirror = record_mirror;
+    g->context.events = &test_events;
+
+    real_ops = g->engine.ops;
+    ops = *real_ops;
+    ops.step = step_with_hook;
+    g->engine.ops = &ops;
 }
 
 #endif
@@ -332,6 +171,19 @@ static inline struct global_config *world_config(const struct world *w)
 static inline struct global *world_global(struct world *w)
 {
     return (struct global *)w->engine;
+}
+
+/* Returns the value of a series, given its name and labels as /metrics prints them. */
+static inline uint64_t world_metric(struct world *w, const char *series)
+{
+    struct buf all CLEARED = BUF_EMPTY, prefix CLEARED = BUF_EMPTY;
+    const char *line;
+
+    global_metrics(world_global(w), &all);
+    buf_add_fmt(&prefix, "\n%s ", series);
+    line = strstr(all.p, prefix.p);
+    assert_non_null(line);
+    return strtoull(line + prefix.n, NULL, 10);
 }
 
 static inline void world_step(struct world *w, struct engine_input *in);
@@ -500,6 +352,9 @@ static inline void world_start(struct world *w, const char *boot, bool regressed
     struct engine_input in = {.kind = ENGINE_CONFIG};
 
     w->engine = global_new(&w->options);
+#ifndef FIXTURE_INCIDENTS
+    record_events(world_global(w));
+#endif
     w->newest_txn = 0;
     in.global_config = world_config(w);
     world_step(w, &in);
@@ -536,7 +391,7 @@ static inline void world_init_config(struct world *w, const char *node, const ch
 static inline void world_init_as(struct world *w, const char *node)
 {
     memset(&heard, 0, sizeof(heard));
-    world_init_config(w, node, NULL);
+    world_init_config(w, node, MINIMAL_CONFIG);
 }
 
 static inline void world_init(struct world *w)

@@ -4,6 +4,7 @@
 
 #define FIXTURE_INCIDENTS
 #include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/pages.h"
 #include "global/core/replication/mirror_codec.h"
@@ -92,7 +93,7 @@ static inline void grant(struct world *w, struct peer peer, const char *uuid)
 
     (void)snprintf(more, sizeof(more),
                    ",\"echo\":{\"node\":\"%s\",\"boot\":\"%s\",\"mono_ms\":%ld}", w->options.node,
-                   real(w)->boot, w->now.mono_ms);
+                   node_context(real(w))->boot, w->now.mono_ms);
     (void)world_beat(w, peer, uuid, 0, more);
 }
 
@@ -137,12 +138,12 @@ static inline void edges_store(struct world *w)
     const struct global *g = real(w);
     char query[128];
 
-    for (const struct stream *s = g->streams.by_uuid; s != NULL && g->config->nodes_n <= 1;
-         s = s->hh.next) {
+    for (const struct stream *s = stream_first(g); s != NULL && node_config(g)->nodes_n <= 1;
+         s = stream_next(s)) {
         if (!stream_live(s))
             continue;
         (void)snprintf(query, sizeof(query), "stream=%s&epoch=%lu&since=%lu", s->uuid,
-                       g->mirrors.epoch, g->mirrors.sent_ver);
+                       mirrors_epoch(g), mirrors_sent_ver(g));
         (void)world_request(w, (struct peer){s->site->name, s->node}, "GET",
                             "/federation/v1/directives", query, "");
     }
@@ -168,12 +169,12 @@ static inline uint64_t web(struct world *w, const char *method, const char *path
 
 static inline struct incident *newest(struct world *w)
 {
-    return TAILQ_LAST(&real(w)->incidents->list, incident_list);
+    return incident_last(real(w));
 }
 
 static inline size_t count(struct world *w)
 {
-    return real(w)->incidents->n;
+    return incident_count(real(w));
 }
 
 static inline uint64_t act(struct world *w, const struct incident *i, const char *verb,
@@ -302,7 +303,7 @@ static inline void relay_poll(struct relay *r, struct world *from, struct peer p
     char query[128];
 
     (void)snprintf(query, sizeof(query), "stream=%s&epoch=%lu&since=%lu", uuid,
-                   real(from)->mirrors.epoch, r->since);
+                   mirrors_epoch(real(from)), r->since);
     r->request = world_request(from, peer, "GET", "/federation/v1/directives", query, "");
 }
 

@@ -1,9 +1,11 @@
 /* What the history says of a row is right, whatever people call their labels and alerts. */
 #include "common/core/model/labels_json.h"
 #include "common/io/sys/clock.h"
+#include "global/core/incident/incident.h"
 #include "global/core/lifecycle/incident_json.h"
 #include "global/core/node/rows.h"
 #include "global/core/sites/member_row.h"
+#include "global/core/sites/members.h"
 #include "global/history_facts.h"
 
 #include "tests/lib/folder.h"

@@ -1,4 +1,6 @@
 /* One request for all incidents that match. */
+#include "global/core/api/bulk_actions.h"
+#include "global/core/lifecycle/pending_writes.h"
 #include "tests/unit/global/cluster_pair.h"
 
 #define SOON_MS 20
@@ -24,7 +26,7 @@ static size_t acked(struct world *w)
     struct incident *i;
     size_t n = 0;
 
-    TAILQ_FOREACH (i, &real(w)->incidents->list, list_link)
+    for (i = incident_first(real(w)); i != NULL; i = incident_next(i))
         n += incident_acked(i);
     return n;
 }
@@ -63,7 +65,7 @@ static void all_that_match_are_acknowledged(void **state)
                       cases[k].n > 0 ? "\"status\":200,\"answer\":{\"v\":1,\"effective\":true}"
                                      : "\"incidents\":[]");
         assert_int_equal(acked(&w), cases[k].n);
-        assert_int_equal(real(&w)->manies.n, 0);
+        assert_int_equal(many_count(real(&w)), 0);
         world_clear(&w);
     }
 }
@@ -156,7 +158,7 @@ static void a_misnamed_restriction_is_rejected(void **state UNUSED)
                   web(&w, "POST", "/api/v1/incidents/acts", "dry_run=true",
                       RESOLVE "\"with\":{\"force\":true}}"),
                   400, "request body");
-    TAILQ_FOREACH (i, &real(&w)->incidents->list, list_link)
+    for (i = incident_first(real(&w)); i != NULL; i = incident_next(i))
         assert_string_equal(incident_state(i), "triggered");
     world_clear(&w);
 }

@@ -1,6 +1,7 @@
 /* Calendars of who is on call: who may read them, and what stands in them. */
 #include "common/base/json/json.h"
 #include "global/core/api/ics.h"
+#include "global/core/oncall/overrides.h"
 #include "tests/unit/global/incident_world.h"
 
 /* The worlds begin on Tuesday, 14 November 2023, at 22:13 UTC. */
@@ -156,7 +157,7 @@ static void an_override_is_known_while_its_time_is_shown(void **state)
         assert_contains(fetch(&w[i], address(&w[i], "/api/v1/schedules/always/calendar"))->body,
                         cut);
         pass(&w[i], 31 * MS_PER_DAY);
-        assert_int_equal(real(&w[i])->overrides.n, 0);
+        assert_int_equal(overrides_all(real(&w[i])).n, 0);
         world_clear(&w[i]);
     }
 }

@@ -1,3 +1,5 @@
+#include "global/core/lifecycle/pending_writes.h"
+#include "global/core/node/refusals.h"
 #include "tests/unit/global/incident_world.h"
 
 static void begin(struct world *w)
@@ -40,7 +42,7 @@ static void only_health_is_open(void **state)
         assert_answer(&w, web_as(&w, nobody, "GET", closed[n], ""), 401, "credentials");
         assert_answer(&w, web_as(&w, edge, "POST", closed[n], ""), 403, "no person's");
     }
-    assert_int_equal(real(&w)->counts.refused[REFUSED_IDENTITY], ARRAY_SIZE(closed));
+    assert_int_equal(refusal_count(real(&w), REFUSED_IDENTITY), ARRAY_SIZE(closed));
     assert_answer(&w, web_as(&w, nobody, "GET", "/-/healthy", ""), 200, "OK");
     assert_answer(&w, web_as(&w, nobody, "GET", "/-/ready", ""), 200, "OK");
     world_clear(&w);
@@ -317,11 +319,11 @@ static void a_stored_ack_holds_while_the_disk_fails(void **state)
     w.manual = true;
     SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
     world_fail(&w, STORE_FULL);
-    id = act(&w, TAILQ_FIRST(&real(&w)->incidents->list), "ack", "");
+    id = act(&w, incident_first(real(&w)), "ack", "");
     assert_answer(&w, id, 200, "true");
-    id = act(&w, TAILQ_FIRST(&real(&w)->incidents->list), "unack", "");
+    id = act(&w, incident_first(real(&w)), "unack", "");
     assert_answer(&w, id, 503, "not_stored");
-    assert_true(incident_acked(TAILQ_FIRST(&real(&w)->incidents->list)));
+    assert_true(incident_acked(incident_first(real(&w))));
     world_clear(&w);
 }
 

@@ -7,7 +7,7 @@ static const struct incident *titled(struct world *w, const char *title)
 {
     const struct incident *i;
 
-    TAILQ_FOREACH (i, &real(w)->incidents->list, list_link) {
+    for (i = incident_first(real(w)); i != NULL; i = incident_next(i)) {
         if (strcmp(i->title, title) == 0)
             return i;
     }
@@ -40,7 +40,7 @@ static void nobody_waits_for_it_any_more(void **state)
     assert_answer(&w, web(&w, "DELETE", FRA1, "", ""), 200, "\"site\":\"fra1\"");
     for (int n = 0; n < 2; n++) {
         assert_null(site_find(real(&w), STR("fra1")));
-        assert_int_equal(real(&w)->streams.silent_sites, 0);
+        assert_int_equal(site_silent_count(real(&w)), 0);
         assert_string_equal(incident_state(titled(&w, "TocsinSiteSilent fra1")), "resolved");
         assert_string_equal(incident_state(titled(&w, "Here")), "resolved");
         assert_string_equal(incident_state(titled(&w, "There")), "triggered");

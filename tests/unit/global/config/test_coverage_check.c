@@ -1,3 +1,5 @@
+#include "global/core/config/config.h"
+#include "global/core/config/people.h"
 #include "tests/lib/config_text.h"
 #include "tests/lib/test.h"
 

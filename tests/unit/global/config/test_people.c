@@ -1,4 +1,5 @@
 /* `users` and `schedules` of global.yml. */
+#include "global/core/config/people.h"
 #include "tests/lib/config_text.h"
 #include "tests/lib/test.h"
 

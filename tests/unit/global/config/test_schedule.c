@@ -1,4 +1,5 @@
 /* Who is on call when. The whole year, minute by minute: tests/compat/test_schedules.py. */
+#include "global/core/config/people.h"
 #include "tests/lib/test.h"
 
 #include "common/base/text/time_text.h"

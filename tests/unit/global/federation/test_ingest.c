@@ -1,4 +1,7 @@
+#include "global/core/api/metrics.h"
+#include "global/core/digest.h"
 #include "global/core/federation/ingest.h"
+#include "global/core/node/refusals.h"
 #include "tests/unit/global/fixture.h"
 
 #include "common/base/rand.h"
@@ -213,12 +216,12 @@ static void test_foreign_stream(void **state)
     (void)state;
     world_init(&w);
     (void)world_say(&w, fra_e1, UUID_A, 1, 7, "firing");
-    digest = engine_digest(w.engine);
+    digest = global_digest_alerts(world_global(&w));
     assert_answer(&w, world_say(&w, ams_e1, UUID_A, 2, 7, "resolved"), 403, "foreign_stream");
     assert_answer(&w, world_say(&w, fra_e2, UUID_A, 2, 7, "resolved"), 403, "foreign_stream");
     assert_answer(&w, world_beat(&w, ams_e1, UUID_A, 1, ""), 403, "foreign_stream");
-    assert_true(engine_digest(w.engine) == digest);
-    assert_int_equal(world_global(&w)->counts.refused[REFUSED_FOREIGN_STREAM], 3);
+    assert_true(global_digest_alerts(world_global(&w)) == digest);
+    assert_int_equal(refusal_count(world_global(&w), REFUSED_FOREIGN_STREAM), 3);
     assert_int_equal(w.ledger[LEDGER_REFUSED], 3);
     world_restart(&w); /* the binding is kept */
     assert_answer(&w, world_say(&w, ams_e1, UUID_A, 2, 7, "resolved"), 403, "foreign_stream");
@@ -236,7 +239,7 @@ static void test_site_comes_from_the_certificate(void **state)
     world_init(&w);
     assert_answer(&w, world_batch(&w, fra_e1, UUID_A, 1, "backlog", false, 1, 1, row, ""), 200, "");
     assert_str_eq(member_site(world_member(&w, UUID_A, 7)), "fra1");
-    assert_int_equal(world_global(&w)->counts.site_overwritten, 1);
+    assert_int_equal(world_metric(&w, "tocsin_global_site_overwritten_total"), 1);
     world_clear(&w);
 }
 
@@ -301,13 +304,13 @@ static void test_bad_batches_change_nothing(void **state)
     world_init(&w);
     (void)world_beat(&w, fra_e1, UUID_A, 0, "");
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        uint64_t digest = engine_digest(w.engine), id;
+        uint64_t digest = global_digest_alerts(world_global(&w)), id;
 
         id = world_batch(&w, fra_e1, UUID_A, 1, "backlog", false, cases[i].from, cases[i].to,
                          cases[i].rows, cases[i].voids);
         if (world_status(&w, id) != cases[i].status)
             fail_msg("case %zu: %d %s", i, world_status(&w, id), world_answer(&w, id)->body);
-        assert_true(engine_digest(w.engine) == digest);
+        assert_true(global_digest_alerts(world_global(&w)) == digest);
     }
     assert_answer(&w, world_post(&w, fra_e1, "batches", "[1]"), 400, "bad_request");
     assert_answer(&w, world_post(&w, fra_e1, "batches", "{\"v\":2}"), 400, "bad_request");
@@ -347,7 +350,7 @@ static void test_long_texts_are_cut(void **state)
     assert_true(v.n <= MEMBER_LABEL_MAX && str_ends(v, STR("é…")));
     v = labels_get(m->s.annotations, STR("x"));
     assert_int_equal(v.n, MEMBER_ANNOTATION_MAX);
-    assert_true(world_global(&w)->counts.texts_cut > 100);
+    assert_true(world_metric(&w, "tocsin_global_texts_cut_total") > 100);
     buf_clear(&row);
     world_clear(&w);
 }
@@ -358,7 +361,7 @@ static void test_bound_of_members(void **state)
 
     (void)state;
     world_init(&w);
-    world_global(&w)->limits.members_max = 1;
+    world_global(&w)->context.limits.members_max = 1;
     (void)world_say(&w, fra_e1, UUID_A, 1, 7, "firing");
     assert_answer(&w, world_say(&w, fra_e1, UUID_A, 2, 8, "firing"), 503, "too_many_members");
     assert_answer(&w, world_say(&w, fra_e1, UUID_A, 2, 7, "resolved"), 200, "\"cursor\":2");
@@ -428,7 +431,7 @@ static uint64_t told_in_order(void)
 
     world_init(&w);
     assert_int_equal(send_piece(&w, (struct piece){1, STORY, false, false}), 200);
-    digest = engine_digest(w.engine);
+    digest = global_digest_alerts(world_global(&w));
     world_clear(&w);
     return digest;
 }
@@ -458,7 +461,7 @@ static void test_any_order_is_the_same(void **state)
         }
         for (uint64_t seq = 1; seq <= STORY; seq++)
             assert_int_equal(send_piece(&w, (struct piece){seq, seq, false, false}), 200);
-        assert_true(engine_digest(w.engine) == want);
+        assert_true(global_digest_alerts(world_global(&w)) == want);
         assert_int_equal(stream_find(world_global(&w), STR(UUID_A))->at.cursor, STORY);
         world_clear(&w);
     }
@@ -492,7 +495,7 @@ static void test_crash_keeps_what_was_receipted(void **state)
         }
         world_commit(&w);
         w.manual = false;
-        assert_true(engine_digest(w.engine) == told_in_order());
+        assert_true(global_digest_alerts(world_global(&w)) == told_in_order());
         world_clear(&w);
     }
 }
@@ -511,7 +514,7 @@ static void test_a_large_batch_is_taken_in_slices(void **state)
     for (uint64_t seq = 1; seq <= 1900; seq++)
         row_text(&rows, seq, seq, seq, "firing");
     storm = world_batch(&w, fra_e1, UUID_A, 1, "backlog", false, 1, 2000, rows.p, "[1901,2000]");
-    assert_in_range(world_global(&w)->members.n, 1, 999);
+    assert_in_range(member_count(world_global(&w)), 1, 999);
     live = world_say(&w, ams_e1, UUID_B, 1, 7, "firing");
     assert_non_null(world_member(&w, UUID_B, 7));
     while (world_status(&w, storm) == 0) {
@@ -524,7 +527,7 @@ static void test_a_large_batch_is_taken_in_slices(void **state)
     }
     assert_true(slices > 2);
     assert_answer(&w, storm, 200, "\"cursor\":2000");
-    assert_int_equal(world_global(&w)->members.n, 1901);
+    assert_int_equal(member_count(world_global(&w)), 1901);
     /* Its client has gone: what was taken stays. */
     storm = world_batch(&w, fra_e2, UUID_C, 1, "backlog", false, 1, 1900, rows.p, "");
     world_step(&w, &(struct engine_input){.kind = ENGINE_GONE, .request_id = storm});
@@ -532,9 +535,13 @@ static void test_a_large_batch_is_taken_in_slices(void **state)
     world_commit(&w);
     assert_int_equal(world_status(&w, storm), 0);
     assert_true(stream_find(world_global(&w), STR(UUID_C))->at.cursor > 0);
-    assert_int_equal(world_global(&w)->ingest.jobs_n, 0);
+    assert_int_equal(ingest_job_count(world_global(&w)), 0);
     buf_clear(&rows);
     world_clear(&w);
+}
+
+static void keep_member(struct global *g UNUSED, struct member *m UNUSED, struct out *out UNUSED)
+{
 }
 
 /* Nothing forgets them in this world. */
@@ -545,12 +552,13 @@ static void test_ends_have_a_bound_too(void **state)
 
     (void)state;
     world_init(&w);
-    world_global(&w)->limits.members_max = 1;
+    world_global(&w)->context.limits.members_max = 1;
+    test_events.drop_member = keep_member;
     (void)world_say(&w, fra_e1, UUID_A, 1, 1, "firing");
     while (seq < 2 * (uint64_t)BATCH_ROWS_MAX &&
            world_status(&w, world_say(&w, fra_e1, UUID_A, seq, seq, "resolved")) == 200)
         seq++;
-    assert_int_equal(world_global(&w)->members.n,
+    assert_int_equal(member_count(world_global(&w)),
                      2 + BATCH_ROWS_MAX + 1); /* twice the bound, and a batch */
     assert_answer(&w, world_say(&w, fra_e1, UUID_A, seq, seq, "resolved"), 503, "too_many_members");
     assert_answer(&w, world_say(&w, fra_e1, UUID_A, seq, 1, "resolved"), 200, "cursor");

@@ -1,4 +1,6 @@
 /* Notes and what else people do to incidents besides acks: all nodes have it. */
+#include "global/core/lifecycle/pending_writes.h"
+#include "global/core/replication/cluster.h"
 #include "tests/unit/global/cluster_pair.h"
 
 #define SOON_MS 20

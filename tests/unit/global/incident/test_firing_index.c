@@ -1,4 +1,6 @@
 /* The alerts that hold an incident open, against a walk over all of them. */
+#include "global/core/incident/incident.h"
+#include "global/core/sites/members.h"
 #include "tests/lib/test.h"
 
 #include "common/base/rand.h"

@@ -69,7 +69,7 @@ static void sites_that_join_together_are_told_together(void **state)
     assert_int_equal(own(&w)->ver, before);
     advance(&w, PACE_TELL_MAX_MS - PACE_REVIEW_MAX_MS);
     assert_int_equal(own(&w)->sites_n, SITES + 2);
-    assert_null(heap_first(&real(&w)->incidents->paced));
+    assert_int_equal(pace_next_ms(real(&w)), TIME_NEVER);
     world_clear(&w);
 }
 

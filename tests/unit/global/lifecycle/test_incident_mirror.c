@@ -1,3 +1,5 @@
+#include "global/core/paging/paging_node.h"
+#include "global/core/replication/node_status.h"
 #include "tests/unit/global/incident_world.h"
 
 /* Two globals; fra1's edge grants g1, and carries what each tells to the other. */
@@ -188,7 +190,7 @@ static void an_unconfirmed_ack_is_202(void **state)
     assert_int_equal(world_status(&p.a, id), 0);
     advance(&p.a, 1);
     assert_answer(&p.a, id, 202, "\"effective\":false");
-    assert_int_equal(real(&p.a)->incidents->counts.acks_in_transit, 1);
+    assert_int_equal(world_metric(&p.a, "tocsin_global_acks_in_transit_total"), 1);
     pair_clear(&p);
 }
 
@@ -277,7 +279,7 @@ static void what_began_after_a_forced_end_stays_open(void **state)
     carry(&p);
     assert_string_equal(newest(&p.a)->id, newest(&p.b)->id);
     assert_int_equal(newest(&p.b)->members_n, 1);
-    assert_int_equal(real(&p.b)->incidents->open_n, 1);
+    assert_int_equal(world_metric(&p.b, "tocsin_global_incidents_open"), 1);
     fail_over(&p);
     assert_int_equal(pages_to(&p.b, "http://pager/"), 1); /* g1's was not accepted */
     pair_clear(&p);
@@ -327,8 +329,8 @@ static void a_forced_end_says_to_all_what_was_known(void **state)
     SAY(&c, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
     carry(&p);
     relay(&bc, &p.b, &c, fra_e1, UUID_A);
-    assert_int_equal(real(&p.b)->incidents->open_n, 1);
-    assert_int_equal(real(&c)->incidents->open_n, 1);
+    assert_int_equal(world_metric(&p.b, "tocsin_global_incidents_open"), 1);
+    assert_int_equal(world_metric(&c, "tocsin_global_incidents_open"), 1);
     assert_int_equal(newest(&c)->generation, 2);
     world_clear(&c);
     pair_clear(&p);
@@ -374,7 +376,7 @@ static void generations_converge_upwards(void **state)
     assert_int_equal(newest(&p.a)->generation, 2);
     assert_string_equal(newest(&p.a)->id, newest(&p.b)->id);
     assert_false(incident_acked(newest(&p.a)));
-    assert_int_equal(real(&p.a)->incidents->open_n, 1);
+    assert_int_equal(world_metric(&p.a, "tocsin_global_incidents_open"), 1);
     assert_int_equal(newest(&p.a)->members_n, 1);
     world_restart(&p.a);
     assert_int_equal(newest(&p.a)->members_n, 1);
@@ -601,7 +603,7 @@ static void a_mirror_that_is_too_long_is_cut(void **state)
     (void)act(&p.a, newest(&p.a), "ack", "");
     carry(&p);
     assert_true(incident_acked(newest(&p.b)));
-    assert_true(real(&p.a)->incidents->counts.mirrors_cut > 0);
+    assert_true(world_metric(&p.a, "tocsin_global_mirror_bodies_cut_total") > 0);
     pair_clear(&p);
 }
 
@@ -758,7 +760,7 @@ static void odd_bodies_change_nothing(void **state)
     }
     assert_int_equal(newest(&p.b)->acks.n, 0);
     assert_int_equal(newest(&p.b)->at.step, -1);
-    assert_int_equal(real(&p.b)->incidents->counts.refused, ARRAY_SIZE(bodies));
+    assert_int_equal(mirrors_bad_body_count(real(&p.b)), ARRAY_SIZE(bodies));
     pair_clear(&p);
 }
 

@@ -156,7 +156,7 @@ static void a_batch_that_ends_and_begins_alerts_closes_nothing(void **state)
     add_row(&b, 5, 1, 5, "firing");
     assert_answer(&w, world_batch(&w, fra_e2, UUID_B, 1, "backlog", false, 3, 5, b.p, ""), 200,
                   "cursor");
-    assert_int_equal(real(&w)->incidents->counts.resolved, 0);
+    assert_int_equal(world_metric(&w, "tocsin_global_incidents_resolved_total"), 0);
     buf_reset(&b);
     add_row(&b, 6, 1, 5, "resolved");
     (void)world_batch(&w, fra_e2, UUID_B, 1, "backlog", false, 6, 6, b.p, "");
@@ -468,7 +468,7 @@ static void a_silent_site_is_an_incident_until_it_is_back(void **state)
     tick(&w);
     assert_int_equal(pages_to(&w, "http://sre/"), 1); /* no duty is needed for it */
     assert_non_null(strstr(last_page(&w)->body, "TocsinSiteSilent"));
-    assert_false(TAILQ_FIRST(&real(&w)->incidents->list)->resolved); /* stale, not over */
+    assert_false(incident_first(real(&w))->resolved); /* stale, not over */
     deliver_all(&w);
     world_restart(&w);
     advance(&w, 10000);
@@ -516,7 +516,7 @@ static void a_certificate_that_ends_is_an_incident_of_its_own(void **state)
     assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "true"); /* nobody else is to know */
     health(&w, 7 * MS_PER_DAY); /* the ack was for the one before, which ends */
     assert_int_equal(count(&w), 2);
-    assert_int_equal(real(&w)->incidents->open_n, 1);
+    assert_int_equal(world_metric(&w, "tocsin_global_incidents_open"), 1);
     assert_int_equal(w.sent.n, 2);
     assert_non_null(strstr(last_page(&w)->body, "\"severity\":\"critical\""));
     deliver_all(&w);
@@ -529,7 +529,7 @@ static void a_certificate_that_ends_is_an_incident_of_its_own(void **state)
     assert_int_equal(w.sent.n, 3);
     assert_non_null(strstr(last_page(&w)->body, "\"within\":\"1d\""));
     health(&w, 365 * MS_PER_DAY); /* renewed */
-    assert_int_equal(real(&w)->incidents->open_n, 0);
+    assert_int_equal(world_metric(&w, "tocsin_global_incidents_open"), 0);
     health(&w, 7 * MS_PER_DAY); /* the next generation */
     assert_int_equal(count(&w), 4);
     assert_false(newest(&w)->resolved);
@@ -577,8 +577,9 @@ static void a_half_readable_row_is_left_out_whole(void **state)
     }
     world_restart(&w);
     assert_int_equal(count(&w), 0);
-    assert_int_equal(real(&w)->incidents->open_n, 0);
-    assert_int_equal(real(&w)->counts.rows_damaged, 5); /* and four entries of its timeline */
+    assert_int_equal(world_metric(&w, "tocsin_global_incidents_open"), 0);
+    assert_int_equal(node_context(real(&w))->rows_damaged,
+                     5); /* and four entries of its timeline */
     world_clear(&w);
 }
 
@@ -613,7 +614,7 @@ static void ended_alerts_make_room_before_their_incident_goes(void **state)
 
     (void)state;
     begin(&w);
-    real(&w)->limits.members_max = 8;
+    real(&w)->context.limits.members_max = 8;
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     SAY(&w, ams_e1, UUID_C, .seq = 1, .fp = 50);
     SAY(&w, ams_e1, UUID_C, .seq = 2, .fp = 50, .state = "resolved");
@@ -623,17 +624,17 @@ static void ended_alerts_make_room_before_their_incident_goes(void **state)
         assert_answer(&w, say_full(&w, fra_e1, UUID_A, (struct say){.seq = n, .fp = n}), 200, "");
         SAY(&w, fra_e1, UUID_A, .seq = n + 1, .fp = n, .state = "resolved");
     }
-    assert_true(real(&w)->members.n <= 6);
-    assert_true(real(&w)->incidents->counts.members_forgotten > 20);
+    assert_true(member_count(real(&w)) <= 6);
+    assert_true(world_metric(&w, "tocsin_global_members_forgotten_total") > 20);
     assert_int_equal(count(&w), 2);
-    assert_int_equal(real(&w)->incidents->open_n, 2);
+    assert_int_equal(world_metric(&w, "tocsin_global_incidents_open"), 2);
     assert_non_null(world_member(&w, UUID_A, 1));  /* fires */
     assert_null(world_member(&w, UUID_C, 50));     /* the only one of its site */
     assert_non_null(world_member(&w, UUID_A, 60)); /* denies what another edge says */
     told = mirror_find(real(&w), STR("g1"), incident_id(world_member(&w, UUID_A, 1)->incident));
     assert_int_equal(told->sites_n, 2); /* ams1 hears of the incident all the same */
     world_restart(&w);
-    assert_int_equal(real(&w)->members.n, rows_of(&w, GLOBAL_ROW_MEMBER));
+    assert_int_equal(member_count(real(&w)), rows_of(&w, GLOBAL_ROW_MEMBER));
     world_clear(&w);
 }
 
@@ -643,7 +644,7 @@ static void a_full_table_takes_more_once_something_ends(void **state)
 
     (void)state;
     begin(&w);
-    real(&w)->limits.members_max = 4;
+    real(&w)->context.limits.members_max = 4;
     for (uint64_t n = 1; n <= 4; n++)
         SAY(&w, fra_e1, UUID_A, .seq = n, .fp = n);
     assert_answer(&w, say_full(&w, fra_e1, UUID_A, (struct say){.seq = 5, .fp = 5}), 503, "");
@@ -654,7 +655,7 @@ static void a_full_table_takes_more_once_something_ends(void **state)
     assert_answer(
         &w, say_full(&w, fra_e1, UUID_A, (struct say){.seq = 7, .fp = 6, .state = "resolved"}), 200,
         "");
-    assert_int_equal(real(&w)->members.n, 4);
+    assert_int_equal(member_count(real(&w)), 4);
     world_clear(&w);
 }
 
@@ -674,9 +675,9 @@ static void a_dead_edge_keeps_no_incident_for_ever(void **state)
     stay(&w, fra_e2, UUID_B, 11 * MS_PER_MIN);
     assert_int_equal(count(&w), 0);
     assert_int_equal(rows_of(&w, GLOBAL_ROW_MEMBER), 0);
-    assert_int_equal(HASH_COUNT(real(&w)->incidents->by_key), 1); /* the other nodes may have it */
+    assert_int_equal(dedup_count(real(&w)), 1); /* the other nodes may have it */
     stay(&w, fra_e2, UUID_B, 25 * MS_PER_H);
-    assert_int_equal(HASH_COUNT(real(&w)->incidents->by_key), 0);
+    assert_int_equal(dedup_count(real(&w)), 0);
     SAY(&w, fra_e1, UUID_A, .seq = 2); /* it is back, and says again what fires */
     assert_false(newest(&w)->resolved);
     world_clear(&w);
@@ -765,7 +766,7 @@ static void an_incident_that_all_have_left_is_resolved(void **state)
     SAY(&w, fra_e1, UUID_A, .seq = 3, .episode = 3, .team = "x");
     SAY(&w, fra_e1, UUID_A, .seq = 4, .fp = 2, .episode = 4, .team = "y");
     assert_int_equal(count(&w), 3);
-    assert_int_equal(real(&w)->incidents->open_n, 2);
+    assert_int_equal(world_metric(&w, "tocsin_global_incidents_open"), 2);
     world_clear(&w);
 }
 
@@ -784,7 +785,7 @@ static void the_list_is_by_age_after_a_restart(void **state)
     }
     world_restart(&w);
     assert_string_equal(newest(&w)->title, "N8");
-    assert_string_equal(TAILQ_FIRST(&real(&w)->incidents->list)->title, "N1");
+    assert_string_equal(incident_first(real(&w))->title, "N1");
     world_clear(&w);
 }
 
@@ -795,7 +796,7 @@ static void beyond_the_bound_the_oldest_that_are_over_go(void **state)
 
     (void)state;
     begin(&w);
-    real(&w)->limits.incidents_max = 64;
+    real(&w)->context.limits.incidents_max = 64;
     SAY(&w, fra_e1, UUID_A, .seq = 1, .name = "Stays");
     for (uint64_t n = 2; n < 200; n += 2) {
         char name[16];
@@ -807,7 +808,7 @@ static void beyond_the_bound_the_oldest_that_are_over_go(void **state)
         assert_true(count(&w) <= 64);
     }
     assert_true(count(&w) >= 63);
-    i = TAILQ_FIRST(&real(&w)->incidents->list);
+    i = incident_first(real(&w));
     assert_ptr_equal(i, world_member(&w, UUID_A, 1)->incident);
     assert_null(world_member(&w, UUID_A, 2));
     assert_non_null(world_member(&w, UUID_A, 198));

@@ -1,5 +1,6 @@
 /* The owner of an open incident, when the configuration changes; and two nodes that hear a site
  * each. */
+#include "global/core/paging/paging_node.h"
 #include "tests/unit/global/cluster_pair.h"
 
 #define TEAMS_OF(rest) \
@@ -415,7 +416,7 @@ static void an_incident_of_several_owners_goes_up(void **state)
     SAY(&w, fra_e1, UUID_A, .seq = 4, .fp = 2, .episode = 4, .team = "y");
     assert_int_equal(pages_to(&w, "http://chat/"), 1);
     assert_int_equal(pages_to(&w, "http://lead/"), 1);
-    assert_int_equal(real(&w)->incidents->open_n, 2);
+    assert_int_equal(world_metric(&w, "tocsin_global_incidents_open"), 2);
     world_clear(&w);
 }
 

@@ -173,7 +173,7 @@ static void a_forced_resolve_survives_the_restore_of_a_global_node(void **state)
         relay(&back, &g2, &restored, fra_e1, UUID_A);
         stay(&restored, fra_e1, UUID_A, MS_PER_MIN);
         assert_int_equal(pages_to(&restored, "http://pager/"), 0);
-        assert_int_equal(real(&restored)->incidents->open_n, 0);
+        assert_int_equal(world_metric(&restored, "tocsin_global_incidents_open"), 0);
         world_clear(&g2);
         world_clear(&restored);
     }

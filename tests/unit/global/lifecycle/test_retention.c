@@ -25,7 +25,7 @@ static struct str lower_limit(struct world *w, size_t limit)
     struct str logged = STR("");
     struct engine_output o;
 
-    real(w)->limits.incidents_max = limit;
+    real(w)->context.limits.incidents_max = limit;
     o = engine_step(w->engine, &in, w->arena);
     world_keep(w, &o);
     assert_int_equal(count(w), limit);

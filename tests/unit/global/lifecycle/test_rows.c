@@ -1,4 +1,6 @@
 /* What a global node stores, and tells the others: read and written again, byte for byte. */
+#include "global/core/lifecycle/incident_mirror.h"
+#include "global/core/lifecycle/incident_rows.h"
 #include "tests/unit/global/incident_world.h"
 
 #define SECRET "0123456789abcdef0123456789abcdef"
@@ -88,18 +90,17 @@ static int64_t write_all(struct engine *e, const struct engine_input *in, struct
 {
     struct world *w = ((struct writer *)e)->w;
     struct global *g = real(w);
-    struct incident *i;
 
     (void)in;
-    for (struct stream *s = g->streams.by_uuid; s != NULL; s = s->hh.next)
+    for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s))
         stream_put(s, out);
     for (struct member *m = member_first(g); m != NULL; m = member_next(m))
         member_put(m, out);
-    TAILQ_FOREACH (i, &g->incidents->list, list_link) {
+    for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         i->row_hash = 0;
         incident_put(g, i, out);
     }
-    TAILQ_FOREACH (i, &g->incidents->list, list_link)
+    for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i))
         incident_send_mirror(g, i, out);
     return TIME_NEVER;
 }
@@ -120,7 +121,7 @@ static void restore(struct world *w, uint32_t kind, const char *key, const char 
         .row = {.kind = kind, .key = str_from(key), .value = str_from(value)}};
 
     world_step(w, &in);
-    assert_int_equal(real(w)->counts.rows_damaged, 0);
+    assert_int_equal(node_context(real(w))->rows_damaged, 0);
 }
 
 static void assert_written(const struct engine_output *o, uint32_t kind, const char *key,

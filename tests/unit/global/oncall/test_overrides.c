@@ -1,4 +1,5 @@
 /* How many overrides are kept. */
+#include "global/core/oncall/overrides.h"
 #include "tests/unit/global/incident_world.h"
 
 static struct {
@@ -56,9 +57,9 @@ static void old_overrides_take_no_room_from_new_ones(void **state)
     assert_int_equal(make(&w, 3), 0);
     w.now.wall_ms += MS_PER_H;
     assert_int_equal(make(&w, 3), 3);
-    assert_int_equal(real(&w)->overrides.n, OVERRIDES_MAX);
+    assert_int_equal(overrides_all(real(&w)).n, OVERRIDES_MAX);
     for (size_t i = 1; i <= 3; i++)
-        assert_int_equal(real(&w)->overrides.v[OVERRIDES_MAX - i].ends_wall_ms, todo.end_ms);
+        assert_int_equal(overrides_all(real(&w)).v[OVERRIDES_MAX - i].ends_wall_ms, todo.end_ms);
     world_clear(&w);
 }
 

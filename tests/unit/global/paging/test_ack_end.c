@@ -239,8 +239,8 @@ static void a_second_shift_change_cancels_the_rules_of_the_first_person(void **s
     /* A late mirror has added a rule of a user who was on call before Mia. */
     run(p, 6 * MS_PER_MIN);
     m = mark_add(newest(w), STR("zoe/lead"), "step", true);
-    m->due_wall_ms = real(w)->now.wall_ms + 2 * MS_PER_MIN;
-    m->due_mono_ms = real(w)->now.mono_ms + 2 * MS_PER_MIN;
+    m->due_wall_ms = node_now(real(w)).wall_ms + 2 * MS_PER_MIN;
+    m->due_mono_ms = node_now(real(w)).mono_ms + 2 * MS_PER_MIN;
     run(p, 5 * MS_PER_MIN);
     assert_int_equal(pages_to(w, "http://noah-sms/"), 1);
     assert_int_equal(pages_to(w, "http://lead/"), 0);

@@ -37,7 +37,7 @@ static void assert_stopped(struct world *w, bool stopped)
 
     assert_answer(w, web(w, "GET", "/api/v1/oncall", "", ""), 200,
                   stopped ? STOPPED : "\"user\":\"ann\"}");
-    TAILQ_FOREACH (i, &real(w)->incidents->list, list_link)
+    for (i = incident_first(real(w)); i != NULL; i = incident_next(i))
         open += !i->resolved && strcmp(i->title, "TocsinContactUnreachable ann") == 0;
     assert_int_equal(open, stopped);
 }

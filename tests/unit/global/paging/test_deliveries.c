@@ -1,4 +1,5 @@
 /* A person is reached only if the provider does not report otherwise. */
+#include "global/core/paging/deliveries.h"
 #include "tests/unit/global/cluster_pair.h"
 #include "tests/unit/global/phone_world.h"
 
@@ -233,7 +234,7 @@ static void any_key_shows_that_a_person_was_reached(void **state)
         report(&w, 0, "completed");
         pass(&w, 60);
         assert_int_equal(w.sent.n, 1);
-        assert_int_equal(real(&w)->phone_answers.undelivered, 0);
+        assert_int_equal(world_metric(&w, "tocsin_global_pages_undelivered_total"), 0);
         world_clear(&w);
     }
 }
@@ -472,7 +473,7 @@ static void a_failed_step_keeps_its_age_over_a_restart(void **state)
     report(&w, 0, "undelivered");
     w.now.wall_ms += 5 * MS_PER_MIN; /* The node is down. */
     world_restart(&w);
-    assert_true(real(&w)->now.mono_ms - newest(&w)->step_mono_ms >= 5 * MS_PER_MIN);
+    assert_true(node_now(real(&w)).mono_ms - newest(&w)->step_mono_ms >= 5 * MS_PER_MIN);
     world_clear(&w);
 }
 

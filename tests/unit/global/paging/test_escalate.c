@@ -1,3 +1,4 @@
+#include "global/core/paging/paging_node.h"
 #include "tests/unit/global/incident_world.h"
 
 #include "common/core/model/standby_id.h"
@@ -186,10 +187,10 @@ static void what_a_stopped_policy_owes_is_given_up(void **state)
     for (int tens = 0; tens < 6 * 58; tens++)
         stay_unanswered(&w, "http://one/");
     assert_non_null(newest(&w)->terminal);
-    assert_int_equal(real(&w)->pages->counts.given_up, 0);
+    assert_int_equal(world_metric(&w, "tocsin_global_pages_given_up_total"), 0);
     for (int tens = 0; tens < 6 * 4; tens++)
         stay_unanswered(&w, "http://one/");
-    assert_int_equal(real(&w)->pages->counts.given_up, 1);
+    assert_int_equal(world_metric(&w, "tocsin_global_pages_given_up_total"), 1);
     sent = w.sent.n;
     for (int tens = 0; tens < 6 * 60; tens++)
         stay_unanswered(&w, "http://one/");
@@ -407,7 +408,7 @@ static void duty_that_comes_without_a_word_marks_what_was_due(void **state)
     (void)snprintf(echo, sizeof(echo),
                    ",\"echo\":{\"node\":\"g1\",\"boot\":\"%s\",\"mono_ms\":%ld},"
                    "\"globals\":[{\"name\":\"g2\",\"heard_ms\":35000}]",
-                   real(&w)->boot, w.now.mono_ms);
+                   node_context(real(&w))->boot, w.now.mono_ms);
     (void)world_beat(&w, fra_e1, UUID_A, 0, echo);
     tick(&w);
     assert_int_equal(w.sent.n, 2);

@@ -1,4 +1,5 @@
 /* People in escalation: who is found when a step is due, and how they are paged. */
+#include "global/core/oncall/overrides.h"
 #include "tests/unit/global/cluster_pair.h"
 
 #define PEOPLE \
@@ -348,7 +349,7 @@ static void whoever_says_it_last_is_heard(void **state)
     assert_answer(&w, override(&w, swap), 200, "\"user\":\"bob\"");
     advance(&w, 10 * MS_PER_S);
     assert_answer(&w, override(&w, swap), 200, "\"user\":\"bob\""); /* no answer had come */
-    assert_int_equal(real(&w)->overrides.n, 1);
+    assert_int_equal(overrides_all(real(&w)).n, 1);
     advance(&w, MS_PER_MIN);
     assert_answer(&w,
                   override(&w, "{\"user\":\"ann\",\"instead_of\":\"bob\",\"swap\":true,"
@@ -361,9 +362,9 @@ static void whoever_says_it_last_is_heard(void **state)
     assert_on_call(&w, "ann");
     assert_answer(&w, override(&w, bob), 200, "\"user\":\"bob\"");
     assert_on_call(&w, "bob");
-    assert_int_equal(real(&w)->overrides.n, 4);
+    assert_int_equal(overrides_all(real(&w)).n, 4);
     assert_answer(&w, override(&w, bob), 200, "\"user\":\"bob\"");
-    assert_int_equal(real(&w)->overrides.n, 4);
+    assert_int_equal(overrides_all(real(&w)).n, 4);
     world_clear(&w);
 }
 

@@ -245,7 +245,7 @@ static void without_a_cluster_secret_the_address_stays_out_of_the_mirror(void **
 
     (void)state;
     world_init_config(&w, "g1", CONFIG(PAGERDUTY));
-    real(&w)->config->secret = STR_EMPTY;
+    node_config(real(&w))->secret = STR_EMPTY;
     grant(&w, fra_e1, UUID_A);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);

@@ -166,7 +166,7 @@ static void a_page_waits_for_a_place(void **state)
     assert_int_equal(w.sent.n, SLOTS_EACH + 2);
     assert_int_equal(last_page(&w)->timeout_ms, PAGE_ANSWER_MS);
     assert_non_null(strstr(last_page(&w)->body, "\"K\""));
-    assert_int_equal(real(&w)->pages->counts.failed, 0);
+    assert_int_equal(world_metric(&w, "tocsin_global_page_failures_total"), 0);
     deliver_all(&w);
     stay(&w, fra_e1, UUID_A, 60000);
     assert_int_equal(pages_to(&w, "http://pager/"), SLOTS_EACH + 2);
@@ -578,7 +578,7 @@ static void nobody_is_paged_late_for_what_is_over(void **state)
     assert_int_equal(w.sent.n, 2);
     SAY(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
     assert_int_equal(w.sent.n, 3);
-    assert_int_equal(real(&w)->pages->counts.possible_duplicates, 1);
+    assert_int_equal(world_metric(&w, "tocsin_global_possible_duplicates_total"), 1);
     world_clear(&w);
 }
 
@@ -599,15 +599,15 @@ static void a_start_writes_no_incident_anew_and_all_go_on(void **state)
     }
     w.manual = true;
     world_restart(&w);
-    assert_false(TAILQ_EMPTY(&real(&w)->incidents->restored));
+    assert_non_null(incident_first_restored(real(&w)));
     advance(&w, 1);
-    assert_true(TAILQ_EMPTY(&real(&w)->incidents->restored));
+    assert_null(incident_first_restored(real(&w)));
     for (size_t i = 0; i < w.queued.n; i++)
         assert_int_not_equal(w.queued.v[i].kind, GLOBAL_ROW_INCIDENT);
     w.manual = false;
     world_commit(&w);
     stay(&w, fra_e1, UUID_A, 130000);
-    assert_int_equal(real(&w)->incidents->counts.claims, n);
+    assert_int_equal(world_metric(&w, "tocsin_global_steps_claimed_total"), n);
     world_clear(&w);
 }
 

@@ -243,11 +243,11 @@ static void a_responders_rules_survive_a_partition_between_the_nodes(void **stat
     (void)state;
     p->cut = true; /* Both nodes page for the unreachable site. */
     pair_run(p, 2 * MS_PER_MIN);
-    (void)act(g2, TAILQ_FIRST(&real(g2)->incidents->list), "responders", "{\"user\":\"ann\"}");
+    (void)act(g2, incident_first(real(g2)), "responders", "{\"user\":\"ann\"}");
     pair_run(p, MS_PER_S);
     deliver_all(g2);
     assert_int_equal(pages_to(g2, "http://push/"), 1);
-    (void)act(&p->v[0], TAILQ_FIRST(&real(&p->v[0])->incidents->list), "escalate", "");
+    (void)act(&p->v[0], incident_first(real(&p->v[0])), "escalate", "");
     pair_run(p, MS_PER_S);
     p->cut = false;
     pair_stay(p, 6 * MS_PER_MIN);

@@ -66,7 +66,7 @@ static struct cluster_pair *begin(const char *alertname, int holder)
 
 static struct incident *incident_at(struct world *w)
 {
-    return TAILQ_FIRST(&real(w)->incidents->list);
+    return incident_first(real(w));
 }
 
 static size_t pages(const struct cluster_pair *p, const char *url)

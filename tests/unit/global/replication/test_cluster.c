@@ -1,5 +1,8 @@
 /* Global nodes in a cluster: what one decides the other knows at once, without an edge that carries
  * it, and an ack holds whichever of them took it. */
+#include "global/core/lifecycle/pending_writes.h"
+#include "global/core/paging/paging_node.h"
+#include "global/core/replication/cluster_internal.h"
 #include "tests/unit/global/cluster_pair.h"
 
 #include "common/core/gossip/wire/parts.h"
@@ -9,7 +12,7 @@
 
 static struct global_cluster *cluster_of(struct cluster_pair *p, int i)
 {
-    return &real(&p->v[i])->cluster;
+    return node_cluster(real(&p->v[i]));
 }
 
 /* Each node may have a register about itself, too. */
@@ -17,7 +20,7 @@ static size_t mirrors_of_incidents(struct cluster_pair *p, int i)
 {
     size_t n = 0;
 
-    for (const struct mirror *m = real(&p->v[i])->mirrors.by_key; m != NULL; m = m->hh.next)
+    for (const struct mirror *m = mirror_first(real(&p->v[i])); m != NULL; m = mirror_next(m))
         n += !str_eq_c(m->incident, "node");
     return n;
 }
@@ -133,7 +136,7 @@ static void an_ack_that_nobody_confirms_is_kept(void **state)
                   "\"effective\":false,\"node\":\"g1\",\"url\":\"https://g1:9193\"");
     assert_true(incident_acked(newest(&p->v[0])));
     pair_run(p, SOON_MS);
-    assert_int_equal(real(&p->v[0])->waiting_acks.n, 0);
+    assert_int_equal(waiting_acks_count(real(&p->v[0])), 0);
     pair_free(p);
 }
 
@@ -221,7 +224,7 @@ static void a_node_that_was_away_asks_for_all(void **state)
     p->cut = false;
     pair_run(p, 2 * CLUSTER_HAVE_MS);
     assert_int_equal(mirrors_of_incidents(p, 1), MANY);
-    assert_int_equal(cluster_of(p, 1)->nodes[0].upto, real(&p->v[0])->mirrors.sent_ver);
+    assert_int_equal(cluster_of(p, 1)->nodes[0].upto, mirrors_sent_ver(real(&p->v[0])));
     pair_free(p);
 }
 
@@ -255,7 +258,7 @@ static void a_lost_store_begins_a_new_epoch(void **state)
     rows_drop(&p->v[0].disk);
     pair_start(p, 0, "b007b007b007b00a", false);
     pair_run(p, 2 * CLUSTER_HAVE_MS);
-    assert_int_equal(real(&p->v[0])->mirrors.epoch, 2);
+    assert_int_equal(mirrors_epoch(real(&p->v[0])), 2);
     pair_beat(p);
     SAY(&p->v[0], fra_e1, UUID_A, .seq = 1, .fp = 7, .name = "Other");
     pair_run(p, SOON_MS);
@@ -313,7 +316,7 @@ static void strange_messages_do_no_harm(void **state)
     buf_init(&b, 0);
     cluster_message_add(real(&p->v[0]), &b, &w);
     say_to(p, 1, buf_str(&b));
-    assert_int_equal(real(&p->v[1])->mirrors.epoch, 1); /* that can be none of ours */
+    assert_int_equal(mirrors_epoch(real(&p->v[1])), 1); /* that can be none of ours */
     b.p[b.n - 1] ^= 1;
     say_to(p, 1, buf_str(&b));
     assert_int_equal(refused[CLUSTER_REFUSED_SEAL], 1);
@@ -330,7 +333,7 @@ static void strange_messages_do_no_harm(void **state)
                                  .ack = STR("none")};
     cluster_message_add(real(&p->v[0]), &b, &w);
     say_to(p, 1, buf_str(&b));
-    assert_int_equal(real(&p->v[1])->waiting_acks.n, 0);
+    assert_int_equal(waiting_acks_count(real(&p->v[1])), 0);
     buf_clear(&b);
     pair_free(p);
 }

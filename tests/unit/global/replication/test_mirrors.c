@@ -1,3 +1,6 @@
+#include "global/core/federation/mirror_exchange.h"
+#include "global/core/node/refusals.h"
+#include "global/core/replication/mirrors.h"
 #include "tests/unit/global/fixture.h"
 
 /* What the next step does on behalf of the incident side. */
@@ -36,6 +39,16 @@ static void forget(struct world *w, const char *incident)
     todo.forget = true;
     inside_step = do_it;
     world_step(w, &tick);
+}
+
+static size_t count_others(struct world *w)
+{
+    size_t n = 0;
+
+    for (struct mirror *m = mirror_other_first(world_global(w)); m != NULL;
+         m = mirror_other_next(m))
+        n++;
+    return n;
 }
 
 static uint64_t poll(struct world *w, struct peer peer, const char *uuid, uint64_t epoch,
@@ -138,8 +151,8 @@ static void test_only_the_newest_version_comes(void **state)
     forget(&w, "i3");
     assert_null(mirror_find(world_global(&w), STR("g1"), STR("i3")));
     world_restart(&w);
-    assert_int_equal(world_global(&w)->mirrors.n, 2);
-    assert_int_equal(world_global(&w)->mirrors.ver, 5);
+    assert_int_equal(mirror_count(world_global(&w)), 2);
+    assert_int_equal(mirrors_sent_ver(world_global(&w)), 5);
     world_clear(&w);
 }
 
@@ -176,7 +189,6 @@ static void test_confirmation(void **state)
     assert_false(mirror_confirmed(g, STR("i1")));
     (void)poll(&w, fra_e1, UUID_A, 1, 1);
     assert_true(mirror_confirmed(g, STR("i1")));
-    assert_int_equal(heard.confirmed, 1);
     touch(&w, "i1", "fra1", "{\"b\":1}");
     assert_false(mirror_confirmed(g, STR("i1")));
     (void)poll(&w, fra_e1, UUID_A, 7, 2); /* of another epoch: confirms nothing */
@@ -251,16 +263,16 @@ static void test_lost_store_raises_the_epoch(void **state)
                        "stream=" UUID_A "&epoch=6&since=0&kinds=mirror", "");
     assert_answer(&w, id, 200, "\"origin\":\"g1\",\"epoch\":6,\"ver\":");
     world_restart(&w);
-    assert_int_equal(world_global(&w)->mirrors.epoch, 6);
+    assert_int_equal(mirrors_epoch(world_global(&w)), 6);
     assert_answer(&w, poll(&w, fra_e1, UUID_A, UINT64_MAX, 0), 400, "bad_request");
     assert_answer(&w, poll(&w, fra_e1, UUID_A, 6 + 1000001, 0), 400, "bad_request");
     /* A store that is known to have lost something says so itself. */
     rows_drop(&w.queued);
     engine_free(w.engine);
     world_start(&w, BOOT, true);
-    assert_true(world_global(&w)->mirrors.epoch > 6);
+    assert_true(mirrors_epoch(world_global(&w)) > 6);
     assert_int_equal(mirror_find(world_global(&w), STR("g1"), STR("i1"))->epoch,
-                     world_global(&w)->mirrors.epoch);
+                     mirrors_epoch(world_global(&w)));
     world_clear(&w);
 }
 
@@ -400,7 +412,7 @@ static void test_journal(void **state)
     (void)poll(&w, fra_e1, UUID_A, 0, 0);
     assert_int_equal(world_status(&w, poll(&w, fra_e1, UUID_A, 1, 0)), 0);
     forget(&w, "i1");
-    assert_int_equal(world_global(&w)->mirrors.n, 0);
+    assert_int_equal(mirror_count(world_global(&w)), 0);
     free(old);
     free(new);
     world_clear(&w);
@@ -417,7 +429,7 @@ static void test_forged_mirrors(void **state)
     memcpy(strstr(bad, "acks"), "ackz", 4);
     assert_answer(&w, journal(&w, bad), 200, "receipt");
     assert_int_equal(heard.mirrors, 0);
-    assert_int_equal(world_global(&w)->counts.refused[REFUSED_MAC], 1);
+    assert_int_equal(refusal_count(world_global(&w), REFUSED_MAC), 1);
     /* The rest of the request stands. */
     buf_init(&both, 0);
     buf_add_fmt(&both, "[%.*s,%s", (int)strlen(bad) - 2, bad + 1, good + 1);
@@ -427,7 +439,7 @@ static void test_forged_mirrors(void **state)
     world_clear(&w);
     /* Without a key nothing can be believed. */
     world_init(&w);
-    world_global(&w)->config->secret = STR_EMPTY;
+    node_config(world_global(&w))->secret = STR_EMPTY;
     (void)journal(&w, good);
     assert_int_equal(heard.mirrors, 0);
     free(good);
@@ -445,8 +457,8 @@ static void test_own_mirror_comes_back(void **state)
     world_init(&w);
     assert_answer(&w, journal(&w, own), 200, "receipt");
     assert_int_equal(heard.mirrors, 1);
-    assert_int_equal(world_global(&w)->mirrors.n, 0);     /* it is ours to say again */
-    assert_int_equal(world_global(&w)->mirrors.epoch, 2); /* … so that edges take it for newer */
+    assert_int_equal(mirror_count(world_global(&w)), 0);  /* it is ours to say again */
+    assert_int_equal(mirrors_epoch(world_global(&w)), 2); /* … so that edges take it for newer */
     free(own);
     world_clear(&w);
 }
@@ -464,7 +476,7 @@ static void test_own_mirror_comes_back_late(void **state)
     touch(&w, "i2", "fra1", "{}");
     assert_answer(&w, journal(&w, late), 200, "receipt");
     assert_int_equal(heard.mirrors, 2);
-    assert_int_equal(world_global(&w)->mirrors.epoch, 2);
+    assert_int_equal(mirrors_epoch(world_global(&w)), 2);
     free(first);
     free(late);
     world_clear(&w);
@@ -500,7 +512,7 @@ static void test_bound_of_mirrors(void **state)
 
     (void)state;
     world_init(&w);
-    world_global(&w)->limits.mirrors_max = 1;
+    world_global(&w)->context.limits.mirrors_max = 1;
     assert_answer(&w, journal(&w, one), 200, "receipt");
     assert_answer(&w, journal(&w, two), 503, "too_many_mirrors");
     free(one);
@@ -520,7 +532,7 @@ static void test_what_is_over_makes_room(void **state)
     (void)state;
     world_init(&w);
     g = world_global(&w);
-    g->limits.mirrors_max = 2;
+    g->context.limits.mirrors_max = 2;
     for (int i = 0; i < 5; i++) /* our own are bounded by the incidents */
         touch(&w, (const char *[]){"o1", "o2", "o3", "o4", "o5"}[i], "fra1", "{}");
     assert_answer(&w, journal(&w, open), 200, "receipt");
@@ -535,9 +547,9 @@ static void test_what_is_over_makes_room(void **state)
     assert_answer(&w, journal(&w, last), 200, "receipt");
     assert_null(mirror_find(g, STR("g2"), STR("i3")));
     assert_non_null(mirror_find(g, STR("g2"), STR("i2")));
-    assert_int_equal(g->counts.mirrors_dropped, 2);
+    assert_int_equal(world_metric(&w, "tocsin_global_mirrors_dropped_total"), 2);
     world_restart(&w);
-    assert_int_equal(world_global(&w)->mirrors.others_n, 2);
+    assert_int_equal(count_others(&w), 2);
     free(over);
     free(open);
     free(more);

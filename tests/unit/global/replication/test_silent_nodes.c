@@ -15,7 +15,7 @@ static const struct incident *named(struct cluster_pair *p)
 {
     const struct incident *i;
 
-    TAILQ_FOREACH (i, &real(&p->v[0])->incidents->list, list_link) {
+    for (i = incident_first(real(&p->v[0])); i != NULL; i = incident_next(i)) {
         if (strcmp(i->title, "TocsinNodeSilent g2") == 0 && !i->resolved)
             return i;
     }

@@ -2,6 +2,7 @@
  * that another team owns, and all that is theirs. */
 #include "common/base/rand.h"
 #include "common/core/mute/org_silence_copy.h"
+#include "global/core/config/config.h"
 #include "global/core/config/permissions.h"
 #include "global/core/silences/silence_scope.h"
 #include "tests/lib/test.h"

@@ -1,6 +1,7 @@
 /* A global silence never covers more teams than it did when it was created. */
 #include "global/core/node/rows.h"
 #include "global/core/silences/silence_teams.h"
+#include "global/core/silences/silences.h"
 #include "tests/unit/global/cluster_pair.h"
 
 #define CONFIG(root, plat, quiet) \
@@ -88,7 +89,7 @@ static bool mutes(struct world *w, const char *team)
 
 static const struct mirror *last_mirror(struct world *w)
 {
-    const struct mirror *m = TAILQ_LAST(&real(w)->mirrors.own, mirror_list);
+    const struct mirror *m = mirror_own_last(real(w));
 
     while (m != NULL && !str_starts(m->incident, STR(GLOBAL_SILENCE_KEY)))
         m = TAILQ_PREV(m, mirror_list, link);

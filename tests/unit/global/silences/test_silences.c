@@ -1,5 +1,6 @@
 /* Silences made at a global node: what they silence pages nobody, an incident shows why, and they
  * hold at the other nodes and over a restart. */
+#include "global/core/silences/silences.h"
 #include "tests/unit/global/cluster_pair.h"
 
 #define HOUR "\"startsAt\":\"2023-11-14T22:13:20Z\",\"endsAt\":\"2023-11-14T23:13:20Z\""
@@ -207,7 +208,7 @@ static void send_config(struct world *w, const char *text)
 /* What the newest register of a silence tells the edges. */
 static const char *told(struct world *w)
 {
-    const struct mirror *m = TAILQ_LAST(&real(w)->mirrors.own, mirror_list);
+    const struct mirror *m = mirror_own_last(real(w));
 
     while (!str_starts(m->incident, STR(GLOBAL_SILENCE_KEY)))
         m = TAILQ_PREV(m, mirror_list, link);

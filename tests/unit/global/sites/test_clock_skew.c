@@ -1,4 +1,5 @@
 /* Clocks of edges and of the node itself, by heartbeats. */
+#include "global/core/sites/clock_skew.h"
 #include "tests/unit/global/incident_world.h"
 
 static const int64_t off_ms[] = {-3 * MS_PER_H, -10 * MS_PER_MIN, 10 * MS_PER_MIN, 3 * MS_PER_H};
@@ -39,7 +40,7 @@ static void an_edge_with_another_time_is_named(void **state)
         beat_for(&w, 2 * MS_PER_MIN, off_ms[i], 0);
         assert_int_equal(count(&w), 1);
         assert_string_equal(newest(&w)->title, "TocsinClockWrong fra1/e1");
-        assert_int_equal(real(&w)->clocks.corrected_ms, 0);
+        assert_int_equal(clocks_corrected_ms(real(&w)), 0);
         assert_false(newest(&w)->resolved);
         beat_for(&w, MS_PER_MIN, 0, 0);
         assert_true(newest(&w)->resolved);
@@ -56,11 +57,11 @@ static void a_node_with_another_time_goes_by_the_edges(void **state)
 
         begin(&w);
         beat_for(&w, 2 * MS_PER_MIN, off_ms[i], off_ms[i]);
-        assert_int_equal(real(&w)->now.wall_ms, w.now.wall_ms + off_ms[i]);
+        assert_int_equal(node_now(real(&w)).wall_ms, w.now.wall_ms + off_ms[i]);
         assert_int_equal(count(&w), 1);
         assert_string_equal(newest(&w)->title, "TocsinClockWrong g1");
         beat_for(&w, MS_PER_MIN, 0, 0);
-        assert_int_equal(real(&w)->now.wall_ms, w.now.wall_ms);
+        assert_int_equal(node_now(real(&w)).wall_ms, w.now.wall_ms);
         assert_true(newest(&w)->resolved);
         world_clear(&w);
     }
@@ -77,7 +78,7 @@ static void one_edge_does_not_set_the_time(void **state)
         beat(&w, fra_e1, UUID_A, MS_PER_H);
         advance(&w, 10 * MS_PER_S);
     }
-    assert_int_equal(real(&w)->clocks.corrected_ms, 0);
+    assert_int_equal(clocks_corrected_ms(real(&w)), 0);
     assert_string_equal(newest(&w)->title, "TocsinClockWrong fra1/e1");
     assert_int_equal(clocks_translate(stream_find(real(&w), STR(UUID_A)), 2 * MS_PER_H), MS_PER_H);
     world_clear(&w);
@@ -100,7 +101,7 @@ static void alert_senders_do_not_vote(void **state)
         (void)world_beat(&w, ams_e1, UUID_C, 0, more);
         advance(&w, 10 * MS_PER_S);
     }
-    assert_int_equal(real(&w)->clocks.corrected_ms, 0);
+    assert_int_equal(clocks_corrected_ms(real(&w)), 0);
     assert_int_equal(count(&w), 0);
     world_clear(&w);
 }

@@ -1,3 +1,4 @@
+#include "global/core/digest.h"
 #include "tests/unit/global/fixture.h"
 
 static uint64_t say_row(struct world *w, uint64_t seq, const char *fields)
@@ -286,9 +287,9 @@ static void test_registers_come_back(void **state)
                   "\"alertname\":\"A\",\"b\":\"<\\u0000\\\"\"},\"annotations\":{\"s\":\"t\"},"
                   "\"generator_url\":\"http://x/?a=b&c\",\"starts_at_ms\":5,\"first_seen_ms\":6,"
                   "\"transitions\":3");
-    digest = engine_digest(w.engine);
+    digest = global_digest_alerts(world_global(&w));
     world_restart(&w);
-    assert_true(engine_digest(w.engine) == digest);
+    assert_true(global_digest_alerts(world_global(&w)) == digest);
     m = world_member(&w, UUID_A, 7);
     assert_str_eq(m->s.generator_url, "http://x/?a=b&c");
     assert_str_eq(labels_get(m->s.annotations, STR("s")), "t");
@@ -314,7 +315,7 @@ static void test_orphans_go_after_an_hour(void **state)
     world_run_to(&w, w.now.mono_ms + MEMBER_ORPHAN_MS);
     assert_null(world_member(&w, UUID_A, 8));
     world_restart(&w);
-    assert_int_equal(world_global(&w)->members.n, 0);
+    assert_int_equal(member_count(world_global(&w)), 0);
     world_clear(&w);
 }
 
@@ -352,7 +353,7 @@ static void test_damaged_rows_are_left_out(void **state)
         free(r.value);
     }
     world_restart(&w);
-    assert_int_equal(world_global(&w)->counts.rows_damaged, ARRAY_SIZE(rows));
+    assert_int_equal(node_context(world_global(&w))->rows_damaged, ARRAY_SIZE(rows));
     assert_true(held(&w));
     world_clear(&w);
 }

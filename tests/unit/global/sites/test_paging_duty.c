@@ -1,3 +1,6 @@
+#include "global/core/node/refusals.h"
+#include "global/core/replication/cluster.h"
+#include "global/core/sites/paging_duty.h"
 #include "tests/unit/global/fixture.h"
 
 static uint64_t echo(struct world *w, struct peer peer, const char *uuid, const char *node,
@@ -68,7 +71,7 @@ static void test_echoes_that_count_for_nothing(void **state)
     assert_answer(&w, echo(&w, fra_e1, UUID_A, "g1", BOOT, INT64_MAX), 200, "token");
     assert_int_equal(duty_of(&w, "fra1"), 0);
     assert_int_equal(w.ledger[LEDGER_DUTY], 0);
-    assert_int_equal(world_global(&w)->counts.refused[REFUSED_ECHO], 6);
+    assert_int_equal(refusal_count(world_global(&w), REFUSED_ECHO), 6);
     world_clear(&w);
 }
 

@@ -138,9 +138,9 @@ static void test_streams_are_bounded(void **state)
     world_restart(&w);
     assert_int_equal(site_find(world_global(&w), STR("fra1"))->streams_n, STREAMS_PER_SITE_MAX);
     /* So it does for another site when there are too many of all. */
-    world_global(&w)->limits.streams_max = STREAMS_PER_SITE_MAX + 1;
+    world_global(&w)->context.limits.streams_max = STREAMS_PER_SITE_MAX + 1;
     assert_answer(&w, world_beat(&w, ams_e1, UUID_C, 0, ""), 200, "token");
-    assert_int_equal(HASH_COUNT(world_global(&w)->streams.by_uuid), STREAMS_PER_SITE_MAX + 1);
+    assert_int_equal(stream_count(world_global(&w)), STREAMS_PER_SITE_MAX + 1);
     world_clear(&w);
 }
 

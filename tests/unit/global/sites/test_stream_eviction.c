@@ -91,7 +91,7 @@ static void an_alert_outlasts_the_stream_that_told_of_it(void **state)
             world_restart(&w);
     }
     assert_null(stream_find(real(&w), str_from(life(0).uuid)));
-    assert_int_equal(real(&w)->members.n, 1);
+    assert_int_equal(member_count(real(&w)), 1);
     beat(&w, fra_e1, life(LIVES), 0, true);
     assert_string_equal(incident_state(newest(&w)), "resolved");
     assert_int_equal(count(&w), 1);
@@ -133,7 +133,7 @@ static void who_has_been_silent_the_longest_goes_first(void **state)
         beat(&w, fra_e2, life(1000 + n), 0, true);
         assert_null(stream_find(real(&w), str_from(life(n).uuid)));
     }
-    assert_int_equal(real(&w)->counts.streams_forgotten, STREAMS_PER_SITE_MAX);
+    assert_int_equal(stream_evicted_count(real(&w)), STREAMS_PER_SITE_MAX);
     world_clear(&w);
 }
 
@@ -164,7 +164,7 @@ static void many_live_edges_have_room(void **state)
     beat(&w, fra_e1, last, 0, true);
     advance(&w, 5 * MS_PER_MIN);
     assert_non_null(strstr(newest(&w)->title, "TocsinSiteSilent"));
-    assert_true(TAILQ_FIRST(&real(&w)->incidents->list)->resolved);
+    assert_true(incident_first(real(&w))->resolved);
     world_clear(&w);
 }
 
@@ -182,7 +182,7 @@ static void a_new_name_ends_nothing(void **state)
         live(&w, (struct peer){"fra1", name}, life(n), true);
     }
     assert_string_equal(incident_state(newest(&w)), "triggered");
-    assert_int_equal(real(&w)->members.n, 1);
+    assert_int_equal(member_count(real(&w)), 1);
     world_clear(&w);
 }
 
@@ -194,7 +194,7 @@ static void an_end_counts_if_it_was_sent_last(void **state)
         struct world w;
 
         world_init_config(&w, "g1", ONE);
-        real(&w)->limits.streams_max = 2;
+        real(&w)->context.limits.streams_max = 2;
         SAY(&w, fra_e2, UUID_B, .seq = 1);
         if (since)
             SAY(&w, fra_e1, UUID_A, .seq = 1);
@@ -219,7 +219,7 @@ static void alerts_that_are_told_anew_take_no_room_for_ever(void **state)
 
     (void)state;
     world_init_config(&w, "g1", ONE);
-    real(&w)->limits.members_max = 16;
+    real(&w)->context.limits.members_max = 16;
     for (int n = 0; n < 40; n++) {
         for (uint64_t seq = 1; seq <= 3; seq++)
             assert_answer(&w,
@@ -242,7 +242,7 @@ static void a_full_table_takes_more_once_the_former_life_is_over(void **state)
 
     (void)state;
     world_init_config(&w, "g1", ONE);
-    real(&w)->limits.members_max = 4;
+    real(&w)->context.limits.members_max = 4;
     for (uint64_t seq = 1; seq <= 4; seq++)
         SAY(&w, fra_e1, life(0).uuid, .seq = seq, .fp = seq);
     t = w.now.mono_ms;

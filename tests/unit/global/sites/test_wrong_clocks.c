@@ -1,5 +1,6 @@
 /* Nodes, edges and machines whose clocks differ: people are paged as if they did not. */
 #include "global/core/paging/escalate.h"
+#include "global/core/sites/clock_skew.h"
 #include "tests/unit/global/cluster_pair.h"
 
 #define CONFIG \
@@ -19,7 +20,8 @@ static void beat(struct cluster_pair *p, struct peer edge, int64_t ahead_ms)
 
     (void)snprintf(more, sizeof(more),
                    ",\"echo\":{\"node\":\"g1\",\"boot\":\"%s\",\"mono_ms\":%ld},\"wall_ms\":%ld",
-                   real(&p->v[0])->boot, p->v[0].now.mono_ms, p->v[0].now.wall_ms + ahead_ms);
+                   node_context(real(&p->v[0]))->boot, p->v[0].now.mono_ms,
+                   p->v[0].now.wall_ms + ahead_ms);
     (void)world_beat(&p->v[0], edge, UUID_A, 0, more);
     (void)snprintf(body, sizeof(body),
                    "{\"v\":1,\"stream\":\"%s\",\"epoch\":1,\"boot\":\"9f\",\"high\":0,"
@@ -109,7 +111,7 @@ static void beat_three(struct world *w, int64_t ahead_ms, int64_t ms)
             (void)snprintf(
                 more, sizeof(more),
                 ",\"echo\":{\"node\":\"g1\",\"boot\":\"%s\",\"mono_ms\":%ld},\"wall_ms\":%ld",
-                real(w)->boot, w->now.mono_ms, w->now.wall_ms + ahead_ms);
+                node_context(real(w))->boot, w->now.mono_ms, w->now.wall_ms + ahead_ms);
             (void)world_beat(w, edges[i], uuids[i], 0, more);
         }
         advance(w, 10 * MS_PER_S);
@@ -132,9 +134,9 @@ static void an_ack_outlives_a_restart_of_a_machine_that_is_ahead(void **state)
     (void)act_as(&w, "alice", "ack");
     beat_three(&w, -MS_PER_H, MS_PER_MIN);
     world_restart(&w);
-    assert_int_equal(real(&w)->clocks.corrected_ms, -MS_PER_H);
+    assert_int_equal(clocks_corrected_ms(real(&w)), -MS_PER_H);
     beat_three(&w, -MS_PER_H, MS_PER_MIN);
-    TAILQ_FOREACH (i, &real(&w)->incidents->list, list_link)
+    for (i = incident_first(real(&w)); i != NULL; i = incident_next(i))
         acked += incident_acked(i);
     assert_int_equal(acked, 1);
     world_clear(&w);
@@ -148,10 +150,10 @@ static void a_clock_that_has_been_set_is_believed(void **state)
     (void)state;
     world_init_config(&w, "g1", ONE);
     beat_three(&w, -MS_PER_H, 2 * MS_PER_MIN);
-    assert_int_equal(real(&w)->clocks.corrected_ms, -MS_PER_H);
+    assert_int_equal(clocks_corrected_ms(real(&w)), -MS_PER_H);
     w.now.wall_ms -= MS_PER_H;
     world_restart(&w);
-    assert_int_equal(real(&w)->clocks.corrected_ms, 0);
+    assert_int_equal(clocks_corrected_ms(real(&w)), 0);
     world_clear(&w);
 }
 

@@ -1,4 +1,5 @@
 /* What a site's edges did while they reached no global node counts at the one that pages next. */
+#include "global/core/incident/system_alert.h"
 #include "tests/unit/global/cluster_pair.h"
 
 #include "common/base/text/time_text.h"

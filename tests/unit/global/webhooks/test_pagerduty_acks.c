@@ -2,6 +2,8 @@
 #include "common/base/text/time_text.h"
 #include "common/core/model/standby_id.h"
 #include "global/core/paging/followups.h"
+#include "global/core/webhooks/pagerduty_acks.h"
+#include "global/core/webhooks/pagerduty_lookups.h"
 #include "tests/unit/global/incident_world.h"
 
 #define SECRET_1 "q2w3e4r5t6"
@@ -319,9 +321,13 @@ static const char *alerts(struct buf *b, size_t n, const char *key, bool more)
     return b->p;
 }
 
-static void assert_results(struct world *w, enum pagerduty_result result, uint64_t n)
+static void assert_results(struct world *w, const char *result, uint64_t n)
 {
-    assert_int_equal(real(w)->pagerduty.results[result], n);
+    char series[96];
+
+    (void)snprintf(series, sizeof(series), "tocsin_global_pagerduty_webhooks_total{result=\"%s\"}",
+                   result);
+    assert_int_equal(world_metric(w, series), n);
 }
 
 static void an_incident_without_a_key_is_known_by_its_alerts(void **state)
@@ -336,14 +342,14 @@ static void an_incident_without_a_key_is_known_by_its_alerts(void **state)
     asked(&w, 0, "");
     advance(&w, MS_PER_S);
     asked(&w, 404, "{}");
-    assert_results(&w, PAGERDUTY_UNKNOWN, 1);
+    assert_results(&w, "unknown", 1);
     (void)HOOK(&w, .type = "acknowledged");
     asked(&w, 200, "{\"alerts\":[{\"alert_key\":\"another\"},{\"alert_key\":null},3]}");
-    assert_results(&w, PAGERDUTY_UNKNOWN, 2);
+    assert_results(&w, "unknown", 2);
     assert_string_equal(incident_state(newest(&w)), "triggered");
     (void)HOOK(&w, .type = "acknowledged");
     asked(&w, 200, alerts(&b, 1, key, false));
-    assert_results(&w, PAGERDUTY_TAKEN, 1);
+    assert_results(&w, "taken", 1);
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
     world_clear(&w);
 }
@@ -362,7 +368,7 @@ static void all_alerts_of_an_incident_are_looked_through(void **state)
     advance(&w, MS_PER_S);
     asked_for(&w, 100, 100, 200, alerts(&b, 30, key, true));
     asked_for(&w, 100, 131, 200, alerts(&b, 3, NULL, false));
-    assert_results(&w, PAGERDUTY_TAKEN, 1);
+    assert_results(&w, "taken", 1);
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
     /* One that never ends, and one that says so. */
     (void)HOOK(&w, .type = "unacknowledged", .id = "01B");
@@ -370,8 +376,8 @@ static void all_alerts_of_an_incident_are_looked_through(void **state)
         asked_for(&w, 100, 100 * i, 200, alerts(&b, 100, NULL, true));
     (void)HOOK(&w, .type = "unacknowledged", .id = "01B");
     asked(&w, 200, alerts(&b, 0, NULL, true));
-    assert_results(&w, PAGERDUTY_UNKNOWN, 2);
-    assert_int_equal(real(&w)->pagerduty.lookups.n, 0);
+    assert_results(&w, "unknown", 2);
+    assert_int_equal(pagerduty_lookup_count(real(&w)), 0);
     world_clear(&w);
 }
 
@@ -389,14 +395,14 @@ static void long_alerts_come_in_smaller_numbers(void **state)
     asked_for(&w, 1, 0, 200, NULL); /* that one is passed over */
     asked_for(&w, 1, 1, 200, alerts(&b, 1, NULL, true));
     asked_for(&w, 100, 2, 200, alerts(&b, 0, key, false)); /* it was short */
-    assert_results(&w, PAGERDUTY_TAKEN, 1);
+    assert_results(&w, "taken", 1);
     /* All of them are too long. */
     (void)HOOK(&w, .type = "unacknowledged", .id = "01B");
     asked(&w, 200, NULL);
     asked_for(&w, 10, 0, 200, NULL);
-    for (size_t i = 0; real(&w)->pagerduty.lookups.n > 0; i++)
+    for (size_t i = 0; pagerduty_lookup_count(real(&w)) > 0; i++)
         asked_for(&w, 1, i, 200, NULL);
-    assert_results(&w, PAGERDUTY_UNKNOWN, 1);
+    assert_results(&w, "unknown", 1);
     world_clear(&w);
 }
 
@@ -420,7 +426,7 @@ static void stored_webhooks_survive_a_restart_in_their_order(void **state)
     asked(&w, 200, alerts(&b, 0, key, false));
     assert_string_equal(incident_state(newest(&w)), "triggered");
     world_restart(&w);
-    assert_int_equal(real(&w)->pagerduty.lookups.n, 0);
+    assert_int_equal(pagerduty_lookup_count(real(&w)), 0);
     world_clear(&w);
 }
 
@@ -465,7 +471,7 @@ static void sixty_acknowledgements_at_once_are_all_applied(void **state)
         SAY(&w, fra_e1, UUID_A, .seq = seq, .fp = seq, .episode = seq, .name = name);
         deliver_all(&w);
     }
-    TAILQ_FOREACH (i, &real(&w)->incidents->list, list_link) {
+    for (i = incident_first(real(&w)); i != NULL; i = incident_next(i)) {
         VEC_EACH (&i->paged, struct paged *, p) {
             if ((*p)->key[0] != '\0')
                 memcpy(keys[n], (*p)->key, sizeof(keys[n]));
@@ -479,8 +485,8 @@ static void sixty_acknowledgements_at_once_are_all_applied(void **state)
     advance(&w, MS_PER_S);
     while (answer_lookups(&w, keys, 200) > 0)
         continue;
-    assert_results(&w, PAGERDUTY_TAKEN, 60);
-    TAILQ_FOREACH (i, &real(&w)->incidents->list, list_link)
+    assert_results(&w, "taken", 60);
+    for (i = incident_first(real(&w)); i != NULL; i = incident_next(i))
         assert_string_equal(incident_state(i), "acknowledged");
     world_clear(&w);
 }
@@ -494,11 +500,11 @@ static void a_lookup_that_fails_for_an_hour_is_given_up(void **state)
     begin(&w, CONFIG WITH_API, key);
     (void)HOOK(&w, .type = "acknowledged");
     for (int minute = 0; minute <= 61; minute++) {
-        assert_results(&w, PAGERDUTY_FAILED, 0);
+        assert_results(&w, "failed", 0);
         asked(&w, 401, "{}");
         advance(&w, MS_PER_MIN);
     }
-    assert_results(&w, PAGERDUTY_FAILED, 1);
+    assert_results(&w, "failed", 1);
     world_clear(&w);
 }
 

@@ -1,4 +1,5 @@
 /* Which text messages count as an acknowledgement, and which incident they apply to. */
+#include "global/core/paging/phone_opt_outs.h"
 #include "tests/unit/global/phone_world.h"
 
 #include "global/core/webhooks/sms_reply.h"
@@ -156,7 +157,7 @@ static void assert_id_is_needed(struct world *w)
     const struct incident *i;
     char id[9];
 
-    TAILQ_FOREACH (i, &real(w)->incidents->list, list_link) {
+    for (i = incident_first(real(w)); i != NULL; i = incident_next(i)) {
         if (!i->resolved)
             break;
     }

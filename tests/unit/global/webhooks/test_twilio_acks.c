@@ -1,4 +1,5 @@
 /* Acks by a key that is pressed in a call, and by text message. */
+#include "global/core/webhooks/twilio_acks.h"
 #include "tests/unit/global/phone_world.h"
 
 #include "global/core/paging/responders.h"
@@ -53,7 +54,7 @@ static void only_what_twilio_has_signed_counts(void **state)
     assert_answer(&w, in.request.id, 403, "not signed");
     assert_answer(&w, web(&w, "GET", PATH, "", ""), 405, "posts");
     assert_false(incident_acked(newest(&w)));
-    assert_int_equal(real(&w)->phone_answers.counts[PHONE_FORGED], 2);
+    assert_int_equal(world_metric(&w, "tocsin_global_phone_answers_total{result=\"forged\"}"), 2);
     world_clear(&w);
     world_init_config(&w, "g1", ONE);
     assert_answer(&w, TEXT(&w, ANN, SM("1"), "1"), 404, "no receiver has an answer_url");
@@ -231,7 +232,7 @@ static void who_wants_no_messages_gets_none(void **state)
                   POST(&w, .fields = {"Body", "Arret", "From", ANN, "MessageSid", SM("2"),
                                       "OptOutType", "STOP", NULL}),
                   200, "<Response></Response>");
-    assert_int_equal(real(&w)->phone_answers.counts[PHONE_STOPPED], 2);
+    assert_int_equal(world_metric(&w, "tocsin_global_phone_answers_total{result=\"stopped\"}"), 2);
     world_clear(&w);
 }
 
@@ -248,8 +249,8 @@ static void what_twilio_answers_itself_gets_no_second_answer(void **state)
                       POST(&w, .fields = {"Body", "Hilfe", "From", ANN, "MessageSid", SM("1"),
                                           "OptOutType", types[i], NULL}),
                       200, "<Response></Response>");
-    assert_int_equal(real(&w)->phone_answers.counts[PHONE_KEYWORD], 2);
-    assert_int_equal(real(&w)->phone_answers.counts[PHONE_UNCLEAR], 0);
+    assert_int_equal(world_metric(&w, "tocsin_global_phone_answers_total{result=\"keyword\"}"), 2);
+    assert_int_equal(world_metric(&w, "tocsin_global_phone_answers_total{result=\"unclear\"}"), 0);
     /* and without the keywords of a messaging service */
     assert_answer(&w, TEXT(&w, ANN, SM("2"), "START"), 200, "<Response></Response>");
     world_clear(&w);
@@ -269,8 +270,8 @@ static void an_automatic_answer_is_answered_once(void **state)
     assert_answer(&w, TEXT(&w, "+4917199", SM("3"), away), 200, "Nobody is paged at this number.");
     assert_answer(&w, TEXT(&w, "+4917199", SM("4"), away), 200, "<Response></Response>");
     assert_answer(&w, TEXT(&w, "+491712", SM("5"), away), 200, "Answer 1 to acknowledge.");
-    assert_int_equal(real(&w)->phone_answers.counts[PHONE_UNCLEAR], 3);
-    assert_int_equal(real(&w)->phone_answers.counts[PHONE_UNKNOWN], 2);
+    assert_int_equal(world_metric(&w, "tocsin_global_phone_answers_total{result=\"unclear\"}"), 3);
+    assert_int_equal(world_metric(&w, "tocsin_global_phone_answers_total{result=\"unknown\"}"), 2);
     /* what is clear is always answered */
     assert_answer(&w, TEXT(&w, ANN, SM("9"), "1"), 200, "Acknowledged: A.");
     assert_answer(&w, TEXT(&w, ANN, SM("a"), "1"), 200, "acknowledged it already");

@@ -7,13 +7,12 @@
 
 struct global;
 struct out;
+struct table_limits;
 
 enum full_table { FULL_STREAMS, FULL_MEMBERS, FULL_TABLES };
 
-struct full {
-    int64_t since_mono_ms, last_mono_ms; /* of refusals; 0: there are none */
-    bool logged;
-};
+struct table_limits *table_limits_new(void);
+void table_limits_free(struct global *g);
 
 void full_refused(struct global *g, enum full_table table);
 int64_t full_run(struct global *g, struct out *out); /* the next time (mono) */

@@ -2,7 +2,11 @@
  * that no other global node pages for: cut off, they page by themselves, and go on. */
 #pragma once
 
-#include "global/core/incident/incident.h"
+#include "common/base/base.h"
+
+struct global;
+struct incident;
+struct json_writer;
 
 enum reach {
     REACH_ALL,     /* every site's edges know of the ack, or of a node that does */

@@ -1,8 +1,10 @@
-#include "global/core/standby/ack_propagation.h"
+#include "global/core/lifecycle/ack_propagation.h"
 
 #include "common/base/json/json.h"
+#include "global/core/incident/incident.h"
+#include "global/core/replication/mirrors.h"
 #include "global/core/replication/node_status.h"
-#include "global/core/sites/paging_duty.h"
+#include "global/core/sites/members.h"
 
 #define NAMED_MAX 20
 

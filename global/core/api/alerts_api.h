@@ -1,0 +1,18 @@
+/* GET /api/v2/alerts: the firing alerts of all sites in Alertmanager's format. A long response
+ * is written in slices. */
+#pragma once
+
+#include "common/base/base.h"
+
+struct alerts_api;
+struct engine_request;
+struct global;
+struct out;
+
+struct alerts_api *alerts_api_new(void);
+void alerts_api_free(struct global *g);
+
+void alerts_list(struct global *g, const struct engine_request *r, struct out *out);
+
+void alerts_list_more(struct global *g, uint64_t request_id, struct out *out);
+void alerts_list_gone(struct global *g, uint64_t request_id);

@@ -1,0 +1,250 @@
+#include "global/core/api/incidents_api.h"
+
+#include "common/base/vec.h"
+#include "common/core/api/http.h"
+#include "global/core/api/incident_view.h"
+#include "global/core/api/response.h"
+#include "global/core/config/config.h"
+#include "global/core/incident/forced_alerts.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/lifecycle/acknowledge.h"
+#include "global/core/lifecycle/force_resolve.h"
+#include "global/core/lifecycle/pending_writes.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/ack_links.h"
+#include "global/core/paging/ack_revoke.h"
+#include "global/core/paging/escalate.h"
+#include "global/core/paging/paging_node.h"
+#include "global/core/paging/responders.h"
+#include "global/core/replication/cluster.h"
+#include "global/core/sites/members.h"
+
+#define LIST_DEFAULT 500
+#define LIST_MAX 10000
+#define ACK_REPEATS_MS (30 * MS_PER_S)
+#define COMMENT_MAX 1024
+
+/* ---- reading incidents ---- */
+
+static bool has_site(const struct incident *i, struct str site)
+{
+    for (size_t n = 0; n < i->sites.n; n++) {
+        if (str_eq_c(site, i->sites.v[n]))
+            return true;
+    }
+    return false;
+}
+
+/* Each node tells of its own pages: where the others' can be asked for. */
+static void add_globals(struct json_writer *w, const struct global *g)
+{
+    json_put_str(w, "node", str_from(node_name(g)));
+    json_key(w, "globals");
+    json_open_array(w);
+    for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
+        json_open_object(w);
+        json_put_str(w, "name", node_config(g)->nodes[n].name);
+        json_put_str(w, "url", node_config(g)->nodes[n].url);
+        json_close_object(w);
+    }
+    json_close_array(w);
+}
+
+void incidents_list(struct global *g, const struct engine_request *r, struct out *out)
+{
+    struct http_params q = http_query_parse(r->query, out_arena(out));
+    struct str state = http_param_get(&q, "state"), team = http_param_get(&q, "team"),
+               site = http_param_get(&q, "site"), limit_text = http_param_get(&q, "limit");
+    uint64_t limit = LIST_DEFAULT, shown = 0, matching = 0;
+    struct body b;
+
+    if (state.n > 0 && !str_eq_c(state, "triggered") && !str_eq_c(state, "acknowledged") &&
+        !str_eq_c(state, "resolved") && !str_eq_c(state, "open")) {
+        out_reply_error(out, r->id, 400, "state is triggered, acknowledged, resolved or open");
+        return;
+    }
+    if (limit_text.n > 0 && (!str_to_u64(limit_text, &limit) || limit == 0 || limit > LIST_MAX)) {
+        out_reply_error(out, r->id, 400, "limit is a number from 1 to %d", LIST_MAX);
+        return;
+    }
+    body_begin(&b);
+    json_key(&b.w, "incidents");
+    json_open_array(&b.w);
+    for (struct incident *i = incident_last(g); i != NULL; i = incident_prev(i)) {
+        if ((state.n > 0 && !str_eq_c(state, incident_state(i)) &&
+             !(str_eq_c(state, "open") && !i->resolved)) ||
+            (team.n > 0 && !str_eq_c(team, i->team_name)) || (site.n > 0 && !has_site(i, site)))
+            continue;
+        matching++;
+        if (shown >= limit)
+            continue;
+        shown++;
+        json_open_object(&b.w);
+        incident_view_fields(&b.w, g, i);
+        json_close_object(&b.w);
+    }
+    json_close_array(&b.w);
+    json_put_u64(&b.w, "matching", matching);
+    add_globals(&b.w, g);
+    body_reply(&b, out, r->id, 200);
+}
+
+void incident_show(struct global *g, const struct engine_request *r, struct incident *i,
+                   const struct action *a UNUSED, struct out *out)
+{
+    struct body b;
+
+    body_begin(&b);
+    incident_view_fields(&b.w, g, i);
+    incident_view_parts(&b.w, g, i);
+    json_put_str(&b.w, "you", r->who.user);
+    json_put_bool(&b.w, "by_link", link_is_used(g));
+    json_put_bool(&b.w, "called", responders_await(i, r->who.user));
+    body_reply(&b, out, r->id, 200);
+}
+
+/* ---- acting on incidents ---- */
+
+static struct str node_url(const struct global *g, struct str name)
+{
+    const struct config_node *n = global_config_find_node(node_config(g), name);
+
+    return n != NULL ? n->url : STR_EMPTY;
+}
+
+/* Not this node's to decide: says where to go. */
+static void misdirected(struct global *g, const struct engine_request *r, int status,
+                        struct str winner, struct out *out)
+{
+    struct body b;
+
+    body_begin(&b);
+    json_put_str(&b.w, "error", STR("another node pages for this incident"));
+    json_put_str(&b.w, "node", winner);
+    json_put_str(&b.w, "url", node_url(g, winner));
+    body_reply(&b, out, r->id, status);
+}
+
+bool action_read(const struct engine_request *r, struct action *ret, struct out *out)
+{
+    struct json_object *o = NULL;
+    struct err err = {0};
+    struct str comment = STR_EMPTY;
+    bool ok = true;
+
+    *ret = (struct action){.comment = STR_EMPTY};
+    if (r->body.n == 0)
+        return true;
+    if (json_parse(r->body, (struct json_opt){0}, &o, &err) < 0 ||
+        (o != NULL && !json_object_is_type(o, json_type_object)) ||
+        (o != NULL && (json_get_str(o, "comment", &comment, &err) < 0 ||
+                       json_get_bool(o, "force", &ret->force, &err) < 0))) {
+        out_reply_error(out, r->id, 400, "the body is no object with comment and force: %s",
+                        err.text);
+        ok = false;
+    }
+    if (ok && comment.n > COMMENT_MAX) {
+        out_reply_error(out, r->id, 400, "comment is longer than %d bytes", COMMENT_MAX);
+        ok = false;
+    }
+    ret->comment = arena_str(out_arena(out), comment);
+    json_object_put(o);
+    return ok;
+}
+
+/* A client that asks again, after a 202 or a lost answer, adds nothing. Later it does: another node
+ * may have revoked the first one, which has not been heard here, and this answer is to hold. So it
+ * does when there are alerts that the first one does not cover, it was over since, or somebody has
+ * called this user since. */
+static bool repeats_ack(const struct global *g, const struct incident *i, struct str user)
+{
+    if (i->new_alerts.n > 0 || responders_await(i, user))
+        return false;
+    VEC_EACH (&i->acks, struct ack, a) {
+        if (!a->revoked && !a->outlived && a->at_mono_ms > node_now(g).mono_ms - ACK_REPEATS_MS &&
+            str_eq_c(str_sub(user, 0, ACK_USER_MAX), a->user))
+            return true;
+    }
+    return false;
+}
+
+void incident_post_ack(struct global *g, const struct engine_request *r, struct incident *i,
+                       const struct action *a, struct out *out)
+{
+    struct str winner = STR_EMPTY;
+    enum pager who = escalate_pager(g, i, &winner);
+
+    if (i->resolved) {
+        out_reply_error(out, r->id, 409, "the incident is resolved");
+        return;
+    }
+    /* In a cluster any node takes it, and asks the one that pages. */
+    if (!global_cluster_enabled(g) && who != PAGER_SELF && node_url(g, winner).n > 0 &&
+        !str_eq_c(winner, node_name(g))) {
+        misdirected(g, r, 421, winner, out);
+        return;
+    }
+    if (!repeats_ack(g, i, r->who.user) || a->comment.n > 0) {
+        if (!act_may_begin(g, r, out))
+            return;
+        incident_take_ack(g, i, r->who.user, link_comment(g, a->comment, out), out);
+    }
+    ack_answer_later(g, r->id, i, r->who.user, NULL);
+}
+
+/* The node that pages has to hear of it at once. */
+static bool decides_here(struct global *g, const struct engine_request *r, const struct incident *i,
+                         struct out *out)
+{
+    struct str winner = STR_EMPTY;
+
+    if (escalate_pager(g, i, &winner) == PAGER_SELF || winner.n == 0 ||
+        str_eq_c(winner, node_name(g)) || global_cluster_life(g, winner) == CLUSTER_LIFE_ALIVE)
+        return true;
+    misdirected(g, r, 503, winner, out);
+    return false;
+}
+
+void incident_post_unack(struct global *g, const struct engine_request *r, struct incident *i,
+                         const struct action *a, struct out *out)
+{
+    if (!decides_here(g, r, i, out))
+        return;
+    if (!incident_acked(i) || i->resolved) {
+        out_reply_error(out, r->id, 409, "the incident is %s", incident_state(i));
+        return;
+    }
+    if (!act_may_begin(g, r, out))
+        return;
+    incident_revoke_acks(g, i, r->who.user, a->comment.p, out);
+    escalate_restart(g, i, r->who.user);
+    act_note(g, i, ACT_UNACK, r->id, out);
+}
+
+void incident_post_resolve(struct global *g, const struct engine_request *r, struct incident *i,
+                           const struct action *a, struct out *out)
+{
+    struct member *m;
+
+    if (!decides_here(g, r, i, out))
+        return;
+    if (i->resolved) {
+        out_reply_error(out, r->id, 409, "the incident is resolved");
+        return;
+    }
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        if (member_holds_open(g, m) && !member_stale(m) && !a->force) {
+            out_reply_error(out, r->id, 409,
+                            "an alert at site " STR_FMT " still fires; force resolves all the same",
+                            STR_ARG(member_site(m)));
+            return;
+        }
+    }
+    if (!act_may_begin(g, r, out))
+        return;
+    incident_note_known(i, &i->notified_known); /* it is closed for these */
+    forced_alerts_note(i);
+    incident_force(g, i, r->who.user, a->comment, out);
+    act_note(g, i, ACT_RESOLVE, r->id, out);
+}

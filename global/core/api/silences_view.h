@@ -1,0 +1,11 @@
+/* The endpoints that show which alerts and incidents a silence affects. */
+#pragma once
+
+#include "common/base/base.h"
+
+struct engine_request;
+struct global;
+struct out;
+
+void global_silences_overview(struct global *g, const struct engine_request *r, struct out *out);
+void global_silences_preview(struct global *g, const struct engine_request *r, struct out *out);

@@ -1,0 +1,114 @@
+#include "global/core/api/status_api.h"
+
+#include "common/core/api/api_v2.h"
+#include "global/core/api/response.h"
+#include "global/core/config/config.h"
+#include "global/core/node/node.h"
+#include "global/core/replication/cluster.h"
+#include "global/core/sites/paging_duty.h"
+#include "global/core/sites/sites.h"
+#include "global/core/sites/streams.h"
+
+static void add_stream(struct json_writer *w, const struct global *g, const struct stream *s)
+{
+    json_open_object(w);
+    json_put_str(w, "node", str_from(s->node));
+    json_put_str(w, "stream", str_from(s->uuid));
+    json_put_bool(w, "live", stream_live(s));
+    json_put_i64(w, "last_seen_ms_ago",
+                 s->last_heard_mono_ms < 0 ? -1 : node_now(g).mono_ms - s->last_heard_mono_ms);
+    json_put_str(w, "duty_holder", duty_reported_lately(g, s) ? str_from(s->holder) : STR_EMPTY);
+    json_put_str(w, "granted_by", str_from(s->granter));
+    json_put_bool(w, "settled", s->settled);
+    json_put_u64(w, "epoch", s->at.epoch);
+    json_put_u64(w, "cursor", s->at.cursor);
+    json_put_u64(w, "high", s->high);
+    json_put_u64(w, "firing", s->firing_n);
+    json_close_object(w);
+}
+
+void sites_list(struct global *g, const struct engine_request *r, struct out *out)
+{
+    struct body b;
+
+    body_begin(&b);
+    json_put_str(&b.w, "node", str_from(node_name(g)));
+    json_key(&b.w, "sites");
+    json_open_array(&b.w);
+    for (struct site *s = site_first(g); s != NULL; s = site_next(s)) {
+        int64_t until = duty_until(g, s);
+        struct stream *st;
+
+        json_open_object(&b.w);
+        json_put_str(&b.w, "site", str_from(s->name));
+        json_put_str(&b.w, "state", s->silent ? STR("silent") : STR("live"));
+        json_put_bool(&b.w, "duty_here", until > node_now(g).mono_ms);
+        json_put_str(&b.w, "duty_holder",
+                     until > node_now(g).mono_ms ? str_from(node_name(g)) : duty_holder(g, s));
+        json_put_str(&b.w, "granted_by", duty_granter(s));
+        json_key(&b.w, "streams");
+        json_open_array(&b.w);
+        TAILQ_FOREACH (st, &s->streams, site_link)
+            add_stream(&b.w, g, st);
+        json_close_array(&b.w);
+        json_close_object(&b.w);
+    }
+    json_close_array(&b.w);
+    body_reply(&b, out, r->id, 200);
+}
+
+void teams_list(struct global *g, const struct engine_request *r, struct out *out)
+{
+    struct body b;
+
+    body_begin(&b);
+    json_key(&b.w, "teams");
+    json_open_array(&b.w);
+    for (size_t n = 0; n < node_config(g)->teams_n; n++) {
+        const struct team *t = &node_config(g)->teams[n];
+        struct buf owns;
+
+        buf_init(&owns, 0);
+        matchers_add_text(&owns, &t->owns);
+        json_open_object(&b.w);
+        json_put_str(&b.w, "name", t->name);
+        json_put_str(&b.w, "parent", t->parent != NULL ? t->parent->name : STR_EMPTY);
+        json_put_str(&b.w, "owns", buf_str(&owns));
+        json_put_str(&b.w, "escalation_policy", t->policy->name);
+        json_key(&b.w, "roles");
+        json_open_object(&b.w);
+        for (size_t k = 0; k < t->roles_n; k++) {
+            json_key_str(&b.w, t->roles[k].role);
+            json_add_str(&b.w, team_role_holder(&t->roles[k]));
+        }
+        json_close_object(&b.w);
+        json_close_object(&b.w);
+        buf_clear(&owns);
+    }
+    json_close_array(&b.w);
+    body_reply(&b, out, r->id, 200);
+}
+
+void status_show(struct global *g, const struct engine_request *r, struct out *out)
+{
+    struct api_status s = {.version = str_from(node_context(g)->version),
+                           .started_wall_ms =
+                               node_now(g).wall_ms -
+                               (node_now(g).mono_ms - node_context(g)->started_mono_ms)};
+
+    global_cluster_status(g, out_arena(out), &s);
+    api_v2_get_status(r, &s, out);
+}
+
+void health_show(struct global *g, const struct engine_request *r, struct out *out)
+{
+    bool ok = str_eq_c(r->path, "/-/healthy") ||
+              (node_context(g)->started && !node_context(g)->stopping && !node_context(g)->failing);
+
+    out_reply(out,
+              &(struct engine_reply){
+                  .request_id = r->id,
+                  .status = ok ? 200 : 503,
+                  .content_type = "text/plain; charset=utf-8",
+                  .body = ok ? STR("OK") : STR("not ready: the store fails or we are stopping\n")});
+}

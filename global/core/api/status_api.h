@@ -1,0 +1,13 @@
+/* The read-only endpoints for sites, teams, the cluster status and health checks. */
+#pragma once
+
+#include "common/base/base.h"
+
+struct engine_request;
+struct global;
+struct out;
+
+void sites_list(struct global *g, const struct engine_request *r, struct out *out);
+void teams_list(struct global *g, const struct engine_request *r, struct out *out);
+void status_show(struct global *g, const struct engine_request *r, struct out *out);
+void health_show(struct global *g, const struct engine_request *r, struct out *out);

@@ -1,0 +1,65 @@
+#include "global/core/digest.h"
+
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/replication/mirrors.h"
+#include "global/core/sites/members.h"
+#include "global/core/sites/streams.h"
+
+static uint64_t digest_str(struct str s)
+{
+    return fnv1a_64(FNV1A_64_BASIS, s.p, s.n);
+}
+
+static uint64_t digest_labels(struct labels l)
+{
+    return labels_fingerprint(l);
+}
+
+static uint64_t incident_digest(const struct global *g)
+{
+    uint64_t sum = 0;
+
+    for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
+        uint64_t h = fnv1a_64(FNV1A_64_BASIS, i->id, INCIDENT_ID_N);
+
+        h = hash_mix(h, i->resolved ? 1 : incident_acked(i) ? 2 : 3);
+        h = hash_mix(h, i->at.phase * 1000000 + i->at.round * 1000 + (unsigned)(i->at.step + 1));
+        sum += hash_mix(h, i->sites.n);
+    }
+    return sum;
+}
+
+uint64_t global_digest_alerts(const struct global *g)
+{
+    uint64_t sum = 0;
+
+    for (const struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
+        uint64_t h = digest_str(str_from(s->uuid));
+
+        h = hash_mix(h, digest_str(str_from(s->node)));
+        h = hash_mix(hash_mix(h, s->at.epoch), s->at.cursor);
+        sum += hash_mix(hash_mix(h, s->at.live_from), s->at.live_to);
+    }
+    for (const struct member *m = member_first(g); m != NULL; m = member_next(m)) {
+        uint64_t h = hash_mix(digest_str(str_from(m->stream->uuid)), m->fp);
+
+        h = hash_mix(hash_mix(h, m->s.epoch), m->s.seq);
+        h = hash_mix(h, (uint64_t)m->s.firing | (uint64_t)m->holds_open << 1);
+        h = hash_mix(h, digest_str(m->s.suppressed));
+        sum += hash_mix(h, digest_labels(m->s.labels));
+    }
+    return sum;
+}
+
+uint64_t global_digest(const struct global *g)
+{
+    uint64_t sum = global_digest_alerts(g) + incident_digest(g);
+
+    for (const struct mirror *m = mirror_first(g); m != NULL; m = mirror_next(m)) {
+        uint64_t h = hash_mix(digest_str(m->incident), digest_str(m->origin));
+
+        sum += hash_mix(hash_mix(hash_mix(h, m->epoch), m->ver), digest_str(m->body));
+    }
+    return sum;
+}

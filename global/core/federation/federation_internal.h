@@ -1,0 +1,13 @@
+/* The counters of the federation endpoints, which only the files in federation/ may access. */
+#pragma once
+
+#include "common/base/base.h"
+
+struct federation_counts {
+    uint64_t batches, rows_applied, rows_duplicate, voids;
+    uint64_t texts_cut;        /* labels or annotations cut to their bound */
+    uint64_t site_overwritten; /* rows whose site label was not that of the certificate */
+    uint64_t heartbeats, grants;
+    uint64_t digests_matched, digests_differed, digests_later;
+    uint64_t journals, polls;
+};

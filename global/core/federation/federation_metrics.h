@@ -1,0 +1,13 @@
+/* The metrics of the federation endpoints. */
+#pragma once
+
+#include "common/base/base.h"
+
+struct federation_counts;
+struct global;
+struct metrics;
+
+struct federation_counts *federation_counts_new(void);
+void federation_counts_free(struct global *g);
+
+void federation_metrics(const struct global *g, struct metrics *m);

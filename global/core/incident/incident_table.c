@@ -1,0 +1,347 @@
+#include "global/core/incident/incident_table.h"
+
+#include "common/base/vec.h"
+#include "global/core/config/config.h"
+#include "global/core/incident/incident.h"
+#include "global/core/node/node.h"
+
+#include <assert.h>
+
+/* Nodes forget an incident within minutes of each other: the number is known for longer. */
+#define DEDUP_KEPT_MS MS_PER_DAY
+
+struct incidents {
+    struct incident *by_id;
+    struct dedup *by_key;
+    struct incident_list list; /* oldest first */
+    struct incident_list dirty, restored;
+    struct heap due;
+    size_t n;
+};
+
+struct incidents *incidents_new(void)
+{
+    struct incidents *t = xcalloc(1, sizeof(*t));
+
+    TAILQ_INIT(&t->list);
+    TAILQ_INIT(&t->dirty);
+    TAILQ_INIT(&t->restored);
+    heap_init(&t->due);
+    return t;
+}
+
+void incidents_free(struct global *g)
+{
+    struct incidents *t = node_incidents(g);
+    struct dedup *d, *next;
+
+    assert(t->n == 0);
+    heap_clear(&t->due);
+    HASH_ITER (hh, t->by_key, d, next) {
+        HASH_DEL(t->by_key, d);
+        free(d);
+    }
+    free(t);
+}
+
+/* ---- by ID ---- */
+
+struct incident *incident_get(const struct global *g, struct str id)
+{
+    char key[INCIDENT_ID_N + 1] = {0};
+    struct incident *i;
+
+    if (id.n != INCIDENT_ID_N)
+        return NULL;
+    memcpy(key, id.p, id.n);
+    HASH_FIND(hh, node_incidents(g)->by_id, key, INCIDENT_ID_N, i);
+    return i;
+}
+
+/* By an id that an edge gave it, which the alert's next incident may have as well: the newest. */
+static struct incident *find_known_as(const struct global *g, struct str id)
+{
+    struct incident *i, *found = NULL;
+    const char *called = NULL;
+
+    TAILQ_FOREACH_REVERSE(i, &node_incidents(g)->list, incident_list, list_link)
+    {
+        VEC_EACH (&i->known_as, char *const, name) {
+            if (!str_starts(str_from(*name), id))
+                continue;
+            if (called != NULL && strcmp(*name, called) != 0)
+                return NULL;
+            called = *name;
+            found = found != NULL ? found : i;
+        }
+    }
+    return found;
+}
+
+struct incident *incident_find(const struct global *g, struct str id)
+{
+    struct incident *found = incident_get(g, id), *i;
+
+    if (found != NULL || id.n < 6)
+        return found;
+    TAILQ_FOREACH (i, &node_incidents(g)->list, list_link) {
+        if (!str_starts(str_from(i->id), id))
+            continue;
+        if (found != NULL)
+            return NULL;
+        found = i;
+    }
+    return found != NULL ? found : find_known_as(g, id);
+}
+
+struct incident *incident_new(struct global *g, struct dedup *d, uint64_t generation)
+{
+    struct incidents *t = node_incidents(g);
+    struct incident *i = xcalloc(1, sizeof(*i));
+
+    memcpy(i->dedup_key, d->key, DEDUP_KEY_N);
+    i->generation = generation;
+    i->at.step = -1;
+    TAILQ_INIT(&i->members);
+    TAILQ_INIT(&i->holding);
+    TAILQ_INIT(&i->pages);
+    incident_make_id(i->id, str_from(i->dedup_key), generation);
+    HASH_ADD(hh, t->by_id, id, INCIDENT_ID_N, i);
+    TAILQ_INSERT_TAIL(&t->list, i, list_link);
+    t->n++;
+    d->incidents_n++;
+    if (d->last == NULL || generation > d->generation) {
+        d->last = i;
+        d->generation = generation;
+    }
+    return i;
+}
+
+void incident_unlink(struct global *g, struct incident *i)
+{
+    struct incidents *t = node_incidents(g);
+    struct dedup *d = dedup_get(g, str_from(i->dedup_key));
+
+    d->incidents_n--;
+    d->idle_mono_ms = node_now(g).mono_ms;
+    if (d->last == i)
+        d->last = NULL; /* its generation stays known for a while */
+    heap_remove(&t->due, &i->due);
+    if (i->dirty)
+        TAILQ_REMOVE(&t->dirty, i, dirty_link);
+    else if (i->as_restored)
+        TAILQ_REMOVE(&t->restored, i, dirty_link);
+    HASH_DEL(t->by_id, i);
+    TAILQ_REMOVE(&t->list, i, list_link);
+    t->n--;
+}
+
+/* ---- by age ---- */
+
+static int by_age(const void *a, const void *b)
+{
+    const struct incident *x = *(const struct incident *const *)a;
+    const struct incident *y = *(const struct incident *const *)b;
+
+    if (x->opened_wall_ms != y->opened_wall_ms)
+        return x->opened_wall_ms < y->opened_wall_ms ? -1 : 1;
+    if (x->generation != y->generation)
+        return x->generation < y->generation ? -1 : 1;
+    return strcmp(x->id, y->id);
+}
+
+void incidents_sort(struct global *g)
+{
+    struct incidents *t = node_incidents(g);
+    struct incident **v = xcalloc(t->n + 1, sizeof(struct incident *)), *i;
+    size_t n = 0;
+
+    while ((i = TAILQ_FIRST(&t->list)) != NULL) {
+        TAILQ_REMOVE(&t->list, i, list_link);
+        v[n++] = i;
+    }
+    qsort((void *)v, n, sizeof(struct incident *), by_age);
+    for (size_t k = 0; k < n; k++)
+        TAILQ_INSERT_TAIL(&t->list, v[k], list_link);
+    free((void *)v);
+}
+
+void incident_move_last(struct global *g, struct incident *i)
+{
+    TAILQ_REMOVE(&node_incidents(g)->list, i, list_link);
+    TAILQ_INSERT_TAIL(&node_incidents(g)->list, i, list_link);
+}
+
+size_t incident_count(const struct global *g)
+{
+    return node_incidents(g)->n;
+}
+
+struct incident *incident_first(const struct global *g)
+{
+    return TAILQ_FIRST(&node_incidents(g)->list);
+}
+
+struct incident *incident_last(const struct global *g)
+{
+    return TAILQ_LAST(&node_incidents(g)->list, incident_list);
+}
+
+/* ---- queues ---- */
+
+void incident_changed(struct global *g, struct incident *i)
+{
+    i->pace.urgent = true;
+    incident_alerts_changed(g, i);
+}
+
+void incident_alerts_changed(struct global *g, struct incident *i)
+{
+    if (i->as_restored && !i->dirty)
+        TAILQ_REMOVE(&node_incidents(g)->restored, i, dirty_link);
+    i->as_restored = false;
+    if (i->dirty)
+        return;
+    i->dirty = true;
+    TAILQ_INSERT_TAIL(&node_incidents(g)->dirty, i, dirty_link);
+}
+
+void incident_due(struct global *g, struct incident *i, int64_t at_mono_ms)
+{
+    if (at_mono_ms == TIME_NEVER)
+        heap_remove(&node_incidents(g)->due, &i->due);
+    else
+        heap_set(&node_incidents(g)->due, &i->due, at_mono_ms);
+}
+
+struct incident *incident_pop_due(struct global *g)
+{
+    struct heap *due = &node_incidents(g)->due;
+    struct heap_node *n = heap_first(due);
+
+    if (n == NULL || n->at_ms > node_now(g).mono_ms)
+        return NULL;
+    heap_remove(due, n);
+    return CONTAINER_OF(n, struct incident, due);
+}
+
+int64_t incidents_next_due_ms(const struct global *g)
+{
+    return heap_next_ms(&node_incidents(g)->due);
+}
+
+struct incident *incident_pop_dirty(struct global *g)
+{
+    struct incident_list *dirty = &node_incidents(g)->dirty;
+    struct incident *i = TAILQ_FIRST(dirty);
+
+    if (i == NULL)
+        return NULL;
+    TAILQ_REMOVE(dirty, i, dirty_link);
+    i->dirty = false;
+    return i;
+}
+
+bool incidents_have_dirty(const struct global *g)
+{
+    return !TAILQ_EMPTY(&node_incidents(g)->dirty);
+}
+
+void incident_queue_restored(struct global *g, struct incident *i)
+{
+    TAILQ_INSERT_TAIL(&node_incidents(g)->restored, i, dirty_link);
+}
+
+struct incident *incident_first_restored(const struct global *g)
+{
+    return TAILQ_FIRST(&node_incidents(g)->restored);
+}
+
+/* ---- by key ---- */
+
+/* What is known of the dedup keys: the newest incident of each here, and what other nodes told of
+ * it. All nodes number the incidents of a key alike as long as they remember the same. */
+struct dedup *dedup_find(const struct global *g, struct str key)
+{
+    struct dedup *d;
+
+    assert(key.n == DEDUP_KEY_N);
+    HASH_FIND(hh, node_incidents(g)->by_key, key.p, DEDUP_KEY_N, d);
+    return d;
+}
+
+struct dedup *dedup_get(struct global *g, struct str key)
+{
+    struct dedup *d = dedup_find(g, key);
+
+    if (d != NULL)
+        return d;
+    d = xcalloc(1, sizeof(*d));
+    memcpy(d->key, key.p, DEDUP_KEY_N);
+    d->idle_mono_ms = node_now(g).mono_ms;
+    HASH_ADD(hh, node_incidents(g)->by_key, key, DEDUP_KEY_N, d);
+    return d;
+}
+
+bool dedup_link(struct global *g, struct str key, struct str to)
+{
+    if (str_eq(key, to))
+        return false;
+    memcpy(dedup_get(g, key)->leads_to, to.p, DEDUP_KEY_N);
+    return true;
+}
+
+static bool goes_on(const struct global *g, const struct dedup *d)
+{
+    const struct incident *i = d != NULL ? d->last : NULL;
+
+    return i != NULL && (!i->resolved || (!i->forced && node_now(g).mono_ms - i->resolved_mono_ms <
+                                                            node_config(g)->reopen_window_ms));
+}
+
+static struct dedup *led_to(const struct global *g, const struct dedup *d)
+{
+    struct dedup *to = d->leads_to[0] != '\0' ? dedup_find(g, str_from(d->leads_to)) : NULL;
+
+    return goes_on(g, to) ? to : NULL;
+}
+
+struct dedup *dedup_lead(struct global *g, struct str key)
+{
+    struct dedup *d = dedup_get(g, key), *to;
+
+    if (d->last != NULL && !d->last->resolved)
+        return d;
+    to = led_to(g, d);
+    if (to == NULL)
+        d->leads_to[0] = '\0';
+    return to != NULL ? to : d;
+}
+
+/* What another node has open is remembered, and what it closed for as long as incidents are. */
+static bool is_idle(const struct global *g, const struct dedup *d)
+{
+    if (d->incidents_n > 0 || node_now(g).mono_ms - d->idle_mono_ms < DEDUP_KEPT_MS ||
+        led_to(g, d) != NULL)
+        return false;
+    return d->mirror_generation == 0 ||
+           (!d->mirror_open && node_now(g).wall_ms - d->mirror_resolved_wall_ms >
+                                   node_config(g)->retention_ms + DEDUP_KEPT_MS);
+}
+
+void dedups_purge(struct global *g)
+{
+    struct dedup *d, *next;
+
+    HASH_ITER (hh, node_incidents(g)->by_key, d, next) {
+        if (!is_idle(g, d))
+            continue;
+        HASH_DEL(node_incidents(g)->by_key, d);
+        free(d);
+    }
+}
+
+size_t dedup_count(const struct global *g)
+{
+    return HASH_COUNT(node_incidents(g)->by_key);
+}

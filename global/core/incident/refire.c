@@ -1,0 +1,118 @@
+#include "global/core/incident/refire.h"
+
+#include "common/base/vec.h"
+#include "global/core/config/config.h"
+#include "global/core/incident/incident.h"
+#include "global/core/node/node.h"
+#include "global/core/sites/members.h"
+#include "global/core/sites/sites.h"
+#include "global/core/sites/stream_cursors.h"
+
+/* After an outage the end of an alert and a new beginning may come at once, hours after they
+ * happened. Then the pause between them counts, as the sources saw it: an ack that was given before
+ * does not hold for what began long after. */
+static void note_end(const struct global *g, struct incident *i, const struct site *site,
+                     int64_t ended_wall_ms)
+{
+    if (ended_wall_ms > 0 && i->ended_site != NULL && ended_wall_ms <= i->ended_wall_ms)
+        return; /* no news: an edge that is back says what it knew */
+    i->ended_site = ended_wall_ms > 0 ? site : NULL;
+    i->ended_wall_ms = ended_wall_ms;
+    i->ended_mono_ms = site_unheard_since(g, site);
+}
+
+void incident_note_end(const struct global *g, struct incident *i, const struct member *m)
+{
+    const struct member *ended = m->s.firing ? member_ended_elsewhere(g, m) : m;
+
+    note_end(g, i, m->stream->site, ended != NULL ? ended->s.ends_wall_ms : 0);
+}
+
+void incident_note_past_end(const struct global *g, struct incident *i, const struct site *site,
+                            int64_t ended_wall_ms)
+{
+    if (ended_wall_ms > 0)
+        note_end(g, i, site, ended_wall_ms);
+}
+
+bool incident_is_told(const struct incident *i, const struct member *m)
+{
+    if (known_has(&i->notified_known, m->stream->uuid, m->s.epoch, m->s.episode))
+        return true;
+    VEC_EACH (&i->acks, const struct ack, a) {
+        if (known_has(&a->known, m->stream->uuid, m->s.epoch, m->s.episode))
+            return true;
+    }
+    return false;
+}
+
+/* A node that was away may have the incident's name from the others, and only then hear of the end
+ * before: that was the end of an earlier one. */
+int64_t incident_pause_ms(const struct global *g, const struct incident *i, const struct member *m)
+{
+    int64_t most = node_config(g)->reopen_window_ms;
+
+    if (i->ended_site == NULL || m->s.starts_wall_ms <= i->ended_wall_ms || incident_is_told(i, m))
+        return 0;
+    if (i->ended_site != m->stream->site) /* two clocks, of which one may be wrong */
+        most = min_i64(most, node_now(g).mono_ms - i->ended_mono_ms);
+    return min_i64(m->s.starts_wall_ms - i->ended_wall_ms, most);
+}
+
+bool incident_may_pause(const struct incident *i, int64_t ms)
+{
+    return i->ended_site != NULL && i->started_wall_ms - i->ended_wall_ms >= ms;
+}
+
+static bool is_outdated(const struct global *g, const struct member *m, const struct member *anew,
+                        int64_t ended_wall_ms)
+{
+    if (m->fp == anew->fp && m->stream->site == anew->stream->site)
+        return m->s.starts_wall_ms <= ended_wall_ms;
+    return member_ended_elsewhere(g, m);
+}
+
+/* An alert fires anew after such a pause. Edges that have not reported the end yet keep open what
+ * was over. */
+bool incident_was_over(const struct global *g, const struct incident *i, const struct member *m)
+{
+    const struct member *other;
+
+    if (i->resolved || incident_pause_ms(g, i, m) < node_config(g)->reopen_window_ms)
+        return false;
+    TAILQ_FOREACH (other, &i->holding, holding_link) {
+        if (other != m && !is_outdated(g, other, m, i->ended_wall_ms))
+            return false;
+    }
+    return true;
+}
+
+/* Has nobody been notified of the incident since then, nor acknowledged it, and will nobody be? */
+static bool is_quiet_since(const struct incident *i, int64_t mono_ms)
+{
+    if (i->terminal == NULL && !incident_acked(i))
+        return false;
+    VEC_EACH (&i->acks, struct ack, a) {
+        if (!a->revoked && a->at_mono_ms >= mono_ms)
+            return false;
+    }
+    return i->at.step < 0 || i->step_mono_ms < mono_ms;
+}
+
+/* The same when the end is reported after the new beginning, which went on under the old ack. */
+bool incident_began_anew(const struct global *g, const struct incident *i)
+{
+    int64_t first = TIME_NEVER, window_ms = node_config(g)->reopen_window_ms;
+    const struct member *m;
+
+    if (i->resolved || (window_ms > 0 && !incident_may_pause(i, window_ms)))
+        return false;
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (member_ended_elsewhere(g, m))
+            continue;
+        if (incident_pause_ms(g, i, m) < window_ms)
+            return false;
+        first = min_i64(first, m->opened_mono_ms);
+    }
+    return first != TIME_NEVER && is_quiet_since(i, first);
+}

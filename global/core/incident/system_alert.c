@@ -1,0 +1,35 @@
+#include "global/core/incident/system_alert.h"
+
+#include "global/core/config/config.h"
+
+struct system_alert *system_alert_new(struct labels labels, struct str summary)
+{
+    struct system_alert *s = xcalloc(1, sizeof(*s));
+
+    s->arena = arena_new(512);
+    s->labels = labels_copy(s->arena, labels);
+    s->summary = arena_str(s->arena, summary);
+    return s;
+}
+
+void system_alert_free(struct system_alert *s)
+{
+    if (s == NULL)
+        return;
+    arena_free(s->arena);
+    free(s);
+}
+
+bool system_alert_local(const struct system_alert *s)
+{
+    return labels_get(s->labels, STR("node")).n > 0;
+}
+
+const struct team *system_alert_team(const struct global_config *c, struct labels labels)
+{
+    bool nobody = str_eq(labels_get(labels, STR("alertname")), STR(NOBODY_ALERTNAME));
+    const struct team *t =
+        nobody ? global_config_find_team(c, labels_get(labels, STR("team"))) : NULL;
+
+    return t != NULL ? t : team_owner(c, labels);
+}

@@ -1,0 +1,84 @@
+#include "global/core/lifecycle/force_resolve.h"
+
+#include "global/core/incident/acks.h"
+#include "global/core/incident/forced_alerts.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/lifecycle/lifecycle.h"
+#include "global/core/lifecycle/lifecycle_internal.h"
+#include "global/core/sites/members.h"
+#include "global/core/sites/stream_cursors.h"
+
+void incident_force(struct global *g, struct incident *i, struct str user, struct str comment,
+                    struct out *out)
+{
+    i->forced = true;
+    comment_set(&i->forced_by, user);
+    comment_set(&i->forced_comment, comment);
+    if (!i->resolved)
+        lifecycle_resolve(g, i, "resolved",
+                          comment.n > 0 ? arena_fmt(out_arena(out), STR_FMT, STR_ARG(comment)).p
+                                        : "by hand",
+                          user, out);
+    incident_changed(g, i);
+}
+
+/* By the word of any edge of its site. */
+static bool was_known(const struct global *g, const struct member *m, const struct known *known)
+{
+    const struct stream *s;
+
+    TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
+        const struct member *same = member_find(g, s, m->fp);
+
+        if (same != NULL && same->incident == m->incident &&
+            known_has(known, s->uuid, same->joined.epoch, same->joined.episode))
+            return true;
+    }
+    return false;
+}
+
+void incident_leave_forced(struct global *g, struct incident *i, const struct known *known,
+                           int64_t since_wall_ms, struct out *out)
+{
+    struct member *m, *next;
+
+    TAILQ_FOREACH_SAFE (m, &i->members, incident_link, next) {
+        if (!member_holds_open(g, m) ||
+            (known != NULL ? was_known(g, m, known) : m->s.first_seen_wall_ms <= since_wall_ms))
+            continue;
+        lifecycle_join(g, m, out);
+        member_put(m, out);
+    }
+}
+
+void incident_take_forced(struct global *g, struct incident *i, struct incident *earlier,
+                          struct out *out)
+{
+    struct member *m, *next;
+    bool takes_all = !TAILQ_EMPTY(&earlier->holding);
+
+    TAILQ_FOREACH (m, &earlier->holding, holding_link)
+        takes_all = takes_all && forced_alerts_have(i, m);
+    if (takes_all && !earlier->resolved)
+        lifecycle_resolve(g, earlier, "superseded", "a later generation was resolved by force",
+                          STR_EMPTY, out);
+    TAILQ_FOREACH_SAFE (m, &earlier->members, incident_link, next) {
+        if (!member_holds_open(g, m) || !forced_alerts_have(i, m))
+            continue;
+        lifecycle_join(g, m, out);
+        member_put(m, out);
+    }
+}
+
+void incident_unforce(struct global *g, struct incident *i, struct out *out)
+{
+    i->forced = false;
+    i->forced_alerts.n = 0;
+    incident_changed(g, i);
+    if (i->resolved && dedup_get(g, str_from(i->dedup_key))->last == i) {
+        lifecycle_reopen(g, i, out);
+        incident_review(g, i, "members resolved", out);
+        return;
+    }
+    incident_leave_forced(g, i, NULL, INT64_MIN, out); /* the next generation is there */
+}

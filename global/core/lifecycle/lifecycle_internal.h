@@ -1,0 +1,28 @@
+/* Declarations that only the files in lifecycle/ share. */
+#pragma once
+
+#include "common/base/str.h"
+
+struct global;
+struct incident;
+struct member;
+struct out;
+
+struct lifecycle {
+    size_t open_n; /* incidents that are not resolved */
+    uint64_t walk; /* the stamp of the latest walk, for incident.reviewed */
+    struct {
+        uint64_t opened, resolved, reopened, superseded;
+        uint64_t acks, acks_in_transit;
+        uint64_t mirrors_cut, members_forgotten, owners_changed;
+    } counts;
+};
+
+void lifecycle_reopen(struct global *g, struct incident *i, struct out *out);
+/* `word` is the change that the ledger records: "resolved" or "superseded". */
+void lifecycle_resolve(struct global *g, struct incident *i, const char *word, const char *cause,
+                       struct str who, struct out *out);
+/* Adds a firing member to the incident that it belongs to, which is opened if necessary. */
+void lifecycle_join(struct global *g, struct member *m, struct out *out);
+/* Links a member that has no incident to `i`, without any further effect. */
+void lifecycle_file_member(struct incident *i, struct member *m);

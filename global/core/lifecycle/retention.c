@@ -1,0 +1,278 @@
+#include "global/core/lifecycle/retention.h"
+
+#include "common/base/text/time_text.h"
+#include "common/base/vec.h"
+#include "global/core/config/config.h"
+#include "global/core/incident/acks.h"
+#include "global/core/incident/actions.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/recovery_buffer.h"
+#include "global/core/incident/system_alert.h"
+#include "global/core/incident/throttle.h"
+#include "global/core/incident/timeline.h"
+#include "global/core/lifecycle/lifecycle.h"
+#include "global/core/lifecycle/lifecycle_internal.h"
+#include "global/core/lifecycle/recovery.h"
+#include "global/core/node/events.h"
+#include "global/core/node/node.h"
+#include "global/core/node/rows.h"
+#include "global/core/paging/deliveries.h"
+#include "global/core/paging/followups.h"
+#include "global/core/paging/pages.h"
+#include "global/core/paging/targets.h"
+#include "global/core/replication/mirrors.h"
+#include "global/core/sites/members.h"
+#include "global/core/sites/stream_cursors.h"
+#include "global/core/sites/stream_eviction.h"
+
+#include <assert.h>
+
+#define PURGE_EVERY_MS (10 * MS_PER_MIN)
+#define EVICTED_LOG_EVERY_MS MS_PER_H
+#define PURGE_AT_ONCE 100
+#define PURGE_MEMBERS_AT_ONCE 1000
+
+struct retention {
+    size_t full_n;          /* up to so many there is no use in looking for room; 0: there is */
+    uint64_t members_order; /* of the last change when a look for members to forget was in vain */
+    int64_t purge_mono_ms;
+    int64_t evicted_wall_ms;     /* the latest opening time of an incident deleted for room, or 0 */
+    int64_t evicted_log_mono_ms; /* when the next warning about that may be logged */
+};
+
+struct retention *retention_new(void)
+{
+    return xcalloc(1, sizeof(struct retention));
+}
+
+void retention_free(struct global *g)
+{
+    free(node_retention(g));
+}
+
+void incident_free(struct incident *i)
+{
+    marks_clear(i);
+    VEC_CLEAR(&i->marks);
+    VEC_EACH (&i->acks, struct ack, a)
+        ack_clear(a);
+    VEC_CLEAR(&i->acks);
+    known_clear(&i->notified_known);
+    notified_clear(&i->notified);
+    paged_clear(&i->paged);
+    deliveries_clear(&i->deliveries);
+    VEC_EACH (&i->sites, char *, s)
+        free(*s);
+    VEC_CLEAR(&i->sites);
+    VEC_EACH (&i->known_as, char *, name)
+        free(*name);
+    VEC_CLEAR(&i->known_as);
+    timeline_clear(&i->timeline);
+    VEC_CLEAR(&i->deeds);
+    VEC_CLEAR(&i->firsts);
+    free(i->team_name);
+    free(i->rule_name);
+    free(i->title);
+    system_alert_free(i->system);
+    free(i->terminal);
+    VEC_CLEAR(&i->forced_alerts);
+    free(i->forced_by);
+    free(i->forced_comment);
+    free(i);
+}
+
+void incident_drop_member(struct global *g, struct member *m, struct out *out)
+{
+    assert(!m->holds_open);
+    if (m->incident != NULL)
+        incident_unfile(m);
+    member_forget(g, m, out);
+}
+
+void incident_forget(struct global *g, struct incident *i, struct out *out)
+{
+    struct member *m, *next;
+
+    TAILQ_FOREACH_SAFE (m, &i->members, incident_link, next)
+        incident_drop_member(g, m, out);
+    timeline_forget(g, i, out);
+    out_delete(out, GLOBAL_ROW_INCIDENT, incident_id(i));
+    mirror_forget(g, incident_id(i), out);
+    deeds_forget(g, i, out);
+    pages_drop(g, i, "forgotten", out);
+    paged_drop(g, i, out);
+    pace_forget(g, i);
+    incident_unlink(g, i);
+    incident_free(i);
+}
+
+/* Resolved by force, and an alert of it fires still. What only an edge that is gone says, and
+ * another one denies, is no reason to keep it. */
+static bool has_firing(const struct incident *i)
+{
+    return (i->system != NULL && !i->system->over) || !TAILQ_EMPTY(&i->holding);
+}
+
+/* Other nodes' mirrors of incidents that this one does not have: it has lost them, or forgotten. */
+static void purge_mirrors(struct global *g, struct out *out)
+{
+    struct mirror *m = mirror_other_first(g), *next;
+    int64_t *again_mono_ms = &node_retention(g)->purge_mono_ms;
+    size_t done = 0;
+
+    for (; m != NULL && done < PURGE_AT_ONCE; m = next) {
+        next = mirror_other_next(m);
+        if (m->over_wall_ms == 0 || incident_get(g, m->incident) != NULL)
+            continue;
+        if (node_now(g).wall_ms - m->over_wall_ms > node_config(g)->retention_ms) {
+            mirror_drop(g, m, out);
+            done++;
+        } else if (!m->past && m->incident.n == INCIDENT_ID_N) {
+            int64_t wait_ms = recover_past(g, m, out);
+
+            done += wait_ms == 0;
+            if (wait_ms > 0)
+                *again_mono_ms = min_i64(*again_mono_ms, node_now(g).mono_ms + wait_ms);
+        }
+    }
+    if (done >= PURGE_AT_ONCE)
+        *again_mono_ms = min_i64(*again_mono_ms, node_now(g).mono_ms + MS_PER_S);
+}
+
+/* A full table would refuse what fires now: alerts that are over make room, the oldest first, also
+ * those of incidents that are kept; then what an edge says anew with another store. */
+static void purge_members(struct global *g, struct out *out)
+{
+    size_t most = node_context(g)->limits.members_max - node_context(g)->limits.members_max / 4,
+           was = member_count(g);
+    struct member *m, *kept = NULL; /* the first one: all have been looked at when it is back */
+
+    if (member_count(g) <= most || members_version(g) == node_retention(g)->members_order)
+        return;
+    for (size_t k = 0; k < PURGE_MEMBERS_AT_ONCE && member_count(g) > most; k++) {
+        m = member_first_ended(g);
+        if (m == NULL || m == kept)
+            break;
+        if (member_is_denial(g, m)) {
+            if (kept == NULL)
+                kept = m;
+            member_requeue_ended(g, m);
+        } else {
+            node_events(g)->drop_member(g, m, out);
+        }
+    }
+    if (member_count(g) == was)
+        streams_drop_former(g, out);
+    node_lifecycle(g)->counts.members_forgotten += was - member_count(g);
+    node_retention(g)->members_order = member_count(g) == was ? members_version(g) : 0;
+}
+
+/* Incidents are evicted in the order in which they opened, so the node still has every incident
+ * that opened after the last evicted one. */
+int64_t incidents_retention_ms(const struct global *g)
+{
+    int64_t evicted_wall_ms = node_retention(g)->evicted_wall_ms;
+
+    if (evicted_wall_ms == 0)
+        return node_config(g)->retention_ms;
+    return clamp_i64(node_now(g).wall_ms - evicted_wall_ms, 0, node_config(g)->retention_ms);
+}
+
+/* Records that an incident is deleted before its retention has passed. */
+static void note_eviction(struct global *g, const struct incident *i, struct out *out)
+{
+    struct buf configured CLEARED = BUF_EMPTY, effective CLEARED = BUF_EMPTY;
+    struct retention *t = node_retention(g);
+    int64_t effective_ms;
+
+    t->evicted_wall_ms = max_i64(t->evicted_wall_ms, i->opened_wall_ms);
+    effective_ms = incidents_retention_ms(g);
+    if (effective_ms == node_config(g)->retention_ms ||
+        node_now(g).mono_ms < t->evicted_log_mono_ms)
+        return;
+    t->evicted_log_mono_ms = node_now(g).mono_ms + EVICTED_LOG_EVERY_MS;
+    duration_add(&configured, node_config(g)->retention_ms);
+    duration_add(&effective, effective_ms - effective_ms % MS_PER_MIN);
+    OUT_LOG(out, LOG_WARN, "incident",
+            "incident limit reached, so resolved incidents are deleted before their retention "
+            "ends; group more alerts into each incident or lower the retention",
+            KV("limit", node_context(g)->limits.incidents_max),
+            KV("retention", buf_str(&configured)), KV("effective_retention", buf_str(&effective)));
+}
+
+/* Those that are over and old; and, the oldest first, others that are over while there are more
+ * than `most`. False: more of them are left. */
+static bool forget_incidents(struct global *g, size_t most, struct out *out)
+{
+    struct incident *i, *next;
+    size_t done = 0;
+
+    for (i = incident_first(g); i != NULL; i = next) {
+        bool old = node_now(g).wall_ms - i->resolved_wall_ms > node_config(g)->retention_ms;
+
+        next = incident_next(i);
+        if (i->resolved && (old || incident_count(g) > most) && !has_firing(i)) {
+            if (!old)
+                note_eviction(g, i, out);
+            incident_forget(g, i, out);
+            if (++done == PURGE_AT_ONCE)
+                return false;
+        }
+    }
+    return true;
+}
+
+/* A look may go through all incidents, so it must not be one for each that opens: it makes room for
+ * many, and after one in vain there have to be many more. */
+static void make_room(struct global *g, struct out *out)
+{
+    struct retention *t = node_retention(g);
+    size_t most = node_context(g)->limits.incidents_max, many = most / 64;
+
+    if (incident_count(g) <= most || incident_count(g) <= t->full_n ||
+        incident_count(g) == node_lifecycle(g)->open_n)
+        return;
+    t->full_n = forget_incidents(g, most - many, out) && incident_count(g) > most
+                    ? incident_count(g) + many
+                    : 0;
+}
+
+int64_t incidents_purge(struct global *g, struct out *out)
+{
+    struct retention *t = node_retention(g);
+
+    purge_members(g, out);
+    make_room(g, out);
+    if (node_now(g).mono_ms < t->purge_mono_ms)
+        return t->purge_mono_ms;
+    t->full_n = 0;
+    if (!forget_incidents(g, node_context(g)->limits.incidents_max, out))
+        return t->purge_mono_ms = node_now(g).mono_ms + MS_PER_S;
+    t->purge_mono_ms = node_now(g).mono_ms + PURGE_EVERY_MS;
+    purge_mirrors(g, out);
+    former_purge(g);
+    deeds_purge(g, out);
+    dedups_purge(g);
+    return t->purge_mono_ms;
+}
+
+void incidents_purge_by(struct global *g, int64_t at_mono_ms)
+{
+    struct retention *t = node_retention(g);
+
+    t->purge_mono_ms = min_i64(t->purge_mono_ms, at_mono_ms);
+}
+
+void incident_free_all(struct global *g)
+{
+    struct incident *i;
+
+    while ((i = incident_first(g)) != NULL) {
+        pages_drop(g, i, NULL, NULL);
+        paged_drop(g, i, NULL);
+        pace_forget(g, i);
+        incident_unlink(g, i);
+        incident_free(i);
+    }
+}

@@ -1,0 +1,139 @@
+#include "global/core/lifecycle/review.h"
+
+#include "global/core/config/config.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/throttle.h"
+#include "global/core/lifecycle/incident_rows.h"
+#include "global/core/lifecycle/lifecycle_internal.h"
+#include "global/core/lifecycle/reassign.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/escalate.h"
+#include "global/core/paging/followups.h"
+#include "global/core/paging/pages.h"
+#include "global/core/replication/node_status.h"
+#include "global/core/sites/members.h"
+
+#define RESTORED_SLICE 200
+
+/* ---- changes that affect many incidents ---- */
+
+void incident_on_duty_change(struct global *g, struct site *site, struct out *out)
+{
+    uint64_t walk = ++node_lifecycle(g)->walk;
+    struct stream *s;
+    struct member *m;
+
+    global_peers_changed(g);
+    TAILQ_FOREACH (s, &site->streams, site_link) {
+        TAILQ_FOREACH (m, &s->members, stream_link) {
+            struct incident *i = m->incident;
+
+            if (i == NULL || i->resolved || i->reviewed == walk)
+                continue;
+            i->reviewed = walk;
+            if (pace_applies(i) && (site->duty || TAILQ_EMPTY(&i->pages))) {
+                incident_alerts_changed(g, i); /* the duty of its other sites moves, too */
+                continue;
+            }
+            owner_review(g, i, out);
+            escalate_review(g, i, out); /* what nobody could tell meanwhile */
+            pages_review(g, i, out);
+            paged_review(g, i, out);
+            escalate_schedule(g, i);
+        }
+    }
+}
+
+void incident_on_config(struct global *g, const struct global_config *old, struct out *out)
+{
+    for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
+        incident_bind(g, i);
+        pages_on_config(g, i, old);
+        if (node_context(g)->started && old->owners != node_config(g)->owners)
+            owner_link(g, i, out);
+        if (node_context(g)->started && !i->resolved) {
+            if (escalate_after(g, i).exists == (i->terminal != NULL))
+                incident_changed(g, i); /* another policy ends here, or goes on */
+            if (escalate_policy(g, i, i->at.phase)->ack_timeout_ms != i->mirrored_ack_timeout_ms)
+                incident_changed(g, i);
+            escalate_schedule(g, i);
+        }
+    }
+    global_peers_changed(g);
+    owners_on_config(g);
+}
+
+/* Rare, so all of them: what another node comes first for may be this one's now, or its again. */
+void incident_on_node_gone(struct global *g)
+{
+
+    for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
+        if (!i->resolved)
+            escalate_schedule(g, i);
+    }
+}
+
+void incident_on_silences_changed(struct global *g)
+{
+    for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
+        if (i->system != NULL && !i->resolved)
+            incident_changed(g, i);
+    }
+}
+
+/* ---- in every step ---- */
+
+void incidents_escalate(struct global *g, struct out *out)
+{
+    struct incident *i;
+
+    while ((i = incident_pop_due(g)) != NULL)
+        escalate_fire(g, i, out);
+}
+
+/* Each line needs what those above it have decided. */
+static void review(struct global *g, struct incident *i, struct out *out)
+{
+    owner_review(g, i, out);    /* whose policy it is */
+    escalate_review(g, i, out); /* who is owed a page besides the steps */
+    pages_review(g, i, out);    /* the pages themselves */
+    paged_review(g, i, out);    /* what those who had one are to hear */
+    escalate_schedule(g, i);    /* when the next step is due: sooner if nobody can be reached */
+}
+
+/* What follows from a change, once for all changes of the step. What changes the incident again
+ * files it anew, behind the others. */
+void incidents_flush(struct global *g, struct out *out)
+{
+    struct incident *i;
+
+    while ((i = incident_pop_dirty(g)) != NULL) {
+        struct pace_turn turn = pace_take_turn(g, i);
+
+        if (turn.review)
+            review(g, i, out);
+        if (i->as_restored && TAILQ_EMPTY(&i->pages)) {
+            incident_queue_restored(g, i);
+            continue;
+        }
+        i->as_restored = false;
+        if (turn.tell)
+            incident_put(g, i, out); /* one row for all of it, and the same for the other nodes */
+        else if (turn.review || i->row_hash == 0) /* a new site is stored with its alert */
+            incident_put_row(i, out);
+    }
+}
+
+/* Another version or configuration may write of them otherwise. A start does not wait for that. */
+int64_t incidents_review_restored(struct global *g)
+{
+    struct incident *i;
+
+    for (size_t n = 0; (i = incident_first_restored(g)) != NULL; n++) {
+        if (n == RESTORED_SLICE)
+            return node_now(g).mono_ms;
+        incident_changed(g, i);
+    }
+    return TIME_NEVER;
+}

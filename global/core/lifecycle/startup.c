@@ -1,0 +1,88 @@
+#include "global/core/lifecycle/startup.h"
+
+#include "global/core/config/config.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/refire.h"
+#include "global/core/lifecycle/lifecycle.h"
+#include "global/core/lifecycle/lifecycle_internal.h"
+#include "global/core/lifecycle/reassign.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/escalate.h"
+#include "global/core/paging/followups.h"
+#include "global/core/replication/mirrors.h"
+#include "global/core/sites/members.h"
+
+static void start_members(struct global *g)
+{
+    for (struct member *m = member_first(g); m != NULL; m = member_next(m)) {
+        if (m->restored_incident == NULL || m->incident != NULL)
+            continue;
+        struct incident *i = incident_get(g, str_from(m->restored_incident));
+
+        if (i != NULL)
+            lifecycle_file_member(i, m);
+        free(m->restored_incident);
+        m->restored_incident = NULL;
+    }
+}
+
+/* When it ended its alerts say, if all do: what fires anew long after is another incident, however
+ * late that end was heard of. */
+static void start_end(const struct global *g, struct incident *i)
+{
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        incident_note_end(g, i, m);
+        if (i->ended_site == NULL)
+            return;
+    }
+}
+
+/* What fires and whose incident was lost is reported anew: rather twice than never. */
+static void start_lost(struct global *g, struct out *out)
+{
+    for (struct member *m = member_first(g); m != NULL; m = member_next(m)) {
+        if (m->incident == NULL && member_holds_open(g, m)) {
+            lifecycle_join(g, m, out);
+            member_put(m, out);
+        }
+    }
+}
+
+void incident_start(struct global *g, struct out *out)
+{
+    incidents_sort(g);
+    start_members(g);
+    for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
+        incident_bind(g, i);
+        i->reopened_mono_ms = node_now(g).mono_ms;
+        if (i->at.step >= 0)
+            incident_adopt_step(g, i, i->at, i->step_wall_ms);
+        else
+            i->step_mono_ms = i->heard_mono_ms = node_now(g).mono_ms;
+        i->resolved_mono_ms =
+            node_now(g).mono_ms - clamp_i64(node_now(g).wall_ms - i->resolved_wall_ms, 0,
+                                            node_config(g)->reopen_window_ms);
+        if (i->resolved)
+            start_end(g, i);
+    }
+    for (struct mirror *m = mirror_other_first(g); m != NULL; m = mirror_other_next(m))
+        node_events(g)->on_mirror(g, m->origin, m->incident, m->body, out);
+    for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
+        if (i->owner.linked || i->owner.under != node_config(g)->owners)
+            owner_link(g, i, out);
+        if (i->resolved) {
+            paged_review(g, i, out);
+        } else {
+            bool changed;
+
+            incident_review(g, i, "members resolved", out);
+            changed = i->dirty;
+            incident_changed(g, i);
+            i->as_restored = !changed;
+        }
+    }
+    start_lost(g, out);
+}

@@ -1,0 +1,251 @@
+#include "global/core/node/node.h"
+
+#include "common/base/vec.h"
+#include "global/core/config/config.h"
+#include "global/core/node/rows.h"
+#include "global/core/node/state.h"
+
+_Static_assert(offsetof(struct global, context) == offsetof(struct node_head, context),
+               "node_context relies on the layout of struct global");
+
+uint64_t global_txn(struct global *g, struct out *out)
+{
+    /* The fate of every transaction so far may have been told: only a new one will be reported. */
+    if (g->context.failing && !out_has_rows(out))
+        out_put(out, GLOBAL_ROW_META, STR("probe"), STR("{}"));
+    return out_has_rows(out) ? out_txn(out) : out_txn(out) - 1;
+}
+
+void global_reply_stored(struct global *g, struct out *out, const struct engine_reply *reply)
+{
+    (void)out;
+    *VEC_PUSH(&g->replies) = *reply;
+}
+
+void global_retire(struct global *g, struct global_config *c)
+{
+    if (c != NULL)
+        *VEC_PUSH(&g->retired) = c;
+}
+
+uint64_t node_next_txn(const struct global *g)
+{
+    return g->engine.next_txn;
+}
+
+void node_note_crash(struct global *g)
+{
+    g->context.crashed = true;
+}
+
+/* ---- the state of each module ---- */
+
+struct table_limits *node_table_limits(const struct global *g)
+{
+    return g->table_limits;
+}
+
+struct refusals *node_refusals(const struct global *g)
+{
+    return g->refusals;
+}
+
+struct streams *node_streams(const struct global *g)
+{
+    return g->streams;
+}
+
+struct members *node_members(const struct global *g)
+{
+    return g->members;
+}
+
+struct clocks *node_clocks(const struct global *g)
+{
+    return g->clocks;
+}
+
+struct mirrors *node_mirrors(const struct global *g)
+{
+    return g->mirrors;
+}
+
+struct global_cluster *node_cluster(const struct global *g)
+{
+    return g->cluster;
+}
+
+struct global_peers *node_peers(const struct global *g)
+{
+    return g->peers;
+}
+
+struct overrides *node_overrides(const struct global *g)
+{
+    return g->overrides;
+}
+
+struct reminders *node_reminders(const struct global *g)
+{
+    return g->reminders;
+}
+
+struct global_silences *node_silences(const struct global *g)
+{
+    return g->silences;
+}
+
+struct incidents *node_incidents(const struct global *g)
+{
+    return g->incidents;
+}
+
+struct throttle *node_throttle(const struct global *g)
+{
+    return g->throttle;
+}
+
+struct recovery_buffer *node_recovery_buffer(const struct global *g)
+{
+    return g->recovery_buffer;
+}
+
+struct actions *node_actions(const struct global *g)
+{
+    return g->actions;
+}
+
+struct pages *node_pages(const struct global *g)
+{
+    return g->pages;
+}
+
+struct paged_state *node_followups(const struct global *g)
+{
+    return g->followups;
+}
+
+struct escalate_state *node_escalate_state(const struct global *g)
+{
+    return g->escalate_state;
+}
+
+struct responders *node_responders(const struct global *g)
+{
+    return g->responders;
+}
+
+struct shift_changes *node_shift_changes(const struct global *g)
+{
+    return g->shift_changes;
+}
+
+struct unreachable_sites *node_unreachable_sites(const struct global *g)
+{
+    return g->unreachable_sites;
+}
+
+struct phone_news *node_phone_news(const struct global *g)
+{
+    return g->phone_news;
+}
+
+struct opt_outs *node_opt_outs(const struct global *g)
+{
+    return g->opt_outs;
+}
+
+struct ack_links *node_ack_links(const struct global *g)
+{
+    return g->ack_links;
+}
+
+struct lifecycle *node_lifecycle(const struct global *g)
+{
+    return g->lifecycle;
+}
+
+struct retention *node_retention(const struct global *g)
+{
+    return g->retention;
+}
+
+struct recovery *node_recovery(const struct global *g)
+{
+    return g->recovery;
+}
+
+struct owners *node_owners(const struct global *g)
+{
+    return g->owners;
+}
+
+struct pending_writes *node_pending_writes(const struct global *g)
+{
+    return g->pending_writes;
+}
+
+struct waiting_deeds *node_waiting_deeds(const struct global *g)
+{
+    return g->waiting_deeds;
+}
+
+struct standby_timeline *node_standby_timeline(const struct global *g)
+{
+    return g->standby_timeline;
+}
+
+struct monitors *node_monitors(const struct global *g)
+{
+    return g->monitors;
+}
+
+struct snitch *node_snitch(const struct global *g)
+{
+    return g->snitch;
+}
+
+struct uncovered *node_uncovered(const struct global *g)
+{
+    return g->uncovered;
+}
+
+struct ingest *node_ingest(const struct global *g)
+{
+    return g->ingest;
+}
+
+struct federation_counts *node_federation_counts(const struct global *g)
+{
+    return g->federation_counts;
+}
+
+struct pagerduty_lookups *node_pagerduty_lookups(const struct global *g)
+{
+    return g->pagerduty_lookups;
+}
+
+struct pagerduty_acks *node_pagerduty_acks(const struct global *g)
+{
+    return g->pagerduty_acks;
+}
+
+struct phone_answers *node_phone_answers(const struct global *g)
+{
+    return g->phone_answers;
+}
+
+struct manies *node_manies(const struct global *g)
+{
+    return g->manies;
+}
+
+struct alerts_api *node_alerts_api(const struct global *g)
+{
+    return g->alerts_api;
+}
+
+struct alerts_view *node_alerts_view(const struct global *g)
+{
+    return g->alerts_view;
+}

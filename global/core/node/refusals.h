@@ -1,0 +1,38 @@
+/* Rejected requests: their causes, their counters and the error response. */
+#pragma once
+
+#include "common/base/base.h"
+
+struct engine_request;
+struct global;
+struct out;
+struct refusals;
+
+enum refusal {
+    REFUSED_IDENTITY,
+    REFUSED_BAD_REQUEST,
+    REFUSED_NOT_FOUND,
+    REFUSED_FOREIGN_STREAM,
+    REFUSED_TOO_MANY_STREAMS,
+    REFUSED_TOO_MANY_MEMBERS,
+    REFUSED_FENCED,
+    REFUSED_NEED_BASE,
+    REFUSED_UNKNOWN_KIND,
+    REFUSED_TOO_LARGE,
+    REFUSED_ECHO,
+    REFUSED_MAC,
+    REFUSED_LINK,
+    REFUSED_TOO_MANY_MIRRORS,
+    REFUSALS
+};
+
+struct refusals *refusals_new(void);
+void refusals_free(struct global *g);
+
+/* Counts, writes LEDGER_REFUSED and answers {"error":"<word>"} with the status. */
+void global_refuse(struct global *g, struct out *out, const struct engine_request *r,
+                   enum refusal why, int status, const char *detail);
+void global_count_refusal(struct global *g, struct out *out, const struct engine_request *r,
+                          enum refusal why); /* without the answer */
+const char *refusal_name(enum refusal why);
+uint64_t refusal_count(const struct global *g, enum refusal why);

@@ -1,0 +1,134 @@
+/* The definition of `struct global`. Only global.c, shutdown.c and node/node.c include this
+ * header; all other files use node/node.h. */
+#pragma once
+
+#include "global/core/node/node.h"
+
+struct ack_links;
+struct actions;
+struct alerts_api;
+struct alerts_view;
+struct clocks;
+struct escalate_state;
+struct federation_counts;
+struct global_cluster;
+struct global_config;
+struct global_peers;
+struct global_silences;
+struct incidents;
+struct ingest;
+struct lifecycle;
+struct manies;
+struct members;
+struct mirrors;
+struct monitors;
+struct opt_outs;
+struct overrides;
+struct owners;
+struct paged_state;
+struct pagerduty_acks;
+struct pagerduty_lookups;
+struct pages;
+struct pending_writes;
+struct phone_answers;
+struct phone_news;
+struct recovery;
+struct recovery_buffer;
+struct refusals;
+struct reminders;
+struct responders;
+struct retention;
+struct shift_changes;
+struct snitch;
+struct standby_timeline;
+struct streams;
+struct table_limits;
+struct throttle;
+struct uncovered;
+struct unreachable_sites;
+struct waiting_deeds;
+
+struct global {
+    struct engine engine;        /* first */
+    struct node_context context; /* second, as in `struct node_head` */
+
+    char uuid[37];                            /* of this node's store */
+    int64_t wake_mono_ms;                     /* the wake-up that the previous step asked for */
+    int64_t stop_mono_ms, send_until_mono_ms; /* the latter: 0 while answers are waited for */
+    struct {
+        struct global_config **v;
+        size_t n, cap;
+    } retired; /* released when the next step begins: what goes out may lend from them */
+    struct {
+        struct engine_reply *v;
+        size_t n, cap;
+    } replies; /* of this step, that wait for its transaction; texts lent until its end */
+
+    /* node/ */
+    struct table_limits *table_limits;
+    struct refusals *refusals;
+
+    /* sites/ */
+    struct streams *streams;
+    struct members *members;
+    struct clocks *clocks;
+
+    /* replication/ */
+    struct mirrors *mirrors;
+    struct global_cluster *cluster;
+    struct global_peers *peers;
+
+    /* oncall/ */
+    struct overrides *overrides;
+    struct reminders *reminders;
+
+    /* silences/ */
+    struct global_silences *silences;
+
+    /* incident/ */
+    struct incidents *incidents;
+    struct throttle *throttle;
+    struct recovery_buffer *recovery_buffer;
+    struct actions *actions;
+
+    /* paging/ */
+    struct pages *pages;
+    struct paged_state *followups;
+    struct escalate_state *escalate_state;
+    struct responders *responders;
+    struct shift_changes *shift_changes;
+    struct unreachable_sites *unreachable_sites;
+    struct phone_news *phone_news;
+    struct opt_outs *opt_outs;
+    struct ack_links *ack_links;
+
+    /* lifecycle/ */
+    struct lifecycle *lifecycle;
+    struct retention *retention;
+    struct recovery *recovery;
+    struct owners *owners;
+    struct pending_writes *pending_writes;
+    struct waiting_deeds *waiting_deeds;
+
+    /* standby/ */
+    struct standby_timeline *standby_timeline;
+
+    /* health/ */
+    struct monitors *monitors;
+    struct snitch *snitch;
+    struct uncovered *uncovered;
+
+    /* federation/ */
+    struct ingest *ingest;
+    struct federation_counts *federation_counts;
+
+    /* webhooks/ */
+    struct pagerduty_lookups *pagerduty_lookups;
+    struct pagerduty_acks *pagerduty_acks;
+    struct phone_answers *phone_answers;
+
+    /* api/ */
+    struct manies *manies;
+    struct alerts_api *alerts_api;
+    struct alerts_view *alerts_view;
+};

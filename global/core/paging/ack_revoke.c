@@ -1,0 +1,78 @@
+#include "global/core/paging/ack_revoke.h"
+
+#include "common/base/vec.h"
+#include "global/core/incident/ack_coverage.h"
+#include "global/core/incident/acks.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/timeline.h"
+#include "global/core/paging/escalate.h"
+#include "global/core/paging/responders.h"
+#include "global/core/paging/targets.h"
+
+void incident_drop_ack(struct global *g, struct incident *i, struct str id, struct out *out)
+{
+    struct ack *a = ack_find(i, id);
+
+    if (a == NULL || a->revoked)
+        return;
+    responders_forget_answer(g, i, a);
+    a->revoked = true;
+    new_alerts_review(g, i);
+    incident_add_entry_once(g, i, out, "unacknowledged", str_from(a->user),
+                            STR("it could not be stored"), id);
+    if (!incident_acked(i))
+        incident_log(g, i, out, "ack refused");
+    incident_changed(g, i);
+}
+
+/* Each node takes back by itself what has outlived its time: by what it holds, they know that it is
+ * the same. */
+static struct str newest_that_holds(const struct incident *i)
+{
+    const struct ack *newest = NULL;
+
+    VEC_EACH (&i->acks, const struct ack, a) {
+        if (!a->revoked && (newest == NULL || ack_cmp(a->at_wall_ms, str_from(a->id), newest) > 0))
+            newest = a;
+    }
+    return newest != NULL ? str_from(newest->id) : STR_EMPTY;
+}
+
+void incident_revoke_acks(struct global *g, struct incident *i, struct str who, const char *why,
+                          struct out *out)
+{
+    struct str key = newest_that_holds(i);
+
+    if (incident_acked(i))
+        marks_cancel_pending(i);
+    VEC_EACH (&i->acks, struct ack, a)
+        a->revoked = true;
+    new_alerts_review(g, i);
+    incident_add_entry_once(g, i, out, "unacknowledged", who, str_from(why), key);
+    incident_log(g, i, out, "unacked");
+    incident_changed(g, i);
+}
+
+bool incident_revoke_foreign_acks(struct global *g, struct incident *i, struct str prefix,
+                                  int64_t before_wall_ms, struct str who, const char *why,
+                                  struct out *out)
+{
+    struct str key = newest_that_holds(i);
+    bool any = false, was_acked = incident_acked(i);
+
+    VEC_EACH (&i->acks, struct ack, a) {
+        if (a->revoked || a->at_wall_ms >= before_wall_ms || !str_starts(str_from(a->id), prefix))
+            continue;
+        a->revoked = any = true;
+    }
+    if (!any)
+        return false;
+    new_alerts_review(g, i);
+    if (was_acked && !incident_has_ack(i))
+        escalate_restart(g, i, STR_EMPTY);
+    incident_add_entry_once(g, i, out, "unacknowledged", who, str_from(why), key);
+    incident_log(g, i, out, "unacked");
+    incident_changed(g, i);
+    return true;
+}

@@ -1,0 +1,28 @@
+#include "global/core/paging/pagerduty_ack_id.h"
+
+#include "common/base/vec.h"
+#include "global/core/incident/incident.h"
+
+#include <stdio.h>
+
+/* Acks of one page begin alike, into whichever incident its alert is merged there; those of one
+ * event end alike, at whichever node. */
+void pagerduty_ack_id(struct str key, const char *event, char ret[PAGERDUTY_ACK_PREFIX_N + 17])
+{
+    (void)snprintf(ret, PAGERDUTY_ACK_PREFIX_N + 17, "pd-%08x%016llx",
+                   (unsigned)xxh64(key.p, key.n, 0),
+                   (unsigned long long)xxh64(event, strlen(event), 0));
+}
+
+bool pagerduty_was_resolved_there(const struct incident *i, struct str key)
+{
+    char id[PAGERDUTY_ACK_PREFIX_N + 17];
+
+    pagerduty_ack_id(key, "", id);
+    VEC_EACH (&i->acks, const struct ack, a) {
+        if (!a->revoked && strncmp(a->id, id, PAGERDUTY_ACK_PREFIX_N) == 0 && a->comment != NULL &&
+            strcmp(a->comment, PAGERDUTY_RESOLVED_THERE) == 0)
+            return true;
+    }
+    return false;
+}
