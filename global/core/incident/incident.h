@@ -109,105 +109,29 @@ struct paged_list {
  * before a crash: pages do not wait for a disk that takes no claim. */
 enum claim { CLAIM_OTHER, CLAIM_RESTORED, CLAIM_TAKEN_OVER, CLAIM_HERE, CLAIM_HERE_AGAIN };
 
+/* The members are grouped by the file that maintains them. Restoring a row and merging a mirror
+ * (lifecycle/) write to most groups. */
 struct incident {
+    /* incident/incident_table.c: the identity, the indexes and the queues */
     char id[INCIDENT_ID_N + 1];
     char dedup_key[DEDUP_KEY_N + 1];
     uint64_t generation;
-    char *team_name, *rule_name, *title;
+    struct heap_node due; /* in incidents.due */
+    bool dirty;           /* row and mirror are to be written at the end of the step */
+    bool as_restored;     /* nothing has changed since the start read it: writing it can wait */
+    TAILQ_ENTRY(incident) dirty_link, list_link; /* the former: in `dirty`, or else in `restored` */
+    UT_hash_handle hh;
+
+    /* incident/incident.c: the affected sites and the links to the configuration */
     const struct team *team; /* of the present configuration; whoever owns its alerts when the name
                                 is gone, else root */
-    struct {
-        uint64_t n;                     /* how often it has changed: the greater one holds */
-        char by[IDENTITY_NAME_MAX + 1]; /* the node that changed it */
-        unsigned lap;            /* that somebody began by giving it to the team; 0: nobody */
-        char user[129];          /* whom somebody has given it to since; "": nobody */
-        uint64_t under;          /* global_config.owners by which it was found last */
-        bool linked;             /* other keys lead here */
-    } owner;                     /* owner.h */
-    const struct rule *rule;     /* NULL when the name is gone and nothing fires */
-    struct system_alert *system; /* not NULL: owned; the incident has no members */
-
-    TAILQ_HEAD(, member) members;
-    size_t members_n;
+    const struct rule *rule; /* NULL when the name is gone and nothing fires */
     struct {
         char **v;
         size_t n, cap;
     } sites; /* every site that had a member in this generation, sorted */
-    struct {
-        char **v;
-        size_t n, cap;
-    } known_as; /* other ids in the pages of edges that stood by */
 
-    bool resolved, forced;
-    bool recovered;                   /* over when this process heard of it: recovered.h */
-    bool past;                        /* … and nobody is to hear anything of it any more */
-    char *forced_by, *forced_comment; /* NULL: nobody, nothing */
-    struct forced_alerts forced_alerts;
-    int64_t opened_wall_ms, resolved_wall_ms;
-    int64_t
-        resolved_mono_ms; /* decides whether it reopens: a clock that steps splits no incident */
-    int64_t reopened_mono_ms;      /* after its last end; 0: it was not over */
-    int64_t begun_mono_ms;         /* opened or reopened by this process; 0: before */
-    const struct site *ended_site; /* whose alert was the last to end; NULL: nobody said when */
-    int64_t ended_wall_ms;         /* when, by the clock of that site's sources */
-    int64_t ended_mono_ms;         /* not before that, by ours */
-    struct {
-        struct ack *v;
-        size_t n, cap;
-    } acks;
-
-    struct position at;
-    unsigned rounds;             /* the highest so far, in either phase */
-    int64_t step_wall_ms;        /* when that step was claimed, by the claimer's clock; 0 before */
-    int64_t step_mono_ms;        /* the same on ours */
-    int64_t heard_mono_ms;       /* when this node learned of that step; never from a wall clock */
-    int64_t other_since_mono_ms; /* since when something is due that another node comes first for;
-                                    0: nothing is */
-    struct {
-        struct mark *v;
-        size_t n, cap;
-    } marks;
-    struct notified notified;
-    struct paged_list paged;
-    struct deliveries deliveries;
-    unsigned in_vain;            /* steps in a row that have found nobody, up to the present one */
-    struct known notified_known; /* what those who claimed steps knew then: people know of it */
-    struct {
-        size_t n;              /* members that fire and that no ack covers, while there are acks */
-        int64_t since_mono_ms; /* that there are any; 0: there are none */
-        unsigned rounds;       /* how often such have begun a lap */
-        int64_t wall_ms;       /* when they did so last, by the claimer's clock */
-        int64_t mono_ms;       /* the same on ours */
-    } new_alerts;
-    struct {          /* An acknowledgement has ended, so the policy must start again. */
-        unsigned lap; /* The restart is pending until `at.lap` reaches this lap. */
-        char skip[ACK_USER_MAX + 1]; /* The user who unacknowledged, or "" after a timeout. */
-        int64_t mono_ms;             /* When this node learned of it. */
-    } restart;
-    bool
-        last_silent_round; /* This round of root's policy began while the sites were unreachable. */
-    int64_t mirrored_ack_timeout_ms; /* as last sent, so that a reload updates the edges */
-    bool review_later; /* A page is left to another node for now: responders_review_later. */
-    enum claim claim;
-    bool split; /* at the claim another node may have had duty too: it may have claimed as well */
-    unsigned severity_paged; /* of the last page */
-    uint64_t sites_paged;
-    bool page_accepted; /* somebody has accepted a page of this generation */
-    char *terminal;     /* why there is no next step; NULL: there is one */
-
-    struct heap_node due; /* in incidents.due */
-    TAILQ_HEAD(, page) pages;
-    struct timeline timeline;
-    struct deeds deeds;
-    struct pace pace;
-    uint64_t reviewed; /* stamp of the last walk that saw it */
-    bool dirty;        /* row and mirror are to be written at the end of the step */
-    bool as_restored;  /* nothing has changed since the start read it: writing it can wait */
-    uint64_t row_hash; /* of what the store has; 0: it is to be written, whatever it says */
-    TAILQ_ENTRY(incident) dirty_link, list_link; /* the former: in `dirty`, or else in `restored` */
-    UT_hash_handle hh;
-
-    /* Of thousands of members that end one after the other, none is looked at again. */
+    /* incident/firing_index.c: an index, so that resolving an alert does not scan all members */
     TAILQ_HEAD(, member) holding; /* those that hold it open, by site: holding.h */
     struct {
         struct first_holding {
@@ -215,8 +139,112 @@ struct incident {
             struct member *member;
         } * v;
         size_t n, cap;
-    } firsts;                /* of each site there, by its name */
+    } firsts; /* of each site there, by its name */
+
+    /* incident/refire.c: when the last alert was resolved */
+    const struct site *ended_site; /* whose alert was the last to end; NULL: nobody said when */
+    int64_t ended_wall_ms;         /* when, by the clock of that site's sources */
+    int64_t ended_mono_ms;         /* not before that, by ours */
+
+    /* incident/acks.c and incident/ack_coverage.c */
+    struct {
+        struct ack *v;
+        size_t n, cap;
+    } acks;
+    struct {
+        size_t n;              /* members that fire and that no ack covers, while there are acks */
+        int64_t since_mono_ms; /* that there are any; 0: there are none */
+        unsigned rounds;       /* how often such have begun a lap */
+        int64_t wall_ms;       /* when they did so last, by the claimer's clock */
+        int64_t mono_ms;       /* the same on ours */
+    } new_alerts;
+
+    /* incident/timeline.c, incident/actions.c and incident/throttle.c */
+    struct timeline timeline;
+    struct deeds deeds;
+    struct pace pace;
+
+    /* paging/escalate.c: the position in the escalation policy */
+    struct position at;
+    unsigned rounds;             /* the highest so far, in either phase */
+    int64_t step_wall_ms;        /* when that step was claimed, by the claimer's clock; 0 before */
+    int64_t step_mono_ms;        /* the same on ours */
+    int64_t heard_mono_ms;       /* when this node learned of that step; never from a wall clock */
+    int64_t other_since_mono_ms; /* since when something is due that another node comes first for;
+                                    0: nothing is */
+    enum claim claim;
+    bool split; /* at the claim another node may have had duty too: it may have claimed as well */
+    struct known notified_known; /* what those who claimed steps knew then: people know of it */
+    struct {                     /* An acknowledgement has ended, so the policy must start again. */
+        unsigned lap;            /* The restart is pending until `at.lap` reaches this lap. */
+        char skip[ACK_USER_MAX + 1]; /* The user who unacknowledged, or "" after a timeout. */
+        int64_t mono_ms;             /* When this node learned of it. */
+    } restart;
+    bool
+        last_silent_round; /* This round of root's policy began while the sites were unreachable. */
+    unsigned severity_paged; /* of the last page */
+    uint64_t sites_paged;
+    char *terminal; /* why there is no next step; NULL: there is one */
+
+    /* paging/targets.c: the recipients of the current step and of earlier steps */
+    struct {
+        struct mark *v;
+        size_t n, cap;
+    } marks;
+    struct notified notified;
+    unsigned in_vain; /* steps in a row that have found nobody, up to the present one */
+
+    /* paging/pages.c */
+    TAILQ_HEAD(, page) pages;
+    bool page_accepted; /* somebody has accepted a page of this generation */
+
+    /* paging/deliveries.c, paging/followups.c and paging/responders.c */
+    struct deliveries deliveries;
+    struct paged_list paged;
+    bool review_later; /* A page is left to another node for now: responders_review_later. */
+
+    /* lifecycle/lifecycle.c: the subject, the members and the state */
+    char *team_name, *rule_name, *title;
+    struct system_alert *system; /* not NULL: owned; the incident has no members */
+    TAILQ_HEAD(, member) members;
+    size_t members_n;
     int64_t started_wall_ms; /* none has begun later, by its source's clock */
+    bool resolved;
+    int64_t opened_wall_ms, resolved_wall_ms;
+    int64_t
+        resolved_mono_ms; /* decides whether it reopens: a clock that steps splits no incident */
+    int64_t reopened_mono_ms; /* after its last end; 0: it was not over */
+    int64_t begun_mono_ms;    /* opened or reopened by this process; 0: before */
+
+    /* lifecycle/force_resolve.c and incident/forced_alerts.c */
+    bool forced;
+    char *forced_by, *forced_comment; /* NULL: nobody, nothing */
+    struct forced_alerts forced_alerts;
+
+    /* lifecycle/reassign.c */
+    struct {
+        uint64_t n;                     /* how often it has changed: the greater one holds */
+        char by[IDENTITY_NAME_MAX + 1]; /* the node that changed it */
+        unsigned lap;   /* that somebody began by giving it to the team; 0: nobody */
+        char user[129]; /* whom somebody has given it to since; "": nobody */
+        uint64_t under; /* global_config.owners by which it was found last */
+        bool linked;    /* other keys lead here */
+    } owner;            /* owner.h */
+
+    /* lifecycle/recovery.c */
+    bool recovered; /* over when this process heard of it: recovered.h */
+    bool past;      /* … and nobody is to hear anything of it any more */
+
+    /* lifecycle/review.c, lifecycle/incident_rows.c and lifecycle/incident_mirror.c */
+    uint64_t reviewed; /* stamp of the last walk that saw it */
+    uint64_t row_hash; /* of what the store has; 0: it is to be written, whatever it says */
+    int64_t mirrored_ack_timeout_ms; /* as last sent, so that a reload updates the edges */
+
+    /* standby/journal_timeline.c */
+    struct {
+        char **v;
+        size_t n, cap;
+    } known_as; /* other ids in the pages of edges that stood by */
 };
 
 /* The same on all nodes; dedup_key has DEDUP_KEY_N bytes. */
