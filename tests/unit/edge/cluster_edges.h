@@ -1,4 +1,4 @@
-/* What tests of edges in a cluster share: their configuration, an alert, and how they are asked. */
+/* Shared configuration, sample alert and request helpers for tests of clustered edges. */
 #pragma once
 
 #include "tests/lib/cluster_net.h"
@@ -36,7 +36,8 @@ static UNUSED void post_everywhere(struct cluster_net *net, size_t n, const char
         assert_int_equal(edge_post(cluster_net_node(net, i), body), 200);
 }
 
-/* A peer says that it has told CONFIG's receiver then that ALERT(name) fires, or has ended. */
+/* Sends edge i a notification log entry as a peer would. The entry records that CONFIG's receiver
+ * was notified at at_wall_ms that ALERT(name) is firing or resolved. */
 static UNUSED void say_sent(struct cluster_net *net, size_t i, const char *name, bool fires,
                             int64_t at_wall_ms)
 {

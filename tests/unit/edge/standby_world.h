@@ -1,4 +1,5 @@
-/* Edges of one site, which reach no global node for a while; for tests of standby. */
+/* Fixture for the standby tests. It runs the edges of one site against a fake global node, which a
+ * test can partition from the site, and records the pages and follow-ups that the edges send. */
 #pragma once
 
 #include "tests/lib/cluster_net.h"
@@ -26,17 +27,22 @@
     "  - {notify: [{receiver: sms}], delay: 5m}\n" \
     "  - {notify: [{receiver: boss}], delay: 10m}\n"
 #define EDGES_MAX 3
-#define LAPSE_MS (42 * MS_PER_S) /* a heartbeat, whose grant may have arrived, and its term */
+/* Time from the start of a partition until paging duty has lapsed. It covers one more heartbeat,
+ * whose grant may have arrived, and the term of that grant. */
+#define LAPSE_MS (42 * MS_PER_S)
 
 struct world {
     struct cluster_net *net;
-    struct fake_global g[EDGES_MAX]; /* g1, as each edge sees it */
+    struct fake_global g[EDGES_MAX]; /* Each edge has a separate fake of the global node g1. */
     bool down[EDGES_MAX];
     size_t n;
     bool sms_fails, sms_hangs;
-    char pages[400]; /* who was paged by which edge since the last look: "sms@0 boss@0 " */
-    char told[400];  /* the same: what they have heard since, "sms@0:resolved " */
-    char last[2000]; /* the body of the last message */
+    /* Pages since the last check, each as receiver@edge, for example "sms@0 boss@0 ". */
+    char pages[400];
+    /* Follow-ups since the last check, each as receiver@edge:event, for example "sms@0:resolved
+     * ". */
+    char told[400];
+    char last[2000]; /* Body of the last page or follow-up. */
 };
 
 static UNUSED void answer_receivers(struct world *w, size_t i)
@@ -78,7 +84,8 @@ static UNUSED void run(struct world *w, int64_t ms)
 #define SITE_KEY(digit) \
     "[],\"site_key\":\"" digit "000000000000000000000000000000000000000000000000000000000000000\""
 
-/* keys: what g1 tells each edge besides its mirrors; NULL: nothing. */
+/* Starts n edges and runs them until g1 holds paging duty. keys[i] is the JSON with the mirror list
+ * and site key that g1 sends to edge i. If keys is NULL, g1 sends no site key. */
 static UNUSED void setup_keys(struct world *w, size_t n, const char *federation,
                               const char *const *keys)
 {
@@ -139,7 +146,8 @@ static UNUSED void assert_paged(struct world *w, int64_t within_ms, const char *
 
 #define INCIDENT "00112233445566778899aabb"
 
-/* g1 has sent the site where it stands with the incident of DiskFull, and more of it. */
+/* Makes g1 send edge i a mirror of the DiskFull incident, triggered and at its first step. `more`
+ * contains additional JSON members for the mirror's body. */
 static UNUSED void tell_edge(struct world *w, size_t i, const char *more)
 {
     char body[900], text[600], *to = body;
@@ -149,7 +157,8 @@ static UNUSED void tell_edge(struct world *w, size_t i, const char *more)
                    "{\"state\":\"triggered\",\"lap\":0,\"phase\":0,\"round\":0,\"step\":0,"
                    "\"step_at_ms\":%lld%s}",
                    (long long)cluster_net_node(w->net, 0)->now.wall_ms, more);
-    for (const char *p = text; *p != '\0'; p++) { /* it is a text within a text */
+    for (const char *p = text; *p != '\0'; p++) {
+        /* Escape the quotes, because the body is embedded in a JSON string. */
         if (*p == '"')
             *to++ = '\\';
         *to++ = *p;
@@ -168,7 +177,7 @@ static UNUSED void tell(struct world *w, const char *more)
     tell_edge(w, 0, more);
 }
 
-/* The standby id of DiskFull at fra1. */
+/* Returns the "standby" member of a mirror body, which lists the standby ID of DiskFull at fra1. */
 static UNUSED const char *keys(void)
 {
     static char text[60];

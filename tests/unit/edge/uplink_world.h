@@ -1,4 +1,4 @@
-/* An edge and two fake global nodes, for tests of the uplink. */
+/* Fixture for the uplink tests, with one edge and up to two fake global nodes. */
 #pragma once
 
 #include "tests/lib/edge_setup.h"

@@ -1,4 +1,5 @@
-/* When alerts fire and resolve, for senders that could be mistaken for a wrong clock. */
+/* Tests when alerts fire and resolve if their sender behaves in a way that could be mistaken for a
+ * wrong clock. */
 #include "tests/lib/edge_setup.h"
 #include "tests/lib/test.h"
 
@@ -38,7 +39,7 @@ static void begin(struct world *w)
     w->d.log_arg = w;
 }
 
-/* All times in these tests are seconds since the beginning. */
+/* Returns the seconds since the start of the test. All times in this file use this scale. */
 static int64_t now_s(const struct world *w)
 {
     return (w->d.now.wall_ms - w->begin_wall_ms) / MS_PER_S;
@@ -99,16 +100,17 @@ static void restart_after(struct world *w, int64_t seconds)
     edge_restart(&w->d, CONFIG, NULL);
 }
 
-/* ---- the edge's time ---- */
+/* ---- The edge's clock ---- */
 
 static void senders_never_change_the_time(void **state)
 {
     static const struct {
-        int64_t starts_s, ends_s; /* relative to the first post, and to each post */
+        /* starts_s is relative to the first post, and ends_s is relative to each post. */
+        int64_t starts_s, ends_s;
     } cases[] = {
-        {-3L * 86400, VALID_S},          /* old alerts */
-        {-90, VALID_S - 90},             /* a backdating evaluator, or a delayed queue */
-        {8L * 3600, 8 * 3600 + VALID_S}, /* local time written as UTC */
+        {-3L * 86400, VALID_S}, /* alerts that started days ago */
+        {-90, VALID_S - 90},    /* an evaluator that backdates alerts, or a delayed queue */
+        {8L * 3600, 8 * 3600 + VALID_S}, /* local time mislabeled as UTC */
         {-3L * 3600, VALID_S - 3 * 3600},
     };
     static const char *const urls[] = {"http://a/graph", "http://b/graph", "http://c/graph"};
@@ -121,7 +123,7 @@ static void senders_never_change_the_time(void **state)
         for (int64_t minute = 0; minute < 6; minute++) {
             for (size_t i = 0; i < ARRAY_SIZE(urls); i++) {
                 w.url = urls[i];
-                for (int64_t k = 0; k <= minute; k++) { /* one more alert every minute */
+                for (int64_t k = 0; k <= minute; k++) { /* Add one more alert every minute. */
                     char name[32];
 
                     (void)snprintf(name, sizeof(name), "A%zu_%ld", i, k);
@@ -138,7 +140,7 @@ static void senders_never_change_the_time(void **state)
     }
 }
 
-/* ---- resolves ---- */
+/* ---- Resolving alerts ---- */
 
 static void a_repeated_resolve_with_a_newer_end_stays_resolved(void **state)
 {
@@ -226,7 +228,7 @@ static void a_resolve_after_a_near_end_applies_immediately(void **state)
     edge_teardown(&w.d);
 }
 
-/* Replicas evaluate at the same instants, so they can agree on startsAt. */
+/* Prometheus replicas evaluate rules at the same instants, so they can send the same startsAt. */
 static void replicas_that_resolve_one_evaluation_apart_stay_resolved(void **state)
 {
     enum { SAW_FIRING, RESTARTED, NEW_EDGE, KINDS };
@@ -305,7 +307,7 @@ static void a_manual_resolve_applies_whatever_its_date(void **state)
     edge_teardown(&w.d);
 }
 
-/* ---- the grace period ---- */
+/* ---- Grace period after a restart or suspension ---- */
 
 static void the_grace_period_does_not_extend_an_inhibition(void **state)
 {
@@ -331,13 +333,14 @@ static void the_grace_period_does_not_extend_an_inhibition(void **state)
         assert_int_equal(w.slow_notified, 0);
         pass(&w, 12);
         assert_int_equal(w.slow_notified, 1);
-        pass(&w, 100); /* the grace period is as long as the alert was valid */
+        /* The grace period lasts as long as the alert's original validity of 100 s. */
+        pass(&w, 100);
         assert_false(fires(&w, "Deploying"));
         edge_teardown(&w.d);
     }
 }
 
-/* The stored endsAt of a repeated alert is out of date, because repeats are not written. */
+/* The stored endsAt of a resent alert is out of date, because resends are not written to disk. */
 static void a_repeated_alert_keeps_inhibiting_across_a_restart(void **state)
 {
     struct world w;
@@ -374,7 +377,7 @@ static void a_target_that_expired_with_its_source_is_not_notified(void **state)
     edge_teardown(&w.d);
 }
 
-/* ---- reporting ---- */
+/* ---- Logs and metrics ---- */
 
 static void expired_alerts_are_counted_and_logged(void **state)
 {
@@ -383,7 +386,7 @@ static void expired_alerts_are_counted_and_logged(void **state)
     (void)state;
     begin(&w);
     post(&w, SCRIPT, "Job", 0, 60);
-    post(&w, SCRIPT, "Job", 0, 0); /* an ordinary resolve */
+    post(&w, SCRIPT, "Job", 0, 0); /* An ordinary resolve is not reported as expired. */
     assert_int_equal(w.expired_logs, 0);
     w.url = "https://bob:secret@cron.example/jobs?id=1";
     post(&w, SCRIPT, "Backup", -7200, -6900);

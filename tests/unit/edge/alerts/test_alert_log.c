@@ -1,5 +1,5 @@
-/* The log of alerts: its bytes, and that a start finds the last word on each alert, whenever the
- * crash has come and whatever the store has refused before. */
+/* Tests the binary format of the alert log, and that a restart recovers the latest stored state of
+ * each alert, regardless of when the crash happened and which writes the database rejected. */
 #include "edge/core/node/node.h"
 
 #include "common/base/rand.h"
@@ -13,14 +13,15 @@
 #define CONFIG \
     "route: {receiver: nobody, group_wait: 1s, group_interval: 1s, group_by: [alertname]}\n" \
     "receivers: [{name: nobody}]\n"
-#define ALERTS 2500 /* more than are written anew in one step */
+#define ALERTS 2500 /* more than a log rewrite handles in one step */
 #define ENDED UINT32_MAX
 
-/* ---- bytes, as docs/formats/edge-store.md has them ---- */
+/* ---- Binary format, as specified in docs/formats/edge-store.md ---- */
 
 #define FP(last) "\0\0\0\0\0\0\0" last
 #define FORM "F\1\1a\1x\1\1s\14disk 7 fails\3url"
-/* Firing from 1000 to 1005 with 4 left; a="y", s="disk 12 fails", the form's URL. */
+/* An alert record that fires from 1000 to 1005 with 4 ms left. It has the label a="y", the
+ * annotation s="disk 12 fails" and the URL from FORM. */
 #define ALERT(fp) "A" FP(fp) "\1\xe8\7\5\4\0\13\7\2\16\5\2\1\6\0y12"
 #define STATE(fp, left) "S" FP(fp) "\5\xe8\7\11" left
 
@@ -76,14 +77,16 @@ static void a_malformed_block_gives_what_stands_before_the_fault(void **state)
     }
 }
 
-/* ---- an edge ---- */
+/* ---- Crash recovery of an edge ---- */
 
 struct world {
     struct driver d;
     struct rand rand;
-    uint32_t said[ALERTS];   /* the number in its annotation; 0: never; or ENDED */
-    uint32_t stored[ALERTS]; /* what of that the store is known to have */
-    bool since[ALERTS];      /* something was said of it since */
+    /* For each alert, the version number last posted in its annotation. It is 0 if the alert was
+     * never posted and ENDED if it is resolved. */
+    uint32_t said[ALERTS];
+    uint32_t stored[ALERTS]; /* Last version known to be in the database. */
+    bool since[ALERTS];      /* True if the alert was posted after `stored` was last updated. */
     uint32_t words;
     uint64_t rewrites;
 };
@@ -99,7 +102,9 @@ static void post_some(struct world *w, size_t n)
         bool ends = rand_chance(&w->rand, fires ? 7000 : 1000);
 
         w->since[i] = true;
-        if (ends || !fires) /* what a source says of one that goes on firing is not written */
+        /* Keep the version of an alert that continues to fire, because the edge does not write such
+         * updates to disk. */
+        if (ends || !fires)
             w->said[i] = ends ? ENDED : ++w->words;
         buf_add_fmt(
             &b,
@@ -131,7 +136,8 @@ static uint32_t number_of(struct str text)
     return (uint32_t)n;
 }
 
-/* What was not known to be stored may be there or not; nothing older than what was. */
+/* Restarts the edge and checks the recovered alerts. An update that was not known to be stored may
+ * be lost, but no alert may be older than its last stored version. */
 static void crash(struct world *w)
 {
     uint32_t found[ALERTS] = {0};

@@ -1,3 +1,4 @@
+/* Tests the encoding and parsing of an alert's database row and key. */
 #include "edge/core/alerts/alert_row.h"
 
 #include "tests/lib/test.h"

@@ -1,5 +1,5 @@
-/* An edge in the place of an Alertmanager: what that one's files say holds from the first moment.
- */
+/* Tests importing Alertmanager's silences and notification log. When an edge replaces an
+ * Alertmanager, the imported state applies as soon as the edge starts. */
 #include "tests/lib/edge_setup.h"
 #include "tests/lib/test.h"
 
@@ -121,7 +121,8 @@ static void a_group_that_was_notified_is_not_notified_again(void **state)
     (void)edge_post(&d, ALERT("Told"));
     driver_advance(&d, MS_PER_H);
     assert_int_equal(driver_open_sends(&d), 0);
-    driver_advance(&d, 2 * MS_PER_H + 10 * MS_PER_MIN); /* 4 h after the Alertmanager's */
+    /* Advance to just over 4 h after Alertmanager's last notification. */
+    driver_advance(&d, 2 * MS_PER_H + 10 * MS_PER_MIN);
     assert_int_equal(driver_open_sends(&d), 1);
     driver_deliver(&d, driver_open_send(&d, 0)->id, 200);
     (void)edge_post(&d, ALERT("Forgotten"));
@@ -185,7 +186,7 @@ static void what_was_taken_over_is_stored_and_not_taken_twice(void **state)
     buf_clear(&b);
 }
 
-/* The process dies between two pieces: the next one begins again. */
+/* If the process dies between two chunks of a file, the next process restarts the import. */
 static void an_import_cut_short_begins_again(void **state)
 {
     struct driver d;
@@ -203,7 +204,8 @@ static void an_import_cut_short_begins_again(void **state)
                                                       .records = str_sub(buf_str(&b), 0, first)}});
     assert_int_equal(count_rows(&d, EDGE_ROW_SILENCE), 1);
     assert_int_equal(count_rows(&d, EDGE_ROW_IMPORT), 0);
-    edge_restart(&d, CONFIG, NULL); /* which has started when it comes back: merged all the same */
+    /* The edge has already started when the import is repeated, but it still merges the records. */
+    edge_restart(&d, CONFIG, NULL);
     assert_true(edge_wants_import(d.engine, IMPORT_SILENCES));
     give(&d, IMPORT_SILENCES, buf_str(&b), MIB(1));
     assert_int_equal(count_rows(&d, EDGE_ROW_SILENCE), 2);
@@ -222,22 +224,23 @@ static void bad_records_are_counted_and_the_rest_is_taken(void **state)
     (void)state;
     buf_init(&b, 0);
     edge_setup_unstarted(&d, CONFIG, NULL);
-    buf_add_str(&b, STR("\x02\x0a\x05"));                   /* malformed */
-    add_silence(&b, "id-1", "", MS_PER_H, MS_PER_DAY);      /* would match everything */
-    add_silence(&b, "", "x", MS_PER_H, MS_PER_DAY);         /* without an id */
-    add_silence(&b, "id-2", "Muted", MS_PER_H, MS_PER_DAY); /* good */
-    buf_add_str(&b, STR("\x7f"));                           /* cut off */
+    buf_add_str(&b, STR("\x02\x0a\x05"));              /* malformed record */
+    add_silence(&b, "id-1", "", MS_PER_H, MS_PER_DAY); /* matcher that would match every alert */
+    add_silence(&b, "", "x", MS_PER_H, MS_PER_DAY);    /* missing ID */
+    add_silence(&b, "id-2", "Muted", MS_PER_H, MS_PER_DAY); /* valid record */
+    buf_add_str(&b, STR("\x7f"));                           /* truncated record */
     give(&d, IMPORT_SILENCES, buf_str(&b), MIB(1));
     give(&d, IMPORT_NFLOG, STR_EMPTY, MIB(1));
     driver_restore_and_start(&d);
     assert_metric(&d, "tocsin_import_records_total{file=\"silences\",result=\"invalid\"} 4\n");
     assert_metric(&d, "tocsin_import_records_total{file=\"silences\",result=\"taken\"} 1\n");
-    assert_false(edge_wants_import(d.engine, IMPORT_NFLOG)); /* an empty file is done with, too */
+    /* An empty file also counts as imported. */
+    assert_false(edge_wants_import(d.engine, IMPORT_NFLOG));
     edge_teardown(&d);
     buf_clear(&b);
 }
 
-/* The disk takes no rows for a while: what was taken over is put again. */
+/* If the disk is full during the import, the imported rows are written again once it has space. */
 static void rows_that_were_refused_are_put_again(void **state)
 {
     struct driver d;
@@ -250,7 +253,8 @@ static void rows_that_were_refused_are_put_again(void **state)
     add_silence(&b, "id-1", "Muted", MS_PER_H, MS_PER_DAY);
     give(&d, IMPORT_SILENCES, buf_str(&b), MIB(1));
     driver_stored(&d, d.txn, STORE_FULL);
-    VEC_EACH (&d.rows, struct driver_row, row) { /* as if they had never come to the disk */
+    VEC_EACH (&d.rows, struct driver_row, row) {
+        /* Drop the rows, as if they had never reached the disk. */
         free(row->key.p);
         free(row->value.p);
     }

@@ -1,6 +1,8 @@
-/* With correct clocks, an alert fires exactly when it does by Alertmanager's rule. The only
- * difference is that a resolve dated before the current firing is ignored. The senders are drawn
- * from seeds and run in virtual time: SEED=N shows one run, and RUNS=N sets the number of runs. */
+/* Tests that with correct clocks an alert fires exactly when it would in Alertmanager. The only
+ * difference is that the edge ignores a resolve dated before the current firing.
+ *
+ * The senders are generated from random seeds and run in virtual time. Set SEED=N to trace one run,
+ * or RUNS=N to change the number of runs. */
 #include "tests/lib/edge_setup.h"
 #include "tests/lib/test.h"
 
@@ -14,13 +16,13 @@
 #define STEP_MS (5 * MS_PER_S)
 #define RUN_MS (3 * MS_PER_H)
 #define RUNS 40
-#define KEPT_MS (15 * MS_PER_MIN) /* so long rulers repeat that an alert has ended */
+#define KEPT_MS (15 * MS_PER_MIN) /* how long a rule evaluator resends a resolved alert */
 
 struct statement {
-    int64_t starts, ends; /* WALL_ABSENT: not named */
+    int64_t starts, ends; /* WALL_ABSENT if the post omits the timestamp */
 };
 
-/* ---- Alertmanager's rule ---- */
+/* ---- Model of Alertmanager's merge rule ---- */
 
 struct rule {
     bool known, timeout;
@@ -47,17 +49,20 @@ static void rule_put(struct rule *old, struct statement s, int64_t now)
     *old = new;
 }
 
-/* ---- senders ---- */
+/* ---- Simulated senders ---- */
 
 struct source {
-    bool is_ruler; /* Prometheus and its kin; else a script */
+    bool is_ruler; /* True for a rule evaluator such as Prometheus, false for a script. */
     const char *url, *from;
-    int64_t late_ms; /* from its clock to the edge; < 0: that clock is a moment ahead */
+    /* Lag of the sender's timestamps behind the edge's clock. It is negative if the sender's clock
+     * is slightly ahead. */
+    int64_t late_ms;
     int64_t every_ms, next_ms;
-    int64_t begun_ms;                     /* 0: nothing to tell */
-    int64_t resend_ms, sent_ms, ended_ms; /* rulers */
-    bool dated, fickle;                   /* scripts: name a start; and another end each time */
-    int64_t valid_ms;                     /* scripts: until the end that they name; 0: none */
+    int64_t begun_ms; /* Start of the alert, or 0 if there is no alert to send. */
+    int64_t resend_ms, sent_ms, ended_ms; /* Used only by rule evaluators. */
+    /* Whether a script sends startsAt, and whether it picks a new valid_ms for each post. */
+    bool dated, fickle;
+    int64_t valid_ms; /* Time from a script's post to its endsAt, or 0 if it omits endsAt. */
 };
 
 struct world {
@@ -66,9 +71,10 @@ struct world {
     struct rule rule;
     struct source v[3];
     size_t n;
-    bool bad; /* what the alert is about */
+    bool bad; /* True while the alert's condition is met. */
     int64_t begin_ms, turns_ms;
-    unsigned plans; /* per 10000 words of scripts: somebody there plans for later */
+    /* Chance in 10,000 that a script run also posts an alert that starts in the future. */
+    unsigned plans;
     bool trace;
 };
 
@@ -136,7 +142,7 @@ static void run_ruler(struct world *w, struct source *s, int64_t ts)
         (s->ended_ms != 0 && ts - s->ended_ms > KEPT_MS))
         return;
     s->sent_ms = ts;
-    if (!rand_chance(&w->rand, 100)) /* else it is lost */
+    if (!rand_chance(&w->rand, 100)) /* Lose 1% of the posts. */
         say(w, s,
             (struct statement){.starts = s->begun_ms,
                                .ends = s->ended_ms != 0
@@ -158,7 +164,7 @@ static void run_script(struct world *w, struct source *s, int64_t ts)
 {
     struct statement st = {.starts = WALL_ABSENT, .ends = WALL_ABSENT};
 
-    if (rand_chance(&w->rand, 2000)) /* it is late, or is called by hand */
+    if (rand_chance(&w->rand, 2000)) /* Sometimes the script runs late or is run manually. */
         s->next_ms += rand_between(&w->rand, 0, 30 * MS_PER_MIN);
     if (rand_chance(&w->rand, w->plans))
         plan(w, s);
@@ -185,7 +191,7 @@ static void make_source(struct world *w, size_t i)
     struct rand *r = &w->rand;
     struct source *s = &w->v[i];
 
-    if (i > 0) /* a replica */
+    if (i > 0) /* Additional senders are replicas of the first. */
         *s = w->v[0];
     else if (rand_chance(r, 5000))
         *s = (struct source){.is_ruler = true,
@@ -205,9 +211,9 @@ static void make_source(struct world *w, size_t i)
     s->next_ms = w->begin_ms + rand_between(r, 0, MS_PER_MIN);
 }
 
-/* ---- runs ---- */
+/* ---- Test runs ---- */
 
-/* Whether it is as it should be. */
+/* Returns true if the edge and the Alertmanager model agree on whether the alert is firing. */
 static bool compare(struct world *w)
 {
     const char *list = edge_ask(&w->d, "GET", "/api/v2/alerts", "", "")->body.p;

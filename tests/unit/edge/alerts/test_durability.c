@@ -1,4 +1,4 @@
-/* What survives the end of the process, and what a reload leaves alone, in virtual time. */
+/* Tests which alert, group and notification state survives a restart or a configuration reload. */
 #include "edge/core/node/node.h"
 #include "edge/core/node/rows.h"
 #include "tests/lib/edge_setup.h"
@@ -37,7 +37,7 @@ static size_t rows_of(const struct driver *d, uint32_t kind)
     return n;
 }
 
-/* Without a step of the engine. */
+/* Advances the clocks without stepping the engine. */
 static void sleep_ms(struct driver *d, int64_t ms)
 {
     d->now.mono_ms += ms;
@@ -58,7 +58,7 @@ static void a_waiting_group_goes_on_waiting(void **state)
     driver_advance(&d, 1);
     assert_contains(driver_open_send(&d, 0)->body.p, "first notification");
     accept_one(&d);
-    /* the same between two flushes */
+    /* A restart between two flushes also preserves the timer. */
     edge_post(&d, ALERT("Down", "b", FAR));
     driver_advance(&d, MS_PER_MIN);
     edge_restart(&d, CONFIG, NULL);
@@ -69,7 +69,8 @@ static void a_waiting_group_goes_on_waiting(void **state)
     edge_teardown(&d);
 }
 
-/* As after a reload: neither is kept waiting by what the file said before. */
+/* If the edge restarts with a different group_interval or receiver, the group does not wait for the
+ * timer of the old configuration. A reload behaves the same way. */
 static void another_interval_or_receiver_counts_from_the_start_on(void **state)
 {
     static const char *const routes[] = {
@@ -112,7 +113,7 @@ static void what_was_due_meanwhile_is_due_at_once(void **state)
     edge_teardown(&d);
 }
 
-/* A clock that was set back does not put a group off for longer than its own delay. */
+/* Setting the clock back delays a group by at most its configured wait. */
 static void a_clock_set_back_delays_by_one_delay_at_most(void **state)
 {
     struct driver d;
@@ -138,7 +139,7 @@ static void a_flush_that_was_cut_off_begins_again(void **state)
     edge_setup(&d, CONFIG, NULL);
     edge_post(&d, ALERT("Down", "a", FAR));
     driver_advance(&d, 31 * MS_PER_S);
-    assert_int_equal(driver_open_sends(&d), 1); /* and no answer came */
+    assert_int_equal(driver_open_sends(&d), 1); /* The receiver has not responded yet. */
     edge_restart(&d, CONFIG, NULL);
     driver_settle(&d);
     accept_one(&d);
@@ -159,7 +160,8 @@ static void an_owed_resolve_is_sent(void **state)
     driver_advance(&d, 5 * MS_PER_MIN);
     assert_contains(driver_open_send(&d, 0)->body.p, "all alerts resolved");
     accept_one(&d);
-    edge_restart(&d, CONFIG, NULL); /* told: it is not owed any more */
+    /* The resolved notification was delivered, so another restart must not repeat it. */
+    edge_restart(&d, CONFIG, NULL);
     driver_advance(&d, MS_PER_H);
     assert_int_equal(driver_open_sends(&d), 0);
     assert_int_equal(edge_stored_alerts(&d), 0);
@@ -167,7 +169,8 @@ static void an_owed_resolve_is_sent(void **state)
     edge_teardown(&d);
 }
 
-/* The end is on disk, and that the team was told the beginning is not yet. */
+/* The resolve is on disk, but the notification log does not yet record the firing notification. The
+ * resolved notification must still be sent after a restart. */
 static void an_end_is_owed_of_what_was_under_way(void **state)
 {
     struct driver d;
@@ -176,7 +179,7 @@ static void an_end_is_owed_of_what_was_under_way(void **state)
     edge_setup(&d, CONFIG, NULL);
     edge_post(&d, ALERT("Down", "a", FAR));
     driver_advance(&d, 30 * MS_PER_S);
-    assert_int_equal(driver_open_sends(&d), 1); /* and it arrives */
+    assert_int_equal(driver_open_sends(&d), 1); /* Assume that this request reaches the receiver. */
     edge_post(&d, ENDED("Down", "a"));
     edge_restart(&d, CONFIG, NULL);
     driver_settle(&d);
@@ -199,12 +202,13 @@ static void an_alert_ends_by_its_own_end(void **state)
     driver_advance(&d, 30 * MS_PER_S);
     accept_one(&d);
     edge_restart(&d, CONFIG, NULL);
-    driver_advance(&d, 20 * MS_PER_MIN); /* 00:20:30 */
+    driver_advance(&d, 20 * MS_PER_MIN); /* Advance to 00:20:30. */
     assert_contains(driver_open_send(&d, 0)->body.p, "\"endsAt\":\"2026-01-01T00:20:00Z\"");
     edge_teardown(&d);
 }
 
-/* Prometheus has posted it once, and could not move its end while we were down. */
+/* Prometheus posted the alert once and could not extend its endsAt while the edge was down, so it
+ * gets time to do that after the restart. */
 static void an_end_that_passed_meanwhile_may_be_moved_yet(void **state)
 {
     struct driver d;
@@ -217,7 +221,7 @@ static void an_end_that_passed_meanwhile_may_be_moved_yet(void **state)
     driver_deliver(&d, driver_open_send(&d, 0)->id, 200);
     accept_one(&d);
     sleep_ms(&d, 6 * MS_PER_MIN);
-    edge_restart(&d, CONFIG, NULL); /* 00:06:30 */
+    edge_restart(&d, CONFIG, NULL); /* The restart happens at 00:06:30. */
     driver_advance(&d, MS_PER_MIN);
     edge_post(&d, ALERT("Down", "a", "2026-01-01T00:30:00Z"));
     driver_advance(&d, 4 * MS_PER_MIN - 1);
@@ -229,7 +233,8 @@ static void an_end_that_passed_meanwhile_may_be_moved_yet(void **state)
     edge_teardown(&d);
 }
 
-/* B goes on firing: A's end, already told, must not be told again with it. */
+/* Alert b keeps firing after alert a is resolved. Later notifications for b must not repeat the
+ * resolved notification for a. */
 static void a_sent_resolve_does_not_come_back(void **state)
 {
     struct driver d;
@@ -244,9 +249,8 @@ static void a_sent_resolve_does_not_come_back(void **state)
     driver_advance(&d, 5 * MS_PER_MIN);
     assert_contains(driver_open_send(&d, 0)->body.p, "some alerts resolved");
     accept_one(&d);
-    driver_advance(&d,
-                   4 * MS_PER_H +
-                       5 * MS_PER_MIN); /* the repetition's log entry knows nothing of A any more */
+    /* The log entry of this repeat notification does not mention alert a. */
+    driver_advance(&d, 4 * MS_PER_H + 5 * MS_PER_MIN);
     assert_contains(driver_open_send(&d, 0)->body.p, "repeat interval elapsed");
     accept_one(&d);
     edge_reconfigure(&d, CONFIG_OF("  routes: [{matchers: [x = y]}]\n"), NULL);
@@ -257,7 +261,8 @@ static void a_sent_resolve_does_not_come_back(void **state)
     edge_teardown(&d);
 }
 
-/* Another route before ours is no reason to tell anything, nor to lose a timer. */
+/* Inserting another route before a group's route must neither send a notification nor reset the
+ * group's timer. */
 static void a_reload_leaves_routes_alone_that_did_not_change(void **state)
 {
     static const char before[] = CONFIG_OF("  routes:\n"
@@ -280,7 +285,7 @@ static void a_reload_leaves_routes_alone_that_did_not_change(void **state)
     driver_advance(&d, 1);
     assert_contains(driver_open_send(&d, 0)->body.p, "new alerts added");
     accept_one(&d);
-    edge_post(&d, ALERT("Down", "c", FAR)); /* and a restart finds the timer, too */
+    edge_post(&d, ALERT("Down", "c", FAR)); /* The timer also survives a restart. */
     driver_advance(&d, MS_PER_MIN);
     edge_restart(&d, before, NULL);
     driver_advance(&d, 4 * MS_PER_MIN - 1);
@@ -290,7 +295,7 @@ static void a_reload_leaves_routes_alone_that_did_not_change(void **state)
     edge_teardown(&d);
 }
 
-/* Its end was muted, which is as good as said: a reload does not bring it up again. */
+/* A resolved notification that was muted counts as handled, so a reload does not send it. */
 static void a_reload_does_not_notify_what_was_forgotten(void **state)
 {
     static const char silence[] =
@@ -313,8 +318,8 @@ static void a_reload_does_not_notify_what_was_forgotten(void **state)
     edge_teardown(&d);
 }
 
-/* The route of a firing group changes: what the old one was told of, the new one is told the end
- * of, since the log knows them as the same. */
+/* The route changes after the firing notification was sent. The new route sends the resolved
+ * notification, because both routes have the same key in the notification log. */
 static void a_changed_route_takes_over_what_is_owed(void **state)
 {
     struct driver d;
@@ -387,7 +392,8 @@ static void refused_rows_are_put_again(void **state)
     edge_teardown(&d);
 }
 
-/* What room is left belongs to others. */
+/* While the database is failing, the edge does not write ordinary alerts, so that any remaining
+ * space is left for more important rows. It writes them when the database recovers. */
 static void a_failing_store_is_spared_and_caught_up_with(void **state)
 {
     struct driver d;
@@ -401,16 +407,17 @@ static void a_failing_store_is_spared_and_caught_up_with(void **state)
     txn = d.txn;
     edge_post(&d, ALERT("Up", "a", FAR));
     driver_advance(&d, MS_PER_MIN);
-    assert_int_equal(driver_open_sends(&d), 2); /* and nobody waits for it */
+    assert_int_equal(driver_open_sends(&d), 2); /* Notifications do not wait for the database. */
     assert_int_equal(d.txn, txn);
     driver_stored(&d, txn, STORE_OK);
     driver_settle(&d);
     assert_int_equal(edge_stored_alerts(&d), 2);
-    assert_int_equal(rows_of(&d, EDGE_ROW_GROUP), 1); /* Down's: the flush of Up is under way */
+    /* Only the group of Down has a row, because the flush of Up is still in progress. */
+    assert_int_equal(rows_of(&d, EDGE_ROW_GROUP), 1);
     edge_teardown(&d);
 }
 
-/* A source that repeats its alert every minute costs one row more, not one a minute. */
+/* A sender that resends its alert every minute causes one additional write, not one per resend. */
 static void repetitions_are_not_written(void **state)
 {
     struct driver d;

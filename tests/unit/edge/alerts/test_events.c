@@ -1,4 +1,5 @@
-/* Alertmanager's events: each form, to the letter, and nothing unless somebody wants them. */
+/* Tests the exact format of each Alertmanager-compatible event, and that no events are produced
+ * unless an output is configured. */
 #include "tests/lib/edge_setup.h"
 #include "tests/lib/test.h"
 
@@ -15,7 +16,7 @@
     "\"startsAt\":\"2026-01-01T00:00:00.5Z\",\"endsAt\":\"" ends "\"}]"
 #define LATER "2026-02-01T00:00:00Z"
 
-/* What events have in common. */
+/* JSON fragments that several events share. */
 #define LABEL(name, value) "{\"key\":\"" name "\",\"value\":\"" value "\"}"
 #define LABELS(severity) \
     "{\"labels\":[" LABEL("alertname", "Disk") "," LABEL("severity", severity) "," LABEL("zone", \

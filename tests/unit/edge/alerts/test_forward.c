@@ -1,5 +1,5 @@
-/* What the edge does with alerts that are forwarded: rows, durable answers, grace after a restart.
- */
+/* Tests how the edge stores forwarded alerts, that it responds only when they are durable, and the
+ * grace period that they get after a restart. */
 #include "common/core/alerts/alerts.h"
 #include "edge/core/node/node.h"
 #include "edge/core/node/rows.h"
@@ -27,7 +27,8 @@
     "[{\"labels\":{\"alertname\":\"Down\",\"severity\":\"critical\"}," \
     "\"startsAt\":\"2026-01-01T00:00:00Z\",\"endsAt\":\"2026-01-01T00:00:00Z\"}]"
 
-/* The test's own alert; the edge adds some about its uplink, which never answers here. */
+/* Returns the alert that the test posted, or NULL. It skips the alarms that the edge raises because
+ * no global node responds in these tests. */
 static const struct alert *the_alert(struct driver *d)
 {
     const struct edge *e = edge_of(d->engine);
@@ -39,7 +40,7 @@ static const struct alert *the_alert(struct driver *d)
     return a;
 }
 
-/* The open send about it; NULL for none. */
+/* Returns the in-flight notification for the Down alert, or NULL if there is none. */
 static const struct driver_send *the_send(struct driver *d)
 {
     const struct driver_send *s = NULL;
@@ -90,13 +91,14 @@ static void the_answer_waits_for_the_disk(void **state)
     first = driver_request(&d, "POST", "/api/v2/alerts", "", CRITICAL);
     assert_null(driver_reply(&d, first));
     again = driver_request(&d, "POST", "/api/v2/alerts", "", CRITICAL);
-    assert_null(driver_reply(&d, again)); /* it would promise as much as the first */
+    /* A duplicate post also waits, because its 200 would promise durability too. */
+    assert_null(driver_reply(&d, again));
     other = driver_request(&d, "POST", "/api/v2/alerts", "", WARNING);
     assert_int_equal(driver_reply(&d, other)->status, 200);
     driver_stored(&d, d.txn, STORE_OK);
     assert_int_equal(driver_reply(&d, first)->status, 200);
     assert_int_equal(driver_reply(&d, again)->status, 200);
-    assert_int_equal(edge_post(&d, CRITICAL), 200); /* a refresh waits for nothing */
+    assert_int_equal(edge_post(&d, CRITICAL), 200); /* Resending a stored alert does not wait. */
     edge_teardown(&d);
 }
 
@@ -114,12 +116,13 @@ static void a_failing_store_is_answered_503_and_notified_all_the_same(void **sta
     driver_stored(&d, d.txn, STORE_FULL);
     assert_int_equal(driver_reply(&d, id)->status, 503);
     assert_non_null(strstr(driver_reply(&d, id)->headers.p, "Retry-After: "));
-    assert_int_equal(edge_post(&d, CRITICAL), 503); /* known by now, yet still not durable */
+    /* The alert is in memory, but it is still not durable. */
+    assert_int_equal(edge_post(&d, CRITICAL), 503);
     assert_int_equal(edge_post(&d, WARNING), 200);
     edge_teardown(&d);
 }
 
-/* The store speaks of all that it failed to write at once. */
+/* The database reports all failed transactions in a single result. */
 static void one_failure_answers_all_that_wait(void **state)
 {
     struct driver d;
@@ -138,7 +141,8 @@ static void one_failure_answers_all_that_wait(void **state)
     edge_teardown(&d);
 }
 
-/* What is good of a mixed post is promised to nobody before it is on disk. */
+/* If a post has both valid and invalid alerts, the response waits until the valid ones are on
+ * disk. */
 static void a_mixed_post_is_answered_400_after_the_commit(void **state)
 {
     static const char mixed[] =
@@ -161,11 +165,12 @@ static void a_mixed_post_is_answered_400_after_the_commit(void **state)
     d.manual_store = true;
     id = driver_request(&d, "POST", "/api/v2/alerts", "", mixed);
     driver_stored(&d, d.txn, STORE_FULL);
-    assert_int_equal(driver_reply(&d, id)->status, 503); /* a 400 would not be tried again */
+    /* The status must be 503, because the client would not retry after a 400. */
+    assert_int_equal(driver_reply(&d, id)->status, 503);
     edge_teardown(&d);
 }
 
-/* A commit that hangs holds back the answer and nothing else. */
+/* A hanging commit delays only the HTTP response. */
 static void a_hanging_disk_delays_no_notification(void **state)
 {
     struct driver d;
@@ -182,7 +187,8 @@ static void a_hanging_disk_delays_no_notification(void **state)
     edge_teardown(&d);
 }
 
-/* The store has room again: what it refused is durable with the rows put then, not before. */
+/* When the database has space again, a rejected alert becomes durable only once its rewritten rows
+ * are committed. */
 static void an_answer_waits_for_rows_that_are_put_again(void **state)
 {
     struct driver d;
@@ -212,7 +218,8 @@ static void rows_that_the_store_refused_are_put_again(void **state)
     d.manual_store = true;
     driver_request(&d, "POST", "/api/v2/alerts", "", CRITICAL);
     driver_stored(&d, d.txn, STORE_FULL);
-    for (size_t i = d.rows.n; i > 0; i--) { /* as if it had never been written */
+    for (size_t i = d.rows.n; i > 0; i--) {
+        /* Drop the alert's row, as if it had never been written. */
         if (d.rows.v[i - 1].kind == EDGE_ROW_ALERT) {
             free(d.rows.v[i - 1].key.p);
             free(d.rows.v[i - 1].value.p);
@@ -225,8 +232,9 @@ static void rows_that_the_store_refused_are_put_again(void **state)
     edge_teardown(&d);
 }
 
-/* The end that the store refused is told to everybody who wants it, and its alert is ripe for the
- * sweep: but not before a repetition of it can be answered for what it promises. */
+/* The database rejected the resolve, but all receivers were notified, so the alert could be garbage
+ * collected. It must stay until the resolve is durable, so that a resent resolve gets the correct
+ * status code. */
 static void an_end_that_is_not_stored_outlives_the_sweep(void **state)
 {
     struct driver d;
@@ -243,7 +251,7 @@ static void an_end_that_is_not_stored_outlives_the_sweep(void **state)
     driver_deliver(&d, the_send(&d)->id, 200);
     driver_advance(&d, EDGE_ALERTS_GC_MS_DEFAULT);
     assert_non_null(the_alert(&d));
-    assert_null(the_alert(&d)->groups); /* nothing else keeps it */
+    assert_null(the_alert(&d)->groups); /* No group keeps the alert in memory. */
     assert_int_equal(edge_post(&d, CRITICAL_ENDED), 503);
     driver_stored(&d, d.txn, STORE_OK);
     driver_stored(&d, d.txn, STORE_OK);
@@ -253,7 +261,8 @@ static void an_end_that_is_not_stored_outlives_the_sweep(void **state)
     edge_teardown(&d);
 }
 
-/* The same for a commit under way: a sweep that is due in the very step that takes the end in. */
+/* A resolved alert must survive garbage collection while its commit is in progress, even if the
+ * collection is due in the same step that receives the resolve. */
 static void an_end_under_way_to_the_disk_outlives_the_sweep(void **state)
 {
     struct driver d;
@@ -264,7 +273,7 @@ static void an_end_under_way_to_the_disk_outlives_the_sweep(void **state)
     edge_post(&d, CRITICAL);
     driver_settle(&d);
     d.manual_store = true;
-    d.now.mono_ms += EDGE_ALERTS_GC_MS_DEFAULT; /* without a step of the engine */
+    d.now.mono_ms += EDGE_ALERTS_GC_MS_DEFAULT; /* Advance the clock without stepping the engine. */
     first = driver_request(&d, "POST", "/api/v2/alerts", "", CRITICAL_ENDED);
     again = driver_request(&d, "POST", "/api/v2/alerts", "", CRITICAL_ENDED);
     assert_null(driver_reply(&d, first));
@@ -293,9 +302,10 @@ static void a_repeated_alert_survives_a_restart_with_grace(void **state)
     assert_true(the_alert(&d)->firing && the_alert(&d)->forwarded);
     assert_int_equal(the_alert(&d)->starts_wall_ms, DRIVER_WALL_START - MS_PER_DAY);
     assert_true(str_eq_c(alert_generator_url(the_alert(&d), d.arena), "http://p/"));
-    driver_advance(&d, 5 * MS_PER_MIN - 1); /* one minute was left, five are given */
+    /* The alert had one minute left when it was stored, but it gets a grace period of five. */
+    driver_advance(&d, 5 * MS_PER_MIN - 1);
     assert_true(the_alert(&d)->firing);
-    assert_null(the_send(&d)); /* the log knows that the team was told */
+    assert_null(the_send(&d)); /* The notification log shows that the team was notified. */
     driver_advance(&d, 1);
     assert_false(the_alert(&d)->firing);
     driver_advance(&d, 5 * MS_PER_MIN);
@@ -317,14 +327,14 @@ static void a_resolved_alert_stays_resolved_over_a_restart(void **state)
     edge_restart(&d, CONFIG, FEDERATION);
     driver_settle(&d);
     assert_false(the_alert(&d)->firing);
-    assert_null(the_send(&d)); /* the team was not yet told, and is when its group is due */
+    assert_null(the_send(&d)); /* The resolved notification waits for the group's next flush. */
     driver_advance(&d, 5 * MS_PER_MIN);
     assert_non_null(the_send(&d));
     assert_non_null(strstr(the_send(&d)->body.p, "\"status\":\"resolved\""));
     driver_deliver(&d, the_send(&d)->id, 200);
-    driver_advance(&d, MS_PER_H); /* swept, with its row */
+    driver_advance(&d, MS_PER_H); /* Garbage collection removes the alert and its row. */
     assert_int_equal(edge_stored_alerts(&d),
-                     1); /* that of the edge's own alarm: its uplink is down */
+                     1); /* The remaining row is the edge's alarm that its uplink is down. */
     assert_null(the_alert(&d));
     edge_teardown(&d);
 }
@@ -341,7 +351,8 @@ static void assert_ended(struct driver *d, int64_t wall_ms)
     assert_non_null(memmem(row.json.p, row.json.n, want, strlen(want)));
 }
 
-/* Its source's clock is an hour behind ours: what it says of the beginning and of the end fits. */
+/* The sender's clock is one hour behind the edge's. Its endsAt is accepted because it is consistent
+ * with its startsAt. */
 static void an_end_by_another_clock_is_believed(void **state)
 {
     struct driver d;
@@ -357,7 +368,8 @@ static void an_end_by_another_clock_is_believed(void **state)
     edge_teardown(&d);
 }
 
-/* As people write it by hand. The global tier would take what fires next for something new. */
+/* People who resolve an alert manually often send an endsAt far in the past. The edge uses the
+ * current time instead, or else the global tier would treat the next firing as a new incident. */
 static void an_end_before_the_beginning_is_now(void **state)
 {
     struct driver d;
@@ -376,7 +388,7 @@ static void an_end_before_the_beginning_is_now(void **state)
     "route: {receiver: team, group_wait: 10s, group_interval: 1h, repeat_interval: 4h}\n" \
     "receivers: [{name: team, webhook_configs: [{url: 'http://" url "/'}]}]\n"
 
-/* Whoever mends the configuration may restart the edge, and not reload it. */
+/* An operator who fixes the configuration may restart the edge instead of reloading it. */
 static void what_was_refused_leaves_at_once_after_a_restart(void **state)
 {
     struct driver d;
@@ -430,7 +442,8 @@ static void bad_rows_are_counted_and_left(void **state)
     edge_teardown(&d);
 }
 
-/* A second Prometheus knows of an earlier beginning. */
+/* The alert is stored in the alert log before it is forwarded. A second Prometheus then resolves it
+ * with an earlier startsAt, and the old log record must not revive it after a restart. */
 static void what_the_log_said_before_it_was_forwarded_is_over(void **state)
 {
     static const char wider[] = FEDERATION "forward: {matchers: ['severity=\"warning\"']}\n";

@@ -1,4 +1,4 @@
-/* What mutes, through the engine: silences, inhibition and time intervals, in virtual time. */
+/* Tests muting by silences, inhibition rules and time intervals through the edge's engine. */
 #include "tests/lib/edge_setup.h"
 #include "tests/lib/test.h"
 
@@ -32,7 +32,7 @@ static const struct driver_reply *ask(struct driver *d, const char *method, cons
     return r;
 }
 
-/* Posts a silence, which must be taken; its id. */
+/* Creates a silence, asserts that it is accepted and returns its ID. */
 static const char *silence(struct driver *d, const char *body, char ret[37])
 {
     const struct driver_reply *r = ask(d, "POST", "/api/v2/silences", "", body);
@@ -112,7 +112,8 @@ static void a_silence_that_ends_lets_the_next_flush_notify(void **state)
     edge_post(&d, ALERT("A"));
     driver_advance(&d, 9999);
     assert_int_equal(driver_open_sends(&d), 0);
-    driver_advance(&d, 1); /* the flush of this very instant: `ends` is exclusive */
+    /* The flush at exactly endsAt is not muted, because endsAt is exclusive. */
+    driver_advance(&d, 1);
     assert_int_equal(accept_all(&d), 1);
     edge_teardown(&d);
 }
@@ -129,7 +130,7 @@ static void expiring_a_silence_by_hand_ends_it(void **state)
     driver_advance(&d, 2500);
     assert_int_equal(driver_open_sends(&d), 0);
     assert_int_equal(expire(&d, id), 200);
-    assert_int_equal(expire(&d, id), 200); /* once more is no mistake */
+    assert_int_equal(expire(&d, id), 200); /* Expiring it twice is not an error. */
     driver_advance(&d, 499);
     assert_int_equal(driver_open_sends(&d), 0);
     driver_advance(&d, 1);
@@ -150,7 +151,8 @@ static void the_answer_waits_for_the_disk(void **state)
     id = driver_request(&d, "POST", "/api/v2/silences", "",
                         SILENCE(NAMED("A"), NOW_, "2026-01-01T01:00:00Z"));
     assert_null(driver_reply(&d, id));
-    edge_post(&d, ALERT("A")); /* it mutes all the same: people may wait, alerts do not */
+    /* The silence mutes alerts immediately. Only the HTTP response waits for the disk. */
+    edge_post(&d, ALERT("A"));
     driver_advance(&d, 1000);
     assert_int_equal(driver_open_sends(&d), 0);
     driver_stored(&d, d.txn, STORE_OK);
@@ -179,9 +181,9 @@ static void silences_survive_a_restart(void **state)
     edge_post(&d, ALERT("A"));
     edge_post(&d, ALERT("B"));
     driver_advance(&d, 1000);
-    assert_int_equal(accept_all(&d), 1); /* B, whose silence is pending */
+    assert_int_equal(accept_all(&d), 1); /* B is sent because its silence is still pending. */
     driver_advance(&d, 59 * MS_PER_S);
-    assert_int_equal(accept_all(&d), 1); /* A, at the end of its silence */
+    assert_int_equal(accept_all(&d), 1); /* A is sent when its silence expires. */
     edge_teardown(&d);
 }
 
@@ -201,7 +203,8 @@ static void a_silence_is_forgotten_when_its_retention_has_passed(void **state)
     driver_advance(&d, 1);
     assert_int_equal(d.rows.n, rows);
     assert_string_equal(ask(&d, "GET", "/api/v2/silences", "", "")->body.p, "[]\n");
-    /* One whose time passes while the edge is down goes at the next start. */
+    /* If the retention period ends while the edge is down, the silence is deleted at the next
+     * start. */
     silence(&d, SILENCE(NAMED("A"), "2026-01-06T01:00:00Z", "2026-01-06T02:00:00Z"), id);
     d.now.wall_ms += 200 * MS_PER_H;
     edge_restart(&d, CONFIG_PLAIN, NULL);
@@ -253,7 +256,8 @@ static void the_api_refuses_in_alertmanagers_words(void **state)
     edge_teardown(&d);
 }
 
-/* Else each that is sent again would leave one behind that nobody knows of. */
+/* If a silence stayed active after a 503, each retry would leave behind a silence that the client
+ * does not know about. */
 static void a_silence_that_is_not_stored_does_not_mute(void **state)
 {
     static const char body[] = SILENCE(NAMED("A"), NOW_, "2026-01-01T01:00:00Z");
@@ -280,7 +284,8 @@ static void a_silence_that_is_not_stored_does_not_mute(void **state)
     edge_teardown(&d);
 }
 
-/* The one that it replaces has ended: without it nothing would mute. */
+/* An edit expires the silence that it replaces. The new silence must stay active even if it cannot
+ * be stored, or else the alert would be unmuted. */
 static void an_edit_that_is_not_stored_mutes(void **state)
 {
     char id[37], body[512];
@@ -302,7 +307,7 @@ static void an_edit_that_is_not_stored_mutes(void **state)
     edge_teardown(&d);
 }
 
-/* The disk loses everything. */
+/* Deletes all rows from the simulated disk. */
 static void forget_rows(struct driver *d)
 {
     for (size_t i = 0; i < d->rows.n; i++) {
@@ -334,7 +339,8 @@ static void a_refused_row_is_put_again(void **state)
     edge_teardown(&d);
 }
 
-/* As Alertmanager by default: the team that was told of the firing never hears of the end. */
+/* By default, as in Alertmanager, a muted resolved notification is dropped even though the team
+ * received the firing notification. */
 static void an_end_that_is_muted_is_forgotten_unless_it_is_kept(void **state)
 {
     (void)state;
@@ -375,7 +381,7 @@ static void an_end_is_kept_however_long_it_is_muted(void **state)
     driver_advance(&d, 1000);
     assert_int_equal(accept_all(&d), 1);
     silence(&d, SILENCE(NAMED("A"), NOW_, "2026-01-02T00:00:00Z"), id);
-    driver_advance(&d, MS_PER_H); /* many times repeat_interval */
+    driver_advance(&d, MS_PER_H); /* Wait for many repeat intervals. */
     edge_post(&d, RESOLVED("A"));
     driver_advance(&d, MS_PER_MIN);
     assert_int_equal(driver_open_sends(&d), 0);
@@ -391,7 +397,8 @@ static void an_end_is_kept_however_long_it_is_muted(void **state)
     "[{\"labels\":{\"alertname\":\"A\",\"job\":\"" job \
     "\"},\"startsAt\":\"2026-01-01T00:00:00Z\",\"endsAt\":\"" ends "\"}]"
 
-/* The same when the rest of the group was told as "all resolved" meanwhile. */
+/* With keep_muted_resolved, a muted resolve is sent later even if the rest of the group has already
+ * been notified as "all alerts resolved". */
 static void an_end_that_is_muted_outlives_all_resolved_if_it_is_kept(void **state)
 {
     (void)state;
@@ -416,7 +423,8 @@ static void an_end_that_is_muted_outlives_all_resolved_if_it_is_kept(void **stat
         edge_post(&d, OF_JOB("k", "2026-01-01T00:00:02Z"));
         driver_advance(&d, 10 * MS_PER_S);
         assert_int_equal(expire(&d, id), 200);
-        edge_post(&d, OF_JOB("k", "2026-01-01T00:00:02Z")); /* repeated, as Prometheus does */
+        /* Resend the resolve, as Prometheus does. */
+        edge_post(&d, OF_JOB("k", "2026-01-01T00:00:02Z"));
         driver_advance(&d, 10 * MS_PER_S);
         assert_int_equal(accept_all(&d), keep);
         edge_teardown(&d);
@@ -424,11 +432,13 @@ static void an_end_that_is_muted_outlives_all_resolved_if_it_is_kept(void **stat
     edge_setup_options.keep_muted_resolved = false;
 }
 
-/* Its silence is over then, and the store still has the alert. */
+/* At the restart the silence has expired, and the resolved alert is still in the database. */
 static void an_end_that_was_muted_is_not_sent_after_a_restart(void **state)
 {
     (void)state;
-    for (int others = 0; others < 2; others++) { /* the group's, told as "all resolved" meanwhile */
+    for (int others = 0; others < 2; others++) {
+        /* In the second run, the group has another alert, which is notified as "all alerts
+         * resolved" during the silence. */
         struct driver d;
         char id[37];
 
@@ -457,7 +467,8 @@ static void an_end_that_was_muted_is_not_sent_after_a_restart(void **state)
     }
 }
 
-/* What A was told of, muted, ended and fires again. By what it is muted, and who ends that. */
+/* The ways in which the next test mutes an alert that is notified, resolves and then fires
+ * again. */
 enum muting { BY_SILENCE, BY_INHIBITION, BY_MUTE_TIME, BY_ACTIVE_TIME, MUTINGS };
 
 #define CONFIG_RARELY \
@@ -488,7 +499,8 @@ static void post_named(struct driver *d, const char *name, bool fires)
     assert_int_equal(edge_post(d, body), 200);
 }
 
-/* Until 00:20, and from 00:10 at the earliest. */
+/* Advances to 00:11 and makes sure that the alert is muted. The mute starts at 00:10 at the
+ * earliest and lasts until about 00:20. */
 static void mute(struct driver *d, enum muting by)
 {
     char id[37];
@@ -509,8 +521,9 @@ static void unmute(struct driver *d, enum muting by)
     driver_advance(d, 2 * MS_PER_MIN);
 }
 
-/* Whatever mutes it, and whether it fires again before or after that is over: that is told, and of
- * the end only if it is kept. */
+/* An alert that resolves while it is muted is notified when it fires again. This applies to every
+ * kind of mute, whether the alert fires again before or after the mute ends. The resolved
+ * notification is sent only with keep_muted_resolved. */
 static void what_ended_while_it_was_muted_is_sent_when_it_fires_again(void **state)
 {
     static const char *const names[MUTINGS] = {"A", "I", "M", "T"};
@@ -548,7 +561,7 @@ static void what_ended_while_it_was_muted_is_sent_when_it_fires_again(void **sta
                      driver_open_sends(&d));
         assert_contains(driver_open_send(&d, 0)->body.p, "\"status\":\"firing\"");
         (void)accept_all(&d);
-        driver_advance(&d, MS_PER_H); /* and once */
+        driver_advance(&d, MS_PER_H); /* The notification is sent only once. */
         assert_int_equal(driver_open_sends(&d), 0);
         edge_teardown(&d);
     }
@@ -575,7 +588,8 @@ static void a_long_list_comes_in_slices(void **state)
     }
     request = driver_request(&d, "GET", "/api/v2/silences", "", "");
     assert_true(driver_reply(&d, request)->more);
-    assert_int_equal(expire(&d, id), 200); /* still listed, as what it is now */
+    /* A silence that expires during the listing is still listed, with its current state. */
+    assert_int_equal(expire(&d, id), 200);
     driver_more(&d, request);
     assert_false(driver_reply(&d, request)->more);
     at = driver_reply(&d, request)->body.p;
@@ -587,13 +601,13 @@ static void a_long_list_comes_in_slices(void **state)
         at++;
     }
     assert_int_equal(found, 700);
-    request =
-        driver_request(&d, "GET", "/api/v2/silences", "", ""); /* whose client never comes back */
+    /* The client abandons this listing. */
+    request = driver_request(&d, "GET", "/api/v2/silences", "", "");
     assert_true(driver_reply(&d, request)->more);
     edge_teardown(&d);
 }
 
-/* ---- inhibition ---- */
+/* ---- Inhibition ---- */
 
 #define CONFIG_INHIBIT \
     "route: {receiver: team, group_by: [alertname], group_wait: 1s, group_interval: 1s, " \
@@ -622,7 +636,8 @@ static void a_source_inhibits_its_targets_until_its_end(void **state)
     edge_post(&d, OF("InstanceDown", "j1", "aa"));
     edge_post(&d, OF("InstanceDown", "j2", "aa"));
     driver_advance(&d, 1000);
-    assert_int_equal(driver_open_sends(&d), 2); /* JobDown; InstanceDown of j2 */
+    /* One notification is for JobDown, and the other is for InstanceDown of job j2. */
+    assert_int_equal(driver_open_sends(&d), 2);
     assert_null(strstr(driver_open_send(&d, 1)->body.p, "\"job\":\"j1\",\"zone\":\"aa\"},\"ann"));
     accept_all(&d);
     r = ask(&d, "GET", "/api/v2/alerts", "filter=job%3Dj1&active=false", "");
@@ -663,7 +678,8 @@ static void two_sources_hold_what_one_of_them_would(void **state)
     edge_teardown(&d);
 }
 
-/* Both end at the same time: the target was never told, so its end is not either. */
+/* The source and the target resolve at the same time. The target never had a firing notification,
+ * so it gets no resolved notification. */
 static void what_was_inhibited_all_along_is_not_sent_as_resolved(void **state)
 {
     struct driver d;
@@ -698,7 +714,7 @@ static void a_reload_knows_its_sources_before_it_tells(void **state)
     edge_teardown(&d);
 }
 
-/* ---- time intervals ---- */
+/* ---- Time intervals ---- */
 
 #define CONFIG_INTERVALS \
     "route:\n" \
@@ -732,9 +748,10 @@ static void intervals_mute_groups_by_the_time_of_the_flush(void **state)
     assert_contains(r->body.p,
                     "alertmanager_notifications_suppressed_total{reason=\"mute_time_interval\"} 1");
     assert_contains(r->body.p, "alertmanager_alerts{state=\"suppressed\"} 1");
-    driver_advance(&d, 9 * MS_PER_MIN); /* 00:09:01 */
+    driver_advance(&d, 9 * MS_PER_MIN); /* Advance to 00:09:01. */
     assert_int_equal(driver_open_sends(&d), 0);
-    edge_post(&d, OF("Active", "j", "bb")); /* is not told: at 00:10:01 its route is not active */
+    /* This alert is not sent, because its route is inactive at the 00:10:01 flush. */
+    edge_post(&d, OF("Active", "j", "bb"));
     driver_advance(&d, MS_PER_MIN);
     assert_int_equal(driver_open_sends(&d), 1);
     assert_contains(driver_open_send(&d, 0)->body.p, "\"alertname\":\"Muted\"");
@@ -747,7 +764,7 @@ static void intervals_mute_groups_by_the_time_of_the_flush(void **state)
     edge_teardown(&d);
 }
 
-/* ---- a group whose next flush is far away ---- */
+/* ---- Unmuting a group whose next flush is far away ---- */
 
 #define CONFIG_RARE \
     "route:\n" \
@@ -795,8 +812,8 @@ static void an_alert_is_sent_soon_after_a_muted_time(void **state)
     edge_teardown(&d);
 }
 
-/* Neither who has heard of the alert before, nor of what an inhibition kept back, which often ends
- * soon after its source. */
+/* When a mute ends, there is no early flush for an alert that was already notified. There is also
+ * none for an inhibited alert, because it often resolves soon after its source. */
 static void the_end_of_a_mute_repeats_nothing(void **state)
 {
     struct driver d;
@@ -809,7 +826,7 @@ static void the_end_of_a_mute_repeats_nothing(void **state)
     driver_advance(&d, MS_PER_S);
     assert_int_equal(accept_all(&d), 1);
     silence(&d, SILENCE(NAMED("Source"), NOW_, "2026-01-03T00:00:00Z"), id);
-    driver_advance(&d, MS_PER_DAY); /* is left out once */
+    driver_advance(&d, MS_PER_DAY); /* One flush omits the silenced alert. */
     assert_int_equal(expire(&d, id), 200);
     assert_int_equal(edge_post(&d, RESOLVED("Source")), 200);
     driver_advance(&d, MS_PER_H);

@@ -1,4 +1,5 @@
-/* Silences of the organisation, as a global node hands them down: ordinary ones at the edge. */
+/* Tests that the edge turns the global silences that it receives from a global node into ordinary
+ * local silences. */
 #include "tests/unit/edge/uplink_world.h"
 
 #define ID "0f7b1c6e-5a4d-4c5e-9f54-0d6e6a1b2c3d"
@@ -8,9 +9,9 @@
     ",\"created_by\":\"alice\",\"comment\":\"disks\"," \
     "\"whole\":true,\"at_edges\":[" sets "],\"gone\":[" gone "]}"
 #define LATER "2000000000000"
-#define IN_AN_HOUR "1767229200000" /* of the edge's clock */
+#define IN_AN_HOUR "1767229200000" /* one hour after the edge's clock starts */
 
-/* The next version of the register. */
+/* Makes g1 send `body` as the next version of the global silence, and lets the edge process it. */
 static void send_down(struct world *w, const char *body)
 {
     struct fake_global *g = &w->g[0];
@@ -62,8 +63,9 @@ static void sets_are_ordinary_silences(void **state)
     assert_non_null(strstr(list, "\"createdBy\":\"alice\""));
     assert_non_null(strstr(list, "\"comment\":\"disks\""));
     assert_non_null(strstr(list, "\"value\":\"Down\""));
-    assert_non_null(strstr(list, "\"value\":\".+\"")); /* all that has a name */
-    assert_null(strstr(list, "\"value\":\"Up\""));     /* another site's */
+    /* A set that matches only on the site silences every alert that has a name. */
+    assert_non_null(strstr(list, "\"value\":\".+\""));
+    assert_null(strstr(list, "\"value\":\"Up\"")); /* The set for another site is ignored. */
     assert_null(strstr(list, "\"name\":\"site\""));
     edge_restart(&w.d, AM, w.fed);
     assert_non_null(strstr(listed(&w, "active"), "\"value\":\"Down\""));
@@ -80,9 +82,10 @@ static void the_newest_version_holds(void **state)
     run(&w, 100);
     send_down(&w, BODY("[[\"=\",\"alertname\",\"Down\"]]", "", "5", LATER));
     (void)snprintf(id, sizeof(id), "\"%.36s\"", strstr(listed(&w, "active"), "\"id\":\"") + 6);
-    /* Other teams: another set, and the first one is to end. */
+    /* Replace the matcher set, as happens when the silence's teams change. The local silence of the
+     * old set must expire only when its ID is listed in "gone". */
     send_down(&w, BODY("[[\"=\",\"alertname\",\"Other\"]]", "\"11111111-1111\"", "6", LATER));
-    assert_non_null(strstr(listed(&w, "active"), id)); /* it was not named */
+    assert_non_null(strstr(listed(&w, "active"), id)); /* Its ID was not listed in "gone". */
     {
         char body[1024];
 
@@ -92,16 +95,16 @@ static void the_newest_version_holds(void **state)
     }
     assert_null(strstr(listed(&w, "active"), id));
     assert_non_null(strstr(listed(&w, "expired"), id));
-    /* And back again. */
+    /* Restoring the original set reactivates its silence. */
     send_down(&w, BODY("[[\"=\",\"alertname\",\"Down\"]]", "", "8", LATER));
     assert_non_null(strstr(listed(&w, "active"), id));
-    /* Ended by its author. */
+    /* The author expires the global silence. */
     send_down(&w, BODY("[[\"=\",\"alertname\",\"Down\"]]", "", "9", "1000"));
     assert_null(strstr(listed(&w, "active"), id));
     teardown(&w);
 }
 
-/* An edge of a version that only carried them is replaced by this one. */
+/* Simulates an upgrade from an edge version that relayed global silences without applying them. */
 static void what_was_carried_is_taken_at_the_start(void **state)
 {
     struct world w;
@@ -110,7 +113,8 @@ static void what_was_carried_is_taken_at_the_start(void **state)
     setup(&w, FED);
     run(&w, 100);
     send_down(&w, BODY("[[\"=\",\"alertname\",\"Down\"]]", "", "5", LATER));
-    for (size_t i = 0; i < w.d.rows.n; i++) { /* it made none of them */
+    for (size_t i = 0; i < w.d.rows.n; i++) {
+        /* Erase the local silences, because the old version did not create them. */
         if (w.d.rows.v[i].kind == EDGE_ROW_SILENCE)
             w.d.rows.v[i].value.n = 0;
     }
@@ -150,7 +154,7 @@ static bool is_team_told(const struct world *w)
     return false;
 }
 
-/* Long before the group's next flush. */
+/* When the silence expires, the notification is sent long before the group's next regular flush. */
 static void what_still_fires_at_its_end_is_told_soon(void **state)
 {
     (void)state;
@@ -173,7 +177,7 @@ static void what_still_fires_at_its_end_is_told_soon(void **state)
     }
 }
 
-/* When the long poll under way was sent; 0: there is none. */
+/* Returns the time at which the in-flight long poll was sent, or 0 if there is none. */
 static int64_t polls_since(const struct world *w)
 {
     for (size_t i = 0; i < w->d.sends.n; i++) {
@@ -185,7 +189,8 @@ static int64_t polls_since(const struct world *w)
     return 0;
 }
 
-/* The answer to the poll that was under way may have been lost. */
+/* After a partition the edge sends a new long poll, because the response to the previous one may
+ * have been lost. */
 static void a_site_that_was_cut_off_asks_anew(void **state)
 {
     struct world w;

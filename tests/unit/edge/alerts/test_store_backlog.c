@@ -1,4 +1,5 @@
-/* A store that is slow: what has to wait waits, what must not does not, and nothing is lost. */
+/* Tests the edge with a slow database. Only work that needs durability waits for the database, and
+ * no data is lost. */
 #include "common/base/buf.h"
 #include "common/core/alerts/alerts.h"
 #include "edge/core/node/node.h"
@@ -18,7 +19,7 @@
     "  tls: {cert_file: edge.pem, key_file: edge.key, ca_file: ca.pem}\n" \
     "  globals: [{name: g1, url: 'https://g1:9195'}]\n"
 #define POST_ALERTS 50
-#define POST_BYTES KIB(40) /* more than the rows of one post take */
+#define POST_BYTES KIB(40) /* upper limit for the row size of one post */
 #define DAY_END "2026-01-02T00:00:00Z"
 #define ENDED "2026-01-01T00:00:00Z"
 
@@ -29,7 +30,7 @@ static void setup(struct driver *d, const char *federation, size_t queue_max)
     d->queue_max = queue_max;
 }
 
-/* n alerts from number `from` on, in one post; the request's id. */
+/* Posts n alerts, numbered from `from`, in one request and returns the request ID. */
 static uint64_t post(struct driver *d, const char *severity, unsigned from, unsigned n,
                      const char *ends)
 {
@@ -99,11 +100,11 @@ static void a_burst_takes_a_quarter_of_the_queue(void **state)
 
     (void)state;
     setup(&d, NULL, MIB(1));
-    burst(&d, "warning", 0, 5000, DAY_END); /* nobody waits for the store */
+    burst(&d, "warning", 0, 5000, DAY_END); /* Posts of warnings do not wait for the database. */
     assert_true(d.queue_peak > KIB(200));
     assert_true(d.queue_peak < KIB(256) + POST_BYTES);
     assert_metric(&d, "tocsin_store_behind_total 1\n");
-    driver_advance(&d, 31 * MS_PER_S); /* nor does dispatch */
+    driver_advance(&d, 31 * MS_PER_S); /* Notifications do not wait for the database either. */
     assert_int_equal(driver_open_sends(&d), 10);
     while (driver_open_sends(&d) > 0)
         driver_deliver(&d, driver_open_send(&d, 0)->id, 200);
@@ -119,12 +120,12 @@ static void a_burst_takes_a_quarter_of_the_queue(void **state)
     assert_metric(&d, "tocsin_store_unconfirmed_bytes 0\n");
     edge_restart(&d, CONFIG, NULL);
     assert_int_equal(alerts_known(&d), 5000);
-    driver_advance(&d, MS_PER_MIN); /* told is told */
+    driver_advance(&d, MS_PER_MIN); /* The restart does not repeat any notification. */
     assert_int_equal(driver_open_sends(&d), 0);
     edge_teardown(&d);
 }
 
-/* A crash before it has caught up loses what came last, and nothing else. */
+/* A crash before the database has caught up loses only the most recent alerts. */
 static void a_crash_meanwhile_keeps_what_was_stored(void **state)
 {
     struct driver d;
@@ -139,7 +140,8 @@ static void a_crash_meanwhile_keeps_what_was_stored(void **state)
     edge_teardown(&d);
 }
 
-/* While their rows wait, some alerts end and are forgotten, and some of those come again. */
+/* While their rows are waiting to be written, some alerts resolve and are garbage collected, and
+ * some of these fire again. */
 static void what_is_gone_meanwhile_leaves_no_row(void **state)
 {
     struct driver d;
@@ -154,7 +156,7 @@ static void what_is_gone_meanwhile_leaves_no_row(void **state)
     catch_up(&d);
     burst(&d, "warning", 1000, 3000, DAY_END);
     burst(&d, "warning", 0, 500, ENDED);
-    burst(&d, "warning", 2000, 500, ENDED); /* they have no row yet */
+    burst(&d, "warning", 2000, 500, ENDED); /* These alerts have no rows yet. */
     for (int i = 0; i < 8; i++) {
         driver_advance(&d, 5 * MS_PER_MIN);
         while (driver_open_sends(&d) > 0)
@@ -187,7 +189,8 @@ static void make_silence(struct driver *d, char ret_path[SILENCE_PATH_BYTES])
                    driver_reply(d, id)->body.p + strlen("{\"silenceID\":\""));
 }
 
-/* Criticals have the whole queue; when that is full they are refused before anything is done. */
+/* Critical alerts may use the whole write queue. When it is full, they are rejected before they
+ * have any effect. */
 static void a_full_queue_refuses_criticals_beforehand(void **state)
 {
     struct driver d;
@@ -202,7 +205,7 @@ static void a_full_queue_refuses_criticals_beforehand(void **state)
         make_silence(&d, silences[i]);
     burst(&d, "warning", 0, 3000, DAY_END);
     first = post(&d, "critical", 0, 1, DAY_END);
-    assert_int_equal(status(&d, first), 0); /* it waits for the disk */
+    assert_int_equal(status(&d, first), 0); /* The response waits for the disk. */
     do {
         known = alerts_known(&d);
         id = post(&d, "critical", 10000 + n++, 1, DAY_END);
@@ -211,10 +214,10 @@ static void a_full_queue_refuses_criticals_beforehand(void **state)
     assert_non_null(strstr(driver_reply(&d, id)->headers.p, "Retry-After: 5"));
     assert_true(n > 100 && d.queue_peak > KIB(900));
     assert_int_equal(alerts_known(&d), known);
-    for (size_t i = 0; i < SILENCES; i++) /* the first may still find room */
+    for (size_t i = 0; i < SILENCES; i++) /* The first deletions may still fit into the queue. */
         id = driver_request(&d, "DELETE", silences[i], "", "");
     assert_int_equal(status(&d, id), 503);
-    burst(&d, "warning", 5000, 1000, DAY_END); /* the others go on */
+    burst(&d, "warning", 5000, 1000, DAY_END); /* Warnings are still accepted. */
     assert_int_equal(d.refused, 0);
     assert_metric(&d, "tocsin_posts_refused_total{reason=\"store_queue\"} 1\n");
     catch_up(&d);
@@ -229,8 +232,9 @@ static void a_full_queue_refuses_criticals_beforehand(void **state)
     edge_teardown(&d);
 }
 
-/* The team was told that it fires while the log had to wait for the disk, and its end is on disk:
- * only that row says that it is owed. */
+/* The firing notification is sent while writes to the notification log are deferred, and then the
+ * resolve is stored. The log entry must be stored with it, because only that row shows that a
+ * resolved notification is due. */
 static void an_end_is_owed_though_the_log_is_behind(void **state)
 {
     struct driver d;
@@ -259,8 +263,9 @@ static void an_end_is_owed_though_the_log_is_behind(void **state)
     edge_teardown(&d);
 }
 
-/* A store that hangs is no reason not to tell anybody: criticals are taken in without a promise.
- * More is refused then than the queue holds, and all of it is put again. */
+/* A hanging database must not prevent notifications, so critical alerts are processed but answered
+ * with 503. The database rejects more rows than fit into its queue, and all of them are written
+ * again later. */
 static void what_a_stuck_store_refuses_is_put_again(void **state)
 {
     struct driver d;
@@ -277,7 +282,8 @@ static void what_a_stuck_store_refuses_is_put_again(void **state)
     assert_true(d.refused > 20);
     assert_int_equal(status(&d, last), 503);
     assert_int_equal(alerts_known(&d), 1000);
-    assert_true(driver_commit(&d)); /* it moves again: what was refused is not durable by that */
+    /* The database makes progress again, but the rejected rows are not durable yet. */
+    assert_true(driver_commit(&d));
     id = post(&d, "critical", 990, 10, DAY_END);
     assert_int_equal(status(&d, id), 503);
     catch_up(&d);
@@ -290,8 +296,8 @@ static void what_a_stuck_store_refuses_is_put_again(void **state)
     edge_teardown(&d);
 }
 
-/* Alerts end while the store refuses everything, and the global node has heard of it: their rows
- * must not be there at the next start, which would say that they fire. */
+/* Alerts resolve while the database rejects all writes, and the global node confirms the resolves.
+ * Their spool rows must be deleted later, or else the next start would report them as firing. */
 static void what_a_stuck_store_refuses_to_delete_is_deleted_again(void **state)
 {
     struct fake_global g;
@@ -321,7 +327,7 @@ static void what_a_stuck_store_refuses_to_delete_is_deleted_again(void **state)
     fake_global_clear(&g);
 }
 
-/* More of them than the queue holds are put again in slices. */
+/* If the silences to rewrite exceed the size of the write queue, they are written in batches. */
 static void many_silences_are_put_again(void **state)
 {
     static char comment[KIB(50)];

@@ -1,4 +1,5 @@
-/* What the uplink is told of muting: transitions of forwarded alerts, with their cause. */
+/* Tests that the uplink reports when a forwarded alert becomes suppressed or unsuppressed, and
+ * why. */
 #include "edge/core/alerts/forward.h"
 #include "edge/core/alerts/suppression_index.h"
 #include "edge/core/node/node.h"
@@ -48,7 +49,7 @@ static const struct alert *find(struct driver *d, const char *name)
     return a;
 }
 
-/* What the newest row says of the alert. */
+/* Asserts the reason and the suppression cause in the alert's newest spool row. */
 static void assert_told(struct driver *d, const char *name, const char *reason, const char *cause)
 {
     const struct edge *e = edge_of(d->engine);
@@ -103,7 +104,7 @@ static void a_silence_suppresses_and_its_end_does_the_opposite(void **state)
     assert_told(&d, "B", "open", "");
     expire(&d, id);
     assert_told(&d, "A", "unsuppressed", "");
-    silence(&d, "A", "2026-01-01T00:01:00Z", id); /* pending */
+    silence(&d, "A", "2026-01-01T00:01:00Z", id); /* This silence starts in one minute. */
     driver_advance(&d, MS_PER_MIN - 1);
     assert_told(&d, "A", "unsuppressed", "");
     driver_advance(&d, 1);
@@ -125,7 +126,7 @@ static void an_episode_opens_suppressed(void **state)
     edge_post(&d, "[" ALERT("A", CRITICAL) "]");
     (void)snprintf(cause, sizeof(cause), "silence:%s", id);
     assert_told(&d, "A", "open", cause);
-    edge_restart(&d, CONFIG, FEDERATION); /* and nothing new is told after a restart */
+    edge_restart(&d, CONFIG, FEDERATION); /* A restart does not create a new transition. */
     driver_settle(&d);
     assert_told(&d, "A", "open", cause);
     edge_teardown(&d);
@@ -142,7 +143,7 @@ static void another_silence_takes_over_without_a_gap(void **state)
     silence(&d, "A", "2026-01-01T00:00:00Z", first);
     silence(&d, "A", "2026-01-01T00:00:00Z", second);
     (void)snprintf(cause, sizeof(cause), "silence:%s", first);
-    assert_told(&d, "A", "suppressed", cause); /* what was told still holds */
+    assert_told(&d, "A", "suppressed", cause); /* The first silence remains the reported cause. */
     expire(&d, first);
     (void)snprintf(cause, sizeof(cause), "silence:%s", second);
     assert_told(&d, "A", "suppressed", cause);
@@ -160,7 +161,8 @@ static void inhibition_is_told_wherever_its_source_stands_in_the_post(void **sta
     (void)snprintf(cause, sizeof(cause), "inhibited:%016llx",
                    (unsigned long long)find(&d, "Root")->fp);
     assert_told(&d, "A", "suppressed", cause);
-    edge_restart(&d, CONFIG, FEDERATION); /* the source has a row, too */
+    /* The inhibiting alert is restored from the database too. */
+    edge_restart(&d, CONFIG, FEDERATION);
     driver_settle(&d);
     assert_told(&d, "A", "suppressed", cause);
     edge_post(&d, ENDED("Root"));
@@ -204,7 +206,7 @@ static void time_intervals_suppress_what_has_no_other_route(void **state)
     edge_teardown(&d);
 }
 
-/* ---- the index ---- */
+/* ---- Suppression index ---- */
 
 static struct labels of(struct label v[2], const char *name, const char *value)
 {
@@ -238,7 +240,7 @@ static void a_change_concerns_those_of_the_rarest_equality(void **state)
         {"{team=~\"a|b\"}", 3, 1 + 2 + 3},
         {"{team=\"nobody\"}", 0, 0},
         {"{job=\"all\",team=\"nobody\"}", 0, 0},
-        {"{team=~\"a.*\"}", 4, 1 + 2 + 3 + 4}, /* nothing is known */
+        {"{team=~\"a.*\"}", 4, 1 + 2 + 3 + 4}, /* The index cannot narrow down this matcher. */
         {"{team!=\"a\"}", 4, 1 + 2 + 3 + 4},
         {"{team=\"\"}", 4, 1 + 2 + 3 + 4},
         {"{}", 4, 1 + 2 + 3 + 4},
@@ -253,7 +255,7 @@ static void a_change_concerns_those_of_the_rarest_equality(void **state)
     suppress_watch(s, 2, of(v, "team", "a"));
     suppress_watch(s, 3, of(v, "team", "b"));
     suppress_watch(s, 4, of(v, "other", "c"));
-    assert_int_equal(drain(s, &sum), 4); /* each new one is asked about */
+    assert_int_equal(drain(s, &sum), 4); /* Each newly watched alert is queued for a check. */
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         struct matchers m = {0};
         struct err err;
@@ -261,7 +263,7 @@ static void a_change_concerns_those_of_the_rarest_equality(void **state)
         assert_int_equal(matchers_parse(str_from(cases[i].matchers), MATCHER_FALLBACK, a, &m, &err),
                          0);
         suppress_concern(s, &m, NULL, 0);
-        suppress_concern(s, &m, NULL, 0); /* none waits twice */
+        suppress_concern(s, &m, NULL, 0); /* No alert is queued twice. */
         assert_int_equal(drain(s, &sum), cases[i].concerned);
         assert_int_equal(sum, cases[i].sum);
         matchers_clear(&m);

@@ -1,5 +1,5 @@
-/* Alerts from Prometheus are notified even if its clock, or the edge's, is wrong. The tests run in
- * virtual time, and the times in `firings` are those of a correct clock. */
+/* Tests that alerts from Prometheus are notified even if its clock or the edge's clock is wrong.
+ * The tests run in virtual time, and the times in `firings` are those of a correct clock. */
 #include "tests/lib/edge_setup.h"
 #include "tests/lib/test.h"
 
@@ -15,9 +15,9 @@
 #define EVALUATE_MS (15 * MS_PER_S)
 #define RESEND_MS MS_PER_MIN
 #define VALID_MS (4 * RESEND_MS)
-#define KEPT_MS (15 * MS_PER_MIN) /* so long it repeats that an alert has ended */
+#define KEPT_MS (15 * MS_PER_MIN) /* how long Prometheus resends a resolved alert */
 
-/* What happens: minutes. */
+/* The alerts of each run, with their start and end in minutes. */
 static const struct {
     const char *name;
     int64_t from, to;
@@ -28,14 +28,16 @@ static const struct {
 struct prometheus {
     const char *url, *from;
     int64_t ahead_ms;
-    int64_t phase_ms; /* of its evaluations */
-    bool hasty;       /* evaluates and repeats at every step */
-    int64_t sent_ms[FIRINGS], fired_ms[FIRINGS], ended_ms[FIRINGS]; /* its clock; 0: not yet */
+    int64_t phase_ms; /* Offset of its evaluations within the evaluation interval. */
+    bool hasty;       /* True if it evaluates and resends at every step. */
+    /* When each alert was last sent, fired and resolved, by this server's clock. 0 means not
+     * yet. */
+    int64_t sent_ms[FIRINGS], fired_ms[FIRINGS], ended_ms[FIRINGS];
 };
 
 struct world {
     struct driver d;
-    int64_t at_ms; /* since the beginning */
+    int64_t at_ms; /* Time since the start of the run. */
     int64_t begin_wall_ms;
     struct prometheus *v;
     size_t n;
@@ -44,7 +46,7 @@ struct world {
     unsigned alarms;
 };
 
-/* ---- Prometheus ---- */
+/* ---- Simulated Prometheus ---- */
 
 static void add_alert(struct buf *b, const struct prometheus *p, size_t i, int64_t ts)
 {
@@ -59,7 +61,7 @@ static void add_alert(struct buf *b, const struct prometheus *p, size_t i, int64
     buf_add_str(b, STR("\"}"));
 }
 
-/* As its rule manager decides what to send. */
+/* Returns true if alert i must be sent, following the logic of Prometheus's rule manager. */
 static bool is_due(struct prometheus *p, size_t i, int64_t at_ms, int64_t ts)
 {
     bool fires = at_ms >= firings[i].from * MS_PER_MIN && at_ms < firings[i].to * MS_PER_MIN;
@@ -106,7 +108,7 @@ static void evaluate(struct world *w, struct prometheus *p)
     buf_clear(&b);
 }
 
-/* ---- the team ---- */
+/* ---- Simulated receiver ---- */
 
 static void read_message(struct world *w, const char *body)
 {
@@ -137,7 +139,7 @@ static void advance(struct world *w)
     }
 }
 
-/* ---- runs ---- */
+/* ---- Test runs ---- */
 
 static void begin(struct world *w, struct prometheus *v, size_t n, int64_t edge_ahead_ms)
 {
@@ -158,11 +160,14 @@ static void run_until(struct world *w, int64_t min)
     }
 }
 
-static unsigned faults; /* of one test */
+static unsigned faults; /* Number of failed checks in the current test. */
 
-/* ahead_ms is how far the wrong Prometheus is ahead of the edge. If it is behind, a notification
- * waits for up to two resends. If it is ahead, the resolve is late by as much, as in Alertmanager,
- * and a second replica with a correct clock makes the alert flap. */
+/* Checks the notifications of a run and tears down the edge. ahead_ms is how far the Prometheus
+ * with the wrong clock is ahead of the edge.
+ *
+ * If that clock is behind, a notification waits for up to two resends. If it is ahead, the resolve
+ * is late by the same amount, as in Alertmanager, and a second replica with a correct clock makes
+ * the alert flap. */
 static void judge(struct world *w, const char *what, int64_t ahead_ms)
 {
     assert_int_equal(w->alarms, 0);
@@ -171,7 +176,8 @@ static void judge(struct world *w, const char *what, int64_t ahead_ms)
         int64_t ended = w->ended_ms[i] - firings[i].to * MS_PER_MIN;
         int64_t ended_max = 3 * MS_PER_MIN + (ahead_ms > 0 ? ahead_ms + VALID_MS : 0);
         bool ends_later = firings[i].to * MS_PER_MIN + ended_max > RUN_MIN * MS_PER_MIN;
-        /* If posts are valid for less than a resend period, the first two expire as they say. */
+        /* If posts arrive with less than one resend period of validity left, the first two expire
+         * at their endsAt, so the alert can be notified three times. */
         unsigned times_max = ahead_ms > -VALID_MS && ahead_ms < RESEND_MS - VALID_MS ? 3 : 1;
         bool may_flap = ahead_ms > 0 && w->n > 1;
 
@@ -229,8 +235,8 @@ static void a_wrong_clock_of_the_edge_misses_nothing(void **state)
     assert_int_equal(faults, 0);
 }
 
-/* Replicas of one Prometheus, behind addresses of their own or one; they evaluate at the same time,
- * or one after the other. */
+/* Two Prometheus replicas post from different addresses or from the same one, and they evaluate
+ * either simultaneously or one after the other. */
 static void a_wrong_clock_of_a_replica_misses_nothing(void **state)
 {
     static const struct {
@@ -259,7 +265,7 @@ static void a_wrong_clock_of_a_replica_misses_nothing(void **state)
     assert_int_equal(faults, 0);
 }
 
-/* More of them than one pair. */
+/* One of three or four independent Prometheus servers has a wrong clock. */
 static void a_wrong_clock_of_one_of_several_misses_nothing(void **state)
 {
     (void)state;
@@ -278,7 +284,8 @@ static void a_wrong_clock_of_one_of_several_misses_nothing(void **state)
     assert_int_equal(faults, 0);
 }
 
-/* Set back, Prometheus itself falls silent until its clock is where it was. */
+/* A clock jumps in the middle of the run. Setting Prometheus's clock back is not tested, because
+ * Prometheus then stops sending until its clock has caught up. */
 static void a_clock_set_anew_misses_nothing(void **state)
 {
     (void)state;
@@ -312,7 +319,8 @@ static void a_restart_under_a_wrong_clock_misses_nothing(void **state)
         struct world w;
 
         begin(&w, &p, 1, 0);
-        run_until(&w, i % 2 == 0 ? 40 : 13); /* while an alert fires, and just after one ended */
+        /* Restart either while an alert is firing or just after one has resolved. */
+        run_until(&w, i % 2 == 0 ? 40 : 13);
         edge_restart(&w.d, CONFIG, NULL);
         run_until(&w, RUN_MIN);
         judge(&w, "with a restart, Prometheus", by);
@@ -320,7 +328,8 @@ static void a_restart_under_a_wrong_clock_misses_nothing(void **state)
     assert_int_equal(faults, 0);
 }
 
-/* The edge cannot tell the first post from a resolve, so the alert may be resolved for a moment. */
+/* The edge cannot distinguish the first post after the restart from a resolve, so the alert may be
+ * resolved briefly. */
 static void an_edge_that_restarts_with_a_fast_clock_keeps_notifying(void **state)
 {
     static const int64_t ahead_s[] = {600, 10800};
@@ -343,8 +352,8 @@ static void an_edge_that_restarts_with_a_fast_clock_keeps_notifying(void **state
     }
 }
 
-/* Of two replicas the clock of one, which the edge has known before; while an alert fires, and
- * while it is repeated that one has ended. */
+/* One of two replicas has a wrong clock, which the edge has seen before it restarts. The restart
+ * happens either while an alert is firing or while a resolved alert is being resent. */
 static void a_restart_beside_a_wrong_clock_misses_nothing(void **state)
 {
     (void)state;

@@ -1,5 +1,5 @@
-/* What Alertmanager's acceptance tests ask of its API and of labels in UTF-8, in virtual time:
- * every answer is right at the very millisecond of the change before it. */
+/* Runs the cases from Alertmanager's acceptance tests for the API and for UTF-8 labels in virtual
+ * time. Every response must reflect a change in the same millisecond in which it is made. */
 #include "tests/lib/edge_setup.h"
 #include "tests/lib/test.h"
 
@@ -12,7 +12,7 @@
     "inhibit_rules: [{source_match: {severity: critical}, target_match: {severity: warning}, " \
     "equal: [alertname]}]\n"
 
-/* Fingerprints of {alertname="test1", severity="warning"} and of the critical one. */
+/* Fingerprints of the WARNING and CRITICAL alerts below. */
 #define WARNING_FP "8f14a41207c8456c"
 #define CRITICAL_FP "4d68350aea315959"
 #define TIMES "\"startsAt\":\"2026-01-01T00:00:00Z\",\"endsAt\":\"2026-01-01T00:05:00Z\""
@@ -22,10 +22,12 @@
     "{\"matchers\":[{\"name\":\"" name "\",\"value\":\"" value "\",\"isRegex\":false}]," TIMES \
     ",\"createdBy\":\"a\",\"comment\":\"a\"}"
 
-/* Labels whose names are no identifiers: a digit first, a Greek letter, an emoji. */
+/* Labels whose names are not valid identifiers because they start with a digit, a Greek letter or
+ * an emoji. */
 #define UTF8_LABELS "\"00\":\"b\",\"a\":\"a\",\"Σ\":\"c\",\"🙂\":\"dΘ\""
 #define UTF8_ALERT "[{\"labels\":{" UTF8_LABELS "}," TIMES "}]"
-/* 00=b, Σ=c, and the emoji's name by its escaped bytes, in quotes; all in one query. */
+/* A query with three filters: 00=b, Σ=c and the emoji label, whose name is written as quoted,
+ * escaped bytes. */
 #define UTF8_FILTER \
     "filter=00%3Db&filter=%CE%A3%3Dc&" \
     "filter=%22%5Cxf0%5Cx9f%5Cx99%5Cx82%22%3Dd%CE%98"
@@ -48,7 +50,7 @@ static size_t count(const char *text, const char *part)
     return n;
 }
 
-/* The status of the alert with that fingerprint as the list shows it now. */
+/* Asserts the status that the alert list currently shows for the alert with fingerprint fp. */
 static void assert_status(struct driver *d, const char *fp, const char *inhibited_by,
                           const char *silenced_by, const char *state)
 {
@@ -79,7 +81,8 @@ static void a_status_is_that_of_the_moment(void **state)
     edge_setup(&d, CONFIG_INHIBIT, NULL);
     assert_int_equal(edge_post(&d, WARNING), 200);
     assert_status(&d, WARNING_FP, "", "", "active");
-    driver_advance(&d, 2 * MS_PER_S); /* the group was flushed; it will not be for ten minutes */
+    /* The group is flushed now, and its next flush is ten minutes away. */
+    driver_advance(&d, 2 * MS_PER_S);
     assert_int_equal(driver_open_sends(&d), 1);
     assert_int_equal(driver_open_send(&d, 0)->at_mono_ms, DRIVER_MONO_START + MS_PER_S);
     driver_deliver(&d, driver_open_send(&d, 0)->id, 200);
@@ -101,8 +104,7 @@ static void a_status_is_that_of_the_moment(void **state)
     edge_teardown(&d);
 }
 
-/* The alerts end at 00:05:00.000: they are listed up to that instant, and not a millisecond more.
- */
+/* The alerts end at 00:05:00.000. They are listed until then, but not one millisecond later. */
 static void an_alert_is_listed_until_its_end(void **state)
 {
     struct driver d;
@@ -175,7 +177,7 @@ static void classic_mode_refuses_such_labels(void **state)
     assert_contains(r->body.p, "invalid annotations: invalid name ");
     assert_int_equal(edge_post(&d, "[{\"labels\":{\"_a1\":\"Σ\"}," TIMES "}]"), 200);
     assert_int_equal(count(get(&d, "/api/v2/alerts", "filter=_a1%3D%CE%A3"), "\"_a1\""), 1);
-    /* A brace is a character of the value here, and a mistake in the other modes. */
+    /* In classic mode a brace is part of the value. In the other modes it is a syntax error. */
     assert_string_equal(get(&d, "/api/v2/alerts", "filter=_a1%3D%CE%A3%7D"), "[]\n");
     assert_int_equal(edge_ask(&d, "GET", "/api/v2/alerts", "filter=%CE%A3%3Dc", "")->status, 400);
     edge_teardown(&d);
@@ -189,7 +191,7 @@ static void strict_mode_reads_filters_by_the_new_syntax_alone(void **state)
     edge_setup_mode(&d, CONFIG_PLAIN, MATCHER_UTF8);
     assert_int_equal(edge_post(&d, UTF8_ALERT), 200);
     assert_int_equal(count(get(&d, "/api/v2/alerts", UTF8_FILTER), "\"fingerprint\""), 1);
-    /* An empty value without quotes is of the old syntax. */
+    /* An unquoted empty value is valid only in the classic syntax. */
     assert_int_equal(edge_ask(&d, "GET", "/api/v2/alerts", "filter=foo%3D", "")->status, 400);
     edge_teardown(&d);
     edge_setup(&d, CONFIG_PLAIN, NULL);

@@ -1,5 +1,5 @@
-/* GET /api/v2/alerts/groups, and what both lists do with many alerts, filters and changes between
- * two slices. */
+/* Tests GET /api/v2/alerts/groups, and how the alert and group lists handle many alerts, filters
+ * and changes between two slices of a response. */
 #include "common/core/alerts/alert_index.h"
 #include "common/core/api/api_v2.h"
 #include "tests/lib/edge_setup.h"
@@ -36,7 +36,7 @@ static const char *groups(struct driver *d, const char *query)
     return r->body.p;
 }
 
-/* The texts stand in the answer in this order. */
+/* Asserts that `text` contains the n strings in the given order. */
 static void assert_order(const char *text, const char *const *pieces, size_t n)
 {
     const char *at = text;
@@ -105,7 +105,8 @@ static void an_alert_names_the_receivers_of_all_its_groups(void **state)
     text = groups(&d, "receiver=pager");
     assert_contains(text, "\"receivers\":[{\"name\":\"pager\"}]");
     assert_null(strstr(text, "log"));
-    assert_string_equal(groups(&d, "receiver=page"), "[]\n"); /* anchored */
+    /* The regex is anchored, so "page" does not match "pager". */
+    assert_string_equal(groups(&d, "receiver=page"), "[]\n");
     assert_null(strstr(groups(&d, "receiver_matchers=name%3D%22log%22"), "pager"));
     assert_null(strstr(groups(&d, "receiver_matchers=owner%3D%22ops%22"), "log"));
     assert_string_equal(
@@ -136,12 +137,12 @@ static void a_muted_group_is_suppressed(void **state)
     (void)state;
     edge_setup(&d, CONFIG, NULL);
     edge_post(&d, "[{\"labels\":{\"night\":\"yes\"}},{\"labels\":{\"day\":\"yes\"}}]");
-    /* The group has not been flushed yet. */
+    /* The group is shown as muted even though it has not been flushed yet. */
     ASSERT_ORDER(groups(&d, ""), "\"mutedBy\":[\"always\"]", "\"state\":\"suppressed\"",
                  "\"night\":\"yes\"");
     assert_null(strstr(groups(&d, "muted=false"), "night"));
     assert_contains(groups(&d, "muted=false"), "day");
-    /* active=false asks about the alert, which is */
+    /* The "active" filter ignores the group's mute, so active=false excludes both alerts. */
     assert_string_equal(groups(&d, "active=false"), "[]\n");
     assert_null(strstr(get(&d, "/api/v2/alerts", "")->body.p, "suppressed"));
     edge_teardown(&d);
@@ -173,7 +174,7 @@ static void silenced_alerts_can_be_left_out(void **state)
     edge_teardown(&d);
 }
 
-/* n alerts, a tenth of which share a team, each with a label of its own and a long one. */
+/* Posts n alerts, spread evenly over ten teams. Each has a unique label and a long label. */
 static void post_many(struct driver *d, unsigned n)
 {
     struct buf b;
@@ -211,7 +212,8 @@ static void long_lists_of_groups_come_in_slices(void **state)
     while (driver_reply(&d, more.request_id)->more) {
         size_t before = driver_reply(&d, more.request_id)->body.n;
 
-        /* a group that comes, and alerts that end, some of them in the group at hand */
+        /* Between two slices, add a group and post a resolved alert to a group that may be in the
+         * middle of being listed. */
         edge_post(&d, "[{\"labels\":{\"team\":\"t55\"}},"
                       "{\"labels\":{\"n\":\"1999\",\"team\":\"t9\"},\"endsAt\":"
                       "\"2026-01-01T00:00:00Z\"}]");
@@ -228,7 +230,7 @@ static void long_lists_of_groups_come_in_slices(void **state)
     edge_teardown(&d);
 }
 
-/* What the index finds is what looking at every alert finds. */
+/* A filter that uses the label index must return the same alerts as a full scan. */
 static void filters_find_the_same_with_the_index_and_without(void **state)
 {
     static const struct {
@@ -271,7 +273,7 @@ static void what_is_swept_is_not_found(void **state)
     (void)state;
     edge_setup(&d, CONFIG, NULL);
     post_many(&d, 100);
-    driver_advance(&d, 20 * MS_PER_MIN); /* all have ended, and are told of */
+    driver_advance(&d, 20 * MS_PER_MIN); /* All alerts expire, and their notifications are sent. */
     while (driver_open_sends(&d) > 0)
         driver_deliver(&d, driver_open_send(&d, 0)->id, 200);
     driver_advance(&d, 2 * MS_PER_H);

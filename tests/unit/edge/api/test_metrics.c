@@ -1,8 +1,8 @@
-/* Labels that --enable-feature adds to metrics. */
+/* Tests the optional metric labels that --enable-feature adds. */
 #include "tests/lib/edge_setup.h"
 #include "tests/lib/test.h"
 
-/* Two routes with the same way to them, whose groups have the same keys. */
+/* The two child routes have the same matchers, so their groups have the same keys. */
 #define CONFIG \
     "route: {receiver: log, group_wait: 0s, group_by: [alertname], routes: [\n" \
     "  {receiver: team, matchers: ['severity=page'], continue: true},\n" \
@@ -48,10 +48,11 @@ static void notifications_have_their_receiver(void **state)
                     "receiver_name=\"log\",reason=\"other\"} 0\n");
     assert_contains(metrics(&d), "\nalertmanager_notification_latency_seconds_bucket{integration="
                                  "\"webhook\",receiver_name=\"team\",le=\"+Inf\"} 2\n");
-    assert_null(strstr(metrics(&d), "\"nobody\"")); /* whom no route names */
+    assert_null(strstr(metrics(&d), "\"nobody\"")); /* No route uses this receiver. */
     assert_null(strstr(metrics(&d), "\"discord\""));
 
-    edge_reconfigure(&d, CONFIG CREW, NULL); /* what is still there counts on */
+    /* Integrations that survive the reload keep their counters. */
+    edge_reconfigure(&d, CONFIG CREW, NULL);
     assert_contains(metrics(&d), "\nalertmanager_notifications_total{integration=\"webhook\","
                                  "receiver_name=\"boss\"} 1\n");
     assert_contains(metrics(&d), "\nalertmanager_notifications_total{integration=\"discord\","
@@ -79,11 +80,11 @@ static void alerts_have_their_group(void **state)
     assert_contains(metrics(&d),
                     "\nalertmanager_alerts{state=\"active\","
                     "group_key=\"{}/{severity=\\\"page\\\"}:{alertname=\\\"Down\\\"}\"} 2\n");
-    driver_advance(&d, 5 * MS_PER_MIN); /* they end */
+    driver_advance(&d, 5 * MS_PER_MIN); /* The alerts expire. */
     assert_contains(metrics(&d), "\nalertmanager_alerts{state=\"active\","
                                  "group_key=\"{}:{alertname=\\\"Slow\\\"}\"} 0\n");
     answer_all(&d);
-    assert_null(strstr(metrics(&d), "group_key")); /* the groups are gone */
+    assert_null(strstr(metrics(&d), "group_key")); /* The groups have been deleted. */
     edge_teardown(&d);
 }
 

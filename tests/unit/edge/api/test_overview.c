@@ -1,4 +1,4 @@
-/* GET /api/tocsin/v1/alerts and …/labels: what the web page asks an edge for. */
+/* Tests GET /api/tocsin/v1/alerts and GET /api/tocsin/v1/labels, which the web interface uses. */
 #include "common/core/api/overview/overview.h"
 #include "tests/lib/edge_setup.h"
 #include "tests/lib/test.h"
@@ -16,7 +16,8 @@
     "                 equal: [host]}]\n" \
     "receivers: [{name: team}, {name: quiet}]\n"
 
-/* The answer may take steps; tag: of the last one, or "". */
+/* Sends a GET request and steps the engine until it responds. `tag` is the ETag of the previous
+ * response, or "" for an unconditional request. */
 static const struct driver_reply *ask(struct driver *d, const char *path, const char *query,
                                       const char *tag)
 {
@@ -47,7 +48,7 @@ static const char *complete(struct driver *d, const char *query)
     return ask(d, "/api/tocsin/v1/labels", query, "")->body.p;
 }
 
-/* Of the answer's headers; lent until the next call. */
+/* Returns the response's ETag. The string is valid until the next call. */
 static const char *tag_of(const struct driver_reply *r)
 {
     static char tag[100];
@@ -87,7 +88,7 @@ static void groups_have_counts_and_the_worst_comes_first(void **state)
                  "\"alerts\":2,\"active\":2,\"severity\":\"\",\"shown\":[");
     assert_contains(text, "\"annotations\":{\"summary\":\"97 %\"},\"generator_url\":\"http://p/\","
                           "\"silenced_by\":[],\"inhibited_by\":[],\"muted_by\":[]}]}");
-    assert_null(strstr(text, "\"n\":\"2\"")); /* one of each is shown */
+    assert_null(strstr(text, "\"n\":\"2\"")); /* Only one alert per group is shown. */
     assert_contains(list(&d, "by=n,severity"), "\"matching_groups\":3,");
     assert_contains(list(&d, "by=n&filter=n%3D%222%22"),
                     "\"groups\":[{\"labels\":{\"n\":\"2\"},\"alerts\":1,");
@@ -116,7 +117,7 @@ static void what_is_suppressed_says_by_whom(void **state)
     assert_contains(text, "\"alerts\":4,\"active\":1,\"matching_groups\":4,");
     assert_contains(text, "\"created_by\":\"ann\",\"comment\":\"new disk\","
                           "\"ends_at\":\"2026-01-01T02:00:00.000Z\"}]");
-    assert_contains(text, "\",\"alertname\":\"Down\"}]"); /* inhibits */
+    assert_contains(text, "\",\"alertname\":\"Down\"}]"); /* The inhibiting alert is named. */
     assert_contains(text, "\"receiver\":\"quiet\",\"muted_by\":[\"always\"],\"alerts\":1,"
                           "\"active\":0,");
     assert_contains(list(&d, "silenced=false&inhibited=false&muted=false"), "\"alerts\":1,");
@@ -124,7 +125,7 @@ static void what_is_suppressed_says_by_whom(void **state)
     assert_contains(list(&d, "active=false&by=alertname"), "\"matching_groups\":3,");
     assert_contains(list(&d, "receiver=quiet"), "\"alerts\":1,");
     driver_advance(&d, 2 * MS_PER_H);
-    assert_contains(list(&d, "active=false"), "\"alerts\":2,"); /* the silence is over */
+    assert_contains(list(&d, "active=false"), "\"alerts\":2,"); /* The silence has expired. */
     edge_teardown(&d);
 }
 
@@ -149,12 +150,13 @@ static void a_poll_costs_nothing_while_nothing_changes(void **state)
     edge_post(&d, "[{\"labels\":{\"alertname\":\"A\"}}]");
     (void)snprintf(tag, sizeof(tag), "%s", tag_of(ask(&d, path, "", "")));
     driver_advance(&d, MS_PER_MIN);
-    edge_post(&d, "[{\"labels\":{\"alertname\":\"A\"}}]"); /* a repetition */
+    edge_post(&d, "[{\"labels\":{\"alertname\":\"A\"}}]"); /* Resend the alert unchanged. */
     r = ask(&d, path, "", tag);
     assert_int_equal(r->status, 304);
     assert_int_equal(r->body.n, 0);
     assert_int_equal(walks(&d), 1);
-    assert_int_equal(ask(&d, path, "", "")->status, 200); /* another page: the same answer */
+    /* Another client gets the cached response. */
+    assert_int_equal(ask(&d, path, "", "")->status, 200);
     assert_int_equal(walks(&d), 1);
     edge_post(&d, "[{\"labels\":{\"alertname\":\"A\"},\"annotations\":{\"summary\":\"worse\"}}]");
     r = ask(&d, path, "", tag);
@@ -210,7 +212,7 @@ static void names_and_values_are_offered_with_counts(void **state)
     assert_string_equal(complete(&d, ""),
                         "{\"v\":1,\"names\":[{\"text\":\"team\",\"alerts\":3},"
                         "{\"text\":\"host\",\"alerts\":2},{\"text\":\"steam\",\"alerts\":1}]}");
-    assert_string_equal(complete(&d, "like=TEA"), /* beginnings first */
+    assert_string_equal(complete(&d, "like=TEA"), /* Prefix matches come first. */
                         "{\"v\":1,\"names\":[{\"text\":\"team\",\"alerts\":3},"
                         "{\"text\":\"steam\",\"alerts\":1}]}");
     assert_string_equal(complete(&d, "name=team"),
@@ -270,7 +272,7 @@ static void those_who_ask_at_once_wait_for_their_turn(void **state)
     }
     assert_true(refused > 0 && refused < OVERVIEW_KEPT_MAX);
     same = begin(&d, "x=30");
-    gone.request_id = ids[29]; /* somebody has typed on */
+    gone.request_id = ids[29]; /* The client cancels this request because the user kept typing. */
     driver_step(&d, &gone);
     driver_settle(&d);
     assert_null(driver_reply(&d, ids[29]));

@@ -1,6 +1,6 @@
-/* What the web page is told of filtered alerts, against a count of Alertmanager's plain list, while
- * alerts, silences and inhibition change. One seed each time: SEED=N shows one, RUNS=N tries so
- * many. */
+/* Compares the filtered alert overview of the web interface with the same data computed from GET
+ * /api/v2/alerts, while alerts, silences and inhibitions change randomly. Set SEED=N to run one
+ * seed, or RUNS=N to change the number of seeds. */
 #include "common/base/json/json.h"
 #include "common/base/rand.h"
 #include "common/core/api/overview/overview.h"
@@ -18,16 +18,16 @@
     "                 target_matchers: ['severity=~\"critical|warning\"']},\n" \
     "                {source_matchers: [severity=odd, host=4], target_matchers: [host=3]}]\n" \
     "receivers: [{name: team}]\n"
-#define ALERTS 400 /* that there may be */
-#define STEPS 60   /* changes, each followed by a question */
+#define ALERTS 400 /* number of distinct alerts that a run can post */
+#define STEPS 60   /* rounds of changes, each followed by a query */
 
 struct seen {
     char group[24], instance[24], starts[40];
     uint64_t fp;
-    int rank; /* 0: the worst; 9: suppressed */
+    int rank; /* Severity rank, where 0 is the most severe and 9 means suppressed. */
 };
 
-struct shown { /* a group */
+struct shown { /* One alert group in the overview. */
     const struct seen *v;
     size_t n, active;
     uint64_t least_fp;
@@ -36,7 +36,7 @@ struct shown { /* a group */
 static const struct overview_query asked_by_default = {.groups = 50, .alerts = 20, .spread = true};
 static const char *const severities[] = {"critical", "page", "error", "warning", "info", "odd", ""};
 
-/* ---- changes ---- */
+/* ---- Random changes ---- */
 
 static void post(struct driver *d, struct rand *r)
 {
@@ -68,10 +68,11 @@ static void silence(struct driver *d, struct rand *r)
                 "\"createdBy\":\"ann\",\"comment\":\"new disk\"}",
                 rand_chance(r, 5000) ? "alertname" : "host", rand_chance(r, 5000) ? ".*" : "Name1",
                 rand_below(r, 5), 1 + rand_below(r, 20));
-    (void)edge_ask(d, "POST", "/api/v2/silences", "", b.p); /* one that has ended is refused */
+    /* Ignore the status, because a silence whose end has passed is rejected. */
+    (void)edge_ask(d, "POST", "/api/v2/silences", "", b.p);
 }
 
-/* ---- the slow way ---- */
+/* ---- Reference implementation ---- */
 
 static int compare_seen(const void *x, const void *y)
 {
@@ -83,7 +84,7 @@ static int compare_seen(const void *x, const void *y)
     if (a->rank != b->rank)
         return a->rank - b->rank;
     if (strcmp(a->starts, b->starts) != 0)
-        return strcmp(b->starts, a->starts); /* the newest first */
+        return strcmp(b->starts, a->starts); /* Newer alerts come first. */
     return word != 0 ? word : a->fp < b->fp ? -1 : a->fp > b->fp;
 }
 
@@ -194,7 +195,7 @@ static void add_answer(struct buf *b, const char *text)
     json_object_put(o);
 }
 
-/* ---- questions ---- */
+/* ---- Queries ---- */
 
 static const char *ask(struct driver *d, const char *path, const char *query)
 {

@@ -1,4 +1,5 @@
-/* The edge's HTTP surface: Alertmanager's statuses and bodies, byte for byte. */
+/* Tests that the edge's HTTP endpoints return the same status codes and bodies as Alertmanager,
+ * byte for byte. */
 #include "common/base/hash.h"
 #include "common/core/api/api_v2.h"
 #include "edge/core/node/node.h"
@@ -81,7 +82,7 @@ static void bad_posts_get_alertmanagers_answers(void **state)
     edge_teardown(&d);
 }
 
-/* As Go's url.ParseRequestURI has it. */
+/* A generatorURL is valid if Go's url.ParseRequestURI accepts it. */
 static void links_are_what_go_takes_for_one(void **state)
 {
     static const struct {
@@ -129,7 +130,8 @@ static void valid_alerts_of_a_bad_post_are_stored(void **state)
     edge_teardown(&d);
 }
 
-/* Where Alertmanager refuses the whole post, so does the answer. */
+/* Alertmanager rejects these posts entirely. The edge returns the same error, but keeps the valid
+ * alerts. */
 static void one_bad_alert_takes_no_other_with_it(void **state)
 {
     static const struct {
@@ -165,7 +167,8 @@ static void one_bad_alert_takes_no_other_with_it(void **state)
     }
 }
 
-/* The answer is Alertmanager's, which refuses the alert. */
+/* The response is the same as that of Alertmanager, which rejects the alert. The edge keeps the
+ * alert and drops only the invalid part. */
 static void an_alert_goes_without_what_is_wrong_about_it(void **state)
 {
     static const struct {
@@ -175,7 +178,8 @@ static void an_alert_goes_without_what_is_wrong_about_it(void **state)
         {"\"generatorURL\":\"no uri\"", "0.generatorURL in body must be of type uri", 422},
         {"\"annotations\":{\"\":\"x\",\"c\":\"d\"}",
          "\"invalid annotations: invalid name \\\"\\\"\"\n", 400},
-        {"\"startsAt\":\"2026-01-01T03:00:00Z\"", "", 200}, /* its clock is three hours ahead */
+        /* The sender's clock is three hours ahead. */
+        {"\"startsAt\":\"2026-01-01T03:00:00Z\"", "", 200},
     };
 
     (void)state;
@@ -194,7 +198,8 @@ static void an_alert_goes_without_what_is_wrong_about_it(void **state)
     }
 }
 
-/* [{"labels":{"a":"b"},"MAP":{"b":"xxx…","c":"short"}}], ended by LAST */
+/* Posts an alert with a long value in `map`, which is "labels" or "annotations". The value has
+ * `bytes` bytes and ends with the character `last`. */
 static void post_long(struct driver *d, const char *map, unsigned bytes, char last)
 {
     struct buf b;
@@ -224,7 +229,8 @@ static void long_texts_are_cut_and_marked(void **state)
     edge_teardown(&d);
 }
 
-/* They are the alert's identity: alerts that differ behind the cut are still two. */
+/* Labels identify an alert, so alerts whose labels differ only after the truncation point must
+ * remain distinct. */
 static void long_labels_stay_different(void **state)
 {
     const struct driver_reply *r;
@@ -255,7 +261,7 @@ static void media_types_are_checked(void **state)
     } cases[] = {
         {"POST", "application/json; charset=utf-8", "", "[]", 200, ""},
         {"POST", "Application/JSON", "text/html, */*;q=0.1", "[]", 200, ""},
-        /* the answer to JSON may be JSON, whatever else is asked for */
+        /* A JSON request may get a JSON response regardless of its Accept header. */
         {"POST", "application/json", "text/html", "[]", 200, ""},
         {"POST", "text/plain", "", "[]", 415,
          "{\"code\":415,\"message\":\"unsupported media type \\\"text/plain\\\", only "
@@ -367,7 +373,8 @@ static void an_alert_is_shown_as_alertmanager_shows_it(void **state)
     edge_teardown(&d);
 }
 
-/* Times and addresses that are repeated in a post are read once. */
+/* The parser reuses timestamps and URLs that repeat within a post. Each alert must still get the
+ * right values. */
 static void each_alert_of_a_post_has_its_own_times(void **state)
 {
 #define AT(time) "2026-01-01T0" time ":00:00Z"
@@ -417,7 +424,8 @@ static void filters(void **state)
 {
     static const struct {
         const char *query;
-        bool full, other; /* is alertname=DiskFull listed, is x=y? */
+        /* Whether the alerts alertname=DiskFull and x=y are expected in the list. */
+        bool full, other;
     } cases[] = {
         {"", true, true},
         {"active=true", true, true},
@@ -457,7 +465,7 @@ static void filters(void **state)
     edge_teardown(&d);
 }
 
-/* Posts n alerts with a label of 1 KiB. */
+/* Posts n alerts that each have a 1 KiB label. */
 static void post_many(struct driver *d, unsigned n)
 {
     struct buf b;
@@ -498,7 +506,8 @@ static void a_long_listing_comes_in_slices(void **state)
     r = driver_reply(&d, in.request_id);
     assert_in_range(slices, 5, 20);
     for (const char *p = r->body.p; (p = strstr(p, "\"fingerprint\":\"")) != NULL; p++) {
-        assert_true(memcmp(p + 15, last, 16) > 0); /* sorted, hence once each */
+        /* Fingerprints are strictly increasing, so no alert is listed twice. */
+        assert_true(memcmp(p + 15, last, 16) > 0);
         memcpy(last, p + 15, 16);
         listed++;
     }
@@ -518,7 +527,8 @@ static void a_client_that_leaves_ends_its_listing(void **state)
     post_many(&d, 300);
     for (int i = 0; i < API_LISTINGS_MAX; i++)
         gone.request_id = driver_request(&d, "GET", "/api/v2/alerts", "", "");
-    assert_int_equal(get(&d, "/api/v2/alerts", "")->status, 503); /* all places are taken */
+    /* The limit on concurrent listings has been reached. */
+    assert_int_equal(get(&d, "/api/v2/alerts", "")->status, 503);
     driver_step(&d, &gone);
     assert_int_equal(get(&d, "/api/v2/alerts", "")->status, 200);
     before = d.replies.n;
@@ -571,7 +581,8 @@ static void metrics_count(void **state)
     edge_teardown(&d);
 }
 
-/* --alerts.per-alertname-limit: only what fires counts, and a known alert is never refused. */
+/* --alerts.per-alertname-limit counts only firing alerts, and it never rejects an alert that the
+ * edge already has. */
 static void alerts_of_one_alertname_can_be_limited(void **state)
 {
     struct driver d;
@@ -643,7 +654,8 @@ static void other_sites_may_read(void **state)
         driver_step(&d, &in);
         assert_int_equal(driver_reply(&d, 1000 + i)->status, 204);
         assert_string_equal(driver_reply(&d, 1000 + i)->headers.p, want);
-        assert_int_equal(told, i > 0); /* of the first write, and then for an hour of none */
+        /* The first rejected write is logged, and then no other for an hour. */
+        assert_int_equal(told, i > 0);
     }
     edge_teardown(&d);
 }
@@ -662,7 +674,8 @@ static void ready_ends_with_the_stop(void **state)
     edge_teardown(&d);
 }
 
-/* As Alertmanager does it, so that a mixed cluster agrees. */
+/* The hash is computed as in Alertmanager, so that all peers of a mixed cluster report the same
+ * value. */
 static void the_configuration_has_its_hash(void **state)
 {
     char line[80];

@@ -1,9 +1,10 @@
-/* An edge behind an Alertmanager, which tells what is due unless it does not know of it. */
+/* Tests an edge whose peer position is behind an Alertmanager. The Alertmanager sends each
+ * notification unless it does not have the alert. */
 #include "tests/unit/edge/cluster_edges.h"
 
 #define T CLUSTER_NET_PEER_TIMEOUT_MS
 
-/* While the Alertmanager stays, whose name comes before the edge's. */
+/* Advances time while keeping the Alertmanager in the cluster. Its name sorts before the edge's. */
 static void pass(struct cluster_net *net, int64_t ms)
 {
     for (; ms > 0; ms -= MS_PER_S) {
@@ -27,7 +28,8 @@ static int64_t wall_ms(struct cluster_net *net)
     return cluster_net_node(net, 0)->now.wall_ms;
 }
 
-/* What it told may have missed us, and comes when it is asked. */
+/* The edge may have missed the gossip about the Alertmanager's notification, so it asks for the
+ * Alertmanager's state before it notifies. */
 static void it_is_asked_before_we_tell(void **state)
 {
     (void)state;
@@ -49,7 +51,7 @@ static void it_is_asked_before_we_tell(void **state)
     }
 }
 
-/* Of the same group as ALERT("Down"). */
+/* An alert in the same group as ALERT("Down"). */
 static const char another[] =
     "[{\"labels\":{\"alertname\":\"Down\",\"instance\":\"a\"},\"startsAt\":"
     "\"2026-01-01T00:00:00Z\",\"endsAt\":\"2026-02-01T00:00:00Z\"}]";
@@ -60,8 +62,8 @@ static void late_alert(struct cluster_net *net, bool fires)
     assert_int_equal(edge_post(cluster_net_node(net, 0), another), 200);
 }
 
-/* It flushes the group at 7, 17 and so on from now. We have just come to know an alert of it that
- * fired before. */
+/* The Alertmanager flushes the group in 7 s and every 10 s after that. The edge has just received
+ * an old alert of this group, and aligns its flush with the Alertmanager's. */
 static void what_we_know_late_is_flushed_with_it(void **state)
 {
     struct cluster_net *net = behind();
@@ -86,12 +88,12 @@ static void a_group_that_it_has_no_more_is_flushed_at_once(void **state)
     cluster_net_free(net);
     net = cluster_net_new(1, CONFIG);
     cluster_net_start_all(net);
-    late_alert(net, true); /* and nobody stands before us */
+    late_alert(net, true); /* No peer is ahead of the edge in this cluster. */
     assert_int_equal(cluster_net_sends(net), 1);
     cluster_net_free(net);
 }
 
-/* As it does itself. */
+/* Alertmanager also flushes its groups immediately after a reload. */
 static void after_a_reload_all_is_flushed_at_once(void **state)
 {
     struct cluster_net *net = behind();

@@ -1,9 +1,10 @@
-/* Edges in a cluster, in virtual time: who is there, who is missing, and what strangers say. */
+/* Tests cluster membership, the detection of missing peers and the handling of unknown gossip
+ * messages. */
 #include "tests/unit/edge/cluster_edges.h"
 
 #include "common/core/gossip/wire/parts.h"
 
-/* ---- membership ---- */
+/* ---- Membership ---- */
 
 static void peers_find_each_other_and_settle(void **state)
 {
@@ -23,7 +24,8 @@ static void peers_find_each_other_and_settle(void **state)
         const char *status = ask(net, i, "/api/v2/status");
 
         assert_contains(status, "\"status\":\"ready\"");
-        assert_lacks(status, "peersExpected"); /* without a federation nobody knows */
+        /* The expected number of peers is unknown without a federation file. */
+        assert_lacks(status, "peersExpected");
         assert_contains(status, "{\"address\":\"10.0.0.1:9094\",\"name\":\"e0\"},"
                                 "{\"address\":\"10.0.0.2:9094\",\"name\":\"e1\"},"
                                 "{\"address\":\"10.0.0.3:9094\",\"name\":\"e2\"}");
@@ -55,7 +57,7 @@ static int ready(struct cluster_net *net, size_t i)
     return edge_ask(cluster_net_node(net, i), "GET", "/-/ready", "", "")->status;
 }
 
-/* As with a headless service in Kubernetes. */
+/* The peer name resolves only to ready edges, as with a headless service in Kubernetes. */
 static void those_that_have_names_only_when_ready_find_each_other(void **state)
 {
     struct cluster_net *net = cluster_net_new(3, CONFIG);
@@ -75,7 +77,8 @@ static void those_that_have_names_only_when_ready_find_each_other(void **state)
     cluster_net_free(net);
 }
 
-/* Only the others have it as a peer: they find it again, and know what was told meanwhile. */
+/* e0 has no configured peers, but e1 is configured with e0. After a restart, e0 waits for e1 to
+ * reconnect, because e1 knows which notifications were sent in the meantime. */
 static void one_without_peers_waits_for_those_that_it_had(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
@@ -83,7 +86,7 @@ static void one_without_peers_waits_for_those_that_it_had(void **state)
     (void)state;
     cluster_net_knows_nobody(net, 0);
     cluster_net_start(net, 0);
-    assert_int_equal(ready(net, 0), 200); /* there never was anybody */
+    assert_int_equal(ready(net, 0), 200); /* e0 has never had a peer, so it is ready immediately. */
     cluster_net_start(net, 1);
     cluster_net_advance(net, 12 * MS_PER_S);
     cluster_net_kill(net, 0);
@@ -102,7 +105,8 @@ static void one_without_peers_waits_for_those_that_it_had(void **state)
 
     cluster_net_kill(net, 1);
     cluster_net_kill(net, 0);
-    cluster_net_start(net, 0); /* alone from now on: it learns that */
+    /* e0 is alone from here on, and it remembers this for its next start. */
+    cluster_net_start(net, 0);
     assert_int_equal(ready(net, 0), 503);
     cluster_net_advance(net, 12 * MS_PER_S);
     assert_int_equal(ready(net, 0), 200);
@@ -112,7 +116,7 @@ static void one_without_peers_waits_for_those_that_it_had(void **state)
     cluster_net_free(net);
 }
 
-/* It is back before anybody has missed it, so that nobody looks for it. */
+/* e0 restarts before e1 notices that it was down, so e1 does not try to reconnect. */
 static void one_without_peers_asks_who_takes_it_for_running(void **state)
 {
     static const char *const alerts[] = {ALERT("A"), ALERT("B"), ALERT("C"), ALERT("D")};
@@ -122,7 +126,8 @@ static void one_without_peers_asks_who_takes_it_for_running(void **state)
     cluster_net_knows_nobody(net, 0);
     cluster_net_start(net, 0);
     cluster_net_start(net, 1);
-    cluster_net_advance(net, 25 * MS_PER_S); /* no periodic exchange falls into what follows */
+    /* Time the restart so that no periodic state exchange happens during the rest of the test. */
+    cluster_net_advance(net, 25 * MS_PER_S);
     cluster_net_kill(net, 0);
     cluster_net_advance(net, MS_PER_S);
     cluster_net_start(net, 0);
@@ -151,7 +156,7 @@ static void one_that_leaves_is_gone_at_once(void **state)
     cluster_net_free(net);
 }
 
-/* ---- peers that are expected ---- */
+/* ---- Expected peers ---- */
 
 #define FEDERATION(n) \
     "version: 1\nsite: fra1\nuplink: {trust_domain: example.org, tls: {cert_file: e.pem, " \
@@ -190,7 +195,8 @@ static void expected_peers_are_waited_for_but_not_for_ever(void **state)
     assert_contains(ask(net, 0, "/metrics"), "\ntocsin_cluster_peers_missing 1\n");
     assert_contains(ask(net, 0, "/api/v2/status"), "\"peersExpected\":3,\"peersMissing\":1,");
     cluster_net_start(net, 2);
-    cluster_net_advance(net, 12 * MS_PER_S); /* all are there: it need not wait for the time-out */
+    /* All peers are present, so the new edge does not wait for the timeout. */
+    cluster_net_advance(net, 12 * MS_PER_S);
     for (size_t i = 0; i < 3; i++)
         assert_ready(net, i, 200, "OK");
     assert_contains(ask(net, 0, "/metrics"), "\ntocsin_cluster_peers_missing 0\n");
@@ -206,7 +212,7 @@ static void a_peer_that_stays_away_is_sent_and_its_return(void **state)
     cluster_net_start_all(net);
     cluster_net_advance(net, 3 * MS_PER_MIN);
     assert_false(has_alarm(net, 0));
-    cluster_net_kill(net, 2); /* a restart is nothing to tell of */
+    cluster_net_kill(net, 2); /* A short restart must not raise the alarm. */
     cluster_net_advance(net, 100 * MS_PER_S);
     assert_contains(ask(net, 0, "/metrics"), "\ntocsin_cluster_peers_missing 1\n");
     cluster_net_start(net, 2);
@@ -216,7 +222,8 @@ static void a_peer_that_stays_away_is_sent_and_its_return(void **state)
     cluster_net_kill(net, 2);
     cluster_net_advance(net, 115 * MS_PER_S);
     assert_false(has_alarm(net, 0));
-    cluster_net_advance(net, 25 * MS_PER_S); /* its death was seen within some seconds */
+    /* The alarm is due by now, because the failure was detected within seconds. */
+    cluster_net_advance(net, 25 * MS_PER_S);
     for (size_t i = 0; i < 2; i++) {
         assert_true(has_alarm(net, i));
         assert_ready(net, i, 200, "OK, degraded: 2 of 3 expected edges are here\n");
@@ -238,7 +245,7 @@ static void a_peer_that_stays_away_is_sent_and_its_return(void **state)
     cluster_net_free(net);
 }
 
-/* Takes what is open; how many of them tell of missing peers. */
+/* Accepts all in-flight notifications and returns how many of them were for TocsinPeersMissing. */
 static size_t take_missing(struct cluster_net *net, size_t n)
 {
     size_t found = 0;
@@ -267,7 +274,7 @@ static void the_survivors_tell_it_once(void **state)
     cluster_net_federate(net, FEDERATION("3"));
     cluster_net_start_all(net);
     cluster_net_kill(net, 2);
-    for (unsigned s = 0; s < 10 * 60; s++) { /* many times the group's interval */
+    for (unsigned s = 0; s < 10 * 60; s++) { /* Run for many group intervals. */
         cluster_net_advance(net, MS_PER_S);
         sent += take_missing(net, 2);
     }
@@ -277,13 +284,13 @@ static void the_survivors_tell_it_once(void **state)
         cluster_net_advance(net, MS_PER_S);
         sent += take_missing(net, 3);
     }
-    assert_int_equal(sent, 2); /* and its end */
+    assert_int_equal(sent, 2); /* The second notification is the resolved one. */
     cluster_net_free(net);
 }
 
 static void count_peers(const struct log_record *r, void *arg)
 {
-    size_t *n = arg; /* missing, all here */
+    size_t *n = arg; /* n[0] counts "missing" log lines, and n[1] counts "all here" lines. */
 
     n[0] += strcmp(r->msg, "expected edges of this site are missing") == 0;
     n[1] += strcmp(r->msg, "all expected edges of this site are here") == 0;
@@ -302,7 +309,8 @@ static void the_log_says_what_has_lasted(void **state)
     cluster_net_start(net, 1);
     cluster_net_advance(net, MS_PER_MIN);
     cluster_net_kill(net, 1);
-    cluster_net_advance(net, 20 * MS_PER_S); /* seen, but not for long enough */
+    /* The peer is detected as missing, but not for long enough to be logged. */
+    cluster_net_advance(net, 20 * MS_PER_S);
     assert_contains(ask(net, 0, "/metrics"), "\ntocsin_cluster_peers_missing 1\n");
     cluster_net_start(net, 1);
     cluster_net_advance(net, 2 * MS_PER_MIN);
@@ -319,7 +327,7 @@ static void the_log_says_what_has_lasted(void **state)
     cluster_net_free(net);
 }
 
-/* ---- what is said in other ways ---- */
+/* ---- Unknown and malformed messages ---- */
 
 static void strange_messages_do_no_harm(void **state)
 {

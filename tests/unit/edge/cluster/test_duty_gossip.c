@@ -1,5 +1,6 @@
-/* Edges in a cluster agree on who grants paging duty, in virtual time. Each speaks to global nodes
- * of its own, which are told what one node would know of the other edges. */
+/* Tests that the edges of a cluster agree on which of them grants paging duty. Each edge talks to
+ * separate fake global nodes, and the test gives these the information that a real node would have
+ * about the other edges. */
 #include "tests/lib/cluster_net.h"
 #include "tests/lib/fake_global.h"
 #include "tests/lib/test.h"
@@ -18,15 +19,17 @@
 
 struct world {
     struct cluster_net *net;
-    struct fake_global g[EDGES][2]; /* as each edge sees them */
+    struct fake_global g[EDGES][2]; /* Each edge has separate fakes of g1 and g2. */
     bool down[EDGES];
     int64_t now_ms;
-    size_t echoes[EDGES][2]; /* so far, and when the last one came */
+    /* Number of grants from each edge to each node, and the time of the last one. */
+    size_t echoes[EDGES][2];
     int64_t echoed_ms[EDGES][2];
     char streams[EDGES][2][512];
 };
 
-/* What node k answers edge i about the other edges. */
+/* Sets the status of the other edges that global node k includes in its heartbeat responses to edge
+ * i. */
 static void tell_streams(struct world *w, size_t i, size_t k)
 {
     char *text = w->streams[i][k];
@@ -74,7 +77,8 @@ static void setup(struct world *w, const char *site_of_last)
         cluster_net_federate(w->net, i + 1 == EDGES ? site_of_last : FEDERATION("fra1"));
         cluster_net_start(w->net, i);
     }
-    run(w, 60 * MS_PER_S); /* after a first start a whole term is counted */
+    /* After its first start, an edge waits for a full term before it grants duty. */
+    run(w, 60 * MS_PER_S);
 }
 
 static void teardown(struct world *w)
@@ -86,7 +90,8 @@ static void teardown(struct world *w)
     cluster_net_free(w->net);
 }
 
-/* Which edges have granted in that time, as bits; and no node but `node`. */
+/* Runs for `ms` and returns a bit mask of the edges that granted duty to `node` in that time.
+ * Asserts that no edge granted duty to the other node. */
 static unsigned granting(struct world *w, int64_t ms, size_t node)
 {
     size_t before[EDGES][2];
@@ -119,9 +124,10 @@ static void one_edge_grants_and_the_next_goes_on(void **state)
     setup(&w, FEDERATION("fra1"));
     assert_int_equal(granting(&w, 30 * MS_PER_S, 0), 1);
     for (size_t i = 0; i < EDGES; i++)
-        assert_string_equal(w.g[i][1].holder, "g1"); /* all know who holds */
+        assert_string_equal(w.g[i][1].holder, "g1"); /* Every edge knows which node holds duty. */
     kill(&w, 0);
-    assert_int_equal(granting(&w, 10 * MS_PER_S, 0) & 2, 2); /* before the term ends */
+    /* e1 takes over before the term ends. */
+    assert_int_equal(granting(&w, 10 * MS_PER_S, 0) & 2, 2);
     assert_int_equal(granting(&w, 30 * MS_PER_S, 0), 2);
     cluster_net_start(w.net, 0);
     w.down[0] = false;
@@ -130,7 +136,7 @@ static void one_edge_grants_and_the_next_goes_on(void **state)
     teardown(&w);
 }
 
-/* Its own way to the node is broken, not the others'. */
+/* Only e0 loses its connection to the global nodes. The other edges still reach them. */
 static void an_edge_that_reaches_nobody_leaves_it_to_the_next(void **state)
 {
     struct world w;
@@ -140,7 +146,7 @@ static void an_edge_that_reaches_nobody_leaves_it_to_the_next(void **state)
     w.g[0][0].mood = w.g[0][1].mood = FAKE_DEAF;
     assert_int_equal(granting(&w, 20 * MS_PER_S, 0) & 2, 2);
     assert_int_equal(granting(&w, 60 * MS_PER_S, 0), 2);
-    w.g[0][1].mood = FAKE_WELL; /* g2 answers it: g1 goes on holding */
+    w.g[0][1].mood = FAKE_WELL; /* e0 reaches g2 again, but g1 keeps duty. */
     assert_int_equal(granting(&w, 60 * MS_PER_S, 0), 2);
     w.g[0][0].mood = FAKE_WELL;
     run(&w, 10 * MS_PER_S);
@@ -165,7 +171,7 @@ static void edges_that_cannot_hear_each_other_grant_both(void **state)
     (void)state;
     setup(&w, FEDERATION("fra1"));
     cluster_net_cut(w.net, 0, true);
-    w.g[1][0].mood = w.g[2][0].mood = FAKE_DEAF; /* they reach only g2 */
+    w.g[1][0].mood = w.g[2][0].mood = FAKE_DEAF; /* e1 and e2 reach only g2. */
     run(&w, 90 * MS_PER_S);
     assert_true(w.g[0][0].echoes > 0 && w.g[1][1].echoes > 0);
     cluster_net_cut(w.net, 0, false);
@@ -176,7 +182,8 @@ static void edges_that_cannot_hear_each_other_grant_both(void **state)
     teardown(&w);
 }
 
-/* As one without a cluster, or of an earlier version. The others do speak to each other. */
+/* e0 does not gossip, like an edge that has no cluster or runs an older version. e1 and e2 still
+ * gossip with each other. */
 static void an_edge_that_none_hears_is_followed(void **state)
 {
     struct world w;
@@ -184,7 +191,7 @@ static void an_edge_that_none_hears_is_followed(void **state)
     (void)state;
     setup(&w, FEDERATION("fra1"));
     cluster_net_cut(w.net, 0, true);
-    w.g[1][0].mood = w.g[2][0].mood = FAKE_DEAF; /* they reach only g2 */
+    w.g[1][0].mood = w.g[2][0].mood = FAKE_DEAF; /* e1 and e2 reach only g2. */
     run(&w, 90 * MS_PER_S);
     assert_true(w.g[0][0].echoes > 0 && w.g[1][1].echoes > 0);
     w.g[1][0].mood = w.g[2][0].mood = FAKE_WELL;
@@ -214,7 +221,8 @@ static void say_granted(struct world *w, struct str peer, uint64_t seq, struct s
     buf_clear(&data);
 }
 
-/* A word of an edge whose grants the node does not have, for whatever reason. */
+/* An edge announces grants that the global node never receives. The other edges must not rely on
+ * it. */
 static void an_idle_word_does_not_leave_a_site_without_duty(void **state)
 {
     struct world w;
@@ -231,7 +239,8 @@ static void an_idle_word_does_not_leave_a_site_without_duty(void **state)
     teardown(&w);
 }
 
-/* Its numbers begin with the time of its start: in its last life that was an hour later. */
+/* An edge derives its sequence numbers from its start time. The clock of e0's previous process was
+ * one hour ahead, so its current numbers are lower. */
 static void an_edge_whose_clock_went_back_is_heard(void **state)
 {
     struct world w;
@@ -271,7 +280,8 @@ static void strange_words_do_no_harm(void **state)
     teardown(&w);
 }
 
-/* g1 answers heartbeats, but takes no rows of the first n edges. */
+/* Makes g1 reject the rows of the first n edges while it still answers heartbeats, and posts a
+ * critical alert to every edge. */
 static void refuse_rows(struct world *w, size_t n)
 {
     for (size_t i = 0; i < EDGES; i++) {
@@ -313,9 +323,10 @@ static void an_edge_whose_rows_arrive_goes_on_with_the_node(void **state)
     (void)state;
     setup(&w, FEDERATION("fra1"));
     refuse_rows(&w, 1);
-    (void)granting(&w, 110 * MS_PER_S, 0); /* and never the other node */
+    (void)granting(&w, 110 * MS_PER_S, 0); /* This call asserts that g2 never gets a grant. */
     assert_int_equal(granting(&w, 30 * MS_PER_S, 0), 2);
-    assert_true(has_alarm(&w, 0)); /* nobody pages for what it alone is told */
+    /* e0 raises the alarm, because an alert that only e0 receives would not be paged. */
+    assert_true(has_alarm(&w, 0));
     assert_false(has_alarm(&w, 1));
     teardown(&w);
 }

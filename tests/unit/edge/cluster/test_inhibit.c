@@ -1,4 +1,5 @@
-/* Sources of inhibition among the edges of a cluster: what one knows mutes on all. */
+/* Tests that the edges of a cluster share their inhibition sources, so that a source alert on one
+ * edge inhibits its targets on all edges. */
 #include "tests/lib/cluster_net.h"
 #include "tests/lib/test.h"
 
@@ -73,7 +74,7 @@ static void end_source(struct cluster_net *net, size_t i)
     post(net, i, "Root", "critical", "a", ENDED);
 }
 
-/* The name of an alert whose group e1 tells before all others. */
+/* Returns an alert name whose group is owned by e1, so that e1 is the first to notify it. */
 static const char *target(void)
 {
     static char name[32];
@@ -105,7 +106,7 @@ static bool is_inhibited(struct cluster_net *net, size_t i)
     return strstr(ask(net, i, "/api/v2/alerts"), "\"inhibitedBy\":[\"") != NULL;
 }
 
-/* e0 knows a source, and e1, which has been told, a target that is muted by it. */
+/* Returns a cluster of n edges in which a source alert on e0 inhibits a target alert on e1. */
 static struct cluster_net *muted(size_t n)
 {
     struct cluster_net *net = cluster_net_new(n, CONFIG);
@@ -127,7 +128,7 @@ static void assert_is_sent(struct cluster_net *net)
     cluster_net_free(net);
 }
 
-/* ---- without a fault ---- */
+/* ---- Normal operation ---- */
 
 static void a_source_of_one_mutes_on_another_and_nothing_else(void **state)
 {
@@ -234,7 +235,7 @@ static void our_own_rules_say_what_is_a_source(void **state)
     edge_reconfigure(d, CONFIG, NULL);
     cluster_net_advance(net, RENEWED);
     assert_true(is_inhibited(net, 1));
-    /* and what is none there any more is none here */
+    /* If e0's rules stop matching the source, it stops inhibiting on e1 too. */
     edge_reconfigure(cluster_net_node(net, 0), CONFIG_OF(RULES("severity = other")), NULL);
     cluster_net_advance(net, 100);
     assert_false(is_inhibited(net, 1));
@@ -300,7 +301,7 @@ static void the_uplink_is_sent_of_it(void **state)
     cluster_net_free(net);
 }
 
-/* ---- ends that nobody tells ---- */
+/* ---- Sources that end without a message ---- */
 
 static void the_sources_of_one_that_dies_end(void **state)
 {
@@ -319,7 +320,8 @@ static void the_sources_of_one_that_leaves_end(void **state)
 
     (void)state;
     cluster_net_stop(net, 0);
-    for (int i = 0; i < 20; i++) { /* it waits for what it is sending */
+    for (int i = 0; i < 20; i++) {
+        /* Accept e0's notifications, because it waits for them before it leaves. */
         while (driver_open_sends(cluster_net_node(net, 0)) > 0)
             driver_deliver(cluster_net_node(net, 0),
                            driver_open_send(cluster_net_node(net, 0), 0)->id, 200);
@@ -336,7 +338,7 @@ static void one_that_starts_again_asks_at_once(void **state)
     (void)state;
     cluster_net_advance(net, RENEWED);
     cluster_net_kill(net, 1);
-    cluster_net_start(net, 1); /* e0 has not missed it */
+    cluster_net_start(net, 1); /* e1 is back before e0 notices that it was down. */
     assert_false(is_inhibited(net, 1));
     cluster_net_advance(net, MS_PER_S);
     assert_true(is_inhibited(net, 1));
@@ -359,7 +361,7 @@ static void a_restart_keeps_what_still_fires(void **state)
     assert_is_sent(net);
 }
 
-/* e1 knows a source from e0 that ends by itself after four minutes. */
+/* Returns a cluster in which e1 has received a source from e0 that expires after four minutes. */
 static struct cluster_net *source_with_an_end(void)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
@@ -371,7 +373,8 @@ static struct cluster_net *source_with_an_end(void)
     return net;
 }
 
-/* It may have ended while the edge was away, and others have heard that. */
+/* Asserts that e0 shares its source only after the sender has posted it again. The source may have
+ * resolved while e0 was down, and the other edges may already know that. */
 static void assert_tells_it_once_heard(struct cluster_net *net)
 {
     cluster_net_advance(net, MS_PER_MIN);
@@ -409,7 +412,7 @@ static void a_restart_ends_what_does_not_fire(void **state)
     (void)state;
     cluster_net_hold(net, 0, PART_SOURCES);
     end_source(net, 0);
-    cluster_net_advance(net, 10); /* and it dies before it is heard */
+    cluster_net_advance(net, 10); /* e0 dies before its message about the resolve is delivered. */
     cluster_net_kill(net, 0);
     cluster_net_forget_held(net);
     cluster_net_hold(net, 0, NULL);
@@ -432,7 +435,7 @@ static void a_cut_ends_them_and_its_end_brings_them_back(void **state)
     cluster_net_cut(net, 0, false);
     cluster_net_advance(net, 15 * MS_PER_S);
     assert_true(is_inhibited(net, 1));
-    cluster_net_cut(net, 0, true); /* it ends while nobody hears it */
+    cluster_net_cut(net, 0, true); /* The source resolves during a second, short partition. */
     cluster_net_advance(net, 2 * MS_PER_S);
     end_source(net, 0);
     cluster_net_advance(net, MS_PER_S);
@@ -441,7 +444,7 @@ static void a_cut_ends_them_and_its_end_brings_them_back(void **state)
     assert_is_sent(net);
 }
 
-/* It answers probes, but is not heard to say anything of its sources. */
+/* e0 still answers probes, but its messages about sources do not arrive. */
 static void they_end_with_the_lease(void **state)
 {
     struct cluster_net *net = muted(2);
@@ -461,7 +464,8 @@ static void they_end_with_the_lease(void **state)
     cluster_net_free(net);
 }
 
-/* We have stood still for longer than the lease, and what was said before it died comes first. */
+/* e1 is paused for longer than the lease. When it resumes, it first receives the messages that e0
+ * sent before it died. */
 static void words_that_were_queued_renew_no_lease_that_has_ended(void **state)
 {
     struct cluster_net *net = muted(2);
@@ -496,7 +500,8 @@ static void one_that_stood_still_knows_before_it_notifies(void **state)
     cluster_net_free(net);
 }
 
-/* Words reach us, and say that we hold something else; what we ask for does not. */
+/* e0's messages show that e1's copy of the sources is outdated, but e1 cannot fetch the current
+ * set. */
 static void a_word_that_contradicts_us_renews_no_lease(void **state)
 {
     struct cluster_net *net = muted(2);
@@ -507,12 +512,12 @@ static void a_word_that_contradicts_us_renews_no_lease(void **state)
     cluster_net_advance(net, 10);
     cluster_net_forget_held(net);
     cluster_net_hold(net, 0, NULL);
-    cluster_net_hold(net, 1, PART_SOURCES); /* its questions */
+    cluster_net_hold(net, 1, PART_SOURCES); /* Block e1's requests for the current set. */
     cluster_net_advance(net, LEASE + FLUSHED);
     assert_is_sent(net);
 }
 
-/* ---- words that are lost or late ---- */
+/* ---- Lost and delayed messages ---- */
 
 static void a_lost_end_is_known_a_second_later(void **state)
 {
@@ -529,11 +534,11 @@ static void a_lost_end_is_known_a_second_later(void **state)
     cluster_net_hold(net, 0, NULL);
     cluster_net_advance(net, MS_PER_S + 100);
     assert_metric(net, 1, "tocsin_gossip_sources{direction=\"in\"} 1");
-    assert_true(is_inhibited(net, 1)); /* by the other one, all the time */
+    assert_true(is_inhibited(net, 1)); /* The other source keeps inhibiting the target. */
     cluster_net_free(net);
 }
 
-/* A packet of a begin comes after that of the end. */
+/* The message that a source is firing arrives after the message that it has resolved. */
 static void words_out_of_order_end_what_has_ended(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
@@ -556,7 +561,8 @@ static void words_out_of_order_end_what_has_ended(void **state)
     assert_is_sent(net);
 }
 
-/* Nor can it be asked what holds. */
+/* A delayed resolve message takes effect even though e1 cannot ask e0 for the current set of
+ * sources. */
 static void a_late_end_ends(void **state)
 {
     struct cluster_net *net = muted(2);
@@ -621,7 +627,7 @@ static void words_of_a_process_that_is_gone_begin_nothing(void **state)
     assert_is_sent(net);
 }
 
-/* ---- bounds, bad input ---- */
+/* ---- Limits and invalid input ---- */
 
 static void post_many(struct cluster_net *net, size_t i, size_t n)
 {
@@ -660,7 +666,7 @@ static void more_than_ten_thousand_are_not_sent(void **state)
                   "\"7\"},\"startsAt\":\"2026-01-01T00:00:00Z\",\"endsAt\":\"" ENDED "\"}]"),
         200);
     cluster_net_advance(net, RENEWED);
-    assert_true(is_inhibited(net, 1)); /* there is room for it now */
+    assert_true(is_inhibited(net, 1)); /* The source that was left out fits within the limit now. */
     assert_metric(net, 1, "tocsin_gossip_sources{direction=\"in\"} 10000");
     cluster_net_free(net);
 }
@@ -680,7 +686,8 @@ static void a_peer_whose_sources_find_no_room_inhibits_nothing(void **state)
     post_many(net, 0, 10);
     cluster_net_advance(net, MS_PER_S);
     assert_false(is_inhibited(net, 1));
-    assert_metric(net, 1, "tocsin_gossip_sources{direction=\"in\"} 1"); /* e2's */
+    /* Only e2's source remains. */
+    assert_metric(net, 1, "tocsin_gossip_sources{direction=\"in\"} 1");
     assert_lacks(ask(net, 1, "/metrics"), "refused_total{direction=\"in\"} 0");
     edge_cluster_state(edge_of(cluster_net_node(net, 1)->engine))->sources->held_bytes_max = MIB(1);
     cluster_net_advance(net, MS_PER_MIN + RENEWED);
@@ -737,7 +744,8 @@ static void nothing_is_taken_that_was_not_asked_for(void **state)
         say_that_it_fires(net, peers[i], 9);
         assert_false(is_inhibited(net, 1));
     }
-    /* the answer of e0, and all of the others */
+    /* The edge ignores the unrequested response from e0 and all nine messages from the other
+     * names. */
     assert_metric(net, 1, "tocsin_gossip_sources_ignored_total 10");
     cluster_net_advance(net, FLUSHED);
     assert_is_sent(net);
@@ -749,10 +757,10 @@ static void strange_messages_do_no_harm(void **state)
         STR_INIT("\xff"),
         STR_INIT("\x0a\x02"
                  "e0\x10\x01\x42\x03"
-                 "abc"), /* half a fingerprint */
+                 "abc"), /* incomplete fingerprint */
         STR_INIT("\x0a\x02"
                  "e0\x10\x01\x4a\x03\x0a\x01"
-                 "a"), /* a name without a value */
+                 "a"), /* label name without a value */
         STR_INIT("\x0a\x02"
                  "e0\x10\x01\x4a\x00"),
     };

@@ -1,12 +1,13 @@
-/* Two edges of a cluster hear of an alert's end near the time at which its group is due, one before
- * that and the other after it. The receiver is told what happened, in that order and once. */
+/* Tests alerts that resolve close to a flush in a cluster, for example if one edge receives the
+ * resolve before the flush and the other after it. The receiver must get each state change once and
+ * in the right order. */
 #include "tests/unit/edge/cluster_edges.h"
 
 #include "common/base/text/time_text.h"
 #include "common/core/notify/peer_turns.h"
 
 #define STEP_MS 20
-#define WAIT_MS MS_PER_S /* CONFIG's group_wait */
+#define WAIT_MS MS_PER_S /* the group_wait in CONFIG */
 #define INTERVAL_MS (30 * MS_PER_S)
 #define SILENCE_A \
     "{\"matchers\":[{\"name\":\"instance\",\"value\":\"a\",\"isRegex\":false}],\"startsAt\":" \
@@ -17,21 +18,26 @@
     "\"endsAt\":\"2026-01-01T00:00:01Z\"}]"
 
 struct course {
-    bool first;            /* it ends near the first flush, else near the second */
-    size_t owner;          /* whose turn it is */
-    int64_t later_ms;      /* so much later e1 hears that it fires, so that its flushes are later */
-    int64_t ends_ms[2];    /* when each hears of the end, from its flush on */
-    int64_t answers_ms;    /* the receiver's */
-    const char *what_else; /* fires on in the group; NULL: nothing */
+    bool first;   /* True if the alert resolves near the first flush, false if near the second. */
+    size_t owner; /* Index of the edge that owns the group. */
+    /* How much later than e0 the edge e1 receives the alert. Its flushes are later by the same
+     * amount. */
+    int64_t later_ms;
+    int64_t ends_ms[2]; /* When each edge receives the resolve, relative to its flush. */
+    int64_t answers_ms; /* Response time of the receiver. */
+    /* Instance label of another alert that keeps firing in the group, or NULL. */
+    const char *what_else;
 };
 
 struct receiver_log {
-    char sent[64]; /* F or R for each notification of the alert, as it was accepted */
+    /* One letter per accepted notification of the alert, F for firing and R for resolved. */
+    char sent[64];
     size_t n;
-    bool late_news; /* it was said that it fires by somebody who knew of the end */
+    /* True if an edge sent a firing notification after it had received the resolve. */
+    bool late_news;
 };
 
-/* The number of a group that is this edge's to tell. */
+/* Returns a number N such that the edge `owner` owns the group of the alert DownN. */
 static unsigned group_of(size_t owner)
 {
     char key[64], names[2][4] = {"e0", "e1"};
@@ -46,7 +52,7 @@ static unsigned group_of(size_t owner)
     return i;
 }
 
-/* endsAt 0: it fires. */
+/* Posts an alert to edge i. The alert is firing if ends_wall_ms is 0. */
 static void post(struct cluster_net *net, size_t i, unsigned group, const char *instance,
                  int64_t starts_wall_ms, int64_t ends_wall_ms)
 {
@@ -64,7 +70,8 @@ static void post(struct cluster_net *net, size_t i, unsigned group, const char *
     buf_clear(&body);
 }
 
-/* Of instance "a": 'F', 'R', or 0 when it is not in the message. */
+/* Returns the status of instance "a" in a notification: 'F' for firing, 'R' for resolved, or 0 if
+ * it is not included. */
 static char said_of_it(const struct driver_send *s)
 {
     const char *at = strstr(s->body.p, "\"instance\":\"a\"");
@@ -167,7 +174,8 @@ static void an_end_near_the_flush_is_sent_once_and_last(void **state)
     assert_int_equal(bad, 0);
 }
 
-/* What e1 has told by then; every send is accepted at once. */
+/* Runs the cluster for `ms`, accepts every notification immediately, and returns the statuses that
+ * were sent as a string of F and R. */
 static const char *sent_by_second(struct cluster_net *net, int64_t ms)
 {
     static const struct course at_once;
@@ -182,7 +190,9 @@ static const char *sent_by_second(struct cluster_net *net, int64_t ms)
     return sent;
 }
 
-/* The end that the log has is that of an earlier firing. The one that has to tell this one dies. */
+/* The alert fires and resolves a second time, and the group's owner dies before it notifies. The
+ * resolve in the notification log belongs to the first firing, so e1 must send both
+ * notifications. */
 static void what_has_fired_again_is_sent_though_it_is_over(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG_WITH("30s"));
@@ -206,7 +216,8 @@ static void what_has_fired_again_is_sent_though_it_is_over(void **state)
     cluster_net_free(net);
 }
 
-/* It is due to be repeated, and ends while the one that has to is waited for. */
+/* A repeat notification is due, but the alert resolves while e1 is waiting for the group's
+ * owner. */
 static void what_is_over_is_not_repeated(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG_WITH("30s"));
@@ -227,7 +238,8 @@ static void what_is_over_is_not_repeated(void **state)
     cluster_net_free(net);
 }
 
-/* Nor when the first attempt to repeat it has failed; what was never told is told as it was. */
+/* A failed repeat notification is not retried after the alert resolves. A failed first notification
+ * is still retried as firing. */
 static void what_is_over_is_not_tried_again(void **state)
 {
     (void)state;
@@ -260,7 +272,8 @@ static void what_is_over_is_not_tried_again(void **state)
     }
 }
 
-/* An Alertmanager, which is the first to tell, hears of the end before the group is due. */
+/* An Alertmanager that is ahead of the edge receives and notifies the resolve before the edge's
+ * flush is due. */
 static void an_end_that_an_alertmanager_has_sent_is_the_last_word(void **state)
 {
     struct cluster_net *net = cluster_net_new(1, CONFIG_WITH("30s"));
@@ -285,7 +298,8 @@ static void an_end_that_an_alertmanager_has_sent_is_the_last_word(void **state)
     cluster_net_free(net);
 }
 
-/* Both know that it ended while it was muted; one of them tells that it fires again, at once. */
+/* Both edges know that the alert resolved while it was muted. When it fires again, one of them
+ * notifies immediately. */
 static void what_ended_muted_and_fires_again_is_sent_once(void **state)
 {
     (void)state;

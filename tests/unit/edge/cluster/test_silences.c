@@ -1,4 +1,4 @@
-/* Edges in a cluster, in virtual time: a silence of one mutes on all. */
+/* Tests the replication of silences between the edges of a cluster. */
 #include "tests/unit/edge/cluster_edges.h"
 
 #include "common/core/gossip/snapshot_import.h"
@@ -66,7 +66,8 @@ static void the_end_of_a_silence_is_sent(void **state)
     cluster_net_free(net);
 }
 
-/* As newer Alertmanagers make them; ours cannot be asked for one. */
+/* Gossips a silence with two matcher sets to edge i. Newer Alertmanager versions create such
+ * silences, but the edge's API cannot. */
 static void say_silence_of_two_sets(struct cluster_net *net, size_t i, const char *id)
 {
     struct arena *a = arena_new(0);
@@ -122,7 +123,7 @@ static void a_newcomer_learns_all_by_the_exchange(void **state)
     cluster_net_start(net, 0);
     cluster_net_advance(net, 12 * MS_PER_S);
     memset(comment, 'x', sizeof(comment) - 1);
-    comment[sizeof(comment) - 1] = '\0'; /* too long for a packet */
+    comment[sizeof(comment) - 1] = '\0'; /* The comment makes the silence too large for a packet. */
     (void)snprintf(body, sizeof(body),
                    "{\"matchers\":[{\"name\":\"a\",\"value\":\"b\",\"isRegex\":false}],"
                    "\"startsAt\":\"2026-01-01T00:00:00Z\",\"endsAt\":\"2026-01-02T00:00:00Z\","
@@ -135,8 +136,8 @@ static void a_newcomer_learns_all_by_the_exchange(void **state)
     cluster_net_advance(net, 2 * MS_PER_S);
     assert_contains(ask(net, 1, "/api/v2/silences"), "\"comment\":\"older\"");
     assert_contains(ask(net, 1, "/api/v2/silences"), "\"comment\":\"xxxx");
-    assert_contains(ask(net, 1, "/metrics"), /* what was news to it alone it has told nobody */
-                    "\ntocsin_gossip_changes_total{channel=\"sil\"} 0\n");
+    /* e1 does not gossip silences that only it was missing. */
+    assert_contains(ask(net, 1, "/metrics"), "\ntocsin_gossip_changes_total{channel=\"sil\"} 0\n");
     cluster_net_free(net);
 }
 
@@ -149,13 +150,15 @@ static size_t knowing(struct cluster_net *net, size_t n)
     return all;
 }
 
-/* The first of them to exchange states tells the others, who may not do so for a minute. */
+/* After a partition, the first edge that exchanges state gossips the new silences, because the
+ * other edges may not exchange state for another minute. */
 static void what_one_learns_after_a_cut_all_learn_soon(void **state)
 {
     struct cluster_net *net = cluster_net_new(6, CONFIG);
 
     (void)state;
-    for (size_t i = 0; i < 6; i++) { /* so that they do not look for the lost at the same time */
+    for (size_t i = 0; i < 6; i++) {
+        /* Stagger the starts, so that the edges do not all try to reconnect at the same time. */
         cluster_net_start(net, i);
         cluster_net_advance(net, MS_PER_S);
     }
@@ -164,7 +167,7 @@ static void what_one_learns_after_a_cut_all_learn_soon(void **state)
     cluster_net_advance(net, MS_PER_MIN);
     for (int i = 0; i < 20; i++)
         make_silence(net, 5, SILENCE("apart"));
-    cluster_net_advance(net, MS_PER_S); /* it tells nobody: nobody is there */
+    cluster_net_advance(net, MS_PER_S); /* The partitioned edge has no peers to gossip to. */
     assert_int_equal(knowing(net, 5), 0);
     cluster_net_cut(net, 5, false);
     for (int i = 0; i < 3000 && knowing(net, 5) == 0; i++)
@@ -192,7 +195,7 @@ static void a_silence_too_long_for_a_packet_goes_by_stream(void **state)
     cluster_net_free(net);
 }
 
-/* As a program makes it of the names of thousands of machines. */
+/* A script might generate such a silence from the names of thousands of hosts. */
 static void a_silence_of_a_long_list_is_in_force_everywhere(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
@@ -220,7 +223,8 @@ static void a_silence_of_a_long_list_is_in_force_everywhere(void **state)
     cluster_net_free(net);
 }
 
-/* Whoever wrote it has told everybody over streams; of what just fits, too. */
+/* A peer does not forward an oversized silence, because the edge that created it has already sent
+ * it to every peer over TCP. The test tries sizes on both sides of the limit. */
 static void what_is_too_long_for_a_packet_is_not_passed_on(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
@@ -297,7 +301,8 @@ static void a_cut_off_peer_catches_up(void **state)
     cluster_net_free(net);
 }
 
-/* What a full state of that length holds: how many silences; and entries, with the earliest. */
+/* Builds e0's full state with a limit of `room` bytes, or unlimited if it is 0. Returns the number
+ * of silences, the number of notification log entries and the time of the oldest entry. */
 static void read_state(struct cluster_net *net, size_t room, size_t *ret_silences,
                        size_t *ret_entries, int64_t *ret_earliest_wall_ms)
 {
@@ -334,7 +339,7 @@ static void read_state(struct cluster_net *net, size_t room, size_t *ret_silence
     arena_free(a);
 }
 
-/* A log of notifications that is too long for an exchange keeps no silence from it. */
+/* A notification log that is too large for a state exchange must not displace any silence. */
 static void a_state_holds_silences_first_then_the_latest_notifications(void **state)
 {
     struct cluster_net *net = cluster_net_new(1, CONFIG);
@@ -365,7 +370,8 @@ static void a_state_holds_silences_first_then_the_latest_notifications(void **st
                  "\ntocsin_gossip_state_left_out_total{channel=\"nfl\"} 0\n");
     read_state(net, 400, &silences, &entries, &earliest);
     assert_in_range(silences, 1, 2);
-    assert_in_range(entries, 0, 2); /* what a silence would not fit into */
+    /* Log entries only fill the space that is too small for another silence. */
+    assert_in_range(entries, 0, 2);
     assert_lacks(ask(net, 0, "/metrics"),
                  "\ntocsin_gossip_state_left_out_total{channel=\"sil\"} 0\n");
     cluster_net_free(net);

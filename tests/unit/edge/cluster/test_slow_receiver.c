@@ -1,5 +1,5 @@
-/* Peers that tell more groups at once than their receiver takes: who waits for a place at it keeps
- * its turn. */
+/* Tests a cluster with more due groups than the receiver accepts concurrently. A peer that is
+ * waiting for a delivery slot keeps its turn. */
 #include "tests/unit/edge/cluster_edges.h"
 
 #define GROUPS 600
@@ -19,7 +19,8 @@ static void post_groups(struct cluster_net *net, size_t nodes)
     buf_clear(&b);
 }
 
-/* What is under way at this moment, and nothing that leaves by its end. */
+/* Accepts the notifications that are in flight now, but not those that start when these
+ * complete. */
 static void accept_open(struct driver *d)
 {
     uint64_t ids[100];
@@ -39,7 +40,8 @@ static void those_that_wait_for_the_receiver_keep_their_turn(void **state)
     (void)state;
     cluster_net_start_all(net);
     post_groups(net, 2);
-    for (int s = 0; s < 120; s++) { /* some 300 groups each, eight a second */
+    for (int s = 0; s < 120; s++) {
+        /* Each edge owns about 300 groups and delivers eight per second. */
         cluster_net_advance(net, MS_PER_S);
         accept_open(cluster_net_node(net, 0));
         accept_open(cluster_net_node(net, 1));

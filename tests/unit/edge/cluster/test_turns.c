@@ -1,4 +1,5 @@
-/* Edges in a cluster, in virtual time: all know an alert, and one of them notifies. */
+/* Tests how the edges of a cluster take turns, so that only one of them notifies an alert that all
+ * of them have received. */
 #include "tests/unit/edge/cluster_edges.h"
 
 #include "common/core/notify/peer_turns.h"
@@ -31,7 +32,8 @@ static bool descends(size_t n, uint64_t group)
     return true;
 }
 
-/* The number of an alert whose group e0 is the first of n to tell, then e1, and so on. */
+/* Returns a number N such that n edges take their turns for the alert DownN in the order e0, e1 and
+ * so on. */
 static unsigned number_for(size_t n)
 {
     unsigned i = 0;
@@ -64,7 +66,7 @@ static const char *ended_for(size_t n)
     return alert_until(n, "2026-01-01T00:00:01Z");
 }
 
-/* Every open send is accepted. */
+/* Accepts all in-flight notifications of the first n edges. */
 static void accept_all(struct cluster_net *net, size_t n)
 {
     for (size_t i = 0; i < n; i++)
@@ -97,8 +99,8 @@ static void one_of_them_notifies(void **state)
     cluster_net_free(net);
 }
 
-/* By its name the newcomer stands behind one of them and before the other. While only one of them
- * knows that it is there, a group is due, whoever owns it. */
+/* The name of the joining Alertmanager sorts between e0 and e1. Groups of both owners become due
+ * while only one of the edges knows that it has joined. */
 static void an_alertmanager_that_joins_doubles_nothing(void **state)
 {
     (void)state;
@@ -113,7 +115,7 @@ static void an_alertmanager_that_joins_doubles_nothing(void **state)
         assert_contains(ask(net, knows, "/metrics"), "\nalertmanager_cluster_members 3\n");
         assert_contains(ask(net, 1 - knows, "/metrics"), "\nalertmanager_cluster_members 2\n");
         cluster_net_advance(net, 200);
-        accept_all(net, 2); /* a receiver is told a few at a time */
+        accept_all(net, 2); /* Only a few notifications per receiver are in flight at a time. */
         assert_int_equal(cluster_net_sends(net), 100);
         cluster_net_hold(net, knows, NULL);
         cluster_net_advance(net, MS_PER_MIN);
@@ -122,8 +124,9 @@ static void an_alertmanager_that_joins_doubles_nothing(void **state)
     }
 }
 
-/* The owner does not know the alert, and the others wait since different times. While an
- * Alertmanager is there they wait longer, so that the time of both has come when it is gone. */
+/* The owner does not have the alert, and the other two edges start waiting at different times. They
+ * wait longer while an Alertmanager is in the cluster, so both waits have expired when it
+ * leaves. */
 static void an_alertmanager_that_goes_doubles_nothing(void **state)
 {
     struct cluster_net *net = cluster_net_new(3, CONFIG);
@@ -161,7 +164,8 @@ static void the_next_waits_longer_for_one_that_has_begun(void **state)
     cluster_net_start_all(net);
     post_everywhere(net, 2, alert_for(2));
     cluster_net_advance(net, MS_PER_S);
-    assert_int_equal(driver_open_sends(cluster_net_node(net, 0)), 1); /* and is never answered */
+    /* The receiver never responds to this request. */
+    assert_int_equal(driver_open_sends(cluster_net_node(net, 0)), 1);
     cluster_net_advance(net, 2 * CLUSTER_NET_PEER_TIMEOUT_MS - MS_PER_S - 1);
     assert_int_equal(driver_open_sends(cluster_net_node(net, 1)), 0);
     cluster_net_advance(net, 1 + 2 * CLUSTER_NET_DELAY_MS);
@@ -178,7 +182,7 @@ static void the_next_waits_its_time_for_one_that_is_silent(void **state)
     (void)state;
     cluster_net_start_all(net);
     assert_int_equal(edge_post(cluster_net_node(net, 1), alert_for(2)),
-                     200); /* and e0 knows nothing */
+                     200); /* The owner e0 does not receive the alert. */
     cluster_net_advance(net, CLUSTER_NET_PEER_TIMEOUT_MS - 1);
     assert_int_equal(driver_open_sends(cluster_net_node(net, 1)), 0);
     cluster_net_advance(net, 1);
@@ -188,7 +192,8 @@ static void the_next_waits_its_time_for_one_that_is_silent(void **state)
     cluster_net_free(net);
 }
 
-/* As one that has just joined does: its group is due when the other's time has come. */
+/* The owner receives the alert late, as a peer that has just joined does. Its flush is due at the
+ * moment when the other edge's wait expires. */
 static void an_owner_that_is_late_doubles_nothing(void **state)
 {
     (void)state;
@@ -215,16 +220,17 @@ static void one_that_fails_is_stood_in_for_and_sent(void **state)
     post_everywhere(net, 2, alert_for(2));
     cluster_net_advance(net, MS_PER_S);
     while (driver_open_sends(cluster_net_node(net, 1)) ==
-           0) { /* e0 goes on trying, ever more rarely */
+           0) { /* e0 keeps retrying with increasing backoff. */
         if (driver_open_sends(cluster_net_node(net, 0)) > 0)
             sent_through(net, 0, 500);
         cluster_net_advance(net, 100);
         assert_true(++tries < 100);
     }
-    assert_int_equal(driver_open_sends(cluster_net_node(net, 0)), 0); /* never both */
+    /* The edges never send at the same time. */
+    assert_int_equal(driver_open_sends(cluster_net_node(net, 0)), 0);
     cluster_net_advance(net, 5 * MS_PER_S);
     assert_int_equal(driver_open_sends(cluster_net_node(net, 0)),
-                     0); /* it knows that e1 is at it */
+                     0); /* e0 does not retry, because it knows that e1 is sending. */
     sent_through(net, 1, 200);
     cluster_net_advance(net, MS_PER_MIN);
     assert_int_equal(driver_open_sends(cluster_net_node(net, 0)), 0);
@@ -235,7 +241,7 @@ static void one_that_fails_is_stood_in_for_and_sent(void **state)
     cluster_net_free(net);
 }
 
-/* Its receiver answers 500 after so long, 0: never. */
+/* A receiver that responds with 500 after after_ms, or never if after_ms is 0. */
 struct slow_receiver {
     uint64_t send_id;
     int64_t since_ms, after_ms;
@@ -254,8 +260,8 @@ static void answer_late(struct cluster_net *net, size_t i, struct slow_receiver 
     }
 }
 
-/* Each attempt takes longer than the pause after it would be, or until the next flush is due. All
- * but the last peer have such a receiver. */
+/* Every peer except the last has a slow, failing receiver. Each attempt lasts longer than the retry
+ * backoff, or until the next flush is due. */
 static void one_that_fails_slowly_is_stood_in_for(void **state)
 {
     static const int64_t after_ms[] = {3 * MS_PER_S, 0};
@@ -272,7 +278,7 @@ static void one_that_fails_slowly_is_stood_in_for(void **state)
             for (size_t k = 0; k < last; k++)
                 answer_late(net, k, &r[k]);
             cluster_net_advance(net, 100);
-            assert_in_range(open_sends(net, n), 0, 1); /* never two */
+            assert_in_range(open_sends(net, n), 0, 1); /* At most one edge is sending. */
             assert_true(tries < 300);
         }
         sent_through(net, last, 200);
@@ -282,7 +288,7 @@ static void one_that_fails_slowly_is_stood_in_for(void **state)
     }
 }
 
-/* The second one does not know the alert. */
+/* The second edge, e1, does not receive the alert. */
 static void the_third_stands_in_when_the_second_is_silent(void **state)
 {
     struct cluster_net *net = cluster_net_new(3, CONFIG);
@@ -322,7 +328,8 @@ static void a_wait_ends_when_another_has_sent(void **state)
     cluster_net_free(net);
 }
 
-/* By more than repeat_interval, and than twice that, after which entries are over. */
+/* The clock offsets exceed repeat_interval. Some also exceed twice repeat_interval, after which
+ * notification log entries expire. */
 static void a_wrong_clock_doubles_nothing(void **state)
 {
     static const int64_t ahead_ms[] = {-9 * MS_PER_H, -5 * MS_PER_H, 5 * MS_PER_H, 9 * MS_PER_H};
@@ -349,7 +356,8 @@ static void both_sides_of_a_cut_tell_and_count_it(void **state)
     (void)state;
     cluster_net_start_all(net);
     cluster_net_cut(net, 0, true);
-    cluster_net_advance(net, 10 * MS_PER_MIN); /* the dead are forgotten by the cluster */
+    /* Wait until the cluster has forgotten the dead peers. */
+    cluster_net_advance(net, 10 * MS_PER_MIN);
     post_everywhere(net, 2, alert_for(2));
     cluster_net_advance(net, 2 * MS_PER_S);
     sent_through(net, 0, 200);
@@ -370,7 +378,8 @@ static void a_killed_peer_is_stood_in_for(void **state)
     cluster_net_start_all(net);
     post_everywhere(net, 2, alert_for(2));
     cluster_net_kill(net, 0);
-    cluster_net_advance(net, 6 * MS_PER_S); /* not its whole time: it is suspected before */
+    /* e1 suspects that e0 is dead, so it does not wait for the full peer timeout. */
+    cluster_net_advance(net, 6 * MS_PER_S);
     assert_int_equal(driver_open_sends(cluster_net_node(net, 1)), 1);
     assert_contains(ask(net, 1, "/metrics"), "\ntocsin_notifications_taken_over_total 1\n");
     accept_all(net, 2);
@@ -378,12 +387,13 @@ static void a_killed_peer_is_stood_in_for(void **state)
     cluster_net_advance(net, MS_PER_S);
     assert_int_equal(edge_post(cluster_net_node(net, 0), alert_for(2)), 200);
     cluster_net_advance(net, MS_PER_MIN);
-    assert_int_equal(cluster_net_node(net, 0)->sends.n, 0); /* it knows what was told meanwhile */
+    /* e0 has learned which notifications were sent while it was down. */
+    assert_int_equal(cluster_net_node(net, 0)->sends.n, 0);
     cluster_net_free(net);
 }
 
-/* Each edge knows its own alarms only: in one group each would miss its own in what the other told,
- * and tell it once more, for ever. */
+/* Each edge has only its own alarms. If they shared a group, each edge would find its alarm missing
+ * from the other's notification and send it again, indefinitely. */
 static void alarms_of_several_nodes_are_sent_once_each(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
@@ -416,8 +426,9 @@ static void many_groups_at_once_are_each_notified_once(void **state)
     post_groups_everywhere(net, 3, 500);
     cluster_net_advance(net, MS_PER_S);
     accept_all(net, 3);
+    /* Each edge sends a share of the groups. */
     for (size_t i = 0; i < 3; i++)
-        assert_in_range(cluster_net_node(net, i)->sends.n, 100, 250); /* each has its part */
+        assert_in_range(cluster_net_node(net, i)->sends.n, 100, 250);
     cluster_net_advance(net, MS_PER_MIN);
     assert_int_equal(cluster_net_sends(net), 500);
     cluster_net_free(net);
@@ -444,8 +455,8 @@ static void the_end_of_an_alert_is_sent_once(void **state)
     cluster_net_free(net);
 }
 
-/* It does not know that it stood still, nor what the others have told in its place. Whoever it is:
- * before its flush, or while it waits for the owner. */
+/* A paused peer knows neither that it was paused nor what the others sent in its place. Each peer
+ * is paused in turn, either before its flush or while it waits for the owner. */
 static void a_paused_peer_looks_before_it_tells(void **state)
 {
     (void)state;
@@ -456,7 +467,8 @@ static void a_paused_peer_looks_before_it_tells(void **state)
         cluster_net_start_all(net);
         post_everywhere(net, 3, ALERT("Down"));
         cluster_net_advance(net, i < 3 ? 500 : 1500);
-        if (driver_open_sends(cluster_net_node(net, paused)) > 0) { /* it is not waiting */
+        if (driver_open_sends(cluster_net_node(net, paused)) > 0) {
+            /* Skip this case, because the peer is already sending. */
             cluster_net_free(net);
             continue;
         }
@@ -480,7 +492,7 @@ static void a_paused_peer_looks_before_it_tells(void **state)
     }
 }
 
-/* A hiccup is no reason to wait. */
+/* After a brief pause, a peer does not wait for the cluster to settle again. */
 static void a_short_pause_delays_nothing(void **state)
 {
     (void)state;
@@ -498,7 +510,8 @@ static void a_short_pause_delays_nothing(void **state)
     }
 }
 
-/* What was due is told, though it ended while the one that should have told it was waited for. */
+/* A due firing notification is sent even if the alert resolves while the edge is waiting for the
+ * group's owner. */
 static void a_short_alert_is_sent_when_the_first_is_dead(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
@@ -508,7 +521,7 @@ static void a_short_alert_is_sent_when_the_first_is_dead(void **state)
     cluster_net_start_all(net);
     cluster_net_kill(net, 0);
     assert_int_equal(edge_post(second, alert_for(2)), 200);
-    cluster_net_advance(net, 2 * MS_PER_S); /* the flush has come, and waits */
+    cluster_net_advance(net, 2 * MS_PER_S); /* The flush is due, and e1 is waiting for its turn. */
     assert_int_equal(second->sends.n, 0);
     assert_int_equal(edge_post(second, ended_for(2)), 200);
     cluster_net_advance(net, 6 * MS_PER_S);
@@ -521,7 +534,7 @@ static void a_short_alert_is_sent_when_the_first_is_dead(void **state)
     cluster_net_free(net);
 }
 
-/* One of the group's alerts, for groups that e0 owns. */
+/* Returns a post for one instance in a group that e0 owns. */
 static const char *one_of_group(const char *instance, bool ended)
 {
     static char body[512];
@@ -533,7 +546,8 @@ static const char *one_of_group(const char *instance, bool ended)
     return body;
 }
 
-/* A flush is due meanwhile, and it runs again when the other one has told it or is about to. */
+/* A flush becomes due while the owner is paused. The owner resumes when the other edge has sent the
+ * notification or is about to. */
 static void an_owner_that_is_paused_for_seconds_doubles_nothing(void **state)
 {
     (void)state;
@@ -560,7 +574,8 @@ static void an_owner_that_is_paused_for_seconds_doubles_nothing(void **state)
     }
 }
 
-/* e1 knows of an end only, and waits with it; e0 tells meanwhile that something else fires. */
+/* e1 is waiting for its turn to send "all alerts resolved". Meanwhile, e0 notifies that another
+ * alert in the group is firing. */
 static void all_resolved_is_not_said_over_what_another_has_sent(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
@@ -572,18 +587,18 @@ static void all_resolved_is_not_said_over_what_another_has_sent(void **state)
     sent_through(net, 0, 200);
     cluster_net_advance(net, MS_PER_S);
     assert_int_equal(edge_post(cluster_net_node(net, 1), one_of_group("a", true)), 200);
-    cluster_net_advance(net, 10 * MS_PER_S); /* its flush has come */
+    cluster_net_advance(net, 10 * MS_PER_S); /* e1's flush becomes due. */
     assert_contains(ask(net, 1, "/metrics"), "\ntocsin_notifications_waiting 1\n");
     post_everywhere(net, 2, one_of_group("b", false));
     cluster_net_advance(net, 9 * MS_PER_S);
     sent_through(net, 0, 200);
-    cluster_net_advance(net, 6 * MS_PER_S); /* its time is over */
+    cluster_net_advance(net, 6 * MS_PER_S); /* e1's wait for the owner expires. */
     assert_int_equal(cluster_net_node(net, 1)->sends.n, 0);
     cluster_net_free(net);
 }
 
-/* e1 alone knows of "a" and has told it; e0 says that all has ended, for all that it knows. When
- * "a" ends before e1 has said again that it fires, that is told all the same. */
+/* Only e1 has alert "a" and has notified it. e0 then sends "all alerts resolved" without "a". If
+ * "a" resolves before e1 has notified it again, e1 must still send its resolved notification. */
 static void an_end_that_all_resolved_has_left_out_is_sent(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
@@ -613,11 +628,12 @@ static void an_end_that_all_resolved_has_left_out_is_sent(void **state)
     assert_contains(driver_open_send(e1, 0)->body.p, "\"instance\":\"a\"");
     sent_through(net, 1, 200);
     cluster_net_advance(net, 5 * MS_PER_MIN);
-    assert_int_equal(cluster_net_sends(net), 4); /* and once */
+    assert_int_equal(cluster_net_sends(net), 4); /* The resolve of "a" was sent only once. */
     cluster_net_free(net);
 }
 
-/* The receiver took an end, and its answer was lost; then the alert fires again. */
+/* The receiver accepts a resolved notification, but its response is lost. Then the alert fires
+ * again. */
 static void what_fires_again_after_an_end_in_doubt_is_sent(void **state)
 {
     struct cluster_net *net = cluster_net_new(1, CONFIG);
@@ -631,7 +647,7 @@ static void what_fires_again_after_an_end_in_doubt_is_sent(void **state)
     assert_int_equal(edge_post(d, one_of_group("a", true)), 200);
     cluster_net_advance(net, 10 * MS_PER_S);
     assert_contains(driver_open_send(d, 0)->body.p, "\"status\":\"resolved\"");
-    cluster_net_advance(net, 5 * MS_PER_S); /* and nobody answers */
+    cluster_net_advance(net, 5 * MS_PER_S); /* The receiver does not respond. */
     assert_int_equal(edge_post(d, one_of_group("a", false)), 200);
     cluster_net_advance(net, 10 * MS_PER_S);
     assert_int_equal(driver_open_sends(d), 1);
@@ -651,14 +667,13 @@ static void a_stop_forgets_no_wait(void **state)
                      "route: {receiver: other}\n"
                      "receivers:\n"
                      "- {name: other}\n",
-                     NULL); /* cancels a flush that waits */
+                     NULL); /* The reload cancels the waiting flush. */
     cluster_net_advance(net, MS_PER_MIN);
     assert_int_equal(cluster_net_node(net, 1)->sends.n, 0);
     cluster_net_free(net);
 }
 
-/* A flush that waits is told to what the receiver is when its turn comes, by the settings that are
- * in force then. */
+/* A waiting flush uses the receiver configuration that is active when its turn comes. */
 static void a_receiver_may_change_while_its_flush_waits(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG_WITH("5m"));
@@ -683,7 +698,7 @@ static void a_receiver_may_change_while_its_flush_waits(void **state)
     cluster_net_free(net);
 }
 
-/* Whoever is asked by the new URL accepts, by the old one refuses. */
+/* Responds to all in-flight notifications, with 200 at the new URL and 503 at the old one. */
 static void accept_new(struct cluster_net *net)
 {
     for (size_t i = 0; i < 2; i++) {
@@ -703,7 +718,8 @@ static size_t accepted(struct cluster_net *net)
            driver_ledger_count(cluster_net_node(net, 1), LEDGER_NOTIFIED);
 }
 
-/* The reloads are some time apart, and the peer whose turn it is has failed before. */
+/* The owner's attempt fails, and then the two edges reload the fixed configuration at different
+ * times. */
 static void a_mended_receiver_is_notified_by_one_of_them(void **state)
 {
     (void)state;
@@ -729,7 +745,8 @@ static void a_mended_receiver_is_notified_by_one_of_them(void **state)
     }
 }
 
-/* The other one still tries the old settings, and is not answered. */
+/* The other edge still uses the old receiver settings, so the reloaded edge does not wait for
+ * it. */
 static void a_mended_receiver_waits_for_nobody_who_has_the_old_settings(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG_WITH("5m"));
@@ -750,8 +767,8 @@ static void a_mended_receiver_waits_for_nobody_who_has_the_old_settings(void **s
     cluster_net_free(net);
 }
 
-/* As a pod that has crashed: until the others miss it they know its name at the old address, and
- * then they stand in for it and do not tell it. */
+/* e0 restarts at a new address, like a crashed pod. The other edges keep its old address until they
+ * declare it dead, and then they notify in its place without informing it. */
 static void one_that_is_back_at_another_address_hears_before_it_tells(void **state)
 {
     struct cluster_net *net = cluster_net_new(3, CONFIG);
@@ -789,11 +806,12 @@ static void what_is_being_sent_holds_up_leaving(void **state)
     cluster_net_advance(net, 2 * MS_PER_S);
     assert_true(cluster_net_left(net, 0));
     cluster_net_advance(net, MS_PER_MIN);
-    assert_int_equal(cluster_net_sends(net), 1); /* the other one knows that it was told */
+    assert_int_equal(cluster_net_sends(net), 1); /* e1 knows that e0 delivered the notification. */
     cluster_net_free(net);
 }
 
-/* What the log has of it is too long for a packet: it comes after the word that e0 has left. */
+/* The group's notification log entry is too large for a packet, so it arrives after the message
+ * that e0 has left. */
 static void a_large_group_is_not_notified_again_when_its_owner_leaves(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
@@ -820,11 +838,13 @@ static void a_large_group_is_not_notified_again_when_its_owner_leaves(void **sta
     cluster_net_free(net);
 }
 
-/* They end at once, those that wait for a place, too, and the process ends with its leaving. */
+/* All of e0's notifications complete at the same time, including those that were waiting for a
+ * slot. The process then exits as soon as it has left the cluster. */
 static void many_groups_are_not_notified_again_when_their_owner_leaves(void **state)
 {
     (void)state;
-    for (int64_t after_ms = 0; after_ms < 200; after_ms += 50) { /* the last gossip */
+    for (int64_t after_ms = 0; after_ms < 200; after_ms += 50) {
+        /* Vary the time between the last gossip round and the shutdown. */
         struct cluster_net *net = cluster_net_new(3, CONFIG);
 
         cluster_net_start_all(net);

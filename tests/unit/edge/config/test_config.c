@@ -1,3 +1,4 @@
+/* Tests parsing and validation of the edge's configuration, mainly the federation file. */
 #include "tests/lib/config_text.h"
 #include "tests/lib/test.h"
 

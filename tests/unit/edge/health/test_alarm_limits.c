@@ -1,4 +1,4 @@
-/* Alarms of an edge about itself, when there is more to say than there is room for. */
+/* Tests the edge's alarms about itself when its alert table is full. */
 #include "tests/unit/edge/cluster_edges.h"
 #include "tests/unit/edge/uplink_world.h"
 
@@ -7,7 +7,8 @@
 #define HEARTBEATS \
     "heartbeats:\n- {name: watchdog, matchers: ['alertname=\"Watchdog\"'], every: 5m}\n"
 
-/* Every receiver accepts what it gets. Returns how often it said that a clock is right. */
+/* Runs for `ms` and accepts every notification. Returns how many of them reported a correct
+ * clock. */
 static unsigned pass(struct world *w, int64_t ms)
 {
     unsigned right = 0;

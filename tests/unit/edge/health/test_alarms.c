@@ -1,4 +1,5 @@
-/* Alarms of the edge about itself: its certificates, its store, its spool. */
+/* Tests the alarms that the edge raises about its certificates, clock, database, receivers, peers
+ * and spool. */
 #include "tests/unit/edge/uplink_world.h"
 
 #include "common/base/text/time_text.h"
@@ -19,7 +20,7 @@ static void health(struct world *w, struct engine_health h)
     driver_settle(&w->d);
 }
 
-/* The labels of the one firing TocsinCertificateExpiring; "" for none. */
+/* Returns the labels of the firing TocsinCertificateExpiring alarm, or "" if there is none. */
 static const char *certificate_alarm(struct world *w)
 {
     static char text[512];
@@ -32,7 +33,7 @@ static const char *certificate_alarm(struct world *w)
     labels = strstr(driver_reply(&w->d, id)->body.p, "\"labels\":");
     if (labels == NULL)
         return "";
-    assert_null(strstr(labels + 1, "\"labels\":")); /* never two */
+    assert_null(strstr(labels + 1, "\"labels\":")); /* At most one such alarm may fire. */
     (void)snprintf(text, sizeof(text), "%.*s", (int)strcspn(labels, "}"), labels);
     return text;
 }
@@ -41,7 +42,7 @@ static void a_certificate_is_told_at_30_7_and_1_days(void **state)
 {
     static const struct {
         int64_t left_ms;
-        const char *severity, *within; /* NULL: no alarm */
+        const char *severity, *within; /* NULL if no alarm is expected. */
     } cases[] = {
         {TIME_NEVER, NULL, NULL},
         {30 * MS_PER_DAY + 1, NULL, NULL},
@@ -50,7 +51,7 @@ static void a_certificate_is_told_at_30_7_and_1_days(void **state)
         {7 * MS_PER_DAY, "critical", "7d"},
         {MS_PER_DAY, "critical", "1d"},
         {-MS_PER_DAY, "critical", "1d"},
-        {365 * MS_PER_DAY, NULL, NULL}, /* renewed */
+        {365 * MS_PER_DAY, NULL, NULL}, /* Renewal resolves the alarm. */
         {MS_PER_H, "critical", "1d"},
         {TIME_NEVER, NULL, NULL},
     };
@@ -80,11 +81,12 @@ static void a_certificate_is_told_at_30_7_and_1_days(void **state)
         }
     }
     run(&w, 2000);
-    assert_int_equal(w.g[0].registers_n, 0); /* alarms stay here */
+    assert_int_equal(w.g[0].registers_n, 0); /* Alarms are not forwarded to the global tier. */
     teardown(&w);
 }
 
-/* What is told again after days has to be true then. */
+/* The alarm gives an absolute expiry time, so that it is still correct when it is repeated days
+ * later. */
 static void a_certificates_alarm_says_when_it_ends(void **state)
 {
     struct engine_health h = well();
@@ -93,7 +95,7 @@ static void a_certificates_alarm_says_when_it_ends(void **state)
 
     (void)state;
     setup(&w, FED);
-    h.cert_ends_wall_ms = h.crl_ends_wall_ms = INT64_C(1767225600000); /* 2026-01-01 */
+    h.cert_ends_wall_ms = h.crl_ends_wall_ms = INT64_C(1767225600000); /* 2026-01-01 00:00 UTC */
     health(&w, h);
     id = driver_request(&w.d, "GET", "/api/v2/alerts", "", "");
     driver_more(&w.d, id);
@@ -170,7 +172,8 @@ static void a_plain_alertmanager_tells_of_its_store_too(void **state)
     edge_teardown(&w.d);
 }
 
-/* Nobody else would end it. */
+/* If the site name changes, the edge must resolve the alarm that has the old labels, because
+ * nothing else would resolve it. */
 static void an_alarm_of_an_old_name_ends(void **state)
 {
     static const char other_site[] = "version: 1\nsite: par1\nuplink:\n"
@@ -204,7 +207,8 @@ static void an_alarm_of_an_old_name_ends(void **state)
     }
 }
 
-/* Someone else's rule of the same name is an alert like any other. */
+/* An alert from an external rule is forwarded normally, even if it has the name of an edge
+ * alarm. */
 static void only_our_own_alarms_stay_here(void **state)
 {
     struct world w;
@@ -220,7 +224,7 @@ static void only_our_own_alarms_stay_here(void **state)
     teardown(&w);
 }
 
-/* ---- receivers ---- */
+/* ---- Failing receivers ---- */
 
 #define TWO_TEAMS \
     "route: {receiver: ops, group_wait: 1s, group_interval: 5m, repeat_interval: 100h, " \
@@ -228,7 +232,8 @@ static void only_our_own_alarms_stay_here(void **state)
     "receivers: [{name: ops, webhook_configs: [{url: 'http://ops.example/'}]}, " \
     "{name: team, webhook_configs: [{url: 'http://team.example/'}]}]\n"
 
-/* The team's receiver answers so, that of ops accepts. How often ops was told `text`. */
+/* Runs for `ms` while the team receiver responds with `status` and the ops receiver accepts
+ * everything. Returns how many notifications to ops contained `text`. */
 static unsigned answer_for(struct driver *d, int64_t ms, int status, const char *text)
 {
     unsigned told = 0;
@@ -260,7 +265,7 @@ static void a_receiver_that_accepts_nothing_is_told_of(void **state)
                                 "\"receiver\":\"team/webhook[0]\",\"severity\":\"warning\""),
                      1);
     assert_true(alerts_say(&w, "unexpected status code 404"));
-    edge_restart(&w.d, TWO_TEAMS, NULL); /* it is not over by that */
+    edge_restart(&w.d, TWO_TEAMS, NULL); /* A restart does not resolve the alarm. */
     assert_int_equal(answer_for(&w.d, 10 * MS_PER_MIN, 404, "Tocsin"), 0);
     assert_true(has_alarm(&w, "TocsinReceiverFailing"));
     assert_int_equal(answer_for(&w.d, 11 * MS_PER_MIN, 200, "\"status\":\"resolved\""), 1);
@@ -268,7 +273,7 @@ static void a_receiver_that_accepts_nothing_is_told_of(void **state)
     edge_teardown(&w.d);
 }
 
-/* Nobody sends anything there any more. */
+/* The alarm resolves when a reload removes the failing receiver. */
 static void a_receiver_that_is_gone_is_no_alarm(void **state)
 {
     struct world w = {.n = 0};
@@ -289,7 +294,7 @@ static void a_receiver_that_is_gone_is_no_alarm(void **state)
     edge_teardown(&w.d);
 }
 
-/* ---- the cluster's peers ---- */
+/* ---- Missing peers ---- */
 
 #define PEERS(n) FED "peers: {expected: " n "}\n"
 
@@ -308,7 +313,8 @@ static void an_edge_in_no_cluster_misses_all_others(void **state)
     assert_int_equal(driver_reply(&w.d, id)->status, 200);
     assert_string_equal(driver_reply(&w.d, id)->body.p,
                         "OK, degraded: 1 of 3 expected edges are here\n");
-    /* it is told, and not over for a restart, after which others are still to be found */
+    /* The alarm is notified. It keeps firing after a restart, while the edge is still looking for
+     * its peers. */
     run(&w, 1500);
     assert_int_equal(driver_open_sends(&w.d), 1);
     assert_non_null(strstr(driver_open_send(&w.d, 0)->body.p, "2 of the 3 edges expected"));
@@ -338,11 +344,11 @@ static void what_is_not_declared_is_not_missed(void **state)
     teardown(&w);
 }
 
-/* ---- the spool's bound ---- */
+/* ---- Spool size limit ---- */
 
 #define SMALL_SPOOL "spool: {max_bytes: 1MiB}\n"
 
-/* Posts alerts one by one until one is refused; how many were taken. */
+/* Posts alerts one at a time until one is rejected, and returns how many were accepted. */
 static unsigned fill(struct world *w)
 {
     unsigned n = 0;
@@ -370,20 +376,21 @@ static void a_full_spool_is_told_and_ends(void **state)
     taken = fill(&w);
     assert_true(taken > 100);
     assert_true(has_alarm(&w, "TocsinSpoolFull"));
-    /* the refused one is dispatched here, and the answer says when to come again */
+    /* A rejected alert is still processed locally, and the response says when to retry. */
     id = driver_request(&w.d, "POST", "/api/v2/alerts", "",
                         "[{\"labels\":{\"alertname\":\"Late\",\"severity\":\"critical\"}},"
                         "{\"labels\":{}}]");
     assert_int_equal(driver_reply(&w.d, id)->status, 503);
     assert_non_null(strstr(driver_reply(&w.d, id)->headers.p, "Retry-After: 5\n"));
     assert_true(has_alarm(&w, "Late"));
-    /* resolves are taken: what was admitted is never shed */
+    /* Resolves are accepted, because the spool never drops changes to an alert that it has
+     * admitted. */
     assert_int_equal(post(&w, 0, taken, false), 200);
     w.g[0].mood = FAKE_WELL;
     run(&w, 60000);
     assert_int_equal(fake_global_firing(&w.g[0]), 0);
     assert_false(has_alarm(&w, "TocsinSpoolFull"));
-    /* offered again, it goes up */
+    /* When the rejected alert is posted again, it is forwarded. */
     assert_int_equal(edge_post(&w.d, "[{\"labels\":{\"alertname\":\"Late\",\"severity\":"
                                      "\"critical\"}}]"),
                      200);
@@ -392,7 +399,8 @@ static void a_full_spool_is_told_and_ends(void **state)
     teardown(&w);
 }
 
-/* g2 is away for good; what g1 has may go when there is no room, and g2 finds voids. */
+/* g2 is unreachable for a long time. When the spool is full, it may drop rows that g1 has
+ * confirmed, and g2 later receives them as gaps. */
 static void a_full_spool_gives_up_what_custody_has(void **state)
 {
     struct world w;

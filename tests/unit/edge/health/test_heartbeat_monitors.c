@@ -1,4 +1,5 @@
-/* Alerts that must keep coming: what an edge does when a Watchdog stops, alone and in a cluster. */
+/* Tests heartbeat monitors, which raise an alert when a Watchdog alert stops arriving, on a single
+ * edge and in a cluster. */
 #include "tests/unit/edge/cluster_edges.h"
 #include "tests/unit/edge/uplink_world.h"
 
@@ -8,9 +9,10 @@
     "heartbeats:\n" \
     "- {name: watchdog, matchers: ['alertname=\"Watchdog\"'], every: 5m, labels: {team: sre}}\n"
 #define MISSING "\"TocsinHeartbeatMissing\""
-#define PROMETHEUS_MS MS_PER_MIN /* between two repetitions */
+#define PROMETHEUS_MS MS_PER_MIN /* interval between two resends of the alert */
 
-/* As Prometheus repeats it; the rule has fired for long. */
+/* Posts the Watchdog alert as Prometheus resends it for a rule that has been firing for a long
+ * time. */
 static void watchdog(struct driver *d)
 {
     struct arena *a = arena_new(0);
@@ -25,7 +27,7 @@ static void watchdog(struct driver *d)
     arena_free(a);
 }
 
-struct told { /* notifications, by what they say */
+struct told { /* Counts of the notifications by type. */
     size_t missing, back, others;
 };
 
@@ -44,16 +46,17 @@ static void deliver(struct driver *d, struct told *t)
     }
 }
 
-/* ---- one edge ---- */
+/* ---- Single edge ---- */
 
-/* As setup, but each alertname is a group. */
+/* Starts an edge with the heartbeat monitor and a route that groups by alertname. */
 static void begin(struct world *w)
 {
     setup(w, FED HEARTBEATS);
     edge_reconfigure(&w->d, CONFIG, w->fed);
 }
 
-/* So long with a Prometheus, or without. */
+/* Runs for `ms` and returns the notification counts. The Watchdog alert is posted regularly if
+ * `prometheus` is true. */
 static struct told pass(struct world *w, int64_t ms, bool prometheus)
 {
     struct told t = {0};
@@ -82,7 +85,8 @@ static void a_watchdog_that_stops_is_named_and_its_return(void **state)
     t = pass(&w, 20 * MS_PER_MIN, true);
     assert_int_equal(t.missing + t.back + t.others, 0);
 
-    /* 5 min after the last repetition, which was a minute ago; then group_wait */
+    /* The last Watchdog alert arrived one minute ago. The notification is due five minutes after
+     * that alert, plus group_wait. */
     t = pass(&w, 4 * MS_PER_MIN - MS_PER_S, false);
     assert_int_equal(t.missing, 0);
     t = pass(&w, 4 * MS_PER_S, false);
@@ -105,7 +109,7 @@ static void the_alert_says_what_is_wrong(void **state)
 
     (void)state;
     begin(&w);
-    run(&w, 5 * MS_PER_MIN + 2 * MS_PER_S); /* it has never come */
+    run(&w, 5 * MS_PER_MIN + 2 * MS_PER_S); /* The Watchdog alert never arrives. */
     assert_int_equal(driver_open_sends(&w.d), 1);
     body = driver_open_send(&w.d, 0)->body.p;
     assert_contains(body, "{\"alertname\":\"TocsinHeartbeatMissing\",\"name\":\"watchdog\","
@@ -149,7 +153,8 @@ static void a_restart_neither_raises_nor_ends_nor_repeats_it(void **state)
     begin(&w);
     (void)pass(&w, 10 * MS_PER_MIN, true);
     restart(&w, MS_PER_H);
-    t = pass(&w, 4 * MS_PER_MIN, false); /* everybody gets time */
+    /* After a restart, each monitor waits for a full period. */
+    t = pass(&w, 4 * MS_PER_MIN, false);
     assert_int_equal(t.missing, 0);
     t = pass(&w, 2 * MS_PER_MIN, false);
     assert_int_equal(t.missing, 1);
@@ -238,9 +243,10 @@ static void its_state_is_in_the_api_and_the_metrics(void **state)
     teardown(&w);
 }
 
-/* ---- a cluster ---- */
+/* ---- Cluster ---- */
 
-/* The Prometheus posts to those edges only. */
+/* Runs the cluster for `ms` and returns the notification counts. Prometheus posts the Watchdog
+ * alert only to the edges in the bit mask `heard_by`. */
 static struct told pass_together(struct cluster_net *net, size_t n, unsigned heard_by, int64_t ms)
 {
     struct told t = {0};
@@ -267,7 +273,7 @@ static void an_edge_that_its_prometheus_does_not_reach_hears_it_of_its_peers(voi
     t = pass_together(net, 3, BIT(1), 20 * MS_PER_MIN);
     assert_int_equal(t.missing, 0);
     t = pass_together(net, 3, 0, 20 * MS_PER_MIN);
-    assert_int_equal(t.missing, 1); /* not one an edge */
+    assert_int_equal(t.missing, 1); /* The cluster notifies once, not once per edge. */
     assert_int_equal(t.back, 0);
     t = pass_together(net, 3, BIT(2), 10 * MS_PER_MIN);
     assert_int_equal(t.missing, 0);

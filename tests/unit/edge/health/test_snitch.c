@@ -1,4 +1,4 @@
-/* A service outside hears that the edge is well, and hears nothing when it is not. */
+/* Tests the snitch, which pings an external service only while the edge is healthy. */
 #include "tests/unit/edge/uplink_world.h"
 
 #define SNITCH "snitch: {url: 'http://snitch.example/ping/x', every: 1m}\n"
@@ -14,7 +14,8 @@ static void health(struct world *w, bool store_failing)
     driver_step(&w->d, &in);
 }
 
-/* How often it was told within that time; each is answered with the status, 0: not at all. */
+/* Runs for `ms` and returns the number of pings. Each ping is answered with `status`, where 0
+ * stands for no response. */
 static size_t told(struct world *w, int64_t ms, int status)
 {
     size_t n = 0;
@@ -43,7 +44,8 @@ static void it_is_told_as_long_as_the_edge_is_well(void **state)
     assert_int_equal(told(&w, 10 * MS_PER_MIN, 200), 0);
     health(&w, false);
     assert_int_equal(told(&w, 10 * MS_PER_MIN, 200), 10);
-    w.g[0].mood = FAKE_UNREACHABLE; /* the only one; known after 5 min */
+    /* The only global node fails. The edge counts as unhealthy after 5 minutes. */
+    w.g[0].mood = FAKE_UNREACHABLE;
     assert_in_range(told(&w, 10 * MS_PER_MIN, 200), 4, 5);
     w.g[0].mood = FAKE_WELL;
     assert_in_range(told(&w, 10 * MS_PER_MIN, 200), 9, 10);

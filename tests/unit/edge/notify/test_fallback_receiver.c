@@ -1,8 +1,8 @@
-/* Who is told when a receiver fails. */
+/* Tests the fallback receiver, which is notified when the primary receiver fails. */
 #include "tests/lib/edge_setup.h"
 #include "tests/lib/test.h"
 
-/* No global tier is there: that is another matter. */
+/* No global node responds in these tests, so TocsinUplinkDown is routed to an empty receiver. */
 #define AM \
     "route: {receiver: chat, group_by: [alertname], group_wait: 0s, group_interval: 10m,\n" \
     "        repeat_interval: 4h,\n" \
@@ -32,7 +32,7 @@ static void begin(struct driver *d, const char *post)
     assert_int_equal(driver_open_sends(d), 2);
 }
 
-/* The open send to that URL, answered. */
+/* Responds with `status` to the in-flight notification for `url`. */
 static void answer(struct driver *d, const char *url, int status)
 {
     for (size_t i = 0; i < driver_open_sends(d); i++) {
@@ -67,9 +67,9 @@ static void one_that_gives_up_is_told_for_at_once(void **state)
     assert_non_null(strstr(driver_open_send(&d, 0)->body.p, "{\"receiver\":\"mail\",\"status\":"
                                                             "\"firing\""));
     answer(&d, "http://mail", 200);
-    driver_advance(&d, 10 * MS_PER_MIN); /* the next flush: the receiver is tried again */
+    driver_advance(&d, 10 * MS_PER_MIN); /* The next flush tries the primary receiver again. */
     answer(&d, "http://chat/2", 404);
-    assert_int_equal(sent_to(&d, "http://mail"), 1); /* it knows */
+    assert_int_equal(sent_to(&d, "http://mail"), 1); /* The fallback is not notified twice. */
     edge_teardown(&d);
 }
 
@@ -102,7 +102,8 @@ static void one_that_fails_for_long_is_told_for_while_it_is_tried(void **state)
     assert_in_range(d.now.mono_ms - DRIVER_MONO_START, 2 * MS_PER_MIN, 4 * MS_PER_MIN);
     answer(&d, "http://mail", 200);
     driver_advance(&d, 90 * MS_PER_S);
-    answer(&d, "http://chat/2", 200); /* it is still tried, and back */
+    /* The primary receiver is still being retried, and now it recovers. */
+    answer(&d, "http://chat/2", 200);
     driver_advance(&d, 10 * MS_PER_MIN);
     assert_int_equal(driver_open_sends(&d), 0);
     edge_teardown(&d);
@@ -119,7 +120,7 @@ static void one_that_never_answers_is_told_for_in_time(void **state)
     assert_int_equal(sent_to(&d, "http://mail"), 0);
     driver_advance(&d, 1);
     assert_int_equal(sent_to(&d, "http://mail"), 1);
-    /* While it fails, new groups need not wait. */
+    /* While the receiver is failing, new groups do not wait for the fallback delay. */
     edge_post(&d, FIRING_LONG("Other"));
     driver_settle(&d);
     answer(&d, "http://chat/2", 503);
@@ -135,7 +136,7 @@ static void an_outage_is_known_to_the_next_group(void **state)
     answer(&d, "http://chat/1", 200);
     driver_advance(&d, 2 * MS_PER_MIN);
     answer(&d, "http://mail", 200);
-    driver_advance(&d, 8 * MS_PER_MIN); /* never answered: the flush has failed */
+    driver_advance(&d, 8 * MS_PER_MIN); /* The receiver never responds, so the flush fails. */
     assert_int_equal(sent_to(&d, "http://mail"), 1);
     edge_post(&d, FIRING_LONG("Other"));
     driver_settle(&d);
@@ -143,7 +144,7 @@ static void an_outage_is_known_to_the_next_group(void **state)
     edge_teardown(&d);
 }
 
-/* Nothing was told since by which it would be known. */
+/* Counts of the log lines for the start and the end of an outage, and the last logged reason. */
 struct said {
     unsigned begins, ends;
     char reason[200];
@@ -163,7 +164,8 @@ static void on_log(const struct log_record *r, void *arg)
     }
 }
 
-/* Each group's flush tells the fallback, and the log need not say that each time. */
+/* Every group's flush notifies the fallback, but only the start and the end of the outage are
+ * logged. */
 static void the_log_tells_begin_and_end_of_an_outage(void **state)
 {
     struct said said = {0};
@@ -189,11 +191,13 @@ static void the_log_tells_begin_and_end_of_an_outage(void **state)
     edge_post(&d, FIRING_LONG("Third"));
     driver_settle(&d);
     answer(&d, "http://chat/2", 404);
-    answer(&d, "http://chat/2", 404); /* Down's, that was never answered */
+    /* Also fail the notification for Down, which was still in flight. */
+    answer(&d, "http://chat/2", 404);
     assert_int_equal(said.begins, 2);
     edge_teardown(&d);
 }
 
+/* An old outage does not count if no notification since then has confirmed it. */
 static void an_outage_of_long_ago_is_forgotten(void **state)
 {
     struct driver d;
@@ -225,11 +229,13 @@ static void the_end_is_sent_as_well(void **state)
     answer(&d, "http://chat/1", 200);
     answer(&d, "http://chat/2", 404);
     answer(&d, "http://mail", 200);
-    edge_restart(&d, AM, FEDERATION); /* that it was told outlives the process */
+    /* The edge remembers across a restart that the fallback was notified. */
+    edge_restart(&d, AM, FEDERATION);
     driver_advance(&d, 2 * MS_PER_S);
     edge_post(&d, ENDED("Down"));
     driver_advance(&d, 10 * MS_PER_MIN);
-    assert_int_equal(driver_open_sends(&d), 2); /* chat/2 was never told of it */
+    /* chat/2 never accepted the firing notification, so it gets no resolved one. */
+    assert_int_equal(driver_open_sends(&d), 2);
     assert_non_null(strstr(driver_open_send(&d, 1)->body.p, "{\"receiver\":\"mail\",\"status\":"
                                                             "\"resolved\""));
     answer(&d, "http://chat/1", 200);
@@ -239,7 +245,7 @@ static void the_end_is_sent_as_well(void **state)
     edge_teardown(&d);
 }
 
-/* Answers all but the fallback, which has nothing to hear meanwhile. */
+/* Runs for `ms`, accepts every notification and asserts that none goes to the fallback. */
 static void let_pass(struct driver *d, int64_t ms)
 {
     for (int64_t i = 0; i < ms; i += MS_PER_MIN) {
@@ -260,7 +266,7 @@ static void the_end_is_sent_however_late(void **state)
     answer(&d, "http://chat/1", 200);
     answer(&d, "http://chat/2", 404);
     answer(&d, "http://mail", 200);
-    let_pass(&d, 12 * MS_PER_H); /* more than 2 × repeat_interval */
+    let_pass(&d, 12 * MS_PER_H); /* Wait for more than twice repeat_interval. */
     edge_post(&d, ENDED("Down"));
     driver_advance(&d, 10 * MS_PER_MIN);
     answer(&d, "http://chat/1", 200);

@@ -1,4 +1,5 @@
-/* What the ledger says for whoever asks later: rows that no decision hangs on. */
+/* Tests the informational ledger rows, which explain later what happened but do not affect any
+ * decision. */
 #include "tests/unit/edge/uplink_world.h"
 
 static void assert_row(struct world *w, enum ledger_verdict verdict, const char *cause,
@@ -84,7 +85,7 @@ static void why_an_alert_never_came(void **state)
     teardown(&w);
 }
 
-/* Its answer may have been lost. */
+/* The first attempt may have been delivered even though its response was lost. */
 static void that_a_notification_may_be_a_second_one(void **state)
 {
     const struct driver_ledger *l;

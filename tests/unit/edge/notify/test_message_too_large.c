@@ -1,5 +1,6 @@
-/* A receiver that refuses messages of more than so many alerts. A program is told of each alert, in
- * as many messages as that takes; people in one, which says how many more there are. */
+/* Tests receivers that reject messages with too many alerts. A machine receiver such as a webhook
+ * gets every alert, in as many messages as necessary. A receiver for people gets one message that
+ * says how many alerts were omitted. */
 #include "tests/lib/cluster_net.h"
 #include "tests/lib/test.h"
 
@@ -12,10 +13,10 @@
 
 struct hook {
     struct driver d;
-    size_t room;                        /* alerts of a message */
-    bool silent;                        /* it takes a message, and nobody hears that */
-    bool firing[ALERTS], ended[ALERTS]; /* what it was told last */
-    bool over;                          /* it was told last that all have ended */
+    size_t room; /* Maximum number of alerts in a message. */
+    bool silent; /* True if it accepts messages but its responses are lost. */
+    bool firing[ALERTS], ended[ALERTS]; /* Last status received for each alert. */
+    bool over; /* True if the last message reported all alerts as resolved. */
     char last[4096];
     unsigned messages, said_firing[ALERTS], said_ended[ALERTS];
 };
@@ -83,7 +84,7 @@ static void pass(struct hook *r, unsigned flushes)
     }
 }
 
-/* In one request: they are told together. */
+/* Posts n alerts in one request, so that they are notified together. */
 static void post(struct driver *d, int first, int n, bool ended)
 {
     char text[ALERTS * 200];
@@ -107,7 +108,7 @@ static void begin(struct hook *r, const char *config, size_t room, int alerts)
     pass(r, 1);
 }
 
-/* In no more messages than that takes. */
+/* The alerts are split into the smallest possible number of messages. */
 static void a_program_is_notified_of_each_alert(void **state)
 {
     (void)state;
@@ -139,7 +140,7 @@ static void an_end_is_owed_while_others_fire(void **state)
     post(&r.d, 0, 1, true);
     pass(&r, 1);
     assert_true(r.firing[2] && !r.ended[0]);
-    edge_restart(&r.d, CONFIG, NULL); /* what is owed is owed still */
+    edge_restart(&r.d, CONFIG, NULL); /* The pending resolved notification survives a restart. */
     pass(&r, 10);
     assert_true(r.ended[0] && r.firing[1] && r.firing[2]);
     assert_false(r.over);
@@ -147,7 +148,8 @@ static void an_end_is_owed_while_others_fire(void **state)
     edge_teardown(&r.d);
 }
 
-/* Templates ask for it. */
+/* Every message with the status "firing" includes a firing alert, because templates rely on
+ * that. */
 static void something_fires_in_each_message_of_what_fires(void **state)
 {
     struct hook r;
@@ -201,7 +203,8 @@ static void who_wants_no_ends_is_owed_none(void **state)
     edge_teardown(&r.d);
 }
 
-/* What had no room in it was not told either. */
+/* A message without a response may have been delivered, so its alert gets a resolved notification.
+ * The alerts that did not fit into the message get none. */
 static void a_message_without_an_answer_has_begun_what_it_says(void **state)
 {
     struct hook r = {.room = 1, .silent = true};
@@ -219,7 +222,7 @@ static void a_message_without_an_answer_has_begun_what_it_says(void **state)
     edge_teardown(&r.d);
 }
 
-/* Whoever was not told that it has ended need not be told that it fires. */
+/* If the receiver was not notified of the resolve, it needs no second firing notification. */
 static void what_fires_again_before_its_end_is_sent_has_not_ended(void **state)
 {
     struct hook r;
@@ -244,7 +247,8 @@ static void assert_says(const struct hook *r, const char *title, const char *job
         fail_msg("not \"%s\", \"%s\" and \"%s\": %s", title, job, more, r->last);
 }
 
-/* What they read first is what fires and was not read yet, then what was. */
+/* A message for people lists new firing alerts first, followed by those that were already
+ * notified. */
 static void people_are_notified_once(void **state)
 {
     struct hook r;
@@ -265,7 +269,7 @@ static void people_are_notified_once(void **state)
     edge_teardown(&r.d);
 }
 
-/* Be it that others fire. */
+/* A resolved alert is included in the message even if other alerts are still firing. */
 static void people_read_what_has_ended(void **state)
 {
     struct hook r;
@@ -280,7 +284,7 @@ static void people_read_what_has_ended(void **state)
     edge_teardown(&r.d);
 }
 
-/* Whoever of them tells it. */
+/* Each status change is sent once, regardless of which edge sends it. */
 static void edges_of_a_cluster_owe_the_same(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);

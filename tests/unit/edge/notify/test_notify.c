@@ -1,4 +1,5 @@
-/* From POST to the receiver, in virtual time: Alertmanager's timing rules. */
+/* Tests the path from a posted alert to its receiver, including Alertmanager's timing rules, in
+ * virtual time. */
 #include "tests/lib/edge_setup.h"
 #include "tests/lib/test.h"
 
@@ -21,7 +22,7 @@
 #define POST(alerts) "[" alerts "]"
 #define LONG ",\"startsAt\":\"2026-01-01T00:00:00Z\",\"endsAt\":\"2026-02-01T00:00:00Z\""
 
-/* The one open send, accepted by its receiver. */
+/* Asserts that exactly one notification is in flight, and accepts it. */
 static void accept_one(struct driver *d)
 {
     assert_int_equal(driver_open_sends(d), 1);
@@ -56,7 +57,7 @@ static void a_new_group_waits_group_wait(void **state)
     edge_teardown(&d);
 }
 
-/* Its answer did not come before the end. */
+/* The process ends before the receiver responds, so the notification may be sent twice. */
 static void what_a_crash_may_have_doubled_is_counted(void **state)
 {
     static const char counted[] =
@@ -97,8 +98,8 @@ static void a_second_alert_waits_group_interval(void **state)
     driver_advance(&d, 1);
     assert_contains(driver_open_send(&d, 0)->body.p,
                     "\"notification_reason\":\"new alerts added\"");
-    assert_contains(driver_open_send(&d, 0)->body.p,
-                    "\"instance\":\"a\"},\"annotations\":{},"); /* sorted: a stands first */
+    /* Alerts are sorted, so instance a comes first. */
+    assert_contains(driver_open_send(&d, 0)->body.p, "\"instance\":\"a\"},\"annotations\":{},");
     assert_true(strstr(driver_open_send(&d, 0)->body.p, "\"instance\":\"a\"") <
                 strstr(driver_open_send(&d, 0)->body.p, "\"instance\":\"b\""));
     accept_one(&d);
@@ -138,7 +139,8 @@ static void a_resolved_alert_is_sent_once_and_leaves(void **state)
     accept_one(&d);
     driver_advance(&d, 24 * MS_PER_H);
     assert_int_equal(driver_open_sends(&d), 0);
-    /* The group is gone: a new firing waits group_wait again, and is a first notification. */
+    /* The group has been deleted, so a new firing waits for group_wait again and counts as a first
+     * notification. */
     edge_post(&d, POST("{\"labels\":{\"alertname\":\"Down\",\"instance\":\"a\"}}"));
     driver_advance(&d, 30 * MS_PER_S - 1);
     assert_int_equal(driver_open_sends(&d), 0);
@@ -169,10 +171,12 @@ static void silence_of_the_source_resolves(void **state)
 
     (void)state;
     edge_setup(&d, CONFIG_PLAIN, NULL);
-    edge_post(&d, POST("{\"labels\":{\"alertname\":\"Down\"}}")); /* no endsAt: resolve_timeout */
+    /* The alert has no endsAt, so resolve_timeout applies. */
+    edge_post(&d, POST("{\"labels\":{\"alertname\":\"Down\"}}"));
     driver_advance(&d, 30 * MS_PER_S);
     accept_one(&d);
-    driver_advance(&d, 4 * MS_PER_MIN + 30 * MS_PER_S); /* resolves at 5m, told at 5m30s */
+    /* The alert resolves at 5m, and the notification follows at 5m30s. */
+    driver_advance(&d, 4 * MS_PER_MIN + 30 * MS_PER_S);
     assert_int_equal(driver_open_sends(&d), 0);
     driver_advance(&d, 30 * MS_PER_S);
     assert_contains(driver_open_send(&d, 0)->body.p, "all alerts resolved");
@@ -190,7 +194,7 @@ static void a_step_of_the_wall_clock_resolves_nothing(void **state)
     accept_one(&d);
     d.now.wall_ms += 12 * MS_PER_H;
     driver_advance(&d, 4 * MS_PER_MIN);
-    edge_post(&d, POST("{\"labels\":{\"alertname\":\"Down\"}}")); /* and it goes on firing */
+    edge_post(&d, POST("{\"labels\":{\"alertname\":\"Down\"}}")); /* The alert keeps firing. */
     driver_advance(&d, 4 * MS_PER_MIN);
     assert_int_equal(driver_open_sends(&d), 0);
     edge_teardown(&d);
@@ -204,10 +208,12 @@ static void it_is_repeated_after_repeat_interval(void **state)
     edge_setup(&d, CONFIG_PLAIN, NULL);
     edge_post(&d, POST(ALERT("Down", "a", LONG)));
     driver_advance(&d, 30 * MS_PER_S);
-    driver_advance(&d, 10); /* the answer takes a moment: the entry is younger than the flush */
+    /* The response takes 10 ms, so the log entry is slightly newer than the flush. */
+    driver_advance(&d, 10);
     accept_one(&d);
     driver_advance(&d, 4 * MS_PER_H);
-    assert_int_equal(driver_open_sends(&d), 0); /* the flush at 4 h is 10 ms too early */
+    /* The flush after 4 h is 10 ms too early for a repeat. */
+    assert_int_equal(driver_open_sends(&d), 0);
     driver_advance(&d, 5 * MS_PER_MIN);
     assert_contains(driver_open_send(&d, 0)->body.p, "repeat interval elapsed");
     accept_one(&d);
@@ -255,12 +261,12 @@ static void one_failing_integration_does_not_repeat_the_other(void **state)
     edge_post(&d, "[{\"labels\":{\"severity\":\"page\"},\"endsAt\":\"2026-02-01T00:00:00Z\","
                   "\"startsAt\":\"2026-01-01T00:00:00Z\"}]");
     driver_settle(&d);
-    driver_deliver(&d, driver_open_send(&d, 0)->id, 200); /* log */
+    driver_deliver(&d, driver_open_send(&d, 0)->id, 200); /* receiver "log" */
     driver_deliver(&d, driver_open_send(&d, 0)->id, 200); /* team/1 */
-    driver_deliver(&d, driver_open_send(&d, 0)->id, 400); /* team/2: final */
+    driver_deliver(&d, driver_open_send(&d, 0)->id, 400); /* team/2 fails permanently */
     assert_int_equal(driver_ledger_count(&d, LEDGER_NOTIFY_FAILED), 1);
     driver_advance(&d, 5 * MS_PER_MIN);
-    assert_int_equal(driver_open_sends(&d), 1); /* at the next group_interval only team/2 */
+    assert_int_equal(driver_open_sends(&d), 1); /* Only team/2 is retried at the next flush. */
     assert_string_equal(driver_open_send(&d, 0)->url.p, "http://team/2");
     accept_one(&d);
     edge_teardown(&d);
@@ -276,14 +282,16 @@ static void send_resolved_false_says_nothing_but_remembers(void **state)
     driver_settle(&d);
     while (driver_open_sends(&d) > 0)
         driver_deliver(&d, driver_open_send(&d, 0)->id, 200);
-    driver_advance(&d, 5 * MS_PER_MIN); /* resolve_timeout, and the next flush */
+    driver_advance(&d, 5 * MS_PER_MIN); /* Wait for resolve_timeout and then for the next flush. */
     driver_advance(&d, 5 * MS_PER_MIN);
-    assert_int_equal(driver_open_sends(&d), 2); /* log, team/1 */
+    /* Only the receiver "log" and team/1 get the resolved notification. */
+    assert_int_equal(driver_open_sends(&d), 2);
     while (driver_open_sends(&d) > 0)
         driver_deliver(&d, driver_open_send(&d, 0)->id, 200);
     edge_post(&d, "[{\"labels\":{\"severity\":\"page\"}}]");
     driver_settle(&d);
-    assert_int_equal(driver_open_sends(&d), 3); /* the log was cleared: first notification */
+    /* The notification log recorded the resolve, so team/2 gets a first notification too. */
+    assert_int_equal(driver_open_sends(&d), 3);
     assert_contains(driver_open_send(&d, 2)->body.p, "first notification");
     edge_teardown(&d);
 }
@@ -315,7 +323,7 @@ static void a_failing_receiver_is_retried_with_backoff_until_the_deadline(void *
     assert_in_range(attempts, 10, 40);
     assert_in_range(shortest, 250, 1200);
     assert_in_range(longest, 10 * MS_PER_S, 90 * MS_PER_S);
-    driver_settle(&d); /* the next flush stands at the same instant, and tries again */
+    driver_settle(&d); /* The next flush is due at the deadline, and it tries again. */
     assert_int_equal(driver_open_sends(&d), 1);
     assert_contains(driver_open_send(&d, 0)->body.p, "first notification");
     edge_teardown(&d);
@@ -329,7 +337,8 @@ static void a_send_without_an_answer_is_cancelled_at_the_deadline(void **state)
     edge_setup(&d, CONFIG_PLAIN, NULL);
     edge_post(&d, POST(ALERT("Down", "a", LONG)));
     driver_advance(&d, 30 * MS_PER_S);
-    for (int i = 0; i < 2; i++) { /* after a minute, and two more, it is tried again */
+    for (int i = 0; i < 2; i++) {
+        /* The first attempt times out after one minute, and the second after two. */
         int64_t wait_ms = driver_open_send(&d, 0)->timeout_ms;
 
         assert_int_equal(wait_ms, (i + 1) * MS_PER_MIN);
@@ -342,15 +351,17 @@ static void a_send_without_an_answer_is_cancelled_at_the_deadline(void **state)
     assert_in_range(driver_open_send(&d, 0)->timeout_ms, MS_PER_MIN, 2 * MS_PER_MIN);
     driver_advance(&d, 2 * MS_PER_MIN);
     assert_true(d.sends.v[2].cancelled);
-    assert_int_equal(driver_open_sends(&d), 1); /* the next flush */
-    driver_deliver_full(&d, &(struct engine_delivery){.send_id = d.sends.v[2].id, /* too late */
+    assert_int_equal(driver_open_sends(&d), 1); /* This attempt belongs to the next flush. */
+    /* The result of the canceled attempt arrives too late and is ignored. */
+    driver_deliver_full(&d, &(struct engine_delivery){.send_id = d.sends.v[2].id,
                                                       .outcome = SEND_NOT_SENT,
                                                       .retry_after_ms = -1});
     assert_int_equal(driver_open_sends(&d), 1);
     edge_teardown(&d);
 }
 
-/* Over a restart, too, the end closes what was opened. */
+/* Each team gets a separate Opsgenie alias, and the resolve closes both aliases even after a
+ * restart. */
 static void two_teams_at_one_opsgenie_are_both_notified(void **state)
 {
     static const char config[] =
@@ -390,7 +401,8 @@ static void two_teams_at_one_opsgenie_are_both_notified(void **state)
     edge_teardown(&d);
 }
 
-/* Only at one address they may be one account; elsewhere all is as Alertmanager has it. */
+/* Two integrations with the same API URL may share an account, so they need different aliases. An
+ * integration with another URL uses the same alias as Alertmanager would. */
 static void entries_of_one_receiver_have_alerts_of_their_own(void **state)
 {
     static const char config[] =
@@ -417,7 +429,8 @@ static void entries_of_one_receiver_have_alerts_of_their_own(void **state)
     edge_teardown(&d);
 }
 
-/* The receiver may have it as firing, and would for ever. */
+/* An unanswered firing notification may have been delivered. Without a resolved notification, the
+ * receiver would show the alert as firing forever. */
 static void the_end_of_what_may_have_been_sent_is_sent(void **state)
 {
     (void)state;
@@ -429,7 +442,7 @@ static void the_end_of_what_may_have_been_sent_is_sent(void **state)
         driver_advance(&d, 30 * MS_PER_S);
         edge_post(&d, POST(ALERT("Down", "a", ",\"endsAt\":\"2026-01-01T00:00:30Z\"")));
         driver_advance(&d, 5 * MS_PER_MIN - 1);
-        assert_int_equal(driver_open_sends(&d), 1); /* without an answer */
+        assert_int_equal(driver_open_sends(&d), 1); /* The receiver has not responded. */
         if (restarted == 1) {
             driver_deliver_full(&d,
                                 &(struct engine_delivery){.send_id = driver_open_send(&d, 0)->id,
@@ -466,7 +479,8 @@ static void transport_errors_and_429_are_tried_again(void **state)
                                                       .retry_after_ms = 20000});
     driver_advance(&d, 19999);
     assert_int_equal(driver_open_sends(&d), 0);
-    driver_advance(&d, 1 + 20000 / 2); /* those who wait come back one after the other */
+    /* Retries are spread out by up to half of the Retry-After delay. */
+    driver_advance(&d, 1 + 20000 / 2);
     accept_one(&d);
     assert_int_equal(driver_ledger_count(&d, LEDGER_NOTIFIED), 1);
     edge_teardown(&d);
@@ -500,10 +514,11 @@ static void the_ledger_says_why_no_message_was_due(void **state)
     driver_advance(&d, 28 * MS_PER_S);
     assert_int_equal(unsaid(&d, UNSAID_ENDED), 1);
     accept_one(&d);
-    edge_post(&d, POST(ALERT("Down", "a", ENDED))); /* repeated, as Prometheus does */
+    edge_post(&d, POST(ALERT("Down", "a", ENDED))); /* Resend the resolve, as Prometheus does. */
     driver_advance(&d, 10 * MS_PER_MIN);
     assert_int_equal(unsaid(&d, UNSAID_ENDED), 1);
-    /* Between two flushes it ends and fires again: no news to the receiver. */
+    /* The alert resolves and fires again between two flushes, so the receiver needs no
+     * notification. */
     edge_post(&d, POST(ALERT("Down", "b", ENDED)));
     driver_advance(&d, 1000);
     edge_post(&d, POST(ALERT("Down", "b", LONG)));
@@ -524,10 +539,12 @@ static void a_restart_repeats_nothing(void **state)
     edge_post(&d, POST(ALERT("Down", "a", LONG)));
     driver_advance(&d, 30 * MS_PER_S);
     accept_one(&d);
-    assert_int_equal(d.rows.n, 3); /* the alert, its group, the log's entry */
+    /* The alert, its group and the notification log entry each have a row. */
+    assert_int_equal(d.rows.n, 3);
     driver_advance(&d, MS_PER_MIN);
     edge_restart(&d, CONFIG_PLAIN, NULL);
-    edge_post(&d, POST(ALERT("Down", "a", LONG))); /* old by now: its group does not wait */
+    /* The alert is old by now, so its group does not wait for group_wait. */
+    edge_post(&d, POST(ALERT("Down", "a", LONG)));
     driver_settle(&d);
     driver_advance(&d, MS_PER_H);
     assert_int_equal(d.sends.n, 0);
@@ -548,8 +565,8 @@ static void log_entries_expire(void **state)
     driver_advance(&d, 30 * MS_PER_S);
     accept_one(&d);
     driver_advance(&d, 6 * MS_PER_MIN);
-    accept_one(&d);                   /* resolved */
-    driver_advance(&d, 9 * MS_PER_H); /* 2 × repeat_interval */
+    accept_one(&d);                   /* Accept the resolved notification. */
+    driver_advance(&d, 9 * MS_PER_H); /* Log entries expire after twice repeat_interval. */
     assert_int_equal(d.rows.n, 0);
     edge_teardown(&d);
 }
@@ -562,11 +579,11 @@ static void a_reload_of_the_same_routes_notifies_nobody(void **state)
     edge_setup(&d, CONFIG_PLAIN, NULL);
     edge_post(&d, POST(ALERT("Down", "a", LONG)));
     driver_advance(&d, 20 * MS_PER_S);
-    edge_reconfigure(&d, CONFIG_PLAIN, NULL); /* group_wait goes on where it was */
+    edge_reconfigure(&d, CONFIG_PLAIN, NULL); /* The reload does not restart group_wait. */
     driver_advance(&d, 10 * MS_PER_S - 1);
     assert_int_equal(driver_open_sends(&d), 0);
     driver_advance(&d, 1);
-    edge_reconfigure(&d, CONFIG_PLAIN, NULL); /* with a send under way */
+    edge_reconfigure(&d, CONFIG_PLAIN, NULL); /* Reload while a notification is in flight. */
     accept_one(&d);
     edge_reconfigure(&d, CONFIG_PLAIN, NULL);
     driver_advance(&d, MS_PER_H);
@@ -599,7 +616,8 @@ static void an_alert_that_fires_again_while_its_end_is_sent_stays(void **state)
     edge_post(&d, POST("{\"labels\":{\"alertname\":\"Down\"}}"));
     driver_advance(&d, 30 * MS_PER_S);
     accept_one(&d);
-    driver_advance(&d, 5 * MS_PER_MIN); /* resolved: its end is on the way to the receiver */
+    /* The alert expires, and its resolved notification is in flight. */
+    driver_advance(&d, 5 * MS_PER_MIN);
     assert_int_equal(driver_open_sends(&d), 1);
     edge_post(&d, POST("{\"labels\":{\"alertname\":\"Down\"}" LONG "}"));
     accept_one(&d);
@@ -623,14 +641,16 @@ static void a_flush_that_came_due_meanwhile_follows_at_once(void **state)
     driver_settle(&d);
     edge_post(&d, POST(ALERT("Down", "b", LONG)));
     driver_advance(&d, 5 * MS_PER_S);
-    assert_int_equal(driver_open_sends(&d), 1); /* one at a time */
+    /* A group has only one notification in flight at a time. */
+    assert_int_equal(driver_open_sends(&d), 1);
     accept_one(&d);
     driver_settle(&d);
     assert_contains(driver_open_send(&d, 0)->body.p, "new alerts added");
     edge_teardown(&d);
 }
 
-/* Nothing can be made of it that could be sent: each notification fails, and says so. */
+/* Two of the webhooks have payloads that cannot be encoded. Each of their notifications fails and
+ * is recorded as failed. */
 static void a_receiver_that_cannot_be_sent_fails_aloud(void **state)
 {
     struct driver d;
@@ -646,11 +666,10 @@ static void a_receiver_that_cannot_be_sent_fails_aloud(void **state)
     edge_post(&d, POST(ALERT("Down", "a", LONG)));
     driver_settle(&d);
     assert_int_equal(driver_ledger_count(&d, LEDGER_NOTIFY_FAILED), 2);
-    accept_one(&d); /* the plain webhook */
+    accept_one(&d); /* Only the webhook without a payload sends a request. */
     driver_settle(&d);
     assert_int_equal(driver_ledger_count(&d, LEDGER_NOTIFIED), 1);
-    /* What was not told is owed still: the next flush tries again, and the webhook is not repeated.
-     */
+    /* The next flush retries the failed integrations, but does not repeat the successful one. */
     driver_advance(&d, MS_PER_MIN);
     assert_int_equal(driver_ledger_count(&d, LEDGER_NOTIFY_FAILED), 4);
     assert_int_equal(driver_open_sends(&d), 0);
@@ -664,7 +683,7 @@ static void give_file(struct driver *d, const char *path, const char *content)
     driver_step(d, &(struct engine_input){.kind = ENGINE_FILES, .files = secret_files_new(&f, 1)});
 }
 
-/* What the request needs is not there yet: the attempt fails, and the next one finds it. */
+/* The token file does not exist at first, so attempts fail until it appears. */
 static void a_file_that_comes_late_is_waited_for(void **state)
 {
     struct driver d;
@@ -706,7 +725,7 @@ static void a_file_that_never_comes_fails_at_the_deadline(void **state)
     edge_teardown(&d);
 }
 
-/* A summary of more than 4096 characters, which is what Discord takes. */
+/* The summary exceeds Discord's limit of 4,096 characters. */
 static void what_is_cut_is_counted_once(void **state)
 {
     struct driver d;
@@ -731,7 +750,7 @@ static void what_is_cut_is_counted_once(void **state)
     edge_teardown(&d);
 }
 
-/* The one open send, answered by Slack's bot API. */
+/* Responds to the only in-flight notification as Slack's bot API would. */
 static void answer_as_slack(struct driver *d, const char *ts)
 {
     char body[100];
@@ -747,7 +766,8 @@ static void answer_as_slack(struct driver *d, const char *ts)
     driver_settle(d);
 }
 
-/* Of one incident the message is changed, over a restart too; the next one has its own. */
+/* The Slack message is updated until the group resolves, even across a restart. The next firing
+ * posts a new message. */
 static void a_message_of_slack_is_changed_until_the_incident_is_over(void **state)
 {
     static const char config[] =

@@ -1,4 +1,5 @@
-/* A receiver that fails, and a reload that mends it: what is owed is told by the new settings. */
+/* Tests reloads that fix a failing receiver. Pending notifications are sent with the new
+ * settings. */
 #include "tests/lib/edge_setup.h"
 #include "tests/lib/test.h"
 
@@ -39,9 +40,10 @@ static void what_was_refused_is_sent_at_once(void **state)
 
     (void)state;
     begin(&d);
-    answer(&d, WRONG, 400); /* which is final */
+    answer(&d, WRONG, 400); /* A 400 is a permanent failure. */
     edge_reconfigure(&d, CONFIG("wrong"), NULL);
-    assert_int_equal(driver_open_sends(&d), 0); /* it would be so again */
+    /* There is no retry, because unchanged settings would fail again. */
+    assert_int_equal(driver_open_sends(&d), 0);
     edge_reconfigure(&d, CONFIG("right"), NULL);
     answer(&d, RIGHT, 200);
     driver_advance(&d, MS_PER_H);
@@ -58,7 +60,7 @@ static void what_is_sent_at_once_is_so_after_a_crash(void **state)
     answer(&d, WRONG, 400);
     driver_advance(&d, 10 * MS_PER_S);
     edge_reconfigure(&d, CONFIG("right"), NULL);
-    assert_int_equal(driver_open_sends(&d), 1); /* and nobody hears of the answer */
+    assert_int_equal(driver_open_sends(&d), 1); /* The edge crashes before the response arrives. */
     edge_restart(&d, CONFIG("right"), NULL);
     driver_advance(&d, MS_PER_S);
     answer(&d, RIGHT, 200);
@@ -79,7 +81,8 @@ static void what_is_being_retried_goes_to_the_new_place(void **state)
     edge_teardown(&d);
 }
 
-/* It may have arrived: its answer is waited for a moment. */
+/* An in-flight request may have been delivered, so the edge waits briefly for its response after a
+ * reload. */
 static void what_is_under_way_may_be_answered(void **state)
 {
     struct driver d;
@@ -139,7 +142,7 @@ static void what_was_cut_short_is_sent_though_all_is_as_before(void **state)
     edge_teardown(&d);
 }
 
-/* Other intervals are for what comes next: who is being told is not told again. */
+/* Changed intervals apply only to later flushes, so an in-flight notification is not sent again. */
 static void other_intervals_double_nothing_under_way(void **state)
 {
     struct driver d;
@@ -154,11 +157,11 @@ static void other_intervals_double_nothing_under_way(void **state)
     driver_advance(&d, 4 * MS_PER_MIN - 11 * MS_PER_S);
     assert_int_equal(d.sends.n, 1);
     driver_advance(&d, MS_PER_S);
-    answer(&d, WRONG, 200); /* of b */
+    answer(&d, WRONG, 200); /* This notification adds instance b. */
     edge_teardown(&d);
 }
 
-/* Neither a group that has told everything, nor one whose interval has not come. */
+/* Reloads do not flush a group that has nothing pending or whose group_interval has not elapsed. */
 static void who_is_owed_nothing_is_notified_nothing(void **state)
 {
     struct driver d;
@@ -177,7 +180,7 @@ static void who_is_owed_nothing_is_notified_nothing(void **state)
     edge_teardown(&d);
 }
 
-/* ---- what a notification under way lends ---- */
+/* ---- Configuration borrowed by an in-flight notification ---- */
 
 #define FALLBACK_CONFIG \
     "route: {receiver: chat, group_wait: 0s, group_interval: 10m, labels: {team: 'a team'},\n" \
@@ -192,7 +195,7 @@ static void who_is_owed_nothing_is_notified_nothing(void **state)
     "         globals: [{name: g1, url: 'https://g1:9195'}]}\n" \
     "fallback: {chat: {receiver: mail, after: 2m}}\n"
 
-/* Refuses everything, until the fallback has been tried so often. */
+/* Fails every notification until the fallback has been tried `times` times. */
 static void fail_until_mail(struct driver *d, size_t times)
 {
     size_t told = 0;
@@ -229,7 +232,7 @@ static void a_fallback_outlives_the_configuration_it_began_with(void **state)
     edge_teardown(&d);
 }
 
-/* ---- templates ---- */
+/* ---- Templates ---- */
 
 #define CONFIG_TITLE \
     "route: {receiver: team, group_wait: 1s, group_interval: 5m}\n" \
@@ -259,7 +262,7 @@ static void a_mended_template_tells_what_it_could_not(void **state)
 
     (void)state;
     edge_setup(&d, CONFIG_TITLE, NULL);
-    reconfigure_with(&d, "{{ define \"own\" }}.nan{{ end }}"); /* which JSON does not have */
+    reconfigure_with(&d, "{{ define \"own\" }}.nan{{ end }}"); /* NaN cannot be encoded as JSON. */
     assert_int_equal(edge_post(&d, ALERT("Down", "a")), 200);
     driver_advance(&d, MS_PER_S);
     assert_int_equal(driver_ledger_count(&d, LEDGER_NOTIFY_FAILED), 1);

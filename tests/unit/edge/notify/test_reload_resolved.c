@@ -1,5 +1,5 @@
-/* A reload between the end of an alert and the next flush does not lose the resolved notification.
- */
+/* Tests that a reload between an alert's resolve and the next flush does not lose the resolved
+ * notification. */
 #include "tests/lib/edge_setup.h"
 #include "tests/lib/test.h"
 
@@ -19,7 +19,7 @@
 #define RESOLVED(instance) "[{" LABELS(instance) ",\"endsAt\":\"2026-01-01T00:00:01Z\"}]"
 
 struct sent {
-    unsigned firing, resolved; /* under the old group key */
+    unsigned firing, resolved; /* Number of notifications with the old group key. */
     unsigned new_key;
 };
 

@@ -1,6 +1,6 @@
-/* Alertmanager's timing rules, exact to the millisecond: the situations of its acceptance tests
- * about sending, inhibition and silences, played in virtual time. A play is a list of what happens
- * when, and a list of the notifications that come of it, neither more nor fewer. */
+/* Runs the scenarios from Alertmanager's acceptance tests for sending, inhibition and silences in
+ * virtual time, with millisecond precision. A scenario lists timed inputs and exactly the
+ * notifications that must result from them. */
 #include "common/base/json/json.h"
 #include "common/base/text/time_text.h"
 #include "tests/lib/edge_setup.h"
@@ -8,25 +8,27 @@
 
 #define NONE (-1)
 
-/* An alert as a source states it: times in ms of the play, NONE when it states none. */
+/* An alert that a sender posts. Times are in milliseconds since the start of the scenario, or NONE
+ * if the post omits them. */
 struct said {
     int64_t at;
-    const char *labels; /* a=1,b=2 */
+    const char *labels; /* Labels in the form a=1,b=2. */
     int64_t starts, ends;
-    const char *annotation; /* of `ann`; NULL: none */
+    const char *annotation; /* Value of the annotation "ann", or NULL to omit it. */
 };
 
 struct deed {
     int64_t at;
     enum { DEED_NONE, DEED_SILENCE, DEED_EXPIRE, DEED_RELOAD } what;
-    const char *matcher; /* silence: JSON */
+    const char *matcher; /* JSON matcher, used only to create a silence. */
     int64_t starts, ends;
 };
 
 struct told {
     int64_t at;
     const char *hook;
-    const char *alerts; /* labels[starts-ends] of each, in order; ends is absent while it fires */
+    /* The alerts in order, each as labels[starts-ends]. `ends` is omitted for a firing alert. */
+    const char *alerts;
 };
 
 struct play {
@@ -41,7 +43,7 @@ struct stage {
     struct driver d;
     struct arena *a;
     char silence[37];
-    struct buf log; /* a line for each notification */
+    struct buf log; /* One line for each notification. */
 };
 
 static struct str time_text(struct arena *a, int64_t ms)
@@ -114,7 +116,7 @@ static void act(struct stage *st, const struct deed *deed, const char *config)
     }
 }
 
-/* ---- what is told ---- */
+/* ---- Recording and checking notifications ---- */
 
 static int64_t time_of(struct json_object *o, const char *key)
 {
@@ -202,20 +204,22 @@ static void perform(const struct play *p)
     ", repeat_interval: " repeat "}\n" \
     "receivers: [{name: r, webhook_configs: [{url: 'http://h/'}]}]\n" more
 
-/* ---- sending ---- */
+/* ---- Sending ---- */
 
 static void statements_about_one_alert_are_merged(void **state)
 {
     static const struct play play = {
         .config = CONFIG("[alertname]", "1s", "1s", "1ms", ""),
+        /* The earliest start wins, even if it is posted later. */
         .said = {{1000, "alertname=test", 1100, NONE, NULL},
-                 {1200, "alertname=test", 1000, NONE, NULL}, /* later, with an earlier start */
+                 {1200, "alertname=test", 1000, NONE, NULL},
                  {2100, "alertname=test", 2000, NONE, "v1"},
-                 {3600, "alertname=test", 1500, NONE, "v2"}, /* the newest annotations */
-                 {4600, "alertname=test", 3000, 4500, "v2"}, /* the latest of several ends */
+                 {3600, "alertname=test", 1500, NONE, "v2"}, /* The newest annotations win. */
+                 {4600, "alertname=test", 3000, 4500, "v2"}, /* The latest of several ends wins. */
                  {4800, "alertname=test", 2900, 4800, "v3"},
                  {4800, "alertname=test", 2900, 4100, "v3"},
-                 {5300, "alertname=test", NONE, NONE, NULL}}, /* fires anew: nothing to merge */
+                 /* A new firing is not merged with the resolved one. */
+                 {5300, "alertname=test", NONE, NONE, NULL}},
         .told = {{2000, "h", "alertname=test[1000-]"},
                  {3000, "h", "alertname=test[1000-]ann=v1"},
                  {4000, "h", "alertname=test[1000-]ann=v2"},
@@ -287,7 +291,8 @@ static void silence_of_the_source_resolves(void **state)
     perform(&play);
 }
 
-/* The second hook does not want resolved alerts, but its log must know of them. */
+/* The second webhook has send_resolved disabled, but its notification log entry must still record
+ * resolved alerts. */
 static void resolved_alerts_can_be_left_out(void **state)
 {
     static const struct play play = {
@@ -318,8 +323,8 @@ static void resolved_alerts_can_be_left_out(void **state)
     perform(&play);
 }
 
-/* Alertmanager counts the interval from the reload; here a group whose route stayed the same goes
- * on as if nothing had been. */
+/* Alertmanager restarts the group interval at a reload. In the edge, a group whose route is
+ * unchanged keeps its timer. */
 static void a_reload_repeats_nothing_and_delays_nothing(void **state)
 {
     static const struct play play = {
@@ -360,7 +365,8 @@ static void after_a_start_nothing_is_told_for_a_while(void **state)
     "receivers:\n" \
     "- {name: r, webhook_configs: [{url: 'http://good/'}, {url: 'http://bad/'}]}\n"
 
-/* The one that works is told once; the one that fails is told as soon as it works again. */
+/* The working webhook is notified once. The failing webhook is retried until it accepts the
+ * notification. */
 static void a_failing_hook_is_tried_again_and_the_other_one_is_not(void **state)
 {
     struct driver d;
@@ -387,10 +393,11 @@ static void a_failing_hook_is_tried_again_and_the_other_one_is_not(void **state)
         }
     }
     assert_int_equal(good, 1);
-    assert_true(bad >= 4);        /* 500 ms × 1.5ⁿ ± 50 % */
-    assert_true(accepted < 6500); /* the last pause is 1.7 s ± 50 % at most */
+    assert_true(bad >= 4);        /* The backoff is 500 ms × 1.5ⁿ ± 50%. */
+    assert_true(accepted < 6500); /* The last backoff is at most 1.7 s ± 50%. */
     driver_advance(&d, 6000);
-    assert_string_equal(driver_open_send(&d, 0)->url.p, "http://good/"); /* the repetition */
+    /* This is the repeat notification. */
+    assert_string_equal(driver_open_send(&d, 0)->url.p, "http://good/");
     edge_teardown(&d);
 }
 
@@ -413,12 +420,13 @@ static void a_hook_that_is_too_slow_is_tried_again(void **state)
                                                       .outcome = SEND_AMBIGUOUS,
                                                       .retry_after_ms = -1,
                                                       .error = STR("timed out")});
-    driver_advance(&d, 250); /* 500 ms ± 50 % from the beginning of the first attempt */
+    /* The retry is due 500 ms ± 50% after the start of the first attempt. */
+    driver_advance(&d, 250);
     assert_int_equal(driver_open_sends(&d), 1);
     edge_teardown(&d);
 }
 
-/* ---- inhibition ---- */
+/* ---- Inhibition ---- */
 
 #define RULES \
     "inhibit_rules:\n" \
@@ -487,7 +495,7 @@ static void an_empty_rule_inhibits_nothing(void **state)
     perform(&play);
 }
 
-/* ---- silences ---- */
+/* ---- Silences ---- */
 
 static void a_silence_mutes_while_it_is_active(void **state)
 {

@@ -1,4 +1,5 @@
-/* What is told of alerts whose source could not be heard, or not be understood, in virtual time. */
+/* Tests notifications for alerts that their sender could not refresh, because the edge was down or
+ * suspended or had a wrong clock. */
 #include "tests/unit/edge/cluster_edges.h"
 
 #define LONE_CONFIG CONFIG_WITH("5m")
@@ -20,9 +21,10 @@ static void accept_all(struct driver *d)
         driver_deliver(d, driver_open_send(d, 0)->id, 200);
 }
 
-/* ---- alone ---- */
+/* ---- Single edge ---- */
 
-/* It was told that Down fires, and is down for longer than the repeat interval of four hours. */
+/* Starts an edge that notifies `alert` and is then down for `hours`, which exceeds the repeat
+ * interval of four hours. */
 static void away_for(struct driver *d, int hours, const char *alert)
 {
     edge_setup(d, LONE_CONFIG, NULL);
@@ -39,7 +41,7 @@ static void away_for(struct driver *d, int hours, const char *alert)
 
 static void a_repetition_waits_for_the_source(void **state)
 {
-    static const int hours[] = {5, 9}; /* after 8 the log's entry has expired */
+    static const int hours[] = {5, 9}; /* The notification log entry expires after 8 hours. */
     struct driver d;
 
     (void)state;
@@ -58,7 +60,7 @@ static void a_repetition_does_not_wait_for_long(void **state)
     struct driver d;
 
     (void)state;
-    away_for(&d, 5, POST("Down", "a", LATER)); /* nobody will repeat it */
+    away_for(&d, 5, POST("Down", "a", LATER)); /* The sender never resends the alert. */
     driver_advance(&d, 4 * MS_PER_MIN);
     assert_int_equal(driver_open_sends(&d), 1);
     assert_contains(driver_open_send(&d, 0)->body.p, "repeat interval elapsed");
@@ -157,7 +159,7 @@ static void count_standstills(const struct log_record *r, void *arg)
     *n += strstr(r->msg, "stood still") != NULL;
 }
 
-/* What is due takes more than one step. */
+/* The suspension is logged only once, even though the overdue work takes several engine steps. */
 static void a_suspended_machine_stood_still_once(void **state)
 {
     struct driver d;
@@ -182,7 +184,8 @@ static void a_suspended_machine_stood_still_once(void **state)
     edge_teardown(&d);
 }
 
-/* With the clock three hours behind, the end that the source tells is taken for one to come. */
+/* While the edge's clock is three hours behind, the endsAt of a resolve appears to be in the
+ * future. */
 static void a_clock_set_right_ends_what_has_ended(void **state)
 {
     struct driver d;
@@ -203,9 +206,10 @@ static void a_clock_set_right_ends_what_has_ended(void **state)
     edge_teardown(&d);
 }
 
-/* ---- with others ---- */
+/* ---- Cluster ---- */
 
-/* Both edges know of a and b and have told them; a ends while e0 is down, and e1 tells that. */
+/* Returns a cluster that has notified alerts a and b. Alert a then resolves while e0 is down, e1
+ * sends the resolved notification, and e0 restarts. */
 static struct cluster_net *ended_elsewhere(void)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
@@ -298,7 +302,7 @@ static void an_end_that_was_moved_far_outlives_a_restart(void **state)
     edge_teardown(&d);
 }
 
-/* A script that keeps its start. */
+/* The sender is a script that uses the same startsAt for both firings. */
 static void the_second_end_of_a_quick_flap_is_one(void **state)
 {
     static const char *const words[][4] = {

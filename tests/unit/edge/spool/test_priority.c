@@ -1,10 +1,12 @@
+/* Tests flood detection, which decides which spool rows count as new and are sent ahead of a
+ * flood. */
 #include "edge/core/spool/priority.h"
 #include "tests/lib/test.h"
 
 static struct floods f;
 static bool each_has_a_name;
 
-/* How many of n rows are new. */
+/* Passes n rows to the flood detector, step_ms apart, and returns how many of them count as new. */
 static unsigned take(const char *team, const char *name, unsigned n, int64_t now_ms,
                      int64_t step_ms)
 {
@@ -26,9 +28,9 @@ static void a_flood_is_known_by_its_first_hundred(void **state)
     each_has_a_name = false;
     assert_int_equal(take("x", "Down", 10000, 1000, 1), FLOOD_BURST);
     assert_int_equal(take("db", "Down", 1, 11000, 1), 1);      /* another team */
-    assert_int_equal(take("x", "DiskFull", 1, 11000, 1), 1);   /* another alert of that team */
-    assert_int_equal(take("x", "Down", 1, 11000, 1), 0);       /* more of the same */
-    assert_int_equal(take("x", "Down", 100, 41000, 200), 100); /* it is over */
+    assert_int_equal(take("x", "DiskFull", 1, 11000, 1), 1);   /* same team, different alert */
+    assert_int_equal(take("x", "Down", 1, 11000, 1), 0);       /* the flooding alert again */
+    assert_int_equal(take("x", "Down", 100, 41000, 200), 100); /* the flood has ended */
 }
 
 static void a_flood_with_a_name_in_each_row_is_one(void **state)
@@ -40,7 +42,7 @@ static void a_flood_with_a_name_in_each_row_is_one(void **state)
     assert_int_equal(take("db", "Down", 1, 11000, 1), 1);
 }
 
-/* One critical a second of each of many alerts is no flood, for however long. */
+/* One critical alert per second is not a flood, no matter how long it continues. */
 static void what_comes_slowly_is_new(void **state)
 {
     (void)state;

@@ -1,5 +1,5 @@
-/* The spool alone: compaction, conservation, bounds, batches that cover, and what a restart finds.
- */
+/* Tests the spool in isolation: compaction, row accounting, the size limit, complete coverage of
+ * sequence numbers by batches, and recovery after a restart. */
 #include "tests/lib/engine_driver.h"
 #include "tests/lib/test.h"
 
@@ -13,7 +13,7 @@
 
 #include <stdlib.h>
 
-/* An engine that does what the test asks for in one step. */
+/* A stub engine that runs a test's callback on the spool within one step. */
 struct stub {
     struct engine engine;
     struct spool *spool;
@@ -86,7 +86,7 @@ static void restart(void)
     driver_restore_and_start(&d);
 }
 
-static struct { /* arguments of the acts */
+static struct { /* Arguments for the do_append and do_free callbacks. */
     uint64_t fp, floor;
     bool firing;
     const char *suppressed;
@@ -157,7 +157,7 @@ static void a_newer_row_of_an_episode_replaces_the_pending_one(void **state)
     assert_int_equal(r.episode, 1);
     assert_int_equal(r.transitions, 3);
     assert_int_equal(r.first_seen_wall_ms, first);
-    append(7, true); /* a new episode; the old one's last word stays */
+    append(7, true); /* This starts a new episode. The last row of the previous episode is kept. */
     assert_int_equal(spool_stats(spool()).rows, 2);
     assert_true(spool_newest(spool(), 7, &r));
     assert_int_equal(r.episode, 4);
@@ -170,7 +170,8 @@ static void a_newer_row_of_an_episode_replaces_the_pending_one(void **state)
     driver_clear(&d);
 }
 
-/* from, to, rows and voids: read as a global node does. */
+/* Builds a batch and asserts, as a global node would, that its rows and voids cover each sequence
+ * number in its range exactly once. */
 static void assert_covers(uint64_t from, uint64_t to, size_t rows_max)
 {
     struct json_object *o = NULL, *rows = NULL, *voids = NULL;
@@ -237,7 +238,8 @@ static void batches_cover_whatever_happens(void **state)
             assert_int_equal(spool_stats(spool()).pending, before.pending);
             assert_int_equal(spool_stats(spool()).firing, before.firing);
             assert_int_equal(spool_stats(spool()).bytes, before.bytes);
-            driver_clear(&d); /* counters begin anew with a process */
+            /* Start over with an empty spool, because the restart has reset the counters. */
+            driver_clear(&d);
             begin();
             memset(firing, 0, sizeof(firing));
         }
@@ -257,7 +259,7 @@ static void the_bound_admits_no_new_episode(void **state)
     assert_in_range(fp, 64, 300);
     assert_true(spool_stats(spool()).bytes <= KIB(64));
     for (uint64_t i = 0; i < fp; i++)
-        append(i, false); /* what belongs to an episode always may */
+        append(i, false); /* Rows of an existing episode are always admitted. */
     assert_in_range(spool_stats(spool()).bytes, 0, KIB(64) + 8 * fp);
     free_to(spool_high(spool()));
     assert_int_equal(spool_stats(spool()).bytes, 0);

@@ -1,4 +1,4 @@
-/* Standby in combination with acknowledgement timeouts, reloads and the loss of an edge. */
+/* Tests standby in combination with acknowledgement timeouts, reloads and the loss of an edge. */
 #include "tests/lib/edge_setup.h"
 #include "tests/unit/edge/standby_world.h"
 
@@ -33,7 +33,8 @@ static void an_ack_of_the_global_tier_times_out(void **state)
         assert_null(strstr(ask_as(&w, edges - 1, NULL, "GET", INCIDENTS, "")->body.p, "acked_by"));
         assert_paged(&w, 5 * MS_PER_MIN, "boss@0 ");
 
-        acknowledge(&w, edges - 1, INCIDENT); /* It lasts as long as the policy says. */
+        /* An ack at the edge also uses the timeout of the incident's policy. */
+        acknowledge(&w, edges - 1, INCIDENT);
         assert_paged(&w, 175 * MS_PER_S, "");
         assert_paged(&w, 10 * MS_PER_S, "sms@0 ");
         teardown(&w);
@@ -106,7 +107,8 @@ static void a_new_ack_from_the_other_edge_replaces_one_that_has_timed_out(void *
     assert_paged(&w, LAPSE_MS + 5 * MS_PER_S, "sms@0 ");
     acknowledge(&w, 0, id);
     assert_paged(&w, 150 * MS_PER_S, "sms@0 ");
-    fire(&w, "Other", true); /* The next review of the alerts has to wait for a moment. */
+    /* This triggers a review of the alerts, so the next review is briefly delayed. */
+    fire(&w, "Other", true);
     run(&w, 100);
     acknowledge(&w, 0, id);
     run(&w, 5 * MS_PER_S);
@@ -129,7 +131,7 @@ static void a_reload_does_not_pause_standby(void **state)
     teardown(&w);
 }
 
-/* The second edge notices only later that the granting edge has stopped reporting. */
+/* The second edge needs some time to notice that the granting edge has stopped reporting. */
 static void losing_the_granting_edge_does_not_pause_standby(void **state)
 {
     (void)state;
@@ -168,7 +170,8 @@ static void restarting_one_edge_does_not_pause_standby_at_the_other(void **state
     }
 }
 
-/* The mirror's position is from another epoch, as it is after a restore. */
+/* The mirror has no stream position for the edge's current epoch, as happens after a restore. The
+ * forced resolve therefore has to identify the alert by name. */
 static void a_forced_resolve_applies_by_name_after_a_restore(void **state)
 {
     (void)state;
@@ -211,7 +214,7 @@ static void an_ack_covers_an_alert_that_reaches_the_other_edge_later(void **stat
     run(&w, 30 * MS_PER_S);
     (void)driver_request(cluster_net_node(w.net, 1), "POST", "/api/v2/alerts", "", again);
     run(&w, 5 * MS_PER_S);
-    fire(&w, "Other", true); /* This causes another review. */
+    fire(&w, "Other", true); /* This triggers another review of the alerts. */
     assert_paged(&w, MS_PER_MIN, "sms@0 ");
     teardown(&w);
 }

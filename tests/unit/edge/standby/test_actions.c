@@ -1,4 +1,5 @@
-/* What people do at an edge that stands by: acknowledge, note, look; and the links in its pages. */
+/* Tests acknowledging, adding notes to and viewing incidents at an edge on standby, and the links
+ * in its pages. */
 #include "tests/lib/edge_setup.h"
 #include "tests/unit/edge/standby_world.h"
 
@@ -19,7 +20,8 @@ static void an_ack_at_one_edge_holds_at_all(void **state)
     r = ask_as(&w, 1, NULL, "GET", INCIDENTS, "");
     assert_non_null(strstr(r->body.p, id));
     assert_non_null(strstr(r->body.p, "\"state\":\"triggered\""));
-    assert_int_equal(ask_as(&w, 1, NULL, "POST", path, "")->status, 403); /* who is it? */
+    /* An anonymous user cannot acknowledge. */
+    assert_int_equal(ask_as(&w, 1, NULL, "POST", path, "")->status, 403);
     assert_int_equal(ask_as(&w, 1, "bob", "POST", path, "{\"comment\":7}")->status, 400);
     assert_int_equal(ask_as(&w, 1, "bob", "PUT", path, "")->status, 405);
     r = ask_as(&w, 1, "bob", "POST", INCIDENTS "/acts", "{\"act\":\"ack\"}");
@@ -30,18 +32,20 @@ static void an_ack_at_one_edge_holds_at_all(void **state)
     r = ask_as(&w, 0, NULL, "GET", INCIDENTS, "");
     assert_non_null(strstr(r->body.p, "\"acked_by\":\"bob\""));
     assert_paged(&w, 30 * MS_PER_MIN, "");
-    fire(&w, "DiskFull\",\"instance\":\"b", true); /* the ack does not cover what fires later */
+    /* The ack does not cover an alert that starts firing later. */
+    fire(&w, "DiskFull\",\"instance\":\"b", true);
     assert_paged(&w, MS_PER_MIN, "boss@0 ");
     assert_int_equal(ask_as(&w, 1, "eve", "POST", path, "")->status, 200);
     assert_paged(&w, 30 * MS_PER_MIN, "");
-    cut(&w, false); /* it goes up before the grant */
+    cut(&w, false); /* After the partition, the edge sends the ack to g1 before it grants duty. */
     run(&w, 30 * MS_PER_S);
     assert_non_null(w.g[0].journal);
     assert_non_null(strstr(w.g[0].journal, "\"ack_by\":\"eve\""));
     teardown(&w);
 }
 
-/* Whoever reaches the cluster's port may say that somebody has acknowledged. */
+/* Any host that can reach the cluster port could forge an ack, so peers accept only acks that are
+ * signed with their site key. */
 static void an_ack_that_is_not_signed_holds_nowhere_else(void **state)
 {
     static const char *const forged[] = {SITE_KEY("a"), SITE_KEY("b")};
@@ -59,7 +63,8 @@ static void an_ack_that_is_not_signed_holds_nowhere_else(void **state)
     assert_int_equal(ask_as(&w, 1, "eve", "POST", path, "")->status, 200);
     assert_paged(&w, 5 * MS_PER_MIN, "boss@0 ");
     teardown(&w);
-    setup_keys(&w, 2, FEDERATION STANDBY, NULL); /* the global tier is older */
+    /* An older global tier does not send a site key. */
+    setup_keys(&w, 2, FEDERATION STANDBY, NULL);
     cut(&w, true);
     fire(&w, "DiskFull", true);
     assert_paged(&w, LAPSE_MS + 5 * MS_PER_S, "sms@0 ");
@@ -94,7 +99,7 @@ static void a_note_at_one_edge_goes_everywhere(void **state)
     }
     cluster_net_kill(w.net, 1);
     cluster_net_start(w.net, 1);
-    assert_paged(&w, 5 * MS_PER_MIN, "boss@0 "); /* it acknowledges nothing */
+    assert_paged(&w, 5 * MS_PER_MIN, "boss@0 "); /* A note does not acknowledge the incident. */
     r = ask_as(&w, 1, NULL, "GET", show, "");
     assert_non_null(strstr(r->body.p, "row 4"));
     cut(&w, false);
@@ -186,7 +191,7 @@ static int ack_by_id(struct world *w, const char *id)
     return ask_as(w, 0, "bob", "POST", path, "")->status;
 }
 
-/* bob has read of an earlier incident of the same name. */
+/* bob uses the ID from a page for an earlier incident with the same alert name. */
 static void an_old_page_acknowledges_nothing_new(void **state)
 {
     char id[STANDBY_ID_N + 1];
@@ -206,7 +211,7 @@ static void an_old_page_acknowledges_nothing_new(void **state)
     teardown(&w);
 }
 
-/* Whoever was paged looks the incident up at once: it may be too early. */
+/* A person who was paged may look up the incident before the edge is on standby. */
 static void an_edge_says_when_it_will_stand_by(void **state)
 {
     const struct driver_reply *r;
@@ -238,8 +243,8 @@ static void an_edge_says_when_it_will_stand_by(void **state)
     teardown(&w);
 }
 
-/* At the edge, and later at the global nodes; after a restart, too. */
-/* A page's link leads there for long. */
+/* Links in old pages must keep working, even after the standby steps are removed from the
+ * configuration. */
 static void an_incident_outlives_the_steps_of_the_configuration(void **state)
 {
     char path[80], id[STANDBY_ID_N + 1];

@@ -1,12 +1,14 @@
-/* One of a site's edges reaches a global node again and grants it the duty, while another one still
- * stands by: the step that is due in that moment is taken by one of the two tiers. */
+/* Tests the moment when one edge reaches a global node again and grants it paging duty while
+ * another edge is still on standby. Only one of the two tiers may page a step that is due at that
+ * moment. */
 #include "tests/unit/edge/standby_world.h"
 
 #define STEP_MS (5 * MS_PER_MIN)
-#define NEAR_MS 400 /* a packet, and the node's page */
+#define NEAR_MS 400 /* time for a packet to arrive and the global node to page */
 
-/* e0 reaches g1 so long before the second step is due, and g1's disk takes the journal 2 s later.
- * When did e0 grant, and when did e1 page, whose turn is 2 s after e0's? */
+/* Reconnects e0 to g1 before_ms before the second step is due, and lets g1 store the journal 2 s
+ * later. Returns when e0 granted duty and when an edge paged, or TIME_NEVER if it did not happen.
+ * The turn of e1 to page is 2 s after that of e0. */
 static void heal_one(int64_t before_ms, int64_t *ret_grant_ms, int64_t *ret_page_ms)
 {
     struct world w;
@@ -49,7 +51,7 @@ static void no_edge_pages_in_the_moment_of_a_grant(void **state)
         before += page_ms < grant_ms;
         left += page_ms == TIME_NEVER;
     }
-    assert_true(before > 0 && left > 0); /* it was looked at from both sides */
+    assert_true(before > 0 && left > 0); /* Both outcomes occurred, so the runs covered the race. */
 }
 
 int main(void)

@@ -1,4 +1,5 @@
-/* Pages from an edge on standby to a service that escalates by itself. */
+/* Tests pages from an edge on standby to a service that does its own escalation, such as
+ * PagerDuty. */
 #include "tests/unit/edge/standby_world.h"
 
 #include "common/base/hash.h"
@@ -12,7 +13,8 @@
     "standby: {steps: [{notify: [{receiver: pd}], delay: 2m}]}\n"
 #define KEY_FIELD "\"dedup_key\":\""
 
-/* What PagerDuty has received, such as "trigger:1 resolve:1 ", with the keys numbered. */
+/* The events that PagerDuty has received, such as "trigger:1 resolve:1 ". Each number identifies a
+ * dedup key. */
 struct service {
     char keys[8][33];
     size_t keys_n;
@@ -39,7 +41,8 @@ static void expect(struct world *w, struct service *pd, int64_t ms, const char *
 {
     const struct driver_send *s;
 
-    w->sms_hangs = true; /* run() leaves the requests to us */
+    /* Stop run() from answering the requests, because this function does that. */
+    w->sms_hangs = true;
     for (; ms > 0; ms -= MS_PER_S) {
         run(w, MS_PER_S);
         while ((s = driver_open_send(cluster_net_node(w->net, 0), 0)) != NULL) {
@@ -100,7 +103,7 @@ static void the_service_follows_an_acknowledged_incident_that_reopens(void **sta
     expect(&w, &pd, 30 * MS_PER_S, "resolve:1 ");
     fire(&w, "DiskFull", true);
     expect(&w, &pd, 20 * MS_PER_S, "trigger:1 acknowledge:1 ");
-    /* The acknowledgement ends after another reopen_window. */
+    /* The acknowledgement expires after another reopen_window. */
     expect(&w, &pd, STANDBY_REOPEN_MS, "trigger:2 resolve:1 ");
     teardown(&w);
 }
@@ -151,7 +154,8 @@ static void the_record_of_a_page_names_its_key(void **state)
     teardown(&w);
 }
 
-/* The global tier reports that someone has resolved the firing of DiskFull that began then. */
+/* Makes g1 report that a user forcibly resolved DiskFull ago_ms ago. starts_wall_ms identifies the
+ * firing that was resolved. */
 static void force(struct world *w, int64_t starts_wall_ms, int64_t ago_ms)
 {
     const struct label labels[] = {{STR("alertname"), STR("DiskFull")},
@@ -169,7 +173,7 @@ static void force(struct world *w, int64_t starts_wall_ms, int64_t ago_ms)
 
 static void a_forced_resolve_closes_the_page(void **state)
 {
-    const int64_t starts_wall_ms = 1767139200000; /* as fire() sends it */
+    const int64_t starts_wall_ms = 1767139200000; /* the startsAt that fire() sends */
     struct service pd = {0};
     struct world w;
 
@@ -177,9 +181,9 @@ static void a_forced_resolve_closes_the_page(void **state)
     begin(&w, &pd);
     cut(&w, false);
     expect(&w, &pd, MS_PER_MIN, "");
-    force(&w, starts_wall_ms - 1, 0); /* another firing */
+    force(&w, starts_wall_ms - 1, 0); /* A resolve of a different firing is ignored. */
     expect(&w, &pd, 30 * MS_PER_S, "");
-    force(&w, starts_wall_ms, 10 * MS_PER_MIN); /* before the page */
+    force(&w, starts_wall_ms, 10 * MS_PER_MIN); /* A resolve from before the page is ignored. */
     expect(&w, &pd, 30 * MS_PER_S, "");
     force(&w, starts_wall_ms, 0);
     expect(&w, &pd, 30 * MS_PER_S, "resolve:1 ");

@@ -1,4 +1,4 @@
-/* Those whom an edge has paged while it stood by hear what comes of it. */
+/* Tests the follow-ups that an edge sends to the receivers that it paged while on standby. */
 #include "tests/unit/edge/standby_world.h"
 
 #define TELLS_ACKS \
@@ -106,7 +106,8 @@ static void the_next_incident_is_not_flapping(void **state)
     teardown(&w);
 }
 
-/* No global node knows these receivers. */
+/* The edge must send the follow-up itself, because the global nodes do not know the standby
+ * receivers. */
 static void the_end_is_told_after_the_cut_too(void **state)
 {
     struct world w;
@@ -144,7 +145,7 @@ static void an_ack_is_told_to_those_who_ask_for_it(void **state)
     teardown(&w);
 }
 
-/* However long the edge has been up. */
+/* A failed follow-up is retried regardless of how long the edge has been running. */
 static void one_failure_gives_nothing_up(void **state)
 {
     const struct driver_send *s;
@@ -172,7 +173,7 @@ static void one_failure_gives_nothing_up(void **state)
     teardown(&w);
 }
 
-/* Its receiver is slow, and meanwhile the alert ends. */
+/* The alert resolves while the page is still waiting for a slow receiver. */
 static void a_page_that_may_have_arrived_is_followed_by_the_end(void **state)
 {
     struct world w;

@@ -1,4 +1,5 @@
-/* Standby after restarts, and after one cut behind the other: nothing is forgotten or repeated. */
+/* Tests that standby neither loses nor repeats pages and acks across restarts and consecutive
+ * network partitions. */
 #include "tests/unit/edge/standby_world.h"
 
 static int ack_as(struct world *w, const char *user)
@@ -10,7 +11,8 @@ static int ack_as(struct world *w, const char *user)
     return ask_as(w, 0, user, "POST", path, "")->status;
 }
 
-/* A node had the duty for a moment, and has told nothing of what it did, if it did anything. */
+/* Reconnects the site for `ms` and then partitions it again. g1 holds paging duty in between, but
+ * does not report whether it has paged. */
 static void heal_for(struct world *w, int64_t ms)
 {
     cut(w, false);
@@ -34,7 +36,8 @@ static void cuts_in_a_row_repeat_no_step(void **state)
     teardown(&w);
 }
 
-/* The page may arrive, and then the node must not page at the same moment. */
+/* The edge delays the grant while a page is in flight, because otherwise the global node could page
+ * at the same moment. */
 static void a_page_on_its_way_holds_up_the_grant(void **state)
 {
     struct world w;
@@ -60,7 +63,8 @@ static void a_page_on_its_way_holds_up_the_grant(void **state)
     teardown(&w);
 }
 
-/* e1 has heard of a step of g1 that e0 has missed, and so counts another generation. */
+/* e1 has received a step of g1 that e0 has missed, so the two edges have different generation
+ * numbers. */
 static void edges_that_count_differently_page_each_step_once(void **state)
 {
     struct world w;
@@ -81,7 +85,8 @@ static void edges_that_count_differently_page_each_step_once(void **state)
     teardown(&w);
 }
 
-/* It has stood still while the first one began, and hears at once what that has paged. */
+/* e1 is paused while e0 goes on standby. When it resumes, it immediately learns which steps e0 has
+ * paged. */
 static void an_edge_that_begins_later_repeats_no_step(void **state)
 {
     struct world w;
@@ -127,7 +132,8 @@ static void cuts_in_a_row_lose_no_ack(void **state)
     teardown(&w);
 }
 
-/* What was done for what has ended since is no measure for what fires anew. */
+/* The pages and acks for an alert that has resolved between two partitions do not apply when it
+ * fires again. */
 static void what_fires_anew_between_cuts_is_paged(void **state)
 {
     struct world w;
@@ -151,7 +157,7 @@ static void what_fires_anew_between_cuts_is_paged(void **state)
     }
 }
 
-/* e0 was away when somebody acknowledged it at g1, which its peer heard of. */
+/* A user acknowledges the incident at g1. Only e1 receives the ack, and e0 misses it. */
 static void an_ack_that_one_edge_has_missed_holds(void **state)
 {
     const struct driver_reply *r;
@@ -180,7 +186,8 @@ static void an_ack_that_one_edge_has_missed_holds(void **state)
     teardown(&w);
 }
 
-/* e1 was down when the alert began and was acknowledged: Prometheus tells it later. */
+/* e1 is down when the alert starts and is acknowledged. It receives the alert from Prometheus after
+ * its restart. */
 static void an_ack_during_a_restart_holds(void **state)
 {
     struct world w;
@@ -203,8 +210,8 @@ static void an_ack_during_a_restart_holds(void **state)
     teardown(&w);
 }
 
-/* It may have granted a node before it died, for all that it knows itself. The others know better.
- */
+/* A restarted edge cannot rule out that it granted duty before it died. The other edge knows that
+ * it did not, and keeps paging. */
 static void an_edge_that_restarts_stops_no_other(void **state)
 {
     struct world w;
@@ -228,7 +235,7 @@ static void an_edge_that_restarts_stops_no_other(void **state)
     }
 }
 
-/* … and was back before anybody had missed it. */
+/* e1 misses the ack while it is down, and restarts before e0 notices its absence. */
 static void an_ack_during_a_short_restart_holds(void **state)
 {
     struct world w;
@@ -248,7 +255,7 @@ static void an_ack_during_a_short_restart_holds(void **state)
     teardown(&w);
 }
 
-/* e1 was down, and has never heard of it. */
+/* e1 is down when the global node reports its step, so it must learn about the step from e0. */
 static void an_edge_hears_what_a_global_node_had_paged(void **state)
 {
     struct world w;
@@ -273,7 +280,8 @@ static void an_edge_hears_what_a_global_node_had_paged(void **state)
     teardown(&w);
 }
 
-/* e1 paged while e0, which grants, was down for a moment. */
+/* e1 pages while e0, the granting edge, is briefly down. The journal that e0 sends before its grant
+ * must include that page. */
 static void whoever_grants_brings_what_others_have_paged(void **state)
 {
     struct world w;
@@ -301,7 +309,7 @@ static void whoever_grants_brings_what_others_have_paged(void **state)
     teardown(&w);
 }
 
-/* e1 has heard of the page, but not of the alert. */
+/* e1 has learned about the page from e0, but has not yet received the alert. */
 static void an_ack_holds_where_the_alert_comes_later(void **state)
 {
     char path[120], id[STANDBY_ID_N + 1];
@@ -357,7 +365,8 @@ static void a_restart_repeats_no_step(void **state)
     teardown(&w);
 }
 
-/* Nobody had got its page before. */
+/* The step's delay starts only after the restart, because no page was delivered before the
+ * crash. */
 static void a_step_lasts_from_when_somebody_is_paged(void **state)
 {
     struct world w;
@@ -379,7 +388,8 @@ static void a_step_lasts_from_when_somebody_is_paged(void **state)
     teardown(&w);
 }
 
-/* Before that a global node had the duty again, and took a step. */
+/* Between two partitions, a global node holds paging duty and pages a step. Then the edge
+ * restarts. */
 static void a_restart_forgets_no_step_of_a_global_node(void **state)
 {
     struct world w;
@@ -392,7 +402,8 @@ static void a_restart_forgets_no_step_of_a_global_node(void **state)
     assert_paged(&w, LAPSE_MS, "sms@0 ");
     cut(&w, false);
     run(&w, 4 * MS_PER_MIN);
-    cluster_net_set_clock(w.net, 0, 5 * MS_PER_H); /* the node's clock is no measure */
+    /* The result must not depend on comparing wall clocks with the global node. */
+    cluster_net_set_clock(w.net, 0, 5 * MS_PER_H);
     (void)snprintf(text, sizeof(text), ",\"next_ms\":300000,\"step_ago_ms\":0%s", keys());
     tell(&w, text);
     run(&w, 3 * MS_PER_S);
@@ -404,7 +415,7 @@ static void a_restart_forgets_no_step_of_a_global_node(void **state)
     teardown(&w);
 }
 
-/* e0 was down when a global node paged, and has what it did in the cut before. */
+/* e0 is down when a global node pages, so its stored state is from the previous partition. */
 static void a_restart_heeds_what_a_global_node_has_paged_since(void **state)
 {
     struct world w;
@@ -433,7 +444,7 @@ static void a_restart_heeds_what_a_global_node_has_paged_since(void **state)
     teardown(&w);
 }
 
-/* e0 has paged in a cut that was over before e1 began to stand by. */
+/* e0 pages during a partition that ends before e1 goes on standby. */
 static void a_short_cut_counts_where_it_went_unnoticed(void **state)
 {
     struct world w;
@@ -471,7 +482,8 @@ static void a_short_cut_counts_where_it_went_unnoticed(void **state)
     teardown(&w);
 }
 
-/* An edge that was restarted says again what it knows, under a number of its own. */
+/* A restarted edge sends its old record again with a higher generation number. This must not
+ * override the global node's later step. */
 static void word_of_an_earlier_cut_is_no_news(void **state)
 {
     const struct standby_incident *i;
@@ -510,7 +522,8 @@ static void come_and_go(struct world *w, const char *alertname, int64_t gone_ms)
     fire(w, alertname, true);
 }
 
-/* As at the global tier: whoever acknowledged is at it, but has seen the end. */
+/* As in the global tier, an ack still applies if the alert fires again within the reopen window. It
+ * then lasts for only one more window, because the responder has seen the incident resolve. */
 static void an_ack_holds_for_what_comes_and_goes(void **state)
 {
     struct world w;
@@ -528,17 +541,19 @@ static void an_ack_holds_for_what_comes_and_goes(void **state)
         }
         assert_paged(&w, STANDBY_REOPEN_MS - 5 * MS_PER_S, "");
         assert_paged(&w, 10 * MS_PER_S, "boss@0 ");
-        come_and_go(&w, "DiskFull", 30 * MS_PER_S); /* nobody has acknowledged that page */
+        /* The page to boss is unacknowledged, so escalation continues. */
+        come_and_go(&w, "DiskFull", 30 * MS_PER_S);
         assert_paged(&w, 9 * MS_PER_MIN, "");
         assert_paged(&w, MS_PER_MIN, "sms@0 ");
         assert_int_equal(ack_as(&w, "bob"), 200);
-        come_and_go(&w, "DiskFull", STANDBY_REOPEN_MS + 5 * MS_PER_S); /* another incident */
+        /* Firing again after the reopen window starts a new incident. */
+        come_and_go(&w, "DiskFull", STANDBY_REOPEN_MS + 5 * MS_PER_S);
         assert_paged(&w, 5 * MS_PER_S, "sms@0 ");
         teardown(&w);
     }
 }
 
-/* It is known in the cut, after a restart, too. */
+/* The edge stores the reopen window, so it also applies during a partition and after a restart. */
 static void the_global_nodes_say_how_soon_again_is(void **state)
 {
     static const char *const told[] = {SITE_KEY("a") ",\"reopen_window_ms\":60000"};
@@ -579,7 +594,7 @@ static void an_ack_stands_while_any_alert_fires_since(void **state)
     teardown(&w);
 }
 
-/* Nobody has acknowledged: the next step is due when it was. */
+/* The incident is unacknowledged, so the next step stays due at its original time. */
 static void a_global_nodes_step_holds_for_what_comes_and_goes(void **state)
 {
     struct world w;
@@ -593,7 +608,8 @@ static void a_global_nodes_step_holds_for_what_comes_and_goes(void **state)
     teardown(&w);
 }
 
-/* It had ended before the restart: nobody knows how long ago. */
+/* The alert resolved before the restart, so the edge does not know how long it has been
+ * resolved. */
 static void what_fires_anew_after_a_restart_is_paged(void **state)
 {
     struct world w;
@@ -613,7 +629,7 @@ static void what_fires_anew_after_a_restart_is_paged(void **state)
     teardown(&w);
 }
 
-/* e0 has paged before e1 hears of the alert. */
+/* e0 pages before e1 receives the alert. */
 static void a_step_may_come_before_its_alert(void **state)
 {
     struct world w;

@@ -1,4 +1,5 @@
-/* Edges escalate by standby.steps while no global node can, in virtual time. */
+/* Tests that edges escalate according to standby.steps while no global node can page for the
+ * site. */
 #include "tests/unit/edge/standby_world.h"
 
 #include "edge/core/spool/spool.h"
@@ -12,13 +13,13 @@ static void what_fires_behind_a_cut_is_escalated_until_it_ends(void **state)
     setup(&w, 1, FEDERATION STANDBY);
     cut(&w, true);
     fire(&w, "DiskFull", true);
-    assert_paged(&w, 15 * MS_PER_S, ""); /* g1 has duty still, for all that is known */
+    assert_paged(&w, 15 * MS_PER_S, ""); /* g1 may still hold paging duty. */
     assert_paged(&w, LAPSE_MS - 15 * MS_PER_S, "sms@0 ");
     assert_non_null(strstr(w.last, "\"alertname\":\"DiskFull\""));
     assert_non_null(strstr(w.last, "\"reason\":\"standby\""));
     assert_paged(&w, 4 * MS_PER_MIN + 45 * MS_PER_S, "");
     assert_paged(&w, 15 * MS_PER_S, "boss@0 ");
-    assert_paged(&w, 10 * MS_PER_MIN, "sms@0 "); /* the next round */
+    assert_paged(&w, 10 * MS_PER_MIN, "sms@0 "); /* The steps start over. */
     assert_paged(&w, 5 * MS_PER_MIN, "boss@0 ");
     fire(&w, "DiskFull", false);
     assert_paged(&w, 30 * MS_PER_MIN, "");
@@ -46,7 +47,8 @@ static void a_node_that_answers_again_ends_it(void **state)
     "  tls: {cert_file: e.pem, key_file: e.key, ca_file: ca.pem}\n" \
     "  globals: [{name: g1, url: 'https://g1:9195'}, {name: g2, url: 'https://g2:9195'}]\n"
 
-/* It gets the duty when the term of the one that is gone has lapsed, and pages. */
+/* When the failed node's term has lapsed, the second global node gets paging duty, so the edge does
+ * not page. */
 static void a_second_node_leaves_nothing_to_the_edge(void **state)
 {
     struct fake_global g[2];
@@ -89,7 +91,8 @@ static void the_next_step_comes_on_time_from_the_edge(void **state)
     teardown(&w);
 }
 
-/* It has ended since the cut, and a minute later it fires again: those who were paged have it. */
+/* The alert resolves during the partition and fires again a minute later. It still belongs to the
+ * incident that has already been paged. */
 static void what_fires_again_soon_is_no_other_incident(void **state)
 {
     struct world w;
@@ -117,13 +120,14 @@ static void an_ack_holds_at_the_edge(void **state)
                  ",\"next_ms\":60000,\"acks\":[{\"id\":\"a1\",\"at_ms\":1}],\"revoked\":[\"a1\"]");
     assert_paged(&w, 65 * MS_PER_S, "sms@0 ");
     teardown(&w);
-    /* It does not cover what its node did not know. */
+    /* An ack does not cover alerts that its global node did not know about. */
     fire_and_cut(&w, ",\"next_ms\":60000,\"acks\":[{\"id\":\"a1\",\"at_ms\":1,\"known\":{}}]");
     assert_paged(&w, 65 * MS_PER_S, "sms@0 ");
     teardown(&w);
 }
 
-/* The edge has numbered its rows anew since the ack, or before it: then the time decides. */
+/* The ack refers to another epoch of the edge's stream, so sequence numbers cannot be compared. It
+ * covers the alert only if it is newer than the alert. */
 static void an_ack_of_another_epoch_holds_too(void **state)
 {
     struct world w;
@@ -155,8 +159,9 @@ static const struct edge *the_edge(const struct world *w)
     return edge_of(cluster_net_node(w->net, 0)->engine);
 }
 
-/* Two teams have an incident each of what the edges call by one name, and one of them has
- * acknowledged. lists: g1 says whose each alert is. */
+/* Sets up two teams' incidents that have the same standby ID, and partitions the site. `acked` is
+ * the index of the incident that is acknowledged. If `lists` is true, g1 lists the alerts of each
+ * incident. */
 static void fire_two(struct world *w, int acked, bool lists)
 {
     struct str stream;
@@ -185,7 +190,8 @@ static void fire_two(struct world *w, int acked, bool lists)
     cut(w, true);
 }
 
-/* Its node knew the alerts of both. */
+/* The ack must not cover the other team's incident, even though the acknowledging node knew the
+ * alerts of both. */
 static void an_ack_is_for_its_own_incident_only(void **state)
 {
     struct world w;
@@ -210,7 +216,8 @@ static void an_ack_outlasts_other_incidents_of_that_name(void **state)
     teardown(&w);
 }
 
-/* It fires since the ack: its global node has waited a little before it pages for it. */
+/* A new alert fires after the ack, and the partition starts while the global node is still waiting
+ * to page for it. */
 static void what_no_ack_covers_does_not_wait_for_the_last_step(void **state)
 {
     static const char *const next[] = {"1800000", "-1"};
@@ -260,7 +267,8 @@ static void what_nobody_was_notified_of_is_paged_at_once(void **state)
     teardown(&w);
 }
 
-/* It does not say which alerts an incident has: they may be acknowledged. */
+/* An older global node does not report which alerts belong to an incident. The edge does not page
+ * for the alerts that this node has, because they may be acknowledged. */
 static void what_an_older_node_has_is_left_to_it(void **state)
 {
     struct world w;
@@ -279,7 +287,7 @@ static void what_an_older_node_has_is_left_to_it(void **state)
     teardown(&w);
 }
 
-/* Until its term ended, a node that is cut off may have paged what was due by then. */
+/* A partitioned global node may have paged any step that was due before its term ended. */
 static void a_page_that_may_be_the_second_says_so(void **state)
 {
     struct world w;
@@ -296,13 +304,13 @@ static void a_page_that_may_be_the_second_says_so(void **state)
     assert_paged(&w, 5 * MS_PER_S, "sms@0 ");
     assert_non_null(strstr(w.last, "\"possible_duplicate\":\"\""));
     teardown(&w);
-    fire_and_cut(&w, ",\"next_ms\":20000"); /* its next step */
+    fire_and_cut(&w, ",\"next_ms\":20000"); /* g1's next step is due before its term ends. */
     assert_paged(&w, LAPSE_MS, "sms@0 ");
     assert_non_null(strstr(w.last, "\"possible_duplicate\":\"takeover\""));
     teardown(&w);
 }
 
-/* The global nodes know another edge of the site, with which we are in no cluster. */
+/* The global nodes report another edge of the site that is not in this edge's cluster. */
 static void two_edges_without_a_cluster_say_that_both_page(void **state)
 {
     struct world w;
@@ -319,7 +327,7 @@ static void two_edges_without_a_cluster_say_that_both_page(void **state)
     teardown(&w);
 }
 
-/* It may have forgotten it, and would page too soon. */
+/* A restarted global node may have lost the journal, and would then page too early. */
 static void a_node_that_starts_anew_is_told_again_before_the_grant(void **state)
 {
     struct world w;
@@ -387,7 +395,7 @@ static void one_edge_pages_and_the_next_goes_on(void **state)
     teardown(&w);
 }
 
-/* Fills the spool with alerts of one incident; the last one has had no room. */
+/* Posts alerts of one incident until the spool is full and rejects one. */
 static void fill_spool(struct world *w)
 {
     struct driver *d = cluster_net_node(w->net, 0);
@@ -418,13 +426,13 @@ static void what_a_full_spool_refuses_is_escalated(void **state)
     cut(&w, true);
     fill_spool(&w);
     fire(&w, "Before", true);
-    assert_paged(&w, LAPSE_MS, "sms@0 sms@0 "); /* for Flood and Before */
+    assert_paged(&w, LAPSE_MS, "sms@0 sms@0 "); /* One page is for Flood, and one is for Before. */
     fire(&w, "Late", true);
     assert_paged(&w, 5 * MS_PER_S, "sms@0 ");
     assert_non_null(strstr(w.last, "\"alertname\":\"Late\""));
     fire(&w, "Late", false);
     fire(&w, "Before", false);
-    assert_paged(&w, 5 * MS_PER_MIN, "boss@0 "); /* for Flood */
+    assert_paged(&w, 5 * MS_PER_MIN, "boss@0 "); /* Only Flood is still escalated. */
     teardown(&w);
 }
 

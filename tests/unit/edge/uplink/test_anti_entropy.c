@@ -1,4 +1,5 @@
-/* Anti-entropy: what the edge says again, and what it denies. */
+/* Tests anti-entropy, in which the edge resends the alerts that a global node lacks and resolves
+ * the alerts that only the global node has. */
 #include "tests/unit/edge/uplink_world.h"
 
 static struct fake_register *only(struct fake_global *g)
@@ -29,7 +30,7 @@ static void a_missing_register_is_said_again(void **state)
     setup(&w, FED2);
     assert_int_equal(post(&w, 0, 40, true), 200);
     run(&w, 1000);
-    w.g[0].registers_n = 7; /* 33 are gone, the cursor is not */
+    w.g[0].registers_n = 7; /* g1 loses 33 alerts but keeps its cursor. */
     run(&w, 400000);
     assert_int_equal(fake_global_firing(&w.g[0]), 40);
     assert_int_equal(fake_global_firing(&w.g[1]), 40);
@@ -53,7 +54,8 @@ static void an_older_register_is_said_again(void **state)
     teardown(&w);
 }
 
-/* A firing that this edge knows nothing of is denied, in the second round that finds it. */
+/* If a global node has a firing alert that the edge does not know, the edge resolves it in the
+ * second digest round that finds it. */
 static void a_ghost_is_denied_in_the_second_round(void **state)
 {
     struct world w;
@@ -62,7 +64,7 @@ static void a_ghost_is_denied_in_the_second_round(void **state)
     (void)state;
     setup(&w, FED);
     assert_int_equal(post(&w, 0, 1, true), 200);
-    run(&w, 7 * MS_PER_MIN); /* settled */
+    run(&w, 7 * MS_PER_MIN); /* Wait until the edge has settled. */
     w.g[0].registers[w.g[0].registers_n++] =
         (struct fake_register){.fp = 77, .epoch = 1, .seq = 1, .firing = true};
     while (w.g[0].mismatches == 0)
@@ -99,7 +101,7 @@ static void an_unsettled_edge_denies_nothing(void **state)
     teardown(&w);
 }
 
-/* ---- a backup is restored ---- */
+/* ---- Restoring a backup ---- */
 
 struct backup {
     struct driver_row *v;
@@ -143,7 +145,8 @@ static void restore(struct world *w, struct backup b, const char *boot)
     w->d.regressed = false;
 }
 
-/* Since the backup one alert has ended, one goes on, and one has begun. */
+/* Between the backup and the restore, one alert resolves, one keeps firing and one starts
+ * firing. */
 static void an_old_backup_raises_no_ghost(void **state)
 {
     struct backup old;
@@ -158,18 +161,22 @@ static void an_old_backup_raises_no_ghost(void **state)
     assert_int_equal(post(&w, 2, 1, true), 200);
     run(&w, 1000);
     restore(&w, old, "b1");
-    for (int i = 0; i < 600; i++) { /* no moment at which the one that has ended fires there */
+    for (int i = 0; i < 600; i++) {
+        /* The resolved alert must never fire again on the global nodes. */
+        /* Prometheus resends the other two alerts. */
         if (i % 60 == 30)
-            assert_int_equal(post(&w, 1, 2, true), 200); /* a Prometheus repeats the others */
+            assert_int_equal(post(&w, 1, 2, true), 200);
         run(&w, 1000);
         assert_int_equal(fake_global_firing(&w.g[0]), 2);
         assert_int_equal(fake_global_firing(&w.g[1]), 2);
     }
-    assert_false(has_alarm(&w, "\"instance\":\"0\"")); /* nor here */
+    /* The resolved alert is not firing on the edge either. */
+    assert_false(has_alarm(&w, "\"instance\":\"0\""));
     teardown(&w);
 }
 
-/* It has ended and begun anew since: the source says so, and is believed at once. */
+/* The alert resolves after the backup and fires again after the restore. The edge forwards it as
+ * soon as the sender posts it. */
 static void a_source_confirms_what_a_backup_says(void **state)
 {
     struct backup old;
@@ -194,7 +201,8 @@ static void a_source_confirms_what_a_backup_says(void **state)
     teardown(&w);
 }
 
-/* The same backup once more: what the first life after it has said must not pass for ours. */
+/* After a second restore of the same backup, the rows sent after the first restore must not be
+ * mistaken for rows of the current process. */
 static void a_backup_is_restored_twice(void **state)
 {
     struct backup old, again;

@@ -1,4 +1,4 @@
-/* Heartbeats, duty and mirrors between an edge and two global nodes. */
+/* Tests mirrors, heartbeats and paging duty between an edge and two global nodes. */
 #include "edge/core/uplink/mirror_cache.h"
 #include "tests/unit/edge/uplink_world.h"
 
@@ -44,7 +44,7 @@ static void a_mirror_is_stored_then_confirmed_and_carried(void **state)
     driver_stored(&w.d, w.d.txn, STORE_OK);
     run(&w, 100);
     assert_int_equal(w.g[0].confirmed, 9);
-    assert_int_equal(w.g[0].journals, 0); /* its own is not told to it */
+    assert_int_equal(w.g[0].journals, 0); /* g1 does not get its own mirror back. */
     assert_int_equal(w.g[1].journals, 1);
     assert_non_null(strstr(w.g[1].journal, MIRROR_OF("i1", "9", "triggered")));
     run(&w, 60000);
@@ -86,7 +86,8 @@ static void what_is_over_for_long_goes_when_every_node_has_it(void **state)
     assert_int_equal(mirror_rows(&w), 2);
     w.d.now.wall_ms += EDGE_MIRROR_KEPT_MS;
     run(&w, 2 * MS_PER_H);
-    assert_int_equal(mirror_rows(&w), 2); /* g2 may page yet: the ack is for it */
+    /* Both mirrors are kept, because g2 has not received them and may still page. */
+    assert_int_equal(mirror_rows(&w), 2);
     w.g[1].mood = FAKE_WELL;
     run(&w, 2 * MS_PER_H);
     assert_int_equal(mirror_rows(&w), 1);
@@ -108,7 +109,8 @@ static void a_refused_store_confirms_nothing(void **state)
     run(&w, 6000);
     assert_int_equal(w.g[0].confirmed, 0);
     w.d.manual_store = false;
-    driver_stored(&w.d, w.d.txn, STORE_OK); /* there is room again: everything is put again */
+    /* The disk has space again, so all rows are rewritten. */
+    driver_stored(&w.d, w.d.txn, STORE_OK);
     run(&w, 6000);
     assert_int_equal(w.g[0].confirmed, 9);
     teardown(&w);
@@ -133,7 +135,8 @@ static void after_a_restart_all_are_carried_again(void **state)
     teardown(&w);
 }
 
-/* A backup was played back at g1: what it says now is older than its ack, whatever the epoch. */
+/* g1 is restored from a backup. Its new mirror has a higher epoch but lacks the ack, so the edge
+ * must send the ack back before it grants duty. */
 static void a_restored_node_is_reminded_of_its_acks(void **state)
 {
     struct world w;
@@ -160,7 +163,8 @@ static void a_restored_node_is_reminded_of_its_acks(void **state)
     teardown(&w);
 }
 
-/* In its backup an alert fires that has ended since, and it would page that at once. */
+/* In g1's backup, an alert is firing that has since resolved. g1 would page for it immediately if
+ * it got duty before the digests were compared. */
 static void a_restored_node_knows_what_has_ended_before_it_pages(void **state)
 {
     struct world w;
@@ -192,7 +196,7 @@ static void a_restored_node_knows_what_has_ended_before_it_pages(void **state)
     teardown(&w);
 }
 
-/* A register that a node does not take holds no other one up. */
+/* A mirror that a global node rejects does not block the other mirrors. */
 static void a_refused_mirror_is_left_out(void **state)
 {
     struct world w;
@@ -208,7 +212,9 @@ static void a_refused_mirror_is_left_out(void **state)
                                                                                    "triggered") "]",
         4);
     run(&w, 3000);
-    assert_int_equal(w.g[1].journals, 2); /* i2, then i1 and i3: the odd one came first */
+    /* The mirror "odd" is sent first and rejected. Then i2 is accepted, followed by i1 and i3
+     * together. */
+    assert_int_equal(w.g[1].journals, 2);
     assert_non_null(strstr(w.g[1].journal, "\"incident\":\"i3\""));
     teardown(&w);
 }
@@ -220,7 +226,8 @@ static void restore_register(struct edge_mirrors *m, const char *text)
     edge_mirrors_restore(m, &row, (struct now){.mono_ms = 0});
 }
 
-/* What node 0 is told in one request of at most n_max registers: the names, in order. */
+/* Asserts which incidents node 0 receives in a journal request of at most n_max mirrors. `want` is
+ * the concatenation of their IDs, in order. */
 static void assert_told(struct edge_mirrors *m, size_t n_max, const char *want)
 {
     struct buf b CLEARED = BUF_EMPTY, names CLEARED = BUF_EMPTY;
@@ -248,7 +255,7 @@ static void a_node_is_told_what_it_lacks_the_most_worthy_first(void **state)
     edge_mirrors_journal_done(m, 0, false);
     restore_register(m, MIRROR_OF("o3", "5", "triggered"));
     assert_told(m, 2, "o2o3");
-    edge_mirrors_forget_receipts(m, 1, false); /* another node's */
+    edge_mirrors_forget_receipts(m, 1, false); /* Resetting node 1 does not affect node 0. */
     edge_mirrors_journal_done(m, 0, true);
     assert_told(m, 9, "r1");
     edge_mirrors_forget_receipts(m, 0, true);
@@ -260,7 +267,8 @@ static void a_node_is_told_what_it_lacks_the_most_worthy_first(void **state)
     edge_mirrors_free(m);
 }
 
-/* Past the bound only what is over goes: of what is open each may be paged again, or be acked. */
+/* Above the limit, only mirrors of resolved incidents are evicted, because open incidents may still
+ * be paged or acknowledged. */
 static void what_is_over_makes_room_for_what_is_open(void **state)
 {
     struct buf b;
@@ -283,7 +291,7 @@ static void what_is_over_makes_room_for_what_is_open(void **state)
     teardown(&w);
 }
 
-/* A fresh store says nothing of earlier grants: a whole term passes first. */
+/* A new database has no record of earlier grants, so the edge first waits for a full term. */
 static void duty_goes_to_one_node_and_moves_when_it_dies(void **state)
 {
     struct world w;
@@ -293,7 +301,8 @@ static void duty_goes_to_one_node_and_moves_when_it_dies(void **state)
     run(&w, 30000);
     assert_int_equal(w.g[0].echoes + w.g[1].echoes, 0);
     run(&w, 300);
-    assert_int_equal(w.g[0].echoes, 1); /* without waiting for the next heartbeat */
+    /* The grant does not wait for the next regular heartbeat. */
+    assert_int_equal(w.g[0].echoes, 1);
     run(&w, 60000);
     assert_true(w.g[0].echoes >= 6);
     assert_int_equal(w.g[1].echoes, 0);
@@ -306,7 +315,7 @@ static void duty_goes_to_one_node_and_moves_when_it_dies(void **state)
     assert_true(w.g[1].echoes >= 1);
     w.g[0].mood = FAKE_WELL;
     run(&w, 60000);
-    assert_true(w.g[1].echoes >= 6); /* the holder stays */
+    assert_true(w.g[1].echoes >= 6); /* g2 keeps duty after g1 is back. */
     assert_string_equal(w.g[0].holder, "g2");
     assert_int_equal(driver_ledger_count(&w.d, LEDGER_GRANT_SENT) >= 12, 1);
     teardown(&w);
@@ -342,7 +351,8 @@ static void a_released_node_is_left_at_once(void **state)
     run(&w, 45000);
     assert_int_equal(w.g[1].echoes, 0);
     w.g[0].released = true;
-    run(&w, 1000); /* it says so in an answer to the poll, not with the next heartbeat */
+    /* g1 announces the release in its long poll response, before the next heartbeat. */
+    run(&w, 1000);
     assert_true(w.g[1].echoes >= 1);
     teardown(&w);
 }

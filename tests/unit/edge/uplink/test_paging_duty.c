@@ -1,5 +1,5 @@
-/* Who may hold paging duty: the rules one by one, and that two nodes never hold at once whatever
- * clocks and network do. */
+/* Tests each rule for granting paging duty, and that two global nodes never hold duty at the same
+ * time under clock drift and network faults. The edge under test is e2. */
 #include "tests/lib/test.h"
 
 #include <stdlib.h>
@@ -31,7 +31,9 @@ static void answer(size_t i, int64_t now_ms, bool released)
     edge_duty_answered(&d, i, &t, released, now_ms);
 }
 
-static bool grant(size_t i, int64_t now_ms) /* as the uplink does: store the name, then echo */
+/* Tries to grant duty to node i as the uplink does, by storing its name and then echoing its token.
+ * Returns true if the grant was sent. */
+static bool grant(size_t i, int64_t now_ms)
 {
     if (edge_duty_wants_persist(&d, i, now_ms)) {
         assert_false(edge_duty_may_echo(&d, i, now_ms));
@@ -99,7 +101,7 @@ static void an_unanswered_echo_is_not_repeated(void **state)
     answer(1, TERM * 2 / 3, false);
     assert_false(grant(1, TERM - 1));
     answer(1, TERM, false);
-    assert_true(grant(1, TERM)); /* it lapsed when the first echo's term did */
+    assert_true(grant(1, TERM)); /* g1's duty lapsed with the term of the first echo. */
 }
 
 static void an_echo_that_never_left_costs_nothing(void **state)
@@ -156,7 +158,8 @@ static void a_mirror_cannot_hold_duty_up_for_ever(void **state)
     assert_true(grant(0, DUTY_GATE_WAIT_MS));
 }
 
-/* While it was away another node may have paged by grant of the site's other edges. */
+/* While the node was unreachable, the site's other edges may have granted duty to another node,
+ * which may have paged. */
 static void a_new_term_of_the_same_node_needs_every_mirror(void **state)
 {
     (void)state;
@@ -168,7 +171,7 @@ static void a_new_term_of_the_same_node_needs_every_mirror(void **state)
     assert_true(grant(1, 7));
     d.nodes[1].mirrors_lacking = true;
     answer(1, 10000, false);
-    assert_true(grant(1, 10000)); /* a term that goes on waits for nothing */
+    assert_true(grant(1, 10000)); /* Renewing a running term does not wait for mirrors. */
     edge_duty_failed(&d, 1);
     answer(1, 10000 + TERM, false);
     assert_false(grant(1, 10000 + TERM));
@@ -182,11 +185,11 @@ static void a_new_term_of_the_same_node_needs_every_mirror(void **state)
     answer(1, TERM / 3, false);
     answer(1, TERM * 2 / 3, false);
     assert_false(grant(1, TERM - 1));
-    assert_true(grant(1, TERM)); /* not for ever after a restart either */
+    assert_true(grant(1, TERM)); /* The wait for mirrors is also limited after a restart. */
 }
 
-/* After a cut of all nodes they answer again one by one: both edges of a site wait for the node
- * that they granted last, or each would grant another one. */
+/* After a partition, the global nodes come back one at a time. Each edge waits for the node that it
+ * granted last, or else the edges of a site could grant different nodes. */
 static void who_held_last_is_waited_for(void **state)
 {
     int64_t healed = 10 * TERM;
@@ -204,13 +207,13 @@ static void who_held_last_is_waited_for(void **state)
     answer(1, healed + DUTY_PATIENCE_MS - 1, false);
     assert_true(grant(1, healed + DUTY_PATIENCE_MS - 1));
 
-    start_with(true, "g2"); /* it does not come back */
+    start_with(true, "g2"); /* In this case the last holder, g2, does not come back. */
     answer(0, healed, false);
     assert_false(grant(0, healed + DUTY_PATIENCE_MS - 1));
     assert_true(grant(0, healed + DUTY_PATIENCE_MS));
 }
 
-/* A node that was away for long comes back with everything still to be learned. */
+/* A node that returns after a long outage must receive the missing mirrors before it gets duty. */
 static void a_node_that_comes_back_is_told_first(void **state)
 {
     int64_t back = 20 * TERM;
@@ -219,13 +222,13 @@ static void a_node_that_comes_back_is_told_first(void **state)
     start_with(true, "");
     answer(0, 0, false);
     assert_true(grant(0, 0));
-    answer(0, 5, true); /* it stops; the only other one answers no more */
+    answer(0, 5, true); /* g1 shuts down while g2 is unreachable. */
     edge_duty_failed(&d, 0);
     d.nodes[1].mirrors_lacking = true;
     answer(1, back, false);
     assert_false(grant(1, back));
     answer(1, back + DUTY_TOKEN_AGE_MAX_MS, false);
-    edge_duty_failed(&d, 1); /* a lost heartbeat does not begin the wait anew */
+    edge_duty_failed(&d, 1); /* A lost heartbeat does not restart the wait. */
     answer(1, back + DUTY_GATE_WAIT_MS - 1, false);
     assert_false(grant(1, back + DUTY_GATE_WAIT_MS - 1));
     assert_int_equal(edge_duty_next_ms(&d, back + DUTY_GATE_WAIT_MS - 1), back + DUTY_GATE_WAIT_MS);
@@ -240,7 +243,7 @@ static void nobody_waits_for_a_node_that_is_gone(void **state)
 
     (void)state;
     start_with(true, "g2");
-    edge_duty_set_nodes(&d, others, ARRAY_SIZE(others)); /* no longer configured */
+    edge_duty_set_nodes(&d, others, ARRAY_SIZE(others)); /* g2 is removed from the configuration. */
     answer(1, TERM, false);
     assert_true(grant(1, TERM));
 }
@@ -257,27 +260,28 @@ static void the_sites_edges_converge(void **state)
     assert_true(grant(0, 0));
     answer(0, 1, false);
     edge_duty_set_others(&d, &above);
-    assert_int_equal(edge_duty_choice(&d, 1), 0); /* ours has the lower name: they follow us */
+    /* e2 keeps its choice, because its name sorts before e3. */
+    assert_int_equal(edge_duty_choice(&d, 1), 0);
     edge_duty_set_others(&d, &below);
-    assert_false(grant(0, 1)); /* we stop echoing … */
+    assert_false(grant(0, 1)); /* e2 stops renewing its grant, because e1 has chosen g3. */
     assert_false(grant(2, 1));
     answer(2, TERM, false);
-    assert_true(grant(2, TERM)); /* … and follow */
+    assert_true(grant(2, TERM)); /* After g1's term has lapsed, e2 follows e1. */
 
     start_with(true, "");
     edge_duty_set_others(&d, &above);
     answer(0, 0, false);
     answer(2, 0, false);
     assert_false(grant(0, 0));
-    assert_true(grant(2, 0)); /* with none of our own we join them */
+    assert_true(grant(2, 0)); /* If e2 has not granted any node, it follows even e3. */
 
     start_with(true, "");
     edge_duty_set_others(&d, &below);
-    answer(0, 0, false); /* g3 does not answer us */
+    answer(0, 0, false); /* g3 does not respond to e2. */
     assert_true(grant(0, 0));
 }
 
-/* ---- the site's other edges ---- */
+/* ---- Coordination with the site's other edges ---- */
 
 static void hear(const char *edge, const char *node, int64_t left_ms, bool granting, int64_t now_ms)
 {
@@ -288,7 +292,7 @@ static void hear(const char *edge, const char *node, int64_t left_ms, bool grant
     edge_duty_take(&d, &w, now_ms);
 }
 
-/* The nodes confirm that e1 grants them. */
+/* Sets whether the global nodes confirm that they receive grants from e1. */
 static void confirm(bool confirmed)
 {
     for (size_t i = 0; i < 3; i++)
@@ -301,7 +305,8 @@ static void answer_all(int64_t now_ms)
         answer(i, now_ms, false);
 }
 
-static void persist(int64_t now_ms) /* as the uplink does with each step */
+/* Stores the name of the chosen node if necessary, as the uplink does in each step. */
+static void persist(int64_t now_ms)
 {
     size_t i = edge_duty_choice(&d, now_ms);
 
@@ -323,9 +328,9 @@ static void the_first_edge_grants_for_all(void **state)
     assert_string_equal(edge_duty_holder(&d, 0), "g2");
     for (size_t i = 0; i < 3; i++)
         assert_false(grant(i, 0));
-    assert_false(edge_duty_message(&d, 0, &w)); /* nothing of our own to speak of */
+    assert_false(edge_duty_message(&d, 0, &w)); /* e2 has no grant to announce. */
 
-    start_with(true, ""); /* who comes after us follows us */
+    start_with(true, ""); /* e2 takes over from e3, because its name sorts first. */
     answer_all(0);
     hear("e3", "g2", TERM, true, 0);
     assert_true(grant(1, 0));
@@ -339,7 +344,8 @@ static void the_first_edge_grants_for_all(void **state)
     assert_false(w.granting);
 }
 
-/* However the granting edge is lost: the node goes on, without a gap. */
+/* However the granting edge is lost, the next edge renews the grant, so the node holds duty without
+ * a gap. */
 static void the_next_edge_goes_on_at_once(void **state)
 {
     (void)state;
@@ -352,11 +358,12 @@ static void the_next_edge_goes_on_at_once(void **state)
         edge_duty_check_granter(&d, true, 10000);
         assert_false(grant(1, 10000));
         if (how == 0)
-            edge_duty_check_granter(&d, false, 10001); /* suspected */
+            edge_duty_check_granter(&d, false, 10001); /* e1 is suspected to be dead. */
+        /* e1 reports that it cannot reach the node. */
         else if (how == 1)
-            hear("e1", "g2", TERM - 10001, false, 10001); /* the node does not answer it */
+            hear("e1", "g2", TERM - 10001, false, 10001);
         else
-            edge_duty_check_granter(&d, true, DUTY_MESSAGE_MS); /* it says nothing more */
+            edge_duty_check_granter(&d, true, DUTY_MESSAGE_MS); /* e1 stops sending messages. */
         assert_false(grant(0, DUTY_MESSAGE_MS));
         assert_true(edge_duty_begins(&d, DUTY_MESSAGE_MS));
         assert_true(grant(1, DUTY_MESSAGE_MS));
@@ -364,7 +371,8 @@ static void the_next_edge_goes_on_at_once(void **state)
     }
 }
 
-/* It may have come back without its store, while the other edge could not reach it. */
+/* The global node may have restarted without its database while the previous granting edge could
+ * not reach it. */
 static void who_takes_over_tells_the_node_first_what_it_lacks(void **state)
 {
     (void)state;
@@ -378,7 +386,7 @@ static void who_takes_over_tells_the_node_first_what_it_lacks(void **state)
     assert_true(grant(1, 6001));
 }
 
-/* Nobody has to believe a word that the node itself knows nothing of. */
+/* An edge ignores another edge's announced grant if the global node does not confirm it. */
 static void a_grant_that_the_node_does_not_have_is_none(void **state)
 {
     struct edge_duty_message w;
@@ -386,14 +394,15 @@ static void a_grant_that_the_node_does_not_have_is_none(void **state)
     (void)state;
     start_with(true, "");
     hear("e1", "g2", TERM, true, 0);
-    answer_all(DUTY_CONFIRM_MS - 1); /* it may not have come yet */
+    answer_all(DUTY_CONFIRM_MS - 1); /* The grant may not have reached the node yet. */
     hear("e1", "g2", TERM, true, 9999);
     assert_false(grant(1, DUTY_CONFIRM_MS - 1));
     answer_all(DUTY_CONFIRM_MS);
     assert_true(grant(1, DUTY_CONFIRM_MS));
     hear("e1", "g2", TERM, true, 12000);
     answer_all(20000);
-    assert_true(grant(1, 20000)); /* that it has ours is no proof of the other's */
+    /* e2 keeps granting, because the node has confirmed only e2's grant, not e1's. */
+    assert_true(grant(1, 20000));
     assert_true(edge_duty_message(&d, 20000, &w));
     assert_true(w.granting);
     answer_all(30000);
@@ -401,7 +410,8 @@ static void a_grant_that_the_node_does_not_have_is_none(void **state)
     assert_false(grant(1, 30000));
 }
 
-/* What it granted last may not have reached us. */
+/* The announcement of the lost edge's last grant may not have arrived, so e2 waits for a full term
+ * after the loss. */
 static void another_node_waits_for_what_a_lost_edge_may_have_granted(void **state)
 {
     int64_t lost = 9000, free = lost + TERM;
@@ -415,7 +425,9 @@ static void another_node_waits_for_what_a_lost_edge_may_have_granted(void **stat
     assert_int_equal(edge_duty_next_ms(&d, free - 1), free);
     assert_true(grant(0, free));
 
-    start_with(true, ""); /* it has said that it does not go on: its word holds */
+    /* If e1 has announced that it stopped granting, e2 relies on the remaining time that e1
+     * reported. */
+    start_with(true, "");
     hear("e1", "g2", 1000, false, 0);
     answer(0, 0, false);
     answer(0, 8000, false);
@@ -432,7 +444,7 @@ static void a_new_term_is_begun_in_turn(void **state)
     assert_false(grant(0, DUTY_TURN_MS - 1));
     assert_true(grant(0, DUTY_TURN_MS));
     answer(0, 10000, false);
-    assert_true(grant(0, 10000)); /* one that goes on waits for nobody */
+    assert_true(grant(0, 10000)); /* Renewing a running term does not wait for a turn. */
 }
 
 static void who_has_just_started_listens_first(void **state)
@@ -445,23 +457,23 @@ static void who_has_just_started_listens_first(void **state)
     hear("e3", "g2", 20000, true, 4999);
     assert_false(grant(0, 5000));
     persist(5000);
-    assert_false(grant(1, 5000)); /* g1 may hold by a grant of before */
+    assert_false(grant(1, 5000)); /* g1 may still hold duty from a grant before the restart. */
     answer(1, TERM, false);
     assert_true(grant(1, TERM));
 
-    start_with(true, "g1"); /* there is nobody */
+    start_with(true, "g1"); /* In this case no other edge announces a grant. */
     d.listen_until_ms = 5000;
     answer_all(0);
     assert_true(grant(0, 5000));
 }
 
-/* Edges that could not hear each other have granted two nodes. */
+/* Two edges that were partitioned from each other have granted duty to different nodes. */
 static void a_split_ends_with_the_first_edges_node(void **state)
 {
     struct edge_duty_message w;
 
     (void)state;
-    start_with(true, ""); /* we are the later one */
+    start_with(true, ""); /* The other edge, e1, takes precedence over e2. */
     answer_all(0);
     assert_true(grant(0, 0));
     answer(0, 5000, false);
@@ -470,13 +482,13 @@ static void a_split_ends_with_the_first_edges_node(void **state)
     persist(5000);
     assert_false(grant(0, 5000));
     assert_false(edge_duty_message(&d, 5000, &w));
-    edge_duty_check_granter(&d, false, 6000); /* now it dies: g1 still holds by our grant */
+    edge_duty_check_granter(&d, false, 6000); /* e1 dies while e2's grant to g1 is still valid. */
     answer(1, 6000, false);
     assert_false(grant(1, 6000));
     answer(1, TERM, false);
     assert_true(grant(1, TERM));
 
-    start_with(true, ""); /* we are the first one */
+    start_with(true, ""); /* e2 takes precedence over the other edge, e3. */
     answer_all(0);
     assert_true(grant(0, 0));
     answer(0, 10000, false);
@@ -484,7 +496,7 @@ static void a_split_ends_with_the_first_edges_node(void **state)
     hear("e3", "g2", TERM - 1000, false, 11000);
     assert_int_equal(d.splits, 1);
     assert_true(grant(0, 11000));
-    answer(0, 12000, true); /* g1 stops: g3 has to wait for g2's term */
+    answer(0, 12000, true); /* g1 releases duty, but g3 has to wait until g2's term has lapsed. */
     edge_duty_failed(&d, 1);
     answer(2, 30000, false);
     assert_false(grant(2, 10000 + TERM - 1));
@@ -492,7 +504,8 @@ static void a_split_ends_with_the_first_edges_node(void **state)
     assert_true(grant(2, 45000));
 }
 
-/* It has no cluster, or an older version: it would go on with another node for ever. */
+/* e1 has no cluster or runs an older version, so it would keep granting another node forever unless
+ * e2 follows it. */
 static void an_edge_that_speaks_to_global_nodes_only_is_followed(void **state)
 {
     struct edge_duty_other silent = {.node = "e1", .holder = "g1"};
@@ -508,7 +521,8 @@ static void an_edge_that_speaks_to_global_nodes_only_is_followed(void **state)
     answer_all(2 * TERM);
     assert_true(grant(0, 2 * TERM));
 
-    start_with(true, ""); /* if it came after us, it would follow */
+    /* If the other edge's name sorts after e2, that edge has to follow instead. */
+    start_with(true, "");
     answer(1, 0, false);
     assert_true(grant(1, 0));
     answer_all(10000);
@@ -518,7 +532,7 @@ static void an_edge_that_speaks_to_global_nodes_only_is_followed(void **state)
     assert_true(grant(1, 10000));
 }
 
-/* Two edges take turns at a node that answers now and then, and loses every echo. */
+/* Two edges alternately try a node that responds occasionally but never receives an echo. */
 static void lost_echoes_do_not_put_off_another_node_for_ever(void **state)
 {
     int64_t last = 0;
@@ -527,10 +541,10 @@ static void lost_echoes_do_not_put_off_another_node_for_ever(void **state)
     start_with(true, "");
     answer(0, 0, false);
     assert_true(grant(0, 0));
-    answer(0, 1, false); /* g1 has had a grant, once */
+    answer(0, 1, false); /* g1 receives only this one grant. */
     for (int64_t t = 5000; t < 3 * TERM; t += 5000) {
         edge_duty_failed(&d, 0);
-        d.unanswered = false; /* the way was open for a moment */
+        d.unanswered = false; /* Simulate a brief moment of connectivity. */
         d.nodes[0].answers = true;
         d.nodes[0].token_at_ms = t;
         if (t % 10000 == 0)
@@ -544,13 +558,14 @@ static void lost_echoes_do_not_put_off_another_node_for_ever(void **state)
     assert_true(last < TERM);
 }
 
-/* The edge that begins a term for the site may be the one with the bad link. */
+/* The edge that starts a new term may have a bad link, so the other edges repeat its grant. */
 static void a_new_term_that_nobody_may_have_heard_of_is_repeated(void **state)
 {
     (void)state;
     start_with(true, "g1");
     d.turn_ms = DUTY_TURN_MS;
-    for (int64_t t = 2 * TERM; t < 4 * TERM; t += TERM) { /* another node, then the same */
+    for (int64_t t = 2 * TERM; t < 4 * TERM; t += TERM) {
+        /* The first round switches to g2, and the second starts another term of g2. */
         hear("e1", "g2", TERM, false, t);
         answer_all(t);
         assert_false(grant(1, t + DUTY_TURN_MS - 1));
@@ -559,11 +574,13 @@ static void a_new_term_that_nobody_may_have_heard_of_is_repeated(void **state)
         assert_false(edge_duty_may_echo(&d, 0, t + DUTY_TURN_MS));
         assert_true(edge_duty_may_echo(&d, 1, t + DUTY_TURN_MS));
         assert_true(edge_duty_may_echo(&d, 1, t + DUTY_BEGIN_MS - 1));
-        assert_false(edge_duty_may_echo(&d, 1, t + DUTY_BEGIN_MS)); /* nor for ever */
+        /* The grant is repeated only for a limited time. */
+        assert_false(edge_duty_may_echo(&d, 1, t + DUTY_BEGIN_MS));
     }
 }
 
-/* A grant that another edge renews is not ours, and we do not keep it alive by repeating it. */
+/* An edge announces only the time left from its own grant. It must not prolong a term by repeating
+ * another edge's announcement. */
 static void edges_do_not_keep_a_term_alive_by_talking(void **state)
 {
     struct edge_duty_message w;
@@ -580,25 +597,26 @@ static void edges_do_not_keep_a_term_alive_by_talking(void **state)
     assert_string_equal(edge_duty_holder(&d, TERM), "g1");
 }
 
-/* ---- two holders? ---- */
+/* ---- Randomized check that at most one node holds duty ---- */
 
 #define NODES 3
 #define FLIGHTS 64
 
-/* A global node as the page has it. mutate: it counts from the echo's arrival. */
+/* A model of a global node as specified in docs/formats/federation.md. With `mutate` set in the
+ * trial, it wrongly starts its term when the echo arrives. */
 struct holder {
-    double rate; /* its clock against real time: 1 ± ρ */
+    double rate; /* Speed of its clock relative to real time, within 1 ± the maximum drift. */
     int64_t offset_ms;
-    double until; /* its own clock */
+    double until; /* End of its term, by its own clock. */
     int boot;
     bool up;
 };
 
-struct flight { /* a heartbeat on its way to node, or its answer on the way back */
+struct flight { /* A heartbeat in transit to a node, or the response in transit back to the edge. */
     bool used, back, echo;
     size_t node;
-    int64_t at; /* real time of arrival */
-    int boot;   /* of the echoed token, or the answer's */
+    int64_t at; /* Arrival in real time. */
+    int boot;   /* Boot ID in the echoed token or in the response. */
     int64_t mono_ms;
 };
 
@@ -657,7 +675,7 @@ static void beat(struct trial *t, size_t i, int64_t real)
     if (f == NULL)
         return;
     t->busy[i] = true;
-    t->next_beat[i] = real + 5000; /* the time-out */
+    t->next_beat[i] = real + 5000; /* The heartbeat times out at this point. */
     if (edge_duty_may_echo(&d, i, now)) {
         f->echo = true;
         f->boot = (int)strtol(d.nodes[i].token.boot, NULL, 10);
@@ -667,7 +685,7 @@ static void beat(struct trial *t, size_t i, int64_t real)
         t->grants++;
     }
     if (rand_chance(&t->r, 1000))
-        f->used = false; /* lost */
+        f->used = false; /* The heartbeat is lost. */
 }
 
 static void arrive(struct trial *t, struct flight *f, int64_t real)
@@ -681,7 +699,7 @@ static void arrive(struct trial *t, struct flight *f, int64_t real)
         struct edge_duty_token token = {.mono_ms = f->mono_ms};
 
         if (!t->busy[f->node])
-            return; /* timed out */
+            return; /* The heartbeat has already timed out. */
         (void)snprintf(token.boot, sizeof(token.boot), "%d", f->boot);
         t->busy[f->node] = false;
         t->next_beat[f->node] = real + 10000;
@@ -711,12 +729,13 @@ static void misfortune(struct trial *t, int64_t real)
 {
     size_t i = rand_below(&t->r, NODES);
 
-    if (rand_chance(&t->r, 5000)) { /* a global restarts, or stays down for a while */
+    if (rand_chance(&t->r, 5000)) { /* A global node restarts or stays down for a while. */
         t->nodes[i].boot++;
         t->nodes[i].until = 0;
         t->nodes[i].offset_ms += rand_between(&t->r, -5000, 5000);
         t->nodes[i].up = rand_chance(&t->r, 6000);
-    } else { /* the edge restarts: requests under way lose their answers, not their effect */
+    } else { /* The edge restarts. In-flight requests still take effect, but their responses are
+                lost. */
         char stored[64];
 
         memcpy(stored, t->stored, sizeof(stored));
@@ -730,7 +749,7 @@ static void misfortune(struct trial *t, int64_t real)
     }
 }
 
-/* The greatest number of holders at any moment of four virtual hours. */
+/* Simulates four hours and returns the highest number of nodes that held duty at the same time. */
 static unsigned most_holders(uint64_t seed, bool mutate, struct trial *t)
 {
     unsigned most = 0;
@@ -789,7 +808,8 @@ static void two_nodes_never_hold_at_once(void **state)
     assert_true(switches > 20);
 }
 
-/* The checker can see: a holder that counts from the echo's arrival is caught. */
+/* Verifies the checker itself. It must catch a node that wrongly starts its term when the echo
+ * arrives. */
 static void counting_from_the_receipt_would_be_seen(void **state)
 {
     struct trial t;

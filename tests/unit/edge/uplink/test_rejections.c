@@ -1,4 +1,4 @@
-/* What the edge does when a global node refuses, and what its metrics tell of the uplink. */
+/* Tests how the edge handles rejections from a global node, and the uplink's metrics. */
 #include "common/base/text/time_text.h"
 #include "edge/core/node/node.h"
 #include "edge/core/spool/spool.h"
@@ -19,7 +19,7 @@ static void assert_metric(struct world *w, const char *line)
     assert_non_null(strstr(text, line));
 }
 
-/* Rows that are refused are kept, tried again without haste, and go through once they are taken. */
+/* Rejected rows are kept and retried with backoff until the node accepts them. */
 static void refused_rows_are_kept(void **state)
 {
     static const struct {
@@ -57,7 +57,7 @@ static void refused_rows_are_kept(void **state)
         (void)snprintf(none, sizeof(none), "%s0\n", line);
         assert_null(strstr(metrics(&w), none));
         batches = w.g[0].batches;
-        assert_true(batches >= 1 && batches < 30); /* it does not spin */
+        assert_true(batches >= 1 && batches < 30); /* The edge does not retry in a busy loop. */
         assert_int_equal(fake_global_firing(&w.g[0]), 0);
         run(&w, 31000);
         assert_true(has_alarm(&w, "TocsinUplinkDown"));
@@ -69,7 +69,7 @@ static void refused_rows_are_kept(void **state)
     }
 }
 
-/* A row that a node does not take: it gets everything else, and somebody is told. */
+/* If a node rejects one row, it still receives all other rows, and the edge raises an alarm. */
 static void a_refused_row_holds_no_other_one_up(void **state)
 {
     static const struct {
@@ -95,7 +95,7 @@ static void a_refused_row_holds_no_other_one_up(void **state)
         assert_int_equal(fake_global_firing(&w.g[0]), 8);
         run(&w, 2 * MS_PER_MIN);
         assert_true(has_alarm(&w, "TocsinUplinkDown"));
-        w.g[0].batch_status = 0; /* another version */
+        w.g[0].batch_status = 0; /* Simulate an upgrade of g1 that accepts the row. */
         run(&w, 5 * MS_PER_MIN);
         assert_int_equal(fake_global_firing(&w.g[0]), 9);
         assert_false(has_alarm(&w, "TocsinUplinkDown"));
@@ -131,7 +131,8 @@ static void say(struct world *w)
     driver_step(&w->d, &in);
 }
 
-/* Also over a restart, and never in the place of an alert. */
+/* A row of a kind that the node does not support is kept across a restart, and it is never treated
+ * as an alert. */
 static void a_node_gets_rows_of_a_kind_once_it_knows_it(void **state)
 {
     struct world w;
@@ -147,7 +148,7 @@ static void a_node_gets_rows_of_a_kind_once_it_knows_it(void **state)
     assert_int_equal(fake_global_firing(&w.g[0]), 3);
     assert_metric(&w, "tocsin_spool_firing 3\n");
     edge_restart(&w.d, AM, FED);
-    w.g[0].kind = "weather"; /* another version */
+    w.g[0].kind = "weather"; /* Simulate an upgrade of g1 that supports this kind. */
     run(&w, 2 * MS_PER_MIN);
     assert_int_equal(w.g[0].rows_of_kind, 1);
     assert_int_equal(w.g[0].mismatches, 0);
@@ -214,7 +215,8 @@ static void metrics_of_the_uplink(void **state)
     teardown(&w);
 }
 
-/* One more than fits: a resolved register goes first, and the loss is counted. */
+/* Above the limit, mirrors of resolved incidents are evicted first, and each eviction is
+ * counted. */
 static void mirrors_are_bounded(void **state)
 {
     struct world w;
@@ -225,7 +227,7 @@ static void mirrors_are_bounded(void **state)
     run(&w, 100);
     buf_init(&b, 0);
     for (unsigned part = 0; part < 2; part++) {
-        unsigned n = part == 0 ? 10000 : 5; /* EDGE_MIRRORS_MAX, then some more */
+        unsigned n = part == 0 ? 10000 : 5; /* Send EDGE_MIRRORS_MAX mirrors and then five more. */
 
         buf_reset(&b);
         buf_add_char(&b, '[');

@@ -1,4 +1,5 @@
-/* The uplink through the edge's door, against global nodes that follow the protocol's page. */
+/* Tests the uplink through the edge's engine, against fake global nodes that follow
+ * docs/formats/federation.md. */
 #include "tests/unit/edge/uplink_world.h"
 
 #include "common/base/text/time_text.h"
@@ -19,9 +20,9 @@ static void a_critical_alert_goes_up_and_its_resolve_follows(void **state)
     assert_int_equal(driver_ledger_count(&w.d, LEDGER_ACCEPTED), 1);
     assert_int_equal(driver_ledger_count(&w.d, LEDGER_RECEIPTED), 1);
     assert_int_equal(driver_ledger_count(&w.d, LEDGER_FREED), 1);
-    assert_int_equal(spool_rows(&w), 1); /* the newest word on what fires stays */
+    assert_int_equal(spool_rows(&w), 1); /* The spool keeps the newest row of a firing alert. */
 
-    assert_int_equal(post(&w, 1, 1, true), 200); /* a refresh is nothing */
+    assert_int_equal(post(&w, 1, 1, true), 200); /* Resending the alert creates no row. */
     run(&w, 100);
     assert_int_equal(driver_ledger_count(&w.d, LEDGER_ACCEPTED), 1);
 
@@ -82,7 +83,7 @@ static void a_full_disk_does_not_stop_it(void **state)
     teardown(&w);
 }
 
-/* It never tells a result, and a crash takes what it had not written. */
+/* The disk never reports a result, and the unwritten rows are lost in a crash. */
 static void a_disk_that_hangs_does_not_stop_it(void **state)
 {
     const struct driver_reply *r;
@@ -100,25 +101,26 @@ static void a_disk_that_hangs_does_not_stop_it(void **state)
     run(&w, 200);
     assert_int_equal(fake_global_firing(&w.g[0]), 1);
     r = driver_reply(&w.d, id);
-    assert_true(r == NULL || r->status != 200); /* it is not durable here */
+    assert_true(r == NULL || r->status != 200); /* The alert is not durable on the edge. */
 
     w.d.queue_max = 0;
     edge_restart(&w.d, AM, FED);
-    assert_int_equal(post(&w, 1, 1, true), 200); /* takes the same seq */
+    /* This alert reuses the sequence number of the lost row. */
+    assert_int_equal(post(&w, 1, 1, true), 200);
     run(&w, 5000);
     assert_int_equal(w.g[0].epoch, 2);
     assert_int_equal(fake_global_firing(&w.g[0]), 2);
     teardown(&w);
 }
 
-/* The row that names the node is not waited for either. */
+/* The edge does not wait indefinitely for the row that records the granted node. */
 static void a_disk_that_hangs_keeps_duty_from_nobody(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w, FED2);
-    run(&w, 50 * MS_PER_S); /* the first grant comes after a term */
+    run(&w, 50 * MS_PER_S); /* The first grant is sent after a full term. */
     assert_string_equal(w.g[0].holder, "g1");
     assert_int_equal(w.g[1].echoes, 0);
     w.d.queue_max = MIB(1);
@@ -129,7 +131,8 @@ static void a_disk_that_hangs_keeps_duty_from_nobody(void **state)
     teardown(&w);
 }
 
-/* 200 alerts open and half of them resolve while every request is lost, or every answer. */
+/* Fires 200 alerts and resolves half of them while g1 has the given fault. Asserts that g1 has the
+ * correct state after it recovers. */
 static void losses(enum fake_mood mood)
 {
     struct world w;
@@ -192,7 +195,7 @@ static void a_backlog_does_not_delay_a_live_row(void **state)
     teardown(&w);
 }
 
-/* The live lane overtakes a backlog that does not get through. */
+/* The live lane overtakes a backlog that is stuck. */
 static void the_live_lane_opens_a_window_ahead(void **state)
 {
     struct world w;
@@ -223,7 +226,8 @@ static void the_live_lane_opens_a_window_ahead(void **state)
     teardown(&w);
 }
 
-/* An alert of another team, and a new one of the team that floods, in the middle of it. */
+/* In the middle of a flood, another team's alert and a different alert of the flooding team are
+ * sent ahead of it. */
 static void a_new_alert_passes_a_flood_that_goes_on(void **state)
 {
     static const char *const news[] = {
@@ -252,7 +256,8 @@ static void a_new_alert_passes_a_flood_that_goes_on(void **state)
     teardown(&w);
 }
 
-/* A request for each would come too late for the last one. */
+/* New alerts during a flood are batched, because one request per alert would deliver the last one
+ * too late. */
 static void what_is_new_in_a_flood_goes_up_together(void **state)
 {
     struct world w;
@@ -274,7 +279,7 @@ static void what_is_new_in_a_flood_goes_up_together(void **state)
     }
     w.g[0].mood = FAKE_WELL;
     w.g[0].hold_backlog = true;
-    run(&w, 6000); /* the first request has to time out */
+    run(&w, 6000); /* Wait for the first request to time out. */
     assert_in_range(w.g[0].live_batches, 1, 4);
     assert_int_equal(w.g[0].registers[w.g[0].registers_n - 1].seq, w.g[0].window_to);
     assert_true(fake_global_firing(&w.g[0]) >= 40);
@@ -285,7 +290,7 @@ static void what_is_new_in_a_flood_goes_up_together(void **state)
     teardown(&w);
 }
 
-/* What does not get through in time goes in smaller pieces, and in large ones again later. */
+/* The batch size shrinks when batches time out, and it grows again when the link recovers. */
 static void a_slow_link_gets_smaller_batches(void **state)
 {
     struct world w;
@@ -313,7 +318,8 @@ static void a_slow_link_gets_smaller_batches(void **state)
     teardown(&w);
 }
 
-/* Small ones would make up for nothing, and all the more of them would wait for its disk. */
+/* If the node's disk is slow, smaller batches would not help, because even more requests would wait
+ * for that disk. */
 static void a_slow_node_gets_no_smaller_batches(void **state)
 {
     struct world w;
@@ -335,7 +341,8 @@ static void a_slow_node_gets_no_smaller_batches(void **state)
     teardown(&w);
 }
 
-/* The edge restarts while the global has a window: it goes on behind it. */
+/* The edge restarts while the global node has a window of rows ahead of its cursor. The live lane
+ * resumes at the end of that window. */
 static void a_window_outlives_a_restart(void **state)
 {
     struct world w;
@@ -360,7 +367,7 @@ static void a_window_outlives_a_restart(void **state)
     run(&w, 100);
     batches = w.g[0].batches;
     run(&w, 2000);
-    assert_int_equal(w.g[0].batches, batches); /* sent at once, and only once */
+    assert_int_equal(w.g[0].batches, batches); /* The row was sent immediately and only once. */
     assert_int_equal(w.g[0].window_from, 2501);
     assert_int_equal(w.g[0].window_to, 2503);
     w.g[0].hold_backlog = false;
@@ -437,7 +444,8 @@ static void a_fence_raises_the_epoch(void **state)
     teardown(&w);
 }
 
-/* The store has lost its tail: a global knows seqs that this edge is about to give again. */
+/* The database has lost its newest rows, so the global node already has sequence numbers that the
+ * edge is about to reuse. */
 static void lost_rows_are_noticed_by_the_cursor(void **state)
 {
     struct world w;
@@ -459,7 +467,7 @@ static void lost_rows_are_noticed_by_the_cursor(void **state)
     }
     edge_restart(&w.d, AM, FED);
     w.d.now.mono_ms += 1;
-    assert_int_equal(post(&w, 100, 7, true), 200); /* seqs 1 to 7 */
+    assert_int_equal(post(&w, 100, 7, true), 200); /* These alerts get sequence numbers 1 to 7. */
     run(&w, 5000);
     assert_int_equal(w.g[0].epoch, 2);
     assert_int_equal(fake_global_firing(&w.g[0]), 12);
@@ -482,7 +490,8 @@ static void a_reload_adds_and_removes_nodes(void **state)
     run(&w, 1000);
     edge_reconfigure(&w.d, AM, FED2);
     run(&w, 3000);
-    assert_int_equal(fake_global_firing(&w.g[1]), 5); /* what was freed before is still said */
+    /* The new node also receives alerts that were confirmed before it was added. */
+    assert_int_equal(fake_global_firing(&w.g[1]), 5);
     assert_int_equal(w.g[1].mismatches, 0);
     edge_reconfigure(&w.d, AM, FED_OF("[" G2 "]"));
     w.g[0].mood = FAKE_UNREACHABLE;
@@ -494,7 +503,8 @@ static void a_reload_adds_and_removes_nodes(void **state)
     run(&w, 60000);
     w.g[0].mood = FAKE_WELL;
     edge_reconfigure(&w.d, AM, FED2);
-    run(&w, 9 * MS_PER_MIN); /* g1 missed the resolves: denied once the edge is settled */
+    /* g1 missed the resolves. Anti-entropy repairs this after the edge has settled. */
+    run(&w, 9 * MS_PER_MIN);
     assert_int_equal(fake_global_firing(&w.g[0]), 1);
     assert_int_equal(fake_global_firing(&w.g[1]), 1);
     teardown(&w);
@@ -511,7 +521,8 @@ static void one_dead_node_keeps_rows_pending_for_it_only(void **state)
     assert_int_equal(post(&w, 0, 5, true), 200);
     run(&w, 90000);
     assert_int_equal(post(&w, 0, 5, false), 200);
-    assert_false(has_alarm(&w, "TocsinUplinkDown")); /* what is on its way now has not waited */
+    /* The rows that were just posted have not waited long enough for an alarm. */
+    assert_false(has_alarm(&w, "TocsinUplinkDown"));
     run(&w, 90000);
     assert_int_equal(w.g[0].cursor, 10);
     assert_int_equal(driver_ledger_count(&w.d, LEDGER_FREED), 0);
@@ -533,18 +544,19 @@ static void somebody_is_notified_that_the_path_is_down(void **state)
     run(&w, 1000);
     w.g[0].mood = FAKE_DEAF;
     run(&w, 90000);
-    assert_false(has_alarm(&w, "TocsinUplinkDown")); /* nothing waits */
+    assert_false(has_alarm(&w, "TocsinUplinkDown")); /* No rows are pending. */
     assert_int_equal(post(&w, 0, 1, true), 200);
     run(&w, 1000);
     assert_true(has_alarm(&w, "TocsinUplinkDown"));
     w.g[0].mood = FAKE_WELL;
     run(&w, 31000);
     assert_false(has_alarm(&w, "TocsinUplinkDown"));
-    assert_int_equal(w.g[0].registers_n, 1); /* the alarm itself stays here */
+    assert_int_equal(w.g[0].registers_n, 1); /* The alarm itself is not forwarded. */
     teardown(&w);
 }
 
-/* Before the alert comes that nobody would escalate. */
+/* The alarm warns about an unreachable global tier before a critical alert arrives that could not
+ * be escalated. */
 static void a_silent_tier_is_told_though_nothing_waits(void **state)
 {
     struct world w;
@@ -554,7 +566,7 @@ static void a_silent_tier_is_told_though_nothing_waits(void **state)
     run(&w, 10 * MS_PER_MIN);
     w.g[0].mood = FAKE_UNREACHABLE;
     run(&w, 10 * MS_PER_MIN);
-    assert_false(has_alarm(&w, "TocsinUplinkDown")); /* the other one answers */
+    assert_false(has_alarm(&w, "TocsinUplinkDown")); /* g2 still responds. */
     w.g[1].mood = FAKE_DEAF;
     run(&w, 4 * MS_PER_MIN);
     assert_false(has_alarm(&w, "TocsinUplinkDown"));
@@ -562,7 +574,8 @@ static void a_silent_tier_is_told_though_nothing_waits(void **state)
     assert_true(has_alarm(&w, "TocsinUplinkDown"));
     edge_restart(&w.d, AM, FED2);
     run(&w, 2 * MS_PER_MIN);
-    assert_true(has_alarm(&w, "TocsinUplinkDown")); /* nobody has answered since */
+    /* No global node has responded since the restart. */
+    assert_true(has_alarm(&w, "TocsinUplinkDown"));
     w.g[1].mood = FAKE_WELL;
     run(&w, 31 * MS_PER_S);
     assert_false(has_alarm(&w, "TocsinUplinkDown"));
@@ -574,7 +587,7 @@ static void count_failures(const struct log_record *r, void *arg)
     *(size_t *)arg += strcmp(r->msg, "global node does not answer") == 0;
 }
 
-/* Nobody has to have answered before for the cause to be told. */
+/* The cause of a failure is reported even if the node has never responded. */
 static void a_path_that_never_worked_is_told_with_its_cause(void **state)
 {
     struct world w;
@@ -613,11 +626,12 @@ static void refusals_count_as_down_too(void **state)
     assert_false(has_alarm(&w, "TocsinUplinkDown"));
     run(&w, 2000);
     assert_true(has_alarm(&w, "TocsinUplinkDown"));
-    assert_true(w.g[0].batches < 60); /* it does not spin */
+    assert_true(w.g[0].batches < 60); /* The edge does not retry in a busy loop. */
     teardown(&w);
 }
 
-/* Its heartbeats are well, its batches are refused: it would page for what it does not know. */
+/* g1 answers heartbeats but rejects batches. It must lose duty, because it cannot page for alerts
+ * that it does not have. */
 static void duty_leaves_a_node_that_takes_no_rows(void **state)
 {
     struct world w;
@@ -627,7 +641,7 @@ static void duty_leaves_a_node_that_takes_no_rows(void **state)
     run(&w, 20 * MS_PER_S);
     w.g[0].mood = FAKE_FULL;
     run(&w, 5 * MS_PER_MIN);
-    assert_string_equal(w.g[1].holder, "g1"); /* there is nothing to take */
+    assert_string_equal(w.g[1].holder, "g1"); /* g1 keeps duty while there are no rows to reject. */
     assert_int_equal(post(&w, 0, 1, true), 200);
     run(&w, 55 * MS_PER_S);
     assert_string_equal(w.g[1].holder, "g1");
@@ -644,7 +658,8 @@ static void duty_leaves_a_node_that_takes_no_rows(void **state)
     teardown(&w);
 }
 
-/* It pages from memory, and another one would page once more. */
+/* g1 receives the rows but cannot store them. It pages from memory, so moving duty to g2 would page
+ * twice. */
 static void duty_stays_with_a_node_that_stores_no_rows(void **state)
 {
     struct world w;
@@ -660,14 +675,14 @@ static void duty_stays_with_a_node_that_stores_no_rows(void **state)
     assert_string_equal(w.g[1].holder, "g1");
     assert_int_equal(w.g[1].echoes, 0);
     assert_false(has_alarm(&w, "TocsinUplinkDown"));
-    w.g[0].mood = FAKE_FULL; /* from now on it takes none */
+    w.g[0].mood = FAKE_FULL; /* From here on, g1 rejects all rows. */
     assert_int_equal(post(&w, 1, 1, true), 200);
     run(&w, 2 * MS_PER_MIN);
     assert_string_equal(w.g[1].holder, "g2");
     teardown(&w);
 }
 
-/* It takes none, and the one that has them is gone before it could have duty. */
+/* g1 rejects the rows, and g2, which has them, becomes unreachable before it can get duty. */
 static void somebody_is_notified_that_the_holder_lacks_rows(void **state)
 {
     struct world w;
@@ -700,7 +715,8 @@ static size_t under_way(const struct world *w, const char *path)
     return n;
 }
 
-/* A node that is back and slow to answer has all edges at its door. */
+/* If a node with many edges responds slowly after an outage, all of its edges are probably
+ * reconnecting at the same time. */
 static void a_crowded_node_gets_no_second_connection(void **state)
 {
     struct world w;
@@ -720,7 +736,7 @@ static void a_crowded_node_gets_no_second_connection(void **state)
     assert_int_equal(fake_global_firing(&w.g[0]), 10);
     assert_int_equal(under_way(&w, "directives"), 0);
 
-    assert_int_equal(post(&w, 10, 1, true), 200); /* what begins does not wait */
+    assert_int_equal(post(&w, 10, 1, true), 200); /* A new alert is still sent immediately. */
     run(&w, 100);
     assert_int_equal(fake_global_firing(&w.g[0]), 11);
     run(&w, 15 * MS_PER_S);
@@ -728,7 +744,8 @@ static void a_crowded_node_gets_no_second_connection(void **state)
     teardown(&w);
 }
 
-/* They are what gives it room for the others. */
+/* Resolves must overtake the rejected rows, because they free up the capacity that the node needs
+ * for those rows. */
 static void ends_pass_what_a_full_node_refuses(void **state)
 {
     static const unsigned waiting[] = {1, 300, 2500};
