@@ -25,7 +25,7 @@
     "[{\"labels\":{\"alertname\":\"" name "\"},\"startsAt\":\"2026-01-01T00:00:00Z\"," \
     "\"endsAt\":\"2026-02-01T00:00:00Z\"}]"
 
-static UNUSED const char *ask(struct cluster_net *net, size_t i, const char *path)
+static UNUSED const char *get_body(struct cluster_net *net, size_t i, const char *path)
 {
     return edge_ask(cluster_net_node(net, i), "GET", path, "", "")->body.p;
 }
@@ -38,8 +38,8 @@ static UNUSED void post_everywhere(struct cluster_net *net, size_t n, const char
 
 /* Sends edge i a notification log entry as a peer would. The entry records that CONFIG's receiver
  * was notified at at_wall_ms that ALERT(name) is firing or resolved. */
-static UNUSED void say_sent(struct cluster_net *net, size_t i, const char *name, bool fires,
-                            int64_t at_wall_ms)
+static UNUSED void gossip_nflog_entry(struct cluster_net *net, size_t i, const char *name,
+                                      bool fires, int64_t at_wall_ms)
 {
     struct label label = {.name = STR("alertname"), .value = str_from(name)};
     uint64_t alert = labels_xxh64((struct labels){.v = &label, .n = 1});

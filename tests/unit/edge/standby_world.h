@@ -41,8 +41,8 @@ struct world {
     char pages[400];
     /* Follow-ups since the last check, each as receiver@edge:event, for example "sms@0:resolved
      * ". */
-    char told[400];
-    char last[2000]; /* Body of the last page or follow-up. */
+    char followups[400];
+    char last_body[2000]; /* Body of the last page or follow-up. */
 };
 
 static UNUSED void answer_receivers(struct world *w, size_t i)
@@ -53,16 +53,16 @@ static UNUSED void answer_receivers(struct world *w, size_t i)
     while (!w->sms_hangs && (s = driver_open_send(d, 0)) != NULL) {
         bool sms = strstr(s->url.p, "sms") != NULL, boss = strstr(s->url.p, "boss") != NULL;
         const char *event = strstr(s->body.p, "\"event\":\"");
-        size_t n = strlen(w->pages), told = strlen(w->told);
+        size_t n = strlen(w->pages), used = strlen(w->followups);
 
         if ((sms || boss) && event != NULL && strncmp(event + 9, "page", 4) != 0) {
             event += 9;
-            (void)snprintf(w->told + told, sizeof(w->told) - told, "%s@%zu:%.*s ",
+            (void)snprintf(w->followups + used, sizeof(w->followups) - used, "%s@%zu:%.*s ",
                            sms ? "sms" : "boss", i, (int)strcspn(event, "\""), event);
-            (void)snprintf(w->last, sizeof(w->last), "%s", s->body.p);
+            (void)snprintf(w->last_body, sizeof(w->last_body), "%s", s->body.p);
         } else if (sms || boss) {
             (void)snprintf(w->pages + n, sizeof(w->pages) - n, "%s@%zu ", sms ? "sms" : "boss", i);
-            (void)snprintf(w->last, sizeof(w->last), "%s", s->body.p);
+            (void)snprintf(w->last_body, sizeof(w->last_body), "%s", s->body.p);
         }
         driver_deliver(d, s->id, sms && w->sms_fails ? 400 : 200);
     }
@@ -117,7 +117,7 @@ static UNUSED void teardown(struct world *w)
     cluster_net_free(w->net);
 }
 
-static UNUSED void cut(struct world *w, bool on)
+static UNUSED void set_partitioned(struct world *w, bool on)
 {
     for (size_t i = 0; i < w->n; i++)
         w->g[i].mood = on ? FAKE_DEAF : FAKE_WELL;
@@ -148,7 +148,7 @@ static UNUSED void assert_paged(struct world *w, int64_t within_ms, const char *
 
 /* Makes g1 send edge i a mirror of the DiskFull incident, triggered and at its first step. `more`
  * contains additional JSON members for the mirror's body. */
-static UNUSED void tell_edge(struct world *w, size_t i, const char *more)
+static UNUSED void send_mirror_to(struct world *w, size_t i, const char *more)
 {
     char body[900], text[600], *to = body;
     uint64_t ver = ++w->g[i].mirrors_upto;
@@ -172,13 +172,13 @@ static UNUSED void tell_edge(struct world *w, size_t i, const char *more)
                    (unsigned long long)ver, body, 0);
 }
 
-static UNUSED void tell(struct world *w, const char *more)
+static UNUSED void send_mirror(struct world *w, const char *more)
 {
-    tell_edge(w, 0, more);
+    send_mirror_to(w, 0, more);
 }
 
 /* Returns the "standby" member of a mirror body, which lists the standby ID of DiskFull at fra1. */
-static UNUSED const char *keys(void)
+static UNUSED const char *standby_member(void)
 {
     static char text[60];
     char id[STANDBY_ID_N + 1];
@@ -188,22 +188,22 @@ static UNUSED const char *keys(void)
     return text;
 }
 
-static UNUSED void fire_and_cut(struct world *w, const char *more)
+static UNUSED void fire_and_partition(struct world *w, const char *more)
 {
     char text[400];
 
     setup(w, 1, FEDERATION STANDBY);
     fire(w, "DiskFull", true);
     run(w, 2 * MS_PER_S);
-    (void)snprintf(text, sizeof(text), "%s%s", more, keys());
-    tell(w, text);
+    (void)snprintf(text, sizeof(text), "%s%s", more, standby_member());
+    send_mirror(w, text);
     run(w, 3 * MS_PER_S);
-    cut(w, true);
+    set_partitioned(w, true);
 }
 
-static UNUSED const struct driver_reply *ask_as(struct world *w, size_t i, const char *user,
-                                                const char *method, const char *path,
-                                                const char *body)
+static UNUSED const struct driver_reply *request_as(struct world *w, size_t i, const char *user,
+                                                    const char *method, const char *path,
+                                                    const char *body)
 {
     struct driver *d = cluster_net_node(w->net, i);
     struct engine_input in = {

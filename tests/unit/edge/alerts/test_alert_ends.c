@@ -30,7 +30,7 @@ static void count_log(const struct log_record *r, void *arg)
     w->expired_logs += strstr(r->msg, "arrived already expired") != NULL;
 }
 
-static void begin(struct world *w)
+static void setup(struct world *w)
 {
     *w = (struct world){.url = "http://sender:9090/graph"};
     edge_setup(&w->d, CONFIG, NULL);
@@ -45,7 +45,7 @@ static int64_t now_s(const struct world *w)
     return (w->d.now.wall_ms - w->begin_wall_ms) / MS_PER_S;
 }
 
-static void pass(struct world *w, int64_t seconds)
+static void run_seconds(struct world *w, int64_t seconds)
 {
     while (seconds-- > 0) {
         driver_advance(&w->d, MS_PER_S);
@@ -83,7 +83,7 @@ static void post(struct world *w, const char *agent, const char *name, int64_t s
     assert_int_equal(driver_reply(&w->d, in.request.id)->status, 200);
 }
 
-static bool fires(struct world *w, const char *name)
+static bool is_firing(struct world *w, const char *name)
 {
     return strstr(edge_ask(&w->d, "GET", "/api/v2/alerts", "", "")->body.p, name) != NULL;
 }
@@ -102,7 +102,7 @@ static void restart_after(struct world *w, int64_t seconds)
 
 /* ---- The edge's clock ---- */
 
-static void senders_never_change_the_time(void **state)
+static void senders_never_change_the_edge_clock(void **state)
 {
     static const struct {
         /* starts_s is relative to the first post, and ends_s is relative to each post. */
@@ -119,7 +119,7 @@ static void senders_never_change_the_time(void **state)
     for (size_t c = 0; c < ARRAY_SIZE(cases); c++) {
         struct world w;
 
-        begin(&w);
+        setup(&w);
         for (int64_t minute = 0; minute < 6; minute++) {
             for (size_t i = 0; i < ARRAY_SIZE(urls); i++) {
                 w.url = urls[i];
@@ -132,17 +132,17 @@ static void senders_never_change_the_time(void **state)
                 }
             }
             post(&w, PROMETHEUS, "Ended", -3L * 86400, -120);
-            pass(&w, 60);
+            run_seconds(&w, 60);
         }
         assert_contains(metrics(&w), "\ntocsin_clock_corrected_seconds 0\n");
-        assert_false(fires(&w, "TocsinClockWrong"));
+        assert_false(is_firing(&w, "TocsinClockWrong"));
         edge_teardown(&w.d);
     }
 }
 
 /* ---- Resolving alerts ---- */
 
-static void a_repeated_resolve_with_a_newer_end_stays_resolved(void **state)
+static void repeated_resolve_with_a_newer_end_stays_resolved(void **state)
 {
     static const char *const agents[] = {SCRIPT, PROMETHEUS};
     static const int64_t every_s[] = {15, 35, 60};
@@ -152,18 +152,18 @@ static void a_repeated_resolve_with_a_newer_end_stays_resolved(void **state)
         const char *agent = agents[i % ARRAY_SIZE(agents)];
         struct world w;
 
-        begin(&w);
+        setup(&w);
         post(&w, agent, "Job", 0, VALID_S);
         for (int n = 0; n < 40; n++) {
-            pass(&w, every_s[i / ARRAY_SIZE(agents)]);
+            run_seconds(&w, every_s[i / ARRAY_SIZE(agents)]);
             post(&w, agent, "Job", 0, now_s(&w));
-            assert_false(fires(&w, "Job"));
+            assert_false(is_firing(&w, "Job"));
         }
         edge_teardown(&w.d);
     }
 }
 
-static void only_prometheus_is_extended(void **state)
+static void only_prometheus_alerts_are_extended(void **state)
 {
     static const char *const agents[] = {"", SCRIPT, "vmalert", "Grafana", PROMETHEUS};
 
@@ -171,65 +171,65 @@ static void only_prometheus_is_extended(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(agents); i++) {
         struct world w;
 
-        begin(&w);
+        setup(&w);
         for (int n = 0; n < 5; n++) {
             post(&w, agents[i], "Job", -600, now_s(&w) - 600 + VALID_S);
-            pass(&w, 60);
+            run_seconds(&w, 60);
         }
-        assert_int_equal(fires(&w, "Job"), strcmp(agents[i], PROMETHEUS) == 0);
+        assert_int_equal(is_firing(&w, "Job"), strcmp(agents[i], PROMETHEUS) == 0);
         edge_teardown(&w.d);
     }
 }
 
-static void repeated_events_end_when_they_say(void **state)
+static void repeated_events_expire_at_their_end_time(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     for (int n = 0; n < 10; n++) {
         post(&w, SCRIPT, "Event", 0, now_s(&w) + 20);
-        pass(&w, 19);
-        assert_true(fires(&w, "Event"));
-        pass(&w, 1);
-        assert_false(fires(&w, "Event"));
-        pass(&w, 20);
+        run_seconds(&w, 19);
+        assert_true(is_firing(&w, "Event"));
+        run_seconds(&w, 1);
+        assert_false(is_firing(&w, "Event"));
+        run_seconds(&w, 20);
     }
     edge_teardown(&w.d);
 }
 
-static void an_end_less_than_a_second_ahead_is_awaited(void **state)
+static void alert_fires_until_an_end_less_than_a_second_away(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     driver_advance(&w.d, 100);
     post(&w, SCRIPT, "Job", 0, 1);
     driver_advance(&w.d, 899);
-    assert_true(fires(&w, "Job"));
+    assert_true(is_firing(&w, "Job"));
     driver_advance(&w.d, 1);
-    assert_false(fires(&w, "Job"));
+    assert_false(is_firing(&w, "Job"));
     edge_teardown(&w.d);
 }
 
-static void a_resolve_after_a_near_end_applies_immediately(void **state)
+static void resolve_after_a_near_end_applies_immediately(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     for (int n = 0; n < 30; n++) {
         post(&w, PROMETHEUS, "Job", 0, now_s(&w) + 4);
-        pass(&w, 1);
+        run_seconds(&w, 1);
     }
     post(&w, PROMETHEUS, "Job", 0, now_s(&w));
-    assert_false(fires(&w, "Job"));
+    assert_false(is_firing(&w, "Job"));
     edge_teardown(&w.d);
 }
 
 /* Prometheus replicas evaluate rules at the same instants, so they can send the same startsAt. */
-static void replicas_that_resolve_one_evaluation_apart_stay_resolved(void **state)
+static void replica_resolves_one_evaluation_apart_do_not_refire(void **state)
 {
     enum { SAW_FIRING, RESTARTED, NEW_EDGE, KINDS };
 
@@ -237,79 +237,79 @@ static void replicas_that_resolve_one_evaluation_apart_stay_resolved(void **stat
     for (int kind = 0; kind < KINDS; kind++) {
         struct world w;
 
-        begin(&w);
+        setup(&w);
         for (int n = 0; n < 3; n++) {
             if (kind != NEW_EDGE)
                 post(&w, PROMETHEUS, "Job", 0, now_s(&w) + VALID_S);
-            pass(&w, 60);
+            run_seconds(&w, 60);
         }
         if (kind == RESTARTED)
             restart_after(&w, 300);
         for (int n = 0; n < 15; n++) {
             post(&w, PROMETHEUS, "Job", 0, 180);
-            assert_false(fires(&w, "Job"));
-            pass(&w, 15);
+            assert_false(is_firing(&w, "Job"));
+            run_seconds(&w, 15);
             post(&w, PROMETHEUS, "Job", 0, 195);
-            assert_false(fires(&w, "Job"));
-            pass(&w, 45);
+            assert_false(is_firing(&w, "Job"));
+            run_seconds(&w, 45);
         }
         edge_teardown(&w.d);
     }
 }
 
-static void a_queue_that_drains_in_a_burst_fires_nothing(void **state)
+static void draining_queue_of_expired_posts_fires_nothing(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
-    pass(&w, 1800);
+    setup(&w);
+    run_seconds(&w, 1800);
     for (int64_t n = 0; n < 10; n++) {
         post(&w, PROMETHEUS, "Job", 0, 60 * n + VALID_S);
-        assert_false(fires(&w, "Job"));
-        pass(&w, 1);
+        assert_false(is_firing(&w, "Job"));
+        run_seconds(&w, 1);
     }
     edge_teardown(&w.d);
 }
 
-static void a_resolve_of_an_earlier_firing_ends_nothing(void **state)
+static void resolve_of_an_earlier_firing_is_ignored(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     post(&w, PROMETHEUS, "Job", -100, -10);
     for (int n = 0; n < 6; n++) {
         post(&w, PROMETHEUS, "Job", 0, now_s(&w) + VALID_S);
-        pass(&w, 30);
+        run_seconds(&w, 30);
         if (n == 3)
             restart_after(&w, 1);
         post(&w, PROMETHEUS, "Job", -100, -10);
-        assert_true(fires(&w, "Job"));
+        assert_true(is_firing(&w, "Job"));
     }
     post(&w, PROMETHEUS, "Job", 0, now_s(&w));
-    assert_false(fires(&w, "Job"));
+    assert_false(is_firing(&w, "Job"));
     edge_teardown(&w.d);
 }
 
-static void a_manual_resolve_applies_whatever_its_date(void **state)
+static void manual_resolve_applies_regardless_of_its_date(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     post(&w, SCRIPT, "Job", 0, 3600);
     post(&w, SCRIPT, "Job", NONE, -86400);
-    assert_false(fires(&w, "Job"));
+    assert_false(is_firing(&w, "Job"));
     post(&w, SCRIPT, "Job", 3600, 7200);
     post(&w, SCRIPT, "Job", -1, 0);
-    assert_false(fires(&w, "Job"));
+    assert_false(is_firing(&w, "Job"));
     edge_teardown(&w.d);
 }
 
 /* ---- Grace period after a restart or suspension ---- */
 
-static void the_grace_period_does_not_extend_an_inhibition(void **state)
+static void grace_period_does_not_extend_an_inhibition(void **state)
 {
     enum { QUICK_RESTART, TWO_RESTARTS, SLOW_RESTART, SUSPENSION, KINDS };
 
@@ -317,10 +317,10 @@ static void the_grace_period_does_not_extend_an_inhibition(void **state)
     for (int kind = 0; kind < KINDS; kind++) {
         struct world w;
 
-        begin(&w);
+        setup(&w);
         post(&w, SCRIPT, "Deploying", 0, 100);
         post(&w, SCRIPT, "Slow", 0, 3600);
-        pass(&w, 80);
+        run_seconds(&w, 80);
         if (kind == SUSPENSION) {
             w.d.now.mono_ms += 120 * MS_PER_S;
             w.d.now.wall_ms += 120 * MS_PER_S;
@@ -329,50 +329,50 @@ static void the_grace_period_does_not_extend_an_inhibition(void **state)
         }
         if (kind == TWO_RESTARTS)
             restart_after(&w, 1);
-        pass(&w, 99 - now_s(&w));
+        run_seconds(&w, 99 - now_s(&w));
         assert_int_equal(w.slow_notified, 0);
-        pass(&w, 12);
+        run_seconds(&w, 12);
         assert_int_equal(w.slow_notified, 1);
         /* The grace period lasts as long as the alert's original validity of 100 s. */
-        pass(&w, 100);
-        assert_false(fires(&w, "Deploying"));
+        run_seconds(&w, 100);
+        assert_false(is_firing(&w, "Deploying"));
         edge_teardown(&w.d);
     }
 }
 
 /* The stored endsAt of a resent alert is out of date, because resends are not written to disk. */
-static void a_repeated_alert_keeps_inhibiting_across_a_restart(void **state)
+static void repeated_alert_keeps_inhibiting_across_a_restart(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     for (int n = 0; n < 20; n++) {
         post(&w, PROMETHEUS, "Deploying", 0, now_s(&w) + VALID_S);
         post(&w, PROMETHEUS, "Slow", 0, now_s(&w) + 3600);
         if (n == 10)
             restart_after(&w, 1);
-        pass(&w, 60);
+        run_seconds(&w, 60);
     }
     restart_after(&w, 1);
-    pass(&w, VALID_S - 1);
+    run_seconds(&w, VALID_S - 1);
     assert_int_equal(w.slow_notified, 0);
-    pass(&w, 12);
+    run_seconds(&w, 12);
     assert_int_equal(w.slow_notified, 1);
     edge_teardown(&w.d);
 }
 
-static void a_target_that_expired_with_its_source_is_not_notified(void **state)
+static void target_that_expired_with_its_source_is_not_notified(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     post(&w, SCRIPT, "Deploying", 0, 100);
     post(&w, SCRIPT, "Slow", 0, 90);
-    pass(&w, 20);
+    run_seconds(&w, 20);
     restart_after(&w, 600);
-    pass(&w, 400);
+    run_seconds(&w, 400);
     assert_int_equal(w.slow_notified, 0);
     edge_teardown(&w.d);
 }
@@ -384,7 +384,7 @@ static void expired_alerts_are_counted_and_logged(void **state)
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     post(&w, SCRIPT, "Job", 0, 60);
     post(&w, SCRIPT, "Job", 0, 0); /* An ordinary resolve is not reported as expired. */
     assert_int_equal(w.expired_logs, 0);
@@ -397,14 +397,14 @@ static void expired_alerts_are_counted_and_logged(void **state)
     edge_teardown(&w.d);
 }
 
-static void the_number_of_counted_senders_is_bounded(void **state)
+static void number_of_counted_senders_is_limited(void **state)
 {
     unsigned series = 0;
     struct world w;
     char text[32];
 
     (void)state;
-    begin(&w);
+    setup(&w);
     for (int i = 0; i < 3 * SENDERS_MAX; i++) {
         (void)snprintf(text, sizeof(text), "http://host%d/", i);
         w.url = text;
@@ -417,34 +417,34 @@ static void the_number_of_counted_senders_is_bounded(void **state)
     edge_teardown(&w.d);
 }
 
-static void a_script_can_resolve_with_the_real_times_of_the_event(void **state)
+static void script_can_resolve_with_the_real_times_of_the_event(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     (void)driver_request(&w.d, "POST", "/api/v2/alerts", "",
                          "[{\"labels\":{\"alertname\":\"Job\"}}]");
-    pass(&w, 20);
-    assert_true(fires(&w, "Job"));
+    run_seconds(&w, 20);
+    assert_true(is_firing(&w, "Job"));
     post(&w, SCRIPT, "Job", -3600, -60);
-    assert_false(fires(&w, "Job"));
+    assert_false(is_firing(&w, "Job"));
     edge_teardown(&w.d);
 }
 
-static void two_resolves_of_a_firing_that_an_old_edge_missed_do_not_fire(void **state)
+static void two_resolves_of_a_missed_firing_do_not_fire(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
-    pass(&w, 1200);
+    setup(&w);
+    run_seconds(&w, 1200);
     for (int n = 0; n < 3; n++) {
         post(&w, PROMETHEUS, "Job", 900, 1100);
-        pass(&w, 15);
+        run_seconds(&w, 15);
         post(&w, PROMETHEUS, "Job", 900, 1115);
-        assert_false(fires(&w, "Job"));
-        pass(&w, 45);
+        assert_false(is_firing(&w, "Job"));
+        run_seconds(&w, 45);
     }
     edge_teardown(&w.d);
 }
@@ -452,23 +452,23 @@ static void two_resolves_of_a_firing_that_an_old_edge_missed_do_not_fire(void **
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(senders_never_change_the_time),
-        cmocka_unit_test(a_repeated_resolve_with_a_newer_end_stays_resolved),
-        cmocka_unit_test(only_prometheus_is_extended),
-        cmocka_unit_test(repeated_events_end_when_they_say),
-        cmocka_unit_test(an_end_less_than_a_second_ahead_is_awaited),
-        cmocka_unit_test(a_resolve_after_a_near_end_applies_immediately),
-        cmocka_unit_test(replicas_that_resolve_one_evaluation_apart_stay_resolved),
-        cmocka_unit_test(a_queue_that_drains_in_a_burst_fires_nothing),
-        cmocka_unit_test(a_resolve_of_an_earlier_firing_ends_nothing),
-        cmocka_unit_test(a_manual_resolve_applies_whatever_its_date),
-        cmocka_unit_test(the_grace_period_does_not_extend_an_inhibition),
-        cmocka_unit_test(a_repeated_alert_keeps_inhibiting_across_a_restart),
-        cmocka_unit_test(a_target_that_expired_with_its_source_is_not_notified),
+        cmocka_unit_test(senders_never_change_the_edge_clock),
+        cmocka_unit_test(repeated_resolve_with_a_newer_end_stays_resolved),
+        cmocka_unit_test(only_prometheus_alerts_are_extended),
+        cmocka_unit_test(repeated_events_expire_at_their_end_time),
+        cmocka_unit_test(alert_fires_until_an_end_less_than_a_second_away),
+        cmocka_unit_test(resolve_after_a_near_end_applies_immediately),
+        cmocka_unit_test(replica_resolves_one_evaluation_apart_do_not_refire),
+        cmocka_unit_test(draining_queue_of_expired_posts_fires_nothing),
+        cmocka_unit_test(resolve_of_an_earlier_firing_is_ignored),
+        cmocka_unit_test(manual_resolve_applies_regardless_of_its_date),
+        cmocka_unit_test(grace_period_does_not_extend_an_inhibition),
+        cmocka_unit_test(repeated_alert_keeps_inhibiting_across_a_restart),
+        cmocka_unit_test(target_that_expired_with_its_source_is_not_notified),
         cmocka_unit_test(expired_alerts_are_counted_and_logged),
-        cmocka_unit_test(the_number_of_counted_senders_is_bounded),
-        cmocka_unit_test(a_script_can_resolve_with_the_real_times_of_the_event),
-        cmocka_unit_test(two_resolves_of_a_firing_that_an_old_edge_missed_do_not_fire),
+        cmocka_unit_test(number_of_counted_senders_is_limited),
+        cmocka_unit_test(script_can_resolve_with_the_real_times_of_the_event),
+        cmocka_unit_test(two_resolves_of_a_missed_firing_do_not_fire),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -10,7 +10,7 @@
 
 static const struct now now = {.mono_ms = 500, .wall_ms = 2000};
 
-static void assert_whole(const struct alert_row *row)
+static void assert_all_fields(const struct alert_row *row)
 {
     assert_int_equal(row->in.labels.n, 2);
     assert_str_eq(row->in.labels.v[0].name, "alertname");
@@ -23,7 +23,7 @@ static void assert_whole(const struct alert_row *row)
     assert_int_equal(row->in.ends_wall_ms, 61000);
 }
 
-static void what_is_written_is_read_back(void **state)
+static void row_survives_a_round_trip(void **state)
 {
     struct arena *arena = arena_new(0);
     struct alerts *alerts = alerts_new(1);
@@ -35,14 +35,14 @@ static void what_is_written_is_read_back(void **state)
 
     (void)state;
     assert_int_equal(alert_row_read(STR(ROW("")), arena, &row, &err), 0);
-    assert_whole(&row);
+    assert_all_fields(&row);
     assert_int_equal(alerts_put(alerts, &row.in, now, &a, &change), 0);
     a->repeated = true;
     a->forwarded = true;
     buf_init(&b, 0);
     alert_row_add(&b, a, now, arena);
     assert_int_equal(alert_row_read(buf_str(&b), arena, &row, &err), 0);
-    assert_whole(&row);
+    assert_all_fields(&row);
     assert_int_equal(row.left_ms, 59000);
     assert_true(row.firing && row.repeated && row.forwarded && !row.in.timeout);
     buf_clear(&b);
@@ -50,11 +50,11 @@ static void what_is_written_is_read_back(void **state)
     arena_free(arena);
 }
 
-static void unknown_members_are_passed_over_and_wrong_ones_refused(void **state)
+static void unknown_members_are_ignored_and_invalid_ones_rejected(void **state)
 {
     static const struct {
         const char *text;
-        bool good;
+        bool valid;
     } cases[] = {
         {ROW(",\"later\":[{\"a\":null}],\"firing\":true"), true},
         {ROW(",\"firing\":1"), false},
@@ -79,13 +79,13 @@ static void unknown_members_are_passed_over_and_wrong_ones_refused(void **state)
         struct err err;
         int r = alert_row_read(str_from(cases[i].text), arena, &row, &err);
 
-        if ((r == 0) != cases[i].good)
+        if ((r == 0) != cases[i].valid)
             fail_msg("%s: %d", cases[i].text, r);
     }
     arena_free(arena);
 }
 
-static void a_key_is_the_fingerprint_in_hexadecimal(void **state)
+static void key_is_the_fingerprint_in_hexadecimal(void **state)
 {
     char key[17];
 
@@ -97,9 +97,9 @@ static void a_key_is_the_fingerprint_in_hexadecimal(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_is_written_is_read_back),
-        cmocka_unit_test(unknown_members_are_passed_over_and_wrong_ones_refused),
-        cmocka_unit_test(a_key_is_the_fingerprint_in_hexadecimal),
+        cmocka_unit_test(row_survives_a_round_trip),
+        cmocka_unit_test(unknown_members_are_ignored_and_invalid_ones_rejected),
+        cmocka_unit_test(key_is_the_fingerprint_in_hexadecimal),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -43,7 +43,8 @@ static void add_silence(struct buf *b, const char *id, const char *alertname, in
     pb_close(b, opened);
 }
 
-static void add_entry(struct buf *b, const char *alertname, int64_t ago_ms, int64_t expires_in_ms)
+static void add_nflog_entry(struct buf *b, const char *alertname, int64_t ago_ms,
+                            int64_t expires_in_ms)
 {
     struct label label = {STR("alertname"), str_from(alertname)};
     uint64_t hash = labels_xxh64((struct labels){.v = &label, .n = 1});
@@ -60,13 +61,14 @@ static void add_entry(struct buf *b, const char *alertname, int64_t ago_ms, int6
     pb_close(b, opened);
 }
 
-static void give(struct driver *d, enum import_file file, struct str records, size_t piece_bytes)
+static void import_records(struct driver *d, enum import_file file, struct str records,
+                           size_t chunk_bytes)
 {
     size_t at = 0;
 
     do {
         struct str rest = str_sub(records, at, records.n);
-        size_t n = import_piece(rest, piece_bytes);
+        size_t n = import_piece(rest, chunk_bytes);
         struct engine_input in = {.kind = ENGINE_IMPORT,
                                   .import = {.file = file,
                                              .records = str_sub(rest, 0, n),
@@ -103,7 +105,7 @@ static void assert_metric(struct driver *d, const char *line)
         fail_msg("no %s in %s", line, text);
 }
 
-static void a_group_that_was_notified_is_not_notified_again(void **state)
+static void group_that_was_notified_is_not_notified_again(void **state)
 {
     struct driver d;
     struct buf b;
@@ -112,10 +114,10 @@ static void a_group_that_was_notified_is_not_notified_again(void **state)
     buf_init(&b, 0);
     edge_setup_unstarted(&d, CONFIG, NULL);
     assert_true(edge_wants_import(d.engine, IMPORT_NFLOG));
-    add_entry(&b, "Told", MS_PER_H, 7 * MS_PER_H);
-    add_entry(&b, "Long ago", 5 * MS_PER_H, MS_PER_H);
-    add_entry(&b, "Forgotten", 9 * MS_PER_H, -1);
-    give(&d, IMPORT_NFLOG, buf_str(&b), MIB(1));
+    add_nflog_entry(&b, "Told", MS_PER_H, 7 * MS_PER_H);
+    add_nflog_entry(&b, "Long ago", 5 * MS_PER_H, MS_PER_H);
+    add_nflog_entry(&b, "Forgotten", 9 * MS_PER_H, -1);
+    import_records(&d, IMPORT_NFLOG, buf_str(&b), MIB(1));
     assert_false(edge_wants_import(d.engine, IMPORT_NFLOG));
     driver_restore_and_start(&d);
     (void)edge_post(&d, ALERT("Told"));
@@ -135,7 +137,7 @@ static void a_group_that_was_notified_is_not_notified_again(void **state)
     buf_clear(&b);
 }
 
-static void its_silences_mute(void **state)
+static void imported_silences_mute_alerts(void **state)
 {
     struct driver d;
     struct buf b;
@@ -146,7 +148,7 @@ static void its_silences_mute(void **state)
     add_silence(&b, "id-1", "Muted", MS_PER_H, MS_PER_DAY);
     add_silence(&b, "id-2", "Over", -MS_PER_MIN, MS_PER_DAY);
     add_silence(&b, "id-3", "Gone", -MS_PER_H, -1);
-    give(&d, IMPORT_SILENCES, buf_str(&b), 1);
+    import_records(&d, IMPORT_SILENCES, buf_str(&b), 1);
     driver_restore_and_start(&d);
     (void)edge_post(&d, ALERT("Muted"));
     (void)edge_post(&d, ALERT("Over"));
@@ -161,7 +163,7 @@ static void its_silences_mute(void **state)
     buf_clear(&b);
 }
 
-static void what_was_taken_over_is_stored_and_not_taken_twice(void **state)
+static void imported_state_is_stored_and_not_imported_twice(void **state)
 {
     struct driver d;
     struct buf b;
@@ -170,10 +172,10 @@ static void what_was_taken_over_is_stored_and_not_taken_twice(void **state)
     buf_init(&b, 0);
     edge_setup_unstarted(&d, CONFIG, NULL);
     add_silence(&b, "id-1", "Muted", MS_PER_H, MS_PER_DAY);
-    give(&d, IMPORT_SILENCES, buf_str(&b), MIB(1));
+    import_records(&d, IMPORT_SILENCES, buf_str(&b), MIB(1));
     buf_reset(&b);
-    add_entry(&b, "Told", MS_PER_MIN, MS_PER_DAY);
-    give(&d, IMPORT_NFLOG, buf_str(&b), MIB(1));
+    add_nflog_entry(&b, "Told", MS_PER_MIN, MS_PER_DAY);
+    import_records(&d, IMPORT_NFLOG, buf_str(&b), MIB(1));
     driver_restore_and_start(&d);
     edge_restart(&d, CONFIG, NULL);
     assert_false(edge_wants_import(d.engine, IMPORT_SILENCES));
@@ -187,7 +189,7 @@ static void what_was_taken_over_is_stored_and_not_taken_twice(void **state)
 }
 
 /* If the process dies between two chunks of a file, the next process restarts the import. */
-static void an_import_cut_short_begins_again(void **state)
+static void interrupted_import_starts_over(void **state)
 {
     struct driver d;
     struct buf b;
@@ -207,7 +209,7 @@ static void an_import_cut_short_begins_again(void **state)
     /* The edge has already started when the import is repeated, but it still merges the records. */
     edge_restart(&d, CONFIG, NULL);
     assert_true(edge_wants_import(d.engine, IMPORT_SILENCES));
-    give(&d, IMPORT_SILENCES, buf_str(&b), MIB(1));
+    import_records(&d, IMPORT_SILENCES, buf_str(&b), MIB(1));
     assert_int_equal(count_rows(&d, EDGE_ROW_SILENCE), 2);
     assert_int_equal(count_rows(&d, EDGE_ROW_IMPORT), 1);
     assert_metric(&d, "tocsin_import_records_total{file=\"silences\",result=\"known\"} 1\n");
@@ -216,7 +218,7 @@ static void an_import_cut_short_begins_again(void **state)
     buf_clear(&b);
 }
 
-static void bad_records_are_counted_and_the_rest_is_taken(void **state)
+static void invalid_records_are_counted_and_the_rest_imported(void **state)
 {
     struct driver d;
     struct buf b;
@@ -229,8 +231,8 @@ static void bad_records_are_counted_and_the_rest_is_taken(void **state)
     add_silence(&b, "", "x", MS_PER_H, MS_PER_DAY);    /* missing ID */
     add_silence(&b, "id-2", "Muted", MS_PER_H, MS_PER_DAY); /* valid record */
     buf_add_str(&b, STR("\x7f"));                           /* truncated record */
-    give(&d, IMPORT_SILENCES, buf_str(&b), MIB(1));
-    give(&d, IMPORT_NFLOG, STR_EMPTY, MIB(1));
+    import_records(&d, IMPORT_SILENCES, buf_str(&b), MIB(1));
+    import_records(&d, IMPORT_NFLOG, STR_EMPTY, MIB(1));
     driver_restore_and_start(&d);
     assert_metric(&d, "tocsin_import_records_total{file=\"silences\",result=\"invalid\"} 4\n");
     assert_metric(&d, "tocsin_import_records_total{file=\"silences\",result=\"taken\"} 1\n");
@@ -241,7 +243,7 @@ static void bad_records_are_counted_and_the_rest_is_taken(void **state)
 }
 
 /* If the disk is full during the import, the imported rows are written again once it has space. */
-static void rows_that_were_refused_are_put_again(void **state)
+static void rejected_rows_are_written_again(void **state)
 {
     struct driver d;
     struct buf b;
@@ -251,7 +253,7 @@ static void rows_that_were_refused_are_put_again(void **state)
     edge_setup_unstarted(&d, CONFIG, NULL);
     d.manual_store = true;
     add_silence(&b, "id-1", "Muted", MS_PER_H, MS_PER_DAY);
-    give(&d, IMPORT_SILENCES, buf_str(&b), MIB(1));
+    import_records(&d, IMPORT_SILENCES, buf_str(&b), MIB(1));
     driver_stored(&d, d.txn, STORE_FULL);
     VEC_EACH (&d.rows, struct driver_row, row) {
         /* Drop the rows, as if they had never reached the disk. */
@@ -284,12 +286,12 @@ static int teardown(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_group_that_was_notified_is_not_notified_again),
-        cmocka_unit_test(its_silences_mute),
-        cmocka_unit_test(what_was_taken_over_is_stored_and_not_taken_twice),
-        cmocka_unit_test(an_import_cut_short_begins_again),
-        cmocka_unit_test(bad_records_are_counted_and_the_rest_is_taken),
-        cmocka_unit_test(rows_that_were_refused_are_put_again),
+        cmocka_unit_test(group_that_was_notified_is_not_notified_again),
+        cmocka_unit_test(imported_silences_mute_alerts),
+        cmocka_unit_test(imported_state_is_stored_and_not_imported_twice),
+        cmocka_unit_test(interrupted_import_starts_over),
+        cmocka_unit_test(invalid_records_are_counted_and_the_rest_imported),
+        cmocka_unit_test(rejected_rows_are_written_again),
     };
 
     return cmocka_run_group_tests(tests, setup, teardown);

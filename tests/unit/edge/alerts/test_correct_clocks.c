@@ -16,9 +16,10 @@
 #define STEP_MS (5 * MS_PER_S)
 #define RUN_MS (3 * MS_PER_H)
 #define RUNS 40
-#define KEPT_MS (15 * MS_PER_MIN) /* how long a rule evaluator resends a resolved alert */
+#define RESOLVED_RESEND_MS \
+    (15 * MS_PER_MIN) /* how long a rule evaluator resends a resolved alert */
 
-struct statement {
+struct alert_times {
     int64_t starts, ends; /* WALL_ABSENT if the post omits the timestamp */
 };
 
@@ -29,7 +30,7 @@ struct rule {
     int64_t starts, ends;
 };
 
-static void rule_put(struct rule *old, struct statement s, int64_t now)
+static void rule_put(struct rule *old, struct alert_times s, int64_t now)
 {
     struct rule new = {.known = true,
                        .timeout = s.ends == WALL_ABSENT,
@@ -51,17 +52,17 @@ static void rule_put(struct rule *old, struct statement s, int64_t now)
 
 /* ---- Simulated senders ---- */
 
-struct source {
+struct sender {
     bool is_ruler; /* True for a rule evaluator such as Prometheus, false for a script. */
     const char *url, *from;
     /* Lag of the sender's timestamps behind the edge's clock. It is negative if the sender's clock
      * is slightly ahead. */
-    int64_t late_ms;
+    int64_t lag_ms;
     int64_t every_ms, next_ms;
     int64_t begun_ms; /* Start of the alert, or 0 if there is no alert to send. */
     int64_t resend_ms, sent_ms, ended_ms; /* Used only by rule evaluators. */
     /* Whether a script sends startsAt, and whether it picks a new valid_ms for each post. */
-    bool dated, fickle;
+    bool sends_start, varies_validity;
     int64_t valid_ms; /* Time from a script's post to its endsAt, or 0 if it omits endsAt. */
 };
 
@@ -69,12 +70,12 @@ struct world {
     struct driver d;
     struct rand rand;
     struct rule rule;
-    struct source v[3];
+    struct sender v[3];
     size_t n;
-    bool bad; /* True while the alert's condition is met. */
-    int64_t begin_ms, turns_ms;
+    bool condition_met; /* True while the alert's condition is met. */
+    int64_t begin_ms, next_toggle_ms;
     /* Chance in 10,000 that a script run also posts an alert that starts in the future. */
-    unsigned plans;
+    unsigned future_chance;
     bool trace;
 };
 
@@ -95,7 +96,7 @@ static void add_time(struct buf *b, const char *name, int64_t wall_ms)
     buf_add_char(b, '"');
 }
 
-static void post(struct world *w, const struct source *s, const char *name, struct statement st)
+static void post(struct world *w, const struct sender *s, const char *name, struct alert_times st)
 {
     struct engine_input in = {.kind = ENGINE_REQUEST};
     struct buf b;
@@ -121,100 +122,101 @@ static void post(struct world *w, const struct source *s, const char *name, stru
     buf_clear(&b);
 }
 
-static void say(struct world *w, const struct source *s, struct statement st)
+static void post_to_edge_and_model(struct world *w, const struct sender *s, struct alert_times st)
 {
     post(w, s, "Job", st);
     rule_put(&w->rule, st, w->d.now.wall_ms);
 }
 
-static void run_ruler(struct world *w, struct source *s, int64_t ts)
+static void run_ruler(struct world *w, struct sender *s, int64_t ts)
 {
     bool fires = s->begun_ms != 0 && s->ended_ms == 0;
 
-    if (w->bad && !fires) {
+    if (w->condition_met && !fires) {
         s->begun_ms = ts;
         s->ended_ms = s->sent_ms = 0;
-    } else if (!w->bad && fires) {
+    } else if (!w->condition_met && fires) {
         s->ended_ms = ts;
         s->sent_ms = 0;
     }
     if (s->begun_ms == 0 || s->sent_ms + s->resend_ms > ts ||
-        (s->ended_ms != 0 && ts - s->ended_ms > KEPT_MS))
+        (s->ended_ms != 0 && ts - s->ended_ms > RESOLVED_RESEND_MS))
         return;
     s->sent_ms = ts;
     if (!rand_chance(&w->rand, 100)) /* Lose 1% of the posts. */
-        say(w, s,
-            (struct statement){.starts = s->begun_ms,
-                               .ends = s->ended_ms != 0
-                                           ? s->ended_ms
-                                           : ts + 4 * max_i64(s->every_ms, s->resend_ms)});
+        post_to_edge_and_model(
+            w, s,
+            (struct alert_times){.starts = s->begun_ms,
+                                 .ends = s->ended_ms != 0
+                                             ? s->ended_ms
+                                             : ts + 4 * max_i64(s->every_ms, s->resend_ms)});
 }
 
-static void plan(struct world *w, const struct source *s)
+static void post_future_alert(struct world *w, const struct sender *s)
 {
     int64_t starts =
         w->d.now.wall_ms + PICK(&w->rand, 90000, 300000, 600000, MS_PER_H, 20 * MS_PER_H);
-    struct source planner = {.url = rand_chance(&w->rand, 5000) ? "" : "http://plan/",
+    struct sender planner = {.url = rand_chance(&w->rand, 5000) ? "" : "http://plan/",
                              .from = s->from};
 
-    post(w, &planner, "Plan", (struct statement){.starts = starts, .ends = starts + MS_PER_H});
+    post(w, &planner, "Plan", (struct alert_times){.starts = starts, .ends = starts + MS_PER_H});
 }
 
-static void run_script(struct world *w, struct source *s, int64_t ts)
+static void run_script(struct world *w, struct sender *s, int64_t ts)
 {
-    struct statement st = {.starts = WALL_ABSENT, .ends = WALL_ABSENT};
+    struct alert_times st = {.starts = WALL_ABSENT, .ends = WALL_ABSENT};
 
     if (rand_chance(&w->rand, 2000)) /* Sometimes the script runs late or is run manually. */
         s->next_ms += rand_between(&w->rand, 0, 30 * MS_PER_MIN);
-    if (rand_chance(&w->rand, w->plans))
-        plan(w, s);
-    if (!w->bad && s->begun_ms == 0)
+    if (rand_chance(&w->rand, w->future_chance))
+        post_future_alert(w, s);
+    if (!w->condition_met && s->begun_ms == 0)
         return;
-    if (s->fickle)
+    if (s->varies_validity)
         s->valid_ms = PICK(&w->rand, 0, 60000, 240000, 320000, MS_PER_H, MS_PER_DAY);
     if (s->begun_ms == 0)
         s->begun_ms = ts;
-    if (s->dated)
+    if (s->sends_start)
         st.starts = s->begun_ms;
-    if (!w->bad)
+    if (!w->condition_met)
         st.ends = ts;
     else if (s->valid_ms != 0)
         st.ends = ts + s->valid_ms;
-    if (!w->bad)
+    if (!w->condition_met)
         s->begun_ms = 0;
-    say(w, s, st);
+    post_to_edge_and_model(w, s, st);
 }
 
-static void make_source(struct world *w, size_t i)
+static void make_sender(struct world *w, size_t i)
 {
     static const char *const from[] = {"10.0.0.1", "10.0.0.2", "10.0.0.3"};
     struct rand *r = &w->rand;
-    struct source *s = &w->v[i];
+    struct sender *s = &w->v[i];
 
     if (i > 0) /* Additional senders are replicas of the first. */
         *s = w->v[0];
     else if (rand_chance(r, 5000))
-        *s = (struct source){.is_ruler = true,
+        *s = (struct sender){.is_ruler = true,
                              .url = "http://prom:9090/graph",
                              .every_ms = PICK(r, 5000, 15000, 30000, 60000, 300000),
                              .resend_ms = PICK(r, 0, 30000, 60000)};
     else
-        *s = (struct source){.url = rand_chance(r, 5000) ? "" : "http://job/", .dated = true};
+        *s = (struct sender){.url = rand_chance(r, 5000) ? "" : "http://job/", .sends_start = true};
     if (!s->is_ruler) {
-        s->dated = rand_chance(r, 5000);
-        s->fickle = rand_chance(r, 2500);
+        s->sends_start = rand_chance(r, 5000);
+        s->varies_validity = rand_chance(r, 2500);
         s->every_ms = PICK(r, 10000, 60000, 300000, MS_PER_H);
         s->valid_ms = PICK(r, 0, 30000, 60000, 240000, 320000, MS_PER_H, MS_PER_DAY);
     }
     s->from = from[i];
-    s->late_ms = PICK(r, -300, 0, 20, 700, 3000);
+    s->lag_ms = PICK(r, -300, 0, 20, 700, 3000);
     s->next_ms = w->begin_ms + rand_between(r, 0, MS_PER_MIN);
 }
 
 /* ---- Test runs ---- */
 
 /* Returns true if the edge and the Alertmanager model agree on whether the alert is firing. */
-static bool compare(struct world *w)
+static bool matches_model(struct world *w)
 {
     const char *list = edge_ask(&w->d, "GET", "/api/v2/alerts", "", "")->body.p;
     bool fires = strstr(list, "\"Job\"") != NULL, rule = w->rule.ends > w->d.now.wall_ms;
@@ -222,22 +224,22 @@ static bool compare(struct world *w)
     return fires == rule;
 }
 
-static bool is_corrected(struct world *w)
+static bool clock_is_corrected(struct world *w)
 {
     return strstr(edge_ask(&w->d, "GET", "/metrics", "", "")->body.p,
                   "\ntocsin_clock_corrected_seconds 0\n") == NULL;
 }
 
-static int64_t speak(struct world *w)
+static int64_t run_due_senders(struct world *w)
 {
     int64_t now = w->d.now.wall_ms, next = now + STEP_MS;
 
     for (size_t i = 0; i < w->n; i++) {
-        struct source *s = &w->v[i];
+        struct sender *s = &w->v[i];
 
         if (s->next_ms <= now) {
             s->next_ms += s->every_ms;
-            (s->is_ruler ? run_ruler : run_script)(w, s, now - s->late_ms);
+            (s->is_ruler ? run_ruler : run_script)(w, s, now - s->lag_ms);
         }
         next = min_i64(next, s->next_ms);
     }
@@ -250,31 +252,32 @@ static void run(uint64_t seed, bool trace)
 
     rand_seed(&w.rand, seed);
     edge_setup(&w.d, CONFIG, NULL);
-    w.begin_ms = w.turns_ms = w.d.now.wall_ms;
-    w.plans = rand_chance(&w.rand, 3000) ? 500 : 0;
+    w.begin_ms = w.next_toggle_ms = w.d.now.wall_ms;
+    w.future_chance = rand_chance(&w.rand, 3000) ? 500 : 0;
     w.n = 1 + rand_below(&w.rand, ARRAY_SIZE(w.v));
     for (size_t i = 0; i < w.n; i++)
-        make_source(&w, i);
+        make_sender(&w, i);
     while (w.d.now.wall_ms < w.begin_ms + RUN_MS) {
         int64_t next;
 
-        if (w.d.now.wall_ms >= w.turns_ms) {
-            w.bad = !w.bad;
-            w.turns_ms += rand_between(&w.rand, MS_PER_MIN / 2, PICK(&w.rand, 300000, MS_PER_H));
+        if (w.d.now.wall_ms >= w.next_toggle_ms) {
+            w.condition_met = !w.condition_met;
+            w.next_toggle_ms +=
+                rand_between(&w.rand, MS_PER_MIN / 2, PICK(&w.rand, 300000, MS_PER_H));
         }
-        next = speak(&w);
-        if (!compare(&w))
+        next = run_due_senders(&w);
+        if (!matches_model(&w))
             fail_msg("seed %lu, after %ld s: the alert %s", (unsigned long)seed,
                      (long)(w.d.now.wall_ms - w.begin_ms) / 1000,
                      w.rule.ends > w.d.now.wall_ms ? "does not fire" : "has not ended");
         driver_advance(&w.d, max_i64(next - w.d.now.wall_ms, 1));
     }
-    if (is_corrected(&w))
+    if (clock_is_corrected(&w))
         fail_msg("seed %lu: the edge takes its clock for wrong", (unsigned long)seed);
     edge_teardown(&w.d);
 }
 
-static void an_alert_fires_until_its_end(void **state)
+static void alert_fires_exactly_as_in_alertmanager(void **state)
 {
     const char *seed = getenv("SEED"), *runs = getenv("RUNS");
     uint64_t n = runs != NULL ? strtoull(runs, NULL, 10) : RUNS;
@@ -289,7 +292,7 @@ static void an_alert_fires_until_its_end(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_alert_fires_until_its_end),
+        cmocka_unit_test(alert_fires_exactly_as_in_alertmanager),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

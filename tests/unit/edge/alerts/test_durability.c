@@ -28,7 +28,7 @@ static void accept_one(struct driver *d)
     driver_deliver(d, driver_open_send(d, 0)->id, 200);
 }
 
-static size_t rows_of(const struct driver *d, uint32_t kind)
+static size_t count_rows(const struct driver *d, uint32_t kind)
 {
     size_t n = 0;
 
@@ -38,13 +38,13 @@ static size_t rows_of(const struct driver *d, uint32_t kind)
 }
 
 /* Advances the clocks without stepping the engine. */
-static void sleep_ms(struct driver *d, int64_t ms)
+static void skip_time(struct driver *d, int64_t ms)
 {
     d->now.mono_ms += ms;
     d->now.wall_ms += ms;
 }
 
-static void a_waiting_group_goes_on_waiting(void **state)
+static void group_timer_survives_a_restart(void **state)
 {
     struct driver d;
 
@@ -71,7 +71,7 @@ static void a_waiting_group_goes_on_waiting(void **state)
 
 /* If the edge restarts with a different group_interval or receiver, the group does not wait for the
  * timer of the old configuration. A reload behaves the same way. */
-static void another_interval_or_receiver_counts_from_the_start_on(void **state)
+static void changed_interval_or_receiver_applies_after_a_restart(void **state)
 {
     static const char *const routes[] = {
         "  routes: [{matchers: [alertname = Down], group_interval: 12h}]\n",
@@ -99,14 +99,14 @@ static void another_interval_or_receiver_counts_from_the_start_on(void **state)
     edge_teardown(&d);
 }
 
-static void what_was_due_meanwhile_is_due_at_once(void **state)
+static void overdue_group_is_flushed_immediately_after_a_restart(void **state)
 {
     struct driver d;
 
     (void)state;
     edge_setup(&d, CONFIG, NULL);
     edge_post(&d, ALERT("Down", "a", FAR));
-    sleep_ms(&d, MS_PER_H);
+    skip_time(&d, MS_PER_H);
     edge_restart(&d, CONFIG, NULL);
     driver_settle(&d);
     accept_one(&d);
@@ -114,7 +114,7 @@ static void what_was_due_meanwhile_is_due_at_once(void **state)
 }
 
 /* Setting the clock back delays a group by at most its configured wait. */
-static void a_clock_set_back_delays_by_one_delay_at_most(void **state)
+static void clock_set_back_delays_a_group_by_at_most_its_wait(void **state)
 {
     struct driver d;
 
@@ -131,7 +131,7 @@ static void a_clock_set_back_delays_by_one_delay_at_most(void **state)
     edge_teardown(&d);
 }
 
-static void a_flush_that_was_cut_off_begins_again(void **state)
+static void interrupted_flush_is_repeated_after_a_restart(void **state)
 {
     struct driver d;
 
@@ -146,7 +146,7 @@ static void a_flush_that_was_cut_off_begins_again(void **state)
     edge_teardown(&d);
 }
 
-static void an_owed_resolve_is_sent(void **state)
+static void pending_resolved_notification_survives_a_restart(void **state)
 {
     struct driver d;
 
@@ -165,13 +165,13 @@ static void an_owed_resolve_is_sent(void **state)
     driver_advance(&d, MS_PER_H);
     assert_int_equal(driver_open_sends(&d), 0);
     assert_int_equal(edge_stored_alerts(&d), 0);
-    assert_int_equal(rows_of(&d, EDGE_ROW_GROUP), 0);
+    assert_int_equal(count_rows(&d, EDGE_ROW_GROUP), 0);
     edge_teardown(&d);
 }
 
 /* The resolve is on disk, but the notification log does not yet record the firing notification. The
  * resolved notification must still be sent after a restart. */
-static void an_end_is_owed_of_what_was_under_way(void **state)
+static void resolve_follows_an_in_flight_notification_after_a_restart(void **state)
 {
     struct driver d;
 
@@ -192,7 +192,7 @@ static void an_end_is_owed_of_what_was_under_way(void **state)
     edge_teardown(&d);
 }
 
-static void an_alert_ends_by_its_own_end(void **state)
+static void restored_alert_expires_at_its_original_end(void **state)
 {
     struct driver d;
 
@@ -209,7 +209,7 @@ static void an_alert_ends_by_its_own_end(void **state)
 
 /* Prometheus posted the alert once and could not extend its endsAt while the edge was down, so it
  * gets time to do that after the restart. */
-static void an_end_that_passed_meanwhile_may_be_moved_yet(void **state)
+static void alert_that_expired_during_downtime_can_be_extended(void **state)
 {
     struct driver d;
 
@@ -220,7 +220,7 @@ static void an_end_that_passed_meanwhile_may_be_moved_yet(void **state)
     driver_advance(&d, 30 * MS_PER_S);
     driver_deliver(&d, driver_open_send(&d, 0)->id, 200);
     accept_one(&d);
-    sleep_ms(&d, 6 * MS_PER_MIN);
+    skip_time(&d, 6 * MS_PER_MIN);
     edge_restart(&d, CONFIG, NULL); /* The restart happens at 00:06:30. */
     driver_advance(&d, MS_PER_MIN);
     edge_post(&d, ALERT("Down", "a", "2026-01-01T00:30:00Z"));
@@ -235,7 +235,7 @@ static void an_end_that_passed_meanwhile_may_be_moved_yet(void **state)
 
 /* Alert b keeps firing after alert a is resolved. Later notifications for b must not repeat the
  * resolved notification for a. */
-static void a_sent_resolve_does_not_come_back(void **state)
+static void sent_resolve_is_not_repeated(void **state)
 {
     struct driver d;
 
@@ -263,7 +263,7 @@ static void a_sent_resolve_does_not_come_back(void **state)
 
 /* Inserting another route before a group's route must neither send a notification nor reset the
  * group's timer. */
-static void a_reload_leaves_routes_alone_that_did_not_change(void **state)
+static void reload_does_not_affect_unchanged_routes(void **state)
 {
     static const char before[] = CONFIG_OF("  routes:\n"
                                            "  - {matchers: [alertname = Down], receiver: other}\n");
@@ -296,7 +296,7 @@ static void a_reload_leaves_routes_alone_that_did_not_change(void **state)
 }
 
 /* A resolved notification that was muted counts as handled, so a reload does not send it. */
-static void a_reload_does_not_notify_what_was_forgotten(void **state)
+static void reload_does_not_send_a_muted_resolve(void **state)
 {
     static const char silence[] =
         "{\"matchers\":[{\"name\":\"alertname\",\"value\":\"Down\",\"isRegex\":false}],"
@@ -320,7 +320,7 @@ static void a_reload_does_not_notify_what_was_forgotten(void **state)
 
 /* The route changes after the firing notification was sent. The new route sends the resolved
  * notification, because both routes have the same key in the notification log. */
-static void a_changed_route_takes_over_what_is_owed(void **state)
+static void changed_route_sends_the_pending_resolve(void **state)
 {
     struct driver d;
 
@@ -343,7 +343,7 @@ static void a_changed_route_takes_over_what_is_owed(void **state)
     edge_teardown(&d);
 }
 
-static void of_two_equal_routes_each_keeps_its_own(void **state)
+static void routes_with_equal_matchers_keep_separate_timers(void **state)
 {
     static const char config[] =
         CONFIG_OF("  routes:\n"
@@ -365,7 +365,7 @@ static void of_two_equal_routes_each_keeps_its_own(void **state)
     edge_teardown(&d);
 }
 
-static void refused_rows_are_put_again(void **state)
+static void rejected_rows_are_written_again(void **state)
 {
     struct driver d;
     size_t alerts, groups;
@@ -376,7 +376,7 @@ static void refused_rows_are_put_again(void **state)
     edge_post(&d, ALERT("Down", "a", FAR));
     edge_post(&d, ALERT("Up", "a", FAR));
     alerts = edge_stored_alerts(&d);
-    groups = rows_of(&d, EDGE_ROW_GROUP);
+    groups = count_rows(&d, EDGE_ROW_GROUP);
     assert_int_equal(alerts, 2);
     assert_int_equal(groups, 2);
     for (size_t i = 0; i < d.rows.n; i++) {
@@ -388,13 +388,13 @@ static void refused_rows_are_put_again(void **state)
     driver_stored(&d, d.txn, STORE_OK);
     driver_settle(&d);
     assert_int_equal(edge_stored_alerts(&d), alerts);
-    assert_int_equal(rows_of(&d, EDGE_ROW_GROUP), groups);
+    assert_int_equal(count_rows(&d, EDGE_ROW_GROUP), groups);
     edge_teardown(&d);
 }
 
 /* While the database is failing, the edge does not write ordinary alerts, so that any remaining
  * space is left for more important rows. It writes them when the database recovers. */
-static void a_failing_store_is_spared_and_caught_up_with(void **state)
+static void writes_pause_while_the_database_fails_and_then_resume(void **state)
 {
     struct driver d;
     uint64_t txn;
@@ -413,12 +413,12 @@ static void a_failing_store_is_spared_and_caught_up_with(void **state)
     driver_settle(&d);
     assert_int_equal(edge_stored_alerts(&d), 2);
     /* Only the group of Down has a row, because the flush of Up is still in progress. */
-    assert_int_equal(rows_of(&d, EDGE_ROW_GROUP), 1);
+    assert_int_equal(count_rows(&d, EDGE_ROW_GROUP), 1);
     edge_teardown(&d);
 }
 
 /* A sender that resends its alert every minute causes one additional write, not one per resend. */
-static void repetitions_are_not_written(void **state)
+static void resends_are_not_written_to_disk(void **state)
 {
     struct driver d;
     uint64_t txn;
@@ -443,23 +443,23 @@ static void repetitions_are_not_written(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_waiting_group_goes_on_waiting),
-        cmocka_unit_test(another_interval_or_receiver_counts_from_the_start_on),
-        cmocka_unit_test(what_was_due_meanwhile_is_due_at_once),
-        cmocka_unit_test(a_clock_set_back_delays_by_one_delay_at_most),
-        cmocka_unit_test(a_flush_that_was_cut_off_begins_again),
-        cmocka_unit_test(an_owed_resolve_is_sent),
-        cmocka_unit_test(an_end_is_owed_of_what_was_under_way),
-        cmocka_unit_test(an_alert_ends_by_its_own_end),
-        cmocka_unit_test(an_end_that_passed_meanwhile_may_be_moved_yet),
-        cmocka_unit_test(a_sent_resolve_does_not_come_back),
-        cmocka_unit_test(a_reload_leaves_routes_alone_that_did_not_change),
-        cmocka_unit_test(a_reload_does_not_notify_what_was_forgotten),
-        cmocka_unit_test(a_changed_route_takes_over_what_is_owed),
-        cmocka_unit_test(of_two_equal_routes_each_keeps_its_own),
-        cmocka_unit_test(refused_rows_are_put_again),
-        cmocka_unit_test(a_failing_store_is_spared_and_caught_up_with),
-        cmocka_unit_test(repetitions_are_not_written),
+        cmocka_unit_test(group_timer_survives_a_restart),
+        cmocka_unit_test(changed_interval_or_receiver_applies_after_a_restart),
+        cmocka_unit_test(overdue_group_is_flushed_immediately_after_a_restart),
+        cmocka_unit_test(clock_set_back_delays_a_group_by_at_most_its_wait),
+        cmocka_unit_test(interrupted_flush_is_repeated_after_a_restart),
+        cmocka_unit_test(pending_resolved_notification_survives_a_restart),
+        cmocka_unit_test(resolve_follows_an_in_flight_notification_after_a_restart),
+        cmocka_unit_test(restored_alert_expires_at_its_original_end),
+        cmocka_unit_test(alert_that_expired_during_downtime_can_be_extended),
+        cmocka_unit_test(sent_resolve_is_not_repeated),
+        cmocka_unit_test(reload_does_not_affect_unchanged_routes),
+        cmocka_unit_test(reload_does_not_send_a_muted_resolve),
+        cmocka_unit_test(changed_route_sends_the_pending_resolve),
+        cmocka_unit_test(routes_with_equal_matchers_keep_separate_timers),
+        cmocka_unit_test(rejected_rows_are_written_again),
+        cmocka_unit_test(writes_pause_while_the_database_fails_and_then_resume),
+        cmocka_unit_test(resends_are_not_written_to_disk),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -28,27 +28,27 @@
     "{\"type\":\"TYPE_" type "\",\"name\":\"" name "\",\"pattern\":\"" value \
     "\",\"rendered\":\"" name op "\\\"" value "\\\"\"}"
 
-struct story {
+struct fixture {
     struct driver d;
     struct buf events;
 };
 
 static void on_event(const struct engine_event *event, void *arg)
 {
-    struct story *s = arg;
+    struct fixture *s = arg;
 
     buf_add_fmt(&s->events, "%s " STR_FMT "\n", event->type, STR_ARG(event->json));
 }
 
-static void begin(struct story *s, const char *config)
+static void start_edge(struct fixture *s, const char *config)
 {
-    *s = (struct story){.events = BUF_EMPTY};
+    *s = (struct fixture){.events = BUF_EMPTY};
     edge_setup(&s->d, config, NULL);
     s->d.on_event = on_event;
     s->d.event_arg = s;
 }
 
-static void end(struct story *s)
+static void stop_edge(struct fixture *s)
 {
     edge_teardown(&s->d);
     buf_clear(&s->events);
@@ -68,26 +68,26 @@ static int teardown(void **state)
     return 0;
 }
 
-static void nobody_wants_them_without_an_output(void **state)
+static void no_events_are_produced_without_an_output(void **state)
 {
-    struct story s;
+    struct fixture s;
 
     (void)state;
-    begin(&s, ROUTES);
+    start_edge(&s, ROUTES);
     assert_int_equal(edge_post(&s.d, ALERT("low", LATER)), 200);
     assert_string_equal(s.events.p, "");
     edge_reconfigure(&s.d, RECORDED, NULL);
     assert_int_equal(edge_post(&s.d, ALERT("low", LATER)), 200);
     assert_true(str_starts(buf_str(&s.events), STR("alert_grouped {")));
-    end(&s);
+    stop_edge(&s);
 }
 
-static void an_alert_comes_is_sent_and_leaves(void **state)
+static void alert_lifecycle_produces_the_expected_events(void **state)
 {
-    struct story s;
+    struct fixture s;
 
     (void)state;
-    begin(&s, RECORDED);
+    start_edge(&s, RECORDED);
     assert_int_equal(edge_post(&s.d, ALERT("low", LATER)), 200);
     assert_contains(s.events.p, "alert_created {\"@timestamp\":\"2026-01-01T00:00:00Z\",");
     assert_contains(s.events.p, "\"data\":{\"alertCreated\":{\"alert\":{\"fingerprint\":\"");
@@ -119,15 +119,15 @@ static void an_alert_comes_is_sent_and_leaves(void **state)
                                 "\"resolvedAlerts\":[{\"hash\":\"");
     assert_contains(s.events.p, "NOTIFY_REASON_ALL_ALERTS_RESOLVED\",\"flushId\":\"2\"");
     assert_contains(s.events.p, "\nalert_resolved {");
-    end(&s);
+    stop_edge(&s);
 }
 
-static void what_mutes_is_named(void **state)
+static void mute_events_name_the_silence_or_inhibition_rule(void **state)
 {
-    struct story s;
+    struct fixture s;
 
     (void)state;
-    begin(&s, RECORDED);
+    start_edge(&s, RECORDED);
     assert_int_equal(
         edge_ask(&s.d, "POST", "/api/v2/silences", "",
                  "{\"matchers\":[{\"name\":\"zone\",\"value\":\"x|y\",\"isRegex\":true}],"
@@ -162,15 +162,15 @@ static void what_mutes_is_named(void **state)
     assert_contains(s.events.p, "\nsilence_muted_alert {");
     assert_contains(s.events.p,
                     "\"mutedAlert\":{\"labels\":" LABELS("critical") ",\"fingerprint\":\"");
-    end(&s);
+    stop_edge(&s);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(nobody_wants_them_without_an_output),
-        cmocka_unit_test(an_alert_comes_is_sent_and_leaves),
-        cmocka_unit_test(what_mutes_is_named),
+        cmocka_unit_test(no_events_are_produced_without_an_output),
+        cmocka_unit_test(alert_lifecycle_produces_the_expected_events),
+        cmocka_unit_test(mute_events_name_the_silence_or_inhibition_rule),
     };
 
     return cmocka_run_group_tests(tests, setup, teardown);

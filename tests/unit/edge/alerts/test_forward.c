@@ -12,7 +12,8 @@
 #define CONFIG \
     "route: {receiver: team, group_wait: 0s, group_by: [alertname]}\n" \
     "receivers: [{name: team, webhook_configs: [{url: 'http://team.example/'}]}]\n"
-#define NOBODY "route: {receiver: nobody, group_wait: 0s}\nreceivers: [{name: nobody}]\n"
+#define CONFIG_NO_INTEGRATIONS \
+    "route: {receiver: nobody, group_wait: 0s}\nreceivers: [{name: nobody}]\n"
 #define FEDERATION \
     "version: 1\n" \
     "site: fra1\n" \
@@ -29,7 +30,7 @@
 
 /* Returns the alert that the test posted, or NULL. It skips the alarms that the edge raises because
  * no global node responds in these tests. */
-static const struct alert *the_alert(struct driver *d)
+static const struct alert *find_test_alert(struct driver *d)
 {
     const struct edge *e = edge_of(d->engine);
     const struct alert *a = alerts_from(edge_alerts(e), 0);
@@ -41,7 +42,7 @@ static const struct alert *the_alert(struct driver *d)
 }
 
 /* Returns the in-flight notification for the Down alert, or NULL if there is none. */
-static const struct driver_send *the_send(struct driver *d)
+static const struct driver_send *find_test_send(struct driver *d)
 {
     const struct driver_send *s = NULL;
 
@@ -52,7 +53,7 @@ static const struct driver_send *the_send(struct driver *d)
     return s;
 }
 
-static void every_alert_that_fires_is_stored(void **state)
+static void every_firing_alert_is_stored(void **state)
 {
     struct driver d;
 
@@ -65,7 +66,7 @@ static void every_alert_that_fires_is_stored(void **state)
     edge_teardown(&d);
 }
 
-static void only_what_somebody_waits_for_is_written_at_once(void **state)
+static void only_forwarded_alerts_are_written_immediately(void **state)
 {
     struct driver d;
     unsigned before;
@@ -80,7 +81,7 @@ static void only_what_somebody_waits_for_is_written_at_once(void **state)
     edge_teardown(&d);
 }
 
-static void the_answer_waits_for_the_disk(void **state)
+static void response_waits_for_the_disk(void **state)
 {
     struct driver d;
     uint64_t first, again, other;
@@ -102,7 +103,7 @@ static void the_answer_waits_for_the_disk(void **state)
     edge_teardown(&d);
 }
 
-static void a_failing_store_is_answered_503_and_notified_all_the_same(void **state)
+static void database_failure_returns_503_but_still_notifies(void **state)
 {
     struct driver d;
     uint64_t id;
@@ -112,7 +113,7 @@ static void a_failing_store_is_answered_503_and_notified_all_the_same(void **sta
     d.manual_store = true;
     id = driver_request(&d, "POST", "/api/v2/alerts", "", CRITICAL);
     driver_settle(&d);
-    assert_non_null(the_send(&d));
+    assert_non_null(find_test_send(&d));
     driver_stored(&d, d.txn, STORE_FULL);
     assert_int_equal(driver_reply(&d, id)->status, 503);
     assert_non_null(strstr(driver_reply(&d, id)->headers.p, "Retry-After: "));
@@ -123,7 +124,7 @@ static void a_failing_store_is_answered_503_and_notified_all_the_same(void **sta
 }
 
 /* The database reports all failed transactions in a single result. */
-static void one_failure_answers_all_that_wait(void **state)
+static void one_database_failure_fails_all_waiting_requests(void **state)
 {
     struct driver d;
     uint64_t first, second;
@@ -143,7 +144,7 @@ static void one_failure_answers_all_that_wait(void **state)
 
 /* If a post has both valid and invalid alerts, the response waits until the valid ones are on
  * disk. */
-static void a_mixed_post_is_answered_400_after_the_commit(void **state)
+static void mixed_post_is_answered_400_after_the_commit(void **state)
 {
     static const char mixed[] =
         "[{\"labels\":{}},{\"labels\":{\"alertname\":\"Down\",\"severity\":\"critical\"}}]";
@@ -171,7 +172,7 @@ static void a_mixed_post_is_answered_400_after_the_commit(void **state)
 }
 
 /* A hanging commit delays only the HTTP response. */
-static void a_hanging_disk_delays_no_notification(void **state)
+static void hanging_disk_delays_no_notification(void **state)
 {
     struct driver d;
     uint64_t id;
@@ -181,7 +182,7 @@ static void a_hanging_disk_delays_no_notification(void **state)
     d.manual_store = true;
     id = driver_request(&d, "POST", "/api/v2/alerts", "", CRITICAL);
     driver_settle(&d);
-    assert_non_null(the_send(&d));
+    assert_non_null(find_test_send(&d));
     driver_advance(&d, MS_PER_MIN);
     assert_null(driver_reply(&d, id));
     edge_teardown(&d);
@@ -189,7 +190,7 @@ static void a_hanging_disk_delays_no_notification(void **state)
 
 /* When the database has space again, a rejected alert becomes durable only once its rewritten rows
  * are committed. */
-static void an_answer_waits_for_rows_that_are_put_again(void **state)
+static void response_waits_for_rewritten_rows(void **state)
 {
     struct driver d;
     uint64_t id;
@@ -209,7 +210,7 @@ static void an_answer_waits_for_rows_that_are_put_again(void **state)
     edge_teardown(&d);
 }
 
-static void rows_that_the_store_refused_are_put_again(void **state)
+static void rejected_rows_are_written_again(void **state)
 {
     struct driver d;
 
@@ -235,7 +236,7 @@ static void rows_that_the_store_refused_are_put_again(void **state)
 /* The database rejected the resolve, but all receivers were notified, so the alert could be garbage
  * collected. It must stay until the resolve is durable, so that a resent resolve gets the correct
  * status code. */
-static void an_end_that_is_not_stored_outlives_the_sweep(void **state)
+static void unstored_resolve_survives_garbage_collection(void **state)
 {
     struct driver d;
 
@@ -243,33 +244,33 @@ static void an_end_that_is_not_stored_outlives_the_sweep(void **state)
     edge_setup(&d, CONFIG, FEDERATION);
     edge_post(&d, CRITICAL);
     driver_settle(&d);
-    driver_deliver(&d, the_send(&d)->id, 200);
+    driver_deliver(&d, find_test_send(&d)->id, 200);
     d.manual_store = true;
     driver_request(&d, "POST", "/api/v2/alerts", "", CRITICAL_ENDED);
     driver_stored(&d, d.txn, STORE_FULL);
     driver_advance(&d, 5 * MS_PER_MIN);
-    driver_deliver(&d, the_send(&d)->id, 200);
+    driver_deliver(&d, find_test_send(&d)->id, 200);
     driver_advance(&d, EDGE_ALERTS_GC_MS_DEFAULT);
-    assert_non_null(the_alert(&d));
-    assert_null(the_alert(&d)->groups); /* No group keeps the alert in memory. */
+    assert_non_null(find_test_alert(&d));
+    assert_null(find_test_alert(&d)->groups); /* No group keeps the alert in memory. */
     assert_int_equal(edge_post(&d, CRITICAL_ENDED), 503);
     driver_stored(&d, d.txn, STORE_OK);
     driver_stored(&d, d.txn, STORE_OK);
     assert_int_equal(edge_post(&d, CRITICAL_ENDED), 200);
     driver_advance(&d, EDGE_ALERTS_GC_MS_DEFAULT);
-    assert_null(the_alert(&d));
+    assert_null(find_test_alert(&d));
     edge_teardown(&d);
 }
 
 /* A resolved alert must survive garbage collection while its commit is in progress, even if the
  * collection is due in the same step that receives the resolve. */
-static void an_end_under_way_to_the_disk_outlives_the_sweep(void **state)
+static void uncommitted_resolve_survives_garbage_collection(void **state)
 {
     struct driver d;
     uint64_t first, again;
 
     (void)state;
-    edge_setup(&d, NOBODY, FEDERATION);
+    edge_setup(&d, CONFIG_NO_INTEGRATIONS, FEDERATION);
     edge_post(&d, CRITICAL);
     driver_settle(&d);
     d.manual_store = true;
@@ -284,7 +285,7 @@ static void an_end_under_way_to_the_disk_outlives_the_sweep(void **state)
     edge_teardown(&d);
 }
 
-static void a_repeated_alert_survives_a_restart_with_grace(void **state)
+static void resent_alert_gets_a_grace_period_after_a_restart(void **state)
 {
     struct driver d;
 
@@ -296,25 +297,25 @@ static void a_repeated_alert_survives_a_restart_with_grace(void **state)
                   "\"annotations\":{\"s\":\"t\",\"e\":\"\"},\"generatorURL\":\"http://p/\","
                   "\"startsAt\":\"2025-12-31T00:00:00Z\",\"endsAt\":\"2026-01-01T00:01:00Z\"}]");
     driver_settle(&d);
-    driver_deliver(&d, the_send(&d)->id, 200);
+    driver_deliver(&d, find_test_send(&d)->id, 200);
     driver_advance(&d, 50 * MS_PER_S);
     edge_restart(&d, CONFIG, FEDERATION);
-    assert_true(the_alert(&d)->firing && the_alert(&d)->forwarded);
-    assert_int_equal(the_alert(&d)->starts_wall_ms, DRIVER_WALL_START - MS_PER_DAY);
-    assert_true(str_eq_c(alert_generator_url(the_alert(&d), d.arena), "http://p/"));
+    assert_true(find_test_alert(&d)->firing && find_test_alert(&d)->forwarded);
+    assert_int_equal(find_test_alert(&d)->starts_wall_ms, DRIVER_WALL_START - MS_PER_DAY);
+    assert_true(str_eq_c(alert_generator_url(find_test_alert(&d), d.arena), "http://p/"));
     /* The alert had one minute left when it was stored, but it gets a grace period of five. */
     driver_advance(&d, 5 * MS_PER_MIN - 1);
-    assert_true(the_alert(&d)->firing);
-    assert_null(the_send(&d)); /* The notification log shows that the team was notified. */
+    assert_true(find_test_alert(&d)->firing);
+    assert_null(find_test_send(&d)); /* The notification log shows that the team was notified. */
     driver_advance(&d, 1);
-    assert_false(the_alert(&d)->firing);
+    assert_false(find_test_alert(&d)->firing);
     driver_advance(&d, 5 * MS_PER_MIN);
-    assert_non_null(the_send(&d));
-    assert_non_null(strstr(the_send(&d)->body.p, "all alerts resolved"));
+    assert_non_null(find_test_send(&d));
+    assert_non_null(strstr(find_test_send(&d)->body.p, "all alerts resolved"));
     edge_teardown(&d);
 }
 
-static void a_resolved_alert_stays_resolved_over_a_restart(void **state)
+static void resolved_alert_stays_resolved_after_a_restart(void **state)
 {
     struct driver d;
 
@@ -322,30 +323,31 @@ static void a_resolved_alert_stays_resolved_over_a_restart(void **state)
     edge_setup(&d, CONFIG, FEDERATION);
     edge_post(&d, CRITICAL);
     driver_settle(&d);
-    driver_deliver(&d, the_send(&d)->id, 200);
+    driver_deliver(&d, find_test_send(&d)->id, 200);
     edge_post(&d, CRITICAL_ENDED);
     edge_restart(&d, CONFIG, FEDERATION);
     driver_settle(&d);
-    assert_false(the_alert(&d)->firing);
-    assert_null(the_send(&d)); /* The resolved notification waits for the group's next flush. */
+    assert_false(find_test_alert(&d)->firing);
+    assert_null(
+        find_test_send(&d)); /* The resolved notification waits for the group's next flush. */
     driver_advance(&d, 5 * MS_PER_MIN);
-    assert_non_null(the_send(&d));
-    assert_non_null(strstr(the_send(&d)->body.p, "\"status\":\"resolved\""));
-    driver_deliver(&d, the_send(&d)->id, 200);
+    assert_non_null(find_test_send(&d));
+    assert_non_null(strstr(find_test_send(&d)->body.p, "\"status\":\"resolved\""));
+    driver_deliver(&d, find_test_send(&d)->id, 200);
     driver_advance(&d, MS_PER_H); /* Garbage collection removes the alert and its row. */
     assert_int_equal(edge_stored_alerts(&d),
                      1); /* The remaining row is the edge's alarm that its uplink is down. */
-    assert_null(the_alert(&d));
+    assert_null(find_test_alert(&d));
     edge_teardown(&d);
 }
 
-static void assert_ended(struct driver *d, int64_t wall_ms)
+static void assert_resolved_at(struct driver *d, int64_t wall_ms)
 {
     struct spool_row row;
     char want[64];
 
     assert_true(
-        spool_newest(uplink_spool(edge_uplink(edge_of(d->engine))), the_alert(d)->fp, &row));
+        spool_newest(uplink_spool(edge_uplink(edge_of(d->engine))), find_test_alert(d)->fp, &row));
     assert_false(row.firing);
     (void)snprintf(want, sizeof(want), "\"ends_at_ms\":%lld", (long long)wall_ms);
     assert_non_null(memmem(row.json.p, row.json.n, want, strlen(want)));
@@ -353,7 +355,7 @@ static void assert_ended(struct driver *d, int64_t wall_ms)
 
 /* The sender's clock is one hour behind the edge's. Its endsAt is accepted because it is consistent
  * with its startsAt. */
-static void an_end_by_another_clock_is_believed(void **state)
+static void end_time_from_a_slow_sender_clock_is_accepted(void **state)
 {
     struct driver d;
 
@@ -364,13 +366,13 @@ static void an_end_by_another_clock_is_believed(void **state)
     driver_advance(&d, MS_PER_MIN);
     edge_post(&d, "[{\"labels\":{\"alertname\":\"Down\",\"severity\":\"critical\"},"
                   "\"startsAt\":\"2025-12-31T23:00:00Z\",\"endsAt\":\"2025-12-31T23:01:00Z\"}]");
-    assert_ended(&d, DRIVER_WALL_START - 59 * MS_PER_MIN);
+    assert_resolved_at(&d, DRIVER_WALL_START - 59 * MS_PER_MIN);
     edge_teardown(&d);
 }
 
 /* People who resolve an alert manually often send an endsAt far in the past. The edge uses the
  * current time instead, or else the global tier would treat the next firing as a new incident. */
-static void an_end_before_the_beginning_is_now(void **state)
+static void end_time_before_the_start_is_replaced_by_now(void **state)
 {
     struct driver d;
 
@@ -380,7 +382,7 @@ static void an_end_before_the_beginning_is_now(void **state)
     driver_advance(&d, MS_PER_MIN);
     edge_post(&d, "[{\"labels\":{\"alertname\":\"Down\",\"severity\":\"critical\"},"
                   "\"endsAt\":\"2020-01-01T00:00:00Z\"}]");
-    assert_ended(&d, DRIVER_WALL_START + MS_PER_MIN);
+    assert_resolved_at(&d, DRIVER_WALL_START + MS_PER_MIN);
     edge_teardown(&d);
 }
 
@@ -389,7 +391,7 @@ static void an_end_before_the_beginning_is_now(void **state)
     "receivers: [{name: team, webhook_configs: [{url: 'http://" url "/'}]}]\n"
 
 /* An operator who fixes the configuration may restart the edge instead of reloading it. */
-static void what_was_refused_leaves_at_once_after_a_restart(void **state)
+static void rejected_notification_is_retried_right_after_a_restart(void **state)
 {
     struct driver d;
 
@@ -397,16 +399,16 @@ static void what_was_refused_leaves_at_once_after_a_restart(void **state)
     edge_setup(&d, TEAM_AT("wrong"), NULL);
     edge_post(&d, "[{\"labels\":{\"alertname\":\"Down\"},\"endsAt\":\"2027-01-01T00:00:00Z\"}]");
     driver_advance(&d, 11 * MS_PER_S);
-    driver_deliver(&d, the_send(&d)->id, 404);
+    driver_deliver(&d, find_test_send(&d)->id, 404);
     driver_advance(&d, MS_PER_MIN);
-    assert_null(the_send(&d));
+    assert_null(find_test_send(&d));
     edge_restart(&d, TEAM_AT("right"), NULL);
     driver_advance(&d, MS_PER_S);
-    assert_string_equal(the_send(&d)->url.p, "http://right/");
+    assert_string_equal(find_test_send(&d)->url.p, "http://right/");
     edge_teardown(&d);
 }
 
-static void new_forward_matchers_take_what_is_firing(void **state)
+static void new_forward_matchers_apply_to_firing_alerts(void **state)
 {
     struct driver d;
 
@@ -415,11 +417,11 @@ static void new_forward_matchers_take_what_is_firing(void **state)
     edge_post(&d, WARNING);
     edge_reconfigure(&d, CONFIG, FEDERATION "forward: {matchers: ['severity=\"warning\"']}\n");
     assert_int_equal(edge_stored_alerts(&d), 1);
-    assert_true(the_alert(&d)->forwarded);
+    assert_true(find_test_alert(&d)->forwarded);
     edge_teardown(&d);
 }
 
-static void bad_rows_are_counted_and_left(void **state)
+static void invalid_rows_are_counted_and_skipped(void **state)
 {
     static const char *const values[] = {"", "{}", "[]", "{\"labels\":{\"a\":7}}",
                                          "{\"labels\":{\"a\":\"b\"},\"starts_ms\":0}"};
@@ -438,13 +440,13 @@ static void bad_rows_are_counted_and_left(void **state)
         driver_step(&d, &in);
     }
     assert_int_equal(edge_counts(edge_of(d.engine))->rows_bad, 2 * ARRAY_SIZE(values));
-    assert_null(the_alert(&d));
+    assert_null(find_test_alert(&d));
     edge_teardown(&d);
 }
 
 /* The alert is stored in the alert log before it is forwarded. A second Prometheus then resolves it
  * with an earlier startsAt, and the old log record must not revive it after a restart. */
-static void what_the_log_said_before_it_was_forwarded_is_over(void **state)
+static void old_log_record_does_not_revive_a_forwarded_alert(void **state)
 {
     static const char wider[] = FEDERATION "forward: {matchers: ['severity=\"warning\"']}\n";
     struct driver d;
@@ -456,35 +458,35 @@ static void what_the_log_said_before_it_was_forwarded_is_over(void **state)
     edge_reconfigure(&d, CONFIG, wider);
     edge_post(&d, "[{\"labels\":{\"alertname\":\"Slow\",\"severity\":\"warning\"},"
                   "\"startsAt\":\"2025-12-31T22:00:00Z\",\"endsAt\":\"2025-12-31T23:30:00Z\"}]");
-    assert_false(the_alert(&d)->firing);
+    assert_false(find_test_alert(&d)->firing);
     driver_settle(&d);
     edge_restart(&d, CONFIG, wider);
-    assert_false(the_alert(&d)->firing);
+    assert_false(find_test_alert(&d)->firing);
     edge_teardown(&d);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_alert_that_fires_is_stored),
-        cmocka_unit_test(only_what_somebody_waits_for_is_written_at_once),
-        cmocka_unit_test(the_answer_waits_for_the_disk),
-        cmocka_unit_test(a_failing_store_is_answered_503_and_notified_all_the_same),
-        cmocka_unit_test(one_failure_answers_all_that_wait),
-        cmocka_unit_test(a_mixed_post_is_answered_400_after_the_commit),
-        cmocka_unit_test(a_hanging_disk_delays_no_notification),
-        cmocka_unit_test(an_answer_waits_for_rows_that_are_put_again),
-        cmocka_unit_test(rows_that_the_store_refused_are_put_again),
-        cmocka_unit_test(an_end_that_is_not_stored_outlives_the_sweep),
-        cmocka_unit_test(an_end_under_way_to_the_disk_outlives_the_sweep),
-        cmocka_unit_test(a_repeated_alert_survives_a_restart_with_grace),
-        cmocka_unit_test(a_resolved_alert_stays_resolved_over_a_restart),
-        cmocka_unit_test(an_end_by_another_clock_is_believed),
-        cmocka_unit_test(an_end_before_the_beginning_is_now),
-        cmocka_unit_test(what_was_refused_leaves_at_once_after_a_restart),
-        cmocka_unit_test(new_forward_matchers_take_what_is_firing),
-        cmocka_unit_test(bad_rows_are_counted_and_left),
-        cmocka_unit_test(what_the_log_said_before_it_was_forwarded_is_over),
+        cmocka_unit_test(every_firing_alert_is_stored),
+        cmocka_unit_test(only_forwarded_alerts_are_written_immediately),
+        cmocka_unit_test(response_waits_for_the_disk),
+        cmocka_unit_test(database_failure_returns_503_but_still_notifies),
+        cmocka_unit_test(one_database_failure_fails_all_waiting_requests),
+        cmocka_unit_test(mixed_post_is_answered_400_after_the_commit),
+        cmocka_unit_test(hanging_disk_delays_no_notification),
+        cmocka_unit_test(response_waits_for_rewritten_rows),
+        cmocka_unit_test(rejected_rows_are_written_again),
+        cmocka_unit_test(unstored_resolve_survives_garbage_collection),
+        cmocka_unit_test(uncommitted_resolve_survives_garbage_collection),
+        cmocka_unit_test(resent_alert_gets_a_grace_period_after_a_restart),
+        cmocka_unit_test(resolved_alert_stays_resolved_after_a_restart),
+        cmocka_unit_test(end_time_from_a_slow_sender_clock_is_accepted),
+        cmocka_unit_test(end_time_before_the_start_is_replaced_by_now),
+        cmocka_unit_test(rejected_notification_is_retried_right_after_a_restart),
+        cmocka_unit_test(new_forward_matchers_apply_to_firing_alerts),
+        cmocka_unit_test(invalid_rows_are_counted_and_skipped),
+        cmocka_unit_test(old_log_record_does_not_revive_a_forwarded_alert),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

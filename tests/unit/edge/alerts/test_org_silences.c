@@ -12,7 +12,7 @@
 #define IN_AN_HOUR "1767229200000" /* one hour after the edge's clock starts */
 
 /* Makes g1 send `body` as the next version of the global silence, and lets the edge process it. */
-static void send_down(struct world *w, const char *body)
+static void send_global_silence(struct world *w, const char *body)
 {
     struct fake_global *g = &w->g[0];
     struct json_writer j;
@@ -38,7 +38,7 @@ static void send_down(struct world *w, const char *body)
     run(w, 30 * MS_PER_S);
 }
 
-static const char *listed(struct world *w, const char *state)
+static const char *list_silences(struct world *w, const char *state)
 {
     char query[64];
 
@@ -47,7 +47,7 @@ static const char *listed(struct world *w, const char *state)
     return edge_ask(&w->d, "GET", "/api/v2/silences", query, "")->body.p;
 }
 
-static void sets_are_ordinary_silences(void **state)
+static void matcher_sets_become_local_silences(void **state)
 {
     struct world w;
     const char *list;
@@ -55,11 +55,11 @@ static void sets_are_ordinary_silences(void **state)
     (void)state;
     setup(&w, FED);
     run(&w, 100);
-    send_down(&w, BODY("[[\"=\",\"alertname\",\"Down\"],[\"=\",\"site\",\"fra1\"]],"
-                       "[[\"=\",\"alertname\",\"Up\"],[\"=\",\"site\",\"ams1\"]],"
-                       "[[\"=~\",\"site\",\"fra.*\"]]",
-                       "", "5", LATER));
-    list = listed(&w, "active");
+    send_global_silence(&w, BODY("[[\"=\",\"alertname\",\"Down\"],[\"=\",\"site\",\"fra1\"]],"
+                                 "[[\"=\",\"alertname\",\"Up\"],[\"=\",\"site\",\"ams1\"]],"
+                                 "[[\"=~\",\"site\",\"fra.*\"]]",
+                                 "", "5", LATER));
+    list = list_silences(&w, "active");
     assert_non_null(strstr(list, "\"createdBy\":\"alice\""));
     assert_non_null(strstr(list, "\"comment\":\"disks\""));
     assert_non_null(strstr(list, "\"value\":\"Down\""));
@@ -68,11 +68,11 @@ static void sets_are_ordinary_silences(void **state)
     assert_null(strstr(list, "\"value\":\"Up\"")); /* The set for another site is ignored. */
     assert_null(strstr(list, "\"name\":\"site\""));
     edge_restart(&w.d, AM, w.fed);
-    assert_non_null(strstr(listed(&w, "active"), "\"value\":\"Down\""));
+    assert_non_null(strstr(list_silences(&w, "active"), "\"value\":\"Down\""));
     teardown(&w);
 }
 
-static void the_newest_version_holds(void **state)
+static void newest_version_of_a_global_silence_wins(void **state)
 {
     struct world w;
     char id[64];
@@ -80,50 +80,52 @@ static void the_newest_version_holds(void **state)
     (void)state;
     setup(&w, FED);
     run(&w, 100);
-    send_down(&w, BODY("[[\"=\",\"alertname\",\"Down\"]]", "", "5", LATER));
-    (void)snprintf(id, sizeof(id), "\"%.36s\"", strstr(listed(&w, "active"), "\"id\":\"") + 6);
+    send_global_silence(&w, BODY("[[\"=\",\"alertname\",\"Down\"]]", "", "5", LATER));
+    (void)snprintf(id, sizeof(id), "\"%.36s\"",
+                   strstr(list_silences(&w, "active"), "\"id\":\"") + 6);
     /* Replace the matcher set, as happens when the silence's teams change. The local silence of the
      * old set must expire only when its ID is listed in "gone". */
-    send_down(&w, BODY("[[\"=\",\"alertname\",\"Other\"]]", "\"11111111-1111\"", "6", LATER));
-    assert_non_null(strstr(listed(&w, "active"), id)); /* Its ID was not listed in "gone". */
+    send_global_silence(&w,
+                        BODY("[[\"=\",\"alertname\",\"Other\"]]", "\"11111111-1111\"", "6", LATER));
+    assert_non_null(strstr(list_silences(&w, "active"), id)); /* Its ID was not listed in "gone". */
     {
         char body[1024];
 
         (void)snprintf(body, sizeof(body),
                        BODY("[[\"=\",\"alertname\",\"Other\"]]", "%s", "7", LATER), id);
-        send_down(&w, body);
+        send_global_silence(&w, body);
     }
-    assert_null(strstr(listed(&w, "active"), id));
-    assert_non_null(strstr(listed(&w, "expired"), id));
+    assert_null(strstr(list_silences(&w, "active"), id));
+    assert_non_null(strstr(list_silences(&w, "expired"), id));
     /* Restoring the original set reactivates its silence. */
-    send_down(&w, BODY("[[\"=\",\"alertname\",\"Down\"]]", "", "8", LATER));
-    assert_non_null(strstr(listed(&w, "active"), id));
+    send_global_silence(&w, BODY("[[\"=\",\"alertname\",\"Down\"]]", "", "8", LATER));
+    assert_non_null(strstr(list_silences(&w, "active"), id));
     /* The author expires the global silence. */
-    send_down(&w, BODY("[[\"=\",\"alertname\",\"Down\"]]", "", "9", "1000"));
-    assert_null(strstr(listed(&w, "active"), id));
+    send_global_silence(&w, BODY("[[\"=\",\"alertname\",\"Down\"]]", "", "9", "1000"));
+    assert_null(strstr(list_silences(&w, "active"), id));
     teardown(&w);
 }
 
 /* Simulates an upgrade from an edge version that relayed global silences without applying them. */
-static void what_was_carried_is_taken_at_the_start(void **state)
+static void relayed_global_silences_are_applied_at_startup(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w, FED);
     run(&w, 100);
-    send_down(&w, BODY("[[\"=\",\"alertname\",\"Down\"]]", "", "5", LATER));
+    send_global_silence(&w, BODY("[[\"=\",\"alertname\",\"Down\"]]", "", "5", LATER));
     for (size_t i = 0; i < w.d.rows.n; i++) {
         /* Erase the local silences, because the old version did not create them. */
         if (w.d.rows.v[i].kind == EDGE_ROW_SILENCE)
             w.d.rows.v[i].value.n = 0;
     }
     edge_restart(&w.d, AM, w.fed);
-    assert_non_null(strstr(listed(&w, "active"), "\"value\":\"Down\""));
+    assert_non_null(strstr(list_silences(&w, "active"), "\"value\":\"Down\""));
     teardown(&w);
 }
 
-static void what_is_not_understood_silences_nothing(void **state)
+static void invalid_global_silence_mutes_nothing(void **state)
 {
     static const char *const bodies[] = {
         "{}",
@@ -139,13 +141,13 @@ static void what_is_not_understood_silences_nothing(void **state)
     setup(&w, FED);
     run(&w, 100);
     for (size_t i = 0; i < ARRAY_SIZE(bodies); i++) {
-        send_down(&w, bodies[i]);
-        assert_string_equal(listed(&w, "active"), "[]\n");
+        send_global_silence(&w, bodies[i]);
+        assert_string_equal(list_silences(&w, "active"), "[]\n");
     }
     teardown(&w);
 }
 
-static bool is_team_told(const struct world *w)
+static bool is_team_notified(const struct world *w)
 {
     for (size_t i = 0; i < driver_open_sends(&w->d); i++) {
         if (strstr(driver_open_send(&w->d, i)->url.p, "team.example") != NULL)
@@ -155,30 +157,30 @@ static bool is_team_told(const struct world *w)
 }
 
 /* When the silence expires, the notification is sent long before the group's next regular flush. */
-static void what_still_fires_at_its_end_is_told_soon(void **state)
+static void firing_alert_is_notified_soon_after_the_silence_expires(void **state)
 {
     (void)state;
-    for (int by_hand = 0; by_hand < 2; by_hand++) {
+    for (int manually = 0; manually < 2; manually++) {
         struct world w;
 
         setup(&w, FED);
         run(&w, 100);
-        send_down(&w, BODY("[[\"=\",\"alertname\",\"Down\"]]", "", "5", IN_AN_HOUR));
+        send_global_silence(&w, BODY("[[\"=\",\"alertname\",\"Down\"]]", "", "5", IN_AN_HOUR));
         assert_int_equal(post(&w, 0, 1, true), 200);
         run(&w, 58 * MS_PER_MIN);
-        assert_false(is_team_told(&w));
-        if (by_hand == 1)
-            send_down(&w, BODY("[[\"=\",\"alertname\",\"Down\"]]", "", "9", "1000"));
+        assert_false(is_team_notified(&w));
+        if (manually == 1)
+            send_global_silence(&w, BODY("[[\"=\",\"alertname\",\"Down\"]]", "", "9", "1000"));
         else
             run(&w, 2 * MS_PER_MIN);
         run(&w, MS_PER_S);
-        assert_true(is_team_told(&w));
+        assert_true(is_team_notified(&w));
         teardown(&w);
     }
 }
 
 /* Returns the time at which the in-flight long poll was sent, or 0 if there is none. */
-static int64_t polls_since(const struct world *w)
+static int64_t poll_sent_at(const struct world *w)
 {
     for (size_t i = 0; i < w->d.sends.n; i++) {
         const struct driver_send *s = &w->d.sends.v[i];
@@ -191,34 +193,34 @@ static int64_t polls_since(const struct world *w)
 
 /* After a partition the edge sends a new long poll, because the response to the previous one may
  * have been lost. */
-static void a_site_that_was_cut_off_asks_anew(void **state)
+static void edge_polls_again_after_a_partition(void **state)
 {
     struct world w;
-    int64_t cut_ms;
+    int64_t partition_ms;
 
     (void)state;
     setup(&w, FED);
     run(&w, 100);
-    assert_int_not_equal(polls_since(&w), 0);
-    cut_ms = w.d.now.mono_ms;
+    assert_int_not_equal(poll_sent_at(&w), 0);
+    partition_ms = w.d.now.mono_ms;
     w.g[0].mood = FAKE_DEAF;
     run(&w, 12 * MS_PER_S);
-    assert_true(polls_since(&w) <= cut_ms);
+    assert_true(poll_sent_at(&w) <= partition_ms);
     w.g[0].mood = FAKE_WELL;
     run(&w, 3 * MS_PER_S);
-    assert_true(polls_since(&w) > cut_ms);
+    assert_true(poll_sent_at(&w) > partition_ms);
     teardown(&w);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(sets_are_ordinary_silences),
-        cmocka_unit_test(the_newest_version_holds),
-        cmocka_unit_test(what_was_carried_is_taken_at_the_start),
-        cmocka_unit_test(what_still_fires_at_its_end_is_told_soon),
-        cmocka_unit_test(a_site_that_was_cut_off_asks_anew),
-        cmocka_unit_test(what_is_not_understood_silences_nothing),
+        cmocka_unit_test(matcher_sets_become_local_silences),
+        cmocka_unit_test(newest_version_of_a_global_silence_wins),
+        cmocka_unit_test(relayed_global_silences_are_applied_at_startup),
+        cmocka_unit_test(firing_alert_is_notified_soon_after_the_silence_expires),
+        cmocka_unit_test(edge_polls_again_after_a_partition),
+        cmocka_unit_test(invalid_global_silence_mutes_nothing),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

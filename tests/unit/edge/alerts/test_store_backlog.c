@@ -57,21 +57,21 @@ static int status(const struct driver *d, uint64_t id)
     return r != NULL ? r->status : 0;
 }
 
-static void burst(struct driver *d, const char *severity, unsigned from, unsigned n,
-                  const char *ends)
+static void post_burst(struct driver *d, const char *severity, unsigned from, unsigned n,
+                       const char *ends)
 {
     for (unsigned i = 0; i < n; i += POST_ALERTS)
         assert_int_equal(status(d, post(d, severity, from + i, POST_ALERTS, ends)), 200);
 }
 
-static void catch_up(struct driver *d)
+static void commit_all(struct driver *d)
 {
     do
         driver_settle(d);
     while (driver_commit(d));
 }
 
-static size_t rows_of(const struct driver *d, uint32_t kind)
+static size_t count_rows(const struct driver *d, uint32_t kind)
 {
     size_t n = 0;
 
@@ -80,7 +80,7 @@ static size_t rows_of(const struct driver *d, uint32_t kind)
     return n;
 }
 
-static size_t alerts_known(const struct driver *d)
+static size_t count_alerts(const struct driver *d)
 {
     return alerts_stats(edge_alerts(edge_of(d->engine))).count;
 }
@@ -94,13 +94,14 @@ static void assert_metric(struct driver *d, const char *line)
     assert_non_null(strstr(r->body.p, line));
 }
 
-static void a_burst_takes_a_quarter_of_the_queue(void **state)
+static void burst_of_warnings_uses_a_quarter_of_the_queue(void **state)
 {
     struct driver d;
 
     (void)state;
     setup(&d, NULL, MIB(1));
-    burst(&d, "warning", 0, 5000, DAY_END); /* Posts of warnings do not wait for the database. */
+    post_burst(&d, "warning", 0, 5000,
+               DAY_END); /* Posts of warnings do not wait for the database. */
     assert_true(d.queue_peak > KIB(200));
     assert_true(d.queue_peak < KIB(256) + POST_BYTES);
     assert_metric(&d, "tocsin_store_behind_total 1\n");
@@ -110,65 +111,65 @@ static void a_burst_takes_a_quarter_of_the_queue(void **state)
         driver_deliver(&d, driver_open_send(&d, 0)->id, 200);
     assert_true(d.queue_peak < KIB(256) + POST_BYTES);
     assert_int_equal(edge_stored_alerts(&d), 0);
-    catch_up(&d);
+    commit_all(&d);
     assert_true(d.queue_peak < KIB(256) + POST_BYTES);
     assert_int_equal(d.refused, 0);
     assert_int_equal(edge_stored_alerts(&d), 5000);
-    assert_int_equal(rows_of(&d, EDGE_ROW_GROUP), 10);
-    assert_int_equal(rows_of(&d, EDGE_ROW_NFLOG), 10);
+    assert_int_equal(count_rows(&d, EDGE_ROW_GROUP), 10);
+    assert_int_equal(count_rows(&d, EDGE_ROW_NFLOG), 10);
     assert_metric(&d, "tocsin_rows_late{kind=\"alerts\"} 0\n");
     assert_metric(&d, "tocsin_store_unconfirmed_bytes 0\n");
     edge_restart(&d, CONFIG, NULL);
-    assert_int_equal(alerts_known(&d), 5000);
+    assert_int_equal(count_alerts(&d), 5000);
     driver_advance(&d, MS_PER_MIN); /* The restart does not repeat any notification. */
     assert_int_equal(driver_open_sends(&d), 0);
     edge_teardown(&d);
 }
 
 /* A crash before the database has caught up loses only the most recent alerts. */
-static void a_crash_meanwhile_keeps_what_was_stored(void **state)
+static void crash_during_a_backlog_keeps_the_stored_alerts(void **state)
 {
     struct driver d;
 
     (void)state;
     setup(&d, NULL, MIB(1));
-    burst(&d, "warning", 0, 500, DAY_END);
-    catch_up(&d);
-    burst(&d, "warning", 500, 5000, DAY_END);
+    post_burst(&d, "warning", 0, 500, DAY_END);
+    commit_all(&d);
+    post_burst(&d, "warning", 500, 5000, DAY_END);
     edge_restart(&d, CONFIG, NULL);
-    assert_int_equal(alerts_known(&d), 500);
+    assert_int_equal(count_alerts(&d), 500);
     edge_teardown(&d);
 }
 
 /* While their rows are waiting to be written, some alerts resolve and are garbage collected, and
  * some of these fire again. */
-static void what_is_gone_meanwhile_leaves_no_row(void **state)
+static void alert_collected_during_a_backlog_leaves_no_row(void **state)
 {
     struct driver d;
 
     (void)state;
     edge_setup_options.alerts_gc_ms = 10 * MS_PER_MIN;
     setup(&d, NULL, MIB(1));
-    burst(&d, "warning", 0, 1000, DAY_END);
+    post_burst(&d, "warning", 0, 1000, DAY_END);
     driver_advance(&d, 31 * MS_PER_S);
     while (driver_open_sends(&d) > 0)
         driver_deliver(&d, driver_open_send(&d, 0)->id, 200);
-    catch_up(&d);
-    burst(&d, "warning", 1000, 3000, DAY_END);
-    burst(&d, "warning", 0, 500, ENDED);
-    burst(&d, "warning", 2000, 500, ENDED); /* These alerts have no rows yet. */
+    commit_all(&d);
+    post_burst(&d, "warning", 1000, 3000, DAY_END);
+    post_burst(&d, "warning", 0, 500, ENDED);
+    post_burst(&d, "warning", 2000, 500, ENDED); /* These alerts have no rows yet. */
     for (int i = 0; i < 8; i++) {
         driver_advance(&d, 5 * MS_PER_MIN);
         while (driver_open_sends(&d) > 0)
             driver_deliver(&d, driver_open_send(&d, 0)->id, 200);
     }
-    assert_int_equal(alerts_known(&d), 3000);
-    burst(&d, "warning", 0, 50, DAY_END);
-    catch_up(&d);
+    assert_int_equal(count_alerts(&d), 3000);
+    post_burst(&d, "warning", 0, 50, DAY_END);
+    commit_all(&d);
     assert_int_equal(d.refused, 0);
     assert_int_equal(edge_stored_alerts(&d), 3050);
     edge_restart(&d, CONFIG, NULL);
-    assert_int_equal(alerts_known(&d), 3050);
+    assert_int_equal(count_alerts(&d), 3050);
     edge_teardown(&d);
     edge_setup_options.alerts_gc_ms = 0;
 }
@@ -184,14 +185,14 @@ static void make_silence(struct driver *d, char ret_path[SILENCE_PATH_BYTES])
         "\"2026-01-01T00:00:00Z\",\"endsAt\":\"" DAY_END
         "\",\"createdBy\":\"me\",\"comment\":\"c\"}");
 
-    catch_up(d);
+    commit_all(d);
     (void)snprintf(ret_path, SILENCE_PATH_BYTES, "/api/v2/silence/%.36s",
                    driver_reply(d, id)->body.p + strlen("{\"silenceID\":\""));
 }
 
 /* Critical alerts may use the whole write queue. When it is full, they are rejected before they
  * have any effect. */
-static void a_full_queue_refuses_criticals_beforehand(void **state)
+static void full_queue_rejects_critical_alerts_without_effect(void **state)
 {
     struct driver d;
     unsigned n = 0;
@@ -203,77 +204,77 @@ static void a_full_queue_refuses_criticals_beforehand(void **state)
     setup(&d, FEDERATION, MIB(1));
     for (size_t i = 0; i < SILENCES; i++)
         make_silence(&d, silences[i]);
-    burst(&d, "warning", 0, 3000, DAY_END);
+    post_burst(&d, "warning", 0, 3000, DAY_END);
     first = post(&d, "critical", 0, 1, DAY_END);
     assert_int_equal(status(&d, first), 0); /* The response waits for the disk. */
     do {
-        known = alerts_known(&d);
+        known = count_alerts(&d);
         id = post(&d, "critical", 10000 + n++, 1, DAY_END);
     } while (status(&d, id) == 0);
     assert_int_equal(status(&d, id), 503);
     assert_non_null(strstr(driver_reply(&d, id)->headers.p, "Retry-After: 5"));
     assert_true(n > 100 && d.queue_peak > KIB(900));
-    assert_int_equal(alerts_known(&d), known);
+    assert_int_equal(count_alerts(&d), known);
     for (size_t i = 0; i < SILENCES; i++) /* The first deletions may still fit into the queue. */
         id = driver_request(&d, "DELETE", silences[i], "", "");
     assert_int_equal(status(&d, id), 503);
-    burst(&d, "warning", 5000, 1000, DAY_END); /* Warnings are still accepted. */
+    post_burst(&d, "warning", 5000, 1000, DAY_END); /* Warnings are still accepted. */
     assert_int_equal(d.refused, 0);
     assert_metric(&d, "tocsin_posts_refused_total{reason=\"store_queue\"} 1\n");
-    catch_up(&d);
+    commit_all(&d);
     assert_int_equal(status(&d, first), 200);
     id = post(&d, "critical", 10000 + n, 1, DAY_END);
     (void)driver_commit(&d);
     assert_int_equal(status(&d, id), 200);
-    catch_up(&d);
+    commit_all(&d);
     assert_int_equal(d.refused, 0);
     edge_restart(&d, CONFIG, FEDERATION);
-    assert_int_equal(alerts_known(&d), 4000 + 1 + n);
+    assert_int_equal(count_alerts(&d), 4000 + 1 + n);
     edge_teardown(&d);
 }
 
 /* The firing notification is sent while writes to the notification log are deferred, and then the
  * resolve is stored. The log entry must be stored with it, because only that row shows that a
  * resolved notification is due. */
-static void an_end_is_owed_though_the_log_is_behind(void **state)
+static void resolve_is_sent_even_if_log_writes_were_deferred(void **state)
 {
     struct driver d;
     uint64_t id;
-    size_t told = 0;
+    size_t notified = 0;
 
     (void)state;
     setup(&d, FEDERATION, MIB(1));
     (void)post(&d, "critical", 0, 1, DAY_END);
-    catch_up(&d);
+    commit_all(&d);
     driver_advance(&d, 30 * MS_PER_S);
     assert_int_equal(driver_open_sends(&d), 1);
-    burst(&d, "warning", 1, 3000, DAY_END);
+    post_burst(&d, "warning", 1, 3000, DAY_END);
     driver_deliver(&d, driver_open_send(&d, 0)->id, 200);
     id = post(&d, "critical", 0, 1, ENDED);
     assert_true(driver_commit(&d));
     assert_int_equal(status(&d, id), 200);
-    assert_int_equal(rows_of(&d, EDGE_ROW_NFLOG), 1);
+    assert_int_equal(count_rows(&d, EDGE_ROW_NFLOG), 1);
     edge_restart(&d, CONFIG, FEDERATION);
     driver_advance(&d, 5 * MS_PER_MIN);
     for (size_t i = 0; i < driver_open_sends(&d); i++)
-        told += strstr(driver_open_send(&d, i)->body.p,
-                       "{\"status\":\"resolved\",\"labels\":{\"alertname\":\"A0\","
-                       "\"instance\":\"host-0.") != NULL;
-    assert_int_equal(told, 1);
+        notified += strstr(driver_open_send(&d, i)->body.p,
+                           "{\"status\":\"resolved\",\"labels\":{\"alertname\":\"A0\","
+                           "\"instance\":\"host-0.") != NULL;
+    assert_int_equal(notified, 1);
     edge_teardown(&d);
 }
 
 /* A hanging database must not prevent notifications, so critical alerts are processed but answered
  * with 503. The database rejects more rows than fit into its queue, and all of them are written
  * again later. */
-static void what_a_stuck_store_refuses_is_put_again(void **state)
+static void writes_rejected_by_a_stuck_database_are_retried(void **state)
 {
     struct driver d;
     uint64_t id = 0, last = 0;
 
     (void)state;
     setup(&d, FEDERATION, KIB(256));
-    catch_up(&d);
+    commit_all(&d);
     last = post(&d, "critical", 0, 1, DAY_END);
     assert_int_equal(status(&d, last), 0);
     driver_advance(&d, 11 * MS_PER_S);
@@ -281,24 +282,24 @@ static void what_a_stuck_store_refuses_is_put_again(void **state)
         last = post(&d, "critical", i, 10, DAY_END);
     assert_true(d.refused > 20);
     assert_int_equal(status(&d, last), 503);
-    assert_int_equal(alerts_known(&d), 1000);
+    assert_int_equal(count_alerts(&d), 1000);
     /* The database makes progress again, but the rejected rows are not durable yet. */
     assert_true(driver_commit(&d));
     id = post(&d, "critical", 990, 10, DAY_END);
     assert_int_equal(status(&d, id), 503);
-    catch_up(&d);
+    commit_all(&d);
     id = post(&d, "critical", 0, 1000, DAY_END);
     assert_int_equal(status(&d, id), 200);
     assert_int_equal(edge_stored_alerts(&d), 1000);
-    assert_int_equal(rows_of(&d, EDGE_ROW_SPOOL), 1000);
+    assert_int_equal(count_rows(&d, EDGE_ROW_SPOOL), 1000);
     edge_restart(&d, CONFIG, FEDERATION);
-    assert_int_equal(alerts_known(&d), 1000);
+    assert_int_equal(count_alerts(&d), 1000);
     edge_teardown(&d);
 }
 
 /* Alerts resolve while the database rejects all writes, and the global node confirms the resolves.
  * Their spool rows must be deleted later, or else the next start would report them as firing. */
-static void what_a_stuck_store_refuses_to_delete_is_deleted_again(void **state)
+static void deletes_rejected_by_a_stuck_database_are_retried(void **state)
 {
     struct fake_global g;
     struct driver d;
@@ -307,11 +308,11 @@ static void what_a_stuck_store_refuses_to_delete_is_deleted_again(void **state)
     fake_global_init(&g, "g1");
     setup(&d, FEDERATION, KIB(256));
     (void)post(&d, "critical", 0, 10, DAY_END);
-    catch_up(&d);
+    commit_all(&d);
     fake_globals_run(&g, 1, &d, MS_PER_S);
     assert_int_equal(fake_global_firing(&g), 10);
-    catch_up(&d);
-    assert_int_equal(rows_of(&d, EDGE_ROW_SPOOL), 10);
+    commit_all(&d);
+    assert_int_equal(count_rows(&d, EDGE_ROW_SPOOL), 10);
 
     (void)post(&d, "critical", 10, 1, DAY_END);
     fake_globals_run(&g, 1, &d, 11 * MS_PER_S);
@@ -321,14 +322,14 @@ static void what_a_stuck_store_refuses_to_delete_is_deleted_again(void **state)
     (void)post(&d, "critical", 0, 10, ENDED);
     fake_globals_run(&g, 1, &d, 10 * MS_PER_S);
     assert_int_equal(fake_global_firing(&g), 990);
-    catch_up(&d);
-    assert_int_equal(rows_of(&d, EDGE_ROW_SPOOL), 990);
+    commit_all(&d);
+    assert_int_equal(count_rows(&d, EDGE_ROW_SPOOL), 990);
     edge_teardown(&d);
     fake_global_clear(&g);
 }
 
 /* If the silences to rewrite exceed the size of the write queue, they are written in batches. */
-static void many_silences_are_put_again(void **state)
+static void many_silences_are_rewritten_in_batches(void **state)
 {
     static char comment[KIB(50)];
     struct driver d;
@@ -346,7 +347,7 @@ static void many_silences_are_put_again(void **state)
     for (int i = 0; i < 30; i++) {
         uint64_t id = driver_request(&d, "POST", "/api/v2/silences", "", b.p);
 
-        catch_up(&d);
+        commit_all(&d);
         assert_int_equal(status(&d, id), 200);
     }
     driver_stored(&d, d.txn, STORE_FULL);
@@ -366,14 +367,14 @@ static void many_silences_are_put_again(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_burst_takes_a_quarter_of_the_queue),
-        cmocka_unit_test(a_crash_meanwhile_keeps_what_was_stored),
-        cmocka_unit_test(what_is_gone_meanwhile_leaves_no_row),
-        cmocka_unit_test(a_full_queue_refuses_criticals_beforehand),
-        cmocka_unit_test(an_end_is_owed_though_the_log_is_behind),
-        cmocka_unit_test(what_a_stuck_store_refuses_is_put_again),
-        cmocka_unit_test(what_a_stuck_store_refuses_to_delete_is_deleted_again),
-        cmocka_unit_test(many_silences_are_put_again),
+        cmocka_unit_test(burst_of_warnings_uses_a_quarter_of_the_queue),
+        cmocka_unit_test(crash_during_a_backlog_keeps_the_stored_alerts),
+        cmocka_unit_test(alert_collected_during_a_backlog_leaves_no_row),
+        cmocka_unit_test(full_queue_rejects_critical_alerts_without_effect),
+        cmocka_unit_test(resolve_is_sent_even_if_log_writes_were_deferred),
+        cmocka_unit_test(writes_rejected_by_a_stuck_database_are_retried),
+        cmocka_unit_test(deletes_rejected_by_a_stuck_database_are_retried),
+        cmocka_unit_test(many_silences_are_rewritten_in_batches),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

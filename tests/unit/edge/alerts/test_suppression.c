@@ -38,7 +38,7 @@
     "\",\"dc\":\"d\"},\"startsAt\":\"2026-01-01T00:00:00Z\"," \
     "\"endsAt\":\"2026-01-01T00:00:00Z\"}]"
 
-static const struct alert *find(struct driver *d, const char *name)
+static const struct alert *find_alert(struct driver *d, const char *name)
 {
     const struct edge *e = edge_of(d->engine);
     const struct alert *a = alerts_from(edge_alerts(e), 0);
@@ -50,13 +50,14 @@ static const struct alert *find(struct driver *d, const char *name)
 }
 
 /* Asserts the reason and the suppression cause in the alert's newest spool row. */
-static void assert_told(struct driver *d, const char *name, const char *reason, const char *cause)
+static void assert_transition(struct driver *d, const char *name, const char *reason,
+                              const char *cause)
 {
     const struct edge *e = edge_of(d->engine);
     struct spool_row row;
     char want[160];
 
-    assert_true(spool_newest(uplink_spool(edge_uplink(e)), find(d, name)->fp, &row));
+    assert_true(spool_newest(uplink_spool(edge_uplink(e)), find_alert(d, name)->fp, &row));
     (void)snprintf(want, sizeof(want), "\"reason\":\"%s\",\"suppressed\":\"%s\"", reason, cause);
     if (memmem(row.json.p, row.json.n, want, strlen(want)) == NULL)
         print_error("wanted %s in " STR_FMT "\n", want, STR_ARG(row.json));
@@ -64,7 +65,8 @@ static void assert_told(struct driver *d, const char *name, const char *reason, 
     assert_true(str_eq_c(row.suppressed, cause));
 }
 
-static const char *silence(struct driver *d, const char *name, const char *starts, char ret[37])
+static const char *create_silence(struct driver *d, const char *name, const char *starts,
+                                  char ret[37])
 {
     char body[400];
     uint64_t id;
@@ -81,7 +83,7 @@ static const char *silence(struct driver *d, const char *name, const char *start
     return ret;
 }
 
-static void expire(struct driver *d, const char *id)
+static void expire_silence(struct driver *d, const char *id)
 {
     char path[80];
 
@@ -89,7 +91,7 @@ static void expire(struct driver *d, const char *id)
     assert_int_equal(driver_reply(d, driver_request(d, "DELETE", path, "", ""))->status, 200);
 }
 
-static void a_silence_suppresses_and_its_end_does_the_opposite(void **state)
+static void silence_start_and_expiry_are_reported(void **state)
 {
     struct driver d;
     char id[37], cause[60];
@@ -97,38 +99,38 @@ static void a_silence_suppresses_and_its_end_does_the_opposite(void **state)
     (void)state;
     edge_setup(&d, CONFIG, FEDERATION);
     edge_post(&d, "[" ALERT("A", CRITICAL) "," ALERT("B", CRITICAL) "]");
-    assert_told(&d, "A", "open", "");
-    silence(&d, "A", "2026-01-01T00:00:00Z", id);
+    assert_transition(&d, "A", "open", "");
+    create_silence(&d, "A", "2026-01-01T00:00:00Z", id);
     (void)snprintf(cause, sizeof(cause), "silence:%s", id);
-    assert_told(&d, "A", "suppressed", cause);
-    assert_told(&d, "B", "open", "");
-    expire(&d, id);
-    assert_told(&d, "A", "unsuppressed", "");
-    silence(&d, "A", "2026-01-01T00:01:00Z", id); /* This silence starts in one minute. */
+    assert_transition(&d, "A", "suppressed", cause);
+    assert_transition(&d, "B", "open", "");
+    expire_silence(&d, id);
+    assert_transition(&d, "A", "unsuppressed", "");
+    create_silence(&d, "A", "2026-01-01T00:01:00Z", id); /* This silence starts in one minute. */
     driver_advance(&d, MS_PER_MIN - 1);
-    assert_told(&d, "A", "unsuppressed", "");
+    assert_transition(&d, "A", "unsuppressed", "");
     driver_advance(&d, 1);
     (void)snprintf(cause, sizeof(cause), "silence:%s", id);
-    assert_told(&d, "A", "suppressed", cause);
+    assert_transition(&d, "A", "suppressed", cause);
     driver_advance(&d, 59 * MS_PER_MIN);
-    assert_told(&d, "A", "unsuppressed", "");
+    assert_transition(&d, "A", "unsuppressed", "");
     edge_teardown(&d);
 }
 
-static void an_episode_opens_suppressed(void **state)
+static void already_silenced_alert_opens_as_suppressed(void **state)
 {
     struct driver d;
     char id[37], cause[60];
 
     (void)state;
     edge_setup(&d, CONFIG, FEDERATION);
-    silence(&d, "A", "2026-01-01T00:00:00Z", id);
+    create_silence(&d, "A", "2026-01-01T00:00:00Z", id);
     edge_post(&d, "[" ALERT("A", CRITICAL) "]");
     (void)snprintf(cause, sizeof(cause), "silence:%s", id);
-    assert_told(&d, "A", "open", cause);
+    assert_transition(&d, "A", "open", cause);
     edge_restart(&d, CONFIG, FEDERATION); /* A restart does not create a new transition. */
     driver_settle(&d);
-    assert_told(&d, "A", "open", cause);
+    assert_transition(&d, "A", "open", cause);
     edge_teardown(&d);
 }
 
@@ -140,17 +142,18 @@ static void another_silence_takes_over_without_a_gap(void **state)
     (void)state;
     edge_setup(&d, CONFIG, FEDERATION);
     edge_post(&d, "[" ALERT("A", CRITICAL) "]");
-    silence(&d, "A", "2026-01-01T00:00:00Z", first);
-    silence(&d, "A", "2026-01-01T00:00:00Z", second);
+    create_silence(&d, "A", "2026-01-01T00:00:00Z", first);
+    create_silence(&d, "A", "2026-01-01T00:00:00Z", second);
     (void)snprintf(cause, sizeof(cause), "silence:%s", first);
-    assert_told(&d, "A", "suppressed", cause); /* The first silence remains the reported cause. */
-    expire(&d, first);
+    assert_transition(&d, "A", "suppressed",
+                      cause); /* The first silence remains the reported cause. */
+    expire_silence(&d, first);
     (void)snprintf(cause, sizeof(cause), "silence:%s", second);
-    assert_told(&d, "A", "suppressed", cause);
+    assert_transition(&d, "A", "suppressed", cause);
     edge_teardown(&d);
 }
 
-static void inhibition_is_told_wherever_its_source_stands_in_the_post(void **state)
+static void inhibition_is_reported_regardless_of_the_order_in_a_post(void **state)
 {
     struct driver d;
     char cause[40];
@@ -159,37 +162,37 @@ static void inhibition_is_told_wherever_its_source_stands_in_the_post(void **sta
     edge_setup(&d, CONFIG, FEDERATION);
     edge_post(&d, "[" ALERT("A", CRITICAL) "," ALERT("Root", "") "]");
     (void)snprintf(cause, sizeof(cause), "inhibited:%016llx",
-                   (unsigned long long)find(&d, "Root")->fp);
-    assert_told(&d, "A", "suppressed", cause);
+                   (unsigned long long)find_alert(&d, "Root")->fp);
+    assert_transition(&d, "A", "suppressed", cause);
     /* The inhibiting alert is restored from the database too. */
     edge_restart(&d, CONFIG, FEDERATION);
     driver_settle(&d);
-    assert_told(&d, "A", "suppressed", cause);
+    assert_transition(&d, "A", "suppressed", cause);
     edge_post(&d, ENDED("Root"));
-    assert_told(&d, "A", "unsuppressed", "");
+    assert_transition(&d, "A", "unsuppressed", "");
     edge_teardown(&d);
 }
 
-static void new_rules_ask_about_everything(void **state)
+static void reload_rechecks_all_alerts_against_the_new_rules(void **state)
 {
     struct driver d;
-    struct str told;
+    struct str sent_cause;
 
     (void)state;
     edge_setup(&d, "route: {receiver: team}\nreceivers: [{name: team}]\n", FEDERATION);
     edge_post(&d, "[" ALERT("Root", "") "," ALERT("A", CRITICAL) "]");
-    assert_told(&d, "A", "open", "");
+    assert_transition(&d, "A", "open", "");
     edge_reconfigure(&d, CONFIG, FEDERATION);
     driver_settle(&d);
-    assert_true(forward_last_sent(edge_of(d.engine), find(&d, "A"), &told));
-    assert_true(str_starts(told, STR("inhibited:")));
+    assert_true(forward_last_sent(edge_of(d.engine), find_alert(&d, "A"), &sent_cause));
+    assert_true(str_starts(sent_cause, STR("inhibited:")));
     edge_reconfigure(&d, "route: {receiver: team}\nreceivers: [{name: team}]\n", FEDERATION);
     driver_settle(&d);
-    assert_told(&d, "A", "unsuppressed", "");
+    assert_transition(&d, "A", "unsuppressed", "");
     edge_teardown(&d);
 }
 
-static void time_intervals_suppress_what_has_no_other_route(void **state)
+static void time_interval_suppresses_an_alert_with_no_other_route(void **state)
 {
     struct driver d;
 
@@ -197,18 +200,18 @@ static void time_intervals_suppress_what_has_no_other_route(void **state)
     edge_setup(&d, CONFIG, FEDERATION);
     edge_post(&d, "[" ALERT("A", CRITICAL ",\"team\":\"night\"") "," ALERT("B", CRITICAL) "]");
     driver_advance(&d, 5 * MS_PER_MIN - 1);
-    assert_told(&d, "A", "open", "");
+    assert_transition(&d, "A", "open", "");
     driver_advance(&d, 1);
-    assert_told(&d, "A", "suppressed", "muted:early");
-    assert_told(&d, "B", "open", "");
+    assert_transition(&d, "A", "suppressed", "muted:early");
+    assert_transition(&d, "B", "open", "");
     driver_advance(&d, 5 * MS_PER_MIN);
-    assert_told(&d, "A", "unsuppressed", "");
+    assert_transition(&d, "A", "unsuppressed", "");
     edge_teardown(&d);
 }
 
 /* ---- Suppression index ---- */
 
-static struct labels of(struct label v[2], const char *name, const char *value)
+static struct labels make_labels(struct label v[2], const char *name, const char *value)
 {
     v[0] = (struct label){.name = STR("job"), .value = STR("all")};
     v[1] = (struct label){.name = str_from(name), .value = str_from(value)};
@@ -228,11 +231,11 @@ static size_t drain(struct suppress *s, uint64_t *ret_sum)
     return n;
 }
 
-static void a_change_concerns_those_of_the_rarest_equality(void **state)
+static void index_uses_the_most_selective_equality_matcher(void **state)
 {
     static const struct {
         const char *matchers;
-        size_t concerned;
+        size_t affected;
         uint64_t sum;
     } cases[] = {
         {"{team=\"a\"}", 2, 1 + 2},
@@ -251,10 +254,10 @@ static void a_change_concerns_those_of_the_rarest_equality(void **state)
     uint64_t sum;
 
     (void)state;
-    suppress_watch(s, 1, of(v, "team", "a"));
-    suppress_watch(s, 2, of(v, "team", "a"));
-    suppress_watch(s, 3, of(v, "team", "b"));
-    suppress_watch(s, 4, of(v, "other", "c"));
+    suppress_watch(s, 1, make_labels(v, "team", "a"));
+    suppress_watch(s, 2, make_labels(v, "team", "a"));
+    suppress_watch(s, 3, make_labels(v, "team", "b"));
+    suppress_watch(s, 4, make_labels(v, "other", "c"));
     assert_int_equal(drain(s, &sum), 4); /* Each newly watched alert is queued for a check. */
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         struct matchers m = {0};
@@ -264,7 +267,7 @@ static void a_change_concerns_those_of_the_rarest_equality(void **state)
                          0);
         suppress_concern(s, &m, NULL, 0);
         suppress_concern(s, &m, NULL, 0); /* No alert is queued twice. */
-        assert_int_equal(drain(s, &sum), cases[i].concerned);
+        assert_int_equal(drain(s, &sum), cases[i].affected);
         assert_int_equal(sum, cases[i].sum);
         matchers_clear(&m);
     }
@@ -282,13 +285,13 @@ static void a_change_concerns_those_of_the_rarest_equality(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_silence_suppresses_and_its_end_does_the_opposite),
-        cmocka_unit_test(an_episode_opens_suppressed),
+        cmocka_unit_test(silence_start_and_expiry_are_reported),
+        cmocka_unit_test(already_silenced_alert_opens_as_suppressed),
         cmocka_unit_test(another_silence_takes_over_without_a_gap),
-        cmocka_unit_test(inhibition_is_told_wherever_its_source_stands_in_the_post),
-        cmocka_unit_test(new_rules_ask_about_everything),
-        cmocka_unit_test(time_intervals_suppress_what_has_no_other_route),
-        cmocka_unit_test(a_change_concerns_those_of_the_rarest_equality),
+        cmocka_unit_test(inhibition_is_reported_regardless_of_the_order_in_a_post),
+        cmocka_unit_test(reload_rechecks_all_alerts_against_the_new_rules),
+        cmocka_unit_test(time_interval_suppresses_an_alert_with_no_other_route),
+        cmocka_unit_test(index_uses_the_most_selective_equality_matcher),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

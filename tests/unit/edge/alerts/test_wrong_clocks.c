@@ -15,7 +15,7 @@
 #define EVALUATE_MS (15 * MS_PER_S)
 #define RESEND_MS MS_PER_MIN
 #define VALID_MS (4 * RESEND_MS)
-#define KEPT_MS (15 * MS_PER_MIN) /* how long Prometheus resends a resolved alert */
+#define RESOLVED_RESEND_MS (15 * MS_PER_MIN) /* how long Prometheus resends a resolved alert */
 
 /* The alerts of each run, with their start and end in minutes. */
 static const struct {
@@ -29,7 +29,7 @@ struct prometheus {
     const char *url, *from;
     int64_t ahead_ms;
     int64_t phase_ms; /* Offset of its evaluations within the evaluation interval. */
-    bool hasty;       /* True if it evaluates and resends at every step. */
+    bool every_step;  /* True if it evaluates and resends at every step. */
     /* When each alert was last sent, fired and resolved, by this server's clock. 0 means not
      * yet. */
     int64_t sent_ms[FIRINGS], fired_ms[FIRINGS], ended_ms[FIRINGS];
@@ -41,8 +41,8 @@ struct world {
     int64_t begin_wall_ms;
     struct prometheus *v;
     size_t n;
-    unsigned told[FIRINGS], ended[FIRINGS];
-    int64_t told_ms[FIRINGS], ended_ms[FIRINGS];
+    unsigned notified[FIRINGS], ended[FIRINGS];
+    int64_t notified_ms[FIRINGS], ended_ms[FIRINGS];
     unsigned alarms;
 };
 
@@ -56,7 +56,7 @@ static void add_alert(struct buf *b, const struct prometheus *p, size_t i, int64
     time_add_rfc3339_ms(b, p->fired_ms[i]);
     buf_add_str(b, STR("\",\"endsAt\":\""));
     time_add_rfc3339_ms(b, p->ended_ms[i] != 0 ? p->ended_ms[i]
-                           : p->hasty          ? ts + 4 * STEP_MS
+                           : p->every_step     ? ts + 4 * STEP_MS
                                                : ts + VALID_MS);
     buf_add_str(b, STR("\"}"));
 }
@@ -74,9 +74,9 @@ static bool is_due(struct prometheus *p, size_t i, int64_t at_ms, int64_t ts)
         p->ended_ms[i] = ts;
         return true;
     }
-    if (p->ended_ms[i] != 0 && at_ms > firings[i].to * MS_PER_MIN + KEPT_MS)
+    if (p->ended_ms[i] != 0 && at_ms > firings[i].to * MS_PER_MIN + RESOLVED_RESEND_MS)
         return false;
-    return p->hasty || p->sent_ms[i] + RESEND_MS <= ts;
+    return p->every_step || p->sent_ms[i] + RESEND_MS <= ts;
 }
 
 static void evaluate(struct world *w, struct prometheus *p)
@@ -110,7 +110,7 @@ static void evaluate(struct world *w, struct prometheus *p)
 
 /* ---- Simulated receiver ---- */
 
-static void read_message(struct world *w, const char *body)
+static void record_notification(struct world *w, const char *body)
 {
     bool firing = strstr(body, "\"status\":\"firing\"") != NULL;
 
@@ -121,9 +121,9 @@ static void read_message(struct world *w, const char *body)
         (void)snprintf(name, sizeof(name), "\"alertname\":\"%s\"", firings[i].name);
         if (strstr(body, name) == NULL)
             continue;
-        (firing ? w->told : w->ended)[i]++;
-        if (!firing || w->told[i] == 1)
-            (firing ? w->told_ms : w->ended_ms)[i] = w->at_ms;
+        (firing ? w->notified : w->ended)[i]++;
+        if (!firing || w->notified[i] == 1)
+            (firing ? w->notified_ms : w->ended_ms)[i] = w->at_ms;
     }
 }
 
@@ -134,14 +134,14 @@ static void advance(struct world *w)
     while (driver_open_sends(&w->d) > 0) {
         const struct driver_send *s = driver_open_send(&w->d, 0);
 
-        read_message(w, s->body.p);
+        record_notification(w, s->body.p);
         driver_deliver(&w->d, s->id, 200);
     }
 }
 
 /* ---- Test runs ---- */
 
-static void begin(struct world *w, struct prometheus *v, size_t n, int64_t edge_ahead_ms)
+static void setup(struct world *w, struct prometheus *v, size_t n, int64_t edge_ahead_ms)
 {
     *w = (struct world){.v = v, .n = n};
     edge_setup(&w->d, CONFIG, NULL);
@@ -153,14 +153,14 @@ static void run_until(struct world *w, int64_t min)
 {
     while (w->at_ms < min * MS_PER_MIN) {
         for (size_t i = 0; i < w->n; i++) {
-            if (w->v[i].hasty || w->at_ms % EVALUATE_MS == w->v[i].phase_ms)
+            if (w->v[i].every_step || w->at_ms % EVALUATE_MS == w->v[i].phase_ms)
                 evaluate(w, &w->v[i]);
         }
         advance(w);
     }
 }
 
-static unsigned faults; /* Number of failed checks in the current test. */
+static unsigned failures; /* Number of failed checks in the current test. */
 
 /* Checks the notifications of a run and tears down the edge. ahead_ms is how far the Prometheus
  * with the wrong clock is ahead of the edge.
@@ -168,11 +168,11 @@ static unsigned faults; /* Number of failed checks in the current test. */
  * If that clock is behind, a notification waits for up to two resends. If it is ahead, the resolve
  * is late by the same amount, as in Alertmanager, and a second replica with a correct clock makes
  * the alert flap. */
-static void judge(struct world *w, const char *what, int64_t ahead_ms)
+static void check_run(struct world *w, const char *what, int64_t ahead_ms)
 {
     assert_int_equal(w->alarms, 0);
     for (size_t i = 0; i < FIRINGS; i++) {
-        int64_t told = w->told_ms[i] - firings[i].from * MS_PER_MIN;
+        int64_t notified = w->notified_ms[i] - firings[i].from * MS_PER_MIN;
         int64_t ended = w->ended_ms[i] - firings[i].to * MS_PER_MIN;
         int64_t ended_max = 3 * MS_PER_MIN + (ahead_ms > 0 ? ahead_ms + VALID_MS : 0);
         bool ends_later = firings[i].to * MS_PER_MIN + ended_max > RUN_MIN * MS_PER_MIN;
@@ -181,63 +181,63 @@ static void judge(struct world *w, const char *what, int64_t ahead_ms)
         unsigned times_max = ahead_ms > -VALID_MS && ahead_ms < RESEND_MS - VALID_MS ? 3 : 1;
         bool may_flap = ahead_ms > 0 && w->n > 1;
 
-        if (w->told[i] >= 1 && told <= 3 * MS_PER_MIN &&
+        if (w->notified[i] >= 1 && notified <= 3 * MS_PER_MIN &&
             (may_flap ||
-             (w->told[i] <= times_max &&
-              (ends_later || (w->ended[i] == w->told[i] && ended >= 0 && ended <= ended_max)))))
+             (w->notified[i] <= times_max &&
+              (ends_later || (w->ended[i] == w->notified[i] && ended >= 0 && ended <= ended_max)))))
             continue;
-        faults++;
+        failures++;
         print_error(
             "%s %ld s ahead: %s told %u times, after %ld s, its end %u times, after %ld s\n", what,
-            ahead_ms / MS_PER_S, firings[i].name, w->told[i], told / MS_PER_S, w->ended[i],
+            ahead_ms / MS_PER_S, firings[i].name, w->notified[i], notified / MS_PER_S, w->ended[i],
             ended / MS_PER_S);
     }
     edge_teardown(&w->d);
 }
 
-static int begin_test(void **state)
+static int reset_failures(void **state)
 {
     (void)state;
-    faults = 0;
+    failures = 0;
     return 0;
 }
 
-static const int64_t off_s[] = {0,    30,   -30,   45,    -45,    90,    -90,   210,  -210,
-                                235,  -235, 240,   -240,  -242,   -250,  300,   -300, 600,
-                                -600, 1800, -1800, 10800, -10800, 86400, -86400};
+static const int64_t offsets_s[] = {0,    30,   -30,   45,    -45,    90,    -90,   210,  -210,
+                                    235,  -235, 240,   -240,  -242,   -250,  300,   -300, 600,
+                                    -600, 1800, -1800, 10800, -10800, 86400, -86400};
 
-static void a_wrong_clock_of_prometheus_misses_nothing(void **state)
+static void no_alert_is_missed_with_a_wrong_prometheus_clock(void **state)
 {
     (void)state;
-    for (size_t i = 0; i < ARRAY_SIZE(off_s); i++) {
-        struct prometheus p = {.url = "http://prom:9090", .ahead_ms = off_s[i] * MS_PER_S};
+    for (size_t i = 0; i < ARRAY_SIZE(offsets_s); i++) {
+        struct prometheus p = {.url = "http://prom:9090", .ahead_ms = offsets_s[i] * MS_PER_S};
         struct world w;
 
-        begin(&w, &p, 1, 0);
+        setup(&w, &p, 1, 0);
         run_until(&w, RUN_MIN);
-        judge(&w, "Prometheus", p.ahead_ms);
+        check_run(&w, "Prometheus", p.ahead_ms);
     }
-    assert_int_equal(faults, 0);
+    assert_int_equal(failures, 0);
 }
 
-static void a_wrong_clock_of_the_edge_misses_nothing(void **state)
+static void no_alert_is_missed_with_a_wrong_edge_clock(void **state)
 {
     (void)state;
-    for (size_t i = 0; i < 2 * ARRAY_SIZE(off_s); i++) {
-        struct prometheus p = {.url = "http://prom:9090", .hasty = i % 2 == 1};
+    for (size_t i = 0; i < 2 * ARRAY_SIZE(offsets_s); i++) {
+        struct prometheus p = {.url = "http://prom:9090", .every_step = i % 2 == 1};
         struct world w;
 
-        begin(&w, &p, 1, off_s[i / 2] * MS_PER_S);
+        setup(&w, &p, 1, offsets_s[i / 2] * MS_PER_S);
         run_until(&w, RUN_MIN);
-        judge(&w, p.hasty ? "for a source in a hurry, the edge" : "the edge",
-              -off_s[i / 2] * MS_PER_S);
+        check_run(&w, p.every_step ? "for a source in a hurry, the edge" : "the edge",
+                  -offsets_s[i / 2] * MS_PER_S);
     }
-    assert_int_equal(faults, 0);
+    assert_int_equal(failures, 0);
 }
 
 /* Two Prometheus replicas post from different addresses or from the same one, and they evaluate
  * either simultaneously or one after the other. */
-static void a_wrong_clock_of_a_replica_misses_nothing(void **state)
+static void no_alert_is_missed_with_a_wrong_replica_clock(void **state)
 {
     static const struct {
         const char *what, *from;
@@ -250,87 +250,88 @@ static void a_wrong_clock_of_a_replica_misses_nothing(void **state)
 
     (void)state;
     for (size_t c = 0; c < ARRAY_SIZE(cases); c++) {
-        for (size_t i = 0; i < ARRAY_SIZE(off_s); i++) {
+        for (size_t i = 0; i < ARRAY_SIZE(offsets_s); i++) {
             struct prometheus v[] = {
                 {.url = "http://prom", .from = "10.0.0.1", .phase_ms = cases[c].phase_ms[0]},
                 {.url = "http://prom", .from = cases[c].from, .phase_ms = cases[c].phase_ms[1]}};
             struct world w;
 
-            v[1].ahead_ms = off_s[i] * MS_PER_S;
-            begin(&w, v, 2, 0);
+            v[1].ahead_ms = offsets_s[i] * MS_PER_S;
+            setup(&w, v, 2, 0);
             run_until(&w, RUN_MIN);
-            judge(&w, cases[c].what, v[1].ahead_ms);
+            check_run(&w, cases[c].what, v[1].ahead_ms);
         }
     }
-    assert_int_equal(faults, 0);
+    assert_int_equal(failures, 0);
 }
 
 /* One of three or four independent Prometheus servers has a wrong clock. */
-static void a_wrong_clock_of_one_of_several_misses_nothing(void **state)
+static void no_alert_is_missed_if_one_of_several_clocks_is_wrong(void **state)
 {
     (void)state;
-    for (size_t i = 0; i < 2 * ARRAY_SIZE(off_s); i++) {
+    for (size_t i = 0; i < 2 * ARRAY_SIZE(offsets_s); i++) {
         struct prometheus v[] = {{.url = "http://a"},
                                  {.url = "http://b", .phase_ms = 5000},
                                  {.url = "http://c", .phase_ms = 10000},
                                  {.url = "http://d"}};
         struct world w;
 
-        v[i % 2].ahead_ms = off_s[i / 2] * MS_PER_S;
-        begin(&w, v, 3 + i % 2, 0);
+        v[i % 2].ahead_ms = offsets_s[i / 2] * MS_PER_S;
+        setup(&w, v, 3 + i % 2, 0);
         run_until(&w, RUN_MIN);
-        judge(&w, "one of several", v[i % 2].ahead_ms);
+        check_run(&w, "one of several", v[i % 2].ahead_ms);
     }
-    assert_int_equal(faults, 0);
+    assert_int_equal(failures, 0);
 }
 
 /* A clock jumps in the middle of the run. Setting Prometheus's clock back is not tested, because
  * Prometheus then stops sending until its clock has caught up. */
-static void a_clock_set_anew_misses_nothing(void **state)
+static void no_alert_is_missed_when_a_clock_jumps(void **state)
 {
     (void)state;
     for (size_t edge = 0; edge < 2; edge++) {
-        for (size_t i = 0; i < ARRAY_SIZE(off_s); i++) {
+        for (size_t i = 0; i < ARRAY_SIZE(offsets_s); i++) {
             struct prometheus p = {.url = "http://prom:9090"};
-            int64_t by = off_s[i] * MS_PER_S;
+            int64_t by = offsets_s[i] * MS_PER_S;
             struct world w;
 
             if (!edge && by < 0)
                 continue;
-            begin(&w, &p, 1, 0);
+            setup(&w, &p, 1, 0);
             run_until(&w, 40);
             *(edge ? &w.d.now.wall_ms : &p.ahead_ms) += by;
             run_until(&w, 60);
             if (edge)
                 w.d.now.wall_ms -= by;
             run_until(&w, RUN_MIN);
-            judge(&w, edge ? "for 20 min, the edge" : "from then on, Prometheus", edge ? -by : by);
+            check_run(&w, edge ? "for 20 min, the edge" : "from then on, Prometheus",
+                      edge ? -by : by);
         }
     }
-    assert_int_equal(faults, 0);
+    assert_int_equal(failures, 0);
 }
 
-static void a_restart_under_a_wrong_clock_misses_nothing(void **state)
+static void no_alert_is_missed_after_a_restart_with_a_wrong_clock(void **state)
 {
     (void)state;
-    for (size_t i = 0; i < 2 * ARRAY_SIZE(off_s); i++) {
-        int64_t by = off_s[i / 2] * MS_PER_S;
+    for (size_t i = 0; i < 2 * ARRAY_SIZE(offsets_s); i++) {
+        int64_t by = offsets_s[i / 2] * MS_PER_S;
         struct prometheus p = {.url = "http://prom:9090", .ahead_ms = by};
         struct world w;
 
-        begin(&w, &p, 1, 0);
+        setup(&w, &p, 1, 0);
         /* Restart either while an alert is firing or just after one has resolved. */
         run_until(&w, i % 2 == 0 ? 40 : 13);
         edge_restart(&w.d, CONFIG, NULL);
         run_until(&w, RUN_MIN);
-        judge(&w, "with a restart, Prometheus", by);
+        check_run(&w, "with a restart, Prometheus", by);
     }
-    assert_int_equal(faults, 0);
+    assert_int_equal(failures, 0);
 }
 
 /* The edge cannot distinguish the first post after the restart from a resolve, so the alert may be
  * resolved briefly. */
-static void an_edge_that_restarts_with_a_fast_clock_keeps_notifying(void **state)
+static void edge_that_restarts_with_a_fast_clock_keeps_notifying(void **state)
 {
     static const int64_t ahead_s[] = {600, 10800};
 
@@ -339,48 +340,48 @@ static void an_edge_that_restarts_with_a_fast_clock_keeps_notifying(void **state
         struct prometheus p = {.url = "http://prom:9090"};
         struct world w;
 
-        begin(&w, &p, 1, 0);
+        setup(&w, &p, 1, 0);
         run_until(&w, 40);
         w.d.now.wall_ms += ahead_s[i] * MS_PER_S;
         edge_restart(&w.d, CONFIG, NULL);
         run_until(&w, 45);
-        assert_int_equal(w.told[2], w.ended[2] + 1);
+        assert_int_equal(w.notified[2], w.ended[2] + 1);
         run_until(&w, RUN_MIN);
-        assert_int_equal(w.told[2], w.ended[2]);
-        assert_int_equal(w.told[3], 1);
+        assert_int_equal(w.notified[2], w.ended[2]);
+        assert_int_equal(w.notified[3], 1);
         edge_teardown(&w.d);
     }
 }
 
 /* One of two replicas has a wrong clock, which the edge has seen before it restarts. The restart
  * happens either while an alert is firing or while a resolved alert is being resent. */
-static void a_restart_beside_a_wrong_clock_misses_nothing(void **state)
+static void no_alert_is_missed_after_a_restart_with_a_skewed_replica(void **state)
 {
     (void)state;
-    for (size_t i = 0; i < 2 * ARRAY_SIZE(off_s); i++) {
+    for (size_t i = 0; i < 2 * ARRAY_SIZE(offsets_s); i++) {
         struct prometheus v[] = {{.url = "http://prom", .from = "10.0.0.1"},
                                  {.url = "http://prom", .from = "10.0.0.2", .phase_ms = 5000}};
         struct world w;
 
-        v[1].ahead_ms = off_s[i / 2] * MS_PER_S;
-        begin(&w, v, 2, 0);
+        v[1].ahead_ms = offsets_s[i / 2] * MS_PER_S;
+        setup(&w, v, 2, 0);
         run_until(&w, i % 2 == 0 ? 40 : 24);
         edge_restart(&w.d, CONFIG, NULL);
         run_until(&w, RUN_MIN);
-        judge(&w, i % 2 == 0 ? "with a restart, a replica" : "with one after an end, a replica",
-              v[1].ahead_ms);
+        check_run(&w, i % 2 == 0 ? "with a restart, a replica" : "with one after an end, a replica",
+                  v[1].ahead_ms);
     }
-    assert_int_equal(faults, 0);
+    assert_int_equal(failures, 0);
 }
 
-static void a_slow_prometheus_shows_in_the_metrics(void **state)
+static void slow_prometheus_clock_shows_in_the_metrics(void **state)
 {
     struct prometheus p = {.url = "http://prom:9090", .from = "10.0.0.1", .ahead_ms = -MS_PER_H};
     const char *metrics;
     struct world w;
 
     (void)state;
-    begin(&w, &p, 1, 0);
+    setup(&w, &p, 1, 0);
     run_until(&w, 5);
     metrics = edge_ask(&w.d, "GET", "/metrics", "", "")->body.p;
     assert_contains(metrics, "_expired_total{address=\"10.0.0.1\",sender=\"prom:9090\"} 3\n");
@@ -392,13 +393,13 @@ static void a_slow_prometheus_shows_in_the_metrics(void **state)
     edge_teardown(&w.d);
 }
 
-static void a_fast_prometheus_shows_in_the_metrics(void **state)
+static void fast_prometheus_clock_shows_in_the_metrics(void **state)
 {
     struct prometheus p = {.url = "http://prom:9090", .ahead_ms = 10 * MS_PER_MIN};
     struct world w;
 
     (void)state;
-    begin(&w, &p, 1, 0);
+    setup(&w, &p, 1, 0);
     run_until(&w, 19);
     assert_contains(edge_ask(&w.d, "GET", "/metrics", "", "")->body.p,
                     "\ntocsin_senders_clock_ahead_seconds 600\n");
@@ -408,16 +409,19 @@ static void a_fast_prometheus_shows_in_the_metrics(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(a_wrong_clock_of_prometheus_misses_nothing, begin_test),
-        cmocka_unit_test_setup(a_wrong_clock_of_the_edge_misses_nothing, begin_test),
-        cmocka_unit_test_setup(a_wrong_clock_of_a_replica_misses_nothing, begin_test),
-        cmocka_unit_test_setup(a_wrong_clock_of_one_of_several_misses_nothing, begin_test),
-        cmocka_unit_test_setup(a_clock_set_anew_misses_nothing, begin_test),
-        cmocka_unit_test_setup(a_restart_under_a_wrong_clock_misses_nothing, begin_test),
-        cmocka_unit_test_setup(a_restart_beside_a_wrong_clock_misses_nothing, begin_test),
-        cmocka_unit_test(an_edge_that_restarts_with_a_fast_clock_keeps_notifying),
-        cmocka_unit_test(a_slow_prometheus_shows_in_the_metrics),
-        cmocka_unit_test(a_fast_prometheus_shows_in_the_metrics),
+        cmocka_unit_test_setup(no_alert_is_missed_with_a_wrong_prometheus_clock, reset_failures),
+        cmocka_unit_test_setup(no_alert_is_missed_with_a_wrong_edge_clock, reset_failures),
+        cmocka_unit_test_setup(no_alert_is_missed_with_a_wrong_replica_clock, reset_failures),
+        cmocka_unit_test_setup(no_alert_is_missed_if_one_of_several_clocks_is_wrong,
+                               reset_failures),
+        cmocka_unit_test_setup(no_alert_is_missed_when_a_clock_jumps, reset_failures),
+        cmocka_unit_test_setup(no_alert_is_missed_after_a_restart_with_a_wrong_clock,
+                               reset_failures),
+        cmocka_unit_test_setup(no_alert_is_missed_after_a_restart_with_a_skewed_replica,
+                               reset_failures),
+        cmocka_unit_test(edge_that_restarts_with_a_fast_clock_keeps_notifying),
+        cmocka_unit_test(slow_prometheus_clock_shows_in_the_metrics),
+        cmocka_unit_test(fast_prometheus_clock_shows_in_the_metrics),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

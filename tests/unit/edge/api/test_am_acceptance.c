@@ -71,7 +71,7 @@ static void assert_status(struct driver *d, const char *fp, const char *inhibite
         fail_msg("wanted %s: %.200s", want, at);
 }
 
-static void a_status_is_that_of_the_moment(void **state)
+static void alert_status_reflects_changes_immediately(void **state)
 {
     struct driver d;
     char id[40], path[80];
@@ -105,7 +105,7 @@ static void a_status_is_that_of_the_moment(void **state)
 }
 
 /* The alerts end at 00:05:00.000. They are listed until then, but not one millisecond later. */
-static void an_alert_is_listed_until_its_end(void **state)
+static void alert_is_listed_until_its_end(void **state)
 {
     struct driver d;
 
@@ -122,7 +122,7 @@ static void an_alert_is_listed_until_its_end(void **state)
     edge_teardown(&d);
 }
 
-static void all_filters_of_a_query_must_hold(void **state)
+static void all_filters_of_a_query_must_match(void **state)
 {
     struct driver d;
     const char *list;
@@ -161,7 +161,7 @@ static void labels_may_have_any_name_in_utf8(void **state)
     edge_teardown(&d);
 }
 
-static void classic_mode_refuses_such_labels(void **state)
+static void classic_mode_rejects_utf8_label_names(void **state)
 {
     struct driver d;
     const struct driver_reply *r;
@@ -183,7 +183,7 @@ static void classic_mode_refuses_such_labels(void **state)
     edge_teardown(&d);
 }
 
-static void strict_mode_reads_filters_by_the_new_syntax_alone(void **state)
+static void strict_mode_accepts_only_the_utf8_filter_syntax(void **state)
 {
     struct driver d;
 
@@ -200,7 +200,7 @@ static void strict_mode_reads_filters_by_the_new_syntax_alone(void **state)
     edge_teardown(&d);
 }
 
-static void silences_may_name_labels_in_utf8(void **state)
+static void silences_may_match_utf8_label_names(void **state)
 {
     static const char *const queries[] = {"", "filter=foo%CE%A3%3Dbar%F0%9F%99%82"};
     struct driver d;
@@ -217,7 +217,7 @@ static void silences_may_name_labels_in_utf8(void **state)
     edge_teardown(&d);
 }
 
-static void classic_mode_refuses_such_silences(void **state)
+static void classic_mode_rejects_silences_with_utf8_label_names(void **state)
 {
     struct driver d;
     const struct driver_reply *r;
@@ -230,7 +230,7 @@ static void classic_mode_refuses_such_silences(void **state)
     edge_teardown(&d);
 }
 
-static void routes_and_groups_go_by_names_in_utf8(void **state)
+static void routing_and_grouping_support_utf8_label_names(void **state)
 {
     struct driver d;
 
@@ -258,15 +258,15 @@ static void routes_and_groups_go_by_names_in_utf8(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_status_is_that_of_the_moment),
-        cmocka_unit_test(an_alert_is_listed_until_its_end),
-        cmocka_unit_test(all_filters_of_a_query_must_hold),
+        cmocka_unit_test(alert_status_reflects_changes_immediately),
+        cmocka_unit_test(alert_is_listed_until_its_end),
+        cmocka_unit_test(all_filters_of_a_query_must_match),
         cmocka_unit_test(labels_may_have_any_name_in_utf8),
-        cmocka_unit_test(classic_mode_refuses_such_labels),
-        cmocka_unit_test(strict_mode_reads_filters_by_the_new_syntax_alone),
-        cmocka_unit_test(silences_may_name_labels_in_utf8),
-        cmocka_unit_test(classic_mode_refuses_such_silences),
-        cmocka_unit_test(routes_and_groups_go_by_names_in_utf8),
+        cmocka_unit_test(classic_mode_rejects_utf8_label_names),
+        cmocka_unit_test(strict_mode_accepts_only_the_utf8_filter_syntax),
+        cmocka_unit_test(silences_may_match_utf8_label_names),
+        cmocka_unit_test(classic_mode_rejects_silences_with_utf8_label_names),
+        cmocka_unit_test(routing_and_grouping_support_utf8_label_names),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -52,7 +52,7 @@ static void assert_order(const char *text, const char *const *pieces, size_t n)
     assert_order((text), (const char *const[]){__VA_ARGS__}, \
                  ARRAY_SIZE(((const char *const[]){__VA_ARGS__})))
 
-static void a_group_is_shown_as_alertmanager_shows_it(void **state)
+static void group_json_matches_alertmanager(void **state)
 {
     struct driver d;
 
@@ -70,7 +70,7 @@ static void a_group_is_shown_as_alertmanager_shows_it(void **state)
     edge_teardown(&d);
 }
 
-static void groups_are_sorted_and_so_are_their_alerts(void **state)
+static void groups_and_their_alerts_are_sorted(void **state)
 {
     struct driver d;
 
@@ -91,7 +91,7 @@ static void groups_are_sorted_and_so_are_their_alerts(void **state)
     edge_teardown(&d);
 }
 
-static void an_alert_names_the_receivers_of_all_its_groups(void **state)
+static void alert_lists_the_receivers_of_all_its_groups(void **state)
 {
     const char *both = "\"receivers\":[{\"name\":\"log\"},{\"name\":\"pager\"}]";
     struct driver d;
@@ -117,7 +117,7 @@ static void an_alert_names_the_receivers_of_all_its_groups(void **state)
     edge_teardown(&d);
 }
 
-static void route_labels_are_rendered_over_the_group(void **state)
+static void route_labels_are_rendered_from_the_whole_group(void **state)
 {
     struct driver d;
 
@@ -130,7 +130,7 @@ static void route_labels_are_rendered_over_the_group(void **state)
     edge_teardown(&d);
 }
 
-static void a_muted_group_is_suppressed(void **state)
+static void muted_group_is_suppressed(void **state)
 {
     struct driver d;
 
@@ -148,7 +148,7 @@ static void a_muted_group_is_suppressed(void **state)
     edge_teardown(&d);
 }
 
-static void silenced_alerts_can_be_left_out(void **state)
+static void silenced_alerts_can_be_filtered_out(void **state)
 {
     struct driver d;
     uint64_t id;
@@ -198,7 +198,7 @@ static size_t count(const char *text, const char *piece)
     return n;
 }
 
-static void long_lists_of_groups_come_in_slices(void **state)
+static void long_group_list_is_sent_in_slices(void **state)
 {
     struct engine_input more = {.kind = ENGINE_MORE};
     unsigned slices = 1;
@@ -231,7 +231,7 @@ static void long_lists_of_groups_come_in_slices(void **state)
 }
 
 /* A filter that uses the label index must return the same alerts as a full scan. */
-static void filters_find_the_same_with_the_index_and_without(void **state)
+static void indexed_and_unindexed_filters_agree(void **state)
 {
     static const struct {
         const char *query;
@@ -266,7 +266,7 @@ static void filters_find_the_same_with_the_index_and_without(void **state)
     edge_teardown(&d);
 }
 
-static void what_is_swept_is_not_found(void **state)
+static void garbage_collected_alert_is_not_found_by_filters(void **state)
 {
     struct driver d;
 
@@ -287,15 +287,15 @@ static void what_is_swept_is_not_found(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_group_is_shown_as_alertmanager_shows_it),
-        cmocka_unit_test(groups_are_sorted_and_so_are_their_alerts),
-        cmocka_unit_test(an_alert_names_the_receivers_of_all_its_groups),
-        cmocka_unit_test(route_labels_are_rendered_over_the_group),
-        cmocka_unit_test(a_muted_group_is_suppressed),
-        cmocka_unit_test(silenced_alerts_can_be_left_out),
-        cmocka_unit_test(long_lists_of_groups_come_in_slices),
-        cmocka_unit_test(filters_find_the_same_with_the_index_and_without),
-        cmocka_unit_test(what_is_swept_is_not_found),
+        cmocka_unit_test(group_json_matches_alertmanager),
+        cmocka_unit_test(groups_and_their_alerts_are_sorted),
+        cmocka_unit_test(alert_lists_the_receivers_of_all_its_groups),
+        cmocka_unit_test(route_labels_are_rendered_from_the_whole_group),
+        cmocka_unit_test(muted_group_is_suppressed),
+        cmocka_unit_test(silenced_alerts_can_be_filtered_out),
+        cmocka_unit_test(long_group_list_is_sent_in_slices),
+        cmocka_unit_test(indexed_and_unindexed_filters_agree),
+        cmocka_unit_test(garbage_collected_alert_is_not_found_by_filters),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -12,7 +12,7 @@
     "- {name: boss, webhook_configs: [{url: 'http://boss/'}]}\n" \
     "- {name: nobody, webhook_configs: [{url: 'http://nobody/'}]}\n"
 #define TEAM "- {name: team, webhook_configs: [{url: 'http://team/1'}, {url: 'http://team/2'}]}\n"
-#define CREW "- {name: team, discord_configs: [{webhook_url: 'http://team/'}]}\n"
+#define TEAM_ON_DISCORD "- {name: team, discord_configs: [{webhook_url: 'http://team/'}]}\n"
 
 #define ALERT(name, severity) \
     "[{\"labels\":{\"alertname\":\"" name "\",\"severity\":\"" severity "\"}}]"
@@ -22,14 +22,14 @@ static const char *metrics(struct driver *d)
     return edge_ask(d, "GET", "/metrics", "", "")->body.p;
 }
 
-static void answer_all(struct driver *d)
+static void accept_all(struct driver *d)
 {
     driver_settle(d);
     while (driver_open_sends(d) > 0)
         driver_deliver(d, driver_open_send(d, 0)->id, 200);
 }
 
-static void notifications_have_their_receiver(void **state)
+static void notification_metrics_have_a_receiver_name_label(void **state)
 {
     struct driver d;
 
@@ -38,7 +38,7 @@ static void notifications_have_their_receiver(void **state)
     edge_setup(&d, CONFIG TEAM, NULL);
     edge_setup_options.receiver_names_in_metrics = false;
     edge_post(&d, ALERT("Down", "page"));
-    answer_all(&d);
+    accept_all(&d);
     assert_contains(metrics(&d), "\nalertmanager_notifications_total{integration=\"webhook\","
                                  "receiver_name=\"team\"} 2\n");
     assert_contains(metrics(&d), "\nalertmanager_notification_requests_total{"
@@ -52,7 +52,7 @@ static void notifications_have_their_receiver(void **state)
     assert_null(strstr(metrics(&d), "\"discord\""));
 
     /* Integrations that survive the reload keep their counters. */
-    edge_reconfigure(&d, CONFIG CREW, NULL);
+    edge_reconfigure(&d, CONFIG TEAM_ON_DISCORD, NULL);
     assert_contains(metrics(&d), "\nalertmanager_notifications_total{integration=\"webhook\","
                                  "receiver_name=\"boss\"} 1\n");
     assert_contains(metrics(&d), "\nalertmanager_notifications_total{integration=\"discord\","
@@ -61,7 +61,7 @@ static void notifications_have_their_receiver(void **state)
     edge_teardown(&d);
 }
 
-static void alerts_have_their_group(void **state)
+static void alert_metrics_have_a_group_key_label(void **state)
 {
     struct driver d;
 
@@ -72,7 +72,7 @@ static void alerts_have_their_group(void **state)
     edge_post(&d, ALERT("Down", "page"));
     edge_post(&d, ALERT("Slow", "ticket"));
     edge_post(&d, ALERT("Slow", "info"));
-    answer_all(&d);
+    accept_all(&d);
     assert_contains(metrics(&d), "\nalertmanager_alerts{state=\"active\","
                                  "group_key=\"{}:{alertname=\\\"Slow\\\"}\"} 1\n");
     assert_contains(metrics(&d), "\nalertmanager_alerts{state=\"unprocessed\","
@@ -83,7 +83,7 @@ static void alerts_have_their_group(void **state)
     driver_advance(&d, 5 * MS_PER_MIN); /* The alerts expire. */
     assert_contains(metrics(&d), "\nalertmanager_alerts{state=\"active\","
                                  "group_key=\"{}:{alertname=\\\"Slow\\\"}\"} 0\n");
-    answer_all(&d);
+    accept_all(&d);
     assert_null(strstr(metrics(&d), "group_key")); /* The groups have been deleted. */
     edge_teardown(&d);
 }
@@ -91,8 +91,8 @@ static void alerts_have_their_group(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(notifications_have_their_receiver),
-        cmocka_unit_test(alerts_have_their_group),
+        cmocka_unit_test(notification_metrics_have_a_receiver_name_label),
+        cmocka_unit_test(alert_metrics_have_a_group_key_label),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -18,7 +18,7 @@
 
 /* Sends a GET request and steps the engine until it responds. `tag` is the ETag of the previous
  * response, or "" for an unconditional request. */
-static const struct driver_reply *ask(struct driver *d, const char *path, const char *query,
+static const struct driver_reply *get(struct driver *d, const char *path, const char *query,
                                       const char *tag)
 {
     struct engine_input in = {.kind = ENGINE_REQUEST,
@@ -36,20 +36,20 @@ static const struct driver_reply *ask(struct driver *d, const char *path, const 
 
 static const char *list(struct driver *d, const char *query)
 {
-    const struct driver_reply *r = ask(d, "/api/tocsin/v1/alerts", query, "");
+    const struct driver_reply *r = get(d, "/api/tocsin/v1/alerts", query, "");
 
     if (r->status != 200)
         fail_msg("%s: %d %s", query, r->status, r->body.p);
     return r->body.p;
 }
 
-static const char *complete(struct driver *d, const char *query)
+static const char *complete_labels(struct driver *d, const char *query)
 {
-    return ask(d, "/api/tocsin/v1/labels", query, "")->body.p;
+    return get(d, "/api/tocsin/v1/labels", query, "")->body.p;
 }
 
 /* Returns the response's ETag. The string is valid until the next call. */
-static const char *tag_of(const struct driver_reply *r)
+static const char *etag_of(const struct driver_reply *r)
 {
     static char tag[100];
     const char *at = strstr(r->headers.p, "ETag: ");
@@ -67,7 +67,7 @@ static void assert_order(const char *text, const char *first, const char *second
         fail_msg("not %s and then %s in %s", first, second, text);
 }
 
-static void groups_have_counts_and_the_worst_comes_first(void **state)
+static void groups_have_counts_and_are_sorted_by_severity(void **state)
 {
     struct driver d;
     const char *text;
@@ -97,7 +97,7 @@ static void groups_have_counts_and_the_worst_comes_first(void **state)
     edge_teardown(&d);
 }
 
-static void what_is_suppressed_says_by_whom(void **state)
+static void suppressed_alerts_show_the_cause(void **state)
 {
     struct driver d;
     const char *text;
@@ -129,7 +129,7 @@ static void what_is_suppressed_says_by_whom(void **state)
     edge_teardown(&d);
 }
 
-static uint64_t walks(struct driver *d)
+static uint64_t count_scans(struct driver *d)
 {
     const char *text = edge_ask(d, "GET", "/metrics", "", "")->body.p;
     const char *at = strstr(text, "\ntocsin_web_walks_total ");
@@ -138,7 +138,7 @@ static uint64_t walks(struct driver *d)
     return strtoull(strchr(at, ' '), NULL, 10);
 }
 
-static void a_poll_costs_nothing_while_nothing_changes(void **state)
+static void unchanged_overview_is_served_from_the_cache(void **state)
 {
     static const char *const path = "/api/tocsin/v1/alerts";
     const struct driver_reply *r;
@@ -148,21 +148,21 @@ static void a_poll_costs_nothing_while_nothing_changes(void **state)
     (void)state;
     edge_setup(&d, CONFIG, NULL);
     edge_post(&d, "[{\"labels\":{\"alertname\":\"A\"}}]");
-    (void)snprintf(tag, sizeof(tag), "%s", tag_of(ask(&d, path, "", "")));
+    (void)snprintf(tag, sizeof(tag), "%s", etag_of(get(&d, path, "", "")));
     driver_advance(&d, MS_PER_MIN);
     edge_post(&d, "[{\"labels\":{\"alertname\":\"A\"}}]"); /* Resend the alert unchanged. */
-    r = ask(&d, path, "", tag);
+    r = get(&d, path, "", tag);
     assert_int_equal(r->status, 304);
     assert_int_equal(r->body.n, 0);
-    assert_int_equal(walks(&d), 1);
+    assert_int_equal(count_scans(&d), 1);
     /* Another client gets the cached response. */
-    assert_int_equal(ask(&d, path, "", "")->status, 200);
-    assert_int_equal(walks(&d), 1);
+    assert_int_equal(get(&d, path, "", "")->status, 200);
+    assert_int_equal(count_scans(&d), 1);
     edge_post(&d, "[{\"labels\":{\"alertname\":\"A\"},\"annotations\":{\"summary\":\"worse\"}}]");
-    r = ask(&d, path, "", tag);
+    r = get(&d, path, "", tag);
     assert_int_equal(r->status, 200);
     assert_contains(r->body.p, "worse");
-    assert_int_equal(walks(&d), 2);
+    assert_int_equal(count_scans(&d), 2);
     edge_teardown(&d);
 }
 
@@ -177,7 +177,7 @@ static void post_many(struct driver *d, size_t n, const char *more)
     assert_int_equal(edge_post(d, b.p), 200);
 }
 
-static void an_answer_is_bounded_however_many_there_are(void **state)
+static void response_size_is_limited(void **state)
 {
     struct buf text CLEARED = BUF_EMPTY;
     const struct driver_reply *r;
@@ -186,21 +186,21 @@ static void an_answer_is_bounded_however_many_there_are(void **state)
     (void)state;
     edge_setup(&d, CONFIG, NULL);
     post_many(&d, 20000, "");
-    r = ask(&d, "/api/tocsin/v1/alerts", "", "");
+    r = get(&d, "/api/tocsin/v1/alerts", "", "");
     assert_contains(r->body.p, "\"alerts\":20000,\"active\":20000,\"matching_groups\":700,");
     assert_true(r->body.n < KIB(100));
-    assert_true(ask(&d, "/api/tocsin/v1/alerts", "by=i", "")->body.n < KIB(20));
+    assert_true(get(&d, "/api/tocsin/v1/alerts", "by=i", "")->body.n < KIB(20));
     buf_add_str(&text, STR(",\"text\":\""));
     for (size_t i = 0; i < 5000; i++)
         buf_add_str(&text, STR("long "));
     buf_add_char(&text, '"');
     post_many(&d, 300, text.p);
-    r = ask(&d, "/api/tocsin/v1/alerts", "groups=500&alerts=500", "");
+    r = get(&d, "/api/tocsin/v1/alerts", "groups=500&alerts=500", "");
     assert_true(r->body.n < OVERVIEW_BYTES_MAX + KIB(100));
     edge_teardown(&d);
 }
 
-static void names_and_values_are_offered_with_counts(void **state)
+static void label_completion_returns_names_and_values_with_counts(void **state)
 {
     struct driver d;
 
@@ -209,24 +209,24 @@ static void names_and_values_are_offered_with_counts(void **state)
     edge_post(&d, "[{\"labels\":{\"team\":\"storage\",\"host\":\"a\"}},"
                   "{\"labels\":{\"team\":\"web\",\"host\":\"b\"}},"
                   "{\"labels\":{\"team\":\"web\",\"steam\":\"c\"}}]");
-    assert_string_equal(complete(&d, ""),
+    assert_string_equal(complete_labels(&d, ""),
                         "{\"v\":1,\"names\":[{\"text\":\"team\",\"alerts\":3},"
                         "{\"text\":\"host\",\"alerts\":2},{\"text\":\"steam\",\"alerts\":1}]}");
-    assert_string_equal(complete(&d, "like=TEA"), /* Prefix matches come first. */
+    assert_string_equal(complete_labels(&d, "like=TEA"), /* Prefix matches come first. */
                         "{\"v\":1,\"names\":[{\"text\":\"team\",\"alerts\":3},"
                         "{\"text\":\"steam\",\"alerts\":1}]}");
-    assert_string_equal(complete(&d, "name=team"),
+    assert_string_equal(complete_labels(&d, "name=team"),
                         "{\"v\":1,\"values\":[{\"text\":\"web\",\"alerts\":2},"
                         "{\"text\":\"storage\",\"alerts\":1}]}");
-    assert_string_equal(complete(&d, "name=team&filter=host%3D%22a%22"),
+    assert_string_equal(complete_labels(&d, "name=team&filter=host%3D%22a%22"),
                         "{\"v\":1,\"values\":[{\"text\":\"storage\",\"alerts\":1}]}");
     edge_teardown(&d);
 }
 
-static void mistakes_are_told(void **state)
+static void invalid_queries_return_an_error_message(void **state)
 {
     static const struct {
-        const char *query, *says;
+        const char *query, *error_text;
     } cases[] = {
         {"filter=x", "bad matcher format: x"},
         {"receiver=(", "failed to parse receiver param"},
@@ -240,38 +240,38 @@ static void mistakes_are_told(void **state)
     (void)state;
     edge_setup(&d, CONFIG, NULL);
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        const struct driver_reply *r = ask(&d, "/api/tocsin/v1/alerts", cases[i].query, "");
+        const struct driver_reply *r = get(&d, "/api/tocsin/v1/alerts", cases[i].query, "");
 
         assert_int_equal(r->status, 400);
-        assert_contains(r->body.p, cases[i].says);
+        assert_contains(r->body.p, cases[i].error_text);
     }
     assert_int_equal(edge_ask(&d, "POST", "/api/tocsin/v1/alerts", "", "")->status, 405);
     edge_teardown(&d);
 }
 
-static uint64_t begin(struct driver *d, const char *query)
+static uint64_t start_request(struct driver *d, const char *query)
 {
     return driver_request(d, "GET", "/api/tocsin/v1/alerts", query, "");
 }
 
-static void those_who_ask_at_once_wait_for_their_turn(void **state)
+static void concurrent_requests_are_queued_up_to_a_limit(void **state)
 {
     uint64_t ids[2 * OVERVIEW_KEPT_MAX], same;
     struct engine_input gone = {.kind = ENGINE_GONE};
     struct driver d;
     char query[20];
-    size_t refused = 0;
+    size_t rejected = 0;
 
     (void)state;
     edge_setup(&d, CONFIG, NULL);
     post_many(&d, 10000, "");
     for (size_t i = 0; i < ARRAY_SIZE(ids); i++) {
         (void)snprintf(query, sizeof(query), "x=%zu", i);
-        ids[i] = begin(&d, query);
-        refused += driver_reply(&d, ids[i]) != NULL && driver_reply(&d, ids[i])->status == 503;
+        ids[i] = start_request(&d, query);
+        rejected += driver_reply(&d, ids[i]) != NULL && driver_reply(&d, ids[i])->status == 503;
     }
-    assert_true(refused > 0 && refused < OVERVIEW_KEPT_MAX);
-    same = begin(&d, "x=30");
+    assert_true(rejected > 0 && rejected < OVERVIEW_KEPT_MAX);
+    same = start_request(&d, "x=30");
     gone.request_id = ids[29]; /* The client cancels this request because the user kept typing. */
     driver_step(&d, &gone);
     driver_settle(&d);
@@ -279,11 +279,11 @@ static void those_who_ask_at_once_wait_for_their_turn(void **state)
     assert_int_equal(driver_reply(&d, ids[0])->status, 200);
     assert_int_equal(driver_reply(&d, ids[30])->status, 200);
     assert_int_equal(driver_reply(&d, same)->status, 200);
-    assert_int_equal(ask(&d, "/api/tocsin/v1/alerts", "x=30", "")->status, 200);
+    assert_int_equal(get(&d, "/api/tocsin/v1/alerts", "x=30", "")->status, 200);
     edge_teardown(&d);
 }
 
-static void one_who_has_seen_a_change_gets_an_answer_that_knows_it(void **state)
+static void request_after_a_change_sees_that_change(void **state)
 {
     uint64_t before, after;
     struct driver d;
@@ -291,9 +291,9 @@ static void one_who_has_seen_a_change_gets_an_answer_that_knows_it(void **state)
     (void)state;
     edge_setup(&d, CONFIG, NULL);
     post_many(&d, 10000, "");
-    before = begin(&d, "");
+    before = start_request(&d, "");
     edge_post(&d, "[{\"labels\":{\"alertname\":\"New\",\"severity\":\"critical\"}}]");
-    after = begin(&d, "");
+    after = start_request(&d, "");
     driver_settle(&d);
     assert_int_equal(driver_reply(&d, before)->status, 200);
     assert_contains(driver_reply(&d, after)->body.p, "\"alerts\":10001,");
@@ -301,7 +301,7 @@ static void one_who_has_seen_a_change_gets_an_answer_that_knows_it(void **state)
     edge_teardown(&d);
 }
 
-static void nobody_who_waits_holds_up_a_stop(void **state)
+static void waiting_requests_do_not_delay_shutdown(void **state)
 {
     struct engine_input stop = {.kind = ENGINE_STOP};
     struct driver d;
@@ -310,11 +310,11 @@ static void nobody_who_waits_holds_up_a_stop(void **state)
     (void)state;
     edge_setup(&d, CONFIG, NULL);
     post_many(&d, 10000, "");
-    id = begin(&d, "");
+    id = start_request(&d, "");
     assert_null(driver_reply(&d, id));
     driver_step(&d, &stop);
     assert_int_equal(driver_reply(&d, id)->status, 503);
-    id = begin(&d, "");
+    id = start_request(&d, "");
     assert_int_equal(driver_reply(&d, id)->status, 503);
     edge_teardown(&d);
 }
@@ -322,15 +322,15 @@ static void nobody_who_waits_holds_up_a_stop(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(groups_have_counts_and_the_worst_comes_first),
-        cmocka_unit_test(what_is_suppressed_says_by_whom),
-        cmocka_unit_test(a_poll_costs_nothing_while_nothing_changes),
-        cmocka_unit_test(an_answer_is_bounded_however_many_there_are),
-        cmocka_unit_test(names_and_values_are_offered_with_counts),
-        cmocka_unit_test(mistakes_are_told),
-        cmocka_unit_test(those_who_ask_at_once_wait_for_their_turn),
-        cmocka_unit_test(nobody_who_waits_holds_up_a_stop),
-        cmocka_unit_test(one_who_has_seen_a_change_gets_an_answer_that_knows_it),
+        cmocka_unit_test(groups_have_counts_and_are_sorted_by_severity),
+        cmocka_unit_test(suppressed_alerts_show_the_cause),
+        cmocka_unit_test(unchanged_overview_is_served_from_the_cache),
+        cmocka_unit_test(response_size_is_limited),
+        cmocka_unit_test(label_completion_returns_names_and_values_with_counts),
+        cmocka_unit_test(invalid_queries_return_an_error_message),
+        cmocka_unit_test(concurrent_requests_are_queued_up_to_a_limit),
+        cmocka_unit_test(waiting_requests_do_not_delay_shutdown),
+        cmocka_unit_test(request_after_a_change_sees_that_change),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -21,24 +21,24 @@
 #define ALERTS 400 /* number of distinct alerts that a run can post */
 #define STEPS 60   /* rounds of changes, each followed by a query */
 
-struct seen {
+struct listed_alert {
     char group[24], instance[24], starts[40];
     uint64_t fp;
     int rank; /* Severity rank, where 0 is the most severe and 9 means suppressed. */
 };
 
-struct shown { /* One alert group in the overview. */
-    const struct seen *v;
+struct listed_group { /* One alert group in the overview. */
+    const struct listed_alert *v;
     size_t n, active;
     uint64_t least_fp;
 };
 
-static const struct overview_query asked_by_default = {.groups = 50, .alerts = 20, .spread = true};
+static const struct overview_query default_query = {.groups = 50, .alerts = 20, .spread = true};
 static const char *const severities[] = {"critical", "page", "error", "warning", "info", "odd", ""};
 
 /* ---- Random changes ---- */
 
-static void post(struct driver *d, struct rand *r)
+static void post_random_alerts(struct driver *d, struct rand *r)
 {
     struct buf b CLEARED = BUF_EMPTY;
     size_t n = 1 + (size_t)rand_below(r, 40);
@@ -58,7 +58,7 @@ static void post(struct driver *d, struct rand *r)
     assert_int_equal(edge_post(d, b.p), 200);
 }
 
-static void silence(struct driver *d, struct rand *r)
+static void create_random_silence(struct driver *d, struct rand *r)
 {
     struct buf b CLEARED = BUF_EMPTY;
 
@@ -74,10 +74,10 @@ static void silence(struct driver *d, struct rand *r)
 
 /* ---- Reference implementation ---- */
 
-static int compare_seen(const void *x, const void *y)
+static int compare_alerts(const void *x, const void *y)
 {
-    const struct seen *a = x, *b = y;
-    int groups = strcmp(a->group, b->group), word = strncmp(a->instance, b->instance, 8);
+    const struct listed_alert *a = x, *b = y;
+    int groups = strcmp(a->group, b->group), instances = strncmp(a->instance, b->instance, 8);
 
     if (groups != 0)
         return groups;
@@ -85,12 +85,12 @@ static int compare_seen(const void *x, const void *y)
         return a->rank - b->rank;
     if (strcmp(a->starts, b->starts) != 0)
         return strcmp(b->starts, a->starts); /* Newer alerts come first. */
-    return word != 0 ? word : a->fp < b->fp ? -1 : a->fp > b->fp;
+    return instances != 0 ? instances : a->fp < b->fp ? -1 : a->fp > b->fp;
 }
 
-static int compare_shown(const void *x, const void *y)
+static int compare_groups(const void *x, const void *y)
 {
-    const struct shown *a = x, *b = y;
+    const struct listed_group *a = x, *b = y;
     int starts = strcmp(b->v->starts, a->v->starts);
 
     if (a->v->rank != b->v->rank)
@@ -101,7 +101,7 @@ static int compare_shown(const void *x, const void *y)
     return starts != 0 ? starts : a->least_fp < b->least_fp ? -1 : 1;
 }
 
-static void copy(char *to, size_t size, struct json_object *from, const char *key)
+static void copy_member(char *to, size_t size, struct json_object *from, const char *key)
 {
     struct str text = STR_EMPTY;
     struct err err;
@@ -110,7 +110,7 @@ static void copy(char *to, size_t size, struct json_object *from, const char *ke
     (void)snprintf(to, size, STR_FMT, STR_ARG(text));
 }
 
-static size_t read_list(const char *text, struct seen *v)
+static size_t read_list(const char *text, struct listed_alert *v)
 {
     struct json_object *list, *labels, *status;
     char severity[24], fp[24], state[24];
@@ -119,16 +119,16 @@ static size_t read_list(const char *text, struct seen *v)
 
     assert_int_equal(json_parse(str_from(text), (struct json_opt){0}, &list, &err), 0);
     JSON_EACH (list, it) {
-        struct seen *s = &v[n++];
+        struct listed_alert *s = &v[n++];
 
         assert_int_equal(json_get_object(it.o, "labels", &labels, &err), 0);
         assert_int_equal(json_get_object(it.o, "status", &status, &err), 0);
-        copy(s->group, sizeof(s->group), labels, "alertname");
-        copy(s->instance, sizeof(s->instance), labels, "instance");
-        copy(s->starts, sizeof(s->starts), it.o, "startsAt");
-        copy(severity, sizeof(severity), labels, "severity");
-        copy(fp, sizeof(fp), it.o, "fingerprint");
-        copy(state, sizeof(state), status, "state");
+        copy_member(s->group, sizeof(s->group), labels, "alertname");
+        copy_member(s->instance, sizeof(s->instance), labels, "instance");
+        copy_member(s->starts, sizeof(s->starts), it.o, "startsAt");
+        copy_member(severity, sizeof(severity), labels, "severity");
+        copy_member(fp, sizeof(fp), it.o, "fingerprint");
+        copy_member(state, sizeof(state), status, "state");
         assert_true(str_to_hex_u64(str_from(fp), &s->fp));
         for (s->rank = 0; s->rank < 5 && strcmp(severity, severities[s->rank]) != 0;)
             s->rank++;
@@ -139,25 +139,25 @@ static size_t read_list(const char *text, struct seen *v)
     return n;
 }
 
-static void add_expected(struct buf *b, struct seen *v, size_t n)
+static void add_expected(struct buf *b, struct listed_alert *v, size_t n)
 {
-    struct shown groups[ALERTS];
+    struct listed_group groups[ALERTS];
     size_t groups_n = 0, active = 0, each;
 
-    qsort(v, n, sizeof(*v), compare_seen);
+    qsort(v, n, sizeof(*v), compare_alerts);
     for (size_t i = 0; i < n; i++) {
-        struct shown *g;
+        struct listed_group *g;
 
         if (i == 0 || strcmp(v[i].group, v[i - 1].group) != 0)
-            groups[groups_n++] = (struct shown){.v = &v[i], .least_fp = UINT64_MAX};
+            groups[groups_n++] = (struct listed_group){.v = &v[i], .least_fp = UINT64_MAX};
         g = &groups[groups_n - 1];
         g->n++;
         g->active += v[i].rank != 9;
         g->least_fp = v[i].fp < g->least_fp ? v[i].fp : g->least_fp;
         active += v[i].rank != 9;
     }
-    qsort(groups, groups_n, sizeof(*groups), compare_shown);
-    each = overview_each(&asked_by_default, groups_n);
+    qsort(groups, groups_n, sizeof(*groups), compare_groups);
+    each = overview_each(&default_query, groups_n);
     buf_add_fmt(b, "%zu alerts, %zu active\n", n, active);
     for (size_t i = 0; i < groups_n; i++) {
         buf_add_fmt(b, "%s %zu %zu", groups[i].v->group, groups[i].n, groups[i].active);
@@ -167,7 +167,7 @@ static void add_expected(struct buf *b, struct seen *v, size_t n)
     }
 }
 
-static void add_answer(struct buf *b, const char *text)
+static void add_actual(struct buf *b, const char *text)
 {
     struct json_object *o, *groups, *labels, *shown;
     uint64_t alerts = 0, active = 0;
@@ -181,13 +181,13 @@ static void add_answer(struct buf *b, const char *text)
     assert_int_equal(json_get_array(o, "groups", &groups, &err), 0);
     JSON_EACH (groups, g) {
         assert_int_equal(json_get_object(g.o, "labels", &labels, &err), 0);
-        copy(name, sizeof(name), labels, "alertname");
+        copy_member(name, sizeof(name), labels, "alertname");
         assert_int_equal(json_get_u64(g.o, "alerts", &alerts, &err), 0);
         assert_int_equal(json_get_u64(g.o, "active", &active, &err), 0);
         buf_add_fmt(b, "%s %lu %lu", name, alerts, active);
         assert_int_equal(json_get_array(g.o, "shown", &shown, &err), 0);
         JSON_EACH (shown, a) {
-            copy(name, sizeof(name), a.o, "fingerprint");
+            copy_member(name, sizeof(name), a.o, "fingerprint");
             buf_add_fmt(b, " %s", name);
         }
         buf_add_char(b, '\n');
@@ -197,7 +197,7 @@ static void add_answer(struct buf *b, const char *text)
 
 /* ---- Queries ---- */
 
-static const char *ask(struct driver *d, const char *path, const char *query)
+static const char *get(struct driver *d, const char *path, const char *query)
 {
     uint64_t id = driver_request(d, "GET", path, query, "");
 
@@ -231,7 +231,7 @@ static void add_query(struct buf *b, struct rand *r)
 
 static void run(uint64_t seed)
 {
-    struct seen v[ALERTS];
+    struct listed_alert v[ALERTS];
     struct driver d;
     struct rand r;
 
@@ -241,15 +241,15 @@ static void run(uint64_t seed)
         struct buf query CLEARED = BUF_EMPTY, expected CLEARED = BUF_EMPTY, got CLEARED = BUF_EMPTY;
 
         if (rand_chance(&r, 6000))
-            post(&d, &r);
+            post_random_alerts(&d, &r);
         if (rand_chance(&r, 2000))
-            silence(&d, &r);
+            create_random_silence(&d, &r);
         if (rand_chance(&r, 2000))
             driver_advance(&d, rand_between(&r, 1, 2 * MS_PER_H));
         add_query(&query, &r);
-        add_expected(&expected, v, read_list(ask(&d, "/api/v2/alerts", query.p), v));
+        add_expected(&expected, v, read_list(get(&d, "/api/v2/alerts", query.p), v));
         buf_add_str(&query, rand_chance(&r, 5000) ? STR("by=alertname") : STR("x="));
-        add_answer(&got, ask(&d, "/api/tocsin/v1/alerts", query.p));
+        add_actual(&got, get(&d, "/api/tocsin/v1/alerts", query.p));
         if (!str_eq(buf_str(&got), buf_str(&expected)))
             fail_msg("seed %lu, question %zu, %s:\n%s\ninstead of\n%s", seed, i, query.p, got.p,
                      expected.p);
@@ -257,7 +257,7 @@ static void run(uint64_t seed)
     edge_teardown(&d);
 }
 
-static void a_page_shows_what_the_plain_list_has(void **state)
+static void overview_agrees_with_the_v2_alert_list(void **state)
 {
     const char *seed = getenv("SEED"), *runs = getenv("RUNS");
     uint64_t first = seed != NULL ? strtoull(seed, NULL, 10) : 1;
@@ -270,7 +270,7 @@ static void a_page_shows_what_the_plain_list_has(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_page_shows_what_the_plain_list_has)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(overview_agrees_with_the_v2_alert_list)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

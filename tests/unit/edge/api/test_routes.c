@@ -25,7 +25,7 @@ static const struct driver_reply *get(struct driver *d, const char *path, const 
     return driver_reply(d, id);
 }
 
-static void bad_posts_get_alertmanagers_answers(void **state)
+static void invalid_posts_get_the_same_errors_as_in_alertmanager(void **state)
 {
     static const struct {
         const char *body;
@@ -83,7 +83,7 @@ static void bad_posts_get_alertmanagers_answers(void **state)
 }
 
 /* A generatorURL is valid if Go's url.ParseRequestURI accepts it. */
-static void links_are_what_go_takes_for_one(void **state)
+static void generator_urls_are_validated_as_in_go(void **state)
 {
     static const struct {
         const char *url;
@@ -118,7 +118,7 @@ static void links_are_what_go_takes_for_one(void **state)
     edge_teardown(&d);
 }
 
-static void valid_alerts_of_a_bad_post_are_stored(void **state)
+static void valid_alerts_in_an_invalid_post_are_stored(void **state)
 {
     struct driver d;
 
@@ -132,7 +132,7 @@ static void valid_alerts_of_a_bad_post_are_stored(void **state)
 
 /* Alertmanager rejects these posts entirely. The edge returns the same error, but keeps the valid
  * alerts. */
-static void one_bad_alert_takes_no_other_with_it(void **state)
+static void one_invalid_alert_does_not_drop_the_others(void **state)
 {
     static const struct {
         const char *bad, *answer;
@@ -169,7 +169,7 @@ static void one_bad_alert_takes_no_other_with_it(void **state)
 
 /* The response is the same as that of Alertmanager, which rejects the alert. The edge keeps the
  * alert and drops only the invalid part. */
-static void an_alert_goes_without_what_is_wrong_about_it(void **state)
+static void alert_is_kept_without_its_invalid_fields(void **state)
 {
     static const struct {
         const char *more, *answer;
@@ -214,7 +214,7 @@ static void post_long(struct driver *d, const char *map, unsigned bytes, char la
     buf_clear(&b);
 }
 
-static void long_texts_are_cut_and_marked(void **state)
+static void long_annotations_are_truncated_and_marked(void **state)
 {
     const struct driver_reply *r;
     struct driver d;
@@ -231,7 +231,7 @@ static void long_texts_are_cut_and_marked(void **state)
 
 /* Labels identify an alert, so alerts whose labels differ only after the truncation point must
  * remain distinct. */
-static void long_labels_stay_different(void **state)
+static void truncated_labels_stay_distinct(void **state)
 {
     const struct driver_reply *r;
     struct driver d;
@@ -300,7 +300,7 @@ static void media_types_are_checked(void **state)
     edge_teardown(&d);
 }
 
-static void paths_and_methods(void **state)
+static void paths_and_methods_get_the_expected_responses(void **state)
 {
     static const struct {
         const char *method, *path;
@@ -348,7 +348,7 @@ static void paths_and_methods(void **state)
     edge_teardown(&d);
 }
 
-static void an_alert_is_shown_as_alertmanager_shows_it(void **state)
+static void alert_json_matches_alertmanager(void **state)
 {
     struct driver d;
 
@@ -375,7 +375,7 @@ static void an_alert_is_shown_as_alertmanager_shows_it(void **state)
 
 /* The parser reuses timestamps and URLs that repeat within a post. Each alert must still get the
  * right values. */
-static void each_alert_of_a_post_has_its_own_times(void **state)
+static void each_alert_in_a_post_gets_the_right_times_and_url(void **state)
 {
 #define AT(time) "2026-01-01T0" time ":00:00Z"
     static const struct {
@@ -420,7 +420,7 @@ static void each_alert_of_a_post_has_its_own_times(void **state)
 #undef AT
 }
 
-static void filters(void **state)
+static void query_filters_select_the_expected_alerts(void **state)
 {
     static const struct {
         const char *query;
@@ -483,7 +483,7 @@ static void post_many(struct driver *d, unsigned n)
     buf_clear(&b);
 }
 
-static void a_long_listing_comes_in_slices(void **state)
+static void long_alert_list_is_sent_in_slices(void **state)
 {
     struct driver d;
     struct engine_input in = {.kind = ENGINE_MORE};
@@ -516,7 +516,7 @@ static void a_long_listing_comes_in_slices(void **state)
     edge_teardown(&d);
 }
 
-static void a_client_that_leaves_ends_its_listing(void **state)
+static void client_disconnect_frees_its_listing(void **state)
 {
     struct driver d;
     struct engine_input gone = {.kind = ENGINE_GONE}, more = {.kind = ENGINE_MORE};
@@ -558,7 +558,7 @@ static void status_hides_secrets(void **state)
     edge_teardown(&d);
 }
 
-static void metrics_count(void **state)
+static void metrics_count_alerts_and_notifications(void **state)
 {
     struct driver d;
     const struct driver_reply *r;
@@ -583,7 +583,7 @@ static void metrics_count(void **state)
 
 /* --alerts.per-alertname-limit counts only firing alerts, and it never rejects an alert that the
  * edge already has. */
-static void alerts_of_one_alertname_can_be_limited(void **state)
+static void alerts_per_alertname_can_be_limited(void **state)
 {
     struct driver d;
 
@@ -607,13 +607,13 @@ static void alerts_of_one_alertname_can_be_limited(void **state)
     edge_teardown(&d);
 }
 
-static void count_origins(const struct log_record *r, void *arg)
+static void count_origin_logs(const struct log_record *r, void *arg)
 {
     if (strstr(r->msg, "a page of another site may not change anything") != NULL)
         ++*(int *)arg;
 }
 
-static void other_sites_may_read(void **state)
+static void cors_allows_other_origins_only_to_read(void **state)
 {
     static const struct {
         const char *origin, *method, *headers;
@@ -630,12 +630,12 @@ static void other_sites_may_read(void **state)
         {"https://am.example:8443", "DELETE", "", ""},
     };
     struct driver d;
-    int told = 0;
+    int logged = 0;
 
     (void)state;
     edge_setup(&d, CONFIG, NULL);
-    d.on_log = count_origins;
-    d.log_arg = &told;
+    d.on_log = count_origin_logs;
+    d.log_arg = &logged;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         struct engine_input in = {.kind = ENGINE_REQUEST,
                                   .request = {.id = 1000 + i,
@@ -655,12 +655,12 @@ static void other_sites_may_read(void **state)
         assert_int_equal(driver_reply(&d, 1000 + i)->status, 204);
         assert_string_equal(driver_reply(&d, 1000 + i)->headers.p, want);
         /* The first rejected write is logged, and then no other for an hour. */
-        assert_int_equal(told, i > 0);
+        assert_int_equal(logged, i > 0);
     }
     edge_teardown(&d);
 }
 
-static void ready_ends_with_the_stop(void **state)
+static void readiness_fails_during_shutdown(void **state)
 {
     struct engine_input stop = {.kind = ENGINE_STOP};
     struct driver d;
@@ -676,7 +676,7 @@ static void ready_ends_with_the_stop(void **state)
 
 /* The hash is computed as in Alertmanager, so that all peers of a mixed cluster report the same
  * value. */
-static void the_configuration_has_its_hash(void **state)
+static void config_hash_metric_matches_alertmanager(void **state)
 {
     char line[80];
     struct driver d;
@@ -697,26 +697,26 @@ static void the_configuration_has_its_hash(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(bad_posts_get_alertmanagers_answers),
-        cmocka_unit_test(links_are_what_go_takes_for_one),
-        cmocka_unit_test(valid_alerts_of_a_bad_post_are_stored),
-        cmocka_unit_test(one_bad_alert_takes_no_other_with_it),
-        cmocka_unit_test(an_alert_goes_without_what_is_wrong_about_it),
-        cmocka_unit_test(long_texts_are_cut_and_marked),
-        cmocka_unit_test(long_labels_stay_different),
+        cmocka_unit_test(invalid_posts_get_the_same_errors_as_in_alertmanager),
+        cmocka_unit_test(generator_urls_are_validated_as_in_go),
+        cmocka_unit_test(valid_alerts_in_an_invalid_post_are_stored),
+        cmocka_unit_test(one_invalid_alert_does_not_drop_the_others),
+        cmocka_unit_test(alert_is_kept_without_its_invalid_fields),
+        cmocka_unit_test(long_annotations_are_truncated_and_marked),
+        cmocka_unit_test(truncated_labels_stay_distinct),
         cmocka_unit_test(media_types_are_checked),
-        cmocka_unit_test(paths_and_methods),
-        cmocka_unit_test(an_alert_is_shown_as_alertmanager_shows_it),
-        cmocka_unit_test(each_alert_of_a_post_has_its_own_times),
-        cmocka_unit_test(filters),
-        cmocka_unit_test(a_long_listing_comes_in_slices),
-        cmocka_unit_test(a_client_that_leaves_ends_its_listing),
+        cmocka_unit_test(paths_and_methods_get_the_expected_responses),
+        cmocka_unit_test(alert_json_matches_alertmanager),
+        cmocka_unit_test(each_alert_in_a_post_gets_the_right_times_and_url),
+        cmocka_unit_test(query_filters_select_the_expected_alerts),
+        cmocka_unit_test(long_alert_list_is_sent_in_slices),
+        cmocka_unit_test(client_disconnect_frees_its_listing),
         cmocka_unit_test(status_hides_secrets),
-        cmocka_unit_test(metrics_count),
-        cmocka_unit_test(alerts_of_one_alertname_can_be_limited),
-        cmocka_unit_test(other_sites_may_read),
-        cmocka_unit_test(ready_ends_with_the_stop),
-        cmocka_unit_test(the_configuration_has_its_hash),
+        cmocka_unit_test(metrics_count_alerts_and_notifications),
+        cmocka_unit_test(alerts_per_alertname_can_be_limited),
+        cmocka_unit_test(cors_allows_other_origins_only_to_read),
+        cmocka_unit_test(readiness_fails_during_shutdown),
+        cmocka_unit_test(config_hash_metric_matches_alertmanager),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

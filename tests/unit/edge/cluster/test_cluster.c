@@ -17,11 +17,11 @@ static void peers_find_each_other_and_settle(void **state)
     for (size_t i = 0; i < 3; i++) {
         assert_int_equal(edge_ask(cluster_net_node(net, i), "GET", "/-/ready", "", "")->status,
                          503);
-        assert_contains(ask(net, i, "/api/v2/status"), "\"status\":\"settling\"");
+        assert_contains(get_body(net, i, "/api/v2/status"), "\"status\":\"settling\"");
     }
     cluster_net_advance(net, 11 * MS_PER_S);
     for (size_t i = 0; i < 3; i++) {
-        const char *status = ask(net, i, "/api/v2/status");
+        const char *status = get_body(net, i, "/api/v2/status");
 
         assert_contains(status, "\"status\":\"ready\"");
         /* The expected number of peers is unknown without a federation file. */
@@ -31,13 +31,13 @@ static void peers_find_each_other_and_settle(void **state)
                                 "{\"address\":\"10.0.0.3:9094\",\"name\":\"e2\"}");
         assert_int_equal(edge_ask(cluster_net_node(net, i), "GET", "/-/ready", "", "")->status,
                          200);
-        assert_contains(ask(net, i, "/metrics"), "\nalertmanager_cluster_members 3\n");
+        assert_contains(get_body(net, i, "/metrics"), "\nalertmanager_cluster_members 3\n");
     }
-    assert_contains(ask(net, 2, "/metrics"), "\nalertmanager_peer_position 2\n");
+    assert_contains(get_body(net, 2, "/metrics"), "\nalertmanager_peer_position 2\n");
     cluster_net_free(net);
 }
 
-static void notifications_wait_until_it_has_settled(void **state)
+static void notifications_wait_until_the_cluster_has_settled(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
 
@@ -52,13 +52,13 @@ static void notifications_wait_until_it_has_settled(void **state)
     cluster_net_free(net);
 }
 
-static int ready(struct cluster_net *net, size_t i)
+static int ready_status(struct cluster_net *net, size_t i)
 {
     return edge_ask(cluster_net_node(net, i), "GET", "/-/ready", "", "")->status;
 }
 
 /* The peer name resolves only to ready edges, as with a headless service in Kubernetes. */
-static void those_that_have_names_only_when_ready_find_each_other(void **state)
+static void peers_find_each_other_if_dns_lists_only_ready_nodes(void **state)
 {
     struct cluster_net *net = cluster_net_new(3, CONFIG);
 
@@ -67,26 +67,27 @@ static void those_that_have_names_only_when_ready_find_each_other(void **state)
     for (size_t i = 0; i < 3; i++)
         cluster_net_start(net, i);
     post_everywhere(net, 3, ALERT("Down"));
-    assert_int_equal(ready(net, 0), 503);
+    assert_int_equal(ready_status(net, 0), 503);
     cluster_net_advance(net, MS_PER_S);
-    assert_int_equal(ready(net, 0), 200);
-    assert_contains(ask(net, 0, "/api/v2/status"), "\"status\":\"settling\"");
+    assert_int_equal(ready_status(net, 0), 200);
+    assert_contains(get_body(net, 0, "/api/v2/status"), "\"status\":\"settling\"");
     cluster_net_advance(net, 19 * MS_PER_S);
-    assert_contains(ask(net, 0, "/api/v2/status"), "\"status\":\"ready\"");
+    assert_contains(get_body(net, 0, "/api/v2/status"), "\"status\":\"ready\"");
     assert_int_equal(cluster_net_sends(net), 1);
     cluster_net_free(net);
 }
 
 /* e0 has no configured peers, but e1 is configured with e0. After a restart, e0 waits for e1 to
  * reconnect, because e1 knows which notifications were sent in the meantime. */
-static void one_without_peers_waits_for_those_that_it_had(void **state)
+static void edge_without_configured_peers_waits_for_former_peers(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
 
     (void)state;
     cluster_net_knows_nobody(net, 0);
     cluster_net_start(net, 0);
-    assert_int_equal(ready(net, 0), 200); /* e0 has never had a peer, so it is ready immediately. */
+    assert_int_equal(ready_status(net, 0),
+                     200); /* e0 has never had a peer, so it is ready immediately. */
     cluster_net_start(net, 1);
     cluster_net_advance(net, 12 * MS_PER_S);
     cluster_net_kill(net, 0);
@@ -97,27 +98,27 @@ static void one_without_peers_waits_for_those_that_it_had(void **state)
     driver_deliver(cluster_net_node(net, 1), driver_open_send(cluster_net_node(net, 1), 0)->id,
                    200);
     cluster_net_start(net, 0);
-    assert_int_equal(ready(net, 0), 503);
+    assert_int_equal(ready_status(net, 0), 503);
     assert_int_equal(edge_post(cluster_net_node(net, 0), ALERT("Down")), 200);
     cluster_net_advance(net, MS_PER_MIN);
-    assert_int_equal(ready(net, 0), 200);
+    assert_int_equal(ready_status(net, 0), 200);
     assert_int_equal(cluster_net_sends(net), 1);
 
     cluster_net_kill(net, 1);
     cluster_net_kill(net, 0);
     /* e0 is alone from here on, and it remembers this for its next start. */
     cluster_net_start(net, 0);
-    assert_int_equal(ready(net, 0), 503);
+    assert_int_equal(ready_status(net, 0), 503);
     cluster_net_advance(net, 12 * MS_PER_S);
-    assert_int_equal(ready(net, 0), 200);
+    assert_int_equal(ready_status(net, 0), 200);
     cluster_net_kill(net, 0);
     cluster_net_start(net, 0);
-    assert_int_equal(ready(net, 0), 200);
+    assert_int_equal(ready_status(net, 0), 200);
     cluster_net_free(net);
 }
 
 /* e0 restarts before e1 notices that it was down, so e1 does not try to reconnect. */
-static void one_without_peers_asks_who_takes_it_for_running(void **state)
+static void edge_without_configured_peers_rejoins_after_a_quick_restart(void **state)
 {
     static const char *const alerts[] = {ALERT("A"), ALERT("B"), ALERT("C"), ALERT("D")};
     struct cluster_net *net = cluster_net_new(2, CONFIG);
@@ -132,7 +133,7 @@ static void one_without_peers_asks_who_takes_it_for_running(void **state)
     cluster_net_advance(net, MS_PER_S);
     cluster_net_start(net, 0);
     cluster_net_advance(net, 12 * MS_PER_S);
-    assert_int_equal(ready(net, 0), 200);
+    assert_int_equal(ready_status(net, 0), 200);
     for (size_t i = 0; i < ARRAY_SIZE(alerts); i++)
         post_everywhere(net, 2, alerts[i]);
     cluster_net_advance(net, 5 * MS_PER_S);
@@ -140,7 +141,7 @@ static void one_without_peers_asks_who_takes_it_for_running(void **state)
     cluster_net_free(net);
 }
 
-static void one_that_leaves_is_gone_at_once(void **state)
+static void leaving_peer_is_removed_immediately(void **state)
 {
     struct cluster_net *net = cluster_net_new(3, CONFIG);
 
@@ -151,8 +152,8 @@ static void one_that_leaves_is_gone_at_once(void **state)
     cluster_net_advance(net, 2 * MS_PER_S);
     assert_true(cluster_net_left(net, 0));
     for (size_t i = 1; i < 3; i++)
-        assert_lacks(ask(net, i, "/api/v2/status"), "\"name\":\"e0\"");
-    assert_contains(ask(net, 1, "/metrics"), "\nalertmanager_peer_position 0\n");
+        assert_lacks(get_body(net, i, "/api/v2/status"), "\"name\":\"e0\"");
+    assert_contains(get_body(net, 1, "/metrics"), "\nalertmanager_peer_position 0\n");
     cluster_net_free(net);
 }
 
@@ -178,7 +179,7 @@ static bool has_alarm(struct cluster_net *net, size_t i)
                   "\"TocsinPeersMissing\"") != NULL;
 }
 
-static void expected_peers_are_waited_for_but_not_for_ever(void **state)
+static void wait_for_expected_peers_has_a_timeout(void **state)
 {
     struct cluster_net *net = cluster_net_new(3, CONFIG);
 
@@ -191,19 +192,19 @@ static void expected_peers_are_waited_for_but_not_for_ever(void **state)
                  "waiting for the cluster to settle: 2 of 3 expected edges are here\n");
     cluster_net_advance(net, 2 * MS_PER_S);
     assert_ready(net, 0, 200, "OK, degraded: 2 of 3 expected edges are here\n");
-    assert_contains(ask(net, 0, "/metrics"), "\ntocsin_cluster_peers_expected 3\n");
-    assert_contains(ask(net, 0, "/metrics"), "\ntocsin_cluster_peers_missing 1\n");
-    assert_contains(ask(net, 0, "/api/v2/status"), "\"peersExpected\":3,\"peersMissing\":1,");
+    assert_contains(get_body(net, 0, "/metrics"), "\ntocsin_cluster_peers_expected 3\n");
+    assert_contains(get_body(net, 0, "/metrics"), "\ntocsin_cluster_peers_missing 1\n");
+    assert_contains(get_body(net, 0, "/api/v2/status"), "\"peersExpected\":3,\"peersMissing\":1,");
     cluster_net_start(net, 2);
     /* All peers are present, so the new edge does not wait for the timeout. */
     cluster_net_advance(net, 12 * MS_PER_S);
     for (size_t i = 0; i < 3; i++)
         assert_ready(net, i, 200, "OK");
-    assert_contains(ask(net, 0, "/metrics"), "\ntocsin_cluster_peers_missing 0\n");
+    assert_contains(get_body(net, 0, "/metrics"), "\ntocsin_cluster_peers_missing 0\n");
     cluster_net_free(net);
 }
 
-static void a_peer_that_stays_away_is_sent_and_its_return(void **state)
+static void missing_peer_raises_an_alarm_until_it_returns(void **state)
 {
     struct cluster_net *net = cluster_net_new(3, CONFIG);
 
@@ -214,7 +215,7 @@ static void a_peer_that_stays_away_is_sent_and_its_return(void **state)
     assert_false(has_alarm(net, 0));
     cluster_net_kill(net, 2); /* A short restart must not raise the alarm. */
     cluster_net_advance(net, 100 * MS_PER_S);
-    assert_contains(ask(net, 0, "/metrics"), "\ntocsin_cluster_peers_missing 1\n");
+    assert_contains(get_body(net, 0, "/metrics"), "\ntocsin_cluster_peers_missing 1\n");
     cluster_net_start(net, 2);
     cluster_net_advance(net, 110 * MS_PER_S);
     for (size_t i = 0; i < 3; i++)
@@ -228,15 +229,15 @@ static void a_peer_that_stays_away_is_sent_and_its_return(void **state)
         assert_true(has_alarm(net, i));
         assert_ready(net, i, 200, "OK, degraded: 2 of 3 expected edges are here\n");
     }
-    assert_contains(ask(net, 1, "/api/v2/alerts"),
+    assert_contains(get_body(net, 1, "/api/v2/alerts"),
                     "\"summary\":\"1 of the 3 edges expected at this site are not in this one's "
                     "cluster: fewer stand in for each other.\"");
-    assert_contains(ask(net, 1, "/api/v2/alerts"),
+    assert_contains(get_body(net, 1, "/api/v2/alerts"),
                     "\"labels\":{\"alertname\":\"TocsinPeersMissing\","
                     "\"severity\":\"warning\",\"site\":\"fra1\"}");
     cluster_net_kill(net, 1);
     cluster_net_advance(net, MS_PER_MIN);
-    assert_contains(ask(net, 0, "/api/v2/alerts"), "\"summary\":\"2 of the 3 edges");
+    assert_contains(get_body(net, 0, "/api/v2/alerts"), "\"summary\":\"2 of the 3 edges");
     cluster_net_start(net, 1);
     cluster_net_start(net, 2);
     cluster_net_advance(net, 12 * MS_PER_S);
@@ -246,7 +247,7 @@ static void a_peer_that_stays_away_is_sent_and_its_return(void **state)
 }
 
 /* Accepts all in-flight notifications and returns how many of them were for TocsinPeersMissing. */
-static size_t take_missing(struct cluster_net *net, size_t n)
+static size_t accept_and_count_alarms(struct cluster_net *net, size_t n)
 {
     size_t found = 0;
 
@@ -265,7 +266,7 @@ static size_t take_missing(struct cluster_net *net, size_t n)
     return found;
 }
 
-static void the_survivors_tell_it_once(void **state)
+static void missing_peer_alarm_is_notified_once_per_cluster(void **state)
 {
     struct cluster_net *net = cluster_net_new(3, CONFIG);
     size_t sent = 0;
@@ -276,19 +277,19 @@ static void the_survivors_tell_it_once(void **state)
     cluster_net_kill(net, 2);
     for (unsigned s = 0; s < 10 * 60; s++) { /* Run for many group intervals. */
         cluster_net_advance(net, MS_PER_S);
-        sent += take_missing(net, 2);
+        sent += accept_and_count_alarms(net, 2);
     }
     assert_int_equal(sent, 1);
     cluster_net_start(net, 2);
     for (unsigned s = 0; s < 10 * 60; s++) {
         cluster_net_advance(net, MS_PER_S);
-        sent += take_missing(net, 3);
+        sent += accept_and_count_alarms(net, 3);
     }
     assert_int_equal(sent, 2); /* The second notification is the resolved one. */
     cluster_net_free(net);
 }
 
-static void count_peers(const struct log_record *r, void *arg)
+static void count_peer_logs(const struct log_record *r, void *arg)
 {
     size_t *n = arg; /* n[0] counts "missing" log lines, and n[1] counts "all here" lines. */
 
@@ -296,40 +297,40 @@ static void count_peers(const struct log_record *r, void *arg)
     n[1] += strcmp(r->msg, "all expected edges of this site are here") == 0;
 }
 
-static void the_log_says_what_has_lasted(void **state)
+static void only_lasting_peer_changes_are_logged(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
-    size_t said[2] = {0};
+    size_t logged[2] = {0};
 
     (void)state;
     cluster_net_federate(net, FEDERATION("2"));
     cluster_net_start(net, 0);
-    cluster_net_node(net, 0)->on_log = count_peers;
-    cluster_net_node(net, 0)->log_arg = said;
+    cluster_net_node(net, 0)->on_log = count_peer_logs;
+    cluster_net_node(net, 0)->log_arg = logged;
     cluster_net_start(net, 1);
     cluster_net_advance(net, MS_PER_MIN);
     cluster_net_kill(net, 1);
     /* The peer is detected as missing, but not for long enough to be logged. */
     cluster_net_advance(net, 20 * MS_PER_S);
-    assert_contains(ask(net, 0, "/metrics"), "\ntocsin_cluster_peers_missing 1\n");
+    assert_contains(get_body(net, 0, "/metrics"), "\ntocsin_cluster_peers_missing 1\n");
     cluster_net_start(net, 1);
     cluster_net_advance(net, 2 * MS_PER_MIN);
-    assert_int_equal(said[0] + said[1], 0);
+    assert_int_equal(logged[0] + logged[1], 0);
     cluster_net_kill(net, 1);
     cluster_net_advance(net, MS_PER_MIN);
     cluster_net_start(net, 1);
     cluster_net_advance(net, 20 * MS_PER_S);
-    assert_int_equal(said[0], 1);
-    assert_int_equal(said[1], 0);
+    assert_int_equal(logged[0], 1);
+    assert_int_equal(logged[1], 0);
     cluster_net_advance(net, MS_PER_MIN);
-    assert_int_equal(said[0], 1);
-    assert_int_equal(said[1], 1);
+    assert_int_equal(logged[0], 1);
+    assert_int_equal(logged[1], 1);
     cluster_net_free(net);
 }
 
 /* ---- Unknown and malformed messages ---- */
 
-static void strange_messages_do_no_harm(void **state)
+static void unknown_and_malformed_messages_are_ignored(void **state)
 {
     struct cluster_net *net = cluster_net_new(1, CONFIG);
     struct buf b;
@@ -344,11 +345,11 @@ static void strange_messages_do_no_harm(void **state)
     cluster_net_say(net, 0, buf_str(&b));
     cluster_net_say(net, 0, STR("\xff"));
     buf_clear(&b);
-    assert_contains(ask(net, 0, "/metrics"), "\ntocsin_gossip_unknown_parts_total 1\n");
-    assert_contains(ask(net, 0, "/metrics"), "\ntocsin_gossip_bad_parts_total 1\n");
-    assert_contains(ask(net, 0, "/metrics"),
+    assert_contains(get_body(net, 0, "/metrics"), "\ntocsin_gossip_unknown_parts_total 1\n");
+    assert_contains(get_body(net, 0, "/metrics"), "\ntocsin_gossip_bad_parts_total 1\n");
+    assert_contains(get_body(net, 0, "/metrics"),
                     "\ntocsin_gossip_records_total{channel=\"sil\",result=\"invalid\"} 1\n");
-    assert_string_equal(ask(net, 0, "/api/v2/silences"), "[]\n");
+    assert_string_equal(get_body(net, 0, "/api/v2/silences"), "[]\n");
     cluster_net_free(net);
 }
 
@@ -356,16 +357,16 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(peers_find_each_other_and_settle),
-        cmocka_unit_test(notifications_wait_until_it_has_settled),
-        cmocka_unit_test(those_that_have_names_only_when_ready_find_each_other),
-        cmocka_unit_test(one_without_peers_waits_for_those_that_it_had),
-        cmocka_unit_test(one_without_peers_asks_who_takes_it_for_running),
-        cmocka_unit_test(one_that_leaves_is_gone_at_once),
-        cmocka_unit_test(expected_peers_are_waited_for_but_not_for_ever),
-        cmocka_unit_test(a_peer_that_stays_away_is_sent_and_its_return),
-        cmocka_unit_test(the_survivors_tell_it_once),
-        cmocka_unit_test(the_log_says_what_has_lasted),
-        cmocka_unit_test(strange_messages_do_no_harm),
+        cmocka_unit_test(notifications_wait_until_the_cluster_has_settled),
+        cmocka_unit_test(peers_find_each_other_if_dns_lists_only_ready_nodes),
+        cmocka_unit_test(edge_without_configured_peers_waits_for_former_peers),
+        cmocka_unit_test(edge_without_configured_peers_rejoins_after_a_quick_restart),
+        cmocka_unit_test(leaving_peer_is_removed_immediately),
+        cmocka_unit_test(wait_for_expected_peers_has_a_timeout),
+        cmocka_unit_test(missing_peer_raises_an_alarm_until_it_returns),
+        cmocka_unit_test(missing_peer_alarm_is_notified_once_per_cluster),
+        cmocka_unit_test(only_lasting_peer_changes_are_logged),
+        cmocka_unit_test(unknown_and_malformed_messages_are_ignored),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

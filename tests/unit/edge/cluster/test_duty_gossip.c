@@ -30,7 +30,7 @@ struct world {
 
 /* Sets the status of the other edges that global node k includes in its heartbeat responses to edge
  * i. */
-static void tell_streams(struct world *w, size_t i, size_t k)
+static void update_streams(struct world *w, size_t i, size_t k)
 {
     char *text = w->streams[i][k];
     size_t n = 0;
@@ -56,7 +56,7 @@ static void run(struct world *w, int64_t ms)
         w->now_ms += 100;
         for (size_t i = 0; i < EDGES; i++) {
             for (size_t k = 0; k < 2; k++)
-                tell_streams(w, i, k);
+                update_streams(w, i, k);
             if (!w->down[i])
                 fake_globals_serve(w->g[i], 2, cluster_net_node(w->net, i));
             for (size_t k = 0; k < 2; k++) {
@@ -92,7 +92,7 @@ static void teardown(struct world *w)
 
 /* Runs for `ms` and returns a bit mask of the edges that granted duty to `node` in that time.
  * Asserts that no edge granted duty to the other node. */
-static unsigned granting(struct world *w, int64_t ms, size_t node)
+static unsigned granting_edges(struct world *w, int64_t ms, size_t node)
 {
     size_t before[EDGES][2];
     unsigned bits = 0;
@@ -110,61 +110,61 @@ static unsigned granting(struct world *w, int64_t ms, size_t node)
     return bits;
 }
 
-static void kill(struct world *w, size_t i)
+static void kill_edge(struct world *w, size_t i)
 {
     cluster_net_kill(w->net, i);
     w->down[i] = true;
 }
 
-static void one_edge_grants_and_the_next_goes_on(void **state)
+static void one_edge_grants_and_the_next_takes_over(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w, FEDERATION("fra1"));
-    assert_int_equal(granting(&w, 30 * MS_PER_S, 0), 1);
+    assert_int_equal(granting_edges(&w, 30 * MS_PER_S, 0), 1);
     for (size_t i = 0; i < EDGES; i++)
         assert_string_equal(w.g[i][1].holder, "g1"); /* Every edge knows which node holds duty. */
-    kill(&w, 0);
+    kill_edge(&w, 0);
     /* e1 takes over before the term ends. */
-    assert_int_equal(granting(&w, 10 * MS_PER_S, 0) & 2, 2);
-    assert_int_equal(granting(&w, 30 * MS_PER_S, 0), 2);
+    assert_int_equal(granting_edges(&w, 10 * MS_PER_S, 0) & 2, 2);
+    assert_int_equal(granting_edges(&w, 30 * MS_PER_S, 0), 2);
     cluster_net_start(w.net, 0);
     w.down[0] = false;
     run(&w, 30 * MS_PER_S);
-    assert_int_equal(granting(&w, 30 * MS_PER_S, 0), 1);
+    assert_int_equal(granting_edges(&w, 30 * MS_PER_S, 0), 1);
     teardown(&w);
 }
 
 /* Only e0 loses its connection to the global nodes. The other edges still reach them. */
-static void an_edge_that_reaches_nobody_leaves_it_to_the_next(void **state)
+static void next_edge_grants_if_the_first_reaches_no_global_node(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w, FEDERATION("fra1"));
     w.g[0][0].mood = w.g[0][1].mood = FAKE_DEAF;
-    assert_int_equal(granting(&w, 20 * MS_PER_S, 0) & 2, 2);
-    assert_int_equal(granting(&w, 60 * MS_PER_S, 0), 2);
+    assert_int_equal(granting_edges(&w, 20 * MS_PER_S, 0) & 2, 2);
+    assert_int_equal(granting_edges(&w, 60 * MS_PER_S, 0), 2);
     w.g[0][1].mood = FAKE_WELL; /* e0 reaches g2 again, but g1 keeps duty. */
-    assert_int_equal(granting(&w, 60 * MS_PER_S, 0), 2);
+    assert_int_equal(granting_edges(&w, 60 * MS_PER_S, 0), 2);
     w.g[0][0].mood = FAKE_WELL;
     run(&w, 10 * MS_PER_S);
-    assert_int_equal(granting(&w, 60 * MS_PER_S, 0), 1);
+    assert_int_equal(granting_edges(&w, 60 * MS_PER_S, 0), 1);
     teardown(&w);
 }
 
-static void edges_of_other_sites_have_no_say(void **state)
+static void edges_of_different_sites_grant_independently(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w, FEDERATION("ams1"));
-    assert_int_equal(granting(&w, 30 * MS_PER_S, 0), 1 | 4);
+    assert_int_equal(granting_edges(&w, 30 * MS_PER_S, 0), 1 | 4);
     teardown(&w);
 }
 
-static void edges_that_cannot_hear_each_other_grant_both(void **state)
+static void partitioned_edges_both_grant_and_then_converge(void **state)
 {
     struct world w;
 
@@ -176,7 +176,7 @@ static void edges_that_cannot_hear_each_other_grant_both(void **state)
     assert_true(w.g[0][0].echoes > 0 && w.g[1][1].echoes > 0);
     cluster_net_cut(w.net, 0, false);
     run(&w, 30 * MS_PER_S);
-    assert_int_equal(granting(&w, 60 * MS_PER_S, 0), 1);
+    assert_int_equal(granting_edges(&w, 60 * MS_PER_S, 0), 1);
     assert_non_null(strstr(edge_ask(cluster_net_node(w.net, 0), "GET", "/metrics", "", "")->body.p,
                            "\ntocsin_uplink_duty_splits_total 1\n"));
     teardown(&w);
@@ -184,7 +184,7 @@ static void edges_that_cannot_hear_each_other_grant_both(void **state)
 
 /* e0 does not gossip, like an edge that has no cluster or runs an older version. e1 and e2 still
  * gossip with each other. */
-static void an_edge_that_none_hears_is_followed(void **state)
+static void edge_that_does_not_gossip_is_followed(void **state)
 {
     struct world w;
 
@@ -196,11 +196,11 @@ static void an_edge_that_none_hears_is_followed(void **state)
     assert_true(w.g[0][0].echoes > 0 && w.g[1][1].echoes > 0);
     w.g[1][0].mood = w.g[2][0].mood = FAKE_WELL;
     run(&w, 90 * MS_PER_S);
-    assert_int_equal(granting(&w, 120 * MS_PER_S, 0) & 3, 3);
+    assert_int_equal(granting_edges(&w, 120 * MS_PER_S, 0) & 3, 3);
     teardown(&w);
 }
 
-static void say_granted(struct world *w, struct str peer, uint64_t seq, struct str edge)
+static void announce_grant(struct world *w, struct str peer, uint64_t seq, struct str edge)
 {
     struct buf data, part;
 
@@ -223,16 +223,16 @@ static void say_granted(struct world *w, struct str peer, uint64_t seq, struct s
 
 /* An edge announces grants that the global node never receives. The other edges must not rely on
  * it. */
-static void an_idle_word_does_not_leave_a_site_without_duty(void **state)
+static void unconfirmed_announcement_does_not_block_granting(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w, FEDERATION("fra1"));
     for (unsigned i = 0; i < 20; i++) {
-        say_granted(&w, STR("e2"), UINT64_MAX - 100 + i, STR("a0"));
+        announce_grant(&w, STR("e2"), UINT64_MAX - 100 + i, STR("a0"));
         if (i >= 2)
-            assert_int_equal(granting(&w, 10 * MS_PER_S, 0) & 1, 1);
+            assert_int_equal(granting_edges(&w, 10 * MS_PER_S, 0) & 1, 1);
         else
             run(&w, 10 * MS_PER_S);
     }
@@ -241,48 +241,48 @@ static void an_idle_word_does_not_leave_a_site_without_duty(void **state)
 
 /* An edge derives its sequence numbers from its start time. The clock of e0's previous process was
  * one hour ahead, so its current numbers are lower. */
-static void an_edge_whose_clock_went_back_is_heard(void **state)
+static void messages_are_accepted_after_the_sender_clock_went_back(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w, FEDERATION("fra1"));
-    say_granted(&w, STR("e0"), (uint64_t)(DRIVER_WALL_START + MS_PER_H) << 20, STR("e0"));
+    announce_grant(&w, STR("e0"), (uint64_t)(DRIVER_WALL_START + MS_PER_H) << 20, STR("e0"));
     run(&w, 60 * MS_PER_S);
-    assert_int_equal(granting(&w, 60 * MS_PER_S, 0), 1);
+    assert_int_equal(granting_edges(&w, 60 * MS_PER_S, 0), 1);
     teardown(&w);
 }
 
-static void strange_words_do_no_harm(void **state)
+static void malformed_duty_messages_are_ignored(void **state)
 {
-    static const char *const strange[] = {"", "\x0a",
-                                          "\x2a\x02"
-                                          "e0",
-                                          "\x2a\x02"
-                                          "E0\x32\x02"
-                                          "g1",
-                                          "\x2a\x02"
-                                          "e0\x32\x02"
-                                          "g9\x38\xff\xff\xff\xff\x0f"};
+    static const char *const malformed[] = {"", "\x0a",
+                                            "\x2a\x02"
+                                            "e0",
+                                            "\x2a\x02"
+                                            "E0\x32\x02"
+                                            "g1",
+                                            "\x2a\x02"
+                                            "e0\x32\x02"
+                                            "g9\x38\xff\xff\xff\xff\x0f"};
     struct world w;
 
     (void)state;
     setup(&w, FEDERATION("fra1"));
-    for (size_t i = 0; i < ARRAY_SIZE(strange); i++) {
+    for (size_t i = 0; i < ARRAY_SIZE(malformed); i++) {
         struct buf part;
 
         buf_init(&part, 0);
-        part_add(&part, STR(PART_DUTY), str_from(strange[i]));
+        part_add(&part, STR(PART_DUTY), str_from(malformed[i]));
         cluster_net_say(w.net, 0, buf_str(&part));
         buf_clear(&part);
     }
-    assert_int_equal(granting(&w, 30 * MS_PER_S, 0), 1);
+    assert_int_equal(granting_edges(&w, 30 * MS_PER_S, 0), 1);
     teardown(&w);
 }
 
 /* Makes g1 reject the rows of the first n edges while it still answers heartbeats, and posts a
  * critical alert to every edge. */
-static void refuse_rows(struct world *w, size_t n)
+static void reject_rows(struct world *w, size_t n)
 {
     for (size_t i = 0; i < EDGES; i++) {
         w->g[i][0].mood = i < n ? FAKE_FULL : FAKE_WELL;
@@ -302,29 +302,29 @@ static bool has_alarm(struct world *w, size_t i)
     return strstr(driver_reply(d, id)->body.p, "TocsinUplinkDown") != NULL;
 }
 
-static void duty_leaves_a_node_that_takes_no_rows(void **state)
+static void duty_leaves_a_node_that_rejects_rows(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w, FEDERATION("fra1"));
-    refuse_rows(&w, EDGES);
+    reject_rows(&w, EDGES);
     run(&w, 110 * MS_PER_S);
-    assert_int_equal(granting(&w, 30 * MS_PER_S, 1), 1);
+    assert_int_equal(granting_edges(&w, 30 * MS_PER_S, 1), 1);
     for (size_t i = 0; i < EDGES; i++)
         assert_false(has_alarm(&w, i));
     teardown(&w);
 }
 
-static void an_edge_whose_rows_arrive_goes_on_with_the_node(void **state)
+static void duty_stays_if_the_node_accepts_the_rows_of_another_edge(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w, FEDERATION("fra1"));
-    refuse_rows(&w, 1);
-    (void)granting(&w, 110 * MS_PER_S, 0); /* This call asserts that g2 never gets a grant. */
-    assert_int_equal(granting(&w, 30 * MS_PER_S, 0), 2);
+    reject_rows(&w, 1);
+    (void)granting_edges(&w, 110 * MS_PER_S, 0); /* This call asserts that g2 never gets a grant. */
+    assert_int_equal(granting_edges(&w, 30 * MS_PER_S, 0), 2);
     /* e0 raises the alarm, because an alert that only e0 receives would not be paged. */
     assert_true(has_alarm(&w, 0));
     assert_false(has_alarm(&w, 1));
@@ -334,16 +334,16 @@ static void an_edge_whose_rows_arrive_goes_on_with_the_node(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(one_edge_grants_and_the_next_goes_on),
-        cmocka_unit_test(an_edge_that_reaches_nobody_leaves_it_to_the_next),
-        cmocka_unit_test(edges_of_other_sites_have_no_say),
-        cmocka_unit_test(edges_that_cannot_hear_each_other_grant_both),
-        cmocka_unit_test(an_edge_that_none_hears_is_followed),
-        cmocka_unit_test(an_idle_word_does_not_leave_a_site_without_duty),
-        cmocka_unit_test(an_edge_whose_clock_went_back_is_heard),
-        cmocka_unit_test(strange_words_do_no_harm),
-        cmocka_unit_test(duty_leaves_a_node_that_takes_no_rows),
-        cmocka_unit_test(an_edge_whose_rows_arrive_goes_on_with_the_node),
+        cmocka_unit_test(one_edge_grants_and_the_next_takes_over),
+        cmocka_unit_test(next_edge_grants_if_the_first_reaches_no_global_node),
+        cmocka_unit_test(edges_of_different_sites_grant_independently),
+        cmocka_unit_test(partitioned_edges_both_grant_and_then_converge),
+        cmocka_unit_test(edge_that_does_not_gossip_is_followed),
+        cmocka_unit_test(unconfirmed_announcement_does_not_block_granting),
+        cmocka_unit_test(messages_are_accepted_after_the_sender_clock_went_back),
+        cmocka_unit_test(malformed_duty_messages_are_ignored),
+        cmocka_unit_test(duty_leaves_a_node_that_rejects_rows),
+        cmocka_unit_test(duty_stays_if_the_node_accepts_the_rows_of_another_edge),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -45,12 +45,12 @@
 #define FIRING "2026-02-01T00:00:00Z"
 #define ENDED "2026-01-01T00:00:01Z"
 
-static const char *ask(struct cluster_net *net, size_t i, const char *path)
+static const char *get_body(struct cluster_net *net, size_t i, const char *path)
 {
     return edge_ask(cluster_net_node(net, i), "GET", path, "", "")->body.p;
 }
 
-#define assert_metric(net, i, line) assert_contains(ask(net, i, "/metrics"), "\n" line "\n")
+#define assert_metric(net, i, line) assert_contains(get_body(net, i, "/metrics"), "\n" line "\n")
 
 static void post(struct cluster_net *net, size_t i, const char *name, const char *severity,
                  const char *dc, const char *ends)
@@ -69,13 +69,13 @@ static void post_source(struct cluster_net *net, size_t i)
     post(net, i, "Root", "critical", "a", FIRING);
 }
 
-static void end_source(struct cluster_net *net, size_t i)
+static void resolve_source(struct cluster_net *net, size_t i)
 {
     post(net, i, "Root", "critical", "a", ENDED);
 }
 
 /* Returns an alert name whose group is owned by e1, so that e1 is the first to notify it. */
-static const char *target(void)
+static const char *target_name(void)
 {
     static char name[32];
     unsigned i = 0;
@@ -93,21 +93,21 @@ static const char *target(void)
 
 static void post_target(struct cluster_net *net)
 {
-    post(net, 1, target(), "warning", "a", FIRING);
+    post(net, 1, target_name(), "warning", "a", FIRING);
 }
 
-static size_t sent(struct cluster_net *net, size_t i)
+static size_t count_sends(struct cluster_net *net, size_t i)
 {
     return cluster_net_node(net, i)->sends.n;
 }
 
 static bool is_inhibited(struct cluster_net *net, size_t i)
 {
-    return strstr(ask(net, i, "/api/v2/alerts"), "\"inhibitedBy\":[\"") != NULL;
+    return strstr(get_body(net, i, "/api/v2/alerts"), "\"inhibitedBy\":[\"") != NULL;
 }
 
 /* Returns a cluster of n edges in which a source alert on e0 inhibits a target alert on e1. */
-static struct cluster_net *muted(size_t n)
+static struct cluster_net *start_inhibited(size_t n)
 {
     struct cluster_net *net = cluster_net_new(n, CONFIG);
 
@@ -116,50 +116,50 @@ static struct cluster_net *muted(size_t n)
     cluster_net_advance(net, 100);
     post_target(net);
     cluster_net_advance(net, FLUSHED);
-    assert_int_equal(sent(net, 1), 0);
+    assert_int_equal(count_sends(net, 1), 0);
     assert_true(is_inhibited(net, 1));
     return net;
 }
 
-static void assert_is_sent(struct cluster_net *net)
+static void assert_notified_and_free(struct cluster_net *net)
 {
-    assert_true(sent(net, 1) > 0);
+    assert_true(count_sends(net, 1) > 0);
     assert_false(is_inhibited(net, 1));
     cluster_net_free(net);
 }
 
 /* ---- Normal operation ---- */
 
-static void a_source_of_one_mutes_on_another_and_nothing_else(void **state)
+static void remote_source_inhibits_but_is_not_listed(void **state)
 {
-    struct cluster_net *net = muted(2);
+    struct cluster_net *net = start_inhibited(2);
 
     (void)state;
-    assert_lacks(ask(net, 1, "/api/v2/alerts"), "Root");
-    assert_lacks(ask(net, 1, "/api/v2/alerts/groups"), "Root");
+    assert_lacks(get_body(net, 1, "/api/v2/alerts"), "Root");
+    assert_lacks(get_body(net, 1, "/api/v2/alerts/groups"), "Root");
     assert_metric(net, 1, "tocsin_gossip_sources{direction=\"in\"} 1");
     assert_metric(net, 1, "tocsin_gossip_sources{direction=\"out\"} 0");
     assert_metric(net, 0, "tocsin_gossip_sources{direction=\"out\"} 1");
-    end_source(net, 0);
+    resolve_source(net, 0);
     cluster_net_advance(net, FLUSHED);
     assert_metric(net, 1, "tocsin_gossip_sources{direction=\"in\"} 0");
-    assert_is_sent(net);
+    assert_notified_and_free(net);
 }
 
-static void it_goes_on_for_as_long_as_it_is_sent(void **state)
+static void inhibition_lasts_while_the_source_is_resent(void **state)
 {
-    struct cluster_net *net = muted(2);
+    struct cluster_net *net = start_inhibited(2);
 
     (void)state;
     for (int i = 0; i < 5; i++) {
         post_source(net, 0);
         cluster_net_advance(net, MS_PER_MIN);
     }
-    assert_int_equal(sent(net, 1), 0);
+    assert_int_equal(count_sends(net, 1), 0);
     cluster_net_free(net);
 }
 
-static void labels_that_have_to_be_equal_are_looked_at(void **state)
+static void equal_labels_must_match_for_remote_sources(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
 
@@ -167,41 +167,41 @@ static void labels_that_have_to_be_equal_are_looked_at(void **state)
     cluster_net_start_all(net);
     post_source(net, 0);
     cluster_net_advance(net, 100);
-    post(net, 1, target(), "warning", "b", FIRING);
+    post(net, 1, target_name(), "warning", "b", FIRING);
     cluster_net_advance(net, FLUSHED);
-    assert_is_sent(net);
+    assert_notified_and_free(net);
 }
 
-static void an_alert_does_not_inhibit_itself_by_another_peer(void **state)
+static void alert_does_not_inhibit_itself_through_a_peer(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
 
     (void)state;
     cluster_net_start_all(net);
-    post(net, 0, target(), "both", "a", FIRING);
+    post(net, 0, target_name(), "both", "a", FIRING);
     cluster_net_advance(net, 100);
-    post(net, 1, target(), "both", "a", FIRING);
+    post(net, 1, target_name(), "both", "a", FIRING);
     cluster_net_advance(net, FLUSHED);
     assert_metric(net, 1, "tocsin_gossip_sources{direction=\"in\"} 1");
-    assert_is_sent(net);
+    assert_notified_and_free(net);
 }
 
-static void another_origin_goes_on_holding(void **state)
+static void inhibition_lasts_while_any_peer_has_the_source(void **state)
 {
-    struct cluster_net *net = muted(3);
+    struct cluster_net *net = start_inhibited(3);
 
     (void)state;
     post_source(net, 2);
     cluster_net_advance(net, 100);
-    end_source(net, 0);
+    resolve_source(net, 0);
     cluster_net_advance(net, FLUSHED);
-    assert_int_equal(sent(net, 1), 0);
-    end_source(net, 2);
+    assert_int_equal(count_sends(net, 1), 0);
+    resolve_source(net, 2);
     cluster_net_advance(net, FLUSHED);
-    assert_is_sent(net);
+    assert_notified_and_free(net);
 }
 
-static void a_newcomer_knows_them_before_it_notifies(void **state)
+static void new_peer_learns_the_sources_before_it_notifies(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
 
@@ -213,16 +213,16 @@ static void a_newcomer_knows_them_before_it_notifies(void **state)
     cluster_net_start(net, 1);
     post_target(net);
     cluster_net_advance(net, 3 * MS_PER_S);
-    assert_contains(ask(net, 1, "/api/v2/status"), "settling");
+    assert_contains(get_body(net, 1, "/api/v2/status"), "settling");
     assert_true(is_inhibited(net, 1));
     cluster_net_advance(net, 60 * MS_PER_S);
-    assert_int_equal(sent(net, 1), 0);
+    assert_int_equal(count_sends(net, 1), 0);
     cluster_net_free(net);
 }
 
-static void our_own_rules_say_what_is_a_source(void **state)
+static void source_must_match_the_rules_of_both_edges(void **state)
 {
-    struct cluster_net *net = muted(2);
+    struct cluster_net *net = start_inhibited(2);
     struct driver *d = cluster_net_node(net, 1);
 
     (void)state;
@@ -242,27 +242,27 @@ static void our_own_rules_say_what_is_a_source(void **state)
     cluster_net_free(net);
 }
 
-static void assert_alone(size_t who)
+static void assert_not_shared(size_t edge)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
 
-    cluster_net_inhibit_alone(net, who);
+    cluster_net_inhibit_alone(net, edge);
     cluster_net_start_all(net);
     post_source(net, 0);
     cluster_net_advance(net, 100);
     post_target(net);
     cluster_net_advance(net, FLUSHED);
-    assert_is_sent(net);
+    assert_notified_and_free(net);
 }
 
-static void by_the_option_each_is_alone(void **state)
+static void option_disables_sharing_of_sources(void **state)
 {
     (void)state;
-    assert_alone(0);
-    assert_alone(1);
+    assert_not_shared(0);
+    assert_not_shared(1);
 }
 
-static void without_rules_nothing_is_said(void **state)
+static void nothing_is_gossiped_without_inhibit_rules(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG_OF(""));
 
@@ -276,7 +276,7 @@ static void without_rules_nothing_is_said(void **state)
     cluster_net_free(net);
 }
 
-static void the_uplink_is_sent_of_it(void **state)
+static void remote_inhibition_is_reported_to_the_uplink(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
     struct driver *d = cluster_net_node(net, 1);
@@ -294,7 +294,7 @@ static void the_uplink_is_sent_of_it(void **state)
     cluster_net_advance(net, 100);
     assert_true(spool_newest(uplink_spool(edge_uplink(edge_of(d->engine))), fp, &row));
     assert_true(str_starts(row.suppressed, STR("inhibited:")));
-    end_source(net, 0);
+    resolve_source(net, 0);
     cluster_net_advance(net, MS_PER_S);
     assert_true(spool_newest(uplink_spool(edge_uplink(edge_of(d->engine))), fp, &row));
     assert_int_equal(row.suppressed.n, 0);
@@ -303,20 +303,20 @@ static void the_uplink_is_sent_of_it(void **state)
 
 /* ---- Sources that end without a message ---- */
 
-static void the_sources_of_one_that_dies_end(void **state)
+static void sources_of_a_dead_peer_are_dropped(void **state)
 {
-    struct cluster_net *net = muted(2);
+    struct cluster_net *net = start_inhibited(2);
 
     (void)state;
     cluster_net_kill(net, 0);
     cluster_net_advance(net, DEAD + FLUSHED);
     assert_metric(net, 1, "tocsin_gossip_sources_dropped_total{reason=\"gone\"} 1");
-    assert_is_sent(net);
+    assert_notified_and_free(net);
 }
 
-static void the_sources_of_one_that_leaves_end(void **state)
+static void sources_of_a_leaving_peer_are_dropped(void **state)
 {
-    struct cluster_net *net = muted(2);
+    struct cluster_net *net = start_inhibited(2);
 
     (void)state;
     cluster_net_stop(net, 0);
@@ -328,12 +328,12 @@ static void the_sources_of_one_that_leaves_end(void **state)
         cluster_net_advance(net, MS_PER_S);
     }
     assert_true(cluster_net_left(net, 0));
-    assert_is_sent(net);
+    assert_notified_and_free(net);
 }
 
-static void one_that_starts_again_asks_at_once(void **state)
+static void restarted_edge_requests_the_sources_immediately(void **state)
 {
-    struct cluster_net *net = muted(2);
+    struct cluster_net *net = start_inhibited(2);
 
     (void)state;
     cluster_net_advance(net, RENEWED);
@@ -343,26 +343,26 @@ static void one_that_starts_again_asks_at_once(void **state)
     cluster_net_advance(net, MS_PER_S);
     assert_true(is_inhibited(net, 1));
     cluster_net_advance(net, MS_PER_MIN);
-    assert_int_equal(sent(net, 1), 0);
+    assert_int_equal(count_sends(net, 1), 0);
     cluster_net_free(net);
 }
 
-static void a_restart_keeps_what_still_fires(void **state)
+static void firing_sources_survive_a_restart_of_their_edge(void **state)
 {
-    struct cluster_net *net = muted(2);
+    struct cluster_net *net = start_inhibited(2);
 
     (void)state;
     cluster_net_kill(net, 0);
     cluster_net_start(net, 0);
     cluster_net_advance(net, 3 * LEASE);
-    assert_int_equal(sent(net, 1), 0);
-    end_source(net, 0);
+    assert_int_equal(count_sends(net, 1), 0);
+    resolve_source(net, 0);
     cluster_net_advance(net, FLUSHED);
-    assert_is_sent(net);
+    assert_notified_and_free(net);
 }
 
 /* Returns a cluster in which e1 has received a source from e0 that expires after four minutes. */
-static struct cluster_net *source_with_an_end(void)
+static struct cluster_net *start_with_expiring_source(void)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
 
@@ -375,7 +375,7 @@ static struct cluster_net *source_with_an_end(void)
 
 /* Asserts that e0 shares its source only after the sender has posted it again. The source may have
  * resolved while e0 was down, and the other edges may already know that. */
-static void assert_tells_it_once_heard(struct cluster_net *net)
+static void assert_shared_only_after_repost(struct cluster_net *net)
 {
     cluster_net_advance(net, MS_PER_MIN);
     assert_metric(net, 1, "tocsin_gossip_sources{direction=\"in\"} 0");
@@ -385,33 +385,33 @@ static void assert_tells_it_once_heard(struct cluster_net *net)
     cluster_net_free(net);
 }
 
-static void a_restart_tells_no_source_whose_end_has_passed(void **state)
+static void restarted_edge_does_not_share_an_expired_source(void **state)
 {
-    struct cluster_net *net = source_with_an_end();
+    struct cluster_net *net = start_with_expiring_source();
 
     (void)state;
     cluster_net_kill(net, 0);
     cluster_net_advance(net, 10 * MS_PER_MIN);
     cluster_net_start(net, 0);
-    assert_tells_it_once_heard(net);
+    assert_shared_only_after_repost(net);
 }
 
-static void a_suspended_machine_tells_no_source_whose_end_has_passed(void **state)
+static void suspended_edge_does_not_share_an_expired_source(void **state)
 {
-    struct cluster_net *net = source_with_an_end();
+    struct cluster_net *net = start_with_expiring_source();
 
     (void)state;
     cluster_net_suspend(net, 0, 10 * MS_PER_MIN);
-    assert_tells_it_once_heard(net);
+    assert_shared_only_after_repost(net);
 }
 
-static void a_restart_ends_what_does_not_fire(void **state)
+static void restart_withdraws_resolved_sources(void **state)
 {
-    struct cluster_net *net = muted(2);
+    struct cluster_net *net = start_inhibited(2);
 
     (void)state;
     cluster_net_hold(net, 0, PART_SOURCES);
-    end_source(net, 0);
+    resolve_source(net, 0);
     cluster_net_advance(net, 10); /* e0 dies before its message about the resolve is delivered. */
     cluster_net_kill(net, 0);
     cluster_net_forget_held(net);
@@ -420,34 +420,34 @@ static void a_restart_ends_what_does_not_fire(void **state)
     cluster_net_advance(net, MS_PER_S);
     assert_false(is_inhibited(net, 1));
     cluster_net_advance(net, FLUSHED);
-    assert_is_sent(net);
+    assert_notified_and_free(net);
 }
 
-static void a_cut_ends_them_and_its_end_brings_them_back(void **state)
+static void partition_drops_sources_and_reconnecting_restores_them(void **state)
 {
-    struct cluster_net *net = muted(2);
+    struct cluster_net *net = start_inhibited(2);
 
     (void)state;
     cluster_net_cut(net, 0, true);
     cluster_net_advance(net, DEAD + FLUSHED);
-    assert_true(sent(net, 1) > 0);
+    assert_true(count_sends(net, 1) > 0);
     assert_false(is_inhibited(net, 1));
     cluster_net_cut(net, 0, false);
     cluster_net_advance(net, 15 * MS_PER_S);
     assert_true(is_inhibited(net, 1));
     cluster_net_cut(net, 0, true); /* The source resolves during a second, short partition. */
     cluster_net_advance(net, 2 * MS_PER_S);
-    end_source(net, 0);
+    resolve_source(net, 0);
     cluster_net_advance(net, MS_PER_S);
     cluster_net_cut(net, 0, false);
     cluster_net_advance(net, RENEWED);
-    assert_is_sent(net);
+    assert_notified_and_free(net);
 }
 
 /* e0 still answers probes, but its messages about sources do not arrive. */
-static void they_end_with_the_lease(void **state)
+static void sources_expire_with_their_lease(void **state)
 {
-    struct cluster_net *net = muted(2);
+    struct cluster_net *net = start_inhibited(2);
 
     (void)state;
     cluster_net_advance(net, RENEWED);
@@ -456,7 +456,7 @@ static void they_end_with_the_lease(void **state)
     assert_true(is_inhibited(net, 1));
     cluster_net_advance(net, RENEWED + FLUSHED);
     assert_metric(net, 1, "tocsin_gossip_sources_dropped_total{reason=\"lease\"} 1");
-    assert_true(sent(net, 1) > 0);
+    assert_true(count_sends(net, 1) > 0);
     cluster_net_forget_held(net);
     cluster_net_hold(net, 0, NULL);
     cluster_net_advance(net, RENEWED);
@@ -466,9 +466,9 @@ static void they_end_with_the_lease(void **state)
 
 /* e1 is paused for longer than the lease. When it resumes, it first receives the messages that e0
  * sent before it died. */
-static void words_that_were_queued_renew_no_lease_that_has_ended(void **state)
+static void queued_messages_do_not_renew_an_expired_lease(void **state)
 {
-    struct cluster_net *net = muted(2);
+    struct cluster_net *net = start_inhibited(2);
 
     (void)state;
     cluster_net_hold(net, 0, PART_SOURCES);
@@ -484,44 +484,44 @@ static void words_that_were_queued_renew_no_lease_that_has_ended(void **state)
     cluster_net_free(net);
 }
 
-static void one_that_stood_still_knows_before_it_notifies(void **state)
+static void paused_edge_learns_the_sources_before_it_notifies(void **state)
 {
-    struct cluster_net *net = muted(2);
+    struct cluster_net *net = start_inhibited(2);
 
     (void)state;
     cluster_net_pause(net, 1, true);
     cluster_net_advance(net, 2 * LEASE);
     cluster_net_pause(net, 1, false);
     cluster_net_advance(net, 8 * MS_PER_S);
-    assert_contains(ask(net, 1, "/api/v2/status"), "settling");
+    assert_contains(get_body(net, 1, "/api/v2/status"), "settling");
     assert_true(is_inhibited(net, 1));
     cluster_net_advance(net, MS_PER_MIN);
-    assert_int_equal(sent(net, 1), 0);
+    assert_int_equal(count_sends(net, 1), 0);
     cluster_net_free(net);
 }
 
 /* e0's messages show that e1's copy of the sources is outdated, but e1 cannot fetch the current
  * set. */
-static void a_word_that_contradicts_us_renews_no_lease(void **state)
+static void mismatching_message_does_not_renew_the_lease(void **state)
 {
-    struct cluster_net *net = muted(2);
+    struct cluster_net *net = start_inhibited(2);
 
     (void)state;
     cluster_net_hold(net, 0, PART_SOURCES);
-    end_source(net, 0);
+    resolve_source(net, 0);
     cluster_net_advance(net, 10);
     cluster_net_forget_held(net);
     cluster_net_hold(net, 0, NULL);
     cluster_net_hold(net, 1, PART_SOURCES); /* Block e1's requests for the current set. */
     cluster_net_advance(net, LEASE + FLUSHED);
-    assert_is_sent(net);
+    assert_notified_and_free(net);
 }
 
 /* ---- Lost and delayed messages ---- */
 
-static void a_lost_end_is_known_a_second_later(void **state)
+static void lost_resolve_is_detected_within_a_second(void **state)
 {
-    struct cluster_net *net = muted(2);
+    struct cluster_net *net = start_inhibited(2);
 
     (void)state;
     post(net, 0, "Root", "critical", "c", FIRING);
@@ -539,7 +539,7 @@ static void a_lost_end_is_known_a_second_later(void **state)
 }
 
 /* The message that a source is firing arrives after the message that it has resolved. */
-static void words_out_of_order_end_what_has_ended(void **state)
+static void reordered_messages_do_not_revive_a_resolved_source(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
 
@@ -550,7 +550,7 @@ static void words_out_of_order_end_what_has_ended(void **state)
     cluster_net_hold(net, 0, PART_SOURCES);
     post_source(net, 0);
     cluster_net_advance(net, 300);
-    end_source(net, 0);
+    resolve_source(net, 0);
     cluster_net_advance(net, 10);
     cluster_net_hold(net, 0, NULL);
     cluster_net_swap_held(net);
@@ -558,20 +558,20 @@ static void words_out_of_order_end_what_has_ended(void **state)
     cluster_net_advance(net, 10);
     assert_false(is_inhibited(net, 1));
     cluster_net_advance(net, FLUSHED);
-    assert_is_sent(net);
+    assert_notified_and_free(net);
 }
 
 /* A delayed resolve message takes effect even though e1 cannot ask e0 for the current set of
  * sources. */
-static void a_late_end_ends(void **state)
+static void delayed_resolve_message_removes_the_source(void **state)
 {
-    struct cluster_net *net = muted(2);
+    struct cluster_net *net = start_inhibited(2);
 
     (void)state;
     cluster_net_advance(net, RENEWED);
     cluster_net_hold(net, 1, PART_SOURCES);
     cluster_net_hold(net, 0, PART_SOURCES);
-    end_source(net, 0);
+    resolve_source(net, 0);
     cluster_net_advance(net, 300);
     cluster_net_hold(net, 0, NULL);
     post(net, 0, "Root", "critical", "c", FIRING);
@@ -583,14 +583,14 @@ static void a_late_end_ends(void **state)
     cluster_net_free(net);
 }
 
-static void a_late_end_does_not_end_what_has_begun_again(void **state)
+static void delayed_resolve_message_does_not_remove_a_refired_source(void **state)
 {
-    struct cluster_net *net = muted(2);
+    struct cluster_net *net = start_inhibited(2);
 
     (void)state;
     cluster_net_advance(net, RENEWED);
     cluster_net_hold(net, 0, PART_SOURCES);
-    end_source(net, 0);
+    resolve_source(net, 0);
     cluster_net_advance(net, 300);
     post_source(net, 0);
     cluster_net_advance(net, 10);
@@ -604,7 +604,7 @@ static void a_late_end_does_not_end_what_has_begun_again(void **state)
     cluster_net_free(net);
 }
 
-static void words_of_a_process_that_is_gone_begin_nothing(void **state)
+static void messages_from_a_previous_process_add_no_sources(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
 
@@ -615,7 +615,7 @@ static void words_of_a_process_that_is_gone_begin_nothing(void **state)
     cluster_net_hold(net, 0, PART_SOURCES);
     post_source(net, 0);
     cluster_net_advance(net, 10);
-    end_source(net, 0);
+    resolve_source(net, 0);
     cluster_net_hold(net, 0, NULL);
     cluster_net_kill(net, 0);
     cluster_net_start(net, 0);
@@ -624,7 +624,7 @@ static void words_of_a_process_that_is_gone_begin_nothing(void **state)
     cluster_net_advance(net, 10);
     assert_false(is_inhibited(net, 1));
     cluster_net_advance(net, FLUSHED);
-    assert_is_sent(net);
+    assert_notified_and_free(net);
 }
 
 /* ---- Limits and invalid input ---- */
@@ -645,7 +645,7 @@ static void post_many(struct cluster_net *net, size_t i, size_t n)
     buf_clear(&body);
 }
 
-static void more_than_ten_thousand_are_not_sent(void **state)
+static void at_most_10000_sources_are_shared(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
 
@@ -671,7 +671,7 @@ static void more_than_ten_thousand_are_not_sent(void **state)
     cluster_net_free(net);
 }
 
-static void a_peer_whose_sources_find_no_room_inhibits_nothing(void **state)
+static void peer_whose_sources_exceed_the_limit_inhibits_nothing(void **state)
 {
     struct cluster_net *net = cluster_net_new(3, CONFIG);
 
@@ -688,14 +688,14 @@ static void a_peer_whose_sources_find_no_room_inhibits_nothing(void **state)
     assert_false(is_inhibited(net, 1));
     /* Only e2's source remains. */
     assert_metric(net, 1, "tocsin_gossip_sources{direction=\"in\"} 1");
-    assert_lacks(ask(net, 1, "/metrics"), "refused_total{direction=\"in\"} 0");
+    assert_lacks(get_body(net, 1, "/metrics"), "refused_total{direction=\"in\"} 0");
     edge_cluster_state(edge_of(cluster_net_node(net, 1)->engine))->sources->held_bytes_max = MIB(1);
     cluster_net_advance(net, MS_PER_MIN + RENEWED);
     assert_true(is_inhibited(net, 1));
     cluster_net_free(net);
 }
 
-static void say(struct cluster_net *net, size_t i, struct str data)
+static void gossip_sources(struct cluster_net *net, size_t i, struct str data)
 {
     struct buf part;
 
@@ -705,7 +705,7 @@ static void say(struct cluster_net *net, size_t i, struct str data)
     buf_clear(&part);
 }
 
-static void say_that_it_fires(struct cluster_net *net, const char *peer, enum sources_kind kind)
+static void gossip_firing_source(struct cluster_net *net, const char *peer, enum sources_kind kind)
 {
     static const struct label labels[] = {
         {STR_INIT("alertname"), STR_INIT("Root")},
@@ -726,11 +726,11 @@ static void say_that_it_fires(struct cluster_net *net, const char *peer, enum so
     buf_init(&b, 0);
     sources_message_add(&b, &m);
     sources_message_add_begun(&b, l);
-    say(net, 1, buf_str(&b));
+    gossip_sources(net, 1, buf_str(&b));
     buf_clear(&b);
 }
 
-static void nothing_is_taken_that_was_not_asked_for(void **state)
+static void unrequested_responses_and_unknown_senders_are_ignored(void **state)
 {
     static const char *const peers[] = {"e0", "", "stranger", "e1"};
     struct cluster_net *net = cluster_net_new(2, CONFIG);
@@ -739,21 +739,21 @@ static void nothing_is_taken_that_was_not_asked_for(void **state)
     cluster_net_start_all(net);
     post_target(net);
     for (size_t i = 0; i < ARRAY_SIZE(peers); i++) {
-        say_that_it_fires(net, peers[i], SOURCES_DIFF);
-        say_that_it_fires(net, peers[i], SOURCES_WHOLE);
-        say_that_it_fires(net, peers[i], 9);
+        gossip_firing_source(net, peers[i], SOURCES_DIFF);
+        gossip_firing_source(net, peers[i], SOURCES_WHOLE);
+        gossip_firing_source(net, peers[i], 9);
         assert_false(is_inhibited(net, 1));
     }
     /* The edge ignores the unrequested response from e0 and all nine messages from the other
      * names. */
     assert_metric(net, 1, "tocsin_gossip_sources_ignored_total 10");
     cluster_net_advance(net, FLUSHED);
-    assert_is_sent(net);
+    assert_notified_and_free(net);
 }
 
-static void strange_messages_do_no_harm(void **state)
+static void malformed_source_messages_are_ignored(void **state)
 {
-    static const struct str strange[] = {
+    static const struct str malformed[] = {
         STR_INIT("\xff"),
         STR_INIT("\x0a\x02"
                  "e0\x10\x01\x42\x03"
@@ -764,11 +764,11 @@ static void strange_messages_do_no_harm(void **state)
         STR_INIT("\x0a\x02"
                  "e0\x10\x01\x4a\x00"),
     };
-    struct cluster_net *net = muted(2);
+    struct cluster_net *net = start_inhibited(2);
 
     (void)state;
-    for (size_t i = 0; i < ARRAY_SIZE(strange); i++)
-        say(net, 1, strange[i]);
+    for (size_t i = 0; i < ARRAY_SIZE(malformed); i++)
+        gossip_sources(net, 1, malformed[i]);
     assert_metric(net, 1, "tocsin_gossip_bad_parts_total 4");
     assert_true(is_inhibited(net, 1));
     cluster_net_free(net);
@@ -777,37 +777,37 @@ static void strange_messages_do_no_harm(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_source_of_one_mutes_on_another_and_nothing_else),
-        cmocka_unit_test(it_goes_on_for_as_long_as_it_is_sent),
-        cmocka_unit_test(labels_that_have_to_be_equal_are_looked_at),
-        cmocka_unit_test(an_alert_does_not_inhibit_itself_by_another_peer),
-        cmocka_unit_test(another_origin_goes_on_holding),
-        cmocka_unit_test(a_newcomer_knows_them_before_it_notifies),
-        cmocka_unit_test(our_own_rules_say_what_is_a_source),
-        cmocka_unit_test(by_the_option_each_is_alone),
-        cmocka_unit_test(without_rules_nothing_is_said),
-        cmocka_unit_test(the_uplink_is_sent_of_it),
-        cmocka_unit_test(the_sources_of_one_that_dies_end),
-        cmocka_unit_test(the_sources_of_one_that_leaves_end),
-        cmocka_unit_test(one_that_starts_again_asks_at_once),
-        cmocka_unit_test(a_restart_keeps_what_still_fires),
-        cmocka_unit_test(a_restart_tells_no_source_whose_end_has_passed),
-        cmocka_unit_test(a_suspended_machine_tells_no_source_whose_end_has_passed),
-        cmocka_unit_test(a_restart_ends_what_does_not_fire),
-        cmocka_unit_test(a_cut_ends_them_and_its_end_brings_them_back),
-        cmocka_unit_test(they_end_with_the_lease),
-        cmocka_unit_test(words_that_were_queued_renew_no_lease_that_has_ended),
-        cmocka_unit_test(one_that_stood_still_knows_before_it_notifies),
-        cmocka_unit_test(a_word_that_contradicts_us_renews_no_lease),
-        cmocka_unit_test(a_lost_end_is_known_a_second_later),
-        cmocka_unit_test(words_out_of_order_end_what_has_ended),
-        cmocka_unit_test(a_late_end_ends),
-        cmocka_unit_test(a_late_end_does_not_end_what_has_begun_again),
-        cmocka_unit_test(words_of_a_process_that_is_gone_begin_nothing),
-        cmocka_unit_test(more_than_ten_thousand_are_not_sent),
-        cmocka_unit_test(a_peer_whose_sources_find_no_room_inhibits_nothing),
-        cmocka_unit_test(nothing_is_taken_that_was_not_asked_for),
-        cmocka_unit_test(strange_messages_do_no_harm),
+        cmocka_unit_test(remote_source_inhibits_but_is_not_listed),
+        cmocka_unit_test(inhibition_lasts_while_the_source_is_resent),
+        cmocka_unit_test(equal_labels_must_match_for_remote_sources),
+        cmocka_unit_test(alert_does_not_inhibit_itself_through_a_peer),
+        cmocka_unit_test(inhibition_lasts_while_any_peer_has_the_source),
+        cmocka_unit_test(new_peer_learns_the_sources_before_it_notifies),
+        cmocka_unit_test(source_must_match_the_rules_of_both_edges),
+        cmocka_unit_test(option_disables_sharing_of_sources),
+        cmocka_unit_test(nothing_is_gossiped_without_inhibit_rules),
+        cmocka_unit_test(remote_inhibition_is_reported_to_the_uplink),
+        cmocka_unit_test(sources_of_a_dead_peer_are_dropped),
+        cmocka_unit_test(sources_of_a_leaving_peer_are_dropped),
+        cmocka_unit_test(restarted_edge_requests_the_sources_immediately),
+        cmocka_unit_test(firing_sources_survive_a_restart_of_their_edge),
+        cmocka_unit_test(restarted_edge_does_not_share_an_expired_source),
+        cmocka_unit_test(suspended_edge_does_not_share_an_expired_source),
+        cmocka_unit_test(restart_withdraws_resolved_sources),
+        cmocka_unit_test(partition_drops_sources_and_reconnecting_restores_them),
+        cmocka_unit_test(sources_expire_with_their_lease),
+        cmocka_unit_test(queued_messages_do_not_renew_an_expired_lease),
+        cmocka_unit_test(paused_edge_learns_the_sources_before_it_notifies),
+        cmocka_unit_test(mismatching_message_does_not_renew_the_lease),
+        cmocka_unit_test(lost_resolve_is_detected_within_a_second),
+        cmocka_unit_test(reordered_messages_do_not_revive_a_resolved_source),
+        cmocka_unit_test(delayed_resolve_message_removes_the_source),
+        cmocka_unit_test(delayed_resolve_message_does_not_remove_a_refired_source),
+        cmocka_unit_test(messages_from_a_previous_process_add_no_sources),
+        cmocka_unit_test(at_most_10000_sources_are_shared),
+        cmocka_unit_test(peer_whose_sources_exceed_the_limit_inhibits_nothing),
+        cmocka_unit_test(unrequested_responses_and_unknown_senders_are_ignored),
+        cmocka_unit_test(malformed_source_messages_are_ignored),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -17,16 +17,16 @@
     "[{\"labels\":{\"alertname\":\"" name "\"},\"startsAt\":\"2026-01-01T00:00:00Z\"," \
     "\"endsAt\":\"2026-01-01T00:00:01Z\"}]"
 
-struct course {
+struct scenario {
     bool first;   /* True if the alert resolves near the first flush, false if near the second. */
     size_t owner; /* Index of the edge that owns the group. */
     /* How much later than e0 the edge e1 receives the alert. Its flushes are later by the same
      * amount. */
     int64_t later_ms;
-    int64_t ends_ms[2]; /* When each edge receives the resolve, relative to its flush. */
-    int64_t answers_ms; /* Response time of the receiver. */
+    int64_t ends_ms[2];  /* When each edge receives the resolve, relative to its flush. */
+    int64_t response_ms; /* Response time of the receiver. */
     /* Instance label of another alert that keeps firing in the group, or NULL. */
-    const char *what_else;
+    const char *other_instance;
 };
 
 struct receiver_log {
@@ -34,11 +34,11 @@ struct receiver_log {
     char sent[64];
     size_t n;
     /* True if an edge sent a firing notification after it had received the resolve. */
-    bool late_news;
+    bool stale_firing;
 };
 
 /* Returns a number N such that the edge `owner` owns the group of the alert DownN. */
-static unsigned group_of(size_t owner)
+static unsigned group_owned_by(size_t owner)
 {
     char key[64], names[2][4] = {"e0", "e1"};
     uint64_t group;
@@ -72,7 +72,7 @@ static void post(struct cluster_net *net, size_t i, unsigned group, const char *
 
 /* Returns the status of instance "a" in a notification: 'F' for firing, 'R' for resolved, or 0 if
  * it is not included. */
-static char said_of_it(const struct driver_send *s)
+static char status_in(const struct driver_send *s)
 {
     const char *at = strstr(s->body.p, "\"instance\":\"a\"");
 
@@ -83,7 +83,7 @@ static char said_of_it(const struct driver_send *s)
     return strncmp(at, "{\"status\":\"firing\"", 18) == 0 ? 'F' : 'R';
 }
 
-static void answer(struct cluster_net *net, const struct course *c, const int64_t ended_at[2],
+static void answer(struct cluster_net *net, const struct scenario *c, const int64_t ended_at[2],
                    struct receiver_log *log)
 {
     for (size_t i = 0; i < 2; i++) {
@@ -91,24 +91,24 @@ static void answer(struct cluster_net *net, const struct course *c, const int64_
 
         while (driver_open_sends(d) > 0) {
             const struct driver_send *s = driver_open_send(d, 0);
-            char said = said_of_it(s);
+            char status = status_in(s);
 
-            if (d->now.mono_ms - s->at_mono_ms < c->answers_ms)
+            if (d->now.mono_ms - s->at_mono_ms < c->response_ms)
                 break;
-            log->late_news |= said == 'F' && ended_at[i] > 0 && ended_at[i] < s->at_mono_ms;
-            if (said != 0 && log->n + 1 < sizeof(log->sent))
-                log->sent[log->n++] = said;
+            log->stale_firing |= status == 'F' && ended_at[i] > 0 && ended_at[i] < s->at_mono_ms;
+            if (status != 0 && log->n + 1 < sizeof(log->sent))
+                log->sent[log->n++] = status;
             driver_deliver(d, s->id, 200);
         }
     }
 }
 
-static struct receiver_log run(const struct course *c)
+static struct receiver_log run(const struct scenario *c)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG_WITH("30s"));
     struct receiver_log log = {0};
     int64_t due = WAIT_MS + (c->first ? 0 : INTERVAL_MS), ended_at[2] = {0}, starts;
-    unsigned group = group_of(c->owner);
+    unsigned group = group_owned_by(c->owner);
 
     cluster_net_start_all(net);
     starts = cluster_net_node(net, 0)->now.wall_ms;
@@ -118,8 +118,8 @@ static struct receiver_log run(const struct course *c)
 
             if (t == (i == 0 ? 0 : c->later_ms)) {
                 post(net, i, group, "a", starts, 0);
-                if (c->what_else != NULL)
-                    post(net, i, group, c->what_else, starts, 0);
+                if (c->other_instance != NULL)
+                    post(net, i, group, c->other_instance, starts, 0);
             }
             if (t == due + c->ends_ms[i] + (i == 0 ? 0 : c->later_ms)) {
                 post(net, i, group, "a", starts, now.wall_ms);
@@ -133,7 +133,7 @@ static struct receiver_log run(const struct course *c)
     return log;
 }
 
-static const char *text_of(const struct course *c)
+static const char *describe(const struct scenario *c)
 {
     static char text[200];
 
@@ -141,50 +141,50 @@ static const char *text_of(const struct course *c)
                    "%s flush, e%zu owns it, ends at %lld and %lld ms, e1 later by %lld ms, answers "
                    "after %lld ms, %s",
                    c->first ? "first" : "second", c->owner, (long long)c->ends_ms[0],
-                   (long long)c->ends_ms[1], (long long)c->later_ms, (long long)c->answers_ms,
-                   c->what_else != NULL ? "with another" : "alone");
+                   (long long)c->ends_ms[1], (long long)c->later_ms, (long long)c->response_ms,
+                   c->other_instance != NULL ? "with another" : "alone");
     return text;
 }
 
-static void an_end_near_the_flush_is_sent_once_and_last(void **state)
+static void resolve_near_a_flush_is_sent_once_and_last(void **state)
 {
     static const int64_t ends_ms[] = {-300, 300}, later_ms[] = {0, 100, 500},
-                         answers_ms[] = {0, 100, 1000};
+                         response_ms[] = {0, 100, 1000};
     unsigned bad = 0;
 
     (void)state;
     for (unsigned i = 0; i < 2 * 2 * 2 * 2 * 2 * 3 * 3; i++) {
         unsigned k = i / 8;
-        struct course c = {.first = i % 2 == 1,
-                           .owner = i / 2 % 2,
-                           .what_else = i / 4 % 2 == 1 ? "b" : NULL,
-                           .ends_ms = {ends_ms[k % 2], ends_ms[k / 2 % 2]},
-                           .later_ms = later_ms[k / 4 % 3],
-                           .answers_ms = answers_ms[k / 12]};
+        struct scenario c = {.first = i % 2 == 1,
+                             .owner = i / 2 % 2,
+                             .other_instance = i / 4 % 2 == 1 ? "b" : NULL,
+                             .ends_ms = {ends_ms[k % 2], ends_ms[k / 2 % 2]},
+                             .later_ms = later_ms[k / 4 % 3],
+                             .response_ms = response_ms[k / 12]};
         struct receiver_log log = run(&c);
-        bool right = strcmp(log.sent, "FR") == 0 ||
-                     (c.first && strcmp(log.sent, c.what_else != NULL ? "R" : "") == 0);
+        bool correct = strcmp(log.sent, "FR") == 0 ||
+                       (c.first && strcmp(log.sent, c.other_instance != NULL ? "R" : "") == 0);
 
-        if (right && !log.late_news)
+        if (correct && !log.stale_firing)
             continue;
         bad++;
-        print_error("\"%s\"%s: %s\n", log.sent, log.late_news ? ", by one that knew the end" : "",
-                    text_of(&c));
+        print_error("\"%s\"%s: %s\n", log.sent,
+                    log.stale_firing ? ", by one that knew the end" : "", describe(&c));
     }
     assert_int_equal(bad, 0);
 }
 
 /* Runs the cluster for `ms`, accepts every notification immediately, and returns the statuses that
  * were sent as a string of F and R. */
-static const char *sent_by_second(struct cluster_net *net, int64_t ms)
+static const char *run_and_record(struct cluster_net *net, int64_t ms)
 {
-    static const struct course at_once;
+    static const struct scenario no_delay;
     struct receiver_log log = {0};
     static char sent[sizeof(log.sent)];
 
     for (int64_t t = 0; t < ms; t += 100) {
         cluster_net_advance(net, 100);
-        answer(net, &at_once, (int64_t[2]){0}, &log);
+        answer(net, &no_delay, (int64_t[2]){0}, &log);
     }
     memcpy(sent, log.sent, sizeof(sent));
     return sent;
@@ -193,10 +193,10 @@ static const char *sent_by_second(struct cluster_net *net, int64_t ms)
 /* The alert fires and resolves a second time, and the group's owner dies before it notifies. The
  * resolve in the notification log belongs to the first firing, so e1 must send both
  * notifications. */
-static void what_has_fired_again_is_sent_though_it_is_over(void **state)
+static void short_second_firing_is_notified_after_the_owner_dies(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG_WITH("30s"));
-    unsigned group = group_of(0);
+    unsigned group = group_owned_by(0);
     int64_t starts;
 
     (void)state;
@@ -207,21 +207,21 @@ static void what_has_fired_again_is_sent_though_it_is_over(void **state)
         post(net, 1, group, "a", starts, 0);
         if (i == 1)
             cluster_net_kill(net, 0);
-        assert_string_equal(sent_by_second(net, 2 * MS_PER_S), i == 0 ? "F" : "");
+        assert_string_equal(run_and_record(net, 2 * MS_PER_S), i == 0 ? "F" : "");
         if (i == 0)
             post(net, 0, group, "a", starts, cluster_net_node(net, 0)->now.wall_ms);
         post(net, 1, group, "a", starts, cluster_net_node(net, 1)->now.wall_ms);
-        assert_string_equal(sent_by_second(net, MS_PER_MIN), i == 0 ? "R" : "FR");
+        assert_string_equal(run_and_record(net, MS_PER_MIN), i == 0 ? "R" : "FR");
     }
     cluster_net_free(net);
 }
 
 /* A repeat notification is due, but the alert resolves while e1 is waiting for the group's
  * owner. */
-static void what_is_over_is_not_repeated(void **state)
+static void resolved_alert_gets_no_repeat_notification(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG_WITH("30s"));
-    unsigned group = group_of(0);
+    unsigned group = group_owned_by(0);
     int64_t starts;
 
     (void)state;
@@ -229,18 +229,18 @@ static void what_is_over_is_not_repeated(void **state)
     starts = cluster_net_node(net, 1)->now.wall_ms;
     post(net, 0, group, "a", starts, 0);
     post(net, 1, group, "a", starts, 0);
-    assert_string_equal(sent_by_second(net, 4 * MS_PER_H + 30 * MS_PER_S), "F");
+    assert_string_equal(run_and_record(net, 4 * MS_PER_H + 30 * MS_PER_S), "F");
     cluster_net_kill(net, 0);
-    assert_string_equal(sent_by_second(net, 1500), "");
-    assert_contains(ask(net, 1, "/metrics"), "\ntocsin_notifications_waiting 1\n");
+    assert_string_equal(run_and_record(net, 1500), "");
+    assert_contains(get_body(net, 1, "/metrics"), "\ntocsin_notifications_waiting 1\n");
     post(net, 1, group, "a", starts, cluster_net_node(net, 1)->now.wall_ms);
-    assert_string_equal(sent_by_second(net, 2 * MS_PER_MIN), "R");
+    assert_string_equal(run_and_record(net, 2 * MS_PER_MIN), "R");
     cluster_net_free(net);
 }
 
 /* A failed repeat notification is not retried after the alert resolves. A failed first notification
  * is still retried as firing. */
-static void what_is_over_is_not_tried_again(void **state)
+static void failed_repeat_is_not_retried_after_the_resolve(void **state)
 {
     (void)state;
     for (int repeated = 0; repeated < 2; repeated++) {
@@ -274,7 +274,7 @@ static void what_is_over_is_not_tried_again(void **state)
 
 /* An Alertmanager that is ahead of the edge receives and notifies the resolve before the edge's
  * flush is due. */
-static void an_end_that_an_alertmanager_has_sent_is_the_last_word(void **state)
+static void resolve_sent_by_an_alertmanager_is_not_followed_by_firing(void **state)
 {
     struct cluster_net *net = cluster_net_new(1, CONFIG_WITH("30s"));
     struct driver *d = cluster_net_node(net, 0);
@@ -287,9 +287,9 @@ static void an_end_that_an_alertmanager_has_sent_is_the_last_word(void **state)
         if (t == 0)
             assert_int_equal(edge_post(d, ALERT("Down")), 200);
         if (t == MS_PER_S)
-            say_sent(net, 0, "Down", true, d->now.wall_ms);
+            gossip_nflog_entry(net, 0, "Down", true, d->now.wall_ms);
         if (t == 29 * MS_PER_S)
-            say_sent(net, 0, "Down", false, d->now.wall_ms);
+            gossip_nflog_entry(net, 0, "Down", false, d->now.wall_ms);
         if (t == 31 * MS_PER_S)
             assert_int_equal(edge_post(d, ENDED("Down")), 200);
         cluster_net_advance(net, 500);
@@ -300,13 +300,13 @@ static void an_end_that_an_alertmanager_has_sent_is_the_last_word(void **state)
 
 /* Both edges know that the alert resolved while it was muted. When it fires again, one of them
  * notifies immediately. */
-static void what_ended_muted_and_fires_again_is_sent_once(void **state)
+static void refiring_after_a_muted_resolve_is_notified_once(void **state)
 {
     (void)state;
     for (size_t owner = 0; owner < 2; owner++) {
         struct cluster_net *net = cluster_net_new(2, CONFIG_WITH("30s"));
         struct driver *d = cluster_net_node(net, 0);
-        unsigned group = group_of(owner);
+        unsigned group = group_owned_by(owner);
         int64_t starts;
 
         cluster_net_start_all(net);
@@ -314,18 +314,18 @@ static void what_ended_muted_and_fires_again_is_sent_once(void **state)
             starts = d->now.wall_ms;
             post(net, 0, group, "a", starts, 0);
             post(net, 1, group, "a", starts, 0);
-            assert_string_equal(sent_by_second(net, 2 * MS_PER_S), "F");
+            assert_string_equal(run_and_record(net, 2 * MS_PER_S), "F");
             if (i == 1)
                 break;
             assert_int_equal(edge_ask(d, "POST", "/api/v2/silences", "", SILENCE_A)->status, 200);
             cluster_net_advance(net, MS_PER_S);
             post(net, 0, group, "a", starts, d->now.wall_ms);
             post(net, 1, group, "a", starts, d->now.wall_ms);
-            assert_string_equal(sent_by_second(net, 5 * MS_PER_MIN), "");
+            assert_string_equal(run_and_record(net, 5 * MS_PER_MIN), "");
         }
-        assert_string_equal(sent_by_second(net, MS_PER_MIN), "");
+        assert_string_equal(run_and_record(net, MS_PER_MIN), "");
         assert_contains(
-            ask(net, 1, "/metrics"),
+            get_body(net, 1, "/metrics"),
             "\ntocsin_notifications_possible_duplicates_total{cause=\"peer_silent\"} 0\n");
         cluster_net_free(net);
     }
@@ -334,12 +334,12 @@ static void what_ended_muted_and_fires_again_is_sent_once(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_end_near_the_flush_is_sent_once_and_last),
-        cmocka_unit_test(what_has_fired_again_is_sent_though_it_is_over),
-        cmocka_unit_test(what_is_over_is_not_repeated),
-        cmocka_unit_test(what_is_over_is_not_tried_again),
-        cmocka_unit_test(an_end_that_an_alertmanager_has_sent_is_the_last_word),
-        cmocka_unit_test(what_ended_muted_and_fires_again_is_sent_once),
+        cmocka_unit_test(resolve_near_a_flush_is_sent_once_and_last),
+        cmocka_unit_test(short_second_firing_is_notified_after_the_owner_dies),
+        cmocka_unit_test(resolved_alert_gets_no_repeat_notification),
+        cmocka_unit_test(failed_repeat_is_not_retried_after_the_resolve),
+        cmocka_unit_test(resolve_sent_by_an_alertmanager_is_not_followed_by_firing),
+        cmocka_unit_test(refiring_after_a_muted_resolve_is_notified_once),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

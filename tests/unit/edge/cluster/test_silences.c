@@ -30,7 +30,7 @@ static void make_silence(struct cluster_net *net, size_t i, const char *body)
         fail_msg("%d: %s", r->status, r->body.p);
 }
 
-static void a_silence_of_one_is_the_others_too(void **state)
+static void silence_is_replicated_to_all_peers(void **state)
 {
     struct cluster_net *net = cluster_net_new(3, CONFIG);
 
@@ -40,15 +40,15 @@ static void a_silence_of_one_is_the_others_too(void **state)
     cluster_net_advance(net, MS_PER_S);
     post_everywhere(net, 3, ALERT("Down"));
     for (size_t i = 0; i < 3; i++) {
-        assert_contains(ask(net, i, "/api/v2/silences"), "\"comment\":\"shared\"");
-        assert_contains(ask(net, i, "/api/v2/alerts"), "\"state\":\"suppressed\"");
+        assert_contains(get_body(net, i, "/api/v2/silences"), "\"comment\":\"shared\"");
+        assert_contains(get_body(net, i, "/api/v2/alerts"), "\"state\":\"suppressed\"");
     }
     cluster_net_advance(net, MS_PER_MIN);
     assert_int_equal(cluster_net_sends(net), 0);
     cluster_net_free(net);
 }
 
-static void the_end_of_a_silence_is_sent(void **state)
+static void silence_expiry_is_replicated(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
     const char *id;
@@ -58,17 +58,17 @@ static void the_end_of_a_silence_is_sent(void **state)
     cluster_net_start_all(net);
     make_silence(net, 0, SILENCE("short"));
     cluster_net_advance(net, MS_PER_S);
-    id = strstr(ask(net, 1, "/api/v2/silences"), "\"id\":\"");
+    id = strstr(get_body(net, 1, "/api/v2/silences"), "\"id\":\"");
     (void)snprintf(path, sizeof(path), "/api/v2/silence/%.36s", id + 6);
     assert_int_equal(edge_ask(cluster_net_node(net, 1), "DELETE", path, "", "")->status, 200);
     cluster_net_advance(net, MS_PER_S);
-    assert_contains(ask(net, 0, "/api/v2/silences"), "\"state\":\"expired\"");
+    assert_contains(get_body(net, 0, "/api/v2/silences"), "\"state\":\"expired\"");
     cluster_net_free(net);
 }
 
 /* Gossips a silence with two matcher sets to edge i. Newer Alertmanager versions create such
  * silences, but the edge's API cannot. */
-static void say_silence_of_two_sets(struct cluster_net *net, size_t i, const char *id)
+static void gossip_silence_with_two_sets(struct cluster_net *net, size_t i, const char *id)
 {
     struct arena *a = arena_new(0);
     struct matchers sets[2] = {0};
@@ -96,7 +96,7 @@ static void say_silence_of_two_sets(struct cluster_net *net, size_t i, const cha
     arena_free(a);
 }
 
-static void a_silence_of_several_sets_is_sent_among_ours(void **state)
+static void silence_with_several_matcher_sets_is_replicated(void **state)
 {
     static const char id[] = "0a0a0a0a-0000-4000-8000-000000000000";
     struct cluster_net *net = cluster_net_new(2, CONFIG);
@@ -104,17 +104,17 @@ static void a_silence_of_several_sets_is_sent_among_ours(void **state)
 
     (void)state;
     cluster_net_start_all(net);
-    say_silence_of_two_sets(net, 0, id);
+    gossip_silence_with_two_sets(net, 0, id);
     cluster_net_advance(net, MS_PER_S);
-    assert_contains(ask(net, 1, "/api/v2/silences"), "\"state\":\"active\"");
+    assert_contains(get_body(net, 1, "/api/v2/silences"), "\"state\":\"active\"");
     (void)snprintf(path, sizeof(path), "/api/v2/silence/%s", id);
     assert_int_equal(edge_ask(cluster_net_node(net, 0), "DELETE", path, "", "")->status, 200);
     cluster_net_advance(net, MS_PER_S);
-    assert_contains(ask(net, 1, "/api/v2/silences"), "\"state\":\"expired\"");
+    assert_contains(get_body(net, 1, "/api/v2/silences"), "\"state\":\"expired\"");
     cluster_net_free(net);
 }
 
-static void a_newcomer_learns_all_by_the_exchange(void **state)
+static void new_peer_gets_all_silences_from_the_state_exchange(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
     char body[2048], comment[1024];
@@ -134,25 +134,26 @@ static void a_newcomer_learns_all_by_the_exchange(void **state)
     cluster_net_advance(net, MS_PER_MIN);
     cluster_net_start(net, 1);
     cluster_net_advance(net, 2 * MS_PER_S);
-    assert_contains(ask(net, 1, "/api/v2/silences"), "\"comment\":\"older\"");
-    assert_contains(ask(net, 1, "/api/v2/silences"), "\"comment\":\"xxxx");
+    assert_contains(get_body(net, 1, "/api/v2/silences"), "\"comment\":\"older\"");
+    assert_contains(get_body(net, 1, "/api/v2/silences"), "\"comment\":\"xxxx");
     /* e1 does not gossip silences that only it was missing. */
-    assert_contains(ask(net, 1, "/metrics"), "\ntocsin_gossip_changes_total{channel=\"sil\"} 0\n");
+    assert_contains(get_body(net, 1, "/metrics"),
+                    "\ntocsin_gossip_changes_total{channel=\"sil\"} 0\n");
     cluster_net_free(net);
 }
 
-static size_t knowing(struct cluster_net *net, size_t n)
+static size_t count_synced_edges(struct cluster_net *net, size_t n)
 {
     size_t all = 0;
 
     for (size_t i = 0; i < n; i++)
-        all += count(ask(net, i, "/api/v2/silences"), "\"comment\":\"apart\"") == 20;
+        all += count(get_body(net, i, "/api/v2/silences"), "\"comment\":\"apart\"") == 20;
     return all;
 }
 
 /* After a partition, the first edge that exchanges state gossips the new silences, because the
  * other edges may not exchange state for another minute. */
-static void what_one_learns_after_a_cut_all_learn_soon(void **state)
+static void silences_spread_quickly_after_a_partition(void **state)
 {
     struct cluster_net *net = cluster_net_new(6, CONFIG);
 
@@ -168,17 +169,17 @@ static void what_one_learns_after_a_cut_all_learn_soon(void **state)
     for (int i = 0; i < 20; i++)
         make_silence(net, 5, SILENCE("apart"));
     cluster_net_advance(net, MS_PER_S); /* The partitioned edge has no peers to gossip to. */
-    assert_int_equal(knowing(net, 5), 0);
+    assert_int_equal(count_synced_edges(net, 5), 0);
     cluster_net_cut(net, 5, false);
-    for (int i = 0; i < 3000 && knowing(net, 5) == 0; i++)
+    for (int i = 0; i < 3000 && count_synced_edges(net, 5) == 0; i++)
         cluster_net_advance(net, 10);
-    assert_in_range(knowing(net, 5), 1, 4);
+    assert_in_range(count_synced_edges(net, 5), 1, 4);
     cluster_net_advance(net, 2 * MS_PER_S);
-    assert_int_equal(knowing(net, 5), 5);
+    assert_int_equal(count_synced_edges(net, 5), 5);
     cluster_net_free(net);
 }
 
-static void a_silence_too_long_for_a_packet_goes_by_stream(void **state)
+static void oversized_silence_is_sent_over_tcp(void **state)
 {
     struct cluster_net *net = cluster_net_new(3, CONFIG);
     char body[2048], comment[1500];
@@ -191,12 +192,12 @@ static void a_silence_too_long_for_a_packet_goes_by_stream(void **state)
     make_silence(net, 2, body);
     cluster_net_advance(net, 100);
     for (size_t i = 0; i < 3; i++)
-        assert_contains(ask(net, i, "/api/v2/silences"), "\"comment\":\"xxxx");
+        assert_contains(get_body(net, i, "/api/v2/silences"), "\"comment\":\"xxxx");
     cluster_net_free(net);
 }
 
 /* A script might generate such a silence from the names of thousands of hosts. */
-static void a_silence_of_a_long_list_is_in_force_everywhere(void **state)
+static void silence_with_a_huge_regex_is_replicated_and_stored(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
     struct buf body;
@@ -216,16 +217,16 @@ static void a_silence_of_a_long_list_is_in_force_everywhere(void **state)
     cluster_net_start(net, 0);
     cluster_net_advance(net, MS_PER_MIN);
     assert_int_equal(edge_post(cluster_net_node(net, 0), ALERT("Down")), 200);
-    assert_contains(ask(net, 0, "/api/v2/alerts"), "\"state\":\"suppressed\"");
+    assert_contains(get_body(net, 0, "/api/v2/alerts"), "\"state\":\"suppressed\"");
     assert_int_equal(edge_post(cluster_net_node(net, 0), ALERT("Up")), 200);
-    assert_contains(ask(net, 0, "/api/v2/alerts"), "\"state\":\"active\"");
+    assert_contains(get_body(net, 0, "/api/v2/alerts"), "\"state\":\"active\"");
     buf_clear(&body);
     cluster_net_free(net);
 }
 
 /* A peer does not forward an oversized silence, because the edge that created it has already sent
  * it to every peer over TCP. The test tries sizes on both sides of the limit. */
-static void what_is_too_long_for_a_packet_is_not_passed_on(void **state)
+static void oversized_silence_is_not_forwarded_by_peers(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
 
@@ -238,16 +239,16 @@ static void what_is_too_long_for_a_packet_is_not_passed_on(void **state)
         make_silence(net, 0, body);
         cluster_net_advance(net, 500);
     }
-    assert_lacks(ask(net, 0, "/metrics"),
+    assert_lacks(get_body(net, 0, "/metrics"),
                  "\nalertmanager_oversized_gossip_message_sent_total{key=\"sil\"} 0\n");
-    assert_lacks(ask(net, 1, "/metrics"),
+    assert_lacks(get_body(net, 1, "/metrics"),
                  "\nalertmanager_silences_gossip_messages_propagated_total 0\n");
-    assert_contains(ask(net, 1, "/metrics"),
+    assert_contains(get_body(net, 1, "/metrics"),
                     "\nalertmanager_oversized_gossip_message_sent_total{key=\"sil\"} 0\n");
     cluster_net_free(net);
 }
 
-static void a_thousand_silences_are_everywhere_in_half_a_second(void **state)
+static void a_thousand_silences_replicate_in_half_a_second(void **state)
 {
     struct cluster_net *net = cluster_net_new(3, CONFIG);
 
@@ -257,15 +258,15 @@ static void a_thousand_silences_are_everywhere_in_half_a_second(void **state)
         make_silence(net, 0, SILENCE("one of many"));
     cluster_net_advance(net, 500);
     for (size_t i = 0; i < 3; i++)
-        assert_int_equal(count(ask(net, i, "/api/v2/silences"), "\"comment\""), 1000);
-    assert_lacks(ask(net, 0, "/metrics"),
+        assert_int_equal(count(get_body(net, i, "/api/v2/silences"), "\"comment\""), 1000);
+    assert_lacks(get_body(net, 0, "/metrics"),
                  "\ntocsin_gossip_changes_in_bulk_total{channel=\"sil\"} 0\n");
-    assert_contains(ask(net, 0, "/metrics"),
+    assert_contains(get_body(net, 0, "/metrics"),
                     "\ntocsin_gossip_changes_total{channel=\"sil\"} 1000\n");
     cluster_net_free(net);
 }
 
-static void a_peers_silence_outlives_a_restart(void **state)
+static void replicated_silence_survives_a_restart(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
 
@@ -276,11 +277,11 @@ static void a_peers_silence_outlives_a_restart(void **state)
     cluster_net_kill(net, 0);
     cluster_net_kill(net, 1);
     cluster_net_start(net, 1);
-    assert_contains(ask(net, 1, "/api/v2/silences"), "\"comment\":\"kept\"");
+    assert_contains(get_body(net, 1, "/api/v2/silences"), "\"comment\":\"kept\"");
     cluster_net_free(net);
 }
 
-static void a_cut_off_peer_catches_up(void **state)
+static void partitioned_peer_catches_up(void **state)
 {
     struct cluster_net *net = cluster_net_new(3, CONFIG);
 
@@ -288,15 +289,15 @@ static void a_cut_off_peer_catches_up(void **state)
     cluster_net_start_all(net);
     cluster_net_cut(net, 2, true);
     cluster_net_advance(net, MS_PER_MIN);
-    assert_contains(ask(net, 0, "/metrics"), "\nalertmanager_cluster_members 2\n");
-    assert_contains(ask(net, 2, "/metrics"), "\nalertmanager_cluster_members 1\n");
+    assert_contains(get_body(net, 0, "/metrics"), "\nalertmanager_cluster_members 2\n");
+    assert_contains(get_body(net, 2, "/metrics"), "\nalertmanager_cluster_members 1\n");
     make_silence(net, 0, SILENCE("of the many"));
     make_silence(net, 2, SILENCE("of the one"));
     cluster_net_cut(net, 2, false);
     cluster_net_advance(net, 20 * MS_PER_S);
     for (size_t i = 0; i < 3; i++) {
-        assert_contains(ask(net, i, "/metrics"), "\nalertmanager_cluster_members 3\n");
-        assert_int_equal(count(ask(net, i, "/api/v2/silences"), "\"comment\""), 2);
+        assert_contains(get_body(net, i, "/metrics"), "\nalertmanager_cluster_members 3\n");
+        assert_int_equal(count(get_body(net, i, "/api/v2/silences"), "\"comment\""), 2);
     }
     cluster_net_free(net);
 }
@@ -340,7 +341,7 @@ static void read_state(struct cluster_net *net, size_t room, size_t *ret_silence
 }
 
 /* A notification log that is too large for a state exchange must not displace any silence. */
-static void a_state_holds_silences_first_then_the_latest_notifications(void **state)
+static void full_state_prefers_silences_then_the_newest_log_entries(void **state)
 {
     struct cluster_net *net = cluster_net_new(1, CONFIG);
     size_t silences, entries;
@@ -353,26 +354,26 @@ static void a_state_holds_silences_first_then_the_latest_notifications(void **st
         char name[8];
 
         (void)snprintf(name, sizeof(name), "A%02d", i);
-        say_sent(net, 0, name, true, DRIVER_WALL_START + i * MS_PER_S);
+        gossip_nflog_entry(net, 0, name, true, DRIVER_WALL_START + i * MS_PER_S);
     }
     for (int i = 0; i < 3; i++)
         make_silence(net, 0, SILENCE("first"));
     read_state(net, 0, &silences, &entries, &earliest);
     assert_int_equal(silences, 3);
     assert_int_equal(entries, 40);
-    assert_contains(ask(net, 0, "/metrics"),
+    assert_contains(get_body(net, 0, "/metrics"),
                     "\ntocsin_gossip_state_left_out_total{channel=\"nfl\"} 0\n");
     read_state(net, 1600, &silences, &entries, &earliest);
     assert_int_equal(silences, 3);
     assert_in_range(entries, 5, 20);
     assert_int_equal(earliest, DRIVER_WALL_START + (40 - (int64_t)entries) * MS_PER_S);
-    assert_lacks(ask(net, 0, "/metrics"),
+    assert_lacks(get_body(net, 0, "/metrics"),
                  "\ntocsin_gossip_state_left_out_total{channel=\"nfl\"} 0\n");
     read_state(net, 400, &silences, &entries, &earliest);
     assert_in_range(silences, 1, 2);
     /* Log entries only fill the space that is too small for another silence. */
     assert_in_range(entries, 0, 2);
-    assert_lacks(ask(net, 0, "/metrics"),
+    assert_lacks(get_body(net, 0, "/metrics"),
                  "\ntocsin_gossip_state_left_out_total{channel=\"sil\"} 0\n");
     cluster_net_free(net);
 }
@@ -380,18 +381,18 @@ static void a_state_holds_silences_first_then_the_latest_notifications(void **st
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_silence_of_one_is_the_others_too),
-        cmocka_unit_test(the_end_of_a_silence_is_sent),
-        cmocka_unit_test(a_silence_of_several_sets_is_sent_among_ours),
-        cmocka_unit_test(a_newcomer_learns_all_by_the_exchange),
-        cmocka_unit_test(what_one_learns_after_a_cut_all_learn_soon),
-        cmocka_unit_test(a_silence_too_long_for_a_packet_goes_by_stream),
-        cmocka_unit_test(a_silence_of_a_long_list_is_in_force_everywhere),
-        cmocka_unit_test(what_is_too_long_for_a_packet_is_not_passed_on),
-        cmocka_unit_test(a_thousand_silences_are_everywhere_in_half_a_second),
-        cmocka_unit_test(a_peers_silence_outlives_a_restart),
-        cmocka_unit_test(a_cut_off_peer_catches_up),
-        cmocka_unit_test(a_state_holds_silences_first_then_the_latest_notifications),
+        cmocka_unit_test(silence_is_replicated_to_all_peers),
+        cmocka_unit_test(silence_expiry_is_replicated),
+        cmocka_unit_test(silence_with_several_matcher_sets_is_replicated),
+        cmocka_unit_test(new_peer_gets_all_silences_from_the_state_exchange),
+        cmocka_unit_test(silences_spread_quickly_after_a_partition),
+        cmocka_unit_test(oversized_silence_is_sent_over_tcp),
+        cmocka_unit_test(silence_with_a_huge_regex_is_replicated_and_stored),
+        cmocka_unit_test(oversized_silence_is_not_forwarded_by_peers),
+        cmocka_unit_test(a_thousand_silences_replicate_in_half_a_second),
+        cmocka_unit_test(replicated_silence_survives_a_restart),
+        cmocka_unit_test(partitioned_peer_catches_up),
+        cmocka_unit_test(full_state_prefers_silences_then_the_newest_log_entries),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

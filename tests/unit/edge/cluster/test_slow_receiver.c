@@ -33,7 +33,7 @@ static void accept_open(struct driver *d)
         driver_deliver(d, ids[i], 200);
 }
 
-static void those_that_wait_for_the_receiver_keep_their_turn(void **state)
+static void peers_waiting_for_a_slow_receiver_keep_their_turn(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG_WITH("5m"));
 
@@ -53,7 +53,7 @@ static void those_that_wait_for_the_receiver_keep_their_turn(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(those_that_wait_for_the_receiver_keep_their_turn),
+        cmocka_unit_test(peers_waiting_for_a_slow_receiver_keep_their_turn),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -19,7 +19,7 @@ static void post_groups_everywhere(struct cluster_net *net, size_t n, int groups
     buf_clear(&body);
 }
 
-static bool descends(size_t n, uint64_t group)
+static bool turns_follow_names(size_t n, uint64_t group)
 {
     for (size_t i = 1; i < n; i++) {
         char names[2][8];
@@ -41,7 +41,7 @@ static unsigned number_for(size_t n)
 
     do
         (void)snprintf(key, sizeof(key), "{}:{alertname=\"Down%u\"}", ++i);
-    while (!descends(n, turns_group(str_from(key), STR("team"))));
+    while (!turns_follow_names(n, turns_group(str_from(key), STR("team"))));
     return i;
 }
 
@@ -61,7 +61,7 @@ static const char *alert_for(size_t n)
     return alert_until(n, "2026-02-01T00:00:00Z");
 }
 
-static const char *ended_for(size_t n)
+static const char *resolved_for(size_t n)
 {
     return alert_until(n, "2026-01-01T00:00:01Z");
 }
@@ -84,7 +84,7 @@ static size_t open_sends(struct cluster_net *net, size_t n)
     return sum;
 }
 
-static void one_of_them_notifies(void **state)
+static void only_one_edge_notifies(void **state)
 {
     struct cluster_net *net = cluster_net_new(3, CONFIG);
 
@@ -101,7 +101,7 @@ static void one_of_them_notifies(void **state)
 
 /* The name of the joining Alertmanager sorts between e0 and e1. Groups of both owners become due
  * while only one of the edges knows that it has joined. */
-static void an_alertmanager_that_joins_doubles_nothing(void **state)
+static void joining_alertmanager_causes_no_duplicate(void **state)
 {
     (void)state;
     for (size_t knows = 0; knows < 2; knows++) {
@@ -112,8 +112,8 @@ static void an_alertmanager_that_joins_doubles_nothing(void **state)
         post_groups_everywhere(net, 2, 100);
         cluster_net_advance(net, 900);
         cluster_net_introduce(net, knows, "e0-am");
-        assert_contains(ask(net, knows, "/metrics"), "\nalertmanager_cluster_members 3\n");
-        assert_contains(ask(net, 1 - knows, "/metrics"), "\nalertmanager_cluster_members 2\n");
+        assert_contains(get_body(net, knows, "/metrics"), "\nalertmanager_cluster_members 3\n");
+        assert_contains(get_body(net, 1 - knows, "/metrics"), "\nalertmanager_cluster_members 2\n");
         cluster_net_advance(net, 200);
         accept_all(net, 2); /* Only a few notifications per receiver are in flight at a time. */
         assert_int_equal(cluster_net_sends(net), 100);
@@ -127,7 +127,7 @@ static void an_alertmanager_that_joins_doubles_nothing(void **state)
 /* The owner does not have the alert, and the other two edges start waiting at different times. They
  * wait longer while an Alertmanager is in the cluster, so both waits have expired when it
  * leaves. */
-static void an_alertmanager_that_goes_doubles_nothing(void **state)
+static void leaving_alertmanager_causes_no_duplicate(void **state)
 {
     struct cluster_net *net = cluster_net_new(3, CONFIG);
 
@@ -140,15 +140,15 @@ static void an_alertmanager_that_goes_doubles_nothing(void **state)
     for (size_t i = 0; i < 3; i++)
         cluster_net_introduce(net, i, "e0-am");
     cluster_net_advance(net, 3 * MS_PER_S);
-    assert_contains(ask(net, 1, "/metrics"), "\nalertmanager_cluster_members 4\n");
+    assert_contains(get_body(net, 1, "/metrics"), "\nalertmanager_cluster_members 4\n");
     assert_int_equal(cluster_net_sends(net), 0);
     cluster_net_advance(net, 10 * MS_PER_S);
-    assert_contains(ask(net, 1, "/metrics"), "\nalertmanager_cluster_members 3\n");
+    assert_contains(get_body(net, 1, "/metrics"), "\nalertmanager_cluster_members 3\n");
     assert_int_equal(cluster_net_sends(net), 1);
     cluster_net_free(net);
 }
 
-static void sent_through(struct cluster_net *net, size_t i, int status)
+static void respond(struct cluster_net *net, size_t i, int status)
 {
     struct driver *d = cluster_net_node(net, i);
 
@@ -156,7 +156,7 @@ static void sent_through(struct cluster_net *net, size_t i, int status)
     driver_deliver(d, driver_open_send(d, 0)->id, status);
 }
 
-static void the_next_waits_longer_for_one_that_has_begun(void **state)
+static void next_peer_waits_longer_for_an_owner_that_is_sending(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG_WITH("5m"));
 
@@ -170,12 +170,12 @@ static void the_next_waits_longer_for_one_that_has_begun(void **state)
     assert_int_equal(driver_open_sends(cluster_net_node(net, 1)), 0);
     cluster_net_advance(net, 1 + 2 * CLUSTER_NET_DELAY_MS);
     assert_int_equal(driver_open_sends(cluster_net_node(net, 1)), 1);
-    assert_contains(ask(net, 1, "/metrics"),
+    assert_contains(get_body(net, 1, "/metrics"),
                     "\ntocsin_notifications_possible_duplicates_total{cause=\"peer_slow\"} 1\n");
     cluster_net_free(net);
 }
 
-static void the_next_waits_its_time_for_one_that_is_silent(void **state)
+static void next_peer_waits_one_timeout_for_a_silent_owner(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
 
@@ -186,15 +186,15 @@ static void the_next_waits_its_time_for_one_that_is_silent(void **state)
     cluster_net_advance(net, CLUSTER_NET_PEER_TIMEOUT_MS - 1);
     assert_int_equal(driver_open_sends(cluster_net_node(net, 1)), 0);
     cluster_net_advance(net, 1);
-    sent_through(net, 1, 200);
-    assert_contains(ask(net, 1, "/metrics"),
+    respond(net, 1, 200);
+    assert_contains(get_body(net, 1, "/metrics"),
                     "\ntocsin_notifications_possible_duplicates_total{cause=\"peer_silent\"} 1\n");
     cluster_net_free(net);
 }
 
 /* The owner receives the alert late, as a peer that has just joined does. Its flush is due at the
  * moment when the other edge's wait expires. */
-static void an_owner_that_is_late_doubles_nothing(void **state)
+static void late_owner_causes_no_duplicate(void **state)
 {
     (void)state;
     for (int64_t ms = -CLUSTER_NET_DELAY_MS; ms <= CLUSTER_NET_DELAY_MS; ms++) {
@@ -210,7 +210,7 @@ static void an_owner_that_is_late_doubles_nothing(void **state)
     }
 }
 
-static void one_that_fails_is_stood_in_for_and_sent(void **state)
+static void next_peer_takes_over_from_a_failing_owner(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
     size_t tries = 0;
@@ -222,7 +222,7 @@ static void one_that_fails_is_stood_in_for_and_sent(void **state)
     while (driver_open_sends(cluster_net_node(net, 1)) ==
            0) { /* e0 keeps retrying with increasing backoff. */
         if (driver_open_sends(cluster_net_node(net, 0)) > 0)
-            sent_through(net, 0, 500);
+            respond(net, 0, 500);
         cluster_net_advance(net, 100);
         assert_true(++tries < 100);
     }
@@ -231,12 +231,13 @@ static void one_that_fails_is_stood_in_for_and_sent(void **state)
     cluster_net_advance(net, 5 * MS_PER_S);
     assert_int_equal(driver_open_sends(cluster_net_node(net, 0)),
                      0); /* e0 does not retry, because it knows that e1 is sending. */
-    sent_through(net, 1, 200);
+    respond(net, 1, 200);
     cluster_net_advance(net, MS_PER_MIN);
     assert_int_equal(driver_open_sends(cluster_net_node(net, 0)), 0);
-    assert_contains(ask(net, 0, "/metrics"), "\ntocsin_notifications_told_by_others_total 1\n");
+    assert_contains(get_body(net, 0, "/metrics"),
+                    "\ntocsin_notifications_told_by_others_total 1\n");
     assert_int_equal(driver_ledger_count(cluster_net_node(net, 0), LEDGER_LEFT), 1);
-    assert_contains(ask(net, 1, "/metrics"),
+    assert_contains(get_body(net, 1, "/metrics"),
                     "\ntocsin_notifications_possible_duplicates_total{cause=\"peer_failed\"} 1\n");
     cluster_net_free(net);
 }
@@ -247,7 +248,7 @@ struct slow_receiver {
     int64_t since_ms, after_ms;
 };
 
-static void answer_late(struct cluster_net *net, size_t i, struct slow_receiver *r)
+static void fail_slowly(struct cluster_net *net, size_t i, struct slow_receiver *r)
 {
     struct driver *d = cluster_net_node(net, i);
     uint64_t id = driver_open_sends(d) > 0 ? driver_open_send(d, 0)->id : 0;
@@ -262,7 +263,7 @@ static void answer_late(struct cluster_net *net, size_t i, struct slow_receiver 
 
 /* Every peer except the last has a slow, failing receiver. Each attempt lasts longer than the retry
  * backoff, or until the next flush is due. */
-static void one_that_fails_slowly_is_stood_in_for(void **state)
+static void next_peer_takes_over_from_a_slowly_failing_owner(void **state)
 {
     static const int64_t after_ms[] = {3 * MS_PER_S, 0};
 
@@ -276,12 +277,12 @@ static void one_that_fails_slowly_is_stood_in_for(void **state)
         post_everywhere(net, n, alert_for(n));
         for (int tries = 0; driver_open_sends(cluster_net_node(net, last)) == 0; tries++) {
             for (size_t k = 0; k < last; k++)
-                answer_late(net, k, &r[k]);
+                fail_slowly(net, k, &r[k]);
             cluster_net_advance(net, 100);
             assert_in_range(open_sends(net, n), 0, 1); /* At most one edge is sending. */
             assert_true(tries < 300);
         }
-        sent_through(net, last, 200);
+        respond(net, last, 200);
         cluster_net_advance(net, MS_PER_MIN);
         assert_int_equal(open_sends(net, n), 0);
         cluster_net_free(net);
@@ -289,7 +290,7 @@ static void one_that_fails_slowly_is_stood_in_for(void **state)
 }
 
 /* The second edge, e1, does not receive the alert. */
-static void the_third_stands_in_when_the_second_is_silent(void **state)
+static void third_peer_takes_over_if_the_second_is_silent(void **state)
 {
     struct cluster_net *net = cluster_net_new(3, CONFIG);
     struct slow_receiver r = {0};
@@ -299,7 +300,7 @@ static void the_third_stands_in_when_the_second_is_silent(void **state)
     assert_int_equal(edge_post(cluster_net_node(net, 0), alert_for(3)), 200);
     assert_int_equal(edge_post(cluster_net_node(net, 2), alert_for(3)), 200);
     for (int tries = 0; driver_open_sends(cluster_net_node(net, 2)) == 0; tries++) {
-        answer_late(net, 0, &r);
+        fail_slowly(net, 0, &r);
         cluster_net_advance(net, 100);
         assert_in_range(open_sends(net, 3), 0, 1);
         assert_true(tries < 400);
@@ -307,7 +308,7 @@ static void the_third_stands_in_when_the_second_is_silent(void **state)
     cluster_net_free(net);
 }
 
-static void a_wait_ends_when_another_has_sent(void **state)
+static void wait_ends_when_another_peer_has_notified(void **state)
 {
     struct cluster_net *net = cluster_net_new(3, CONFIG);
 
@@ -315,14 +316,15 @@ static void a_wait_ends_when_another_has_sent(void **state)
     cluster_net_start_all(net);
     post_everywhere(net, 3, alert_for(3));
     cluster_net_advance(net, MS_PER_S);
-    assert_contains(ask(net, 2, "/metrics"), "\ntocsin_notifications_waiting 1\n");
-    sent_through(net, 0, 200);
+    assert_contains(get_body(net, 2, "/metrics"), "\ntocsin_notifications_waiting 1\n");
+    respond(net, 0, 200);
     cluster_net_advance(net, MS_PER_S);
-    assert_contains(ask(net, 0, "/metrics"),
+    assert_contains(get_body(net, 0, "/metrics"),
                     "\ntocsin_gossip_turns_total{news=\"done\",direction=\"out\"} 1\n");
     for (size_t i = 1; i < 3; i++) {
-        assert_contains(ask(net, i, "/metrics"), "\ntocsin_notifications_waiting 0\n");
-        assert_contains(ask(net, i, "/metrics"), "\ntocsin_notifications_told_by_others_total 1\n");
+        assert_contains(get_body(net, i, "/metrics"), "\ntocsin_notifications_waiting 0\n");
+        assert_contains(get_body(net, i, "/metrics"),
+                        "\ntocsin_notifications_told_by_others_total 1\n");
         assert_int_equal(driver_ledger_count(cluster_net_node(net, i), LEDGER_LEFT), 1);
     }
     cluster_net_free(net);
@@ -330,7 +332,7 @@ static void a_wait_ends_when_another_has_sent(void **state)
 
 /* The clock offsets exceed repeat_interval. Some also exceed twice repeat_interval, after which
  * notification log entries expire. */
-static void a_wrong_clock_doubles_nothing(void **state)
+static void wrong_clock_causes_no_duplicate(void **state)
 {
     static const int64_t ahead_ms[] = {-9 * MS_PER_H, -5 * MS_PER_H, 5 * MS_PER_H, 9 * MS_PER_H};
 
@@ -342,14 +344,14 @@ static void a_wrong_clock_doubles_nothing(void **state)
         cluster_net_set_clock(net, 1, ahead_ms[i]);
         post_everywhere(net, 2, alert_for(2));
         cluster_net_advance(net, 2 * MS_PER_S);
-        sent_through(net, 0, 200);
+        respond(net, 0, 200);
         cluster_net_advance(net, 5 * MS_PER_MIN);
         assert_int_equal(cluster_net_sends(net), 1);
         cluster_net_free(net);
     }
 }
 
-static void both_sides_of_a_cut_tell_and_count_it(void **state)
+static void both_sides_of_a_partition_notify_and_count_it(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
 
@@ -360,9 +362,9 @@ static void both_sides_of_a_cut_tell_and_count_it(void **state)
     cluster_net_advance(net, 10 * MS_PER_MIN);
     post_everywhere(net, 2, alert_for(2));
     cluster_net_advance(net, 2 * MS_PER_S);
-    sent_through(net, 0, 200);
-    sent_through(net, 1, 200);
-    assert_contains(ask(net, 1, "/metrics"),
+    respond(net, 0, 200);
+    respond(net, 1, 200);
+    assert_contains(get_body(net, 1, "/metrics"),
                     "\ntocsin_notifications_possible_duplicates_total{cause=\"peer_dead\"} 1\n");
     cluster_net_cut(net, 0, false);
     cluster_net_advance(net, 5 * MS_PER_MIN);
@@ -370,7 +372,7 @@ static void both_sides_of_a_cut_tell_and_count_it(void **state)
     cluster_net_free(net);
 }
 
-static void a_killed_peer_is_stood_in_for(void **state)
+static void next_peer_takes_over_from_a_killed_owner(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
 
@@ -381,7 +383,7 @@ static void a_killed_peer_is_stood_in_for(void **state)
     /* e1 suspects that e0 is dead, so it does not wait for the full peer timeout. */
     cluster_net_advance(net, 6 * MS_PER_S);
     assert_int_equal(driver_open_sends(cluster_net_node(net, 1)), 1);
-    assert_contains(ask(net, 1, "/metrics"), "\ntocsin_notifications_taken_over_total 1\n");
+    assert_contains(get_body(net, 1, "/metrics"), "\ntocsin_notifications_taken_over_total 1\n");
     accept_all(net, 2);
     cluster_net_start(net, 0);
     cluster_net_advance(net, MS_PER_S);
@@ -434,7 +436,7 @@ static void many_groups_at_once_are_each_notified_once(void **state)
     cluster_net_free(net);
 }
 
-static void the_end_of_an_alert_is_sent_once(void **state)
+static void resolved_notification_is_sent_once(void **state)
 {
     struct cluster_net *net = cluster_net_new(3, CONFIG);
 
@@ -457,7 +459,7 @@ static void the_end_of_an_alert_is_sent_once(void **state)
 
 /* A paused peer knows neither that it was paused nor what the others sent in its place. Each peer
  * is paused in turn, either before its flush or while it waits for the owner. */
-static void a_paused_peer_looks_before_it_tells(void **state)
+static void paused_peer_catches_up_before_it_notifies(void **state)
 {
     (void)state;
     for (size_t i = 0; i < 6; i++) {
@@ -493,7 +495,7 @@ static void a_paused_peer_looks_before_it_tells(void **state)
 }
 
 /* After a brief pause, a peer does not wait for the cluster to settle again. */
-static void a_short_pause_delays_nothing(void **state)
+static void short_pause_delays_nothing(void **state)
 {
     (void)state;
     for (size_t paused = 0; paused < 3; paused++) {
@@ -512,7 +514,7 @@ static void a_short_pause_delays_nothing(void **state)
 
 /* A due firing notification is sent even if the alert resolves while the edge is waiting for the
  * group's owner. */
-static void a_short_alert_is_sent_when_the_first_is_dead(void **state)
+static void short_alert_is_notified_when_the_owner_is_dead(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
     struct driver *second = cluster_net_node(net, 1);
@@ -523,7 +525,7 @@ static void a_short_alert_is_sent_when_the_first_is_dead(void **state)
     assert_int_equal(edge_post(second, alert_for(2)), 200);
     cluster_net_advance(net, 2 * MS_PER_S); /* The flush is due, and e1 is waiting for its turn. */
     assert_int_equal(second->sends.n, 0);
-    assert_int_equal(edge_post(second, ended_for(2)), 200);
+    assert_int_equal(edge_post(second, resolved_for(2)), 200);
     cluster_net_advance(net, 6 * MS_PER_S);
     assert_int_equal(driver_open_sends(second), 1);
     assert_contains(driver_open_send(second, 0)->body.p, "\"status\":\"firing\"");
@@ -535,10 +537,10 @@ static void a_short_alert_is_sent_when_the_first_is_dead(void **state)
 }
 
 /* Returns a post for one instance in a group that e0 owns. */
-static const char *one_of_group(const char *instance, bool ended)
+static const char *group_instance(const char *instance, bool ended)
 {
     static char body[512];
-    const char *whole = ended ? ended_for(2) : alert_for(2);
+    const char *whole = ended ? resolved_for(2) : alert_for(2);
     const char *rest = strstr(whole, "},\"startsAt\"");
 
     (void)snprintf(body, sizeof(body), "%.*s,\"instance\":\"%s\"%s", (int)(rest - whole), whole,
@@ -548,7 +550,7 @@ static const char *one_of_group(const char *instance, bool ended)
 
 /* A flush becomes due while the owner is paused. The owner resumes when the other edge has sent the
  * notification or is about to. */
-static void an_owner_that_is_paused_for_seconds_doubles_nothing(void **state)
+static void briefly_paused_owner_causes_no_duplicate(void **state)
 {
     (void)state;
     for (int64_t before_ms = 100; before_ms < MS_PER_S; before_ms += 300) {
@@ -556,9 +558,9 @@ static void an_owner_that_is_paused_for_seconds_doubles_nothing(void **state)
             struct cluster_net *net = cluster_net_new(2, CONFIG);
 
             cluster_net_start_all(net);
-            post_everywhere(net, 2, one_of_group("a", false));
+            post_everywhere(net, 2, group_instance("a", false));
             accept_all(net, 2);
-            post_everywhere(net, 2, one_of_group("b", false));
+            post_everywhere(net, 2, group_instance("b", false));
             cluster_net_advance(net, 10 * MS_PER_S - before_ms);
             cluster_net_pause(net, 0, true);
             cluster_net_advance(net, ms);
@@ -576,22 +578,22 @@ static void an_owner_that_is_paused_for_seconds_doubles_nothing(void **state)
 
 /* e1 is waiting for its turn to send "all alerts resolved". Meanwhile, e0 notifies that another
  * alert in the group is firing. */
-static void all_resolved_is_not_said_over_what_another_has_sent(void **state)
+static void stale_all_resolved_is_not_sent_after_a_peer_notified(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
 
     (void)state;
     cluster_net_start_all(net);
-    post_everywhere(net, 2, one_of_group("a", false));
+    post_everywhere(net, 2, group_instance("a", false));
     cluster_net_advance(net, MS_PER_S);
-    sent_through(net, 0, 200);
+    respond(net, 0, 200);
     cluster_net_advance(net, MS_PER_S);
-    assert_int_equal(edge_post(cluster_net_node(net, 1), one_of_group("a", true)), 200);
+    assert_int_equal(edge_post(cluster_net_node(net, 1), group_instance("a", true)), 200);
     cluster_net_advance(net, 10 * MS_PER_S); /* e1's flush becomes due. */
-    assert_contains(ask(net, 1, "/metrics"), "\ntocsin_notifications_waiting 1\n");
-    post_everywhere(net, 2, one_of_group("b", false));
+    assert_contains(get_body(net, 1, "/metrics"), "\ntocsin_notifications_waiting 1\n");
+    post_everywhere(net, 2, group_instance("b", false));
     cluster_net_advance(net, 9 * MS_PER_S);
-    sent_through(net, 0, 200);
+    respond(net, 0, 200);
     cluster_net_advance(net, 6 * MS_PER_S); /* e1's wait for the owner expires. */
     assert_int_equal(cluster_net_node(net, 1)->sends.n, 0);
     cluster_net_free(net);
@@ -599,34 +601,34 @@ static void all_resolved_is_not_said_over_what_another_has_sent(void **state)
 
 /* Only e1 has alert "a" and has notified it. e0 then sends "all alerts resolved" without "a". If
  * "a" resolves before e1 has notified it again, e1 must still send its resolved notification. */
-static void an_end_that_all_resolved_has_left_out_is_sent(void **state)
+static void resolve_omitted_from_a_peers_all_resolved_is_sent(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
     struct driver *e1 = cluster_net_node(net, 1);
 
     (void)state;
     cluster_net_start_all(net);
-    post_everywhere(net, 2, one_of_group("b", false));
+    post_everywhere(net, 2, group_instance("b", false));
     cluster_net_advance(net, MS_PER_S);
-    sent_through(net, 0, 200);
-    assert_int_equal(edge_post(e1, one_of_group("a", false)), 200);
+    respond(net, 0, 200);
+    assert_int_equal(edge_post(e1, group_instance("a", false)), 200);
     cluster_net_advance(net, 10 * MS_PER_S + CLUSTER_NET_PEER_TIMEOUT_MS);
     assert_contains(driver_open_send(e1, 0)->body.p, "\"instance\":\"a\"");
-    sent_through(net, 1, 200);
+    respond(net, 1, 200);
     cluster_net_advance(net, MS_PER_S);
-    assert_int_equal(edge_post(cluster_net_node(net, 0), one_of_group("b", true)), 200);
+    assert_int_equal(edge_post(cluster_net_node(net, 0), group_instance("b", true)), 200);
     cluster_net_advance(net, 10 * MS_PER_S);
     assert_contains(driver_open_send(cluster_net_node(net, 0), 0)->body.p, "all alerts resolved");
-    sent_through(net, 0, 200);
+    respond(net, 0, 200);
     cluster_net_advance(net, MS_PER_S);
-    assert_int_equal(edge_post(e1, one_of_group("b", true)), 200);
-    assert_int_equal(edge_post(e1, one_of_group("a", true)), 200);
+    assert_int_equal(edge_post(e1, group_instance("b", true)), 200);
+    assert_int_equal(edge_post(e1, group_instance("a", true)), 200);
     for (int s = 0; s < 60 && driver_open_sends(e1) == 0; s++)
         cluster_net_advance(net, MS_PER_S);
     assert_int_equal(driver_open_sends(e1), 1);
     assert_contains(driver_open_send(e1, 0)->body.p, "\"status\":\"resolved\",\"alerts\"");
     assert_contains(driver_open_send(e1, 0)->body.p, "\"instance\":\"a\"");
-    sent_through(net, 1, 200);
+    respond(net, 1, 200);
     cluster_net_advance(net, 5 * MS_PER_MIN);
     assert_int_equal(cluster_net_sends(net), 4); /* The resolve of "a" was sent only once. */
     cluster_net_free(net);
@@ -634,28 +636,28 @@ static void an_end_that_all_resolved_has_left_out_is_sent(void **state)
 
 /* The receiver accepts a resolved notification, but its response is lost. Then the alert fires
  * again. */
-static void what_fires_again_after_an_end_in_doubt_is_sent(void **state)
+static void refiring_after_an_unanswered_resolve_is_notified(void **state)
 {
     struct cluster_net *net = cluster_net_new(1, CONFIG);
     struct driver *d = cluster_net_node(net, 0);
 
     (void)state;
     cluster_net_start_all(net);
-    assert_int_equal(edge_post(d, one_of_group("a", false)), 200);
+    assert_int_equal(edge_post(d, group_instance("a", false)), 200);
     cluster_net_advance(net, MS_PER_S);
-    sent_through(net, 0, 200);
-    assert_int_equal(edge_post(d, one_of_group("a", true)), 200);
+    respond(net, 0, 200);
+    assert_int_equal(edge_post(d, group_instance("a", true)), 200);
     cluster_net_advance(net, 10 * MS_PER_S);
     assert_contains(driver_open_send(d, 0)->body.p, "\"status\":\"resolved\"");
     cluster_net_advance(net, 5 * MS_PER_S); /* The receiver does not respond. */
-    assert_int_equal(edge_post(d, one_of_group("a", false)), 200);
+    assert_int_equal(edge_post(d, group_instance("a", false)), 200);
     cluster_net_advance(net, 10 * MS_PER_S);
     assert_int_equal(driver_open_sends(d), 1);
     assert_contains(driver_open_send(d, 0)->body.p, "\"status\":\"firing\"");
     cluster_net_free(net);
 }
 
-static void a_stop_forgets_no_wait(void **state)
+static void reload_cancels_a_waiting_flush_of_a_removed_route(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
 
@@ -674,7 +676,7 @@ static void a_stop_forgets_no_wait(void **state)
 }
 
 /* A waiting flush uses the receiver configuration that is active when its turn comes. */
-static void a_receiver_may_change_while_its_flush_waits(void **state)
+static void receiver_may_change_while_its_flush_waits(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG_WITH("5m"));
     struct driver *e1 = cluster_net_node(net, 1);
@@ -683,7 +685,7 @@ static void a_receiver_may_change_while_its_flush_waits(void **state)
     cluster_net_start_all(net);
     post_everywhere(net, 2, alert_for(2));
     cluster_net_advance(net, 2 * MS_PER_S);
-    assert_contains(ask(net, 1, "/metrics"), "\ntocsin_notifications_waiting 1\n");
+    assert_contains(get_body(net, 1, "/metrics"), "\ntocsin_notifications_waiting 1\n");
     edge_reconfigure(e1, CONFIG_TO(HOOK("hook") "," HOOK("second"), "5m"), NULL);
     edge_reconfigure(e1, CONFIG_TO(HOOK("hook") "," HOOK("third"), "5m"), NULL);
     assert_int_equal(e1->sends.n, 0);
@@ -699,7 +701,7 @@ static void a_receiver_may_change_while_its_flush_waits(void **state)
 }
 
 /* Responds to all in-flight notifications, with 200 at the new URL and 503 at the old one. */
-static void accept_new(struct cluster_net *net)
+static void accept_only_new_url(struct cluster_net *net)
 {
     for (size_t i = 0; i < 2; i++) {
         struct driver *d = cluster_net_node(net, i);
@@ -712,7 +714,7 @@ static void accept_new(struct cluster_net *net)
     }
 }
 
-static size_t accepted(struct cluster_net *net)
+static size_t count_accepted(struct cluster_net *net)
 {
     return driver_ledger_count(cluster_net_node(net, 0), LEDGER_NOTIFIED) +
            driver_ledger_count(cluster_net_node(net, 1), LEDGER_NOTIFIED);
@@ -720,7 +722,7 @@ static size_t accepted(struct cluster_net *net)
 
 /* The owner's attempt fails, and then the two edges reload the fixed configuration at different
  * times. */
-static void a_mended_receiver_is_notified_by_one_of_them(void **state)
+static void fixed_receiver_is_notified_by_only_one_edge(void **state)
 {
     (void)state;
     for (int64_t apart = 0; apart <= 3 * MS_PER_S; apart += 250) {
@@ -730,16 +732,16 @@ static void a_mended_receiver_is_notified_by_one_of_them(void **state)
             cluster_net_start_all(net);
             post_everywhere(net, 2, alert_for(2));
             cluster_net_advance(net, MS_PER_S);
-            sent_through(net, 0, 503);
+            respond(net, 0, 503);
             edge_reconfigure(cluster_net_node(net, first), CONFIG_TO(HOOK("new"), "5m"), NULL);
             cluster_net_advance(net, apart);
-            accept_new(net);
+            accept_only_new_url(net);
             edge_reconfigure(cluster_net_node(net, 1 - first), CONFIG_TO(HOOK("new"), "5m"), NULL);
             for (int i = 0; i < 60; i++) {
                 cluster_net_advance(net, MS_PER_S);
-                accept_new(net);
+                accept_only_new_url(net);
             }
-            assert_int_equal(accepted(net), 1);
+            assert_int_equal(count_accepted(net), 1);
             cluster_net_free(net);
         }
     }
@@ -747,7 +749,7 @@ static void a_mended_receiver_is_notified_by_one_of_them(void **state)
 
 /* The other edge still uses the old receiver settings, so the reloaded edge does not wait for
  * it. */
-static void a_mended_receiver_waits_for_nobody_who_has_the_old_settings(void **state)
+static void fixed_receiver_does_not_wait_for_peers_with_old_settings(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG_WITH("5m"));
 
@@ -755,13 +757,13 @@ static void a_mended_receiver_waits_for_nobody_who_has_the_old_settings(void **s
     cluster_net_start_all(net);
     post_everywhere(net, 2, alert_for(2));
     cluster_net_advance(net, MS_PER_S);
-    sent_through(net, 0, 503);
+    respond(net, 0, 503);
     cluster_net_advance(net, 1500);
-    sent_through(net, 1, 503);
+    respond(net, 1, 503);
     edge_reconfigure(cluster_net_node(net, 0), CONFIG_TO(HOOK("new"), "5m"), NULL);
     cluster_net_advance(net, MS_PER_S);
     assert_int_equal(driver_open_sends(cluster_net_node(net, 0)), 1);
-    accept_new(net);
+    accept_only_new_url(net);
     cluster_net_advance(net, MS_PER_MIN);
     assert_int_equal(cluster_net_sends(net), 3);
     cluster_net_free(net);
@@ -769,7 +771,7 @@ static void a_mended_receiver_waits_for_nobody_who_has_the_old_settings(void **s
 
 /* e0 restarts at a new address, like a crashed pod. The other edges keep its old address until they
  * declare it dead, and then they notify in its place without informing it. */
-static void one_that_is_back_at_another_address_hears_before_it_tells(void **state)
+static void peer_with_a_new_address_catches_up_before_it_notifies(void **state)
 {
     struct cluster_net *net = cluster_net_new(3, CONFIG);
 
@@ -785,13 +787,13 @@ static void one_that_is_back_at_another_address_hears_before_it_tells(void **sta
     accept_all(net, 3);
     assert_int_equal(cluster_net_sends(net), 20);
     cluster_net_advance(net, 10 * MS_PER_S);
-    assert_contains(ask(net, 0, "/api/v2/status"), "\"status\":\"ready\"");
+    assert_contains(get_body(net, 0, "/api/v2/status"), "\"status\":\"ready\"");
     cluster_net_advance(net, MS_PER_MIN);
     assert_int_equal(cluster_net_sends(net), 20);
     cluster_net_free(net);
 }
 
-static void what_is_being_sent_holds_up_leaving(void **state)
+static void in_flight_notification_delays_leaving(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
 
@@ -812,7 +814,7 @@ static void what_is_being_sent_holds_up_leaving(void **state)
 
 /* The group's notification log entry is too large for a packet, so it arrives after the message
  * that e0 has left. */
-static void a_large_group_is_not_notified_again_when_its_owner_leaves(void **state)
+static void large_group_is_not_notified_again_when_its_owner_leaves(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
     unsigned number = number_for(2);
@@ -865,37 +867,37 @@ static void many_groups_are_not_notified_again_when_their_owner_leaves(void **st
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(one_of_them_notifies),
-        cmocka_unit_test(an_alertmanager_that_joins_doubles_nothing),
-        cmocka_unit_test(an_alertmanager_that_goes_doubles_nothing),
-        cmocka_unit_test(the_next_waits_longer_for_one_that_has_begun),
-        cmocka_unit_test(the_next_waits_its_time_for_one_that_is_silent),
-        cmocka_unit_test(an_owner_that_is_late_doubles_nothing),
-        cmocka_unit_test(one_that_fails_is_stood_in_for_and_sent),
-        cmocka_unit_test(one_that_fails_slowly_is_stood_in_for),
-        cmocka_unit_test(the_third_stands_in_when_the_second_is_silent),
-        cmocka_unit_test(a_wait_ends_when_another_has_sent),
-        cmocka_unit_test(a_wrong_clock_doubles_nothing),
-        cmocka_unit_test(both_sides_of_a_cut_tell_and_count_it),
-        cmocka_unit_test(a_killed_peer_is_stood_in_for),
+        cmocka_unit_test(only_one_edge_notifies),
+        cmocka_unit_test(joining_alertmanager_causes_no_duplicate),
+        cmocka_unit_test(leaving_alertmanager_causes_no_duplicate),
+        cmocka_unit_test(next_peer_waits_longer_for_an_owner_that_is_sending),
+        cmocka_unit_test(next_peer_waits_one_timeout_for_a_silent_owner),
+        cmocka_unit_test(late_owner_causes_no_duplicate),
+        cmocka_unit_test(next_peer_takes_over_from_a_failing_owner),
+        cmocka_unit_test(next_peer_takes_over_from_a_slowly_failing_owner),
+        cmocka_unit_test(third_peer_takes_over_if_the_second_is_silent),
+        cmocka_unit_test(wait_ends_when_another_peer_has_notified),
+        cmocka_unit_test(wrong_clock_causes_no_duplicate),
+        cmocka_unit_test(both_sides_of_a_partition_notify_and_count_it),
+        cmocka_unit_test(next_peer_takes_over_from_a_killed_owner),
         cmocka_unit_test(alarms_of_several_nodes_are_sent_once_each),
         cmocka_unit_test(many_groups_at_once_are_each_notified_once),
-        cmocka_unit_test(the_end_of_an_alert_is_sent_once),
-        cmocka_unit_test(a_paused_peer_looks_before_it_tells),
-        cmocka_unit_test(an_owner_that_is_paused_for_seconds_doubles_nothing),
-        cmocka_unit_test(a_short_pause_delays_nothing),
-        cmocka_unit_test(a_short_alert_is_sent_when_the_first_is_dead),
-        cmocka_unit_test(all_resolved_is_not_said_over_what_another_has_sent),
-        cmocka_unit_test(an_end_that_all_resolved_has_left_out_is_sent),
-        cmocka_unit_test(what_fires_again_after_an_end_in_doubt_is_sent),
-        cmocka_unit_test(a_stop_forgets_no_wait),
-        cmocka_unit_test(a_receiver_may_change_while_its_flush_waits),
-        cmocka_unit_test(a_mended_receiver_is_notified_by_one_of_them),
-        cmocka_unit_test(a_mended_receiver_waits_for_nobody_who_has_the_old_settings),
-        cmocka_unit_test(one_that_is_back_at_another_address_hears_before_it_tells),
-        cmocka_unit_test(what_is_being_sent_holds_up_leaving),
+        cmocka_unit_test(resolved_notification_is_sent_once),
+        cmocka_unit_test(paused_peer_catches_up_before_it_notifies),
+        cmocka_unit_test(briefly_paused_owner_causes_no_duplicate),
+        cmocka_unit_test(short_pause_delays_nothing),
+        cmocka_unit_test(short_alert_is_notified_when_the_owner_is_dead),
+        cmocka_unit_test(stale_all_resolved_is_not_sent_after_a_peer_notified),
+        cmocka_unit_test(resolve_omitted_from_a_peers_all_resolved_is_sent),
+        cmocka_unit_test(refiring_after_an_unanswered_resolve_is_notified),
+        cmocka_unit_test(reload_cancels_a_waiting_flush_of_a_removed_route),
+        cmocka_unit_test(receiver_may_change_while_its_flush_waits),
+        cmocka_unit_test(fixed_receiver_is_notified_by_only_one_edge),
+        cmocka_unit_test(fixed_receiver_does_not_wait_for_peers_with_old_settings),
+        cmocka_unit_test(peer_with_a_new_address_catches_up_before_it_notifies),
+        cmocka_unit_test(in_flight_notification_delays_leaving),
         cmocka_unit_test(many_groups_are_not_notified_again_when_their_owner_leaves),
-        cmocka_unit_test(a_large_group_is_not_notified_again_when_its_owner_leaves),
+        cmocka_unit_test(large_group_is_not_notified_again_when_its_owner_leaves),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

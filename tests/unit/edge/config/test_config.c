@@ -28,7 +28,7 @@ static int parse(const char *am, const char *fed, struct edge_config **ret)
                              &am_report, &fed_report);
 }
 
-static const char *mistakes(const char *fed)
+static const char *parse_errors(const char *fed)
 {
     struct edge_config *c = NULL;
 
@@ -37,7 +37,7 @@ static const char *mistakes(const char *fed)
     return config_text_mistakes(arena, &fed_report.mistakes);
 }
 
-static void without_the_file_it_is_a_plain_alertmanager(void **state)
+static void federation_file_is_optional(void **state)
 {
     (void)state;
     struct edge_config *c;
@@ -48,12 +48,12 @@ static void without_the_file_it_is_a_plain_alertmanager(void **state)
     edge_config_unref(c);
 }
 
-static void defaults(void **state)
+static void omitted_settings_get_defaults(void **state)
 {
     (void)state;
     struct edge_config *c;
 
-    assert_string_equal(mistakes(HEAD UPLINK), "");
+    assert_string_equal(parse_errors(HEAD UPLINK), "");
     assert_int_equal(parse(AM, HEAD UPLINK, &c), 0);
 
     const struct federation_config *f = c->federation;
@@ -77,7 +77,7 @@ static void defaults(void **state)
     edge_config_unref(again);
 }
 
-static void an_empty_setting_is_none(void **state)
+static void empty_settings_get_defaults(void **state)
 {
     (void)state;
     struct edge_config *c;
@@ -94,7 +94,7 @@ static void an_empty_setting_is_none(void **state)
     edge_config_unref(c);
 }
 
-static void everything_set(void **state)
+static void all_settings_are_parsed(void **state)
 {
     (void)state;
     struct edge_config *c;
@@ -134,7 +134,7 @@ static void everything_set(void **state)
     edge_config_unref(c);
 }
 
-static void mistakes_have_lines(void **state)
+static void errors_include_line_numbers(void **state)
 {
     (void)state;
     static const struct {
@@ -224,10 +224,10 @@ static void mistakes_have_lines(void **state)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-        assert_string_equal(mistakes(cases[i].fed), cases[i].want);
+        assert_string_equal(parse_errors(cases[i].fed), cases[i].want);
 }
 
-static void receivers_of_its_own_are_for_standby(void **state)
+static void federation_receivers_can_be_used_for_standby(void **state)
 {
     static const char fed[] =
         HEAD UPLINK "receivers: [{name: phone, twilio_configs: [{account_sid: a, secret: s, to: "
@@ -237,7 +237,7 @@ static void receivers_of_its_own_are_for_standby(void **state)
     bool used[2] = {false};
 
     (void)state;
-    assert_string_equal(mistakes(fed), "");
+    assert_string_equal(parse_errors(fed), "");
     assert_int_equal(parse(AM, fed, &c), 0);
     assert_ptr_equal(c->federation->standby.steps[0].notify[0],
                      edge_config_find_receiver(c, STR("phone")));
@@ -252,7 +252,7 @@ static void receivers_of_its_own_are_for_standby(void **state)
     edge_config_unref(c);
 }
 
-static void both_files_are_reported(void **state)
+static void errors_in_both_files_are_reported(void **state)
 {
     (void)state;
     struct edge_config *c = NULL;
@@ -263,7 +263,7 @@ static void both_files_are_reported(void **state)
     assert_null(c);
 }
 
-static void the_hash_tells_texts_apart(void **state)
+static void hash_changes_with_the_file_contents(void **state)
 {
     (void)state;
     static const char *const feds[] = {NULL, HEAD UPLINK, HEAD UPLINK "#\n"};
@@ -301,14 +301,14 @@ static int teardown(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(without_the_file_it_is_a_plain_alertmanager),
-        cmocka_unit_test(defaults),
-        cmocka_unit_test(an_empty_setting_is_none),
-        cmocka_unit_test(everything_set),
-        cmocka_unit_test(mistakes_have_lines),
-        cmocka_unit_test(receivers_of_its_own_are_for_standby),
-        cmocka_unit_test(both_files_are_reported),
-        cmocka_unit_test(the_hash_tells_texts_apart),
+        cmocka_unit_test(federation_file_is_optional),
+        cmocka_unit_test(omitted_settings_get_defaults),
+        cmocka_unit_test(empty_settings_get_defaults),
+        cmocka_unit_test(all_settings_are_parsed),
+        cmocka_unit_test(errors_include_line_numbers),
+        cmocka_unit_test(federation_receivers_can_be_used_for_standby),
+        cmocka_unit_test(errors_in_both_files_are_reported),
+        cmocka_unit_test(hash_changes_with_the_file_contents),
     };
 
     return cmocka_run_group_tests(tests, setup, teardown);

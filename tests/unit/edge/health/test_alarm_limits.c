@@ -9,23 +9,23 @@
 
 /* Runs for `ms` and accepts every notification. Returns how many of them reported a correct
  * clock. */
-static unsigned pass(struct world *w, int64_t ms)
+static unsigned run_and_accept(struct world *w, int64_t ms)
 {
-    unsigned right = 0;
+    unsigned clock_ok = 0;
 
     for (; ms > 0; ms -= 10 * MS_PER_S) {
         run(w, 10 * MS_PER_S);
         while (driver_open_sends(&w->d) > 0) {
             const struct driver_send *s = driver_open_send(&w->d, 0);
 
-            right += strstr(s->body.p, "The clock is right.") != NULL;
+            clock_ok += strstr(s->body.p, "The clock is right.") != NULL;
             driver_deliver(&w->d, s->id, 200);
         }
     }
-    return right;
+    return clock_ok;
 }
 
-static void a_full_table_delays_an_alarm_only(void **state)
+static void full_alert_table_only_delays_an_alarm(void **state)
 {
     struct world w;
     unsigned n = 0;
@@ -37,10 +37,10 @@ static void a_full_table_delays_an_alarm_only(void **state)
     edge_reconfigure(&w.d, CONFIG, w.fed);
     while (post(&w, n, 1, true) == 200)
         n++;
-    (void)pass(&w, 6 * MS_PER_MIN);
+    (void)run_and_accept(&w, 6 * MS_PER_MIN);
     assert_false(has_alarm(&w, "TocsinHeartbeatMissing"));
     (void)post(&w, 0, n, false);
-    (void)pass(&w, MS_PER_H);
+    (void)run_and_accept(&w, MS_PER_H);
     assert_true(has_alarm(&w, "TocsinHeartbeatMissing"));
     teardown(&w);
 }
@@ -48,7 +48,7 @@ static void a_full_table_delays_an_alarm_only(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_full_table_delays_an_alarm_only),
+        cmocka_unit_test(full_alert_table_only_delays_an_alarm),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

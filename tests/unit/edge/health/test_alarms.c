@@ -4,7 +4,7 @@
 
 #include "common/base/text/time_text.h"
 
-static struct engine_health well(void)
+static struct engine_health healthy(void)
 {
     return (struct engine_health){.cert_ends_wall_ms = TIME_NEVER,
                                   .ca_ends_wall_ms = TIME_NEVER,
@@ -12,7 +12,7 @@ static struct engine_health well(void)
                                   .free_bytes = MIB(100)};
 }
 
-static void health(struct world *w, struct engine_health h)
+static void report_health(struct world *w, struct engine_health h)
 {
     struct engine_input in = {.kind = ENGINE_HEALTH, .health = h};
 
@@ -38,7 +38,7 @@ static const char *certificate_alarm(struct world *w)
     return text;
 }
 
-static void a_certificate_is_told_at_30_7_and_1_days(void **state)
+static void certificate_alarm_fires_30_7_and_1_days_before_expiry(void **state)
 {
     static const struct {
         int64_t left_ms;
@@ -64,12 +64,12 @@ static void a_certificate_is_told_at_30_7_and_1_days(void **state)
         static const char *const what[] = {"certificate", "ca", "crl"};
 
         for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-            struct engine_health h = well();
+            struct engine_health h = healthy();
             int64_t *ends[] = {&h.cert_ends_wall_ms, &h.ca_ends_wall_ms, &h.crl_ends_wall_ms};
 
             if (cases[i].left_ms != TIME_NEVER)
                 *ends[which] = w.d.now.wall_ms + cases[i].left_ms;
-            health(&w, h);
+            report_health(&w, h);
             want[0] = '\0';
             if (cases[i].severity != NULL)
                 (void)snprintf(want, sizeof(want),
@@ -87,16 +87,16 @@ static void a_certificate_is_told_at_30_7_and_1_days(void **state)
 
 /* The alarm gives an absolute expiry time, so that it is still correct when it is repeated days
  * later. */
-static void a_certificates_alarm_says_when_it_ends(void **state)
+static void certificate_alarm_includes_the_expiry_time(void **state)
 {
-    struct engine_health h = well();
+    struct engine_health h = healthy();
     struct world w;
     uint64_t id;
 
     (void)state;
     setup(&w, FED);
     h.cert_ends_wall_ms = h.crl_ends_wall_ms = INT64_C(1767225600000); /* 2026-01-01 00:00 UTC */
-    health(&w, h);
+    report_health(&w, h);
     id = driver_request(&w.d, "GET", "/api/v2/alerts", "", "");
     driver_more(&w.d, id);
     assert_non_null(strstr(driver_reply(&w.d, id)->body.p,
@@ -112,7 +112,7 @@ static void run_with_global_clock(struct world *w, int64_t ahead_ms)
     run(w, 2 * MS_PER_MIN);
 }
 
-static bool alerts_say(struct world *w, const char *text)
+static bool alerts_contain(struct world *w, const char *text)
 {
     uint64_t id = driver_request(&w->d, "GET", "/api/v2/alerts", "", "");
 
@@ -120,30 +120,30 @@ static bool alerts_say(struct world *w, const char *text)
     return strstr(driver_reply(&w->d, id)->body.p, text) != NULL;
 }
 
-static void a_clock_set_to_the_other_side_is_told_so(void **state)
+static void clock_alarm_is_updated_when_the_offset_changes_sign(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w, FED);
     run_with_global_clock(&w, -20 * MS_PER_MIN);
-    assert_true(alerts_say(&w, " behind."));
+    assert_true(alerts_contain(&w, " behind."));
     run_with_global_clock(&w, 20 * MS_PER_MIN);
-    assert_true(alerts_say(&w, " ahead."));
-    assert_false(alerts_say(&w, " behind."));
+    assert_true(alerts_contain(&w, " ahead."));
+    assert_false(alerts_contain(&w, " behind."));
     teardown(&w);
 }
 
-static void an_alarm_notifies_and_resolves(void **state)
+static void alarm_notifies_and_resolves(void **state)
 {
-    struct engine_health h = well();
+    struct engine_health h = healthy();
     struct world w;
     const struct driver_send *s;
 
     (void)state;
     setup(&w, FED);
     h.store_failing = true;
-    health(&w, h);
+    report_health(&w, h);
     run(&w, 1500);
     assert_true(has_alarm(&w, "TocsinStoreFailing"));
     assert_int_equal(driver_open_sends(&w.d), 1);
@@ -151,7 +151,7 @@ static void an_alarm_notifies_and_resolves(void **state)
     assert_non_null(strstr(s->body.p, "TocsinStoreFailing"));
     driver_deliver(&w.d, s->id, 200);
     h.store_failing = false;
-    health(&w, h);
+    report_health(&w, h);
     assert_false(has_alarm(&w, "TocsinStoreFailing"));
     run(&w, 6 * MS_PER_MIN);
     assert_int_equal(driver_open_sends(&w.d), 1);
@@ -159,22 +159,22 @@ static void an_alarm_notifies_and_resolves(void **state)
     teardown(&w);
 }
 
-static void a_plain_alertmanager_tells_of_its_store_too(void **state)
+static void database_alarm_fires_without_a_federation_file(void **state)
 {
-    struct engine_health h = well();
+    struct engine_health h = healthy();
     struct world w = {.n = 0};
 
     (void)state;
     edge_setup(&w.d, AM, NULL);
     h.store_failing = true;
-    health(&w, h);
+    report_health(&w, h);
     assert_true(has_alarm(&w, "TocsinStoreFailing"));
     edge_teardown(&w.d);
 }
 
 /* If the site name changes, the edge must resolve the alarm that has the old labels, because
  * nothing else would resolve it. */
-static void an_alarm_of_an_old_name_ends(void **state)
+static void alarm_resolves_when_the_site_name_changes(void **state)
 {
     static const char other_site[] = "version: 1\nsite: par1\nuplink:\n"
                                      "  trust_domain: example.org\n"
@@ -184,14 +184,14 @@ static void an_alarm_of_an_old_name_ends(void **state)
         const char *federation;
         bool restart;
     } cases[] = {{other_site, true}, {NULL, true}, {other_site, false}, {NULL, false}};
-    struct engine_health h = well();
+    struct engine_health h = healthy();
     struct world w;
 
     (void)state;
     h.store_failing = true;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         setup(&w, FED);
-        health(&w, h);
+        report_health(&w, h);
         run(&w, 1500);
         driver_deliver(&w.d, driver_open_send(&w.d, 0)->id, 200);
         if (cases[i].restart)
@@ -209,7 +209,7 @@ static void an_alarm_of_an_old_name_ends(void **state)
 
 /* An alert from an external rule is forwarded normally, even if it has the name of an edge
  * alarm. */
-static void only_our_own_alarms_stay_here(void **state)
+static void external_alert_with_an_alarm_name_is_forwarded(void **state)
 {
     struct world w;
 
@@ -234,9 +234,9 @@ static void only_our_own_alarms_stay_here(void **state)
 
 /* Runs for `ms` while the team receiver responds with `status` and the ops receiver accepts
  * everything. Returns how many notifications to ops contained `text`. */
-static unsigned answer_for(struct driver *d, int64_t ms, int status, const char *text)
+static unsigned respond_for(struct driver *d, int64_t ms, int status, const char *text)
 {
-    unsigned told = 0;
+    unsigned notified = 0;
 
     for (; ms > 0; ms -= MS_PER_S) {
         driver_advance(d, MS_PER_S);
@@ -244,14 +244,14 @@ static unsigned answer_for(struct driver *d, int64_t ms, int status, const char 
             const struct driver_send *s = driver_open_send(d, 0);
             bool ops = strstr(s->url.p, "ops") != NULL;
 
-            told += ops && strstr(s->body.p, text) != NULL;
+            notified += ops && strstr(s->body.p, text) != NULL;
             driver_deliver(d, s->id, ops ? 200 : status);
         }
     }
-    return told;
+    return notified;
 }
 
-static void a_receiver_that_accepts_nothing_is_told_of(void **state)
+static void failing_receiver_raises_an_alarm(void **state)
 {
     static const char job[] = "[{\"labels\":{\"alertname\":\"Job\",\"team\":\"a\"},"
                               "\"endsAt\":\"2027-01-01T00:00:00Z\"}]";
@@ -260,21 +260,21 @@ static void a_receiver_that_accepts_nothing_is_told_of(void **state)
     (void)state;
     edge_setup(&w.d, TWO_TEAMS, NULL);
     assert_int_equal(edge_post(&w.d, job), 200);
-    assert_int_equal(answer_for(&w.d, 4 * MS_PER_MIN, 404, "Tocsin"), 0);
-    assert_int_equal(answer_for(&w.d, 4 * MS_PER_MIN, 404,
-                                "\"receiver\":\"team/webhook[0]\",\"severity\":\"warning\""),
+    assert_int_equal(respond_for(&w.d, 4 * MS_PER_MIN, 404, "Tocsin"), 0);
+    assert_int_equal(respond_for(&w.d, 4 * MS_PER_MIN, 404,
+                                 "\"receiver\":\"team/webhook[0]\",\"severity\":\"warning\""),
                      1);
-    assert_true(alerts_say(&w, "unexpected status code 404"));
+    assert_true(alerts_contain(&w, "unexpected status code 404"));
     edge_restart(&w.d, TWO_TEAMS, NULL); /* A restart does not resolve the alarm. */
-    assert_int_equal(answer_for(&w.d, 10 * MS_PER_MIN, 404, "Tocsin"), 0);
+    assert_int_equal(respond_for(&w.d, 10 * MS_PER_MIN, 404, "Tocsin"), 0);
     assert_true(has_alarm(&w, "TocsinReceiverFailing"));
-    assert_int_equal(answer_for(&w.d, 11 * MS_PER_MIN, 200, "\"status\":\"resolved\""), 1);
+    assert_int_equal(respond_for(&w.d, 11 * MS_PER_MIN, 200, "\"status\":\"resolved\""), 1);
     assert_false(has_alarm(&w, "TocsinReceiverFailing"));
     edge_teardown(&w.d);
 }
 
 /* The alarm resolves when a reload removes the failing receiver. */
-static void a_receiver_that_is_gone_is_no_alarm(void **state)
+static void removing_a_failing_receiver_resolves_its_alarm(void **state)
 {
     struct world w = {.n = 0};
 
@@ -283,13 +283,13 @@ static void a_receiver_that_is_gone_is_no_alarm(void **state)
     assert_int_equal(edge_post(&w.d, "[{\"labels\":{\"alertname\":\"Job\",\"team\":\"a\"},"
                                      "\"endsAt\":\"2027-01-01T00:00:00Z\"}]"),
                      200);
-    (void)answer_for(&w.d, 8 * MS_PER_MIN, 500, "");
+    (void)respond_for(&w.d, 8 * MS_PER_MIN, 500, "");
     assert_true(has_alarm(&w, "TocsinReceiverFailing"));
     edge_reconfigure(&w.d,
                      "route: {receiver: ops}\n"
                      "receivers: [{name: ops, webhook_configs: [{url: 'http://ops.example/'}]}]\n",
                      NULL);
-    (void)answer_for(&w.d, MS_PER_MIN, 200, "");
+    (void)respond_for(&w.d, MS_PER_MIN, 200, "");
     assert_false(has_alarm(&w, "TocsinReceiverFailing"));
     edge_teardown(&w.d);
 }
@@ -298,7 +298,7 @@ static void a_receiver_that_is_gone_is_no_alarm(void **state)
 
 #define PEERS(n) FED "peers: {expected: " n "}\n"
 
-static void an_edge_in_no_cluster_misses_all_others(void **state)
+static void edge_without_a_cluster_reports_expected_peers_as_missing(void **state)
 {
     struct world w;
     uint64_t id;
@@ -330,7 +330,7 @@ static void an_edge_in_no_cluster_misses_all_others(void **state)
     teardown(&w);
 }
 
-static void what_is_not_declared_is_not_missed(void **state)
+static void no_peers_are_missing_unless_expected_is_set(void **state)
 {
     struct world w;
     uint64_t id;
@@ -349,7 +349,7 @@ static void what_is_not_declared_is_not_missed(void **state)
 #define SMALL_SPOOL "spool: {max_bytes: 1MiB}\n"
 
 /* Posts alerts one at a time until one is rejected, and returns how many were accepted. */
-static unsigned fill(struct world *w)
+static unsigned fill_spool(struct world *w)
 {
     unsigned n = 0;
     int status = 200;
@@ -363,18 +363,18 @@ static unsigned fill(struct world *w)
     return n;
 }
 
-static void a_full_spool_is_told_and_ends(void **state)
+static void full_spool_raises_an_alarm_until_it_drains(void **state)
 {
     struct world w;
     uint64_t id;
-    unsigned taken;
+    unsigned accepted;
 
     (void)state;
     setup(&w, FED SMALL_SPOOL);
     run(&w, 100);
     w.g[0].mood = FAKE_FULL;
-    taken = fill(&w);
-    assert_true(taken > 100);
+    accepted = fill_spool(&w);
+    assert_true(accepted > 100);
     assert_true(has_alarm(&w, "TocsinSpoolFull"));
     /* A rejected alert is still processed locally, and the response says when to retry. */
     id = driver_request(&w.d, "POST", "/api/v2/alerts", "",
@@ -385,7 +385,7 @@ static void a_full_spool_is_told_and_ends(void **state)
     assert_true(has_alarm(&w, "Late"));
     /* Resolves are accepted, because the spool never drops changes to an alert that it has
      * admitted. */
-    assert_int_equal(post(&w, 0, taken, false), 200);
+    assert_int_equal(post(&w, 0, accepted, false), 200);
     w.g[0].mood = FAKE_WELL;
     run(&w, 60000);
     assert_int_equal(fake_global_firing(&w.g[0]), 0);
@@ -401,7 +401,7 @@ static void a_full_spool_is_told_and_ends(void **state)
 
 /* g2 is unreachable for a long time. When the spool is full, it may drop rows that g1 has
  * confirmed, and g2 later receives them as gaps. */
-static void a_full_spool_gives_up_what_custody_has(void **state)
+static void full_spool_drops_rows_that_another_node_has_confirmed(void **state)
 {
     struct world w;
     unsigned round = 0;
@@ -433,19 +433,19 @@ static void a_full_spool_gives_up_what_custody_has(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_certificate_is_told_at_30_7_and_1_days),
-        cmocka_unit_test(a_certificates_alarm_says_when_it_ends),
-        cmocka_unit_test(a_clock_set_to_the_other_side_is_told_so),
-        cmocka_unit_test(an_alarm_notifies_and_resolves),
-        cmocka_unit_test(a_plain_alertmanager_tells_of_its_store_too),
-        cmocka_unit_test(an_alarm_of_an_old_name_ends),
-        cmocka_unit_test(only_our_own_alarms_stay_here),
-        cmocka_unit_test(a_receiver_that_accepts_nothing_is_told_of),
-        cmocka_unit_test(a_receiver_that_is_gone_is_no_alarm),
-        cmocka_unit_test(an_edge_in_no_cluster_misses_all_others),
-        cmocka_unit_test(what_is_not_declared_is_not_missed),
-        cmocka_unit_test(a_full_spool_is_told_and_ends),
-        cmocka_unit_test(a_full_spool_gives_up_what_custody_has),
+        cmocka_unit_test(certificate_alarm_fires_30_7_and_1_days_before_expiry),
+        cmocka_unit_test(certificate_alarm_includes_the_expiry_time),
+        cmocka_unit_test(clock_alarm_is_updated_when_the_offset_changes_sign),
+        cmocka_unit_test(alarm_notifies_and_resolves),
+        cmocka_unit_test(database_alarm_fires_without_a_federation_file),
+        cmocka_unit_test(alarm_resolves_when_the_site_name_changes),
+        cmocka_unit_test(external_alert_with_an_alarm_name_is_forwarded),
+        cmocka_unit_test(failing_receiver_raises_an_alarm),
+        cmocka_unit_test(removing_a_failing_receiver_resolves_its_alarm),
+        cmocka_unit_test(edge_without_a_cluster_reports_expected_peers_as_missing),
+        cmocka_unit_test(no_peers_are_missing_unless_expected_is_set),
+        cmocka_unit_test(full_spool_raises_an_alarm_until_it_drains),
+        cmocka_unit_test(full_spool_drops_rows_that_another_node_has_confirmed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

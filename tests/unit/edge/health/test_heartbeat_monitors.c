@@ -13,7 +13,7 @@
 
 /* Posts the Watchdog alert as Prometheus resends it for a rule that has been firing for a long
  * time. */
-static void watchdog(struct driver *d)
+static void post_watchdog(struct driver *d)
 {
     struct arena *a = arena_new(0);
 
@@ -27,11 +27,11 @@ static void watchdog(struct driver *d)
     arena_free(a);
 }
 
-struct told { /* Counts of the notifications by type. */
-    size_t missing, back, others;
+struct notifications { /* Counts of the notifications by type. */
+    size_t missing, resolved, others;
 };
 
-static void deliver(struct driver *d, struct told *t)
+static void deliver(struct driver *d, struct notifications *t)
 {
     while (driver_open_sends(d) > 0) {
         const struct driver_send *s = driver_open_send(d, 0);
@@ -41,7 +41,7 @@ static void deliver(struct driver *d, struct told *t)
         else if (strstr(s->body.p, "\"status\":\"resolved\"") == NULL)
             t->missing++;
         else
-            t->back++;
+            t->resolved++;
         driver_deliver(d, s->id, 200);
     }
 }
@@ -49,7 +49,7 @@ static void deliver(struct driver *d, struct told *t)
 /* ---- Single edge ---- */
 
 /* Starts an edge with the heartbeat monitor and a route that groups by alertname. */
-static void begin(struct world *w)
+static void start_edge(struct world *w)
 {
     setup(w, FED HEARTBEATS);
     edge_reconfigure(&w->d, CONFIG, w->fed);
@@ -57,58 +57,58 @@ static void begin(struct world *w)
 
 /* Runs for `ms` and returns the notification counts. The Watchdog alert is posted regularly if
  * `prometheus` is true. */
-static struct told pass(struct world *w, int64_t ms, bool prometheus)
+static struct notifications run_for(struct world *w, int64_t ms, bool prometheus)
 {
-    struct told t = {0};
+    struct notifications t = {0};
 
     for (int64_t at = 0; at < ms; at += MS_PER_S) {
         if (prometheus && at % PROMETHEUS_MS == 0)
-            watchdog(&w->d);
+            post_watchdog(&w->d);
         run(w, MS_PER_S);
         deliver(&w->d, &t);
     }
     return t;
 }
 
-static bool is_up(const struct world *w)
+static bool is_forwarded(const struct world *w)
 {
     return fake_global_firing(&w->g[0]) > 0;
 }
 
-static void a_watchdog_that_stops_is_named_and_its_return(void **state)
+static void missing_watchdog_fires_an_alert_until_it_returns(void **state)
 {
     struct world w;
-    struct told t;
+    struct notifications t;
 
     (void)state;
-    begin(&w);
-    t = pass(&w, 20 * MS_PER_MIN, true);
-    assert_int_equal(t.missing + t.back + t.others, 0);
+    start_edge(&w);
+    t = run_for(&w, 20 * MS_PER_MIN, true);
+    assert_int_equal(t.missing + t.resolved + t.others, 0);
 
     /* The last Watchdog alert arrived one minute ago. The notification is due five minutes after
      * that alert, plus group_wait. */
-    t = pass(&w, 4 * MS_PER_MIN - MS_PER_S, false);
+    t = run_for(&w, 4 * MS_PER_MIN - MS_PER_S, false);
     assert_int_equal(t.missing, 0);
-    t = pass(&w, 4 * MS_PER_S, false);
+    t = run_for(&w, 4 * MS_PER_S, false);
     assert_int_equal(t.missing, 1);
-    assert_true(is_up(&w));
-    t = pass(&w, 30 * MS_PER_MIN, false);
-    assert_int_equal(t.missing + t.back + t.others, 0);
+    assert_true(is_forwarded(&w));
+    t = run_for(&w, 30 * MS_PER_MIN, false);
+    assert_int_equal(t.missing + t.resolved + t.others, 0);
 
-    t = pass(&w, 6 * MS_PER_MIN, true);
-    assert_int_equal(t.back, 1);
+    t = run_for(&w, 6 * MS_PER_MIN, true);
+    assert_int_equal(t.resolved, 1);
     assert_int_equal(t.missing + t.others, 0);
-    assert_false(is_up(&w));
+    assert_false(is_forwarded(&w));
     teardown(&w);
 }
 
-static void the_alert_says_what_is_wrong(void **state)
+static void missing_heartbeat_alert_describes_the_problem(void **state)
 {
     struct world w;
     const char *body;
 
     (void)state;
-    begin(&w);
+    start_edge(&w);
     run(&w, 5 * MS_PER_MIN + 2 * MS_PER_S); /* The Watchdog alert never arrives. */
     assert_int_equal(driver_open_sends(&w.d), 1);
     body = driver_open_send(&w.d, 0)->body.p;
@@ -119,13 +119,13 @@ static void the_alert_says_what_is_wrong(void **state)
     teardown(&w);
 }
 
-static void an_alert_that_has_ended_is_no_sign_of_life(void **state)
+static void resolved_alert_does_not_count_as_a_heartbeat(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
-    watchdog(&w.d);
+    start_edge(&w);
+    post_watchdog(&w.d);
     for (unsigned i = 0; i < 6; i++) {
         run(&w, MS_PER_MIN);
         assert_int_equal(edge_post(&w.d, "[{\"labels\":{\"alertname\":\"Watchdog\",\"severity\":"
@@ -137,40 +137,40 @@ static void an_alert_that_has_ended_is_no_sign_of_life(void **state)
     teardown(&w);
 }
 
-static void restart(struct world *w, int64_t away_ms)
+static void restart(struct world *w, int64_t downtime_ms)
 {
-    w->d.now.mono_ms += away_ms;
-    w->d.now.wall_ms += away_ms;
+    w->d.now.mono_ms += downtime_ms;
+    w->d.now.wall_ms += downtime_ms;
     edge_restart(&w->d, CONFIG, w->fed);
 }
 
-static void a_restart_neither_raises_nor_ends_nor_repeats_it(void **state)
+static void restart_does_not_fire_resolve_or_repeat_the_alert(void **state)
 {
     struct world w;
-    struct told t;
+    struct notifications t;
 
     (void)state;
-    begin(&w);
-    (void)pass(&w, 10 * MS_PER_MIN, true);
+    start_edge(&w);
+    (void)run_for(&w, 10 * MS_PER_MIN, true);
     restart(&w, MS_PER_H);
     /* After a restart, each monitor waits for a full period. */
-    t = pass(&w, 4 * MS_PER_MIN, false);
+    t = run_for(&w, 4 * MS_PER_MIN, false);
     assert_int_equal(t.missing, 0);
-    t = pass(&w, 2 * MS_PER_MIN, false);
+    t = run_for(&w, 2 * MS_PER_MIN, false);
     assert_int_equal(t.missing, 1);
     restart(&w, MS_PER_MIN);
     assert_true(has_alarm(&w, MISSING));
-    t = pass(&w, 30 * MS_PER_MIN, false);
-    assert_int_equal(t.missing + t.back, 0);
+    t = run_for(&w, 30 * MS_PER_MIN, false);
+    assert_int_equal(t.missing + t.resolved, 0);
     assert_true(has_alarm(&w, MISSING));
     restart(&w, MS_PER_MIN);
-    t = pass(&w, 6 * MS_PER_MIN, true);
+    t = run_for(&w, 6 * MS_PER_MIN, true);
     assert_int_equal(t.missing, 0);
-    assert_int_equal(t.back, 1);
+    assert_int_equal(t.resolved, 1);
     teardown(&w);
 }
 
-static void it_goes_up_once_the_spool_has_room(void **state)
+static void alert_is_forwarded_once_the_spool_has_room(void **state)
 {
     static const struct label v[] = {{STR_INIT("alertname"), STR_INIT("TocsinHeartbeatMissing")},
                                      {STR_INIT("name"), STR_INIT("watchdog")},
@@ -198,7 +198,7 @@ static void it_goes_up_once_the_spool_has_room(void **state)
     teardown(&w);
 }
 
-static void one_that_is_not_expected_any_more_ends(void **state)
+static void removing_or_changing_a_monitor_resolves_its_alert(void **state)
 {
     static const char *const others[] = {
         FED,
@@ -210,8 +210,8 @@ static void one_that_is_not_expected_any_more_ends(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(others); i++) {
         struct world w;
 
-        begin(&w);
-        (void)pass(&w, 6 * MS_PER_MIN, false);
+        start_edge(&w);
+        (void)run_for(&w, 6 * MS_PER_MIN, false);
         assert_true(has_alarm(&w, MISSING));
         edge_reconfigure(&w.d, CONFIG, FED HEARTBEATS);
         assert_true(has_alarm(&w, MISSING));
@@ -221,17 +221,17 @@ static void one_that_is_not_expected_any_more_ends(void **state)
     }
 }
 
-static void its_state_is_in_the_api_and_the_metrics(void **state)
+static void monitor_state_is_shown_in_the_api_and_metrics(void **state)
 {
     static const char path[] = "/api/tocsin/v1/heartbeats";
     struct world w;
 
     (void)state;
-    begin(&w);
+    start_edge(&w);
     assert_string_equal(edge_ask(&w.d, "GET", path, "", "")->body.p,
                         "{\"heartbeats\":[{\"name\":\"watchdog\",\"state\":\"waiting\","
                         "\"every\":\"5m\"}]}");
-    watchdog(&w.d);
+    post_watchdog(&w.d);
     assert_string_equal(edge_ask(&w.d, "GET", path, "", "")->body.p,
                         "{\"heartbeats\":[{\"name\":\"watchdog\",\"state\":\"ok\","
                         "\"every\":\"5m\",\"last\":\"2026-01-01T00:00:00.000Z\"}]}");
@@ -246,15 +246,16 @@ static void its_state_is_in_the_api_and_the_metrics(void **state)
 /* ---- Cluster ---- */
 
 /* Runs the cluster for `ms` and returns the notification counts. Prometheus posts the Watchdog
- * alert only to the edges in the bit mask `heard_by`. */
-static struct told pass_together(struct cluster_net *net, size_t n, unsigned heard_by, int64_t ms)
+ * alert only to the edges in the bit mask `receiving_edges`. */
+static struct notifications run_cluster_for(struct cluster_net *net, size_t n,
+                                            unsigned receiving_edges, int64_t ms)
 {
-    struct told t = {0};
+    struct notifications t = {0};
 
     for (int64_t at = 0; at < ms; at += MS_PER_S) {
         for (size_t i = 0; i < n; i++) {
-            if ((heard_by & BIT(i)) != 0 && at % PROMETHEUS_MS == 0)
-                watchdog(cluster_net_node(net, i));
+            if ((receiving_edges & BIT(i)) != 0 && at % PROMETHEUS_MS == 0)
+                post_watchdog(cluster_net_node(net, i));
             deliver(cluster_net_node(net, i), &t);
         }
         cluster_net_advance(net, MS_PER_S);
@@ -262,36 +263,36 @@ static struct told pass_together(struct cluster_net *net, size_t n, unsigned hea
     return t;
 }
 
-static void an_edge_that_its_prometheus_does_not_reach_hears_it_of_its_peers(void **state)
+static void heartbeat_received_by_one_edge_counts_for_the_cluster(void **state)
 {
     struct cluster_net *net = cluster_net_new(3, CONFIG);
-    struct told t;
+    struct notifications t;
 
     (void)state;
     cluster_net_federate(net, FED HEARTBEATS);
     cluster_net_start_all(net);
-    t = pass_together(net, 3, BIT(1), 20 * MS_PER_MIN);
+    t = run_cluster_for(net, 3, BIT(1), 20 * MS_PER_MIN);
     assert_int_equal(t.missing, 0);
-    t = pass_together(net, 3, 0, 20 * MS_PER_MIN);
+    t = run_cluster_for(net, 3, 0, 20 * MS_PER_MIN);
     assert_int_equal(t.missing, 1); /* The cluster notifies once, not once per edge. */
-    assert_int_equal(t.back, 0);
-    t = pass_together(net, 3, BIT(2), 10 * MS_PER_MIN);
+    assert_int_equal(t.resolved, 0);
+    t = run_cluster_for(net, 3, BIT(2), 10 * MS_PER_MIN);
     assert_int_equal(t.missing, 0);
-    assert_int_equal(t.back, 1);
+    assert_int_equal(t.resolved, 1);
     cluster_net_free(net);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_watchdog_that_stops_is_named_and_its_return),
-        cmocka_unit_test(the_alert_says_what_is_wrong),
-        cmocka_unit_test(an_alert_that_has_ended_is_no_sign_of_life),
-        cmocka_unit_test(a_restart_neither_raises_nor_ends_nor_repeats_it),
-        cmocka_unit_test(it_goes_up_once_the_spool_has_room),
-        cmocka_unit_test(one_that_is_not_expected_any_more_ends),
-        cmocka_unit_test(its_state_is_in_the_api_and_the_metrics),
-        cmocka_unit_test(an_edge_that_its_prometheus_does_not_reach_hears_it_of_its_peers),
+        cmocka_unit_test(missing_watchdog_fires_an_alert_until_it_returns),
+        cmocka_unit_test(missing_heartbeat_alert_describes_the_problem),
+        cmocka_unit_test(resolved_alert_does_not_count_as_a_heartbeat),
+        cmocka_unit_test(restart_does_not_fire_resolve_or_repeat_the_alert),
+        cmocka_unit_test(alert_is_forwarded_once_the_spool_has_room),
+        cmocka_unit_test(removing_or_changing_a_monitor_resolves_its_alert),
+        cmocka_unit_test(monitor_state_is_shown_in_the_api_and_metrics),
+        cmocka_unit_test(heartbeat_received_by_one_edge_counts_for_the_cluster),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -3,7 +3,7 @@
 
 #define SNITCH "snitch: {url: 'http://snitch.example/ping/x', every: 1m}\n"
 
-static void health(struct world *w, bool store_failing)
+static void report_health(struct world *w, bool store_failing)
 {
     struct engine_input in = {.kind = ENGINE_HEALTH,
                               .health = {.cert_ends_wall_ms = TIME_NEVER,
@@ -16,7 +16,7 @@ static void health(struct world *w, bool store_failing)
 
 /* Runs for `ms` and returns the number of pings. Each ping is answered with `status`, where 0
  * stands for no response. */
-static size_t told(struct world *w, int64_t ms, int status)
+static size_t count_pings(struct world *w, int64_t ms, int status)
 {
     size_t n = 0;
 
@@ -33,42 +33,42 @@ static size_t told(struct world *w, int64_t ms, int status)
     return n;
 }
 
-static void it_is_told_as_long_as_the_edge_is_well(void **state)
+static void snitch_is_pinged_only_while_the_edge_is_healthy(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w, FED SNITCH);
-    assert_in_range(told(&w, 10 * MS_PER_MIN, 200), 10, 11);
-    health(&w, true);
-    assert_int_equal(told(&w, 10 * MS_PER_MIN, 200), 0);
-    health(&w, false);
-    assert_int_equal(told(&w, 10 * MS_PER_MIN, 200), 10);
+    assert_in_range(count_pings(&w, 10 * MS_PER_MIN, 200), 10, 11);
+    report_health(&w, true);
+    assert_int_equal(count_pings(&w, 10 * MS_PER_MIN, 200), 0);
+    report_health(&w, false);
+    assert_int_equal(count_pings(&w, 10 * MS_PER_MIN, 200), 10);
     /* The only global node fails. The edge counts as unhealthy after 5 minutes. */
     w.g[0].mood = FAKE_UNREACHABLE;
-    assert_in_range(told(&w, 10 * MS_PER_MIN, 200), 4, 5);
+    assert_in_range(count_pings(&w, 10 * MS_PER_MIN, 200), 4, 5);
     w.g[0].mood = FAKE_WELL;
-    assert_in_range(told(&w, 10 * MS_PER_MIN, 200), 9, 10);
+    assert_in_range(count_pings(&w, 10 * MS_PER_MIN, 200), 9, 10);
     assert_contains(edge_ask(&w.d, "GET", "/metrics", "", "")->body.p,
                     "\ntocsin_snitch_total{result=\"withheld\"} 1");
     teardown(&w);
 }
 
-static void what_was_not_accepted_is_said_again_sooner(void **state)
+static void failed_ping_is_retried_sooner(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w, FED SNITCH);
-    assert_in_range(told(&w, 10 * MS_PER_MIN, 503), 35, 40);
+    assert_in_range(count_pings(&w, 10 * MS_PER_MIN, 503), 35, 40);
     teardown(&w);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(it_is_told_as_long_as_the_edge_is_well),
-        cmocka_unit_test(what_was_not_accepted_is_said_again_sooner),
+        cmocka_unit_test(snitch_is_pinged_only_while_the_edge_is_healthy),
+        cmocka_unit_test(failed_ping_is_retried_sooner),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

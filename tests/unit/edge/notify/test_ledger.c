@@ -14,7 +14,7 @@ static void assert_row(struct world *w, enum ledger_verdict verdict, const char 
     assert_string_equal(l->node.p, node);
 }
 
-static void who_has_duty_and_what_global_nodes_took(void **state)
+static void ledger_records_duty_holder_receipts_and_rejections(void **state)
 {
     struct world w;
 
@@ -40,7 +40,7 @@ static void who_has_duty_and_what_global_nodes_took(void **state)
     teardown(&w);
 }
 
-static void who_did_what_to_a_silence(void **state)
+static void ledger_records_silence_changes_and_their_author(void **state)
 {
     static const char body[] =
         "{%s\"matchers\":[{\"name\":\"a\",\"value\":\"%s\",\"isRegex\":false}],"
@@ -66,7 +66,7 @@ static void who_did_what_to_a_silence(void **state)
     teardown(&w);
 }
 
-static void why_an_alert_never_came(void **state)
+static void ledger_records_why_an_alert_was_rejected(void **state)
 {
     struct world w;
 
@@ -86,7 +86,7 @@ static void why_an_alert_never_came(void **state)
 }
 
 /* The first attempt may have been delivered even though its response was lost. */
-static void that_a_notification_may_be_a_second_one(void **state)
+static void ledger_marks_a_possible_duplicate_notification(void **state)
 {
     const struct driver_ledger *l;
     struct world w;
@@ -110,10 +110,10 @@ static void that_a_notification_may_be_a_second_one(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(who_has_duty_and_what_global_nodes_took),
-        cmocka_unit_test(who_did_what_to_a_silence),
-        cmocka_unit_test(why_an_alert_never_came),
-        cmocka_unit_test(that_a_notification_may_be_a_second_one),
+        cmocka_unit_test(ledger_records_duty_holder_receipts_and_rejections),
+        cmocka_unit_test(ledger_records_silence_changes_and_their_author),
+        cmocka_unit_test(ledger_records_why_an_alert_was_rejected),
+        cmocka_unit_test(ledger_marks_a_possible_duplicate_notification),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

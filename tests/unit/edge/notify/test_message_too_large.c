@@ -13,12 +13,12 @@
 
 struct hook {
     struct driver d;
-    size_t room; /* Maximum number of alerts in a message. */
-    bool silent; /* True if it accepts messages but its responses are lost. */
-    bool firing[ALERTS], ended[ALERTS]; /* Last status received for each alert. */
-    bool over; /* True if the last message reported all alerts as resolved. */
+    size_t max_alerts;    /* Maximum number of alerts in a message. */
+    bool loses_responses; /* True if it accepts messages but its responses are lost. */
+    bool firing[ALERTS], resolved[ALERTS]; /* Last status received for each alert. */
+    bool all_resolved; /* True if the last message reported all alerts as resolved. */
     char last[4096];
-    unsigned messages, said_firing[ALERTS], said_ended[ALERTS];
+    unsigned messages, firing_count[ALERTS], resolved_count[ALERTS];
 };
 
 static size_t count(const char *text, const char *what)
@@ -32,41 +32,41 @@ static size_t count(const char *text, const char *what)
     return n;
 }
 
-static void take(struct hook *r, const char *body)
+static void record_message(struct hook *r, const char *body)
 {
     char text[100];
 
     r->messages++;
     (void)snprintf(r->last, sizeof(r->last), "%s", body);
-    r->over = strstr(body, "\"status\":\"resolved\",\"alerts\"") != NULL;
+    r->all_resolved = strstr(body, "\"status\":\"resolved\",\"alerts\"") != NULL;
     for (int i = 0; i < ALERTS; i++) {
         (void)snprintf(text, sizeof(text), "{\"status\":\"firing\",\"labels\":{\"job\":\"j%d\"}",
                        i);
         if (strstr(body, text) != NULL) {
             r->firing[i] = true;
-            r->ended[i] = false;
-            r->said_firing[i]++;
+            r->resolved[i] = false;
+            r->firing_count[i]++;
         }
         (void)snprintf(text, sizeof(text), "{\"status\":\"resolved\",\"labels\":{\"job\":\"j%d\"}",
                        i);
         if (strstr(body, text) != NULL) {
             r->firing[i] = false;
-            r->ended[i] = true;
-            r->said_ended[i]++;
+            r->resolved[i] = true;
+            r->resolved_count[i]++;
         }
     }
 }
 
-static void answer(struct hook *r, struct driver *d)
+static void respond(struct hook *r, struct driver *d)
 {
     while (driver_open_sends(d) > 0) {
         const struct driver_send *s = driver_open_send(d, 0);
         size_t alerts = count(s->body.p, "\"fingerprint\"") + count(s->body.p, "Labels:");
-        bool fits = alerts <= r->room;
+        bool fits = alerts <= r->max_alerts;
 
         if (fits)
-            take(r, s->body.p);
-        if (fits && r->silent)
+            record_message(r, s->body.p);
+        if (fits && r->loses_responses)
             driver_deliver_full(d, &(struct engine_delivery){.send_id = s->id,
                                                              .outcome = SEND_AMBIGUOUS,
                                                              .retry_after_ms = -1});
@@ -75,17 +75,17 @@ static void answer(struct hook *r, struct driver *d)
     }
 }
 
-static void pass(struct hook *r, unsigned flushes)
+static void run_flushes(struct hook *r, unsigned flushes)
 {
-    answer(r, &r->d);
+    respond(r, &r->d);
     for (unsigned i = 0; i < flushes; i++) {
         driver_advance(&r->d, MS_PER_MIN);
-        answer(r, &r->d);
+        respond(r, &r->d);
     }
 }
 
 /* Posts n alerts in one request, so that they are notified together. */
-static void post(struct driver *d, int first, int n, bool ended)
+static void post(struct driver *d, int first, int n, bool resolved)
 {
     char text[ALERTS * 200];
     int at = 0;
@@ -95,152 +95,154 @@ static void post(struct driver *d, int first, int n, bool ended)
                        "%s{\"labels\":{\"job\":\"j%d\"},\"startsAt\":\"2026-01-01T00:00:00Z\","
                        "\"endsAt\":\"%s\"}",
                        i == first ? "[" : ",", i,
-                       ended ? "2026-01-01T00:00:01Z" : "2026-02-01T00:00:00Z");
+                       resolved ? "2026-01-01T00:00:01Z" : "2026-02-01T00:00:00Z");
     (void)snprintf(text + at, sizeof(text) - (size_t)at, "]");
     assert_int_equal(edge_post(d, text), 200);
 }
 
-static void begin(struct hook *r, const char *config, size_t room, int alerts)
+static void start_and_post(struct hook *r, const char *config, size_t max_alerts, int alerts)
 {
-    *r = (struct hook){.room = room};
+    *r = (struct hook){.max_alerts = max_alerts};
     edge_setup(&r->d, config, NULL);
     post(&r->d, 0, alerts, false);
-    pass(r, 1);
+    run_flushes(r, 1);
 }
 
 /* The alerts are split into the smallest possible number of messages. */
-static void a_program_is_notified_of_each_alert(void **state)
+static void webhook_is_notified_of_every_alert(void **state)
 {
     (void)state;
-    for (size_t room = 1; room <= ALERTS; room++) {
-        unsigned messages = (unsigned)((ALERTS + room - 1) / room);
+    for (size_t max_alerts = 1; max_alerts <= ALERTS; max_alerts++) {
+        unsigned messages = (unsigned)((ALERTS + max_alerts - 1) / max_alerts);
         struct hook r;
 
-        begin(&r, CONFIG, room, ALERTS);
-        pass(&r, 10);
+        start_and_post(&r, CONFIG, max_alerts, ALERTS);
+        run_flushes(&r, 10);
         for (int i = 0; i < ALERTS; i++)
             assert_true(r.firing[i]);
         assert_int_equal(r.messages, messages);
         post(&r.d, 0, ALERTS, true);
-        pass(&r, 10);
+        run_flushes(&r, 10);
         for (int i = 0; i < ALERTS; i++)
-            assert_true(r.ended[i]);
+            assert_true(r.resolved[i]);
         assert_int_equal(r.messages, 2 * messages);
         edge_teardown(&r.d);
     }
 }
 
-static void an_end_is_owed_while_others_fire(void **state)
+static void resolve_is_sent_while_other_alerts_fire(void **state)
 {
     struct hook r;
 
     (void)state;
-    begin(&r, CONFIG, 1, 3);
+    start_and_post(&r, CONFIG, 1, 3);
     assert_true(r.firing[0] && r.firing[1] && !r.firing[2]);
     post(&r.d, 0, 1, true);
-    pass(&r, 1);
-    assert_true(r.firing[2] && !r.ended[0]);
+    run_flushes(&r, 1);
+    assert_true(r.firing[2] && !r.resolved[0]);
     edge_restart(&r.d, CONFIG, NULL); /* The pending resolved notification survives a restart. */
-    pass(&r, 10);
-    assert_true(r.ended[0] && r.firing[1] && r.firing[2]);
-    assert_false(r.over);
+    run_flushes(&r, 10);
+    assert_true(r.resolved[0] && r.firing[1] && r.firing[2]);
+    assert_false(r.all_resolved);
     assert_int_equal(r.messages, 4);
     edge_teardown(&r.d);
 }
 
 /* Every message with the status "firing" includes a firing alert, because templates rely on
  * that. */
-static void something_fires_in_each_message_of_what_fires(void **state)
+static void every_firing_message_contains_a_firing_alert(void **state)
 {
     struct hook r;
 
     (void)state;
-    begin(&r, CONFIG, ALERTS, ALERTS);
-    r.room = 3;
+    start_and_post(&r, CONFIG, ALERTS, ALERTS);
+    r.max_alerts = 3;
     post(&r.d, 0, ALERTS - 1, true);
     for (unsigned i = 0; i < 3; i++) {
-        pass(&r, 1);
+        run_flushes(&r, 1);
         assert_non_null(strstr(r.last, "\"status\":\"firing\",\"labels\":{\"job\":\"j5\"}"));
     }
-    pass(&r, 10);
+    run_flushes(&r, 10);
     for (int i = 0; i < ALERTS - 1; i++)
-        assert_true(r.ended[i]);
+        assert_true(r.resolved[i]);
     assert_int_equal(r.messages, 4);
     edge_teardown(&r.d);
 }
 
-static void what_is_owed_when_all_is_over_outlives_a_restart(void **state)
+static void pending_resolves_survive_a_restart(void **state)
 {
     struct hook r;
 
     (void)state;
-    begin(&r, CONFIG, 3, ALERTS);
+    start_and_post(&r, CONFIG, 3, ALERTS);
     post(&r.d, 0, ALERTS, true);
-    pass(&r, 1);
+    run_flushes(&r, 1);
     assert_int_equal(r.messages, 3);
     edge_restart(&r.d, CONFIG, NULL);
-    pass(&r, 10);
+    run_flushes(&r, 10);
     for (int i = 0; i < ALERTS; i++)
-        assert_true(r.ended[i]);
+        assert_true(r.resolved[i]);
     assert_int_equal(r.messages, 4);
     edge_teardown(&r.d);
 }
 
-static void who_wants_no_ends_is_owed_none(void **state)
+static void no_resolves_are_sent_with_send_resolved_false(void **state)
 {
     struct hook r;
 
     (void)state;
-    begin(&r, CONFIG_OF("webhook_configs: [{url: 'http://r/', send_resolved: false}]"), 2, ALERTS);
+    start_and_post(&r, CONFIG_OF("webhook_configs: [{url: 'http://r/', send_resolved: false}]"), 2,
+                   ALERTS);
     assert_int_equal(r.messages, 2);
     post(&r.d, 0, 1, true);
-    pass(&r, 10);
+    run_flushes(&r, 10);
     for (int i = 0; i < ALERTS; i++)
-        assert_int_equal(r.said_firing[i], 1);
+        assert_int_equal(r.firing_count[i], 1);
     post(&r.d, 1, ALERTS - 1, true);
-    pass(&r, 10);
+    run_flushes(&r, 10);
     assert_int_equal(r.messages, 3);
     edge_teardown(&r.d);
 }
 
 /* A message without a response may have been delivered, so its alert gets a resolved notification.
  * The alerts that did not fit into the message get none. */
-static void a_message_without_an_answer_has_begun_what_it_says(void **state)
+static void only_alerts_in_an_unanswered_message_get_a_resolve(void **state)
 {
-    struct hook r = {.room = 1, .silent = true};
+    struct hook r = {.max_alerts = 1, .loses_responses = true};
 
     (void)state;
     edge_setup(&r.d, CONFIG, NULL);
     post(&r.d, 0, 3, false);
-    pass(&r, 0);
+    run_flushes(&r, 0);
     driver_advance(&r.d, MS_PER_S);
     post(&r.d, 0, 3, true);
-    r.silent = false;
-    pass(&r, 10);
-    assert_true(r.ended[0]);
-    assert_int_equal(r.said_ended[1] + r.said_ended[2], 0);
+    r.loses_responses = false;
+    run_flushes(&r, 10);
+    assert_true(r.resolved[0]);
+    assert_int_equal(r.resolved_count[1] + r.resolved_count[2], 0);
     edge_teardown(&r.d);
 }
 
 /* If the receiver was not notified of the resolve, it needs no second firing notification. */
-static void what_fires_again_before_its_end_is_sent_has_not_ended(void **state)
+static void refiring_before_the_resolve_is_sent_notifies_nothing(void **state)
 {
     struct hook r;
 
     (void)state;
-    begin(&r, CONFIG, 1, 2);
+    start_and_post(&r, CONFIG, 1, 2);
     assert_true(r.firing[0] && r.firing[1]);
     post(&r.d, 0, 2, true);
-    pass(&r, 1);
-    assert_true(r.ended[0] && r.firing[1]);
+    run_flushes(&r, 1);
+    assert_true(r.resolved[0] && r.firing[1]);
     post(&r.d, 1, 1, false);
-    pass(&r, 10);
+    run_flushes(&r, 10);
     assert_true(r.firing[1]);
-    assert_int_equal(r.said_firing[1], 1);
+    assert_int_equal(r.firing_count[1], 1);
     edge_teardown(&r.d);
 }
 
-static void assert_says(const struct hook *r, const char *title, const char *job, const char *more)
+static void assert_last_message(const struct hook *r, const char *title, const char *job,
+                                const char *more)
 {
     if (strstr(r->last, title) == NULL || strstr(r->last, job) == NULL ||
         strstr(r->last, more) == NULL)
@@ -249,46 +251,47 @@ static void assert_says(const struct hook *r, const char *title, const char *job
 
 /* A message for people lists new firing alerts first, followed by those that were already
  * notified. */
-static void people_are_notified_once(void **state)
+static void chat_receiver_gets_one_message_per_change(void **state)
 {
     struct hook r;
 
     (void)state;
-    begin(&r, CHAT, 1, 3);
-    pass(&r, 10);
+    start_and_post(&r, CHAT, 1, 3);
+    run_flushes(&r, 10);
     assert_int_equal(r.messages, 1);
-    assert_says(&r, "[FIRING:3]", "job = j0", "and 2 more alerts");
+    assert_last_message(&r, "[FIRING:3]", "job = j0", "and 2 more alerts");
     post(&r.d, 0, 1, true);
-    pass(&r, 10);
+    run_flushes(&r, 10);
     assert_int_equal(r.messages, 2);
-    assert_says(&r, "[FIRING:2]", "job = j1", "and 2 more alerts");
+    assert_last_message(&r, "[FIRING:2]", "job = j1", "and 2 more alerts");
     post(&r.d, 1, 2, true);
-    pass(&r, 10);
+    run_flushes(&r, 10);
     assert_int_equal(r.messages, 3);
-    assert_says(&r, "[RESOLVED]", "job = j1", "and 1 more alert");
+    assert_last_message(&r, "[RESOLVED]", "job = j1", "and 1 more alert");
     edge_teardown(&r.d);
 }
 
 /* A resolved alert is included in the message even if other alerts are still firing. */
-static void people_read_what_has_ended(void **state)
+static void chat_message_includes_a_newly_resolved_alert(void **state)
 {
     struct hook r;
 
     (void)state;
-    begin(&r, CHAT, 3, ALERTS);
-    assert_says(&r, "[FIRING:6]", "job = j2", "and 3 more alerts");
+    start_and_post(&r, CHAT, 3, ALERTS);
+    assert_last_message(&r, "[FIRING:6]", "job = j2", "and 3 more alerts");
     post(&r.d, 1, 1, true);
-    pass(&r, 10);
-    assert_says(&r, "[FIRING:5]", "Alerts Resolved:\\nLabels:\\n - job = j1", "and 3 more alerts");
+    run_flushes(&r, 10);
+    assert_last_message(&r, "[FIRING:5]", "Alerts Resolved:\\nLabels:\\n - job = j1",
+                        "and 3 more alerts");
     assert_int_equal(r.messages, 2);
     edge_teardown(&r.d);
 }
 
 /* Each status change is sent once, regardless of which edge sends it. */
-static void edges_of_a_cluster_owe_the_same(void **state)
+static void cluster_sends_each_status_change_once(void **state)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
-    struct hook r = {.room = 1};
+    struct hook r = {.max_alerts = 1};
 
     (void)state;
     cluster_net_start_all(net);
@@ -302,12 +305,12 @@ static void edges_of_a_cluster_owe_the_same(void **state)
                 post(d, 0, 1, true);
             else if (t == 330)
                 post(d, 1, 2, true);
-            answer(&r, d);
+            respond(&r, d);
         }
         cluster_net_advance(net, MS_PER_S);
     }
     for (int i = 0; i < 3; i++)
-        assert_true(r.said_firing[i] == 1 && r.said_ended[i] == 1);
+        assert_true(r.firing_count[i] == 1 && r.resolved_count[i] == 1);
     assert_int_equal(r.messages, 6);
     cluster_net_free(net);
 }
@@ -315,16 +318,16 @@ static void edges_of_a_cluster_owe_the_same(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_program_is_notified_of_each_alert),
-        cmocka_unit_test(an_end_is_owed_while_others_fire),
-        cmocka_unit_test(something_fires_in_each_message_of_what_fires),
-        cmocka_unit_test(what_is_owed_when_all_is_over_outlives_a_restart),
-        cmocka_unit_test(who_wants_no_ends_is_owed_none),
-        cmocka_unit_test(a_message_without_an_answer_has_begun_what_it_says),
-        cmocka_unit_test(what_fires_again_before_its_end_is_sent_has_not_ended),
-        cmocka_unit_test(people_are_notified_once),
-        cmocka_unit_test(people_read_what_has_ended),
-        cmocka_unit_test(edges_of_a_cluster_owe_the_same),
+        cmocka_unit_test(webhook_is_notified_of_every_alert),
+        cmocka_unit_test(resolve_is_sent_while_other_alerts_fire),
+        cmocka_unit_test(every_firing_message_contains_a_firing_alert),
+        cmocka_unit_test(pending_resolves_survive_a_restart),
+        cmocka_unit_test(no_resolves_are_sent_with_send_resolved_false),
+        cmocka_unit_test(only_alerts_in_an_unanswered_message_get_a_resolve),
+        cmocka_unit_test(refiring_before_the_resolve_is_sent_notifies_nothing),
+        cmocka_unit_test(chat_receiver_gets_one_message_per_change),
+        cmocka_unit_test(chat_message_includes_a_newly_resolved_alert),
+        cmocka_unit_test(cluster_sends_each_status_change_once),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -29,7 +29,7 @@ static void accept_one(struct driver *d)
     driver_deliver(d, driver_open_send(d, 0)->id, 200);
 }
 
-static void a_new_group_waits_group_wait(void **state)
+static void new_group_waits_for_group_wait(void **state)
 {
     struct driver d;
     const struct driver_send *s;
@@ -58,7 +58,7 @@ static void a_new_group_waits_group_wait(void **state)
 }
 
 /* The process ends before the receiver responds, so the notification may be sent twice. */
-static void what_a_crash_may_have_doubled_is_counted(void **state)
+static void possible_duplicate_after_a_crash_is_counted(void **state)
 {
     static const char counted[] =
         "\ntocsin_notifications_possible_duplicates_total{cause=\"restart\"} 1\n";
@@ -83,7 +83,7 @@ static void what_a_crash_may_have_doubled_is_counted(void **state)
     }
 }
 
-static void a_second_alert_waits_group_interval(void **state)
+static void second_alert_waits_for_group_interval(void **state)
 {
     struct driver d;
 
@@ -107,7 +107,7 @@ static void a_second_alert_waits_group_interval(void **state)
     edge_teardown(&d);
 }
 
-static void an_old_alert_does_not_wait(void **state)
+static void old_alert_does_not_wait(void **state)
 {
     struct driver d;
 
@@ -120,7 +120,7 @@ static void an_old_alert_does_not_wait(void **state)
     edge_teardown(&d);
 }
 
-static void a_resolved_alert_is_sent_once_and_leaves(void **state)
+static void resolved_alert_is_sent_once_and_then_removed(void **state)
 {
     struct driver d;
 
@@ -149,7 +149,7 @@ static void a_resolved_alert_is_sent_once_and_leaves(void **state)
     edge_teardown(&d);
 }
 
-static void what_resolves_before_group_wait_is_not_sent(void **state)
+static void alert_resolved_before_group_wait_is_not_sent(void **state)
 {
     struct driver d;
 
@@ -165,7 +165,7 @@ static void what_resolves_before_group_wait_is_not_sent(void **state)
     edge_teardown(&d);
 }
 
-static void silence_of_the_source_resolves(void **state)
+static void alert_resolves_after_resolve_timeout(void **state)
 {
     struct driver d;
 
@@ -183,7 +183,7 @@ static void silence_of_the_source_resolves(void **state)
     edge_teardown(&d);
 }
 
-static void a_step_of_the_wall_clock_resolves_nothing(void **state)
+static void wall_clock_jump_resolves_nothing(void **state)
 {
     struct driver d;
 
@@ -200,7 +200,7 @@ static void a_step_of_the_wall_clock_resolves_nothing(void **state)
     edge_teardown(&d);
 }
 
-static void it_is_repeated_after_repeat_interval(void **state)
+static void notification_is_repeated_after_repeat_interval(void **state)
 {
     struct driver d;
 
@@ -235,7 +235,7 @@ static void it_is_repeated_after_repeat_interval(void **state)
     "- name: team\n" \
     "  webhook_configs: [{url: 'http://team/1'}, {url: 'http://team/2', send_resolved: false}]\n"
 
-static void continue_goes_on_to_the_next_sibling(void **state)
+static void continue_also_matches_the_next_sibling_route(void **state)
 {
     struct driver d;
 
@@ -272,7 +272,7 @@ static void one_failing_integration_does_not_repeat_the_other(void **state)
     edge_teardown(&d);
 }
 
-static void send_resolved_false_says_nothing_but_remembers(void **state)
+static void send_resolved_false_records_the_resolve_without_sending(void **state)
 {
     struct driver d;
 
@@ -296,7 +296,7 @@ static void send_resolved_false_says_nothing_but_remembers(void **state)
     edge_teardown(&d);
 }
 
-static void a_failing_receiver_is_retried_with_backoff_until_the_deadline(void **state)
+static void failing_receiver_is_retried_with_backoff_until_the_deadline(void **state)
 {
     struct driver d;
     int64_t last = 0, shortest = INT64_MAX, longest = 0;
@@ -329,7 +329,7 @@ static void a_failing_receiver_is_retried_with_backoff_until_the_deadline(void *
     edge_teardown(&d);
 }
 
-static void a_send_without_an_answer_is_cancelled_at_the_deadline(void **state)
+static void unanswered_request_is_canceled_at_the_deadline(void **state)
 {
     struct driver d;
 
@@ -362,7 +362,7 @@ static void a_send_without_an_answer_is_cancelled_at_the_deadline(void **state)
 
 /* Each team gets a separate Opsgenie alias, and the resolve closes both aliases even after a
  * restart. */
-static void two_teams_at_one_opsgenie_are_both_notified(void **state)
+static void two_teams_on_one_opsgenie_get_separate_aliases(void **state)
 {
     static const char config[] =
         "route: {receiver: a, group_wait: 1s, group_interval: 5m, routes: [{matchers: "
@@ -403,7 +403,7 @@ static void two_teams_at_one_opsgenie_are_both_notified(void **state)
 
 /* Two integrations with the same API URL may share an account, so they need different aliases. An
  * integration with another URL uses the same alias as Alertmanager would. */
-static void entries_of_one_receiver_have_alerts_of_their_own(void **state)
+static void opsgenie_integrations_with_one_url_get_separate_aliases(void **state)
 {
     static const char config[] =
         "route: {receiver: a, group_wait: 1s}\n"
@@ -431,7 +431,7 @@ static void entries_of_one_receiver_have_alerts_of_their_own(void **state)
 
 /* An unanswered firing notification may have been delivered. Without a resolved notification, the
  * receiver would show the alert as firing forever. */
-static void the_end_of_what_may_have_been_sent_is_sent(void **state)
+static void possibly_delivered_notification_is_followed_by_a_resolve(void **state)
 {
     (void)state;
     for (int restarted = 0; restarted < 2; restarted++) {
@@ -460,7 +460,7 @@ static void the_end_of_what_may_have_been_sent_is_sent(void **state)
     }
 }
 
-static void transport_errors_and_429_are_tried_again(void **state)
+static void transport_errors_and_429_are_retried(void **state)
 {
     struct driver d;
 
@@ -488,7 +488,7 @@ static void transport_errors_and_429_are_tried_again(void **state)
 
 #define ENDED ",\"startsAt\":\"2026-01-01T00:00:00Z\",\"endsAt\":\"2026-01-01T00:00:01Z\""
 
-static unsigned unsaid(const struct driver *d, const char *cause)
+static unsigned count_not_notified(const struct driver *d, const char *cause)
 {
     unsigned n = 0;
 
@@ -501,7 +501,7 @@ static unsigned unsaid(const struct driver *d, const char *cause)
     return n;
 }
 
-static void the_ledger_says_why_no_message_was_due(void **state)
+static void ledger_records_why_no_notification_was_sent(void **state)
 {
     struct driver d;
 
@@ -512,25 +512,25 @@ static void the_ledger_says_why_no_message_was_due(void **state)
     driver_advance(&d, 2000);
     edge_post(&d, POST(ALERT("Down", "a", ENDED)));
     driver_advance(&d, 28 * MS_PER_S);
-    assert_int_equal(unsaid(&d, UNSAID_ENDED), 1);
+    assert_int_equal(count_not_notified(&d, UNSAID_ENDED), 1);
     accept_one(&d);
     edge_post(&d, POST(ALERT("Down", "a", ENDED))); /* Resend the resolve, as Prometheus does. */
     driver_advance(&d, 10 * MS_PER_MIN);
-    assert_int_equal(unsaid(&d, UNSAID_ENDED), 1);
+    assert_int_equal(count_not_notified(&d, UNSAID_ENDED), 1);
     /* The alert resolves and fires again between two flushes, so the receiver needs no
      * notification. */
     edge_post(&d, POST(ALERT("Down", "b", ENDED)));
     driver_advance(&d, 1000);
     edge_post(&d, POST(ALERT("Down", "b", LONG)));
-    assert_int_equal(unsaid(&d, UNSAID_ENDED), 1);
-    assert_int_equal(unsaid(&d, UNSAID_KNOWN), 0);
+    assert_int_equal(count_not_notified(&d, UNSAID_ENDED), 1);
+    assert_int_equal(count_not_notified(&d, UNSAID_KNOWN), 0);
     driver_advance(&d, 15 * MS_PER_MIN);
-    assert_int_equal(unsaid(&d, UNSAID_KNOWN), 1);
+    assert_int_equal(count_not_notified(&d, UNSAID_KNOWN), 1);
     assert_int_equal(driver_ledger_count(&d, LEDGER_NOTIFIED), 1);
     edge_teardown(&d);
 }
 
-static void a_restart_repeats_nothing(void **state)
+static void restart_repeats_nothing(void **state)
 {
     struct driver d;
 
@@ -555,7 +555,7 @@ static void a_restart_repeats_nothing(void **state)
     edge_teardown(&d);
 }
 
-static void log_entries_expire(void **state)
+static void notification_log_entries_expire(void **state)
 {
     struct driver d;
 
@@ -571,7 +571,7 @@ static void log_entries_expire(void **state)
     edge_teardown(&d);
 }
 
-static void a_reload_of_the_same_routes_notifies_nobody(void **state)
+static void reload_with_unchanged_routes_sends_nothing(void **state)
 {
     struct driver d;
 
@@ -591,7 +591,7 @@ static void a_reload_of_the_same_routes_notifies_nobody(void **state)
     edge_teardown(&d);
 }
 
-static void a_reload_with_other_routes_regroups(void **state)
+static void reload_with_changed_routes_regroups_alerts(void **state)
 {
     struct driver d;
 
@@ -607,7 +607,7 @@ static void a_reload_with_other_routes_regroups(void **state)
     edge_teardown(&d);
 }
 
-static void an_alert_that_fires_again_while_its_end_is_sent_stays(void **state)
+static void alert_that_refires_during_its_resolve_notification_is_kept(void **state)
 {
     struct driver d;
 
@@ -628,7 +628,7 @@ static void an_alert_that_fires_again_while_its_end_is_sent_stays(void **state)
     edge_teardown(&d);
 }
 
-static void a_flush_that_came_due_meanwhile_follows_at_once(void **state)
+static void overdue_flush_starts_when_the_previous_one_completes(void **state)
 {
     struct driver d;
 
@@ -651,7 +651,7 @@ static void a_flush_that_came_due_meanwhile_follows_at_once(void **state)
 
 /* Two of the webhooks have payloads that cannot be encoded. Each of their notifications fails and
  * is recorded as failed. */
-static void a_receiver_that_cannot_be_sent_fails_aloud(void **state)
+static void unencodable_payload_is_recorded_as_a_failure(void **state)
 {
     struct driver d;
 
@@ -676,7 +676,7 @@ static void a_receiver_that_cannot_be_sent_fails_aloud(void **state)
     edge_teardown(&d);
 }
 
-static void give_file(struct driver *d, const char *path, const char *content)
+static void load_secret_file(struct driver *d, const char *path, const char *content)
 {
     struct secret_file f = {.path = str_from(path), .content = str_from(content)};
 
@@ -684,7 +684,7 @@ static void give_file(struct driver *d, const char *path, const char *content)
 }
 
 /* The token file does not exist at first, so attempts fail until it appears. */
-static void a_file_that_comes_late_is_waited_for(void **state)
+static void notification_waits_for_a_missing_secret_file(void **state)
 {
     struct driver d;
 
@@ -700,7 +700,7 @@ static void a_file_that_comes_late_is_waited_for(void **state)
     driver_advance(&d, 5 * MS_PER_S);
     assert_int_equal(d.sends.n, 0);
     assert_int_equal(driver_ledger_count(&d, LEDGER_NOTIFY_FAILED), 0);
-    give_file(&d, "token", "42:ABC\n");
+    load_secret_file(&d, "token", "42:ABC\n");
     driver_advance(&d, 10 * MS_PER_S);
     assert_int_equal(driver_open_sends(&d), 1);
     assert_string_equal(driver_open_send(&d, 0)->url.p,
@@ -708,7 +708,7 @@ static void a_file_that_comes_late_is_waited_for(void **state)
     edge_teardown(&d);
 }
 
-static void a_file_that_never_comes_fails_at_the_deadline(void **state)
+static void missing_secret_file_fails_at_the_deadline(void **state)
 {
     struct driver d;
 
@@ -726,7 +726,7 @@ static void a_file_that_never_comes_fails_at_the_deadline(void **state)
 }
 
 /* The summary exceeds Discord's limit of 4,096 characters. */
-static void what_is_cut_is_counted_once(void **state)
+static void truncated_notification_is_counted_once(void **state)
 {
     struct driver d;
     char summary[5001] = {0}, alert[6000];
@@ -751,7 +751,7 @@ static void what_is_cut_is_counted_once(void **state)
 }
 
 /* Responds to the only in-flight notification as Slack's bot API would. */
-static void answer_as_slack(struct driver *d, const char *ts)
+static void respond_as_slack(struct driver *d, const char *ts)
 {
     char body[100];
 
@@ -768,7 +768,7 @@ static void answer_as_slack(struct driver *d, const char *ts)
 
 /* The Slack message is updated until the group resolves, even across a restart. The next firing
  * posts a new message. */
-static void a_message_of_slack_is_changed_until_the_incident_is_over(void **state)
+static void slack_message_is_updated_until_the_group_resolves(void **state)
 {
     static const char config[] =
         "route: {receiver: r, group_by: [alertname], group_wait: 0s, group_interval: 1m}\n"
@@ -776,7 +776,7 @@ static void a_message_of_slack_is_changed_until_the_incident_is_over(void **stat
         "- name: r\n"
         "  slack_configs: [{api_url: 'https://slack.com/api/chat.postMessage', channel: '#ops',\n"
         "                   send_resolved: true, update_message: true}]\n";
-    static const char over[] = ",\"endsAt\":\"2026-01-01T00:00:00Z\"";
+    static const char past_end[] = ",\"endsAt\":\"2026-01-01T00:00:00Z\"";
     struct driver d;
     char resolved[300];
 
@@ -784,32 +784,32 @@ static void a_message_of_slack_is_changed_until_the_incident_is_over(void **stat
     (void)snprintf(resolved, sizeof(resolved),
                    "[{\"labels\":{\"alertname\":\"Down\",\"instance\":\"a\"}%s},"
                    "{\"labels\":{\"alertname\":\"Down\",\"instance\":\"b\"}%s}]",
-                   over, over);
+                   past_end, past_end);
     edge_setup(&d, config, NULL);
     edge_post(&d, POST(ALERT("Down", "a", LONG)));
     driver_settle(&d);
     assert_string_equal(driver_open_send(&d, 0)->url.p, "https://slack.com/api/chat.postMessage");
-    answer_as_slack(&d, "17.5");
+    respond_as_slack(&d, "17.5");
     edge_restart(&d, config, NULL);
     edge_post(&d, POST(ALERT("Down", "a", LONG) "," ALERT("Down", "b", LONG)));
     driver_advance(&d, MS_PER_MIN);
     assert_string_equal(driver_open_send(&d, 0)->url.p, "https://slack.com/api/chat.update");
     assert_contains(driver_open_send(&d, 0)->body.p, "{\"channel\":\"C024\",\"ts\":\"17.5\",");
-    answer_as_slack(&d, "17.5");
+    respond_as_slack(&d, "17.5");
     edge_post(&d, resolved);
     driver_advance(&d, MS_PER_MIN);
     assert_contains(driver_open_send(&d, 0)->body.p, "\"ts\":\"17.5\"");
     assert_contains(driver_open_send(&d, 0)->body.p, "[RESOLVED]");
-    answer_as_slack(&d, "17.5");
+    respond_as_slack(&d, "17.5");
     driver_advance(&d, 5 * MS_PER_MIN);
     edge_post(&d, POST(ALERT("Down", "a", LONG)));
     driver_advance(&d, MS_PER_MIN);
     assert_string_equal(driver_open_send(&d, 0)->url.p, "https://slack.com/api/chat.postMessage");
-    answer_as_slack(&d, "99.1");
+    respond_as_slack(&d, "99.1");
     edge_teardown(&d);
 }
 
-static void answer_as_wechat(struct driver *d, const char *body)
+static void respond_as_wechat(struct driver *d, const char *body)
 {
     assert_int_equal(driver_open_sends(d), 1);
     driver_deliver_full(d, &(struct engine_delivery){.send_id = driver_open_send(d, 0)->id,
@@ -820,7 +820,7 @@ static void answer_as_wechat(struct driver *d, const char *body)
     driver_settle(d);
 }
 
-static void an_attempt_of_two_requests_counts_once(void **state)
+static void attempt_with_two_requests_counts_once(void **state)
 {
     static const char config[] =
         "route: {receiver: r, group_by: [alertname], group_wait: 0s, group_interval: 1m}\n"
@@ -834,16 +834,16 @@ static void an_attempt_of_two_requests_counts_once(void **state)
     edge_post(&d, POST(ALERT("Down", "a", LONG)));
     driver_settle(&d);
     assert_string_equal(driver_open_send(&d, 0)->url.p, "http://w/gettoken?corpid=c&corpsecret=s");
-    answer_as_wechat(&d, "{\"access_token\":\"t\"}");
+    respond_as_wechat(&d, "{\"access_token\":\"t\"}");
     assert_string_equal(driver_open_send(&d, 0)->url.p, "http://w/message/send?access_token=t");
-    answer_as_wechat(&d, "{\"errcode\":0}");
+    respond_as_wechat(&d, "{\"errcode\":0}");
     metrics = edge_ask(&d, "GET", "/metrics", "", "")->body.p;
     assert_contains(metrics, "_notification_requests_total{integration=\"wechat\"} 1\n");
     assert_contains(metrics, "_notification_latency_seconds_count{integration=\"wechat\"} 1\n");
     edge_teardown(&d);
 }
 
-static void the_same_inputs_give_the_same_digest(void **state)
+static void same_inputs_give_the_same_digest(void **state)
 {
     struct driver d[2];
 
@@ -863,38 +863,38 @@ static void the_same_inputs_give_the_same_digest(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_new_group_waits_group_wait),
-        cmocka_unit_test(what_a_crash_may_have_doubled_is_counted),
-        cmocka_unit_test(a_second_alert_waits_group_interval),
-        cmocka_unit_test(an_old_alert_does_not_wait),
-        cmocka_unit_test(a_resolved_alert_is_sent_once_and_leaves),
-        cmocka_unit_test(what_resolves_before_group_wait_is_not_sent),
-        cmocka_unit_test(silence_of_the_source_resolves),
-        cmocka_unit_test(a_step_of_the_wall_clock_resolves_nothing),
-        cmocka_unit_test(it_is_repeated_after_repeat_interval),
-        cmocka_unit_test(continue_goes_on_to_the_next_sibling),
+        cmocka_unit_test(new_group_waits_for_group_wait),
+        cmocka_unit_test(possible_duplicate_after_a_crash_is_counted),
+        cmocka_unit_test(second_alert_waits_for_group_interval),
+        cmocka_unit_test(old_alert_does_not_wait),
+        cmocka_unit_test(resolved_alert_is_sent_once_and_then_removed),
+        cmocka_unit_test(alert_resolved_before_group_wait_is_not_sent),
+        cmocka_unit_test(alert_resolves_after_resolve_timeout),
+        cmocka_unit_test(wall_clock_jump_resolves_nothing),
+        cmocka_unit_test(notification_is_repeated_after_repeat_interval),
+        cmocka_unit_test(continue_also_matches_the_next_sibling_route),
         cmocka_unit_test(one_failing_integration_does_not_repeat_the_other),
-        cmocka_unit_test(send_resolved_false_says_nothing_but_remembers),
-        cmocka_unit_test(a_failing_receiver_is_retried_with_backoff_until_the_deadline),
-        cmocka_unit_test(a_send_without_an_answer_is_cancelled_at_the_deadline),
-        cmocka_unit_test(two_teams_at_one_opsgenie_are_both_notified),
-        cmocka_unit_test(entries_of_one_receiver_have_alerts_of_their_own),
-        cmocka_unit_test(the_end_of_what_may_have_been_sent_is_sent),
-        cmocka_unit_test(transport_errors_and_429_are_tried_again),
-        cmocka_unit_test(the_ledger_says_why_no_message_was_due),
-        cmocka_unit_test(a_restart_repeats_nothing),
-        cmocka_unit_test(log_entries_expire),
-        cmocka_unit_test(a_reload_of_the_same_routes_notifies_nobody),
-        cmocka_unit_test(a_reload_with_other_routes_regroups),
-        cmocka_unit_test(an_alert_that_fires_again_while_its_end_is_sent_stays),
-        cmocka_unit_test(a_flush_that_came_due_meanwhile_follows_at_once),
-        cmocka_unit_test(a_file_that_comes_late_is_waited_for),
-        cmocka_unit_test(a_file_that_never_comes_fails_at_the_deadline),
-        cmocka_unit_test(what_is_cut_is_counted_once),
-        cmocka_unit_test(a_message_of_slack_is_changed_until_the_incident_is_over),
-        cmocka_unit_test(a_receiver_that_cannot_be_sent_fails_aloud),
-        cmocka_unit_test(an_attempt_of_two_requests_counts_once),
-        cmocka_unit_test(the_same_inputs_give_the_same_digest),
+        cmocka_unit_test(send_resolved_false_records_the_resolve_without_sending),
+        cmocka_unit_test(failing_receiver_is_retried_with_backoff_until_the_deadline),
+        cmocka_unit_test(unanswered_request_is_canceled_at_the_deadline),
+        cmocka_unit_test(two_teams_on_one_opsgenie_get_separate_aliases),
+        cmocka_unit_test(opsgenie_integrations_with_one_url_get_separate_aliases),
+        cmocka_unit_test(possibly_delivered_notification_is_followed_by_a_resolve),
+        cmocka_unit_test(transport_errors_and_429_are_retried),
+        cmocka_unit_test(ledger_records_why_no_notification_was_sent),
+        cmocka_unit_test(restart_repeats_nothing),
+        cmocka_unit_test(notification_log_entries_expire),
+        cmocka_unit_test(reload_with_unchanged_routes_sends_nothing),
+        cmocka_unit_test(reload_with_changed_routes_regroups_alerts),
+        cmocka_unit_test(alert_that_refires_during_its_resolve_notification_is_kept),
+        cmocka_unit_test(overdue_flush_starts_when_the_previous_one_completes),
+        cmocka_unit_test(notification_waits_for_a_missing_secret_file),
+        cmocka_unit_test(missing_secret_file_fails_at_the_deadline),
+        cmocka_unit_test(truncated_notification_is_counted_once),
+        cmocka_unit_test(slack_message_is_updated_until_the_group_resolves),
+        cmocka_unit_test(unencodable_payload_is_recorded_as_a_failure),
+        cmocka_unit_test(attempt_with_two_requests_counts_once),
+        cmocka_unit_test(same_inputs_give_the_same_digest),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -20,62 +20,62 @@
     "[{\"labels\":{\"alertname\":\"" name "\",\"instance\":\"" instance "\"}," \
     "\"startsAt\":\"2026-01-01T00:00:00Z\",\"endsAt\":\"2026-02-01T00:00:00Z\"}]"
 
-static void begin(struct driver *d)
+static void start_and_post(struct driver *d)
 {
     edge_setup(d, CONFIG("wrong"), NULL);
     assert_int_equal(edge_post(d, ALERT("Down", "a")), 200);
     driver_advance(d, MS_PER_S);
 }
 
-static void answer(struct driver *d, const char *url, int status)
+static void respond(struct driver *d, const char *url, int status)
 {
     assert_int_equal(driver_open_sends(d), 1);
     assert_string_equal(driver_open_send(d, 0)->url.p, url);
     driver_deliver(d, driver_open_send(d, 0)->id, status);
 }
 
-static void what_was_refused_is_sent_at_once(void **state)
+static void rejected_notification_is_resent_right_after_a_fix(void **state)
 {
     struct driver d;
 
     (void)state;
-    begin(&d);
-    answer(&d, WRONG, 400); /* A 400 is a permanent failure. */
+    start_and_post(&d);
+    respond(&d, WRONG, 400); /* A 400 is a permanent failure. */
     edge_reconfigure(&d, CONFIG("wrong"), NULL);
     /* There is no retry, because unchanged settings would fail again. */
     assert_int_equal(driver_open_sends(&d), 0);
     edge_reconfigure(&d, CONFIG("right"), NULL);
-    answer(&d, RIGHT, 200);
+    respond(&d, RIGHT, 200);
     driver_advance(&d, MS_PER_H);
     assert_int_equal(d.sends.n, 2);
     edge_teardown(&d);
 }
 
-static void what_is_sent_at_once_is_so_after_a_crash(void **state)
+static void resend_after_a_fix_survives_a_crash(void **state)
 {
     struct driver d;
 
     (void)state;
-    begin(&d);
-    answer(&d, WRONG, 400);
+    start_and_post(&d);
+    respond(&d, WRONG, 400);
     driver_advance(&d, 10 * MS_PER_S);
     edge_reconfigure(&d, CONFIG("right"), NULL);
     assert_int_equal(driver_open_sends(&d), 1); /* The edge crashes before the response arrives. */
     edge_restart(&d, CONFIG("right"), NULL);
     driver_advance(&d, MS_PER_S);
-    answer(&d, RIGHT, 200);
+    respond(&d, RIGHT, 200);
     edge_teardown(&d);
 }
 
-static void what_is_being_retried_goes_to_the_new_place(void **state)
+static void retry_uses_the_new_url(void **state)
 {
     struct driver d;
 
     (void)state;
-    begin(&d);
-    answer(&d, WRONG, 503);
+    start_and_post(&d);
+    respond(&d, WRONG, 503);
     edge_reconfigure(&d, CONFIG("right"), NULL);
-    answer(&d, RIGHT, 200);
+    respond(&d, RIGHT, 200);
     driver_advance(&d, MS_PER_H);
     assert_int_equal(d.sends.n, 2);
     edge_teardown(&d);
@@ -83,92 +83,92 @@ static void what_is_being_retried_goes_to_the_new_place(void **state)
 
 /* An in-flight request may have been delivered, so the edge waits briefly for its response after a
  * reload. */
-static void what_is_under_way_may_be_answered(void **state)
+static void in_flight_request_can_succeed_after_a_reload(void **state)
 {
     struct driver d;
 
     (void)state;
-    begin(&d);
+    start_and_post(&d);
     edge_reconfigure(&d, CONFIG("right"), NULL);
     driver_advance(&d, MS_PER_S);
-    answer(&d, WRONG, 200);
+    respond(&d, WRONG, 200);
     driver_advance(&d, MS_PER_H);
     assert_int_equal(d.sends.n, 1);
     edge_teardown(&d);
 }
 
-static void what_is_under_way_and_refused_is_sent_at_once(void **state)
+static void in_flight_request_that_fails_is_resent_to_the_new_url(void **state)
 {
     struct driver d;
 
     (void)state;
-    begin(&d);
+    start_and_post(&d);
     edge_reconfigure(&d, CONFIG("right"), NULL);
-    answer(&d, WRONG, 503);
-    answer(&d, RIGHT, 200);
+    respond(&d, WRONG, 503);
+    respond(&d, RIGHT, 200);
     driver_advance(&d, MS_PER_H);
     assert_int_equal(d.sends.n, 2);
     edge_teardown(&d);
 }
 
-static void what_is_never_answered_is_not_waited_for(void **state)
+static void hanging_request_is_canceled_after_a_reload(void **state)
 {
     struct driver d;
 
     (void)state;
-    begin(&d);
+    start_and_post(&d);
     edge_reconfigure(&d, CONFIG("right"), NULL);
     driver_advance(&d, 10 * MS_PER_S);
     assert_true(d.sends.v[0].cancelled);
-    answer(&d, RIGHT, 200);
+    respond(&d, RIGHT, 200);
     driver_advance(&d, MS_PER_H);
     assert_int_equal(d.sends.n, 2);
     edge_teardown(&d);
 }
 
-static void what_was_cut_short_is_sent_though_all_is_as_before(void **state)
+static void canceled_request_is_resent_even_if_the_reload_is_undone(void **state)
 {
     struct driver d;
 
     (void)state;
-    begin(&d);
+    start_and_post(&d);
     edge_reconfigure(&d, CONFIG("right"), NULL);
     edge_reconfigure(&d, CONFIG("wrong"), NULL);
     driver_advance(&d, 10 * MS_PER_S);
     assert_true(d.sends.v[0].cancelled);
-    answer(&d, WRONG, 200);
+    respond(&d, WRONG, 200);
     driver_advance(&d, MS_PER_H);
     assert_int_equal(d.sends.n, 2);
     edge_teardown(&d);
 }
 
 /* Changed intervals apply only to later flushes, so an in-flight notification is not sent again. */
-static void other_intervals_double_nothing_under_way(void **state)
+static void changed_intervals_do_not_duplicate_an_in_flight_request(void **state)
 {
     struct driver d;
 
     (void)state;
-    begin(&d);
+    start_and_post(&d);
     assert_int_equal(edge_post(&d, ALERT("Down", "b")), 200);
     edge_reconfigure(&d, TIMED("9s", "4m", "2h"), NULL);
     driver_advance(&d, 10 * MS_PER_S);
     assert_int_equal(d.sends.n, 1);
-    answer(&d, WRONG, 200);
+    respond(&d, WRONG, 200);
     driver_advance(&d, 4 * MS_PER_MIN - 11 * MS_PER_S);
     assert_int_equal(d.sends.n, 1);
     driver_advance(&d, MS_PER_S);
-    answer(&d, WRONG, 200); /* This notification adds instance b. */
+    respond(&d, WRONG, 200); /* This notification adds instance b. */
     edge_teardown(&d);
 }
 
 /* Reloads do not flush a group that has nothing pending or whose group_interval has not elapsed. */
-static void who_is_owed_nothing_is_notified_nothing(void **state)
+static void reload_sends_nothing_if_nothing_is_pending(void **state)
 {
     struct driver d;
 
     (void)state;
-    begin(&d);
-    answer(&d, WRONG, 200);
+    start_and_post(&d);
+    respond(&d, WRONG, 200);
     assert_int_equal(edge_post(&d, ALERT("Down", "b")), 200);
     for (int i = 0; i < 100; i++) {
         edge_reconfigure(&d, i % 2 == 0 ? CONFIG("right") : CONFIG("wrong"), NULL);
@@ -176,7 +176,7 @@ static void who_is_owed_nothing_is_notified_nothing(void **state)
     }
     assert_int_equal(d.sends.n, 1);
     driver_advance(&d, 5 * MS_PER_MIN - 100 * MS_PER_S);
-    answer(&d, WRONG, 200);
+    respond(&d, WRONG, 200);
     edge_teardown(&d);
 }
 
@@ -198,9 +198,9 @@ static void who_is_owed_nothing_is_notified_nothing(void **state)
 /* Fails every notification until the fallback has been tried `times` times. */
 static void fail_until_mail(struct driver *d, size_t times)
 {
-    size_t told = 0;
+    size_t attempts = 0;
 
-    for (int i = 0; i < 1000 && told < times; i++) {
+    for (int i = 0; i < 1000 && attempts < times; i++) {
         const struct driver_send *s = driver_open_send(d, 0);
 
         if (s == NULL) {
@@ -209,14 +209,14 @@ static void fail_until_mail(struct driver *d, size_t times)
         }
         if (strcmp(s->url.p, "http://mail") == 0) {
             assert_non_null(strstr(s->body.p, "\"routeLabels\":{\"team\":\"a team\"}"));
-            told++;
+            attempts++;
         }
         driver_deliver(d, s->id, 503);
     }
-    assert_int_equal(told, times);
+    assert_int_equal(attempts, times);
 }
 
-static void a_fallback_outlives_the_configuration_it_began_with(void **state)
+static void fallback_survives_a_reload_of_its_configuration(void **state)
 {
     struct driver d;
 
@@ -256,7 +256,7 @@ static void reconfigure_with(struct driver *d, const char *template)
     driver_step(d, &in);
 }
 
-static void a_mended_template_tells_what_it_could_not(void **state)
+static void fixed_template_resends_the_failed_notification(void **state)
 {
     struct driver d;
 
@@ -268,24 +268,24 @@ static void a_mended_template_tells_what_it_could_not(void **state)
     assert_int_equal(driver_ledger_count(&d, LEDGER_NOTIFY_FAILED), 1);
     assert_int_equal(d.sends.n, 0);
     reconfigure_with(&d, "{{ define \"own\" }}fine{{ end }}");
-    answer(&d, RIGHT, 200);
+    respond(&d, RIGHT, 200);
     edge_teardown(&d);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_was_refused_is_sent_at_once),
-        cmocka_unit_test(what_is_sent_at_once_is_so_after_a_crash),
-        cmocka_unit_test(what_is_being_retried_goes_to_the_new_place),
-        cmocka_unit_test(what_is_under_way_may_be_answered),
-        cmocka_unit_test(what_is_under_way_and_refused_is_sent_at_once),
-        cmocka_unit_test(what_is_never_answered_is_not_waited_for),
-        cmocka_unit_test(what_was_cut_short_is_sent_though_all_is_as_before),
-        cmocka_unit_test(other_intervals_double_nothing_under_way),
-        cmocka_unit_test(who_is_owed_nothing_is_notified_nothing),
-        cmocka_unit_test(a_fallback_outlives_the_configuration_it_began_with),
-        cmocka_unit_test(a_mended_template_tells_what_it_could_not),
+        cmocka_unit_test(rejected_notification_is_resent_right_after_a_fix),
+        cmocka_unit_test(resend_after_a_fix_survives_a_crash),
+        cmocka_unit_test(retry_uses_the_new_url),
+        cmocka_unit_test(in_flight_request_can_succeed_after_a_reload),
+        cmocka_unit_test(in_flight_request_that_fails_is_resent_to_the_new_url),
+        cmocka_unit_test(hanging_request_is_canceled_after_a_reload),
+        cmocka_unit_test(canceled_request_is_resent_even_if_the_reload_is_undone),
+        cmocka_unit_test(changed_intervals_do_not_duplicate_an_in_flight_request),
+        cmocka_unit_test(reload_sends_nothing_if_nothing_is_pending),
+        cmocka_unit_test(fallback_survives_a_reload_of_its_configuration),
+        cmocka_unit_test(fixed_template_resends_the_failed_notification),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -54,7 +54,7 @@ static void notify_and_resolve(struct driver *d, bool with_second_alert)
     edge_post(d, RESOLVED("a"));
 }
 
-static void the_resolve_is_sent_once_under_the_old_key(void **state)
+static void resolve_is_sent_once_under_the_old_key(void **state)
 {
     static const char *const configs[] = {
         WIDER,
@@ -95,7 +95,7 @@ static void alerts_that_still_fire_move_to_the_new_key(void **state)
     edge_teardown(&d);
 }
 
-static void a_failed_resolve_survives_another_reload(void **state)
+static void failed_resolve_survives_another_reload(void **state)
 {
     struct driver d;
 
@@ -108,7 +108,7 @@ static void a_failed_resolve_survives_another_reload(void **state)
     edge_teardown(&d);
 }
 
-static void an_alert_that_fires_again_leaves_the_old_key(void **state)
+static void alert_that_fires_again_leaves_the_old_key(void **state)
 {
     struct driver d;
     struct sent sent;
@@ -127,10 +127,10 @@ static void an_alert_that_fires_again_leaves_the_old_key(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_resolve_is_sent_once_under_the_old_key),
+        cmocka_unit_test(resolve_is_sent_once_under_the_old_key),
         cmocka_unit_test(alerts_that_still_fire_move_to_the_new_key),
-        cmocka_unit_test(a_failed_resolve_survives_another_reload),
-        cmocka_unit_test(an_alert_that_fires_again_leaves_the_old_key),
+        cmocka_unit_test(failed_resolve_survives_another_reload),
+        cmocka_unit_test(alert_that_fires_again_leaves_the_old_key),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -2,7 +2,7 @@
  * suspended or had a wrong clock. */
 #include "tests/unit/edge/cluster_edges.h"
 
-#define LONE_CONFIG CONFIG_WITH("5m")
+#define SINGLE_CONFIG CONFIG_WITH("5m")
 #define POST(name, instance, ends) \
     "[{\"labels\":{\"alertname\":\"" name "\",\"instance\":\"" instance "\"}," \
     "\"startsAt\":\"2026-01-01T00:00:00Z\",\"endsAt\":\"" ends "\"}]"
@@ -25,28 +25,28 @@ static void accept_all(struct driver *d)
 
 /* Starts an edge that notifies `alert` and is then down for `hours`, which exceeds the repeat
  * interval of four hours. */
-static void away_for(struct driver *d, int hours, const char *alert)
+static void notify_and_restart_after(struct driver *d, int hours, const char *alert)
 {
-    edge_setup(d, LONE_CONFIG, NULL);
+    edge_setup(d, SINGLE_CONFIG, NULL);
     edge_post(d, alert);
     driver_advance(d, MS_PER_S);
     assert_int_equal(driver_open_sends(d), 1);
     accept_all(d);
     d->now.mono_ms += hours * MS_PER_H;
     d->now.wall_ms += hours * MS_PER_H;
-    edge_restart(d, LONE_CONFIG, NULL);
+    edge_restart(d, SINGLE_CONFIG, NULL);
     driver_advance(d, MS_PER_MIN);
     assert_int_equal(driver_open_sends(d), 0);
 }
 
-static void a_repetition_waits_for_the_source(void **state)
+static void repeat_waits_for_the_sender_after_downtime(void **state)
 {
     static const int hours[] = {5, 9}; /* The notification log entry expires after 8 hours. */
     struct driver d;
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(hours); i++) {
-        away_for(&d, hours[i], POST("Down", "a", SOON));
+        notify_and_restart_after(&d, hours[i], POST("Down", "a", SOON));
         edge_post(&d, POST("Down", "a", LATER));
         driver_settle(&d);
         assert_int_equal(driver_open_sends(&d), 1);
@@ -55,24 +55,25 @@ static void a_repetition_waits_for_the_source(void **state)
     }
 }
 
-static void a_repetition_does_not_wait_for_long(void **state)
+static void repeat_waits_only_briefly_for_the_sender(void **state)
 {
     struct driver d;
 
     (void)state;
-    away_for(&d, 5, POST("Down", "a", LATER)); /* The sender never resends the alert. */
+    notify_and_restart_after(&d, 5,
+                             POST("Down", "a", LATER)); /* The sender never resends the alert. */
     driver_advance(&d, 4 * MS_PER_MIN);
     assert_int_equal(driver_open_sends(&d), 1);
     assert_contains(driver_open_send(&d, 0)->body.p, "repeat interval elapsed");
     edge_teardown(&d);
 }
 
-static void a_reload_does_not_end_the_wait(void **state)
+static void reload_does_not_end_the_wait(void **state)
 {
     struct driver d;
 
     (void)state;
-    away_for(&d, 5, POST("Down", "a", SOON));
+    notify_and_restart_after(&d, 5, POST("Down", "a", SOON));
     edge_reconfigure(&d, CONFIG_WITH("6m"), NULL);
     driver_advance(&d, MS_PER_MIN);
     assert_int_equal(driver_open_sends(&d), 0);
@@ -83,12 +84,12 @@ static void a_reload_does_not_end_the_wait(void **state)
     edge_teardown(&d);
 }
 
-static void a_receiver_that_is_new_does_not_wait(void **state)
+static void new_receiver_does_not_wait_for_the_sender(void **state)
 {
     struct driver d;
 
     (void)state;
-    away_for(&d, 5, POST("Down", "a", SOON));
+    notify_and_restart_after(&d, 5, POST("Down", "a", SOON));
     edge_reconfigure(&d,
                      "route: {receiver: others, group_by: [alertname]}\n"
                      "receivers: [{name: others, webhook_configs: [{url: 'http://others'}]}]\n",
@@ -98,40 +99,40 @@ static void a_receiver_that_is_new_does_not_wait(void **state)
     edge_teardown(&d);
 }
 
-static void an_end_that_nobody_has_sent_is_sent(void **state)
+static void unrefreshed_alert_is_notified_as_resolved(void **state)
 {
     struct driver d;
 
     (void)state;
-    away_for(&d, 5, POST("Down", "a", SOON));
+    notify_and_restart_after(&d, 5, POST("Down", "a", SOON));
     driver_advance(&d, 4 * MS_PER_MIN);
     assert_int_equal(driver_open_sends(&d), 1);
     assert_contains(driver_open_send(&d, 0)->body.p, "all alerts resolved");
     edge_teardown(&d);
 }
 
-static void what_was_never_sent_waits_for_nobody(void **state)
+static void first_notification_does_not_wait_for_the_sender(void **state)
 {
     struct driver d;
 
     (void)state;
-    edge_setup(&d, LONE_CONFIG, NULL);
+    edge_setup(&d, SINGLE_CONFIG, NULL);
     edge_post(&d, POST("Down", "a", SOON));
     d.now.mono_ms += 5 * MS_PER_MIN;
     d.now.wall_ms += 5 * MS_PER_MIN;
-    edge_restart(&d, LONE_CONFIG, NULL);
+    edge_restart(&d, SINGLE_CONFIG, NULL);
     driver_settle(&d);
     assert_int_equal(driver_open_sends(&d), 1);
     assert_contains(driver_open_send(&d, 0)->body.p, "first notification");
     edge_teardown(&d);
 }
 
-static void a_suspended_machine_hears_its_sources_first(void **state)
+static void suspended_edge_waits_for_its_senders(void **state)
 {
     struct driver d;
 
     (void)state;
-    edge_setup(&d, LONE_CONFIG, NULL);
+    edge_setup(&d, SINGLE_CONFIG, NULL);
     edge_post(&d, POST("Down", "a", SOON));
     edge_post(&d, POST("Gone", "a", SOON));
     driver_advance(&d, MS_PER_S);
@@ -152,7 +153,7 @@ static void a_suspended_machine_hears_its_sources_first(void **state)
     edge_teardown(&d);
 }
 
-static void count_standstills(const struct log_record *r, void *arg)
+static void count_suspension_logs(const struct log_record *r, void *arg)
 {
     unsigned *n = arg;
 
@@ -160,13 +161,13 @@ static void count_standstills(const struct log_record *r, void *arg)
 }
 
 /* The suspension is logged only once, even though the overdue work takes several engine steps. */
-static void a_suspended_machine_stood_still_once(void **state)
+static void suspension_is_logged_once(void **state)
 {
     struct driver d;
     unsigned n = 0;
 
     (void)state;
-    edge_setup(&d, LONE_CONFIG, NULL);
+    edge_setup(&d, SINGLE_CONFIG, NULL);
     for (int i = 0; i < 300; i++) {
         char body[200];
 
@@ -175,7 +176,7 @@ static void a_suspended_machine_stood_still_once(void **state)
     }
     driver_advance(&d, MS_PER_S);
     accept_all(&d);
-    d.on_log = count_standstills;
+    d.on_log = count_suspension_logs;
     d.log_arg = &n;
     d.now.mono_ms += MS_PER_H;
     d.now.wall_ms += MS_PER_H;
@@ -186,12 +187,12 @@ static void a_suspended_machine_stood_still_once(void **state)
 
 /* While the edge's clock is three hours behind, the endsAt of a resolve appears to be in the
  * future. */
-static void a_clock_set_right_ends_what_has_ended(void **state)
+static void clock_correction_applies_an_earlier_resolve(void **state)
 {
     struct driver d;
 
     (void)state;
-    edge_setup(&d, LONE_CONFIG, NULL);
+    edge_setup(&d, SINGLE_CONFIG, NULL);
     edge_post(&d, POST("Down", "a", "2026-01-01T03:04:00Z"));
     edge_post(&d, POST("Down", "a", "2026-01-01T03:05:00Z"));
     edge_post(&d, POST("Once", "a", "2026-01-01T03:05:00Z"));
@@ -210,7 +211,7 @@ static void a_clock_set_right_ends_what_has_ended(void **state)
 
 /* Returns a cluster that has notified alerts a and b. Alert a then resolves while e0 is down, e1
  * sends the resolved notification, and e0 restarts. */
-static struct cluster_net *ended_elsewhere(void)
+static struct cluster_net *resolve_while_e0_is_down(void)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
 
@@ -236,9 +237,9 @@ static struct cluster_net *ended_elsewhere(void)
     return net;
 }
 
-static void an_end_that_others_have_sent_is_believed(void **state)
+static void resolve_notified_by_a_peer_is_trusted(void **state)
 {
-    struct cluster_net *net = ended_elsewhere();
+    struct cluster_net *net = resolve_while_e0_is_down();
 
     (void)state;
     cluster_net_advance(net, 10 * MS_PER_MIN);
@@ -247,9 +248,9 @@ static void an_end_that_others_have_sent_is_believed(void **state)
     cluster_net_free(net);
 }
 
-static void an_end_that_others_have_sent_outlives_a_suspension(void **state)
+static void resolve_notified_by_a_peer_survives_a_suspension(void **state)
 {
-    struct cluster_net *net = ended_elsewhere();
+    struct cluster_net *net = resolve_while_e0_is_down();
     size_t sends = cluster_net_sends(net);
 
     (void)state;
@@ -259,9 +260,9 @@ static void an_end_that_others_have_sent_outlives_a_suspension(void **state)
     cluster_net_free(net);
 }
 
-static void an_end_that_others_have_sent_outlives_a_reload(void **state)
+static void resolve_notified_by_a_peer_survives_a_reload(void **state)
 {
-    struct cluster_net *net = ended_elsewhere();
+    struct cluster_net *net = resolve_while_e0_is_down();
     size_t sends = cluster_net_sends(net);
 
     (void)state;
@@ -271,9 +272,9 @@ static void an_end_that_others_have_sent_outlives_a_reload(void **state)
     cluster_net_free(net);
 }
 
-static void an_alert_that_fires_again_is_sent_at_once(void **state)
+static void refiring_alert_is_notified_immediately(void **state)
 {
-    struct cluster_net *net = ended_elsewhere();
+    struct cluster_net *net = resolve_while_e0_is_down();
 
     (void)state;
     edge_post(cluster_net_node(net, 0), POST("Down", "a", LATER));
@@ -283,18 +284,18 @@ static void an_alert_that_fires_again_is_sent_at_once(void **state)
     cluster_net_free(net);
 }
 
-static void an_end_that_was_moved_far_outlives_a_restart(void **state)
+static void greatly_extended_end_time_survives_a_restart(void **state)
 {
     struct driver d;
 
     (void)state;
-    edge_setup(&d, LONE_CONFIG, NULL);
+    edge_setup(&d, SINGLE_CONFIG, NULL);
     edge_post(&d, POST("Down", "a", "2026-01-01T00:03:00Z"));
     edge_post(&d, POST("Down", "a", SOON));
     edge_post(&d, POST("Down", "a", LATER));
     driver_advance(&d, MS_PER_S);
     accept_all(&d);
-    edge_restart(&d, LONE_CONFIG, NULL);
+    edge_restart(&d, SINGLE_CONFIG, NULL);
     driver_advance(&d, MS_PER_H);
     assert_non_null(
         strstr(edge_ask(&d, "GET", "/api/v2/alerts", "", "")->body.p, "2026-01-01T12:00:00"));
@@ -303,21 +304,21 @@ static void an_end_that_was_moved_far_outlives_a_restart(void **state)
 }
 
 /* The sender is a script that uses the same startsAt for both firings. */
-static void the_second_end_of_a_quick_flap_is_one(void **state)
+static void second_resolve_of_a_quick_flap_applies(void **state)
 {
-    static const char *const words[][4] = {
+    static const char *const posts[][4] = {
         {POST("Down", "a", LATER), POST("Down", "a", "2026-01-01T00:00:02Z"),
          POST("Down", "a", LATER), POST("Down", "a", "2026-01-01T00:00:06Z")},
         {POST("Down", "a", "2026-01-01T00:00:10Z"), POST("Down", "a", "2026-01-01T00:00:02Z"),
          POST("Down", "a", "2026-01-01T00:00:14Z"), POST("Down", "a", "2026-01-01T00:00:06Z")}};
 
     (void)state;
-    for (size_t k = 0; k < ARRAY_SIZE(words); k++) {
+    for (size_t k = 0; k < ARRAY_SIZE(posts); k++) {
         struct driver d;
 
-        edge_setup(&d, LONE_CONFIG, NULL);
-        for (size_t i = 0; i < ARRAY_SIZE(words[k]); i++) {
-            edge_post(&d, words[k][i]);
+        edge_setup(&d, SINGLE_CONFIG, NULL);
+        for (size_t i = 0; i < ARRAY_SIZE(posts[k]); i++) {
+            edge_post(&d, posts[k][i]);
             assert_int_equal(
                 strstr(edge_ask(&d, "GET", "/api/v2/alerts", "", "")->body.p, "Down") != NULL,
                 i % 2 == 0);
@@ -330,21 +331,21 @@ static void the_second_end_of_a_quick_flap_is_one(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_repetition_waits_for_the_source),
-        cmocka_unit_test(a_repetition_does_not_wait_for_long),
-        cmocka_unit_test(a_reload_does_not_end_the_wait),
-        cmocka_unit_test(a_receiver_that_is_new_does_not_wait),
-        cmocka_unit_test(an_end_that_nobody_has_sent_is_sent),
-        cmocka_unit_test(what_was_never_sent_waits_for_nobody),
-        cmocka_unit_test(a_suspended_machine_hears_its_sources_first),
-        cmocka_unit_test(a_suspended_machine_stood_still_once),
-        cmocka_unit_test(a_clock_set_right_ends_what_has_ended),
-        cmocka_unit_test(an_end_that_others_have_sent_is_believed),
-        cmocka_unit_test(an_end_that_others_have_sent_outlives_a_suspension),
-        cmocka_unit_test(an_end_that_others_have_sent_outlives_a_reload),
-        cmocka_unit_test(an_alert_that_fires_again_is_sent_at_once),
-        cmocka_unit_test(an_end_that_was_moved_far_outlives_a_restart),
-        cmocka_unit_test(the_second_end_of_a_quick_flap_is_one),
+        cmocka_unit_test(repeat_waits_for_the_sender_after_downtime),
+        cmocka_unit_test(repeat_waits_only_briefly_for_the_sender),
+        cmocka_unit_test(reload_does_not_end_the_wait),
+        cmocka_unit_test(new_receiver_does_not_wait_for_the_sender),
+        cmocka_unit_test(unrefreshed_alert_is_notified_as_resolved),
+        cmocka_unit_test(first_notification_does_not_wait_for_the_sender),
+        cmocka_unit_test(suspended_edge_waits_for_its_senders),
+        cmocka_unit_test(suspension_is_logged_once),
+        cmocka_unit_test(clock_correction_applies_an_earlier_resolve),
+        cmocka_unit_test(resolve_notified_by_a_peer_is_trusted),
+        cmocka_unit_test(resolve_notified_by_a_peer_survives_a_suspension),
+        cmocka_unit_test(resolve_notified_by_a_peer_survives_a_reload),
+        cmocka_unit_test(refiring_alert_is_notified_immediately),
+        cmocka_unit_test(greatly_extended_end_time_survives_a_restart),
+        cmocka_unit_test(second_resolve_of_a_quick_flap_applies),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -17,7 +17,7 @@
 struct stub {
     struct engine engine;
     struct spool *spool;
-    void (*act)(struct spool *s, struct now now, struct out *out);
+    void (*callback)(struct spool *s, struct now now, struct out *out);
 };
 
 static int64_t stub_step(struct engine *e, const struct engine_input *in, struct out *out)
@@ -30,8 +30,8 @@ static int64_t stub_step(struct engine *e, const struct engine_input *in, struct
         spool_start(t->spool, &in->start, in->now, out);
     if (in->kind == ENGINE_STORED)
         (void)spool_stored(t->spool, in->stored.txn, in->stored.result);
-    if (in->kind == ENGINE_TICK && t->act != NULL)
-        t->act(t->spool, in->now, out);
+    if (in->kind == ENGINE_TICK && t->callback != NULL)
+        t->callback(t->spool, in->now, out);
     return TIME_NEVER;
 }
 
@@ -66,15 +66,15 @@ static struct spool *spool(void)
     return ((struct stub *)(void *)d.engine)->spool;
 }
 
-static void act(void (*what)(struct spool *s, struct now now, struct out *out))
+static void run_in_step(void (*callback_fn)(struct spool *s, struct now now, struct out *out))
 {
     struct engine_input in = {.kind = ENGINE_TICK};
 
-    ((struct stub *)(void *)d.engine)->act = what;
+    ((struct stub *)(void *)d.engine)->callback = callback_fn;
     driver_step(&d, &in);
 }
 
-static void begin(void)
+static void setup(void)
 {
     driver_init(&d, stub_new());
     driver_restore_and_start(&d);
@@ -110,7 +110,7 @@ static void append(uint64_t fp, bool firing)
 {
     arg.fp = fp;
     arg.firing = firing;
-    act(do_append);
+    run_in_step(do_append);
 }
 
 static void do_free(struct spool *s, struct now now, struct out *out)
@@ -122,7 +122,7 @@ static void do_free(struct spool *s, struct now now, struct out *out)
 static void free_to(uint64_t floor)
 {
     arg.floor = floor;
-    act(do_free);
+    run_in_step(do_free);
 }
 
 static void assert_conserved(void)
@@ -135,13 +135,13 @@ static void assert_conserved(void)
     assert_int_equal(driver_ledger_count(&d, LEDGER_FREED), s.freed);
 }
 
-static void a_newer_row_of_an_episode_replaces_the_pending_one(void **state)
+static void newer_row_of_an_episode_replaces_the_pending_one(void **state)
 {
     struct spool_row r;
     int64_t first;
 
     (void)state;
-    begin();
+    setup();
     append(7, true);
     first = d.now.wall_ms;
     driver_advance(&d, 5000);
@@ -209,13 +209,13 @@ static void assert_covers(uint64_t from, uint64_t to, size_t rows_max)
     buf_clear(&b);
 }
 
-static void batches_cover_whatever_happens(void **state)
+static void batches_cover_every_sequence_number(void **state)
 {
     struct rand r;
     bool firing[40] = {false};
 
     (void)state;
-    begin();
+    setup();
     rand_seed(&r, 3);
     for (int i = 0; i < 3000; i++) {
         uint64_t fp = rand_below(&r, ARRAY_SIZE(firing)), high, from;
@@ -240,19 +240,19 @@ static void batches_cover_whatever_happens(void **state)
             assert_int_equal(spool_stats(spool()).bytes, before.bytes);
             /* Start over with an empty spool, because the restart has reset the counters. */
             driver_clear(&d);
-            begin();
+            setup();
             memset(firing, 0, sizeof(firing));
         }
     }
     driver_clear(&d);
 }
 
-static void the_bound_admits_no_new_episode(void **state)
+static void size_limit_blocks_only_new_episodes(void **state)
 {
     uint64_t fp = 0;
 
     (void)state;
-    begin();
+    setup();
     spool_set_bytes_max(spool(), KIB(64));
     while (spool_admits(spool(), 600))
         append(fp++, true);
@@ -268,10 +268,10 @@ static void the_bound_admits_no_new_episode(void **state)
     driver_clear(&d);
 }
 
-static void rows_go_when_their_transaction_is_decided(void **state)
+static void rows_become_sendable_when_their_transaction_completes(void **state)
 {
     (void)state;
-    begin();
+    setup();
     d.manual_store = true;
     append(1, true);
     append(2, true);
@@ -283,12 +283,12 @@ static void rows_go_when_their_transaction_is_decided(void **state)
     driver_clear(&d);
 }
 
-static void a_damaged_row_raises_the_epoch(void **state)
+static void damaged_row_raises_the_epoch(void **state)
 {
     struct spool_row r;
 
     (void)state;
-    begin();
+    setup();
     for (uint64_t fp = 1; fp <= 5; fp++)
         append(fp, true);
     append(3, false);
@@ -314,11 +314,11 @@ static void a_damaged_row_raises_the_epoch(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_newer_row_of_an_episode_replaces_the_pending_one),
-        cmocka_unit_test(batches_cover_whatever_happens),
-        cmocka_unit_test(the_bound_admits_no_new_episode),
-        cmocka_unit_test(rows_go_when_their_transaction_is_decided),
-        cmocka_unit_test(a_damaged_row_raises_the_epoch),
+        cmocka_unit_test(newer_row_of_an_episode_replaces_the_pending_one),
+        cmocka_unit_test(batches_cover_every_sequence_number),
+        cmocka_unit_test(size_limit_blocks_only_new_episodes),
+        cmocka_unit_test(rows_become_sendable_when_their_transaction_completes),
+        cmocka_unit_test(damaged_row_raises_the_epoch),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -7,10 +7,10 @@ static void acknowledge(struct world *w, size_t edge, const char *id)
     char path[120];
 
     (void)snprintf(path, sizeof(path), INCIDENTS "/%s/ack", id);
-    assert_int_equal(ask_as(w, edge, "mia", "POST", path, "")->status, 200);
+    assert_int_equal(request_as(w, edge, "mia", "POST", path, "")->status, 200);
 }
 
-static void an_ack_of_the_global_tier_times_out(void **state)
+static void ack_from_the_global_tier_times_out(void **state)
 {
     (void)state;
     for (size_t edges = 1; edges <= 2; edges++) {
@@ -23,14 +23,15 @@ static void an_ack_of_the_global_tier_times_out(void **state)
         (void)snprintf(mirror, sizeof(mirror),
                        ",\"next_ms\":-1,\"ack_timeout_ms\":180000,"
                        "\"acks\":[{\"id\":\"a1\",\"at_ms\":%lld}]%s",
-                       (long long)cluster_net_node(w.net, 0)->now.wall_ms, keys());
+                       (long long)cluster_net_node(w.net, 0)->now.wall_ms, standby_member());
         for (size_t i = 0; i < edges; i++)
-            tell_edge(&w, i, mirror);
+            send_mirror_to(&w, i, mirror);
         run(&w, 3 * MS_PER_S);
-        cut(&w, true);
+        set_partitioned(&w, true);
         assert_paged(&w, 175 * MS_PER_S, "");
         assert_paged(&w, 10 * MS_PER_S, "sms@0 ");
-        assert_null(strstr(ask_as(&w, edges - 1, NULL, "GET", INCIDENTS, "")->body.p, "acked_by"));
+        assert_null(
+            strstr(request_as(&w, edges - 1, NULL, "GET", INCIDENTS, "")->body.p, "acked_by"));
         assert_paged(&w, 5 * MS_PER_MIN, "boss@0 ");
 
         /* An ack at the edge also uses the timeout of the incident's policy. */
@@ -41,7 +42,7 @@ static void an_ack_of_the_global_tier_times_out(void **state)
     }
 }
 
-static void an_ack_on_standby_times_out_and_the_steps_start_again(void **state)
+static void ack_on_standby_times_out_and_the_steps_start_again(void **state)
 {
     char id[STANDBY_ID_N + 1];
     struct world w;
@@ -49,7 +50,7 @@ static void an_ack_on_standby_times_out_and_the_steps_start_again(void **state)
     (void)state;
     standby_make_id(id, STR("fra1"), STR("DiskFull"), STR_EMPTY);
     setup(&w, 2, FEDERATION STANDBY "  ack_timeout: 20m\n");
-    cut(&w, true);
+    set_partitioned(&w, true);
     fire(&w, "DiskFull", true);
     assert_paged(&w, LAPSE_MS + 5 * MS_PER_S, "sms@0 ");
     acknowledge(&w, 1, id);
@@ -68,7 +69,7 @@ static const struct standby *standby_of(struct world *w, size_t i)
     return edge_standby(edge_of(cluster_net_node(w->net, i)->engine));
 }
 
-static void an_ack_that_the_global_tier_has_ended_stays_ended_in_the_next_partition(void **state)
+static void revoked_ack_stays_revoked_in_the_next_partition(void **state)
 {
     char id[STANDBY_ID_N + 1], mirror[300];
     struct world w;
@@ -76,25 +77,25 @@ static void an_ack_that_the_global_tier_has_ended_stays_ended_in_the_next_partit
     (void)state;
     standby_make_id(id, STR("fra1"), STR("DiskFull"), STR_EMPTY);
     setup(&w, 2, FEDERATION STANDBY);
-    cut(&w, true);
+    set_partitioned(&w, true);
     fire(&w, "DiskFull", true);
     assert_paged(&w, LAPSE_MS + 5 * MS_PER_S, "sms@0 ");
     acknowledge(&w, 1, id);
     (void)snprintf(mirror, sizeof(mirror), ",\"next_ms\":180000,\"revoked\":[\"%s\"]%s",
-                   standby_find(standby_of(&w, 1), str_from(id))->r.ack.id, keys());
-    cut(&w, false);
+                   standby_find(standby_of(&w, 1), str_from(id))->r.ack.id, standby_member());
+    set_partitioned(&w, false);
     run(&w, 2 * MS_PER_MIN);
     for (size_t i = 0; i < w.n; i++)
-        tell_edge(&w, i, mirror);
+        send_mirror_to(&w, i, mirror);
     run(&w, 20 * MS_PER_S);
     w.g[0].mood = FAKE_DEAF;
     run(&w, 9 * MS_PER_S); /* The edges go on standby at different times. */
-    cut(&w, true);
+    set_partitioned(&w, true);
     assert_paged(&w, 3 * MS_PER_MIN, "sms@0 ");
     teardown(&w);
 }
 
-static void a_new_ack_from_the_other_edge_replaces_one_that_has_timed_out(void **state)
+static void new_ack_from_another_edge_replaces_an_expired_one(void **state)
 {
     char id[STANDBY_ID_N + 1];
     struct world w;
@@ -102,7 +103,7 @@ static void a_new_ack_from_the_other_edge_replaces_one_that_has_timed_out(void *
     (void)state;
     standby_make_id(id, STR("fra1"), STR("DiskFull"), STR_EMPTY);
     setup(&w, 2, FEDERATION STANDBY "  ack_timeout: 2m\n");
-    cut(&w, true);
+    set_partitioned(&w, true);
     fire(&w, "DiskFull", true);
     assert_paged(&w, LAPSE_MS + 5 * MS_PER_S, "sms@0 ");
     acknowledge(&w, 0, id);
@@ -116,13 +117,13 @@ static void a_new_ack_from_the_other_edge_replaces_one_that_has_timed_out(void *
     teardown(&w);
 }
 
-static void a_reload_does_not_pause_standby(void **state)
+static void reload_does_not_pause_standby(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w, 1, FEDERATION STANDBY);
-    cut(&w, true);
+    set_partitioned(&w, true);
     run(&w, LAPSE_MS + 5 * MS_PER_S);
     edge_reconfigure(cluster_net_node(w.net, 0), AM, FEDERATION STANDBY);
     fire(&w, "DiskFull", true);
@@ -159,7 +160,7 @@ static void restarting_one_edge_does_not_pause_standby_at_the_other(void **state
         struct world w;
 
         setup(&w, 2, FEDERATION STANDBY);
-        cut(&w, true);
+        set_partitioned(&w, true);
         run(&w, 2 * MS_PER_MIN);
         cluster_net_kill(w.net, restarted);
         cluster_net_start(w.net, restarted);
@@ -172,7 +173,7 @@ static void restarting_one_edge_does_not_pause_standby_at_the_other(void **state
 
 /* The mirror has no stream position for the edge's current epoch, as happens after a restore. The
  * forced resolve therefore has to identify the alert by name. */
-static void a_forced_resolve_applies_by_name_after_a_restore(void **state)
+static void forced_resolve_applies_by_name_after_a_restore(void **state)
 {
     (void)state;
     for (int is_same = 0; is_same < 2; is_same++) {
@@ -186,13 +187,13 @@ static void a_forced_resolve_applies_by_name_after_a_restore(void **state)
         (void)snprintf(mirror, sizeof(mirror),
                        ",\"next_ms\":0,\"forced\":true,\"known\":{},\"forced_alerts\":[\"%016lx\"]",
                        standby_site_name_of(STR("fra1"), fp, starts_wall_ms));
-        fire_and_cut(&w, mirror);
+        fire_and_partition(&w, mirror);
         assert_paged(&w, LAPSE_MS + 5 * MS_PER_S, is_same ? "" : "sms@0 ");
         teardown(&w);
     }
 }
 
-static void an_ack_covers_an_alert_that_reaches_the_other_edge_later(void **state)
+static void ack_covers_an_alert_that_reaches_the_other_edge_later(void **state)
 {
     char id[STANDBY_ID_N + 1];
     struct world w;
@@ -203,7 +204,7 @@ static void an_ack_covers_an_alert_that_reaches_the_other_edge_later(void **stat
     (void)state;
     standby_make_id(id, STR("fra1"), STR("DiskFull"), STR_EMPTY);
     setup(&w, 2, FEDERATION STANDBY);
-    cut(&w, true);
+    set_partitioned(&w, true);
     fire(&w, "DiskFull", true);
     assert_paged(&w, LAPSE_MS + 5 * MS_PER_S, "sms@0 ");
     fire(&w, "DiskFull", false);
@@ -222,15 +223,15 @@ static void an_ack_covers_an_alert_that_reaches_the_other_edge_later(void **stat
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_ack_of_the_global_tier_times_out),
-        cmocka_unit_test(an_ack_on_standby_times_out_and_the_steps_start_again),
-        cmocka_unit_test(an_ack_that_the_global_tier_has_ended_stays_ended_in_the_next_partition),
-        cmocka_unit_test(a_new_ack_from_the_other_edge_replaces_one_that_has_timed_out),
-        cmocka_unit_test(a_reload_does_not_pause_standby),
+        cmocka_unit_test(ack_from_the_global_tier_times_out),
+        cmocka_unit_test(ack_on_standby_times_out_and_the_steps_start_again),
+        cmocka_unit_test(revoked_ack_stays_revoked_in_the_next_partition),
+        cmocka_unit_test(new_ack_from_another_edge_replaces_an_expired_one),
+        cmocka_unit_test(reload_does_not_pause_standby),
         cmocka_unit_test(losing_the_granting_edge_does_not_pause_standby),
         cmocka_unit_test(restarting_one_edge_does_not_pause_standby_at_the_other),
-        cmocka_unit_test(a_forced_resolve_applies_by_name_after_a_restore),
-        cmocka_unit_test(an_ack_covers_an_alert_that_reaches_the_other_edge_later),
+        cmocka_unit_test(forced_resolve_applies_by_name_after_a_restore),
+        cmocka_unit_test(ack_covers_an_alert_that_reaches_the_other_edge_later),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -3,7 +3,7 @@
 #include "tests/lib/edge_setup.h"
 #include "tests/unit/edge/standby_world.h"
 
-static void an_ack_at_one_edge_holds_at_all(void **state)
+static void ack_at_one_edge_applies_at_all_edges(void **state)
 {
     const struct driver_reply *r;
     char path[120], id[STANDBY_ID_N + 1];
@@ -13,31 +13,33 @@ static void an_ack_at_one_edge_holds_at_all(void **state)
     setup(&w, 2, FEDERATION STANDBY);
     standby_make_id(id, STR("fra1"), STR("DiskFull"), STR_EMPTY);
     (void)snprintf(path, sizeof(path), INCIDENTS "/%.8s/ack", id);
-    assert_int_equal(ask_as(&w, 1, "bob", "POST", path, "")->status, 404);
-    cut(&w, true);
+    assert_int_equal(request_as(&w, 1, "bob", "POST", path, "")->status, 404);
+    set_partitioned(&w, true);
     fire(&w, "DiskFull", true);
     assert_paged(&w, LAPSE_MS + 5 * MS_PER_S, "sms@0 ");
-    r = ask_as(&w, 1, NULL, "GET", INCIDENTS, "");
+    r = request_as(&w, 1, NULL, "GET", INCIDENTS, "");
     assert_non_null(strstr(r->body.p, id));
     assert_non_null(strstr(r->body.p, "\"state\":\"triggered\""));
     /* An anonymous user cannot acknowledge. */
-    assert_int_equal(ask_as(&w, 1, NULL, "POST", path, "")->status, 403);
-    assert_int_equal(ask_as(&w, 1, "bob", "POST", path, "{\"comment\":7}")->status, 400);
-    assert_int_equal(ask_as(&w, 1, "bob", "PUT", path, "")->status, 405);
-    r = ask_as(&w, 1, "bob", "POST", INCIDENTS "/acts", "{\"act\":\"ack\"}");
+    assert_int_equal(request_as(&w, 1, NULL, "POST", path, "")->status, 403);
+    assert_int_equal(request_as(&w, 1, "bob", "POST", path, "{\"comment\":7}")->status, 400);
+    assert_int_equal(request_as(&w, 1, "bob", "PUT", path, "")->status, 405);
+    r = request_as(&w, 1, "bob", "POST", INCIDENTS "/acts", "{\"act\":\"ack\"}");
     assert_int_equal(r->status, 405);
     assert_non_null(strstr(r->body.p, "needs a global node"));
-    assert_int_equal(ask_as(&w, 1, "bob", "POST", path, "{\"comment\":\"on it\"}")->status, 200);
+    assert_int_equal(request_as(&w, 1, "bob", "POST", path, "{\"comment\":\"on it\"}")->status,
+                     200);
     run(&w, 5 * MS_PER_S);
-    r = ask_as(&w, 0, NULL, "GET", INCIDENTS, "");
+    r = request_as(&w, 0, NULL, "GET", INCIDENTS, "");
     assert_non_null(strstr(r->body.p, "\"acked_by\":\"bob\""));
     assert_paged(&w, 30 * MS_PER_MIN, "");
     /* The ack does not cover an alert that starts firing later. */
     fire(&w, "DiskFull\",\"instance\":\"b", true);
     assert_paged(&w, MS_PER_MIN, "boss@0 ");
-    assert_int_equal(ask_as(&w, 1, "eve", "POST", path, "")->status, 200);
+    assert_int_equal(request_as(&w, 1, "eve", "POST", path, "")->status, 200);
     assert_paged(&w, 30 * MS_PER_MIN, "");
-    cut(&w, false); /* After the partition, the edge sends the ack to g1 before it grants duty. */
+    set_partitioned(
+        &w, false); /* After the partition, the edge sends the ack to g1 before it grants duty. */
     run(&w, 30 * MS_PER_S);
     assert_non_null(w.g[0].journal);
     assert_non_null(strstr(w.g[0].journal, "\"ack_by\":\"eve\""));
@@ -46,7 +48,7 @@ static void an_ack_at_one_edge_holds_at_all(void **state)
 
 /* Any host that can reach the cluster port could forge an ack, so peers accept only acks that are
  * signed with their site key. */
-static void an_ack_that_is_not_signed_holds_nowhere_else(void **state)
+static void peers_ignore_an_ack_without_a_valid_signature(void **state)
 {
     static const char *const forged[] = {SITE_KEY("a"), SITE_KEY("b")};
     char path[120], id[STANDBY_ID_N + 1];
@@ -56,24 +58,24 @@ static void an_ack_that_is_not_signed_holds_nowhere_else(void **state)
     standby_make_id(id, STR("fra1"), STR("DiskFull"), STR_EMPTY);
     (void)snprintf(path, sizeof(path), INCIDENTS "/%s/ack", id);
     setup_keys(&w, 2, FEDERATION STANDBY, forged);
-    cut(&w, true);
+    set_partitioned(&w, true);
     fire(&w, "DiskFull", true);
     run(&w, LAPSE_MS + 5 * MS_PER_S);
     w.pages[0] = '\0';
-    assert_int_equal(ask_as(&w, 1, "eve", "POST", path, "")->status, 200);
+    assert_int_equal(request_as(&w, 1, "eve", "POST", path, "")->status, 200);
     assert_paged(&w, 5 * MS_PER_MIN, "boss@0 ");
     teardown(&w);
     /* An older global tier does not send a site key. */
     setup_keys(&w, 2, FEDERATION STANDBY, NULL);
-    cut(&w, true);
+    set_partitioned(&w, true);
     fire(&w, "DiskFull", true);
     assert_paged(&w, LAPSE_MS + 5 * MS_PER_S, "sms@0 ");
-    assert_int_equal(ask_as(&w, 1, "bob", "POST", path, "")->status, 202);
+    assert_int_equal(request_as(&w, 1, "bob", "POST", path, "")->status, 202);
     assert_paged(&w, 5 * MS_PER_MIN, "boss@0 ");
     teardown(&w);
 }
 
-static void a_note_at_one_edge_goes_everywhere(void **state)
+static void note_is_replicated_to_peers_and_the_global_tier(void **state)
 {
     const struct driver_reply *r;
     char note[120], show[120], id[STANDBY_ID_N + 1];
@@ -84,25 +86,27 @@ static void a_note_at_one_edge_goes_everywhere(void **state)
     standby_make_id(id, STR("fra1"), STR("DiskFull"), STR_EMPTY);
     (void)snprintf(note, sizeof(note), INCIDENTS "/%s/note", id);
     (void)snprintf(show, sizeof(show), INCIDENTS "/%s", id);
-    cut(&w, true);
+    set_partitioned(&w, true);
     fire(&w, "DiskFull", true);
     assert_paged(&w, LAPSE_MS + 5 * MS_PER_S, "sms@0 ");
-    assert_int_equal(ask_as(&w, 1, NULL, "POST", note, "{\"comment\":\"x\"}")->status, 403);
-    assert_int_equal(ask_as(&w, 1, "bob", "POST", note, "{}")->status, 400);
-    assert_int_equal(ask_as(&w, 1, "bob", "POST", note, "{\"comment\":\"row 4\"}")->status, 200);
-    assert_int_equal(ask_as(&w, 0, "ann", "POST", note, "{\"comment\":\"new disk\"}")->status, 200);
+    assert_int_equal(request_as(&w, 1, NULL, "POST", note, "{\"comment\":\"x\"}")->status, 403);
+    assert_int_equal(request_as(&w, 1, "bob", "POST", note, "{}")->status, 400);
+    assert_int_equal(request_as(&w, 1, "bob", "POST", note, "{\"comment\":\"row 4\"}")->status,
+                     200);
+    assert_int_equal(request_as(&w, 0, "ann", "POST", note, "{\"comment\":\"new disk\"}")->status,
+                     200);
     run(&w, 5 * MS_PER_S);
     for (size_t i = 0; i < 2; i++) {
-        r = ask_as(&w, i, NULL, "GET", show, "");
+        r = request_as(&w, i, NULL, "GET", show, "");
         assert_non_null(strstr(r->body.p, "\"who\":\"bob\",\"text\":\"row 4\""));
         assert_non_null(strstr(r->body.p, "\"who\":\"ann\",\"text\":\"new disk\""));
     }
     cluster_net_kill(w.net, 1);
     cluster_net_start(w.net, 1);
     assert_paged(&w, 5 * MS_PER_MIN, "boss@0 "); /* A note does not acknowledge the incident. */
-    r = ask_as(&w, 1, NULL, "GET", show, "");
+    r = request_as(&w, 1, NULL, "GET", show, "");
     assert_non_null(strstr(r->body.p, "row 4"));
-    cut(&w, false);
+    set_partitioned(&w, false);
     run(&w, 30 * MS_PER_S);
     assert_non_null(strstr(w.g[1].journal, "\"by\":\"ann\""));
     teardown(&w);
@@ -114,8 +118,9 @@ static void a_note_at_one_edge_goes_everywhere(void **state)
     "  - {notify: [{receiver: sms, user: ann_b}], delay: 5m}\n" \
     "  - {notify: [{receiver: boss}], delay: 10m}\n"
 
-static const struct driver_reply *ask_by(struct world *w, size_t i, const char *key,
-                                         const char *method, const char *id, const char *verb)
+static const struct driver_reply *request_with_key(struct world *w, size_t i, const char *key,
+                                                   const char *method, const char *id,
+                                                   const char *verb)
 {
     struct driver *d = cluster_net_node(w->net, i);
     char path[120], query[512];
@@ -133,7 +138,7 @@ static const struct driver_reply *ask_by(struct world *w, size_t i, const char *
     return driver_reply(d, in.request.id);
 }
 
-static void the_link_in_a_page_acknowledges_at_any_edge(void **state)
+static void link_in_a_page_acknowledges_at_any_edge(void **state)
 {
     char id[STANDBY_ID_N + 1], want[200], key[512];
     const struct driver_reply *r;
@@ -143,43 +148,44 @@ static void the_link_in_a_page_acknowledges_at_any_edge(void **state)
     (void)state;
     setup(&w, 2, FEDERATION LINKED);
     standby_make_id(id, STR("fra1"), STR("DiskFull"), STR_EMPTY);
-    cut(&w, true);
+    set_partitioned(&w, true);
     fire(&w, "DiskFull", true);
     assert_paged(&w, LAPSE_MS + 5 * MS_PER_S, "sms@0 ");
     (void)snprintf(want, sizeof(want),
                    "\"url\":\"https://fra1.example/act/#/incidents/%s?key=", id);
-    at = strstr(w.last, want);
+    at = strstr(w.last_body, want);
     assert_non_null(at);
     at += strlen(want);
     (void)snprintf(key, sizeof(key), "%.*s", (int)strcspn(at, "\""), at);
-    r = ask_by(&w, 1, key, "GET", id, "");
+    r = request_with_key(&w, 1, key, "GET", id, "");
     assert_int_equal(r->status, 200);
     assert_non_null(strstr(r->body.p, "\"alertname\":\"DiskFull\""));
     assert_non_null(strstr(r->body.p, "\"you\":\"ann_b\",\"by_link\":true"));
-    assert_int_equal(ask_by(&w, 1, "", "GET", id, "")->status, 403);
-    assert_int_equal(ask_by(&w, 1, key, "POST", "0123456789abcdef01234567", "/ack")->status, 403);
-    assert_int_equal(ask_by(&w, 1, key, "POST", id, "/ack")->status, 200);
+    assert_int_equal(request_with_key(&w, 1, "", "GET", id, "")->status, 403);
+    assert_int_equal(
+        request_with_key(&w, 1, key, "POST", "0123456789abcdef01234567", "/ack")->status, 403);
+    assert_int_equal(request_with_key(&w, 1, key, "POST", id, "/ack")->status, 200);
     assert_paged(&w, 30 * MS_PER_MIN, "");
-    r = ask_as(&w, 0, NULL, "GET", INCIDENTS, "");
+    r = request_as(&w, 0, NULL, "GET", INCIDENTS, "");
     assert_non_null(strstr(r->body.p, "\"acked_by\":\"ann_b\""));
     key[9] = key[9] == '1' ? '2' : '1';
     for (int n = 0; n < 100; n++)
-        assert_int_equal(ask_by(&w, 1, key, "POST", id, "/ack")->status, 403);
-    assert_int_equal(ask_by(&w, 1, key, "POST", id, "/ack")->status, 429);
+        assert_int_equal(request_with_key(&w, 1, key, "POST", id, "/ack")->status, 403);
+    assert_int_equal(request_with_key(&w, 1, key, "POST", id, "/ack")->status, 429);
     teardown(&w);
 }
 
-static void a_page_that_many_may_read_has_no_key(void **state)
+static void page_to_a_shared_receiver_has_no_link_key(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w, 1, FEDERATION STANDBY);
-    cut(&w, true);
+    set_partitioned(&w, true);
     fire(&w, "DiskFull", true);
     assert_paged(&w, LAPSE_MS + 5 * MS_PER_S, "sms@0 ");
-    assert_non_null(strstr(w.last, "/#/incidents/"));
-    assert_null(strstr(w.last, "key="));
+    assert_non_null(strstr(w.last_body, "/#/incidents/"));
+    assert_null(strstr(w.last_body, "key="));
     teardown(&w);
 }
 
@@ -188,20 +194,20 @@ static int ack_by_id(struct world *w, const char *id)
     char path[120];
 
     (void)snprintf(path, sizeof(path), INCIDENTS "/%s/ack", id);
-    return ask_as(w, 0, "bob", "POST", path, "")->status;
+    return request_as(w, 0, "bob", "POST", path, "")->status;
 }
 
 /* bob uses the ID from a page for an earlier incident with the same alert name. */
-static void an_old_page_acknowledges_nothing_new(void **state)
+static void old_page_cannot_acknowledge_a_new_incident(void **state)
 {
     char id[STANDBY_ID_N + 1];
     struct world w;
 
     (void)state;
     standby_make_id(id, STR("fra1"), STR("DiskFull"), STR_EMPTY);
-    fire_and_cut(&w, ",\"next_ms\":20000");
+    fire_and_partition(&w, ",\"next_ms\":20000");
     assert_paged(&w, LAPSE_MS, "sms@0 ");
-    assert_non_null(strstr(w.last, "\"incident\":\"" INCIDENT "\""));
+    assert_non_null(strstr(w.last_body, "\"incident\":\"" INCIDENT "\""));
     fire(&w, "DiskFull", false);
     run(&w, 7 * MS_PER_MIN);
     fire(&w, "DiskFull", true);
@@ -212,7 +218,7 @@ static void an_old_page_acknowledges_nothing_new(void **state)
 }
 
 /* A person who was paged may look up the incident before the edge is on standby. */
-static void an_edge_says_when_it_will_stand_by(void **state)
+static void edge_reports_when_standby_will_begin(void **state)
 {
     const struct driver_reply *r;
     char show[120], id[STANDBY_ID_N + 1];
@@ -222,47 +228,48 @@ static void an_edge_says_when_it_will_stand_by(void **state)
     setup(&w, 1, FEDERATION STANDBY);
     standby_make_id(id, STR("fra1"), STR("DiskFull"), STR_EMPTY);
     (void)snprintf(show, sizeof(show), INCIDENTS "/%s", id);
-    r = ask_as(&w, 0, NULL, "GET", show, "");
+    r = request_as(&w, 0, NULL, "GET", show, "");
     assert_int_equal(r->status, 404);
     assert_non_null(strstr(r->body.p, "paged by a global node"));
     assert_non_null(
-        strstr(ask_as(&w, 0, NULL, "GET", INCIDENTS, "")->body.p, "\"idle\":\"this site"));
-    cut(&w, true);
+        strstr(request_as(&w, 0, NULL, "GET", INCIDENTS, "")->body.p, "\"idle\":\"this site"));
+    set_partitioned(&w, true);
     fire(&w, "DiskFull", true);
     run(&w, 20 * MS_PER_S);
-    r = ask_as(&w, 0, NULL, "GET", show, "");
+    r = request_as(&w, 0, NULL, "GET", show, "");
     assert_int_equal(r->status, 503);
     assert_non_null(strstr(r->body.p, "does not stand by yet"));
     assert_non_null(strstr(r->body.p, "\"begins_at\":\"20"));
-    assert_non_null(strstr(ask_as(&w, 0, NULL, "GET", INCIDENTS, "")->body.p, "\"begins_at\":"));
+    assert_non_null(
+        strstr(request_as(&w, 0, NULL, "GET", INCIDENTS, "")->body.p, "\"begins_at\":"));
     assert_paged(&w, LAPSE_MS - 15 * MS_PER_S, "sms@0 ");
-    r = ask_as(&w, 0, NULL, "GET", show, "");
+    r = request_as(&w, 0, NULL, "GET", show, "");
     assert_int_equal(r->status, 200);
     assert_null(strstr(r->body.p, "idle"));
-    assert_int_equal(ask_as(&w, 0, NULL, "GET", INCIDENTS "/ffffffff", "")->status, 404);
+    assert_int_equal(request_as(&w, 0, NULL, "GET", INCIDENTS "/ffffffff", "")->status, 404);
     teardown(&w);
 }
 
 /* Links in old pages must keep working, even after the standby steps are removed from the
  * configuration. */
-static void an_incident_outlives_the_steps_of_the_configuration(void **state)
+static void incident_survives_removal_of_the_standby_steps(void **state)
 {
     char path[80], id[STANDBY_ID_N + 1];
     struct world w;
 
     (void)state;
     setup(&w, 1, FEDERATION STANDBY);
-    cut(&w, true);
+    set_partitioned(&w, true);
     fire(&w, "DiskFull", true);
     assert_paged(&w, MS_PER_MIN, "sms@0 ");
     edge_reconfigure(cluster_net_node(w.net, 0), AM, FEDERATION);
     standby_make_id(id, STR("fra1"), STR("DiskFull"), STR_EMPTY);
     (void)snprintf(path, sizeof(path), INCIDENTS "/%s", id);
-    assert_non_null(strstr(ask_as(&w, 0, "bob", "GET", path, "")->body.p, "DiskFull"));
+    assert_non_null(strstr(request_as(&w, 0, "bob", "GET", path, "")->body.p, "DiskFull"));
     teardown(&w);
 }
 
-static void who_was_paged_is_remembered(void **state)
+static void page_history_is_stored_and_sent_to_the_global_tier(void **state)
 {
 #define PAGED_SMS "\"what\":\"paged\",\"who\":\"sms\",\"text\":\"standby, step 1\""
     const struct driver_reply *r;
@@ -273,19 +280,19 @@ static void who_was_paged_is_remembered(void **state)
     setup(&w, 1, FEDERATION STANDBY);
     standby_make_id(id, STR("fra1"), STR("DiskFull"), STR_EMPTY);
     (void)snprintf(show, sizeof(show), INCIDENTS "/%s", id);
-    cut(&w, true);
+    set_partitioned(&w, true);
     fire(&w, "DiskFull", true);
     assert_paged(&w, LAPSE_MS + 5 * MS_PER_S, "sms@0 ");
     w.sms_fails = true;
     assert_paged(&w, 15 * MS_PER_MIN, "boss@0 sms@0 ");
-    r = ask_as(&w, 0, NULL, "GET", show, "");
+    r = request_as(&w, 0, NULL, "GET", show, "");
     assert_non_null(strstr(r->body.p, PAGED_SMS));
     assert_non_null(strstr(r->body.p, "\"what\":\"page refused\",\"who\":\"sms\""));
     cluster_net_kill(w.net, 0);
     cluster_net_start(w.net, 0);
     run(&w, MS_PER_MIN);
-    assert_non_null(strstr(ask_as(&w, 0, NULL, "GET", show, "")->body.p, PAGED_SMS));
-    cut(&w, false);
+    assert_non_null(strstr(request_as(&w, 0, NULL, "GET", show, "")->body.p, PAGED_SMS));
+    set_partitioned(&w, false);
     run(&w, 30 * MS_PER_S);
     assert_non_null(strstr(w.g[0].journal, "\"pages\":[{\"id\":\""));
     assert_non_null(strstr(w.g[0].journal, "\"to\":\"sms\",\"as\":\""));
@@ -295,15 +302,15 @@ static void who_was_paged_is_remembered(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_edge_says_when_it_will_stand_by),
-        cmocka_unit_test(an_incident_outlives_the_steps_of_the_configuration),
-        cmocka_unit_test(who_was_paged_is_remembered),
-        cmocka_unit_test(an_ack_at_one_edge_holds_at_all),
-        cmocka_unit_test(an_old_page_acknowledges_nothing_new),
-        cmocka_unit_test(an_ack_that_is_not_signed_holds_nowhere_else),
-        cmocka_unit_test(a_note_at_one_edge_goes_everywhere),
-        cmocka_unit_test(the_link_in_a_page_acknowledges_at_any_edge),
-        cmocka_unit_test(a_page_that_many_may_read_has_no_key),
+        cmocka_unit_test(edge_reports_when_standby_will_begin),
+        cmocka_unit_test(incident_survives_removal_of_the_standby_steps),
+        cmocka_unit_test(page_history_is_stored_and_sent_to_the_global_tier),
+        cmocka_unit_test(ack_at_one_edge_applies_at_all_edges),
+        cmocka_unit_test(old_page_cannot_acknowledge_a_new_incident),
+        cmocka_unit_test(peers_ignore_an_ack_without_a_valid_signature),
+        cmocka_unit_test(note_is_replicated_to_peers_and_the_global_tier),
+        cmocka_unit_test(link_in_a_page_acknowledges_at_any_edge),
+        cmocka_unit_test(page_to_a_shared_receiver_has_no_link_key),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

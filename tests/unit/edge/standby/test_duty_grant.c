@@ -9,14 +9,14 @@
 /* Reconnects e0 to g1 before_ms before the second step is due, and lets g1 store the journal 2 s
  * later. Returns when e0 granted duty and when an edge paged, or TIME_NEVER if it did not happen.
  * The turn of e1 to page is 2 s after that of e0. */
-static void heal_one(int64_t before_ms, int64_t *ret_grant_ms, int64_t *ret_page_ms)
+static void reconnect_one_edge(int64_t before_ms, int64_t *ret_grant_ms, int64_t *ret_page_ms)
 {
     struct world w;
     size_t echoes;
 
     setup(&w, 2, FEDERATION STANDBY);
     fire(&w, "DiskFull", true);
-    cut(&w, true);
+    set_partitioned(&w, true);
     for (int64_t t = 0; w.pages[0] == '\0'; t += 100) {
         assert_true(t < 2 * MS_PER_MIN);
         run(&w, 100);
@@ -37,27 +37,28 @@ static void heal_one(int64_t before_ms, int64_t *ret_grant_ms, int64_t *ret_page
     teardown(&w);
 }
 
-static void no_edge_pages_in_the_moment_of_a_grant(void **state)
+static void no_edge_pages_at_the_moment_of_a_grant(void **state)
 {
-    size_t before = 0, left = 0;
+    size_t paged_first = 0, left_to_global = 0;
 
     (void)state;
     for (int64_t before_ms = 2800; before_ms < 4000; before_ms += 100) {
         int64_t grant_ms, page_ms;
 
-        heal_one(before_ms, &grant_ms, &page_ms);
+        reconnect_one_edge(before_ms, &grant_ms, &page_ms);
         assert_true(page_ms == TIME_NEVER || page_ms <= grant_ms - NEAR_MS);
         assert_true(grant_ms < TIME_NEVER);
-        before += page_ms < grant_ms;
-        left += page_ms == TIME_NEVER;
+        paged_first += page_ms < grant_ms;
+        left_to_global += page_ms == TIME_NEVER;
     }
-    assert_true(before > 0 && left > 0); /* Both outcomes occurred, so the runs covered the race. */
+    assert_true(paged_first > 0 &&
+                left_to_global > 0); /* Both outcomes occurred, so the runs covered the race. */
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(no_edge_pages_in_the_moment_of_a_grant),
+        cmocka_unit_test(no_edge_pages_at_the_moment_of_a_grant),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -37,7 +37,7 @@ static void receive(struct service *pd, const char *body)
                    (int)strcspn(action, "\""), action, n + 1);
 }
 
-static void expect(struct world *w, struct service *pd, int64_t ms, const char *events)
+static void expect_events(struct world *w, struct service *pd, int64_t ms, const char *events)
 {
     const struct driver_send *s;
 
@@ -55,21 +55,21 @@ static void expect(struct world *w, struct service *pd, int64_t ms, const char *
     pd->events[0] = '\0';
 }
 
-static void act(struct world *w, const char *action)
+static void post_action(struct world *w, const char *action)
 {
     char path[80], id[STANDBY_ID_N + 1];
 
     standby_make_id(id, STR("fra1"), STR("DiskFull"), STR_EMPTY);
     (void)snprintf(path, sizeof(path), INCIDENTS "/%s/%s", id, action);
-    assert_int_equal(ask_as(w, 0, "bob", "POST", path, "{\"user\":\"\"}")->status, 200);
+    assert_int_equal(request_as(w, 0, "bob", "POST", path, "{\"user\":\"\"}")->status, 200);
 }
 
-static void begin(struct world *w, struct service *pd)
+static void start_and_page(struct world *w, struct service *pd)
 {
     setup(w, 1, FEDERATION PAGERDUTY);
-    cut(w, true);
+    set_partitioned(w, true);
     fire(w, "DiskFull", true);
-    expect(w, pd, MS_PER_MIN, "trigger:1 ");
+    expect_events(w, pd, MS_PER_MIN, "trigger:1 ");
 }
 
 static void repeats_and_follow_ups_use_the_open_page(void **state)
@@ -78,37 +78,37 @@ static void repeats_and_follow_ups_use_the_open_page(void **state)
     struct world w;
 
     (void)state;
-    begin(&w, &pd);
-    expect(&w, &pd, 2 * MS_PER_MIN, "trigger:1 ");
+    start_and_page(&w, &pd);
+    expect_events(&w, &pd, 2 * MS_PER_MIN, "trigger:1 ");
     cluster_net_kill(w.net, 0);
     cluster_net_start(w.net, 0);
-    expect(&w, &pd, 2 * MS_PER_MIN, "trigger:1 ");
+    expect_events(&w, &pd, 2 * MS_PER_MIN, "trigger:1 ");
     fire(&w, "DiskFull", false);
-    expect(&w, &pd, 30 * MS_PER_S, "resolve:1 ");
+    expect_events(&w, &pd, 30 * MS_PER_S, "resolve:1 ");
     fire(&w, "DiskFull", true);
-    expect(&w, &pd, 10 * MS_PER_S, "trigger:2 ");
+    expect_events(&w, &pd, 10 * MS_PER_S, "trigger:2 ");
     teardown(&w);
 }
 
-static void the_service_follows_an_acknowledged_incident_that_reopens(void **state)
+static void service_follows_an_acknowledged_incident_that_reopens(void **state)
 {
     struct service pd = {0};
     struct world w;
 
     (void)state;
-    begin(&w, &pd);
-    act(&w, "ack");
-    expect(&w, &pd, 10 * MS_PER_S, "acknowledge:1 ");
+    start_and_page(&w, &pd);
+    post_action(&w, "ack");
+    expect_events(&w, &pd, 10 * MS_PER_S, "acknowledge:1 ");
     fire(&w, "DiskFull", false);
-    expect(&w, &pd, 30 * MS_PER_S, "resolve:1 ");
+    expect_events(&w, &pd, 30 * MS_PER_S, "resolve:1 ");
     fire(&w, "DiskFull", true);
-    expect(&w, &pd, 20 * MS_PER_S, "trigger:1 acknowledge:1 ");
+    expect_events(&w, &pd, 20 * MS_PER_S, "trigger:1 acknowledge:1 ");
     /* The acknowledgement expires after another reopen_window. */
-    expect(&w, &pd, STANDBY_REOPEN_MS, "trigger:2 resolve:1 ");
+    expect_events(&w, &pd, STANDBY_REOPEN_MS, "trigger:2 resolve:1 ");
     teardown(&w);
 }
 
-static void an_acknowledgement_that_times_out_triggers_again(void **state)
+static void acknowledgement_that_times_out_triggers_again(void **state)
 {
     struct service pd = {0};
     struct world w;
@@ -119,24 +119,24 @@ static void an_acknowledgement_that_times_out_triggers_again(void **state)
                               "  ack_timeout: 5m\n"
                               "  steps: [{notify: [{receiver: sms}], delay: 3m}, {notify: "
                               "[{receiver: pd}], delay: 1h}]\n");
-    cut(&w, true);
+    set_partitioned(&w, true);
     fire(&w, "DiskFull", true);
-    expect(&w, &pd, 4 * MS_PER_MIN, "trigger:1 ");
-    act(&w, "ack");
-    expect(&w, &pd, 5 * MS_PER_MIN + 20 * MS_PER_S, "acknowledge:1 ");
-    expect(&w, &pd, 3 * MS_PER_MIN, "trigger:2 resolve:1 ");
+    expect_events(&w, &pd, 4 * MS_PER_MIN, "trigger:1 ");
+    post_action(&w, "ack");
+    expect_events(&w, &pd, 5 * MS_PER_MIN + 20 * MS_PER_S, "acknowledge:1 ");
+    expect_events(&w, &pd, 3 * MS_PER_MIN, "trigger:2 resolve:1 ");
 
     /* An acknowledgement that has timed out does not apply to the reopened alert. */
-    act(&w, "ack");
-    expect(&w, &pd, 5 * MS_PER_MIN + 20 * MS_PER_S, "acknowledge:2 ");
+    post_action(&w, "ack");
+    expect_events(&w, &pd, 5 * MS_PER_MIN + 20 * MS_PER_S, "acknowledge:2 ");
     fire(&w, "DiskFull", false);
-    expect(&w, &pd, 30 * MS_PER_S, "resolve:2 ");
+    expect_events(&w, &pd, 30 * MS_PER_S, "resolve:2 ");
     fire(&w, "DiskFull", true);
-    expect(&w, &pd, 30 * MS_PER_S, "trigger:2 ");
+    expect_events(&w, &pd, 30 * MS_PER_S, "trigger:2 ");
     teardown(&w);
 }
 
-static void the_record_of_a_page_names_its_key(void **state)
+static void page_record_contains_the_dedup_key(void **state)
 {
     char id[STANDBY_ID_N + 1];
     const struct standby_incident *i;
@@ -144,8 +144,8 @@ static void the_record_of_a_page_names_its_key(void **state)
     struct world w;
 
     (void)state;
-    begin(&w, &pd);
-    expect(&w, &pd, 2 * MS_PER_MIN, "trigger:1 ");
+    start_and_page(&w, &pd);
+    expect_events(&w, &pd, 2 * MS_PER_MIN, "trigger:1 ");
     standby_make_id(id, STR("fra1"), STR("DiskFull"), STR_EMPTY);
     i = standby_find(edge_standby(edge_of(cluster_net_node(w.net, 0)->engine)), str_from(id));
     assert_int_equal(i->paged.n, 2);
@@ -156,7 +156,7 @@ static void the_record_of_a_page_names_its_key(void **state)
 
 /* Makes g1 report that a user forcibly resolved DiskFull ago_ms ago. starts_wall_ms identifies the
  * firing that was resolved. */
-static void force(struct world *w, int64_t starts_wall_ms, int64_t ago_ms)
+static void force_resolve(struct world *w, int64_t starts_wall_ms, int64_t ago_ms)
 {
     const struct label labels[] = {{STR("alertname"), STR("DiskFull")},
                                    {STR("severity"), STR("critical")}};
@@ -168,39 +168,40 @@ static void force(struct world *w, int64_t starts_wall_ms, int64_t ago_ms)
                    "\"forced_alerts\":[\"%016lx\"]",
                    cluster_net_node(w->net, 0)->now.wall_ms - ago_ms,
                    fnv1a_64(standby_name_of(fp, starts_wall_ms), "fra1", 4));
-    tell(w, text);
+    send_mirror(w, text);
 }
 
-static void a_forced_resolve_closes_the_page(void **state)
+static void forced_resolve_closes_the_page(void **state)
 {
     const int64_t starts_wall_ms = 1767139200000; /* the startsAt that fire() sends */
     struct service pd = {0};
     struct world w;
 
     (void)state;
-    begin(&w, &pd);
-    cut(&w, false);
-    expect(&w, &pd, MS_PER_MIN, "");
-    force(&w, starts_wall_ms - 1, 0); /* A resolve of a different firing is ignored. */
-    expect(&w, &pd, 30 * MS_PER_S, "");
-    force(&w, starts_wall_ms, 10 * MS_PER_MIN); /* A resolve from before the page is ignored. */
-    expect(&w, &pd, 30 * MS_PER_S, "");
-    force(&w, starts_wall_ms, 0);
-    expect(&w, &pd, 30 * MS_PER_S, "resolve:1 ");
-    expect(&w, &pd, 2 * MS_PER_MIN, "");
+    start_and_page(&w, &pd);
+    set_partitioned(&w, false);
+    expect_events(&w, &pd, MS_PER_MIN, "");
+    force_resolve(&w, starts_wall_ms - 1, 0); /* A resolve of a different firing is ignored. */
+    expect_events(&w, &pd, 30 * MS_PER_S, "");
+    force_resolve(&w, starts_wall_ms,
+                  10 * MS_PER_MIN); /* A resolve from before the page is ignored. */
+    expect_events(&w, &pd, 30 * MS_PER_S, "");
+    force_resolve(&w, starts_wall_ms, 0);
+    expect_events(&w, &pd, 30 * MS_PER_S, "resolve:1 ");
+    expect_events(&w, &pd, 2 * MS_PER_MIN, "");
     fire(&w, "DiskFull", false);
-    expect(&w, &pd, MS_PER_MIN, "");
+    expect_events(&w, &pd, MS_PER_MIN, "");
     teardown(&w);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_acknowledgement_that_times_out_triggers_again),
+        cmocka_unit_test(acknowledgement_that_times_out_triggers_again),
         cmocka_unit_test(repeats_and_follow_ups_use_the_open_page),
-        cmocka_unit_test(the_service_follows_an_acknowledged_incident_that_reopens),
-        cmocka_unit_test(the_record_of_a_page_names_its_key),
-        cmocka_unit_test(a_forced_resolve_closes_the_page),
+        cmocka_unit_test(service_follows_an_acknowledged_incident_that_reopens),
+        cmocka_unit_test(page_record_contains_the_dedup_key),
+        cmocka_unit_test(forced_resolve_closes_the_page),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,32 +1,32 @@
 /* Tests the follow-ups that an edge sends to the receivers that it paged while on standby. */
 #include "tests/unit/edge/standby_world.h"
 
-#define TELLS_ACKS \
+#define WITH_ACK_FOLLOWUPS \
     "receivers:\n" \
     "- {name: own, webhook_configs: [{url: 'http://sms.example/', send_acknowledged: true}]}\n" \
     "standby: {steps: [{notify: [{receiver: own}], delay: 5m}]}\n"
 
-static void assert_told(struct world *w, int64_t within_ms, const char *want)
+static void assert_followups(struct world *w, int64_t within_ms, const char *want)
 {
     run(w, within_ms);
-    assert_string_equal(w->told, want);
-    w->told[0] = '\0';
+    assert_string_equal(w->followups, want);
+    w->followups[0] = '\0';
 }
 
-static void the_end_is_told_once_to_each(void **state)
+static void each_paged_receiver_gets_one_resolved_followup(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w, 1, FEDERATION STANDBY);
-    cut(&w, true);
+    set_partitioned(&w, true);
     fire(&w, "DiskFull", true);
     assert_paged(&w, 10 * MS_PER_MIN, "sms@0 boss@0 ");
     fire(&w, "DiskFull", false);
-    assert_told(&w, 30 * MS_PER_S, "sms@0:resolved boss@0:resolved ");
-    assert_non_null(strstr(w.last, "\"alertname\":\"DiskFull\""));
-    assert_non_null(strstr(w.last, "\"status\":\"resolved\""));
-    assert_told(&w, MS_PER_H, "");
+    assert_followups(&w, 30 * MS_PER_S, "sms@0:resolved boss@0:resolved ");
+    assert_non_null(strstr(w.last_body, "\"alertname\":\"DiskFull\""));
+    assert_non_null(strstr(w.last_body, "\"status\":\"resolved\""));
+    assert_followups(&w, MS_PER_H, "");
     teardown(&w);
 }
 
@@ -36,117 +36,117 @@ static void acknowledge(struct world *w)
 
     standby_make_id(id, STR("fra1"), STR("DiskFull"), STR_EMPTY);
     (void)snprintf(path, sizeof(path), INCIDENTS "/%s/ack", id);
-    assert_int_equal(ask_as(w, 0, "bob", "POST", path, "{\"user\":\"\"}")->status, 200);
+    assert_int_equal(request_as(w, 0, "bob", "POST", path, "{\"user\":\"\"}")->status, 200);
 }
 
-static void an_incident_that_reopens_is_paged_again_and_then_flaps_quietly(void **state)
+static void reopened_incident_pages_once_and_then_flaps_quietly(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w, 1, FEDERATION STANDBY);
-    cut(&w, true);
+    set_partitioned(&w, true);
     fire(&w, "DiskFull", true);
     assert_paged(&w, 6 * MS_PER_MIN, "sms@0 boss@0 ");
     fire(&w, "DiskFull", false);
-    assert_told(&w, 30 * MS_PER_S, "sms@0:resolved boss@0:resolved ");
+    assert_followups(&w, 30 * MS_PER_S, "sms@0:resolved boss@0:resolved ");
     fire(&w, "DiskFull", true);
     assert_paged(&w, 10 * MS_PER_S, "boss@0 ");
-    assert_non_null(strstr(w.last, "\"reason\":\"firing_again\""));
-    assert_told(&w, MS_PER_MIN, "sms@0:reopened ");
+    assert_non_null(strstr(w.last_body, "\"reason\":\"firing_again\""));
+    assert_followups(&w, MS_PER_MIN, "sms@0:reopened ");
     cluster_net_kill(w.net, 0);
     cluster_net_start(w.net, 0);
     for (int n = 0; n < 3; n++) {
         fire(&w, "DiskFull", false);
-        assert_told(&w, 3 * MS_PER_MIN, "");
+        assert_followups(&w, 3 * MS_PER_MIN, "");
         fire(&w, "DiskFull", true);
-        assert_told(&w, 3 * MS_PER_MIN, "");
+        assert_followups(&w, 3 * MS_PER_MIN, "");
     }
     fire(&w, "DiskFull", false);
     run(&w, STANDBY_REOPEN_MS + 10 * MS_PER_S);
-    assert_non_null(strstr(w.told, "sms@0:resolved "));
-    assert_non_null(strstr(w.told, "boss@0:resolved "));
+    assert_non_null(strstr(w.followups, "sms@0:resolved "));
+    assert_non_null(strstr(w.followups, "boss@0:resolved "));
     teardown(&w);
 }
 
-static void an_acknowledged_incident_that_reopens_is_reported_without_a_page(void **state)
+static void reopened_acked_incident_sends_a_followup_without_a_page(void **state)
 {
     struct world w;
 
     (void)state;
-    setup(&w, 1, FEDERATION TELLS_ACKS);
-    cut(&w, true);
+    setup(&w, 1, FEDERATION WITH_ACK_FOLLOWUPS);
+    set_partitioned(&w, true);
     fire(&w, "DiskFull", true);
     assert_paged(&w, MS_PER_MIN, "sms@0 ");
     acknowledge(&w);
-    assert_told(&w, 10 * MS_PER_S, "sms@0:acknowledged ");
+    assert_followups(&w, 10 * MS_PER_S, "sms@0:acknowledged ");
     fire(&w, "DiskFull", false);
-    assert_told(&w, 30 * MS_PER_S, "sms@0:resolved ");
+    assert_followups(&w, 30 * MS_PER_S, "sms@0:resolved ");
     fire(&w, "DiskFull", true);
-    assert_told(&w, MS_PER_MIN, "sms@0:reopened ");
-    assert_non_null(strstr(w.last, "\"by\":\"bob\""));
+    assert_followups(&w, MS_PER_MIN, "sms@0:reopened ");
+    assert_non_null(strstr(w.last_body, "\"by\":\"bob\""));
     assert_string_equal(w.pages, "");
     teardown(&w);
 }
 
-static void the_next_incident_is_not_flapping(void **state)
+static void new_incident_does_not_count_as_flapping(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w, 1, FEDERATION STANDBY);
-    cut(&w, true);
+    set_partitioned(&w, true);
     for (int n = 0; n < 2; n++) {
         fire(&w, "DiskFull", true);
         assert_paged(&w, MS_PER_MIN, "sms@0 ");
         fire(&w, "DiskFull", false);
-        assert_told(&w, 30 * MS_PER_S, "sms@0:resolved ");
-        assert_told(&w, STANDBY_REOPEN_MS, "");
+        assert_followups(&w, 30 * MS_PER_S, "sms@0:resolved ");
+        assert_followups(&w, STANDBY_REOPEN_MS, "");
     }
     teardown(&w);
 }
 
 /* The edge must send the follow-up itself, because the global nodes do not know the standby
  * receivers. */
-static void the_end_is_told_after_the_cut_too(void **state)
+static void resolved_followup_is_sent_after_the_partition_ends(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w, 1, FEDERATION STANDBY);
-    cut(&w, true);
+    set_partitioned(&w, true);
     fire(&w, "DiskFull", true);
     assert_paged(&w, MS_PER_MIN, "sms@0 ");
-    cut(&w, false);
-    assert_told(&w, 3 * MS_PER_H, "");
+    set_partitioned(&w, false);
+    assert_followups(&w, 3 * MS_PER_H, "");
     fire(&w, "DiskFull", false);
-    assert_told(&w, STANDBY_REOPEN_MS + 30 * MS_PER_S, "sms@0:resolved ");
+    assert_followups(&w, STANDBY_REOPEN_MS + 30 * MS_PER_S, "sms@0:resolved ");
     teardown(&w);
 }
 
-static void an_ack_is_told_to_those_who_ask_for_it(void **state)
+static void ack_followup_is_sent_with_send_acknowledged(void **state)
 {
     static const char *const ack = "{\"user\":\"\",\"comment\":\"a new disk is on its way\"}";
     struct world w;
     char path[80], id[STANDBY_ID_N + 1];
 
     (void)state;
-    setup(&w, 1, FEDERATION TELLS_ACKS);
-    cut(&w, true);
+    setup(&w, 1, FEDERATION WITH_ACK_FOLLOWUPS);
+    set_partitioned(&w, true);
     fire(&w, "DiskFull", true);
     assert_paged(&w, MS_PER_MIN, "sms@0 ");
     standby_make_id(id, STR("fra1"), STR("DiskFull"), STR_EMPTY);
     (void)snprintf(path, sizeof(path), INCIDENTS "/%s/ack", id);
-    assert_int_equal(ask_as(&w, 0, "bob", "POST", path, ack)->status, 200);
-    assert_told(&w, 10 * MS_PER_S, "sms@0:acknowledged ");
-    assert_non_null(strstr(w.last, "\"by\":\"bob\""));
+    assert_int_equal(request_as(&w, 0, "bob", "POST", path, ack)->status, 200);
+    assert_followups(&w, 10 * MS_PER_S, "sms@0:acknowledged ");
+    assert_non_null(strstr(w.last_body, "\"by\":\"bob\""));
     fire(&w, "DiskFull", false);
-    assert_told(&w, MS_PER_H, "sms@0:resolved ");
+    assert_followups(&w, MS_PER_H, "sms@0:resolved ");
     teardown(&w);
 }
 
 /* A failed follow-up is retried regardless of how long the edge has been running. */
-static void one_failure_gives_nothing_up(void **state)
+static void failed_followup_is_retried(void **state)
 {
     const struct driver_send *s;
     struct driver *d;
@@ -154,33 +154,33 @@ static void one_failure_gives_nothing_up(void **state)
     char path[80], id[STANDBY_ID_N + 1];
 
     (void)state;
-    setup(&w, 1, FEDERATION TELLS_ACKS);
+    setup(&w, 1, FEDERATION WITH_ACK_FOLLOWUPS);
     run(&w, 2 * MS_PER_H);
-    cut(&w, true);
+    set_partitioned(&w, true);
     fire(&w, "DiskFull", true);
     assert_paged(&w, 2 * MS_PER_MIN, "sms@0 ");
     standby_make_id(id, STR("fra1"), STR("DiskFull"), STR_EMPTY);
     (void)snprintf(path, sizeof(path), INCIDENTS "/%s/ack", id);
     w.sms_hangs = true;
-    assert_int_equal(ask_as(&w, 0, "bob", "POST", path, "{\"user\":\"\"}")->status, 200);
+    assert_int_equal(request_as(&w, 0, "bob", "POST", path, "{\"user\":\"\"}")->status, 200);
     run(&w, 10 * MS_PER_S);
     d = cluster_net_node(w.net, 0);
     s = driver_open_send(d, 0);
     assert_non_null(strstr(s->body.p, "acknowledged"));
     driver_deliver(d, s->id, 503);
     w.sms_hangs = false;
-    assert_told(&w, MS_PER_MIN, "sms@0:acknowledged ");
+    assert_followups(&w, MS_PER_MIN, "sms@0:acknowledged ");
     teardown(&w);
 }
 
 /* The alert resolves while the page is still waiting for a slow receiver. */
-static void a_page_that_may_have_arrived_is_followed_by_the_end(void **state)
+static void possibly_delivered_page_gets_a_resolved_followup(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w, 1, FEDERATION STANDBY);
-    cut(&w, true);
+    set_partitioned(&w, true);
     w.sms_hangs = true;
     fire(&w, "DiskFull", true);
     run(&w, 50 * MS_PER_S);
@@ -188,40 +188,40 @@ static void a_page_that_may_have_arrived_is_followed_by_the_end(void **state)
     fire(&w, "DiskFull", false);
     run(&w, 3 * MS_PER_S);
     w.sms_hangs = false;
-    assert_told(&w, STANDBY_REOPEN_MS + MS_PER_MIN, "sms@0:resolved ");
+    assert_followups(&w, STANDBY_REOPEN_MS + MS_PER_MIN, "sms@0:resolved ");
     assert_string_equal(w.pages, "");
     teardown(&w);
 }
 
-static void an_ack_of_the_global_tier_is_told_after_the_cut(void **state)
+static void global_ack_is_followed_up_after_the_partition_ends(void **state)
 {
     struct world w;
     char text[400];
 
     (void)state;
-    setup(&w, 1, FEDERATION TELLS_ACKS);
-    cut(&w, true);
+    setup(&w, 1, FEDERATION WITH_ACK_FOLLOWUPS);
+    set_partitioned(&w, true);
     fire(&w, "DiskFull", true);
     assert_paged(&w, MS_PER_MIN, "sms@0 ");
-    cut(&w, false);
+    set_partitioned(&w, false);
     run(&w, MS_PER_MIN);
     (void)snprintf(text, sizeof(text),
                    ",\"state\":\"acknowledged\",\"acks\":[{\"id\":\"a1\",\"user\":\"ann\","
                    "\"at_ms\":%lld}]%s",
-                   (long long)cluster_net_node(w.net, 0)->now.wall_ms, keys());
-    tell(&w, text);
-    assert_told(&w, 30 * MS_PER_S, "sms@0:acknowledged ");
-    assert_non_null(strstr(w.last, "\"by\":\"ann\""));
+                   (long long)cluster_net_node(w.net, 0)->now.wall_ms, standby_member());
+    send_mirror(&w, text);
+    assert_followups(&w, 30 * MS_PER_S, "sms@0:acknowledged ");
+    assert_non_null(strstr(w.last_body, "\"by\":\"ann\""));
     teardown(&w);
 }
 
-static void of_two_edges_the_last_to_page_tells(void **state)
+static void last_edge_that_paged_sends_the_followup(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w, 2, FEDERATION "standby: {steps: [{notify: [{receiver: sms}], delay: 5m}]}\n");
-    cut(&w, true);
+    set_partitioned(&w, true);
     fire(&w, "DiskFull", true);
     assert_paged(&w, LAPSE_MS + 5 * MS_PER_S, "sms@0 ");
     cluster_net_pause(w.net, 0, true);
@@ -231,41 +231,41 @@ static void of_two_edges_the_last_to_page_tells(void **state)
     w.down[0] = false;
     run(&w, 30 * MS_PER_S);
     fire(&w, "DiskFull", false);
-    assert_told(&w, MS_PER_H, "sms@1:resolved ");
+    assert_followups(&w, MS_PER_H, "sms@1:resolved ");
     teardown(&w);
 }
 
-static void a_restart_forgets_nobody(void **state)
+static void paged_receivers_are_remembered_across_a_restart(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w, 1, FEDERATION STANDBY);
-    cut(&w, true);
+    set_partitioned(&w, true);
     fire(&w, "DiskFull", true);
     assert_paged(&w, MS_PER_MIN, "sms@0 ");
     cluster_net_kill(w.net, 0);
     cluster_net_start(w.net, 0);
     run(&w, MS_PER_MIN);
     fire(&w, "DiskFull", false);
-    assert_told(&w, 20 * MS_PER_MIN, "sms@0:resolved ");
+    assert_followups(&w, 20 * MS_PER_MIN, "sms@0:resolved ");
     teardown(&w);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_end_is_told_once_to_each),
-        cmocka_unit_test(one_failure_gives_nothing_up),
-        cmocka_unit_test(a_page_that_may_have_arrived_is_followed_by_the_end),
-        cmocka_unit_test(an_incident_that_reopens_is_paged_again_and_then_flaps_quietly),
-        cmocka_unit_test(an_acknowledged_incident_that_reopens_is_reported_without_a_page),
-        cmocka_unit_test(the_next_incident_is_not_flapping),
-        cmocka_unit_test(the_end_is_told_after_the_cut_too),
-        cmocka_unit_test(an_ack_is_told_to_those_who_ask_for_it),
-        cmocka_unit_test(an_ack_of_the_global_tier_is_told_after_the_cut),
-        cmocka_unit_test(of_two_edges_the_last_to_page_tells),
-        cmocka_unit_test(a_restart_forgets_nobody),
+        cmocka_unit_test(each_paged_receiver_gets_one_resolved_followup),
+        cmocka_unit_test(failed_followup_is_retried),
+        cmocka_unit_test(possibly_delivered_page_gets_a_resolved_followup),
+        cmocka_unit_test(reopened_incident_pages_once_and_then_flaps_quietly),
+        cmocka_unit_test(reopened_acked_incident_sends_a_followup_without_a_page),
+        cmocka_unit_test(new_incident_does_not_count_as_flapping),
+        cmocka_unit_test(resolved_followup_is_sent_after_the_partition_ends),
+        cmocka_unit_test(ack_followup_is_sent_with_send_acknowledged),
+        cmocka_unit_test(global_ack_is_followed_up_after_the_partition_ends),
+        cmocka_unit_test(last_edge_that_paged_sends_the_followup),
+        cmocka_unit_test(paged_receivers_are_remembered_across_a_restart),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

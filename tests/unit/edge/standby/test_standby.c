@@ -5,18 +5,18 @@
 #include "edge/core/spool/spool.h"
 #include "edge/core/spool/spool_query.h"
 
-static void what_fires_behind_a_cut_is_escalated_until_it_ends(void **state)
+static void alert_is_escalated_during_a_partition_until_it_resolves(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w, 1, FEDERATION STANDBY);
-    cut(&w, true);
+    set_partitioned(&w, true);
     fire(&w, "DiskFull", true);
     assert_paged(&w, 15 * MS_PER_S, ""); /* g1 may still hold paging duty. */
     assert_paged(&w, LAPSE_MS - 15 * MS_PER_S, "sms@0 ");
-    assert_non_null(strstr(w.last, "\"alertname\":\"DiskFull\""));
-    assert_non_null(strstr(w.last, "\"reason\":\"standby\""));
+    assert_non_null(strstr(w.last_body, "\"alertname\":\"DiskFull\""));
+    assert_non_null(strstr(w.last_body, "\"reason\":\"standby\""));
     assert_paged(&w, 4 * MS_PER_MIN + 45 * MS_PER_S, "");
     assert_paged(&w, 15 * MS_PER_S, "boss@0 ");
     assert_paged(&w, 10 * MS_PER_MIN, "sms@0 "); /* The steps start over. */
@@ -26,22 +26,22 @@ static void what_fires_behind_a_cut_is_escalated_until_it_ends(void **state)
     teardown(&w);
 }
 
-static void a_node_that_answers_again_ends_it(void **state)
+static void standby_ends_when_a_global_node_responds_again(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w, 1, FEDERATION STANDBY);
-    cut(&w, true);
+    set_partitioned(&w, true);
     fire(&w, "DiskFull", true);
     assert_paged(&w, LAPSE_MS, "sms@0 ");
-    cut(&w, false);
+    set_partitioned(&w, false);
     assert_paged(&w, 30 * MS_PER_MIN, "");
     assert_string_equal(w.g[0].holder, "g1");
     teardown(&w);
 }
 
-#define TWO \
+#define TWO_GLOBALS \
     "version: 1\nsite: fra1\nuplink:\n" \
     "  trust_domain: example.org\n" \
     "  tls: {cert_file: e.pem, key_file: e.key, ca_file: ca.pem}\n" \
@@ -49,14 +49,14 @@ static void a_node_that_answers_again_ends_it(void **state)
 
 /* When the failed node's term has lapsed, the second global node gets paging duty, so the edge does
  * not page. */
-static void a_second_node_leaves_nothing_to_the_edge(void **state)
+static void edge_does_not_page_if_a_second_global_node_takes_over(void **state)
 {
     struct fake_global g[2];
     struct world w = {.net = cluster_net_new(1, AM), .n = 1};
     size_t gone = 0;
 
     (void)state;
-    cluster_net_federate(w.net, TWO STANDBY);
+    cluster_net_federate(w.net, TWO_GLOBALS STANDBY);
     fake_global_init(&g[0], "g1");
     fake_global_init(&g[1], "g2");
     cluster_net_start(w.net, 0);
@@ -77,28 +77,28 @@ static void a_second_node_leaves_nothing_to_the_edge(void **state)
     cluster_net_free(w.net);
 }
 
-static void the_next_step_comes_on_time_from_the_edge(void **state)
+static void edge_pages_the_next_step_on_time(void **state)
 {
     struct world w;
 
     (void)state;
-    fire_and_cut(&w, ",\"next_ms\":300000,\"team\":\"storage\"");
+    fire_and_partition(&w, ",\"next_ms\":300000,\"team\":\"storage\"");
     assert_paged(&w, 290 * MS_PER_S, "");
     assert_paged(&w, 10 * MS_PER_S, "sms@0 ");
-    assert_non_null(strstr(w.last, "\"team\":\"storage\""));
-    assert_non_null(strstr(w.last, "\"incident\":\"" INCIDENT "\""));
+    assert_non_null(strstr(w.last_body, "\"team\":\"storage\""));
+    assert_non_null(strstr(w.last_body, "\"incident\":\"" INCIDENT "\""));
     assert_paged(&w, 5 * MS_PER_MIN, "boss@0 ");
     teardown(&w);
 }
 
 /* The alert resolves during the partition and fires again a minute later. It still belongs to the
  * incident that has already been paged. */
-static void what_fires_again_soon_is_no_other_incident(void **state)
+static void quickly_refiring_alert_stays_in_the_same_incident(void **state)
 {
     struct world w;
 
     (void)state;
-    fire_and_cut(&w, ",\"next_ms\":300000");
+    fire_and_partition(&w, ",\"next_ms\":300000");
     run(&w, 10 * MS_PER_S);
     fire(&w, "DiskFull", false);
     run(&w, MS_PER_MIN);
@@ -108,27 +108,28 @@ static void what_fires_again_soon_is_no_other_incident(void **state)
     teardown(&w);
 }
 
-static void an_ack_holds_at_the_edge(void **state)
+static void global_ack_applies_at_the_edge(void **state)
 {
     struct world w;
 
     (void)state;
-    fire_and_cut(&w, ",\"next_ms\":60000,\"acks\":[{\"id\":\"a1\",\"at_ms\":1}]");
+    fire_and_partition(&w, ",\"next_ms\":60000,\"acks\":[{\"id\":\"a1\",\"at_ms\":1}]");
     assert_paged(&w, 30 * MS_PER_MIN, "");
     teardown(&w);
-    fire_and_cut(&w,
-                 ",\"next_ms\":60000,\"acks\":[{\"id\":\"a1\",\"at_ms\":1}],\"revoked\":[\"a1\"]");
+    fire_and_partition(
+        &w, ",\"next_ms\":60000,\"acks\":[{\"id\":\"a1\",\"at_ms\":1}],\"revoked\":[\"a1\"]");
     assert_paged(&w, 65 * MS_PER_S, "sms@0 ");
     teardown(&w);
     /* An ack does not cover alerts that its global node did not know about. */
-    fire_and_cut(&w, ",\"next_ms\":60000,\"acks\":[{\"id\":\"a1\",\"at_ms\":1,\"known\":{}}]");
+    fire_and_partition(&w,
+                       ",\"next_ms\":60000,\"acks\":[{\"id\":\"a1\",\"at_ms\":1,\"known\":{}}]");
     assert_paged(&w, 65 * MS_PER_S, "sms@0 ");
     teardown(&w);
 }
 
 /* The ack refers to another epoch of the edge's stream, so sequence numbers cannot be compared. It
  * covers the alert only if it is newer than the alert. */
-static void an_ack_of_another_epoch_holds_too(void **state)
+static void ack_from_another_epoch_is_compared_by_time(void **state)
 {
     struct world w;
     char text[200];
@@ -145,16 +146,16 @@ static void an_ack_of_another_epoch_holds_too(void **state)
                        ",\"next_ms\":60000,\"acks\":[{\"id\":\"a1\",\"at_ms\":%lld,"
                        "\"known\":{\"%s\":[77,1]}}]%s",
                        (long long)edge_started_at(e).wall_ms + (before == 0 ? MS_PER_H : 0),
-                       spool_stream(uplink_spool(edge_uplink(e))).p, keys());
-        tell(&w, text);
+                       spool_stream(uplink_spool(edge_uplink(e))).p, standby_member());
+        send_mirror(&w, text);
         run(&w, 3 * MS_PER_S);
-        cut(&w, true);
+        set_partitioned(&w, true);
         assert_paged(&w, 65 * MS_PER_S, before == 0 ? "" : "sms@0 ");
         teardown(&w);
     }
 }
 
-static const struct edge *the_edge(const struct world *w)
+static const struct edge *first_edge(const struct world *w)
 {
     return edge_of(cluster_net_node(w->net, 0)->engine);
 }
@@ -162,7 +163,7 @@ static const struct edge *the_edge(const struct world *w)
 /* Sets up two teams' incidents that have the same standby ID, and partitions the site. `acked` is
  * the index of the incident that is acknowledged. If `lists` is true, g1 lists the alerts of each
  * incident. */
-static void fire_two(struct world *w, int acked, bool lists)
+static void fire_for_two_teams(struct world *w, int acked, bool lists)
 {
     struct str stream;
 
@@ -170,46 +171,46 @@ static void fire_two(struct world *w, int acked, bool lists)
     fire(w, "DiskFull\",\"team\":\"storage", true);
     fire(w, "DiskFull\",\"team\":\"web", true);
     run(w, 2 * MS_PER_S);
-    stream = spool_stream(uplink_spool(edge_uplink(the_edge(w))));
+    stream = spool_stream(uplink_spool(edge_uplink(first_edge(w))));
     for (int n = 0; n < 2; n++) {
         char ack[200] = "", list[40] = "", text[400];
         struct spool_row row;
 
-        assert_true(spool_next(uplink_spool(edge_uplink(the_edge(w))), (uint64_t)n + 1, &row));
+        assert_true(spool_next(uplink_spool(edge_uplink(first_edge(w))), (uint64_t)n + 1, &row));
         if (lists)
             (void)snprintf(list, sizeof(list), ",\"alerts\":[\"%016lx\"]", row.fp);
         if (n == acked)
             (void)snprintf(ack, sizeof(ack),
                            ",\"acks\":[{\"id\":\"a1\",\"at_ms\":%lld,\"known\":{\"%s\":[1,2]}}]",
                            (long long)cluster_net_node(w->net, 0)->now.wall_ms, stream.p);
-        (void)snprintf(text, sizeof(text), ",\"next_ms\":60000%s%s%s", ack, list, keys());
-        tell(w, text);
+        (void)snprintf(text, sizeof(text), ",\"next_ms\":60000%s%s%s", ack, list, standby_member());
+        send_mirror(w, text);
         strstr(w->g[0].mirrors, INCIDENT)[0] = n == 0 ? '0' : 'f';
         run(w, 3 * MS_PER_S);
     }
-    cut(w, true);
+    set_partitioned(w, true);
 }
 
 /* The ack must not cover the other team's incident, even though the acknowledging node knew the
  * alerts of both. */
-static void an_ack_is_for_its_own_incident_only(void **state)
+static void ack_covers_only_its_incident(void **state)
 {
     struct world w;
 
     (void)state;
     for (int n = 0; n < 4; n++) {
-        fire_two(&w, n % 2, n >= 2);
+        fire_for_two_teams(&w, n % 2, n >= 2);
         assert_paged(&w, 70 * MS_PER_S, "sms@0 ");
         teardown(&w);
     }
 }
 
-static void an_ack_outlasts_other_incidents_of_that_name(void **state)
+static void ack_outlasts_other_incidents_with_the_same_name(void **state)
 {
     struct world w;
 
     (void)state;
-    fire_two(&w, 0, true);
+    fire_for_two_teams(&w, 0, true);
     assert_paged(&w, 70 * MS_PER_S, "sms@0 ");
     fire(&w, "DiskFull\",\"team\":\"web", false);
     assert_paged(&w, 30 * MS_PER_MIN, "");
@@ -218,7 +219,7 @@ static void an_ack_outlasts_other_incidents_of_that_name(void **state)
 
 /* A new alert fires after the ack, and the partition starts while the global node is still waiting
  * to page for it. */
-static void what_no_ack_covers_does_not_wait_for_the_last_step(void **state)
+static void alert_not_covered_by_an_ack_is_paged_immediately(void **state)
 {
     static const char *const next[] = {"1800000", "-1"};
     struct world w;
@@ -233,28 +234,28 @@ static void what_no_ack_covers_does_not_wait_for_the_last_step(void **state)
                        ",\"next_ms\":%s,\"acks\":[{\"id\":\"a1\",\"at_ms\":%lld,"
                        "\"known\":{\"%s\":[1,1]}}]%s",
                        next[n], (long long)cluster_net_node(w.net, 0)->now.wall_ms,
-                       spool_stream(uplink_spool(edge_uplink(the_edge(&w)))).p, keys());
-        tell(&w, text);
+                       spool_stream(uplink_spool(edge_uplink(first_edge(&w)))).p, standby_member());
+        send_mirror(&w, text);
         run(&w, 3 * MS_PER_S);
         fire(&w, "DiskFull\",\"instance\":\"b", true);
         run(&w, 2 * MS_PER_S);
-        cut(&w, true);
+        set_partitioned(&w, true);
         assert_paged(&w, LAPSE_MS, "sms@0 ");
         teardown(&w);
     }
 }
 
-static void a_policy_that_has_ended_stays_so(void **state)
+static void exhausted_policy_is_not_restarted(void **state)
 {
     struct world w;
 
     (void)state;
-    fire_and_cut(&w, ",\"next_ms\":-1");
+    fire_and_partition(&w, ",\"next_ms\":-1");
     assert_paged(&w, 30 * MS_PER_MIN, "");
     teardown(&w);
 }
 
-static void what_nobody_was_notified_of_is_paged_at_once(void **state)
+static void alert_without_a_mirror_is_paged_immediately(void **state)
 {
     struct world w;
 
@@ -262,14 +263,14 @@ static void what_nobody_was_notified_of_is_paged_at_once(void **state)
     setup(&w, 1, FEDERATION STANDBY);
     fire(&w, "DiskFull", true);
     run(&w, 2 * MS_PER_S);
-    cut(&w, true);
+    set_partitioned(&w, true);
     assert_paged(&w, LAPSE_MS, "sms@0 ");
     teardown(&w);
 }
 
 /* An older global node does not report which alerts belong to an incident. The edge does not page
  * for the alerts that this node has, because they may be acknowledged. */
-static void what_an_older_node_has_is_left_to_it(void **state)
+static void alerts_known_to_an_older_global_node_are_not_paged(void **state)
 {
     struct world w;
 
@@ -277,41 +278,41 @@ static void what_an_older_node_has_is_left_to_it(void **state)
     setup(&w, 1, FEDERATION STANDBY);
     fire(&w, "DiskFull", true);
     run(&w, 2 * MS_PER_S);
-    tell(&w, "");
+    send_mirror(&w, "");
     run(&w, 3 * MS_PER_S);
-    cut(&w, true);
+    set_partitioned(&w, true);
     fire(&w, "Down", true);
     assert_paged(&w, LAPSE_MS, "sms@0 ");
-    assert_non_null(strstr(w.last, "\"alertname\":\"Down\""));
+    assert_non_null(strstr(w.last_body, "\"alertname\":\"Down\""));
     assert_paged(&w, 4 * MS_PER_MIN, "");
     teardown(&w);
 }
 
 /* A partitioned global node may have paged any step that was due before its term ended. */
-static void a_page_that_may_be_the_second_says_so(void **state)
+static void possible_duplicate_page_is_marked(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w, 1, FEDERATION STANDBY);
-    cut(&w, true);
+    set_partitioned(&w, true);
     fire(&w, "DiskFull", true);
     assert_paged(&w, LAPSE_MS, "sms@0 ");
-    assert_non_null(strstr(w.last, "\"possible_duplicate\":\"takeover\""));
+    assert_non_null(strstr(w.last_body, "\"possible_duplicate\":\"takeover\""));
     assert_paged(&w, 5 * MS_PER_MIN, "boss@0 ");
-    assert_non_null(strstr(w.last, "\"possible_duplicate\":\"\""));
+    assert_non_null(strstr(w.last_body, "\"possible_duplicate\":\"\""));
     fire(&w, "Down", true);
     assert_paged(&w, 5 * MS_PER_S, "sms@0 ");
-    assert_non_null(strstr(w.last, "\"possible_duplicate\":\"\""));
+    assert_non_null(strstr(w.last_body, "\"possible_duplicate\":\"\""));
     teardown(&w);
-    fire_and_cut(&w, ",\"next_ms\":20000"); /* g1's next step is due before its term ends. */
+    fire_and_partition(&w, ",\"next_ms\":20000"); /* g1's next step is due before its term ends. */
     assert_paged(&w, LAPSE_MS, "sms@0 ");
-    assert_non_null(strstr(w.last, "\"possible_duplicate\":\"takeover\""));
+    assert_non_null(strstr(w.last_body, "\"possible_duplicate\":\"takeover\""));
     teardown(&w);
 }
 
 /* The global nodes report another edge of the site that is not in this edge's cluster. */
-static void two_edges_without_a_cluster_say_that_both_page(void **state)
+static void pages_from_unclustered_edges_are_marked_as_duplicates(void **state)
 {
     struct world w;
 
@@ -319,25 +320,25 @@ static void two_edges_without_a_cluster_say_that_both_page(void **state)
     setup(&w, 1, FEDERATION STANDBY);
     w.g[0].streams = "[{\"node\":\"e9\",\"stream\":\"s9\",\"live\":true,\"holder\":\"g1\"}]";
     run(&w, 20 * MS_PER_S);
-    cut(&w, true);
+    set_partitioned(&w, true);
     run(&w, MS_PER_MIN);
     fire(&w, "DiskFull", true);
     assert_paged(&w, 5 * MS_PER_S, "sms@0 ");
-    assert_non_null(strstr(w.last, "\"possible_duplicate\":\"dc_split\""));
+    assert_non_null(strstr(w.last_body, "\"possible_duplicate\":\"dc_split\""));
     teardown(&w);
 }
 
 /* A restarted global node may have lost the journal, and would then page too early. */
-static void a_node_that_starts_anew_is_told_again_before_the_grant(void **state)
+static void restarted_global_node_gets_the_journal_before_the_grant(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w, 1, FEDERATION STANDBY);
-    cut(&w, true);
+    set_partitioned(&w, true);
     fire(&w, "DiskFull", true);
     assert_paged(&w, LAPSE_MS, "sms@0 ");
-    cut(&w, false);
+    set_partitioned(&w, false);
     run(&w, MS_PER_MIN);
     free(w.g[0].journal);
     w.g[0].journal = NULL;
@@ -352,39 +353,39 @@ static void a_node_that_starts_anew_is_told_again_before_the_grant(void **state)
     teardown(&w);
 }
 
-static void without_steps_nobody_is_paged(void **state)
+static void no_pages_are_sent_without_standby_steps(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w, 1, FEDERATION);
-    cut(&w, true);
+    set_partitioned(&w, true);
     fire(&w, "DiskFull", true);
     assert_paged(&w, 30 * MS_PER_MIN, "");
     teardown(&w);
 }
 
-static void whoever_refuses_for_good_does_not_hold_up_the_next(void **state)
+static void permanent_page_failure_does_not_delay_the_next_step(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w, 1, FEDERATION STANDBY);
     w.sms_fails = true;
-    cut(&w, true);
+    set_partitioned(&w, true);
     fire(&w, "DiskFull", true);
     assert_paged(&w, LAPSE_MS, "sms@0 ");
     assert_paged(&w, 31 * MS_PER_S, "boss@0 ");
     teardown(&w);
 }
 
-static void one_edge_pages_and_the_next_goes_on(void **state)
+static void one_edge_pages_and_the_next_takes_over(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w, 3, FEDERATION STANDBY);
-    cut(&w, true);
+    set_partitioned(&w, true);
     fire(&w, "DiskFull", true);
     assert_paged(&w, LAPSE_MS + 5 * MS_PER_S, "sms@0 ");
     cluster_net_kill(w.net, 0);
@@ -417,19 +418,19 @@ static void fill_spool(struct world *w)
     free(body);
 }
 
-static void what_a_full_spool_refuses_is_escalated(void **state)
+static void alerts_rejected_by_a_full_spool_are_escalated(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w, 1, FEDERATION STANDBY "spool: {max_bytes: 1MiB}\n");
-    cut(&w, true);
+    set_partitioned(&w, true);
     fill_spool(&w);
     fire(&w, "Before", true);
     assert_paged(&w, LAPSE_MS, "sms@0 sms@0 "); /* One page is for Flood, and one is for Before. */
     fire(&w, "Late", true);
     assert_paged(&w, 5 * MS_PER_S, "sms@0 ");
-    assert_non_null(strstr(w.last, "\"alertname\":\"Late\""));
+    assert_non_null(strstr(w.last_body, "\"alertname\":\"Late\""));
     fire(&w, "Late", false);
     fire(&w, "Before", false);
     assert_paged(&w, 5 * MS_PER_MIN, "boss@0 "); /* Only Flood is still escalated. */
@@ -439,26 +440,26 @@ static void what_a_full_spool_refuses_is_escalated(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_fires_behind_a_cut_is_escalated_until_it_ends),
-        cmocka_unit_test(a_node_that_answers_again_ends_it),
-        cmocka_unit_test(a_second_node_leaves_nothing_to_the_edge),
-        cmocka_unit_test(the_next_step_comes_on_time_from_the_edge),
-        cmocka_unit_test(what_fires_again_soon_is_no_other_incident),
-        cmocka_unit_test(an_ack_holds_at_the_edge),
-        cmocka_unit_test(an_ack_of_another_epoch_holds_too),
-        cmocka_unit_test(an_ack_is_for_its_own_incident_only),
-        cmocka_unit_test(an_ack_outlasts_other_incidents_of_that_name),
-        cmocka_unit_test(what_no_ack_covers_does_not_wait_for_the_last_step),
-        cmocka_unit_test(a_policy_that_has_ended_stays_so),
-        cmocka_unit_test(what_nobody_was_notified_of_is_paged_at_once),
-        cmocka_unit_test(what_an_older_node_has_is_left_to_it),
-        cmocka_unit_test(a_page_that_may_be_the_second_says_so),
-        cmocka_unit_test(two_edges_without_a_cluster_say_that_both_page),
-        cmocka_unit_test(a_node_that_starts_anew_is_told_again_before_the_grant),
-        cmocka_unit_test(without_steps_nobody_is_paged),
-        cmocka_unit_test(whoever_refuses_for_good_does_not_hold_up_the_next),
-        cmocka_unit_test(one_edge_pages_and_the_next_goes_on),
-        cmocka_unit_test(what_a_full_spool_refuses_is_escalated),
+        cmocka_unit_test(alert_is_escalated_during_a_partition_until_it_resolves),
+        cmocka_unit_test(standby_ends_when_a_global_node_responds_again),
+        cmocka_unit_test(edge_does_not_page_if_a_second_global_node_takes_over),
+        cmocka_unit_test(edge_pages_the_next_step_on_time),
+        cmocka_unit_test(quickly_refiring_alert_stays_in_the_same_incident),
+        cmocka_unit_test(global_ack_applies_at_the_edge),
+        cmocka_unit_test(ack_from_another_epoch_is_compared_by_time),
+        cmocka_unit_test(ack_covers_only_its_incident),
+        cmocka_unit_test(ack_outlasts_other_incidents_with_the_same_name),
+        cmocka_unit_test(alert_not_covered_by_an_ack_is_paged_immediately),
+        cmocka_unit_test(exhausted_policy_is_not_restarted),
+        cmocka_unit_test(alert_without_a_mirror_is_paged_immediately),
+        cmocka_unit_test(alerts_known_to_an_older_global_node_are_not_paged),
+        cmocka_unit_test(possible_duplicate_page_is_marked),
+        cmocka_unit_test(pages_from_unclustered_edges_are_marked_as_duplicates),
+        cmocka_unit_test(restarted_global_node_gets_the_journal_before_the_grant),
+        cmocka_unit_test(no_pages_are_sent_without_standby_steps),
+        cmocka_unit_test(permanent_page_failure_does_not_delay_the_next_step),
+        cmocka_unit_test(one_edge_pages_and_the_next_takes_over),
+        cmocka_unit_test(alerts_rejected_by_a_full_spool_are_escalated),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -2,13 +2,13 @@
  * the alerts that only the global node has. */
 #include "tests/unit/edge/uplink_world.h"
 
-static struct fake_register *only(struct fake_global *g)
+static struct fake_register *only_register(struct fake_global *g)
 {
     assert_int_equal(g->registers_n, 1);
     return &g->registers[0];
 }
 
-static void equal_views_match(void **state)
+static void equal_state_causes_no_digest_mismatch(void **state)
 {
     struct world w;
 
@@ -22,7 +22,7 @@ static void equal_views_match(void **state)
     teardown(&w);
 }
 
-static void a_missing_register_is_said_again(void **state)
+static void missing_alert_is_resent(void **state)
 {
     struct world w;
 
@@ -40,7 +40,7 @@ static void a_missing_register_is_said_again(void **state)
     teardown(&w);
 }
 
-static void an_older_register_is_said_again(void **state)
+static void outdated_alert_is_resent(void **state)
 {
     struct world w;
 
@@ -48,15 +48,15 @@ static void an_older_register_is_said_again(void **state)
     setup(&w, FED);
     assert_int_equal(post(&w, 0, 1, true), 200);
     run(&w, 1000);
-    only(&w.g[0])->seq = 0;
+    only_register(&w.g[0])->seq = 0;
     run(&w, 130000);
-    assert_int_equal(only(&w.g[0])->seq, 2);
+    assert_int_equal(only_register(&w.g[0])->seq, 2);
     teardown(&w);
 }
 
 /* If a global node has a firing alert that the edge does not know, the edge resolves it in the
  * second digest round that finds it. */
-static void a_ghost_is_denied_in_the_second_round(void **state)
+static void unknown_alert_is_resolved_in_the_second_round(void **state)
 {
     struct world w;
     int64_t seen;
@@ -82,7 +82,7 @@ static void a_ghost_is_denied_in_the_second_round(void **state)
     teardown(&w);
 }
 
-static void an_unsettled_edge_denies_nothing(void **state)
+static void unsettled_edge_resolves_no_unknown_alert(void **state)
 {
     struct world w;
 
@@ -147,7 +147,7 @@ static void restore(struct world *w, struct backup b, const char *boot)
 
 /* Between the backup and the restore, one alert resolves, one keeps firing and one starts
  * firing. */
-static void an_old_backup_raises_no_ghost(void **state)
+static void old_backup_does_not_revive_a_resolved_alert(void **state)
 {
     struct backup old;
     struct world w;
@@ -177,7 +177,7 @@ static void an_old_backup_raises_no_ghost(void **state)
 
 /* The alert resolves after the backup and fires again after the restore. The edge forwards it as
  * soon as the sender posts it. */
-static void a_source_confirms_what_a_backup_says(void **state)
+static void sender_confirms_an_alert_restored_from_a_backup(void **state)
 {
     struct backup old;
     struct world w;
@@ -203,7 +203,7 @@ static void a_source_confirms_what_a_backup_says(void **state)
 
 /* After a second restore of the same backup, the rows sent after the first restore must not be
  * mistaken for rows of the current process. */
-static void a_backup_is_restored_twice(void **state)
+static void same_backup_can_be_restored_twice(void **state)
 {
     struct backup old, again;
     struct world w;
@@ -227,14 +227,14 @@ static void a_backup_is_restored_twice(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(equal_views_match),
-        cmocka_unit_test(a_missing_register_is_said_again),
-        cmocka_unit_test(an_older_register_is_said_again),
-        cmocka_unit_test(a_ghost_is_denied_in_the_second_round),
-        cmocka_unit_test(an_unsettled_edge_denies_nothing),
-        cmocka_unit_test(an_old_backup_raises_no_ghost),
-        cmocka_unit_test(a_source_confirms_what_a_backup_says),
-        cmocka_unit_test(a_backup_is_restored_twice),
+        cmocka_unit_test(equal_state_causes_no_digest_mismatch),
+        cmocka_unit_test(missing_alert_is_resent),
+        cmocka_unit_test(outdated_alert_is_resent),
+        cmocka_unit_test(unknown_alert_is_resolved_in_the_second_round),
+        cmocka_unit_test(unsettled_edge_resolves_no_unknown_alert),
+        cmocka_unit_test(old_backup_does_not_revive_a_resolved_alert),
+        cmocka_unit_test(sender_confirms_an_alert_restored_from_a_backup),
+        cmocka_unit_test(same_backup_can_be_restored_twice),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

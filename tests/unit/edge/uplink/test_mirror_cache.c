@@ -13,7 +13,7 @@
     ",\"body\":\"{\\\"state\\\":\\\"resolved\\\",\\\"resolved_at_ms\\\":" resolved_at \
     "}\",\"mac\":\"" MAC "\"}"
 
-static void hand_down(struct fake_global *g, const char *list, uint64_t upto)
+static void set_mirrors(struct fake_global *g, const char *list, uint64_t upto)
 {
     free(g->mirrors);
     g->mirrors = xstrdup(list);
@@ -29,7 +29,7 @@ static size_t mirror_rows(const struct world *w)
     return n;
 }
 
-static void a_mirror_is_stored_then_confirmed_and_carried(void **state)
+static void mirror_is_stored_then_confirmed_and_relayed(void **state)
 {
     struct world w;
 
@@ -37,7 +37,7 @@ static void a_mirror_is_stored_then_confirmed_and_carried(void **state)
     setup(&w, FED2);
     run(&w, 1000);
     w.d.manual_store = true;
-    hand_down(&w.g[0], "[" MIRROR_OF("i1", "9", "triggered") "]", 9);
+    set_mirrors(&w.g[0], "[" MIRROR_OF("i1", "9", "triggered") "]", 9);
     run(&w, 3000);
     assert_int_equal(w.g[0].confirmed, 0);
     assert_int_equal(mirror_rows(&w), 1);
@@ -52,18 +52,18 @@ static void a_mirror_is_stored_then_confirmed_and_carried(void **state)
     teardown(&w);
 }
 
-static void a_newer_version_replaces_and_an_older_is_ignored(void **state)
+static void newer_mirror_replaces_the_old_and_older_is_ignored(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w, FED2);
-    hand_down(&w.g[0], "[" MIRROR_OF("i1", "9", "triggered") "]", 9);
+    set_mirrors(&w.g[0], "[" MIRROR_OF("i1", "9", "triggered") "]", 9);
     run(&w, 1000);
-    hand_down(&w.g[0], "[" MIRROR_OF("i1", "8", "resolved") "]", 10);
+    set_mirrors(&w.g[0], "[" MIRROR_OF("i1", "8", "resolved") "]", 10);
     run(&w, 1000);
     assert_int_equal(w.g[1].journals, 1);
-    hand_down(&w.g[0], "[" MIRROR_OF("i1", "11", "acknowledged") ",{\"incident\":7},3]", 11);
+    set_mirrors(&w.g[0], "[" MIRROR_OF("i1", "11", "acknowledged") ",{\"incident\":7},3]", 11);
     run(&w, 1000);
     assert_int_equal(w.g[1].journals, 2);
     assert_non_null(strstr(w.g[1].journal, "acknowledged"));
@@ -71,7 +71,7 @@ static void a_newer_version_replaces_and_an_older_is_ignored(void **state)
     teardown(&w);
 }
 
-static void what_is_over_for_long_goes_when_every_node_has_it(void **state)
+static void old_resolved_mirror_is_deleted_once_all_nodes_have_it(void **state)
 {
     static const char list[] =
         "[" MIRROR_OF("i1", "9", "acknowledged") "," MIRROR_AT("i2", "10", "1767225600000") "]";
@@ -81,7 +81,7 @@ static void what_is_over_for_long_goes_when_every_node_has_it(void **state)
     setup(&w, FED2);
     w.d.now.wall_ms = 1767225600000;
     w.g[1].mood = FAKE_UNREACHABLE;
-    hand_down(&w.g[0], list, 10);
+    set_mirrors(&w.g[0], list, 10);
     run(&w, 10000);
     assert_int_equal(mirror_rows(&w), 2);
     w.d.now.wall_ms += EDGE_MIRROR_KEPT_MS;
@@ -95,7 +95,7 @@ static void what_is_over_for_long_goes_when_every_node_has_it(void **state)
     teardown(&w);
 }
 
-static void a_refused_store_confirms_nothing(void **state)
+static void mirror_is_not_confirmed_if_the_write_fails(void **state)
 {
     struct world w;
 
@@ -103,7 +103,7 @@ static void a_refused_store_confirms_nothing(void **state)
     setup(&w, FED2);
     run(&w, 1000);
     w.d.manual_store = true;
-    hand_down(&w.g[0], "[" MIRROR_OF("i1", "9", "triggered") "]", 9);
+    set_mirrors(&w.g[0], "[" MIRROR_OF("i1", "9", "triggered") "]", 9);
     run(&w, 1000);
     driver_stored(&w.d, w.d.txn, STORE_FULL);
     run(&w, 6000);
@@ -116,13 +116,13 @@ static void a_refused_store_confirms_nothing(void **state)
     teardown(&w);
 }
 
-static void after_a_restart_all_are_carried_again(void **state)
+static void all_mirrors_are_relayed_again_after_a_restart(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w, FED2);
-    hand_down(&w.g[0], "[" MIRROR_OF("i1", "9", "triggered") "]", 9);
+    set_mirrors(&w.g[0], "[" MIRROR_OF("i1", "9", "triggered") "]", 9);
     run(&w, 1000);
     free(w.g[0].mirrors);
     w.g[0].mirrors = NULL;
@@ -137,21 +137,21 @@ static void after_a_restart_all_are_carried_again(void **state)
 
 /* g1 is restored from a backup. Its new mirror has a higher epoch but lacks the ack, so the edge
  * must send the ack back before it grants duty. */
-static void a_restored_node_is_reminded_of_its_acks(void **state)
+static void restored_node_gets_its_acks_back(void **state)
 {
     struct world w;
     size_t echoes;
 
     (void)state;
     setup(&w, FED);
-    hand_down(&w.g[0], "[" MIRROR_OF("i1", "9", "acknowledged") "]", 9);
+    set_mirrors(&w.g[0], "[" MIRROR_OF("i1", "9", "acknowledged") "]", 9);
     run(&w, 45000);
     assert_int_equal(w.g[0].journals, 0);
     echoes = w.g[0].echoes;
     memcpy(w.g[0].boot, "b2", 3);
     w.g[0].directive_epoch = 6;
     w.g[0].mood = FAKE_FULL;
-    hand_down(&w.g[0], "[" MIRROR_IN("6", "i1", "3", "triggered") "]", 3);
+    set_mirrors(&w.g[0], "[" MIRROR_IN("6", "i1", "3", "triggered") "]", 3);
     run(&w, 12000);
     assert_int_equal(w.g[0].echoes, echoes);
     w.g[0].mood = FAKE_WELL;
@@ -165,7 +165,7 @@ static void a_restored_node_is_reminded_of_its_acks(void **state)
 
 /* In g1's backup, an alert is firing that has since resolved. g1 would page for it immediately if
  * it got duty before the digests were compared. */
-static void a_restored_node_knows_what_has_ended_before_it_pages(void **state)
+static void restored_node_learns_of_resolves_before_it_gets_duty(void **state)
 {
     struct world w;
     struct fake_register *r;
@@ -197,14 +197,14 @@ static void a_restored_node_knows_what_has_ended_before_it_pages(void **state)
 }
 
 /* A mirror that a global node rejects does not block the other mirrors. */
-static void a_refused_mirror_is_left_out(void **state)
+static void rejected_mirror_does_not_block_the_others(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w, FED2);
     w.g[1].refused_mirror = "odd";
-    hand_down(
+    set_mirrors(
         &w.g[0],
         "[" MIRROR_OF("i1", "1", "triggered") "," MIRROR_OF(
             "odd", "2",
@@ -219,7 +219,7 @@ static void a_refused_mirror_is_left_out(void **state)
     teardown(&w);
 }
 
-static void restore_register(struct edge_mirrors *m, const char *text)
+static void restore_mirror(struct edge_mirrors *m, const char *text)
 {
     struct row_op row = {.kind = EDGE_ROW_MIRROR, .value = str_from(text)};
 
@@ -228,7 +228,7 @@ static void restore_register(struct edge_mirrors *m, const char *text)
 
 /* Asserts which incidents node 0 receives in a journal request of at most n_max mirrors. `want` is
  * the concatenation of their IDs, in order. */
-static void assert_told(struct edge_mirrors *m, size_t n_max, const char *want)
+static void assert_journal(struct edge_mirrors *m, size_t n_max, const char *want)
 {
     struct buf b CLEARED = BUF_EMPTY, names CLEARED = BUF_EMPTY;
     size_t n = edge_mirrors_write_journal(m, 0, n_max, KIB(64), &b);
@@ -239,28 +239,28 @@ static void assert_told(struct edge_mirrors *m, size_t n_max, const char *want)
     assert_int_equal(n, strlen(want) / 2);
 }
 
-static void a_node_is_told_what_it_lacks_the_most_worthy_first(void **state)
+static void node_gets_missing_mirrors_in_priority_order(void **state)
 {
     struct edge_mirrors *m = edge_mirrors_new();
 
     (void)state;
     edge_mirrors_set_nodes(m, (const struct str[]){STR("g1"), STR("g2")}, 2);
-    restore_register(m, MIRROR_OF("o1", "1", "triggered"));
-    restore_register(m, MIRROR_OF("r1", "2", "resolved"));
-    restore_register(m, MIRROR_OF("o2", "3", "triggered"));
-    restore_register(m, MIRROR_OF("a1", "4", "acknowledged"));
-    assert_told(m, 2, "a1o1");
+    restore_mirror(m, MIRROR_OF("o1", "1", "triggered"));
+    restore_mirror(m, MIRROR_OF("r1", "2", "resolved"));
+    restore_mirror(m, MIRROR_OF("o2", "3", "triggered"));
+    restore_mirror(m, MIRROR_OF("a1", "4", "acknowledged"));
+    assert_journal(m, 2, "a1o1");
     edge_mirrors_journal_done(m, 0, true);
-    assert_told(m, 9, "o2r1");
+    assert_journal(m, 9, "o2r1");
     edge_mirrors_journal_done(m, 0, false);
-    restore_register(m, MIRROR_OF("o3", "5", "triggered"));
-    assert_told(m, 2, "o2o3");
+    restore_mirror(m, MIRROR_OF("o3", "5", "triggered"));
+    assert_journal(m, 2, "o2o3");
     edge_mirrors_forget_receipts(m, 1, false); /* Resetting node 1 does not affect node 0. */
     edge_mirrors_journal_done(m, 0, true);
-    assert_told(m, 9, "r1");
+    assert_journal(m, 9, "r1");
     edge_mirrors_forget_receipts(m, 0, true);
     edge_mirrors_journal_done(m, 0, true);
-    assert_told(m, 9, "a1o1o2o3");
+    assert_journal(m, 9, "a1o1o2o3");
     edge_mirrors_journal_done(m, 0, true);
     assert_false(edge_mirrors_lacking(m, 0));
     assert_true(edge_mirrors_lacking(m, 1));
@@ -269,7 +269,7 @@ static void a_node_is_told_what_it_lacks_the_most_worthy_first(void **state)
 
 /* Above the limit, only mirrors of resolved incidents are evicted, because open incidents may still
  * be paged or acknowledged. */
-static void what_is_over_makes_room_for_what_is_open(void **state)
+static void only_resolved_mirrors_are_evicted_at_the_limit(void **state)
 {
     struct buf b;
     struct world w;
@@ -284,7 +284,7 @@ static void what_is_over_makes_room_for_what_is_open(void **state)
                     "\"body\":\"{\\\"state\\\":\\\"%s\\\"}\",\"mac\":\"" MAC "\"}",
                     i > 0 ? "," : "", i, i % 5000 == 7 ? "resolved" : "acknowledged");
     buf_add_char(&b, ']');
-    hand_down(&w.g[0], b.p, 1);
+    set_mirrors(&w.g[0], b.p, 1);
     run(&w, 1000);
     assert_int_equal(mirror_rows(&w), EDGE_MIRRORS_MAX + 5 - 2);
     buf_clear(&b);
@@ -321,7 +321,7 @@ static void duty_goes_to_one_node_and_moves_when_it_dies(void **state)
     teardown(&w);
 }
 
-static void a_restart_grants_the_same_node_at_once(void **state)
+static void restarted_edge_grants_the_same_node_immediately(void **state)
 {
     struct world w;
     size_t echoes;
@@ -342,7 +342,7 @@ static void a_restart_grants_the_same_node_at_once(void **state)
     teardown(&w);
 }
 
-static void a_released_node_is_left_at_once(void **state)
+static void released_duty_moves_immediately(void **state)
 {
     struct world w;
 
@@ -373,7 +373,7 @@ static void refused_connections_do_not_extend_the_term(void **state)
     teardown(&w);
 }
 
-static void heartbeats_come_each_ten_seconds_and_sooner_after_a_failure(void **state)
+static void heartbeats_are_sent_every_10s_and_sooner_after_a_failure(void **state)
 {
     struct world w;
     size_t n;
@@ -396,21 +396,21 @@ static void heartbeats_come_each_ten_seconds_and_sooner_after_a_failure(void **s
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_mirror_is_stored_then_confirmed_and_carried),
-        cmocka_unit_test(a_newer_version_replaces_and_an_older_is_ignored),
-        cmocka_unit_test(what_is_over_for_long_goes_when_every_node_has_it),
-        cmocka_unit_test(a_refused_store_confirms_nothing),
-        cmocka_unit_test(after_a_restart_all_are_carried_again),
-        cmocka_unit_test(a_restored_node_is_reminded_of_its_acks),
-        cmocka_unit_test(a_restored_node_knows_what_has_ended_before_it_pages),
-        cmocka_unit_test(a_refused_mirror_is_left_out),
-        cmocka_unit_test(a_node_is_told_what_it_lacks_the_most_worthy_first),
-        cmocka_unit_test(what_is_over_makes_room_for_what_is_open),
+        cmocka_unit_test(mirror_is_stored_then_confirmed_and_relayed),
+        cmocka_unit_test(newer_mirror_replaces_the_old_and_older_is_ignored),
+        cmocka_unit_test(old_resolved_mirror_is_deleted_once_all_nodes_have_it),
+        cmocka_unit_test(mirror_is_not_confirmed_if_the_write_fails),
+        cmocka_unit_test(all_mirrors_are_relayed_again_after_a_restart),
+        cmocka_unit_test(restored_node_gets_its_acks_back),
+        cmocka_unit_test(restored_node_learns_of_resolves_before_it_gets_duty),
+        cmocka_unit_test(rejected_mirror_does_not_block_the_others),
+        cmocka_unit_test(node_gets_missing_mirrors_in_priority_order),
+        cmocka_unit_test(only_resolved_mirrors_are_evicted_at_the_limit),
         cmocka_unit_test(duty_goes_to_one_node_and_moves_when_it_dies),
-        cmocka_unit_test(a_restart_grants_the_same_node_at_once),
-        cmocka_unit_test(a_released_node_is_left_at_once),
+        cmocka_unit_test(restarted_edge_grants_the_same_node_immediately),
+        cmocka_unit_test(released_duty_moves_immediately),
         cmocka_unit_test(refused_connections_do_not_extend_the_term),
-        cmocka_unit_test(heartbeats_come_each_ten_seconds_and_sooner_after_a_failure),
+        cmocka_unit_test(heartbeats_are_sent_every_10s_and_sooner_after_a_failure),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

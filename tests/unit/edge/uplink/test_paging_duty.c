@@ -7,8 +7,8 @@
 #include "common/base/rand.h"
 #include "edge/core/uplink/paging_duty.h"
 
-#define L (30 * MS_PER_S)
-#define TERM (L + 30)
+#define LEASE (30 * MS_PER_S)
+#define TERM (LEASE + 30)
 
 static struct edge_duty d;
 
@@ -16,7 +16,7 @@ static void start_with(bool known, const char *granted)
 {
     const struct str names[] = {STR("g1"), STR("g2"), STR("g3")};
 
-    edge_duty_init(&d, L);
+    edge_duty_init(&d, LEASE);
     memcpy(d.self, "e2", 3);
     edge_duty_set_nodes(&d, names, ARRAY_SIZE(names));
     edge_duty_start(&d, known, str_from(granted), 0);
@@ -47,7 +47,7 @@ static bool grant(size_t i, int64_t now_ms)
     return true;
 }
 
-static void never_granted_means_at_once(void **state)
+static void first_grant_ever_is_immediate(void **state)
 {
     (void)state;
     start_with(true, "");
@@ -59,7 +59,7 @@ static void never_granted_means_at_once(void **state)
     assert_string_equal(edge_duty_holder(&d, 10 + TERM), "");
 }
 
-static void a_silent_store_means_a_whole_term(void **state)
+static void unknown_grant_history_waits_for_a_full_term(void **state)
 {
     (void)state;
     start_with(false, "");
@@ -68,7 +68,7 @@ static void a_silent_store_means_a_whole_term(void **state)
     assert_true(grant(0, TERM));
 }
 
-static void the_last_granted_node_goes_on_after_a_restart(void **state)
+static void last_granted_node_continues_after_a_restart(void **state)
 {
     (void)state;
     start_with(true, "g2");
@@ -78,7 +78,7 @@ static void the_last_granted_node_goes_on_after_a_restart(void **state)
     assert_true(grant(1, 6));
 }
 
-static void an_old_token_grants_nothing(void **state)
+static void old_token_grants_nothing(void **state)
 {
     (void)state;
     start_with(true, "");
@@ -88,7 +88,7 @@ static void an_old_token_grants_nothing(void **state)
     assert_true(grant(0, 30001));
 }
 
-static void an_unanswered_echo_is_not_repeated(void **state)
+static void unanswered_echo_is_not_repeated(void **state)
 {
     (void)state;
     start_with(true, "");
@@ -104,7 +104,7 @@ static void an_unanswered_echo_is_not_repeated(void **state)
     assert_true(grant(1, TERM)); /* g1's duty lapsed with the term of the first echo. */
 }
 
-static void an_echo_that_never_left_costs_nothing(void **state)
+static void unsent_echo_does_not_extend_the_term(void **state)
 {
     (void)state;
     start_with(true, "");
@@ -118,7 +118,7 @@ static void an_echo_that_never_left_costs_nothing(void **state)
     assert_true(grant(1, TERM));
 }
 
-static void a_release_frees_at_once(void **state)
+static void release_frees_duty_immediately(void **state)
 {
     (void)state;
     start_with(true, "");
@@ -132,7 +132,7 @@ static void a_release_frees_at_once(void **state)
     assert_true(grant(1, 2));
 }
 
-static void another_node_needs_every_mirror(void **state)
+static void new_holder_needs_every_mirror(void **state)
 {
     (void)state;
     start_with(true, "");
@@ -146,7 +146,7 @@ static void another_node_needs_every_mirror(void **state)
     assert_true(grant(1, TERM));
 }
 
-static void a_mirror_cannot_hold_duty_up_for_ever(void **state)
+static void missing_mirror_delays_duty_only_for_a_limited_time(void **state)
 {
     (void)state;
     start_with(true, "");
@@ -160,7 +160,7 @@ static void a_mirror_cannot_hold_duty_up_for_ever(void **state)
 
 /* While the node was unreachable, the site's other edges may have granted duty to another node,
  * which may have paged. */
-static void a_new_term_of_the_same_node_needs_every_mirror(void **state)
+static void new_term_of_the_same_node_needs_every_mirror(void **state)
 {
     (void)state;
     start_with(true, "g2");
@@ -190,9 +190,9 @@ static void a_new_term_of_the_same_node_needs_every_mirror(void **state)
 
 /* After a partition, the global nodes come back one at a time. Each edge waits for the node that it
  * granted last, or else the edges of a site could grant different nodes. */
-static void who_held_last_is_waited_for(void **state)
+static void edge_waits_for_the_last_holder_after_a_partition(void **state)
 {
-    int64_t healed = 10 * TERM;
+    int64_t reconnected = 10 * TERM;
 
     (void)state;
     start_with(true, "");
@@ -201,20 +201,20 @@ static void who_held_last_is_waited_for(void **state)
     answer(0, 0, false);
     for (size_t i = 0; i < 2; i++)
         edge_duty_failed(&d, i);
-    answer(0, healed, false);
-    assert_false(grant(0, healed));
-    assert_int_equal(edge_duty_next_ms(&d, healed), healed + DUTY_PATIENCE_MS);
-    answer(1, healed + DUTY_PATIENCE_MS - 1, false);
-    assert_true(grant(1, healed + DUTY_PATIENCE_MS - 1));
+    answer(0, reconnected, false);
+    assert_false(grant(0, reconnected));
+    assert_int_equal(edge_duty_next_ms(&d, reconnected), reconnected + DUTY_PATIENCE_MS);
+    answer(1, reconnected + DUTY_PATIENCE_MS - 1, false);
+    assert_true(grant(1, reconnected + DUTY_PATIENCE_MS - 1));
 
     start_with(true, "g2"); /* In this case the last holder, g2, does not come back. */
-    answer(0, healed, false);
-    assert_false(grant(0, healed + DUTY_PATIENCE_MS - 1));
-    assert_true(grant(0, healed + DUTY_PATIENCE_MS));
+    answer(0, reconnected, false);
+    assert_false(grant(0, reconnected + DUTY_PATIENCE_MS - 1));
+    assert_true(grant(0, reconnected + DUTY_PATIENCE_MS));
 }
 
 /* A node that returns after a long outage must receive the missing mirrors before it gets duty. */
-static void a_node_that_comes_back_is_told_first(void **state)
+static void returning_node_gets_the_mirrors_before_duty(void **state)
 {
     int64_t back = 20 * TERM;
 
@@ -237,7 +237,7 @@ static void a_node_that_comes_back_is_told_first(void **state)
     d.nodes[1].mirrors_lacking = false;
 }
 
-static void nobody_waits_for_a_node_that_is_gone(void **state)
+static void edge_does_not_wait_for_a_removed_node(void **state)
 {
     const struct str others[] = {STR("g1"), STR("g3")};
 
@@ -248,7 +248,7 @@ static void nobody_waits_for_a_node_that_is_gone(void **state)
     assert_true(grant(1, TERM));
 }
 
-static void the_sites_edges_converge(void **state)
+static void edges_of_a_site_converge_on_one_node(void **state)
 {
     const struct edge_duty_other below = {.node = "e1", .holder = "g3"};
     const struct edge_duty_other above = {.node = "e3", .holder = "g3"};
@@ -283,7 +283,8 @@ static void the_sites_edges_converge(void **state)
 
 /* ---- Coordination with the site's other edges ---- */
 
-static void hear(const char *edge, const char *node, int64_t left_ms, bool granting, int64_t now_ms)
+static void receive_announcement(const char *edge, const char *node, int64_t left_ms, bool granting,
+                                 int64_t now_ms)
 {
     struct edge_duty_message w = {.left_ms = left_ms, .granting = granting};
 
@@ -316,14 +317,14 @@ static void persist(int64_t now_ms)
     }
 }
 
-static void the_first_edge_grants_for_all(void **state)
+static void first_edge_grants_for_all(void **state)
 {
     struct edge_duty_message w;
 
     (void)state;
     start_with(true, "");
     answer_all(0);
-    hear("e1", "g2", TERM, true, 0);
+    receive_announcement("e1", "g2", TERM, true, 0);
     assert_string_equal(edge_duty_granter(&d, 0), "e1");
     assert_string_equal(edge_duty_holder(&d, 0), "g2");
     for (size_t i = 0; i < 3; i++)
@@ -332,7 +333,7 @@ static void the_first_edge_grants_for_all(void **state)
 
     start_with(true, ""); /* e2 takes over from e3, because its name sorts first. */
     answer_all(0);
-    hear("e3", "g2", TERM, true, 0);
+    receive_announcement("e3", "g2", TERM, true, 0);
     assert_true(grant(1, 0));
     assert_true(edge_duty_message(&d, 1000, &w));
     assert_string_equal(w.edge, "e2");
@@ -346,13 +347,13 @@ static void the_first_edge_grants_for_all(void **state)
 
 /* However the granting edge is lost, the next edge renews the grant, so the node holds duty without
  * a gap. */
-static void the_next_edge_goes_on_at_once(void **state)
+static void next_edge_takes_over_immediately(void **state)
 {
     (void)state;
     for (int how = 0; how < 3; how++) {
         start_with(true, "");
         confirm(true);
-        hear("e1", "g2", TERM, true, 0);
+        receive_announcement("e1", "g2", TERM, true, 0);
         answer_all(10000);
         persist(10000);
         edge_duty_check_granter(&d, true, 10000);
@@ -361,7 +362,7 @@ static void the_next_edge_goes_on_at_once(void **state)
             edge_duty_check_granter(&d, false, 10001); /* e1 is suspected to be dead. */
         /* e1 reports that it cannot reach the node. */
         else if (how == 1)
-            hear("e1", "g2", TERM - 10001, false, 10001);
+            receive_announcement("e1", "g2", TERM - 10001, false, 10001);
         else
             edge_duty_check_granter(&d, true, DUTY_MESSAGE_MS); /* e1 stops sending messages. */
         assert_false(grant(0, DUTY_MESSAGE_MS));
@@ -373,12 +374,12 @@ static void the_next_edge_goes_on_at_once(void **state)
 
 /* The global node may have restarted without its database while the previous granting edge could
  * not reach it. */
-static void who_takes_over_tells_the_node_first_what_it_lacks(void **state)
+static void edge_that_takes_over_sends_missing_mirrors_first(void **state)
 {
     (void)state;
     start_with(true, "");
-    hear("e1", "g2", TERM, true, 0);
-    hear("e1", "g2", TERM - 5000, false, 5000);
+    receive_announcement("e1", "g2", TERM, true, 0);
+    receive_announcement("e1", "g2", TERM - 5000, false, 5000);
     answer_all(6000);
     d.nodes[1].mirrors_lacking = true;
     assert_false(grant(1, 6000));
@@ -387,19 +388,19 @@ static void who_takes_over_tells_the_node_first_what_it_lacks(void **state)
 }
 
 /* An edge ignores another edge's announced grant if the global node does not confirm it. */
-static void a_grant_that_the_node_does_not_have_is_none(void **state)
+static void unconfirmed_grant_of_another_edge_is_ignored(void **state)
 {
     struct edge_duty_message w;
 
     (void)state;
     start_with(true, "");
-    hear("e1", "g2", TERM, true, 0);
+    receive_announcement("e1", "g2", TERM, true, 0);
     answer_all(DUTY_CONFIRM_MS - 1); /* The grant may not have reached the node yet. */
-    hear("e1", "g2", TERM, true, 9999);
+    receive_announcement("e1", "g2", TERM, true, 9999);
     assert_false(grant(1, DUTY_CONFIRM_MS - 1));
     answer_all(DUTY_CONFIRM_MS);
     assert_true(grant(1, DUTY_CONFIRM_MS));
-    hear("e1", "g2", TERM, true, 12000);
+    receive_announcement("e1", "g2", TERM, true, 12000);
     answer_all(20000);
     /* e2 keeps granting, because the node has confirmed only e2's grant, not e1's. */
     assert_true(grant(1, 20000));
@@ -412,13 +413,13 @@ static void a_grant_that_the_node_does_not_have_is_none(void **state)
 
 /* The announcement of the lost edge's last grant may not have arrived, so e2 waits for a full term
  * after the loss. */
-static void another_node_waits_for_what_a_lost_edge_may_have_granted(void **state)
+static void new_holder_waits_for_possible_grants_of_a_lost_edge(void **state)
 {
     int64_t lost = 9000, free = lost + TERM;
 
     (void)state;
     start_with(true, "");
-    hear("e1", "g2", TERM, true, 0);
+    receive_announcement("e1", "g2", TERM, true, 0);
     edge_duty_check_granter(&d, false, lost);
     answer(0, free - DUTY_PATIENCE_MS, false);
     assert_false(grant(0, free - 1));
@@ -428,14 +429,14 @@ static void another_node_waits_for_what_a_lost_edge_may_have_granted(void **stat
     /* If e1 has announced that it stopped granting, e2 relies on the remaining time that e1
      * reported. */
     start_with(true, "");
-    hear("e1", "g2", 1000, false, 0);
+    receive_announcement("e1", "g2", 1000, false, 0);
     answer(0, 0, false);
     answer(0, 8000, false);
     assert_false(grant(0, 1000));
     assert_true(grant(0, 8000));
 }
 
-static void a_new_term_is_begun_in_turn(void **state)
+static void new_term_waits_for_the_turn_of_this_edge(void **state)
 {
     (void)state;
     start_with(true, "");
@@ -447,14 +448,14 @@ static void a_new_term_is_begun_in_turn(void **state)
     assert_true(grant(0, 10000)); /* Renewing a running term does not wait for a turn. */
 }
 
-static void who_has_just_started_listens_first(void **state)
+static void starting_edge_listens_before_it_grants(void **state)
 {
     (void)state;
     start_with(true, "g1");
     d.listen_until_ms = 5000;
     answer_all(0);
     assert_false(grant(0, 4999));
-    hear("e3", "g2", 20000, true, 4999);
+    receive_announcement("e3", "g2", 20000, true, 4999);
     assert_false(grant(0, 5000));
     persist(5000);
     assert_false(grant(1, 5000)); /* g1 may still hold duty from a grant before the restart. */
@@ -468,7 +469,7 @@ static void who_has_just_started_listens_first(void **state)
 }
 
 /* Two edges that were partitioned from each other have granted duty to different nodes. */
-static void a_split_ends_with_the_first_edges_node(void **state)
+static void split_ends_with_the_node_of_the_first_edge(void **state)
 {
     struct edge_duty_message w;
 
@@ -477,7 +478,7 @@ static void a_split_ends_with_the_first_edges_node(void **state)
     answer_all(0);
     assert_true(grant(0, 0));
     answer(0, 5000, false);
-    hear("e1", "g2", 20000, true, 5000);
+    receive_announcement("e1", "g2", 20000, true, 5000);
     assert_int_equal(d.splits, 1);
     persist(5000);
     assert_false(grant(0, 5000));
@@ -492,8 +493,8 @@ static void a_split_ends_with_the_first_edges_node(void **state)
     answer_all(0);
     assert_true(grant(0, 0));
     answer(0, 10000, false);
-    hear("e3", "g2", TERM, true, 10000);
-    hear("e3", "g2", TERM - 1000, false, 11000);
+    receive_announcement("e3", "g2", TERM, true, 10000);
+    receive_announcement("e3", "g2", TERM - 1000, false, 11000);
     assert_int_equal(d.splits, 1);
     assert_true(grant(0, 11000));
     answer(0, 12000, true); /* g1 releases duty, but g3 has to wait until g2's term has lapsed. */
@@ -506,7 +507,7 @@ static void a_split_ends_with_the_first_edges_node(void **state)
 
 /* e1 has no cluster or runs an older version, so it would keep granting another node forever unless
  * e2 follows it. */
-static void an_edge_that_speaks_to_global_nodes_only_is_followed(void **state)
+static void edge_known_only_through_global_nodes_is_followed(void **state)
 {
     struct edge_duty_other silent = {.node = "e1", .holder = "g1"};
 
@@ -515,7 +516,7 @@ static void an_edge_that_speaks_to_global_nodes_only_is_followed(void **state)
     answer(1, 0, false);
     assert_true(grant(1, 0));
     answer_all(10000);
-    hear("e3", "g2", TERM, false, 10000);
+    receive_announcement("e3", "g2", TERM, false, 10000);
     edge_duty_set_others(&d, &silent);
     assert_false(grant(1, 10000));
     answer_all(2 * TERM);
@@ -526,14 +527,14 @@ static void an_edge_that_speaks_to_global_nodes_only_is_followed(void **state)
     answer(1, 0, false);
     assert_true(grant(1, 0));
     answer_all(10000);
-    hear("e3", "g2", TERM, false, 10000);
+    receive_announcement("e3", "g2", TERM, false, 10000);
     memcpy(silent.node, "e4", 3);
     edge_duty_set_others(&d, &silent);
     assert_true(grant(1, 10000));
 }
 
 /* Two edges alternately try a node that responds occasionally but never receives an echo. */
-static void lost_echoes_do_not_put_off_another_node_for_ever(void **state)
+static void lost_echoes_do_not_block_another_node_forever(void **state)
 {
     int64_t last = 0;
 
@@ -548,7 +549,7 @@ static void lost_echoes_do_not_put_off_another_node_for_ever(void **state)
         d.nodes[0].answers = true;
         d.nodes[0].token_at_ms = t;
         if (t % 10000 == 0)
-            hear("e3", "g1", min_i64(TERM, max_i64(1, 2 * TERM - t)), false, t);
+            receive_announcement("e3", "g1", min_i64(TERM, max_i64(1, 2 * TERM - t)), false, t);
         else if (edge_duty_may_echo(&d, 0, t) && t < d.until_ms) {
             edge_duty_echo_sent(&d, 0, t);
             last = t;
@@ -559,14 +560,14 @@ static void lost_echoes_do_not_put_off_another_node_for_ever(void **state)
 }
 
 /* The edge that starts a new term may have a bad link, so the other edges repeat its grant. */
-static void a_new_term_that_nobody_may_have_heard_of_is_repeated(void **state)
+static void unconfirmed_new_term_is_repeated_by_other_edges(void **state)
 {
     (void)state;
     start_with(true, "g1");
     d.turn_ms = DUTY_TURN_MS;
     for (int64_t t = 2 * TERM; t < 4 * TERM; t += TERM) {
         /* The first round switches to g2, and the second starts another term of g2. */
-        hear("e1", "g2", TERM, false, t);
+        receive_announcement("e1", "g2", TERM, false, t);
         answer_all(t);
         assert_false(grant(1, t + DUTY_TURN_MS - 1));
         assert_int_equal(edge_duty_next_ms(&d, t), t + DUTY_TURN_MS);
@@ -581,7 +582,7 @@ static void a_new_term_that_nobody_may_have_heard_of_is_repeated(void **state)
 
 /* An edge announces only the time left from its own grant. It must not prolong a term by repeating
  * another edge's announcement. */
-static void edges_do_not_keep_a_term_alive_by_talking(void **state)
+static void announcements_do_not_prolong_a_term(void **state)
 {
     struct edge_duty_message w;
 
@@ -590,7 +591,7 @@ static void edges_do_not_keep_a_term_alive_by_talking(void **state)
     answer_all(0);
     assert_true(grant(0, 0));
     edge_duty_failed(&d, 0);
-    hear("e3", "g1", TERM, true, 20000);
+    receive_announcement("e3", "g1", TERM, true, 20000);
     assert_true(edge_duty_message(&d, 21000, &w));
     assert_int_equal(w.left_ms, TERM - 21000);
     assert_false(edge_duty_message(&d, TERM, &w));
@@ -600,7 +601,7 @@ static void edges_do_not_keep_a_term_alive_by_talking(void **state)
 /* ---- Randomized check that at most one node holds duty ---- */
 
 #define NODES 3
-#define FLIGHTS 64
+#define PACKETS 64
 
 /* A model of a global node as specified in docs/formats/federation.md. With `mutate` set in the
  * trial, it wrongly starts its term when the echo arrives. */
@@ -612,7 +613,7 @@ struct holder {
     bool up;
 };
 
-struct flight { /* A heartbeat in transit to a node, or the response in transit back to the edge. */
+struct packet { /* A heartbeat in transit to a node, or the response in transit back to the edge. */
     bool used, back, echo;
     size_t node;
     int64_t at; /* Arrival in real time. */
@@ -623,7 +624,7 @@ struct flight { /* A heartbeat in transit to a node, or the response in transit 
 struct trial {
     struct rand r;
     struct holder nodes[NODES];
-    struct flight flights[FLIGHTS];
+    struct packet packets[PACKETS];
     double edge_rate;
     int64_t edge_offset;
     int64_t next_beat[NODES];
@@ -638,31 +639,31 @@ static int64_t clock_of(double rate, int64_t offset, int64_t real)
     return (int64_t)((double)real * rate) + offset;
 }
 
-static bool holds(const struct trial *t, size_t i, int64_t real)
+static bool holds_duty(const struct trial *t, size_t i, int64_t real)
 {
     const struct holder *h = &t->nodes[i];
 
     return h->up && (double)real * h->rate + (double)h->offset_ms < h->until;
 }
 
-static struct flight *launch(struct trial *t, size_t node, int64_t now)
+static struct packet *send_packet(struct trial *t, size_t node, int64_t now)
 {
     int64_t delay =
         rand_chance(&t->r, 3000) ? rand_between(&t->r, 0, 40000) : rand_between(&t->r, 0, 200);
 
-    for (size_t i = 0; i < FLIGHTS; i++) {
-        if (!t->flights[i].used) {
-            t->flights[i] = (struct flight){.used = true, .node = node, .at = now + delay};
-            return &t->flights[i];
+    for (size_t i = 0; i < PACKETS; i++) {
+        if (!t->packets[i].used) {
+            t->packets[i] = (struct packet){.used = true, .node = node, .at = now + delay};
+            return &t->packets[i];
         }
     }
     return NULL;
 }
 
-static void beat(struct trial *t, size_t i, int64_t real)
+static void send_heartbeat(struct trial *t, size_t i, int64_t real)
 {
     int64_t now = clock_of(t->edge_rate, t->edge_offset, real);
-    struct flight *f;
+    struct packet *f;
 
     if (t->busy[i] || real < t->next_beat[i])
         return;
@@ -671,7 +672,7 @@ static void beat(struct trial *t, size_t i, int64_t real)
         (void)snprintf(t->stored, sizeof(t->stored), "%s", d.nodes[i].name);
         edge_duty_persisted(&d);
     }
-    f = launch(t, i, real);
+    f = send_packet(t, i, real);
     if (f == NULL)
         return;
     t->busy[i] = true;
@@ -688,11 +689,11 @@ static void beat(struct trial *t, size_t i, int64_t real)
         f->used = false; /* The heartbeat is lost. */
 }
 
-static void arrive(struct trial *t, struct flight *f, int64_t real)
+static void deliver_packet(struct trial *t, struct packet *f, int64_t real)
 {
     struct holder *h = &t->nodes[f->node];
     int64_t mono = clock_of(h->rate, h->offset_ms, real);
-    struct flight *answer_flight;
+    struct packet *response;
 
     f->used = false;
     if (f->back) {
@@ -712,20 +713,20 @@ static void arrive(struct trial *t, struct flight *f, int64_t real)
     if (f->echo && f->boot == h->boot) {
         double from = t->mutate ? (double)mono : (double)f->mono_ms;
 
-        if (from + (double)L > h->until)
-            h->until = from + (double)L;
+        if (from + (double)LEASE > h->until)
+            h->until = from + (double)LEASE;
     }
-    answer_flight = launch(t, f->node, real);
-    if (answer_flight != NULL) {
-        answer_flight->back = true;
-        answer_flight->boot = h->boot;
-        answer_flight->mono_ms = mono;
+    response = send_packet(t, f->node, real);
+    if (response != NULL) {
+        response->back = true;
+        response->boot = h->boot;
+        response->mono_ms = mono;
         if (rand_chance(&t->r, 1000))
-            answer_flight->used = false;
+            response->used = false;
     }
 }
 
-static void misfortune(struct trial *t, int64_t real)
+static void inject_fault(struct trial *t, int64_t real)
 {
     size_t i = rand_below(&t->r, NODES);
 
@@ -744,8 +745,8 @@ static void misfortune(struct trial *t, int64_t real)
         d.until_ms += clock_of(t->edge_rate, t->edge_offset, real);
         memset(t->busy, 0, sizeof(t->busy));
         memset(t->next_beat, 0, sizeof(t->next_beat));
-        for (size_t k = 0; k < FLIGHTS; k++)
-            t->flights[k].used = t->flights[k].used && !t->flights[k].back;
+        for (size_t k = 0; k < PACKETS; k++)
+            t->packets[k].used = t->packets[k].used && !t->packets[k].back;
     }
 }
 
@@ -769,9 +770,9 @@ static unsigned most_holders(uint64_t seed, bool mutate, struct trial *t)
     for (int64_t real = 0; real < 4 * MS_PER_H; real += 25) {
         unsigned n = 0;
 
-        for (size_t k = 0; k < FLIGHTS; k++) {
-            if (t->flights[k].used && t->flights[k].at <= real)
-                arrive(t, &t->flights[k], real);
+        for (size_t k = 0; k < PACKETS; k++) {
+            if (t->packets[k].used && t->packets[k].at <= real)
+                deliver_packet(t, &t->packets[k], real);
         }
         for (size_t i = 0; i < NODES; i++) {
             if (t->busy[i] && real >= t->next_beat[i]) {
@@ -779,17 +780,17 @@ static unsigned most_holders(uint64_t seed, bool mutate, struct trial *t)
                 t->next_beat[i] = real + 2000;
                 edge_duty_failed(&d, i);
             }
-            beat(t, i, real);
-            n += holds(t, i, real);
+            send_heartbeat(t, i, real);
+            n += holds_duty(t, i, real);
         }
         if (rand_chance(&t->r, 3))
-            misfortune(t, real);
+            inject_fault(t, real);
         most = n > most ? n : most;
     }
     return most;
 }
 
-static void two_nodes_never_hold_at_once(void **state)
+static void two_nodes_never_hold_duty_at_the_same_time(void **state)
 {
     struct trial t;
     unsigned grants = 0, switches = 0;
@@ -810,7 +811,7 @@ static void two_nodes_never_hold_at_once(void **state)
 
 /* Verifies the checker itself. It must catch a node that wrongly starts its term when the echo
  * arrives. */
-static void counting_from_the_receipt_would_be_seen(void **state)
+static void checker_catches_a_term_counted_from_arrival(void **state)
 {
     struct trial t;
     unsigned caught = 0;
@@ -824,34 +825,34 @@ static void counting_from_the_receipt_would_be_seen(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(never_granted_means_at_once),
-        cmocka_unit_test(a_silent_store_means_a_whole_term),
-        cmocka_unit_test(the_last_granted_node_goes_on_after_a_restart),
-        cmocka_unit_test(an_old_token_grants_nothing),
-        cmocka_unit_test(an_unanswered_echo_is_not_repeated),
-        cmocka_unit_test(an_echo_that_never_left_costs_nothing),
-        cmocka_unit_test(a_release_frees_at_once),
-        cmocka_unit_test(another_node_needs_every_mirror),
-        cmocka_unit_test(a_mirror_cannot_hold_duty_up_for_ever),
-        cmocka_unit_test(a_new_term_of_the_same_node_needs_every_mirror),
-        cmocka_unit_test(who_held_last_is_waited_for),
-        cmocka_unit_test(a_node_that_comes_back_is_told_first),
-        cmocka_unit_test(nobody_waits_for_a_node_that_is_gone),
-        cmocka_unit_test(the_sites_edges_converge),
-        cmocka_unit_test(the_first_edge_grants_for_all),
-        cmocka_unit_test(the_next_edge_goes_on_at_once),
-        cmocka_unit_test(who_takes_over_tells_the_node_first_what_it_lacks),
-        cmocka_unit_test(a_grant_that_the_node_does_not_have_is_none),
-        cmocka_unit_test(another_node_waits_for_what_a_lost_edge_may_have_granted),
-        cmocka_unit_test(a_new_term_is_begun_in_turn),
-        cmocka_unit_test(who_has_just_started_listens_first),
-        cmocka_unit_test(a_split_ends_with_the_first_edges_node),
-        cmocka_unit_test(an_edge_that_speaks_to_global_nodes_only_is_followed),
-        cmocka_unit_test(lost_echoes_do_not_put_off_another_node_for_ever),
-        cmocka_unit_test(a_new_term_that_nobody_may_have_heard_of_is_repeated),
-        cmocka_unit_test(edges_do_not_keep_a_term_alive_by_talking),
-        cmocka_unit_test(two_nodes_never_hold_at_once),
-        cmocka_unit_test(counting_from_the_receipt_would_be_seen),
+        cmocka_unit_test(first_grant_ever_is_immediate),
+        cmocka_unit_test(unknown_grant_history_waits_for_a_full_term),
+        cmocka_unit_test(last_granted_node_continues_after_a_restart),
+        cmocka_unit_test(old_token_grants_nothing),
+        cmocka_unit_test(unanswered_echo_is_not_repeated),
+        cmocka_unit_test(unsent_echo_does_not_extend_the_term),
+        cmocka_unit_test(release_frees_duty_immediately),
+        cmocka_unit_test(new_holder_needs_every_mirror),
+        cmocka_unit_test(missing_mirror_delays_duty_only_for_a_limited_time),
+        cmocka_unit_test(new_term_of_the_same_node_needs_every_mirror),
+        cmocka_unit_test(edge_waits_for_the_last_holder_after_a_partition),
+        cmocka_unit_test(returning_node_gets_the_mirrors_before_duty),
+        cmocka_unit_test(edge_does_not_wait_for_a_removed_node),
+        cmocka_unit_test(edges_of_a_site_converge_on_one_node),
+        cmocka_unit_test(first_edge_grants_for_all),
+        cmocka_unit_test(next_edge_takes_over_immediately),
+        cmocka_unit_test(edge_that_takes_over_sends_missing_mirrors_first),
+        cmocka_unit_test(unconfirmed_grant_of_another_edge_is_ignored),
+        cmocka_unit_test(new_holder_waits_for_possible_grants_of_a_lost_edge),
+        cmocka_unit_test(new_term_waits_for_the_turn_of_this_edge),
+        cmocka_unit_test(starting_edge_listens_before_it_grants),
+        cmocka_unit_test(split_ends_with_the_node_of_the_first_edge),
+        cmocka_unit_test(edge_known_only_through_global_nodes_is_followed),
+        cmocka_unit_test(lost_echoes_do_not_block_another_node_forever),
+        cmocka_unit_test(unconfirmed_new_term_is_repeated_by_other_edges),
+        cmocka_unit_test(announcements_do_not_prolong_a_term),
+        cmocka_unit_test(two_nodes_never_hold_duty_at_the_same_time),
+        cmocka_unit_test(checker_catches_a_term_counted_from_arrival),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

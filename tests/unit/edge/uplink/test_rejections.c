@@ -20,7 +20,7 @@ static void assert_metric(struct world *w, const char *line)
 }
 
 /* Rejected rows are kept and retried with backoff until the node accepts them. */
-static void refused_rows_are_kept(void **state)
+static void rejected_rows_are_kept_and_retried(void **state)
 {
     static const struct {
         int status;
@@ -70,7 +70,7 @@ static void refused_rows_are_kept(void **state)
 }
 
 /* If a node rejects one row, it still receives all other rows, and the edge raises an alarm. */
-static void a_refused_row_holds_no_other_one_up(void **state)
+static void rejected_row_does_not_block_other_rows(void **state)
 {
     static const struct {
         int status;
@@ -105,7 +105,8 @@ static void a_refused_row_holds_no_other_one_up(void **state)
 
 static const struct engine_ops *edge_ops;
 
-static int64_t say_weather(struct engine *e, const struct engine_input *in, struct out *out)
+static int64_t step_with_weather_row(struct engine *e, const struct engine_input *in,
+                                     struct out *out)
 {
     const struct spool_change c = {.kind = STR("weather"),
                                    .fp = 7,
@@ -120,27 +121,27 @@ static int64_t say_weather(struct engine *e, const struct engine_input *in, stru
     return e->ops->step(e, in, out);
 }
 
-static void say(struct world *w)
+static void append_weather_row(struct world *w)
 {
     struct engine_input in = {.kind = ENGINE_TICK};
     struct engine_ops ops = *w->d.engine->ops;
 
     edge_ops = w->d.engine->ops;
-    ops.step = say_weather;
+    ops.step = step_with_weather_row;
     w->d.engine->ops = &ops;
     driver_step(&w->d, &in);
 }
 
 /* A row of a kind that the node does not support is kept across a restart, and it is never treated
  * as an alert. */
-static void a_node_gets_rows_of_a_kind_once_it_knows_it(void **state)
+static void node_gets_a_new_row_kind_once_it_supports_it(void **state)
 {
     struct world w;
 
     (void)state;
     setup(&w, FED);
     run(&w, 100);
-    say(&w);
+    append_weather_row(&w);
     assert_int_equal(post(&w, 0, 3, true), 200);
     run(&w, 2 * MS_PER_MIN);
     assert_int_equal(w.g[0].cursor, 4);
@@ -157,7 +158,7 @@ static void a_node_gets_rows_of_a_kind_once_it_knows_it(void **state)
     teardown(&w);
 }
 
-static void a_batch_too_large_is_halved(void **state)
+static void oversized_batch_is_halved(void **state)
 {
     struct world w;
 
@@ -175,7 +176,7 @@ static void a_batch_too_large_is_halved(void **state)
     teardown(&w);
 }
 
-static void metrics_of_the_uplink(void **state)
+static void metrics_reflect_the_uplink_state(void **state)
 {
     static const char *const lines[] = {
         "tocsin_uplink_reachable{node=\"g1\"} 1\n",
@@ -217,7 +218,7 @@ static void metrics_of_the_uplink(void **state)
 
 /* Above the limit, mirrors of resolved incidents are evicted first, and each eviction is
  * counted. */
-static void mirrors_are_bounded(void **state)
+static void number_of_mirrors_is_limited(void **state)
 {
     struct world w;
     struct buf b;
@@ -252,12 +253,12 @@ static void mirrors_are_bounded(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(refused_rows_are_kept),
-        cmocka_unit_test(a_refused_row_holds_no_other_one_up),
-        cmocka_unit_test(a_node_gets_rows_of_a_kind_once_it_knows_it),
-        cmocka_unit_test(a_batch_too_large_is_halved),
-        cmocka_unit_test(metrics_of_the_uplink),
-        cmocka_unit_test(mirrors_are_bounded),
+        cmocka_unit_test(rejected_rows_are_kept_and_retried),
+        cmocka_unit_test(rejected_row_does_not_block_other_rows),
+        cmocka_unit_test(node_gets_a_new_row_kind_once_it_supports_it),
+        cmocka_unit_test(oversized_batch_is_halved),
+        cmocka_unit_test(metrics_reflect_the_uplink_state),
+        cmocka_unit_test(number_of_mirrors_is_limited),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

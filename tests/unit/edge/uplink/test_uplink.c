@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-static void a_critical_alert_goes_up_and_its_resolve_follows(void **state)
+static void critical_alert_and_its_resolve_are_forwarded(void **state)
 {
     struct world w;
 
@@ -36,7 +36,7 @@ static void a_critical_alert_goes_up_and_its_resolve_follows(void **state)
     teardown(&w);
 }
 
-static void warnings_stay(void **state)
+static void warnings_are_not_forwarded(void **state)
 {
     struct world w;
 
@@ -67,7 +67,7 @@ static void nothing_is_sent_before_it_is_stored(void **state)
     teardown(&w);
 }
 
-static void a_full_disk_does_not_stop_it(void **state)
+static void full_disk_does_not_stop_forwarding(void **state)
 {
     struct world w;
 
@@ -84,7 +84,7 @@ static void a_full_disk_does_not_stop_it(void **state)
 }
 
 /* The disk never reports a result, and the unwritten rows are lost in a crash. */
-static void a_disk_that_hangs_does_not_stop_it(void **state)
+static void hanging_disk_does_not_stop_forwarding(void **state)
 {
     const struct driver_reply *r;
     struct world w;
@@ -114,7 +114,7 @@ static void a_disk_that_hangs_does_not_stop_it(void **state)
 }
 
 /* The edge does not wait indefinitely for the row that records the granted node. */
-static void a_disk_that_hangs_keeps_duty_from_nobody(void **state)
+static void hanging_disk_does_not_block_duty_failover(void **state)
 {
     struct world w;
 
@@ -133,7 +133,7 @@ static void a_disk_that_hangs_keeps_duty_from_nobody(void **state)
 
 /* Fires 200 alerts and resolves half of them while g1 has the given fault. Asserts that g1 has the
  * correct state after it recovers. */
-static void losses(enum fake_mood mood)
+static void assert_recovers_from(enum fake_mood mood)
 {
     struct world w;
 
@@ -158,16 +158,16 @@ static void losses(enum fake_mood mood)
     teardown(&w);
 }
 
-static void loss_of_requests_and_answers_loses_nothing(void **state)
+static void lost_requests_and_responses_lose_no_rows(void **state)
 {
     (void)state;
-    losses(FAKE_UNREACHABLE);
-    losses(FAKE_DEAF);
-    losses(FAKE_MUTE);
-    losses(FAKE_FULL);
+    assert_recovers_from(FAKE_UNREACHABLE);
+    assert_recovers_from(FAKE_DEAF);
+    assert_recovers_from(FAKE_MUTE);
+    assert_recovers_from(FAKE_FULL);
 }
 
-static void a_backlog_does_not_delay_a_live_row(void **state)
+static void backlog_does_not_delay_a_live_row(void **state)
 {
     struct world w;
     int64_t posted;
@@ -196,7 +196,7 @@ static void a_backlog_does_not_delay_a_live_row(void **state)
 }
 
 /* The live lane overtakes a backlog that is stuck. */
-static void the_live_lane_opens_a_window_ahead(void **state)
+static void live_lane_opens_a_window_ahead_of_the_cursor(void **state)
 {
     struct world w;
 
@@ -228,9 +228,9 @@ static void the_live_lane_opens_a_window_ahead(void **state)
 
 /* In the middle of a flood, another team's alert and a different alert of the flooding team are
  * sent ahead of it. */
-static void a_new_alert_passes_a_flood_that_goes_on(void **state)
+static void new_alert_overtakes_an_ongoing_flood(void **state)
 {
-    static const char *const news[] = {
+    static const char *const new_alerts[] = {
         "[{\"labels\":{\"alertname\":\"Down\",\"severity\":\"critical\",\"team\":\"db\"}}]",
         "[{\"labels\":{\"alertname\":\"DiskFull\",\"severity\":\"critical\"}}]"};
     struct world w;
@@ -242,7 +242,7 @@ static void a_new_alert_passes_a_flood_that_goes_on(void **state)
     for (unsigned i = 0; i < 60; i++) {
         assert_int_equal(post(&w, 100 * i, 100, true), 200);
         if (i == 20 || i == 40)
-            assert_int_equal(edge_post(&w.d, news[i / 20 - 1]), 200);
+            assert_int_equal(edge_post(&w.d, new_alerts[i / 20 - 1]), 200);
     }
     run(&w, 100);
     assert_int_equal(w.g[0].registers[w.g[0].registers_n - 2].seq, 2101);
@@ -258,7 +258,7 @@ static void a_new_alert_passes_a_flood_that_goes_on(void **state)
 
 /* New alerts during a flood are batched, because one request per alert would deliver the last one
  * too late. */
-static void what_is_new_in_a_flood_goes_up_together(void **state)
+static void new_alerts_during_a_flood_are_batched(void **state)
 {
     struct world w;
 
@@ -291,7 +291,7 @@ static void what_is_new_in_a_flood_goes_up_together(void **state)
 }
 
 /* The batch size shrinks when batches time out, and it grows again when the link recovers. */
-static void a_slow_link_gets_smaller_batches(void **state)
+static void slow_link_gets_smaller_batches(void **state)
 {
     struct world w;
     size_t batches;
@@ -320,7 +320,7 @@ static void a_slow_link_gets_smaller_batches(void **state)
 
 /* If the node's disk is slow, smaller batches would not help, because even more requests would wait
  * for that disk. */
-static void a_slow_node_gets_no_smaller_batches(void **state)
+static void slow_node_does_not_get_smaller_batches(void **state)
 {
     struct world w;
     size_t batches;
@@ -343,7 +343,7 @@ static void a_slow_node_gets_no_smaller_batches(void **state)
 
 /* The edge restarts while the global node has a window of rows ahead of its cursor. The live lane
  * resumes at the end of that window. */
-static void a_window_outlives_a_restart(void **state)
+static void window_survives_an_edge_restart(void **state)
 {
     struct world w;
     size_t batches;
@@ -378,7 +378,7 @@ static void a_window_outlives_a_restart(void **state)
     teardown(&w);
 }
 
-static void a_restart_resumes_at_the_cursor(void **state)
+static void restart_resumes_at_the_cursor(void **state)
 {
     struct world w;
     size_t rows;
@@ -403,7 +403,7 @@ static void a_restart_resumes_at_the_cursor(void **state)
     teardown(&w);
 }
 
-static void a_global_that_forgot_is_told_again(void **state)
+static void global_node_that_lost_its_data_is_resynchronized(void **state)
 {
     struct world w;
 
@@ -420,7 +420,7 @@ static void a_global_that_forgot_is_told_again(void **state)
     teardown(&w);
 }
 
-static void a_fence_raises_the_epoch(void **state)
+static void fence_raises_the_epoch(void **state)
 {
     struct world w;
 
@@ -446,7 +446,7 @@ static void a_fence_raises_the_epoch(void **state)
 
 /* The database has lost its newest rows, so the global node already has sequence numbers that the
  * edge is about to reuse. */
-static void lost_rows_are_noticed_by_the_cursor(void **state)
+static void lost_rows_are_detected_from_the_cursor(void **state)
 {
     struct world w;
 
@@ -478,7 +478,7 @@ static void lost_rows_are_noticed_by_the_cursor(void **state)
     teardown(&w);
 }
 
-static void a_reload_adds_and_removes_nodes(void **state)
+static void reload_adds_and_removes_nodes(void **state)
 {
     struct world w;
 
@@ -535,7 +535,7 @@ static void one_dead_node_keeps_rows_pending_for_it_only(void **state)
     teardown(&w);
 }
 
-static void somebody_is_notified_that_the_path_is_down(void **state)
+static void alarm_fires_when_rows_cannot_be_forwarded(void **state)
 {
     struct world w;
 
@@ -557,7 +557,7 @@ static void somebody_is_notified_that_the_path_is_down(void **state)
 
 /* The alarm warns about an unreachable global tier before a critical alert arrives that could not
  * be escalated. */
-static void a_silent_tier_is_told_though_nothing_waits(void **state)
+static void alarm_fires_for_an_unreachable_tier_without_pending_rows(void **state)
 {
     struct world w;
 
@@ -588,24 +588,24 @@ static void count_failures(const struct log_record *r, void *arg)
 }
 
 /* The cause of a failure is reported even if the node has never responded. */
-static void a_path_that_never_worked_is_told_with_its_cause(void **state)
+static void node_that_never_responded_is_reported_with_the_cause(void **state)
 {
     struct world w;
     uint64_t id;
     const char *status;
-    size_t told = 0;
+    size_t logged = 0;
 
     (void)state;
     setup(&w, FED2);
     w.d.on_log = count_failures;
-    w.d.log_arg = &told;
+    w.d.log_arg = &logged;
     w.g[0].mood = FAKE_UNREACHABLE;
     run(&w, 5000);
     id = driver_request(&w.d, "GET", "/api/v2/status", "", "");
     status = driver_reply(&w.d, id)->body.p;
     assert_non_null(strstr(status, "\"globalNodes\":[{\"name\":\"g1\",\"url\":\"https://g1:9195\","
                                    "\"answers\":false,\"error\":\"no\"},{\"name\":\"g2\","));
-    assert_int_equal(told, 1);
+    assert_int_equal(logged, 1);
     w.g[0].mood = FAKE_WELL;
     run(&w, 5000);
     id = driver_request(&w.d, "GET", "/api/v2/status", "", "");
@@ -613,7 +613,7 @@ static void a_path_that_never_worked_is_told_with_its_cause(void **state)
     teardown(&w);
 }
 
-static void refusals_count_as_down_too(void **state)
+static void rejected_batches_also_raise_the_uplink_alarm(void **state)
 {
     struct world w;
 
@@ -632,7 +632,7 @@ static void refusals_count_as_down_too(void **state)
 
 /* g1 answers heartbeats but rejects batches. It must lose duty, because it cannot page for alerts
  * that it does not have. */
-static void duty_leaves_a_node_that_takes_no_rows(void **state)
+static void duty_leaves_a_node_that_rejects_rows(void **state)
 {
     struct world w;
 
@@ -660,7 +660,7 @@ static void duty_leaves_a_node_that_takes_no_rows(void **state)
 
 /* g1 receives the rows but cannot store them. It pages from memory, so moving duty to g2 would page
  * twice. */
-static void duty_stays_with_a_node_that_stores_no_rows(void **state)
+static void duty_stays_with_a_node_whose_disk_hangs(void **state)
 {
     struct world w;
 
@@ -683,7 +683,7 @@ static void duty_stays_with_a_node_that_stores_no_rows(void **state)
 }
 
 /* g1 rejects the rows, and g2, which has them, becomes unreachable before it can get duty. */
-static void somebody_is_notified_that_the_holder_lacks_rows(void **state)
+static void alarm_fires_when_the_duty_holder_lacks_rows(void **state)
 {
     struct world w;
 
@@ -706,7 +706,7 @@ static void somebody_is_notified_that_the_holder_lacks_rows(void **state)
     teardown(&w);
 }
 
-static size_t under_way(const struct world *w, const char *path)
+static size_t count_in_flight(const struct world *w, const char *path)
 {
     size_t n = 0;
 
@@ -717,7 +717,7 @@ static size_t under_way(const struct world *w, const char *path)
 
 /* If a node with many edges responds slowly after an outage, all of its edges are probably
  * reconnecting at the same time. */
-static void a_crowded_node_gets_no_second_connection(void **state)
+static void overloaded_node_gets_no_second_connection(void **state)
 {
     struct world w;
 
@@ -729,24 +729,24 @@ static void a_crowded_node_gets_no_second_connection(void **state)
     run(&w, MS_PER_MIN);
     w.g[0].mood = FAKE_WELL;
     w.g[0].edges = 1000;
-    for (int i = 0; i < 600 && under_way(&w, "heartbeats") == 0; i++)
+    for (int i = 0; i < 600 && count_in_flight(&w, "heartbeats") == 0; i++)
         driver_advance(&w.d, 100);
     driver_advance(&w.d, MS_PER_S);
     run(&w, MS_PER_S);
     assert_int_equal(fake_global_firing(&w.g[0]), 10);
-    assert_int_equal(under_way(&w, "directives"), 0);
+    assert_int_equal(count_in_flight(&w, "directives"), 0);
 
     assert_int_equal(post(&w, 10, 1, true), 200); /* A new alert is still sent immediately. */
     run(&w, 100);
     assert_int_equal(fake_global_firing(&w.g[0]), 11);
     run(&w, 15 * MS_PER_S);
-    assert_int_equal(under_way(&w, "directives"), 1);
+    assert_int_equal(count_in_flight(&w, "directives"), 1);
     teardown(&w);
 }
 
 /* Resolves must overtake the rejected rows, because they free up the capacity that the node needs
  * for those rows. */
-static void ends_pass_what_a_full_node_refuses(void **state)
+static void resolves_overtake_rows_that_a_full_node_rejects(void **state)
 {
     static const unsigned waiting[] = {1, 300, 2500};
 
@@ -771,7 +771,7 @@ static void ends_pass_what_a_full_node_refuses(void **state)
     }
 }
 
-static void what_has_room_passes_a_burst_that_has_none(void **state)
+static void small_batch_overtakes_a_burst_that_a_full_node_rejects(void **state)
 {
     struct world w;
 
@@ -800,36 +800,36 @@ static void what_has_room_passes_a_burst_that_has_none(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_critical_alert_goes_up_and_its_resolve_follows),
-        cmocka_unit_test(warnings_stay),
+        cmocka_unit_test(critical_alert_and_its_resolve_are_forwarded),
+        cmocka_unit_test(warnings_are_not_forwarded),
         cmocka_unit_test(nothing_is_sent_before_it_is_stored),
-        cmocka_unit_test(a_full_disk_does_not_stop_it),
-        cmocka_unit_test(a_disk_that_hangs_does_not_stop_it),
-        cmocka_unit_test(a_disk_that_hangs_keeps_duty_from_nobody),
-        cmocka_unit_test(loss_of_requests_and_answers_loses_nothing),
-        cmocka_unit_test(a_backlog_does_not_delay_a_live_row),
-        cmocka_unit_test(the_live_lane_opens_a_window_ahead),
-        cmocka_unit_test(a_new_alert_passes_a_flood_that_goes_on),
-        cmocka_unit_test(what_is_new_in_a_flood_goes_up_together),
-        cmocka_unit_test(a_slow_link_gets_smaller_batches),
-        cmocka_unit_test(a_slow_node_gets_no_smaller_batches),
-        cmocka_unit_test(a_window_outlives_a_restart),
-        cmocka_unit_test(a_restart_resumes_at_the_cursor),
-        cmocka_unit_test(a_global_that_forgot_is_told_again),
-        cmocka_unit_test(a_fence_raises_the_epoch),
-        cmocka_unit_test(lost_rows_are_noticed_by_the_cursor),
-        cmocka_unit_test(a_reload_adds_and_removes_nodes),
+        cmocka_unit_test(full_disk_does_not_stop_forwarding),
+        cmocka_unit_test(hanging_disk_does_not_stop_forwarding),
+        cmocka_unit_test(hanging_disk_does_not_block_duty_failover),
+        cmocka_unit_test(lost_requests_and_responses_lose_no_rows),
+        cmocka_unit_test(backlog_does_not_delay_a_live_row),
+        cmocka_unit_test(live_lane_opens_a_window_ahead_of_the_cursor),
+        cmocka_unit_test(new_alert_overtakes_an_ongoing_flood),
+        cmocka_unit_test(new_alerts_during_a_flood_are_batched),
+        cmocka_unit_test(slow_link_gets_smaller_batches),
+        cmocka_unit_test(slow_node_does_not_get_smaller_batches),
+        cmocka_unit_test(window_survives_an_edge_restart),
+        cmocka_unit_test(restart_resumes_at_the_cursor),
+        cmocka_unit_test(global_node_that_lost_its_data_is_resynchronized),
+        cmocka_unit_test(fence_raises_the_epoch),
+        cmocka_unit_test(lost_rows_are_detected_from_the_cursor),
+        cmocka_unit_test(reload_adds_and_removes_nodes),
         cmocka_unit_test(one_dead_node_keeps_rows_pending_for_it_only),
-        cmocka_unit_test(somebody_is_notified_that_the_path_is_down),
-        cmocka_unit_test(a_silent_tier_is_told_though_nothing_waits),
-        cmocka_unit_test(a_path_that_never_worked_is_told_with_its_cause),
-        cmocka_unit_test(refusals_count_as_down_too),
-        cmocka_unit_test(duty_leaves_a_node_that_takes_no_rows),
-        cmocka_unit_test(duty_stays_with_a_node_that_stores_no_rows),
-        cmocka_unit_test(somebody_is_notified_that_the_holder_lacks_rows),
-        cmocka_unit_test(a_crowded_node_gets_no_second_connection),
-        cmocka_unit_test(ends_pass_what_a_full_node_refuses),
-        cmocka_unit_test(what_has_room_passes_a_burst_that_has_none),
+        cmocka_unit_test(alarm_fires_when_rows_cannot_be_forwarded),
+        cmocka_unit_test(alarm_fires_for_an_unreachable_tier_without_pending_rows),
+        cmocka_unit_test(node_that_never_responded_is_reported_with_the_cause),
+        cmocka_unit_test(rejected_batches_also_raise_the_uplink_alarm),
+        cmocka_unit_test(duty_leaves_a_node_that_rejects_rows),
+        cmocka_unit_test(duty_stays_with_a_node_whose_disk_hangs),
+        cmocka_unit_test(alarm_fires_when_the_duty_holder_lacks_rows),
+        cmocka_unit_test(overloaded_node_gets_no_second_connection),
+        cmocka_unit_test(resolves_overtake_rows_that_a_full_node_rejects),
+        cmocka_unit_test(small_batch_overtakes_a_burst_that_a_full_node_rejects),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
