@@ -39,8 +39,7 @@ struct world {
     bool sms_fails, sms_hangs;
     /* Pages since the last check, each as receiver@edge, for example "sms@0 boss@0 ". */
     char pages[400];
-    /* Follow-ups since the last check, each as receiver@edge:event, for example "sms@0:resolved
-     * ". */
+    /* Follow-ups since the last check as receiver@edge:event, such as "sms@0:resolved ". */
     char followups[400];
     char last_body[2000]; /* Body of the last page or follow-up. */
 };

@@ -328,15 +328,15 @@ static void resolved_alert_stays_resolved_after_a_restart(void **state)
     edge_restart(&d, CONFIG, FEDERATION);
     driver_settle(&d);
     assert_false(find_test_alert(&d)->firing);
-    assert_null(
-        find_test_send(&d)); /* The resolved notification waits for the group's next flush. */
+    /* The resolved notification waits for the group's next flush. */
+    assert_null(find_test_send(&d));
     driver_advance(&d, 5 * MS_PER_MIN);
     assert_non_null(find_test_send(&d));
     assert_non_null(strstr(find_test_send(&d)->body.p, "\"status\":\"resolved\""));
     driver_deliver(&d, find_test_send(&d)->id, 200);
     driver_advance(&d, MS_PER_H); /* Garbage collection removes the alert and its row. */
-    assert_int_equal(edge_stored_alerts(&d),
-                     1); /* The remaining row is the edge's alarm that its uplink is down. */
+    /* The remaining row is the edge's alarm that its uplink is down. */
+    assert_int_equal(edge_stored_alerts(&d), 1);
     assert_null(find_test_alert(&d));
     edge_teardown(&d);
 }

@@ -100,8 +100,8 @@ static void burst_of_warnings_uses_a_quarter_of_the_queue(void **state)
 
     (void)state;
     setup(&d, NULL, MIB(1));
-    post_burst(&d, "warning", 0, 5000,
-               DAY_END); /* Posts of warnings do not wait for the database. */
+    /* Posts of warnings do not wait for the database. */
+    post_burst(&d, "warning", 0, 5000, DAY_END);
     assert_true(d.queue_peak > KIB(200));
     assert_true(d.queue_peak < KIB(256) + POST_BYTES);
     assert_metric(&d, "tocsin_store_behind_total 1\n");

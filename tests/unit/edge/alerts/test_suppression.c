@@ -145,8 +145,8 @@ static void another_silence_takes_over_without_a_gap(void **state)
     create_silence(&d, "A", "2026-01-01T00:00:00Z", first);
     create_silence(&d, "A", "2026-01-01T00:00:00Z", second);
     (void)snprintf(cause, sizeof(cause), "silence:%s", first);
-    assert_transition(&d, "A", "suppressed",
-                      cause); /* The first silence remains the reported cause. */
+    /* The first silence remains the reported cause. */
+    assert_transition(&d, "A", "suppressed", cause);
     expire_silence(&d, first);
     (void)snprintf(cause, sizeof(cause), "silence:%s", second);
     assert_transition(&d, "A", "suppressed", cause);

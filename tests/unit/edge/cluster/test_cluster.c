@@ -86,8 +86,8 @@ static void edge_without_configured_peers_waits_for_former_peers(void **state)
     (void)state;
     cluster_net_knows_nobody(net, 0);
     cluster_net_start(net, 0);
-    assert_int_equal(ready_status(net, 0),
-                     200); /* e0 has never had a peer, so it is ready immediately. */
+    /* e0 has never had a peer, so it is ready immediately. */
+    assert_int_equal(ready_status(net, 0), 200);
     cluster_net_start(net, 1);
     cluster_net_advance(net, 12 * MS_PER_S);
     cluster_net_kill(net, 0);

@@ -181,8 +181,8 @@ static void next_peer_waits_one_timeout_for_a_silent_owner(void **state)
 
     (void)state;
     cluster_net_start_all(net);
-    assert_int_equal(edge_post(cluster_net_node(net, 1), alert_for(2)),
-                     200); /* The owner e0 does not receive the alert. */
+    /* The owner e0 does not receive the alert. */
+    assert_int_equal(edge_post(cluster_net_node(net, 1), alert_for(2)), 200);
     cluster_net_advance(net, CLUSTER_NET_PEER_TIMEOUT_MS - 1);
     assert_int_equal(driver_open_sends(cluster_net_node(net, 1)), 0);
     cluster_net_advance(net, 1);
@@ -219,8 +219,8 @@ static void next_peer_takes_over_from_a_failing_owner(void **state)
     cluster_net_start_all(net);
     post_everywhere(net, 2, alert_for(2));
     cluster_net_advance(net, MS_PER_S);
-    while (driver_open_sends(cluster_net_node(net, 1)) ==
-           0) { /* e0 keeps retrying with increasing backoff. */
+    /* e0 keeps retrying with increasing backoff. */
+    while (driver_open_sends(cluster_net_node(net, 1)) == 0) {
         if (driver_open_sends(cluster_net_node(net, 0)) > 0)
             respond(net, 0, 500);
         cluster_net_advance(net, 100);
@@ -229,8 +229,8 @@ static void next_peer_takes_over_from_a_failing_owner(void **state)
     /* The edges never send at the same time. */
     assert_int_equal(driver_open_sends(cluster_net_node(net, 0)), 0);
     cluster_net_advance(net, 5 * MS_PER_S);
-    assert_int_equal(driver_open_sends(cluster_net_node(net, 0)),
-                     0); /* e0 does not retry, because it knows that e1 is sending. */
+    /* e0 does not retry, because it knows that e1 is sending. */
+    assert_int_equal(driver_open_sends(cluster_net_node(net, 0)), 0);
     respond(net, 1, 200);
     cluster_net_advance(net, MS_PER_MIN);
     assert_int_equal(driver_open_sends(cluster_net_node(net, 0)), 0);

@@ -60,8 +60,8 @@ static void repeat_waits_only_briefly_for_the_sender(void **state)
     struct driver d;
 
     (void)state;
-    notify_and_restart_after(&d, 5,
-                             POST("Down", "a", LATER)); /* The sender never resends the alert. */
+    /* The sender never resends the alert. */
+    notify_and_restart_after(&d, 5, POST("Down", "a", LATER));
     driver_advance(&d, 4 * MS_PER_MIN);
     assert_int_equal(driver_open_sends(&d), 1);
     assert_contains(driver_open_send(&d, 0)->body.p, "repeat interval elapsed");

@@ -38,8 +38,8 @@ static void ack_at_one_edge_applies_at_all_edges(void **state)
     assert_paged(&w, MS_PER_MIN, "boss@0 ");
     assert_int_equal(request_as(&w, 1, "eve", "POST", path, "")->status, 200);
     assert_paged(&w, 30 * MS_PER_MIN, "");
-    set_partitioned(
-        &w, false); /* After the partition, the edge sends the ack to g1 before it grants duty. */
+    /* After the partition, the edge sends the ack to g1 before it grants duty. */
+    set_partitioned(&w, false);
     run(&w, 30 * MS_PER_S);
     assert_non_null(w.g[0].journal);
     assert_non_null(strstr(w.g[0].journal, "\"ack_by\":\"eve\""));

@@ -8,7 +8,7 @@
 
 /* Reconnects e0 to g1 before_ms before the second step is due, and lets g1 store the journal 2 s
  * later. Returns when e0 granted duty and when an edge paged, or TIME_NEVER if it did not happen.
- * The turn of e1 to page is 2 s after that of e0. */
+ * e1's turn to page comes 2 s after e0's. */
 static void reconnect_one_edge(int64_t before_ms, int64_t *ret_grant_ms, int64_t *ret_page_ms)
 {
     struct world w;

@@ -183,8 +183,8 @@ static void forced_resolve_closes_the_page(void **state)
     expect_events(&w, &pd, MS_PER_MIN, "");
     force_resolve(&w, starts_wall_ms - 1, 0); /* A resolve of a different firing is ignored. */
     expect_events(&w, &pd, 30 * MS_PER_S, "");
-    force_resolve(&w, starts_wall_ms,
-                  10 * MS_PER_MIN); /* A resolve from before the page is ignored. */
+    /* A resolve from before the page is ignored. */
+    force_resolve(&w, starts_wall_ms, 10 * MS_PER_MIN);
     expect_events(&w, &pd, 30 * MS_PER_S, "");
     force_resolve(&w, starts_wall_ms, 0);
     expect_events(&w, &pd, 30 * MS_PER_S, "resolve:1 ");

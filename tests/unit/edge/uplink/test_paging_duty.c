@@ -360,8 +360,7 @@ static void next_edge_takes_over_immediately(void **state)
         assert_false(grant(1, 10000));
         if (how == 0)
             edge_duty_check_granter(&d, false, 10001); /* e1 is suspected to be dead. */
-        /* e1 reports that it cannot reach the node. */
-        else if (how == 1)
+        else if (how == 1) /* e1 reports that it cannot reach the node. */
             receive_announcement("e1", "g2", TERM - 10001, false, 10001);
         else
             edge_duty_check_granter(&d, true, DUTY_MESSAGE_MS); /* e1 stops sending messages. */
