@@ -1,4 +1,5 @@
-/* tocsin-edge: options, files, and the edge's engine in a daemon. */
+/* The entry point of tocsin-edge. Parses the command line, loads the configuration files, and runs
+ * the edge engine in the daemon. */
 #include "common/core/config/template_check.h"
 #include "common/daemon/cluster_options.h"
 #include "common/daemon/daemon.h"
@@ -22,8 +23,8 @@
 
 #define LOG_COMPONENT "edge"
 
-/* What of the federation's file is settled at the start: who we are, and the names of the files
- * that say so, whose contents may change. */
+/* Settings of the federation file that cannot change without a restart: the identity of this edge
+ * and the names of its TLS files. The contents of those files may change. */
 static const struct {
     const char *name;
     size_t offset;
@@ -47,15 +48,17 @@ struct settings {
     int64_t memory_refresh_ms;
     bool share_inhibitions, keep_muted_resolved, log_silences, auto_memory;
     bool record_events;
-    bool alert_names, receiver_names, group_keys; /* in metrics */
+    bool alert_names, receiver_names, group_keys; /* whether metrics carry these as labels */
     enum matcher_mode matchers;
     struct zoneinfo *zones;
     struct aws_env *aws;
     char node[IDENTITY_NAME_MAX + 1], group[IDENTITY_NAME_MAX + 1];
-    char *settled[ARRAY_SIZE(settled)]; /* their values; NULL before the start */
+    /* Values of the restart-only settings at startup. NULL until the first configuration is
+     * loaded. */
+    char *settled[ARRAY_SIZE(settled)];
 };
 
-/* Alertmanager's features. */
+/* The values that --enable-feature accepts. They are the same as in Alertmanager. */
 static const char *const features[] = {
     "classic-mode",    "utf8-strict-mode",         "alert-names-in-metrics",
     "auto-gomemlimit", "receiver-name-in-metrics", "group-key-in-metrics",
@@ -71,7 +74,8 @@ static void on_tls_reload(const struct err *err, void *arg)
         log_error("certificates not reloaded, the old ones stay", KV("err", err->text));
 }
 
-/* Who we are comes from the certificate; it must be of the site that the file names. */
+/* Sets up TLS for the uplink and reads the identity of this edge from its certificate. Fails if the
+ * certificate does not belong to an edge of the site that the federation file names. */
 static int open_uplink(struct daemon *d, struct settings *s, const struct federation_config *f,
                        struct err *err)
 {
@@ -106,7 +110,8 @@ static int open_uplink(struct daemon *d, struct settings *s, const struct federa
     return r;
 }
 
-/* Keeps the values of the start; afterwards -EINVAL when the file says something else. */
+/* Saves the restart-only settings on the first call. Later calls return -EINVAL if one of these
+ * settings has changed. */
 static int check_settled(struct settings *s, const struct federation_config *f, struct err *err)
 {
     for (size_t i = 0; i < ARRAY_SIZE(settled); i++) {
@@ -124,7 +129,8 @@ static int check_settled(struct settings *s, const struct federation_config *f, 
     return 0;
 }
 
-/* What is done once, when the log is there to tell of it. */
+/* Determines the cluster name and address of this edge and opens the cluster listener. Runs once,
+ * with the first configuration, when logging is available. */
 static int settle_start(struct daemon *d, struct settings *s, struct err *err)
 {
     if (cluster_self_settle(&s->cluster, &s->self, err) < 0)
@@ -142,7 +148,8 @@ static int load_templates(struct edge_config *config, struct config_report *repo
     return r;
 }
 
-/* Of one of the files. The number of those that fail; each is a warning. */
+/* Renders the templates of the receivers in one configuration file as a test. Adds a warning for
+ * each template that fails, and returns the number of failures. */
 static size_t try_templates(const struct edge_config *config, const struct receivers *of,
                             const struct route *routes, struct str text, struct zoneinfo *zones,
                             struct config_report *report)
@@ -158,7 +165,7 @@ static size_t try_templates(const struct edge_config *config, const struct recei
     return template_faults_find(&s, &report->warnings);
 }
 
-/* The file of --heartbeats.config, if there is one. */
+/* Loads the file given by --heartbeats.config, if that option is set. */
 static int load_watch(struct edge_config *config, const struct settings *s, struct arena *a,
                       struct err *err)
 {
@@ -179,7 +186,8 @@ static int load_watch(struct edge_config *config, const struct settings *s, stru
     return r;
 }
 
-/* federation NULL: there is none. */
+/* Checks the client settings of every receiver that can be notified. `federation` is NULL if there
+ * is no federation file. */
 static int check_clients(const struct edge_config *config, struct config_report *am,
                          struct config_report *federation)
 {
@@ -221,7 +229,9 @@ static int configure(struct daemon *d, bool first, struct engine_input *ret, str
     struct str text, federation_text;
     bool federated = s->federation_file[0] != '\0';
     struct edge_config *config = NULL;
-    struct zoneinfo *zones = zoneinfo_new(NULL); /* the old ones stay if the file is refused */
+    /* A separate copy, so that the active time zones are kept if the new configuration is
+     * rejected. */
+    struct zoneinfo *zones = zoneinfo_new(NULL);
     size_t template_faults = 0;
     int r = daemon_read_file(s->config_file, a, &text, err);
 
@@ -332,7 +342,7 @@ static void before_start(struct daemon *d, struct engine *e, void *arg)
     import_files(d, e, s->daemon.storage_path);
 }
 
-/* ---- the command line ---- */
+/* ---- command line ---- */
 
 static int usage_error(const char *fmt, ...) PRINTF_LIKE(1, 2);
 static int usage_error(const char *fmt, ...)
@@ -414,7 +424,7 @@ static int check_bounds(struct settings *s)
     return 0;
 }
 
-/* What the options point at lives as long as the process. */
+/* Static, because the option table below points into it. */
 static struct settings settings;
 
 static const struct option_row rows[] = {

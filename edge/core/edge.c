@@ -46,9 +46,10 @@
 
 #include <stdlib.h>
 
-/* So many groups are notified in one step; the rest in the next one, which is due at once. */
+/* Maximum number of groups flushed in one step. If more are due, the next step runs immediately. */
 #define FLUSHES_PER_STEP 256
-/* A step that comes so late after the time asked for: the machine was suspended. */
+/* If a step runs this long after the requested wake-up time, the edge assumes that the process or
+ * machine was suspended. */
 #define AWAY_MS MS_PER_MIN
 
 static uint64_t config_settings(void *config, const struct receiver *r)
@@ -57,7 +58,8 @@ static uint64_t config_settings(void *config, const struct receiver *r)
     const struct fallback *f = edge_config_fallback(c, r);
     uint64_t h = hash_mix(r->settings_hash, template_set_hash(c->templates));
 
-    return hash_mix(h, f != NULL ? f->to->settings_hash : 0) | 2; /* neither 0 nor SETTINGS_GONE */
+    /* Setting bit 1 keeps the hash different from the reserved values 0 and SETTINGS_GONE. */
+    return hash_mix(h, f != NULL ? f->to->settings_hash : 0) | 2;
 }
 
 static uint64_t settings_of(const struct group *group, void *arg)
@@ -67,8 +69,9 @@ static uint64_t settings_of(const struct group *group, void *arg)
     return config_settings(e->config, group_route(group)->receiver);
 }
 
-/* What has failed by settings that are others by now. Peers that have just heard of the failure
- * look whether we begin again before they do. */
+/* Retries a group whose notification failed with receiver settings that have changed since. In a
+ * cluster, the retry starts after half of TURNS_SPREAD_MS, so that peers that have just learned of
+ * the failure see the new attempt before they take over. */
 static void tell_anew(struct edge *e, struct group *group, struct now now)
 {
     struct turns *turns = edge_cluster_turns(e);
@@ -120,7 +123,7 @@ static struct notifier_fallback config_fallback(void *config, const struct recei
                      : (struct notifier_fallback){0};
 }
 
-/* ---- wiring ---- */
+/* ---- connections between modules ---- */
 
 static void on_spool_full(struct edge *e, const struct alert *a, struct now now)
 {
@@ -136,7 +139,8 @@ static const struct alert_hooks alert_hooks = {
     .cluster_position = edge_cluster_position,
 };
 
-/* The parts are sent in this order at the end of a step. Standby sends from standby_run instead. */
+/* The kinds of data that edges gossip, each with its receive and send callback. They are sent in
+ * this order at the end of a step, except that standby sends from standby_run. */
 static const struct gossip_part_type gossip_parts[] = {
     {PART_TURNS, edge_cluster_take_turns, edge_cluster_send_turns},
     {PART_DUTY, edge_cluster_take_duty, edge_cluster_send_duty},
@@ -147,7 +151,7 @@ static const struct gossip_part_type gossip_parts[] = {
     {PART_STANDBY, standby_gossip_receive, NULL},
 };
 
-/* ---- inputs ---- */
+/* ---- input handlers ---- */
 
 static void tell_config(const struct edge *e, const char *cause, struct out *out)
 {
@@ -218,7 +222,7 @@ static void restore_row(struct edge *e, const struct row_op *row, struct now now
     else if (row->kind == EDGE_ROW_STANDBY || row->kind == EDGE_ROW_TOLD)
         standby_restore(e, e->standby, row, now);
     else if (row->kind >= EDGE_ROW_NODE)
-        uplink_restore(e->uplink, row, now); /* It ignores kinds that it does not know. */
+        uplink_restore(e->uplink, row, now); /* The uplink ignores kinds that it does not know. */
     else
         r = err_set(&err, -1, "nobody knows this kind of row");
     if (r == 0)
@@ -265,11 +269,14 @@ static void stored(struct edge *e, uint64_t txn, enum store_result result, struc
     store_backlog_stored(e, txn, result, now);
     deferred_stored(e->deferred, out, txn, result);
     edge_silences_stored(e, txn, result, now, out);
-    if (e->started) /* what was imported is no affair of the uplink */
+    /* Transactions before the start come from the Alertmanager import and do not concern the
+     * uplink. */
+    if (e->started)
         forward_stored(e, txn, result, now, out);
 }
 
-/* If no module claims the send, it was cancelled. */
+/* Passes the result of an outgoing request to the module that sent it. If no module recognizes the
+ * request, it was canceled. */
 static void delivered(struct edge *e, const struct engine_delivery *d, struct now now,
                       struct out *out)
 {
@@ -279,12 +286,13 @@ static void delivered(struct edge *e, const struct engine_delivery *d, struct no
         (void)standby_delivered(e, e->standby, d, now, out);
 }
 
-/* ---- what is due ---- */
+/* ---- timers ---- */
 
 static void sweep(struct edge *e, struct now now, struct out *out)
 {
     if (now.mono_ms >= e->sweep_nflog_mono_ms) {
-        if (store_backlog_is_behind(e)) { /* what it deletes would be no small transaction */
+        if (store_backlog_is_behind(e)) {
+            /* Postpone the sweep, because its deletions can make a large transaction. */
             e->sweep_nflog_mono_ms = now.mono_ms + MS_PER_S;
         } else {
             nflog_sweep(e->nflog, now, out);
@@ -298,8 +306,9 @@ static void sweep(struct edge *e, struct now now, struct out *out)
     }
 }
 
-/* Until the cluster has settled, every edge would take itself for the only one, and all of them
- * would notify. The cluster wakes us when it has. */
+/* Returns the time (monotonic) from which notifications may be sent, or TIME_NEVER while the
+ * cluster has not settled. Until then, each edge would assume that it is alone and they would all
+ * notify. The cluster triggers a step when it has settled. */
 static int64_t notifies_from_ms(const struct edge *e)
 {
     return edge_cluster_ready(e) ? e->started_at.mono_ms + e->options.start_delay_ms : TIME_NEVER;
@@ -309,14 +318,17 @@ static void notify_due(struct edge *e, struct now now, struct out *out)
 {
     int64_t from;
 
-    /* Before any flush, which would say of an alert that has timed out that it fires. */
+    /* Expire alerts before flushing, so that an alert that has timed out is not notified as
+     * firing. */
     edge_expire_alerts(e, now, out);
-    /* Before any flush, too: whose turn a group is follows from the peers that are there. */
+    /* Update the cluster before flushing, because the live peers determine which edge notifies a
+     * group. */
     edge_cluster_run(e, now, out);
     if (edge_is_federated(e))
         standby_update_duty(e, e->standby);
     from = notifies_from_ms(e);
-    if (e->stopping || from == TIME_NEVER) /* what is under way may end, and nothing new begins */
+    /* Notifications in flight may finish, but no new ones start. */
+    if (e->stopping || from == TIME_NEVER)
         return;
     notifier_tick(e->notifier, now, out);
     for (unsigned n = 0; n < FLUSHES_PER_STEP && now.mono_ms >= from; n++) {
@@ -325,13 +337,16 @@ static void notify_due(struct edge *e, struct now now, struct out *out)
 
         if (f == NULL)
             break;
-        f->resumed &= !e->start.clean; /* after a clean stop the log has all that was begun */
+        /* After a clean shutdown the notification log is complete, so the flush cannot have been
+         * sent unrecorded. */
+        f->resumed &= !e->start.clean;
         group_count_flush(f->group);
         left = edge_mute_flush(e, f, now, out);
         edge_events_muted(e, f);
         if (left)
             notifier_flush(e->notifier, f, e->config, now, out);
-        else /* nothing is left to say, which is a success: what has ended leaves the group */
+        /* Nothing is left to send. This counts as a success, so resolved alerts leave the group. */
+        else
             on_flushed(f, true, now, e);
     }
 }
@@ -346,15 +361,17 @@ static void detect_suspension(struct edge *e, struct now now, struct out *out)
     begin_grace_period(e, now);
 }
 
-/* What the last step has left. */
+/* Cleans up after the previous step and brings the modules up to the current time. */
 static void begin_step(struct edge *e, struct now now, struct out *out)
 {
-    release_retired(e); /* the last step's output has been carried out: nobody borrows from them */
+    /* The previous step's output has been executed, so nothing points into these configurations
+     * anymore. */
+    release_retired(e);
     edge_events_begin(e, now, out);
     store_backlog_begin(e, out);
     edge_cluster_begin(e, now, out);
-    /* A machine that was suspended finds every alert overdue. Unless that is noticed before
-     * anything is due, all of them would be taken for resolved. */
+    /* After a suspension, every alert looks overdue. Detect this before running any timer, or all
+     * alerts would be resolved. */
     detect_suspension(e, now, out);
     if (e->started)
         edge_mute_tick(e, now, out);
@@ -372,8 +389,9 @@ static int64_t next_ms(const struct edge *e, struct now now)
     return min_i64(wake, min_i64(e->sweep_nflog_mono_ms, e->sweep_alerts_mono_ms));
 }
 
-/* What an edge watches besides its alerts' groups. It makes rows for the global tier (suppressed or
- * not, alarms of this edge), which the uplink then sends in this very step. */
+/* Runs the periodic work other than group flushes: sweeps, suppression tracking and health checks.
+ * This can append spool rows, which the uplink sends later in the same step. Returns the next
+ * wake-up time. */
 static int64_t run_others(struct edge *e, struct now now, struct out *out)
 {
     int64_t wake;
@@ -387,36 +405,38 @@ static int64_t run_others(struct edge *e, struct now now, struct out *out)
     return min_i64(wake, edge_snitch_run(e, now, out));
 }
 
-/* Runs the uplink, and standby for the time in which the uplink reaches no global node. */
+/* Runs the uplink and then standby, which pages while no global node is reachable. Returns the next
+ * wake-up time. */
 static int64_t run_federation(struct edge *e, struct now now, struct out *out)
 {
     int64_t wake = forward_run(e, now, out);
 
     edge_alarm_uplink(e, now, out);
-    /* Standby runs after the uplink, because a grant that is sent in this step ends it. */
+    /* Standby runs after the uplink, because a paging duty grant sent in this step ends standby. */
     wake = min_i64(wake, standby_run(e, e->standby, now, out));
     return forward_end_overruled(e, now) ? now.mono_ms : wake;
 }
 
-/* What follows from the step for the store and the peers, and when the next one is due: asked last,
- * since whatever ran before may have moved it. */
+/* Writes the step's remaining rows, sends its gossip, and returns the next wake-up time. Runs last,
+ * because everything earlier in the step can change that time. */
 static int64_t settle(struct edge *e, struct now now, struct out *out)
 {
     int64_t wake = e->started && !e->stopping ? next_ms(e, now) : TIME_NEVER;
 
-    /* Rows that nobody waits for take the room in the store's queue that the others have left. */
+    /* Rows that can be postponed are written last, into the space that is left in the database's
+     * write queue. */
     if (e->started && !store_backlog_write(e, now, out))
         wake = now.mono_ms;
     if (alerts_index_more(e->alerts))
         wake = now.mono_ms;
-    /* The peers are sent last, and once, all that this step has changed. */
+    /* Send all changes of this step to the peers together, at the end. */
     wake = min_i64(wake, edge_cluster_end(e, out));
     edge_alert_rows_end_step(e, out);
     store_backlog_count(e, now, out);
     return wake;
 }
 
-/* What comes after the alerts' groups. Returns when the next step is due. */
+/* Runs the part of a step that follows the group flushes. Returns when the next step is due. */
 static int64_t end_step(struct edge *e, struct now now, struct out *out)
 {
     int64_t wake = e->started && !e->stopping ? run_others(e, now, out) : TIME_NEVER;
@@ -426,19 +446,23 @@ static int64_t end_step(struct edge *e, struct now now, struct out *out)
     if (e->started)
         wake = min_i64(wake, edge_overview_run(e, now, out));
     wake = min_i64(wake, settle(e, now, out));
-    return max_i64(wake, now.mono_ms); /* what is due may take more steps */
+    /* a time in the past means that work is left for another step */
+    return max_i64(wake, now.mono_ms);
 }
 
-/* What happens at an edge, once for each input. */
+/* Runs one step of the edge: handles one input, then runs everything that is due. Returns when the
+ * next step is due. */
 static int64_t edge_step(struct engine *engine, const struct engine_input *input, struct out *out)
 {
     struct edge *e = edge_of(engine);
-    struct engine_input in = *input; /* with the time that most clocks show */
+    /* a copy, so that its time can be corrected if the local clock is wrong */
+    struct engine_input in = *input;
 
     in.now = edge_clock_now(e, input->now);
     begin_step(e, in.now, out);
-    /* Before what is due: a resolve, a silence or a peer's notification that has just arrived can
-     * make a notification needless, and nothing takes back one that has left. */
+    /* Handle the input before running timers. A resolved alert, a silence or a peer's notification
+     * that has just arrived can make a notification unnecessary, and a sent notification cannot be
+     * recalled. */
     switch (in.kind) {
     case ENGINE_CONFIG:
         take_config(e, in.edge_config, in.now, out);
@@ -495,7 +519,7 @@ static int64_t edge_step(struct engine *engine, const struct engine_input *input
     return e->wake_mono_ms;
 }
 
-/* ---- life ---- */
+/* ---- life cycle ---- */
 
 static void free_modules(struct edge *e)
 {
@@ -543,7 +567,7 @@ static void edge_free(struct engine *engine)
 
 static uint64_t edge_digest(const struct engine *engine)
 {
-    const struct edge *e = (const struct edge *)engine; /* the first field */
+    const struct edge *e = (const struct edge *)engine; /* `engine` is the first member */
     uint64_t h = alerts_digest(e->alerts);
 
     h = hash_mix(h, groups_digest(e->groups));
@@ -630,7 +654,8 @@ struct engine *edge_new(const struct edge_options *options)
     e->groups = groups_new(e->options.groups_max);
     e->nflog = nflog_new(EDGE_ROW_NFLOG, e->options.retention_ms, 0);
     e->standby = standby_new();
-    /* The uplink exists even without a federation, so that its rows survive while that is off. */
+    /* The uplink exists even without a federation file, so that its rows are preserved while
+     * federation is turned off. */
     e->uplink = uplink_new(standby_uplink_hooks(e->standby));
     e->hooks = &alert_hooks;
     new_modules(e);
@@ -662,7 +687,7 @@ struct engine *edge_new(const struct edge_options *options)
 
 bool edge_wants_import(const struct engine *engine, enum import_file file)
 {
-    const struct edge *e = (const struct edge *)engine; /* the first field */
+    const struct edge *e = (const struct edge *)engine; /* `engine` is the first member */
 
     return !edge_import_is_done(e, file);
 }

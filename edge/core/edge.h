@@ -1,5 +1,6 @@
-/* The deciding part of tocsin-edge: alerts → route → group → notify, and what is forwarded. An
- * engine (common/core/engine/engine.h): make it here, drive it by engine_step. */
+/* The engine of tocsin-edge, which makes all of its decisions. It routes and groups alerts,
+ * notifies receivers, and forwards critical alerts to the global tier. It performs no I/O. Create
+ * it with edge_new and drive it with engine_step (common/core/engine/engine.h). */
 #pragma once
 
 #include "common/core/engine/engine.h"
@@ -8,6 +9,6 @@
 
 struct engine *edge_new(const struct edge_options *options);
 
-/* Whether that file of an Alertmanager has not been taken over yet: then, once the rows of the
- * store have been given, it is to be given as ENGINE_IMPORT. */
+/* Returns whether this Alertmanager snapshot file has not been imported yet. If so, the caller
+ * passes the file as ENGINE_IMPORT after all database rows have been restored. */
 bool edge_wants_import(const struct engine *e, enum import_file file);

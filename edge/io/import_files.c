@@ -9,13 +9,14 @@
 #include <unistd.h>
 
 #define LOG_COMPONENT "import"
-#define PIECE_BYTES MIB(2) /* less than the store's queue takes, written as rows */
+/* Bytes imported per step. The resulting rows must fit into the database's write queue. */
+#define PIECE_BYTES MIB(2)
 
 static void give(struct daemon *d, enum import_file file, struct str content)
 {
     size_t at = 0;
 
-    do { /* an empty file is a last piece, too */
+    do { /* An empty file is also passed on, as one empty final chunk. */
         struct str rest = str_sub(content, at, content.n);
         size_t n = import_piece(rest, PIECE_BYTES);
         struct engine_input in = {.kind = ENGINE_IMPORT,

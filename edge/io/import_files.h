@@ -1,8 +1,9 @@
-/* The data directory of an Alertmanager, found where the edge's store is: its files are read and
- * given to the engine as ENGINE_IMPORT, once, and never written. */
+/* Imports the snapshot files of an Alertmanager that are found in the edge's data directory. Each
+ * file is passed to the engine once, as ENGINE_IMPORT, and is never modified. */
 #pragma once
 
 #include "common/daemon/daemon.h"
 
-/* Before ENGINE_START. A file that cannot be read is logged and tried again at the next start. */
+/* Imports the files that have not been imported yet. Must be called before ENGINE_START. If a file
+ * cannot be read, the error is logged and the import is retried at the next start. */
 void import_files(struct daemon *d, struct engine *e, const char *storage_path);

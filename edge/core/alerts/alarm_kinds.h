@@ -23,14 +23,17 @@ enum alarm_id {
 
 struct alarm_kind {
     struct str alertname, severity, summary;
-    bool of_site;     /* no label node */
-    struct str about; /* the label that names its subject; empty: it has none, or several */
+    bool of_site; /* The alarm concerns the whole site, so it has no `node` label. */
+    /* Name of the label that identifies the alarm's subject. Empty if there is no single such
+     * label. */
+    struct str about;
 };
 
 extern const struct alarm_kind alarm_kinds[ALARM_KINDS];
 
-/* Its labels are those of an alarm of this node, or of its site. */
+/* Returns whether the alert's labels identify it as an alarm of this edge or of its site. */
 bool edge_is_alarm(const struct edge *e, const struct alert *a);
-/* The same check, for the site named in `f` instead of the active one. `f` may be NULL. */
+/* Works like edge_is_alarm, but uses the site named in `f` instead of the active configuration. `f`
+ * is NULL for an edge without a federation. */
 bool edge_is_alarm_of(const struct edge *e, const struct federation_config *f,
                       const struct alert *a);

@@ -76,7 +76,8 @@ static size_t form_number(struct alert_log_block *b, struct alert_form *f)
 
     if (f->written.block == b->serial + 1)
         return f->written.number;
-    to = begin(b, RECORD_FORM, f->bytes); /* where a pair takes more than its two lengths here */
+    /* f->bytes is enough room, because a label takes more space in memory than in this encoding. */
+    to = begin(b, RECORD_FORM, f->bytes);
     to = put_pairs(put_pairs(to, f->pattern.labels), f->pattern.annotations);
     buf_filled(&b->bytes, bytes_put_text(to, f->pattern.generator_url));
     f->written.block = b->serial + 1;
@@ -145,7 +146,8 @@ struct block {
     } records;
 };
 
-/* Names as the API has let them in: it is they that the table goes by. */
+/* Reads a list of labels. The names must be valid UTF-8, sorted and unique, as the API guarantees,
+ * because the alert table relies on that. */
 static struct labels read_pairs(struct block *b)
 {
     uint64_t n = bytes_number(&b->in);
@@ -228,7 +230,9 @@ static bool tell(const struct alert_words *form, const struct record *record,
     return true;
 }
 
-/* True: it has the texts of an alert that is there, and *state is that one's. */
+/* Processes one record, going from newest to oldest. Returns true if the record has the current
+ * labels and annotations of an existing alert. If a newer state record was seen for that alert, it
+ * is stored in *state. */
 static bool is_news(struct alert_log_reader *r, const struct record *record,
                     struct alert_log_state *state)
 {
@@ -283,8 +287,9 @@ void alert_log_reader_clear(struct alert_log_reader *r)
     VEC_CLEAR(&r->states);
 }
 
-/* With each row of an alert the log hears that it is gone. But the row of one that was over and
- * forgotten may have stayed, when the store refused to remove it. */
+/* Whenever an ALERT row is written, the alert is also deleted from the log, so the row normally
+ * wins. However, the row of an earlier, resolved firing can remain if the database rejected its
+ * deletion. */
 bool alert_log_is_newer(const struct alert_row *logged, bool own_fires, int64_t own_starts_wall_ms)
 {
     return !own_fires && logged->in.starts_wall_ms > own_starts_wall_ms;

@@ -14,7 +14,7 @@ struct str alert_row_key(uint64_t fp, char ret[17])
     return (struct str){.p = ret, .n = 16};
 }
 
-/* ---- written ---- */
+/* ---- writing ---- */
 
 static void add_number(struct buf *b, struct str key, int64_t v)
 {
@@ -50,13 +50,14 @@ void alert_row_add(struct buf *b, const struct alert *a, struct now now, struct 
     buf_add_char(b, '}');
 }
 
-/* ---- read ---- */
+/* ---- reading ---- */
 
 static bool read_member(struct json_reader *r, struct str key, struct arena *a,
                         struct alert_row *row)
 {
+    /* The labels were written in sorted order, and the row's checksum protects them. */
     if (str_eq_c(key, "labels"))
-        return labels_read_text(r, a, &row->in.labels); /* sorted: rows have a checksum */
+        return labels_read_text(r, a, &row->in.labels);
     if (str_eq_c(key, "annotations"))
         return labels_read_text(r, a, &row->in.annotations);
     if (str_eq_c(key, "generator_url"))

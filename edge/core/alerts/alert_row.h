@@ -1,5 +1,6 @@
-/* An alert as a row of the store: docs/formats/edge-store.md. Written by hand and read without
- * objects in between, since every alert that is forwarded is one, and a start reads them all. */
+/* Encodes and decodes the database row of a forwarded alert (see docs/formats/edge-store.md). The
+ * JSON is written and parsed without building json-c objects, because every forwarded alert has
+ * such a row and all of them are read at startup. */
 #pragma once
 
 #include "common/base/buf.h"
@@ -7,7 +8,7 @@
 #include "common/core/alerts/alerts.h"
 
 struct alert_row {
-    struct alert_input in; /* texts lie in the row, or in the arena */
+    struct alert_input in; /* its strings point into the row's value or into the arena */
     int64_t left_ms;
     bool firing, forwarded, repeated, extended;
 };

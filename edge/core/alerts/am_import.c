@@ -11,11 +11,14 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#define BAD_LOGGED_MAX 10 /* of a file, one by one; all are counted */
+/* Maximum number of invalid records logged per file. All of them are counted. */
+#define BAD_LOGGED_MAX 10
 
 struct edge_import {
     struct arena *arena;
-    struct str row[IMPORT_FILES]; /* in `arena`; empty: not taken over yet */
+    /* The row that marks each file as imported, allocated in `arena`. Empty if the file has not
+     * been imported. */
+    struct str row[IMPORT_FILES];
     uint64_t count[IMPORT_FILES][IMPORT_RESULTS];
 };
 
@@ -106,7 +109,7 @@ enum import_result edge_import_entry(struct edge *e, const struct nflog_record *
     return results[merged];
 }
 
-/* False at the end. */
+/* Imports the next record. Returns false if there are no more records. */
 static bool take_next(struct edge *e, enum import_file file, struct import *im, struct now now,
                       struct arena *scratch, struct out *out)
 {

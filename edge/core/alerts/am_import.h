@@ -1,7 +1,9 @@
-/* Taking over what an Alertmanager knew: its silences and its notification log, from its snapshot
- * files (ENGINE_IMPORT); record by record also what peers send (edge_cluster.h). Merged as from a
- * peer: what is newer counts, what has expired is left. Once a file is through, a row says so, in
- * the last of its transactions: a crash before that begins again, which does no harm. */
+/* Imports silences and notification log entries in Alertmanager's format, either from its snapshot
+ * files (ENGINE_IMPORT) or one at a time from cluster peers (cluster/state_sync.h). In both cases
+ * the newer version of a record wins, and expired records are skipped.
+ *
+ * The last transaction of a file's import also writes a row that marks the file as done. After a
+ * crash before that point, the import starts over, which is harmless. */
 #pragma once
 
 #include "common/core/engine/engine.h"
@@ -19,10 +21,12 @@ enum import_result { IMPORT_TAKEN, IMPORT_KNOWN, IMPORT_EXPIRED, IMPORT_INVALID,
 struct edge_import *edge_import_new(void);
 void edge_import_free(struct edge_import *import);
 
-/* One record, of a file or of a peer: merged and stored. IMPORT_INVALID: *err says why. */
+/* Merges and stores one silence from a snapshot file or a peer. If the result is IMPORT_INVALID,
+ * *err has the reason. */
 enum import_result edge_import_silence(struct edge *e, const struct silence *s, struct now now,
                                        struct out *out, struct err *err);
-/* just_now: it is known to have been sent at this moment, whatever the clock says that dated it. */
+/* Merges and stores one notification log entry. Set `just_now` if the notification is known to have
+ * just been sent, regardless of the entry's timestamp. */
 enum import_result edge_import_entry(struct edge *e, const struct nflog_record *r, bool just_now,
                                      struct now now, struct arena *scratch, struct out *out,
                                      struct err *err);
@@ -32,7 +36,9 @@ void edge_import(struct edge *e, const struct engine_import *in, struct now now,
 /* Returns whether the file has been imported completely, by this process or an earlier one. */
 bool edge_import_is_done(const struct edge *e, enum import_file file);
 void edge_import_restore(struct edge *e, struct str key, struct str value);
-void edge_import_put_rows(struct edge *e, struct out *out); /* every row again */
+/* Rewrites the rows that mark files as imported, after the database has rejected rows. */
+void edge_import_put_rows(struct edge *e, struct out *out);
 void edge_import_metrics(const struct edge *e, struct metrics *m);
 
-const char *edge_import_file_name(enum import_file file); /* in the data directory */
+/* Returns the name of the snapshot file within the data directory. */
+const char *edge_import_file_name(enum import_file file);

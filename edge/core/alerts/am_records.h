@@ -1,15 +1,17 @@
-/* Silences and entries of the notification log as Alertmanager's records, each behind its length:
- * what its peers are sent, and what its snapshot files hold
- * (docs/formats/alertmanager-records.md). */
+/* Encodes silences and notification log entries as length-prefixed Alertmanager records. This is
+ * the format of Alertmanager's gossip and snapshot files (see
+ * docs/formats/alertmanager-records.md). */
 #pragma once
 
 #include "common/core/mute/silence.h"
 #include "common/core/notify/nflog.h"
 
 void edge_record_add_silence(struct buf *b, const struct silence *s);
-/* Whether every Alertmanager reads it. Those before 0.32 know one matcher set only, and those of
- * 0.32 to 0.34 store a silence with several and then fail to list any. */
+/* Returns whether every Alertmanager version can handle the silence, which requires that it has a
+ * single matcher set. Versions before 0.32 support only one set. Versions 0.32 to 0.34 store a
+ * silence with several sets, but then fail to list any silences. */
 bool edge_record_for_all(const struct silence *s);
 
-/* Nothing when the key is none that Alertmanager could make. */
+/* Appends a notification log entry to `b`. Appends nothing if `key` is not in Alertmanager's
+ * format. */
 void edge_record_add_entry(struct buf *b, struct str key, const struct nflog_entry *entry);

@@ -11,9 +11,10 @@
 
 #include <stdlib.h>
 
-struct edge_events { /* of the step under way */
+struct edge_events { /* State for the current step. */
     bool wanted;
-    bool wants_v1, wants_v2; /* the schemas of Alertmanager 0.34 and 0.35 */
+    /* Whether an output needs the event schema of Alertmanager 0.34 (v1) or 0.35 (v2). */
+    bool wants_v1, wants_v2;
     struct out *out;
     struct now now;
 };
@@ -61,7 +62,7 @@ static void put_number(struct json_writer *w, const char *key, uint64_t n)
     add_number(w, n);
 }
 
-/* Thousandths only when there are some. */
+/* Writes an RFC 3339 timestamp, omitting the milliseconds if they are zero. */
 static void put_time(struct json_writer *w, const char *key, int64_t wall_ms)
 {
     struct buf b CLEARED = BUF_EMPTY;
@@ -180,8 +181,8 @@ static void add_hash(struct json_writer *w, uint64_t hash)
     json_close_object(w);
 }
 
-/* A group has no UUID here: this one is made of what tells it from all others, of other runs too.
- */
+/* Writes a UUID for the group. Groups have no UUID in tocsin, so it is derived from the group's
+ * serial number and the boot ID, which makes it unique across restarts. */
 static void put_uuid(struct json_writer *w, const char *key, const struct edge *e,
                      const struct group *group)
 {
@@ -197,7 +198,8 @@ static void put_uuid(struct json_writer *w, const char *key, const struct edge *
     json_put_str(w, key, str_from(text));
 }
 
-/* Only a notification says by which matchers the route took its alerts, and which group it is. */
+/* Writes the groupInfo object. If `whole` is set, it includes the route's matchers and the group's
+ * UUID, which only notification events have. */
 static void put_group(struct event *ev, const struct edge *e, const struct group *group,
                       struct str receiver, bool whole)
 {
@@ -359,7 +361,7 @@ static void tell_grouped(struct edge *e, const struct group *group, const struct
     }
 }
 
-/* Grouped it is with each word of its source, as at Alertmanager. */
+/* As in Alertmanager, an alert_grouped event is recorded every time the alert is posted. */
 void edge_events_alert(struct edge *e, const struct alert *a, enum alert_change change)
 {
     struct edge_events *events = edge_events_state(e);
@@ -414,8 +416,8 @@ static void tell_silenced(struct edge *e, const struct alert *a)
     }
 }
 
-/* As Alertmanager asks: first of all alerts whether they are inhibited, then of the others whether
- * they are silenced, unless a time interval mutes the group. */
+/* Follows Alertmanager's order. All alerts are checked for inhibition first. The remaining ones are
+ * then checked for silences, unless a time interval mutes the group. */
 void edge_events_muted(struct edge *e, const struct flush *f)
 {
     struct edge_events *events = edge_events_state(e);
@@ -510,7 +512,8 @@ void edge_events_accepted(const struct notifier_accepted *n, void *arg)
     }
 }
 
-/* As groups_flushed has it. */
+/* Returns whether the alert will leave its group after this flush. Must match the condition in
+ * groups_flushed. */
 static bool leaves(const struct flush_item *item)
 {
     const struct group_alert *m = item->group_alert;

@@ -29,7 +29,7 @@ void forward_config(struct edge *e, struct now now, struct out *out)
 
 /* ---- alerts ---- */
 
-/* When the episode began, as was said then. */
+/* Returns the alert's start time as recorded in the spool row, or 0 if it cannot be read. */
 static int64_t row_starts_wall_ms(const struct spool_row *row)
 {
     struct json_object *o = NULL;
@@ -41,8 +41,9 @@ static int64_t row_starts_wall_ms(const struct spool_row *row)
     return starts_ms;
 }
 
-/* An end before the beginning has been made up: by the clock of whoever told of the alert, it is
- * now. That clock may be another one than ours. */
+/* Returns the end time to forward for the alert, or WALL_ABSENT if it is firing. The end time can
+ * lie before the forwarded start time if the two come from different clocks. In that case it is
+ * replaced by the start time plus the duration that this edge has measured. */
 static int64_t ended_wall_ms(struct edge *e, const struct alert *a, struct now now)
 {
     struct spool_row row;
@@ -101,8 +102,10 @@ bool forward_on_alert(struct edge *e, struct alert *a, enum alert_change change,
     if (!edge_is_federated(e) || edge_is_alarm(e, a))
         return false;
     sent = is_sent_firing(e, a->fp);
+    /* The spool already has this state, for example after a restart. The alert's own row still has
+     * to be stored. */
     if (sent == a->firing)
-        return sent; /* already said, as after a restart: durable with its row */
+        return sent;
     if (a->firing)
         (void)append(e, a, "open", edge_suppress_cause(e, a, STR_EMPTY, now, out_arena(out)), now,
                      out);
@@ -134,7 +137,7 @@ void forward_suppressed(struct edge *e, const struct alert *a, struct str cause,
     (void)append(e, a, cause.n > 0 ? "suppressed" : "unsuppressed", cause, now, out);
 }
 
-/* ---- start ---- */
+/* ---- startup ---- */
 
 struct orphans {
     struct edge *e;
@@ -151,8 +154,9 @@ static void find_orphan(const struct spool_row *row, void *arg)
         *VEC_PUSH(o) = row->fp;
 }
 
-/* What the spool holds for firing and the alert table does not. Closed once the edge is settled: a
- * damaged row of the table is made good by the source before that. */
+/* Resolves the episodes that are firing in the spool but not in the alert table. This runs only
+ * once the edge is settled, so that senders have had time to repeat the alerts whose rows were
+ * damaged. */
 static void close_orphans(struct edge *e, struct now now, struct out *out)
 {
     struct orphans o = {.e = e};
@@ -163,8 +167,8 @@ static void close_orphans(struct edge *e, struct now now, struct out *out)
     VEC_CLEAR(&o);
 }
 
-/* What the alert table holds for told and the spool does not, as when a full disk took the one row
- * and not the other. */
+/* Forwards the alerts that are marked as forwarded but are missing from the spool. This can happen
+ * if a full disk stored the alert's row but not its spool row. */
 static void tell_missing(struct edge *e, struct now now, struct out *out)
 {
     for (struct alert *a = alerts_from(edge_alerts(e), 0); a != NULL;
@@ -184,7 +188,7 @@ void forward_start(struct edge *e, const struct engine_start *start, struct now 
     org_silences_start(e, now, out);
 }
 
-/* ---- the rest is the uplink's ---- */
+/* ---- calls passed on to the uplink ---- */
 
 void forward_stored(struct edge *e, uint64_t txn, enum store_result result, struct now now,
                     struct out *out)
@@ -208,8 +212,8 @@ bool forward_delivered(struct edge *e, const struct engine_delivery *d, struct n
     return true;
 }
 
-/* After a loss, or a backup: they expire in the next step. A source that repeats one of them has it
- * fire anew. */
+/* Such alerts exist after a data loss or a restore from a backup. If a sender repeats one of them,
+ * it fires again. */
 bool forward_end_overruled(struct edge *e, struct now now)
 {
     bool any = false;

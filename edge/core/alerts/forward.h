@@ -11,45 +11,54 @@
 struct edge;
 struct out;
 
-/* A new configuration is in edge_config(e) (the first: before any row is restored). */
+/* Applies the new configuration in edge_config(e). The first call must come before any row is
+ * restored. */
 void forward_config(struct edge *e, struct now now, struct out *out);
 
 void forward_start(struct edge *e, const struct engine_start *start, struct now now,
                    struct out *out);
 
-/* False: the spool has no room for so many new episodes, not even after it has given up what only
- * some nodes lack. Then the POST is answered 503, its alerts are dispatched here, and the same
- * alerts are offered again when the source repeats them. */
+/* Returns whether the spool has room for `new_episodes` more firing alerts, after freeing the rows
+ * that enough global nodes have. If it does not, the caller still notifies the alerts locally but
+ * responds with 503. Forwarding is retried when the sender repeats the alerts. */
 bool forward_admits(struct edge *e, size_t new_episodes, struct out *out);
 
-/* A transition of a forwarded alert: ALERT_NEW or ALERT_REFIRED opens an episode, ALERT_RESOLVED
- * and ALERT_TIMED_OUT close it (reasons explicit, timeout). a->forwarded is set by the edge after
- * the call. True when rows were added that the answer to the source has to wait for.
- * Forwarding comes before muting: the row that opens an episode says whether the alert is
- * suppressed at that moment, and each later change is a transition of its own (edge_suppress.c).
- * An alert restored from its row is firing with forwarded set, and no call is made for it. */
+/* Appends a spool row for a transition of a forwarded alert. ALERT_NEW and ALERT_REFIRED open an
+ * episode. ALERT_RESOLVED and ALERT_TIMED_OUT close it, with the reason "explicit" or "timeout".
+ * Returns true if the response to the sender must wait for this step's transaction. The caller
+ * updates a->forwarded afterwards.
+ *
+ * Muted alerts are forwarded too. The row that opens an episode records whether the alert is
+ * suppressed at that moment, and each later change is a separate transition (see suppression.c). A
+ * restored alert already has `forwarded` set and gets no new row, unless its spool row is
+ * missing. */
 bool forward_on_alert(struct edge *e, struct alert *a, enum alert_change change, struct now now,
                       struct out *out);
 
-/* Its source has repeated an alert that fires and is forwarded. */
+/* Records that the sender has repeated a firing alert that is already forwarded. */
 void forward_repeated(struct edge *e, const struct alert *a, struct now now, struct out *out);
 
-/* What the uplink was last sent of an alert that fires: false when it was sent nothing. Lent until
- * the next change. */
+/* Stores in *ret_suppressed the suppression cause from the alert's newest spool row. The string is
+ * valid until the spool next changes. Returns false if the spool does not have the alert as
+ * firing. */
 bool forward_last_sent(const struct edge *e, const struct alert *a, struct str *ret_suppressed);
-/* The alert, which the uplink knows of, is suppressed by this cause; "": no longer. */
+/* Forwards a change in the suppression of an already forwarded alert. `cause` is "" if the alert is
+ * not suppressed anymore. */
 void forward_suppressed(struct edge *e, const struct alert *a, struct str cause, struct now now,
                         struct out *out);
 
 void forward_stored(struct edge *e, uint64_t txn, enum store_result result, struct now now,
                     struct out *out);
-bool forward_put_again(struct edge *e, size_t bytes_max, struct out *out); /* as uplink_put_again */
-/* True when the send was the uplink's. */
+/* Rewrites the uplink's rows (see uplink_put_again). Returns true when nothing is left to write. */
+bool forward_put_again(struct edge *e, size_t bytes_max, struct out *out);
+/* Handles the result of an outgoing request. Returns false if the uplink did not send that
+ * request. */
 bool forward_delivered(struct edge *e, const struct engine_delivery *d, struct now now,
                        struct out *out);
 
-/* Sends what is due at the uplink, and returns the next wake-up (mono). Requires a federation. */
+/* Sends the uplink requests that are due, and returns the next wake-up time (monotonic). Requires a
+ * federation. */
 int64_t forward_run(struct edge *e, struct now now, struct out *out);
-/* Makes the alerts that a global node knows to be resolved expire in the next step. Returns whether
- * there were any. */
+/* Schedules restored alerts to expire in the next step if a global node knows that they have
+ * resolved. Returns whether there were any. */
 bool forward_end_overruled(struct edge *e, struct now now);

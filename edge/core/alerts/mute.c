@@ -21,20 +21,23 @@ enum mute_stage { MUTE_INHIBITION, MUTE_ACTIVE_TIME, MUTE_MUTE_TIME, MUTE_SILENC
 
 struct edge_mute {
     struct silence_set *silences;
-    struct inhibit *inhibit; /* of the configuration in force */
-    uint64_t silences_txn;   /* the newest transaction with a silence in it */
+    struct inhibit *inhibit; /* built from the active configuration */
+    uint64_t silences_txn;   /* the newest transaction that writes a silence */
     struct {
-        char **v; /* keys of rows that are to be deleted at the start */
+        /* Keys of restored silences that are past their retention. edge_mute_start deletes their
+         * rows. */
+        char **v;
         size_t n, cap;
     } stale;
     struct {
         struct arena *arena;
-        struct str *ids; /* those that are gone meanwhile are passed over */
+        struct str *ids; /* silences that have been deleted in the meantime are skipped */
         size_t n, next;
-    } late;                           /* rows to be put again */
-    uint64_t suppressed[MUTE_STAGES]; /* alerts, per flush */
-    uint64_t verdicts; /* another number when sources of inhibition or muted groups are others */
-    uint64_t queries;  /* of silences: by an alert's labels, by id, lists */
+    } late; /* silences that must be written again */
+    /* number of alerts suppressed by each stage, summed over all flushes */
+    uint64_t suppressed[MUTE_STAGES];
+    uint64_t verdicts; /* Changes whenever the inhibition sources or the muted groups change. */
+    uint64_t queries;  /* number of silence lookups by labels, by ID or for a list */
 };
 
 struct edge_mute *edge_mute_new(const struct edge_options *o)
@@ -165,13 +168,13 @@ void edge_mute_drop_other(struct edge *e, uint64_t origin, uint64_t fp, struct l
     arena_free(scratch);
 }
 
-/* ---- silences and the store ---- */
+/* ---- storing silences ---- */
 
 int edge_mute_restore(struct edge *e, struct str key, struct str value, struct now now,
                       struct err *err)
 {
     struct edge_mute *mute = edge_mute_state(e);
-    struct arena *scratch = arena_new(KIB(1)); /* most need no more */
+    struct arena *scratch = arena_new(KIB(1)); /* enough for most silences */
     struct silence s;
     int r;
 
@@ -290,7 +293,7 @@ size_t edge_mute_unwritten(const struct edge *e)
     return mute->late.n - mute->late.next;
 }
 
-/* ---- time ---- */
+/* ---- timers ---- */
 
 static void on_gone(const struct silence *s, void *arg)
 {
@@ -309,7 +312,7 @@ int64_t edge_mute_next_ms(const struct edge *e, struct now now)
     return wall == TIME_NEVER ? TIME_NEVER : now.mono_ms + max_i64(wall - now.wall_ms, 0);
 }
 
-/* ---- stages ---- */
+/* ---- flush stages ---- */
 
 static const char *const stage_reasons[MUTE_STAGES] = {[MUTE_INHIBITION] = "inhibition",
                                                        [MUTE_ACTIVE_TIME] = "active_time_interval",
@@ -378,8 +381,8 @@ static size_t silence_stage(struct edge *e, struct flush *f, struct now now, str
     return left;
 }
 
-/* Whether the whole group is muted at the flush's instant; the names stay with the group, for the
- * API. */
+/* Applies time intervals to the flush, and returns whether they mute the whole group at the time of
+ * the flush. The names of the muting intervals are saved in the group, for the API. */
 static bool interval_stage(struct edge *e, struct flush *f, enum mute_stage stage,
                            struct interval_use use, struct out *out)
 {
@@ -409,7 +412,9 @@ static int compare_hash(const void *x, const void *y)
     return *a < *b ? -1 : *a > *b;
 }
 
-struct ended { /* sorted hashes of the notification log */
+/* Sorted notification log hashes of alerts that resolved while muted. Those in `owed` still need a
+ * resolved notification, and those in `waived` do not. */
+struct ended {
     uint64_t *owed, *waived;
     size_t owed_n, waived_n;
 };
@@ -428,8 +433,9 @@ static void note_ends(struct edge *e, struct str group, const struct receiver *r
     }
 }
 
-/* What ends while it is muted: whoever was notified that it fires has to hear of it when it does so
- * again, however soon that is. Of the end itself only with --alerts.keep-muted-resolved. */
+/* Records in the notification log the alerts that resolved while muted. If such an alert fires
+ * again, however soon, its receivers must be notified again. The resolution itself is sent only
+ * with --alerts.keep-muted-resolved. */
 static void note_muted_ends(struct edge *e, const struct flush *f)
 {
     const struct receiver *r = group_route(f->group)->receiver;
@@ -461,7 +467,8 @@ static void note_muted_ends(struct edge *e, const struct flush *f)
     arena_free(a);
 }
 
-/* Of the time intervals that mute it: added for each such group, it is a sum over all of them. */
+/* Returns a hash of the group and the time intervals that mute it, or 0 if none does. The
+ * `verdicts` value includes the sum of these hashes over all groups. */
 static uint64_t muted_digest(const struct group *group)
 {
     struct str_list by = group_muted_by(group);
@@ -472,16 +479,16 @@ static uint64_t muted_digest(const struct group *group)
     return by.n > 0 ? h : 0;
 }
 
-/* In Alertmanager's order, which the counters by reason show: a stage is asked only of what those
- * before it have left. */
+/* The stages run in Alertmanager's order, which is visible in the suppression counters. Each stage
+ * sees only the alerts that the earlier stages have not muted. */
 bool edge_mute_flush(struct edge *e, struct flush *f, struct now now, struct out *out)
 {
     const struct interval_use *use = &group_route(f->group)->intervals;
     uint64_t muted = muted_digest(f->group);
     bool left;
 
-    /* First, since muting is asked only of what this flush is to speak of: of an alert that no
-     * source has repeated since the edge was away it says nothing. */
+    /* First remove the alerts that are held back because no sender has repeated them since the edge
+     * was down. The muting stages must not count those. */
     edge_unrefreshed_flush(e, f);
     left = inhibition_stage(e, f, out) > 0 &&
            !interval_stage(e, f, MUTE_ACTIVE_TIME,
@@ -497,7 +504,7 @@ bool edge_mute_flush(struct edge *e, struct flush *f, struct now now, struct out
     return left;
 }
 
-/* ---- questions ---- */
+/* ---- queries ---- */
 
 void edge_alert_status(void *arg, const struct alert *a, struct now now, struct arena *arena,
                        struct alert_status *ret)

@@ -11,7 +11,8 @@
 #define COMPONENT "silence"
 #define REGISTER "silence/"
 
-/* As a version of its own of what the set has under the id, unless that is newer. */
+/* Merges `s` into the local silences and gossips it, unless a newer version with the same ID
+ * exists. */
 static void put(struct edge *e, const struct silence *s, struct now now, struct out *out)
 {
     struct err err = {0};
@@ -36,8 +37,9 @@ static void put(struct edge *e, const struct silence *s, struct now now, struct 
     }
 }
 
-/* What is over there, or no longer part of the silence. It may have ended so long ago that only
- * what this edge has of it remains. */
+/* Expires the local silence `id`, because the global silence `whole` has expired or does not
+ * include it anymore. This modifies the local copy, because `whole` may have expired too long ago
+ * to be merged. */
 static void end(struct edge *e, const struct silence *whole, struct str id, struct now now,
                 struct out *out)
 {
@@ -47,7 +49,7 @@ static void end(struct edge *e, const struct silence *whole, struct str id, stru
     if (old == NULL || silence_state(old, now) == SILENCE_EXPIRED)
         return;
     s = *old;
-    s.id = id; /* the old one goes with what it lends */
+    s.id = id; /* old->id is freed when the old version is replaced */
     s.starts_wall_ms = min_i64(s.starts_wall_ms, now.wall_ms);
     s.ends_wall_ms = now.wall_ms;
     s.updated_wall_us = whole->updated_wall_us;
@@ -55,7 +57,8 @@ static void end(struct edge *e, const struct silence *whole, struct str id, stru
     put(e, &s, now, out);
 }
 
-/* `whole` as it is for the alerts of this site that `set` matches. */
+/* Creates, updates or expires the local silence for one matcher set of the global silence `whole`.
+ * Matchers on the site label are evaluated for this site. */
 static void put_set(struct edge *e, const struct silence *whole, const struct matchers *set,
                     struct now now, struct out *out)
 {

@@ -1,7 +1,7 @@
-/* Silences of the organisation, which global nodes send with their mirrors
- * (docs/formats/federation.md): each of their matcher sets is an ordinary silence here, gossiped
- * like any other. All edges make the same of them, so it does not matter which of them hears of it,
- * or how often. */
+/* Applies the global silences that global nodes distribute as mirrors (see
+ * docs/formats/federation.md). Each matcher set of a global silence becomes an ordinary local
+ * silence, which is gossiped like any other. All edges derive identical silences, so it does not
+ * matter which edges receive the mirror, or how often. */
 #pragma once
 
 #include "common/core/engine/engine.h"
@@ -9,7 +9,8 @@
 struct edge;
 struct out;
 
-/* Those that the edge carried already, perhaps before it knew what they are. */
+/* Applies the global silences in the mirror cache at startup. An older version of the edge may have
+ * cached them without applying them. */
 void org_silences_start(struct edge *e, struct now now, struct out *out);
-/* An answer to one of the uplink's requests; most have none. */
+/* Applies the global silences in the body of an uplink response. Most responses contain none. */
 void org_silences_take(struct edge *e, struct str answer, struct now now, struct out *out);

@@ -14,39 +14,42 @@
 #include <errno.h>
 #include <stdlib.h>
 
-/* At most so many alerts are written in one step, and looked at for it; and blocks removed. */
+/* Limits per step for the number of alerts written, alerts scanned and blocks deleted. */
 #define ROWS_SLICE 2000
 #define LOOK_SLICE 20000
 #define BLOCKS_SLICE 256
 #define LOOK_AT_ONCE 64
 
-#define BLOCK_BYTES KIB(64) /* one that has so many is put, and another one begun */
-#define ROW_BYTES 256       /* what a row costs a start, whatever it holds */
-#define STATE_BYTES 32      /* of a record, besides the texts */
+#define BLOCK_BYTES KIB(64) /* a block of this size is written, and a new one is started */
+#define ROW_BYTES 256       /* fixed cost of restoring one row, expressed in bytes */
+#define STATE_BYTES 32      /* estimated size of a log record without its strings */
 #define ANEW_BYTES_MIN MIB(1)
 
 struct edge_alert_rows {
-    struct alert_log_block block;   /* of this step */
-    struct alert_log_reader reader; /* until the start */
-    uint64_t first, next;           /* numbers of the blocks that may be there: [first, next) */
-    uint64_t bytes, bytes_anew;     /* written since it was begun anew; of them, by that itself */
+    struct alert_log_block block;   /* the block that the current step is filling */
+    struct alert_log_reader reader; /* used only while restoring */
+    /* The database may contain the blocks numbered from `first` to `next` - 1. */
+    uint64_t first, next;
+    /* Bytes written to the log since the last rewrite began, and the value of that count when the
+     * rewrite finished. */
+    uint64_t bytes, bytes_anew;
     struct {
         bool under_way;
-        size_t place;    /* for alerts_next */
-        uint64_t before; /* the blocks before this one are needless when it is over */
-        uint64_t gone;   /* those before this one have been removed, as of `txn` */
-        uint64_t txn;    /* to be stored before any more are */
+        size_t place;    /* iteration position for alerts_next */
+        uint64_t before; /* blocks below this number are obsolete once the rewrite is done */
+        uint64_t gone;   /* blocks below this number are deleted once `txn` is committed */
+        uint64_t txn;    /* must be committed before more blocks are deleted */
         uint64_t times;
     } anew;
-    size_t late_n;     /* alerts with `late` set */
-    size_t late_place; /* where to go on looking for them */
+    size_t late_n;     /* number of alerts whose write has been postponed */
+    size_t late_place; /* where the search for postponed alerts continues */
     struct {
         struct gone_alert {
             uint64_t fp;
             bool own_row, logged;
         } * v;
         size_t n, cap;
-    } gone; /* alerts that are no more, of which the store is still to hear */
+    } gone; /* removed alerts whose deletion from the database has been postponed */
 };
 
 struct edge_alert_rows *edge_alert_rows_new(void)
@@ -106,9 +109,10 @@ static void put_own_row(struct alert *a, struct now now, struct out *out)
     struct buf b CLEARED = BUF_EMPTY;
     char key[17];
 
-    buf_reserve(&b, KIB(2)); /* most need no more */
+    buf_reserve(&b, KIB(2)); /* enough for most alerts */
     alert_row_add(&b, a, now, out_arena(out));
-    /* What an answer waits for has a row of the spool beside it. */
+    /* This write may be delayed. If a response depends on it, the same transaction also has a spool
+     * row, which is committed without delay. */
     out_put_soon(out, EDGE_ROW_ALERT, alert_row_key(a->fp, key), buf_str(&b));
     a->own_row = true;
     if (a->forward_txn == EDGE_TXN_LATE)
@@ -122,7 +126,9 @@ void edge_put_alert_row(struct edge *e, struct alert *a, struct now now, struct 
         return;
     if (a->own_row || a->forwarded || a->forward_txn != 0) {
         put_own_row(a, now, out);
-        if (a->logged) /* each time: an earlier one may have been refused */
+        /* Delete the alert from the log every time, because the database may have rejected an
+         * earlier deletion. */
+        if (a->logged)
             alert_log_add_gone(block_with_room(e, out), a->fp);
         return;
     }
@@ -133,7 +139,8 @@ void edge_put_alert_row(struct edge *e, struct alert *a, struct now now, struct 
     a->logged = a->text_logged = true;
 }
 
-/* Not where what has come since has taken its place. */
+/* Deletes a removed alert from the database, except where a new alert with the same fingerprint has
+ * overwritten it since. */
 static void put_gone(struct edge *e, struct gone_alert gone, struct out *out)
 {
     const struct alert *again = alerts_find(edge_alerts(e), gone.fp);
@@ -153,7 +160,8 @@ void edge_delete_alert_row(struct edge *e, struct alert *a, struct out *out)
     a->own_row = a->logged = a->text_logged = false;
     if (!edge_spares_store(e, out))
         put_gone(e, gone, out);
-    else if (gone.own_row || gone.logged) /* at most one for each that the store has */
+    /* this list is bounded by the number of alerts in the database */
+    else if (gone.own_row || gone.logged)
         *VEC_PUSH(&edge_alert_rows_state(e)->gone) = gone;
 }
 
@@ -164,7 +172,7 @@ uint64_t edge_alert_txn(const struct edge *e, const struct alert *a, const struc
     return lost && a->forward_txn != out_txn(out) ? EDGE_TXN_LATE : a->forward_txn;
 }
 
-/* ---- what waits ---- */
+/* ---- postponed writes ---- */
 
 static bool write_gone(struct edge *e, struct out *out)
 {
@@ -185,9 +193,9 @@ static bool write_late(struct edge *e, struct now now, struct out *out)
 
     for (size_t i = 0, rows = 0; r->late_n > 0 && i < LOOK_SLICE && rows < ROWS_SLICE; i++) {
         if (edge_spares_store(e, out))
-            return true; /* a report will come, and room with it */
+            return true; /* continue when the database reports a commit, which frees queue space */
         if (alerts_next(edge_alerts(e), &r->late_place, &a, 1) == 0) {
-            r->late_place = 0; /* round and round, until there are none */
+            r->late_place = 0; /* wrap around until no postponed alerts are left */
         } else if (a->late) {
             edge_put_alert_row(e, a, now, out);
             rows++;
@@ -196,7 +204,7 @@ static bool write_late(struct edge *e, struct now now, struct out *out)
     return r->late_n == 0;
 }
 
-/* ---- the log, anew ---- */
+/* ---- rewriting the log ---- */
 
 static void begin_anew(struct edge *e, struct out *out)
 {
@@ -211,7 +219,9 @@ static void begin_anew(struct edge *e, struct out *out)
     r->bytes = 0;
 }
 
-/* What it took the last time counts, too: each block has the forms of its alerts once more. */
+/* Returns whether the log is large enough to be rewritten, which is about twice the size of the
+ * live data. The estimate includes the size of the last rewrite, because every block repeats the
+ * forms (shared label patterns) of its alerts. */
 static bool is_out_of_date(const struct edge *e)
 {
     const struct edge_alert_rows *r = edge_alert_rows_state(e);
@@ -243,8 +253,9 @@ static void write_anew(struct edge *e, struct now now, struct out *out)
     r->bytes_anew = r->bytes;
 }
 
-/* A slice at a time, each when the one before is stored: an old record must not outlive the one
- * which says that its alert is gone. */
+/* Deletes the obsolete blocks, oldest first, one slice at a time. Each slice waits until the
+ * previous one is committed, because an old record of an alert must not outlive the later record
+ * that deletes it. */
 static void remove_old_blocks(struct edge *e, struct out *out)
 {
     struct edge_alert_rows *r = edge_alert_rows_state(e);
@@ -259,7 +270,8 @@ static void remove_old_blocks(struct edge *e, struct out *out)
         r->anew.txn = out_txn(out);
 }
 
-/* What was refused is durable only with the transaction in which it is put again. */
+/* A transition that the database rejected is not durable until it has been rewritten, so
+ * `forward_txn` is updated as well. */
 void edge_alert_rows_touch_all(struct edge *e, struct out *out)
 {
     struct alert *v[LOOK_AT_ONCE];
@@ -312,9 +324,10 @@ struct edge_alert_rows_stats edge_alert_rows_stats(const struct edge *e)
         .late = rows->late_n, .gone = rows->gone.n, .rewrites = rows->anew.times};
 }
 
-/* ---- a start ---- */
+/* ---- restoring at startup ---- */
 
-/* How long it goes on firing until its end as stated. */
+/* Returns how long a restored alert keeps firing until its stated end time, but no longer than it
+ * had left when it was stored. */
 static int64_t restored_left_ms(const struct alert_row *row, struct now now)
 {
     return clamp_i64(row->in.ends_wall_ms - now.wall_ms, 0, max_i64(row->left_ms, 0));
@@ -330,7 +343,9 @@ static int restore(struct edge *e, uint64_t fp, struct alert_row *row, struct ar
     row->in.fp = labels_fingerprint(row->in.labels);
     if (row->in.fp != fp)
         return err_set(err, -EINVAL, "the key is not the labels' fingerprint");
-    if (row->firing) /* else it would hold up the ends that are stated from now on */
+    /* Cap the end time, because a later one would take precedence over the end times that senders
+     * post from now on. */
+    if (row->firing)
         row->in.ends_wall_ms = min_i64(row->in.ends_wall_ms, now.wall_ms + left);
     row->in.starts_wall_ms = min_i64(row->in.starts_wall_ms, row->in.ends_wall_ms);
     r = alerts_restore(edge_alerts(e), &row->in, row->firing, left, now, &a);

@@ -1,10 +1,11 @@
-/* Alerts in the store. One that is forwarded has a row of its own, which goes to disk with the
- * spool's; all others are in the log (alert_log.h).
+/* Stores alerts in the database and restores them at startup. A forwarded alert has a separate row,
+ * which is written in the same transaction as its spool row. All other alerts are stored in the
+ * alert log (alert_log.h).
  *
- * The log is written anew from memory when most of it is out of date, or when the store has refused
- * some of it. That goes in slices, beside what else is logged; the old blocks go when all of the
- * new ones are on disk, the oldest first. So whatever a crash leaves has the last word on each
- * alert. */
+ * The log is rewritten from memory when most of it is obsolete, or when the database has rejected
+ * part of it. The rewrite runs in slices, interleaved with normal logging. The old blocks are
+ * deleted, oldest first, only after all new blocks are committed. After a crash at any point, the
+ * log therefore still has the newest record of each alert. */
 #pragma once
 
 #include "common/base/now.h"
@@ -20,24 +21,28 @@ struct out;
 struct edge_alert_rows_stats {
     size_t late;       /* alerts whose write has been postponed */
     size_t gone;       /* alerts whose deletion has been postponed */
-    uint64_t rewrites; /* of the whole log */
+    uint64_t rewrites; /* number of times that the whole log was rewritten */
 };
 
 struct edge_alert_rows *edge_alert_rows_new(void);
 void edge_alert_rows_free(struct edge_alert_rows *rows);
 
-/* What is known of it now; later, when nobody waits for that and the store is behind. */
+/* Writes the alert's current state to the database. The write is postponed if the database is
+ * behind and no response depends on it. */
 void edge_put_alert_row(struct edge *e, struct alert *a, struct now now, struct out *out);
 void edge_delete_alert_row(struct edge *e, struct alert *a, struct out *out);
-/* The transaction that makes the alert's last forwarded transition durable; EDGE_TXN_LATE when its
- * rows were refused and wait for being put again. */
+/* Returns the transaction that stores the alert's last forwarded transition, or 0 if there is none.
+ * Returns EDGE_TXN_LATE if the database may have rejected those rows and they have not been
+ * rewritten yet. */
 uint64_t edge_alert_txn(const struct edge *e, const struct alert *a, const struct out *out);
 
-/* The store has refused some: all are to be written again. */
+/* Marks all alerts to be written again, after the database has rejected rows. */
 void edge_alert_rows_touch_all(struct edge *e, struct out *out);
-/* While the store has room: a slice of what waits. False when it is to be called again at once. */
+/* Writes a slice of the postponed rows. Call it while the database's queue has room. Returns false
+ * if it should be called again immediately. */
 bool edge_alert_rows_write(struct edge *e, struct now now, struct out *out);
-void edge_alert_rows_end_step(struct edge *e, struct out *out); /* puts the step's block */
+/* Writes the alert log block that this step has filled, if any. */
+void edge_alert_rows_end_step(struct edge *e, struct out *out);
 size_t edge_alert_rows_waiting(const struct edge *e);
 /* Returns the size of the block that this step has begun and not written yet. */
 size_t edge_alert_rows_block_bytes(const struct edge *e);
@@ -47,9 +52,11 @@ MUST_CHECK int edge_restore_alert(struct edge *e, struct str key, struct str val
                                   struct err *err);
 MUST_CHECK int edge_restore_alert_log(struct edge *e, struct str key, struct str value,
                                       struct now now, struct err *err);
-void edge_alert_rows_start(struct edge *e); /* all rows have been restored */
+/* Frees the state that was needed for restoring. Call it after all rows have been restored. */
+void edge_alert_rows_start(struct edge *e);
 
 void edge_alert_rows_metrics(const struct edge *e, struct metrics *m);
 
-/* alert->forward_txn while the row that it stands for has been refused and not put again. */
+/* The value of alert->forward_txn while the alert's row has been rejected by the database and not
+ * yet rewritten. */
 #define EDGE_TXN_LATE UINT64_MAX

@@ -1,4 +1,3 @@
-/* Reports senders whose clock may be wrong. Nothing here changes an alert. */
 #include "edge/core/alerts/sender_clocks.h"
 
 #include "common/base/text/time_text.h"
@@ -10,15 +9,17 @@
 
 #include <stdlib.h>
 
-#define LOG_EVERY_MS (10 * MS_PER_MIN) /* for one sender */
+#define LOG_EVERY_MS (10 * MS_PER_MIN) /* minimum interval between log messages for one sender */
 #define AHEAD_MIN_MS MS_PER_MIN
-/* Only new alerts show that a clock is ahead, and they may be rare. */
+/* How long a sender's clock is reported as ahead. Only new alerts reveal that, and they may be
+ * rare. */
 #define AHEAD_KEPT_MS MS_PER_H
 #define USER_AGENT_SHOWN_BYTES 100
 
 struct edge_senders {
     struct senders table;
-    int64_t log_mono_ms; /* limits log messages while the table is full */
+    /* Earliest time for the next log message. This limits the log rate while the table is full. */
+    int64_t log_mono_ms;
 };
 
 struct edge_senders *edge_senders_new(void)
@@ -65,7 +66,7 @@ static enum finding examine(const struct alert_input *in, const struct alert *a,
                    : FINE;
     if (a->firing)
         return EXTENDED;
-    if (a->version > 1) /* an ordinary resolve, or a repeat */
+    if (a->version > 1) /* an ordinary resolution of a known alert, or a repeat of one */
         return FINE;
     return late_ms < RESOLVE_REPEAT_MS ? EXPIRED_RECENTLY : EXPIRED_LONG_AGO;
 }
@@ -87,7 +88,7 @@ void edge_senders_report(struct edge *e, const struct engine_request *r,
     if (ahead || finding == EXTENDED) {
         bool is_news = now.mono_ms >= s->ahead_until_mono_ms;
 
-        if (is_news) /* the cause is certain, so log it immediately */
+        if (is_news) /* This finding is certain to indicate a problem, so log it immediately. */
             s->next_log_mono_ms = now.mono_ms;
         s->ahead_ms = ahead && !is_news ? max_i64(s->ahead_ms, offset_ms) : offset_ms;
         s->ahead_until_mono_ms = ahead ? now.mono_ms + AHEAD_KEPT_MS : a->until_mono_ms;

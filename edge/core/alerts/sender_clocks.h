@@ -15,9 +15,11 @@ struct out;
 struct edge_senders *edge_senders_new(void);
 void edge_senders_free(struct edge_senders *senders);
 
-/* Fills in what alert_read needs to know about the sender of a post. */
+/* Marks the alerts of a POST as coming from Prometheus if its User-Agent says so. alert_read needs
+ * this to interpret their timestamps. */
 void edge_senders_identify(const struct engine_request *r, struct api_post *post);
-/* Counts and logs the post `in` if its timestamps look wrong. It has just been applied to `a`. */
+/* Counts and logs the posted alert `in` if its timestamps look wrong. Call it right after `in` has
+ * been applied to `a`. */
 void edge_senders_report(struct edge *e, const struct engine_request *r,
                          const struct alert_input *in, const struct alert *a, struct now now,
                          struct out *out);

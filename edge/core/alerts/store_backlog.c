@@ -15,22 +15,28 @@
 
 #include <stdlib.h>
 
-/* At most so many rows of a kind in one step. */
+/* Maximum number of postponed rows of one kind that are written per step. */
 #define ROWS_SLICE 2000
 #define GROUP_ROWS_SLICE 4096
 #define TELL_EVERY_MS MS_PER_MIN
-#define STUCK_MS (10 * MS_PER_S) /* a store that has confirmed nothing for so long is stuck */
+#define STUCK_MS \
+    (10 * MS_PER_S) /* the database counts as stuck after this long without a commit \
+                     */
 
-/* What the store has yet to confirm, and what it has rejected. */
+/* Tracks the transactions that the database has not confirmed yet, and those that it has
+ * rejected. */
 struct store_backlog {
-    struct store_queue queue; /* what the store has and has not reported */
-    int64_t moved_mono_ms;    /* when it last reported success, or had nothing to do */
-    bool failing;             /* The last transaction that it reported was not stored. */
-    bool rows_lost;      /* some were refused: every row is put again as soon as there is room */
-    uint64_t lost_txn;   /* with rows_lost: the first transaction that may have been refused */
-    bool behind, logged; /* rows wait for others to be stored; the log says so */
-    int64_t log_mono_ms; /* not before */
-    uint64_t times;      /* that it fell behind */
+    struct store_queue queue; /* submitted transactions that have no result yet */
+    int64_t moved_mono_ms;    /* when the database last committed a transaction or was idle */
+    bool failing;             /* the last reported transaction failed */
+    /* The database has rejected rows, so all rows are rewritten as soon as there is room. */
+    bool rows_lost;
+    /* If `rows_lost` is set, the first transaction that may have been rejected. */
+    uint64_t lost_txn;
+    /* Whether the queue is more than a quarter full, and whether that has been logged. */
+    bool behind, logged;
+    int64_t log_mono_ms; /* earliest time for the next warning */
+    uint64_t times;      /* how often the database has fallen behind */
 };
 
 struct store_backlog *store_backlog_new(void)
@@ -107,7 +113,8 @@ void store_backlog_begin(struct edge *e, const struct out *out)
     nflog_postpone(edge_nflog(e), edge_is_started(e) && edge_spares_store(e, out));
 }
 
-/* Which of them were refused is not known: all are put again. */
+/* Marks all rows to be written again after the database has rejected some, because it is not known
+ * which rows were affected. */
 static void begin_again(struct edge *e, struct now now, struct out *out)
 {
     struct store_backlog *backlog = edge_store_backlog_state(e);
@@ -129,9 +136,11 @@ bool store_backlog_write(struct edge *e, struct now now, struct out *out)
     bool done;
 
     if (edge_spares_store(e, out))
-        return true; /* until the next report */
+        return true; /* wait for the next transaction result */
     begin_again(e, now, out);
-    /* Answers depend on silences. The spool before the alerts: an answer needs both. */
+    /* Write the silences first, because responses depend on them. Write the spool before the
+     * alerts, because a repeated post is confirmed once the alert's row is stored, and by then its
+     * spool row must be stored too. */
     if (!edge_mute_write(e, slice, out) || !forward_put_again(e, slice, out))
         return false;
     done = edge_alert_rows_write(e, now, out);
@@ -145,8 +154,9 @@ static size_t rows_waiting(const struct edge *e)
            nflog_unwritten(edge_nflog(e)) + edge_mute_unwritten(e);
 }
 
-/* An overload may come and go many times a second: it is logged once a minute at most, and its end
- * when its beginning was. */
+/* Logs when the database falls behind and when it has caught up. An overload may come and go many
+ * times per second, so the warning is logged at most once a minute, and the recovery only after a
+ * warning. */
 static void tell(struct edge *e, struct now now, struct out *out)
 {
     struct store_backlog *l = edge_store_backlog_state(e);
@@ -169,7 +179,7 @@ void store_backlog_count(struct edge *e, struct now now, struct out *out)
     bool behind;
 
     if (backlog->queue.bytes == 0)
-        backlog->moved_mono_ms = now.mono_ms; /* it has had nothing to do */
+        backlog->moved_mono_ms = now.mono_ms; /* an idle database is not stuck */
     if (out_has_rows(out))
         store_queue_put(&backlog->queue, out_txn(out), out_row_bytes(out));
     behind = backlog->queue.bytes > edge_options(e)->store_queue_bytes / 4;

@@ -1,10 +1,10 @@
-/* What the uplink is sent of muting: a forwarded alert that becomes suppressed, or is so no longer,
- * makes a transition of its own, with its cause. The global tier pages for what is not suppressed,
- * so whatever is unknown counts as not suppressed.
+/* When a forwarded alert becomes suppressed or unsuppressed, a separate transition with the cause
+ * is appended to the spool. The global tier pages for unsuppressed alerts, so in case of doubt an
+ * alert counts as not suppressed.
  *
- * And what a group hears of it: an alert that nobody has heard of waits for the end of a silence,
- * not for its group's next flush behind that. The end of an inhibition hastens nothing: what it
- * kept back often ends soon after its source. */
+ * When a silence or a time interval ends, an alert that was never notified is sent soon, without
+ * waiting for its group's next regular flush. The end of an inhibition does not trigger such a
+ * flush, because inhibited alerts often resolve shortly after their source. */
 #include "edge/core/alerts/suppression.h"
 
 #include "common/base/vec.h"
@@ -16,27 +16,31 @@
 #include "edge/core/alerts/transitions.h"
 #include "edge/core/node/node.h"
 
-/* So many alerts are asked about in one step; the rest in the next one, which is due at once. */
+/* Maximum number of alerts rechecked per queue in one step. If more are waiting, the next step runs
+ * immediately. */
 #define ASKED_PER_STEP 500
-#define INTERVAL_NAME_MAX 100 /* bytes of it in a cause */
-/* After the end of a mute, or the group's group_wait, if that is longer: others end with it. */
+#define INTERVAL_NAME_MAX 100 /* maximum bytes of a time interval's name in a suppression cause */
+/* Delay between the end of a mute and the early flush, unless group_wait is longer. It lets alerts
+ * that are unmuted at about the same time share one notification. */
 #define UNMUTED_MS (30 * MS_PER_S)
-#define MUTED_MAX 100000 /* watched for that; more wait for their group's next flush */
+/* Maximum number of muted alerts tracked for an early flush. Further alerts wait for their group's
+ * regular flush. */
+#define MUTED_MAX 100000
 
-/* A route with time intervals, and what they said when last asked. */
+/* A route that has time intervals, and the result of their last evaluation. */
 struct timed_route {
     const struct route *route;
     bool muted, changed;
 };
 
 struct edge_suppress {
-    struct suppress *watched; /* forwarded ones */
-    struct suppress *muted;   /* those that a flush has left out */
+    struct suppress *watched; /* the forwarded alerts */
+    struct suppress *muted; /* alerts that a flush skipped because of a silence or time interval */
     struct {
         struct timed_route *v;
         size_t n, cap;
     } routes;
-    int64_t minute; /* of the wall clock, when the routes were last asked */
+    int64_t minute; /* the wall clock minute in which the routes were last evaluated */
     struct suppression_counts count;
 };
 
@@ -135,7 +139,8 @@ void edge_suppress_source(struct edge *e, uint64_t origin, uint64_t fp, struct l
 
 static const struct timed_route *timed(const struct edge_suppress *s, const struct route *r)
 {
-    size_t low = 0, high = s->routes.n; /* in depth-first order, so sorted by index */
+    /* The routes are in depth-first order, so they are sorted by index. */
+    size_t low = 0, high = s->routes.n;
 
     while (low < high) {
         size_t mid = (low + high) / 2;
@@ -162,7 +167,8 @@ static bool has_changed_route(uint64_t fp, void *arg)
     return false;
 }
 
-/* Time intervals begin and end with a minute. */
+/* Evaluates the time intervals of all routes, and queues the alerts of the routes whose state has
+ * changed. Runs once per minute, because time intervals start and end on whole minutes. */
 static void ask_routes(struct edge *e, struct now now)
 {
     struct edge_suppress *s = edge_suppress_state(e);
@@ -186,8 +192,8 @@ static void ask_routes(struct edge *e, struct now now)
     suppress_concern_if(s->muted, has_changed_route, e);
 }
 
-/* By time intervals an alert is suppressed when every route that it takes is muted. The names are
- * the first route's. */
+/* Returns whether time intervals mute every route that the alert matches. Only then does the alert
+ * count as suppressed. Stores the interval names of the first route in *ret. */
 static bool muted_everywhere(const struct edge *e, const struct alert *a, struct now now,
                              struct arena *arena, struct str_list *ret)
 {
@@ -201,7 +207,7 @@ static bool muted_everywhere(const struct edge *e, const struct alert *a, struct
     return true;
 }
 
-/* ---- verdicts ---- */
+/* ---- suppression causes ---- */
 
 static struct str interval_cause(struct str_list names, struct arena *arena)
 {
@@ -221,7 +227,7 @@ struct str edge_suppress_cause(struct edge *e, const struct alert *a, struct str
     for (size_t i = 0; i < status.silenced_by_n; i++) {
         cause = arena_fmt(arena, "silence:" STR_FMT, STR_ARG(status.silenced_by[i]));
         if (str_eq(cause, sent))
-            return cause; /* what was sent still holds */
+            return cause; /* the silence that was forwarded as the cause still matches */
     }
     if (status.inhibited_by_n > 0)
         return arena_fmt(arena, "inhibited:" STR_FMT, STR_ARG(status.inhibited_by[0]));
@@ -249,7 +255,7 @@ static void ask(struct edge *e, uint64_t fp, struct now now, struct out *out)
     forward_suppressed(e, a, cause, now, out);
 }
 
-/* ---- groups ---- */
+/* ---- early flushes ---- */
 
 void edge_suppress_muted(struct edge *e, const struct alert *a, struct arena *scratch)
 {

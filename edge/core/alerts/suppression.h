@@ -12,28 +12,34 @@ struct edge_suppress;
 struct out;
 struct silence_set;
 
-/* Transitions that were forwarded to the global tier. */
+/* Numbers of suppression changes that were forwarded to the global tier. */
 struct suppression_counts {
     uint64_t suppressed, unsuppressed;
 };
 
-/* Registers itself as the watcher of `silences`. */
+/* Creates the state, and registers it to be notified of changes to `silences`. */
 struct edge_suppress *edge_suppress_new(struct silence_set *silences);
 void edge_suppress_free(struct edge_suppress *s);
 void edge_suppress_config(struct edge *e);
-/* a->forwarded has changed. */
+/* Starts or stops tracking the alert. Call it whenever a->forwarded has changed. */
 void edge_suppress_watch(struct edge *e, const struct alert *a, struct arena *scratch);
-/* An alert has become a source of inhibition, or is about to be one no longer. */
+/* Schedules a recheck of the forwarded alerts that this source may inhibit. Call it after an
+ * inhibition source is added, and before one is removed. */
 void edge_suppress_source(struct edge *e, uint64_t origin, uint64_t fp, struct labels l,
                           struct arena *scratch);
-/* A flush has left out the firing alert for a silence or a time interval. When that is over, and
- * nobody was notified that the alert fires, its group is notified soon. */
+/* Records that a flush has skipped the firing alert because of a silence or a time interval. When
+ * the mute ends, its group is flushed early, unless the alert has already been notified as
+ * firing. */
 void edge_suppress_muted(struct edge *e, const struct alert *a, struct arena *scratch);
-void edge_suppress_ended(struct edge *e, uint64_t fp); /* it fires no more */
-/* Why the alert is suppressed, "" when it is not: what was sent, as long as that holds. */
+/* Stops waiting for the end of the alert's mute, because the alert has resolved. */
+void edge_suppress_ended(struct edge *e, uint64_t fp);
+/* Returns the cause of the alert's suppression, or "" if it is not suppressed. `logged` is the
+ * cause that was last forwarded. If that is a silence that still matches, it is returned in
+ * preference to other causes. */
 struct str edge_suppress_cause(struct edge *e, const struct alert *a, struct str logged,
                                struct now now, struct arena *arena);
-/* Sends what has changed. Returns the next wake-up (mono). */
+/* Rechecks the queued alerts and forwards changes of their suppression. Returns the next wake-up
+ * time (monotonic). */
 int64_t edge_suppress_run(struct edge *e, struct now now, struct out *out);
 
 struct suppression_counts edge_suppress_counts(const struct edge *e);

@@ -4,15 +4,15 @@
 #include "common/base/queue.h"
 #include "common/core/model/regex_prefixes.h"
 
-/* A watched alert under one of its labels. */
+/* The entry of a watched alert in the posting list of one of its labels. */
 struct filed {
     TAILQ_ENTRY(filed) link;
     struct posting *posting;
     struct watched *w;
 };
 
-/* The watched alerts with one label of one value. Found by a hash of both: a collision only asks
- * about an alert too many. */
+/* The list of watched alerts that have a given label name and value. It is looked up by a hash of
+ * both. A collision only causes unnecessary checks. */
 struct posting {
     UT_hash_handle hh;
     uint64_t hash;
@@ -23,7 +23,7 @@ struct posting {
 struct watched {
     UT_hash_handle hh;
     uint64_t fp;
-    TAILQ_ENTRY(watched) link; /* in the queue */
+    TAILQ_ENTRY(watched) link; /* position in the queue, if `queued` is set */
     bool queued;
     size_t labels_n;
     struct filed filed[];
@@ -154,14 +154,14 @@ void suppress_free(struct suppress *s)
     free(s);
 }
 
-/* ---- whom a change concerns ---- */
+/* ---- finding the alerts affected by a change ---- */
 
-/* The postings that hold everything which can match one matcher. */
+/* The posting lists that together contain every alert that can match one matcher. */
 struct candidates {
     uint64_t hashes[LITERALS_MAX];
     size_t hashes_n;
     size_t alerts;
-    bool all; /* nothing is known: everything may match */
+    bool all; /* the index cannot narrow down this matcher, so any alert may match */
 };
 
 static void add_value(const struct suppress *s, struct candidates *c, struct str name,
@@ -212,7 +212,7 @@ void suppress_concern(struct suppress *s, const struct matchers *m, const struct
                       size_t equal_n)
 {
     if (s->by_fp == NULL)
-        return; /* most silences and rules concern nobody here */
+        return; /* no alert is watched, which is the common case */
 
     struct candidates best = {.all = true}, c;
 

@@ -1,10 +1,11 @@
-/* Which of the forwarded alerts may have become suppressed, or be so no longer. Whether they are is
- * for others to decide (edge_mute.h); this only says whom to ask about when a silence, a source of
- * inhibition or a route has changed, without asking about every alert.
+/* An index that finds the alerts whose suppression may have changed when a silence, an inhibition
+ * source or a route changes, so that not every alert has to be rechecked. The actual decision is
+ * made in mute.h.
  *
- * Watched alerts are filed under each of their labels. What changes names the alerts it concerns by
- * matchers; those of the rarest equality are taken, a superset of what matches. They wait in a
- * queue, so that a silence of ten thousand alerts delays nothing else. */
+ * Each watched alert is indexed under all of its labels. For a change that is described by
+ * matchers, the index picks the equality matcher with the fewest alerts, which gives a superset of
+ * the matching alerts. These are put into a queue that the caller drains gradually, so that a
+ * silence for 10,000 alerts does not delay other work. */
 #pragma once
 
 #include "common/core/model/matcher.h"
@@ -14,18 +15,19 @@ struct suppress;
 struct suppress *suppress_new(void);
 void suppress_free(struct suppress *s);
 
-/* An alert is open at the uplink; no-op when it is watched already. It is asked about at once. */
+/* Adds an alert to the index and queues it for a check. Does nothing if the alert is already
+ * watched. */
 void suppress_watch(struct suppress *s, uint64_t fp, struct labels labels);
 void suppress_unwatch(struct suppress *s, uint64_t fp);
 
-/* Whoever may match, and has the labels `equal` with these values (empty values are passed over),
- * is to be asked about. */
+/* Queues every watched alert that may match `m` and have the labels in `equal`. Labels with an
+ * empty value are ignored. */
 void suppress_concern(struct suppress *s, const struct matchers *m, const struct label *equal,
                       size_t equal_n);
-/* The same for all of which `is` says so; NULL: for all. */
+/* Queues every watched alert for which `is` returns true, or all of them if `is` is NULL. */
 void suppress_concern_if(struct suppress *s, bool (*is)(uint64_t fp, void *arg), void *arg);
 
-/* The next one to ask about; false when there is none. */
+/* Pops the fingerprint of the next alert to check. Returns false if the queue is empty. */
 bool suppress_next(struct suppress *s, uint64_t *ret_fp);
 size_t suppress_waiting(const struct suppress *s);
 size_t suppress_watched(const struct suppress *s);

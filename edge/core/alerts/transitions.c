@@ -14,8 +14,9 @@
 #include <stdlib.h>
 
 struct edge_transitions {
-    struct buf turned;                 /* scratch for tell_turned */
-    int64_t unrefreshed_until_mono_ms; /* TIME_NEVER: no alert is waited for */
+    struct buf turned; /* scratch buffer for tell_turned */
+    /* When the wait for senders to repeat their alerts ends, or TIME_NEVER if it has ended. */
+    int64_t unrefreshed_until_mono_ms;
     struct transition_counts count;
 };
 
@@ -42,11 +43,12 @@ bool edge_forwards(const struct edge *e, struct labels labels)
     return f != NULL && matchers_match(&f->forward, labels);
 }
 
-/* ---- what nobody has spoken of since the edge was away ----
+/* ---- alerts that have not been repeated since the edge was down ----
  *
- * A restored alert fires on, but may have ended meanwhile: its source has said so to others, or to
- * nobody. Until it is spoken of, for a while at most, what was sent of it is neither repeated nor
- * sent anew. What was never sent is sent at once, as always. */
+ * A restored alert keeps firing, but it may have resolved while the edge was down and could not
+ * receive the resolution. If such an alert was already notified, it is not notified again until its
+ * sender repeats it or EDGE_UNREFRESHED_MS has passed. An alert that was never notified is sent as
+ * usual. */
 
 const struct nflog_entry *edge_last_sent(const struct edge *e, const struct group *group,
                                          size_t integration)
@@ -54,7 +56,8 @@ const struct nflog_entry *edge_last_sent(const struct edge *e, const struct grou
     return nflog_last(edge_nflog(e), group_key(group), group_route(group)->receiver, integration);
 }
 
-/* Whether the last that everybody behind the receiver was sent of the alert is that it fires. */
+/* Returns whether the last notification of every integration of the group's receiver listed the
+ * alert as firing. */
 static bool is_notified_firing(const struct edge *e, const struct group_alert *m)
 {
     const struct receiver *r = group_route(m->group)->receiver;
@@ -80,7 +83,8 @@ void edge_unrefreshed_begin(struct edge *e, struct now now)
         a->overdue = a->overdue || a->until_mono_ms <= now.mono_ms;
         if (a->overdue)
             edge_alert_hooks(e)->on_source_ended(e, a->fp);
-        if (edge_is_started(e)) /* restored alerts already have their grace period */
+        /* at startup, alerts already got their grace period when they were restored */
+        if (edge_is_started(e))
             alerts_grant_grace(edge_alerts(e), a, a->ends_wall_ms - a->updated_wall_ms, now);
         for (struct group_alert *m = a->groups; m != NULL; m = m->next)
             m->unrefreshed = m->unrefreshed || is_notified_firing(e, m);
@@ -93,7 +97,8 @@ int64_t edge_unrefreshed_next_ms(const struct edge *e)
     return edge_transitions_state(e)->unrefreshed_until_mono_ms;
 }
 
-/* The alert has been spoken of, or has timed out: groups that were silent of it are due. */
+/* Ends the wait for an alert that has been posted again or has timed out. Groups that were holding
+ * it back are flushed immediately. */
 static void spoken_of(struct edge *e, struct alert *a, struct now now, struct arena *scratch)
 {
     if (a->firing && a->overdue) {
@@ -156,7 +161,8 @@ void edge_unrefreshed_flush(struct edge *e, struct flush *f)
         item.group_alert->awaited = false;
         if (!item.resolved && item.group_alert->unrefreshed &&
             !is_notified_firing(e, item.group_alert)) {
-            item.group_alert->awaited = true; /* others have sent its end */
+            /* a peer has sent a resolved notification for this alert */
+            item.group_alert->awaited = true;
             continue;
         }
         if (item.resolved)
@@ -166,7 +172,7 @@ void edge_unrefreshed_flush(struct edge *e, struct flush *f)
         f->v[kept++] = item;
     }
     if (kept < f->n && !fires)
-        kept = 0; /* "all resolved" would say too much */
+        kept = 0; /* Do not send "all resolved" while a held-back alert may still be firing. */
     f->n = kept;
     f->unrepeated = fires && !heard && is_repetition_due(e, f);
     for (size_t i = 0; i < f->n && f->unrepeated; i++)
@@ -175,8 +181,9 @@ void edge_unrefreshed_flush(struct edge *e, struct flush *f)
 
 /* ---- transitions ---- */
 
-/* The forwarding side follows what is sent here by its own flag, not by the change: an episode that
- * was refused for want of room is offered again with the next refresh. */
+/* Opens or closes the alert's episode in the spool. The decision depends on a->forwarded and not on
+ * `change`, so that an alert that did not fit into the spool is retried when its sender repeats
+ * it. */
 static void forward(struct edge *e, struct alert *a, enum alert_change change, bool admitted,
                     struct now now, struct out *out)
 {
@@ -205,12 +212,15 @@ static void forward(struct edge *e, struct alert *a, enum alert_change change, b
         return;
     }
     edge_suppress_watch(e, a, out_arena(out));
-    if (durable) /* before the row, which then goes to disk in the same transaction */
+    /* Set forward_txn first, so that the alert's row is not postponed and shares the spool row's
+     * transaction. */
+    if (durable)
         a->forward_txn = out_txn(out);
     edge_put_alert_row(e, a, now, out);
 }
 
-/* For the history, which keeps no annotations: they would take most of its room. */
+/* Records in the ledger that the alert has started or stopped firing, for the history. Annotations
+ * are omitted, because they would take up most of its space. */
 static void tell_turned(struct edge *e, const struct alert *a, struct out *out)
 {
     struct buf *b = &edge_transitions_state(e)->turned;
@@ -237,9 +247,9 @@ void edge_alert_changed(struct edge *e, struct alert *a, enum alert_change chang
 {
     struct edge_transitions *transitions = edge_transitions_state(e);
 
-    /* A source that repeats its alert moves the end every minute: that it does is written once, and
-     * that the end goes on moving is not. One that moves it far may not be heard again in the
-     * minutes that a start waits for it. */
+    /* A sender that repeats an alert moves its end time every minute. Only the first such move is
+     * stored. A large move (`leapt`) is stored too, because that sender may not repeat the alert
+     * within the grace period after a restart. */
     bool first_move = change == ALERT_REFRESH && a->moved && !a->repeated;
     bool news = change != ALERT_QUIET && (change != ALERT_REFRESH || first_move || a->leapt);
     bool forwarded = a->forwarded;
@@ -258,14 +268,16 @@ void edge_alert_changed(struct edge *e, struct alert *a, enum alert_change chang
         notifier_alert_ended(edge_notifier(e), a, edge_config(e), out);
     else if (change == ALERT_REFIRED)
         notifier_alert_refired(a, out);
-    /* First what it mutes, as a source of inhibition: its targets may be due in this very step. */
+    /* Update inhibition first, because the alerts that this one inhibits may be flushed in this
+     * step. */
     edge_mute_alert(e, a, out_arena(out));
     spoken_of(e, a, now, out_arena(out));
     if (groups_insert(edge_groups(e), edge_config(e)->am->root, a, now, out_arena(out)) < 0)
         OUT_LOG(out, LOG_ERROR, "group", "too many groups: an alert is not grouped everywhere",
                 KV("groups", groups_count(edge_groups(e))));
     forward(e, a, change, admitted, now, out);
-    if (news && a->forwarded == forwarded) /* else it was written beside the spool's row */
+    /* if `forwarded` changed, the row has already been written together with the spool row */
+    if (news && a->forwarded == forwarded)
         edge_put_alert_row(e, a, now, out);
 }
 
@@ -279,8 +291,8 @@ void edge_expire_alerts(struct edge *e, struct now now, struct out *out)
     struct alert *a;
 
     while ((a = alerts_expire(edge_alerts(e), now)) != NULL) {
-        /* An inhibited alert gets no grace period. If it expired together with its source, it would
-         * otherwise be notified for the first time after its end. */
+        /* An inhibited alert gets no grace period. If it expired together with its inhibition
+         * source, it would otherwise be notified for the first time after it has resolved. */
         if (!a->firing)
             edge_alert_changed(e, a, ALERT_TIMED_OUT, true, now, out);
         else if (inhibit_decide(edge_inhibit(e), alert_labels(a, out_arena(out)), &verdict))
@@ -295,15 +307,17 @@ void edge_expire_alerts(struct edge *e, struct now now, struct out *out)
         end_wait(e, now);
 }
 
-/* Until its last forwarded transition is on disk the table alone knows that an answer to its
- * repetition has to wait for it. A store that fails for long can so keep ended alerts here: they
- * count for the table's bound like any other. */
+/* Returns whether the alert's last forwarded transition is not committed yet. Such an alert must
+ * stay in the table, because the response to a repeated post has to wait for that transaction. If
+ * the database fails for a long time, these resolved alerts accumulate and count toward the table's
+ * limit. */
 static bool is_promised(const struct edge *e, const struct alert *a)
 {
     return a->forward_txn > deferred_stored_txn(edge_deferred_replies(e));
 }
 
-/* Sources repeat for a while that an alert has ended. To tell what is new from that, it is kept. */
+/* A resolved alert is kept until it has not been posted for this long. Senders repeat a resolution
+ * for a while, and a repeat must not be mistaken for a new alert. */
 #define SILENT_MS (5 * MS_PER_MIN)
 
 void edge_sweep_alerts(struct edge *e, struct now now, struct out *out)
@@ -322,10 +336,10 @@ void edge_sweep_alerts(struct edge *e, struct now now, struct out *out)
     }
 }
 
-/* ---- another routing tree ---- */
+/* ---- regrouping after a reload ---- */
 
 struct unrefreshed {
-    uint64_t fp, group; /* the latter as notified_as has it */
+    uint64_t fp, group; /* `group` is the result of notified_as */
 };
 
 /* A resolved alert whose group was dropped before it was flushed. */
@@ -342,14 +356,15 @@ struct regroup {
     struct {
         struct unrefreshed *v;
         size_t n, cap;
-    } unrefreshed; /* alerts of groups that are gone */
+    } unrefreshed; /* unrefreshed alerts from the groups that were dropped */
     struct {
         struct unsent_resolve *v;
         size_t n, cap;
-    } unsent; /* the texts lie in the step's arena */
+    } unsent; /* its strings are allocated in the step's arena */
 };
 
-/* By which the notification log knows it: other settings of a route do not change it. */
+/* Returns a hash of the group key and the receiver name, which identify the group in the
+ * notification log. Other route settings do not affect it. */
 static uint64_t notified_as(const struct group *group)
 {
     return turns_group(group_key(group), group_route(group)->receiver->name);
@@ -416,7 +431,8 @@ bool edge_is_owed(const struct edge *e, const struct route *r, struct labels lab
     return owes_resolve(e, buf_str(&group), r->receiver, labels_xxh64(labels));
 }
 
-/* The recursion is at most ROUTE_DEPTH_MAX deep. */
+/* Returns the first route in the tree `r` that uses `receiver`, or NULL. The recursion is at most
+ * ROUTE_DEPTH_MAX deep. */
 static const struct route *first_route_to(const struct route *r, struct str receiver)
 {
     const struct route *found = str_eq(r->receiver->name, receiver) ? r : NULL;
@@ -426,8 +442,9 @@ static const struct route *first_route_to(const struct route *r, struct str rece
     return found;
 }
 
-/* The route for a draining group: preferably one that the alert matches. NULL if the alert is in a
- * group with the same key again, or if no route leads to the receiver. */
+/* Returns the route on which to send the resolved notification of a dropped group, preferring a
+ * route that the alert matches. Returns NULL if the alert is in a group with the same key again, or
+ * if no route uses the receiver. */
 static const struct route *drain_route(const struct regroup *ctx, const struct unsent_resolve *u)
 {
     const struct route *root = edge_config(ctx->e)->am->root;
@@ -445,7 +462,8 @@ static const struct route *drain_route(const struct regroup *ctx, const struct u
     return first_route_to(root, u->receiver);
 }
 
-/* A changed route gives its groups other keys, but a service such as PagerDuty needs the key of the
+/* Sends the outstanding resolved notifications of dropped groups under their old group keys.
+ * Changing a route changes its group keys, but a service such as PagerDuty needs the key of the
  * firing notification to resolve its incident. */
 static void drain_unsent_resolves(struct regroup *ctx, struct now now)
 {
@@ -465,8 +483,9 @@ static void drain_unsent_resolves(struct regroup *ctx, struct now now)
     VEC_CLEAR(&ctx->unsent);
 }
 
-/* A resolved alert comes into a group that it is not in only if that is owed. At a reload one that
- * had left its groups stays out: what it had to say was said, or muted. */
+/* Returns whether to add the alert to the group for route `r`. A resolved alert is added only if it
+ * still needs a resolved notification there. After a reload, a resolved alert that had already left
+ * its groups is not added, because its resolution was sent or muted. */
 static bool is_wanted(const struct alert *a, const struct route *r, struct labels labels, void *arg)
 {
     const struct regroup *ctx = arg;

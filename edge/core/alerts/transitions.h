@@ -1,4 +1,4 @@
-/* Applies a change of an alert to inhibition, groups, the store and the spool. Also expires and
+/* Applies a change of an alert to inhibition, groups, the database and the spool. Also expires and
  * sweeps alerts, and regroups them after a reload. */
 #pragma once
 
@@ -13,7 +13,7 @@ struct nflog_entry;
 struct out;
 struct route;
 
-/* Alerts get so long to be repeated by their sources after the edge was away. */
+/* How long senders get to repeat their alerts after the edge was stopped or suspended. */
 #define EDGE_UNREFRESHED_MS ALERTS_GRACE_MS
 
 struct transition_counts {
@@ -24,27 +24,37 @@ struct transition_counts {
 struct edge_transitions *edge_transitions_new(void);
 void edge_transitions_free(struct edge_transitions *transitions);
 
-/* admitted: a new episode may be opened at the uplink. */
+/* Applies a change of the alert to inhibition, its groups, the spool and the database. `admitted`
+ * is true if the spool has room to start forwarding the alert. */
 void edge_alert_changed(struct edge *e, struct alert *a, enum alert_change change, bool admitted,
                         struct now now, struct out *out);
-bool edge_forwards(const struct edge *e, struct labels labels); /* matches the forward matchers */
-/* Ends that have come without a word, and the wait for those who could not be heard. */
+/* Returns whether an alert with these labels matches forward.matchers in the federation file. */
+bool edge_forwards(const struct edge *e, struct labels labels);
+/* Resolves the alerts that have timed out. Also ends the wait for senders to repeat their alerts
+ * (see edge_unrefreshed_begin) when it is due. */
 void edge_expire_alerts(struct edge *e, struct now now, struct out *out);
 void edge_sweep_alerts(struct edge *e, struct now now, struct out *out);
-void edge_regroup(struct edge *e, struct now now, struct out *out); /* after a new configuration */
-/* Whether somebody on that route was notified that the alert of these labels fires, by the log. */
+/* Assigns all alerts to the groups of the active routing tree. Called at startup and after a
+ * reload. */
+void edge_regroup(struct edge *e, struct now now, struct out *out);
+/* Returns whether the alert with these labels needs a resolved notification on route `r`. It does
+ * if the notification log shows that the receiver or its fallback was notified of the firing
+ * alert. */
 bool edge_is_owed(const struct edge *e, const struct route *r, struct labels labels,
                   struct arena *scratch);
 
-/* What one integration of the group's receiver was sent last; NULL: nothing that is known. */
+/* Returns the notification log entry for one integration of the group's receiver, or NULL if there
+ * is none. */
 const struct nflog_entry *edge_last_sent(const struct edge *e, const struct group *group,
                                          size_t integration);
 
-/* The edge is back, and its alerts are in their groups. */
+/* Starts the period in which senders can repeat their alerts after the edge was stopped or
+ * suspended. The alerts must already be in their groups. */
 void edge_unrefreshed_begin(struct edge *e, struct now now);
-/* Returns when the wait for senders to repeat their alerts ends (mono), or TIME_NEVER. */
+/* Returns when the wait for senders to repeat their alerts ends (monotonic), or TIME_NEVER. */
 int64_t edge_unrefreshed_next_ms(const struct edge *e);
-/* Takes out of a new flush what is to wait. Before muting. */
+/* Holds back the notifications in a new flush that must wait until senders have repeated their
+ * alerts. Call it before the muting stages. */
 void edge_unrefreshed_flush(struct edge *e, struct flush *f);
 
 struct transition_counts edge_transition_counts(const struct edge *e);

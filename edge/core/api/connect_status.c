@@ -70,7 +70,8 @@ static void add_proto(struct buf *b, const struct api_status *s)
     pb_close(b, status);
 }
 
-/* A GET names the encoding in its query, and a POST in its Content-Type. */
+/* Returns whether the request uses the encoding `name`. A GET specifies the encoding in its query,
+ * and a POST in its Content-Type. */
 static bool has_encoding(const struct engine_request *r, const char *name, struct arena *a)
 {
     struct http_params q = http_query_parse(r->query, a);

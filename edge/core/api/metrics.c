@@ -1,5 +1,6 @@
-/* GET /metrics: the deciding part's. Under Alertmanager's names where they mean the same; counters
- * and gauges are kept as things happen, so that nothing here walks the alerts. */
+/* Writes the engine's part of GET /metrics. Metrics use Alertmanager's names if they have the same
+ * meaning. Counters and gauges are maintained as events happen, so a scrape never iterates over the
+ * alerts. */
 #include "edge/core/api/metrics.h"
 
 #include "common/base/map.h"
@@ -25,13 +26,14 @@
 
 #include <stdlib.h>
 
-/* That have series of their own; the others share one without a name. */
+/* Maximum number of group keys with separate series. All further groups share a series with an
+ * empty key. */
 #define GROUP_KEYS_MAX 10000
 
 #define ONE(name, value) (&(struct metric_label){(name), (value)}), 1
 
 struct edge_metrics {
-    size_t receivers, integrations; /* that some route uses */
+    size_t receivers, integrations; /* numbers of receivers and integrations that routes use */
 };
 
 struct edge_metrics *edge_metrics_new(void)
@@ -44,7 +46,7 @@ void edge_metrics_free(struct edge_metrics *metrics)
     free(metrics);
 }
 
-/* The receivers that some route names, and their integrations. */
+/* Only the receivers that some route uses are counted, along with their integrations. */
 void edge_metrics_config(struct edge *e)
 {
     struct edge_metrics *metrics = edge_metrics_state(e);
@@ -89,7 +91,7 @@ static void program_metrics(const struct edge *e, struct metrics *m)
                   (int64_t)metrics->integrations);
 }
 
-/* Groups of several routes may have one key. */
+/* The alert counts for one group key. Groups of different routes can have the same key. */
 struct keyed_states {
     UT_hash_handle hh;
     struct group_alert_states states;

@@ -11,6 +11,7 @@ struct out;
 struct edge_metrics *edge_metrics_new(void);
 void edge_metrics_free(struct edge_metrics *metrics);
 
-void edge_metrics_config(struct edge *e); /* another configuration is in edge_config(e) */
+/* Updates the receiver counts for the new configuration in edge_config(e). */
+void edge_metrics_config(struct edge *e);
 void edge_get_metrics(const struct edge *e, const struct engine_request *r, struct now now,
                       struct out *out);

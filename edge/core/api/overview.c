@@ -1,4 +1,4 @@
-/* What the web page shows of alerts: docs/formats/edge-api.md. */
+/* Provides the alert data for the web interface (see docs/formats/edge-api.md). */
 #include "edge/core/api/overview.h"
 
 #include "common/base/hash.h"
@@ -10,7 +10,7 @@ struct edge_overview {
     const struct edge *edge;
     struct overview_alerts shown;
     struct overviews *overviews;
-    uint64_t configs; /* loaded so far */
+    uint64_t configs; /* number of configurations loaded so far */
 };
 
 static uint64_t muted_by(void *arg, const struct inhibit **ret)

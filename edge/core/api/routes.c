@@ -57,7 +57,7 @@ static void reply_text(struct out *out, const struct engine_request *r, int stat
                                           .body = str_from(text)});
 }
 
-/* The router's own 405, outside API v2. */
+/* Responds with the plain-text 405 that is used outside API v2. */
 static void reply_not_allowed(struct out *out, const struct engine_request *r, const char *allow)
 {
     out_reply(out, &(struct engine_reply){.request_id = r->id,
@@ -99,7 +99,8 @@ void edge_reply_busy(struct out *out, const struct engine_request *r, const char
 
 /* ---- POST /api/v2/alerts ---- */
 
-/* For whoever asks later why an alert never came. */
+/* Records a rejected POST in the ledger, so that the history can explain why an alert never
+ * arrived. */
 static void tell_refused(const struct engine_request *r, struct str why, struct out *out)
 {
     out_ledger(out,
@@ -122,7 +123,8 @@ static void tell_refused_alert(struct str from, const struct alert_input *in, st
     buf_clear(&b);
 }
 
-/* json: a text with its quotes. The source is to come again. */
+/* Rejects a POST with 503, so that the sender retries. `json` is the reason as a JSON string,
+ * including its quotes. */
 static void refuse_post(const struct engine_request *r, const char *json, struct out *out)
 {
     struct str text = str_from(json);
@@ -131,13 +133,14 @@ static void refuse_post(const struct engine_request *r, const char *json, struct
     edge_reply_busy(out, r, json);
 }
 
-/* An alert that is forwarded has two rows, here and in the spool, each about what was posted. */
+/* Estimates the write queue space that a POST of forwarded alerts needs. Each such alert gets an
+ * alert row and a spool row, both about as large as the posted alert. */
 #define FORWARDED_BYTES(post_bytes) (3 * (post_bytes) + KIB(16))
 
 struct post_count {
-    size_t unknown;  /* alerts that are not in the table */
-    size_t episodes; /* that would be opened */
-    size_t ended;    /* episodes that would be closed */
+    size_t unknown;  /* alerts that are not in the alert table yet */
+    size_t episodes; /* alerts that would start being forwarded */
+    size_t ended;    /* forwarded alerts that would resolve */
 };
 
 static struct post_count count_post(const struct edge *e, const struct api_post *post,
@@ -157,8 +160,9 @@ static struct post_count count_post(const struct edge *e, const struct api_post 
     return count;
 }
 
-/* --alerts.per-alertname-limit, as Alertmanager has it: the answer says nothing of it. What the
- * global tier is to hear of is never refused, since a 200 promises that it will. */
+/* Applies --alerts.per-alertname-limit, and returns false if the alert must be dropped. As in
+ * Alertmanager, the response does not mention the drop. Forwarded alerts are exempt, because a 200
+ * response promises that they reach the global tier. */
 static bool admit_alertname(struct edge *e, struct str from, const struct alert_input *in,
                             struct out *out)
 {
@@ -170,14 +174,15 @@ static bool admit_alertname(struct edge *e, struct str from, const struct alert_
         return true;
     refused = alert_limit_refuse(edge_alert_limit(e), name);
     tell_refused_alert(from, in, STR("too many of its alertname"), out);
-    if ((refused & (refused - 1)) == 0) /* 1, 2, 4, 8 …: it may go on for long */
+    /* Log only when the count is a power of two, because this can last a long time. */
+    if ((refused & (refused - 1)) == 0)
         OUT_LOG(out, LOG_WARN, "alerts", "an alert was refused: too many of its alertname",
                 KV("alertname", name), KV("refused", refused));
     return false;
 }
 
-/* Nobody is notified of an alert that was over before anything was heard of it. That is what a
- * sender with a slow clock brings about, too. */
+/* Records in the ledger that a new alert arrived already resolved, so no notification is sent for
+ * it. This also happens if the sender's clock is behind. */
 static void tell_over(struct str from, const struct alert_input *in, struct now now,
                       struct out *out)
 {
@@ -190,8 +195,9 @@ static void tell_over(struct str from, const struct alert_input *in, struct now 
     tell_refused_alert(from, in, buf_str(&b), out);
 }
 
-/* Returns the transaction that the answer has to wait for; 0 for none. It may be an older one: an
- * alert repeated before its transition is on disk promises as much as the first time. */
+/* Applies the posted alerts. Returns the transaction that the response must wait for, or 0 if there
+ * is none. This can be an earlier transaction, because a repeated alert must also wait until its
+ * original transition is committed. */
 static uint64_t apply(struct edge *e, const struct engine_request *r, const struct api_post *post,
                       bool admitted, struct now now, struct out *out)
 {
@@ -238,8 +244,8 @@ static struct engine_reply post_reply(struct out *out, const struct engine_reque
                         : api_make_reply(a, r, 200, STR_EMPTY);
 }
 
-/* What was wrong with some alerts concerns them alone. The others were taken in, so that this
- * answer, too, waits until they are on disk. */
+/* Responds to a POST once transaction `wait` is committed. An error response for invalid alerts
+ * waits too, because the valid alerts in the same request were accepted. */
 static void answer_post(struct edge *e, const struct engine_request *r, uint64_t wait,
                         const struct api_post *post, struct out *out)
 {
@@ -248,15 +254,16 @@ static void answer_post(struct edge *e, const struct engine_request *r, uint64_t
     if (wait == EDGE_TXN_LATE ||
         (edge_store_is_failing(e) && wait > deferred_stored_txn(edge_deferred_replies(e)) &&
          wait != out_txn(out))) {
-        edge_routes_state(e)
-            ->count.posts_refused_store++; /* its verdict has come already, and was bad */
+        /* The transaction that the response depends on has already failed. */
+        edge_routes_state(e)->count.posts_refused_store++;
         refuse_post(r, "\"not durable: the store is failing\"", out);
         return;
     }
     deferred_reply(edge_deferred_replies(e), out, wait, &reply);
 }
 
-/* 1, 2, 4, 8 …: it may go on for long. */
+/* Counts alerts with truncated strings. Logs only when the total passes a power of two, because
+ * this can last a long time. */
 static void count_cut(struct edge *e, size_t cut, struct out *out)
 {
     struct edge_routes *routes = edge_routes_state(e);
@@ -294,8 +301,8 @@ static void post_alerts(struct edge *e, const struct engine_request *r, struct n
     count_cut(e, post.cut, out);
     alerts_expect(edge_alerts(e), post.v, post.n);
     edge_senders_identify(r, &post);
-    /* A post without room is refused before anything of it is taken in, so that the source sends
-     * all of it again. */
+    /* If there is no room, reject the request before applying any of it, so that the sender retries
+     * all of it. */
     count = count_post(e, &post, now);
     if (!alerts_has_room(edge_alerts(e), count.unknown)) {
         routes->count.posts_refused_full++;
@@ -308,8 +315,8 @@ static void post_alerts(struct edge *e, const struct engine_request *r, struct n
         refuse_post(r, "\"not taken in: the store is behind\"", out);
         return;
     }
-    /* A full spool keeps nobody here from being notified: the alerts are taken in all the same, and
-     * the source comes again until the global tier can be told, too. */
+    /* A full spool must not prevent local notifications. The alerts are applied anyway, and the 503
+     * makes the sender retry until they can be forwarded too. */
     admitted = count.episodes == 0 || forward_admits(e, count.episodes, out);
     wait = apply(e, r, &post, admitted, now, out);
     if (!admitted) {
@@ -320,7 +327,7 @@ static void post_alerts(struct edge *e, const struct engine_request *r, struct n
     }
 }
 
-/* ---- the rest of API v2 ---- */
+/* ---- other API v2 endpoints ---- */
 
 static void get_alerts(struct edge *e, const struct engine_request *r, struct now now,
                        struct out *out)
@@ -359,7 +366,7 @@ static void get_receivers(struct edge *e, const struct engine_request *r, struct
     api_v2_get_receivers(r, &edge_config(e)->am->receivers, edge_options(e)->matchers, out);
 }
 
-/* Paths below /api/v2; the silences' have a file of their own. */
+/* The paths below /api/v2, except for the silence endpoints, which are in silences.c. */
 static const struct {
     const char *path, *allow;
     void (*get)(struct edge *e, const struct engine_request *r, struct now now, struct out *out);
@@ -376,7 +383,7 @@ static void request_v2(struct edge *e, const struct engine_request *r, struct no
 {
     struct str path = str_sub(r->path, sizeof("/api/v2") - 1, r->path.n);
 
-    while (path.n > 1 && path.p[path.n - 1] == '/') /* one too many does no harm */
+    while (path.n > 1 && path.p[path.n - 1] == '/') /* ignore trailing slashes */
         path.n--;
     for (size_t i = 0; i < ARRAY_SIZE(v2_routes); i++) {
         bool get = str_eq_c(r->method, "GET");
@@ -384,7 +391,7 @@ static void request_v2(struct edge *e, const struct engine_request *r, struct no
 
         if (!str_eq_c(path, v2_routes[i].path))
             continue;
-        if (post) /* looks at the media type itself */
+        if (post) /* the POST handler checks the media type itself */
             v2_routes[i].post(e, r, now, out);
         else if (!get)
             api_reply_not_allowed(out, r, v2_routes[i].allow);
@@ -396,7 +403,7 @@ static void request_v2(struct edge *e, const struct engine_request *r, struct no
         api_reply_not_found(out, r);
 }
 
-/* ---- the routes ---- */
+/* ---- top-level routing ---- */
 
 static void deprecated_v1(struct out *out, const struct engine_request *r)
 {
@@ -418,8 +425,10 @@ static bool is_v1(struct str path)
     return str_starts(path, STR("/api/v1/silence/"));
 }
 
-/* A peer that is missing must not take this edge out of service, too. And where only who is ready
- * has a name, as in Kubernetes, edges that start together would never find each other. */
+/* Serves /-/ready. Missing peers do not make a settled edge unready, because one failure must not
+ * take this edge out of service too. An edge that has found no peers yet is also ready. In
+ * Kubernetes only ready pods appear in DNS, so edges that start together would otherwise never find
+ * each other. */
 static void reply_ready(const struct edge *e, const struct engine_request *r, struct out *out)
 {
     size_t missing = edge_peers_missing(e), expected = edge_peers_expected(e);
@@ -466,7 +475,8 @@ static void request_page(struct edge *e, const struct engine_request *r, struct 
         edge_get_metrics(e, r, now, out);
 }
 
-/* A browser tells its user nothing but that the request has failed. */
+/* Responds to a CORS preflight request. A rejection is logged, at most once an hour, because the
+ * browser only tells its user that the request failed. */
 static void reply_preflight(struct edge *e, const struct engine_request *r, struct now now,
                             struct out *out)
 {
@@ -483,7 +493,7 @@ static void reply_preflight(struct edge *e, const struct engine_request *r, stru
     cors_reply_preflight(r, edge_options(e)->external_url, writes, out);
 }
 
-/* Returns false if the path does not belong to standby. */
+/* Passes the request to the standby endpoints. Returns false if the path is not one of them. */
 static bool request_standby(struct edge *e, const struct engine_request *r, struct now now,
                             struct out *out)
 {

@@ -1,5 +1,5 @@
-/* Silences over HTTP, as Alertmanager answers. What a POST or a DELETE has done is answered when it
- * is on disk. */
+/* The responses match those of Alertmanager. A POST or DELETE is answered only after its change has
+ * been committed to the database. */
 #include "edge/core/api/silences.h"
 
 #include "common/base/map.h"
@@ -16,36 +16,39 @@
 
 #include <errno.h>
 
-/* What a change may take of the store's queue: the silence, and one that it replaces. */
+/* Estimates the write queue space for one change, which writes the silence and possibly the silence
+ * that it replaces. */
 #define SILENCE_ROW_BYTES(body_bytes) (2 * (body_bytes) + KIB(16))
-#define RAND_SALT UINT64_C(0x73696c656e636573) /* not the backoff's numbers */
+/* Makes the silence IDs independent of the backoff's random numbers, which use the same seed. */
+#define RAND_SALT UINT64_C(0x73696c656e636573)
 
-/* A new silence whose request is waiting for the store. */
+/* A new silence whose response is waiting for the database commit. */
 struct unanswered_silence {
     uint64_t txn;
     char *id;
 };
 
 struct edge_silences {
-    struct rand rand;                 /* for the ids of silences */
-    struct silence_listing *listings; /* responses that are still being streamed, by request */
+    struct rand rand;                 /* generates silence IDs */
+    struct silence_listing *listings; /* responses that are still being streamed, by request ID */
     struct {
         struct unanswered_silence *v;
         size_t n, cap;
     } unanswered;
 };
 
-/* The answer to something that has changed silences, or finds them changed by somebody whose own
- * answer may still be waiting. */
+/* Responds with 200 once all silence changes so far are committed, or with 503 if they could not be
+ * stored. A request that changed nothing waits too, because it may have seen another request's
+ * uncommitted change. */
 static void reply_when_stored(struct edge *e, const struct engine_request *r, struct str json,
                               struct out *out)
 {
     struct engine_reply reply = api_make_reply(out_arena(out), r, 200, json);
     uint64_t wait = edge_mute_silences_txn(e);
-    bool due = wait > deferred_stored_txn(
-                          edge_deferred_replies(e)); /* in store_failing: has been, and was bad */
+    /* If the database is failing, an uncommitted earlier transaction has already failed. */
+    bool due = wait > deferred_stored_txn(edge_deferred_replies(e));
     bool lost = store_backlog_has_lost_rows(e) ||
-                edge_mute_unwritten(e) > 0; /* put again, but not all of them yet */
+                edge_mute_unwritten(e) > 0; /* Rejected silences have not all been rewritten yet. */
 
     if (wait != out_txn(out) && (lost || (edge_store_is_failing(e) && due))) {
         edge_reply_busy(out, r, "\"not durable: the store is failing\"");
@@ -60,7 +63,8 @@ struct silence_listing {
     UT_hash_handle hh;
     uint64_t request_id;
     struct arena *arena;
-    struct str *ids; /* in order; those that are gone meanwhile are passed over */
+    /* In response order. Silences that have been deleted in the meantime are skipped. */
+    struct str *ids;
     size_t n, next;
 };
 
@@ -85,7 +89,7 @@ static void listing_drop(struct edge_silences *silences, struct silence_listing 
     listing_free(l);
 }
 
-/* The next elements; true when they were the last ones. */
+/* Appends the next slice of the list to `b`. Returns true if the list is complete. */
 static bool write_slice(struct edge *e, struct silence_listing *l, bool *comma, struct now now,
                         struct buf *b)
 {
@@ -143,7 +147,7 @@ void edge_silences_more(struct edge *e, uint64_t request_id, struct now now, str
 {
     struct silence_listing *l = listing_find(e, request_id);
     struct engine_reply reply = {.request_id = request_id};
-    bool comma = true; /* the first slice was full */
+    bool comma = true; /* the first slice already contained an element */
     struct buf b = BUF_EMPTY;
 
     if (l == NULL)
@@ -240,8 +244,8 @@ static void await_store(struct edge *e, struct str id, const struct out *out)
         (struct unanswered_silence){.txn = out_txn(out), .id = xstrndup(id.p, id.n)};
 }
 
-/* Whoever is answered 503 asks again, and knows the id of the last one only: the others would mute
- * on, unknown to everybody. */
+/* Expires a new silence that could not be stored. Its client received a 503 without the silence's
+ * ID and will retry, so this copy would otherwise keep muting alerts unnoticed. */
 static void withdraw(struct edge *e, struct str id, struct now now, struct out *out)
 {
     const struct silence *s;
@@ -286,7 +290,9 @@ static void post_silence(struct edge *e, const struct engine_request *r, struct 
         api_reply_error(out, r, &error);
         return;
     }
-    if (r->who.by_proxy) /* else anybody's name could stand there, as in Alertmanager */
+    /* Use the name that the proxy authenticated. Without a proxy, the client can claim any name, as
+     * in Alertmanager. */
+    if (r->who.by_proxy)
         s.created_by = r->who.user;
     objection = api_silence_objection(&s, now);
     if (objection != NULL) {
@@ -307,7 +313,9 @@ static void post_silence(struct edge *e, const struct engine_request *r, struct 
     if (change.expired != NULL)
         silence_changed(e, change.expired, "expired", by, out);
     silence_changed(e, change.silence, change.created ? "made" : "changed", by, out);
-    if (change.created && change.expired == NULL) /* in place of another one it mutes on */
+    /* A silence that replaces another one is kept even if it cannot be stored, because the old one
+     * has already expired. */
+    if (change.created && change.expired == NULL)
         await_store(e, change.silence->id, out);
     log_change(e, &change, out);
     edge_events_silence(e, &change);
@@ -338,7 +346,7 @@ static void delete_silence(struct edge *e, const struct engine_request *r, struc
     reply_when_stored(e, r, STR_EMPTY, out);
 }
 
-/* ---- paths ---- */
+/* ---- routing ---- */
 
 static void one_silence(struct edge *e, const struct engine_request *r, struct str id,
                         struct now now, struct out *out)
@@ -382,7 +390,7 @@ bool edge_silences_request(struct edge *e, const struct engine_request *r, struc
     return true;
 }
 
-/* ---- life ---- */
+/* ---- life cycle ---- */
 
 struct edge_silences *edge_silences_new(uint64_t seed)
 {

@@ -24,8 +24,9 @@ static bool is_about_peers(enum gossip_event_kind kind)
            kind == GOSSIP_REFUTED || kind == GOSSIP_UPDATED;
 }
 
-/* Others that have joined an edge without configured peers find it again after its restart, but
- * only after seconds: it must know that it has to wait for them. */
+/* Records in the database whether an edge without configured peers has had peers anyway. After a
+ * restart, those peers need a few seconds to find this edge again, so it must know to wait for
+ * them. */
 static void set_had_others(struct edge *e, bool had, struct out *out)
 {
     struct edge_cluster *cluster = edge_cluster_state(e);
@@ -76,7 +77,7 @@ static void on_event(struct edge *e, const struct gossip_event *ev, struct out *
                 "this process stood still for seconds: it looks what the others know before it "
                 "notifies");
         break;
-    default: /* the log has it */
+    default: /* cluster_next_event has already logged the other events */
         break;
     }
 }
@@ -102,7 +103,9 @@ void edge_cluster_input(struct edge *e, const struct engine_cluster_input *in, s
 
     if (cluster->base.gossip == NULL)
         return;
-    edge_cluster_run_sources(e, out); /* a lease that has ended is not renewed by what was queued */
+    /* Expire the leases of inhibition sources first, so that a queued message cannot renew an
+     * expired lease. */
+    edge_cluster_run_sources(e, out);
     cluster_input(&cluster->base, in);
     take_events(e, out);
 }
@@ -119,8 +122,10 @@ static void tell_settled(struct edge *e, struct out *out)
             KV("members", gossip_present(g)), KV("position", gossip_position(g)));
 }
 
-/* The others send again what they have not heard of by the time that we are gone. They wait for it
- * no longer than that, and nor do we for one that is out of reach. */
+/* Returns whether a stopping edge may leave the cluster. It first finishes its notifications and
+ * gossips their log entries, because the peers would otherwise send those notifications again. It
+ * waits for that gossip for at most TURNS_SPREAD_MS, which is also how long the peers wait for
+ * it. */
 static bool may_leave(struct edge *e, struct now now)
 {
     struct edge_cluster *m = edge_cluster_state(e);
@@ -144,7 +149,7 @@ void edge_cluster_run(struct edge *e, struct now now, struct out *out)
         cluster_leave(&cluster->base);
     take_events(e, out);
     tell_settled(e, out);
-    edge_cluster_run_duty(e, out); /* before peers_changed is dealt with */
+    edge_cluster_run_duty(e, out); /* must run before edge_cluster_run_turns clears peers_changed */
     edge_cluster_run_turns(e, now, out);
     edge_cluster_run_sources(e, out);
 }
@@ -157,12 +162,12 @@ int64_t edge_cluster_end(struct edge *e, struct out *out)
     if (m->base.gossip == NULL)
         return TIME_NEVER;
     wake = gossip_parts_send(e, out);
-    take_events(e, out); /* of what the rest of the step has sent */
+    take_events(e, out); /* handle the events caused by the messages sent in this step */
     edge_cluster_log_left_out(e, out);
     return min_i64(wake, cluster_end(&m->base, out));
 }
 
-/* ---- life ---- */
+/* ---- life cycle ---- */
 
 struct edge_cluster *edge_cluster_new(const struct edge_options *o,
                                       const struct gossip_part_type *parts, size_t parts_n)
@@ -189,8 +194,9 @@ void edge_cluster_start(struct edge *e, struct now now, struct out *out)
     o.arg = e;
     if (o.name.n == 0 || !cluster_start(&cluster->base, &o, now, out))
         return;
-    cluster->peers_changed = true;                               /* we are there */
-    cluster->said_seq = (uint64_t)max_i64(now.wall_ms, 0) << 20; /* above those of an earlier run */
+    cluster->peers_changed = true; /* this edge itself is the first member */
+    /* Start from the wall clock, so that the numbers exceed those of earlier runs. */
+    cluster->said_seq = (uint64_t)max_i64(now.wall_ms, 0) << 20;
     for (unsigned i = 0; i < CLUSTER_CHANNELS; i++) {
         buf_init(&cluster->bulk[i].data, GOSSIP_MESSAGE_MAX);
         cluster->bulk[i].at_mono_ms = TIME_NEVER;
@@ -212,7 +218,7 @@ void edge_cluster_free(struct edge_cluster *m)
     free(m);
 }
 
-/* ---- questions ---- */
+/* ---- queries ---- */
 
 bool edge_cluster_ready(const struct edge *e)
 {
@@ -254,7 +260,7 @@ size_t edge_peers_missing(const struct edge *e)
 {
     size_t expected = edge_peers_expected(e), here;
 
-    if (expected == 0) /* most steps need not count */
+    if (expected == 0) /* avoid counting the peers in every step if no number is configured */
         return 0;
     here = edge_cluster_ours(e);
     return expected > here ? expected - here : 0;

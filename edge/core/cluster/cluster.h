@@ -1,11 +1,11 @@
-/* The edge's place among its datacenter's other edges and Alertmanagers: who is there, what they
- * and we send each other about silences and notifications, and how long a notification of ours
- * waits for those who stand before us. The protocol itself is common/core/gossip.
+/* The edge's membership in the cluster of its datacenter's edges and Alertmanagers. This module
+ * tracks the peers, and drives the modules that exchange data with them. The gossip protocol itself
+ * is in common/core/gossip.
  *
- * Channels are Alertmanager's: "sil" and "nfl", runs of its records. What is merged as news from a
- * peer is stored like our own, and passed on as it came. Channels of our own, to peers of ours
- * only, say who is notifying which group, which alerts are sources of inhibition, and who grants
- * paging duty. Parts of other channels are ignored. */
+ * Silences and notification log entries use Alertmanager's channels "sil" and "nfl" and its record
+ * format. A new record from a peer is stored like a local one and relayed unchanged. Additional
+ * channels, which only tocsin edges receive, announce who is notifying which group, the inhibition
+ * sources and the paging duty grants. Messages on unknown channels are ignored. */
 #pragma once
 
 #include "common/base/now.h"
@@ -21,23 +21,29 @@ struct metrics;
 struct out;
 struct turns;
 
-/* `parts` must outlive the cluster. */
+/* Creates the cluster state. `parts` is the table of gossip parts, and must outlive it. */
 struct edge_cluster *edge_cluster_new(const struct edge_options *o,
                                       const struct gossip_part_type *parts, size_t parts_n);
 void edge_cluster_free(struct edge_cluster *m);
-void edge_cluster_start(struct edge *e, struct now now, struct out *out); /* with ENGINE_START */
-void edge_cluster_put_rows(struct edge *e, struct out *out);              /* every row again */
-/* Restores the row of kind EDGE_ROW_CLUSTER, whose presence is all that it records. */
+/* Starts joining the cluster, if one is configured. Called on ENGINE_START. */
+void edge_cluster_start(struct edge *e, struct now now, struct out *out);
+/* Writes or deletes the database row that records whether this edge has had peers. */
+void edge_cluster_put_rows(struct edge *e, struct out *out);
+/* Restores the EDGE_ROW_CLUSTER row. The row has no content, and its presence means that this edge
+ * has had peers. */
 void edge_cluster_restore(struct edge *e);
 
-/* At the beginning of every step, with what is due; and at its end, when what the step has to say
- * goes out. All of them do nothing without a cluster. */
+/* Every step calls edge_cluster_begin, edge_cluster_run and edge_cluster_end, in this order. They
+ * have no effect without a cluster. */
 void edge_cluster_begin(struct edge *e, struct now now, struct out *out);
-void edge_cluster_run(struct edge *e, struct now now, struct out *out); /* before any flush */
-int64_t edge_cluster_end(struct edge *e, struct out *out);              /* the next wake-up */
+/* Runs the cluster's timers and handles its events. Must be called before any flush. */
+void edge_cluster_run(struct edge *e, struct now now, struct out *out);
+/* Sends the gossip that this step has produced, and returns the next wake-up time. */
+int64_t edge_cluster_end(struct edge *e, struct out *out);
 void edge_cluster_input(struct edge *e, const struct engine_cluster_input *in, struct out *out);
 
-/* Whether it is known who is there; before, nobody is notified. True without a cluster. */
+/* Returns whether the cluster has settled, so that the set of peers is known. No notifications are
+ * sent before that. Returns true without a cluster. */
 bool edge_cluster_ready(const struct edge *e);
 /* Returns the table that decides which peer notifies each group, or NULL without a cluster. */
 struct turns *edge_cluster_turns(const struct edge *e);
@@ -45,10 +51,13 @@ struct turns *edge_cluster_turns(const struct edge *e);
 bool edge_cluster_found_nobody(const struct edge *e);
 /* Returns this edge's position among the members of the cluster, or 0 without a cluster. */
 size_t edge_cluster_position(const struct edge *e);
-size_t edge_cluster_ours(const struct edge *e); /* edges present, this one included */
-/* So many of them are waited for until it has settled; 0: any number. */
+/* Returns the number of tocsin edges in the cluster, including this one. */
+size_t edge_cluster_ours(const struct edge *e);
+/* Sets the number of edges that must be present before the cluster counts as settled. 0 means any
+ * number. */
 void edge_cluster_expect(struct edge *e, size_t ours);
-size_t edge_peers_expected(const struct edge *e); /* 0 if the federation file does not say */
+/* Returns peers.expected from the federation file, or 0 if it is not set. */
+size_t edge_peers_expected(const struct edge *e);
 size_t edge_peers_missing(const struct edge *e);
 void edge_cluster_status(const struct edge *e, struct arena *a, struct api_status *ret);
 void edge_cluster_metrics(const struct edge *e, struct metrics *m, struct arena *a);

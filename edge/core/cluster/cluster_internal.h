@@ -11,19 +11,22 @@ struct turns;
 
 enum cluster_channel { CLUSTER_SILENCES, CLUSTER_NFLOG, CLUSTER_CHANNELS };
 
-#define DUTY_SPEAKERS_MAX 64 /* edges whose last word about duty is remembered */
+/* Maximum number of peers whose last paging duty message is remembered. */
+#define DUTY_SPEAKERS_MAX 64
 
-struct duty_speaker { /* id 0: none */
+/* The last paging duty message from one peer. `id` is a hash of the peer's name, or 0 if the slot
+ * is unused. */
+struct duty_speaker {
     uint64_t id, seq;
     int64_t at_mono_ms;
 };
 
 struct edge_cluster_duty {
     struct duty_speaker speakers[DUTY_SPEAKERS_MAX];
-    char granter[255]; /* the peer that grants in our place */
+    char granter[255]; /* cluster name of the peer that grants the duty instead of this edge */
     size_t granter_n;
     bool listens;
-    char logged[IDENTITY_NAME_MAX + 1]; /* the log's last word on who grants */
+    char logged[IDENTITY_NAME_MAX + 1]; /* the granting edge that was logged last */
     uint64_t said, heard, ignored, splits_logged;
 };
 
@@ -34,42 +37,55 @@ struct said_turn {
 };
 
 struct edge_cluster {
-    struct cluster base; /* its gossip is NULL before the start, and without a cluster */
+    struct cluster base; /* base.gossip is NULL before the start, and without a cluster */
     const struct gossip_part_type *parts;
     size_t parts_n;
-    struct turns *turns;          /* NULL without a cluster */
-    struct edge_sources *sources; /* edge_sources.h; NULL without a cluster, or when not shared */
-    struct {                      /* of this step: what we announce of our attempts, in order */
+    struct turns *turns; /* NULL without a cluster */
+    /* Shared inhibition sources (inhibit_internal.h). NULL without a cluster, or if sharing is
+     * disabled. */
+    struct edge_sources *sources;
+    struct { /* Announcements of notification attempts that this step has queued, in order. */
         struct said_turn *v;
         size_t n, cap;
     } said;
-    uint64_t said_seq;     /* of turns and of duty */
-    int64_t asked_mono_ms; /* when Alertmanagers were last asked what they have sent; 0: never */
+    /* last sequence number used for a turn announcement or a paging duty message */
+    uint64_t said_seq;
+    /* When the Alertmanager peers were last asked for their notification logs, or 0 if never. */
+    int64_t asked_mono_ms;
     struct edge_cluster_duty duty;
-    /* We leave by then, whatever the others have not heard; 0: something is still being sent. */
+    /* During shutdown, the deadline for leaving the cluster even if gossip is still unsent. 0 until
+     * all notifications have finished. */
     int64_t leave_mono_ms;
-    bool peers_changed; /* turns do not know yet */
-    bool waits_changed; /* whoever waits for others does not know yet */
-    bool had_others;    /* as its row has it; of one without configured peers */
-    struct { /* records that go out in one long message, for the packets' queue is long enough */
+    bool peers_changed; /* the set of peers has changed, and `turns` has not been updated yet */
+    bool waits_changed; /* Notifications that wait for a peer must recompute how long to wait. */
+    /* This edge has no configured peers but has had peers anyway. Stored as EDGE_ROW_CLUSTER. */
+    bool had_others;
+    /* Per channel, the records that are collected into one large message because the packet queue
+     * is already long. */
+    struct {
         struct buf data;
         size_t n;
-        int64_t at_mono_ms; /* when; TIME_NEVER: there are none */
+        int64_t at_mono_ms; /* when to send the records, or TIME_NEVER if there are none */
     } bulk[CLUSTER_CHANNELS];
-    uint64_t left_out[CLUSTER_CHANNELS]; /* of full states in this step: records without room */
+    /* Number of records that did not fit into a full state exchange in this step. */
+    uint64_t left_out[CLUSTER_CHANNELS];
     struct {
-        uint64_t records[CLUSTER_CHANNELS][IMPORT_RESULTS]; /* of peers */
-        uint64_t sent[CLUSTER_CHANNELS];                    /* changes of our own */
-        uint64_t unsent[CLUSTER_CHANNELS];                  /* those that found no room */
-        uint64_t in_bulk[CLUSTER_CHANNELS];                 /* of sent */
-        uint64_t passed_on[CLUSTER_CHANNELS];               /* messages */
-        uint64_t long_sent[CLUSTER_CHANNELS],
-            long_dropped[CLUSTER_CHANNELS];     /* too long for packets */
-        uint64_t long_failed[CLUSTER_CHANNELS]; /* each for one peer that was not reached */
-        uint64_t left_out[CLUSTER_CHANNELS];    /* records without room in a full state */
-        uint64_t states_cut;                    /* steps that had any */
+        /* records received from peers, by result */
+        uint64_t records[CLUSTER_CHANNELS][IMPORT_RESULTS];
+        uint64_t sent[CLUSTER_CHANNELS];      /* records that this edge has broadcast */
+        uint64_t unsent[CLUSTER_CHANNELS];    /* records dropped because the queue was full */
+        uint64_t in_bulk[CLUSTER_CHANNELS];   /* the part of `sent` that went in bulk messages */
+        uint64_t passed_on[CLUSTER_CHANNELS]; /* messages relayed to other peers */
+        /* sent and dropped messages that were too large for a packet */
+        uint64_t long_sent[CLUSTER_CHANNELS], long_dropped[CLUSTER_CHANNELS];
+        /* failed deliveries of large messages, one per peer */
+        uint64_t long_failed[CLUSTER_CHANNELS];
+        /* records that did not fit into a full state exchange */
+        uint64_t left_out[CLUSTER_CHANNELS];
+        uint64_t states_cut; /* steps in which a full state was truncated */
         uint64_t bad_parts, unknown_parts;
-        uint64_t turns_said[TURN_EVENTS], turns_heard[TURN_EVENTS]; /* announcements */
-        uint64_t asked;                                             /* Alertmanagers, each */
+        /* Announcements sent and received, counted per group. */
+        uint64_t turns_said[TURN_EVENTS], turns_heard[TURN_EVENTS];
+        uint64_t asked; /* state exchanges requested from Alertmanagers */
     } count;
 };

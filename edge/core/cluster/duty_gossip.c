@@ -12,7 +12,7 @@
 
 #include <errno.h>
 
-/* The message: docs/formats/gossip.md. */
+/* Protobuf field numbers of the paging duty message (see docs/formats/gossip.md). */
 enum {
     SAID_PEER = 1,
     SAID_SEQ = 2,
@@ -24,9 +24,10 @@ enum {
     SAID_GRANTING = 8
 };
 
-#define DUTY_LISTEN_MS (10 * MS_PER_S) /* before a grant, until the cluster has settled */
+/* Maximum time that a new grant waits for the cluster to settle. */
+#define DUTY_LISTEN_MS (10 * MS_PER_S)
 
-/* NULL: there is no duty to speak of. */
+/* Returns the paging duty state, or NULL if the edge has no cluster or no federation. */
 static struct edge_duty *duty_of(const struct edge *e)
 {
     const struct federation_config *f = edge_config(e) != NULL ? edge_config(e)->federation : NULL;
@@ -40,7 +41,7 @@ static struct str site_of(const struct edge *e)
     return edge_config(e)->federation->site;
 }
 
-/* ---- what we say ---- */
+/* ---- sending ---- */
 
 int64_t edge_cluster_send_duty(struct edge *e, struct now now, struct out *out UNUSED)
 {
@@ -62,13 +63,13 @@ int64_t edge_cluster_send_duty(struct edge *e, struct now now, struct out *out U
     pb_put_bytes(&data, SAID_NODE, str_from(w.node));
     pb_put_u64(&data, SAID_LEFT, (uint64_t)w.left_ms);
     pb_put_u64(&data, SAID_GRANTING, w.granting);
-    (void)cluster_send_all(&m->base, STR(PART_DUTY),
-                           buf_str(&data)); /* the next heartbeat says it again */
+    /* A failure is harmless, because the message is repeated with the next heartbeat. */
+    (void)cluster_send_all(&m->base, STR(PART_DUTY), buf_str(&data));
     m->duty.said++;
     return TIME_NEVER;
 }
 
-/* ---- what we hear ---- */
+/* ---- receiving ---- */
 
 struct heard_duty {
     struct str peer, site, group, edge, node;
@@ -111,9 +112,10 @@ static int read_duty(struct str data, struct heard_duty *ret, struct err *err)
     return pb_result(&fault, "word about paging duty", err);
 }
 
-/* Packets may overtake each other, but not by much: whoever goes on below its old numbers has
- * started again with a clock that went back. With more peers than are remembered the one that was
- * silent for longest is forgotten. */
+/* Returns whether a message is newer than the last one from this peer, and records it if so.
+ * Packets are reordered only briefly, so after DUTY_MESSAGE_MS a lower sequence number is accepted
+ * too. It means that the peer has restarted with its clock set back. If the table is full, the peer
+ * that has been silent the longest is forgotten. */
 static bool is_newer(struct edge_cluster_duty *m, struct str peer, uint64_t seq, int64_t now_ms)
 {
     uint64_t id = xxh64(peer.p, peer.n, 0);
@@ -157,7 +159,8 @@ int edge_cluster_take_duty(struct edge *e, const struct received_part *in, struc
     }
     memcpy(w.edge, h.edge.p, h.edge.n);
     memcpy(w.node, h.node.p, h.node.n);
-    w.left_ms = h.left_ms < MS_PER_H ? (int64_t)h.left_ms : MS_PER_H; /* more than any term */
+    /* cap the value at more than any real term, to prevent overflow */
+    w.left_ms = h.left_ms < MS_PER_H ? (int64_t)h.left_ms : MS_PER_H;
     w.granting = h.granting != 0;
     edge_duty_take(d, &w, in->now.mono_ms);
     if (strcmp(d->granter, w.edge) == 0) {
@@ -168,10 +171,11 @@ int edge_cluster_take_duty(struct edge *e, const struct received_part *in, struc
     return 0;
 }
 
-/* ---- who is there ---- */
+/* ---- membership ---- */
 
-/* Edges whose names come before ours begin a new term first. (Those of the cluster: they are as
- * different as the nodes'.) */
+/* Returns how long this edge waits before it begins a new term, which is DUTY_TURN_MS for each edge
+ * that sorts before it. This uses the cluster member names and not the certificate names, which
+ * works because any unique order will do. */
 static int64_t turn_ms(const struct edge_cluster *m)
 {
     struct arena *a = arena_new(1024);
@@ -184,8 +188,9 @@ static int64_t turn_ms(const struct edge_cluster *m)
     return DUTY_TURN_MS * (int64_t)(before < DUTY_TURNS_MAX ? before : DUTY_TURNS_MAX);
 }
 
-/* After a start or a standstill the others may have granted another node: we hear them first, but
- * not for long, for there may be nobody. */
+/* Delays new grants until the cluster has settled, because the peers may have granted the duty to
+ * another node while this edge was down or paused. The delay is limited to DUTY_LISTEN_MS, because
+ * there may be no peers. */
 static void listen(struct edge *e, struct edge_duty *d)
 {
     struct edge_cluster *m = edge_cluster_state(e);
@@ -207,7 +212,8 @@ static void tell_granter(struct edge *e, const struct edge_duty *d, struct out *
 
     if (granter[0] == '\0' || strcmp(granter, m->logged) == 0)
         return;
-    memcpy(m->logged, granter, strlen(granter) + 1); /* both are names */
+    /* both buffers hold IDENTITY_NAME_MAX + 1 bytes */
+    memcpy(m->logged, granter, strlen(granter) + 1);
     OUT_LOG(out, LOG_INFO, "duty", "an edge grants paging duty for this site",
             KV("edge", str_from(m->logged)), KV("node", str_from(d->granted)),
             KV("self", (bool)(strcmp(m->logged, d->self) == 0)));
@@ -222,7 +228,7 @@ void edge_cluster_run_duty(struct edge *e, struct out *out)
         return;
     if (m->peers_changed) {
         d->turn_ms = turn_ms(m);
-        d->news = true; /* somebody may have joined */
+        d->news = true; /* a peer may have joined, so announce the grant again */
     }
     listen(e, d);
     edge_duty_check_granter(d, is_alive(m, (struct str){m->duty.granter, m->duty.granter_n}),

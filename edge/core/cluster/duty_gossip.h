@@ -8,9 +8,11 @@ struct metrics;
 struct out;
 struct received_part;
 
-void edge_cluster_run_duty(struct edge *e, struct out *out); /* before the uplink */
+/* Updates the paging duty state from the cluster's membership. Must run before the uplink in each
+ * step. */
+void edge_cluster_run_duty(struct edge *e, struct out *out);
 void edge_cluster_duty_metrics(const struct edge *e, struct metrics *m);
 
-/* The functions of this module's row in the table of gossip parts. */
+/* The receive and send callbacks for the paging duty gossip part (see gossip_parts.h). */
 int edge_cluster_take_duty(struct edge *e, const struct received_part *in, struct out *out);
 int64_t edge_cluster_send_duty(struct edge *e, struct now now, struct out *out);

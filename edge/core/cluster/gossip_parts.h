@@ -11,25 +11,28 @@ struct out;
 /* One part of a peer's message. Its bytes are valid until the receive function returns. */
 struct received_part {
     struct part part;
-    bool in_full_state; /* It came with an exchange of the full state, not as a single message. */
+    bool in_full_state; /* the part arrived in a full state exchange, not as a single message */
     struct now now;
 };
 
 struct gossip_part_type {
     const char *name;
-    /* Returns a negative errno if the part is malformed, which the caller counts. */
+    /* Handles a received part. Returns a negative errno if the part is malformed, which the caller
+     * counts. */
     int (*receive)(struct edge *e, const struct received_part *in, struct out *out);
-    /* Sends what is due at the end of a step, and returns the next wake-up (mono). It is called
-     * only in a cluster. NULL if the module sends at another point of the step. */
+    /* Sends the data that is due at the end of a step, and returns the next wake-up time
+     * (monotonic). It is called only in a cluster. NULL if the module sends at another point of the
+     * step. */
     int64_t (*send)(struct edge *e, struct now now, struct out *out);
 };
 
 void gossip_parts_receive_message(struct edge *e, struct str bytes, struct out *out);
 void gossip_parts_receive_state(struct edge *e, struct str bytes, struct out *out);
-/* Calls each part's send function in table order. Returns the earliest wake-up (mono). */
+/* Calls each part's send function in table order. Returns the earliest wake-up time (monotonic). */
 int64_t gossip_parts_send(struct edge *e, struct out *out);
 
-/* Returns false without a cluster, and while this edge is leaving it. */
+/* Returns whether gossip can be sent, which requires a cluster that this edge is not leaving. */
 bool gossip_parts_can_send(const struct edge *e);
-/* Sends a part to all peers that are edges. Delivery is not guaranteed, so senders repeat. */
+/* Sends a part to all peers that are tocsin edges. Delivery is not guaranteed, so callers must
+ * repeat their messages. */
 void gossip_parts_send_to_all(struct edge *e, struct str name, struct str data);

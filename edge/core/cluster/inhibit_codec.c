@@ -14,13 +14,14 @@ enum {
     SAID_ENDED = 8,
     SAID_BEGUN = 9
 };
-enum { BEGUN_TEXT = 1 }; /* a name, its value, the next name … */
+/* Field number within a label set. The field repeats, alternating between names and values. */
+enum { BEGUN_TEXT = 1 };
 
 #define DIGEST_SALT UINT64_C(0x736f7572636573)
 
 /* ---- reading ---- */
 
-/* Sorted, each name once, nothing empty: as label sets are. */
+/* Fails the reader unless the labels are sorted by name, unique and nonempty. */
 static void check_labels(struct pb_reader *r, size_t at, struct labels l)
 {
     for (size_t i = 0; i < l.n; i++) {

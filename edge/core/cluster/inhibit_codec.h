@@ -1,5 +1,5 @@
-/* What edges tell each other of the sources of inhibition that they know: the data of a part
- * PART_SOURCES. docs/formats/gossip.md has the bytes. */
+/* Encodes and decodes the messages in which edges share their inhibition sources (the gossip part
+ * PART_SOURCES). docs/formats/gossip.md describes the format. */
 #pragma once
 
 #include "common/base/arena.h"
@@ -7,36 +7,40 @@
 #include "common/base/err.h"
 #include "common/core/model/labels.h"
 
-/* Of one edge. All of them fit into one message. */
+/* Maximum number of sources that one edge shares. All of them must fit into one message. */
 #define SOURCES_MAX 10000
-#define SOURCES_BYTES_MAX MIB(3) /* as they are written */
-#define SOURCE_BYTES_MAX KIB(8)  /* one, likewise */
+#define SOURCES_BYTES_MAX MIB(3) /* maximum encoded size of all sources of one edge */
+#define SOURCE_BYTES_MAX KIB(8)  /* maximum encoded size of one source */
 
 enum sources_kind {
-    SOURCES_DIFF = 1,  /* what has begun and ended, perhaps nothing; after it they are as stated */
-    SOURCES_WHOLE = 2, /* all of them, as the answer to a question */
-    SOURCES_ASK = 3    /* a question for all of them */
+    SOURCES_DIFF = 1, /* The sources added and removed since the previous message, possibly none. */
+    SOURCES_WHOLE = 2, /* all sources of the sender, in response to SOURCES_ASK */
+    SOURCES_ASK = 3    /* a request for all sources of the recipient */
 };
 
 struct sources_message {
-    struct str peer;      /* who speaks */
-    uint64_t kind;        /* others than those above are a later version's */
-    uint64_t boot;        /* a number of the speaker's process */
-    uint64_t seq;         /* rises by one; of a whole: that of the last message */
-    uint64_t question;    /* of ASK and WHOLE */
-    uint64_t count;       /* sources of the speaker, what is stated here included */
-    uint64_t digest;      /* of them: the sum of source_digest */
-    struct str ended;     /* fingerprints of SOURCE_FP_BYTES each, see source_fp_at */
-    struct labels *begun; /* each at least one label */
+    struct str peer; /* name of the sender */
+    uint64_t kind;   /* an enum sources_kind; later versions may send other values */
+    uint64_t boot;   /* random ID of the sender's process */
+    /* Increases by one with each SOURCES_DIFF. A SOURCES_WHOLE repeats the last value. */
+    uint64_t seq;
+    uint64_t question; /* request ID that pairs a SOURCES_WHOLE with its SOURCES_ASK */
+    uint64_t count;    /* total number of the sender's sources after this message */
+    uint64_t digest;   /* sum of source_digest over all of the sender's sources */
+    /* Fingerprints of the removed sources, SOURCE_FP_BYTES each (see source_fp_at). */
+    struct str ended;
+    struct labels *begun; /* labels of the added sources; each has at least one label */
     size_t begun_n;
 };
 
 #define SOURCE_FP_BYTES 8
 
-/* -EINVAL; ret lends from bytes and the arena. Nothing of it is more than the bounds above. */
+/* Parses a message. Returns -EINVAL if it is malformed, or exceeds SOURCES_MAX or SOURCE_BYTES_MAX.
+ * *ret points into `bytes` and into the arena. */
 MUST_CHECK int sources_message_read(struct str bytes, struct arena *a, struct sources_message *ret,
                                     struct err *err);
-/* Everything but what has begun; that is to be added one by one. */
+/* Encodes all fields except `begun`. Append each added source afterwards with
+ * sources_message_add_begun. */
 void sources_message_add(struct buf *b, const struct sources_message *m);
 void sources_message_add_begun(struct buf *b, struct labels l);
 

@@ -1,4 +1,3 @@
-/* Sources of inhibition that other peers report. */
 #include "edge/core/cluster/inhibit_receive.h"
 
 #include "edge/core/alerts/mute.h"
@@ -9,7 +8,7 @@
 #include "edge/core/cluster/inhibit_send.h"
 #include "edge/core/node/node.h"
 
-/* ---- what is held ---- */
+/* ---- stored sources ---- */
 
 static struct held_source *held_new(uint64_t fp, struct labels l)
 {
@@ -58,7 +57,7 @@ static void held_drop(struct edge *e, struct source_origin *o, struct held_sourc
     held_forget(edge_cluster_state(e)->sources, o, h);
 }
 
-/* False: there is no room. */
+/* Adds or refreshes a source of the peer. Returns false if that would exceed a limit. */
 static bool held_put(struct edge *e, struct source_origin *o, struct labels l, uint64_t seq)
 {
     struct edge_sources *s = edge_cluster_state(e)->sources;
@@ -83,7 +82,8 @@ static bool held_put(struct edge *e, struct source_origin *o, struct labels l, u
     return true;
 }
 
-/* Nothing is held of it any more, nor is its process known. */
+/* Drops all sources of the peer, and ignores its diffs until it has sent a full set again. Returns
+ * the number of sources dropped. */
 static size_t drop_all(struct edge *e, struct source_origin *o)
 {
     size_t n = HASH_CNT(hh, o->held);
@@ -109,7 +109,8 @@ static void drop_for(struct edge *e, struct source_origin *o, enum sources_dropp
                 KV("reason", why == SOURCES_GONE ? "gone" : "lease"));
 }
 
-/* Its sources find no room: none of them counts, rather than some that nobody could name. */
+/* Rejects all sources of a peer that exceeds a limit. Keeping an arbitrary subset would make
+ * inhibition unpredictable. */
 static void refuse(struct edge *e, struct source_origin *o, size_t n, struct out *out)
 {
     struct edge_cluster *cluster = edge_cluster_state(e);
@@ -132,7 +133,8 @@ static struct source_origin *origin_find(const struct edge_sources *s, struct st
     return o;
 }
 
-/* NULL for whoever is not there, or is none of ours. */
+/* Returns the state of the named peer, creating it if necessary. Returns NULL unless the peer is
+ * another tocsin edge that is currently in the cluster. */
 static struct source_origin *origin_of(struct edge *e, struct str name)
 {
     struct edge_cluster *cluster = edge_cluster_state(e);
@@ -186,8 +188,8 @@ void edge_cluster_sources_joined(struct edge *e, struct str peer)
     if (o == NULL || !edge_sources_matter(e))
         return;
     ask(e, o);
-    cluster->sources->renew_ms =
-        cluster->base.now.mono_ms; /* it may hold what we sent in another life */
+    /* Send a diff now, because the peer may still hold sources from an earlier run of this edge. */
+    cluster->sources->renew_ms = cluster->base.now.mono_ms;
 }
 
 void edge_cluster_sources_gone(struct edge *e, struct str peer, struct out *out)
@@ -201,9 +203,10 @@ void edge_cluster_sources_gone(struct edge *e, struct str peer, struct out *out)
     origin_free(cluster->sources, o);
 }
 
-/* ---- what is heard ---- */
+/* ---- receiving ---- */
 
-/* True when we hold what it has. Then the lease begins anew. */
+/* Returns whether the stored sources of the peer match the count and digest in its message. If they
+ * do, the lease is renewed. */
 static bool agrees(struct edge *e, struct source_origin *o, const struct sources_message *m)
 {
     struct edge_cluster *cluster = edge_cluster_state(e);
@@ -234,7 +237,7 @@ static void take_ended(struct edge *e, struct source_origin *o, const struct sou
         struct held_source *h = held_find(o, source_fp_at(m->ended, i));
 
         if (h == NULL || h->seq >= m->seq)
-            continue; /* it has begun again since */
+            continue; /* the source is unknown, or a later message has added it again */
         edge_cluster_state(e)->sources->count.ended_in++;
         held_drop(e, o, h);
     }
@@ -260,7 +263,7 @@ static void hear_word(struct edge *e, struct source_origin *o, const struct sour
         ask(e, o);
 }
 
-/* Whether a message has said something newer. */
+/* Returns whether a newer message has already arrived from the same process. */
 static bool is_late(const struct source_origin *o, const struct sources_message *m)
 {
     if (o->known && o->boot == m->boot)
@@ -292,7 +295,7 @@ static void hear_whole(struct edge *e, struct source_origin *o, const struct sou
         s->count.ended_in++;
         held_drop(e, o, h);
     }
-    if (!agrees(e, o, m)) /* it contradicts itself */
+    if (!agrees(e, o, m)) /* the full set does not match its own count and digest */
         (void)drop_all(e, o);
 }
 
@@ -344,7 +347,7 @@ int edge_cluster_take_sources(struct edge *e, const struct received_part *in, st
     return r;
 }
 
-/* ---- time, configurations ---- */
+/* ---- timers and reloads ---- */
 
 void edge_cluster_run_sources(struct edge *e, struct out *out)
 {

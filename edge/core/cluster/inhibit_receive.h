@@ -10,11 +10,14 @@ struct received_part;
 
 void edge_cluster_sources_joined(struct edge *e, struct str peer);
 void edge_cluster_sources_gone(struct edge *e, struct str peer, struct out *out);
-void edge_cluster_run_sources(struct edge *e, struct out *out); /* leases */
+/* Drops the sources of the peers whose lease has expired. */
+void edge_cluster_run_sources(struct edge *e, struct out *out);
 
-void edge_others_config(struct edge *e); /* of inhibition, which is new */
+/* Adds the peers' sources to the new inhibition state after a reload, or drops them if there are no
+ * rules anymore. */
+void edge_others_config(struct edge *e);
 
 void edge_others_free(struct edge_sources *s);
 
-/* The receive function of the inhibition row in the table of gossip parts. */
+/* The receive callback for the gossip part with inhibition sources (see gossip_parts.h). */
 int edge_cluster_take_sources(struct edge *e, const struct received_part *in, struct out *out);

@@ -13,7 +13,7 @@
 
 #define BOOT_SALT UINT64_C(0x626f6f74)
 
-/* ---- what we send ---- */
+/* ---- the set of shared sources ---- */
 
 enum begin { BEGIN_OK, BEGIN_TOO_LONG, BEGIN_NO_ROOM };
 
@@ -99,7 +99,8 @@ static bool on_source(uint64_t origin, uint64_t fp, void *arg)
     return r != BEGIN_NO_ROOM;
 }
 
-/* What we send is to be what inhibition knows, the oldest first if not all find room. */
+/* Synchronizes the set of shared sources with the inhibition state. If not all sources fit, the
+ * oldest ones are shared. */
 static void look(struct edge *e)
 {
     struct edge_sources *s = edge_cluster_state(e)->sources;
@@ -113,7 +114,7 @@ static void look(struct edge *e)
     }
     s->full = false;
     inhibit_each(edge_inhibit(e), on_source, &l);
-    s->count.unsent += s->full && !was_full; /* one at least */
+    s->count.unsent += s->full && !was_full; /* the exact number is unknown, so count one */
     arena_free(l.scratch);
 }
 
@@ -149,7 +150,7 @@ static void add_begun(struct edge *e, struct buf *b)
 
         HASH_FIND(hh, s->sent, fp, sizeof(*fp), t);
         if (t == NULL || !t->fresh)
-            continue; /* it has ended again, or stands here twice */
+            continue; /* the source has been removed again, or is listed twice */
         t->fresh = false;
         add_labels(e, b, t->fp, scratch);
         s->count.begun_out++;
@@ -178,7 +179,7 @@ static void plan(struct edge *e, bool news)
         s->renew_ms = now < s->quiet_ms ? now + SOURCES_RENEW_MS : TIME_NEVER;
 }
 
-/* What has changed, if anything. */
+/* Sends a diff to all peers, even if nothing has changed. */
 static void say(struct edge *e)
 {
     struct edge_cluster *cluster = edge_cluster_state(e);
@@ -228,12 +229,12 @@ int64_t edge_cluster_send_sources(struct edge *e, struct now now, struct out *ou
     return min_i64(next_word(s), s->lease_ms);
 }
 
-/* ---- to one peer ---- */
+/* ---- messages to one peer ---- */
 
 void edge_sources_send(struct edge *e, struct str peer, struct str data)
 {
     (void)cluster_send(&edge_cluster_state(e)->base, peer, STR(PART_SOURCES),
-                       data); /* it will ask again */
+                       data); /* A failure is harmless, because the request will be repeated. */
 }
 
 void edge_sources_answer(struct edge *e, struct str peer, uint64_t question)
@@ -244,7 +245,7 @@ void edge_sources_answer(struct edge *e, struct str peer, uint64_t question)
     struct buf data CLEARED = BUF_EMPTY;
 
     if (has_news(s))
-        say(e); /* what is answered is what the last message has left */
+        say(e); /* send pending changes first, so that the full set matches the last diff */
     m = head(e, SOURCES_WHOLE);
     m.question = question;
     sources_message_add(&data, &m);
@@ -255,7 +256,7 @@ void edge_sources_answer(struct edge *e, struct str peer, uint64_t question)
     arena_free(scratch);
 }
 
-/* ---- life ---- */
+/* ---- life cycle ---- */
 
 void edge_cluster_sources_config(struct edge *e)
 {
@@ -286,8 +287,8 @@ void edge_cluster_sources_start(struct edge *e)
     s->held_bytes_max = SOURCES_HELD_BYTES_MAX;
     s->say_ms = now;
     s->lease_ms = TIME_NEVER;
-    /* Others may hold what an earlier process has sent: they hear at once that there is a new one.
-     */
+    /* Peers may still hold sources from the previous run, so announce the new process
+     * immediately. */
     s->renew_ms = edge_sources_matter(e) ? now : TIME_NEVER;
     s->quiet_ms = now + SOURCES_LEASE_MS;
     buf_init(&s->buf, 0);

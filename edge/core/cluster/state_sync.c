@@ -18,10 +18,10 @@
 static const struct str channel_keys[CLUSTER_CHANNELS] = {
     [CLUSTER_SILENCES] = STR_INIT(PART_SILENCES), [CLUSTER_NFLOG] = STR_INIT(PART_NFLOG)};
 
-/* ---- what we send ---- */
+/* ---- sending ---- */
 
-/* Names of broadcasts: a newer version of a silence or entry takes the place of one that still
- * waits to be sent. */
+/* Builds the name of a broadcast. A broadcast replaces a queued one with the same name, so only the
+ * newest version of a silence or log entry is sent. */
 static void add_name(struct buf *b, enum cluster_channel c, struct str id)
 {
     buf_add_str(b, channel_keys[c]);
@@ -42,8 +42,8 @@ static bool broadcast(struct edge_cluster *m, enum cluster_channel c, enum gossi
     return room;
 }
 
-/* A peer gets one packet a gossip interval, which takes some ten records: with more than that
- * waiting, what comes is collected for a moment, and goes to each peer over a connection. */
+/* A peer receives one packet per gossip interval, and a packet holds about ten records. If more
+ * than that are queued, new records are collected for BULK_MS and sent to each peer over TCP. */
 #define QUEUED_MAX 10
 #define BULK_BYTES KIB(64)
 #define BULK_MS 100
@@ -73,7 +73,7 @@ static void put_bulk(struct edge_cluster *m, enum cluster_channel c, struct str 
         m->bulk[c].at_mono_ms = m->base.now.mono_ms + BULK_MS;
 }
 
-/* Sends the collected records when their time has come. Returns the next wake-up (mono). */
+/* Sends the collected records if they are due. Returns the next wake-up time (monotonic). */
 static int64_t send_bulk(struct edge_cluster *m, enum cluster_channel c, struct now now)
 {
     if (m->bulk[c].at_mono_ms <= now.mono_ms)
@@ -91,7 +91,8 @@ int64_t edge_cluster_send_bulk_nflog(struct edge *e, struct now now, struct out 
     return send_bulk(edge_cluster_state(e), CLUSTER_NFLOG, now);
 }
 
-/* data: one record. */
+/* Broadcasts the single record in `data`, or adds it to the next bulk message if the queue is
+ * busy. */
 static void tell(struct edge_cluster *m, enum cluster_channel c, enum gossip_scope scope,
                  struct str id, struct str data)
 {
@@ -108,7 +109,8 @@ static void tell(struct edge_cluster *m, enum cluster_channel c, enum gossip_sco
         m->count.unsent[c]++;
 }
 
-/* What not all can read is for peers of ours. */
+/* Returns which peers may receive the silence. A silence that some Alertmanagers cannot handle is
+ * sent only to tocsin edges. */
 static enum gossip_scope scope_of(const struct silence *s)
 {
     return edge_record_for_all(s) ? GOSSIP_TO_ALL : GOSSIP_TO_OURS;
@@ -138,15 +140,15 @@ void edge_cluster_send_entry(struct str key, const struct nflog_entry *entry, vo
         tell(cluster, CLUSTER_NFLOG, GOSSIP_TO_ALL, key, buf_str(&b));
 }
 
-/* ---- the whole state ---- */
+/* ---- full state ---- */
 
-#define PART_HEAD_MAX 32 /* bytes of a part in a full state besides its data */
+#define PART_HEAD_MAX 32 /* maximum size of a part's header in a full state */
 
-/* A part's records, whole ones, as far as there is room: what was cut off within one would make the
- * rest unreadable. */
+/* Collects the records of one part up to a size limit. Only complete records are added, because a
+ * truncated record would make the rest of the message unreadable. */
 struct run {
     struct buf data;
-    struct buf record; /* the next one */
+    struct buf record; /* the record that run_add_record adds next */
     size_t room;
     uint64_t left_out;
 };
@@ -160,7 +162,8 @@ static void run_add_record(struct run *r)
     buf_reset(&r->record);
 }
 
-/* Active ones first, then pending ones, then those that ended last. */
+/* Adds the active silences first, then the pending ones, then the expired ones with the most recent
+ * first. `ours` is true if the recipient is a tocsin edge. */
 static void add_silences(struct edge *e, struct run *r, bool ours)
 {
     static const struct silence_query all = {.states = BIT(SILENCE_PENDING) | BIT(SILENCE_ACTIVE) |
@@ -178,7 +181,7 @@ static void add_silences(struct edge *e, struct run *r, bool ours)
     arena_free(a);
 }
 
-struct live_entry { /* lent by the log */
+struct live_entry { /* Both members are borrowed from the notification log. */
     struct str key;
     const struct nflog_entry *entry;
 };
@@ -214,7 +217,8 @@ static void add_live_entries(struct run *r, const struct live_entries *live)
     }
 }
 
-/* When they do not all fit, the latest count: those are what a peer can have missed. */
+/* Adds the unexpired notification log entries. If they do not all fit, the newest are preferred,
+ * because a peer is most likely to have missed those. */
 static void add_entries(struct edge *e, struct run *r)
 {
     struct live_entries live = {.now_mono_ms = edge_cluster_state(e)->base.now.mono_ms};
@@ -230,7 +234,7 @@ static void add_entries(struct edge *e, struct run *r)
     VEC_CLEAR(&live);
 }
 
-/* Silences have the first claim to the room: without one people are woken for nothing. */
+/* Silences get the available space first, because a missing silence pages people unnecessarily. */
 void edge_cluster_add_state(struct buf *b, const struct gossip_peer *peer, void *arg)
 {
     struct edge *e = arg;
@@ -262,7 +266,8 @@ void edge_cluster_log_left_out(struct edge *e, struct out *out)
     if (v[CLUSTER_SILENCES] + v[CLUSTER_NFLOG] == 0)
         return;
     n = ++cluster->count.states_cut;
-    if ((n & (n - 1)) == 0) /* 1, 2, 4, 8 …: it is so with every exchange */
+    /* Log only when the count is a power of two, because this recurs with every exchange. */
+    if ((n & (n - 1)) == 0)
         OUT_LOG(out, LOG_WARN, "cluster",
                 "all that is known here is too long for an exchange: a part was left out",
                 KV("silences", v[CLUSTER_SILENCES]), KV("notifications", v[CLUSTER_NFLOG]),
@@ -270,15 +275,15 @@ void edge_cluster_log_left_out(struct edge *e, struct out *out)
     memset(cluster->left_out, 0, sizeof(cluster->left_out));
 }
 
-/* ---- what peers send ---- */
+/* ---- receiving ---- */
 
-/* One record taken out of a message. */
+/* The result of parsing and merging one record from a message. */
 struct taken {
     enum import_step step;
     enum import_result result;
     struct err err;
-    struct str id;           /* in the scratch arena */
-    enum gossip_scope scope; /* who can read it */
+    struct str id;           /* allocated in the scratch arena */
+    enum gossip_scope scope; /* the peers to which the record may be relayed */
 };
 
 static void take_silence(struct edge *e, struct import *im, struct arena *scratch, struct taken *t,
@@ -318,12 +323,14 @@ static void log_bad(struct edge *e, enum cluster_channel c, const struct err *er
 {
     uint64_t n = edge_cluster_state(e)->count.records[c][IMPORT_INVALID];
 
-    if ((n & (n - 1)) == 0) /* 1, 2, 4, 8 …: it may come with every exchange */
+    /* Log only when the count is a power of two, because the record may arrive with every
+     * exchange. */
+    if ((n & (n - 1)) == 0)
         OUT_LOG(out, LOG_WARN, "cluster", "a record of a peer cannot be used",
                 KV("channel", channel_keys[c]), KV("err", (const char *)err->text), KV("times", n));
 }
 
-/* With its key. */
+/* Returns whether `data`, together with its channel key, fits into a gossip packet. */
 static bool fits_packet(enum cluster_channel c, struct str data)
 {
     struct buf part CLEARED = BUF_EMPTY;
@@ -332,8 +339,8 @@ static bool fits_packet(enum cluster_channel c, struct str data)
     return part.n <= GOSSIP_PACKED_MAX;
 }
 
-/* As Alertmanager: a message that held news goes on to the others as it came, unless it is too long
- * for a packet; then its origin has sent it to everybody. */
+/* Relays a message that contained new records, unchanged, as Alertmanager does. A message that is
+ * too large for a packet is not relayed, because its origin has sent it to every peer. */
 static void pass_on(struct edge_cluster *m, enum cluster_channel c, enum gossip_scope scope,
                     struct str id, struct str data)
 {
@@ -346,9 +353,10 @@ static void pass_on(struct edge_cluster *m, enum cluster_channel c, enum gossip_
     m->count.passed_on[c] += broadcast(m, c, scope, buf_str(&name), data);
 }
 
-/* What a whole state brings is passed on, record by record: after a partition the
- * two that meet first may be the only ones to do so for minutes. Not by a newcomer, to whom all is
- * news. */
+/* Merges the records of a received part, and relays the new ones. New records from a full state are
+ * relayed individually, because after a network partition it can take minutes until other peers
+ * exchange their states. An edge that has not settled yet does not relay them, because to a new
+ * member every record is new. */
 static void take_records(struct edge *e, enum cluster_channel c, const struct received_part *in,
                          struct out *out)
 {
@@ -357,7 +365,7 @@ static void take_records(struct edge *e, enum cluster_channel c, const struct re
     bool tells_on = in->in_full_state && edge_cluster_ready(e);
     struct import im = {.records = p->data, .base = p->data_at};
     struct arena *scratch = arena_new(0), *ids = arena_new(256);
-    struct str id = STR_EMPTY; /* of the only record */
+    struct str id = STR_EMPTY; /* the record's ID if the message has exactly one record */
     enum gossip_scope scope = GOSSIP_TO_ALL;
     size_t n = 0, news = 0;
 
@@ -400,7 +408,7 @@ int edge_cluster_take_nflog(struct edge *e, const struct received_part *in, stru
     return 0;
 }
 
-/* CLUSTER_CHANNELS for one that is not known. */
+/* Returns the channel for a part's key, or CLUSTER_CHANNELS if the key is unknown. */
 static enum cluster_channel channel_of(struct str key)
 {
     enum cluster_channel c = 0;

@@ -13,22 +13,29 @@
 
 #include <errno.h>
 
-/* The message: docs/formats/gossip.md. */
+/* Protobuf field numbers of an announcement (see docs/formats/gossip.md). */
 enum { SAID_PEER = 1, SAID_SEQ = 2, FIELD_EVENT = 3, SAID_GROUPS = 4 };
 
 #define GROUP_BYTES 8
-#define GROUPS_MAX 48 /* in one message: with the longest name it still fits into a packet */
+/* Maximum number of groups per message, so that it fits into a packet even with the longest peer
+ * name. */
+#define GROUPS_MAX 48
 
-#define ASKED_MAX 3 /* at once: one of them has sent it, and what one knows the others soon do */
-#define ASK_AGAIN_MS (TURNS_SPREAD_MS / 2) /* what was sent until then has come */
-#define ASK_ENTRIES_PER_MS 10              /* for answers are whole logs */
+/* Number of Alertmanagers asked at once. A few are enough, because they replicate their logs to
+ * each other. */
+#define ASKED_MAX 3
+/* Minimum interval between requests. The previous response covers the notifications sent until
+ * then. */
+#define ASK_AGAIN_MS (TURNS_SPREAD_MS / 2)
+/* Each response contains the whole log, so the interval grows by 1 ms for this many log entries. */
+#define ASK_ENTRIES_PER_MS 10
 
 static const struct str event_texts[TURN_EVENTS] = {[TURN_BEGUN] = STR_INIT("begun"),
                                                     [TURN_HAS_FAILED] = STR_INIT("failed"),
                                                     [TURN_DONE] = STR_INIT("done"),
                                                     [TURN_OVER] = STR_INIT("over")};
 
-/* ---- what we say ---- */
+/* ---- sending ---- */
 
 void edge_cluster_announce(uint64_t turn_group, enum turn_event event, void *arg)
 {
@@ -73,7 +80,8 @@ static int compare_said(const void *x, const void *y)
     return a->order < b->order ? -1 : a->order > b->order;
 }
 
-/* Groups of which that was the last word in this step: the others keep no earlier one. */
+/* Stores in `ret` the groups whose last announcement in this step was `event`, and returns their
+ * number. Earlier announcements are not sent, because peers keep only the latest one per group. */
 static size_t last_words(const struct edge_cluster *m, enum turn_event event, uint64_t *ret)
 {
     size_t n = 0;
@@ -113,7 +121,7 @@ int64_t edge_cluster_send_turns(struct edge *e, struct now now UNUSED, struct ou
     return turns_next_ms(m->turns);
 }
 
-/* ---- Alertmanagers before us ---- */
+/* ---- Alertmanagers ahead of this edge in the sending order ---- */
 
 void edge_cluster_ask(void *arg)
 {
@@ -159,7 +167,7 @@ int64_t edge_cluster_late_ms(const struct group *group, struct now now, void *ar
     return since > 0 ? r->group_interval_ms - since : -since;
 }
 
-/* ---- what we hear ---- */
+/* ---- receiving ---- */
 
 struct heard_turns {
     struct str peer;
@@ -204,7 +212,7 @@ int edge_cluster_take_turns(struct edge *e, const struct received_part *in, stru
 
     if (read_turns(in->part.data, &h, &err) < 0 || h.groups.n % GROUP_BYTES != 0)
         return -EINVAL;
-    if (h.event == 0 || h.event > TURN_EVENTS) /* of a later version */
+    if (h.event == 0 || h.event > TURN_EVENTS) /* ignore event types from later versions */
         return 0;
     for (size_t at = 0; at < h.groups.n; at += GROUP_BYTES) {
         uint64_t group = group_at(h.groups, at);
@@ -238,7 +246,8 @@ static struct turn_peer peer_of(const struct gossip_peer *m)
                               .since_mono_ms = m->since_mono_ms};
 }
 
-/* True when waits may have changed. */
+/* Passes the current list of peers to the turn table, if it has changed or a timer is due. Returns
+ * true if the wait times of notifications may have changed. */
 static bool update(struct edge_cluster *m)
 {
     const struct gossip_peer **v;
@@ -265,7 +274,8 @@ void edge_cluster_run_turns(struct edge *e, struct now now, struct out *out)
     struct edge_cluster *m = edge_cluster_state(e);
 
     m->waits_changed |= update(m);
-    if (!m->waits_changed || !edge_cluster_ready(e)) /* after a standstill we know too little */
+    /* After a process pause, the view of the peers is stale until the cluster has settled again. */
+    if (!m->waits_changed || !edge_cluster_ready(e))
         return;
     m->waits_changed = false;
     notifier_turns_changed(edge_notifier(e), now, out);

@@ -1,6 +1,6 @@
-/* What an edge runs by: Alertmanager's file and, when it belongs to a federation, the file of
- * --federation.config. One immutable snapshot, shared and counted: notifications under way keep the
- * one they began with. */
+/* The configuration of an edge: the Alertmanager configuration file and, if the edge belongs to a
+ * federation, the file given by --federation.config. Each load produces an immutable,
+ * reference-counted snapshot. A notification in flight keeps the snapshot that it started with. */
 #pragma once
 
 #include "common/core/config/am_config.h"
@@ -13,61 +13,79 @@
 #define SPOOL_BYTES_MIN MIB(1)
 #define SPOOL_BYTES_MAX (MIB(1) << 20)
 #define HEARTBEAT_MS_MIN MS_PER_S
-/* Each one grants with the token that the one before brought, for 30 s from then. */
+/* Each heartbeat grants paging duty by returning the token from the previous heartbeat's response.
+ * The grant lasts 30 s from the time of that token, so the interval must be much shorter. */
 #define HEARTBEAT_MS_MAX (10 * MS_PER_S)
 #define LEASE_MS_MAX (10 * MS_PER_MIN)
-#define PEERS_EXPECTED_MAX 1024 /* peers of a gossip */
-#define LEASE_HEARTBEATS_MIN 3  /* a lease outlives two lost heartbeats */
+#define PEERS_EXPECTED_MAX 1024 /* upper limit for peers.expected */
+#define LEASE_HEARTBEATS_MIN 3  /* the lease must survive two lost heartbeats */
 
-/* Who is notified when a receiver gives up, or accepts nothing for so long. */
+/* Receiver `to` is notified instead of `from` if `from` fails permanently or accepts nothing for
+ * `after_ms`. */
 struct fallback {
     const struct receiver *from, *to;
     int64_t after_ms;
 };
 
-/* Who is paged while no global node can be: one after the other, round after round. */
+/* The escalation steps that the edges use while no global node can page for the site. After the
+ * last step, the steps repeat from the first. */
 struct standby_config {
-    int64_t ack_timeout_ms; /* for incidents that the global tier does not know; 0: never */
+    /* How long an acknowledgement lasts for an incident that the global tier does not know. 0 means
+     * that it never expires. */
+    int64_t ack_timeout_ms;
     struct standby_step {
         const struct receiver **notify;
-        const struct str *users; /* who alone reads each; "": nobody says so */
+        /* For each receiver in `notify`, the only user who reads its pages, or "" if none is
+         * configured. */
+        const struct str *users;
         size_t notify_n;
-        int64_t delay_ms; /* until the next one */
+        int64_t delay_ms; /* delay before the next step */
     } * steps;
-    size_t steps_n; /* 0: nobody */
+    size_t steps_n; /* 0 if standby paging is not configured */
 };
 
-/* Whom this edge waits to hear of, and who waits to hear of it: keys of the federation file, or a
- * file of their own for an edge without one. */
+/* The heartbeats that this edge expects to receive, and the snitch (an external dead man's switch)
+ * that it reports to. They are set in the federation file or, for an edge without one, in the file
+ * given by --heartbeats.config. */
 struct watch_config {
     struct monitor_rules heartbeats;
     struct snitch_config snitch;
 };
 
-/* The file of --federation.config. File names are as written, relative to that file. */
+/* The contents of the file given by --federation.config. File names are stored as written, and are
+ * relative to that file. */
 struct federation_config {
-    int64_t version; /* 1 */
+    int64_t version; /* always 1 */
     struct str site;
-    struct str web_url; /* without a slash at its end; "": each edge's own */
+    /* Base URL for links in standby pages, without a trailing slash. If empty, each edge uses its
+     * own external URL. */
+    struct str web_url;
     struct {
         struct str trust_domain;
         struct str cert_file, key_file, ca_file;
-        struct str crl_file;               /* "": none */
-        const struct config_node *globals; /* url: https://host:port; name: in its certificate */
-        size_t globals_n;                  /* 1 … UPLINK_GLOBALS_MAX */
-        size_t custody; /* nodes that must have a row; default 1 of 1-2, else a majority */
+        struct str crl_file; /* empty if there is no revocation list */
+        /* The global nodes. Each `url` is https://host:port, and each `name` is the name in the
+         * node's certificate. */
+        const struct config_node *globals;
+        size_t globals_n; /* from 1 to UPLINK_GLOBALS_MAX */
+        /* Number of global nodes that must have a row for it to count as delivered. The default is
+         * 1 with one or two nodes, and a majority otherwise. */
+        size_t custody;
     } uplink;
-    struct matchers forward; /* what goes up; default severity="critical" */
+    /* Selects the alerts that are forwarded to the global tier. The default is
+     * severity="critical". */
+    struct matchers forward;
     uint64_t spool_bytes_max;
-    int64_t lease_ms;     /* the duty's term; ≥ 3 × heartbeat_ms */
-    int64_t heartbeat_ms; /* 1 s … 10 s */
+    int64_t lease_ms;     /* length of a paging duty term; at least 3 * heartbeat_ms */
+    int64_t heartbeat_ms; /* heartbeat interval, from 1 s to 10 s */
     struct {
-        size_t expected; /* edges of this site, this one included; 0: not declared */
-        int line;        /* that says so */
+        size_t expected; /* Number of edges at this site, including this one. 0 if not set. */
+        int line;        /* line of the `peers` key in the file */
     } peers;
-    struct receivers
-        receivers; /* of its own, for standby steps; no name is in Alertmanager's, too */
-    const struct fallback *fallbacks; /* at most one a receiver */
+    /* Receivers defined in this file, for standby steps. Their names must differ from those in the
+     * Alertmanager file. */
+    struct receivers receivers;
+    const struct fallback *fallbacks; /* at most one per receiver */
     size_t fallbacks_n;
     struct watch_config watch;
     struct standby_config standby;
@@ -75,36 +93,40 @@ struct federation_config {
 
 struct edge_config {
     struct am_config *am;
-    struct federation_config *federation; /* NULL: a plain Alertmanager */
-    struct watch_config watch;            /* of whichever file has it */
-    struct receivers
-        all;         /* of both files, for who reads what they name; indexes are of the files */
-    uint64_t hash;   /* of the texts: equal texts, equal hash */
-    uint64_t am_md5; /* as alertmanager_config_hash: md5_48 of am's text */
-    struct template_set *templates; /* never NULL: the defaults, and what set_templates gave */
-    struct arena *arena;            /* federation lies in it */
+    struct federation_config *federation; /* NULL if the edge runs as a plain Alertmanager */
+    struct watch_config watch;            /* from the federation file or the heartbeats file */
+    /* The receivers of both files, for code that reads the secret files and credentials they refer
+     * to. Each receiver's index is still relative to its own file. */
+    struct receivers all;
+    uint64_t hash;   /* hash of the contents of all configuration files */
+    uint64_t am_md5; /* md5_48 of the Alertmanager file, exported as alertmanager_config_hash */
+    /* The default templates, or the set passed to edge_config_set_templates. Never NULL. */
+    struct template_set *templates;
+    struct arena *arena; /* holds this struct and `federation` */
     unsigned refs;
 };
 
-/* Reads one or both files; all mistakes of both are reported. federation_text and
- * federation_report are NULL without --federation.config. *ret comes with one reference. */
+/* Parses the Alertmanager file and the optional federation file, and reports all errors in both.
+ * `federation_text` and `federation_report` are NULL without --federation.config. On success, the
+ * caller owns one reference to *ret. */
 MUST_CHECK int edge_config_parse(struct str am_text, const struct str *federation_text,
                                  enum matcher_mode mode, struct edge_config **ret,
                                  struct config_report *am_report,
                                  struct config_report *federation_report);
-/* The file of --heartbeats.config, for an edge without a federation file. Before the engine gets
- * the configuration. */
+/* Parses the file given by --heartbeats.config into `c`, for an edge without a federation file.
+ * Must be called before the configuration is passed to the engine. */
 MUST_CHECK int edge_config_add_watch(struct edge_config *c, struct str text, enum matcher_mode mode,
                                      struct config_report *report);
-/* The templates of its files, instead of the defaults alone. Takes over the set. Before the engine
- * gets the configuration. */
+/* Replaces the default templates with `set`, which also contains the configured template files.
+ * Takes ownership of `set`. Must be called before the configuration is passed to the engine. */
 void edge_config_set_templates(struct edge_config *c, struct template_set *set);
 struct edge_config *edge_config_ref(struct edge_config *c);
-/* The receiver's fallback; NULL for none. */
+/* Returns the receiver's fallback, or NULL if it has none. */
 const struct fallback *edge_config_fallback(const struct edge_config *c, const struct receiver *r);
-/* Of either file; NULL. */
+/* Looks up a receiver by name in both configuration files. Returns NULL if there is none. */
 const struct receiver *edge_config_find_receiver(const struct edge_config *c, struct str name);
-/* Sets used[receiver->index] for those of Alertmanager's file that somebody may be notified by:
- * those of routes, fallbacks and standby steps. */
+/* Sets used[receiver->index] for each receiver of the Alertmanager file that is used by a route, a
+ * fallback or a standby step. */
 void edge_config_mark_receivers(const struct edge_config *c, bool *used);
-void edge_config_unref(struct edge_config *c); /* frees with the last; NULL is fine */
+/* Releases a reference, and frees the configuration with the last one. `c` may be NULL. */
+void edge_config_unref(struct edge_config *c);

@@ -6,22 +6,26 @@
 #include "common/core/schema/matchers_load.h"
 
 struct federation_loader {
-    struct config_loader base; /* first: parsers get it and cast back */
+    /* must be first, because parse callbacks cast it back to this struct */
+    struct config_loader base;
     const struct am_config *am;
-    struct str folder; /* of receivers' files; those of the uplink are joined when they are read */
+    /* Base directory for file names in receivers. The uplink's file names are resolved later, when
+     * the files are read. */
+    struct str folder;
     const struct receivers *own;
 };
 
 /* ---- receivers ---- */
 
-/* As in global.yml; what they do not say is Alertmanager's `global`. */
+/* Parses the receivers, which have the same syntax as in global.yml. Their defaults come from the
+ * `global` section of the Alertmanager file. */
 static void parse_receivers(struct config_loader *l, const struct yaml_node *n, void *ret)
 {
     const struct federation_loader *fl = (const struct federation_loader *)l;
     struct config_loader as_own = *l;
     struct receivers *own = ret;
 
-    if (fl->am == NULL) /* it has to be right first */
+    if (fl->am == NULL) /* the Alertmanager file has errors, so the defaults are unknown */
         return;
     as_own.own = true;
     as_own.folder = fl->folder;
@@ -35,7 +39,8 @@ static void parse_receivers(struct config_loader *l, const struct yaml_node *n, 
     }
 }
 
-/* Of steps. */
+/* Looks up the receiver of a standby step in both configuration files. Returns NULL if there is
+ * none. */
 static const struct receiver *find_pager(const struct federation_loader *fl, struct str name)
 {
     const struct receiver *r = receivers_find(&fl->am->receivers, name);
@@ -60,7 +65,7 @@ struct notify_text {
 };
 
 struct step_text {
-    struct config_list notify; /* struct notify_text */
+    struct config_list notify; /* elements are struct notify_text */
     int64_t delay_ms;
 };
 
@@ -156,7 +161,8 @@ static void take_step(const struct federation_loader *l, const struct step_text 
     for (size_t i = 0; i < text->notify.n; i++) {
         const struct receiver *r = find_pager(l, v[i].receiver);
 
-        if (r == NULL || is_named(ret, r)) /* NULL: it is a mistake */
+        /* an unknown receiver has already been reported as an error */
+        if (r == NULL || is_named(ret, r))
             continue;
         users[ret->notify_n] = v[i].user;
         ret->notify[ret->notify_n++] = r;
@@ -213,7 +219,7 @@ static const struct config_field fallback_fields[] = {
 };
 static const struct config_section fallback_section = {"fallback", KEYS(fallback_fields)};
 
-/* RECEIVER, or {receiver: RECEIVER, after: DURATION}. */
+/* Parses a fallback, which is either a receiver name or {receiver: NAME, after: DURATION}. */
 static struct fallback_entry fallback_entry(struct config_loader *l, const struct yaml_node *n)
 {
     struct fallback_entry ret = {0};
@@ -264,7 +270,8 @@ static void parse_globals(struct config_loader *l, const struct yaml_node *n, vo
     c->uplink.globals_n = nodes.n;
 }
 
-/* Whether the one value that an equality leaves is taken by the others, too. */
+/* Reports an error if the matchers can never match, because an equality matcher requires a value
+ * that another matcher on the same label rejects. */
 static void check_can_hold(struct config_loader *l, int line, const struct matchers *m)
 {
     for (size_t i = 0; i < m->n; i++) {
@@ -293,7 +300,7 @@ static void parse_matchers(struct config_loader *l, const struct yaml_node *n, v
     check_can_hold(l, n->line, m);
 }
 
-/* ---- heartbeats and snitch, here or in a file of their own ---- */
+/* ---- heartbeats and snitch (in the federation file or in a separate file) ---- */
 
 #define WATCH_KEYS(heartbeats_, snitch_) \
     KEY_AT(heartbeats, heartbeats_, CUSTOM, "Alerts that must keep coming, up to 256.", \
@@ -306,7 +313,7 @@ static void parse_matchers(struct config_loader *l, const struct yaml_node *n, v
 static const struct config_field watch_fields[] = {WATCH_KEYS(heartbeats, snitch)};
 const struct config_section watch_section = {"the heartbeats file", KEYS(watch_fields)};
 
-/* ---- the file ---- */
+/* ---- top-level keys ---- */
 
 #undef KEYS_OF
 #define KEYS_OF struct federation_config

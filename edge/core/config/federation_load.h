@@ -1,11 +1,14 @@
-/* The file of --federation.config, from text to struct. For edge_config.c. */
+/* Parses and validates the file given by --federation.config, for config.c. */
 #pragma once
 
 #include "edge/core/config/config.h"
 
-/* Fills *ret; what is wrong goes to l. am may be NULL (it had mistakes of its own): receivers are
- * not checked then. The forward matchers' regexes are the caller's to clear, mistakes or not. */
+/* Fills in *ret and reports errors to `l`. `am` is NULL if the Alertmanager file had errors, in
+ * which case receivers are not checked. The caller must clear ret->forward even after an error,
+ * because the matchers own compiled regular expressions. */
 void federation_load(struct config_loader *l, const struct yaml_node *root,
                      const struct am_config *am, struct federation_config *ret);
-extern const struct config_section federation_section; /* for the reference page */
-extern const struct config_section watch_section; /* struct watch_config, as a file of its own */
+/* The keys of the federation file. Also used to generate the configuration reference. */
+extern const struct config_section federation_section;
+/* The keys of the --heartbeats.config file, which is parsed into a struct watch_config. */
+extern const struct config_section watch_section;

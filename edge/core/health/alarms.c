@@ -9,11 +9,13 @@
 #include "edge/core/uplink/status.h"
 #include "edge/core/uplink/uplink.h"
 
-#define ALARM_ENDS_MS (365 * MS_PER_DAY) /* an alarm of ours ends when we say so */
+/* Alarms get a distant end time, so that they fire until the edge resolves them. */
+#define ALARM_ENDS_MS (365 * MS_PER_DAY)
 #define ALARM_SETTLE_MS (60 * MS_PER_S)
 #define ALARM_LABELS_MAX 6
 
-/* Nearest last: the last one that holds is raised. */
+/* Thresholds for certificate expiry, from the longest to the shortest. Only the shortest one that
+ * has been reached raises an alarm. */
 static const struct band {
     struct str within, severity;
     int64_t ms;
@@ -23,7 +25,8 @@ static const struct band {
     {STR_INIT("1d"), STR_INIT("critical"), MS_PER_DAY},
 };
 
-/* band is for certificates; what for these and for alarms with a subject. NULL, empty otherwise. */
+/* Builds the labels of an alarm. `band` is NULL except for certificate alarms. `what` is the
+ * subject of a certificate, clock or receiver alarm, and is empty otherwise. */
 static struct labels alarm_labels(const struct edge *e, unsigned which, struct str what,
                                   const struct band *band, struct arena *arena)
 {
@@ -88,7 +91,8 @@ static bool fires(const struct edge *e, struct labels labels)
     return a != NULL && a->firing;
 }
 
-/* Sources state an end some minutes ahead: a far one is ours. */
+/* Senders set an end time a few minutes ahead, so a very distant one identifies an alert raised by
+ * the edge. */
 bool edge_alarm_is_own(const struct alert *a)
 {
     return a->firing && a->ends_wall_ms - a->starts_wall_ms > ALARM_ENDS_MS / 2;
@@ -117,10 +121,10 @@ void edge_alarms_follow(struct edge *e, const struct federation_config *f, struc
     }
 }
 
-/* ---- the uplink's ---- */
+/* ---- uplink alarms ---- */
 
-/* One that a restart has brought back stands until it can be known that its cause is gone: not
- * while the spool holds rows that some node lacks. */
+/* Fires or resolves an uplink alarm. During the first ALARM_SETTLE_MS after startup, a restored
+ * alarm is not resolved while the spool has pending rows, because its cause may still exist. */
 static void set_uplink(struct edge *e, unsigned which, bool wanted, struct now now, struct out *out)
 {
     struct arena *a = out_arena(out);
@@ -143,12 +147,13 @@ void edge_alarm_uplink(struct edge *e, struct now now, struct out *out)
 {
     bool down = uplink_is_down(edge_uplink(e), now);
 
-    if (down || uplink_is_heard(edge_uplink(e))) /* it ends only when some global node answers */
+    /* resolve the alarm only once a global node responds */
+    if (down || uplink_is_heard(edge_uplink(e)))
         set_uplink(e, ALARM_UPLINK_DOWN, down, now, out);
     set_uplink(e, ALARM_SPOOL_FULL, uplink_spool_full(edge_uplink(e)), now, out);
 }
 
-/* ---- the cluster's ---- */
+/* ---- cluster alarms ---- */
 
 void edge_alarm_peers(struct edge *e, size_t missing, bool due, bool renew, struct now now,
                       struct out *out)
@@ -179,12 +184,14 @@ void edge_alarm_clock(struct edge *e, struct str clock, struct str summary, stru
                           ? labels_get(alert_annotations(a, arena), STR("summary"))
                           : STR_EMPTY;
 
-    /* Seconds come and go; who has set a clock to the other side has to read so. */
+    /* The measured offset fluctuates, so update the summary of a firing alarm only if the clock has
+     * changed between ahead and behind. */
     if (told.n == 0 || str_contains(told, STR(" ahead.")) != str_contains(summary, STR(" ahead.")))
         edge_raise(e, labels, summary, true, now, out);
 }
 
-/* Those that fire and name a subject, in the arena. */
+/* Returns the labels of all firing alarms of kind `which`, allocated in the arena, and stores their
+ * number in *ret_n. */
 static struct labels *with_subjects(struct edge *e, unsigned which, size_t *ret_n, struct arena *a)
 {
     const uint64_t *found;
@@ -250,10 +257,11 @@ void edge_alarm_receivers_right(struct edge *e, edge_alarm_fails fails, struct n
     }
 }
 
-/* ---- this machine's ---- */
+/* ---- alarms about the local process ---- */
 
-/* Whose it is and where it lies: whoever reads this has to find it. Repeated as it is for days, so
- * it counts no hours. A CRL's end is borne for a week. */
+/* Builds the summary of a certificate alarm. It names the edge and the file, so that the operator
+ * can find them. It gives the expiry date instead of the remaining time, because the same text is
+ * repeated for days. An expired CRL is tolerated for a week. */
 static struct str certificate_summary(const struct edge *e, struct str what, int64_t ends_wall_ms,
                                       struct arena *a)
 {
@@ -279,7 +287,7 @@ static void set_certificate(struct edge *e, struct str what, int64_t ends_wall_m
 {
     struct arena *a = out_arena(out);
     struct str summary = STR("renewed");
-    size_t held = 0; /* bands[held - 1] */
+    size_t held = 0; /* number of thresholds reached; the alarm uses bands[held - 1] */
 
     if (ends_wall_ms != TIME_NEVER) {
         while (held < ARRAY_SIZE(bands) && ends_wall_ms - now.wall_ms <= bands[held].ms)
@@ -296,7 +304,7 @@ static void set_certificate(struct edge *e, struct str what, int64_t ends_wall_m
     }
 }
 
-/* An empty summary stands for the alarm's fixed one. */
+/* Fires or resolves an alarm. If `summary` is empty, the alarm's default summary is used. */
 static void set_health(struct edge *e, unsigned which, bool firing, struct str summary,
                        struct now now, struct out *out)
 {

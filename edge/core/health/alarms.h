@@ -1,6 +1,6 @@
-/* Alarms of the edge itself: alerts that it puts into its own table, so that the DC's routes tell
- * somebody. They are not offered to the spool: what is broken may be the way up, and global watches
- * its edges by itself.
+/* Alarms are alerts that the edge raises about itself. They are added to its own alert table, so
+ * that the datacenter's routes notify an operator. They are never forwarded, because the uplink may
+ * be the broken part and the global tier monitors its edges independently.
  *
  *   TocsinUplinkDown          {node, severity=critical, site}
  *   TocsinSpoolFull           {node, severity=critical, site}
@@ -12,10 +12,11 @@
  *   TocsinAlertsRejected      {node, severity=warning, site}
  *   TocsinCertificateExpiring {node, severity, site, what, within}
  *
- * What is the same for all edges of a cluster has no `node`: they raise the same alert, and one of
- * them notifies. `site` is absent without a federation. `clock` names whose it is. `what` is
- * certificate, ca or crl; `within` is 30d (severity warning), 7d or 1d (critical): each is an alert
- * of its own, so that each is told. */
+ * An alarm that is the same for all edges of a cluster has no `node` label, so all edges raise the
+ * same alert and only one of them notifies. `site` is absent without a federation. `clock` names
+ * the node whose clock is wrong. `what` is certificate, ca or crl. `within` is 30d (severity
+ * warning), 7d or 1d (both critical). Each of these thresholds is a separate alert, so that each
+ * causes a notification. */
 #pragma once
 
 #include "common/core/alerts/alerts.h"
@@ -25,39 +26,44 @@ struct edge;
 struct federation_config;
 struct out;
 
-/* An alert of the edge's own begins (firing) or ends. admitted: it may go up, if it is one of those
- * that do; alarms do not. */
+/* Fires or resolves an alert that the edge generates itself. `admitted` allows the alert to be
+ * forwarded if it matches forward.matchers. The alarms listed above are never forwarded. */
 void edge_alarm_raise(struct edge *e, struct labels labels, struct str summary, bool firing,
                       bool admitted, struct now now, struct out *out);
-bool edge_alarm_is_own(const struct alert *a); /* it fires, and no source has said so */
+/* Returns whether the alert is firing and was raised by the edge itself, not by a sender. */
+bool edge_alarm_is_own(const struct alert *a);
 
-/* Ends those that no alarm would have the labels of by this federation file (NULL: none). At the
- * start, and before such a file is taken. */
+/* Resolves the alarms whose `site` or `node` label does not match this edge under the federation
+ * file `f`, which may be NULL. Called at startup, and before a new configuration is applied. */
 void edge_alarms_follow(struct edge *e, const struct federation_config *f, struct now now,
                         struct out *out);
 
-/* With a federation, at the end of every step. */
+/* Updates TocsinUplinkDown and TocsinSpoolFull. Called at the end of every step if the edge is
+ * federated. */
 void edge_alarm_uplink(struct edge *e, struct now now, struct out *out);
 
-/* So many of the edges that the federation file expects are missing. due: for long enough to be
- * told; one that fires goes on until none is missing. renew: the numbers have changed. */
+/* Updates TocsinPeersMissing. `missing` is the number of expected edges that are not in the
+ * cluster. The alarm starts only if `due` is set, and then fires until no edge is missing. `renew`
+ * updates the numbers in the summary of a firing alarm. */
 void edge_alarm_peers(struct edge *e, size_t missing, bool due, bool renew, struct now now,
                       struct out *out);
 
-/* edge_health(e) is new. Does nothing before the start. */
+/* Updates the alarms that depend on edge_health(e), after that has changed. Does nothing before the
+ * start. */
 void edge_alarm_health(struct edge *e, struct now now, struct out *out);
 
-/* That clock is wrong: the summary says how. */
+/* Raises TocsinClockWrong for the node named `clock`. `summary` describes the offset. */
 void edge_alarm_clock(struct edge *e, struct str clock, struct str summary, struct now now,
                       struct out *out);
-/* Ends those about clocks that are right by now. */
+/* Resolves TocsinClockWrong for every clock that is not among the `n` names in `wrong`. */
 void edge_alarm_clocks_right(struct edge *e, const struct str *wrong, size_t n, struct now now,
                              struct out *out);
 
-/* That entry of a receiver ("team/webhook[0]") accepts nothing. */
+/* Raises TocsinReceiverFailing for the integration `entry`, for example "team/webhook[0]". */
 void edge_alarm_receiver(struct edge *e, struct str entry, struct str summary, struct now now,
                          struct out *out);
-/* Ends those about entries of which `fails` says no. */
+/* edge_alarm_receivers_right resolves TocsinReceiverFailing for every integration for which this
+ * callback returns false. */
 typedef bool (*edge_alarm_fails)(const struct edge *e, struct str entry, struct now now);
 void edge_alarm_receivers_right(struct edge *e, edge_alarm_fails fails, struct now now,
                                 struct out *out);

@@ -1,8 +1,7 @@
-/* Compares this machine's clock with those of the global nodes. Alert senders have no part in it.
- *
- * Nobody's clock is the right one by itself. What most agree on is taken for the time: of two, our
- * own. When that is another time than this machine's, the edge goes by it: silences and time
- * intervals would mute at the wrong hours else. */
+/* No single clock is trusted. The time on which most clocks agree counts as correct, and the local
+ * clock wins a tie. If that time differs from the system clock, the edge uses it, because silences
+ * and time intervals would otherwise apply at the wrong hours. The clocks of alert senders are not
+ * considered. */
 #include "edge/core/health/clocks.h"
 
 #include "common/core/metrics/metrics.h"
@@ -14,9 +13,12 @@
 #include <stdlib.h>
 
 #define COMPARE_MS MS_PER_MIN
-#define COMPARE_FIRST_MS (10 * MS_PER_S) /* for some minutes after the start */
-#define SETTLE_MS (15 * MS_PER_MIN) /* after a start: alarms stand until the clocks are known */
-#define AGREE_MS MS_PER_MIN         /* clocks that differ by less than this agree */
+/* comparison interval during the first minutes after startup */
+#define COMPARE_FIRST_MS (10 * MS_PER_S)
+/* For this long after startup, clock alarms are not resolved, because not all clocks may be known
+ * yet. */
+#define SETTLE_MS (15 * MS_PER_MIN)
+#define AGREE_MS MS_PER_MIN /* clocks that differ by less than this agree */
 
 struct edge_clocks {
     int64_t compare_mono_ms; /* when the clocks are compared next */
@@ -34,18 +36,19 @@ void edge_clocks_free(struct edge_clocks *clocks)
     free(clocks);
 }
 
-/* Adds by_ms to the correction. */
+/* Adds `by_ms` to the clock correction. */
 static void correct(struct edge *e, int64_t by_ms)
 {
     struct edge_clocks *clocks = edge_clocks_state(e);
 
     clocks->corrected_ms += by_ms;
-    if (llabs(clocks->corrected_ms) < AGREE_MS) /* this machine's clock is right again */
+    if (llabs(clocks->corrected_ms) < AGREE_MS) /* the system clock is correct again */
         clocks->corrected_ms = 0;
     uplink_clock_corrected(edge_uplink(e), clocks->corrected_ms);
 }
 
-/* The clocks of the global nodes, relative to our corrected time. */
+/* Stores in `ret` the clock offsets of the global nodes, relative to this edge's corrected time.
+ * Returns their number. */
 static size_t global_clocks(const struct edge *e, struct now now, struct uplink_clock *ret)
 {
     size_t n = uplink_clocks(edge_uplink(e), now, ret);
@@ -64,10 +67,11 @@ static size_t agreeing(const struct uplink_clock *v, size_t n, int64_t ahead_ms)
     return agree;
 }
 
-/* By how much the time is ahead of our clock. */
+/* Returns how far the majority of the clocks is ahead of this edge's time, or 0 if this edge is
+ * part of the majority. */
 static int64_t time_ahead_ms(const struct uplink_clock *v, size_t n)
 {
-    size_t most = agreeing(v, n, 0) + 1; /* with us */
+    size_t most = agreeing(v, n, 0) + 1; /* count this edge's own clock too */
     int64_t ahead = 0;
 
     for (size_t i = 0; i < n; i++) {
@@ -95,7 +99,8 @@ struct now edge_clock_now(struct edge *e, struct now machine)
         struct uplink_clock v[UPLINK_GLOBALS_MAX];
 
         uplink_clock_set(edge_uplink(e), step_ms);
-        if (before_ms != 0) /* our time did not come from this machine, so it does not jump */
+        /* The corrected time did not follow the system clock, so cancel out the jump. */
+        if (before_ms != 0)
             correct(e, -step_ms);
         correct(e, time_ahead_ms(v, global_clocks(e, machine, v)));
         clocks->compare_mono_ms = machine.mono_ms; /* update the alarms in this step */
@@ -126,7 +131,7 @@ static void compare(struct edge *e, struct now now, struct out *out)
     size_t n = global_clocks(e, now, v), wrong_n = 0;
     int64_t ahead = time_ahead_ms(v, n);
 
-    correct(e, ahead); /* applies from the next step on */
+    correct(e, ahead); /* the correction applies from the next step on */
     if (ahead > 0)
         alerts_clock_forward(edge_alerts(e),
                              (struct now){.mono_ms = now.mono_ms, .wall_ms = now.wall_ms + ahead});
@@ -153,7 +158,8 @@ int64_t edge_clocks_run(struct edge *e, struct now now, struct out *out)
     int64_t settled = edge_started_at(e).mono_ms + SETTLE_MS + 1;
 
     if (edge_config(e)->federation == NULL) {
-        /* nobody to compare with: once, to end the alarms that a restart has brought back */
+        /* Without a federation there are no other clocks. Compare only once, to resolve alarms that
+         * were restored from the database. */
         if (now.mono_ms < settled)
             return settled;
         if (clocks->compare_mono_ms >= settled + COMPARE_MS)

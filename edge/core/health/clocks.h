@@ -1,5 +1,5 @@
-/* Compares this machine's clock with the clocks of the global nodes, corrects the time of each
- * step by the majority, and raises an alarm for each wrong clock. */
+/* Compares the system clock with the clocks of the global nodes, corrects the time of each step to
+ * match the majority, and raises an alarm for each wrong clock. */
 #pragma once
 
 #include "common/base/now.h"
@@ -15,6 +15,6 @@ void edge_clocks_free(struct edge_clocks *clocks);
 /* Returns the time for this step: the machine's time plus the correction. If the machine's clock
  * was stepped, the correction is updated first. */
 struct now edge_clock_now(struct edge *e, struct now machine);
-/* Compares them now and then; the next time (mono). */
+/* Compares the clocks if that is due. Returns the time of the next comparison (monotonic). */
 int64_t edge_clocks_run(struct edge *e, struct now now, struct out *out);
 void edge_clocks_metrics(const struct edge *e, struct metrics *m);

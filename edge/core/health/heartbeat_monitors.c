@@ -36,7 +36,7 @@ static struct str site_of(const struct edge *e)
     return edge_config(e)->federation != NULL ? edge_config(e)->federation->site : STR_EMPTY;
 }
 
-/* ---- the alert ---- */
+/* ---- the TocsinHeartbeatMissing alert ---- */
 
 static struct labels labels_of(const struct edge *e, const struct monitor_rule *r, struct arena *a)
 {
@@ -75,7 +75,7 @@ static bool is_firing(const struct edge *e, struct labels labels)
     return a != NULL && a->firing;
 }
 
-/* Whether some monitor would have raised it. */
+/* Returns whether a configured monitor would raise an alert with exactly these labels. */
 static bool is_expected(const struct edge *e, struct labels labels, struct arena *a)
 {
     bool found = false;
@@ -85,7 +85,7 @@ static bool is_expected(const struct edge *e, struct labels labels, struct arena
     return found;
 }
 
-/* Ends what no monitor would raise: it is gone, or has other labels. */
+/* Resolves the heartbeat alerts whose monitor has been removed or has different labels now. */
 static void end_strange(struct edge *e, struct now now, struct out *out)
 {
     struct arena *arena = out_arena(out);
@@ -115,7 +115,7 @@ static void follow(struct edge *e, struct now now, struct out *out)
     }
 }
 
-/* ---- life ---- */
+/* ---- life cycle ---- */
 
 void edge_monitors_config(struct edge *e, struct now now, struct out *out)
 {
@@ -153,7 +153,8 @@ void edge_monitors_refreshed(struct edge *e, struct labels labels, struct now no
     }
 }
 
-/* The spool had no room for it. A source would repeat it, and so offer it again. */
+/* Retries forwarding a heartbeat alert that did not fit into the spool. Ordinary alerts are retried
+ * when their sender repeats them, but this alert has no sender. */
 static void offer_again(struct edge *e, const struct monitor *m, struct now now, struct out *out)
 {
     struct labels labels = labels_of(e, m->rule, out_arena(out));
@@ -164,7 +165,7 @@ static void offer_again(struct edge *e, const struct monitor *m, struct now now,
         (void)edge_alert_changed(e, a, ALERT_REFRESH, true, now, out);
 }
 
-/* The alarm found no room. */
+/* Returns whether the monitor's alert should be firing but did not fit into the alert table. */
 static bool is_lost(const struct edge *e, const struct monitor *m, struct arena *a)
 {
     return m->missing &&
@@ -197,7 +198,7 @@ int64_t edge_monitors_run(struct edge *e, struct now now, struct out *out)
     return wake;
 }
 
-/* ---- the cluster ---- */
+/* ---- gossip ---- */
 
 int64_t edge_monitors_send(struct edge *e, struct now now, struct out *out UNUSED)
 {
@@ -207,8 +208,9 @@ int64_t edge_monitors_send(struct edge *e, struct now now, struct out *out UNUSE
     if (!gossip_parts_can_send(e))
         return TIME_NEVER;
     buf_init(&data, 0);
+    /* A lost message is harmless, because it is repeated periodically. */
     if (monitors_say(&monitors->all, site_of(e), now, &data))
-        gossip_parts_send_to_all(e, STR(PART_HEARTBEATS), buf_str(&data)); /* said again soon */
+        gossip_parts_send_to_all(e, STR(PART_HEARTBEATS), buf_str(&data));
     buf_clear(&data);
     return monitors->all.say_mono_ms;
 }
@@ -220,7 +222,7 @@ int edge_monitors_take(struct edge *e, const struct received_part *in, struct ou
     return monitors_take(&edge_monitors_state(e)->all, site_of(e), in->part.data, in->now, &err);
 }
 
-/* ---- who asks ---- */
+/* ---- API and metrics ---- */
 
 bool edge_monitors_request(struct edge *e, const struct engine_request *r, struct out *out)
 {

@@ -1,10 +1,12 @@
-/* An edge's heartbeat monitors (common/core/monitoring/heartbeat_monitors.h): alerts that must keep
- * coming, such as a Watchdog. When none that matches has been refreshed for its interval, an alert
- * takes the ordinary way: routes, and up when forward.matchers say so.
+/* The heartbeat monitors of an edge (see common/core/monitoring/heartbeat_monitors.h). A monitor
+ * expects a matching alert, such as Watchdog, to be posted regularly. If none arrives within the
+ * monitor's interval, the edge raises the following alert. It is routed like any other alert, and
+ * forwarded if it matches forward.matchers.
  *
- *   TocsinHeartbeatMissing {name, severity, site}, and the labels of the configuration
+ *   TocsinHeartbeatMissing {name, severity, site}, plus the configured labels
  *
- * All edges of a cluster hear what one hears, and raise the same alert: one of them notifies. */
+ * The edges of a cluster share the heartbeats that they receive. They all raise the same alert, so
+ * only one of them notifies. */
 #pragma once
 
 #include "common/core/engine/engine.h"
@@ -19,7 +21,7 @@ struct received_part;
 struct edge_monitors *edge_monitors_new(void);
 void edge_monitors_free(struct edge_monitors *monitors);
 
-/* A new configuration is in edge_config(e), and alerts are in their groups. */
+/* Applies the new configuration in edge_config(e). Call it after the alerts have been regrouped. */
 void edge_monitors_config(struct edge *e, struct now now, struct out *out);
 /* Restores a row of kind EDGE_ROW_MONITOR. */
 MUST_CHECK int edge_monitors_restore(struct edge *e, struct str key, struct str value,
@@ -27,15 +29,16 @@ MUST_CHECK int edge_monitors_restore(struct edge *e, struct str key, struct str 
 void edge_monitors_start(struct edge *e, struct now now, struct out *out);
 /* Restarts the interval of every monitor, after the edge was stopped or suspended. */
 void edge_monitors_give_time(struct edge *e, struct now now);
-/* A source says that an alert with these labels fires. */
+/* Records a heartbeat for each monitor that matches the labels of a posted firing alert. */
 void edge_monitors_refreshed(struct edge *e, struct labels labels, struct now now);
-/* In every step, before the uplink. Returns the next wake-up (mono). */
+/* Raises and resolves the alerts for missing heartbeats. Called in every step, before the uplink
+ * runs. Returns the next wake-up time (monotonic). */
 int64_t edge_monitors_run(struct edge *e, struct now now, struct out *out);
 
-/* GET /api/tocsin/v1/heartbeats; false when that is not the path. */
+/* Serves GET /api/tocsin/v1/heartbeats. Returns false if the request is for another path. */
 bool edge_monitors_request(struct edge *e, const struct engine_request *r, struct out *out);
 
-/* The functions of this module's row in the table of gossip parts. */
+/* The receive and send callbacks for the heartbeats gossip part (see cluster/gossip_parts.h). */
 int edge_monitors_take(struct edge *e, const struct received_part *in, struct out *out);
 int64_t edge_monitors_send(struct edge *e, struct now now, struct out *out);
 

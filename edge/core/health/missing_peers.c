@@ -7,14 +7,17 @@
 
 #include <stdlib.h>
 
-#define PEERS_HOLD_MS (30 * MS_PER_S)   /* a number is logged once it has stayed so long */
-#define PEERS_ALARM_MS (2 * MS_PER_MIN) /* missing for so long: the alarm */
+/* The number of missing peers is logged once it has been stable for this long. */
+#define PEERS_HOLD_MS (30 * MS_PER_S)
+#define PEERS_ALARM_MS \
+    (2 * MS_PER_MIN) /* the alarm fires when peers have been missing this long \
+                      */
 
 struct edge_peers {
-    size_t missing;          /* as of the last step */
-    int64_t changed_mono_ms; /* since when that number holds */
-    int64_t since_mono_ms;   /* since when it is not 0 */
-    size_t logged;           /* the last number logged */
+    size_t missing;          /* number of missing peers in the last step */
+    int64_t changed_mono_ms; /* when `missing` last changed */
+    int64_t since_mono_ms;   /* since when `missing` has been above 0 */
+    size_t logged;           /* the value of `missing` that was logged last */
 };
 
 struct edge_peers *edge_peers_new(void)

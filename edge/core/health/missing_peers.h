@@ -1,6 +1,6 @@
-/* How many edges of this site are in the cluster, of those that the federation file expects. That
- * some are missing keeps this one from nothing, once it has waited for them at its start: it is
- * reported by the readiness page, metrics, the log and an alarm. */
+/* Compares the number of edges in the cluster with the number that the federation file expects.
+ * After the initial wait at startup, missing peers do not restrict this edge in any way. They are
+ * only reported, by /-/ready, in metrics, in the log and with an alarm. */
 #pragma once
 
 #include "common/core/engine/engine.h"
@@ -13,8 +13,9 @@ struct out;
 struct edge_peers *edge_peers_new(void);
 void edge_peers_free(struct edge_peers *peers);
 
-/* edge_config(e) is new. */
+/* Applies the new configuration in edge_config(e). */
 void edge_peers_config(struct edge *e, struct out *out);
-/* In every step, after the cluster has run. Returns the next wake-up (mono). */
+/* Updates the log and the alarm. Called in every step, after the cluster has run. Returns the next
+ * wake-up time (monotonic). */
 int64_t edge_peers_run(struct edge *e, struct now now, struct out *out);
 void edge_peers_metrics(const struct edge *e, struct metrics *m);

@@ -1,5 +1,6 @@
-/* Tells of receivers that accept nothing: whoever was to hear of an alert there hears nothing of
- * it, nor of the receiver's fault. An alarm is no way around it: it goes where the routes lead. */
+/* The users of a failing receiver get neither its alerts nor any sign that it is failing, so the
+ * edge raises an alarm. The alarm is routed like any other alert, so it helps only if its route
+ * leads to a working receiver. */
 #include "edge/core/health/receiver_outages.h"
 
 #include "common/core/integrations/integration.h"
@@ -11,8 +12,11 @@
 
 #define LOOK_MS MS_PER_MIN
 #define LASTING_MS (5 * MS_PER_MIN)
-#define SETTLE_MS (15 * MS_PER_MIN) /* after a start an alarm stands until something is known */
-#define KNOWN_MS MS_PER_DAY         /* when nothing is sent there any more */
+/* For this long after startup, a restored alarm keeps firing even if no failure has been seen
+ * yet. */
+#define SETTLE_MS (15 * MS_PER_MIN)
+/* An alarm resolves if nothing has been sent to its integration for this long. */
+#define KNOWN_MS MS_PER_DAY
 #define ALARMS_MAX 20
 
 struct edge_receivers {
@@ -29,7 +33,8 @@ void edge_receivers_free(struct edge_receivers *receivers)
     free(receivers);
 }
 
-/* "team/webhook[0]": a reload may have taken it away. */
+/* Returns whether the integration `entry`, such as "team/webhook[0]", still exists. A reload may
+ * have removed it. */
 static bool is_configured(const struct edge *e, struct str entry)
 {
     size_t slash = entry.n;
@@ -52,7 +57,7 @@ static bool fails(const struct edge *e, struct str entry, struct now now)
 {
     const struct outage *o = outages_find(notifier_outages(edge_notifier(e)), entry);
 
-    if (o == NULL) /* it accepts what it is sent, or has been sent nothing since the start */
+    if (o == NULL) /* The integration works, or nothing has been sent to it since startup. */
         return now.mono_ms - edge_started_at(e).mono_ms < SETTLE_MS;
     return is_configured(e, entry) && now.mono_ms - o->last_mono_ms < KNOWN_MS;
 }

@@ -10,5 +10,6 @@ struct out;
 struct edge_receivers *edge_receivers_new(void);
 void edge_receivers_free(struct edge_receivers *receivers);
 
-/* Raises alarms of receivers that accept nothing; the next look (mono). */
+/* Raises and resolves the alarms for failing receivers. Returns the time of the next check
+ * (monotonic). */
 int64_t edge_receivers_run(struct edge *e, struct now now, struct out *out);

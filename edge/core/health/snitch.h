@@ -1,5 +1,6 @@
-/* The edge's snitch (common/core/monitoring/snitch.h): it is told that all is well while the store
- * takes rows, receivers take notifications and some global node takes critical alerts. */
+/* Reports to the edge's snitch, an external dead man's switch (see
+ * common/core/monitoring/snitch.h). Reports are sent only while the database accepts writes,
+ * receivers accept notifications, and the uplink (if there is one) is up. */
 #pragma once
 
 #include "common/core/engine/engine.h"

@@ -11,39 +11,42 @@ struct edge;
 /* Counters that edge.c maintains. */
 struct edge_counts {
     uint64_t nflog_sweeps;
-    uint64_t rows_bad; /* rows that could not be read back */
+    uint64_t rows_bad; /* database rows that could not be restored at startup */
 };
 
-/* `engine` must come from edge_new. */
+/* Returns the edge that contains `engine`, which must come from edge_new. */
 struct edge *edge_of(struct engine *engine);
 
 /* ---- configuration and life cycle ---- */
 
-/* Defaults are filled in. */
+/* Returns the options, with defaults filled in. */
 const struct edge_options *edge_options(const struct edge *e);
 /* Returns the active configuration, or NULL before the first one. It is valid until the next step
  * begins; take a reference to keep it longer. */
 struct edge_config *edge_config(const struct edge *e);
 /* Returns whether the active configuration includes a federation file. */
 bool edge_is_federated(const struct edge *e);
-/* Releases a reference when the next step begins, because the output of this step may still point
- * into the configuration. `config` may be NULL. */
+/* Releases a reference to `config` at the start of the next step. The release is delayed because
+ * the output of this step may still point into the configuration. `config` may be NULL. */
 void edge_retire_config(struct edge *e, struct edge_config *config);
-/* Returns NULL before the first ENGINE_FILES. */
+/* Returns the contents of the secret files that receivers refer to, or NULL before the first
+ * ENGINE_FILES. */
 struct secret_files *edge_secret_files(const struct edge *e);
-/* Returns whether ENGINE_START has been handled, so that requests are served and timers run. */
+/* Returns whether ENGINE_START has been handled. Only then are requests served and timers run. */
 bool edge_is_started(const struct edge *e);
 bool edge_is_stopping(const struct edge *e);
-/* The input of ENGINE_START, and the time of that step. Both are zero before it. */
+/* These functions return the ENGINE_START input and the time at which it was handled. Both are zero
+ * before the start. */
 const struct engine_start *edge_start_info(const struct edge *e);
 struct now edge_started_at(const struct edge *e);
-/* Returns the newest ENGINE_HEALTH, which is zero before the first one. */
+/* Returns the latest ENGINE_HEALTH input, or all zeros before the first one. */
 const struct engine_health *edge_health(const struct edge *e);
 const struct edge_counts *edge_counts(const struct edge *e);
 
 /* ---- shared objects ---- */
 
-/* These are never NULL, with or without a federation, and live as long as the edge. */
+/* These functions never return NULL, even without a federation. The objects live as long as the
+ * edge. */
 struct alerts *edge_alerts(const struct edge *e);
 struct alert_limit *edge_alert_limit(const struct edge *e);
 struct groups *edge_groups(const struct edge *e);

@@ -4,21 +4,23 @@
 #include "edge/core/node/node.h"
 
 struct edge {
-    struct engine engine;        /* first */
-    struct edge_options options; /* texts lie in `arena` */
+    struct engine engine;        /* must be the first member */
+    struct edge_options options; /* its strings are allocated in `arena` */
     struct arena *arena;         /* lives as long as the edge */
-    struct edge_config *config;  /* one reference; NULL before the first */
+    /* The active configuration, of which the edge holds one reference. NULL until the first one is
+     * loaded. */
+    struct edge_config *config;
     struct {
         struct edge_config **v;
         size_t n, cap;
-    } retired;                  /* released when the next step begins */
-    struct secret_files *files; /* NULL before the first */
+    } retired; /* configuration references that are released when the next step begins */
+    struct secret_files *files; /* NULL before the first ENGINE_FILES */
     bool started, stopping;
     struct engine_start start;
     struct now started_at;
     struct engine_health health;
-    int64_t wake_mono_ms; /* when the last step asked to be followed by the next one */
-    int64_t sweep_nflog_mono_ms, sweep_alerts_mono_ms; /* next sweeps */
+    int64_t wake_mono_ms; /* the wake-up time that the previous step requested */
+    int64_t sweep_nflog_mono_ms, sweep_alerts_mono_ms; /* when the next sweeps are due */
     struct edge_counts count;
 
     /* Shared objects. */

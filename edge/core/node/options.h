@@ -15,37 +15,57 @@ struct aws_environment;
 #define EDGE_ALERTS_GC_MS_DEFAULT (30 * MS_PER_MIN)
 #define EDGE_GOSSIP_MS_DEFAULT 200
 
-struct edge_options {        /* 0 and "" mean the default; texts are copied */
+struct edge_options { /* A value of 0 or "" selects the default. edge_new copies the strings. */
     struct str external_url; /* http://host:port, without a trailing slash */
-    struct str version; /* of the Alertmanager that it stands for: /status, metrics, User-Agent */
-    struct str program_version; /* its own, for tocsin_build_info */
+    /* The Alertmanager version that the edge reports in /status, metrics and the User-Agent
+     * header. */
+    struct str version;
+    struct str program_version; /* the version of tocsin, for tocsin_build_info */
     struct str node;            /* this node's name */
-    struct str group;           /* of its certificate; "": the default one */
-    struct str host;            /* this machine's, for Message-Id */
-    int64_t retention_ms;       /* of notification log entries, at most, and of ended silences */
-    int64_t maintenance_ms;     /* between two sweeps of the notification log */
-    int64_t alerts_gc_ms;       /* between two sweeps of resolved alerts */
-    size_t alerts_max;          /* a POST that would go beyond is answered 503 */
+    struct str group; /* The edge group named in the certificate. Empty for the default group. */
+    struct str host;  /* host name, used in the Message-Id header of emails */
+    /* How long expired silences are kept, and the maximum lifetime of a notification log entry. */
+    int64_t retention_ms;
+    int64_t maintenance_ms; /* interval between sweeps of the notification log */
+    int64_t alerts_gc_ms;   /* interval between sweeps of resolved alerts */
+    /* Maximum number of alerts. A POST that would exceed it is rejected with 503. */
+    size_t alerts_max;
     size_t groups_max;
-    uint64_t store_queue_bytes; /* what the store's queue holds; rows that can wait get a quarter */
-    struct cluster_options cluster; /* of the datacenter's edges and Alertmanagers; name "": none.
-                                 The engine sets seed, expected, local_state and arg */
-    int64_t peer_timeout_ms;        /* that a notification waits for each peer before us */
-    bool inhibit_alone;             /* sources of inhibition are not exchanged with peers */
-    bool cors_allow_writes;         /* see common/core/api/cors.h */
-    int64_t start_delay_ms;         /* before the first flush */
-    int64_t alertname_limit;        /* firing alerts of one alertname; ≤ 0: no limit */
-    bool alert_names_in_metrics;    /* of those refused for it */
-    bool receiver_names_in_metrics; /* see notifier_count_receivers */
-    bool group_keys_in_metrics;     /* alertmanager_alerts by group */
-    size_t silences_max;            /* stored ones, ended ones included; 0: SILENCES_MAX */
-    size_t silence_bytes_max;       /* of one; 0: SILENCE_BYTES_MAX */
-    bool keep_muted_resolved;       /* an end that was muted is sent when it is so no longer */
-    bool log_silences;              /* at level info instead of debug */
-    bool record_events;             /* for event_recorder, if that has outputs */
-    enum matcher_mode matchers;     /* the dialect of queries; classic: of names, too */
-    struct interval_zones zones;    /* the tz database; no function: every location is UTC */
-    struct template_zones template_zones; /* the same, for templates */
-    const struct aws_environment *aws;    /* NULL: none; outlives the engine */
-    uint64_t seed; /* of the backoff and of silences' ids; from entropy or the simulator */
+    /* Capacity of the database's write queue. Rows that can be postponed use at most a quarter of
+     * it. */
+    uint64_t store_queue_bytes;
+    /* The cluster of this datacenter's edges and Alertmanagers. An empty name disables clustering.
+     * The engine sets `seed`, `expected`, `local_state` and `arg` itself. */
+    struct cluster_options cluster;
+    /* How long a notification waits for each peer that is ahead of this edge in the sending
+     * order. */
+    int64_t peer_timeout_ms;
+    bool inhibit_alone;     /* if true, inhibition sources are not shared with peers */
+    bool cors_allow_writes; /* see common/core/api/cors.h */
+    int64_t start_delay_ms; /* delay between startup and the first flush */
+    /* Maximum number of firing alerts per alertname. Zero or less means no limit. */
+    int64_t alertname_limit;
+    /* Adds the alertname label to the metric for alerts rejected by `alertname_limit`. */
+    bool alert_names_in_metrics;
+    /* Adds the receiver name to notification metrics (see notifier_count_receivers). */
+    bool receiver_names_in_metrics;
+    bool group_keys_in_metrics; /* splits alertmanager_alerts by group key */
+    /* Maximum number of stored silences, including expired ones. 0 means SILENCES_MAX. */
+    size_t silences_max;
+    size_t silence_bytes_max; /* Maximum size of one silence. 0 means SILENCE_BYTES_MAX. */
+    /* If an alert resolves while it is muted, send the resolved notification when the mute ends. */
+    bool keep_muted_resolved;
+    bool log_silences;  /* log silence changes at info level instead of debug level */
+    bool record_events; /* produce events for the outputs of event_recorder, if it has any */
+    /* The matcher syntax in queries. Classic mode also restricts label names. */
+    enum matcher_mode matchers;
+    /* Time zone lookup for time intervals. If its function is NULL, every location is treated as
+     * UTC. */
+    struct interval_zones zones;
+    struct template_zones template_zones; /* time zone lookup for templates */
+    /* AWS settings from the environment, or NULL. Must outlive the engine. */
+    const struct aws_environment *aws;
+    /* Random seed for retry backoff and silence IDs. It comes from system entropy or from the
+     * simulator. */
+    uint64_t seed;
 };

@@ -10,7 +10,8 @@ struct flood_key flood_key_of(struct str team, struct str alertname)
     return (struct flood_key){.team = (uint32_t)of_team, .alert = (uint32_t)of_name};
 }
 
-/* False: it is full, and as long as the flood goes on it has no room again. */
+/* Adds one row to the bucket. Returns false if the bucket is full. It stays full for as long as the
+ * flood continues. */
 static bool fill(struct flood_bucket *b, int64_t now_ms)
 {
     int64_t full_ms = now_ms + FLOOD_BURST * FLOOD_LEAK_MS;

@@ -38,7 +38,7 @@ void spool_set_bytes_max(struct spool *s, uint64_t bytes_max)
     s->stats.bytes_max = bytes_max;
 }
 
-/* ---- the table ---- */
+/* ---- row table ---- */
 
 size_t spool_entry_from(const struct spool *s, uint64_t seq)
 {
@@ -182,7 +182,7 @@ static void put_floor(const struct spool *s, struct out *out)
             arena_fmt(out_arena(out), "%llu", (unsigned long long)s->floor));
 }
 
-/* ---- change ---- */
+/* ---- modification ---- */
 
 bool spool_admits(const struct spool *s, size_t bytes)
 {
@@ -202,7 +202,7 @@ static void ledger(const struct spool *s, enum ledger_verdict verdict, const str
                                                                              : STR_EMPTY});
 }
 
-/* Drops a row that `by` replaces. */
+/* Drops row `r`, which the row with sequence number `by` replaces. */
 static void supersede(struct spool *s, struct kept_row *r, uint64_t by, struct out *out)
 {
     if (spool_is_pending(s, r)) {
@@ -228,7 +228,8 @@ static void keep(struct spool *s, struct kept_row *r, struct now now, struct out
             (struct spool_unstored){.txn = txn, .high = r->seq, .put_mono_ms = now.mono_ms};
 }
 
-/* Files the new row; `older`, when it is of the same episode, gives way to it. */
+/* Creates and appends a row, and drops `replaced` unless it is NULL. Returns the new sequence
+ * number. */
 static uint64_t append(struct spool *s, const struct kept_row *fields, struct str tail,
                        struct kept_row *replaced, struct now now, struct out *out)
 {
@@ -265,14 +266,15 @@ uint64_t spool_append(struct spool *s, const struct spool_change *c, struct now 
         fields.first_seen_mono_ms = older->first_seen_mono_ms;
         fields.transitions = older->transitions + 1;
         fields.again = older->again;
-        if (c->firing) { /* suppressed or not: no word of the source */
+        if (c->firing) {
+            /* Only the suppression has changed, so the sender has not confirmed the alert. */
             fields.restored = older->restored;
             fields.was = older->was;
         }
         fields.kept_mono_ms = spool_is_pending(s, older) ? older->kept_mono_ms : now.mono_ms;
     } else {
         fields.again = older != NULL && c->firing;
-        older = NULL; /* an episode that is over keeps its last row until everybody has it */
+        older = NULL; /* A resolved episode keeps its last row until all global nodes have it. */
     }
     kept_row_set_reason(&fields, c->reason);
     spool_change_tail(&tail, c);
@@ -461,7 +463,7 @@ void spool_free_to(struct spool *s, uint64_t floor, struct out *out)
     sweep(s);
 }
 
-/* The rows of the first n transactions that were waited for may be sent. */
+/* Allows the rows of the oldest `n` uncommitted transactions to be sent. */
 static void release(struct spool *s, size_t n)
 {
     if (n == 0)
@@ -475,7 +477,8 @@ static void deletions_stored(struct spool *s, uint64_t txn, enum store_result re
 {
     size_t n = 0;
 
-    for (size_t i = s->deletions.n; result == STORE_FULL && i > 0; i--) { /* a recent one */
+    for (size_t i = s->deletions.n; result == STORE_FULL && i > 0; i--) {
+        /* Search from the end, because a rejected transaction is a recent one. */
         const struct spool_deletion *d = &s->deletions.v[i - 1];
 
         if (d->txn < txn)
@@ -515,7 +518,8 @@ int64_t spool_check_waits(struct spool *s, struct now now)
     return s->unstored.n > 0 ? s->unstored.v[0].put_mono_ms + SPOOL_COMMIT_WAIT_MS : TIME_NEVER;
 }
 
-/* Returns about how much that is; at bytes_max some may be left. */
+/* Repeats the deletions that the database has rejected, stopping at `bytes_max`. Returns their
+ * approximate size in bytes. */
 static size_t delete_again(struct spool *s, size_t bytes_max, struct out *out)
 {
     size_t bytes = 0;
@@ -524,8 +528,9 @@ static size_t delete_again(struct spool *s, size_t bytes_max, struct out *out)
         uint64_t seq = s->gone.v[--s->gone.n];
         size_t i = spool_entry_from(s, seq);
 
+        /* A newer epoch has reused this sequence number, and its row overwrites the old one. */
         if (i < s->entries.n && s->entries.v[i].seq == seq && s->entries.v[i].row != NULL)
-            continue; /* a newer epoch has given it again: its row replaces the old one */
+            continue;
         spool_delete_row(s, seq, out);
         bytes += SPOOL_ROW_OVERHEAD;
     }

@@ -1,17 +1,21 @@
-/* The spool: what this edge still has to tell the global nodes, and what it last said of every
- * firing alert. Rows carry seq 1, 2, 3 … of one (stream, epoch).
+/* The spool holds the alert transitions that this edge still has to send to the global nodes, and
+ * the last transition of every forwarded alert that is firing. Rows are numbered 1, 2, 3 and so on
+ * (their `seq`) within one stream and epoch. An episode is one firing of an alert, from its start
+ * to its resolution.
  *
- * A row is kept while it is *pending* (some configured global lacks it), or while it is the newest
- * row of a firing episode: so the rows themselves are the register "newest row per fingerprint"
- * that digests, re-emission and transition detection read, and a restart finds it in the store. A
- * newer row of an episode replaces the older one (compaction); the episode's first_seen and its
- * count of transitions go on. Everything between 1 and high that is no row is a void.
+ * A row is kept while it is pending, which means that some configured global node lacks it, or
+ * while it is the newest row of a firing episode. The spool therefore also serves as the table of
+ * the newest row per fingerprint, which survives restarts and is used for digests, for resending
+ * and for detecting transitions. A newer row of an episode replaces the older one and inherits its
+ * first_seen time and transition count. A sequence number that has no row is called a void.
  *
- * Conservation, by ledger rows: accepted = coalesced + freed + pending. Pure; every change of rows
- * is written through `out` in the step in which it is made. Rows may be sent once their transaction
- * has a result, good or bad, or has had none for SPOOL_COMMIT_WAIT_MS: neither a full disk nor one
- * that hangs may stop a page, and a lost tail is found by the cursors that the globals answer (see
- * uplink.h). */
+ * In the ledger, every row is accounted for: accepted = coalesced + freed + pending.
+ *
+ * The spool performs no I/O. Each change is written to the database through `out` in the step that
+ * makes it. A row may be sent once its transaction has succeeded or failed, or after
+ * SPOOL_COMMIT_WAIT_MS without a result, because a full or hung disk must not prevent a page. If
+ * sent rows are then lost in a crash, the uplink detects this from the cursors that the global
+ * nodes report. */
 #pragma once
 
 #include "common/core/engine/engine.h"
@@ -24,36 +28,43 @@ struct spool;
 #define SPOOL_KIND_CHARS 15
 #define SPOOL_KINDS_MAX 16
 #define SPOOL_EPISODE STR("episode")
-#define SPOOL_ROW_TEXT_MAX KIB(512) /* beyond it a row goes without annotations */
-#define SPOOL_ROW_FULL_BYTES KIB(4) /* a spool without so much room is told as full */
-#define SPOOL_ROW_OVERHEAD 160      /* bytes of tables counted for a row besides its text */
+#define SPOOL_ROW_TEXT_MAX KIB(512) /* a larger row is written without its annotations */
+#define SPOOL_ROW_FULL_BYTES KIB(4) /* the spool counts as full if it has less room than this */
+#define SPOOL_ROW_OVERHEAD 160 /* bytes of bookkeeping counted per row, in addition to its JSON */
 #define SPOOL_COMMIT_WAIT_MS (3 * MS_PER_S)
 
-struct spool_row { /* lent, until the next change to the spool */
+/* A view of one row. Its strings are borrowed, and are valid until the spool next changes. */
+struct spool_row {
     uint64_t seq;
     struct str kind;
     uint64_t fp;
     uint64_t episode; /* seq of the row that opened the episode */
     bool firing;
-    struct str suppressed; /* "" or the cause */
+    struct str suppressed; /* why the alert is suppressed, or "" if it is not */
     int64_t first_seen_wall_ms;
-    int64_t first_seen_mono_ms; /* the same, whatever has been done to the clock since */
+    int64_t first_seen_mono_ms; /* when the episode began, on the monotonic clock */
     uint64_t transitions;
-    bool again;           /* it began before all had heard of the last end; not after a restart */
-    int64_t kept_mono_ms; /* when it was appended or restored */
-    bool played_back;     /* only a store that had lost rows says so, and no source since */
-    struct str json;      /* the row object, as it is sent */
+    /* The alert fired again before all global nodes had received its previous resolution. Not
+     * preserved across a restart. */
+    bool again;
+    int64_t kept_mono_ms; /* when the row was appended or restored */
+    /* The row was restored from a database that had lost rows, and no sender has repeated the alert
+     * since. It may be out of date. */
+    bool played_back;
+    struct str json; /* the row as it is sent to global nodes */
 };
 
-/* A transition to be told. All lent. Rows of another kind than an alert's episode are registers in
- * the same form: fp names what they are about (of another kind: hashed with it), `firing` says that
- * it holds. The kind is a row of the table in global/core/federation/ingest.c, too; a node that
- * does not know it gets voids, and the rows once it does. */
+/* A transition to append to the spool. All strings are borrowed.
+ *
+ * Rows of kinds other than "episode" use the same fields. For them, `fp` identifies the subject
+ * (hashed together with the kind), and `firing` means that the condition is true. Each kind also
+ * needs an entry in the table in global/core/federation/ingest.c. A global node that does not
+ * support a kind is sent voids instead, and receives the rows once it does support it. */
 struct spool_change {
-    struct str kind; /* a-z and _; "": an episode */
+    struct str kind; /* consists of a-z and _; empty means "episode" */
     uint64_t fp;
     bool firing;
-    const char *reason; /* open, suppressed, unsuppressed, explicit, timeout … */
+    const char *reason; /* for example open, suppressed, unsuppressed, explicit or timeout */
     struct str suppressed;
     struct labels labels, annotations;
     struct str generator_url;
@@ -64,45 +75,54 @@ struct spool *spool_new(uint64_t bytes_max);
 void spool_free(struct spool *s);
 void spool_set_bytes_max(struct spool *s, uint64_t bytes_max);
 
-/* ---- change ---- */
+/* ---- modification ---- */
 
-/* Whether a new episode of that size may be admitted. What belongs to an open episode always may:
- * it replaces a row. */
+/* Returns whether the spool has room for `bytes` of new episodes. Transitions of an open episode
+ * are always accepted, because they replace an existing row. */
 bool spool_admits(const struct spool *s, size_t bytes);
 
-/* Appends the row: it continues the firing episode of c->fp, else it opens one. Returns its seq. */
+/* Appends a row and returns its sequence number. The row continues the firing episode of c->fp if
+ * there is one, and opens a new episode otherwise. */
 uint64_t spool_append(struct spool *s, const struct spool_change *c, struct now now,
                       struct out *out);
-/* Says the newest row of fp again under a new seq; 0 when there is none. */
+/* Moves the newest row of `fp` to a new sequence number, so that it is sent again. Returns that
+ * number, or 0 if `fp` has no row. */
 uint64_t spool_refresh(struct spool *s, uint64_t fp, struct now now, struct out *out);
-/* The source has repeated that the alert fires. If so far only a store that had lost rows said so,
- * it is said again, in our own word: a global node that knows of an end has not believed that
- * one. */
+/* Records that the sender has repeated a firing alert. If the alert's row came from a database that
+ * had lost rows, it is sent again without the was_epoch and was_seq fields, because a global node
+ * that knew of a later resolution has ignored the restored row. */
 void spool_confirm(struct spool *s, uint64_t fp, struct now now, struct out *out);
-/* Says again what holds of another kind than episodes, for a node that has come to know it. */
+/* Queues all firing rows of `kind` again, for a global node that has just started to support that
+ * kind. */
 void spool_refresh_kind(struct spool *s, struct str kind, struct now now, struct out *out);
-/* Says the rows that go before a flood (floods.h), from seq `from` on, once more under new seqs:
- * there they are side by side, and go up together. Each once. */
+/* Moves the priority rows (priority.h) with seq >= `from` to the end of the spool, under new
+ * sequence numbers. This makes them adjacent, so that they fit into one batch. A row is moved at
+ * most once. */
 void spool_bring_forward(struct spool *s, uint64_t from, struct now now, struct out *out);
-/* Moves the firing rows among [from, to] to the end, under new seqs; to ≤ high. Returns how many.
- */
+/* Moves the firing rows in [from, to] to the end of the spool, under new sequence numbers. `to`
+ * must not exceed spool_high. Returns the number of rows moved. */
 size_t spool_put_back(struct spool *s, uint64_t from, uint64_t to, struct now now, struct out *out);
-/* "fp does not fire here": for a firing that a global believes and this edge knows nothing of. */
+/* Appends a resolved row without labels, for an alert that a global node considers firing but this
+ * edge does not. Returns the row's sequence number. */
 uint64_t spool_deny(struct spool *s, uint64_t fp, struct now now, struct out *out);
-/* Closes the firing episode of fp in its last words; 0 when there is none. */
+/* Resolves the firing episode of `fp`, reusing the labels and annotations of its last row. Returns
+ * the new sequence number, or 0 if `fp` has no firing episode. */
 uint64_t spool_close(struct spool *s, uint64_t fp, const char *reason, struct now now,
                      struct out *out);
-/* A new epoch above `above`: what is kept is carried over under new seqs from 1, each row an
- * episode of its own, with the version that it had: whoever knows a newer one keeps to that. */
+/* Starts a new epoch that is greater than both `above` and the current epoch. The existing rows are
+ * renumbered from 1, and each becomes a separate episode. Restored rows that no sender has
+ * confirmed also record their original epoch and seq, so that a global node that knows a newer
+ * version can ignore them. */
 void spool_raise_epoch(struct spool *s, uint64_t above, struct now now, struct out *out);
-/* Every configured global has all up to `floor` (the floor never falls). */
+/* Raises the floor to `floor`, and frees the rows up to it except for the newest row of each firing
+ * episode. Normally all configured global nodes have these rows. The floor never decreases. */
 void spool_free_to(struct spool *s, uint64_t floor, struct out *out);
-/* After the store has refused rows, puts and deletes them again: those from `from` on, 0 to begin
- * with, about bytes_max at a time, since all of them may be more than the store has room for.
- * Returns where to go on, 0 when there is no more to do. */
+/* Repeats the spool's writes and deletions after the database has rejected some. Each call writes
+ * about `bytes_max` bytes, because the whole spool may not fit into the write queue. Pass 0 as
+ * `from` in the first call. Returns the `from` for the next call, or 0 when done. */
 uint64_t spool_put_slice(struct spool *s, uint64_t from, size_t bytes_max, struct out *out);
-/* true when new rows may now be sent */
+/* Handles the result of a transaction. Returns true if more rows may now be sent. */
 bool spool_stored(struct spool *s, uint64_t txn, enum store_result result);
-/* Rows that have waited for the store long enough may be sent, too. Returns when the next ones
- * have; TIME_NEVER. */
+/* Allows rows to be sent that have waited SPOOL_COMMIT_WAIT_MS for their transaction. Returns when
+ * the next such wait ends, or TIME_NEVER. */
 int64_t spool_check_waits(struct spool *s, struct now now);

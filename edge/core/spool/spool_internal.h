@@ -1,5 +1,6 @@
-/* The insides of the spool, for its own files: spool.c has the table and its changes, spool_row.c
- * the rows as they are stored and sent, spool_restore.c the start, spool_read.c what others ask. */
+/* Internal definitions of the spool. spool.c maintains the row table, spool_row.c encodes rows for
+ * the database and the wire, spool_restore.c rebuilds the table at startup, and spool_query.c has
+ * the read-only queries. */
 #pragma once
 
 #include "common/base/map.h"
@@ -12,34 +13,42 @@ struct out;
 #define SPOOL_REASON_CHARS 15
 #define SPOOL_KEY_STREAM STR("stream")
 #define SPOOL_KEY_FLOOR STR("floor")
-#define SPOOL_GONE_MAX 1000000 /* beyond it a restart may tell of what has ended */
+/* Maximum number of rejected deletions that are remembered. Beyond it, old rows stay in the
+ * database, and a restart may report resolved alerts as firing. */
+#define SPOOL_GONE_MAX 1000000
 
-/* One block: the struct, the JSON text, the cause of suppression. */
+/* A row in memory. One allocation holds the struct, the JSON text and the suppression cause. */
 struct kept_row {
     uint64_t seq, fp, episode;
     int64_t first_seen_wall_ms, first_seen_mono_ms, kept_mono_ms;
     uint64_t transitions;
     struct str json;
-    struct str kind; /* in json */
-    size_t tail;     /* where ,"labels" begins in json: what does not change with seq */
+    struct str kind; /* points into `json` */
+    /* Offset of ,"labels" in `json`. The text from there on stays the same when the row is
+     * renumbered. */
+    size_t tail;
     struct str suppressed;
     char reason[SPOOL_REASON_CHARS + 1];
     bool firing;
-    bool newest;   /* of its fingerprint; in the hash */
-    bool restored; /* no source has spoken of it in this life */
+    /* This is the newest row of its fingerprint, and is therefore in the `by_fp` table. */
+    bool newest;
+    /* Restored from the database, and no sender has repeated the alert since startup. */
+    bool restored;
     struct {
         uint64_t epoch, seq;
-    } was; /* of such a row, after a loss: the version that said this first; 0: none */
+    } was; /* original version of a restored row after a data loss; zero otherwise */
     struct flood_key flood;
-    bool first;   /* it goes before a flood */
-    bool brought; /* forward, once */
-    bool again;   /* it began before all had heard of the last end */
+    bool first;   /* a priority row, which is sent ahead of a flood (priority.h) */
+    bool brought; /* already moved by spool_bring_forward */
+    /* The alert fired again before all global nodes had received its previous resolution. */
+    bool again;
     UT_hash_handle hh;
 };
 
 struct spool_entry {
     uint64_t seq;
-    struct kept_row *row; /* NULL: dropped; entries are swept when half of them are */
+    /* NULL if the row was dropped. The array is compacted when half of its entries are NULL. */
+    struct kept_row *row;
 };
 
 struct spool_unstored {
@@ -58,7 +67,7 @@ struct spool {
     struct {
         struct spool_entry *v;
         size_t n, cap;
-    } entries; /* by seq, which only grows */
+    } entries; /* sorted by sequence number */
     size_t dropped;
     struct {
         struct spool_unstored *v;
@@ -67,40 +76,42 @@ struct spool {
     struct {
         struct spool_deletion *v;
         size_t n, cap;
-    } deletions; /* that the store has not decided on; by txn */
+    } deletions; /* deletions that the database has not confirmed yet, in transaction order */
     struct {
         uint64_t *v;
         size_t n, cap;
-    } gone; /* rows whose deletion it has refused: deleted again with the next spool_put_slice */
+    } gone; /* rows whose deletion the database rejected; spool_put_slice retries them */
     struct {
         uint64_t *v;
         size_t n, cap;
-    } stale; /* rows that are damaged, or that a lost deletion has left: deleted at start */
+    } stale; /* damaged or obsolete rows found during restore; spool_start deletes them */
     struct {
         uint64_t *v;
         size_t n, cap;
-    } first; /* seqs of rows that go before a flood, rising; some may be gone */
+    } first; /* ascending sequence numbers of priority rows, some of which may be dropped */
     struct floods floods;
     struct kept_row *by_fp;
     struct spool_stats stats;
 };
 
-/* ---- the table ---- */
+/* ---- row table ---- */
 
-/* The index of the first entry with seq ≥. */
+/* Returns the index of the first entry whose sequence number is at least `seq`. */
 size_t spool_entry_from(const struct spool *s, uint64_t seq);
 struct kept_row *spool_find_newest(const struct spool *s, uint64_t fp);
 bool spool_is_pending(const struct spool *s, const struct kept_row *r);
-/* Files the row at the end as the newest of its fingerprint. */
+/* Adds the row at the end of the table, as the newest row of its fingerprint. */
 void spool_table_add(struct spool *s, struct kept_row *r, struct now now);
-/* Takes the row out of the table and frees it; its place stays as a hole until swept. */
+/* Removes the row from the table and frees it. Its entry stays empty until the table is
+ * compacted. */
 void spool_table_drop(struct spool *s, struct kept_row *r);
 void spool_put_stream(const struct spool *s, struct out *out);
 void spool_delete_row(struct spool *s, uint64_t seq, struct out *out);
 
-/* ---- a row ---- */
+/* ---- single rows ---- */
 
-/* The head is written from the fields; the tail is what does not change with seq. */
+/* Allocates a row. Its JSON consists of a head generated from `fields`, followed by `tail`, which
+ * has the labels, annotations and timestamps. */
 struct kept_row *kept_row_new(const struct kept_row *fields, struct str tail);
 struct str kept_row_tail(const struct kept_row *r);
 void spool_change_tail(struct buf *b, const struct spool_change *c);

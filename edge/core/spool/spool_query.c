@@ -1,4 +1,3 @@
-/* What the spool knows: rows, batches for the uplink, counts. */
 #include "edge/core/spool/spool_query.h"
 
 #include "edge/core/spool/spool.h"

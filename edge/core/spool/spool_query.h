@@ -7,37 +7,44 @@ struct spool;
 struct spool_row;
 
 struct spool_stats {
-    size_t rows;    /* kept */
-    size_t pending; /* of them with seq > floor */
+    size_t rows;    /* all rows in the spool */
+    size_t pending; /* rows above the floor, which some global node still lacks */
     size_t firing;
-    size_t unconfirmed; /* of them those that no source has repeated in this life */
+    size_t unconfirmed; /* restored firing alerts that no sender has repeated since startup */
     uint64_t bytes;
     uint64_t bytes_max;
     int64_t oldest_pending_mono_ms; /* TIME_NEVER when nothing is pending */
     uint64_t accepted, coalesced, freed;
-    uint64_t damaged; /* rows dropped at restore */
+    uint64_t damaged; /* unreadable rows that were dropped at startup */
 };
 
 struct str spool_stream(const struct spool *s);
 uint64_t spool_epoch(const struct spool *s);
-uint64_t spool_high(const struct spool *s);       /* greatest seq given */
-uint64_t spool_start_high(const struct spool *s); /* high when this process began, in this epoch: a
-                                                     global that has more knows rows that we lost */
-uint64_t spool_sendable(const struct spool *s);   /* rows up to here may be sent */
-uint64_t spool_floor(const struct spool *s);      /* every configured global has all up to here */
+/* Returns the highest sequence number assigned in this epoch. */
+uint64_t spool_high(const struct spool *s);
+/* Returns the value of spool_high at startup, or INT64_MAX if the epoch has been raised since. If a
+ * global node first reports a higher number, this edge has lost rows. */
+uint64_t spool_start_high(const struct spool *s);
+/* Returns the highest sequence number that may be sent. */
+uint64_t spool_sendable(const struct spool *s);
+/* Returns the floor, which is the sequence number up to which no global node needs rows anymore. */
+uint64_t spool_floor(const struct spool *s);
 
-/* The newest row of fp, while it is kept: false when the spool knows nothing of fp. */
+/* Stores the newest row of `fp` in *ret. Returns false if the spool has no row for `fp`. */
 bool spool_newest(const struct spool *s, uint64_t fp, struct spool_row *ret);
-/* The first kept row with seq ≥ from; false when there is none. */
+/* Stores the first row with seq >= `from` in *ret. Returns false if there is none. */
 bool spool_next(const struct spool *s, uint64_t from, struct spool_row *ret);
-/* Calls for every alert that fires with its newest row, in order of seq. */
+/* Calls `on_row` with the newest row of every firing alert, in sequence order. */
 void spool_each_firing(const struct spool *s,
                        void (*on_row)(const struct spool_row *row, void *arg), void *arg);
 
-size_t spool_pending(const struct spool *s); /* rows that some configured global lacks */
+/* Returns the number of rows that some configured global node still lacks. */
+size_t spool_pending(const struct spool *s);
 struct spool_stats spool_stats(const struct spool *s);
-/* How many kept rows have seq > after; stops counting at `limit`. */
+/* Returns the number of rows with seq > `after`, but stops counting at `limit`. */
 size_t spool_count_after(const struct spool *s, uint64_t after, size_t limit);
-/* The first row with seq ≥ from that goes before a flood (floods.h); 0: there is none. */
+/* Returns the sequence number of the first priority row (priority.h) with seq >= `from`, or 0 if
+ * there is none. */
 uint64_t spool_first_from(const struct spool *s, uint64_t from);
-uint64_t spool_digest(const struct spool *s); /* for engine_digest */
+/* Returns a hash of the spool's state, for engine_digest. */
+uint64_t spool_digest(const struct spool *s);

@@ -1,4 +1,3 @@
-/* The spool as a start finds it in the store. */
 #include "edge/core/spool/spool_restore.h"
 
 #include "common/base/json/json_fields.h"
@@ -10,7 +9,7 @@
 #include "edge/core/spool/spool.h"
 #include "edge/core/spool/spool_internal.h"
 
-/* ---- a row, as kept_row_put wrote it ---- */
+/* ---- parsing a row written by kept_row_put ---- */
 
 static bool parse_key(struct str key, uint64_t *ret)
 {
@@ -74,7 +73,8 @@ static bool read_member(struct json_reader *r, struct str key, struct arena *a,
         return json_reader_get_u64(r, &row->was.seq);
     if (str_eq_c(key, "labels"))
         return read_labels(r, a, texts);
-    json_reader_skip(r); /* it is passed on as it is, so it has to be JSON */
+    /* Skipping also validates the value, which is sent to global nodes unchanged. */
+    json_reader_skip(r);
     return true;
 }
 
@@ -101,7 +101,8 @@ static bool read_members(struct json_reader *r, struct arena *a, struct kept_row
     return r->fault == NULL && !json_reader_has_more(r);
 }
 
-/* The head's fields. Their texts lie in the value or in the arena. */
+/* Parses the head fields of a stored row into *ret. The resulting strings point into `value` or
+ * into the arena. */
 static bool parse_row(struct str value, struct arena *a, struct kept_row *ret)
 {
     struct row_texts texts = {.fp = STR_EMPTY,
@@ -127,8 +128,8 @@ static bool parse_row(struct str value, struct arena *a, struct kept_row *ret)
     return ret->firing || str_eq_c(texts.state, "resolved");
 }
 
-/* Texts are written by kept_row_new, where ,"labels": comes first behind the head; inside a string
- * its quotes would be escaped. */
+/* Finds the tail of a row, which kept_row_new always starts with ,"labels":. This text cannot occur
+ * inside a JSON string, where its quotes would be escaped. */
 static bool find_tail(struct str json, struct str *ret)
 {
     static const char mark[] = ",\"labels\":";
@@ -140,7 +141,7 @@ static bool find_tail(struct str json, struct str *ret)
     return true;
 }
 
-/* ---- all of it ---- */
+/* ---- restoring the spool ---- */
 
 static bool parse_stream(struct spool *s, struct json_object *o)
 {
@@ -165,7 +166,8 @@ static bool restore_stream(struct spool *s, struct str value)
     return ok;
 }
 
-/* A disk that was full may have kept rows whose deletion it refused. */
+/* Adds a restored row to the table, and drops obsolete rows. The database can contain such rows if
+ * their deletion failed because the disk was full. */
 static void table_restore(struct spool *s, struct kept_row *r, struct now now)
 {
     struct kept_row *older = spool_find_newest(s, r->fp);
@@ -193,7 +195,8 @@ static bool restore_row(struct spool *s, struct str key, struct str value, struc
     ok = ok && fields.seq > 0 && fields.seq <= INT64_MAX && parse_key(key, &seq) &&
          seq == fields.seq &&
          (s->entries.n == 0 || s->entries.v[s->entries.n - 1].seq < fields.seq);
-    /* A clock that was set while nobody looked is the only one that there is. */
+    /* Monotonic time does not survive a restart, so derive it from the wall clock, even though that
+     * may have been changed in the meantime. */
     fields.first_seen_mono_ms =
         now.mono_ms - max_i64(now.wall_ms - max_i64(fields.first_seen_wall_ms, 0), 0);
     if (ok)

@@ -1,4 +1,4 @@
-/* Rebuilds the spool from the store at startup. */
+/* Rebuilds the spool from the database at startup. */
 #pragma once
 
 #include "common/base/now.h"
@@ -8,9 +8,10 @@ struct out;
 struct row_op;
 struct spool;
 
-/* META rows "stream" and "spool", and SPOOL rows. A row that does not parse is dropped and counted
- * as damage: the epoch is then raised at start. */
+/* Restores a SPOOL row, or the NODE row "stream" or "floor". Other rows are ignored. A row that
+ * cannot be parsed is dropped and counted as damaged, which makes spool_start raise the epoch. */
 void spool_restore(struct spool *s, const struct row_op *row, struct now now);
-/* Makes the stream when there is none; raises the epoch when the store has lost rows. */
+/* Finishes the restore. Creates the stream if the database has none, and raises the epoch if the
+ * database has lost rows. */
 void spool_start(struct spool *s, const struct engine_start *start, struct now now,
                  struct out *out);

@@ -1,4 +1,4 @@
-/* Rows of the spool as text: the same is stored and sent. */
+/* Encodes spool rows as JSON. The same text is written to the database and sent to global nodes. */
 #include "edge/core/spool/spool_row.h"
 
 #include "common/base/json/json.h"
@@ -74,7 +74,7 @@ static void write_tail(struct buf *b, const struct spool_change *c, bool with_an
              KV("starts_at_ms", wire_wall_ms(c->starts_wall_ms)),
              KV("ends_at_ms", wire_wall_ms(c->ends_wall_ms)));
     json_close_object(&w);
-    b->p[0] = ','; /* it continues the head's object */
+    b->p[0] = ','; /* replace the opening brace, because the tail continues the head's object */
 }
 
 void spool_change_tail(struct buf *b, const struct spool_change *c)
@@ -86,7 +86,7 @@ void spool_change_tail(struct buf *b, const struct spool_change *c)
     }
 }
 
-/* ---- in the store ---- */
+/* ---- database rows ---- */
 
 struct seq_key {
     char bytes[8];
@@ -115,7 +115,7 @@ void kept_row_delete(uint64_t seq, struct out *out)
     out_delete(out, EDGE_ROW_SPOOL, (struct str){k.bytes, sizeof(k.bytes)});
 }
 
-/* ---- on the way to a global node ---- */
+/* ---- batches for global nodes ---- */
 
 static void add_void(struct buf *voids, uint64_t from, uint64_t to)
 {
@@ -153,7 +153,7 @@ uint64_t spool_write_batch(const struct spool *s, uint64_t from, uint64_t to,
                            struct buf *b, size_t *ret_rows)
 {
     struct buf rows CLEARED = BUF_EMPTY, voids CLEARED = BUF_EMPTY;
-    uint64_t pos = from; /* everything before it is covered */
+    uint64_t pos = from; /* first sequence number not yet covered by a row or a void */
     size_t n = 0;
 
     assert(from >= 1 && from <= to && to <= s->high && rows_max > 0);

@@ -5,20 +5,25 @@
 
 struct spool;
 
-/* What a node does not take: it gets voids in its place. */
+/* Describes the rows that one global node does not accept. It is sent voids (empty sequence ranges)
+ * instead of them. */
 struct spool_refused {
-    uint64_t *v; /* rows, by seq, rising */
+    uint64_t *v; /* ascending sequence numbers of the rows that the node rejected */
     size_t n, cap;
-    char kinds[SPOOL_KINDS_MAX][SPOOL_KIND_CHARS + 1]; /* all that it knows beside episodes */
+    /* The row kinds that the node supports in addition to "episode". */
+    char kinds[SPOOL_KINDS_MAX][SPOOL_KIND_CHARS + 1];
     size_t kinds_n;
 };
 
-bool spool_knows_kind(const struct spool_refused *refused, struct str kind); /* NULL: it does */
+/* Returns whether the node supports rows of `kind`. Returns true if `refused` is NULL. */
+bool spool_knows_kind(const struct spool_refused *refused, struct str kind);
 
-bool spool_is_refused(const struct spool_refused *refused, uint64_t seq); /* NULL: none is */
+/* Returns whether the node has rejected row `seq`. Returns false if `refused` is NULL. */
+bool spool_is_refused(const struct spool_refused *refused, uint64_t seq);
 
-/* Writes `"from":F,"to":T,"rows":[…],"voids":[…]` without braces into b: rows from `from` on, at
- * most `to`, rows_max rows and about bytes_max bytes. Returns T. from ≤ to ≤ high. */
+/* Appends `"from":F,"to":T,"rows":[…],"voids":[…]` to `b`, without enclosing braces. The batch
+ * starts at `from` and ends at `to`, or earlier if it reaches `rows_max` rows or about `bytes_max`
+ * bytes. Returns T, the last sequence number covered. Requires from <= to <= spool_high. */
 uint64_t spool_write_batch(const struct spool *s, uint64_t from, uint64_t to,
                            const struct spool_refused *refused, size_t rows_max, size_t bytes_max,
                            struct buf *b, size_t *ret_rows);

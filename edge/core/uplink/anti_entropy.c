@@ -7,7 +7,8 @@
 
 #define DIGEST_LOST_MS (5 * MS_PER_S)
 
-/* Are all our rows there, and none on their way? Only then a difference means something. */
+/* Returns whether the node has all rows and no batch is in flight. Only then does a digest mismatch
+ * indicate a real difference. */
 static bool is_comparable(const struct uplink *u, const struct uplink_node *n)
 {
     return n->known && n->reachable && n->cursor == spool_high(u->spool) &&
@@ -59,19 +60,19 @@ struct fps {
     size_t n, cap;
 };
 
-/* What the node says of one of its firing registers. */
+/* An alert that the global node considers firing, with the version of the row that it has. */
 struct have {
     uint64_t fp, epoch, seq;
 };
 
 struct repair {
     struct uplink *u;
-    bool differs[DIGEST_BUCKETS]; /* the buckets that the answer lists */
+    bool differs[DIGEST_BUCKETS]; /* the buckets that the response lists as different */
     struct {
         struct have *v;
         size_t n, cap;
-    } have;        /* sorted by fp */
-    uint64_t high; /* of the digest */
+    } have;        /* the node's firing alerts in those buckets, sorted by fingerprint */
+    uint64_t high; /* the spool's highest sequence number when the digest was sent */
     struct fps refresh;
     struct fps suspects;
     size_t overruled;
@@ -119,13 +120,16 @@ static bool parse_have(struct repair *r, struct json_object *have)
             *VEC_PUSH(&r->have) = h;
         }
     }
+    /* cmp_fp works here because `fp` is the first member */
     if (r->have.n > 0)
-        qsort(r->have.v, r->have.n, sizeof(*r->have.v), cmp_fp); /* fp comes first */
+        qsort(r->have.v, r->have.n, sizeof(*r->have.v), cmp_fp);
     return true;
 }
 
-/* Firing here: is it known there, as we last said it? What only a store says that has lost rows,
- * and the node does not show although it has our row, has ended since: the node knows it better. */
+/* Checks an alert that is firing at this edge, and marks it for resending if the node lacks its
+ * newest row. The exception is an unconfirmed row from a database that had lost rows. If the node
+ * received that row and still does not list the alert, it knows of a later resolution, so the alert
+ * is marked to be resolved here. */
 static void check_ours(const struct spool_row *row, void *arg)
 {
     struct repair *r = arg;
@@ -145,7 +149,8 @@ static void check_ours(const struct spool_row *row, void *arg)
         *VEC_PUSH(&r->refresh) = row->fp;
 }
 
-/* Firing there: does it fire here? */
+/* Collects as suspects the alerts that the node considers firing but that have no row in the
+ * spool. */
 static void check_theirs(struct repair *r)
 {
     for (size_t i = 0; i < r->have.n && r->suspects.n < DIGEST_REPAIR_MAX; i++) {
@@ -156,8 +161,10 @@ static void check_theirs(struct repair *r)
     }
 }
 
-/* Of what fires there and not here. Its end may have been said while the node, or this edge, had
- * the store that an older backup has replaced since. */
+/* Returns whether to send a resolution for an alert that is firing only at the node. This happens
+ * if the resolution was lost because the node or this edge was restored from a backup. The answer
+ * is yes if the alert is known to be resolved, or if the edge is settled and the previous digest
+ * found the same difference. */
 static bool is_denied(const struct uplink *u, const struct uplink_node *n, uint64_t fp,
                       struct now now)
 {
@@ -167,8 +174,9 @@ static bool is_denied(const struct uplink *u, const struct uplink_node *n, uint6
            bsearch(&fp, n->suspects.v, n->suspects.n, sizeof(fp), cmp_fp) != NULL;
 }
 
-/* The edge is the only writer: it says what it knows again, and denies what has ended, or what it
- * knows nothing of once it has seen it twice. */
+/* Repairs the differences, treating this edge as the authority for its stream. Resends the alerts
+ * that the node lacks, and resolves the alerts that are resolved here or have been unknown here for
+ * two digests in a row. */
 static void apply(struct uplink *u, struct uplink_node *n, struct repair *r, struct now now,
                   struct out *out)
 {
@@ -223,12 +231,15 @@ void digest_answered(struct uplink *u, struct uplink_node *n, const struct chann
 
     channel_ok(c, now);
     c->next_ms = now.mono_ms + DIGEST_INTERVAL_MS - rand_between(&u->rand, 0, 3 * MS_PER_S);
-    if (u->lost && !uplink_settled(u, now)) /* sources tell it what it has forgotten */
+    /* After a data loss, compare more often, because the senders are still repeating the forgotten
+     * alerts. */
+    if (u->lost && !uplink_settled(u, now))
         c->next_ms = now.mono_ms + DIGEST_LOST_MS;
     if (o == NULL || sent->epoch != spool_epoch(u->spool)) {
         c->fails = d->status == 200 ? 0 : c->fails + 1;
     } else if (json_object_object_get(o, "match") == NULL) {
-        c->next_ms = now.mono_ms + 5 * MS_PER_S; /* rows on their way: soon again */
+        /* The node could not compare because rows were in flight, so retry soon. */
+        c->next_ms = now.mono_ms + 5 * MS_PER_S;
     } else if (json_get_bool(o, "match", &match, NULL) == 0 && !match) {
         mismatch(u, n, sent, o, now, out);
         n->lost = n->lost == UINT64_MAX ? spool_high(u->spool) : n->lost;

@@ -9,13 +9,15 @@
 
 #include <assert.h>
 
-#define LANES_MUCH 500 /* rows: what comes now need not wait for them */
+#define LANES_MUCH 500 /* If more rows than this are waiting, new rows may overtake them. */
 #define LANES_GAP 50
 
-/* What an answer says of where a node is with the stream. */
+/* A global node's position in this edge's stream, as reported in a response. */
 struct position {
     uint64_t epoch, cursor, window_from, window_to;
-    uint64_t taken; /* of the epoch at sending, durable or not; only heartbeats tell */
+    /* The node has all rows up to here, though perhaps only in memory. Only heartbeat responses
+     * report this, and it refers to the epoch of the request. */
+    uint64_t taken;
 };
 
 static uint64_t later(uint64_t a, uint64_t b)
@@ -62,8 +64,9 @@ static void set_window(struct uplink_node *n, const struct position *p)
     n->window_to = p->window_to;
 }
 
-/* Takes over what is newer. Two requests may be under way, so an answer can be older than what we
- * know: a cursor only grows, and of two windows the later one is the newer. */
+/* Merges a reported position into the known one. Two requests can be in flight, so a response may
+ * be out of date. The cursor therefore only increases, and the window that is further ahead
+ * wins. */
 static void merge(struct uplink_node *n, const struct position *p)
 {
     if (p->cursor > n->cursor)
@@ -76,7 +79,8 @@ static void merge(struct uplink_node *n, const struct position *p)
         n->boundary = 0;
 }
 
-/* The alerts whose rows it has taken since, those that fire first. */
+/* Lists in the ledger row the fingerprints of the alerts with a row in (from, to], firing alerts
+ * first. */
 static void name_taken(const struct uplink *u, uint64_t from, uint64_t to, struct ledger_row *ret,
                        struct out *out)
 {
@@ -96,7 +100,9 @@ static void name_taken(const struct uplink *u, uint64_t from, uint64_t to, struc
     }
 }
 
-/* was_known: of a node that was not, it has only been learnt what it has. */
+/* Writes a ledger row if the node's cursor has advanced past `before`. The alerts are listed only
+ * if the node's position was already known, because otherwise the node may have had them for a long
+ * time. */
 static void receipted(struct uplink *u, struct uplink_node *n, uint64_t before, bool was_known,
                       struct out *out)
 {
@@ -114,8 +120,9 @@ static void receipted(struct uplink *u, struct uplink_node *n, uint64_t before, 
     out_ledger(out, &row);
 }
 
-/* What arrived was not too long for the link, however long the node takes to answer it. It has been
- * halved for that perhaps, and sent again: so twice as long as it was before. */
+/* Raises the body size limit after a batch that timed out turns out to have arrived. In that case
+ * the node was slow, not the link. The batch may already have been halved and resent, so the limit
+ * becomes four times its size, which is twice the original size. */
 static void fit_arrived(struct uplink_node *n)
 {
     for (size_t k = CHANNEL_BACKLOG; k <= CHANNEL_LIVE; k++) {
@@ -130,7 +137,9 @@ static void fit_arrived(struct uplink_node *n)
         n->bytes_max = UPLINK_BODY_BYTES_MAX;
 }
 
-/* exact: the answer is the truth, whatever we believed. */
+/* Applies a position that the node has reported. Raises the epoch if the node knows a newer epoch
+ * or rows that this edge lacks. If `exact` is set, the position replaces the known one instead of
+ * being merged with it. */
 static void take_position(struct uplink *u, struct uplink_node *n, const struct channel *sent,
                           struct position *p, bool exact, struct now now, struct out *out)
 {
@@ -154,7 +163,8 @@ static void take_position(struct uplink *u, struct uplink_node *n, const struct 
         if (n->known && p->cursor < n->cursor) {
             OUT_LOG(out, LOG_WARN, "uplink", "global node has lost rows, sending them again",
                     KV("node", n->name), KV("cursor", p->cursor), KV("was", n->cursor));
-            /* Positions and acks as well, before it is granted duty. */
+            /* The node may have lost incident positions and acknowledgements too, so resend all
+             * mirrors before granting it paging duty. */
             edge_mirrors_forget_receipts(u->mirrors, uplink_index(u, n), false);
             n->lost = UINT64_MAX;
         }
@@ -171,7 +181,8 @@ static void take_position(struct uplink *u, struct uplink_node *n, const struct 
     receipted(u, n, before, was_known, out);
 }
 
-/* A node says which kinds of rows it knows. In place of others it has had voids. */
+/* Records which row kinds the node supports. If it supports a new kind, the rows of that kind are
+ * queued again, because the node has only received voids for them. */
 static void learn_kinds(struct uplink *u, struct uplink_node *n, struct json_object *o,
                         struct now now, struct out *out)
 {
@@ -194,7 +205,8 @@ static void learn_kinds(struct uplink *u, struct uplink_node *n, struct json_obj
     }
 }
 
-/* Granted the duty it would page what has ended since. */
+/* Such a node should not get paging duty yet, because it would page for alerts that have resolved
+ * since. */
 bool lanes_are_lost(struct uplink_node *n)
 {
     if (n->cursor >= n->lost)
@@ -223,9 +235,10 @@ static bool is_much(const struct uplink *u, uint64_t after)
     return spool_count_after(u->spool, after, LANES_MUCH + 1) > LANES_MUCH;
 }
 
-/* When much waits it becomes backlog, up to the next row that is new and no part of the flood: that
- * one, or else what comes now, overtakes it on the live lane. Only while the live lane is idle,
- * since its window moves. */
+/* Moves the boundary between the backlog lane and the live lane. If many rows are waiting, or the
+ * node is back after an outage, the rows before the next priority row (or all rows, if there is
+ * none) become backlog, so that later rows can overtake them. The boundary moves only while the
+ * live lane is idle, because moving it also moves that lane's window. */
 static void set_boundary(struct uplink *u, struct uplink_node *n)
 {
     uint64_t top = spool_sendable(u->spool);
@@ -238,15 +251,15 @@ static void set_boundary(struct uplink *u, struct uplink_node *n)
         sent = n->window_to > n->boundary ? n->window_to : n->boundary;
     late = n->boundary == 0 && n->was_down;
     if (late || is_much(u, sent)) {
-        /* the backlog's next batch has what is new at its front, too */
+        /* Skip the priority rows that the next backlog batch will carry anyway. */
         next = spool_first_from(u->spool, sent == n->cursor ? sent + n->rows_max + 1 : sent + 1);
         n->boundary = next != 0 && next <= top ? next - 1 : top;
     }
     n->was_down = false;
 }
 
-/* Of much that waits the live lane takes only what is new, and what lies between when it is little.
- */
+/* Returns the last sequence number for a live batch that starts at `from`. If many rows are
+ * waiting, the batch includes only priority rows and the gaps of up to LANES_GAP between them. */
 static uint64_t live_end(const struct uplink *u, uint64_t from, uint64_t top)
 {
     uint64_t end = from, next;
@@ -266,8 +279,10 @@ static void send_batch(struct uplink *u, struct uplink_node *n, enum channel_kin
     struct json_writer w;
     struct buf b;
 
+    /* End the batch at the last resolved row, because a full node may reject the firing rows after
+     * it. */
     if (n->ends.epoch == spool_epoch(u->spool) && from <= n->ends.last && n->ends.last < to)
-        to = n->ends.last; /* what fires behind them may be refused */
+        to = n->ends.last;
     uplink_open_body(u, &b, &w);
     JSON_PUT(&w, kv_bool("settled", uplink_settled(u, now)),
              KV("lane", kind == CHANNEL_LIVE ? STR("live") : STR("backlog")), KV("start", start));
@@ -289,8 +304,9 @@ static void run_backlog(struct uplink *u, struct uplink_node *n, struct now now,
         send_batch(u, n, CHANNEL_BACKLOG, n->cursor + 1, n->boundary, false, now, out);
 }
 
-/* A batch is one piece of the stream, and a flood lies between what is new in it. While the first
- * of that is under way, the rest is put side by side. */
+/* Makes the remaining priority rows adjacent if they are scattered through a flood. A batch covers
+ * a contiguous range, so each of them would otherwise need a separate batch. This runs while the
+ * first of them is in flight. */
 static void gather(struct uplink *u, uint64_t sent, struct now now, struct out *out)
 {
     uint64_t next = spool_first_from(u->spool, sent + 1);
@@ -300,9 +316,10 @@ static void gather(struct uplink *u, uint64_t sent, struct now now, struct out *
         spool_bring_forward(u->spool, next, now, out);
 }
 
-/* What is new passes what has waited: behind an outage of hours a new critical alert would else
- * come last. So the stream is sent from two places at once, the backlog from the cursor up to the
- * boundary, and the live lane from there on. Once the two have met there is one lane again. */
+/* Sends the next batch on the live lane. After a long outage, a new critical alert would be sent
+ * last if the stream were sent in order. It is therefore sent from two positions at once. The
+ * backlog lane covers the rows from the cursor to the boundary, and the live lane covers the rest.
+ * When the backlog is done, only the live lane remains. */
 static void run_live(struct uplink *u, struct uplink_node *n, struct now now, struct out *out)
 {
     uint64_t from = n->cursor + 1, top = spool_sendable(u->spool), end;
@@ -311,7 +328,8 @@ static void run_live(struct uplink *u, struct uplink_node *n, struct now now, st
     if (!channel_idle(&n->channels[CHANNEL_LIVE], now) || !channel_has_turn(n, now))
         return;
     if (n->boundary != 0) {
-        /* a window that the global kept from before may begin further back */
+        /* A window that the node already has is continued if it reaches the boundary, even if it
+         * starts earlier. */
         start = n->window_to == 0 || n->window_from > n->boundary + 1 || n->window_to < n->boundary;
         from = start ? n->boundary + 1 : n->window_to + 1;
     }
@@ -339,7 +357,8 @@ int64_t lanes_run(struct uplink *u, struct uplink_node *n, struct now now, struc
     return wake;
 }
 
-/* What lies behind the cursor need not be remembered. */
+/* Forgets the rejected rows that the node's cursor has passed, and clears the rejection state if
+ * the node seems to have recovered. */
 static void sweep_refused(struct uplink_node *n, struct now now)
 {
     size_t done = 0;
@@ -350,10 +369,11 @@ static void sweep_refused(struct uplink_node *n, struct now now)
     memmove(n->refused.v, n->refused.v + done, n->refused.n * sizeof(*n->refused.v));
     if ((n->offered != 0 && n->cursor >= n->offered) ||
         now.mono_ms - n->refused_ms > UPLINK_REFUSED_MS)
-        n->refused_ms = 0; /* it takes them by now */
+        n->refused_ms = 0; /* the node has accepted the resent rows, or has rejected none lately */
 }
 
-/* A node whose disk is full or hangs pages from memory. */
+/* Returns the sequence number up to which the node has all rows, stored or not. A node whose disk
+ * is full or hung can still page from memory. */
 static uint64_t has_up_to(const struct uplink_node *n)
 {
     return later(n->taken, n->cursor);
@@ -375,7 +395,7 @@ void lanes_watch(const struct uplink *u, struct uplink_node *n, struct now now)
 
 bool lanes_left_behind(const struct uplink *u, const struct uplink_node *n, struct now now)
 {
-    /* While it did not answer it could take nothing. */
+    /* Time during which the node was unreachable does not count as being stuck. */
     int64_t since_ms =
         max_i64(n->stuck_since_ms, u->duty.nodes[uplink_index(u, n)].answers_since_ms);
 
@@ -384,7 +404,7 @@ bool lanes_left_behind(const struct uplink *u, const struct uplink_node *n, stru
     for (size_t i = 0; i < u->nodes_n; i++) {
         const struct edge_duty_node *d = &u->duty.nodes[i];
 
-        /* one lost heartbeat is no absence */
+        /* Use the age of the token, so that one lost heartbeat does not rule out the other node. */
         if (u->nodes[i]->known && has_up_to(u->nodes[i]) > has_up_to(n) && d->has_token &&
             !d->released && now.mono_ms - d->token_at_ms <= DUTY_TOKEN_AGE_MAX_MS)
             return true;
@@ -392,7 +412,7 @@ bool lanes_left_behind(const struct uplink *u, const struct uplink_node *n, stru
     return false;
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 static void need_base(struct uplink *u, struct uplink_node *n, struct channel *c,
                       const struct channel *sent, struct json_object *o, struct now now,
@@ -411,7 +431,7 @@ static void need_base(struct uplink *u, struct uplink_node *n, struct channel *c
     if (c->fails > 0)
         channel_fail(u, c, now);
     else
-        c->fails = 1; /* at once, unless it says so again */
+        c->fails = 1; /* retry immediately, but back off if this response repeats */
     p.window_from = p.window_to = 0;
     if (sent->epoch == spool_epoch(u->spool))
         take_position(u, n, sent, &p, true, now, out);
@@ -431,9 +451,10 @@ static void fenced(struct uplink *u, struct uplink_node *n, struct json_object *
         uplink_raise_epoch(u, epoch, "fenced by a global node", now, out);
 }
 
-/* One row that the node does not take holds no other one up: it gets a void in its place, and the
- * row, as long as it fires, with the next digests under a new seq: by then the node may be another
- * version. The row is named, or looked for by halves. False: it is none of the rows. */
+/* Skips a row that the node has rejected, so that it does not block the others. The node is sent a
+ * void instead. While the alert is firing, digests resend it under a new sequence number, in case
+ * the node has been upgraded. If `seq` is 0, the node did not name the row, and it is found by
+ * halving the batch. Returns false if no row of the batch can be the cause. */
 static bool leave_out(struct uplink *u, struct uplink_node *n, const struct channel *sent,
                       uint64_t seq, struct str why, struct now now, struct out *out)
 {
@@ -469,9 +490,10 @@ static bool leave_out(struct uplink *u, struct uplink_node *n, const struct chan
     return true;
 }
 
-/* A full node has room again when it hears of ends, and these may lie behind what it refuses. So
- * what fires in the batch goes behind them. Later ends wait for the next time: else each would move
- * all that waits. False: that changes nothing. */
+/* Handles a node that has too many firing alerts. Only resolutions can free space there, but they
+ * may be queued behind the rejected batch, so the batch's firing rows are moved behind them.
+ * Resolutions that arrive later wait for the next round, because otherwise each of them would move
+ * all waiting rows. Returns false if reordering would not help. */
 static bool let_ends_pass(struct uplink *u, struct uplink_node *n, const struct channel *sent,
                           struct now now, struct out *out)
 {
@@ -494,8 +516,8 @@ static bool let_ends_pass(struct uplink *u, struct uplink_node *n, const struct 
            sent->high > n->ends.last;
 }
 
-/* The node may have room for fewer than these: they become backlog, so that what comes later need
- * not wait behind them. */
+/* Turns a live batch that a full node has rejected into backlog. The node may still have room for
+ * fewer alerts, so later rows should not wait behind this batch. */
 static void let_later_pass(const struct uplink *u, struct uplink_node *n, const struct channel *c,
                            const struct channel *sent)
 {
@@ -557,7 +579,7 @@ static void accepted(struct uplink *u, struct uplink_node *n, struct channel *c,
 
     if (sent->epoch == spool_epoch(u->spool))
         understood = lanes_position(u, n, sent, o, now, out);
-    /* An answer that moves nothing must not make us spin. */
+    /* Back off if the response shows no progress, to avoid a busy loop. */
     if (understood && (sent->epoch != spool_epoch(u->spool) || n->cursor >= sent->high ||
                        n->window_to >= sent->high))
         channel_ok(c, now);

@@ -7,15 +7,20 @@
 struct json_object;
 struct out;
 
-/* An answer says where the node is with our stream; false when it does not parse. */
+/* Updates the node's position in this edge's stream from the response `o`. Returns false if the
+ * response is malformed. */
 bool lanes_position(struct uplink *u, struct uplink_node *n, const struct channel *sent,
                     struct json_object *o, struct now now, struct out *out);
-void lanes_forget(struct uplink_node *n); /* the epoch was raised */
+/* Resets the node's position in the stream, after the epoch has been raised. */
+void lanes_forget(struct uplink_node *n);
 int64_t lanes_run(struct uplink *u, struct uplink_node *n, struct now now, struct out *out);
-/* With each step: notes since when the node takes nothing. */
+/* Tracks how long the node has accepted no rows although some are waiting. Called in every step. */
 void lanes_watch(const struct uplink *u, struct uplink_node *n, struct now now);
-/* It has taken nothing for UPLINK_STUCK_MS, and a node that could have duty has more. */
-bool lanes_are_lost(struct uplink_node *n); /* its store is an older one */
+/* Returns whether the node has lost rows, for example by being restored from a backup, and has not
+ * caught up on this edge's alerts yet. */
+bool lanes_are_lost(struct uplink_node *n);
+/* Returns whether the node has accepted no rows for UPLINK_STUCK_MS while another node that could
+ * hold paging duty has more of them. */
 bool lanes_left_behind(const struct uplink *u, const struct uplink_node *n, struct now now);
 void lanes_answered(struct uplink *u, struct uplink_node *n, enum channel_kind kind,
                     const struct channel *sent, const struct engine_delivery *d, struct now now,

@@ -1,4 +1,4 @@
-/* The clocks of the global nodes, as the answers to heartbeats tell them. */
+/* Tracks the clock offsets of the global nodes, as measured from heartbeat responses. */
 #pragma once
 
 #include "common/base/now.h"
@@ -7,15 +7,18 @@
 struct uplink;
 
 struct uplink_clock {
-    struct str name; /* the node's; lent */
+    struct str name; /* name of the global node; borrowed */
     int64_t ahead_ms;
-    int64_t corrected_ms; /* the time that it goes by is so far ahead of its machine's */
+    int64_t corrected_ms; /* the correction that the node adds to its own system clock */
 };
 
-/* Of those that have answered within the last minute; ret has room for UPLINK_GLOBALS_MAX. Compared
- * are the machines' own clocks: ours may be corrected by `corrected_ms` in what `now` says. */
+/* Stores in `ret` the clock offsets of the nodes that have responded within the last minute, and
+ * returns their number. `ret` must have room for UPLINK_GLOBALS_MAX entries. The offsets compare
+ * the system clocks of the two machines, without the corrections that either side applies. */
 size_t uplink_clocks(const struct uplink *u, struct now now, struct uplink_clock *ret);
 void uplink_clock_corrected(struct uplink *u, int64_t corrected_ms);
 /* Returns the value last passed to uplink_clock_corrected. */
 int64_t uplink_clock_correction_ms(const struct uplink *u);
-void uplink_clock_set(struct uplink *u, int64_t by_ms); /* this machine's own, forward */
+/* Adjusts the stored offsets after the local system clock has jumped forward by `by_ms` (backward
+ * if negative). */
+void uplink_clock_set(struct uplink *u, int64_t by_ms);

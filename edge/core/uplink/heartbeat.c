@@ -48,7 +48,8 @@ static void send_heartbeat(struct uplink *u, struct uplink_node *n, size_t i, st
                                              .stream = spool_stream(u->spool),
                                              .until_mono_ms = u->duty.until_ms});
     }
-    u->duty.news = true; /* the site's other edges hear how it stands with each heartbeat */
+    /* With each heartbeat, also gossip the state of the grant to the site's other edges. */
+    u->duty.news = true;
     JSON_PUT(&w, KV("holder", uplink_holder(u, now)),
              KV("granter", edge_duty_granter(&u->duty, now.mono_ms)));
     write_globals(u, i, now, &w);
@@ -66,8 +67,8 @@ int64_t heartbeat_run(struct uplink *u, struct uplink_node *n, struct now now, s
 
     if (c->send_id != 0)
         return TIME_NEVER;
-    /* While perhaps nobody holds duty, or nobody else grants it any more, a grant does not wait for
-     * its turn. */
+    /* If this edge is about to start granting, no node may hold paging duty or no other edge may be
+     * renewing it. Send the grant immediately instead of waiting for the heartbeat interval. */
     if (channel_idle(c, now) || (begins && edge_duty_may_echo(&u->duty, i, now.mono_ms)))
         send_heartbeat(u, n, i, now, out);
     return c->send_id != 0 ? TIME_NEVER : c->next_ms;
@@ -90,7 +91,9 @@ static bool parse_token(struct json_object *o, const struct uplink_node *n,
     return true;
 }
 
-/* A node of an earlier version does not say whether the stream grants it: then it may. */
+/* Parses one entry of "streams". Returns false if it is malformed or the stream is not live. Older
+ * global nodes omit "grants", in which case the stream is assumed to grant paging duty to the
+ * node. */
 static bool parse_other(struct json_object *o, struct edge_duty_other *ret, bool *ret_grants)
 {
     struct str node = STR_EMPTY, holder = STR_EMPTY;
@@ -110,8 +113,9 @@ static bool parse_other(struct json_object *o, struct edge_duty_other *ret, bool
     return true;
 }
 
-/* The site's other streams as this node sees them: the lowest-named live one counts, and whether
- * any grants the node, and any that comes before us. */
+/* Reads the node's view of the site's other edges. Records the live edge with the lowest name,
+ * whether any edge grants paging duty to the node, and whether such an edge sorts before this
+ * one. */
 static void take_streams(struct uplink *u, struct uplink_node *n, struct json_object *o,
                          struct now now)
 {
@@ -137,7 +141,8 @@ static void take_streams(struct uplink *u, struct uplink_node *n, struct json_ob
     }
 }
 
-/* Of what the answering nodes say the lowest name counts; of one name, who spoke last. */
+/* Picks the lowest-named other edge among the reports of all responding nodes, and passes it to the
+ * paging duty state. If several nodes report the same edge, the report of `newest` wins. */
 static void agree_on_others(struct uplink *u, const struct uplink_node *newest)
 {
     const struct edge_duty_other *lowest = NULL;
@@ -155,7 +160,8 @@ static void agree_on_others(struct uplink *u, const struct uplink_node *newest)
     edge_duty_set_others(&u->duty, lowest);
 }
 
-/* A node of an earlier version does not tell its clock. */
+/* Measures the node's clock offset from a heartbeat response. Older global nodes do not report
+ * their time. */
 static void take_clock(const struct uplink *u, struct uplink_node *n, const struct channel *sent,
                        struct json_object *o, struct now now)
 {

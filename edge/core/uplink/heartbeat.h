@@ -10,6 +10,6 @@ struct uplink;
 struct uplink_node;
 
 int64_t heartbeat_run(struct uplink *u, struct uplink_node *n, struct now now, struct out *out);
-/* d is any outcome, failures included */
+/* Handles the result of a heartbeat request, whether it succeeded or failed. */
 void heartbeat_delivered(struct uplink *u, struct uplink_node *n, const struct channel *sent,
                          const struct engine_delivery *d, struct now now, struct out *out);

@@ -6,5 +6,5 @@
 struct metrics;
 struct uplink;
 
-/* Prometheus text format: tocsin_uplink_*, tocsin_spool_*, tocsin_mirrors_*. */
+/* Writes the tocsin_uplink_*, tocsin_spool_* and tocsin_mirrors_* metrics. */
 void uplink_metrics(const struct uplink *u, struct metrics *m, struct now now);

@@ -12,46 +12,53 @@
 #define ORIGIN_MAX IDENTITY_NAME_MAX
 #define MAC_CHARS 64
 
-struct mirror_text { /* what a register says; lent */
+struct mirror_text { /* A parsed mirror. All strings are borrowed. */
     struct str incident, origin;
     uint64_t epoch, ver;
     struct str body, mac;
-    struct str hint;  /* for this edge only; "" from older nodes */
-    struct now taken; /* wall: the store's `taken_ms` */
+    struct str hint; /* Extra JSON fields meant for this edge only. Older global nodes send none. */
+    /* When the mirror was received. The wall time is stored in the database as `taken_ms`. */
+    struct now taken;
 };
 
-/* What a register is worth when there is no room, the least first; the most is told first. */
+/* The priority of a mirror, from lowest to highest. The lowest is evicted first, and the highest is
+ * sent first. */
 enum reg_class { REG_OVER, REG_OPEN, REG_ACKED, REG_CLASSES };
 
-/* A register. key, body and mac are one block each of their own. */
+/* A cached mirror. It owns the separate allocations `key`, `body` and `hint`. */
 struct reg {
-    char *key; /* origin "\n" incident */
+    char *key; /* the origin, a newline and the incident ID */
     size_t key_n, origin_n;
     uint64_t epoch, ver;
     char *body, *hint;
     size_t body_n, hint_n;
     char mac[MAC_CHARS + 1];
     enum reg_class class;
-    int64_t resolved_wall_ms; /* by its node's clock; 0: not told */
-    struct now taken;         /* when this version came, by our clocks */
-    unsigned receipts;        /* BIT(node): it has this version */
-    unsigned under_way;       /* BIT(node): this version is in a journal request */
+    /* when the incident was resolved, on the origin's clock; 0 if unknown */
+    int64_t resolved_wall_ms;
+    struct now taken;   /* when this edge received this version */
+    unsigned receipts;  /* bit mask of the nodes that have confirmed this version */
+    unsigned under_way; /* bit mask of the nodes to which this version is in flight */
     TAILQ_ENTRY(reg) link;
     UT_hash_handle hh;
 };
 
 struct edge_mirrors {
     struct reg *by_key;
-    TAILQ_HEAD(reg_list, reg) regs[REG_CLASSES]; /* least recently changed first */
+    /* One list per priority class, with the least recently changed mirror first. */
+    TAILQ_HEAD(reg_list, reg) regs[REG_CLASSES];
     char nodes[EDGE_MIRRORS_NODES_MAX][IDENTITY_NAME_MAX + 1];
     size_t nodes_n;
     struct edge_mirrors_stats stats;
     int64_t expire_mono_ms;
     struct {
-        size_t all, own; /* registers that the node lacks; and of them, what it once said itself */
-        struct reg *after[REG_CLASSES]; /* it has all up to this one; NULL: nothing is known */
+        /* Number of mirrors that the node lacks, and how many of those it published itself. */
+        size_t all, own;
+        /* Per class, a mirror up to which the node is known to have the whole list. NULL if the
+         * search must start at the head. */
+        struct reg *after[REG_CLASSES];
     } lacking[EDGE_MIRRORS_NODES_MAX];
-    struct { /* those with the node's bit in under_way: few of many */
+    struct { /* For each node, the mirrors in flight to it. This avoids scanning the whole cache. */
         struct reg **v;
         size_t n, cap;
     } sent[EDGE_MIRRORS_NODES_MAX];
@@ -66,7 +73,8 @@ struct edge_mirrors *edge_mirrors_new(void)
     return m;
 }
 
-/* All registers: the most worthy first, of those the one that has not changed for longest. */
+/* Returns the first mirror of the highest nonempty class that is not above `class`, or NULL.
+ * reg_first and reg_next use this to iterate from the highest priority to the lowest. */
 static struct reg *first_from(const struct edge_mirrors *m, int class)
 {
     while (class >= 0 && TAILQ_EMPTY(&m->regs[class]))
@@ -167,7 +175,8 @@ static void unfile(struct edge_mirrors *m, struct reg *r)
     TAILQ_REMOVE(&m->regs[r->class], r, link);
 }
 
-/* No answer of those nodes speaks of this version any more. */
+/* Removes the mirror from the requests in flight to `nodes` (a bit mask), so that their responses
+ * do not confirm it. */
 static void stop_waiting(struct edge_mirrors *m, struct reg *r, unsigned nodes)
 {
     for (size_t i = 0; i < m->nodes_n && (r->under_way & nodes) != 0; i++) {
@@ -213,11 +222,12 @@ void edge_mirrors_set_nodes(struct edge_mirrors *m, const struct str *names, siz
     }
 }
 
-/* ---- registers ---- */
+/* ---- adding and removing mirrors ---- */
 
 static enum reg_class classify(struct str body, int64_t *ret_resolved_wall_ms)
 {
-    enum reg_class class = REG_ACKED; /* and what is no incident's */
+    /* also the class of mirrors that do not describe an incident */
+    enum reg_class class = REG_ACKED;
     const struct json_view *o = NULL;
     struct arena *a CLEARED_ARENA = arena_new(0);
     struct str state = STR_EMPTY;
@@ -310,7 +320,7 @@ static void reg_set(struct edge_mirrors *m, struct reg *r, const struct mirror_t
     r->taken = t->taken;
     r->epoch = t->epoch;
     r->ver = t->ver;
-    r->body = xmalloc(t->body.n + 1); /* may hold NUL bytes */
+    r->body = xmalloc(t->body.n + 1); /* may contain NUL bytes */
     if (t->body.n > 0)
         memcpy(r->body, t->body.p, t->body.n);
     r->body_n = t->body.n;
@@ -320,7 +330,7 @@ static void reg_set(struct edge_mirrors *m, struct reg *r, const struct mirror_t
     unfile(m, r);
     r->class = classify(t->body, &r->resolved_wall_ms);
     TAILQ_INSERT_TAIL(&m->regs[r->class], r, link);
-    r->receipts = node_bit(m, find_node(m, t->origin)); /* who wrote it has it */
+    r->receipts = node_bit(m, find_node(m, t->origin)); /* the origin already has this version */
     count(m, r, 1);
 }
 
@@ -336,8 +346,8 @@ static void reg_drop(struct edge_mirrors *m, struct reg *r, struct out *out)
     reg_free(r);
 }
 
-/* Makes room. What is over goes first, and nothing else for its sake: what is open has a bound of
- * its own, and there an ack stays longest. */
+/* Evicts one mirror if the cache is over its limit. Mirrors of resolved incidents are evicted
+ * first. Others are evicted only above EDGE_MIRRORS_OPEN_MAX, and acknowledged ones last. */
 static void bound(struct edge_mirrors *m, struct out *out)
 {
     int class = REG_OVER;
@@ -354,8 +364,8 @@ static void bound(struct edge_mirrors *m, struct out *out)
     m->stats.dropped++;
 }
 
-/* A node that lacks it may have the incident open still, and page it: its acks are kept for that.
- */
+/* A mirror is kept until every node has it, because a node that lacks its acknowledgements may
+ * still consider the incident open and page for it. */
 void edge_mirrors_expire(struct edge_mirrors *m, struct now now, struct out *out)
 {
     unsigned all = BIT(m->nodes_n) - 1;
@@ -391,10 +401,12 @@ void edge_mirrors_restore(struct edge_mirrors *m, const struct row_op *row, stru
 
         t.taken.mono_ms = now.mono_ms - max_i64(now.wall_ms - max_i64(t.taken.wall_ms, 0), 0);
         reg_set(m, r, &t);
-        set_receipts(m, r, 0); /* its origin, too: it learns so that its store is a new one */
+        /* Send the mirror to its origin too, which lets the origin detect that it has lost its
+         * database. */
+        set_receipts(m, r, 0);
         bound(m, NULL);
     } else {
-        m->stats.refused++; /* the globals hand it down again */
+        m->stats.refused++; /* the global nodes will send the mirror again */
     }
 }
 
@@ -449,8 +461,9 @@ bool edge_mirrors_lacking_own(const struct edge_mirrors *m, size_t node)
     return m->lacking[node].own > 0;
 }
 
-/* The first of a class that the node lacks; NULL: none. In a storm no request goes through what it
- * has got by those before. */
+/* Returns the first mirror of `class` that the node lacks, or NULL. The position is remembered, so
+ * that during an alert storm each request does not rescan the mirrors that are already
+ * confirmed. */
 static struct reg *first_lacking(struct edge_mirrors *m, size_t node, int class)
 {
     struct reg **after = &m->lacking[node].after[class];
@@ -518,7 +531,8 @@ void edge_mirrors_each(const struct edge_mirrors *m, int64_t since_mono_ms, on_e
 
         if (r->taken.mono_ms < since_mono_ms)
             continue;
-        if (r->hint_n > 0 && r->body_n > 2) { /* two objects as one */
+        if (r->hint_n > 0 && r->body_n > 2) {
+            /* Merge the body and the hint into one JSON object. */
             buf_reset(&b);
             buf_add_str(&b, str_sub(body, 0, body.n - 1));
             buf_add_char(&b, ',');

@@ -1,19 +1,23 @@
-/* Mirrors: registers (incident, origin) that the edge carries between global nodes. It keeps the
- * newest of each by (epoch, ver), durably, and remembers which node has receipted it. It cannot
- * read more of one than its state: the MAC is the globals' own. One whose incident was resolved
- * EDGE_MIRROR_KEPT_MS ago goes when every node has it. Bounded: past EDGE_MIRRORS_MAX what is over
- * goes, and nothing else before EDGE_MIRRORS_OPEN_MAX; it is counted. What is acknowledged is told
- * first, and goes last. Pure. */
+/* Caches the mirrors that this edge relays between global nodes. A mirror is the state of an
+ * incident as one global node, its origin, last published it. For each (incident, origin) pair, the
+ * cache stores the newest version by (epoch, ver) in the database, and remembers which nodes have
+ * confirmed it. The cache reads only the state of a mirror, and cannot verify or forge its MAC,
+ * because only the global nodes have the key.
+ *
+ * A mirror is deleted EDGE_MIRROR_KEPT_MS after its incident was resolved, provided that every node
+ * has it. Above EDGE_MIRRORS_MAX entries, mirrors of resolved incidents are evicted. Other mirrors
+ * are evicted only above EDGE_MIRRORS_OPEN_MAX. Evictions are counted. Mirrors of acknowledged
+ * incidents are sent first and evicted last. This module performs no I/O. */
 #pragma once
 
 #include "common/core/engine/engine.h"
 
 #define EDGE_MIRRORS_MAX 10000
-#define EDGE_MIRRORS_OPEN_MAX 200000 /* some 600 bytes each */
+#define EDGE_MIRRORS_OPEN_MAX 200000 /* each mirror takes about 600 bytes */
 #define EDGE_MIRROR_BODY_MAX KIB(64)
 #define EDGE_MIRROR_KEPT_MS (30 * MS_PER_DAY)
 #define EDGE_MIRRORS_NODES_MAX 16
-#define EDGE_MIRRORS_JOURNAL_MAX 500 /* registers in one journal request */
+#define EDGE_MIRRORS_JOURNAL_MAX 500 /* maximum number of mirrors per journal request */
 
 struct edge_mirrors;
 struct json_view;
@@ -21,36 +25,42 @@ struct json_view;
 struct edge_mirrors *edge_mirrors_new(void);
 void edge_mirrors_free(struct edge_mirrors *m);
 void edge_mirrors_restore(struct edge_mirrors *m, const struct row_op *row, struct now now);
-/* Renumbers the nodes: receipts of a name that stays are kept. */
+/* Sets the list of global nodes, which may change their indexes. Nodes that stay in the list keep
+ * their confirmations. */
 void edge_mirrors_set_nodes(struct edge_mirrors *m, const struct str *names, size_t n);
 
-/* Takes the registers of a directives answer of node `from` (which has them all). Returns how many
- * were news; malformed ones are skipped and counted. */
+/* Merges the mirrors from a directives response of node `from`, and records that this node has
+ * them. Returns the number of mirrors that were new or newer. Malformed mirrors are skipped and
+ * counted. */
 size_t edge_mirrors_take(struct edge_mirrors *m, const struct json_view *list, size_t from,
                          struct now now, struct out *out);
 
-/* Some register has no receipt of it. */
+/* Returns whether there is a mirror that the node has not confirmed. */
 bool edge_mirrors_lacking(const struct edge_mirrors *m, size_t node);
-/* So it is with what the node once said itself: its store is an older one, or new, or this edge has
- * just started. What it says is not to be taken for newer before it has that. */
+/* Returns whether the node has not confirmed some mirror that it published itself. This happens if
+ * its database is new or was restored from a backup, or if this edge has just started. Until it has
+ * those mirrors back, its new mirrors may describe an outdated state. */
 bool edge_mirrors_lacking_own(const struct edge_mirrors *m, size_t node);
-/* Writes `[…]` of registers that node lacks, n_max and about bytes_max bytes at most; remembers
- * them as under way. Returns how many. */
+/* Appends to `b` a JSON array of the mirrors that the node lacks, limited to `n_max` mirrors and
+ * about `bytes_max` bytes, and marks them as in flight. Returns the number of mirrors written. */
 size_t edge_mirrors_write_journal(struct edge_mirrors *m, size_t node, size_t n_max,
                                   size_t bytes_max, struct buf *b);
-/* The fate of what was under way to node: receipted when `ok`. */
+/* Finishes the journal request to the node. If `ok` is true, the mirrors in flight count as
+ * confirmed. */
 void edge_mirrors_journal_done(struct edge_mirrors *m, size_t node, bool ok);
 
-/* Forgets what has been over for long; looks once an hour. */
+/* Deletes the mirrors of incidents that were resolved more than EDGE_MIRROR_KEPT_MS ago. Runs at
+ * most once an hour. */
 void edge_mirrors_expire(struct edge_mirrors *m, struct now now, struct out *out);
 
-/* The node has lost its store, or may have: nothing counts as receipted by it any more. only_open:
- * but for what is over. */
+/* Discards the node's confirmations, because it may have lost its database. If `only_open` is set,
+ * the confirmations for resolved incidents are kept. */
 void edge_mirrors_forget_receipts(struct edge_mirrors *m, size_t node, bool only_open);
 
-/* body with the fields of the hint that came with it, taken_mono_ms when that was. */
+/* Callback for edge_mirrors_each. `body` is the mirror's JSON object, merged with the fields of its
+ * hint. `taken_mono_ms` is when this edge received the mirror. */
 typedef void on_edge_mirror(struct str incident, struct str body, int64_t taken_mono_ms, void *arg);
-/* Those taken since. */
+/* Calls `fn` for each mirror that was received at or after `since_mono_ms`. */
 void edge_mirrors_each(const struct edge_mirrors *m, int64_t since_mono_ms, on_edge_mirror *fn,
                        void *arg);
 void edge_mirrors_put_all(const struct edge_mirrors *m, struct out *out);

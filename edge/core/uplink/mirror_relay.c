@@ -5,7 +5,8 @@
 #include "edge/core/uplink/paging_duty.h"
 #include "edge/core/uplink/uplink_internal.h"
 
-#define POLL_PAUSE_MS MS_PER_S /* after an answer without news that came at once */
+/* Delay before the next poll, if a poll returned immediately with nothing new. */
+#define POLL_PAUSE_MS MS_PER_S
 
 static void send_poll(struct uplink *u, struct uplink_node *n, struct now now, struct out *out)
 {
@@ -51,8 +52,9 @@ static int64_t run_channel(struct uplink *u, struct uplink_node *n, enum channel
     return c->send_id != 0 ? TIME_NEVER : c->next_ms;
 }
 
-/* A node whose store is an older one, or new, would say what held then under a newer epoch, and the
- * acks since would be gone. So it first gets back what it once said. */
+/* Returns whether polling must wait, for at most UPLINK_OWN_WAIT_MS, until the node has its own
+ * mirrors back. A node with a new or restored database would otherwise publish outdated state under
+ * a newer epoch, which would overwrite later acknowledgements. */
 static bool waits_for_own(const struct uplink *u, struct uplink_node *n, struct now now)
 {
     if (!edge_mirrors_lacking_own(u->mirrors, uplink_index(u, n)))
@@ -62,8 +64,9 @@ static bool waits_for_own(const struct uplink *u, struct uplink_node *n, struct 
     return n->own_since_ms != TIME_NEVER && now.mono_ms < n->own_since_ms + UPLINK_OWN_WAIT_MS;
 }
 
-/* A restart may have been that of a backup: before the node pages again it is told of what it has
- * said, and of the others' acks. */
+/* A restarted node may have been restored from a backup. Before it pages again, it is sent the
+ * mirrors of all open incidents, which include its own and the acknowledgements from other
+ * nodes. */
 void relay_note_boot(struct uplink *u, struct uplink_node *n)
 {
     size_t i = uplink_index(u, n);
@@ -94,13 +97,16 @@ int64_t relay_run(struct uplink *u, struct uplink_node *n, struct now now, struc
     return wake;
 }
 
-/* What is no news may still be on its way to the disk, from another node: then it waits as well. */
+/* Advances the poll position, which confirms the received mirrors to the node, once they are in the
+ * database. Even mirrors that were already known may have to wait, because their copy from another
+ * node may not be committed yet. */
 static void confirm(struct uplink *u, struct uplink_node *n, struct now now)
 {
     if (u->mirrors_txn != 0) {
         n->poll_txn = u->mirrors_txn;
     } else if (u->rows_lost) {
-        channel_hold(&n->channels[CHANNEL_POLL], 5 * MS_PER_S, now); /* nothing is confirmed */
+        /* The mirrors may not be stored, so poll again later without confirming them. */
+        channel_hold(&n->channels[CHANNEL_POLL], 5 * MS_PER_S, now);
     } else {
         n->poll_epoch = n->poll_news_epoch;
         n->poll_since = n->poll_news_since;
@@ -128,10 +134,11 @@ void relay_poll_answered(struct uplink *u, struct uplink_node *n, const struct c
     moved = epoch != n->poll_epoch || upto != n->poll_since;
     if (!moved && now.mono_ms - sent->sent_ms < POLL_PAUSE_MS)
         c->next_ms = now.mono_ms + POLL_PAUSE_MS;
-    if (n->poll_epoch != 0 && epoch != n->poll_epoch) /* an older store, or a new one */
+    /* A different epoch means that the node's database is new or was restored from a backup. */
+    if (n->poll_epoch != 0 && epoch != n->poll_epoch)
         edge_mirrors_forget_receipts(u->mirrors, uplink_index(u, n), false);
     if (waits_for_own(u, n, now)) {
-        n->poll_epoch = epoch; /* and once more from the beginning */
+        n->poll_epoch = epoch; /* discard this response and poll from the beginning later */
         n->poll_since = 0;
     } else if (moved) {
         if (edge_mirrors_take(u->mirrors, list, uplink_index(u, n), now, out) > 0)
@@ -151,12 +158,13 @@ void relay_stored(struct uplink_node *n, uint64_t txn, enum store_result result,
         n->poll_epoch = n->poll_news_epoch;
         n->poll_since = n->poll_news_since;
     } else {
-        channel_hold(&n->channels[CHANNEL_POLL], 5 * MS_PER_S, now); /* nothing is confirmed */
+        /* The mirrors were not stored, so poll again later without confirming them. */
+        channel_hold(&n->channels[CHANNEL_POLL], 5 * MS_PER_S, now);
     }
 }
 
-/* One register that the node does not take must not hold up the others: it is looked for by halves,
- * and left out. */
+/* Handles a rejected journal request. One bad mirror must not block the others, so the request size
+ * is halved until that mirror is found, and the mirror is then skipped. */
 static void leave_out(struct uplink *u, struct uplink_node *n, const struct engine_delivery *d,
                       struct out *out)
 {
@@ -169,7 +177,7 @@ static void leave_out(struct uplink *u, struct uplink_node *n, const struct engi
     if (rows > 1)
         return;
     left_out = ++u->count.mirrors_left_out;
-    if ((left_out & (left_out - 1)) == 0) /* 1, 2, 4, 8 … */
+    if ((left_out & (left_out - 1)) == 0) /* log only when the count is a power of two */
         OUT_LOG(out, LOG_ERROR, "uplink", "global node refuses a mirror, which is left out",
                 KV("node", n->name), KV("status", d->status), KV("error", d->body),
                 KV("times", left_out));

@@ -15,5 +15,6 @@ void relay_poll_answered(struct uplink *u, struct uplink_node *n, const struct c
 void relay_journal_delivered(struct uplink *u, struct uplink_node *n,
                              const struct engine_delivery *d, struct now now, struct out *out);
 void relay_stored(struct uplink_node *n, uint64_t txn, enum store_result result, struct now now);
-/* A heartbeat was answered: has the node been started anew? */
+/* Checks after a heartbeat whether the node's boot ID has changed, which means that it has
+ * restarted. */
 void relay_note_boot(struct uplink *u, struct uplink_node *n);

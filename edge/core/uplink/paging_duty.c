@@ -57,7 +57,7 @@ void edge_duty_answered(struct edge_duty *d, size_t i, const struct edge_duty_to
 
     assert(i < d->nodes_n);
     if (!node->has_token || now_ms - node->token_at_ms > DUTY_TOKEN_AGE_MAX_MS)
-        node->answers_since_ms = now_ms; /* one lost heartbeat is no absence */
+        node->answers_since_ms = now_ms; /* a single lost heartbeat does not reset this time */
     if (node->has_token && strcmp(node->token.boot, token->boot) != 0)
         node->boot_at_ms = now_ms;
     node->answers = true;
@@ -85,7 +85,8 @@ void edge_duty_confirmed(struct edge_duty *d, size_t i, int64_t now_ms)
 {
     if (!is_granted(d, i))
         return;
-    d->news |= now_ms - d->sure_ms >= DUTY_MESSAGE_MS; /* the others did not know */
+    /* If the grant had gone unconfirmed, the other edges need to learn that it works again. */
+    d->news |= now_ms - d->sure_ms >= DUTY_MESSAGE_MS;
     d->sure_ms = now_ms;
 }
 
@@ -123,19 +124,24 @@ static size_t find_usable(const struct edge_duty *d, const char *name)
     return d->nodes_n;
 }
 
-/* From when on node i, which was not granted last, may get the duty for want of that one. */
+/* Returns the earliest time at which node `i` may replace the node that was granted the duty
+ * last. */
 static int64_t stands_in_at(const struct edge_duty *d, size_t i)
 {
     for (size_t j = 0; j < d->nodes_n; j++) {
         if (is_granted(d, j) && !d->nodes[j].released)
             return d->nodes[i].answers_since_ms + DUTY_PATIENCE_MS;
     }
-    return d->nodes[i].answers_since_ms; /* there is nobody to wait for */
+    return d->nodes[i].answers_since_ms; /* there is no previous holder to wait for */
 }
 
-/* What a global node reports of the other edges is older than what they say themselves. But one
- * that comes before whoever grants among those does not speak to us: it has no cluster, or an older
- * version. It does not hear us either, so we follow it. */
+/* Returns the index of the node that the lowest-named other edge considers the holder, according to
+ * the global nodes, or `nodes_n` if there is no such node to follow.
+ *
+ * Gossip is more recent than these reports, so they are normally ignored while gossip messages
+ * arrive. The exception is a reported edge that sorts before the current granter. That edge
+ * evidently does not take part in the gossip, because it has no cluster or runs an older version.
+ * It cannot follow this edge, so this edge follows it. */
 static size_t find_followed(const struct edge_duty *d, int64_t now_ms)
 {
     const char *first = d->granter[0] != '\0' ? d->granter : d->self;
@@ -146,22 +152,22 @@ static size_t find_followed(const struct edge_duty *d, int64_t now_ms)
     return find_usable(d, d->lowest.holder);
 }
 
-/* Which global node is to page for this site. All edges of the site have to come to the same one,
- * or two nodes would page. */
+/* All edges of the site must make the same choice, because otherwise two nodes would page. */
 size_t edge_duty_choice(const struct edge_duty *d, int64_t now_ms)
 {
     size_t followed = find_followed(d, now_ms);
     size_t held = find_usable(d, d->granted);
 
-    /* Of several edges the one whose name comes first decides. */
+    /* If another edge has a lower name, follow its choice. */
     if (followed < d->nodes_n && d->self[0] != '\0' && strcmp(d->lowest.node, d->self) < 0)
         return followed;
-    /* Whoever has it keeps it: each change costs a time in which nobody may page. */
+    /* Keep the current holder if possible, because each change causes a gap in which no node may
+     * page. */
     if (held < d->nodes_n && (now_ms < d->until_ms || followed == d->nodes_n))
         return held;
     if (followed < d->nodes_n)
         return followed;
-    /* Nobody has it: the first one of the configuration that answers. */
+    /* There is no usable holder, so choose the first responding node in configuration order. */
     for (size_t i = 0; i < d->nodes_n; i++) {
         if (usable(d, i) && now_ms >= stands_in_at(d, i))
             return i;
@@ -196,16 +202,19 @@ int64_t edge_duty_next_ms(const struct edge_duty *d, int64_t now_ms)
     return next;
 }
 
-/* A grant of our own goes on: to `granted`. */
+/* Returns whether a term that this edge itself granted is still running. */
 static bool is_ours(const struct edge_duty *d, int64_t now_ms)
 {
     return now_ms < d->own_until_ms;
 }
 
-/* Each echo that is lost puts off the moment at which another node can be granted. One edge does
- * not do that to itself for long; several that took turns at a node which answers now and then
- * would. So they go on with a term only as long as the node can have one, or when it has just
- * begun: the link of the edge that began it may be the one that loses echoes. */
+/* Returns whether the running term may be extended.
+ *
+ * Every lost echo postpones the time at which another node can be granted the duty. A single edge
+ * stops after one unanswered echo, but several edges that take turns with an intermittently
+ * reachable node could postpone it forever. With several edges, a term is therefore extended only
+ * while the node may still have a confirmed grant. A term that has just begun is exempt, because
+ * the edge that began it may be the one whose link loses echoes. */
 static bool may_go_on(const struct edge_duty *d, int64_t now_ms)
 {
     int64_t term_ms = edge_duty_term_ms(d->lease_ms);
@@ -215,7 +224,8 @@ static bool may_go_on(const struct edge_duty *d, int64_t now_ms)
     return d->heard_ms == 0 || now_ms - d->heard_ms > 2 * term_ms || now_ms < d->sure_ms + term_ms;
 }
 
-/* It has been started anew, perhaps from a backup, and may have forgotten acks that we carry. */
+/* Returns whether node `i` has restarted recently and is still waiting for mirrors. It may have
+ * been restored from a backup and have lost acknowledgements that this edge has cached. */
 static bool is_reminded(const struct edge_duty *d, size_t i, int64_t now_ms)
 {
     const struct edge_duty_node *node = &d->nodes[i];
@@ -224,29 +234,32 @@ static bool is_reminded(const struct edge_duty *d, size_t i, int64_t now_ms)
            now_ms < node->boot_at_ms + DUTY_GATE_WAIT_MS;
 }
 
-/* May node i be granted, as far as other holders and the state of its mirrors go? */
+/* Returns whether node `i` may be granted the duty, considering the terms of other nodes and the
+ * mirrors that it lacks. */
 static bool is_free_for(const struct edge_duty *d, size_t i, int64_t now_ms)
 {
     bool others = now_ms < d->others_until_ms;
     int64_t gate_ms;
 
-    /* A grant without an answer may have arrived: until its term has ended no other one is safe. */
+    /* An unanswered echo may have arrived, so no further grant is made until a response comes or
+     * its term expires. */
     if (edge_duty_choice(d, now_ms) != i || (d->unanswered && now_ms < d->until_ms) ||
         is_reminded(d, i, now_ms))
         return false;
     if (now_ms < d->until_ms && !is_granted(d, i))
-        return false;                      /* another node's term */
-    if (now_ms < d->until_ms && d->echoed) /* one that goes on, by us or in another edge's place */
+        return false; /* another node's term is still running */
+    /* Extend the running term, which this edge or another one granted. */
+    if (now_ms < d->until_ms && d->echoed)
         return may_go_on(d, now_ms) &&
                (is_ours(d, now_ms) || (!others && !d->nodes[i].mirrors_lacking));
     if (others ||
         (now_ms >= d->until_ms && now_ms < max_i64(d->until_ms, d->others_until_ms) + d->turn_ms))
         return false;
-    /* Another node may have decided in between, by grant of the site's other edges: also the one
-     * that we granted last has to know of it before it pages again. After a restart it has been
-     * waited for by the end of the term that we count. */
+    /* In the meantime, other edges may have granted the duty to another node. Even the node that
+     * was granted it last must therefore receive the mirrors before it pages again. After a restart
+     * of this edge, that node waits only until the end of the term assumed at startup. */
     gate_ms = is_granted(d, i) && !d->echoed ? d->until_ms : d->until_ms + DUTY_GATE_WAIT_MS;
-    /* Nor does the wait begin before the node is there to be told. */
+    /* The wait for the mirrors counts only from when the node became reachable. */
     gate_ms = max_i64(gate_ms, d->nodes[i].answers_since_ms + DUTY_GATE_WAIT_MS);
     return !d->nodes[i].mirrors_lacking || now_ms >= gate_ms;
 }
@@ -272,7 +285,8 @@ void edge_duty_persisted(struct edge_duty *d)
     d->persist = DUTY_PERSIST_DONE;
 }
 
-/* Somebody else grants in our place; but not if the node itself knows nothing of it. */
+/* Returns whether this edge leaves granting to another edge. It does not if node `i` still reports
+ * no grant from a lower-named edge after DUTY_CONFIRM_MS. */
 static bool defers(const struct edge_duty *d, size_t i)
 {
     const struct edge_duty_node *node = &d->nodes[i];
@@ -291,7 +305,7 @@ static bool is_ready_for(const struct edge_duty *d, size_t i, int64_t now_ms)
            node->has_token && now_ms - node->token_at_ms <= DUTY_TOKEN_AGE_MAX_MS;
 }
 
-/* Another edge may page now, for all that is known. */
+/* Returns whether another edge may currently be paging on standby. */
 static bool is_stood_by(const struct edge_duty *d, int64_t now_ms)
 {
     return d->others_page && now_ms >= edge_duty_lapses_ms(d) + DUTY_ALONE_MS;
@@ -359,9 +373,10 @@ bool edge_duty_is_answered(const struct edge_duty *d)
     return false;
 }
 
-/* ---- the site's other edges ---- */
+/* ---- other edges of the site ---- */
 
-/* Who comes before us and grants does so in our place. */
+/* Updates `granter` from a peer's message. This edge defers to the lowest-named granting edge that
+ * sorts before it. */
 static void defer_to(struct edge_duty *d, const struct edge_duty_message *w, int64_t now_ms)
 {
     int order = strcmp(w->edge, d->granter);
@@ -374,12 +389,14 @@ static void defer_to(struct edge_duty *d, const struct edge_duty_message *w, int
         name_set(d->granter, str_from(w->edge));
         d->granter_heard_ms = now_ms;
     } else if (!w->granting && order == 0) {
-        d->granter[0] = '\0'; /* it has said all that it granted */
+        d->granter[0] = '\0'; /* It has stopped granting, and this message covers its last grant. */
     }
 }
 
-/* Two nodes may hold: the grant of the edge that comes first is the one that goes on. An edge that
- * has granted another node than before knew that the term before had ended. */
+/* Handles a message that announces a grant to a different node than `granted`. Two nodes may now
+ * hold the duty, and the grant of the edge with the lower name is the one that continues. If the
+ * same edge made both grants, there is no overlap, because it knew that the earlier term had
+ * ended. */
 static void take_other_node(struct edge_duty *d, const struct edge_duty_message *w,
                             int64_t until_ms, int64_t now_ms)
 {
@@ -405,7 +422,8 @@ static void take_other_node(struct edge_duty *d, const struct edge_duty_message 
 void edge_duty_take(struct edge_duty *d, const struct edge_duty_message *w, int64_t now_ms)
 {
     int64_t left_ms = clamp_i64(w->left_ms, 0, edge_duty_term_ms(d->lease_ms));
-    int64_t until_ms = now_ms + edge_duty_term_ms(left_ms); /* both clocks may be off */
+    /* add a margin for the drift of both clocks */
+    int64_t until_ms = now_ms + edge_duty_term_ms(left_ms);
 
     d->heard_ms = now_ms;
     defer_to(d, w, now_ms);
@@ -419,8 +437,9 @@ void edge_duty_take(struct edge_duty *d, const struct edge_duty_message *w, int6
     }
     if (!is_ours(d, now_ms))
         name_set(d->by, str_from(w->edge));
+    /* On the sender's clock the previous term had expired, so this is a new term. */
     if (until_ms - d->until_ms > edge_duty_term_ms(d->lease_ms) - DUTY_TURN_MS)
-        d->begun_ms = now_ms; /* by its clock the term before had ended */
+        d->begun_ms = now_ms;
     d->until_ms = max_i64(d->until_ms, until_ms);
     d->until_before_ms = max_i64(d->until_before_ms, until_ms);
     d->echoed = true;
@@ -430,7 +449,8 @@ void edge_duty_check_granter(struct edge_duty *d, bool alive, int64_t now_ms)
 {
     if (d->granter[0] == '\0' || (alive && now_ms - d->granter_heard_ms < DUTY_MESSAGE_MS))
         return;
-    /* Its last word may have been lost: it may have granted until this moment. */
+    /* The granting edge's last message may have been lost, so assume that it renewed the grant just
+     * now. */
     d->until_ms = max_i64(d->until_ms, now_ms + edge_duty_term_ms(d->lease_ms));
     d->granter[0] = '\0';
 }

@@ -1,11 +1,14 @@
-/* Paging duty as the edge sees it: to which global node its next heartbeat may carry a grant. A
- * small pure state machine; docs/formats/federation.md, "Paging duty", has the rules and why two
- * nodes never hold at once. Times are the edge's CLOCK_BOOTTIME.
+/* The edge's side of paging duty: a state machine that decides which global node may be granted the
+ * right to page for this site. The edge grants it by sending the node's latest token back in a
+ * heartbeat, which is called an echo. Each echo starts or extends a term, during which the node may
+ * page. "Paging duty" in docs/formats/federation.md has the rules, and explains why two nodes never
+ * hold the duty at once. All times are on the edge's CLOCK_BOOTTIME.
  *
- * Of the site's edges that hear each other one grants: the first by name of those that can. It says
- * so to the others (edge_duty_message), who take its grant for their own (edge_duty_take): they
- * send no echoes, and go on with it at once when that edge is gone. To grant one node twice harms
- * nobody; another one waits until every term that is known has lapsed. */
+ * Among the edges of a site that can reach each other, only one grants: the first by name that is
+ * able to. It announces its grant (edge_duty_message), and the other edges treat that grant like
+ * their own (edge_duty_take). They send no echoes, but take over immediately if the granting edge
+ * disappears. Two grants to the same node are harmless. A different node is granted the duty only
+ * after all known terms have expired. */
 #pragma once
 
 #include "common/base/now.h"
@@ -14,30 +17,36 @@
 
 #define DUTY_NODES_MAX 16
 #define DUTY_TOKEN_AGE_MAX_MS (15 * MS_PER_S)
-#define DUTY_GATE_WAIT_MS (30 * MS_PER_S) /* how long an unreceipted mirror can hold duty up */
-/* How long the node granted last may stay away while another one answers, before that one gets the
- * duty. Longer than a lost heartbeat's time-out and the pause before the next: when a cut heals,
- * the nodes come back one by one, and the site's edges would each grant whichever answered them
- * first. */
+/* Maximum time that a grant is delayed because the node has not confirmed all mirrors. */
+#define DUTY_GATE_WAIT_MS (30 * MS_PER_S)
+/* How long another node must have been responding before it replaces the unreachable node that was
+ * granted the duty last. This exceeds the heartbeat timeout plus the retry delay. After a network
+ * partition the nodes become reachable one by one, and without this wait each edge would grant the
+ * duty to whichever node it reached first. */
 #define DUTY_PATIENCE_MS (8 * MS_PER_S)
-/* Some time after a term the site's other edges may stand by. Then they are asked for a pause
- * before the next one begins: or both tiers would take the step that is due in that moment. They
- * have heard of it by DUTY_PAUSE_MS, and after DUTY_PAUSED_MS they are asked again. */
+/* DUTY_ALONE_MS after a term has expired, the site's other edges may be on standby. They are then
+ * asked to pause before a new term begins, because otherwise both tiers could run an escalation
+ * step that is due at that moment. The grant waits DUTY_PAUSE_MS for the request to reach them.
+ * After DUTY_PAUSED_MS, the request must be repeated. */
 #define DUTY_ALONE_MS MS_PER_S
 #define DUTY_PAUSE_MS 500
 #define DUTY_PAUSED_MS (2 * MS_PER_S)
 #define DUTY_BOOT_CHARS 64
-/* The message of the granting edge stands for so long: it comes with each of its heartbeats, and
- * even the term of the echo before the last one goes on for 5 s longer. */
+/* How long a message from the granting edge stays valid. That edge sends one with each heartbeat.
+ * When this time runs out, even the term from its second-to-last echo has 5 s left. */
 #define DUTY_MESSAGE_MS (15 * MS_PER_S)
-/* The granted node itself says whose grants it has. It cannot know of a new one before. */
+/* Global nodes report which edges grant them the duty. This is how long a new granting edge has to
+ * appear in those reports before this edge stops deferring to it. */
 #define DUTY_CONFIRM_MS (10 * MS_PER_S)
-#define DUTY_TURN_MS (2 * MS_PER_S) /* that each edge before us has to begin a new term */
+/* Head start that each edge with a lower name gets for beginning a new term. */
+#define DUTY_TURN_MS (2 * MS_PER_S)
 #define DUTY_TURNS_MAX 5
-/* The first echo of a new term may be lost: so long it is repeated, by the other edges too. */
+/* The first echo of a new term may be lost, so for this long the other edges may repeat the grant
+ * too. */
 #define DUTY_BEGIN_MS (12 * MS_PER_S)
 
-/* L(1 + 2ρ), ρ = 500 ppm, rounded up */
+/* Returns the length of a term as the edge counts it: the lease plus a margin for a drift of 500
+ * ppm on each of the two clocks, rounded up. */
 static inline int64_t edge_duty_term_ms(int64_t lease_ms)
 {
     return lease_ms + (lease_ms + 999) / 1000;
@@ -45,35 +54,41 @@ static inline int64_t edge_duty_term_ms(int64_t lease_ms)
 
 struct edge_duty_token {
     char boot[DUTY_BOOT_CHARS + 1];
-    int64_t mono_ms; /* the node's own clock */
+    int64_t mono_ms; /* when the node issued the token, on its own clock */
 };
 
 struct edge_duty_node {
     char name[IDENTITY_NAME_MAX + 1];
-    bool answers;             /* the last heartbeat was answered */
-    int64_t answers_since_ms; /* without an absence of DUTY_TOKEN_AGE_MAX_MS */
+    bool answers; /* the node responded to the last heartbeat */
+    /* Since when the node has been responding without a gap longer than DUTY_TOKEN_AGE_MAX_MS. */
+    int64_t answers_since_ms;
     bool released;
-    bool left_behind; /* it answers, but takes no rows, and another node has them */
+    /* The node responds, but does not accept rows that another node already has. */
+    bool left_behind;
     bool has_token;
     struct edge_duty_token token;
-    int64_t token_at_ms;  /* when we got it */
-    int64_t boot_at_ms;   /* when it was first heard with this boot, after another one; 0: never */
-    bool mirrors_lacking; /* it has not receipted every mirror that we have */
-    bool granted_before;  /* it says that an edge whose name comes before ours grants it */
+    int64_t token_at_ms; /* when this edge received the token */
+    /* When this edge last saw the node's boot ID change, or 0 if it never has. */
+    int64_t boot_at_ms;
+    /* The node still lacks mirrors, standby records or rows that it should have before it pages. */
+    bool mirrors_lacking;
+    /* The node reports a grant from an edge whose name sorts before this edge's name. */
+    bool granted_before;
 };
 
-/* What a global last told of another stream of this site. */
+/* Another edge of this site and the node that it considers the duty holder, as last reported by a
+ * global node. */
 struct edge_duty_other {
     char node[IDENTITY_NAME_MAX + 1];
     char holder[IDENTITY_NAME_MAX + 1];
 };
 
-/* What an edge says to the others of its site about the grant that it has given. */
+/* The message in which an edge announces its grant to the other edges of its site. */
 struct edge_duty_message {
-    char edge[IDENTITY_NAME_MAX + 1]; /* who says it */
-    char node[IDENTITY_NAME_MAX + 1]; /* whom it has granted */
-    int64_t left_ms;                  /* that the node may hold by that, on the edge's clock */
-    bool granting;                    /* it goes on with it: the node answers */
+    char edge[IDENTITY_NAME_MAX + 1]; /* the edge that sends the message */
+    char node[IDENTITY_NAME_MAX + 1]; /* the global node that was granted the duty */
+    int64_t left_ms;                  /* remaining time of the term, on the sender's clock */
+    bool granting; /* the node is responding, and the sender will keep renewing the grant */
 };
 
 enum duty_persist { DUTY_PERSIST_NO, DUTY_PERSIST_UNDER_WAY, DUTY_PERSIST_DONE };
@@ -82,83 +97,116 @@ struct edge_duty {
     int64_t lease_ms;
     struct edge_duty_node nodes[DUTY_NODES_MAX]; /* in configuration order */
     size_t nodes_n;
-    char granted[IDENTITY_NAME_MAX + 1]; /* last granted node; "" never */
-    char by[IDENTITY_NAME_MAX + 1];      /* the edge that did; "" when the store says so */
-    int64_t until_ms;                    /* it may hold until then */
-    int64_t others_until_ms;             /* and another node until then, by another edge's grant */
-    int64_t own_until_ms;                /* the same by our own echoes alone */
-    int64_t until_before_ms, own_until_before_ms; /* for an echo that never left */
-    bool unanswered;                              /* the newest echo has no answer yet */
-    bool echoed; /* in this life, by us or `by`: `granted` is more than what the store says */
-    char persisted[IDENTITY_NAME_MAX + 1]; /* the name that the store has, or is about to have */
+    /* the node that was granted the duty last, or "" if none ever was */
+    char granted[IDENTITY_NAME_MAX + 1];
+    /* The edge that made that grant, or "" if the grant was restored from the database. */
+    char by[IDENTITY_NAME_MAX + 1];
+    int64_t until_ms; /* until when the `granted` node may hold the duty */
+    /* Until when a node other than `granted` may hold the duty, because another edge granted it. */
+    int64_t others_until_ms;
+    int64_t own_until_ms; /* end of the term that results from this edge's own echoes alone */
+    /* The values of `until_ms` and `own_until_ms` before the latest echo. They are restored if that
+     * echo could not be sent. */
+    int64_t until_before_ms, own_until_before_ms;
+    bool unanswered; /* the latest echo has not been answered yet */
+    /* This edge or a peer has sent an echo since startup, so `granted` is not just the value from
+     * the database. */
+    bool echoed;
+    /* The node name that is stored in the database, or is being written to it. */
+    char persisted[IDENTITY_NAME_MAX + 1];
     enum duty_persist persist;
-    char self[IDENTITY_NAME_MAX + 1];    /* our own name */
-    struct edge_duty_other lowest;       /* the lowest-named other live stream; node "" for none */
-    char granter[IDENTITY_NAME_MAX + 1]; /* the edge that grants in our place; "" for none */
+    char self[IDENTITY_NAME_MAX + 1]; /* name of this edge */
+    /* The other live edge with the lowest name, according to the global nodes. Its `node` is "" if
+     * there is none. */
+    struct edge_duty_other lowest;
+    /* The edge that grants the duty instead of this edge, or "" if there is none. */
+    char granter[IDENTITY_NAME_MAX + 1];
     int64_t granter_heard_ms, granter_since_ms;
-    int64_t heard_ms;        /* the last message of any edge; 0: none */
-    int64_t sure_ms;         /* when `granted` was last known to have a grant, of whatever edge */
-    int64_t begun_ms;        /* its term: the first echo, of whatever edge */
-    int64_t turn_ms;         /* a new term is begun so much later than it could be */
-    int64_t listen_until_ms; /* until then we go on with our own grant only */
-    bool others_page;        /* the other edges may, while there is no term */
-    int64_t paused_ms;       /* when they were asked for a pause; 0: never */
-    bool asks_pause;         /* … and are to be asked */
-    bool news;               /* the others are to hear how it stands */
-    uint64_t splits;         /* times that another edge was found to grant another node */
+    int64_t heard_ms; /* when the last message from any other edge arrived, or 0 if none has */
+    /* When the `granted` node was last known to have received a grant from any edge. */
+    int64_t sure_ms;
+    int64_t begun_ms; /* when the first echo of the current term was sent, by any edge */
+    /* How long this edge waits before it begins a new term, so that edges with lower names go
+     * first. */
+    int64_t turn_ms;
+    /* Until this time, the edge waits for messages from its peers and only renews its own running
+     * grant. */
+    int64_t listen_until_ms;
+    bool others_page;  /* the other edges may page on standby while no term is running */
+    int64_t paused_ms; /* when the other edges were last asked to pause standby, or 0 if never */
+    bool asks_pause;   /* a request to pause standby still has to be sent to the other edges */
+    bool news;         /* the state of the grant has to be sent to the other edges */
+    uint64_t splits;   /* how often another edge was found to have granted a different node */
 };
 
 void edge_duty_init(struct edge_duty *d, int64_t lease_ms);
-/* Keeps what is known of nodes that stay. */
+/* Sets the list of global nodes. Nodes that stay in the list keep their state. */
 void edge_duty_set_nodes(struct edge_duty *d, const struct str *names, size_t n);
-/* What the store says: known == false when it says nothing. Then, and for every node but `granted`,
- * a whole term must pass first. */
+/* Initializes the state from the database. `granted` is the node that was granted the duty last, or
+ * empty if none ever was. Any other node must wait for a full term. If `known` is false, the
+ * database has no reliable record, and every node must wait. */
 void edge_duty_start(struct edge_duty *d, bool known, struct str granted, int64_t now_ms);
 
-/* A heartbeat of node i was answered. When i is the granted node this ends the waiting for an
- * echo's answer, also when this heartbeat carried none: the way is open, so a new term is no
- * unheard one. */
+/* Records a heartbeat response from node `i`. If that is the granted node, further echoes are
+ * allowed again, even if this heartbeat carried no echo, because the response shows that the node
+ * is reachable. */
 void edge_duty_answered(struct edge_duty *d, size_t i, const struct edge_duty_token *token,
                         bool released, int64_t now_ms);
-/* The node stops in order, and says so outside of heartbeats. */
+/* Records that node `i` is shutting down cleanly and has released the duty. If it is the granted
+ * node, its term ends immediately. */
 void edge_duty_released(struct edge_duty *d, size_t i, int64_t now_ms);
-/* Before that, when the heartbeat carried our echo, or the node says that another edge grants it.
- */
+/* Records that node `i` has received a grant, because it responded to a heartbeat with an echo or
+ * reported a grant from another edge. */
 void edge_duty_confirmed(struct edge_duty *d, size_t i, int64_t now_ms);
-void edge_duty_failed(struct edge_duty *d, size_t i); /* a heartbeat was not answered */
-void edge_duty_echo_not_sent(struct edge_duty *d);    /* the newest echo never left this machine */
+/* Records that a heartbeat to node `i` failed. */
+void edge_duty_failed(struct edge_duty *d, size_t i);
+/* Undoes the latest echo, because the request was never sent. */
+void edge_duty_echo_not_sent(struct edge_duty *d);
 void edge_duty_set_others(struct edge_duty *d, const struct edge_duty_other *lowest);
 
-/* When the last term ends that is known here: no global node can have paging duty from then on. */
+/* Returns when the last term known to this edge expires. After that, no global node can hold paging
+ * duty. */
 int64_t edge_duty_lapses_ms(const struct edge_duty *d);
-bool edge_duty_is_answered(const struct edge_duty *d); /* some node is there to be granted it */
+/* Returns whether any global node is responding and could be granted the duty. */
+bool edge_duty_is_answered(const struct edge_duty *d);
 
-/* ---- the site's other edges ---- */
+/* ---- other edges of the site ---- */
 
+/* Merges the grant that another edge of the site has announced. */
 void edge_duty_take(struct edge_duty *d, const struct edge_duty_message *w, int64_t now_ms);
-/* With each step: whether the cluster knows `granter` to be alive. */
+/* Stops deferring to the granting edge if it is dead or its messages have stopped. `alive` is that
+ * edge's state in the cluster. Called in every step. */
 void edge_duty_check_granter(struct edge_duty *d, bool alive, int64_t now_ms);
-/* False: there is no grant of ours to speak of. */
+/* Builds the message that announces this edge's grant. Returns false if this edge has no running
+ * grant. */
 bool edge_duty_message(const struct edge_duty *d, int64_t now_ms, struct edge_duty_message *ret);
-/* The edge that grants, as far as we know; "" for none. */
+/* Returns the name of the edge that is known to grant the duty, which may be this edge, or "" if
+ * there is none. */
 const char *edge_duty_granter(const struct edge_duty *d, int64_t now_ms);
 
 /* ---- granting ---- */
 
-/* The node that duty should go to; nodes_n when none answers, or none has for long enough. */
+/* Returns the index of the node that should get the duty, or `nodes_n` if no node has been
+ * responding for long enough. */
 size_t edge_duty_choice(const struct edge_duty *d, int64_t now_ms);
-/* When time alone may change the choice next; TIME_NEVER. */
+/* Returns the next time at which a timeout may change a decision about the duty, or TIME_NEVER. */
 int64_t edge_duty_next_ms(const struct edge_duty *d, int64_t now_ms);
-/* Node i could be granted now if only its name were stored: store it, and say so here. */
+/* Returns whether node `i` could be granted the duty once its name is stored in the database. The
+ * caller then writes the name, calls edge_duty_persisting, and calls edge_duty_persisted when the
+ * write has finished. */
 bool edge_duty_wants_persist(const struct edge_duty *d, size_t i, int64_t now_ms);
 void edge_duty_persisting(struct edge_duty *d, size_t i);
 void edge_duty_persisted(struct edge_duty *d);
 
+/* Returns whether a heartbeat to node `i` may grant it the duty now. */
 bool edge_duty_may_echo(const struct edge_duty *d, size_t i, int64_t now_ms);
-/* When a new term could begin if only the other edges paused, this sets `asks_pause`. */
+/* Sets `asks_pause` if a new term could begin as soon as the other edges have paused standby. */
 void edge_duty_prepare(struct edge_duty *d, int64_t now_ms);
-/* Records that the heartbeat now written to node i carries its token back. */
+/* Records that the heartbeat being sent to node `i` carries an echo, which starts or extends its
+ * term. */
 void edge_duty_echo_sent(struct edge_duty *d, size_t i, int64_t now_ms);
-/* The next echo begins something, and does not wait for the heartbeat's turn. */
+/* Returns whether this edge has no running grant. Its next echo is then urgent and does not wait
+ * for the heartbeat interval. */
 bool edge_duty_begins(const struct edge_duty *d, int64_t now_ms);
-const char *edge_duty_holder(const struct edge_duty *d, int64_t now_ms); /* "" for none */
+/* Returns the name of the node that may currently hold the duty, or "" if there is none. */
+const char *edge_duty_holder(const struct edge_duty *d, int64_t now_ms);

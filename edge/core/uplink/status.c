@@ -1,4 +1,3 @@
-/* How the way to the global nodes stands: for alarms, and for people who ask. */
 #include "edge/core/uplink/status.h"
 
 #include "edge/core/spool/spool.h"
@@ -27,12 +26,14 @@ bool uplink_is_known(const struct uplink *u, uint64_t seq)
                          (n->window_to != 0 && seq >= n->window_from && seq <= n->window_to)))
             return true;
     }
-    /* Before any has answered this process, what it was told by the last one is anybody's guess. */
+    /* No node has reported its position since startup, so the rows of the previous run may all have
+     * been delivered. */
     return !any && seq <= spool_start_high(u->spool);
 }
 
-/* Whoever else has the rows: the node that pages for this site lacks them. Other edges, one of
- * which may grant it, need not have been told of the same alerts. */
+/* Returns when the uplink counts as down because the duty holder accepts no rows, or TIME_NEVER. It
+ * does not help that other nodes have the rows, because only the holder pages. The edge that grants
+ * the duty may not notice the problem, because it may not have received the same alerts. */
 static int64_t holder_down_ms(const struct uplink *u)
 {
     for (size_t i = 0; i < u->nodes_n; i++) {
@@ -44,7 +45,8 @@ static int64_t holder_down_ms(const struct uplink *u)
     return TIME_NEVER;
 }
 
-/* Nodes that refuse an alert do not have it, whatever their cursors say. */
+/* Returns when the uplink counts as down because too many nodes reject rows, or TIME_NEVER. Cursors
+ * do not show this, because they advance past a rejected row. */
 static int64_t refused_down_ms(const struct uplink *u)
 {
     int64_t since_ms = 0;
@@ -68,11 +70,13 @@ int64_t uplink_down_ms(const struct uplink *u)
 
     for (size_t i = 0; i < u->nodes_n; i++)
         answered = max_i64(answered, u->nodes[i]->last_answer_ms);
-    if (cursor < spool_floor(u->spool)) /* a node that does not know yet where it is */
+    /* a node whose position is still unknown counts as cursor 0 */
+    if (cursor < spool_floor(u->spool))
         cursor = spool_floor(u->spool);
     if (spool_pending(u->spool) == 0 || !spool_next(u->spool, cursor + 1, &row))
         return uplink_is_heard(u) ? holder : min_i64(holder, answered + UPLINK_SILENT_MS);
-    /* A row is as old as the oldest that it has replaced, which those nodes may have. */
+    /* A row inherits the age of the rows that it replaced, but those may have been delivered
+     * already. Count from the last time at which enough nodes had every row. */
     row.kept_mono_ms = max_i64(row.kept_mono_ms, u->taken_ms);
     return min_i64(holder, min_i64(row.kept_mono_ms, answered) + UPLINK_DOWN_MS);
 }

@@ -8,20 +8,27 @@ struct api_status;
 struct arena;
 struct uplink;
 
-/* Some global node has the row with that number, as far as it has said so to this process. */
+/* Returns whether some global node has reported that it has the row with sequence number `seq`.
+ * Until the first node reports its position, all rows from before the restart are assumed to have
+ * arrived. */
 bool uplink_is_known(const struct uplink *u, uint64_t seq);
 
-/* Alarms that the edge raises about its uplink; it polls them after every step. */
-/* Rows wait, and no node has taken them for 60 s; or none has answered at all for 5 min. */
+/* ---- conditions for the uplink alarms, which the edge checks after every step ---- */
+/* Returns whether the uplink is down. That is the case if rows have waited 60 s without reaching
+ * enough global nodes, if the duty holder has accepted no rows for 2 minutes, or if no node has
+ * responded for 5 minutes. */
 bool uplink_is_down(const struct uplink *u, struct now now);
-bool uplink_is_heard(const struct uplink *u); /* some node has answered our newest request */
-/* What is wrong, node by node; "" when nothing is known to be. */
+/* Returns whether at least one global node responded to its latest request. */
+bool uplink_is_heard(const struct uplink *u);
+/* Returns the current error of each global node as one string, or "" if there are no errors. */
 struct str uplink_why(const struct uplink *u, struct arena *a);
 void uplink_status(const struct uplink *u, struct arena *a, struct api_status *ret);
 
 bool uplink_spool_full(const struct uplink *u);
-/* The node that holds duty for this site, as far as this edge knows; "" for none. */
+/* Returns the name of the node that holds paging duty for this site as far as this edge knows, or
+ * "" if there is none. */
 struct str uplink_holder(const struct uplink *u, struct now now);
 
-/* When the path counts as down, if nothing changes until then. */
+/* Returns the time (monotonic) at which the uplink will count as down if nothing changes, or
+ * TIME_NEVER. */
 int64_t uplink_down_ms(const struct uplink *u);

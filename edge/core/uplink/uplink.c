@@ -132,17 +132,18 @@ void uplink_configure(struct uplink *u, const struct federation_config *federati
     u->resolve_timeout_ms = resolve_timeout_ms;
     name_set(u->node, node);
     name_set(u->duty.self, node);
-    /* The global nodes hold for their own fixed term: never count less. */
+    /* The global nodes use a fixed lease, so the edge must never assume a shorter one. */
     if (federation != NULL) {
         u->duty.lease_ms = max_i64(federation->lease_ms, UPLINK_LEASE_MIN_MS);
         spool_set_bytes_max(u->spool, federation->spool_bytes_max);
     }
     edge_duty_set_nodes(&u->duty, names, n);
     edge_mirrors_set_nodes(u->mirrors, names, n);
-    u->standby.on_receipts_lost(~0U, u->standby.arg); /* they may have other numbers */
+    /* the indexes of the nodes may have changed */
+    u->standby.on_receipts_lost(~0U, u->standby.arg);
 }
 
-/* ---- start ---- */
+/* ---- startup ---- */
 
 void uplink_restore(struct uplink *u, const struct row_op *row, struct now now)
 {
@@ -173,7 +174,7 @@ void uplink_start(struct uplink *u, const struct engine_start *start, struct now
         OUT_LOG(out, LOG_WARN, "uplink", "the store has lost rows, raising the epoch",
                 KV("damaged", spool_stats(u->spool).damaged));
     spool_start(u->spool, start, now, out);
-    /* A store that has lost rows may have lost the newest grant. */
+    /* If the database has lost rows, its record of the last grant may be out of date. */
     edge_duty_start(&u->duty, u->duty_known && !lost, str_from(u->granted), now.mono_ms);
     if (!u->duty_known)
         out_put(out, EDGE_ROW_DUTY, KEY_GRANTED, STR_EMPTY);
@@ -231,8 +232,8 @@ void channel_ok(struct channel *c, struct now now)
     c->next_ms = now.mono_ms;
 }
 
-/* Full jitter (between the least delay and a bound that doubles): many edges that lost the same
- * node at the same time do not come back at the same time. */
+/* Uses full jitter: the delay is random between the minimum and a limit that doubles with each
+ * failure. Edges that lost the same node at the same time therefore do not all retry at once. */
 void channel_fail(struct uplink *u, struct channel *c, struct now now)
 {
     unsigned shift = c->fails < 6 ? c->fails : 6;
@@ -342,10 +343,11 @@ void uplink_raise_epoch(struct uplink *u, uint64_t above, const char *cause, str
         lanes_forget(u->nodes[i]);
 }
 
-/* ---- outcomes ---- */
+/* ---- request results ---- */
 
-/* An answer that a cut link has swallowed comes when TCP tries again: after such a cut that may
- * take as long as it has lasted. */
+/* Cancels the poll in flight, so that a new one is sent. A response that was lost in a network
+ * partition arrives only when TCP retransmits it, which can take as long again as the partition
+ * lasted. */
 static void poll_anew(struct uplink_node *n, struct now now, struct out *out)
 {
     struct channel *c = &n->channels[CHANNEL_POLL];
@@ -357,7 +359,8 @@ static void poll_anew(struct uplink_node *n, struct now now, struct out *out)
     channel_ok(c, now);
 }
 
-/* The node spoke: whatever waited because it did not is due now. */
+/* Records a response from the node. If the node was unreachable, the requests that were backing off
+ * become due immediately. */
 static void node_answered(struct uplink_node *n, struct now now, struct out *out)
 {
     if (!n->reachable) {
@@ -377,7 +380,8 @@ static void node_answered(struct uplink_node *n, struct now now, struct out *out
     n->last_answer_ms = now.mono_ms;
 }
 
-/* Numbers aside: a time-out says how many milliseconds it took. */
+/* Compares two error messages and ignores digits, because a timeout message includes the elapsed
+ * milliseconds. */
 static bool is_same_cause(const char *a, const char *b)
 {
     for (;; a++, b++) {
@@ -390,8 +394,9 @@ static bool is_same_cause(const char *a, const char *b)
     }
 }
 
-/* The first failure is told as well as the first one after an answer: a wrong address or CA never
- * gets any. */
+/* Records and logs the error of a failed request. The same error is logged again only after
+ * UPLINK_WHY_MS. This includes nodes that have never responded, as happens with a wrong address or
+ * CA. */
 static void node_failed(struct uplink_node *n, struct str why, struct now now, struct out *out)
 {
     char was[UPLINK_WHY_MAX];
@@ -405,8 +410,9 @@ static void node_failed(struct uplink_node *n, struct str why, struct now now, s
             KV("url", n->url), KV("error", n->why));
 }
 
-/* A body that the link does not carry within the time-out would never arrive. Bodies grow again
- * when one twice as long would have had time to spare. */
+/* Adapts the body size limit to the speed of the link, because a body that cannot be transferred
+ * within the timeout would never arrive. The limit is halved after a timeout, and doubled when a
+ * large body took less than a quarter of the timeout. */
 static void fit_bytes(struct uplink_node *n, const struct channel *sent, enum send_outcome outcome,
                       struct now now)
 {
@@ -420,7 +426,9 @@ static void fit_bytes(struct uplink_node *n, const struct channel *sent, enum se
             n->bytes_max < UPLINK_BODY_BYTES_MAX / 2 ? 2 * n->bytes_max : UPLINK_BODY_BYTES_MAX;
 }
 
-/* Somebody answers; is it a global node, and does it take us for an edge? */
+/* Sets or clears the node's error according to the HTTP status of a heartbeat. A status other than
+ * 200 can mean that the server is not a global node, or that it does not accept this edge's
+ * certificate. */
 static void heartbeat_judged(struct uplink_node *n, const struct engine_delivery *d, struct now now,
                              struct out *out)
 {
@@ -433,8 +441,8 @@ static void heartbeat_judged(struct uplink_node *n, const struct engine_delivery
                     now, out);
 }
 
-/* A poll takes a connection of its own, and no page waits for it: other edges get their first one
- * before. */
+/* Reduces the load on a node to which many edges are reconnecting. The poll is delayed so that
+ * other edges can connect first, because it needs an extra connection and no page depends on it. */
 static void make_way(struct uplink *u, struct uplink_node *n, struct now now)
 {
     n->crowded_until_ms = now.mono_ms + UPLINK_CROWDED_MS;
@@ -457,7 +465,7 @@ static void on_outcome(struct uplink *u, struct uplink_node *n, enum channel_kin
     if (d->outcome == SEND_ANSWERED) {
         node_answered(n, now, out);
     } else {
-        /* A long poll that is cut off says little about the node. */
+        /* An interrupted long poll does not show that the node is unreachable. */
         if (kind != CHANNEL_POLL || d->outcome == SEND_NOT_SENT) {
             node_failed(n, d->error, now, out);
             n->reachable = false;
@@ -538,7 +546,7 @@ bool uplink_put_again(struct uplink *u, size_t bytes_max, struct out *out)
     return !u->putting;
 }
 
-/* ---- what is due ---- */
+/* ---- work in every step ---- */
 
 uint64_t uplink_custody_cursor(const struct uplink *u)
 {
@@ -557,8 +565,8 @@ uint64_t uplink_custody_cursor(const struct uplink *u)
     return custody > 0 ? sorted[custody - 1] : 0;
 }
 
-/* A spool that is full gives up what `custody` nodes have: the others find voids, and their digests
- * the rest. */
+/* The nodes that lack the freed rows receive voids instead, and digests later bring them the alerts
+ * that are still firing. */
 void uplink_make_room(struct uplink *u, struct out *out)
 {
     uint64_t freed;
@@ -573,8 +581,8 @@ void uplink_make_room(struct uplink *u, struct out *out)
             KV("rows", freed));
 }
 
-/* Rows that every configured node has may go; nobody is left out who has not said. What `custody`
- * nodes have is in good hands: is_down asks how long ago they had all that there was. */
+/* Frees the rows that every configured node has. A node whose position is unknown counts as having
+ * none. Also records when `custody` nodes last had all rows, which uplink_down_ms uses. */
 static void free_rows(struct uplink *u, struct now now, struct out *out)
 {
     uint64_t least = UINT64_MAX;
@@ -595,9 +603,9 @@ static void free_rows(struct uplink *u, struct now now, struct out *out)
     }
 }
 
-/* Duty goes to a node that knows what fires, which depends on what each of them has taken. The
- * choice has to be on disk before a heartbeat grants it: an edge that restarts must know whom it
- * has granted. */
+/* Updates what each node lacks, so that paging duty goes to a node that knows the firing alerts,
+ * and then writes the chosen node to the database. The choice must be stored before a heartbeat
+ * grants the duty, because after a restart the edge must know which node may still hold it. */
 static void choose_holder(struct uplink *u, struct now now, struct out *out)
 {
     size_t choice;
@@ -620,7 +628,7 @@ static void choose_holder(struct uplink *u, struct now now, struct out *out)
     }
     choice = edge_duty_choice(&u->duty, now.mono_ms);
     if (u->duty_txn != 0 && now.mono_ms >= u->duty_put_ms + SPOOL_COMMIT_WAIT_MS)
-        duty_row_decided(u, false, out); /* the disk hangs */
+        duty_row_decided(u, false, out); /* the disk is hung, so stop waiting for it */
     if (choice == u->nodes_n || !edge_duty_wants_persist(&u->duty, choice, now.mono_ms))
         return;
     edge_duty_persisting(&u->duty, choice);
@@ -629,7 +637,8 @@ static void choose_holder(struct uplink *u, struct now now, struct out *out)
     u->duty_put_ms = now.mono_ms;
 }
 
-/* The next moment at which time alone changes what is_down or the duty say. */
+/* Returns the next time at which a timeout can change paging duty, uplink_is_down or
+ * uplink_settled. */
 static int64_t next_deadline(const struct uplink *u, struct now now)
 {
     int64_t wake = edge_duty_next_ms(&u->duty, now.mono_ms);
@@ -655,8 +664,8 @@ static void tell_holder(struct uplink *u, struct now now, struct out *out)
                         .verdict = LEDGER_HOLDER, .site = u->config->site, .node = holder});
 }
 
-/* What every node has is forgotten, and duty granted: by the heartbeat, which is the first of what
- * goes to a node, since paging hangs on it. */
+/* Frees delivered rows, chooses the duty holder and sends heartbeats. Heartbeats are sent before
+ * all other requests, because they carry the grant on which paging depends. */
 static int64_t run_duty(struct uplink *u, struct now now, struct out *out)
 {
     int64_t wake = spool_check_waits(u->spool, now);
@@ -671,7 +680,7 @@ static int64_t run_duty(struct uplink *u, struct now now, struct out *out)
     return wake;
 }
 
-/* What the tiers tell each other besides rows. */
+/* Runs the mirror relay and the digest comparison for each node. */
 static int64_t run_exchange(struct uplink *u, struct now now, struct out *out)
 {
     int64_t wake = TIME_NEVER;
@@ -690,7 +699,8 @@ int64_t uplink_run(struct uplink *u, struct now now, struct out *out)
     if (!u->started || u->config == NULL)
         return TIME_NEVER;
     wake = run_duty(u, now, out);
-    for (size_t i = 0; i < u->nodes_n; i++) /* each by itself: one that hangs holds up no other */
+    /* Each node has separate lanes, so a hung node does not block the others. */
+    for (size_t i = 0; i < u->nodes_n; i++)
         wake = min_i64(wake, lanes_run(u, u->nodes[i], now, out));
     return min_i64(wake, run_exchange(u, now, out));
 }

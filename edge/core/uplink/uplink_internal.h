@@ -1,5 +1,6 @@
-/* What the files of the uplink share: uplink.c (life, dispatch), lanes.c (batches), heartbeat.c,
- * digest.c, relay.c (directives and journal). */
+/* Internal definitions of the uplink. uplink.c handles the life cycle and dispatches responses,
+ * batches.c sends spool rows, heartbeat.c sends heartbeats, anti_entropy.c compares digests, and
+ * mirror_relay.c exchanges mirrors. */
 #pragma once
 
 #include "common/base/hash.h"
@@ -18,33 +19,50 @@ struct out;
 struct spool;
 
 #define UPLINK_WHY_MAX 240
-#define UPLINK_WHY_MS (10 * MS_PER_MIN) /* the log has a cause again after so long */
+#define UPLINK_WHY_MS (10 * MS_PER_MIN) /* an unchanged error is logged again after this time */
 #define UPLINK_BATCH_ROWS 2000
-#define UPLINK_TAKEN_MAX 10000       /* alerts that the ledger names when a node has taken them */
-#define UPLINK_BODY_BYTES_MAX MIB(1) /* of batches and journals: what a link carries in time */
+/* Maximum number of alerts listed in the ledger row for one receipt. */
+#define UPLINK_TAKEN_MAX 10000
+/* Size limit of batch and journal bodies, so that they can be transferred within the timeout. */
+#define UPLINK_BODY_BYTES_MAX MIB(1)
 #define UPLINK_BODY_BYTES_MIN KIB(4)
 #define UPLINK_TIMEOUT_MS (5 * MS_PER_S)
 #define UPLINK_POLL_TIMEOUT_MS (30 * MS_PER_S)
 #define UPLINK_BACKOFF_MIN_MS 500
 #define UPLINK_BACKOFF_MAX_MS (30 * MS_PER_S)
-#define UPLINK_CROWDED_ANSWER_MS 500 /* of a node that is back: many others are connecting, too */
-#define UPLINK_CROWD_EDGES 100       /* a node with no more has shaken their hands in that time */
+/* If a node's first response after an outage takes longer than this, many other edges are probably
+ * reconnecting too. */
+#define UPLINK_CROWDED_ANSWER_MS 500
+/* A node with at most this many edges never counts as overloaded, because it completes their TLS
+ * handshakes quickly. */
+#define UPLINK_CROWD_EDGES 100
 #define UPLINK_CROWDED_MS (30 * MS_PER_S)
-#define UPLINK_HOLD_MS (60 * MS_PER_S)     /* after an answer that trying again will not change */
-#define UPLINK_BACKLOG_MS (30 * MS_PER_S)  /* unreachable for so long: what waits is backlog */
-#define UPLINK_REFUSED_MS (3 * MS_PER_MIN) /* digests offer what was refused again each minute */
-#define UPLINK_DOWN_MS (60 * MS_PER_S)     /* rows wait for so long: somebody is told */
-#define UPLINK_SILENT_MS (5 * MS_PER_MIN)  /* no answer for so long: the same */
-#define UPLINK_STUCK_MS (60 * MS_PER_S)    /* a node has taken none for so long: no duty for it */
-#define UPLINK_HOLDER_STUCK_MS (2 * MS_PER_MIN) /* and nobody could follow it: somebody is told */
-#define UPLINK_OWN_WAIT_MS (30 * MS_PER_S)      /* for a node to take back what it once said */
+/* Retry delay after an error that an immediate retry would not fix. */
+#define UPLINK_HOLD_MS (60 * MS_PER_S)
+/* If a node was unreachable for longer than this, its waiting rows become backlog. */
+#define UPLINK_BACKLOG_MS (30 * MS_PER_S)
+/* How long a rejection is remembered. Digests resend rejected rows every minute, so a lasting
+ * problem renews it. */
+#define UPLINK_REFUSED_MS (3 * MS_PER_MIN)
+/* The uplink counts as down if rows have waited this long. */
+#define UPLINK_DOWN_MS (60 * MS_PER_S)
+/* The uplink counts as down if no node has responded for this long. */
+#define UPLINK_SILENT_MS (5 * MS_PER_MIN)
+/* A node that has accepted no rows for this long loses paging duty to a node that has them. */
+#define UPLINK_STUCK_MS (60 * MS_PER_S)
+/* The uplink counts as down if the duty holder has accepted no rows for this long and has not been
+ * replaced. */
+#define UPLINK_HOLDER_STUCK_MS (2 * MS_PER_MIN)
+/* Maximum time that polling waits for a node to get its own mirrors back. */
+#define UPLINK_OWN_WAIT_MS (30 * MS_PER_S)
 #define UPLINK_RETRY_HEARTBEAT_MS (2 * MS_PER_S)
-#define UPLINK_LEASE_MIN_MS (30 * MS_PER_S) /* what the global nodes count */
+#define UPLINK_LEASE_MIN_MS (30 * MS_PER_S) /* the fixed lease that the global nodes use */
 #define DIGEST_INTERVAL_MS (60 * MS_PER_S)
 #define DIGEST_BUCKETS 256
-#define DIGEST_REPAIR_MAX 2000 /* rows said again in one round */
+#define DIGEST_REPAIR_MAX 2000 /* maximum number of alerts resent or resolved per digest */
 
-/* The conversations with one node; each has at most one request under way. */
+/* The kinds of request that are sent to a global node. Each channel has at most one request in
+ * flight. */
 enum channel_kind {
     CHANNEL_BACKLOG,
     CHANNEL_LIVE,
@@ -56,67 +74,95 @@ enum channel_kind {
 };
 
 struct channel {
-    uint64_t send_id; /* 0: nothing under way */
-    int64_t next_ms;  /* not before */
-    unsigned fails;   /* in a row */
-    bool held;        /* next_ms stands whatever else the node answers */
+    uint64_t send_id; /* ID of the request in flight, or 0 if there is none */
+    int64_t next_ms;  /* earliest time for the next request */
+    unsigned fails;   /* number of consecutive failures */
+    bool held;        /* `next_ms` applies even if the node responds on another channel */
     int64_t sent_ms;
-    uint64_t epoch;  /* at sending: of the spool */
-    uint64_t cursor; /* at sending: the node's, so that an older one in the answer means it lost
-                        something */
-    uint64_t high;   /* digest: of the spool at sending. Batches: `to` */
-    uint64_t from;   /* batches */
-    size_t rows;     /* batches and journals */
-    size_t bytes;    /* of the body; 0 once it is known to have arrived */
+    uint64_t epoch; /* the spool's epoch when the request was sent */
+    /* The node's cursor when the request was sent. A lower cursor in the response means that the
+     * node has lost rows. */
+    uint64_t cursor;
+    /* For a batch, its last sequence number. For a digest, spool_high when it was sent. */
+    uint64_t high;
+    uint64_t from; /* first sequence number of a batch */
+    size_t rows;   /* number of rows in a batch, or of mirrors in a journal */
+    size_t bytes;  /* size of the request body, or 0 once it is known to have arrived */
 };
 
 struct uplink_node {
     char name[IDENTITY_NAME_MAX + 1];
-    struct str url; /* lent by the configuration */
+    struct str url; /* borrowed from the configuration */
     struct channel channels[CHANNELS];
-    int64_t last_answer_ms; /* of any request; the start when there was none */
-    uint64_t edges;         /* that it has, by its last heartbeat; 0: it does not say */
-    struct ends_ahead {     /* of a full node: see let_ends_pass */
+    /* When the node last responded to any request. Initially the time of startup or of its
+     * addition. */
+    int64_t last_answer_ms;
+    /* Number of edges that the node serves, from its last heartbeat response. 0 if not reported. */
+    uint64_t edges;
+    /* State for sending resolutions first to a node that has too many alerts (see
+     * let_ends_pass). */
+    struct ends_ahead {
         uint64_t epoch, last;
         int64_t again_ms;
     } ends;
-    int64_t crowded_until_ms; /* see channel_has_turn */
-    bool reachable;           /* the newest outcome was an answer */
-    char
-        why[UPLINK_WHY_MAX]; /* what is wrong with its heartbeats; "" when nothing is known to be */
-    int64_t why_logged_ms;   /* when the log had it last */
-    bool known;              /* a heartbeat told where it is with our stream */
-    int64_t clock_mono_ms;   /* when a heartbeat's answer told its clock; 0: never */
-    int64_t clock_ahead_ms;  /* by so much that was ahead of this machine's */
-    int64_t clock_corrected_ms; /* … and the time that the node goes by, of its machine's */
-    bool was_down; /* it came back after UPLINK_BACKLOG_MS: what waits becomes backlog */
-    uint64_t cursor;
-    uint64_t taken;         /* it has all rows up to here, if only in memory; 0: it does not say */
-    int64_t stuck_since_ms; /* rows wait for it and it takes none; TIME_NEVER */
+    /* Until this time, the node counts as overloaded (see channel_has_turn). */
+    int64_t crowded_until_ms;
+    bool reachable; /* the latest request to finish got a response */
+    /* The latest error in reaching the node, or "" once a heartbeat has succeeded. */
+    char why[UPLINK_WHY_MAX];
+    int64_t why_logged_ms;      /* when `why` was last logged */
+    bool known;                 /* the node has reported its position in this edge's stream */
+    int64_t clock_mono_ms;      /* when the node's clock was last measured, or 0 if never */
+    int64_t clock_ahead_ms;     /* how far the node's system clock was ahead of the local one */
+    int64_t clock_corrected_ms; /* the correction that the node adds to its own system clock */
+    /* The node is back after more than UPLINK_BACKLOG_MS, so its waiting rows become backlog. */
+    bool was_down;
+    uint64_t cursor; /* the node has stored all rows up to this sequence number */
+    /* The node has all rows up to here, though perhaps only in memory. 0 if not reported. */
+    uint64_t taken;
+    /* Since when the node has accepted none of its waiting rows, or TIME_NEVER if no rows are
+     * waiting. */
+    int64_t stuck_since_ms;
     uint64_t stuck_at;
-    uint64_t window_from, window_to; /* 0, 0: none */
-    uint64_t boundary; /* rows up to here go by the backlog lane; 0: there is no backlog */
-    size_t
-        rows_max; /* rows a batch: halved by 413, and while a row is looked for that it refuses */
+    /* The range of rows ahead of the cursor that the node has received on the live lane. Both are 0
+     * if there is none. */
+    uint64_t window_from, window_to;
+    /* Rows up to this sequence number are sent on the backlog lane. 0 if there is no backlog. */
+    uint64_t boundary;
+    /* Maximum number of rows per batch. Halved after a 413 response, and while searching for a row
+     * that the node rejects. */
+    size_t rows_max;
     struct spool_refused refused;
-    int64_t refused_since_ms, refused_ms; /* the first and the last of them; 0: none of late */
-    uint64_t lost; /* its store is an older one, and it knows our alerts when it has the rows up to
-                      there; UINT64_MAX: no digest has told yet; 0: it does */
-    uint64_t offered; /* up to there a digest has said them again; 0: not since the last one */
-    size_t bytes_max; /* about so much a body: halved by a time-out, doubled after quick ones */
-    bool echoed;      /* the heartbeat under way carries the newest echo */
-    struct edge_duty_other lowest;   /* the site's lowest-named other live stream as it sees it */
-    uint64_t poll_since, poll_epoch; /* what the next poll confirms */
-    uint64_t poll_news_since, poll_news_epoch; /* what it may confirm once poll_txn is stored */
-    uint64_t poll_txn;                         /* 0: nothing waits */
-    int64_t
-        own_since_ms;   /* since when it lacks what it once said itself; TIME_NEVER: it does not */
-    size_t journal_max; /* registers a journal: halved while it refuses them */
-    char boot[DUTY_BOOT_CHARS + 1]; /* of its process */
+    /* When the node first and last rejected a row. `refused_ms` is 0 if it has not done so
+     * recently. */
+    int64_t refused_since_ms, refused_ms;
+    /* Nonzero if the node has lost rows. It is up to date again when its cursor reaches this value.
+     * UINT64_MAX until a digest has determined the value. */
+    uint64_t lost;
+    /* Sequence number of the last row that a digest resent, or 0 if none was resent since the last
+     * rejection. */
+    uint64_t offered;
+    /* Approximate limit for the body size. Halved after a timeout, and doubled after a fast
+     * response. */
+    size_t bytes_max;
+    bool echoed; /* the heartbeat in flight carries a paging duty grant */
+    /* The site's other live edge with the lowest name, according to this node. */
+    struct edge_duty_other lowest;
+    /* The position up to which the next poll confirms the node's mirrors. */
+    uint64_t poll_since, poll_epoch;
+    /* The poll position that can be confirmed once `poll_txn` is committed. */
+    uint64_t poll_news_since, poll_news_epoch;
+    uint64_t poll_txn; /* the transaction that polling waits for, or 0 */
+    /* Since when the node has lacked mirrors that it published itself, or TIME_NEVER if it lacks
+     * none. */
+    int64_t own_since_ms;
+    /* Maximum number of mirrors per journal request. Halved after each rejection. */
+    size_t journal_max;
+    char boot[DUTY_BOOT_CHARS + 1]; /* boot ID of the node's process, for detecting restarts */
     struct {
         uint64_t *v;
         size_t n, cap;
-    } suspects; /* fps that fire there and not here, of the last round; sorted */
+    } suspects; /* sorted fingerprints that only the node had as firing in the last digest */
     struct {
         uint64_t batches, rows, receipts, heartbeats_failed, grants, digests, mismatches;
         uint64_t need_base, fenced, foreign, unknown_kind, bad_request, not_stored, other;
@@ -124,7 +170,7 @@ struct uplink_node {
 };
 
 struct uplink {
-    const struct federation_config *config; /* lent */
+    const struct federation_config *config; /* borrowed; NULL without a federation */
     struct spool *spool;
     struct edge_mirrors *mirrors;
     struct edge_duty duty;
@@ -132,59 +178,74 @@ struct uplink {
     struct rand rand;
     struct uplink_node *nodes[UPLINK_GLOBALS_MAX];
     size_t nodes_n;
-    char node[IDENTITY_NAME_MAX + 1]; /* our own name */
+    char node[IDENTITY_NAME_MAX + 1]; /* name of this edge */
     char boot[17];
     int64_t resolve_timeout_ms;
-    int64_t clock_corrected_ms; /* by so much `now` is ahead of this machine's clock */
+    int64_t clock_corrected_ms; /* how far the wall time in `now` is ahead of the system clock */
     int64_t started_ms;
     bool started;
-    bool whole_start; /* the store was clean and whole */
+    bool whole_start; /* The previous run shut down cleanly, and its database is complete. */
     bool sent_settled;
-    bool duty_known;                     /* the store said who was granted last */
-    char granted[IDENTITY_NAME_MAX + 1]; /* what it said */
-    char told[IDENTITY_NAME_MAX + 1];    /* the ledger, of who has the duty */
-    uint64_t duty_txn;                   /* the transaction that names the node to be granted */
-    int64_t duty_put_ms;                 /* when it went to the store */
-    uint64_t mirrors_txn; /* the newest with rows of mirrors; 0 when all are stored, or refused */
-    int64_t taken_ms;     /* `custody` nodes have all rows that were kept until then */
-    int64_t mark_ms;      /* the next such moment, once they have the row mark_high */
+    bool duty_known; /* the database has a record of the last paging duty grant */
+    char granted[IDENTITY_NAME_MAX + 1]; /* the node named in that record */
+    char told[IDENTITY_NAME_MAX + 1];    /* the duty holder that was last written to the ledger */
+    uint64_t duty_txn;   /* The uncommitted transaction that stores the next duty holder, or 0. */
+    int64_t duty_put_ms; /* when `duty_txn` was submitted */
+    /* The newest transaction that writes mirrors, or 0 once it has been committed or rejected. */
+    uint64_t mirrors_txn;
+    /* At least `custody` nodes have all rows that were appended before this time. */
+    int64_t taken_ms;
+    /* The next value of `taken_ms`, which applies once `custody` nodes have the row `mark_high`. */
+    int64_t mark_ms;
     uint64_t mark_high;
     struct {
         uint64_t *v;
         size_t n, cap;
-    } overruled;    /* alerts that fire here only, by the word of a store that has lost rows */
-    bool rows_lost; /* the store has refused rows: all are put again when it has room */
-    bool putting;   /* those of the spool, in slices, from put_next_seq on */
+    } overruled; /* restored alerts that a global node knows to have resolved since */
+    /* The database has rejected rows, so all rows are rewritten when it has room. */
+    bool rows_lost;
+    bool putting; /* the spool is being rewritten in slices, continuing at `put_next_seq` */
     uint64_t put_next_seq;
     struct {
         uint64_t epochs_raised, refreshed, denied, bad_answers, freed_early, mirrors_left_out;
     } count;
-    bool lost; /* the store had lost rows at the start */
+    bool lost; /* the database was found to have lost rows at startup */
     bool (*is_over)(uint64_t fp, void *arg);
     void *is_over_arg;
 };
 
-/* Begins `{"v":1,"stream":…,"epoch":…` in w over a fresh buffer b. */
+/* Initializes `b` and `w`, and writes the start of a request body:
+ * `{"v":1,"stream":…,"epoch":…`. */
 void uplink_open_body(const struct uplink *u, struct buf *b, struct json_writer *w);
-/* Sends the body (moved into the arena; NULL for GET) on the channel. path begins with '/'. */
+/* Sends a request on the given channel. `path` starts with '/'. `body` is NULL for a GET. Otherwise
+ * its contents are moved to the output's arena. */
 void uplink_send(struct uplink *u, struct uplink_node *n, enum channel_kind kind,
                  const char *method, struct str path, struct buf *body, struct now now,
                  struct out *out);
-bool channel_idle(const struct channel *c, struct now now); /* nothing under way, and due */
-/* For all but heartbeats and polls. At a crowded node one goes after the other, on the connection
- * that stands: another one would wait behind all other edges' handshakes, and add to them. */
+/* Returns whether the channel has no request in flight and its next request is due. */
+bool channel_idle(const struct channel *c, struct now now);
+/* Returns whether a batch, digest or journal may be sent to the node now. While the node is
+ * overloaded by reconnecting edges, these requests are sent one at a time on the existing
+ * connection. A new connection would wait behind the TLS handshakes of all other edges, and add to
+ * the load. */
 bool channel_has_turn(const struct uplink_node *n, struct now now);
 void channel_ok(struct channel *c, struct now now);
-void channel_fail(struct uplink *u, struct channel *c, struct now now); /* backs off */
+/* Records a failure and delays the next request with exponential backoff. */
+void channel_fail(struct uplink *u, struct channel *c, struct now now);
 void channel_hold(struct channel *c, int64_t ms, struct now now);
-uint64_t uplink_custody_cursor(const struct uplink *u); /* `custody` nodes have all up to there */
+/* Returns the highest sequence number up to which at least `custody` global nodes have all rows. */
+uint64_t uplink_custody_cursor(const struct uplink *u);
+/* Returns whether the edge can be assumed to know every firing alert. That is true after a clean
+ * restart, and otherwise once senders have had resolve_timeout plus a minute to repeat them. */
 bool uplink_settled(const struct uplink *u, struct now now);
 void uplink_raise_epoch(struct uplink *u, uint64_t above, const char *cause, struct now now,
                         struct out *out);
-/* Parses an answer's object; NULL (counted, logged) when it is none. json_object_put it. */
+/* Parses a response body as a JSON object, which the caller releases with json_object_put. If the
+ * body is not an object, counts and logs the error and returns NULL. */
 struct json_object *uplink_answer(struct uplink *u, const struct uplink_node *n, struct str body,
                                   struct out *out);
-/* The same of one that may be large; it lies in the output's arena. */
+/* Parses a possibly large response body as a JSON object in the output's arena. If the body is not
+ * an object, counts and logs the error and returns NULL. */
 const struct json_view *uplink_answer_view(struct uplink *u, const struct uplink_node *n,
                                            struct str body, struct out *out);
 size_t uplink_index(const struct uplink *u, const struct uplink_node *n);
