@@ -23,8 +23,8 @@ RUNTIME = f"{SHARED} common/io"
 # top-level directory.
 COMPONENTS = {
     "common/base": ("", ". text json log yaml"),
-    "common/core": ("common/base", "metrics model schema mute gossip/wire gossip engine template/defaults template integrations "
-                    "integrations/services receivers route config alerts group notify monitoring api api/overview web"),
+    "common/core": ("common/base", "metrics model escalation schema mute gossip/wire gossip engine template/defaults template "
+                    "integrations integrations/services receivers route config alerts group notify monitoring api api/overview web"),
     "edge/core": (SHARED, "config node spool uplink alerts cluster standby health api ."),
     "global/core": (SHARED, "config node sites replication oncall silences incident paging lifecycle standby health federation "
                     "webhooks api ."),

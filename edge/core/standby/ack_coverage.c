@@ -1,7 +1,7 @@
 /* What is acknowledged while a site's edges stand by. An ack that an edge takes covers what fires
  * there at that moment, and one of the global tier the alerts that its node knew. The other edges
  * are told the moment, and the alerts by name. What ends and fires again stays covered while its
- * incident goes on (common/core/model/reopen.h). */
+ * incident goes on (common/core/escalation/reopen.h). */
 #include "edge/core/standby/ack_coverage.h"
 
 #include "common/base/vec.h"

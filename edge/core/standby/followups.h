@@ -1,8 +1,8 @@
 /* Whom this edge has paged while it stood by, and what they hear next, once each: that somebody has
  * acknowledged, at an edge or, after the cut, at a global node; that another page takes the place
  * of theirs, in services that keep each page; that it is resolved; that it is firing again after
- * that (common/core/model/reopen.h). This continues after the partition, because no global node
- * knows these receivers.
+ * that (common/core/escalation/reopen.h). This continues after the partition, because no global
+ * node knows these receivers.
  *
  * The edge that has paged a receiver last tells it. A row of the store remembers each of them, and
  * that a message was begun. */

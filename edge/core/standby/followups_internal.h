@@ -1,10 +1,10 @@
 /* What the files standby_told*.c share. */
 #pragma once
 
+#include "common/core/escalation/reopen.h"
+#include "common/core/escalation/standby_id.h"
 #include "common/core/integrations/notice_alerts.h"
 #include "common/core/integrations/page_address.h"
-#include "common/core/model/reopen.h"
-#include "common/core/model/standby_id.h"
 #include "common/core/notify/attempt.h"
 #include "edge/core/standby/followups.h"
 #include "edge/core/standby/record.h"

@@ -1,7 +1,7 @@
 /* The log of pages that this edge has sent for a standby incident. */
 #pragma once
 
-#include "common/core/model/standby_id.h"
+#include "common/core/escalation/standby_id.h"
 
 struct attempt;
 struct json_object;

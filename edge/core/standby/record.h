@@ -2,8 +2,8 @@
  * is used for the store, for peers and for the global nodes. */
 #pragma once
 
+#include "common/core/escalation/standby_id.h"
 #include "common/core/model/cert_identity.h"
-#include "common/core/model/standby_id.h"
 
 struct edge;
 struct json_object;

@@ -3,7 +3,7 @@
 
 #include "common/base/vec.h"
 #include "common/core/alerts/alerts.h"
-#include "common/core/model/reopen.h"
+#include "common/core/escalation/reopen.h"
 #include "common/core/monitoring/heartbeat_monitors_load.h"
 #include "edge/core/alerts/suppression.h"
 #include "edge/core/node/node.h"

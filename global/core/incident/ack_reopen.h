@@ -1,7 +1,7 @@
 /* Acks and alerts that fire again: one that was given before the incident's end holds for another
- * reopen_window (common/core/model/reopen.h, escalate.c). Whether it was is not always what this
- * node has seen: after a cut one edge of the site tells of an end, and of the new beginning, before
- * another one does, and the ack of an edge may come with a beginning that it is for. */
+ * reopen_window (common/core/escalation/reopen.h, escalate.c). Whether it was is not always what
+ * this node has seen: after a cut one edge of the site tells of an end, and of the new beginning,
+ * before another one does, and the ack of an edge may come with a beginning that it is for. */
 #pragma once
 
 #include "common/base/base.h"

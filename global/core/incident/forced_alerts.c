@@ -2,7 +2,7 @@
 
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
-#include "common/core/model/standby_id.h"
+#include "common/core/escalation/standby_id.h"
 #include "global/core/incident/incident.h"
 #include "global/core/sites/members.h"
 #include "global/core/sites/stream_cursors.h"

@@ -1,7 +1,7 @@
 #include "global/core/lifecycle/generations.h"
 
 #include "common/base/vec.h"
-#include "common/core/model/reopen.h"
+#include "common/core/escalation/reopen.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/grouping.h"
 #include "global/core/incident/incident_table.h"

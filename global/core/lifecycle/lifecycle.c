@@ -1,7 +1,7 @@
 #include "global/core/lifecycle/lifecycle.h"
 
 #include "common/base/vec.h"
-#include "common/core/model/reopen.h"
+#include "common/core/escalation/reopen.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/ack_coverage.h"
 #include "global/core/incident/ack_reopen.h"

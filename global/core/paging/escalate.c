@@ -1,7 +1,7 @@
 #include "global/core/paging/escalate.h"
 
 #include "common/base/vec.h"
-#include "common/core/model/reopen.h"
+#include "common/core/escalation/reopen.h"
 #include "global/core/config/config.h"
 #include "global/core/config/people.h"
 #include "global/core/config/policy_reach.h"

@@ -2,10 +2,10 @@
 
 #include "common/base/json/json.h"
 #include "common/base/vec.h"
+#include "common/core/escalation/reopen.h"
 #include "common/core/integrations/notice_alerts.h"
 #include "common/core/integrations/page_address.h"
 #include "common/core/metrics/metrics.h"
-#include "common/core/model/reopen.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"

@@ -1,7 +1,7 @@
 #include "global/core/paging/reopen_pages.h"
 
 #include "common/base/vec.h"
-#include "common/core/model/reopen.h"
+#include "common/core/escalation/reopen.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"

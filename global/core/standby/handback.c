@@ -2,7 +2,7 @@
 
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
-#include "common/core/model/standby_id.h"
+#include "common/core/escalation/standby_id.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/ack_coverage.h"
 #include "global/core/incident/acks.h"

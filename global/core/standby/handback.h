@@ -7,8 +7,8 @@
 
 #include "common/base/json/json.h"
 #include "common/base/map.h"
+#include "common/core/escalation/standby_id.h"
 #include "common/core/model/cert_identity.h"
-#include "common/core/model/standby_id.h"
 
 struct arena;
 struct global;

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "common/base/map.h"
+#include "common/core/escalation/standby_id.h"
 #include "common/core/model/cert_identity.h"
-#include "common/core/model/standby_id.h"
 
 struct global;
 struct json_object;

@@ -6,7 +6,7 @@
 #include "tests/lib/fake_global.h"
 #include "tests/lib/test.h"
 
-#include "common/core/model/standby_id.h"
+#include "common/core/escalation/standby_id.h"
 #include "edge/core/node/node.h"
 #include "edge/core/standby/standby_internal.h"
 #include "edge/core/uplink/uplink.h"

@@ -1,7 +1,7 @@
 #include "global/core/paging/paging_node.h"
 #include "tests/unit/global/incident_world.h"
 
-#include "common/core/model/standby_id.h"
+#include "common/core/escalation/standby_id.h"
 
 /* fra1 grants g1; A fires there. */
 static void begin(struct world *w, const char *config)

@@ -3,7 +3,7 @@
 #include "tests/unit/global/cluster_pair.h"
 
 #include "common/base/text/time_text.h"
-#include "common/core/model/standby_id.h"
+#include "common/core/escalation/standby_id.h"
 
 static const char *id_of(const char *site, const char *alertname)
 {

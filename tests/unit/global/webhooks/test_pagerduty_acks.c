@@ -1,6 +1,6 @@
 /* What people do at PagerDuty, as its webhooks tell it. */
 #include "common/base/text/time_text.h"
-#include "common/core/model/standby_id.h"
+#include "common/core/escalation/standby_id.h"
 #include "global/core/paging/followups.h"
 #include "global/core/webhooks/pagerduty_acks.h"
 #include "global/core/webhooks/pagerduty_lookups.h"

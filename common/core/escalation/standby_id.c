@@ -1,4 +1,4 @@
-#include "common/core/model/standby_id.h"
+#include "common/core/escalation/standby_id.h"
 
 #include "common/base/buf.h"
 #include "common/base/hash.h"
