@@ -28,7 +28,7 @@
 static const struct {
     const char *name;
     size_t offset;
-} settled[] = {
+} restart_only[] = {
     {"site", offsetof(struct federation_config, site)},
     {"uplink.trust_domain", offsetof(struct federation_config, uplink.trust_domain)},
     {"uplink.tls.cert_file", offsetof(struct federation_config, uplink.cert_file)},
@@ -55,7 +55,7 @@ struct settings {
     char node[IDENTITY_NAME_MAX + 1], group[IDENTITY_NAME_MAX + 1];
     /* Values of the restart-only settings at startup. NULL until the first configuration is
      * loaded. */
-    char *settled[ARRAY_SIZE(settled)];
+    char *restart_only[ARRAY_SIZE(restart_only)];
 };
 
 /* The values that --enable-feature accepts. They are the same as in Alertmanager. */
@@ -112,26 +112,27 @@ static int open_uplink(struct daemon *d, struct settings *s, const struct federa
 
 /* Saves the restart-only settings on the first call. Later calls return -EINVAL if one of these
  * settings has changed. */
-static int check_settled(struct settings *s, const struct federation_config *f, struct err *err)
+static int check_restart_only(struct settings *s, const struct federation_config *f,
+                              struct err *err)
 {
-    for (size_t i = 0; i < ARRAY_SIZE(settled); i++) {
+    for (size_t i = 0; i < ARRAY_SIZE(restart_only); i++) {
         struct str value;
 
-        memcpy(&value, (const char *)f + settled[i].offset, sizeof(value));
-        if (s->settled[i] == NULL)
-            s->settled[i] = xstrndup(value.n > 0 ? value.p : "", value.n);
-        else if (!str_eq_c(value, s->settled[i]))
-            return err_set(err, -EINVAL,
-                           "%s: %s has changed from \"%s\" to \"" STR_FMT
-                           "\", which needs a restart",
-                           s->federation_file, settled[i].name, s->settled[i], STR_ARG(value));
+        memcpy(&value, (const char *)f + restart_only[i].offset, sizeof(value));
+        if (s->restart_only[i] == NULL)
+            s->restart_only[i] = xstrndup(value.n > 0 ? value.p : "", value.n);
+        else if (!str_eq_c(value, s->restart_only[i]))
+            return err_set(
+                err, -EINVAL,
+                "%s: %s has changed from \"%s\" to \"" STR_FMT "\", which needs a restart",
+                s->federation_file, restart_only[i].name, s->restart_only[i], STR_ARG(value));
     }
     return 0;
 }
 
 /* Determines the cluster name and address of this edge and opens the cluster listener. Runs once,
  * with the first configuration, when logging is available. */
-static int settle_start(struct daemon *d, struct settings *s, struct err *err)
+static int open_cluster(struct daemon *d, struct settings *s, struct err *err)
 {
     if (cluster_self_settle(&s->cluster, &s->self, err) < 0)
         return err->code;
@@ -150,9 +151,9 @@ static int load_templates(struct edge_config *config, struct config_report *repo
 
 /* Renders the templates of the receivers in one configuration file as a test. Adds a warning for
  * each template that fails, and returns the number of failures. */
-static size_t try_templates(const struct edge_config *config, const struct receivers *of,
-                            const struct route *routes, struct str text, struct zoneinfo *zones,
-                            struct config_report *report)
+static size_t check_templates(const struct edge_config *config, const struct receivers *of,
+                              const struct route *routes, struct str text, struct zoneinfo *zones,
+                              struct config_report *report)
 {
     struct template_subject s = {.receivers = of,
                                  .routes = routes,
@@ -166,8 +167,8 @@ static size_t try_templates(const struct edge_config *config, const struct recei
 }
 
 /* Loads the file given by --heartbeats.config, if that option is set. */
-static int load_watch(struct edge_config *config, const struct settings *s, struct arena *a,
-                      struct err *err)
+static int load_heartbeats_file(struct edge_config *config, const struct settings *s,
+                                struct arena *a, struct err *err)
 {
     struct config_report report;
     struct str text;
@@ -210,7 +211,7 @@ static void config_unref(void *config)
     edge_config_unref(config);
 }
 
-static void take_events(struct daemon *d, const struct settings *s, struct edge_config *config)
+static void configure_events(struct daemon *d, const struct settings *s, struct edge_config *config)
 {
     const struct event_recorder_config *c = config->am->event_recorder;
 
@@ -250,10 +251,10 @@ static int configure(struct daemon *d, bool first, struct engine_input *ret, str
             r = check_clients(config, &am, federated ? &federation : NULL);
         if (r == 0)
             template_faults =
-                try_templates(config, &config->am->receivers, config->am->root, text, zones, &am);
+                check_templates(config, &config->am->receivers, config->am->root, text, zones, &am);
         if (r == 0 && federated && config->federation->receivers.n > 0)
-            template_faults += try_templates(config, &config->federation->receivers, NULL,
-                                             federation_text, zones, &federation);
+            template_faults += check_templates(config, &config->federation->receivers, NULL,
+                                               federation_text, zones, &federation);
         daemon_log_report(&am);
         daemon_log_report(&federation);
         if (r < 0)
@@ -265,16 +266,16 @@ static int configure(struct daemon *d, bool first, struct engine_input *ret, str
     if (r == 0 && s->record_events)
         r = event_recorder_check(config->am->event_recorder, err);
     if (r == 0)
-        r = load_watch(config, s, a, err);
+        r = load_heartbeats_file(config, s, a, err);
     if (r == 0 && first)
-        r = settle_start(d, s, err);
+        r = open_cluster(d, s, err);
     if (r == 0 && first && config->federation != NULL)
         r = open_uplink(d, s, config->federation, err);
     if (r == 0 && config->federation != NULL)
-        r = check_settled(s, config->federation, err);
+        r = check_restart_only(s, config->federation, err);
     if (r == 0) {
         ret->edge_config = config;
-        take_events(d, s, config);
+        configure_events(d, s, config);
         aws_env_read(s->aws, &config->all);
         daemon_set_template_faults(d, template_faults);
         zoneinfo_take(s->zones, zones);
@@ -398,7 +399,7 @@ static int read_features(struct settings *s)
     return 0;
 }
 
-static int check_bounds(struct settings *s)
+static int check_flags(struct settings *s)
 {
     const struct {
         const char *flag;
@@ -514,7 +515,7 @@ int main(int argc, char **argv)
 
     if (parsed != OPTIONS_RUN)
         return parsed == OPTIONS_DONE ? 0 : 1;
-    if (read_features(&settings) < 0 || check_bounds(&settings) < 0)
+    if (read_features(&settings) < 0 || check_flags(&settings) < 0)
         return 1;
     settings.zones = zoneinfo_new(NULL);
     settings.aws = aws_env_new();
@@ -523,7 +524,7 @@ int main(int argc, char **argv)
     destinations_clear(&settings.daemon.destinations);
     regex_free(settings.daemon.cors_origins);
     aws_env_free(settings.aws);
-    for (size_t i = 0; i < ARRAY_SIZE(settled); i++)
-        free(settings.settled[i]);
+    for (size_t i = 0; i < ARRAY_SIZE(restart_only); i++)
+        free(settings.restart_only[i]);
     return status;
 }

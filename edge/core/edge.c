@@ -50,7 +50,7 @@
 #define FLUSHES_PER_STEP 256
 /* If a step runs this long after the requested wake-up time, the edge assumes that the process or
  * machine was suspended. */
-#define AWAY_MS MS_PER_MIN
+#define SUSPENDED_MS MS_PER_MIN
 
 static uint64_t config_settings(void *config, const struct receiver *r)
 {
@@ -72,14 +72,14 @@ static uint64_t settings_of(const struct group *group, void *arg)
 /* Retries a group whose notification failed with receiver settings that have changed since. In a
  * cluster, the retry starts after half of TURNS_SPREAD_MS, so that peers that have just learned of
  * the failure see the new attempt before they take over. */
-static void tell_anew(struct edge *e, struct group *group, struct now now)
+static void retry_with_new_settings(struct edge *e, struct group *group, struct now now)
 {
     struct turns *turns = edge_cluster_turns(e);
-    bool others = turns != NULL && turns_announced(turns);
+    bool has_peers = turns != NULL && turns_announced(turns);
 
-    if (others)
+    if (has_peers)
         turns_mended(turns, turns_group(group_key(group), group_route(group)->receiver->name));
-    group_hasten(e->groups, group, others ? TURNS_SPREAD_MS / 2 : 0, now);
+    group_hasten(e->groups, group, has_peers ? TURNS_SPREAD_MS / 2 : 0, now);
 }
 
 static void on_flushed(struct flush *f, bool success, struct now now, void *arg)
@@ -87,7 +87,7 @@ static void on_flushed(struct flush *f, bool success, struct now now, void *arg)
     struct edge *e = arg;
 
     if (!success && f->refused_by != 0 && f->refused_by != settings_of(f->group, e))
-        tell_anew(e, f->group, now);
+        retry_with_new_settings(e, f->group, now);
     if (success)
         edge_events_flushed(e, f);
     groups_flushed(e->groups, f, success, now);
@@ -142,18 +142,18 @@ static const struct alert_hooks alert_hooks = {
 /* The kinds of data that edges gossip, each with its receive and send callback. They are sent in
  * this order at the end of a step, except that standby sends from standby_run. */
 static const struct gossip_part_type gossip_parts[] = {
-    {PART_TURNS, edge_cluster_take_turns, edge_cluster_send_turns},
-    {PART_DUTY, edge_cluster_take_duty, edge_cluster_send_duty},
-    {PART_SILENCES, edge_cluster_take_silences, edge_cluster_send_bulk_silences},
-    {PART_NFLOG, edge_cluster_take_nflog, edge_cluster_send_bulk_nflog},
-    {PART_HEARTBEATS, edge_monitors_take, edge_monitors_send},
-    {PART_SOURCES, edge_cluster_take_sources, edge_cluster_send_sources},
+    {PART_TURNS, edge_cluster_receive_turns, edge_cluster_send_turns},
+    {PART_DUTY, edge_cluster_receive_duty, edge_cluster_send_duty},
+    {PART_SILENCES, edge_cluster_receive_silences, edge_cluster_send_bulk_silences},
+    {PART_NFLOG, edge_cluster_receive_nflog, edge_cluster_send_bulk_nflog},
+    {PART_HEARTBEATS, edge_monitors_receive, edge_monitors_send},
+    {PART_SOURCES, edge_cluster_receive_sources, edge_cluster_send_sources},
     {PART_STANDBY, standby_gossip_receive, NULL},
 };
 
 /* ---- input handlers ---- */
 
-static void tell_config(const struct edge *e, const char *cause, struct out *out)
+static void record_config(const struct edge *e, const char *cause, struct out *out)
 {
     char hash[17];
 
@@ -163,12 +163,13 @@ static void tell_config(const struct edge *e, const char *cause, struct out *out
                                          .cause = str_from(cause)});
 }
 
-static void take_config(struct edge *e, struct edge_config *config, struct now now, struct out *out)
+static void apply_config(struct edge *e, struct edge_config *config, struct now now,
+                         struct out *out)
 {
     struct edge_config *old = e->config;
 
     if (e->started)
-        edge_alarms_follow(e, config->federation, now, out);
+        edge_alarms_resolve_renamed(e, config->federation, now, out);
     e->config = config;
     edge_overview_config(e);
     edge_metrics_config(e);
@@ -187,11 +188,11 @@ static void take_config(struct edge *e, struct edge_config *config, struct now n
     api_v2_set_templates(e->api, config->templates, e->options.template_zones);
     api_v2_set_interval_zones(e->api, e->options.zones);
     if (e->started)
-        tell_config(e, "reload", out);
+        record_config(e, "reload", out);
     edge_retire_config(e, old);
 }
 
-static void take_files(struct edge *e, struct secret_files *files)
+static void apply_secret_files(struct edge *e, struct secret_files *files)
 {
     notifier_set_files(e->notifier, files);
     secret_files_free(e->files);
@@ -236,7 +237,7 @@ static void restore_row(struct edge *e, const struct row_op *row, struct now now
 static void begin_grace_period(struct edge *e, struct now now)
 {
     edge_unrefreshed_begin(e, now);
-    edge_monitors_give_time(e, now);
+    edge_monitors_grant_grace(e, now);
 }
 
 static void start(struct edge *e, const struct engine_start *s, struct now now, struct out *out)
@@ -258,13 +259,13 @@ static void start(struct edge *e, const struct engine_start *s, struct now now, 
     if (edge_is_federated(e))
         standby_start(e->standby, e->options.seed, now);
     e->started = true;
-    edge_alarms_follow(e, e->config->federation, now, out);
+    edge_alarms_resolve_renamed(e, e->config->federation, now, out);
     edge_monitors_start(e, now, out);
-    tell_config(e, "start", out);
+    record_config(e, "start", out);
 }
 
-static void stored(struct edge *e, uint64_t txn, enum store_result result, struct now now,
-                   struct out *out)
+static void handle_stored(struct edge *e, uint64_t txn, enum store_result result, struct now now,
+                          struct out *out)
 {
     store_backlog_stored(e, txn, result, now);
     deferred_stored(e->deferred, out, txn, result);
@@ -277,8 +278,8 @@ static void stored(struct edge *e, uint64_t txn, enum store_result result, struc
 
 /* Passes the result of an outgoing request to the module that sent it. If no module recognizes the
  * request, it was canceled. */
-static void delivered(struct edge *e, const struct engine_delivery *d, struct now now,
-                      struct out *out)
+static void handle_delivered(struct edge *e, const struct engine_delivery *d, struct now now,
+                             struct out *out)
 {
     if (edge_snitch_delivered(e, d, now, out) || notifier_delivered(e->notifier, d, now, out))
         return;
@@ -333,7 +334,7 @@ static void notify_due(struct edge *e, struct now now, struct out *out)
     notifier_tick(e->notifier, now, out);
     for (unsigned n = 0; n < FLUSHES_PER_STEP && now.mono_ms >= from; n++) {
         struct flush *f = groups_next_due(e->groups, now, out_arena(out));
-        bool left;
+        bool has_alerts;
 
         if (f == NULL)
             break;
@@ -341,9 +342,9 @@ static void notify_due(struct edge *e, struct now now, struct out *out)
          * sent unrecorded. */
         f->resumed &= !e->start.clean;
         group_count_flush(f->group);
-        left = edge_mute_flush(e, f, now, out);
+        has_alerts = edge_mute_flush(e, f, now, out);
         edge_events_muted(e, f);
-        if (left)
+        if (has_alerts)
             notifier_flush(e->notifier, f, e->config, now, out);
         /* Nothing is left to send. This counts as a success, so resolved alerts leave the group. */
         else
@@ -353,7 +354,8 @@ static void notify_due(struct edge *e, struct now now, struct out *out)
 
 static void detect_suspension(struct edge *e, struct now now, struct out *out)
 {
-    if (!e->started || now.mono_ms < e->wake_mono_ms || now.mono_ms - e->wake_mono_ms < AWAY_MS)
+    if (!e->started || now.mono_ms < e->wake_mono_ms ||
+        now.mono_ms - e->wake_mono_ms < SUSPENDED_MS)
         return;
     OUT_LOG(out, LOG_WARN, "edge",
             "this process stood still: alerts have time to be repeated before they end",
@@ -392,7 +394,7 @@ static int64_t next_ms(const struct edge *e, struct now now)
 /* Runs the periodic work other than group flushes: sweeps, suppression tracking and health checks.
  * This can append spool rows, which the uplink sends later in the same step. Returns the next
  * wake-up time. */
-static int64_t run_others(struct edge *e, struct now now, struct out *out)
+static int64_t run_periodic(struct edge *e, struct now now, struct out *out)
 {
     int64_t wake;
 
@@ -419,7 +421,7 @@ static int64_t run_federation(struct edge *e, struct now now, struct out *out)
 
 /* Writes the step's remaining rows, sends its gossip, and returns the next wake-up time. Runs last,
  * because everything earlier in the step can change that time. */
-static int64_t settle(struct edge *e, struct now now, struct out *out)
+static int64_t finish_output(struct edge *e, struct now now, struct out *out)
 {
     int64_t wake = e->started && !e->stopping ? next_ms(e, now) : TIME_NEVER;
 
@@ -439,13 +441,13 @@ static int64_t settle(struct edge *e, struct now now, struct out *out)
 /* Runs the part of a step that follows the group flushes. Returns when the next step is due. */
 static int64_t end_step(struct edge *e, struct now now, struct out *out)
 {
-    int64_t wake = e->started && !e->stopping ? run_others(e, now, out) : TIME_NEVER;
+    int64_t wake = e->started && !e->stopping ? run_periodic(e, now, out) : TIME_NEVER;
 
     if (e->started && edge_is_federated(e))
         wake = min_i64(wake, run_federation(e, now, out));
     if (e->started)
         wake = min_i64(wake, edge_overview_run(e, now, out));
-    wake = min_i64(wake, settle(e, now, out));
+    wake = min_i64(wake, finish_output(e, now, out));
     /* a time in the past means that work is left for another step */
     return max_i64(wake, now.mono_ms);
 }
@@ -465,7 +467,7 @@ static int64_t edge_step(struct engine *engine, const struct engine_input *input
      * recalled. */
     switch (in.kind) {
     case ENGINE_CONFIG:
-        take_config(e, in.edge_config, in.now, out);
+        apply_config(e, in.edge_config, in.now, out);
         break;
     case ENGINE_RESTORE:
         restore_row(e, &in.row, in.now, out);
@@ -490,13 +492,13 @@ static int64_t edge_step(struct engine *engine, const struct engine_input *input
         deferred_gone(e->deferred, in.request_id);
         break;
     case ENGINE_STORED:
-        stored(e, in.stored.txn, in.stored.result, in.now, out);
+        handle_stored(e, in.stored.txn, in.stored.result, in.now, out);
         break;
     case ENGINE_DELIVERED:
-        delivered(e, &in.delivery, in.now, out);
+        handle_delivered(e, &in.delivery, in.now, out);
         break;
     case ENGINE_FILES:
-        take_files(e, in.files);
+        apply_secret_files(e, in.files);
         break;
     case ENGINE_HEALTH:
         e->health = in.health;
@@ -580,7 +582,7 @@ static uint64_t edge_digest(const struct engine *engine)
 static const struct engine_ops edge_ops = {
     .step = edge_step, .free = edge_free, .digest = edge_digest};
 
-static int utc(struct str location, int64_t wall_ms, void *arg)
+static int utc_offset(struct str location, int64_t wall_ms, void *arg)
 {
     (void)location, (void)wall_ms, (void)arg;
     return 0;
@@ -591,7 +593,7 @@ static int64_t or_default(int64_t value, int64_t fallback)
     return value > 0 ? value : fallback;
 }
 
-static struct edge_options full_options(const struct edge_options *o, struct arena *a)
+static struct edge_options options_with_defaults(const struct edge_options *o, struct arena *a)
 {
     struct edge_options f = *o;
 
@@ -613,7 +615,7 @@ static struct edge_options full_options(const struct edge_options *o, struct are
         o->store_queue_bytes > 0 ? o->store_queue_bytes : EDGE_STORE_QUEUE_BYTES_DEFAULT;
     f.groups_max = o->groups_max > 0 ? o->groups_max : EDGE_GROUPS_MAX_DEFAULT;
     if (f.zones.offset_s == NULL)
-        f.zones.offset_s = utc;
+        f.zones.offset_s = utc_offset;
     return f;
 }
 
@@ -647,7 +649,7 @@ struct engine *edge_new(const struct edge_options *options)
     e->engine =
         (struct engine){.ops = &edge_ops, .next_txn = 1, .any_order_kinds = EDGE_ROWS_IN_ANY_ORDER};
     e->arena = arena_new(1024);
-    e->options = full_options(options, e->arena);
+    e->options = options_with_defaults(options, e->arena);
     e->limit = alert_limit_new(e->options.alertname_limit, e->options.alert_names_in_metrics);
     e->alerts = alerts_new(e->options.alerts_max);
     alerts_set_limit(e->alerts, e->limit);
@@ -659,7 +661,7 @@ struct engine *edge_new(const struct edge_options *options)
     e->uplink = uplink_new(standby_uplink_hooks(e->standby));
     e->hooks = &alert_hooks;
     new_modules(e);
-    groups_set_late(e->groups, edge_cluster_late_ms, e);
+    groups_set_late(e->groups, edge_cluster_flush_delay_ms, e);
     notify = (struct notifier_options){.external_url = e->options.external_url,
                                        .version = e->options.version,
                                        .seed = e->options.seed,
@@ -673,7 +675,7 @@ struct engine *edge_new(const struct edge_options *options)
                                        .config_settings = config_settings,
                                        .turns = edge_cluster_turns(e),
                                        .announce = edge_cluster_announce,
-                                       .ask = edge_cluster_ask,
+                                       .ask = edge_cluster_request_state,
                                        .host = e->options.host,
                                        .aws = e->options.aws,
                                        .zones = e->options.template_zones,

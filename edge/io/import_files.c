@@ -10,15 +10,15 @@
 
 #define LOG_COMPONENT "import"
 /* Bytes imported per step. The resulting rows must fit into the database's write queue. */
-#define PIECE_BYTES MIB(2)
+#define CHUNK_BYTES MIB(2)
 
-static void give(struct daemon *d, enum import_file file, struct str content)
+static void submit_file(struct daemon *d, enum import_file file, struct str content)
 {
     size_t at = 0;
 
     do { /* An empty file is also passed on, as one empty final chunk. */
         struct str rest = str_sub(content, at, content.n);
-        size_t n = import_piece(rest, PIECE_BYTES);
+        size_t n = import_piece(rest, CHUNK_BYTES);
         struct engine_input in = {.kind = ENGINE_IMPORT,
                                   .import = {.file = file,
                                              .records = str_sub(rest, 0, n),
@@ -51,6 +51,6 @@ void import_files(struct daemon *d, struct engine *e, const char *storage_path)
                       "tries again",
                       KV("err", (const char *)err.text));
         else
-            give(d, file, buf_str(&content));
+            submit_file(d, file, buf_str(&content));
     }
 }

@@ -11,7 +11,7 @@
 #define FP_BYTES 8
 #define HEAD_BYTES (1 + FP_BYTES)
 #define STATE_BYTES_MAX (1 + 3 * BYTES_NUMBER_MAX)
-#define SETTLED UINT64_MAX
+#define SEEN_DONE UINT64_MAX
 
 enum record_kind { RECORD_FORM = 'F', RECORD_ALERT = 'A', RECORD_STATE = 'S', RECORD_GONE = 'G' };
 enum state_flag { FIRING = 1, TIMEOUT = 2, REPEATED = 4, EXTENDED = 8 };
@@ -52,7 +52,7 @@ bool alert_log_number(struct str key, uint64_t *ret)
 
 /* ---- writing ---- */
 
-static char *begin(struct alert_log_block *b, enum record_kind kind, size_t bytes)
+static char *begin_record(struct alert_log_block *b, enum record_kind kind, size_t bytes)
 {
     char *to = buf_room(&b->bytes, 1 + HEAD_BYTES + bytes);
 
@@ -77,7 +77,7 @@ static size_t form_number(struct alert_log_block *b, struct alert_form *f)
     if (f->written.block == b->serial + 1)
         return f->written.number;
     /* f->bytes is enough room, because a label takes more space in memory than in this encoding. */
-    to = begin(b, RECORD_FORM, f->bytes);
+    to = begin_record(b, RECORD_FORM, f->bytes);
     to = put_pairs(put_pairs(to, f->pattern.labels), f->pattern.annotations);
     buf_filled(&b->bytes, bytes_put_text(to, f->pattern.generator_url));
     f->written.block = b->serial + 1;
@@ -97,7 +97,8 @@ static char *put_state(char *to, const struct alert *a, struct now now)
 void alert_log_add_alert(struct alert_log_block *b, const struct alert *a, struct now now)
 {
     size_t form = form_number(b, a->text->form);
-    char *to = begin(b, RECORD_ALERT, STATE_BYTES_MAX + 2 * BYTES_NUMBER_MAX + (size_t)a->text->n);
+    char *to =
+        begin_record(b, RECORD_ALERT, STATE_BYTES_MAX + 2 * BYTES_NUMBER_MAX + (size_t)a->text->n);
 
     to = bytes_put_number(put_state(put_u64(to, a->fp), a, now), form);
     buf_filled(&b->bytes, bytes_put_text(to, alert_text_packed(a->text)));
@@ -106,12 +107,12 @@ void alert_log_add_alert(struct alert_log_block *b, const struct alert *a, struc
 void alert_log_add_state(struct alert_log_block *b, const struct alert *a, struct now now)
 {
     buf_filled(&b->bytes,
-               put_state(put_u64(begin(b, RECORD_STATE, STATE_BYTES_MAX), a->fp), a, now));
+               put_state(put_u64(begin_record(b, RECORD_STATE, STATE_BYTES_MAX), a->fp), a, now));
 }
 
 void alert_log_add_gone(struct alert_log_block *b, uint64_t fp)
 {
-    buf_filled(&b->bytes, put_u64(begin(b, RECORD_GONE, 0), fp));
+    buf_filled(&b->bytes, put_u64(begin_record(b, RECORD_GONE, 0), fp));
 }
 
 void alert_log_next_block(struct alert_log_block *b)
@@ -208,8 +209,9 @@ static void read_record(struct block *b)
         *VEC_PUSH(&b->records) = r;
 }
 
-static bool tell(const struct alert_words *form, const struct record *record,
-                 struct alert_log_state s, struct arena *a, alert_log_on_alert on_alert, void *arg)
+static bool report_alert(const struct alert_words *form, const struct record *record,
+                         struct alert_log_state s, struct arena *a, alert_log_on_alert on_alert,
+                         void *arg)
 {
     struct alert_words words;
 
@@ -233,8 +235,8 @@ static bool tell(const struct alert_words *form, const struct record *record,
 /* Processes one record, going from newest to oldest. Returns true if the record has the current
  * labels and annotations of an existing alert. If a newer state record was seen for that alert, it
  * is stored in *state. */
-static bool is_news(struct alert_log_reader *r, const struct record *record,
-                    struct alert_log_state *state)
+static bool is_current_record(struct alert_log_reader *r, const struct record *record,
+                              struct alert_log_state *state)
 {
     struct id_slot *seen = id_map_next(&r->seen, record->fp, NULL);
 
@@ -244,10 +246,10 @@ static bool is_news(struct alert_log_reader *r, const struct record *record,
         return false;
     }
     if (seen == NULL) {
-        id_map_add(&r->seen, record->fp, SETTLED);
-    } else if (seen->value != SETTLED && record->kind != RECORD_STATE) {
+        id_map_add(&r->seen, record->fp, SEEN_DONE);
+    } else if (seen->value != SEEN_DONE && record->kind != RECORD_STATE) {
         *state = r->states.v[seen->value - 1];
-        seen->value = SETTLED;
+        seen->value = SEEN_DONE;
     } else {
         return false;
     }
@@ -270,8 +272,8 @@ int alert_log_read(struct alert_log_reader *r, struct str block, alert_log_on_al
         const struct record *record = &b.records.v[i];
         struct alert_log_state state = record->state;
 
-        if (is_news(r, record, &state) &&
-            !tell(&b.forms.v[record->form], record, state, scratch, on_alert, arg))
+        if (is_current_record(r, record, &state) &&
+            !report_alert(&b.forms.v[record->form], record, state, scratch, on_alert, arg))
             b.in.broken = true;
     }
     VEC_CLEAR(&b.forms);

@@ -24,7 +24,7 @@ struct edge_import {
 
 static const char *const file_names[IMPORT_FILES] = {
     [IMPORT_SILENCES] = "silences", [IMPORT_NFLOG] = "nflog"};
-static const char *const result_names[IMPORT_RESULTS] = {[IMPORT_TAKEN] = "taken",
+static const char *const result_names[IMPORT_RESULTS] = {[IMPORT_MERGED] = "taken",
                                                          [IMPORT_KNOWN] = "known",
                                                          [IMPORT_EXPIRED] = "expired",
                                                          [IMPORT_INVALID] = "invalid"};
@@ -67,7 +67,7 @@ enum import_result edge_import_silence(struct edge *e, const struct silence *s, 
 {
     switch (edge_mute_merge_silence(e, s, now, out, err)) {
     case SILENCE_MERGED:
-        return IMPORT_TAKEN;
+        return IMPORT_MERGED;
     case SILENCE_OLD:
         return IMPORT_KNOWN;
     case SILENCE_GONE:
@@ -86,7 +86,7 @@ enum import_result edge_import_entry(struct edge *e, const struct nflog_record *
                                      struct now now, struct arena *scratch, struct out *out,
                                      struct err *err)
 {
-    static const enum import_result results[] = {[NFLOG_MERGED] = IMPORT_TAKEN,
+    static const enum import_result results[] = {[NFLOG_MERGED] = IMPORT_MERGED,
                                                  [NFLOG_OLD] = IMPORT_KNOWN,
                                                  [NFLOG_GONE] = IMPORT_EXPIRED,
                                                  [NFLOG_FULL] = IMPORT_INVALID};
@@ -110,8 +110,8 @@ enum import_result edge_import_entry(struct edge *e, const struct nflog_record *
 }
 
 /* Imports the next record. Returns false if there are no more records. */
-static bool take_next(struct edge *e, enum import_file file, struct import *im, struct now now,
-                      struct arena *scratch, struct out *out)
+static bool import_next_record(struct edge *e, enum import_file file, struct import *im,
+                               struct now now, struct arena *scratch, struct out *out)
 {
     enum import_result result = IMPORT_INVALID;
     struct nflog_record entry;
@@ -160,7 +160,7 @@ static void finish(struct edge *e, enum import_file file, size_t bytes, struct n
     put_row(e, file, out);
     OUT_LOG(out, count[IMPORT_INVALID] > 0 ? LOG_WARN : LOG_INFO, "import",
             "taken over from an Alertmanager", KV("file", file_names[file]), KV("bytes", bytes),
-            KV("taken", count[IMPORT_TAKEN]), KV("known", count[IMPORT_KNOWN]),
+            KV("taken", count[IMPORT_MERGED]), KV("known", count[IMPORT_KNOWN]),
             KV("expired", count[IMPORT_EXPIRED]), KV("invalid", count[IMPORT_INVALID]));
 }
 
@@ -169,7 +169,7 @@ void edge_import(struct edge *e, const struct engine_import *in, struct now now,
     struct import im = {.records = in->records, .base = in->at};
     struct arena *scratch = arena_new(0);
 
-    while (take_next(e, in->file, &im, now, scratch, out))
+    while (import_next_record(e, in->file, &im, now, scratch, out))
         arena_reset(scratch);
     arena_free(scratch);
     if (in->last)

@@ -16,7 +16,7 @@ struct nflog_record;
 struct out;
 struct silence;
 
-enum import_result { IMPORT_TAKEN, IMPORT_KNOWN, IMPORT_EXPIRED, IMPORT_INVALID, IMPORT_RESULTS };
+enum import_result { IMPORT_MERGED, IMPORT_KNOWN, IMPORT_EXPIRED, IMPORT_INVALID, IMPORT_RESULTS };
 
 struct edge_import *edge_import_new(void);
 void edge_import_free(struct edge_import *import);

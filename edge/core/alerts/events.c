@@ -138,7 +138,7 @@ static void put_matchers(struct json_writer *w, const char *key, const struct ma
 
 /* ---- messages ---- */
 
-static struct notice_alert alert_now(const struct alert *a, struct arena *arena)
+static struct notice_alert alert_snapshot(const struct alert *a, struct arena *arena)
 {
     return (struct notice_alert){.labels = alert_labels(a, arena),
                                  .annotations = alert_annotations(a, arena),
@@ -198,10 +198,10 @@ static void put_uuid(struct json_writer *w, const char *key, const struct edge *
     json_put_str(w, key, str_from(text));
 }
 
-/* Writes the groupInfo object. If `whole` is set, it includes the route's matchers and the group's
- * UUID, which only notification events have. */
+/* Writes the groupInfo object. If `detailed` is set, it includes the route's matchers and the
+ * group's UUID, which only notification events have. */
 static void put_group(struct event *ev, const struct edge *e, const struct group *group,
-                      struct str receiver, bool whole)
+                      struct str receiver, bool detailed)
 {
     struct json_writer *w = &ev->w;
     char id[2 * SHA256_BYTES + 1];
@@ -212,7 +212,7 @@ static void put_group(struct event *ev, const struct edge *e, const struct group
     put_labels(ev, "groupLabels", group_labels(group));
     json_put_str(w, "groupId", str_from(id));
     put_text(w, "receiverName", receiver);
-    if (whole) {
+    if (detailed) {
         put_matchers(w, "matchers", &group_route(group)->matchers);
         put_uuid(w, "groupUuid", e, group);
     }
@@ -253,7 +253,7 @@ static void put_muted(struct event *ev, const struct alert *a, struct arena *scr
     json_close_object(w);
 }
 
-static int compare_texts(const void *x, const void *y)
+static int compare_strings(const void *x, const void *y)
 {
     const struct str *a = x, *b = y;
 
@@ -266,7 +266,7 @@ static void add_rule(struct json_writer *w, const struct inhibit_rule *r, struct
 
     for (size_t i = 0; i < r->equal_n; i++)
         equal[i] = r->equal[i];
-    qsort(equal, r->equal_n, sizeof(*equal), compare_texts);
+    qsort(equal, r->equal_n, sizeof(*equal), compare_strings);
     json_open_object(w);
     put_matchers(w, "sourceMatchers", &r->source);
     put_matchers(w, "targetMatchers", &r->target);
@@ -284,7 +284,7 @@ static void add_rule(struct json_writer *w, const struct inhibit_rule *r, struct
 
 /* Starts the event in the next schema that is needed, or returns false if none is left. `ev` must
  * be zeroed before the first call. `name` is the member of `data` that holds the event. */
-static bool begin(struct edge *e, struct event *ev, const char *type, const char *name)
+static bool event_begin(struct edge *e, struct event *ev, const char *type, const char *name)
 {
     struct edge_events *events = edge_events_state(e);
 
@@ -302,7 +302,7 @@ static bool begin(struct edge *e, struct event *ev, const char *type, const char
     return true;
 }
 
-static void end(struct edge *e, struct event *ev)
+static void event_end(struct edge *e, struct event *ev)
 {
     size_t position = edge_alert_hooks(e)->cluster_position(e);
 
@@ -332,11 +332,11 @@ void edge_events_started(struct edge *e)
     struct arena *a = out_arena(edge_events_state(e)->out);
     struct event ev = {0};
 
-    while (begin(e, &ev, "alertmanager_startup_event", "alertmanagerStartupEvent")) {
+    while (event_begin(e, &ev, "alertmanager_startup_event", "alertmanagerStartupEvent")) {
         put_text(&ev.w, "version", edge_options(e)->version);
         put_text(&ev.w, "buildContext",
                  arena_fmt(a, "(tocsin=" STR_FMT ")", STR_ARG(edge_options(e)->program_version)));
-        end(e, &ev);
+        event_end(e, &ev);
     }
 }
 
@@ -344,20 +344,20 @@ void edge_events_stopping(struct edge *e)
 {
     struct event ev = {0};
 
-    while (begin(e, &ev, "alertmanager_shutdown_event", "alertmanagerShutdownEvent"))
-        end(e, &ev);
+    while (event_begin(e, &ev, "alertmanager_shutdown_event", "alertmanagerShutdownEvent"))
+        event_end(e, &ev);
 }
 
-static void tell_grouped(struct edge *e, const struct group *group, const struct notice_alert *a,
+static void emit_grouped(struct edge *e, const struct group *group, const struct notice_alert *a,
                          const char *type, const char *name)
 {
     struct event ev = {0};
 
-    while (begin(e, &ev, type, name)) {
+    while (event_begin(e, &ev, type, name)) {
         json_key(&ev.w, "alert");
         add_grouped(&ev, a);
         put_group(&ev, e, group, group_route(group)->receiver->name, false);
-        end(e, &ev);
+        event_end(e, &ev);
     }
 }
 
@@ -371,21 +371,21 @@ void edge_events_alert(struct edge *e, const struct alert *a, enum alert_change 
 
     if (!events->wanted)
         return;
-    now = alert_now(a, out_arena(events->out));
-    while (created && begin(e, &ev, "alert_created", "alertCreated")) {
+    now = alert_snapshot(a, out_arena(events->out));
+    while (created && event_begin(e, &ev, "alert_created", "alertCreated")) {
         put_alert(&ev, "alert", &now);
-        end(e, &ev);
+        event_end(e, &ev);
     }
     for (const struct group_alert *m = a->groups; m != NULL; m = m->next)
-        tell_grouped(e, m->group, &now, "alert_grouped", "alertGrouped");
+        emit_grouped(e, m->group, &now, "alert_grouped", "alertGrouped");
 }
 
-static void tell_inhibited(struct edge *e, const struct alert *a, const struct inhibit_verdict *by)
+static void emit_inhibited(struct edge *e, const struct alert *a, const struct inhibit_verdict *by)
 {
     struct arena *scratch = out_arena(edge_events_state(e)->out);
     struct event ev = {0};
 
-    while (begin(e, &ev, "inhibition_muted_alert", "inhibitionMutedAlert")) {
+    while (event_begin(e, &ev, "inhibition_muted_alert", "inhibitionMutedAlert")) {
         json_key_array(&ev.w, "inhibitRules");
         add_rule(&ev.w, &edge_config(e)->am->inhibit_rules[by->rule], scratch);
         json_close_array(&ev.w);
@@ -393,11 +393,11 @@ static void tell_inhibited(struct edge *e, const struct alert *a, const struct i
         json_key_array(&ev.w, "inhibitingFingerprints");
         add_number(&ev.w, by->source_fp);
         json_close_array(&ev.w);
-        end(e, &ev);
+        event_end(e, &ev);
     }
 }
 
-static void tell_silenced(struct edge *e, const struct alert *a)
+static void emit_silenced(struct edge *e, const struct alert *a)
 {
     struct edge_events *events = edge_events_state(e);
     struct arena *scratch = out_arena(events->out);
@@ -408,10 +408,10 @@ static void tell_silenced(struct edge *e, const struct alert *a)
     for (size_t i = 0; i < n; i++) {
         struct event ev = {0};
 
-        while (begin(e, &ev, "silence_muted_alert", "silenceMutedAlert")) {
+        while (event_begin(e, &ev, "silence_muted_alert", "silenceMutedAlert")) {
             put_silence(&ev, by[i]);
             put_muted(&ev, a, scratch);
-            end(e, &ev);
+            event_end(e, &ev);
         }
     }
 }
@@ -434,11 +434,11 @@ void edge_events_muted(struct edge *e, const struct flush *f)
         inhibited[i] =
             f->v[i].muted && inhibit_decide(edge_inhibit(e), alert_labels(a, scratch), &v);
         if (inhibited[i])
-            tell_inhibited(e, a, &v);
+            emit_inhibited(e, a, &v);
     }
     for (size_t i = 0; i < f->n && group_muted_by(f->group).n == 0; i++) {
         if (f->v[i].muted && !inhibited[i])
-            tell_silenced(e, f->v[i].group_alert->alert);
+            emit_silenced(e, f->v[i].group_alert->alert);
     }
 }
 
@@ -506,15 +506,15 @@ void edge_events_accepted(const struct notifier_accepted *n, void *arg)
     struct edge *e = arg;
     struct event ev = {0};
 
-    while (begin(e, &ev, "notification", "notification")) {
+    while (event_begin(e, &ev, "notification", "notification")) {
         put_notification(&ev, e, n);
-        end(e, &ev);
+        event_end(e, &ev);
     }
 }
 
 /* Returns whether the alert will leave its group after this flush. Must match the condition in
  * groups_flushed. */
-static bool leaves(const struct flush_item *item)
+static bool leaves_group(const struct flush_item *item)
 {
     const struct group_alert *m = item->group_alert;
 
@@ -529,10 +529,10 @@ void edge_events_flushed(struct edge *e, const struct flush *f)
         const struct group_alert *m = f->v[i].group_alert;
         struct notice_alert now;
 
-        if (!leaves(&f->v[i]))
+        if (!leaves_group(&f->v[i]))
             continue;
-        now = alert_now(m->alert, out_arena(events->out));
-        tell_grouped(e, f->group, &now, "alert_resolved", "alertResolved");
+        now = alert_snapshot(m->alert, out_arena(events->out));
+        emit_grouped(e, f->group, &now, "alert_resolved", "alertResolved");
     }
 }
 
@@ -540,9 +540,9 @@ void edge_events_silence(struct edge *e, const struct silence_change *change)
 {
     struct event ev = {0};
 
-    while (change->created ? begin(e, &ev, "silence_created", "silenceCreated")
-                           : begin(e, &ev, "silence_updated", "silenceUpdated")) {
+    while (change->created ? event_begin(e, &ev, "silence_created", "silenceCreated")
+                           : event_begin(e, &ev, "silence_updated", "silenceUpdated")) {
         put_silence(&ev, change->silence);
-        end(e, &ev);
+        event_end(e, &ev);
     }
 }

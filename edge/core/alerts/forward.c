@@ -10,7 +10,7 @@
 #include "edge/core/spool/spool_query.h"
 #include "edge/core/uplink/uplink.h"
 
-static bool is_over(uint64_t fp, void *arg)
+static bool is_resolved(uint64_t fp, void *arg)
 {
     const struct edge *e = arg;
     const struct alert *a = alerts_find(edge_alerts(e), fp);
@@ -20,7 +20,7 @@ static bool is_over(uint64_t fp, void *arg)
 
 void forward_config(struct edge *e, struct now now, struct out *out)
 {
-    uplink_set_is_over(edge_uplink(e), is_over, e);
+    uplink_set_is_resolved(edge_uplink(e), is_resolved, e);
     uplink_configure(edge_uplink(e), edge_config(e)->federation, edge_options(e)->node,
                      edge_config(e)->am->global.resolve_timeout_ms, now, out);
     if (edge_is_started(e) && edge_is_federated(e))
@@ -169,7 +169,7 @@ static void close_orphans(struct edge *e, struct now now, struct out *out)
 
 /* Forwards the alerts that are marked as forwarded but are missing from the spool. This can happen
  * if a full disk stored the alert's row but not its spool row. */
-static void tell_missing(struct edge *e, struct now now, struct out *out)
+static void forward_missing(struct edge *e, struct now now, struct out *out)
 {
     for (struct alert *a = alerts_from(edge_alerts(e), 0); a != NULL;
          a = a->fp == UINT64_MAX ? NULL : alerts_from(edge_alerts(e), a->fp + 1)) {
@@ -184,7 +184,7 @@ void forward_start(struct edge *e, const struct engine_start *start, struct now 
     if (!edge_is_federated(e))
         return;
     uplink_start(edge_uplink(e), start, now, out);
-    tell_missing(e, now, out);
+    forward_missing(e, now, out);
     org_silences_start(e, now, out);
 }
 
@@ -197,9 +197,9 @@ void forward_stored(struct edge *e, uint64_t txn, enum store_result result, stru
         uplink_stored(edge_uplink(e), txn, result, now, out);
 }
 
-bool forward_put_again(struct edge *e, size_t bytes_max, struct out *out)
+bool forward_rewrite_rows(struct edge *e, size_t bytes_max, struct out *out)
 {
-    return !edge_is_federated(e) || uplink_put_again(edge_uplink(e), bytes_max, out);
+    return !edge_is_federated(e) || uplink_rewrite_rows(edge_uplink(e), bytes_max, out);
 }
 
 bool forward_delivered(struct edge *e, const struct engine_delivery *d, struct now now,
@@ -208,7 +208,7 @@ bool forward_delivered(struct edge *e, const struct engine_delivery *d, struct n
     if (!edge_is_federated(e) || !uplink_delivered(edge_uplink(e), d, now, out))
         return false;
     if (d->status == 200)
-        org_silences_take(e, d->body, now, out);
+        org_silences_receive(e, d->body, now, out);
     return true;
 }
 

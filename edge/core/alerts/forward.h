@@ -49,8 +49,9 @@ void forward_suppressed(struct edge *e, const struct alert *a, struct str cause,
 
 void forward_stored(struct edge *e, uint64_t txn, enum store_result result, struct now now,
                     struct out *out);
-/* Rewrites the uplink's rows (see uplink_put_again). Returns true when nothing is left to write. */
-bool forward_put_again(struct edge *e, size_t bytes_max, struct out *out);
+/* Rewrites the uplink's rows (see uplink_rewrite_rows). Returns true when nothing is left to write.
+ */
+bool forward_rewrite_rows(struct edge *e, size_t bytes_max, struct out *out);
 /* Handles the result of an outgoing request. Returns false if the uplink did not send that
  * request. */
 bool forward_delivered(struct edge *e, const struct engine_delivery *d, struct now now,

@@ -33,7 +33,7 @@ struct edge_mute {
         struct arena *arena;
         struct str *ids; /* silences that have been deleted in the meantime are skipped */
         size_t n, next;
-    } late; /* silences that must be written again */
+    } unwritten; /* silences that must be written again */
     /* number of alerts suppressed by each stage, summed over all flushes */
     uint64_t suppressed[MUTE_STAGES];
     uint64_t verdicts; /* Changes whenever the inhibition sources or the muted groups change. */
@@ -59,10 +59,10 @@ static void forget_stale(struct edge_mute *m)
     VEC_CLEAR(&m->stale);
 }
 
-static void forget_late(struct edge_mute *m)
+static void clear_unwritten(struct edge_mute *m)
 {
-    arena_free(m->late.arena);
-    memset(&m->late, 0, sizeof(m->late));
+    arena_free(m->unwritten.arena);
+    memset(&m->unwritten, 0, sizeof(m->unwritten));
 }
 
 void edge_mute_free(struct edge_mute *m)
@@ -70,7 +70,7 @@ void edge_mute_free(struct edge_mute *m)
     if (m == NULL)
         return;
     forget_stale(m);
-    forget_late(m);
+    clear_unwritten(m);
     silence_set_free(m->silences);
     inhibit_free(m->inhibit);
     free(m);
@@ -86,7 +86,7 @@ struct inhibit *edge_inhibit(const struct edge *e)
     return edge_mute_state(e)->inhibit;
 }
 
-uint64_t edge_mute_verdicts(const struct edge *e)
+uint64_t edge_mute_version(const struct edge *e)
 {
     return edge_mute_state(e)->verdicts;
 }
@@ -152,7 +152,7 @@ void edge_mute_alert(struct edge *e, const struct alert *a, struct arena *scratc
     }
 }
 
-void edge_mute_put_other(struct edge *e, uint64_t origin, uint64_t fp, struct labels l)
+void edge_mute_put_remote_source(struct edge *e, uint64_t origin, uint64_t fp, struct labels l)
 {
     struct arena *scratch = arena_new(0);
 
@@ -160,7 +160,7 @@ void edge_mute_put_other(struct edge *e, uint64_t origin, uint64_t fp, struct la
     arena_free(scratch);
 }
 
-void edge_mute_drop_other(struct edge *e, uint64_t origin, uint64_t fp, struct labels l)
+void edge_mute_drop_remote_source(struct edge *e, uint64_t origin, uint64_t fp, struct labels l)
 {
     struct arena *scratch = arena_new(0);
 
@@ -219,8 +219,8 @@ uint64_t edge_mute_silences_txn(const struct edge *e)
     return edge_mute_state(e)->silences_txn;
 }
 
-void edge_mute_tell_silence(const struct silence *s, const char *change, struct str by,
-                            struct out *out)
+void edge_mute_record_silence(const struct silence *s, const char *change, struct str by,
+                              struct out *out)
 {
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_SILENCE,
                                          .what = s->id,
@@ -233,22 +233,21 @@ enum silence_merge edge_mute_merge_silence(struct edge *e, const struct silence 
 {
     struct edge_mute *mute = edge_mute_state(e);
     const struct silence *old = silence_set_find(mute->silences, s->id);
-    bool was_there = old != NULL,
-         was_over = was_there && silence_state(old, now) == SILENCE_EXPIRED;
+    bool existed = old != NULL, was_expired = existed && silence_state(old, now) == SILENCE_EXPIRED;
     enum silence_merge merged = silence_set_merge(mute->silences, s, now, err);
-    bool is_over;
+    bool is_expired;
 
     if (merged != SILENCE_MERGED)
         return merged;
     s = silence_set_find(mute->silences, s->id);
-    is_over = silence_state(s, now) == SILENCE_EXPIRED;
+    is_expired = silence_state(s, now) == SILENCE_EXPIRED;
     edge_mute_put_silence(e, s, out);
-    if (!is_over || !was_over)
-        edge_mute_tell_silence(s,
-                               is_over     ? "expired"
-                               : was_there ? "changed"
-                                           : "made",
-                               STR_EMPTY, out);
+    if (!is_expired || !was_expired)
+        edge_mute_record_silence(s,
+                                 is_expired ? "expired"
+                                 : existed  ? "changed"
+                                            : "made",
+                                 STR_EMPTY, out);
     return merged;
 }
 
@@ -260,12 +259,12 @@ void edge_mute_touch_all(struct edge *e, struct now now, struct arena *scratch)
     const struct silence *const *v;
     size_t n = silence_set_query(m->silences, &all, now, scratch, &v);
 
-    forget_late(m);
-    m->late.arena = arena_new(0);
-    m->late.ids = ARENA_ARRAY(m->late.arena, struct str, n);
+    clear_unwritten(m);
+    m->unwritten.arena = arena_new(0);
+    m->unwritten.ids = ARENA_ARRAY(m->unwritten.arena, struct str, n);
     for (size_t i = 0; i < n; i++)
-        m->late.ids[i] = arena_str(m->late.arena, v[i]->id);
-    m->late.n = n;
+        m->unwritten.ids[i] = arena_str(m->unwritten.arena, v[i]->id);
+    m->unwritten.n = n;
 }
 
 bool edge_mute_write(struct edge *e, size_t bytes_max, struct out *out)
@@ -273,16 +272,17 @@ bool edge_mute_write(struct edge *e, size_t bytes_max, struct out *out)
     struct edge_mute *m = edge_mute_state(e);
     uint64_t end = out_row_bytes(out) + bytes_max;
 
-    while (m->late.next < m->late.n) {
-        const struct silence *s = silence_set_find(m->silences, m->late.ids[m->late.next]);
+    while (m->unwritten.next < m->unwritten.n) {
+        const struct silence *s =
+            silence_set_find(m->silences, m->unwritten.ids[m->unwritten.next]);
 
         if (out_row_bytes(out) >= end)
             return false;
         if (s != NULL)
             edge_mute_put_silence(e, s, out);
-        m->late.next++;
+        m->unwritten.next++;
     }
-    forget_late(m);
+    clear_unwritten(m);
     return true;
 }
 
@@ -290,19 +290,19 @@ size_t edge_mute_unwritten(const struct edge *e)
 {
     const struct edge_mute *mute = edge_mute_state(e);
 
-    return mute->late.n - mute->late.next;
+    return mute->unwritten.n - mute->unwritten.next;
 }
 
 /* ---- timers ---- */
 
-static void on_gone(const struct silence *s, void *arg)
+static void on_silence_deleted(const struct silence *s, void *arg)
 {
     out_delete(arg, EDGE_ROW_SILENCE, s->id);
 }
 
 void edge_mute_tick(struct edge *e, struct now now, struct out *out)
 {
-    silence_set_tick(edge_mute_state(e)->silences, now, on_gone, out);
+    silence_set_tick(edge_mute_state(e)->silences, now, on_silence_deleted, out);
 }
 
 int64_t edge_mute_next_ms(const struct edge *e, struct now now)
@@ -327,7 +327,8 @@ static void suppress(struct edge *e, struct flush *f, size_t i, enum mute_stage 
 
     f->v[i].muted = true;
     f->v[i].owed = edge_options(e)->keep_muted_resolved && f->v[i].resolved &&
-                   edge_is_owed(e, group_route(f->group), alert_labels(a, scratch), scratch);
+                   edge_needs_resolved_notification(e, group_route(f->group),
+                                                    alert_labels(a, scratch), scratch);
     if (!f->v[i].resolved && stage != MUTE_INHIBITION)
         edge_suppress_muted(e, a, scratch);
     edge_mute_state(e)->suppressed[stage]++;
@@ -400,7 +401,7 @@ static bool interval_stage(struct edge *e, struct flush *f, enum mute_stage stag
     return muted;
 }
 
-static bool has_ended_muted(const struct flush_item *item)
+static bool is_resolved_and_muted(const struct flush_item *item)
 {
     return item->group_alert != NULL && item->muted && item->resolved;
 }
@@ -414,13 +415,13 @@ static int compare_hash(const void *x, const void *y)
 
 /* Sorted notification log hashes of alerts that resolved while muted. Those in `owed` still need a
  * resolved notification, and those in `waived` do not. */
-struct ended {
+struct resolved_hashes {
     uint64_t *owed, *waived;
     size_t owed_n, waived_n;
 };
 
-static void note_ends(struct edge *e, struct str group, const struct receiver *receiver,
-                      const struct ended *ended)
+static void record_resolves(struct edge *e, struct str group, const struct receiver *receiver,
+                            const struct resolved_hashes *resolved_hashes)
 {
     struct buf key CLEARED = BUF_EMPTY;
 
@@ -428,42 +429,45 @@ static void note_ends(struct edge *e, struct str group, const struct receiver *r
         buf_reset(&key);
         nflog_add_key(&key, group, receiver->name, receiver->v[i].integration->name,
                       receiver->v[i].index);
-        nflog_doubt(edge_nflog(e), buf_str(&key), ended->owed, ended->owed_n);
-        nflog_waive(edge_nflog(e), buf_str(&key), ended->waived, ended->waived_n);
+        nflog_doubt(edge_nflog(e), buf_str(&key), resolved_hashes->owed, resolved_hashes->owed_n);
+        nflog_waive(edge_nflog(e), buf_str(&key), resolved_hashes->waived,
+                    resolved_hashes->waived_n);
     }
 }
 
 /* Records in the notification log the alerts that resolved while muted. If such an alert fires
  * again, however soon, its receivers must be notified again. The resolution itself is sent only
  * with --alerts.keep-muted-resolved. */
-static void note_muted_ends(struct edge *e, const struct flush *f)
+static void record_muted_resolves(struct edge *e, const struct flush *f)
 {
     const struct receiver *r = group_route(f->group)->receiver;
     const struct fallback *fallback = edge_config_fallback(edge_config(e), r);
-    struct ended ended = {0};
+    struct resolved_hashes resolved_hashes = {0};
     struct arena *a;
     size_t n = 0;
 
     for (size_t i = 0; i < f->n; i++)
-        n += has_ended_muted(&f->v[i]);
+        n += is_resolved_and_muted(&f->v[i]);
     if (n == 0)
         return;
     a = arena_new(0);
-    ended.owed = ARENA_ARRAY(a, uint64_t, n);
-    ended.waived = ARENA_ARRAY(a, uint64_t, n);
+    resolved_hashes.owed = ARENA_ARRAY(a, uint64_t, n);
+    resolved_hashes.waived = ARENA_ARRAY(a, uint64_t, n);
     for (size_t i = 0; i < f->n; i++) {
-        if (!has_ended_muted(&f->v[i]))
+        if (!is_resolved_and_muted(&f->v[i]))
             continue;
         if (f->v[i].owed)
-            ended.owed[ended.owed_n++] = alert_xxh64(f->v[i].group_alert->alert, a);
+            resolved_hashes.owed[resolved_hashes.owed_n++] =
+                alert_xxh64(f->v[i].group_alert->alert, a);
         else
-            ended.waived[ended.waived_n++] = alert_xxh64(f->v[i].group_alert->alert, a);
+            resolved_hashes.waived[resolved_hashes.waived_n++] =
+                alert_xxh64(f->v[i].group_alert->alert, a);
     }
-    qsort(ended.owed, ended.owed_n, sizeof(uint64_t), compare_hash);
-    qsort(ended.waived, ended.waived_n, sizeof(uint64_t), compare_hash);
-    note_ends(e, group_key(f->group), r, &ended);
+    qsort(resolved_hashes.owed, resolved_hashes.owed_n, sizeof(uint64_t), compare_hash);
+    qsort(resolved_hashes.waived, resolved_hashes.waived_n, sizeof(uint64_t), compare_hash);
+    record_resolves(e, group_key(f->group), r, &resolved_hashes);
     if (fallback != NULL)
-        note_ends(e, group_key(f->group), fallback->to, &ended);
+        record_resolves(e, group_key(f->group), fallback->to, &resolved_hashes);
     arena_free(a);
 }
 
@@ -500,7 +504,7 @@ bool edge_mute_flush(struct edge *e, struct flush *f, struct now now, struct out
 
     edge_mute_state(e)->verdicts += muted_digest(f->group) - muted;
     groups_mark(edge_groups(e), f);
-    note_muted_ends(e, f);
+    record_muted_resolves(e, f);
     return left;
 }
 

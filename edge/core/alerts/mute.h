@@ -29,7 +29,7 @@ struct silence_set *edge_silence_set(const struct edge *e);
  * NULL before the first configuration. */
 struct inhibit *edge_inhibit(const struct edge *e);
 /* Returns a number that changes whenever the inhibition sources or the muted groups change. */
-uint64_t edge_mute_verdicts(const struct edge *e);
+uint64_t edge_mute_version(const struct edge *e);
 /* Counts a lookup of silences for alertmanager_silences_queries_total. */
 void edge_mute_count_query(struct edge *e);
 
@@ -44,8 +44,8 @@ void edge_mute_alert(struct edge *e, const struct alert *a, struct arena *scratc
 /* These functions add and remove an inhibition source that a peer has reported. `origin` identifies
  * the peer and must not be INHIBIT_OWN. Such a source only inhibits, and is not added to the alert
  * table. */
-void edge_mute_put_other(struct edge *e, uint64_t origin, uint64_t fp, struct labels l);
-void edge_mute_drop_other(struct edge *e, uint64_t origin, uint64_t fp, struct labels l);
+void edge_mute_put_remote_source(struct edge *e, uint64_t origin, uint64_t fp, struct labels l);
+void edge_mute_drop_remote_source(struct edge *e, uint64_t origin, uint64_t fp, struct labels l);
 /* Advances the silences to the current time, and deletes those past their retention. Call it at the
  * start of every step, before any query. */
 void edge_mute_tick(struct edge *e, struct now now, struct out *out);
@@ -55,8 +55,8 @@ int64_t edge_mute_next_ms(const struct edge *e, struct now now);
 void edge_mute_put_silence(struct edge *e, const struct silence *s, struct out *out);
 /* Records a change of a silence in the ledger. `change` is "made", "changed" or "expired". `by` is
  * the user, or "" if unknown. */
-void edge_mute_tell_silence(const struct silence *s, const char *change, struct str by,
-                            struct out *out);
+void edge_mute_record_silence(const struct silence *s, const char *change, struct str by,
+                              struct out *out);
 /* Merges a silence from a peer, a global node or an imported file (see silence_set_merge). If it is
  * accepted, it is stored and recorded in the ledger. */
 MUST_CHECK enum silence_merge edge_mute_merge_silence(struct edge *e, const struct silence *s,

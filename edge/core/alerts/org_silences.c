@@ -9,11 +9,11 @@
 #include "edge/core/uplink/uplink.h"
 
 #define COMPONENT "silence"
-#define REGISTER "silence/"
+#define MIRROR_PREFIX "silence/"
 
 /* Merges `s` into the local silences and gossips it, unless a newer version with the same ID
  * exists. */
-static void put(struct edge *e, const struct silence *s, struct now now, struct out *out)
+static void merge_local(struct edge *e, const struct silence *s, struct now now, struct out *out)
 {
     struct err err = {0};
 
@@ -40,8 +40,8 @@ static void put(struct edge *e, const struct silence *s, struct now now, struct 
 /* Expires the local silence `id`, because the global silence `whole` has expired or does not
  * include it anymore. This modifies the local copy, because `whole` may have expired too long ago
  * to be merged. */
-static void end(struct edge *e, const struct silence *whole, struct str id, struct now now,
-                struct out *out)
+static void expire_local(struct edge *e, const struct silence *whole, struct str id, struct now now,
+                         struct out *out)
 {
     const struct silence *old = silence_set_find(edge_silence_set(e), id);
     struct silence s;
@@ -54,13 +54,13 @@ static void end(struct edge *e, const struct silence *whole, struct str id, stru
     s.ends_wall_ms = now.wall_ms;
     s.updated_wall_us = whole->updated_wall_us;
     s.expires_wall_ms = WALL_ABSENT;
-    put(e, &s, now, out);
+    merge_local(e, &s, now, out);
 }
 
 /* Creates, updates or expires the local silence for one matcher set of the global silence `whole`.
  * Matchers on the site label are evaluated for this site. */
-static void put_set(struct edge *e, const struct silence *whole, const struct matchers *set,
-                    struct now now, struct out *out)
+static void apply_matcher_set(struct edge *e, const struct silence *whole,
+                              const struct matchers *set, struct now now, struct out *out)
 {
     struct silence s = *whole;
     struct matchers here;
@@ -70,7 +70,7 @@ static void put_set(struct edge *e, const struct silence *whole, const struct ma
 
     silence_plain_id(whole->id, set, id);
     if (silence_state(whole, now) == SILENCE_EXPIRED) {
-        end(e, whole, str_from(id), now, out);
+        expire_local(e, whole, str_from(id), now, out);
         return;
     }
     if (silence_plain_at(set, edge_config(e)->federation->site, out_arena(out), &here, &any, &err) <
@@ -81,11 +81,12 @@ static void put_set(struct edge *e, const struct silence *whole, const struct ma
     s.sets_n = 1;
     s.expires_wall_ms = WALL_ABSENT;
     if (any)
-        put(e, &s, now, out);
+        merge_local(e, &s, now, out);
     matchers_clear(&here);
 }
 
-static int take(struct edge *e, struct str body, struct now now, struct out *out, struct err *err)
+static int apply_silence(struct edge *e, struct str body, struct now now, struct out *out,
+                         struct err *err)
 {
     struct arena *a = out_arena(out);
     struct json_object *o = NULL, *gone = NULL;
@@ -101,37 +102,37 @@ static int take(struct edge *e, struct str body, struct now now, struct out *out
     if (rc == 0)
         rc = json_get_array(o, "gone", &gone, err);
     for (size_t i = 0; rc == 0 && i < n; i++)
-        put_set(e, &whole, &sets[i], now, out);
+        apply_matcher_set(e, &whole, &sets[i], now, out);
     JSON_EACH (rc == 0 ? gone : NULL, it) {
         if (json_object_is_type(it.o, json_type_string))
-            end(e, &whole, json_str(it.o), now, out);
+            expire_local(e, &whole, json_str(it.o), now, out);
     }
     json_object_put(o);
     return rc;
 }
 
-static void take_or_log(struct edge *e, struct str name, struct str body, struct now now,
-                        struct out *out)
+static void apply_or_log(struct edge *e, struct str name, struct str body, struct now now,
+                         struct out *out)
 {
     struct err err;
 
-    if (str_starts(name, STR(REGISTER)) && take(e, body, now, out, &err) < 0)
+    if (str_starts(name, STR(MIRROR_PREFIX)) && apply_silence(e, body, now, out, &err) < 0)
         OUT_LOG(out, LOG_WARN, COMPONENT, "a global node's silence is not understood",
-                KV("id", str_sub(name, strlen(REGISTER), name.n)), KV("err", err.text));
+                KV("id", str_sub(name, strlen(MIRROR_PREFIX), name.n)), KV("err", err.text));
 }
 
-void org_silences_take(struct edge *e, struct str answer, struct now now, struct out *out)
+void org_silences_receive(struct edge *e, struct str answer, struct now now, struct out *out)
 {
     struct json_object *o = NULL, *list = NULL;
 
-    if (!str_contains(answer, STR("\"" REGISTER)) || json_parse_object(answer, &o, NULL) < 0)
+    if (!str_contains(answer, STR("\"" MIRROR_PREFIX)) || json_parse_object(answer, &o, NULL) < 0)
         return;
     (void)!json_get_array(o, "mirrors", &list, NULL);
     JSON_EACH (list, it) {
         struct str name = STR_EMPTY, body = STR_EMPTY;
 
         if (JSON_GET(it.o, NULL, INTO("incident", &name), INTO("body", &body)) == 0)
-            take_or_log(e, name, body, now, out);
+            apply_or_log(e, name, body, now, out);
     }
     json_object_put(o);
 }
@@ -147,7 +148,7 @@ static void on_mirror(struct str name, struct str body, int64_t taken_mono_ms, v
     const struct start *s = arg;
 
     (void)taken_mono_ms;
-    take_or_log(s->e, name, body, s->now, s->out);
+    apply_or_log(s->e, name, body, s->now, s->out);
 }
 
 void org_silences_start(struct edge *e, struct now now, struct out *out)

@@ -13,4 +13,4 @@ struct out;
  * cached them without applying them. */
 void org_silences_start(struct edge *e, struct now now, struct out *out);
 /* Applies the global silences in the body of an uplink response. Most responses contain none. */
-void org_silences_take(struct edge *e, struct str answer, struct now now, struct out *out);
+void org_silences_receive(struct edge *e, struct str answer, struct now now, struct out *out);

@@ -16,14 +16,14 @@
 
 /* Limits per step for the number of alerts written, alerts scanned and blocks deleted. */
 #define ROWS_SLICE 2000
-#define LOOK_SLICE 20000
+#define SCAN_SLICE 20000
 #define BLOCKS_SLICE 256
-#define LOOK_AT_ONCE 64
+#define SCAN_BATCH 64
 
 #define BLOCK_BYTES KIB(64) /* a block of this size is written, and a new one is started */
 #define ROW_BYTES 256       /* fixed cost of restoring one row, expressed in bytes */
 #define STATE_BYTES 32      /* estimated size of a log record without its strings */
-#define ANEW_BYTES_MIN MIB(1)
+#define REWRITE_BYTES_MIN MIB(1)
 
 struct edge_alert_rows {
     struct alert_log_block block;   /* the block that the current step is filling */
@@ -32,19 +32,19 @@ struct edge_alert_rows {
     uint64_t first, next;
     /* Bytes written to the log since the last rewrite began, and the value of that count when the
      * rewrite finished. */
-    uint64_t bytes, bytes_anew;
+    uint64_t bytes, rewrite_bytes;
     struct {
-        bool under_way;
-        size_t place;    /* iteration position for alerts_next */
+        bool running;
+        size_t position; /* iteration position for alerts_next */
         uint64_t before; /* blocks below this number are obsolete once the rewrite is done */
         uint64_t gone;   /* blocks below this number are deleted once `txn` is committed */
         uint64_t txn;    /* must be committed before more blocks are deleted */
         uint64_t times;
-    } anew;
-    size_t late_n;     /* number of alerts whose write has been postponed */
-    size_t late_place; /* where the search for postponed alerts continues */
+    } rewrite;
+    size_t postponed_n;        /* number of alerts whose write has been postponed */
+    size_t postponed_position; /* where the search for postponed alerts continues */
     struct {
-        struct gone_alert {
+        struct removed_alert {
             uint64_t fp;
             bool own_row, logged;
         } * v;
@@ -93,14 +93,14 @@ static struct alert_log_block *block_with_room(struct edge *e, struct out *out)
     return &rows->block;
 }
 
-static void set_late(struct edge *e, struct alert *a, bool late)
+static void set_postponed(struct edge *e, struct alert *a, bool late)
 {
     struct edge_alert_rows *rows = edge_alert_rows_state(e);
 
     if (late && !a->late)
-        rows->late_n++;
+        rows->postponed_n++;
     else if (!late && a->late)
-        rows->late_n--;
+        rows->postponed_n--;
     a->late = late;
 }
 
@@ -115,13 +115,13 @@ static void put_own_row(struct alert *a, struct now now, struct out *out)
      * row, which is committed without delay. */
     out_put_soon(out, EDGE_ROW_ALERT, alert_row_key(a->fp, key), buf_str(&b));
     a->own_row = true;
-    if (a->forward_txn == EDGE_TXN_LATE)
+    if (a->forward_txn == EDGE_TXN_REJECTED)
         a->forward_txn = out_txn(out);
 }
 
 void edge_put_alert_row(struct edge *e, struct alert *a, struct now now, struct out *out)
 {
-    set_late(e, a, a->forward_txn == 0 && edge_spares_store(e, out));
+    set_postponed(e, a, a->forward_txn == 0 && edge_must_postpone_writes(e, out));
     if (a->late)
         return;
     if (a->own_row || a->forwarded || a->forward_txn != 0) {
@@ -141,7 +141,7 @@ void edge_put_alert_row(struct edge *e, struct alert *a, struct now now, struct 
 
 /* Deletes a removed alert from the database, except where a new alert with the same fingerprint has
  * overwritten it since. */
-static void put_gone(struct edge *e, struct gone_alert gone, struct out *out)
+static void delete_stored(struct edge *e, struct removed_alert gone, struct out *out)
 {
     const struct alert *again = alerts_find(edge_alerts(e), gone.fp);
     char key[17];
@@ -154,12 +154,12 @@ static void put_gone(struct edge *e, struct gone_alert gone, struct out *out)
 
 void edge_delete_alert_row(struct edge *e, struct alert *a, struct out *out)
 {
-    struct gone_alert gone = {.fp = a->fp, .own_row = a->own_row, .logged = a->logged};
+    struct removed_alert gone = {.fp = a->fp, .own_row = a->own_row, .logged = a->logged};
 
-    set_late(e, a, false);
+    set_postponed(e, a, false);
     a->own_row = a->logged = a->text_logged = false;
-    if (!edge_spares_store(e, out))
-        put_gone(e, gone, out);
+    if (!edge_must_postpone_writes(e, out))
+        delete_stored(e, gone, out);
     /* this list is bounded by the number of alerts in the database */
     else if (gone.own_row || gone.logged)
         *VEC_PUSH(&edge_alert_rows_state(e)->gone) = gone;
@@ -169,77 +169,78 @@ uint64_t edge_alert_txn(const struct edge *e, const struct alert *a, const struc
 {
     bool lost = store_backlog_may_have_lost(e, a->forward_txn);
 
-    return lost && a->forward_txn != out_txn(out) ? EDGE_TXN_LATE : a->forward_txn;
+    return lost && a->forward_txn != out_txn(out) ? EDGE_TXN_REJECTED : a->forward_txn;
 }
 
 /* ---- postponed writes ---- */
 
-static bool write_gone(struct edge *e, struct out *out)
+static bool write_deletions(struct edge *e, struct out *out)
 {
     struct edge_alert_rows *r = edge_alert_rows_state(e);
 
     for (size_t n = 0; r->gone.n > 0 && n < ROWS_SLICE; n++)
-        put_gone(e, r->gone.v[--r->gone.n], out);
+        delete_stored(e, r->gone.v[--r->gone.n], out);
     if (r->gone.n > 0)
         return false;
     VEC_CLEAR(&r->gone);
     return true;
 }
 
-static bool write_late(struct edge *e, struct now now, struct out *out)
+static bool write_postponed(struct edge *e, struct now now, struct out *out)
 {
     struct edge_alert_rows *r = edge_alert_rows_state(e);
     struct alert *a;
 
-    for (size_t i = 0, rows = 0; r->late_n > 0 && i < LOOK_SLICE && rows < ROWS_SLICE; i++) {
-        if (edge_spares_store(e, out))
+    for (size_t i = 0, rows = 0; r->postponed_n > 0 && i < SCAN_SLICE && rows < ROWS_SLICE; i++) {
+        if (edge_must_postpone_writes(e, out))
             return true; /* continue when the database reports a commit, which frees queue space */
-        if (alerts_next(edge_alerts(e), &r->late_place, &a, 1) == 0) {
-            r->late_place = 0; /* wrap around until no postponed alerts are left */
+        if (alerts_next(edge_alerts(e), &r->postponed_position, &a, 1) == 0) {
+            r->postponed_position = 0; /* wrap around until no postponed alerts are left */
         } else if (a->late) {
             edge_put_alert_row(e, a, now, out);
             rows++;
         }
     }
-    return r->late_n == 0;
+    return r->postponed_n == 0;
 }
 
 /* ---- rewriting the log ---- */
 
-static void begin_anew(struct edge *e, struct out *out)
+static void begin_rewrite(struct edge *e, struct out *out)
 {
     struct edge_alert_rows *r = edge_alert_rows_state(e);
 
     edge_alert_rows_end_step(e, out);
-    r->anew.under_way = true;
-    r->anew.place = 0;
-    r->anew.before = r->next;
-    r->anew.gone = r->first;
-    r->anew.times++;
+    r->rewrite.running = true;
+    r->rewrite.position = 0;
+    r->rewrite.before = r->next;
+    r->rewrite.gone = r->first;
+    r->rewrite.times++;
     r->bytes = 0;
 }
 
 /* Returns whether the log is large enough to be rewritten, which is about twice the size of the
  * live data. The estimate includes the size of the last rewrite, because every block repeats the
  * forms (shared label patterns) of its alerts. */
-static bool is_out_of_date(const struct edge *e)
+static bool needs_rewrite(const struct edge *e)
 {
     const struct edge_alert_rows *r = edge_alert_rows_state(e);
     struct alerts_stats s = alerts_stats(edge_alerts(e));
 
     if (s.count == 0)
         return r->bytes > 0;
-    return r->bytes > ANEW_BYTES_MIN + 2 * (r->bytes_anew + s.text_bytes + STATE_BYTES * s.count);
+    return r->bytes >
+           REWRITE_BYTES_MIN + 2 * (r->rewrite_bytes + s.text_bytes + STATE_BYTES * s.count);
 }
 
-static void write_anew(struct edge *e, struct now now, struct out *out)
+static void continue_rewrite(struct edge *e, struct now now, struct out *out)
 {
     struct edge_alert_rows *r = edge_alert_rows_state(e);
     struct alert *a = NULL;
     size_t found = 1;
 
-    for (size_t i = 0; i < ROWS_SLICE && found > 0 && !edge_spares_store(e, out); i++) {
-        found = alerts_next(edge_alerts(e), &r->anew.place, &a, 1);
+    for (size_t i = 0; i < ROWS_SLICE && found > 0 && !edge_must_postpone_writes(e, out); i++) {
+        found = alerts_next(edge_alerts(e), &r->rewrite.position, &a, 1);
         if (found > 0 && a->logged && !a->own_row) {
             a->text_logged = false;
             edge_put_alert_row(e, a, now, out);
@@ -248,9 +249,9 @@ static void write_anew(struct edge *e, struct now now, struct out *out)
     if (found > 0)
         return;
     edge_alert_rows_end_step(e, out);
-    r->anew.under_way = false;
-    r->anew.txn = out_has_rows(out) ? out_txn(out) : out_txn(out) - 1;
-    r->bytes_anew = r->bytes;
+    r->rewrite.running = false;
+    r->rewrite.txn = out_has_rows(out) ? out_txn(out) : out_txn(out) - 1;
+    r->rewrite_bytes = r->bytes;
 }
 
 /* Deletes the obsolete blocks, oldest first, one slice at a time. Each slice waits until the
@@ -261,54 +262,55 @@ static void remove_old_blocks(struct edge *e, struct out *out)
     struct edge_alert_rows *r = edge_alert_rows_state(e);
     char key[8];
 
-    if (deferred_stored_txn(edge_deferred_replies(e)) < r->anew.txn)
+    if (deferred_stored_txn(edge_deferred_replies(e)) < r->rewrite.txn)
         return;
-    r->first = r->anew.gone;
-    for (; r->anew.gone < r->anew.before && r->anew.gone - r->first < BLOCKS_SLICE; r->anew.gone++)
-        out_delete(out, EDGE_ROW_ALERT_LOG, alert_log_key(r->anew.gone, key));
-    if (r->anew.gone > r->first)
-        r->anew.txn = out_txn(out);
+    r->first = r->rewrite.gone;
+    for (; r->rewrite.gone < r->rewrite.before && r->rewrite.gone - r->first < BLOCKS_SLICE;
+         r->rewrite.gone++)
+        out_delete(out, EDGE_ROW_ALERT_LOG, alert_log_key(r->rewrite.gone, key));
+    if (r->rewrite.gone > r->first)
+        r->rewrite.txn = out_txn(out);
 }
 
 /* A transition that the database rejected is not durable until it has been rewritten, so
  * `forward_txn` is updated as well. */
 void edge_alert_rows_touch_all(struct edge *e, struct out *out)
 {
-    struct alert *v[LOOK_AT_ONCE];
+    struct alert *v[SCAN_BATCH];
     size_t n;
 
-    for (size_t place = 0; (n = alerts_next(edge_alerts(e), &place, v, ARRAY_SIZE(v))) > 0;) {
+    for (size_t position = 0; (n = alerts_next(edge_alerts(e), &position, v, ARRAY_SIZE(v))) > 0;) {
         for (size_t i = 0; i < n; i++) {
             v[i]->text_logged = false;
             if (!v[i]->own_row)
                 continue;
-            set_late(e, v[i], true);
+            set_postponed(e, v[i], true);
             v[i]->forward_txn = edge_alert_txn(e, v[i], out);
         }
     }
-    begin_anew(e, out);
+    begin_rewrite(e, out);
 }
 
 bool edge_alert_rows_write(struct edge *e, struct now now, struct out *out)
 {
     struct edge_alert_rows *r = edge_alert_rows_state(e);
-    bool done = write_gone(e, out);
+    bool done = write_deletions(e, out);
 
-    done = write_late(e, now, out) && done;
-    if (!r->anew.under_way && r->first >= r->anew.before && is_out_of_date(e))
-        begin_anew(e, out);
-    if (r->anew.under_way)
-        write_anew(e, now, out);
-    if (!r->anew.under_way && r->first < r->anew.before)
+    done = write_postponed(e, now, out) && done;
+    if (!r->rewrite.running && r->first >= r->rewrite.before && needs_rewrite(e))
+        begin_rewrite(e, out);
+    if (r->rewrite.running)
+        continue_rewrite(e, now, out);
+    if (!r->rewrite.running && r->first < r->rewrite.before)
         remove_old_blocks(e, out);
-    return done && (!r->anew.under_way || edge_spares_store(e, out));
+    return done && (!r->rewrite.running || edge_must_postpone_writes(e, out));
 }
 
 size_t edge_alert_rows_waiting(const struct edge *e)
 {
     const struct edge_alert_rows *r = edge_alert_rows_state(e);
 
-    return r->late_n + r->gone.n + r->anew.under_way;
+    return r->postponed_n + r->gone.n + r->rewrite.running;
 }
 
 size_t edge_alert_rows_block_bytes(const struct edge *e)
@@ -321,7 +323,7 @@ struct edge_alert_rows_stats edge_alert_rows_stats(const struct edge *e)
     const struct edge_alert_rows *rows = edge_alert_rows_state(e);
 
     return (struct edge_alert_rows_stats){
-        .late = rows->late_n, .gone = rows->gone.n, .rewrites = rows->anew.times};
+        .late = rows->postponed_n, .gone = rows->gone.n, .rewrites = rows->rewrite.times};
 }
 
 /* ---- restoring at startup ---- */
@@ -411,7 +413,7 @@ static void restore_logged(uint64_t fp, struct alert_row *row, void *arg)
     }
     a->logged = a->text_logged = true;
     a->own_row = own_row;
-    set_late(r->e, a, own_row);
+    set_postponed(r->e, a, own_row);
 }
 
 int edge_restore_alert_log(struct edge *e, struct str key, struct str value, struct now now,
@@ -448,5 +450,5 @@ void edge_alert_rows_metrics(const struct edge *e, struct metrics *m)
                   (int64_t)(rows->next - rows->first));
     metrics_counter(m, "tocsin_alert_log_rewrites_total",
                     "Times that these rows were written anew, without what was out of date.",
-                    rows->anew.times);
+                    rows->rewrite.times);
 }

@@ -32,7 +32,7 @@ void edge_alert_rows_free(struct edge_alert_rows *rows);
 void edge_put_alert_row(struct edge *e, struct alert *a, struct now now, struct out *out);
 void edge_delete_alert_row(struct edge *e, struct alert *a, struct out *out);
 /* Returns the transaction that stores the alert's last forwarded transition, or 0 if there is none.
- * Returns EDGE_TXN_LATE if the database may have rejected those rows and they have not been
+ * Returns EDGE_TXN_REJECTED if the database may have rejected those rows and they have not been
  * rewritten yet. */
 uint64_t edge_alert_txn(const struct edge *e, const struct alert *a, const struct out *out);
 
@@ -59,4 +59,4 @@ void edge_alert_rows_metrics(const struct edge *e, struct metrics *m);
 
 /* The value of alert->forward_txn while the alert's row has been rejected by the database and not
  * yet rewritten. */
-#define EDGE_TXN_LATE UINT64_MAX
+#define EDGE_TXN_REJECTED UINT64_MAX

@@ -86,11 +86,11 @@ void edge_senders_report(struct edge *e, const struct engine_request *r,
     s = senders_get(&senders->table, r->from, in->generator_url, now);
     s->expired += !ahead;
     if (ahead || finding == EXTENDED) {
-        bool is_news = now.mono_ms >= s->ahead_until_mono_ms;
+        bool is_new = now.mono_ms >= s->ahead_until_mono_ms;
 
-        if (is_news) /* This finding is certain to indicate a problem, so log it immediately. */
+        if (is_new) /* This finding is certain to indicate a problem, so log it immediately. */
             s->next_log_mono_ms = now.mono_ms;
-        s->ahead_ms = ahead && !is_news ? max_i64(s->ahead_ms, offset_ms) : offset_ms;
+        s->ahead_ms = ahead && !is_new ? max_i64(s->ahead_ms, offset_ms) : offset_ms;
         s->ahead_until_mono_ms = ahead ? now.mono_ms + AHEAD_KEPT_MS : a->until_mono_ms;
     }
     if (now.mono_ms < max_i64(senders->log_mono_ms, s->next_log_mono_ms))

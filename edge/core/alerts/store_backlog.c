@@ -18,7 +18,7 @@
 /* Maximum number of postponed rows of one kind that are written per step. */
 #define ROWS_SLICE 2000
 #define GROUP_ROWS_SLICE 4096
-#define TELL_EVERY_MS MS_PER_MIN
+#define LOG_EVERY_MS MS_PER_MIN
 #define STUCK_MS \
     (10 * MS_PER_S) /* the database counts as stuck after this long without a commit \
                      */
@@ -27,7 +27,7 @@
  * rejected. */
 struct store_backlog {
     struct store_queue queue; /* submitted transactions that have no result yet */
-    int64_t moved_mono_ms;    /* when the database last committed a transaction or was idle */
+    int64_t progress_mono_ms; /* when the database last committed a transaction or was idle */
     bool failing;             /* the last reported transaction failed */
     /* The database has rejected rows, so all rows are rewritten as soon as there is room. */
     bool rows_lost;
@@ -52,7 +52,7 @@ void store_backlog_free(struct store_backlog *backlog)
     free(backlog);
 }
 
-bool edge_spares_store(const struct edge *e, const struct out *out)
+bool edge_must_postpone_writes(const struct edge *e, const struct out *out)
 {
     const struct store_backlog *backlog = edge_store_backlog_state(e);
 
@@ -61,11 +61,11 @@ bool edge_spares_store(const struct edge *e, const struct out *out)
                edge_options(e)->store_queue_bytes / 4;
 }
 
-bool edge_store_refuses(const struct edge *e, size_t bytes, struct now now)
+bool edge_store_queue_is_full(const struct edge *e, size_t bytes, struct now now)
 {
     const struct store_backlog *backlog = edge_store_backlog_state(e);
 
-    return !backlog->failing && now.mono_ms - backlog->moved_mono_ms < STUCK_MS &&
+    return !backlog->failing && now.mono_ms - backlog->progress_mono_ms < STUCK_MS &&
            backlog->queue.bytes + bytes > edge_options(e)->store_queue_bytes;
 }
 
@@ -100,7 +100,7 @@ void store_backlog_stored(struct edge *e, uint64_t txn, enum store_result result
     backlog->failing = result != STORE_OK;
     store_queue_stored(&backlog->queue, txn, result);
     if (result == STORE_OK) {
-        backlog->moved_mono_ms = now.mono_ms;
+        backlog->progress_mono_ms = now.mono_ms;
     } else if (result == STORE_FULL) {
         if (!backlog->rows_lost || txn < backlog->lost_txn)
             backlog->lost_txn = txn;
@@ -110,12 +110,12 @@ void store_backlog_stored(struct edge *e, uint64_t txn, enum store_result result
 
 void store_backlog_begin(struct edge *e, const struct out *out)
 {
-    nflog_postpone(edge_nflog(e), edge_is_started(e) && edge_spares_store(e, out));
+    nflog_postpone(edge_nflog(e), edge_is_started(e) && edge_must_postpone_writes(e, out));
 }
 
 /* Marks all rows to be written again after the database has rejected some, because it is not known
  * which rows were affected. */
-static void begin_again(struct edge *e, struct now now, struct out *out)
+static void mark_all_for_rewrite(struct edge *e, struct now now, struct out *out)
 {
     struct store_backlog *backlog = edge_store_backlog_state(e);
 
@@ -135,13 +135,13 @@ bool store_backlog_write(struct edge *e, struct now now, struct out *out)
     size_t slice = edge_options(e)->store_queue_bytes / 16;
     bool done;
 
-    if (edge_spares_store(e, out))
+    if (edge_must_postpone_writes(e, out))
         return true; /* wait for the next transaction result */
-    begin_again(e, now, out);
+    mark_all_for_rewrite(e, now, out);
     /* Write the silences first, because responses depend on them. Write the spool before the
      * alerts, because a repeated post is confirmed once the alert's row is stored, and by then its
      * spool row must be stored too. */
-    if (!edge_mute_write(e, slice, out) || !forward_put_again(e, slice, out))
+    if (!edge_mute_write(e, slice, out) || !forward_rewrite_rows(e, slice, out))
         return false;
     done = edge_alert_rows_write(e, now, out);
     done = groups_write(edge_groups(e), EDGE_ROW_GROUP, GROUP_ROWS_SLICE, now, out) && done;
@@ -157,7 +157,7 @@ static size_t rows_waiting(const struct edge *e)
 /* Logs when the database falls behind and when it has caught up. An overload may come and go many
  * times per second, so the warning is logged at most once a minute, and the recovery only after a
  * warning. */
-static void tell(struct edge *e, struct now now, struct out *out)
+static void log_backlog(struct edge *e, struct now now, struct out *out)
 {
     struct store_backlog *l = edge_store_backlog_state(e);
 
@@ -166,7 +166,7 @@ static void tell(struct edge *e, struct now now, struct out *out)
                 "the store is behind: rows that nobody waits for are written later",
                 KV("unconfirmed_bytes", l->queue.bytes), KV("rows", rows_waiting(e)));
         l->logged = true;
-        l->log_mono_ms = now.mono_ms + TELL_EVERY_MS;
+        l->log_mono_ms = now.mono_ms + LOG_EVERY_MS;
     } else if (l->logged && !l->behind && !l->rows_lost && rows_waiting(e) == 0) {
         OUT_LOG(out, LOG_INFO, "store", "the store has caught up", KV("times", l->times));
         l->logged = false;
@@ -179,13 +179,13 @@ void store_backlog_count(struct edge *e, struct now now, struct out *out)
     bool behind;
 
     if (backlog->queue.bytes == 0)
-        backlog->moved_mono_ms = now.mono_ms; /* an idle database is not stuck */
+        backlog->progress_mono_ms = now.mono_ms; /* an idle database is not stuck */
     if (out_has_rows(out))
         store_queue_put(&backlog->queue, out_txn(out), out_row_bytes(out));
     behind = backlog->queue.bytes > edge_options(e)->store_queue_bytes / 4;
     backlog->times += behind && !backlog->behind;
     backlog->behind = behind;
-    tell(e, now, out);
+    log_backlog(e, now, out);
 }
 
 /* ---- metrics ---- */

@@ -18,11 +18,11 @@ struct store_backlog *store_backlog_new(void);
 void store_backlog_free(struct store_backlog *backlog);
 
 /* Returns whether writes that no response depends on must be postponed. */
-bool edge_spares_store(const struct edge *e, const struct out *out);
+bool edge_must_postpone_writes(const struct edge *e, const struct out *out);
 /* Returns whether a request that promises durability must be rejected with 503 before it is
  * processed, because the write queue has no room for `bytes` more. Returns false if the database is
  * failing or stuck, because alerts must then be processed even though they cannot be stored. */
-bool edge_store_refuses(const struct edge *e, size_t bytes, struct now now);
+bool edge_store_queue_is_full(const struct edge *e, size_t bytes, struct now now);
 /* Returns whether the last transaction that the database reported on has failed. */
 bool edge_store_is_failing(const struct edge *e);
 /* Returns whether the database's write queue was more than a quarter full after the last step. */

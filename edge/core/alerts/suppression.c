@@ -18,7 +18,7 @@
 
 /* Maximum number of alerts rechecked per queue in one step. If more are waiting, the next step runs
  * immediately. */
-#define ASKED_PER_STEP 500
+#define CHECKS_PER_STEP 500
 #define INTERVAL_NAME_MAX 100 /* maximum bytes of a time interval's name in a suppression cause */
 /* Delay between the end of a mute and the early flush, unless group_wait is longer. It lets alerts
  * that are unmuted at about the same time share one notification. */
@@ -74,12 +74,12 @@ void edge_suppress_free(struct edge_suppress *s)
     free(s);
 }
 
-static void find_timed(struct edge_suppress *s, const struct route *r)
+static void collect_timed_routes(struct edge_suppress *s, const struct route *r)
 {
     if (r->intervals.mute_n + r->intervals.active_n > 0)
         *VEC_PUSH(&s->routes) = (struct timed_route){.route = r};
     for (size_t i = 0; i < r->children_n; i++)
-        find_timed(s, r->children[i]);
+        collect_timed_routes(s, r->children[i]);
 }
 
 void edge_suppress_config(struct edge *e)
@@ -88,7 +88,7 @@ void edge_suppress_config(struct edge *e)
 
     suppress->routes.n = 0;
     suppress->minute = -1;
-    find_timed(suppress, edge_config(e)->am->root);
+    collect_timed_routes(suppress, edge_config(e)->am->root);
     suppress_concern_if(suppress->watched, NULL, NULL);
     suppress_concern_if(suppress->muted, NULL, NULL);
 }
@@ -137,7 +137,8 @@ void edge_suppress_source(struct edge *e, uint64_t origin, uint64_t fp, struct l
 
 /* ---- time intervals ---- */
 
-static const struct timed_route *timed(const struct edge_suppress *s, const struct route *r)
+static const struct timed_route *find_timed_route(const struct edge_suppress *s,
+                                                  const struct route *r)
 {
     /* The routes are in depth-first order, so they are sorted by index. */
     size_t low = 0, high = s->routes.n;
@@ -159,7 +160,8 @@ static bool has_changed_route(uint64_t fp, void *arg)
     const struct alert *a = alerts_find(edge_alerts(e), fp);
 
     for (const struct group_alert *m = a != NULL ? a->groups : NULL; m != NULL; m = m->next) {
-        const struct timed_route *t = timed(edge_suppress_state(e), group_route(m->group));
+        const struct timed_route *t =
+            find_timed_route(edge_suppress_state(e), group_route(m->group));
 
         if (t != NULL && t->changed)
             return true;
@@ -169,7 +171,7 @@ static bool has_changed_route(uint64_t fp, void *arg)
 
 /* Evaluates the time intervals of all routes, and queues the alerts of the routes whose state has
  * changed. Runs once per minute, because time intervals start and end on whole minutes. */
-static void ask_routes(struct edge *e, struct now now)
+static void evaluate_routes(struct edge *e, struct now now)
 {
     struct edge_suppress *s = edge_suppress_state(e);
     int64_t minute = now.wall_ms / MS_PER_MIN;
@@ -236,7 +238,7 @@ struct str edge_suppress_cause(struct edge *e, const struct alert *a, struct str
     return muted_everywhere(e, a, now, arena, &names) ? interval_cause(names, arena) : STR_EMPTY;
 }
 
-static void ask(struct edge *e, uint64_t fp, struct now now, struct out *out)
+static void recheck_alert(struct edge *e, uint64_t fp, struct now now, struct out *out)
 {
     struct edge_suppress *suppress = edge_suppress_state(e);
     struct alert *a = alerts_find(edge_alerts(e), fp);
@@ -270,7 +272,7 @@ void edge_suppress_ended(struct edge *e, uint64_t fp)
     suppress_unwatch(edge_suppress_state(e)->muted, fp);
 }
 
-static void tell_unmuted(struct edge *e, uint64_t fp, struct now now, struct arena *scratch)
+static void flush_if_unmuted(struct edge *e, uint64_t fp, struct now now, struct arena *scratch)
 {
     const struct alert *a = alerts_find(edge_alerts(e), fp);
     struct alert_status status;
@@ -287,7 +289,7 @@ static void tell_unmuted(struct edge *e, uint64_t fp, struct now now, struct are
         if (interval_mutes(&r->intervals, now.wall_ms, edge_options(e)->zones, NULL, NULL))
             muted = true;
         else if (m->mark == GROUP_ALERT_SUPPRESSED &&
-                 !edge_is_owed(e, r, alert_labels(a, scratch), scratch))
+                 !edge_needs_resolved_notification(e, r, alert_labels(a, scratch), scratch))
             group_hasten_within(edge_groups(e), m->group, max_i64(r->group_wait_ms, UNMUTED_MS),
                                 now);
     }
@@ -300,11 +302,11 @@ int64_t edge_suppress_run(struct edge *e, struct now now, struct out *out)
     struct edge_suppress *s = edge_suppress_state(e);
     uint64_t fp;
 
-    ask_routes(e, now);
-    for (size_t n = 0; n < ASKED_PER_STEP && suppress_next(s->watched, &fp); n++)
-        ask(e, fp, now, out);
-    for (size_t n = 0; n < ASKED_PER_STEP && suppress_next(s->muted, &fp); n++)
-        tell_unmuted(e, fp, now, out_arena(out));
+    evaluate_routes(e, now);
+    for (size_t n = 0; n < CHECKS_PER_STEP && suppress_next(s->watched, &fp); n++)
+        recheck_alert(e, fp, now, out);
+    for (size_t n = 0; n < CHECKS_PER_STEP && suppress_next(s->muted, &fp); n++)
+        flush_if_unmuted(e, fp, now, out_arena(out));
     if (suppress_waiting(s->watched) + suppress_waiting(s->muted) > 0)
         return now.mono_ms;
     if (s->routes.n == 0 || suppress_watched(s->watched) + suppress_watched(s->muted) == 0)

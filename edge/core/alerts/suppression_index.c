@@ -5,8 +5,8 @@
 #include "common/core/model/regex_prefixes.h"
 
 /* The entry of a watched alert in the posting list of one of its labels. */
-struct filed {
-    TAILQ_ENTRY(filed) link;
+struct posting_entry {
+    TAILQ_ENTRY(posting_entry) link;
     struct posting *posting;
     struct watched *w;
 };
@@ -16,7 +16,7 @@ struct filed {
 struct posting {
     UT_hash_handle hh;
     uint64_t hash;
-    TAILQ_HEAD(, filed) list;
+    TAILQ_HEAD(, posting_entry) list;
     size_t n;
 };
 
@@ -26,7 +26,7 @@ struct watched {
     TAILQ_ENTRY(watched) link; /* position in the queue, if `queued` is set */
     bool queued;
     size_t labels_n;
-    struct filed filed[];
+    struct posting_entry posting_entry[];
 };
 
 struct suppress {
@@ -57,7 +57,8 @@ static struct posting *posting_find(const struct suppress *s, uint64_t hash)
     return p;
 }
 
-static void file(struct suppress *s, struct watched *w, struct filed *f, const struct label *l)
+static void posting_add(struct suppress *s, struct watched *w, struct posting_entry *f,
+                        const struct label *l)
 {
     uint64_t hash = label_hash(l->name, l->value);
     struct posting *p = posting_find(s, hash);
@@ -74,7 +75,7 @@ static void file(struct suppress *s, struct watched *w, struct filed *f, const s
     p->n++;
 }
 
-static void unfile(struct suppress *s, struct filed *f)
+static void posting_remove(struct suppress *s, struct posting_entry *f)
 {
     struct posting *p = f->posting;
 
@@ -117,11 +118,11 @@ void suppress_watch(struct suppress *s, uint64_t fp, struct labels labels)
 
     if (w != NULL)
         return;
-    w = xcalloc(1, sizeof(*w) + labels.n * sizeof(w->filed[0]));
+    w = xcalloc(1, sizeof(*w) + labels.n * sizeof(w->posting_entry[0]));
     w->fp = fp;
     w->labels_n = labels.n;
     for (size_t i = 0; i < labels.n; i++)
-        file(s, w, &w->filed[i], &labels.v[i]);
+        posting_add(s, w, &w->posting_entry[i], &labels.v[i]);
     HASH_ADD(hh, s->by_fp, fp, sizeof(w->fp), w);
     enqueue(s, w);
 }
@@ -130,7 +131,7 @@ static void drop(struct suppress *s, struct watched *w)
 {
     dequeue(s, w);
     for (size_t i = 0; i < w->labels_n; i++)
-        unfile(s, &w->filed[i]);
+        posting_remove(s, &w->posting_entry[i]);
     HASH_DELETE(hh, s->by_fp, w);
     free(w);
 }
@@ -176,7 +177,8 @@ static void add_value(const struct suppress *s, struct candidates *c, struct str
     c->alerts += p->n;
 }
 
-static void of_regex(const struct suppress *s, const struct matcher *m, struct candidates *c)
+static void regex_candidates(const struct suppress *s, const struct matcher *m,
+                             struct candidates *c)
 {
     struct arena *a = arena_new(0);
     struct literal v[LITERALS_MAX];
@@ -190,19 +192,20 @@ static void of_regex(const struct suppress *s, const struct matcher *m, struct c
     arena_free(a);
 }
 
-static void of_matcher(const struct suppress *s, const struct matcher *m, struct candidates *c)
+static void matcher_candidates(const struct suppress *s, const struct matcher *m,
+                               struct candidates *c)
 {
     c->hashes_n = c->alerts = 0;
     c->all = false;
     if (m->op == MATCH_EQ && m->value.n > 0)
         add_value(s, c, m->name, m->value);
     else if (m->op == MATCH_RE)
-        of_regex(s, m, c);
+        regex_candidates(s, m, c);
     else
         c->all = true;
 }
 
-static void take_fewer(struct candidates *best, const struct candidates *c)
+static void keep_smaller(struct candidates *best, const struct candidates *c)
 {
     if (!c->all && (best->all || c->alerts < best->alerts))
         *best = *c;
@@ -217,21 +220,21 @@ void suppress_concern(struct suppress *s, const struct matchers *m, const struct
     struct candidates best = {.all = true}, c;
 
     for (size_t i = 0; i < m->n; i++) {
-        of_matcher(s, &m->v[i], &c);
-        take_fewer(&best, &c);
+        matcher_candidates(s, &m->v[i], &c);
+        keep_smaller(&best, &c);
     }
     for (size_t i = 0; i < equal_n; i++) {
         struct matcher is = {.op = MATCH_EQ, .name = equal[i].name, .value = equal[i].value};
 
-        of_matcher(s, &is, &c);
-        take_fewer(&best, &c);
+        matcher_candidates(s, &is, &c);
+        keep_smaller(&best, &c);
     }
     if (best.all) {
         suppress_concern_if(s, NULL, NULL);
         return;
     }
     for (size_t i = 0; i < best.hashes_n; i++) {
-        struct filed *f;
+        struct posting_entry *f;
 
         TAILQ_FOREACH (f, &posting_find(s, best.hashes[i])->list, link)
             enqueue(s, f->w);

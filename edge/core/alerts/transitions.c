@@ -14,7 +14,7 @@
 #include <stdlib.h>
 
 struct edge_transitions {
-    struct buf turned; /* scratch buffer for tell_turned */
+    struct buf ledger_json; /* scratch buffer for record_state_change */
     /* When the wait for senders to repeat their alerts ends, or TIME_NEVER if it has ended. */
     int64_t unrefreshed_until_mono_ms;
     struct transition_counts count;
@@ -24,7 +24,7 @@ struct edge_transitions *edge_transitions_new(void)
 {
     struct edge_transitions *transitions = xcalloc(1, sizeof(*transitions));
 
-    buf_init(&transitions->turned, 0);
+    buf_init(&transitions->ledger_json, 0);
     return transitions;
 }
 
@@ -32,7 +32,7 @@ void edge_transitions_free(struct edge_transitions *transitions)
 {
     if (transitions == NULL)
         return;
-    buf_clear(&transitions->turned);
+    buf_clear(&transitions->ledger_json);
     free(transitions);
 }
 
@@ -99,7 +99,7 @@ int64_t edge_unrefreshed_next_ms(const struct edge *e)
 
 /* Ends the wait for an alert that has been posted again or has timed out. Groups that were holding
  * it back are flushed immediately. */
-static void spoken_of(struct edge *e, struct alert *a, struct now now, struct arena *scratch)
+static void mark_refreshed(struct edge *e, struct alert *a, struct now now, struct arena *scratch)
 {
     if (a->firing && a->overdue) {
         a->overdue = false;
@@ -122,7 +122,7 @@ static void end_wait(struct edge *e, struct now now)
     for (struct alert *a = alerts_from(edge_alerts(e), 0); a != NULL;
          a = a->fp == UINT64_MAX ? NULL : alerts_from(edge_alerts(e), a->fp + 1)) {
         if (a->firing)
-            spoken_of(e, a, now, scratch);
+            mark_refreshed(e, a, now, scratch);
         arena_reset(scratch);
     }
     arena_free(scratch);
@@ -141,10 +141,11 @@ static bool is_repetition_due(const struct edge *e, const struct flush *f)
     return due;
 }
 
-static bool is_end_owed(const struct edge *e, const struct group_alert *m)
+static bool needs_resolved_notification(const struct edge *e, const struct group_alert *m)
 {
     struct arena *scratch = arena_new(0);
-    bool owed = edge_is_owed(e, group_route(m->group), alert_labels(m->alert, scratch), scratch);
+    bool owed = edge_needs_resolved_notification(e, group_route(m->group),
+                                                 alert_labels(m->alert, scratch), scratch);
 
     arena_free(scratch);
     return owed;
@@ -153,7 +154,7 @@ static bool is_end_owed(const struct edge *e, const struct group_alert *m)
 void edge_unrefreshed_flush(struct edge *e, struct flush *f)
 {
     size_t kept = 0;
-    bool fires = false, heard = false;
+    bool any_firing = false, any_refreshed = false;
 
     for (size_t i = 0; i < f->n; i++) {
         struct flush_item item = f->v[i];
@@ -166,15 +167,16 @@ void edge_unrefreshed_flush(struct edge *e, struct flush *f)
             continue;
         }
         if (item.resolved)
-            item.muted = item.group_alert->unrefreshed && !is_end_owed(e, item.group_alert);
-        fires = fires || !item.resolved;
-        heard = heard || (!item.resolved && !item.group_alert->unrefreshed);
+            item.muted =
+                item.group_alert->unrefreshed && !needs_resolved_notification(e, item.group_alert);
+        any_firing = any_firing || !item.resolved;
+        any_refreshed = any_refreshed || (!item.resolved && !item.group_alert->unrefreshed);
         f->v[kept++] = item;
     }
-    if (kept < f->n && !fires)
+    if (kept < f->n && !any_firing)
         kept = 0; /* Do not send "all resolved" while a held-back alert may still be firing. */
     f->n = kept;
-    f->unrepeated = fires && !heard && is_repetition_due(e, f);
+    f->unrepeated = any_firing && !any_refreshed && is_repetition_due(e, f);
     for (size_t i = 0; i < f->n && f->unrepeated; i++)
         f->v[i].group_alert->awaited = !f->v[i].resolved;
 }
@@ -221,9 +223,9 @@ static void forward(struct edge *e, struct alert *a, enum alert_change change, b
 
 /* Records in the ledger that the alert has started or stopped firing, for the history. Annotations
  * are omitted, because they would take up most of its space. */
-static void tell_turned(struct edge *e, const struct alert *a, struct out *out)
+static void record_state_change(struct edge *e, const struct alert *a, struct out *out)
 {
-    struct buf *b = &edge_transitions_state(e)->turned;
+    struct buf *b = &edge_transitions_state(e)->ledger_json;
 
     buf_reset(b);
     buf_add_str(b, STR("{\"labels\":"));
@@ -251,11 +253,11 @@ void edge_alert_changed(struct edge *e, struct alert *a, enum alert_change chang
      * stored. A large move (`leapt`) is stored too, because that sender may not repeat the alert
      * within the grace period after a restart. */
     bool first_move = change == ALERT_REFRESH && a->moved && !a->repeated;
-    bool news = change != ALERT_QUIET && (change != ALERT_REFRESH || first_move || a->leapt);
+    bool must_store = change != ALERT_QUIET && (change != ALERT_REFRESH || first_move || a->leapt);
     bool forwarded = a->forwarded;
 
     if (change != ALERT_QUIET && change != ALERT_REFRESH)
-        tell_turned(e, a, out);
+        record_state_change(e, a, out);
     if (change == ALERT_NEW || change == ALERT_REFIRED)
         a->repeated = false;
     else if (first_move)
@@ -271,13 +273,13 @@ void edge_alert_changed(struct edge *e, struct alert *a, enum alert_change chang
     /* Update inhibition first, because the alerts that this one inhibits may be flushed in this
      * step. */
     edge_mute_alert(e, a, out_arena(out));
-    spoken_of(e, a, now, out_arena(out));
+    mark_refreshed(e, a, now, out_arena(out));
     if (groups_insert(edge_groups(e), edge_config(e)->am->root, a, now, out_arena(out)) < 0)
         OUT_LOG(out, LOG_ERROR, "group", "too many groups: an alert is not grouped everywhere",
                 KV("groups", groups_count(edge_groups(e))));
     forward(e, a, change, admitted, now, out);
     /* if `forwarded` changed, the row has already been written together with the spool row */
-    if (news && a->forwarded == forwarded)
+    if (must_store && a->forwarded == forwarded)
         edge_put_alert_row(e, a, now, out);
 }
 
@@ -311,14 +313,14 @@ void edge_expire_alerts(struct edge *e, struct now now, struct out *out)
  * stay in the table, because the response to a repeated post has to wait for that transaction. If
  * the database fails for a long time, these resolved alerts accumulate and count toward the table's
  * limit. */
-static bool is_promised(const struct edge *e, const struct alert *a)
+static bool has_uncommitted_transition(const struct edge *e, const struct alert *a)
 {
     return a->forward_txn > deferred_stored_txn(edge_deferred_replies(e));
 }
 
 /* A resolved alert is kept until it has not been posted for this long. Senders repeat a resolution
  * for a while, and a repeat must not be mistaken for a new alert. */
-#define SILENT_MS (5 * MS_PER_MIN)
+#define KEEP_RESOLVED_MS (5 * MS_PER_MIN)
 
 void edge_sweep_alerts(struct edge *e, struct now now, struct out *out)
 {
@@ -327,8 +329,8 @@ void edge_sweep_alerts(struct edge *e, struct now now, struct out *out)
     while (a != NULL) {
         uint64_t fp = a->fp;
 
-        if (!a->firing && a->groups == NULL && !is_promised(e, a) &&
-            llabs(now.wall_ms - a->updated_wall_ms) >= SILENT_MS) {
+        if (!a->firing && a->groups == NULL && !has_uncommitted_transition(e, a) &&
+            llabs(now.wall_ms - a->updated_wall_ms) >= KEEP_RESOLVED_MS) {
             edge_delete_alert_row(e, a, out);
             alerts_remove(edge_alerts(e), a);
         }
@@ -339,7 +341,7 @@ void edge_sweep_alerts(struct edge *e, struct now now, struct out *out)
 /* ---- regrouping after a reload ---- */
 
 struct unrefreshed {
-    uint64_t fp, group; /* `group` is the result of notified_as */
+    uint64_t fp, group; /* `group` is the result of group_log_id */
 };
 
 /* A resolved alert whose group was dropped before it was flushed. */
@@ -365,7 +367,7 @@ struct regroup {
 
 /* Returns a hash of the group key and the receiver name, which identify the group in the
  * notification log. Other route settings do not affect it. */
-static uint64_t notified_as(const struct group *group)
+static uint64_t group_log_id(const struct group *group)
 {
     return turns_group(group_key(group), group_route(group)->receiver->name);
 }
@@ -379,7 +381,7 @@ static void on_drop(struct group *group, void *arg)
     for (const struct group_alert *m = group_alerts(group); m != NULL; m = TAILQ_NEXT(m, link)) {
         if (m->unrefreshed)
             *VEC_PUSH(&ctx->unrefreshed) =
-                (struct unrefreshed){.fp = m->alert->fp, .group = notified_as(group)};
+                (struct unrefreshed){.fp = m->alert->fp, .group = group_log_id(group)};
         if (!m->alert->firing)
             *VEC_PUSH(&ctx->unsent) = (struct unsent_resolve){
                 .alert = m->alert,
@@ -395,7 +397,7 @@ static void keep_unrefreshed(struct regroup *ctx)
         struct group_alert *m = alerts_find(edge_alerts(ctx->e), u->fp)->groups;
 
         for (; m != NULL; m = m->next)
-            m->unrefreshed = m->unrefreshed || notified_as(m->group) == u->group;
+            m->unrefreshed = m->unrefreshed || group_log_id(m->group) == u->group;
     }
     VEC_CLEAR(&ctx->unrefreshed);
 }
@@ -422,8 +424,8 @@ static bool owes_resolve(const struct edge *e, struct str group, const struct re
            (f != NULL && was_notified(e, group, f->to, alert_hash));
 }
 
-bool edge_is_owed(const struct edge *e, const struct route *r, struct labels labels,
-                  struct arena *scratch)
+bool edge_needs_resolved_notification(const struct edge *e, const struct route *r,
+                                      struct labels labels, struct arena *scratch)
 {
     struct buf group CLEARED = BUF_EMPTY;
 
@@ -452,7 +454,7 @@ static const struct route *drain_route(const struct regroup *ctx, const struct u
         route_match(root, alert_labels(u->alert, ctx->scratch), ctx->scratch);
 
     for (const struct group_alert *m = u->alert->groups; m != NULL; m = m->next) {
-        if (notified_as(m->group) == turns_group(u->group_key, u->receiver))
+        if (group_log_id(m->group) == turns_group(u->group_key, u->receiver))
             return NULL;
     }
     for (size_t i = 0; i < routes.n; i++) {
@@ -491,7 +493,7 @@ static bool is_wanted(const struct alert *a, const struct route *r, struct label
     const struct regroup *ctx = arg;
 
     return a->firing || ((!edge_is_started(ctx->e) || a->was_grouped) &&
-                         edge_is_owed(ctx->e, r, labels, ctx->scratch));
+                         edge_needs_resolved_notification(ctx->e, r, labels, ctx->scratch));
 }
 
 static void note_grouped(struct edge *e)

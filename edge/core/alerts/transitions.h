@@ -40,8 +40,8 @@ void edge_regroup(struct edge *e, struct now now, struct out *out);
 /* Returns whether the alert with these labels needs a resolved notification on route `r`. It does
  * if the notification log shows that the receiver or its fallback was notified of the firing
  * alert. */
-bool edge_is_owed(const struct edge *e, const struct route *r, struct labels labels,
-                  struct arena *scratch);
+bool edge_needs_resolved_notification(const struct edge *e, const struct route *r,
+                                      struct labels labels, struct arena *scratch);
 
 /* Returns the notification log entry for one integration of the group's receiver, or NULL if there
  * is none. */

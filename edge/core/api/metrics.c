@@ -196,16 +196,17 @@ static void own_metrics(const struct edge *e, struct metrics *m)
     metrics_counter(m, "tocsin_alerts_resolved_total", "Alerts that their source resolved.",
                     transitions.alerts_resolved);
     metrics_counter(m, "tocsin_alerts_cut_total",
-                    "Received alerts whose texts were too long and were cut.", posts.alerts_cut);
+                    "Received alerts whose texts were too long and were cut.",
+                    posts.alerts_truncated);
     metrics_family(m, "tocsin_posts_refused_total", "counter", "Posts of alerts answered 503.");
     metrics_u64(m, "tocsin_posts_refused_total", ONE("reason", STR("alerts_max")),
-                posts.posts_refused_full);
+                posts.posts_rejected_full);
     metrics_u64(m, "tocsin_posts_refused_total", ONE("reason", STR("spool_full")),
-                posts.posts_refused_spool);
+                posts.posts_rejected_spool);
     metrics_u64(m, "tocsin_posts_refused_total", ONE("reason", STR("store")),
-                posts.posts_refused_store);
+                posts.posts_rejected_store);
     metrics_u64(m, "tocsin_posts_refused_total", ONE("reason", STR("store_queue")),
-                posts.posts_refused_queue);
+                posts.posts_rejected_queue);
     store_backlog_metrics(e, m);
     edge_overview_metrics(e, m);
     edge_clocks_metrics(e, m);

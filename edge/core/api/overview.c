@@ -28,7 +28,7 @@ static uint64_t version(void *arg)
     const struct edge *e = o->edge;
     uint64_t h = hash_mix(alerts_changes(edge_alerts(e)), silence_set_changes(edge_silence_set(e)));
 
-    return hash_mix(h, hash_mix(edge_mute_verdicts(e), o->configs));
+    return hash_mix(h, hash_mix(edge_mute_version(e), o->configs));
 }
 
 static const struct silence *silence(void *arg, struct str id)

@@ -33,7 +33,7 @@
 
 struct edge_routes {
     struct alert_post_counts count;
-    int64_t tell_cors_mono_ms; /* Rejected cross-origin writes are not logged before this time. */
+    int64_t log_cors_mono_ms; /* Rejected cross-origin writes are not logged before this time. */
 };
 
 struct edge_routes *edge_routes_new(void)
@@ -101,14 +101,14 @@ void edge_reply_busy(struct out *out, const struct engine_request *r, const char
 
 /* Records a rejected POST in the ledger, so that the history can explain why an alert never
  * arrived. */
-static void tell_refused(const struct engine_request *r, struct str why, struct out *out)
+static void record_rejected_post(const struct engine_request *r, struct str why, struct out *out)
 {
     out_ledger(out,
                &(struct ledger_row){.verdict = LEDGER_REFUSED, .cause = why, .target = r->from});
 }
 
-static void tell_refused_alert(struct str from, const struct alert_input *in, struct str why,
-                               struct out *out)
+static void record_rejected_alert(struct str from, const struct alert_input *in, struct str why,
+                                  struct out *out)
 {
     struct json_writer w;
     struct buf b;
@@ -125,11 +125,11 @@ static void tell_refused_alert(struct str from, const struct alert_input *in, st
 
 /* Rejects a POST with 503, so that the sender retries. `json` is the reason as a JSON string,
  * including its quotes. */
-static void refuse_post(const struct engine_request *r, const char *json, struct out *out)
+static void reject_post(const struct engine_request *r, const char *json, struct out *out)
 {
     struct str text = str_from(json);
 
-    tell_refused(r, str_sub(text, 1, text.n - 1), out);
+    record_rejected_post(r, str_sub(text, 1, text.n - 1), out);
     edge_reply_busy(out, r, json);
 }
 
@@ -173,7 +173,7 @@ static bool admit_alertname(struct edge *e, struct str from, const struct alert_
         alerts_find(edge_alerts(e), in->fp) != NULL || edge_forwards(e, in->labels))
         return true;
     refused = alert_limit_refuse(edge_alert_limit(e), name);
-    tell_refused_alert(from, in, STR("too many of its alertname"), out);
+    record_rejected_alert(from, in, STR("too many of its alertname"), out);
     /* Log only when the count is a power of two, because this can last a long time. */
     if ((refused & (refused - 1)) == 0)
         OUT_LOG(out, LOG_WARN, "alerts", "an alert was refused: too many of its alertname",
@@ -183,8 +183,8 @@ static bool admit_alertname(struct edge *e, struct str from, const struct alert_
 
 /* Records in the ledger that a new alert arrived already resolved, so no notification is sent for
  * it. This also happens if the sender's clock is behind. */
-static void tell_over(struct str from, const struct alert_input *in, struct now now,
-                      struct out *out)
+static void record_already_resolved(struct str from, const struct alert_input *in, struct now now,
+                                    struct out *out)
 {
     int64_t ms = max_i64(now.wall_ms - in->ends_wall_ms, 0);
     struct buf b CLEARED = BUF_EMPTY;
@@ -192,14 +192,15 @@ static void tell_over(struct str from, const struct alert_input *in, struct now 
     buf_add_str(&b, STR("it had ended "));
     duration_add(&b, ms < MS_PER_S ? ms : ms / MS_PER_S * MS_PER_S);
     buf_add_str(&b, STR(" before it came, by its sender's clock"));
-    tell_refused_alert(from, in, buf_str(&b), out);
+    record_rejected_alert(from, in, buf_str(&b), out);
 }
 
 /* Applies the posted alerts. Returns the transaction that the response must wait for, or 0 if there
  * is none. This can be an earlier transaction, because a repeated alert must also wait until its
  * original transition is committed. */
-static uint64_t apply(struct edge *e, const struct engine_request *r, const struct api_post *post,
-                      bool admitted, struct now now, struct out *out)
+static uint64_t apply_post(struct edge *e, const struct engine_request *r,
+                           const struct api_post *post, bool admitted, struct now now,
+                           struct out *out)
 {
     struct str from = r->from;
     uint64_t wait = 0;
@@ -214,11 +215,12 @@ static uint64_t apply(struct edge *e, const struct engine_request *r, const stru
             OUT_LOG(out, LOG_ERROR, "alerts",
                     "an alert was refused: another one has the same fingerprint",
                     KV("fingerprint", post->v[i].fp));
-            tell_refused_alert(from, &post->v[i], STR("another one has the same fingerprint"), out);
+            record_rejected_alert(from, &post->v[i], STR("another one has the same fingerprint"),
+                                  out);
             continue;
         }
         if (a->version == 1 && !a->firing)
-            tell_over(from, &post->v[i], now, out);
+            record_already_resolved(from, &post->v[i], now, out);
         if (change != ALERT_IGNORED) {
             edge_senders_report(e, r, &post->v[i], a, now, out);
             edge_alert_changed(e, a, change, admitted, now, out);
@@ -251,12 +253,12 @@ static void answer_post(struct edge *e, const struct engine_request *r, uint64_t
 {
     struct engine_reply reply = post_reply(out, r, post);
 
-    if (wait == EDGE_TXN_LATE ||
+    if (wait == EDGE_TXN_REJECTED ||
         (edge_store_is_failing(e) && wait > deferred_stored_txn(edge_deferred_replies(e)) &&
          wait != out_txn(out))) {
         /* The transaction that the response depends on has already failed. */
-        edge_routes_state(e)->count.posts_refused_store++;
-        refuse_post(r, "\"not durable: the store is failing\"", out);
+        edge_routes_state(e)->count.posts_rejected_store++;
+        reject_post(r, "\"not durable: the store is failing\"", out);
         return;
     }
     deferred_reply(edge_deferred_replies(e), out, wait, &reply);
@@ -264,15 +266,15 @@ static void answer_post(struct edge *e, const struct engine_request *r, uint64_t
 
 /* Counts alerts with truncated strings. Logs only when the total passes a power of two, because
  * this can last a long time. */
-static void count_cut(struct edge *e, size_t cut, struct out *out)
+static void count_truncated(struct edge *e, size_t cut, struct out *out)
 {
     struct edge_routes *routes = edge_routes_state(e);
-    uint64_t before = routes->count.alerts_cut;
+    uint64_t before = routes->count.alerts_truncated;
 
-    routes->count.alerts_cut += cut;
-    if ((before ^ routes->count.alerts_cut) > before)
+    routes->count.alerts_truncated += cut;
+    if ((before ^ routes->count.alerts_truncated) > before)
         OUT_LOG(out, LOG_WARN, "alerts", "texts of alerts were too long, and were cut",
-                KV("alerts", routes->count.alerts_cut));
+                KV("alerts", routes->count.alerts_truncated));
 }
 
 static void post_alerts(struct edge *e, const struct engine_request *r, struct now now,
@@ -289,7 +291,7 @@ static void post_alerts(struct edge *e, const struct engine_request *r, struct n
     bool admitted;
 
     if (api_post_parse(r, &rules, now, out_arena(out), &post, &error) < 0) {
-        tell_refused(r, error.message, out);
+        record_rejected_post(r, error.message, out);
         api_reply_error(out, r, &error);
         return;
     }
@@ -297,31 +299,31 @@ static void post_alerts(struct edge *e, const struct engine_request *r, struct n
     routes->count.received_resolved += post.received_resolved;
     routes->count.invalid += post.invalid;
     if (post.refused.status != 0 || post.errors.n > 0)
-        tell_refused(r, post.refused.status != 0 ? post.refused.message : post.errors, out);
-    count_cut(e, post.cut, out);
+        record_rejected_post(r, post.refused.status != 0 ? post.refused.message : post.errors, out);
+    count_truncated(e, post.cut, out);
     alerts_expect(edge_alerts(e), post.v, post.n);
     edge_senders_identify(r, &post);
     /* If there is no room, reject the request before applying any of it, so that the sender retries
      * all of it. */
     count = count_post(e, &post, now);
     if (!alerts_has_room(edge_alerts(e), count.unknown)) {
-        routes->count.posts_refused_full++;
-        refuse_post(r, "\"too many alerts\"", out);
+        routes->count.posts_rejected_full++;
+        reject_post(r, "\"too many alerts\"", out);
         return;
     }
     if (count.episodes + count.ended > 0 &&
-        edge_store_refuses(e, FORWARDED_BYTES(r->body.n), now)) {
-        routes->count.posts_refused_queue++;
-        refuse_post(r, "\"not taken in: the store is behind\"", out);
+        edge_store_queue_is_full(e, FORWARDED_BYTES(r->body.n), now)) {
+        routes->count.posts_rejected_queue++;
+        reject_post(r, "\"not taken in: the store is behind\"", out);
         return;
     }
     /* A full spool must not prevent local notifications. The alerts are applied anyway, and the 503
      * makes the sender retry until they can be forwarded too. */
     admitted = count.episodes == 0 || forward_admits(e, count.episodes, out);
-    wait = apply(e, r, &post, admitted, now, out);
+    wait = apply_post(e, r, &post, admitted, now, out);
     if (!admitted) {
-        routes->count.posts_refused_spool++;
-        refuse_post(r, "\"notified here, but not forwarded: the spool is full\"", out);
+        routes->count.posts_rejected_spool++;
+        reject_post(r, "\"notified here, but not forwarded: the spool is full\"", out);
     } else {
         answer_post(e, r, wait, &post, out);
     }
@@ -439,7 +441,7 @@ static void reply_ready(const struct edge *e, const struct engine_request *r, st
                          expected);
     if (edge_is_stopping(e))
         reply_text(out, r, 503, "stopping\n");
-    else if (!edge_cluster_ready(e) && edge_cluster_found_nobody(e))
+    else if (!edge_cluster_ready(e) && edge_cluster_found_no_peers(e))
         reply_text(out, r, 200, "OK, looking for peers: notifications wait\n");
     else if (!edge_cluster_ready(e))
         reply_text(out, r, 503,
@@ -453,8 +455,8 @@ static void reply_ready(const struct edge *e, const struct engine_request *r, st
         reply_text(out, r, 200, "OK");
 }
 
-static void request_page(struct edge *e, const struct engine_request *r, struct now now,
-                         struct out *out)
+static void request_other_path(struct edge *e, const struct engine_request *r, struct now now,
+                               struct out *out)
 {
     bool health = str_eq_c(r->path, "/-/healthy") || str_eq_c(r->path, "/-/ready");
     const struct web_asset *page = web_asset_find_edge(r->path);
@@ -484,8 +486,8 @@ static void reply_preflight(struct edge *e, const struct engine_request *r, stru
     bool writes = edge_options(e)->cors_allow_writes || r->origin_allowed;
 
     if (cors_refuses(r->cors_method, r->origin, r->host, edge_options(e)->external_url, writes) &&
-        now.mono_ms >= routes->tell_cors_mono_ms) {
-        routes->tell_cors_mono_ms = now.mono_ms + MS_PER_H;
+        now.mono_ms >= routes->log_cors_mono_ms) {
+        routes->log_cors_mono_ms = now.mono_ms + MS_PER_H;
         OUT_LOG(out, LOG_WARN, "web",
                 "a page of another site may not change anything; --web.cors.allow-writes lets it",
                 KV("origin", str_sub(r->origin, 0, ORIGIN_SHOWN_BYTES)));
@@ -524,7 +526,7 @@ void edge_request(struct edge *e, const struct engine_request *r, struct now now
     } else if (is_v1(r->path)) {
         deprecated_v1(out, r);
     } else {
-        request_page(e, r, now, out);
+        request_other_path(e, r, now, out);
     }
 }
 

@@ -11,11 +11,11 @@ struct out;
 /* Counters of POST /api/v2/alerts. */
 struct alert_post_counts {
     uint64_t received_firing, received_resolved, invalid;
-    uint64_t alerts_cut;          /* alerts with strings that were truncated */
-    uint64_t posts_refused_full;  /* 503 responses because the alert table was full */
-    uint64_t posts_refused_spool; /* 503 responses because the spool was full */
-    uint64_t posts_refused_store; /* 503 responses because the database was failing */
-    uint64_t posts_refused_queue; /* 503 responses because the database's write queue was full */
+    uint64_t alerts_truncated;     /* alerts with strings that were truncated */
+    uint64_t posts_rejected_full;  /* 503 responses because the alert table was full */
+    uint64_t posts_rejected_spool; /* 503 responses because the spool was full */
+    uint64_t posts_rejected_store; /* 503 responses because the database was failing */
+    uint64_t posts_rejected_queue; /* 503 responses because the database's write queue was full */
 };
 
 struct edge_routes *edge_routes_new(void);

@@ -234,7 +234,7 @@ static void silence_changed(struct edge *e, const struct silence *s, const char 
                             struct str by, struct out *out)
 {
     edge_mute_put_silence(e, s, out);
-    edge_mute_tell_silence(s, change, by, out);
+    edge_mute_record_silence(s, change, by, out);
     edge_cluster_send_silence(e, s);
 }
 
@@ -282,7 +282,7 @@ static void post_silence(struct edge *e, const struct engine_request *r, struct 
     struct api_error error;
     struct silence s;
     struct str by;
-    const char *objection;
+    const char *problem;
     struct err err;
     int rc;
 
@@ -294,12 +294,13 @@ static void post_silence(struct edge *e, const struct engine_request *r, struct 
      * in Alertmanager. */
     if (r->who.by_proxy)
         s.created_by = r->who.user;
-    objection = api_silence_objection(&s, now);
-    if (objection != NULL) {
-        api_reply_string(out, r, 400, str_from(objection));
+    problem = api_silence_objection(&s, now);
+    if (problem != NULL) {
+        api_reply_string(out, r, 400, str_from(problem));
         return;
     }
-    if (edge_store_is_failing(e) || edge_store_refuses(e, SILENCE_ROW_BYTES(r->body.n), now)) {
+    if (edge_store_is_failing(e) ||
+        edge_store_queue_is_full(e, SILENCE_ROW_BYTES(r->body.n), now)) {
         edge_reply_busy(out, r, "\"not done: the store is failing or behind\"");
         return;
     }
@@ -331,7 +332,7 @@ static void delete_silence(struct edge *e, const struct engine_request *r, struc
 {
     const struct silence *s;
 
-    if (edge_store_refuses(e, SILENCE_ROW_BYTES(0), now)) {
+    if (edge_store_queue_is_full(e, SILENCE_ROW_BYTES(0), now)) {
         edge_reply_busy(out, r, "\"not done: the store is behind\"");
         return;
     }
@@ -348,8 +349,8 @@ static void delete_silence(struct edge *e, const struct engine_request *r, struc
 
 /* ---- routing ---- */
 
-static void one_silence(struct edge *e, const struct engine_request *r, struct str id,
-                        struct now now, struct out *out)
+static void request_silence_by_id(struct edge *e, const struct engine_request *r, struct str id,
+                                  struct now now, struct out *out)
 {
     bool get = str_eq_c(r->method, "GET");
     struct arena *a = out_arena(out);
@@ -386,7 +387,7 @@ bool edge_silences_request(struct edge *e, const struct engine_request *r, struc
     }
     if (!str_starts(path, one) || path.n == one.n || memchr(path.p + one.n, '/', path.n - one.n))
         return false;
-    one_silence(e, r, str_sub(path, one.n, path.n), now, out);
+    request_silence_by_id(e, r, str_sub(path, one.n, path.n), now, out);
     return true;
 }
 

@@ -27,7 +27,7 @@ static bool is_about_peers(enum gossip_event_kind kind)
 /* Records in the database whether an edge without configured peers has had peers anyway. After a
  * restart, those peers need a few seconds to find this edge again, so it must know to wait for
  * them. */
-static void set_had_others(struct edge *e, bool had, struct out *out)
+static void set_had_peers(struct edge *e, bool had, struct out *out)
 {
     struct edge_cluster *cluster = edge_cluster_state(e);
 
@@ -57,7 +57,7 @@ static void on_event(struct edge *e, const struct gossip_event *ev, struct out *
     edge_cluster_state(e)->peers_changed |= is_about_peers(ev->kind);
     switch (ev->kind) {
     case GOSSIP_JOINED:
-        set_had_others(e, true, out);
+        set_had_peers(e, true, out);
         edge_cluster_sources_joined(e, ev->peer.name);
         break;
     case GOSSIP_GONE:
@@ -82,7 +82,7 @@ static void on_event(struct edge *e, const struct gossip_event *ev, struct out *
     }
 }
 
-static void take_events(struct edge *e, struct out *out)
+static void handle_events(struct edge *e, struct out *out)
 {
     struct gossip_event ev;
 
@@ -107,17 +107,17 @@ void edge_cluster_input(struct edge *e, const struct engine_cluster_input *in, s
      * expired lease. */
     edge_cluster_run_sources(e, out);
     cluster_input(&cluster->base, in);
-    take_events(e, out);
+    handle_events(e, out);
 }
 
-static void tell_settled(struct edge *e, struct out *out)
+static void log_if_settled(struct edge *e, struct out *out)
 {
     struct edge_cluster *cluster = edge_cluster_state(e);
     const struct gossip *g = cluster->base.gossip;
 
     if (!cluster_has_settled(&cluster->base))
         return;
-    set_had_others(e, gossip_present(g) > 1, out);
+    set_had_peers(e, gossip_present(g) > 1, out);
     OUT_LOG(out, LOG_INFO, "cluster", "the cluster has settled, notifications go out",
             KV("members", gossip_present(g)), KV("position", gossip_position(g)));
 }
@@ -147,8 +147,8 @@ void edge_cluster_run(struct edge *e, struct now now, struct out *out)
     cluster_run(&cluster->base);
     if (may_leave(e, now))
         cluster_leave(&cluster->base);
-    take_events(e, out);
-    tell_settled(e, out);
+    handle_events(e, out);
+    log_if_settled(e, out);
     edge_cluster_run_duty(e, out); /* must run before edge_cluster_run_turns clears peers_changed */
     edge_cluster_run_turns(e, now, out);
     edge_cluster_run_sources(e, out);
@@ -162,7 +162,7 @@ int64_t edge_cluster_end(struct edge *e, struct out *out)
     if (m->base.gossip == NULL)
         return TIME_NEVER;
     wake = gossip_parts_send(e, out);
-    take_events(e, out); /* handle the events caused by the messages sent in this step */
+    handle_events(e, out); /* handle the events caused by the messages sent in this step */
     edge_cluster_log_left_out(e, out);
     return min_i64(wake, cluster_end(&m->base, out));
 }
@@ -196,7 +196,7 @@ void edge_cluster_start(struct edge *e, struct now now, struct out *out)
         return;
     cluster->peers_changed = true; /* this edge itself is the first member */
     /* Start from the wall clock, so that the numbers exceed those of earlier runs. */
-    cluster->said_seq = (uint64_t)max_i64(now.wall_ms, 0) << 20;
+    cluster->message_seq = (uint64_t)max_i64(now.wall_ms, 0) << 20;
     for (unsigned i = 0; i < CLUSTER_CHANNELS; i++) {
         buf_init(&cluster->bulk[i].data, GOSSIP_MESSAGE_MAX);
         cluster->bulk[i].at_mono_ms = TIME_NEVER;
@@ -211,7 +211,7 @@ void edge_cluster_free(struct edge_cluster *m)
         return;
     for (unsigned i = 0; i < CLUSTER_CHANNELS; i++)
         buf_clear(&m->bulk[i].data);
-    VEC_CLEAR(&m->said);
+    VEC_CLEAR(&m->announcements);
     edge_cluster_sources_free(m->sources);
     cluster_clear(&m->base);
     turns_free(m->turns);
@@ -230,7 +230,7 @@ struct turns *edge_cluster_turns(const struct edge *e)
     return edge_cluster_state(e)->turns;
 }
 
-bool edge_cluster_found_nobody(const struct edge *e)
+bool edge_cluster_found_no_peers(const struct edge *e)
 {
     return cluster_found_nobody(&edge_cluster_state(e)->base);
 }
@@ -266,12 +266,12 @@ size_t edge_peers_missing(const struct edge *e)
     return expected > here ? expected - here : 0;
 }
 
-void edge_cluster_expect(struct edge *e, size_t ours)
+void edge_cluster_expect(struct edge *e, size_t edges)
 {
     struct edge_cluster *cluster = edge_cluster_state(e);
 
     if (cluster->base.discovery != NULL)
-        discovery_expect(cluster->base.discovery, ours);
+        discovery_expect(cluster->base.discovery, edges);
 }
 
 void edge_cluster_status(const struct edge *e, struct arena *a, struct api_status *ret)
@@ -294,10 +294,10 @@ static void channel_metrics(const struct edge_cluster *cluster, struct metrics *
 {
     metrics_counter(m, "alertmanager_silences_gossip_messages_propagated_total",
                     "Messages about silences that were passed on.",
-                    cluster->count.passed_on[CLUSTER_SILENCES]);
+                    cluster->count.relayed[CLUSTER_SILENCES]);
     metrics_counter(m, "alertmanager_nflog_gossip_messages_propagated_total",
                     "Messages about notifications that were passed on.",
-                    cluster->count.passed_on[CLUSTER_NFLOG]);
+                    cluster->count.relayed[CLUSTER_NFLOG]);
     metrics_family(m, "tocsin_gossip_records_total", "counter",
                    "Records that peers sent, by what became of them.");
     for (unsigned c = 0; c < CLUSTER_CHANNELS; c++)

@@ -48,14 +48,14 @@ bool edge_cluster_ready(const struct edge *e);
 /* Returns the table that decides which peer notifies each group, or NULL without a cluster. */
 struct turns *edge_cluster_turns(const struct edge *e);
 /* Returns whether the search for peers has found none so far. */
-bool edge_cluster_found_nobody(const struct edge *e);
+bool edge_cluster_found_no_peers(const struct edge *e);
 /* Returns this edge's position among the members of the cluster, or 0 without a cluster. */
 size_t edge_cluster_position(const struct edge *e);
 /* Returns the number of tocsin edges in the cluster, including this one. */
 size_t edge_cluster_ours(const struct edge *e);
 /* Sets the number of edges that must be present before the cluster counts as settled. 0 means any
  * number. */
-void edge_cluster_expect(struct edge *e, size_t ours);
+void edge_cluster_expect(struct edge *e, size_t edges);
 /* Returns peers.expected from the federation file, or 0 if it is not set. */
 size_t edge_peers_expected(const struct edge *e);
 size_t edge_peers_missing(const struct edge *e);

@@ -12,25 +12,25 @@ struct turns;
 enum cluster_channel { CLUSTER_SILENCES, CLUSTER_NFLOG, CLUSTER_CHANNELS };
 
 /* Maximum number of peers whose last paging duty message is remembered. */
-#define DUTY_SPEAKERS_MAX 64
+#define DUTY_SENDERS_MAX 64
 
 /* The last paging duty message from one peer. `id` is a hash of the peer's name, or 0 if the slot
  * is unused. */
-struct duty_speaker {
+struct duty_sender {
     uint64_t id, seq;
     int64_t at_mono_ms;
 };
 
 struct edge_cluster_duty {
-    struct duty_speaker speakers[DUTY_SPEAKERS_MAX];
+    struct duty_sender senders[DUTY_SENDERS_MAX];
     char granter[255]; /* cluster name of the peer that grants the duty instead of this edge */
     size_t granter_n;
     bool listens;
     char logged[IDENTITY_NAME_MAX + 1]; /* the granting edge that was logged last */
-    uint64_t said, heard, ignored, splits_logged;
+    uint64_t sent, received, ignored, splits_logged;
 };
 
-struct said_turn {
+struct queued_announcement {
     uint64_t group;
     size_t order;
     enum turn_event event;
@@ -45,11 +45,11 @@ struct edge_cluster {
      * disabled. */
     struct edge_sources *sources;
     struct { /* Announcements of notification attempts that this step has queued, in order. */
-        struct said_turn *v;
+        struct queued_announcement *v;
         size_t n, cap;
-    } said;
+    } announcements;
     /* last sequence number used for a turn announcement or a paging duty message */
-    uint64_t said_seq;
+    uint64_t message_seq;
     /* When the Alertmanager peers were last asked for their notification logs, or 0 if never. */
     int64_t asked_mono_ms;
     struct edge_cluster_duty duty;
@@ -72,20 +72,20 @@ struct edge_cluster {
     struct {
         /* records received from peers, by result */
         uint64_t records[CLUSTER_CHANNELS][IMPORT_RESULTS];
-        uint64_t sent[CLUSTER_CHANNELS];      /* records that this edge has broadcast */
-        uint64_t unsent[CLUSTER_CHANNELS];    /* records dropped because the queue was full */
-        uint64_t in_bulk[CLUSTER_CHANNELS];   /* the part of `sent` that went in bulk messages */
-        uint64_t passed_on[CLUSTER_CHANNELS]; /* messages relayed to other peers */
+        uint64_t sent[CLUSTER_CHANNELS];    /* records that this edge has broadcast */
+        uint64_t unsent[CLUSTER_CHANNELS];  /* records dropped because the queue was full */
+        uint64_t in_bulk[CLUSTER_CHANNELS]; /* the part of `sent` that went in bulk messages */
+        uint64_t relayed[CLUSTER_CHANNELS]; /* messages relayed to other peers */
         /* sent and dropped messages that were too large for a packet */
         uint64_t long_sent[CLUSTER_CHANNELS], long_dropped[CLUSTER_CHANNELS];
         /* failed deliveries of large messages, one per peer */
         uint64_t long_failed[CLUSTER_CHANNELS];
         /* records that did not fit into a full state exchange */
         uint64_t left_out[CLUSTER_CHANNELS];
-        uint64_t states_cut; /* steps in which a full state was truncated */
+        uint64_t states_truncated; /* steps in which a full state was truncated */
         uint64_t bad_parts, unknown_parts;
         /* Announcements sent and received, counted per group. */
-        uint64_t turns_said[TURN_EVENTS], turns_heard[TURN_EVENTS];
+        uint64_t turns_sent[TURN_EVENTS], turns_received[TURN_EVENTS];
         uint64_t asked; /* state exchanges requested from Alertmanagers */
     } count;
 };

@@ -14,14 +14,14 @@
 
 /* Protobuf field numbers of the paging duty message (see docs/formats/gossip.md). */
 enum {
-    SAID_PEER = 1,
-    SAID_SEQ = 2,
-    SAID_SITE = 3,
-    SAID_GROUP = 4,
-    SAID_EDGE = 5,
-    SAID_NODE = 6,
-    SAID_LEFT = 7,
-    SAID_GRANTING = 8
+    FIELD_PEER = 1,
+    FIELD_SEQ = 2,
+    FIELD_SITE = 3,
+    FIELD_GROUP = 4,
+    FIELD_EDGE = 5,
+    FIELD_NODE = 6,
+    FIELD_LEFT = 7,
+    FIELD_GRANTING = 8
 };
 
 /* Maximum time that a new grant waits for the cluster to settle. */
@@ -50,61 +50,61 @@ int64_t edge_cluster_send_duty(struct edge *e, struct now now, struct out *out U
     struct edge_duty_message w;
     struct buf data CLEARED = BUF_EMPTY;
 
-    if (d == NULL || !d->news || m->base.leaving)
+    if (d == NULL || !d->must_announce || m->base.leaving)
         return TIME_NEVER;
-    d->news = false;
+    d->must_announce = false;
     if (!edge_duty_message(d, now.mono_ms, &w))
         return TIME_NEVER;
-    pb_put_bytes(&data, SAID_PEER, gossip_self(m->base.gossip)->name);
-    pb_put_u64(&data, SAID_SEQ, ++m->said_seq);
-    pb_put_bytes(&data, SAID_SITE, site_of(e));
-    pb_put_bytes(&data, SAID_GROUP, edge_options(e)->group);
-    pb_put_bytes(&data, SAID_EDGE, str_from(w.edge));
-    pb_put_bytes(&data, SAID_NODE, str_from(w.node));
-    pb_put_u64(&data, SAID_LEFT, (uint64_t)w.left_ms);
-    pb_put_u64(&data, SAID_GRANTING, w.granting);
+    pb_put_bytes(&data, FIELD_PEER, gossip_self(m->base.gossip)->name);
+    pb_put_u64(&data, FIELD_SEQ, ++m->message_seq);
+    pb_put_bytes(&data, FIELD_SITE, site_of(e));
+    pb_put_bytes(&data, FIELD_GROUP, edge_options(e)->group);
+    pb_put_bytes(&data, FIELD_EDGE, str_from(w.edge));
+    pb_put_bytes(&data, FIELD_NODE, str_from(w.node));
+    pb_put_u64(&data, FIELD_LEFT, (uint64_t)w.left_ms);
+    pb_put_u64(&data, FIELD_GRANTING, w.granting);
     /* A failure is harmless, because the message is repeated with the next heartbeat. */
     (void)cluster_send_all(&m->base, STR(PART_DUTY), buf_str(&data));
-    m->duty.said++;
+    m->duty.sent++;
     return TIME_NEVER;
 }
 
 /* ---- receiving ---- */
 
-struct heard_duty {
+struct received_duty {
     struct str peer, site, group, edge, node;
     uint64_t seq, left_ms, granting;
 };
 
-static void read_field(struct pb_reader *r, const struct pb_field *f, struct heard_duty *ret)
+static void read_field(struct pb_reader *r, const struct pb_field *f, struct received_duty *ret)
 {
-    struct str *const texts[] = {[SAID_PEER] = &ret->peer,
-                                 [SAID_SITE] = &ret->site,
-                                 [SAID_GROUP] = &ret->group,
-                                 [SAID_EDGE] = &ret->edge,
-                                 [SAID_NODE] = &ret->node};
+    struct str *const strings[] = {[FIELD_PEER] = &ret->peer,
+                                   [FIELD_SITE] = &ret->site,
+                                   [FIELD_GROUP] = &ret->group,
+                                   [FIELD_EDGE] = &ret->edge,
+                                   [FIELD_NODE] = &ret->node};
 
-    if (f->number == SAID_SEQ)
+    if (f->number == FIELD_SEQ)
         (void)pb_get_u64(f, &ret->seq);
-    else if (f->number == SAID_LEFT)
+    else if (f->number == FIELD_LEFT)
         (void)pb_get_u64(f, &ret->left_ms);
-    else if (f->number == SAID_GRANTING)
+    else if (f->number == FIELD_GRANTING)
         (void)pb_get_u64(f, &ret->granting);
-    else if (f->number < ARRAY_SIZE(texts) && texts[f->number] != NULL)
-        (void)pb_get_text(r, f, texts[f->number]);
+    else if (f->number < ARRAY_SIZE(strings) && strings[f->number] != NULL)
+        (void)pb_get_text(r, f, strings[f->number]);
 }
 
-static int read_duty(struct str data, struct heard_duty *ret, struct err *err)
+static int read_duty(struct str data, struct received_duty *ret, struct err *err)
 {
     struct pb_fault fault = {0};
     struct pb_reader r = pb_reader(data, 0, &fault);
     struct pb_field f;
 
-    *ret = (struct heard_duty){.peer = STR_EMPTY,
-                               .site = STR_EMPTY,
-                               .group = STR_EMPTY,
-                               .edge = STR_EMPTY,
-                               .node = STR_EMPTY};
+    *ret = (struct received_duty){.peer = STR_EMPTY,
+                                  .site = STR_EMPTY,
+                                  .group = STR_EMPTY,
+                                  .edge = STR_EMPTY,
+                                  .node = STR_EMPTY};
     while (pb_next(&r, &f))
         read_field(&r, &f, ret);
     if (fault.why == NULL && (!identity_name_valid(ret->edge) || !identity_name_valid(ret->node)))
@@ -119,19 +119,19 @@ static int read_duty(struct str data, struct heard_duty *ret, struct err *err)
 static bool is_newer(struct edge_cluster_duty *m, struct str peer, uint64_t seq, int64_t now_ms)
 {
     uint64_t id = xxh64(peer.p, peer.n, 0);
-    struct duty_speaker *s = &m->speakers[0];
+    struct duty_sender *s = &m->senders[0];
 
-    for (size_t i = 0; i < ARRAY_SIZE(m->speakers); i++) {
-        if (m->speakers[i].id == id) {
-            s = &m->speakers[i];
+    for (size_t i = 0; i < ARRAY_SIZE(m->senders); i++) {
+        if (m->senders[i].id == id) {
+            s = &m->senders[i];
             break;
         }
-        if (m->speakers[i].at_mono_ms < s->at_mono_ms)
-            s = &m->speakers[i];
+        if (m->senders[i].at_mono_ms < s->at_mono_ms)
+            s = &m->senders[i];
     }
     if (s->id == id && seq <= s->seq && now_ms - s->at_mono_ms < DUTY_MESSAGE_MS)
         return false;
-    *s = (struct duty_speaker){.id = id, .seq = seq, .at_mono_ms = now_ms};
+    *s = (struct duty_sender){.id = id, .seq = seq, .at_mono_ms = now_ms};
     return true;
 }
 
@@ -142,12 +142,13 @@ static bool is_alive(const struct edge_cluster *m, struct str peer)
     return g != NULL && g->ours && !g->self && g->state == GOSSIP_ALIVE;
 }
 
-int edge_cluster_take_duty(struct edge *e, const struct received_part *in, struct out *out UNUSED)
+int edge_cluster_receive_duty(struct edge *e, const struct received_part *in,
+                              struct out *out UNUSED)
 {
     struct edge_cluster *m = edge_cluster_state(e);
     struct edge_duty *d = duty_of(e);
     struct edge_duty_message w = {0};
-    struct heard_duty h;
+    struct received_duty h;
     struct err err;
 
     if (read_duty(in->part.data, &h, &err) < 0)
@@ -167,7 +168,7 @@ int edge_cluster_take_duty(struct edge *e, const struct received_part *in, struc
         memcpy(m->duty.granter, h.peer.p, h.peer.n);
         m->duty.granter_n = h.peer.n;
     }
-    m->duty.heard++;
+    m->duty.received++;
     return 0;
 }
 
@@ -191,7 +192,7 @@ static int64_t turn_ms(const struct edge_cluster *m)
 /* Delays new grants until the cluster has settled, because the peers may have granted the duty to
  * another node while this edge was down or paused. The delay is limited to DUTY_LISTEN_MS, because
  * there may be no peers. */
-static void listen(struct edge *e, struct edge_duty *d)
+static void wait_for_peers(struct edge *e, struct edge_duty *d)
 {
     struct edge_cluster *m = edge_cluster_state(e);
 
@@ -204,7 +205,7 @@ static void listen(struct edge *e, struct edge_duty *d)
     }
 }
 
-static void tell_granter(struct edge *e, const struct edge_duty *d, struct out *out)
+static void log_granter(struct edge *e, const struct edge_duty *d, struct out *out)
 {
     struct edge_cluster *cluster = edge_cluster_state(e);
     struct edge_cluster_duty *m = &cluster->duty;
@@ -228,9 +229,9 @@ void edge_cluster_run_duty(struct edge *e, struct out *out)
         return;
     if (m->peers_changed) {
         d->turn_ms = turn_ms(m);
-        d->news = true; /* a peer may have joined, so announce the grant again */
+        d->must_announce = true; /* a peer may have joined, so announce the grant again */
     }
-    listen(e, d);
+    wait_for_peers(e, d);
     edge_duty_check_granter(d, is_alive(m, (struct str){m->duty.granter, m->duty.granter_n}),
                             m->base.now.mono_ms);
     if (d->splits > m->duty.splits_logged) {
@@ -239,7 +240,7 @@ void edge_cluster_run_duty(struct edge *e, struct out *out)
                 "edges of this site have granted different nodes: pages may have been doubled",
                 KV("node", str_from(d->granted)), KV("cause", STR("dc_split")));
     }
-    tell_granter(e, d, out);
+    log_granter(e, d, out);
 }
 
 void edge_cluster_duty_metrics(const struct edge *e, struct metrics *m)
@@ -249,8 +250,8 @@ void edge_cluster_duty_metrics(const struct edge *e, struct metrics *m)
 
     metrics_family(m, name, "counter",
                    "Words of the site's edges about who grants paging duty, by direction.");
-    metrics_u64(m, name, &(struct metric_label){"direction", STR("out")}, 1, s->said);
-    metrics_u64(m, name, &(struct metric_label){"direction", STR("in")}, 1, s->heard);
+    metrics_u64(m, name, &(struct metric_label){"direction", STR("out")}, 1, s->sent);
+    metrics_u64(m, name, &(struct metric_label){"direction", STR("in")}, 1, s->received);
     metrics_counter(m, "tocsin_gossip_duty_ignored_total",
                     "Those that came too late, of another site, or of no live member.", s->ignored);
 }

@@ -14,5 +14,5 @@ void edge_cluster_run_duty(struct edge *e, struct out *out);
 void edge_cluster_duty_metrics(const struct edge *e, struct metrics *m);
 
 /* The receive and send callbacks for the paging duty gossip part (see gossip_parts.h). */
-int edge_cluster_take_duty(struct edge *e, const struct received_part *in, struct out *out);
+int edge_cluster_receive_duty(struct edge *e, const struct received_part *in, struct out *out);
 int64_t edge_cluster_send_duty(struct edge *e, struct now now, struct out *out);

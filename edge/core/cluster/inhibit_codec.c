@@ -4,15 +4,15 @@
 #include "common/core/gossip/wire/protobuf.h"
 
 enum {
-    SAID_PEER = 1,
-    SAID_KIND = 2,
-    SAID_BOOT = 3,
-    SAID_SEQ = 4,
-    SAID_QUESTION = 5,
-    SAID_COUNT = 6,
-    SAID_DIGEST = 7,
-    SAID_ENDED = 8,
-    SAID_BEGUN = 9
+    FIELD_PEER = 1,
+    FIELD_KIND = 2,
+    FIELD_BOOT = 3,
+    FIELD_SEQ = 4,
+    FIELD_QUESTION = 5,
+    FIELD_COUNT = 6,
+    FIELD_DIGEST = 7,
+    FIELD_ENDED = 8,
+    FIELD_BEGUN = 9
 };
 /* Field number within a label set. The field repeats, alternating between names and values. */
 enum { BEGUN_TEXT = 1 };
@@ -76,32 +76,32 @@ static void read_field(struct pb_reader *r, const struct pb_field *f, struct are
                        struct sources_message *ret)
 {
     switch (f->number) {
-    case SAID_PEER:
+    case FIELD_PEER:
         (void)pb_get_text(r, f, &ret->peer);
         break;
-    case SAID_KIND:
+    case FIELD_KIND:
         (void)pb_get_u64(f, &ret->kind);
         break;
-    case SAID_BOOT:
+    case FIELD_BOOT:
         (void)pb_get_u64(f, &ret->boot);
         break;
-    case SAID_SEQ:
+    case FIELD_SEQ:
         (void)pb_get_u64(f, &ret->seq);
         break;
-    case SAID_QUESTION:
+    case FIELD_QUESTION:
         (void)pb_get_u64(f, &ret->question);
         break;
-    case SAID_COUNT:
+    case FIELD_COUNT:
         (void)pb_get_u64(f, &ret->count);
         break;
-    case SAID_DIGEST:
+    case FIELD_DIGEST:
         (void)pb_get_u64(f, &ret->digest);
         break;
-    case SAID_ENDED:
+    case FIELD_ENDED:
         if (f->type == PB_BYTES)
             read_ended(r, f, ret);
         break;
-    case SAID_BEGUN:
+    case FIELD_BEGUN:
         if (f->type == PB_BYTES)
             read_labels(r, f, a, &ret->begun[ret->begun_n++]);
         break;
@@ -116,7 +116,7 @@ int sources_message_read(struct str bytes, struct arena *a, struct sources_messa
     struct pb_fault fault = {0};
     struct pb_reader r = pb_reader(bytes, 0, &fault);
     struct pb_field f;
-    size_t begun = count_fields(r, SAID_BEGUN);
+    size_t begun = count_fields(r, FIELD_BEGUN);
 
     *ret = (struct sources_message){.peer = STR_EMPTY, .ended = STR_EMPTY};
     if (begun > SOURCES_MAX)
@@ -132,19 +132,19 @@ int sources_message_read(struct str bytes, struct arena *a, struct sources_messa
 
 void sources_message_add(struct buf *b, const struct sources_message *m)
 {
-    pb_put_bytes(b, SAID_PEER, m->peer);
-    pb_put_u64(b, SAID_KIND, m->kind);
-    pb_put_u64(b, SAID_BOOT, m->boot);
-    pb_put_u64(b, SAID_SEQ, m->seq);
-    pb_put_u64(b, SAID_QUESTION, m->question);
-    pb_put_u64(b, SAID_COUNT, m->count);
-    pb_put_u64(b, SAID_DIGEST, m->digest);
-    pb_put_bytes(b, SAID_ENDED, m->ended);
+    pb_put_bytes(b, FIELD_PEER, m->peer);
+    pb_put_u64(b, FIELD_KIND, m->kind);
+    pb_put_u64(b, FIELD_BOOT, m->boot);
+    pb_put_u64(b, FIELD_SEQ, m->seq);
+    pb_put_u64(b, FIELD_QUESTION, m->question);
+    pb_put_u64(b, FIELD_COUNT, m->count);
+    pb_put_u64(b, FIELD_DIGEST, m->digest);
+    pb_put_bytes(b, FIELD_ENDED, m->ended);
 }
 
 void sources_message_add_begun(struct buf *b, struct labels l)
 {
-    size_t opened = pb_open(b, SAID_BEGUN);
+    size_t opened = pb_open(b, FIELD_BEGUN);
 
     LABELS_EACH (&l, it) {
         pb_add_bytes(b, BEGUN_TEXT, it->name);

@@ -14,8 +14,8 @@
 
 enum sources_kind {
     SOURCES_DIFF = 1, /* The sources added and removed since the previous message, possibly none. */
-    SOURCES_WHOLE = 2, /* all sources of the sender, in response to SOURCES_ASK */
-    SOURCES_ASK = 3    /* a request for all sources of the recipient */
+    SOURCES_WHOLE = 2,  /* all sources of the sender, in response to SOURCES_REQUEST */
+    SOURCES_REQUEST = 3 /* a request for all sources of the recipient */
 };
 
 struct sources_message {
@@ -24,7 +24,7 @@ struct sources_message {
     uint64_t boot;   /* random ID of the sender's process */
     /* Increases by one with each SOURCES_DIFF. A SOURCES_WHOLE repeats the last value. */
     uint64_t seq;
-    uint64_t question; /* request ID that pairs a SOURCES_WHOLE with its SOURCES_ASK */
+    uint64_t question; /* request ID that pairs a SOURCES_WHOLE with its SOURCES_REQUEST */
     uint64_t count;    /* total number of the sender's sources after this message */
     uint64_t digest;   /* sum of source_digest over all of the sender's sources */
     /* Fingerprints of the removed sources, SOURCE_FP_BYTES each (see source_fp_at). */

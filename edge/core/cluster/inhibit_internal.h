@@ -22,11 +22,11 @@
 #define SOURCES_RENEW_MS (10 * MS_PER_S) /* interval between empty diffs, which renew the lease */
 /* An empty diff follows each change after this time, so that peers detect a lost packet. */
 #define SOURCES_CONFIRM_MS MS_PER_S
-#define SOURCES_PACE_MS 200     /* minimum interval between diffs with changes */
-#define SOURCES_ASK_MS MS_PER_S /* minimum interval between requests to one peer */
-#define SOURCES_ANSWER_MS 500   /* minimum interval between responses to one peer */
+#define SOURCES_PACE_MS 200         /* minimum interval between diffs with changes */
+#define SOURCES_REQUEST_MS MS_PER_S /* minimum interval between requests to one peer */
+#define SOURCES_ANSWER_MS 500       /* minimum interval between responses to one peer */
 /* Delay before the next request to a peer whose sources did not fit. */
-#define SOURCES_REFUSE_MS (60 * MS_PER_S)
+#define SOURCES_REJECT_MS (60 * MS_PER_S)
 #define SOURCES_HELD_BYTES_MAX MIB(64) /* memory limit for the sources of all peers together */
 
 struct sent_source {
@@ -63,7 +63,7 @@ struct source_origin {
     /* If `known` is set, the peer's process ID and the sequence number of its last message. */
     uint64_t boot, seq;
     /* The newest diff from a process whose full set has not arrived yet. */
-    uint64_t heard_boot, heard_seq;
+    uint64_t pending_boot, pending_seq;
     int64_t until_ms;          /* when the lease on the peer's sources expires */
     uint64_t question;         /* ID of the outstanding request to the peer, or 0 */
     int64_t ask_ms, answer_ms; /* earliest times for the next request and the next response */
@@ -80,7 +80,7 @@ struct edge_sources {
     struct fps begun, ended; /* local sources added and removed since the last diff */
     bool full;               /* a local source is not shared because a limit was reached */
     /* Earliest time for the next diff with changes, and when the next periodic diff is due. */
-    int64_t say_ms, renew_ms;
+    int64_t next_diff_ms, renew_ms;
     /* Until this time, peers may still hold sources from this edge, so diffs continue even without
      * inhibition rules. */
     int64_t quiet_ms;
@@ -95,15 +95,15 @@ struct edge_sources {
         uint64_t begun_out, ended_out, begun_in, ended_in;
         uint64_t unsent; /* local sources not shared because of a limit */
         uint64_t unsent_logged;
-        uint64_t refused; /* sources of peers rejected because of a limit */
+        uint64_t rejected; /* sources of peers rejected because of a limit */
         uint64_t dropped[SOURCES_DROPPED];
-        uint64_t wholes_out, wholes_in, questions, ignored;
+        uint64_t full_sets_out, full_sets_in, questions, ignored;
     } count;
 };
 
 /* Returns whether any inhibition rules are configured. Without rules, no sources are sent,
  * requested or kept. */
-static inline bool edge_sources_matter(const struct edge *e)
+static inline bool edge_has_inhibit_rules(const struct edge *e)
 {
     return edge_config(e) != NULL && edge_config(e)->am->inhibit_rules_n > 0;
 }

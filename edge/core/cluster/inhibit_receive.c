@@ -53,7 +53,7 @@ static void held_forget(struct edge_sources *s, struct source_origin *o, struct 
 
 static void held_drop(struct edge *e, struct source_origin *o, struct held_source *h)
 {
-    edge_mute_drop_other(e, o->id, h->fp, h->labels);
+    edge_mute_drop_remote_source(e, o->id, h->fp, h->labels);
     held_forget(edge_cluster_state(e)->sources, o, h);
 }
 
@@ -75,7 +75,7 @@ static bool held_put(struct edge *e, struct source_origin *o, struct labels l, u
         s->held_bytes += h->bytes;
         o->digest += source_digest(fp);
         s->count.begun_in++;
-        edge_mute_put_other(e, o->id, fp, h->labels);
+        edge_mute_put_remote_source(e, o->id, fp, h->labels);
     }
     h->seq = seq;
     h->mark = s->mark;
@@ -96,8 +96,8 @@ static size_t drop_all(struct edge *e, struct source_origin *o)
     return n;
 }
 
-static void drop_for(struct edge *e, struct source_origin *o, enum sources_dropped why,
-                     struct out *out)
+static void drop_with_reason(struct edge *e, struct source_origin *o, enum sources_dropped why,
+                             struct out *out)
 {
     size_t n = drop_all(e, o);
 
@@ -111,13 +111,13 @@ static void drop_for(struct edge *e, struct source_origin *o, enum sources_dropp
 
 /* Rejects all sources of a peer that exceeds a limit. Keeping an arbitrary subset would make
  * inhibition unpredictable. */
-static void refuse(struct edge *e, struct source_origin *o, size_t n, struct out *out)
+static void reject_peer(struct edge *e, struct source_origin *o, size_t n, struct out *out)
 {
     struct edge_cluster *cluster = edge_cluster_state(e);
     struct edge_sources *s = cluster->sources;
 
-    s->count.refused += n + drop_all(e, o);
-    o->ask_ms = cluster->base.now.mono_ms + SOURCES_REFUSE_MS;
+    s->count.rejected += n + drop_all(e, o);
+    o->ask_ms = cluster->base.now.mono_ms + SOURCES_REJECT_MS;
     OUT_LOG(out, LOG_ERROR, "cluster",
             "too many sources of inhibition: those of a member are not taken",
             KV("peer", str_from(o->name)), KV("held_of_others", (uint64_t)s->held_n));
@@ -162,18 +162,19 @@ static void origin_free(struct edge_sources *s, struct source_origin *o)
     free(o);
 }
 
-static void ask(struct edge *e, struct source_origin *o)
+static void request_full_set(struct edge *e, struct source_origin *o)
 {
     struct edge_cluster *cluster = edge_cluster_state(e);
     struct edge_sources *s = cluster->sources;
     int64_t now = cluster->base.now.mono_ms;
-    struct sources_message m = {
-        .peer = gossip_self(cluster->base.gossip)->name, .kind = SOURCES_ASK, .ended = STR_EMPTY};
+    struct sources_message m = {.peer = gossip_self(cluster->base.gossip)->name,
+                                .kind = SOURCES_REQUEST,
+                                .ended = STR_EMPTY};
     struct buf data CLEARED = BUF_EMPTY;
 
-    if (now < o->ask_ms || !edge_sources_matter(e))
+    if (now < o->ask_ms || !edge_has_inhibit_rules(e))
         return;
-    o->ask_ms = now + SOURCES_ASK_MS;
+    o->ask_ms = now + SOURCES_REQUEST_MS;
     o->question = m.question = ++s->questions;
     sources_message_add(&data, &m);
     edge_sources_send(e, str_from(o->name), buf_str(&data));
@@ -185,9 +186,9 @@ void edge_cluster_sources_joined(struct edge *e, struct str peer)
     struct edge_cluster *cluster = edge_cluster_state(e);
     struct source_origin *o = cluster->sources != NULL ? origin_of(e, peer) : NULL;
 
-    if (o == NULL || !edge_sources_matter(e))
+    if (o == NULL || !edge_has_inhibit_rules(e))
         return;
-    ask(e, o);
+    request_full_set(e, o);
     /* Send a diff now, because the peer may still hold sources from an earlier run of this edge. */
     cluster->sources->renew_ms = cluster->base.now.mono_ms;
 }
@@ -199,7 +200,7 @@ void edge_cluster_sources_gone(struct edge *e, struct str peer, struct out *out)
 
     if (o == NULL)
         return;
-    drop_for(e, o, SOURCES_GONE, out);
+    drop_with_reason(e, o, SOURCES_GONE, out);
     origin_free(cluster->sources, o);
 }
 
@@ -207,7 +208,8 @@ void edge_cluster_sources_gone(struct edge *e, struct str peer, struct out *out)
 
 /* Returns whether the stored sources of the peer match the count and digest in its message. If they
  * do, the lease is renewed. */
-static bool agrees(struct edge *e, struct source_origin *o, const struct sources_message *m)
+static bool renew_if_matching(struct edge *e, struct source_origin *o,
+                              const struct sources_message *m)
 {
     struct edge_cluster *cluster = edge_cluster_state(e);
     struct edge_sources *s = cluster->sources;
@@ -219,19 +221,19 @@ static bool agrees(struct edge *e, struct source_origin *o, const struct sources
     return true;
 }
 
-static bool take_begun(struct edge *e, struct source_origin *o, const struct sources_message *m,
-                       struct out *out)
+static bool apply_added(struct edge *e, struct source_origin *o, const struct sources_message *m,
+                        struct out *out)
 {
     for (size_t i = 0; i < m->begun_n; i++) {
         if (!held_put(e, o, m->begun[i], m->seq)) {
-            refuse(e, o, m->begun_n - i, out);
+            reject_peer(e, o, m->begun_n - i, out);
             return false;
         }
     }
     return true;
 }
 
-static void take_ended(struct edge *e, struct source_origin *o, const struct sources_message *m)
+static void apply_removed(struct edge *e, struct source_origin *o, const struct sources_message *m)
 {
     for (size_t i = 0; i < m->ended.n / SOURCE_FP_BYTES; i++) {
         struct held_source *h = held_find(o, source_fp_at(m->ended, i));
@@ -243,41 +245,41 @@ static void take_ended(struct edge *e, struct source_origin *o, const struct sou
     }
 }
 
-static void hear_word(struct edge *e, struct source_origin *o, const struct sources_message *m,
-                      struct out *out)
+static void receive_diff(struct edge *e, struct source_origin *o, const struct sources_message *m,
+                         struct out *out)
 {
     if (!o->known || o->boot != m->boot) {
-        if (o->heard_boot != m->boot || o->heard_seq < m->seq)
-            o->heard_seq = m->seq;
-        o->heard_boot = m->boot;
-        ask(e, o);
+        if (o->pending_boot != m->boot || o->pending_seq < m->seq)
+            o->pending_seq = m->seq;
+        o->pending_boot = m->boot;
+        request_full_set(e, o);
         return;
     }
-    take_ended(e, o, m);
+    apply_removed(e, o, m);
     if (m->seq <= o->seq) {
         edge_cluster_state(e)->sources->count.ignored++;
         return;
     }
     o->seq = m->seq;
-    if (take_begun(e, o, m, out) && !agrees(e, o, m))
-        ask(e, o);
+    if (apply_added(e, o, m, out) && !renew_if_matching(e, o, m))
+        request_full_set(e, o);
 }
 
 /* Returns whether a newer message has already arrived from the same process. */
-static bool is_late(const struct source_origin *o, const struct sources_message *m)
+static bool is_outdated(const struct source_origin *o, const struct sources_message *m)
 {
     if (o->known && o->boot == m->boot)
         return m->seq < o->seq;
-    return o->heard_boot == m->boot && m->seq < o->heard_seq;
+    return o->pending_boot == m->boot && m->seq < o->pending_seq;
 }
 
-static void hear_whole(struct edge *e, struct source_origin *o, const struct sources_message *m,
-                       struct out *out)
+static void receive_full_set(struct edge *e, struct source_origin *o,
+                             const struct sources_message *m, struct out *out)
 {
     struct edge_sources *s = edge_cluster_state(e)->sources;
     struct held_source *h, *next;
 
-    if (o->question == 0 || m->question != o->question || is_late(o, m)) {
+    if (o->question == 0 || m->question != o->question || is_outdated(o, m)) {
         s->count.ignored++;
         return;
     }
@@ -285,9 +287,9 @@ static void hear_whole(struct edge *e, struct source_origin *o, const struct sou
     o->known = true;
     o->boot = m->boot;
     o->seq = m->seq;
-    s->count.wholes_in++;
+    s->count.full_sets_in++;
     s->mark++;
-    if (!take_begun(e, o, m, out))
+    if (!apply_added(e, o, m, out))
         return;
     HASH_ITER (hh, o->held, h, next) {
         if (h->mark == s->mark)
@@ -295,35 +297,36 @@ static void hear_whole(struct edge *e, struct source_origin *o, const struct sou
         s->count.ended_in++;
         held_drop(e, o, h);
     }
-    if (!agrees(e, o, m)) /* the full set does not match its own count and digest */
+    if (!renew_if_matching(e, o, m)) /* the full set does not match its own count and digest */
         (void)drop_all(e, o);
 }
 
-static void hear_question(struct edge *e, struct source_origin *o, const struct sources_message *m)
+static void receive_request(struct edge *e, struct source_origin *o,
+                            const struct sources_message *m)
 {
     struct edge_cluster *cluster = edge_cluster_state(e);
     int64_t now = cluster->base.now.mono_ms;
 
-    if (now < o->answer_ms || (!edge_sources_matter(e) && cluster->sources->sent == NULL))
+    if (now < o->answer_ms || (!edge_has_inhibit_rules(e) && cluster->sources->sent == NULL))
         return;
     o->answer_ms = now + SOURCES_ANSWER_MS;
     edge_sources_answer(e, str_from(o->name), m->question);
 }
 
-static void hear(struct edge *e, struct source_origin *o, const struct sources_message *m,
-                 struct out *out)
+static void receive_message(struct edge *e, struct source_origin *o,
+                            const struct sources_message *m, struct out *out)
 {
-    if (m->kind == SOURCES_ASK)
-        hear_question(e, o, m);
-    else if (!edge_sources_matter(e))
+    if (m->kind == SOURCES_REQUEST)
+        receive_request(e, o, m);
+    else if (!edge_has_inhibit_rules(e))
         return;
     else if (m->kind == SOURCES_DIFF)
-        hear_word(e, o, m, out);
+        receive_diff(e, o, m, out);
     else if (m->kind == SOURCES_WHOLE)
-        hear_whole(e, o, m, out);
+        receive_full_set(e, o, m, out);
 }
 
-int edge_cluster_take_sources(struct edge *e, const struct received_part *in, struct out *out)
+int edge_cluster_receive_sources(struct edge *e, const struct received_part *in, struct out *out)
 {
     struct edge_sources *s = edge_cluster_state(e)->sources;
     struct source_origin *o;
@@ -341,7 +344,7 @@ int edge_cluster_take_sources(struct edge *e, const struct received_part *in, st
         if (o == NULL)
             s->count.ignored++;
         else
-            hear(e, o, &m, out);
+            receive_message(e, o, &m, out);
     }
     arena_free(a);
     return r;
@@ -360,25 +363,25 @@ void edge_cluster_run_sources(struct edge *e, struct out *out)
     s->lease_ms = TIME_NEVER;
     for (struct source_origin *o = s->origins; o != NULL; o = o->hh.next) {
         if (o->known && now >= o->until_ms)
-            drop_for(e, o, SOURCES_LEASE, out);
+            drop_with_reason(e, o, SOURCES_LEASE, out);
         else if (o->known)
             s->lease_ms = min_i64(s->lease_ms, o->until_ms);
     }
 }
 
-void edge_others_config(struct edge *e)
+void edge_remote_sources_config(struct edge *e)
 {
     struct edge_sources *s = edge_cluster_state(e)->sources;
 
     for (struct source_origin *o = s->origins; o != NULL; o = o->hh.next) {
-        if (!edge_sources_matter(e))
+        if (!edge_has_inhibit_rules(e))
             (void)drop_all(e, o);
         for (const struct held_source *h = o->held; h != NULL; h = h->hh.next)
-            edge_mute_put_other(e, o->id, h->fp, h->labels);
+            edge_mute_put_remote_source(e, o->id, h->fp, h->labels);
     }
 }
 
-void edge_others_free(struct edge_sources *s)
+void edge_remote_sources_free(struct edge_sources *s)
 {
     struct source_origin *o, *next;
 

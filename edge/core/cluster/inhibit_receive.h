@@ -15,9 +15,9 @@ void edge_cluster_run_sources(struct edge *e, struct out *out);
 
 /* Adds the peers' sources to the new inhibition state after a reload, or drops them if there are no
  * rules anymore. */
-void edge_others_config(struct edge *e);
+void edge_remote_sources_config(struct edge *e);
 
-void edge_others_free(struct edge_sources *s);
+void edge_remote_sources_free(struct edge_sources *s);
 
 /* The receive callback for the gossip part with inhibition sources (see gossip_parts.h). */
-int edge_cluster_take_sources(struct edge *e, const struct received_part *in, struct out *out);
+int edge_cluster_receive_sources(struct edge *e, const struct received_part *in, struct out *out);

@@ -15,7 +15,7 @@
 
 /* ---- the set of shared sources ---- */
 
-enum begin { BEGIN_OK, BEGIN_TOO_LONG, BEGIN_NO_ROOM };
+enum add_result { ADD_OK, ADD_TOO_LONG, ADD_NO_ROOM };
 
 static bool is_sent(const struct edge_sources *s, uint64_t fp)
 {
@@ -25,7 +25,7 @@ static bool is_sent(const struct edge_sources *s, uint64_t fp)
     return t != NULL;
 }
 
-static enum begin begin(struct edge_sources *s, uint64_t fp, struct labels l)
+static enum add_result add_source(struct edge_sources *s, uint64_t fp, struct labels l)
 {
     struct sent_source *t;
     size_t bytes;
@@ -34,10 +34,10 @@ static enum begin begin(struct edge_sources *s, uint64_t fp, struct labels l)
     sources_message_add_begun(&s->buf, l);
     bytes = s->buf.n;
     if (bytes > SOURCE_BYTES_MAX)
-        return BEGIN_TOO_LONG;
+        return ADD_TOO_LONG;
     if (HASH_CNT(hh, s->sent) >= SOURCES_MAX || s->sent_bytes + bytes > SOURCES_BYTES_MAX) {
         s->full = true;
-        return BEGIN_NO_ROOM;
+        return ADD_NO_ROOM;
     }
     t = xcalloc(1, sizeof(*t));
     *t = (struct sent_source){.fp = fp, .bytes = bytes, .fresh = true};
@@ -45,10 +45,10 @@ static enum begin begin(struct edge_sources *s, uint64_t fp, struct labels l)
     s->sent_bytes += bytes;
     s->sent_digest += source_digest(fp);
     *VEC_PUSH(&s->begun) = fp;
-    return BEGIN_OK;
+    return ADD_OK;
 }
 
-static void end(struct edge_sources *s, struct sent_source *t)
+static void remove_source(struct edge_sources *s, struct sent_source *t)
 {
     if (!t->fresh)
         *VEC_PUSH(&s->ended) = t->fp;
@@ -64,7 +64,7 @@ void edge_cluster_source_begun(struct edge *e, const struct alert *a, struct are
 
     if (s == NULL || a->overdue || is_sent(s, a->fp))
         return;
-    s->count.unsent += begin(s, a->fp, alert_labels(a, scratch)) != BEGIN_OK;
+    s->count.unsent += add_source(s, a->fp, alert_labels(a, scratch)) != ADD_OK;
 }
 
 void edge_cluster_source_ended(struct edge *e, uint64_t fp)
@@ -76,41 +76,41 @@ void edge_cluster_source_ended(struct edge *e, uint64_t fp)
         return;
     HASH_FIND(hh, s->sent, &fp, sizeof(fp), t);
     if (t != NULL)
-        end(s, t);
+        remove_source(s, t);
 }
 
-struct looking {
+struct sync_context {
     struct edge *e;
     struct arena *scratch;
 };
 
 static bool on_source(uint64_t origin, uint64_t fp, void *arg)
 {
-    struct looking *l = arg;
+    struct sync_context *l = arg;
     struct edge_sources *s = edge_cluster_state(l->e)->sources;
     const struct alert *a;
-    enum begin r;
+    enum add_result r;
 
     if (origin != INHIBIT_OWN || is_sent(s, fp))
         return true;
     a = alerts_find(edge_alerts(l->e), fp);
-    r = a != NULL && !a->overdue ? begin(s, fp, alert_labels(a, l->scratch)) : BEGIN_OK;
+    r = a != NULL && !a->overdue ? add_source(s, fp, alert_labels(a, l->scratch)) : ADD_OK;
     arena_reset(l->scratch);
-    return r != BEGIN_NO_ROOM;
+    return r != ADD_NO_ROOM;
 }
 
 /* Synchronizes the set of shared sources with the inhibition state. If not all sources fit, the
  * oldest ones are shared. */
-static void look(struct edge *e)
+static void sync_sources(struct edge *e)
 {
     struct edge_sources *s = edge_cluster_state(e)->sources;
-    struct looking l = {.e = e, .scratch = arena_new(0)};
+    struct sync_context l = {.e = e, .scratch = arena_new(0)};
     struct sent_source *t, *next;
     bool was_full = s->full;
 
     HASH_ITER (hh, s->sent, t, next) {
         if (!inhibit_has(edge_inhibit(e), INHIBIT_OWN, t->fp))
-            end(s, t);
+            remove_source(s, t);
     }
     s->full = false;
     inhibit_each(edge_inhibit(e), on_source, &l);
@@ -120,7 +120,7 @@ static void look(struct edge *e)
 
 /* ---- messages ---- */
 
-static struct sources_message head(const struct edge *e, enum sources_kind kind)
+static struct sources_message message_header(const struct edge *e, enum sources_kind kind)
 {
     const struct edge_cluster *cluster = edge_cluster_state(e);
     const struct edge_sources *s = cluster->sources;
@@ -158,33 +158,33 @@ static void add_begun(struct edge *e, struct buf *b)
     arena_free(scratch);
 }
 
-static bool has_news(const struct edge_sources *s)
+static bool has_changes(const struct edge_sources *s)
 {
     return s->begun.n + s->ended.n > 0;
 }
 
-static void plan(struct edge *e, bool news)
+static void schedule_next_diff(struct edge *e, bool change)
 {
     struct edge_cluster *cluster = edge_cluster_state(e);
     struct edge_sources *s = cluster->sources;
     int64_t now = cluster->base.now.mono_ms;
 
-    if (news)
-        s->say_ms = now + SOURCES_PACE_MS;
-    if (news || edge_sources_matter(e))
+    if (change)
+        s->next_diff_ms = now + SOURCES_PACE_MS;
+    if (change || edge_has_inhibit_rules(e))
         s->quiet_ms = now + SOURCES_LEASE_MS;
-    if (news)
+    if (change)
         s->renew_ms = now + SOURCES_CONFIRM_MS;
     else
         s->renew_ms = now < s->quiet_ms ? now + SOURCES_RENEW_MS : TIME_NEVER;
 }
 
 /* Sends a diff to all peers, even if nothing has changed. */
-static void say(struct edge *e)
+static void send_diff(struct edge *e)
 {
     struct edge_cluster *cluster = edge_cluster_state(e);
     struct edge_sources *s = cluster->sources;
-    struct sources_message m = head(e, SOURCES_DIFF);
+    struct sources_message m = message_header(e, SOURCES_DIFF);
     struct buf ended CLEARED = BUF_EMPTY, data CLEARED = BUF_EMPTY;
 
     m.seq = ++s->seq;
@@ -195,7 +195,7 @@ static void say(struct edge *e)
     add_begun(e, &data);
     (void)cluster_send_all(&cluster->base, STR(PART_SOURCES), buf_str(&data));
     s->count.ended_out += s->ended.n;
-    plan(e, has_news(s));
+    schedule_next_diff(e, has_changes(s));
     s->begun.n = s->ended.n = 0;
 }
 
@@ -209,9 +209,9 @@ static void log_unsent(struct edge_sources *s, struct out *out)
             KV("told", (uint64_t)HASH_CNT(hh, s->sent)), KV("untold_so_far", s->count.unsent));
 }
 
-static int64_t next_word(const struct edge_sources *s)
+static int64_t next_send_ms(const struct edge_sources *s)
 {
-    return has_news(s) ? min_i64(s->renew_ms, s->say_ms) : s->renew_ms;
+    return has_changes(s) ? min_i64(s->renew_ms, s->next_diff_ms) : s->renew_ms;
 }
 
 int64_t edge_cluster_send_sources(struct edge *e, struct now now, struct out *out)
@@ -222,11 +222,11 @@ int64_t edge_cluster_send_sources(struct edge *e, struct now now, struct out *ou
     if (s == NULL || cluster->base.leaving)
         return TIME_NEVER;
     if (now.mono_ms >= s->renew_ms && s->full)
-        look(e);
+        sync_sources(e);
     log_unsent(s, out);
-    if (now.mono_ms >= next_word(s))
-        say(e);
-    return min_i64(next_word(s), s->lease_ms);
+    if (now.mono_ms >= next_send_ms(s))
+        send_diff(e);
+    return min_i64(next_send_ms(s), s->lease_ms);
 }
 
 /* ---- messages to one peer ---- */
@@ -244,15 +244,15 @@ void edge_sources_answer(struct edge *e, struct str peer, uint64_t question)
     struct sources_message m;
     struct buf data CLEARED = BUF_EMPTY;
 
-    if (has_news(s))
-        say(e); /* send pending changes first, so that the full set matches the last diff */
-    m = head(e, SOURCES_WHOLE);
+    if (has_changes(s))
+        send_diff(e); /* send pending changes first, so that the full set matches the last diff */
+    m = message_header(e, SOURCES_WHOLE);
     m.question = question;
     sources_message_add(&data, &m);
     for (const struct sent_source *t = s->sent; t != NULL; t = t->hh.next)
         add_labels(e, &data, t->fp, scratch);
     edge_sources_send(e, peer, buf_str(&data));
-    s->count.wholes_out++;
+    s->count.full_sets_out++;
     arena_free(scratch);
 }
 
@@ -264,9 +264,9 @@ void edge_cluster_sources_config(struct edge *e)
 
     if (cluster->sources == NULL)
         return;
-    edge_others_config(e);
-    look(e);
-    if (edge_sources_matter(e))
+    edge_remote_sources_config(e);
+    sync_sources(e);
+    if (edge_has_inhibit_rules(e))
         cluster->sources->renew_ms = cluster->base.now.mono_ms;
 }
 
@@ -285,16 +285,16 @@ void edge_cluster_sources_start(struct edge *e)
     s->questions = s->boot;
     s->last_id = INHIBIT_OWN;
     s->held_bytes_max = SOURCES_HELD_BYTES_MAX;
-    s->say_ms = now;
+    s->next_diff_ms = now;
     s->lease_ms = TIME_NEVER;
     /* Peers may still hold sources from the previous run, so announce the new process
      * immediately. */
-    s->renew_ms = edge_sources_matter(e) ? now : TIME_NEVER;
+    s->renew_ms = edge_has_inhibit_rules(e) ? now : TIME_NEVER;
     s->quiet_ms = now + SOURCES_LEASE_MS;
     buf_init(&s->buf, 0);
     cluster->sources = s;
     if (edge_inhibit(e) != NULL)
-        look(e);
+        sync_sources(e);
 }
 
 void edge_cluster_sources_free(struct edge_sources *s)
@@ -307,7 +307,7 @@ void edge_cluster_sources_free(struct edge_sources *s)
         HASH_DELETE(hh, s->sent, t);
         free(t);
     }
-    edge_others_free(s);
+    edge_remote_sources_free(s);
     VEC_CLEAR(&s->begun);
     VEC_CLEAR(&s->ended);
     buf_clear(&s->buf);
@@ -316,10 +316,10 @@ void edge_cluster_sources_free(struct edge_sources *s)
 
 /* ---- metrics ---- */
 
-static void by_two(struct metrics *m, const char *name, const char *news, const char *direction,
-                   uint64_t v)
+static void by_change_and_direction(struct metrics *m, const char *name, const char *change,
+                                    const char *direction, uint64_t v)
 {
-    struct metric_label labels[] = {{"news", str_from(news)}, {"direction", str_from(direction)}};
+    struct metric_label labels[] = {{"news", str_from(change)}, {"direction", str_from(direction)}};
 
     metrics_u64(m, name, labels, 2, v);
 }
@@ -343,18 +343,18 @@ void edge_cluster_sources_metrics(const struct edge_cluster *cluster, struct met
     by_direction(m, name, HASH_CNT(hh, s->sent), s->held_n);
     name = "tocsin_gossip_sources_total";
     metrics_family(m, name, "counter", "Sources that were told or heard of, by what was said.");
-    by_two(m, name, "begun", "out", s->count.begun_out);
-    by_two(m, name, "begun", "in", s->count.begun_in);
-    by_two(m, name, "ended", "out", s->count.ended_out);
-    by_two(m, name, "ended", "in", s->count.ended_in);
+    by_change_and_direction(m, name, "begun", "out", s->count.begun_out);
+    by_change_and_direction(m, name, "begun", "in", s->count.begun_in);
+    by_change_and_direction(m, name, "ended", "out", s->count.ended_out);
+    by_change_and_direction(m, name, "ended", "in", s->count.ended_in);
     name = "tocsin_gossip_sources_exchanges_total";
     metrics_family(m, name, "counter", "Whole sets of sources that a member was told at once.");
-    by_direction(m, name, s->count.wholes_out, s->count.wholes_in);
+    by_direction(m, name, s->count.full_sets_out, s->count.full_sets_in);
     name = "tocsin_gossip_sources_refused_total";
     metrics_family(m, name, "counter",
                    "Sources beyond the bounds: ours that are not told (out), and others' that are "
                    "not taken (in).");
-    by_direction(m, name, s->count.unsent, s->count.refused);
+    by_direction(m, name, s->count.unsent, s->count.rejected);
     name = "tocsin_gossip_sources_dropped_total";
     metrics_family(m, name, "counter",
                    "Other members' sources that ended with the member, or with its lease.");

@@ -93,8 +93,8 @@ int64_t edge_cluster_send_bulk_nflog(struct edge *e, struct now now, struct out 
 
 /* Broadcasts the single record in `data`, or adds it to the next bulk message if the queue is
  * busy. */
-static void tell(struct edge_cluster *m, enum cluster_channel c, enum gossip_scope scope,
-                 struct str id, struct str data)
+static void broadcast_record(struct edge_cluster *m, enum cluster_channel c,
+                             enum gossip_scope scope, struct str id, struct str data)
 {
     struct buf name CLEARED = BUF_EMPTY;
 
@@ -124,7 +124,7 @@ void edge_cluster_send_silence(struct edge *e, const struct silence *s)
     if (cluster->base.gossip == NULL)
         return;
     edge_record_add_silence(&b, s);
-    tell(cluster, CLUSTER_SILENCES, scope_of(s), s->id, buf_str(&b));
+    broadcast_record(cluster, CLUSTER_SILENCES, scope_of(s), s->id, buf_str(&b));
 }
 
 void edge_cluster_send_entry(struct str key, const struct nflog_entry *entry, void *arg)
@@ -137,7 +137,7 @@ void edge_cluster_send_entry(struct str key, const struct nflog_entry *entry, vo
         return;
     edge_record_add_entry(&b, key, entry);
     if (b.n > 0)
-        tell(cluster, CLUSTER_NFLOG, GOSSIP_TO_ALL, key, buf_str(&b));
+        broadcast_record(cluster, CLUSTER_NFLOG, GOSSIP_TO_ALL, key, buf_str(&b));
 }
 
 /* ---- full state ---- */
@@ -146,14 +146,14 @@ void edge_cluster_send_entry(struct str key, const struct nflog_entry *entry, vo
 
 /* Collects the records of one part up to a size limit. Only complete records are added, because a
  * truncated record would make the rest of the message unreadable. */
-struct run {
+struct record_list {
     struct buf data;
-    struct buf record; /* the record that run_add_record adds next */
+    struct buf record; /* the record that record_list_add adds next */
     size_t room;
     uint64_t left_out;
 };
 
-static void run_add_record(struct run *r)
+static void record_list_add(struct record_list *r)
 {
     if (r->data.n + r->record.n <= r->room)
         buf_add_str(&r->data, buf_str(&r->record));
@@ -163,8 +163,8 @@ static void run_add_record(struct run *r)
 }
 
 /* Adds the active silences first, then the pending ones, then the expired ones with the most recent
- * first. `ours` is true if the recipient is a tocsin edge. */
-static void add_silences(struct edge *e, struct run *r, bool ours)
+ * first. `to_tocsin` is true if the recipient is a tocsin edge. */
+static void add_silences(struct edge *e, struct record_list *r, bool to_tocsin)
 {
     static const struct silence_query all = {.states = BIT(SILENCE_PENDING) | BIT(SILENCE_ACTIVE) |
                                                        BIT(SILENCE_EXPIRED)};
@@ -173,10 +173,10 @@ static void add_silences(struct edge *e, struct run *r, bool ours)
     size_t n = silence_set_query(edge_silence_set(e), &all, edge_cluster_state(e)->base.now, a, &v);
 
     for (size_t i = 0; i < n; i++) {
-        if (!ours && !edge_record_for_all(v[i]))
+        if (!to_tocsin && !edge_record_for_all(v[i]))
             continue;
         edge_record_add_silence(&r->record, v[i]);
-        run_add_record(r);
+        record_list_add(r);
     }
     arena_free(a);
 }
@@ -209,17 +209,17 @@ static int latest_first(const void *a, const void *b)
     return str_cmp(x->key, y->key);
 }
 
-static void add_live_entries(struct run *r, const struct live_entries *live)
+static void add_live_entries(struct record_list *r, const struct live_entries *live)
 {
     for (size_t i = 0; i < live->n; i++) {
         edge_record_add_entry(&r->record, live->v[i].key, live->v[i].entry);
-        run_add_record(r);
+        record_list_add(r);
     }
 }
 
 /* Adds the unexpired notification log entries. If they do not all fit, the newest are preferred,
  * because a peer is most likely to have missed those. */
-static void add_entries(struct edge *e, struct run *r)
+static void add_entries(struct edge *e, struct record_list *r)
 {
     struct live_entries live = {.now_mono_ms = edge_cluster_state(e)->base.now.mono_ms};
 
@@ -241,7 +241,7 @@ void edge_cluster_add_state(struct buf *b, const struct gossip_peer *peer, void 
     struct edge_cluster *cluster = edge_cluster_state(e);
 
     for (enum cluster_channel c = 0; c < CLUSTER_CHANNELS; c++) {
-        struct run r = {.room = b->max - b->n};
+        struct record_list r = {.room = b->max - b->n};
 
         r.room -= r.room < PART_HEAD_MAX ? r.room : PART_HEAD_MAX;
         buf_init(&r.data, 0);
@@ -265,7 +265,7 @@ void edge_cluster_log_left_out(struct edge *e, struct out *out)
 
     if (v[CLUSTER_SILENCES] + v[CLUSTER_NFLOG] == 0)
         return;
-    n = ++cluster->count.states_cut;
+    n = ++cluster->count.states_truncated;
     /* Log only when the count is a power of two, because this recurs with every exchange. */
     if ((n & (n - 1)) == 0)
         OUT_LOG(out, LOG_WARN, "cluster",
@@ -278,7 +278,7 @@ void edge_cluster_log_left_out(struct edge *e, struct out *out)
 /* ---- receiving ---- */
 
 /* The result of parsing and merging one record from a message. */
-struct taken {
+struct merged_record {
     enum import_step step;
     enum import_result result;
     struct err err;
@@ -286,8 +286,8 @@ struct taken {
     enum gossip_scope scope; /* the peers to which the record may be relayed */
 };
 
-static void take_silence(struct edge *e, struct import *im, struct arena *scratch, struct taken *t,
-                         struct out *out)
+static void merge_silence(struct edge *e, struct import *im, struct arena *scratch,
+                          struct merged_record *t, struct out *out)
 {
     struct silence s;
 
@@ -299,8 +299,8 @@ static void take_silence(struct edge *e, struct import *im, struct arena *scratc
     t->scope = scope_of(&s);
 }
 
-static void take_entry(struct edge *e, struct import *im, struct arena *scratch, struct taken *t,
-                       struct out *out)
+static void merge_entry(struct edge *e, struct import *im, struct arena *scratch,
+                        struct merged_record *t, struct out *out)
 {
     struct edge_cluster *cluster = edge_cluster_state(e);
     struct nflog_record r;
@@ -315,7 +315,7 @@ static void take_entry(struct edge *e, struct import *im, struct arena *scratch,
     t->result = edge_import_entry(e, &r, just_now, cluster->base.now, scratch, out, &t->err);
     nflog_add_key(&key, r.group_key, r.receiver, arena_str(scratch, r.integration).p, r.index);
     t->id = buf_take(&key, scratch);
-    if (t->result == IMPORT_TAKEN)
+    if (t->result == IMPORT_MERGED)
         notifier_sent_by_peer(edge_notifier(e), r.group_key, r.receiver, cluster->base.now, out);
 }
 
@@ -341,8 +341,8 @@ static bool fits_packet(enum cluster_channel c, struct str data)
 
 /* Relays a message that contained new records, unchanged, as Alertmanager does. A message that is
  * too large for a packet is not relayed, because its origin has sent it to every peer. */
-static void pass_on(struct edge_cluster *m, enum cluster_channel c, enum gossip_scope scope,
-                    struct str id, struct str data)
+static void relay_message(struct edge_cluster *m, enum cluster_channel c, enum gossip_scope scope,
+                          struct str id, struct str data)
 {
     struct buf name CLEARED = BUF_EMPTY;
 
@@ -350,61 +350,62 @@ static void pass_on(struct edge_cluster *m, enum cluster_channel c, enum gossip_
         return;
     if (id.n > 0)
         add_name(&name, c, id);
-    m->count.passed_on[c] += broadcast(m, c, scope, buf_str(&name), data);
+    m->count.relayed[c] += broadcast(m, c, scope, buf_str(&name), data);
 }
 
 /* Merges the records of a received part, and relays the new ones. New records from a full state are
  * relayed individually, because after a network partition it can take minutes until other peers
  * exchange their states. An edge that has not settled yet does not relay them, because to a new
  * member every record is new. */
-static void take_records(struct edge *e, enum cluster_channel c, const struct received_part *in,
-                         struct out *out)
+static void merge_records(struct edge *e, enum cluster_channel c, const struct received_part *in,
+                          struct out *out)
 {
     struct edge_cluster *cluster = edge_cluster_state(e);
     const struct part *p = &in->part;
-    bool tells_on = in->in_full_state && edge_cluster_ready(e);
+    bool relay_records = in->in_full_state && edge_cluster_ready(e);
     struct import im = {.records = p->data, .base = p->data_at};
     struct arena *scratch = arena_new(0), *ids = arena_new(256);
     struct str id = STR_EMPTY; /* the record's ID if the message has exactly one record */
     enum gossip_scope scope = GOSSIP_TO_ALL;
-    size_t n = 0, news = 0;
+    size_t n = 0, new_records = 0;
 
     for (;;) {
-        struct taken t = {.result = IMPORT_INVALID, .scope = GOSSIP_TO_ALL, .id = STR_EMPTY};
+        struct merged_record t = {
+            .result = IMPORT_INVALID, .scope = GOSSIP_TO_ALL, .id = STR_EMPTY};
         size_t at = im.at;
 
         arena_reset(scratch);
         if (c == CLUSTER_SILENCES)
-            take_silence(e, &im, scratch, &t, out);
+            merge_silence(e, &im, scratch, &t, out);
         else
-            take_entry(e, &im, scratch, &t, out);
+            merge_entry(e, &im, scratch, &t, out);
         if (t.step == IMPORT_END)
             break;
         id = n++ == 0 ? arena_str(ids, t.id) : STR_EMPTY;
-        news += t.result == IMPORT_TAKEN;
+        new_records += t.result == IMPORT_MERGED;
         if (t.scope == GOSSIP_TO_OURS)
             scope = t.scope;
         cluster->count.records[c][t.result]++;
         if (t.result == IMPORT_INVALID)
             log_bad(e, c, &t.err, out);
-        if (t.result == IMPORT_TAKEN && tells_on)
-            tell(cluster, c, t.scope, t.id, str_sub(p->data, at, im.at));
+        if (t.result == IMPORT_MERGED && relay_records)
+            broadcast_record(cluster, c, t.scope, t.id, str_sub(p->data, at, im.at));
     }
-    if (news > 0 && !in->in_full_state)
-        pass_on(cluster, c, scope, id, p->data);
+    if (new_records > 0 && !in->in_full_state)
+        relay_message(cluster, c, scope, id, p->data);
     arena_free(ids);
     arena_free(scratch);
 }
 
-int edge_cluster_take_silences(struct edge *e, const struct received_part *in, struct out *out)
+int edge_cluster_receive_silences(struct edge *e, const struct received_part *in, struct out *out)
 {
-    take_records(e, CLUSTER_SILENCES, in, out);
+    merge_records(e, CLUSTER_SILENCES, in, out);
     return 0;
 }
 
-int edge_cluster_take_nflog(struct edge *e, const struct received_part *in, struct out *out)
+int edge_cluster_receive_nflog(struct edge *e, const struct received_part *in, struct out *out)
 {
-    take_records(e, CLUSTER_NFLOG, in, out);
+    merge_records(e, CLUSTER_NFLOG, in, out);
     return 0;
 }
 

@@ -27,7 +27,7 @@ void edge_cluster_log_left_out(struct edge *e, struct out *out);
 
 /* The receive and send callbacks for the gossip parts with silences and notification log entries
  * (see gossip_parts.h). */
-int edge_cluster_take_silences(struct edge *e, const struct received_part *in, struct out *out);
+int edge_cluster_receive_silences(struct edge *e, const struct received_part *in, struct out *out);
 int64_t edge_cluster_send_bulk_silences(struct edge *e, struct now now, struct out *out);
-int edge_cluster_take_nflog(struct edge *e, const struct received_part *in, struct out *out);
+int edge_cluster_receive_nflog(struct edge *e, const struct received_part *in, struct out *out);
 int64_t edge_cluster_send_bulk_nflog(struct edge *e, struct now now, struct out *out);

@@ -14,7 +14,7 @@
 #include <errno.h>
 
 /* Protobuf field numbers of an announcement (see docs/formats/gossip.md). */
-enum { SAID_PEER = 1, SAID_SEQ = 2, FIELD_EVENT = 3, SAID_GROUPS = 4 };
+enum { FIELD_PEER = 1, FIELD_SEQ = 2, FIELD_EVENT = 3, FIELD_GROUPS = 4 };
 
 #define GROUP_BYTES 8
 /* Maximum number of groups per message, so that it fits into a packet even with the longest peer
@@ -41,10 +41,11 @@ void edge_cluster_announce(uint64_t turn_group, enum turn_event event, void *arg
 {
     struct edge *e = arg;
     struct edge_cluster *cluster = edge_cluster_state(e);
-    struct said_turn said = {.group = turn_group, .order = cluster->said.n, .event = event};
+    struct queued_announcement announcements = {
+        .group = turn_group, .order = cluster->announcements.n, .event = event};
 
     if (cluster->base.gossip != NULL)
-        *VEC_PUSH(&cluster->said) = said;
+        *VEC_PUSH(&cluster->announcements) = announcements;
 }
 
 static void add_groups(struct buf *b, const uint64_t *v, size_t n)
@@ -53,27 +54,28 @@ static void add_groups(struct buf *b, const uint64_t *v, size_t n)
 
     for (size_t i = 0; i < n * GROUP_BYTES; i++)
         bytes[i] = (char)(v[i / GROUP_BYTES] >> 8 * (i % GROUP_BYTES)); /* little-endian */
-    pb_put_bytes(b, SAID_GROUPS, (struct str){.p = bytes, .n = n * GROUP_BYTES});
+    pb_put_bytes(b, FIELD_GROUPS, (struct str){.p = bytes, .n = n * GROUP_BYTES});
 }
 
-static void say(struct edge_cluster *m, enum turn_event event, const uint64_t *v, size_t n)
+static void send_announcement(struct edge_cluster *m, enum turn_event event, const uint64_t *v,
+                              size_t n)
 {
     struct buf data CLEARED = BUF_EMPTY, part CLEARED = BUF_EMPTY;
 
-    pb_put_bytes(&data, SAID_PEER, gossip_self(m->base.gossip)->name);
-    pb_put_u64(&data, SAID_SEQ, ++m->said_seq);
+    pb_put_bytes(&data, FIELD_PEER, gossip_self(m->base.gossip)->name);
+    pb_put_u64(&data, FIELD_SEQ, ++m->message_seq);
     pb_put_u64(&data, FIELD_EVENT, (uint64_t)event + 1);
     add_groups(&data, v, n);
     part_add(&part, STR(PART_TURNS), buf_str(&data));
     if (!gossip_send_all(m->base.gossip, buf_str(&part), &m->base.out))
         (void)gossip_broadcast(m->base.gossip, m->base.now, GOSSIP_TO_OURS, STR_EMPTY,
                                buf_str(&part), &m->base.out);
-    m->count.turns_said[event] += n;
+    m->count.turns_sent[event] += n;
 }
 
-static int compare_said(const void *x, const void *y)
+static int compare_announcements(const void *x, const void *y)
 {
-    const struct said_turn *a = x, *b = y;
+    const struct queued_announcement *a = x, *b = y;
 
     if (a->group != b->group)
         return a->group < b->group ? -1 : 1;
@@ -82,14 +84,15 @@ static int compare_said(const void *x, const void *y)
 
 /* Stores in `ret` the groups whose last announcement in this step was `event`, and returns their
  * number. Earlier announcements are not sent, because peers keep only the latest one per group. */
-static size_t last_words(const struct edge_cluster *m, enum turn_event event, uint64_t *ret)
+static size_t groups_with_last_event(const struct edge_cluster *m, enum turn_event event,
+                                     uint64_t *ret)
 {
     size_t n = 0;
 
-    for (size_t i = 0; i < m->said.n; i++) {
-        const struct said_turn *s = &m->said.v[i];
+    for (size_t i = 0; i < m->announcements.n; i++) {
+        const struct queued_announcement *s = &m->announcements.v[i];
 
-        if (s->event == event && (i + 1 == m->said.n || s[1].group != s->group))
+        if (s->event == event && (i + 1 == m->announcements.n || s[1].group != s->group))
             ret[n++] = s->group;
     }
     return n;
@@ -99,17 +102,18 @@ static void send_announcements(struct edge_cluster *m)
 {
     uint64_t *groups;
 
-    if (m->said.n == 0)
+    if (m->announcements.n == 0)
         return;
-    groups = xcalloc(m->said.n, sizeof(*groups));
-    qsort(m->said.v, m->said.n, sizeof(*m->said.v), compare_said);
+    groups = xcalloc(m->announcements.n, sizeof(*groups));
+    qsort(m->announcements.v, m->announcements.n, sizeof(*m->announcements.v),
+          compare_announcements);
     for (enum turn_event event = 0; event < TURN_EVENTS; event++) {
-        size_t n = last_words(m, event, groups);
+        size_t n = groups_with_last_event(m, event, groups);
 
         for (size_t i = 0; i < n; i += GROUPS_MAX)
-            say(m, event, groups + i, n - i < GROUPS_MAX ? n - i : GROUPS_MAX);
+            send_announcement(m, event, groups + i, n - i < GROUPS_MAX ? n - i : GROUPS_MAX);
     }
-    m->said.n = 0;
+    m->announcements.n = 0;
     free(groups);
 }
 
@@ -123,7 +127,7 @@ int64_t edge_cluster_send_turns(struct edge *e, struct now now UNUSED, struct ou
 
 /* ---- Alertmanagers ahead of this edge in the sending order ---- */
 
-void edge_cluster_ask(void *arg)
+void edge_cluster_request_state(void *arg)
 {
     struct edge *e = arg;
     struct edge_cluster *m = edge_cluster_state(e);
@@ -145,7 +149,7 @@ void edge_cluster_ask(void *arg)
     arena_free(a);
 }
 
-int64_t edge_cluster_late_ms(const struct group *group, struct now now, void *arg)
+int64_t edge_cluster_flush_delay_ms(const struct group *group, struct now now, void *arg)
 {
     const struct edge *e = arg;
     const struct edge_cluster *cluster = edge_cluster_state(e);
@@ -169,27 +173,27 @@ int64_t edge_cluster_late_ms(const struct group *group, struct now now, void *ar
 
 /* ---- receiving ---- */
 
-struct heard_turns {
+struct received_turns {
     struct str peer;
     uint64_t seq, event;
     struct str groups;
 };
 
-static int read_turns(struct str data, struct heard_turns *ret, struct err *err)
+static int read_turns(struct str data, struct received_turns *ret, struct err *err)
 {
     struct pb_fault fault = {0};
     struct pb_reader r = pb_reader(data, 0, &fault);
     struct pb_field f;
 
-    *ret = (struct heard_turns){.peer = STR_EMPTY, .groups = STR_EMPTY};
+    *ret = (struct received_turns){.peer = STR_EMPTY, .groups = STR_EMPTY};
     while (pb_next(&r, &f)) {
-        if (f.number == SAID_PEER)
+        if (f.number == FIELD_PEER)
             (void)pb_get_text(&r, &f, &ret->peer);
-        else if (f.number == SAID_SEQ)
+        else if (f.number == FIELD_SEQ)
             (void)pb_get_u64(&f, &ret->seq);
         else if (f.number == FIELD_EVENT)
             (void)pb_get_u64(&f, &ret->event);
-        else if (f.number == SAID_GROUPS && f.type == PB_BYTES)
+        else if (f.number == FIELD_GROUPS && f.type == PB_BYTES)
             ret->groups = f.bytes;
     }
     return pb_result(&fault, "announcement", err);
@@ -204,10 +208,10 @@ static uint64_t group_at(struct str groups, size_t at)
     return v;
 }
 
-int edge_cluster_take_turns(struct edge *e, const struct received_part *in, struct out *out)
+int edge_cluster_receive_turns(struct edge *e, const struct received_part *in, struct out *out)
 {
     struct edge_cluster *m = edge_cluster_state(e);
-    struct heard_turns h;
+    struct received_turns h;
     struct err err;
 
     if (read_turns(in->part.data, &h, &err) < 0 || h.groups.n % GROUP_BYTES != 0)
@@ -220,7 +224,7 @@ int edge_cluster_take_turns(struct edge *e, const struct received_part *in, stru
         if (!turns_heard(m->turns, h.peer, h.seq, group, (enum turn_event)(h.event - 1),
                          m->base.now))
             continue;
-        m->count.turns_heard[h.event - 1]++;
+        m->count.turns_received[h.event - 1]++;
         if (edge_cluster_ready(e))
             notifier_turn_event(edge_notifier(e), group, m->base.now, out);
         else
@@ -248,7 +252,7 @@ static struct turn_peer peer_of(const struct gossip_peer *m)
 
 /* Passes the current list of peers to the turn table, if it has changed or a timer is due. Returns
  * true if the wait times of notifications may have changed. */
-static bool update(struct edge_cluster *m)
+static bool update_peers(struct edge_cluster *m)
 {
     const struct gossip_peer **v;
     struct turn_peer *peers;
@@ -273,7 +277,7 @@ void edge_cluster_run_turns(struct edge *e, struct now now, struct out *out)
 {
     struct edge_cluster *m = edge_cluster_state(e);
 
-    m->waits_changed |= update(m);
+    m->waits_changed |= update_peers(m);
     /* After a process pause, the view of the peers is stale until the cluster has settled again. */
     if (!m->waits_changed || !edge_cluster_ready(e))
         return;
@@ -289,9 +293,9 @@ void edge_cluster_turns_metrics(const struct edge_cluster *cluster, struct metri
     for (unsigned i = 0; i < TURN_EVENTS; i++) {
         struct metric_label labels[] = {{"news", event_texts[i]}, {"direction", STR("out")}};
 
-        metrics_u64(m, "tocsin_gossip_turns_total", labels, 2, cluster->count.turns_said[i]);
+        metrics_u64(m, "tocsin_gossip_turns_total", labels, 2, cluster->count.turns_sent[i]);
         labels[1].value = STR("in");
-        metrics_u64(m, "tocsin_gossip_turns_total", labels, 2, cluster->count.turns_heard[i]);
+        metrics_u64(m, "tocsin_gossip_turns_total", labels, 2, cluster->count.turns_received[i]);
     }
     metrics_counter(m, "tocsin_gossip_asked_total",
                     "Alertmanagers asked what they have told, before we stood in for them.",

@@ -41,7 +41,8 @@ static void parse_receivers(struct config_loader *l, const struct yaml_node *n, 
 
 /* Looks up the receiver of a standby step in both configuration files. Returns NULL if there is
  * none. */
-static const struct receiver *find_pager(const struct federation_loader *fl, struct str name)
+static const struct receiver *find_step_receiver(const struct federation_loader *fl,
+                                                 struct str name)
 {
     const struct receiver *r = receivers_find(&fl->am->receivers, name);
 
@@ -83,7 +84,7 @@ static void parse_receiver(struct config_loader *l, const struct yaml_node *n, v
     *name = config_str(l, n, "receiver");
     if (name->n == 0 || fl->am == NULL)
         return;
-    r = find_pager(fl, *name);
+    r = find_step_receiver(fl, *name);
     if (r == NULL)
         (void)check_receiver(l, n->line, *name);
     else if (r->n == 0)
@@ -140,7 +141,7 @@ static const struct config_field standby_fields[] = {
 };
 static const struct config_section standby_section = {"standby", KEYS(standby_fields)};
 
-static bool is_named(const struct standby_step *step, const struct receiver *r)
+static bool step_has_receiver(const struct standby_step *step, const struct receiver *r)
 {
     for (size_t i = 0; i < step->notify_n; i++) {
         if (step->notify[i] == r)
@@ -149,8 +150,8 @@ static bool is_named(const struct standby_step *step, const struct receiver *r)
     return false;
 }
 
-static void take_step(const struct federation_loader *l, const struct step_text *text,
-                      struct standby_step *ret)
+static void resolve_step(const struct federation_loader *l, const struct step_text *text,
+                         struct standby_step *ret)
 {
     const struct notify_text *v = text->notify.v;
     struct str *users = ARENA_ARRAY(l->base.arena, struct str, text->notify.n);
@@ -159,10 +160,10 @@ static void take_step(const struct federation_loader *l, const struct step_text 
     ret->users = users;
     ret->notify = ARENA_ARRAY(l->base.arena, const struct receiver *, text->notify.n);
     for (size_t i = 0; i < text->notify.n; i++) {
-        const struct receiver *r = find_pager(l, v[i].receiver);
+        const struct receiver *r = find_step_receiver(l, v[i].receiver);
 
         /* an unknown receiver has already been reported as an error */
-        if (r == NULL || is_named(ret, r))
+        if (r == NULL || step_has_receiver(ret, r))
             continue;
         users[ret->notify_n] = v[i].user;
         ret->notify[ret->notify_n++] = r;
@@ -184,7 +185,7 @@ static void parse_standby(struct config_loader *l, const struct yaml_node *n, vo
     steps = text.steps.v;
     c->steps = ARENA_ARRAY(l->arena, struct standby_step, text.steps.n);
     for (size_t i = 0; i < text.steps.n; i++)
-        take_step(fl, &steps[i], &c->steps[i]);
+        resolve_step(fl, &steps[i], &c->steps[i]);
     c->steps_n = text.steps.n;
     c->ack_timeout_ms = text.ack_timeout_ms;
 }
@@ -272,7 +273,7 @@ static void parse_globals(struct config_loader *l, const struct yaml_node *n, vo
 
 /* Reports an error if the matchers can never match, because an equality matcher requires a value
  * that another matcher on the same label rejects. */
-static void check_can_hold(struct config_loader *l, int line, const struct matchers *m)
+static void check_satisfiable(struct config_loader *l, int line, const struct matchers *m)
 {
     for (size_t i = 0; i < m->n; i++) {
         struct label only = {.name = m->v[i].name, .value = m->v[i].value};
@@ -297,7 +298,7 @@ static void parse_matchers(struct config_loader *l, const struct yaml_node *n, v
     matchers_load(l, n, "matchers", l->mode, m);
     if (n->kind == YAML_LIST && n->n == 0)
         config_mistake(l, n->line, "forward.matchers must not be empty: it would forward all");
-    check_can_hold(l, n->line, m);
+    check_satisfiable(l, n->line, m);
 }
 
 /* ---- heartbeats and snitch (in the federation file or in a separate file) ---- */

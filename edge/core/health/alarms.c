@@ -78,13 +78,13 @@ void edge_alarm_raise(struct edge *e, struct labels labels, struct str summary, 
             KV("alertname", labels_get(labels, STR("alertname"))), KV("alarm", summary));
 }
 
-static void edge_raise(struct edge *e, struct labels labels, struct str summary, bool firing,
-                       struct now now, struct out *out)
+static void set_alarm(struct edge *e, struct labels labels, struct str summary, bool firing,
+                      struct now now, struct out *out)
 {
     edge_alarm_raise(e, labels, summary, firing, false, now, out);
 }
 
-static bool fires(const struct edge *e, struct labels labels)
+static bool is_firing(const struct edge *e, struct labels labels)
 {
     const struct alert *a = alerts_find(edge_alerts(e), labels_fingerprint(labels));
 
@@ -108,16 +108,16 @@ static bool is_raised(const struct alert *a)
     return named && edge_alarm_is_own(a);
 }
 
-void edge_alarms_follow(struct edge *e, const struct federation_config *f, struct now now,
-                        struct out *out)
+void edge_alarms_resolve_renamed(struct edge *e, const struct federation_config *f, struct now now,
+                                 struct out *out)
 {
     struct arena *arena = out_arena(out);
 
     for (const struct alert *a = alerts_from(edge_alerts(e), 0); a != NULL;
          a = a->fp == UINT64_MAX ? NULL : alerts_from(edge_alerts(e), a->fp + 1)) {
         if (is_raised(a) && !edge_is_alarm_of(e, f, a))
-            edge_raise(e, labels_copy(arena, alert_labels(a, arena)),
-                       STR("This edge, or its site, has another name now."), false, now, out);
+            set_alarm(e, labels_copy(arena, alert_labels(a, arena)),
+                      STR("This edge, or its site, has another name now."), false, now, out);
     }
 }
 
@@ -131,16 +131,16 @@ static void set_uplink(struct edge *e, unsigned which, bool wanted, struct now n
     struct labels labels = alarm_labels(e, which, STR_EMPTY, NULL, a);
     struct str summary = alarm_kinds[which].summary, why = STR_EMPTY;
 
-    if (wanted == fires(e, labels))
+    if (wanted == is_firing(e, labels))
         return;
     if (!wanted && spool_pending(uplink_spool(edge_uplink(e))) > 0 &&
         now.mono_ms - edge_started_at(e).mono_ms <= ALARM_SETTLE_MS)
         return;
     if (which == ALARM_UPLINK_DOWN && wanted)
-        why = uplink_why(edge_uplink(e), a);
+        why = uplink_errors(edge_uplink(e), a);
     if (why.n > 0)
         summary = arena_fmt(a, STR_FMT " Cause: " STR_FMT, STR_ARG(summary), STR_ARG(why));
-    edge_raise(e, labels, summary, wanted, now, out);
+    set_alarm(e, labels, summary, wanted, now, out);
 }
 
 void edge_alarm_uplink(struct edge *e, struct now now, struct out *out)
@@ -148,7 +148,7 @@ void edge_alarm_uplink(struct edge *e, struct now now, struct out *out)
     bool down = uplink_is_down(edge_uplink(e), now);
 
     /* resolve the alarm only once a global node responds */
-    if (down || uplink_is_heard(edge_uplink(e)))
+    if (down || uplink_is_reachable(edge_uplink(e)))
         set_uplink(e, ALARM_UPLINK_DOWN, down, now, out);
     set_uplink(e, ALARM_SPOOL_FULL, uplink_spool_full(edge_uplink(e)), now, out);
 }
@@ -159,7 +159,7 @@ void edge_alarm_peers(struct edge *e, size_t missing, bool due, bool renew, stru
                       struct out *out)
 {
     struct labels labels = alarm_labels(e, ALARM_PEERS_MISSING, STR_EMPTY, NULL, out_arena(out));
-    bool firing = fires(e, labels), wanted = missing > 0 && (due || firing);
+    bool firing = is_firing(e, labels), wanted = missing > 0 && (due || firing);
     struct str summary = STR("Every expected edge of this site is in the cluster.");
 
     if (wanted == firing && !(wanted && renew))
@@ -169,7 +169,7 @@ void edge_alarm_peers(struct edge *e, size_t missing, bool due, bool renew, stru
                             "%zu of the %zu edges expected at this site are not in this one's "
                             "cluster: fewer stand in for each other.",
                             missing, edge_config(e)->federation->peers.expected);
-    edge_raise(e, labels, summary, wanted, now, out);
+    set_alarm(e, labels, summary, wanted, now, out);
 }
 
 /* ---- clocks ---- */
@@ -180,19 +180,21 @@ void edge_alarm_clock(struct edge *e, struct str clock, struct str summary, stru
     struct arena *arena = out_arena(out);
     struct labels labels = alarm_labels(e, ALARM_CLOCK, clock, NULL, arena);
     const struct alert *a = alerts_find(edge_alerts(e), labels_fingerprint(labels));
-    struct str told = a != NULL && a->firing
-                          ? labels_get(alert_annotations(a, arena), STR("summary"))
-                          : STR_EMPTY;
+    struct str current = a != NULL && a->firing
+                             ? labels_get(alert_annotations(a, arena), STR("summary"))
+                             : STR_EMPTY;
 
     /* The measured offset fluctuates, so update the summary of a firing alarm only if the clock has
      * changed between ahead and behind. */
-    if (told.n == 0 || str_contains(told, STR(" ahead.")) != str_contains(summary, STR(" ahead.")))
-        edge_raise(e, labels, summary, true, now, out);
+    if (current.n == 0 ||
+        str_contains(current, STR(" ahead.")) != str_contains(summary, STR(" ahead.")))
+        set_alarm(e, labels, summary, true, now, out);
 }
 
 /* Returns the labels of all firing alarms of kind `which`, allocated in the arena, and stores their
  * number in *ret_n. */
-static struct labels *with_subjects(struct edge *e, unsigned which, size_t *ret_n, struct arena *a)
+static struct labels *firing_alarm_labels(struct edge *e, unsigned which, size_t *ret_n,
+                                          struct arena *a)
 {
     const uint64_t *found;
     struct labels *ret;
@@ -212,7 +214,7 @@ static struct labels *with_subjects(struct edge *e, unsigned which, size_t *ret_
     return ret;
 }
 
-static bool names(const struct str *v, size_t n, struct str clock)
+static bool contains_name(const struct str *v, size_t n, struct str clock)
 {
     for (size_t i = 0; i < n; i++) {
         if (str_eq(v[i], clock))
@@ -221,15 +223,15 @@ static bool names(const struct str *v, size_t n, struct str clock)
     return false;
 }
 
-void edge_alarm_clocks_right(struct edge *e, const struct str *wrong, size_t n, struct now now,
-                             struct out *out)
+void edge_alarm_resolve_clocks(struct edge *e, const struct str *wrong, size_t n, struct now now,
+                               struct out *out)
 {
     size_t raised_n;
-    struct labels *raised = with_subjects(e, ALARM_CLOCK, &raised_n, out_arena(out));
+    struct labels *raised = firing_alarm_labels(e, ALARM_CLOCK, &raised_n, out_arena(out));
 
     for (size_t i = 0; i < raised_n; i++) {
-        if (!names(wrong, n, labels_get(raised[i], STR("clock"))))
-            edge_raise(e, raised[i], STR("The clock is right."), false, now, out);
+        if (!contains_name(wrong, n, labels_get(raised[i], STR("clock"))))
+            set_alarm(e, raised[i], STR("The clock is right."), false, now, out);
     }
 }
 
@@ -240,20 +242,20 @@ void edge_alarm_receiver(struct edge *e, struct str entry, struct str summary, s
 {
     struct labels labels = alarm_labels(e, ALARM_RECEIVER, entry, NULL, out_arena(out));
 
-    if (!fires(e, labels))
-        edge_raise(e, labels, summary, true, now, out);
+    if (!is_firing(e, labels))
+        set_alarm(e, labels, summary, true, now, out);
 }
 
-void edge_alarm_receivers_right(struct edge *e, edge_alarm_fails fails, struct now now,
-                                struct out *out)
+void edge_alarm_resolve_receivers(struct edge *e, edge_alarm_fails fails, struct now now,
+                                  struct out *out)
 {
     size_t raised_n;
-    struct labels *raised = with_subjects(e, ALARM_RECEIVER, &raised_n, out_arena(out));
+    struct labels *raised = firing_alarm_labels(e, ALARM_RECEIVER, &raised_n, out_arena(out));
 
     for (size_t i = 0; i < raised_n; i++) {
         if (!fails(e, labels_get(raised[i], STR("receiver")), now))
-            edge_raise(e, raised[i], STR("The receiver accepts again, or is not asked any more."),
-                       false, now, out);
+            set_alarm(e, raised[i], STR("The receiver accepts again, or is not asked any more."),
+                      false, now, out);
     }
 }
 
@@ -287,20 +289,20 @@ static void set_certificate(struct edge *e, struct str what, int64_t ends_wall_m
 {
     struct arena *a = out_arena(out);
     struct str summary = STR("renewed");
-    size_t held = 0; /* number of thresholds reached; the alarm uses bands[held - 1] */
+    size_t reached = 0; /* number of thresholds reached; the alarm uses bands[held - 1] */
 
     if (ends_wall_ms != TIME_NEVER) {
-        while (held < ARRAY_SIZE(bands) && ends_wall_ms - now.wall_ms <= bands[held].ms)
-            held++;
-        if (held > 0)
+        while (reached < ARRAY_SIZE(bands) && ends_wall_ms - now.wall_ms <= bands[reached].ms)
+            reached++;
+        if (reached > 0)
             summary = certificate_summary(e, what, ends_wall_ms, a);
     }
     for (size_t i = 0; i < ARRAY_SIZE(bands); i++) {
-        bool wanted = i + 1 == held;
+        bool wanted = i + 1 == reached;
         struct labels labels = alarm_labels(e, ALARM_CERTIFICATE, what, &bands[i], a);
 
-        if (wanted != fires(e, labels))
-            edge_raise(e, labels, summary, wanted, now, out);
+        if (wanted != is_firing(e, labels))
+            set_alarm(e, labels, summary, wanted, now, out);
     }
 }
 
@@ -310,9 +312,9 @@ static void set_health(struct edge *e, unsigned which, bool firing, struct str s
 {
     struct labels labels = alarm_labels(e, which, STR_EMPTY, NULL, out_arena(out));
 
-    if (firing != fires(e, labels))
-        edge_raise(e, labels, summary.n > 0 ? summary : alarm_kinds[which].summary, firing, now,
-                   out);
+    if (firing != is_firing(e, labels))
+        set_alarm(e, labels, summary.n > 0 ? summary : alarm_kinds[which].summary, firing, now,
+                  out);
 }
 
 void edge_alarm_health(struct edge *e, struct now now, struct out *out)

@@ -35,8 +35,8 @@ bool edge_alarm_is_own(const struct alert *a);
 
 /* Resolves the alarms whose `site` or `node` label does not match this edge under the federation
  * file `f`, which may be NULL. Called at startup, and before a new configuration is applied. */
-void edge_alarms_follow(struct edge *e, const struct federation_config *f, struct now now,
-                        struct out *out);
+void edge_alarms_resolve_renamed(struct edge *e, const struct federation_config *f, struct now now,
+                                 struct out *out);
 
 /* Updates TocsinUplinkDown and TocsinSpoolFull. Called at the end of every step if the edge is
  * federated. */
@@ -56,14 +56,14 @@ void edge_alarm_health(struct edge *e, struct now now, struct out *out);
 void edge_alarm_clock(struct edge *e, struct str clock, struct str summary, struct now now,
                       struct out *out);
 /* Resolves TocsinClockWrong for every clock that is not among the `n` names in `wrong`. */
-void edge_alarm_clocks_right(struct edge *e, const struct str *wrong, size_t n, struct now now,
-                             struct out *out);
+void edge_alarm_resolve_clocks(struct edge *e, const struct str *wrong, size_t n, struct now now,
+                               struct out *out);
 
 /* Raises TocsinReceiverFailing for the integration `entry`, for example "team/webhook[0]". */
 void edge_alarm_receiver(struct edge *e, struct str entry, struct str summary, struct now now,
                          struct out *out);
-/* edge_alarm_receivers_right resolves TocsinReceiverFailing for every integration for which this
+/* edge_alarm_resolve_receivers resolves TocsinReceiverFailing for every integration for which this
  * callback returns false. */
 typedef bool (*edge_alarm_fails)(const struct edge *e, struct str entry, struct now now);
-void edge_alarm_receivers_right(struct edge *e, edge_alarm_fails fails, struct now now,
-                                struct out *out);
+void edge_alarm_resolve_receivers(struct edge *e, edge_alarm_fails fails, struct now now,
+                                  struct out *out);

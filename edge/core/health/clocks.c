@@ -98,7 +98,7 @@ struct now edge_clock_now(struct edge *e, struct now machine)
     if (stepped) {
         struct uplink_clock v[UPLINK_GLOBALS_MAX];
 
-        uplink_clock_set(edge_uplink(e), step_ms);
+        uplink_clock_stepped(edge_uplink(e), step_ms);
         /* The corrected time did not follow the system clock, so cancel out the jump. */
         if (before_ms != 0)
             correct(e, -step_ms);
@@ -148,7 +148,7 @@ static void compare(struct edge *e, struct now now, struct out *out)
         edge_alarm_clock(e, v[i].name, summary(a, v[i].name, v[i].ahead_ms - ahead), now, out);
     }
     if (now.mono_ms - edge_started_at(e).mono_ms > SETTLE_MS)
-        edge_alarm_clocks_right(e, wrong, wrong_n, now, out);
+        edge_alarm_resolve_clocks(e, wrong, wrong_n, now, out);
 }
 
 int64_t edge_clocks_run(struct edge *e, struct now now, struct out *out)

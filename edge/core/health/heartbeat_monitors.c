@@ -86,7 +86,7 @@ static bool is_expected(const struct edge *e, struct labels labels, struct arena
 }
 
 /* Resolves the heartbeat alerts whose monitor has been removed or has different labels now. */
-static void end_strange(struct edge *e, struct now now, struct out *out)
+static void resolve_orphaned(struct edge *e, struct now now, struct out *out)
 {
     struct arena *arena = out_arena(out);
 
@@ -103,11 +103,11 @@ static void end_strange(struct edge *e, struct now now, struct out *out)
     }
 }
 
-static void follow(struct edge *e, struct now now, struct out *out)
+static void sync_with_alerts(struct edge *e, struct now now, struct out *out)
 {
     struct edge_monitors *monitors = edge_monitors_state(e);
 
-    end_strange(e, now, out);
+    resolve_orphaned(e, now, out);
     for (size_t i = 0; i < monitors->all.n; i++) {
         struct monitor *m = &monitors->all.v[i];
 
@@ -121,7 +121,7 @@ void edge_monitors_config(struct edge *e, struct now now, struct out *out)
 {
     monitors_config(&edge_monitors_state(e)->all, &edge_config(e)->watch.heartbeats, now);
     if (edge_is_started(e))
-        follow(e, now, out);
+        sync_with_alerts(e, now, out);
 }
 
 int edge_monitors_restore(struct edge *e, struct str key, struct str value, struct now now,
@@ -132,11 +132,11 @@ int edge_monitors_restore(struct edge *e, struct str key, struct str value, stru
 
 void edge_monitors_start(struct edge *e, struct now now, struct out *out)
 {
-    follow(e, now, out);
+    sync_with_alerts(e, now, out);
     edge_monitors_state(e)->all.run_mono_ms = now.mono_ms;
 }
 
-void edge_monitors_give_time(struct edge *e, struct now now)
+void edge_monitors_grant_grace(struct edge *e, struct now now)
 {
     monitors_give_time(&edge_monitors_state(e)->all, now);
 }
@@ -155,7 +155,8 @@ void edge_monitors_refreshed(struct edge *e, struct labels labels, struct now no
 
 /* Retries forwarding a heartbeat alert that did not fit into the spool. Ordinary alerts are retried
  * when their sender repeats them, but this alert has no sender. */
-static void offer_again(struct edge *e, const struct monitor *m, struct now now, struct out *out)
+static void retry_forwarding(struct edge *e, const struct monitor *m, struct now now,
+                             struct out *out)
 {
     struct labels labels = labels_of(e, m->rule, out_arena(out));
     struct alert *a = alerts_find(edge_alerts(e), labels_fingerprint(labels));
@@ -166,7 +167,7 @@ static void offer_again(struct edge *e, const struct monitor *m, struct now now,
 }
 
 /* Returns whether the monitor's alert should be firing but did not fit into the alert table. */
-static bool is_lost(const struct edge *e, const struct monitor *m, struct arena *a)
+static bool alert_was_dropped(const struct edge *e, const struct monitor *m, struct arena *a)
 {
     return m->missing &&
            alerts_find(edge_alerts(e), labels_fingerprint(labels_of(e, m->rule, a))) == NULL;
@@ -183,13 +184,13 @@ int64_t edge_monitors_run(struct edge *e, struct now now, struct out *out)
 
         if (m->missing == m->raised) {
             if (m->raised)
-                offer_again(e, m, now, out);
+                retry_forwarding(e, m, now, out);
             continue;
         }
         m->raised = m->missing;
         edge_alarm_raise(e, labels_of(e, m->rule, a), summary(m->rule, a), m->missing,
                          forward_admits(e, 1, out), now, out);
-        if (is_lost(e, m, a)) {
+        if (alert_was_dropped(e, m, a)) {
             m->raised = false;
             wake = min_i64(wake, now.mono_ms + 10 * MS_PER_S);
         }
@@ -215,7 +216,7 @@ int64_t edge_monitors_send(struct edge *e, struct now now, struct out *out UNUSE
     return monitors->all.say_mono_ms;
 }
 
-int edge_monitors_take(struct edge *e, const struct received_part *in, struct out *out UNUSED)
+int edge_monitors_receive(struct edge *e, const struct received_part *in, struct out *out UNUSED)
 {
     struct err err;
 

@@ -28,7 +28,7 @@ MUST_CHECK int edge_monitors_restore(struct edge *e, struct str key, struct str 
                                      struct now now, struct err *err);
 void edge_monitors_start(struct edge *e, struct now now, struct out *out);
 /* Restarts the interval of every monitor, after the edge was stopped or suspended. */
-void edge_monitors_give_time(struct edge *e, struct now now);
+void edge_monitors_grant_grace(struct edge *e, struct now now);
 /* Records a heartbeat for each monitor that matches the labels of a posted firing alert. */
 void edge_monitors_refreshed(struct edge *e, struct labels labels, struct now now);
 /* Raises and resolves the alerts for missing heartbeats. Called in every step, before the uplink
@@ -39,7 +39,7 @@ int64_t edge_monitors_run(struct edge *e, struct now now, struct out *out);
 bool edge_monitors_request(struct edge *e, const struct engine_request *r, struct out *out);
 
 /* The receive and send callbacks for the heartbeats gossip part (see cluster/gossip_parts.h). */
-int edge_monitors_take(struct edge *e, const struct received_part *in, struct out *out);
+int edge_monitors_receive(struct edge *e, const struct received_part *in, struct out *out);
 int64_t edge_monitors_send(struct edge *e, struct now now, struct out *out);
 
 void edge_monitors_metrics(const struct edge *e, struct metrics *m);

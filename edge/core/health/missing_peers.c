@@ -41,7 +41,7 @@ void edge_peers_config(struct edge *e, struct out *out)
                 KV("expected", expected));
 }
 
-static void tell(struct edge *e, struct out *out)
+static void log_missing(struct edge *e, struct out *out)
 {
     struct edge_peers *p = edge_peers_state(e);
     size_t expected = edge_peers_expected(e);
@@ -71,7 +71,7 @@ int64_t edge_peers_run(struct edge *e, struct now now, struct out *out)
     p->missing = missing;
     renew = missing != p->logged && now.mono_ms - p->changed_mono_ms >= PEERS_HOLD_MS;
     if (renew)
-        tell(e, out);
+        log_missing(e, out);
     due = missing > 0 && now.mono_ms - p->since_mono_ms >= PEERS_ALARM_MS;
     edge_alarm_peers(e, missing, due, renew, now, out);
     if (missing != p->logged)

@@ -10,13 +10,13 @@
 
 #include <stdlib.h>
 
-#define LOOK_MS MS_PER_MIN
-#define LASTING_MS (5 * MS_PER_MIN)
+#define CHECK_MS MS_PER_MIN
+#define ALARM_AFTER_MS (5 * MS_PER_MIN)
 /* For this long after startup, a restored alarm keeps firing even if no failure has been seen
  * yet. */
 #define SETTLE_MS (15 * MS_PER_MIN)
 /* An alarm resolves if nothing has been sent to its integration for this long. */
-#define KNOWN_MS MS_PER_DAY
+#define FORGET_MS MS_PER_DAY
 #define ALARMS_MAX 20
 
 struct edge_receivers {
@@ -53,13 +53,13 @@ static bool is_configured(const struct edge *e, struct str entry)
     return false;
 }
 
-static bool fails(const struct edge *e, struct str entry, struct now now)
+static bool is_failing(const struct edge *e, struct str entry, struct now now)
 {
     const struct outage *o = outages_find(notifier_outages(edge_notifier(e)), entry);
 
     if (o == NULL) /* The integration works, or nothing has been sent to it since startup. */
         return now.mono_ms - edge_started_at(e).mono_ms < SETTLE_MS;
-    return is_configured(e, entry) && now.mono_ms - o->last_mono_ms < KNOWN_MS;
+    return is_configured(e, entry) && now.mono_ms - o->last_mono_ms < FORGET_MS;
 }
 
 static struct str summary(const struct outage *o, struct now now, struct arena *a)
@@ -72,17 +72,18 @@ static struct str summary(const struct outage *o, struct now now, struct arena *
                      (unsigned long long)o->n, o->error);
 }
 
-static void look(struct edge *e, const struct outages *all, struct now now, struct out *out)
+static void check_outages(struct edge *e, const struct outages *all, struct now now,
+                          struct out *out)
 {
-    size_t told = 0;
+    size_t raised = 0;
 
-    for (const struct outage *o = all->all; o != NULL && told < ALARMS_MAX; o = o->hh.next) {
-        if (o->last_mono_ms - o->first_mono_ms < LASTING_MS || !fails(e, o->entry, now))
+    for (const struct outage *o = all->all; o != NULL && raised < ALARMS_MAX; o = o->hh.next) {
+        if (o->last_mono_ms - o->first_mono_ms < ALARM_AFTER_MS || !is_failing(e, o->entry, now))
             continue;
         edge_alarm_receiver(e, o->entry, summary(o, now, out_arena(out)), now, out);
-        told++;
+        raised++;
     }
-    edge_alarm_receivers_right(e, fails, now, out);
+    edge_alarm_resolve_receivers(e, is_failing, now, out);
 }
 
 int64_t edge_receivers_run(struct edge *e, struct now now, struct out *out)
@@ -92,11 +93,11 @@ int64_t edge_receivers_run(struct edge *e, struct now now, struct out *out)
     bool settled = now.mono_ms - edge_started_at(e).mono_ms >= SETTLE_MS;
 
     if (receivers->check_mono_ms == TIME_NEVER && all->all != NULL)
-        receivers->check_mono_ms = now.mono_ms + LOOK_MS;
+        receivers->check_mono_ms = now.mono_ms + CHECK_MS;
     if (now.mono_ms >= receivers->check_mono_ms) {
-        look(e, all, now, out);
+        check_outages(e, all, now, out);
         receivers->check_mono_ms =
-            all->all != NULL || !settled ? now.mono_ms + LOOK_MS : TIME_NEVER;
+            all->all != NULL || !settled ? now.mono_ms + CHECK_MS : TIME_NEVER;
     }
     return receivers->check_mono_ms;
 }

@@ -21,7 +21,7 @@ void edge_snitch_free(struct edge_snitch *snitch)
     free(snitch);
 }
 
-static const char *what_is_wrong(const struct edge *e, struct now now)
+static const char *health_problem(const struct edge *e, struct now now)
 {
     if (edge_is_stopping(e))
         return "stopping";
@@ -42,7 +42,7 @@ int64_t edge_snitch_run(struct edge *e, struct now now, struct out *out)
     if (now.mono_ms < snitch_next_ms(&snitch->base, c))
         return snitch_next_ms(&snitch->base, c);
     return snitch_run(&snitch->base, c, edge_config(e)->am->global.http_config,
-                      what_is_wrong(e, now), now, out);
+                      health_problem(e, now), now, out);
 }
 
 bool edge_snitch_delivered(struct edge *e, const struct engine_delivery *d, struct now now,

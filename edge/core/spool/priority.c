@@ -12,7 +12,7 @@ struct flood_key flood_key_of(struct str team, struct str alertname)
 
 /* Adds one row to the bucket. Returns false if the bucket is full. It stays full for as long as the
  * flood continues. */
-static bool fill(struct flood_bucket *b, int64_t now_ms)
+static bool bucket_add(struct flood_bucket *b, int64_t now_ms)
 {
     int64_t full_ms = now_ms + FLOOD_BURST * FLOOD_LEAK_MS;
 
@@ -26,8 +26,8 @@ static bool fill(struct flood_bucket *b, int64_t now_ms)
 bool floods_take(struct floods *f, struct flood_key key, int64_t now_ms)
 {
     uint64_t pair = hash_mix(key.team, key.alert);
-    bool alert = fill(&f->alerts[pair % FLOOD_BUCKETS], now_ms);
+    bool alert = bucket_add(&f->alerts[pair % FLOOD_BUCKETS], now_ms);
 
-    return fill(&f->teams[key.team % FLOOD_BUCKETS], now_ms) ||
-           (alert && fill(&f->names[key.team % FLOOD_BUCKETS], now_ms));
+    return bucket_add(&f->teams[key.team % FLOOD_BUCKETS], now_ms) ||
+           (alert && bucket_add(&f->names[key.team % FLOOD_BUCKETS], now_ms));
 }

@@ -27,9 +27,9 @@ void spool_free(struct spool *s)
     VEC_CLEAR(&s->entries);
     VEC_CLEAR(&s->unstored);
     VEC_CLEAR(&s->deletions);
-    VEC_CLEAR(&s->gone);
+    VEC_CLEAR(&s->failed_deletions);
     VEC_CLEAR(&s->stale);
-    VEC_CLEAR(&s->first);
+    VEC_CLEAR(&s->priority);
     free(s);
 }
 
@@ -103,9 +103,9 @@ void spool_table_add(struct spool *s, struct kept_row *r, struct now now)
     if (older != NULL)
         forget_newest(s, older);
     *VEC_PUSH(&s->entries) = (struct spool_entry){.seq = r->seq, .row = r};
-    r->first = r->brought || floods_take(&s->floods, r->flood, now.mono_ms);
-    if (r->first)
-        *VEC_PUSH(&s->first) = r->seq;
+    r->priority = r->promoted || floods_take(&s->floods, r->flood, now.mono_ms);
+    if (r->priority)
+        *VEC_PUSH(&s->priority) = r->seq;
     r->newest = true;
     HASH_ADD(hh, s->by_fp, fp, sizeof(r->fp), r);
     s->high = max_i64((int64_t)s->high, (int64_t)r->seq);
@@ -119,21 +119,21 @@ void spool_table_add(struct spool *s, struct kept_row *r, struct now now)
         s->stats.unconfirmed++;
 }
 
-static void sweep_first(struct spool *s)
+static void compact_priority(struct spool *s)
 {
     size_t kept = 0;
 
-    for (size_t i = 0; i < s->first.n; i++) {
-        size_t at = spool_entry_from(s, s->first.v[i]);
+    for (size_t i = 0; i < s->priority.n; i++) {
+        size_t at = spool_entry_from(s, s->priority.v[i]);
 
-        if (s->first.v[i] > s->floor && at < s->entries.n &&
-            s->entries.v[at].seq == s->first.v[i] && s->entries.v[at].row != NULL)
-            s->first.v[kept++] = s->first.v[i];
+        if (s->priority.v[i] > s->floor && at < s->entries.n &&
+            s->entries.v[at].seq == s->priority.v[i] && s->entries.v[at].row != NULL)
+            s->priority.v[kept++] = s->priority.v[i];
     }
-    s->first.n = kept;
+    s->priority.n = kept;
 }
 
-static void sweep(struct spool *s)
+static void compact_entries(struct spool *s)
 {
     size_t kept = 0;
 
@@ -145,7 +145,7 @@ static void sweep(struct spool *s)
     }
     s->entries.n = kept;
     s->dropped = 0;
-    sweep_first(s);
+    compact_priority(s);
 }
 
 void spool_table_drop(struct spool *s, struct kept_row *r)
@@ -189,8 +189,8 @@ bool spool_admits(const struct spool *s, size_t bytes)
     return s->stats.bytes <= s->stats.bytes_max && bytes <= s->stats.bytes_max - s->stats.bytes;
 }
 
-static void ledger(const struct spool *s, enum ledger_verdict verdict, const struct kept_row *r,
-                   uint64_t ver, struct out *out)
+static void record_in_ledger(const struct spool *s, enum ledger_verdict verdict,
+                             const struct kept_row *r, uint64_t ver, struct out *out)
 {
     out_ledger(out, &(struct ledger_row){.verdict = verdict,
                                          .fp = r->fp,
@@ -207,19 +207,19 @@ static void supersede(struct spool *s, struct kept_row *r, uint64_t by, struct o
 {
     if (spool_is_pending(s, r)) {
         s->stats.coalesced++;
-        ledger(s, LEDGER_COALESCED, r, by, out);
+        record_in_ledger(s, LEDGER_COALESCED, r, by, out);
     }
     spool_delete_row(s, r->seq, out);
     spool_table_drop(s, r);
 }
 
-static void keep(struct spool *s, struct kept_row *r, struct now now, struct out *out)
+static void add_row(struct spool *s, struct kept_row *r, struct now now, struct out *out)
 {
     uint64_t txn = out_txn(out);
 
     spool_table_add(s, r, now);
     s->stats.accepted++;
-    ledger(s, LEDGER_ACCEPTED, r, 0, out);
+    record_in_ledger(s, LEDGER_ACCEPTED, r, 0, out);
     kept_row_put(r, out);
     if (s->unstored.n > 0 && s->unstored.v[s->unstored.n - 1].txn == txn)
         s->unstored.v[s->unstored.n - 1].high = r->seq;
@@ -235,10 +235,10 @@ static uint64_t append(struct spool *s, const struct kept_row *fields, struct st
 {
     struct kept_row *r = kept_row_new(fields, tail);
 
-    keep(s, r, now, out);
+    add_row(s, r, now, out);
     if (replaced != NULL)
         supersede(s, replaced, r->seq, out);
-    sweep(s);
+    compact_entries(s);
     return s->high;
 }
 
@@ -289,7 +289,7 @@ uint64_t spool_refresh(struct spool *s, uint64_t fp, struct now now, struct out 
     if (older == NULL)
         return 0;
     fields = *older;
-    fields.brought = false;
+    fields.promoted = false;
     fields.seq = s->high + 1;
     fields.kept_mono_ms = now.mono_ms;
     if (older->firing)
@@ -300,15 +300,15 @@ uint64_t spool_refresh(struct spool *s, uint64_t fp, struct now now, struct out 
 void spool_confirm(struct spool *s, uint64_t fp, struct now now, struct out *out)
 {
     struct kept_row *r = s->stats.unconfirmed > 0 ? spool_find_newest(s, fp) : NULL;
-    bool doubtful;
+    bool from_lossy_restore;
 
     if (r == NULL || !is_unconfirmed(r))
         return;
-    doubtful = r->was.epoch != 0;
+    from_lossy_restore = r->was.epoch != 0;
     r->restored = false;
     r->was.epoch = r->was.seq = 0;
     s->stats.unconfirmed--;
-    if (doubtful)
+    if (from_lossy_restore)
         (void)spool_refresh(s, fp, now, out);
 }
 
@@ -323,24 +323,25 @@ void spool_refresh_kind(struct spool *s, struct str kind, struct now now, struct
     }
 }
 
-void spool_bring_forward(struct spool *s, uint64_t from, struct now now, struct out *out)
+void spool_promote_priority(struct spool *s, uint64_t from, struct now now, struct out *out)
 {
     uint64_t top = s->high, seq;
 
-    while ((seq = spool_first_from(s, from)) != 0 && seq <= top) {
+    while ((seq = spool_next_priority(s, from)) != 0 && seq <= top) {
         struct kept_row *r = s->entries.v[spool_entry_from(s, seq)].row;
         struct kept_row fields = *r;
 
         from = seq + 1;
-        if (r->brought || !r->newest)
+        if (r->promoted || !r->newest)
             continue;
         fields.seq = s->high + 1;
-        fields.brought = true;
+        fields.promoted = true;
         (void)append(s, &fields, kept_row_tail(r), r, now, out);
     }
 }
 
-size_t spool_put_back(struct spool *s, uint64_t from, uint64_t to, struct now now, struct out *out)
+size_t spool_requeue_firing(struct spool *s, uint64_t from, uint64_t to, struct now now,
+                            struct out *out)
 {
     struct spool_row row;
     size_t n = 0;
@@ -367,7 +368,7 @@ uint64_t spool_close(struct spool *s, uint64_t fp, const char *reason, struct no
     if (older == NULL || !older->firing)
         return 0;
     fields = *older;
-    fields.brought = false;
+    fields.promoted = false;
     fields.seq = s->high + 1;
     fields.firing = false;
     fields.was.epoch = fields.was.seq = 0;
@@ -377,7 +378,7 @@ uint64_t spool_close(struct spool *s, uint64_t fp, const char *reason, struct no
     return append(s, &fields, kept_row_tail(older), older, now, out);
 }
 
-uint64_t spool_deny(struct spool *s, uint64_t fp, struct now now, struct out *out)
+uint64_t spool_resolve_unknown(struct spool *s, uint64_t fp, struct now now, struct out *out)
 {
     struct spool_change c = {.fp = fp,
                              .reason = "anti_entropy",
@@ -397,7 +398,7 @@ void spool_raise_epoch(struct spool *s, uint64_t above, struct now now, struct o
     s->entries.v = NULL;
     s->entries.n = s->entries.cap = s->dropped = 0;
     HASH_CLEAR(hh, s->by_fp);
-    s->unstored.n = s->first.n = 0;
+    s->unstored.n = s->priority.n = 0;
     s->high = s->floor = s->sendable = 0;
     s->start_high = INT64_MAX;
     s->stats.rows = s->stats.pending = s->stats.firing = s->stats.bytes = 0;
@@ -415,11 +416,11 @@ void spool_raise_epoch(struct spool *s, uint64_t above, struct now now, struct o
         s->epoch = old_epoch;
         if (r->seq > old_floor) {
             s->stats.coalesced++;
-            ledger(s, LEDGER_COALESCED, r, s->high + 1, out);
+            record_in_ledger(s, LEDGER_COALESCED, r, s->high + 1, out);
         }
         s->epoch = new_epoch;
         fields = *r;
-        fields.brought = false;
+        fields.promoted = false;
         if (r->restored && r->was.epoch == 0) {
             fields.was.epoch = old_epoch;
             fields.was.seq = r->seq;
@@ -428,7 +429,7 @@ void spool_raise_epoch(struct spool *s, uint64_t above, struct now now, struct o
         fields.kept_mono_ms = now.mono_ms;
         if (r->firing)
             kept_row_set_reason(&fields, "refresh");
-        keep(s, kept_row_new(&fields, kept_row_tail(r)), now, out);
+        add_row(s, kept_row_new(&fields, kept_row_tail(r)), now, out);
         free(r);
     }
     free(old);
@@ -450,7 +451,7 @@ void spool_free_to(struct spool *s, uint64_t floor, struct out *out)
         if (r == NULL)
             continue;
         s->stats.freed++;
-        ledger(s, LEDGER_FREED, r, 0, out);
+        record_in_ledger(s, LEDGER_FREED, r, 0, out);
         if (r->firing && r->newest) {
             s->stats.pending--;
             continue;
@@ -460,11 +461,11 @@ void spool_free_to(struct spool *s, uint64_t floor, struct out *out)
     }
     s->floor = floor;
     put_floor(s, out);
-    sweep(s);
+    compact_entries(s);
 }
 
 /* Allows the rows of the oldest `n` uncommitted transactions to be sent. */
-static void release(struct spool *s, size_t n)
+static void mark_sendable(struct spool *s, size_t n)
 {
     if (n == 0)
         return;
@@ -485,8 +486,8 @@ static void deletions_stored(struct spool *s, uint64_t txn, enum store_result re
             break;
         if (d->txn > txn)
             continue;
-        if (s->gone.n < SPOOL_GONE_MAX)
-            *VEC_PUSH(&s->gone) = d->seq;
+        if (s->failed_deletions.n < SPOOL_FAILED_DELETIONS_MAX)
+            *VEC_PUSH(&s->failed_deletions) = d->seq;
         VEC_REMOVE(&s->deletions, i - 1);
     }
     while (result == STORE_OK && n < s->deletions.n && s->deletions.v[n].txn <= txn)
@@ -504,7 +505,7 @@ bool spool_stored(struct spool *s, uint64_t txn, enum store_result result)
     deletions_stored(s, txn, result);
     while (n < s->unstored.n && s->unstored.v[n].txn <= txn)
         n++;
-    release(s, n);
+    mark_sendable(s, n);
     return n > 0;
 }
 
@@ -514,18 +515,18 @@ int64_t spool_check_waits(struct spool *s, struct now now)
 
     while (n < s->unstored.n && now.mono_ms >= s->unstored.v[n].put_mono_ms + SPOOL_COMMIT_WAIT_MS)
         n++;
-    release(s, n);
+    mark_sendable(s, n);
     return s->unstored.n > 0 ? s->unstored.v[0].put_mono_ms + SPOOL_COMMIT_WAIT_MS : TIME_NEVER;
 }
 
 /* Repeats the deletions that the database has rejected, stopping at `bytes_max`. Returns their
  * approximate size in bytes. */
-static size_t delete_again(struct spool *s, size_t bytes_max, struct out *out)
+static size_t retry_deletions(struct spool *s, size_t bytes_max, struct out *out)
 {
     size_t bytes = 0;
 
-    while (s->gone.n > 0 && bytes < bytes_max) {
-        uint64_t seq = s->gone.v[--s->gone.n];
+    while (s->failed_deletions.n > 0 && bytes < bytes_max) {
+        uint64_t seq = s->failed_deletions.v[--s->failed_deletions.n];
         size_t i = spool_entry_from(s, seq);
 
         /* A newer epoch has reused this sequence number, and its row overwrites the old one. */
@@ -545,7 +546,7 @@ uint64_t spool_put_slice(struct spool *s, uint64_t from, size_t bytes_max, struc
         spool_put_stream(s, out);
         put_floor(s, out);
     }
-    bytes = delete_again(s, bytes_max, out);
+    bytes = retry_deletions(s, bytes_max, out);
     for (size_t i = spool_entry_from(s, from); i < s->entries.n; i++) {
         const struct kept_row *r = s->entries.v[i].row;
 

@@ -50,7 +50,7 @@ struct spool_row {
     int64_t kept_mono_ms; /* when the row was appended or restored */
     /* The row was restored from a database that had lost rows, and no sender has repeated the alert
      * since. It may be out of date. */
-    bool played_back;
+    bool maybe_outdated;
     struct str json; /* the row as it is sent to global nodes */
 };
 
@@ -98,13 +98,14 @@ void spool_refresh_kind(struct spool *s, struct str kind, struct now now, struct
 /* Moves the priority rows (priority.h) with seq >= `from` to the end of the spool, under new
  * sequence numbers. This makes them adjacent, so that they fit into one batch. A row is moved at
  * most once. */
-void spool_bring_forward(struct spool *s, uint64_t from, struct now now, struct out *out);
+void spool_promote_priority(struct spool *s, uint64_t from, struct now now, struct out *out);
 /* Moves the firing rows in [from, to] to the end of the spool, under new sequence numbers. `to`
  * must not exceed spool_high. Returns the number of rows moved. */
-size_t spool_put_back(struct spool *s, uint64_t from, uint64_t to, struct now now, struct out *out);
+size_t spool_requeue_firing(struct spool *s, uint64_t from, uint64_t to, struct now now,
+                            struct out *out);
 /* Appends a resolved row without labels, for an alert that a global node considers firing but this
  * edge does not. Returns the row's sequence number. */
-uint64_t spool_deny(struct spool *s, uint64_t fp, struct now now, struct out *out);
+uint64_t spool_resolve_unknown(struct spool *s, uint64_t fp, struct now now, struct out *out);
 /* Resolves the firing episode of `fp`, reusing the labels and annotations of its last row. Returns
  * the new sequence number, or 0 if `fp` has no firing episode. */
 uint64_t spool_close(struct spool *s, uint64_t fp, const char *reason, struct now now,

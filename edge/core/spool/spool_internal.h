@@ -15,7 +15,7 @@ struct out;
 #define SPOOL_KEY_FLOOR STR("floor")
 /* Maximum number of rejected deletions that are remembered. Beyond it, old rows stay in the
  * database, and a restart may report resolved alerts as firing. */
-#define SPOOL_GONE_MAX 1000000
+#define SPOOL_FAILED_DELETIONS_MAX 1000000
 
 /* A row in memory. One allocation holds the struct, the JSON text and the suppression cause. */
 struct kept_row {
@@ -38,8 +38,8 @@ struct kept_row {
         uint64_t epoch, seq;
     } was; /* original version of a restored row after a data loss; zero otherwise */
     struct flood_key flood;
-    bool first;   /* a priority row, which is sent ahead of a flood (priority.h) */
-    bool brought; /* already moved by spool_bring_forward */
+    bool priority; /* a priority row, which is sent ahead of a flood (priority.h) */
+    bool promoted; /* already moved by spool_promote_priority */
     /* The alert fired again before all global nodes had received its previous resolution. */
     bool again;
     UT_hash_handle hh;
@@ -80,7 +80,8 @@ struct spool {
     struct {
         uint64_t *v;
         size_t n, cap;
-    } gone; /* rows whose deletion the database rejected; spool_put_slice retries them */
+    } failed_deletions; /* rows whose deletion the database rejected; spool_put_slice retries them
+                         */
     struct {
         uint64_t *v;
         size_t n, cap;
@@ -88,7 +89,7 @@ struct spool {
     struct {
         uint64_t *v;
         size_t n, cap;
-    } first; /* ascending sequence numbers of priority rows, some of which may be dropped */
+    } priority; /* ascending sequence numbers of priority rows, some of which may be dropped */
     struct floods floods;
     struct kept_row *by_fp;
     struct spool_stats stats;

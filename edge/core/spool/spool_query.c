@@ -16,7 +16,7 @@ static void row_view(const struct kept_row *r, struct spool_row *ret)
                               .transitions = r->transitions,
                               .again = r->again,
                               .kept_mono_ms = r->kept_mono_ms,
-                              .played_back = r->was.epoch != 0,
+                              .maybe_outdated = r->was.epoch != 0,
                               .json = r->json};
 }
 
@@ -78,24 +78,24 @@ size_t spool_count_after(const struct spool *s, uint64_t after, size_t limit)
     return n;
 }
 
-uint64_t spool_first_from(const struct spool *s, uint64_t from)
+uint64_t spool_next_priority(const struct spool *s, uint64_t from)
 {
-    size_t low = 0, high = s->first.n;
+    size_t low = 0, high = s->priority.n;
 
     while (low < high) {
         size_t mid = low + (high - low) / 2;
 
-        if (s->first.v[mid] < from)
+        if (s->priority.v[mid] < from)
             low = mid + 1;
         else
             high = mid;
     }
-    for (; low < s->first.n; low++) {
-        size_t i = spool_entry_from(s, s->first.v[low]);
+    for (; low < s->priority.n; low++) {
+        size_t i = spool_entry_from(s, s->priority.v[low]);
 
-        if (i < s->entries.n && s->entries.v[i].seq == s->first.v[low] &&
+        if (i < s->entries.n && s->entries.v[i].seq == s->priority.v[low] &&
             s->entries.v[i].row != NULL)
-            return s->first.v[low];
+            return s->priority.v[low];
     }
     return 0;
 }

@@ -45,6 +45,6 @@ struct spool_stats spool_stats(const struct spool *s);
 size_t spool_count_after(const struct spool *s, uint64_t after, size_t limit);
 /* Returns the sequence number of the first priority row (priority.h) with seq >= `from`, or 0 if
  * there is none. */
-uint64_t spool_first_from(const struct spool *s, uint64_t from);
+uint64_t spool_next_priority(const struct spool *s, uint64_t from);
 /* Returns a hash of the spool's state, for engine_digest. */
 uint64_t spool_digest(const struct spool *s);

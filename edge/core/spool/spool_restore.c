@@ -23,19 +23,19 @@ static bool parse_key(struct str key, uint64_t *ret)
     return true;
 }
 
-struct row_texts {
+struct row_strings {
     struct str fp, state, reason, team, alertname;
 };
 
-static bool read_labels(struct json_reader *r, struct arena *a, struct row_texts *texts)
+static bool read_labels(struct json_reader *r, struct arena *a, struct row_strings *strings)
 {
     struct str key;
 
     if (json_reader_kind(r) != JSON_OBJECT)
         return false;
     for (json_reader_open(r); json_reader_key(r, &key);) {
-        struct str *to = str_eq_c(key, "team")        ? &texts->team
-                         : str_eq_c(key, "alertname") ? &texts->alertname
+        struct str *to = str_eq_c(key, "team")        ? &strings->team
+                         : str_eq_c(key, "alertname") ? &strings->alertname
                                                       : NULL;
 
         if (to == NULL)
@@ -47,20 +47,20 @@ static bool read_labels(struct json_reader *r, struct arena *a, struct row_texts
 }
 
 static bool read_member(struct json_reader *r, struct str key, struct arena *a,
-                        struct kept_row *row, struct row_texts *texts)
+                        struct kept_row *row, struct row_strings *strings)
 {
     if (str_eq_c(key, "seq"))
         return json_reader_get_u64(r, &row->seq);
     if (str_eq_c(key, "kind"))
         return json_reader_get_str(r, a, &row->kind);
     if (str_eq_c(key, "fp"))
-        return json_reader_get_str(r, a, &texts->fp);
+        return json_reader_get_str(r, a, &strings->fp);
     if (str_eq_c(key, "episode"))
         return json_reader_get_u64(r, &row->episode);
     if (str_eq_c(key, "state"))
-        return json_reader_get_str(r, a, &texts->state);
+        return json_reader_get_str(r, a, &strings->state);
     if (str_eq_c(key, "reason"))
-        return json_reader_get_str(r, a, &texts->reason);
+        return json_reader_get_str(r, a, &strings->reason);
     if (str_eq_c(key, "suppressed"))
         return json_reader_get_str(r, a, &row->suppressed);
     if (str_eq_c(key, "first_seen_ms"))
@@ -72,7 +72,7 @@ static bool read_member(struct json_reader *r, struct str key, struct arena *a,
     if (str_eq_c(key, "was_seq"))
         return json_reader_get_u64(r, &row->was.seq);
     if (str_eq_c(key, "labels"))
-        return read_labels(r, a, texts);
+        return read_labels(r, a, strings);
     /* Skipping also validates the value, which is sent to global nodes unchanged. */
     json_reader_skip(r);
     return true;
@@ -88,14 +88,14 @@ static bool is_kind(struct str s)
 }
 
 static bool read_members(struct json_reader *r, struct arena *a, struct kept_row *row,
-                         struct row_texts *texts)
+                         struct row_strings *strings)
 {
     struct str key;
 
     if (json_reader_kind(r) != JSON_OBJECT)
         return false;
     for (json_reader_open(r); json_reader_key(r, &key);) {
-        if (!read_member(r, key, a, row, texts))
+        if (!read_member(r, key, a, row, strings))
             return false;
     }
     return r->fault == NULL && !json_reader_has_more(r);
@@ -105,27 +105,27 @@ static bool read_members(struct json_reader *r, struct arena *a, struct kept_row
  * into the arena. */
 static bool parse_row(struct str value, struct arena *a, struct kept_row *ret)
 {
-    struct row_texts texts = {.fp = STR_EMPTY,
-                              .state = STR_EMPTY,
-                              .reason = STR_EMPTY,
-                              .team = STR_EMPTY,
-                              .alertname = STR_EMPTY};
+    struct row_strings strings = {.fp = STR_EMPTY,
+                                  .state = STR_EMPTY,
+                                  .reason = STR_EMPTY,
+                                  .team = STR_EMPTY,
+                                  .alertname = STR_EMPTY};
     struct json_reader r;
-    bool whole;
+    bool parsed;
 
     if (!utf8_valid(value))
         return false;
     json_reader_init(&r, value, false);
-    whole = read_members(&r, a, ret, &texts);
+    parsed = read_members(&r, a, ret, &strings);
     json_reader_clear(&r);
-    if (!whole || !str_to_hex_u64(texts.fp, &ret->fp) || texts.reason.n > SPOOL_REASON_CHARS ||
+    if (!parsed || !str_to_hex_u64(strings.fp, &ret->fp) || strings.reason.n > SPOOL_REASON_CHARS ||
         ret->episode == 0 || !is_kind(ret->kind))
         return false;
-    if (texts.reason.n > 0)
-        memcpy(ret->reason, texts.reason.p, texts.reason.n);
-    ret->flood = flood_key_of(texts.team, texts.alertname);
-    ret->firing = str_eq_c(texts.state, "firing");
-    return ret->firing || str_eq_c(texts.state, "resolved");
+    if (strings.reason.n > 0)
+        memcpy(ret->reason, strings.reason.p, strings.reason.n);
+    ret->flood = flood_key_of(strings.team, strings.alertname);
+    ret->firing = str_eq_c(strings.state, "firing");
+    return ret->firing || str_eq_c(strings.state, "resolved");
 }
 
 /* Finds the tail of a row, which kept_row_new always starts with ,"labels":. This text cannot occur

@@ -130,26 +130,26 @@ static void add_void(struct buf *voids, uint64_t from, uint64_t to)
     buf_add_char(voids, ']');
 }
 
-bool spool_is_refused(const struct spool_refused *refused, uint64_t seq)
+bool spool_is_rejected(const struct spool_rejected *rejected, uint64_t seq)
 {
-    for (size_t i = refused != NULL ? refused->n : 0; i > 0 && refused->v[i - 1] >= seq; i--) {
-        if (refused->v[i - 1] == seq)
+    for (size_t i = rejected != NULL ? rejected->n : 0; i > 0 && rejected->v[i - 1] >= seq; i--) {
+        if (rejected->v[i - 1] == seq)
             return true;
     }
     return false;
 }
 
-bool spool_knows_kind(const struct spool_refused *refused, struct str kind)
+bool spool_knows_kind(const struct spool_rejected *rejected, struct str kind)
 {
-    bool known = refused == NULL || str_eq(kind, SPOOL_EPISODE);
+    bool known = rejected == NULL || str_eq(kind, SPOOL_EPISODE);
 
-    for (size_t i = 0; !known && i < refused->kinds_n; i++)
-        known = str_eq_c(kind, refused->kinds[i]);
+    for (size_t i = 0; !known && i < rejected->kinds_n; i++)
+        known = str_eq_c(kind, rejected->kinds[i]);
     return known;
 }
 
 uint64_t spool_write_batch(const struct spool *s, uint64_t from, uint64_t to,
-                           const struct spool_refused *refused, size_t rows_max, size_t bytes_max,
+                           const struct spool_rejected *rejected, size_t rows_max, size_t bytes_max,
                            struct buf *b, size_t *ret_rows)
 {
     struct buf rows CLEARED = BUF_EMPTY, voids CLEARED = BUF_EMPTY;
@@ -160,7 +160,8 @@ uint64_t spool_write_batch(const struct spool *s, uint64_t from, uint64_t to,
     for (size_t i = spool_entry_from(s, from); i < s->entries.n && s->entries.v[i].seq <= to; i++) {
         const struct kept_row *r = s->entries.v[i].row;
 
-        if (r == NULL || !spool_knows_kind(refused, r->kind) || spool_is_refused(refused, r->seq))
+        if (r == NULL || !spool_knows_kind(rejected, r->kind) ||
+            spool_is_rejected(rejected, r->seq))
             continue;
         if (n == rows_max || (n > 0 && rows.n + r->json.n > bytes_max)) {
             to = pos - 1;

@@ -7,7 +7,7 @@ struct spool;
 
 /* Describes the rows that one global node does not accept. It is sent voids (empty sequence ranges)
  * instead of them. */
-struct spool_refused {
+struct spool_rejected {
     uint64_t *v; /* ascending sequence numbers of the rows that the node rejected */
     size_t n, cap;
     /* The row kinds that the node supports in addition to "episode". */
@@ -15,15 +15,15 @@ struct spool_refused {
     size_t kinds_n;
 };
 
-/* Returns whether the node supports rows of `kind`. Returns true if `refused` is NULL. */
-bool spool_knows_kind(const struct spool_refused *refused, struct str kind);
+/* Returns whether the node supports rows of `kind`. Returns true if `rejected` is NULL. */
+bool spool_knows_kind(const struct spool_rejected *rejected, struct str kind);
 
-/* Returns whether the node has rejected row `seq`. Returns false if `refused` is NULL. */
-bool spool_is_refused(const struct spool_refused *refused, uint64_t seq);
+/* Returns whether the node has rejected row `seq`. Returns false if `rejected` is NULL. */
+bool spool_is_rejected(const struct spool_rejected *rejected, uint64_t seq);
 
 /* Appends `"from":F,"to":T,"rows":[…],"voids":[…]` to `b`, without enclosing braces. The batch
  * starts at `from` and ends at `to`, or earlier if it reaches `rows_max` rows or about `bytes_max`
  * bytes. Returns T, the last sequence number covered. Requires from <= to <= spool_high. */
 uint64_t spool_write_batch(const struct spool *s, uint64_t from, uint64_t to,
-                           const struct spool_refused *refused, size_t rows_max, size_t bytes_max,
+                           const struct spool_rejected *rejected, size_t rows_max, size_t bytes_max,
                            struct buf *b, size_t *ret_rows);

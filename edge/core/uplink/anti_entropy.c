@@ -5,7 +5,7 @@
 #include "edge/core/spool/spool_query.h"
 #include "edge/core/uplink/uplink_internal.h"
 
-#define DIGEST_LOST_MS (5 * MS_PER_S)
+#define DIGEST_AFTER_LOSS_MS (5 * MS_PER_S)
 
 /* Returns whether the node has all rows and no batch is in flight. Only then does a digest mismatch
  * indicate a real difference. */
@@ -102,7 +102,7 @@ static bool parse_entry(struct json_object *o, struct have *ret)
     return true;
 }
 
-static bool parse_have(struct repair *r, struct json_object *have)
+static bool parse_remote_alerts(struct repair *r, struct json_object *have)
 {
     json_object_object_foreach(have, key, list)
     {
@@ -130,7 +130,7 @@ static bool parse_have(struct repair *r, struct json_object *have)
  * newest row. The exception is an unconfirmed row from a database that had lost rows. If the node
  * received that row and still does not list the alert, it knows of a later resolution, so the alert
  * is marked to be resolved here. */
-static void check_ours(const struct spool_row *row, void *arg)
+static void check_local_alert(const struct spool_row *row, void *arg)
 {
     struct repair *r = arg;
     const struct have *h;
@@ -139,7 +139,7 @@ static void check_ours(const struct spool_row *row, void *arg)
         r->refresh.n >= DIGEST_REPAIR_MAX)
         return;
     h = r->have.n > 0 ? bsearch(&row->fp, r->have.v, r->have.n, sizeof(*r->have.v), cmp_fp) : NULL;
-    if (h == NULL && row->played_back) {
+    if (h == NULL && row->maybe_outdated) {
         *VEC_PUSH(&r->u->overruled) = row->fp;
         r->overruled++;
         return;
@@ -151,7 +151,7 @@ static void check_ours(const struct spool_row *row, void *arg)
 
 /* Collects as suspects the alerts that the node considers firing but that have no row in the
  * spool. */
-static void check_theirs(struct repair *r)
+static void collect_suspects(struct repair *r)
 {
     for (size_t i = 0; i < r->have.n && r->suspects.n < DIGEST_REPAIR_MAX; i++) {
         struct spool_row row;
@@ -165,10 +165,10 @@ static void check_theirs(struct repair *r)
  * if the resolution was lost because the node or this edge was restored from a backup. The answer
  * is yes if the alert is known to be resolved, or if the edge is settled and the previous digest
  * found the same difference. */
-static bool is_denied(const struct uplink *u, const struct uplink_node *n, uint64_t fp,
-                      struct now now)
+static bool should_resolve(const struct uplink *u, const struct uplink_node *n, uint64_t fp,
+                           struct now now)
 {
-    if (u->is_over != NULL && u->is_over(fp, u->is_over_arg))
+    if (u->is_resolved != NULL && u->is_resolved(fp, u->is_resolved_arg))
         return true;
     return uplink_settled(u, now) && n->suspects.n > 0 &&
            bsearch(&fp, n->suspects.v, n->suspects.n, sizeof(fp), cmp_fp) != NULL;
@@ -177,17 +177,17 @@ static bool is_denied(const struct uplink *u, const struct uplink_node *n, uint6
 /* Repairs the differences, treating this edge as the authority for its stream. Resends the alerts
  * that the node lacks, and resolves the alerts that are resolved here or have been unknown here for
  * two digests in a row. */
-static void apply(struct uplink *u, struct uplink_node *n, struct repair *r, struct now now,
-                  struct out *out)
+static void apply_repair(struct uplink *u, struct uplink_node *n, struct repair *r, struct now now,
+                         struct out *out)
 {
     size_t denied = 0;
 
     VEC_EACH (&r->refresh, uint64_t, fp)
-        n->offered = spool_refresh(u->spool, *fp, now, out);
+        n->resent_seq = spool_refresh(u->spool, *fp, now, out);
     VEC_EACH (&r->suspects, uint64_t, fp) {
-        if (!is_denied(u, n, *fp, now))
+        if (!should_resolve(u, n, *fp, now))
             continue;
-        (void)spool_deny(u->spool, *fp, now, out);
+        (void)spool_resolve_unknown(u->spool, *fp, now, out);
         denied++;
     }
     VEC_CLEAR(&n->suspects);
@@ -203,17 +203,18 @@ static void apply(struct uplink *u, struct uplink_node *n, struct repair *r, str
             KV("over", (uint64_t)r->overruled));
 }
 
-static void mismatch(struct uplink *u, struct uplink_node *n, const struct channel *sent,
-                     struct json_object *o, struct now now, struct out *out)
+static void handle_mismatch(struct uplink *u, struct uplink_node *n, const struct channel *sent,
+                            struct json_object *o, struct now now, struct out *out)
 {
     struct repair r = {.u = u, .high = sent->high};
     struct json_object *have = NULL;
 
     n->count.mismatches++;
-    if (json_get_object(o, "have", &have, NULL) == 0 && have != NULL && parse_have(&r, have)) {
-        spool_each_firing(u->spool, check_ours, &r);
-        check_theirs(&r);
-        apply(u, n, &r, now, out);
+    if (json_get_object(o, "have", &have, NULL) == 0 && have != NULL &&
+        parse_remote_alerts(&r, have)) {
+        spool_each_firing(u->spool, check_local_alert, &r);
+        collect_suspects(&r);
+        apply_repair(u, n, &r, now, out);
     } else {
         u->count.bad_answers++;
     }
@@ -234,14 +235,14 @@ void digest_answered(struct uplink *u, struct uplink_node *n, const struct chann
     /* After a data loss, compare more often, because the senders are still repeating the forgotten
      * alerts. */
     if (u->lost && !uplink_settled(u, now))
-        c->next_ms = now.mono_ms + DIGEST_LOST_MS;
+        c->next_ms = now.mono_ms + DIGEST_AFTER_LOSS_MS;
     if (o == NULL || sent->epoch != spool_epoch(u->spool)) {
         c->fails = d->status == 200 ? 0 : c->fails + 1;
     } else if (json_object_object_get(o, "match") == NULL) {
         /* The node could not compare because rows were in flight, so retry soon. */
         c->next_ms = now.mono_ms + 5 * MS_PER_S;
     } else if (json_get_bool(o, "match", &match, NULL) == 0 && !match) {
-        mismatch(u, n, sent, o, now, out);
+        handle_mismatch(u, n, sent, o, now, out);
         n->lost = n->lost == UINT64_MAX ? spool_high(u->spool) : n->lost;
     } else {
         VEC_CLEAR(&n->suspects);

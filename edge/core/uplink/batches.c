@@ -9,7 +9,8 @@
 
 #include <assert.h>
 
-#define LANES_MUCH 500 /* If more rows than this are waiting, new rows may overtake them. */
+#define LANES_BACKLOG_ROWS 500 /* If more rows than this are waiting, new rows may overtake them. \
+                                */
 #define LANES_GAP 50
 
 /* A global node's position in this edge's stream, as reported in a response. */
@@ -20,7 +21,7 @@ struct position {
     uint64_t taken;
 };
 
-static uint64_t later(uint64_t a, uint64_t b)
+static uint64_t max_seq(uint64_t a, uint64_t b)
 {
     return a > b ? a : b;
 }
@@ -54,8 +55,8 @@ static bool parse_position(struct json_object *o, uint64_t taken, struct positio
 void lanes_forget(struct uplink_node *n)
 {
     n->cursor = n->taken = n->window_from = n->window_to = n->boundary = 0;
-    n->refused.n = 0;
-    n->offered = 0;
+    n->rejected.n = 0;
+    n->resent_seq = 0;
 }
 
 static void set_window(struct uplink_node *n, const struct position *p)
@@ -67,7 +68,7 @@ static void set_window(struct uplink_node *n, const struct position *p)
 /* Merges a reported position into the known one. Two requests can be in flight, so a response may
  * be out of date. The cursor therefore only increases, and the window that is further ahead
  * wins. */
-static void merge(struct uplink_node *n, const struct position *p)
+static void merge_position(struct uplink_node *n, const struct position *p)
 {
     if (p->cursor > n->cursor)
         n->cursor = p->cursor;
@@ -81,10 +82,10 @@ static void merge(struct uplink_node *n, const struct position *p)
 
 /* Lists in the ledger row the fingerprints of the alerts with a row in (from, to], firing alerts
  * first. */
-static void name_taken(const struct uplink *u, uint64_t from, uint64_t to, struct ledger_row *ret,
-                       struct out *out)
+static void list_received_alerts(const struct uplink *u, uint64_t from, uint64_t to,
+                                 struct ledger_row *ret, struct out *out)
 {
-    size_t room = spool_count_after(u->spool, from, UPLINK_TAKEN_MAX);
+    size_t room = spool_count_after(u->spool, from, UPLINK_RECEIPT_ALERTS_MAX);
     uint64_t *fps = ARENA_ARRAY(out_arena(out), uint64_t, room);
     struct spool_row row;
 
@@ -103,8 +104,8 @@ static void name_taken(const struct uplink *u, uint64_t from, uint64_t to, struc
 /* Writes a ledger row if the node's cursor has advanced past `before`. The alerts are listed only
  * if the node's position was already known, because otherwise the node may have had them for a long
  * time. */
-static void receipted(struct uplink *u, struct uplink_node *n, uint64_t before, bool was_known,
-                      struct out *out)
+static void record_receipt(struct uplink *u, struct uplink_node *n, uint64_t before, bool was_known,
+                           struct out *out)
 {
     struct ledger_row row = {.verdict = LEDGER_RECEIPTED,
                              .node = str_from(n->name),
@@ -116,21 +117,21 @@ static void receipted(struct uplink *u, struct uplink_node *n, uint64_t before, 
         return;
     n->count.receipts++;
     if (was_known)
-        name_taken(u, before, n->cursor, &row, out);
+        list_received_alerts(u, before, n->cursor, &row, out);
     out_ledger(out, &row);
 }
 
 /* Raises the body size limit after a batch that timed out turns out to have arrived. In that case
  * the node was slow, not the link. The batch may already have been halved and resent, so the limit
  * becomes four times its size, which is twice the original size. */
-static void fit_arrived(struct uplink_node *n)
+static void grow_limit_if_arrived(struct uplink_node *n)
 {
     for (size_t k = CHANNEL_BACKLOG; k <= CHANNEL_LIVE; k++) {
         struct channel *c = &n->channels[k];
 
         if (c->high > n->taken)
             continue;
-        n->bytes_max = later(n->bytes_max, 4 * c->bytes);
+        n->bytes_max = max_seq(n->bytes_max, 4 * c->bytes);
         c->bytes = 0;
     }
     if (n->bytes_max > UPLINK_BODY_BYTES_MAX)
@@ -140,26 +141,26 @@ static void fit_arrived(struct uplink_node *n)
 /* Applies a position that the node has reported. Raises the epoch if the node knows a newer epoch
  * or rows that this edge lacks. If `exact` is set, the position replaces the known one instead of
  * being merged with it. */
-static void take_position(struct uplink *u, struct uplink_node *n, const struct channel *sent,
-                          struct position *p, bool exact, struct now now, struct out *out)
+static void apply_position(struct uplink *u, struct uplink_node *n, const struct channel *sent,
+                           struct position *p, bool exact, struct now now, struct out *out)
 {
-    uint64_t ours = spool_epoch(u->spool), before = n->cursor, most;
+    uint64_t local_epoch = spool_epoch(u->spool), before = n->cursor, most;
     bool was_known = n->known;
 
-    if (p->epoch > ours) {
+    if (p->epoch > local_epoch) {
         uplink_raise_epoch(u, p->epoch, "a newer epoch was seen there", now, out);
         return;
     }
-    if (sent->epoch != ours)
+    if (sent->epoch != local_epoch)
         p->taken = 0;
-    if (p->epoch < ours)
-        *p = (struct position){.epoch = ours, .taken = p->taken};
-    most = later(p->taken, later(p->cursor, p->window_to));
+    if (p->epoch < local_epoch)
+        *p = (struct position){.epoch = local_epoch, .taken = p->taken};
+    most = max_seq(p->taken, max_seq(p->cursor, p->window_to));
     if (most > spool_high(u->spool) || (!n->known && !exact && most > spool_start_high(u->spool))) {
         uplink_raise_epoch(u, p->epoch, "rows known there are missing here", now, out);
         return;
     }
-    if (!n->known || exact || (sent->epoch == ours && p->cursor < sent->cursor)) {
+    if (!n->known || exact || (sent->epoch == local_epoch && p->cursor < sent->cursor)) {
         if (n->known && p->cursor < n->cursor) {
             OUT_LOG(out, LOG_WARN, "uplink", "global node has lost rows, sending them again",
                     KV("node", n->name), KV("cursor", p->cursor), KV("was", n->cursor));
@@ -174,11 +175,11 @@ static void take_position(struct uplink *u, struct uplink_node *n, const struct 
         set_window(n, p);
         n->channels[CHANNEL_DIGEST].next_ms = now.mono_ms;
     } else {
-        merge(n, p);
+        merge_position(n, p);
     }
     n->taken = p->taken;
-    fit_arrived(n);
-    receipted(u, n, before, was_known, out);
+    grow_limit_if_arrived(n);
+    record_receipt(u, n, before, was_known, out);
 }
 
 /* Records which row kinds the node supports. If it supports a new kind, the rows of that kind are
@@ -186,7 +187,7 @@ static void take_position(struct uplink *u, struct uplink_node *n, const struct 
 static void learn_kinds(struct uplink *u, struct uplink_node *n, struct json_object *o,
                         struct now now, struct out *out)
 {
-    struct spool_refused *r = &n->refused, before = *r;
+    struct spool_rejected *r = &n->rejected, before = *r;
     struct json_object *kinds = NULL;
 
     if (json_get_array(o, "kinds", &kinds, NULL) < 0 || kinds == NULL)
@@ -207,7 +208,7 @@ static void learn_kinds(struct uplink *u, struct uplink_node *n, struct json_obj
 
 /* Such a node should not get paging duty yet, because it would page for alerts that have resolved
  * since. */
-bool lanes_are_lost(struct uplink_node *n)
+bool lanes_node_lost_rows(struct uplink_node *n)
 {
     if (n->cursor >= n->lost)
         n->lost = 0;
@@ -224,15 +225,15 @@ bool lanes_position(struct uplink *u, struct uplink_node *n, const struct channe
         return false;
     }
     learn_kinds(u, n, o, now, out);
-    take_position(u, n, sent, &p, false, now, out);
+    apply_position(u, n, sent, &p, false, now, out);
     return true;
 }
 
 /* ---- sending ---- */
 
-static bool is_much(const struct uplink *u, uint64_t after)
+static bool has_large_backlog(const struct uplink *u, uint64_t after)
 {
-    return spool_count_after(u->spool, after, LANES_MUCH + 1) > LANES_MUCH;
+    return spool_count_after(u->spool, after, LANES_BACKLOG_ROWS + 1) > LANES_BACKLOG_ROWS;
 }
 
 /* Moves the boundary between the backlog lane and the live lane. If many rows are waiting, or the
@@ -250,9 +251,9 @@ static void set_boundary(struct uplink *u, struct uplink_node *n)
     if (n->boundary != 0)
         sent = n->window_to > n->boundary ? n->window_to : n->boundary;
     late = n->boundary == 0 && n->was_down;
-    if (late || is_much(u, sent)) {
+    if (late || has_large_backlog(u, sent)) {
         /* Skip the priority rows that the next backlog batch will carry anyway. */
-        next = spool_first_from(u->spool, sent == n->cursor ? sent + n->rows_max + 1 : sent + 1);
+        next = spool_next_priority(u->spool, sent == n->cursor ? sent + n->rows_max + 1 : sent + 1);
         n->boundary = next != 0 && next <= top ? next - 1 : top;
     }
     n->was_down = false;
@@ -264,9 +265,9 @@ static uint64_t live_end(const struct uplink *u, uint64_t from, uint64_t top)
 {
     uint64_t end = from, next;
 
-    if (!is_much(u, from - 1))
+    if (!has_large_backlog(u, from - 1))
         return top;
-    while ((next = spool_first_from(u->spool, end + 1)) != 0 && next <= top &&
+    while ((next = spool_next_priority(u->spool, end + 1)) != 0 && next <= top &&
            next - end <= LANES_GAP)
         end = next;
     return end;
@@ -287,8 +288,8 @@ static void send_batch(struct uplink *u, struct uplink_node *n, enum channel_kin
     JSON_PUT(&w, kv_bool("settled", uplink_settled(u, now)),
              KV("lane", kind == CHANNEL_LIVE ? STR("live") : STR("backlog")), KV("start", start));
     buf_add_char(&b, ',');
-    to =
-        spool_write_batch(u->spool, from, to, &n->refused, n->rows_max, n->bytes_max, &b, &c->rows);
+    to = spool_write_batch(u->spool, from, to, &n->rejected, n->rows_max, n->bytes_max, &b,
+                           &c->rows);
     json_close_object(&w);
     c->from = from;
     c->high = to;
@@ -307,13 +308,13 @@ static void run_backlog(struct uplink *u, struct uplink_node *n, struct now now,
 /* Makes the remaining priority rows adjacent if they are scattered through a flood. A batch covers
  * a contiguous range, so each of them would otherwise need a separate batch. This runs while the
  * first of them is in flight. */
-static void gather(struct uplink *u, uint64_t sent, struct now now, struct out *out)
+static void compact_priority_rows(struct uplink *u, uint64_t sent, struct now now, struct out *out)
 {
-    uint64_t next = spool_first_from(u->spool, sent + 1);
-    uint64_t after = next != 0 ? spool_first_from(u->spool, next + 1) : 0;
+    uint64_t next = spool_next_priority(u->spool, sent + 1);
+    uint64_t after = next != 0 ? spool_next_priority(u->spool, next + 1) : 0;
 
     if (after != 0 && (next - sent > LANES_GAP || after - next > LANES_GAP))
-        spool_bring_forward(u->spool, next, now, out);
+        spool_promote_priority(u->spool, next, now, out);
 }
 
 /* Sends the next batch on the live lane. After a long outage, a new critical alert would be sent
@@ -338,7 +339,7 @@ static void run_live(struct uplink *u, struct uplink_node *n, struct now now, st
     end = live_end(u, from, top);
     send_batch(u, n, CHANNEL_LIVE, from, end, start, now, out);
     if (n->boundary != 0 && end < top)
-        gather(u, end, now, out);
+        compact_priority_rows(u, end, now, out);
 }
 
 int64_t lanes_run(struct uplink *u, struct uplink_node *n, struct now now, struct out *out)
@@ -359,32 +360,32 @@ int64_t lanes_run(struct uplink *u, struct uplink_node *n, struct now now, struc
 
 /* Forgets the rejected rows that the node's cursor has passed, and clears the rejection state if
  * the node seems to have recovered. */
-static void sweep_refused(struct uplink_node *n, struct now now)
+static void prune_rejected(struct uplink_node *n, struct now now)
 {
     size_t done = 0;
 
-    while (done < n->refused.n && n->refused.v[done] <= n->cursor)
+    while (done < n->rejected.n && n->rejected.v[done] <= n->cursor)
         done++;
-    n->refused.n -= done;
-    memmove(n->refused.v, n->refused.v + done, n->refused.n * sizeof(*n->refused.v));
-    if ((n->offered != 0 && n->cursor >= n->offered) ||
-        now.mono_ms - n->refused_ms > UPLINK_REFUSED_MS)
-        n->refused_ms = 0; /* the node has accepted the resent rows, or has rejected none lately */
+    n->rejected.n -= done;
+    memmove(n->rejected.v, n->rejected.v + done, n->rejected.n * sizeof(*n->rejected.v));
+    if ((n->resent_seq != 0 && n->cursor >= n->resent_seq) ||
+        now.mono_ms - n->rejected_ms > UPLINK_REJECTED_MS)
+        n->rejected_ms = 0; /* the node has accepted the resent rows, or has rejected none lately */
 }
 
 /* Returns the sequence number up to which the node has all rows, stored or not. A node whose disk
  * is full or hung can still page from memory. */
-static uint64_t has_up_to(const struct uplink_node *n)
+static uint64_t received_up_to(const struct uplink_node *n)
 {
-    return later(n->taken, n->cursor);
+    return max_seq(n->taken, n->cursor);
 }
 
 void lanes_watch(const struct uplink *u, struct uplink_node *n, struct now now)
 {
-    uint64_t at = has_up_to(n);
+    uint64_t at = received_up_to(n);
 
-    if (n->refused_ms != 0)
-        sweep_refused(n, now);
+    if (n->rejected_ms != 0)
+        prune_rejected(n, now);
 
     if (!n->known || at >= spool_sendable(u->spool))
         n->stuck_since_ms = TIME_NEVER;
@@ -405,7 +406,7 @@ bool lanes_left_behind(const struct uplink *u, const struct uplink_node *n, stru
         const struct edge_duty_node *d = &u->duty.nodes[i];
 
         /* Use the age of the token, so that one lost heartbeat does not rule out the other node. */
-        if (u->nodes[i]->known && has_up_to(u->nodes[i]) > has_up_to(n) && d->has_token &&
+        if (u->nodes[i]->known && received_up_to(u->nodes[i]) > received_up_to(n) && d->has_token &&
             !d->released && now.mono_ms - d->token_at_ms <= DUTY_TOKEN_AGE_MAX_MS)
             return true;
     }
@@ -414,9 +415,9 @@ bool lanes_left_behind(const struct uplink *u, const struct uplink_node *n, stru
 
 /* ---- responses ---- */
 
-static void need_base(struct uplink *u, struct uplink_node *n, struct channel *c,
-                      const struct channel *sent, struct json_object *o, struct now now,
-                      struct out *out)
+static void handle_need_base(struct uplink *u, struct uplink_node *n, struct channel *c,
+                             const struct channel *sent, struct json_object *o, struct now now,
+                             struct out *out)
 {
     struct position p;
 
@@ -434,11 +435,11 @@ static void need_base(struct uplink *u, struct uplink_node *n, struct channel *c
         c->fails = 1; /* retry immediately, but back off if this response repeats */
     p.window_from = p.window_to = 0;
     if (sent->epoch == spool_epoch(u->spool))
-        take_position(u, n, sent, &p, true, now, out);
+        apply_position(u, n, sent, &p, true, now, out);
 }
 
-static void fenced(struct uplink *u, struct uplink_node *n, struct json_object *o, struct now now,
-                   struct out *out)
+static void handle_fenced(struct uplink *u, struct uplink_node *n, struct json_object *o,
+                          struct now now, struct out *out)
 {
     uint64_t epoch = 0;
 
@@ -455,22 +456,22 @@ static void fenced(struct uplink *u, struct uplink_node *n, struct json_object *
  * void instead. While the alert is firing, digests resend it under a new sequence number, in case
  * the node has been upgraded. If `seq` is 0, the node did not name the row, and it is found by
  * halving the batch. Returns false if no row of the batch can be the cause. */
-static bool leave_out(struct uplink *u, struct uplink_node *n, const struct channel *sent,
-                      uint64_t seq, struct str why, struct now now, struct out *out)
+static bool skip_rejected_row(struct uplink *u, struct uplink_node *n, const struct channel *sent,
+                              uint64_t seq, struct str why, struct now now, struct out *out)
 {
     uint64_t from = sent->from;
     struct spool_row row = {0};
-    size_t at = n->refused.n;
+    size_t at = n->rejected.n;
 
     if (seq == 0 && sent->rows > 1) {
         n->rows_max = sent->rows / 2;
         return true;
     }
     while (spool_next(u->spool, seq != 0 ? seq : from, &row) &&
-           spool_is_refused(&n->refused, row.seq) && seq == 0)
+           spool_is_rejected(&n->rejected, row.seq) && seq == 0)
         from = row.seq + 1;
     if (sent->rows == 0 || row.seq > sent->high || row.seq < sent->from ||
-        (seq != 0 && row.seq != seq) || spool_is_refused(&n->refused, row.seq))
+        (seq != 0 && row.seq != seq) || spool_is_rejected(&n->rejected, row.seq))
         return false;
     seq = row.seq;
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_NOT_TAKEN,
@@ -478,15 +479,15 @@ static bool leave_out(struct uplink *u, struct uplink_node *n, const struct chan
                                          .fp = row.fp,
                                          .seq = seq,
                                          .cause = why});
-    (void)VEC_PUSH(&n->refused);
-    for (; at > 0 && n->refused.v[at - 1] > seq; at--)
-        n->refused.v[at] = n->refused.v[at - 1];
-    n->refused.v[at] = seq;
+    (void)VEC_PUSH(&n->rejected);
+    for (; at > 0 && n->rejected.v[at - 1] > seq; at--)
+        n->rejected.v[at] = n->rejected.v[at - 1];
+    n->rejected.v[at] = seq;
     n->rows_max = UPLINK_BATCH_ROWS;
-    if (n->refused_ms == 0)
-        n->refused_since_ms = now.mono_ms;
-    n->refused_ms = now.mono_ms;
-    n->offered = 0;
+    if (n->rejected_ms == 0)
+        n->rejected_since_ms = now.mono_ms;
+    n->rejected_ms = now.mono_ms;
+    n->resent_seq = 0;
     return true;
 }
 
@@ -494,15 +495,15 @@ static bool leave_out(struct uplink *u, struct uplink_node *n, const struct chan
  * may be queued behind the rejected batch, so the batch's firing rows are moved behind them.
  * Resolutions that arrive later wait for the next round, because otherwise each of them would move
  * all waiting rows. Returns false if reordering would not help. */
-static bool let_ends_pass(struct uplink *u, struct uplink_node *n, const struct channel *sent,
-                          struct now now, struct out *out)
+static bool send_resolves_first(struct uplink *u, struct uplink_node *n, const struct channel *sent,
+                                struct now now, struct out *out)
 {
     struct spool_row row;
 
     if (sent->epoch != spool_epoch(u->spool))
         return false;
     if (n->ends.epoch != sent->epoch)
-        n->ends = (struct ends_ahead){.epoch = sent->epoch};
+        n->ends = (struct resolves_first){.epoch = sent->epoch};
     if (n->ends.last < sent->from && now.mono_ms >= n->ends.again_ms) {
         for (uint64_t from = sent->from; spool_next(u->spool, from, &row); from = row.seq + 1)
             n->ends.last = row.firing ? n->ends.last : row.seq;
@@ -511,28 +512,29 @@ static bool let_ends_pass(struct uplink *u, struct uplink_node *n, const struct 
     }
     if (n->ends.last < sent->from)
         return false;
-    return spool_put_back(u->spool, sent->from,
-                          sent->high < n->ends.last ? sent->high : n->ends.last, now, out) > 0 ||
+    return spool_requeue_firing(u->spool, sent->from,
+                                sent->high < n->ends.last ? sent->high : n->ends.last, now,
+                                out) > 0 ||
            sent->high > n->ends.last;
 }
 
 /* Turns a live batch that a full node has rejected into backlog. The node may still have room for
  * fewer alerts, so later rows should not wait behind this batch. */
-static void let_later_pass(const struct uplink *u, struct uplink_node *n, const struct channel *c,
-                           const struct channel *sent)
+static void demote_to_backlog(const struct uplink *u, struct uplink_node *n,
+                              const struct channel *c, const struct channel *sent)
 {
     if (c == &n->channels[CHANNEL_LIVE] && sent->rows > 1 && sent->epoch == spool_epoch(u->spool) &&
-        sent->high > later(n->cursor, n->boundary))
+        sent->high > max_seq(n->cursor, n->boundary))
         n->boundary = sent->high;
 }
 
-static void refused(struct uplink *u, struct uplink_node *n, struct channel *c,
-                    const struct channel *sent, const struct engine_delivery *d,
-                    struct json_object *o, struct now now, struct out *out)
+static void handle_rejection(struct uplink *u, struct uplink_node *n, struct channel *c,
+                             const struct channel *sent, const struct engine_delivery *d,
+                             struct json_object *o, struct now now, struct out *out)
 {
     struct str error = STR_EMPTY, detail = STR_EMPTY;
     uint64_t seq = 0;
-    bool ours = true;
+    bool is_error = true;
 
     if (JSON_GET(o, NULL, INTO("error", &error), INTO("detail", &detail)) < 0)
         error = STR("?");
@@ -549,31 +551,31 @@ static void refused(struct uplink *u, struct uplink_node *n, struct channel *c,
         n->count.other++;
     if (d->status == 413 && sent->rows > 1) {
         n->rows_max = sent->rows / 2;
-        ours = false;
+        is_error = false;
     } else if ((d->status == 400 || d->status == 422) &&
-               leave_out(u, n, sent, d->status == 422 ? seq : 0, error, now, out)) {
+               skip_rejected_row(u, n, sent, d->status == 422 ? seq : 0, error, now, out)) {
         channel_ok(c, now);
-    } else if (str_eq_c(error, "too_many_members") && let_ends_pass(u, n, sent, now, out)) {
+    } else if (str_eq_c(error, "too_many_members") && send_resolves_first(u, n, sent, now, out)) {
         channel_ok(c, now);
-        ours = false;
+        is_error = false;
     } else if (d->status == 503 || d->status == 429 || d->status >= 500) {
         channel_fail(u, c, now);
         if (d->retry_after_ms >= 0)
             channel_hold(c, clamp_i64(d->retry_after_ms, 0, UPLINK_HOLD_MS), now);
         if (str_eq_c(error, "too_many_members"))
-            let_later_pass(u, n, c, sent);
-        ours = false;
+            demote_to_backlog(u, n, c, sent);
+        is_error = false;
     } else {
         channel_hold(c, UPLINK_HOLD_MS, now);
     }
-    OUT_LOG(out, ours ? LOG_ERROR : LOG_WARN, "uplink", "global node refuses a batch",
+    OUT_LOG(out, is_error ? LOG_ERROR : LOG_WARN, "uplink", "global node refuses a batch",
             KV("node", n->name), KV("status", d->status), KV("error", error), KV("detail", detail),
             KV("seq", seq), KV("to", sent->high));
 }
 
-static void accepted(struct uplink *u, struct uplink_node *n, struct channel *c,
-                     const struct channel *sent, struct json_object *o, struct now now,
-                     struct out *out)
+static void handle_success(struct uplink *u, struct uplink_node *n, struct channel *c,
+                           const struct channel *sent, struct json_object *o, struct now now,
+                           struct out *out)
 {
     bool understood = true;
 
@@ -596,14 +598,14 @@ void lanes_answered(struct uplink *u, struct uplink_node *n, enum channel_kind k
     struct str error = STR_EMPTY;
 
     if (o != NULL && d->status == 200) {
-        accepted(u, n, c, sent, o, now, out);
+        handle_success(u, n, c, sent, o, now, out);
     } else if (o != NULL && d->status == 409 && json_get_str(o, "error", &error, NULL) == 0) {
         if (str_eq_c(error, "fenced"))
-            fenced(u, n, o, now, out);
+            handle_fenced(u, n, o, now, out);
         else
-            need_base(u, n, c, sent, o, now, out);
+            handle_need_base(u, n, c, sent, o, now, out);
     } else {
-        refused(u, n, c, sent, d, o, now, out);
+        handle_rejection(u, n, c, sent, d, o, now, out);
     }
     json_object_put(o);
 }

@@ -18,7 +18,7 @@ int64_t lanes_run(struct uplink *u, struct uplink_node *n, struct now now, struc
 void lanes_watch(const struct uplink *u, struct uplink_node *n, struct now now);
 /* Returns whether the node has lost rows, for example by being restored from a backup, and has not
  * caught up on this edge's alerts yet. */
-bool lanes_are_lost(struct uplink_node *n);
+bool lanes_node_lost_rows(struct uplink_node *n);
 /* Returns whether the node has accepted no rows for UPLINK_STUCK_MS while another node that could
  * hold paging duty has more of them. */
 bool lanes_left_behind(const struct uplink *u, const struct uplink_node *n, struct now now);

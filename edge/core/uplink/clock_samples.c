@@ -29,7 +29,7 @@ int64_t uplink_clock_correction_ms(const struct uplink *u)
     return u->clock_corrected_ms;
 }
 
-void uplink_clock_set(struct uplink *u, int64_t by_ms)
+void uplink_clock_stepped(struct uplink *u, int64_t by_ms)
 {
     for (size_t i = 0; i < u->nodes_n; i++)
         u->nodes[i]->clock_ahead_ms -= by_ms;

@@ -21,4 +21,4 @@ void uplink_clock_corrected(struct uplink *u, int64_t corrected_ms);
 int64_t uplink_clock_correction_ms(const struct uplink *u);
 /* Adjusts the stored offsets after the local system clock has jumped forward by `by_ms` (backward
  * if negative). */
-void uplink_clock_set(struct uplink *u, int64_t by_ms);
+void uplink_clock_stepped(struct uplink *u, int64_t by_ms);

@@ -49,7 +49,7 @@ static void send_heartbeat(struct uplink *u, struct uplink_node *n, size_t i, st
                                              .until_mono_ms = u->duty.until_ms});
     }
     /* With each heartbeat, also gossip the state of the grant to the site's other edges. */
-    u->duty.news = true;
+    u->duty.must_announce = true;
     JSON_PUT(&w, KV("holder", uplink_holder(u, now)),
              KV("granter", edge_duty_granter(&u->duty, now.mono_ms)));
     write_globals(u, i, now, &w);
@@ -116,7 +116,7 @@ static bool parse_other(struct json_object *o, struct edge_duty_other *ret, bool
 /* Reads the node's view of the site's other edges. Records the live edge with the lowest name,
  * whether any edge grants paging duty to the node, and whether such an edge sorts before this
  * one. */
-static void take_streams(struct uplink *u, struct uplink_node *n, struct json_object *o,
+static void read_streams(struct uplink *u, struct uplink_node *n, struct json_object *o,
                          struct now now)
 {
     size_t at = uplink_index(u, n);
@@ -143,7 +143,7 @@ static void take_streams(struct uplink *u, struct uplink_node *n, struct json_ob
 
 /* Picks the lowest-named other edge among the reports of all responding nodes, and passes it to the
  * paging duty state. If several nodes report the same edge, the report of `newest` wins. */
-static void agree_on_others(struct uplink *u, const struct uplink_node *newest)
+static void update_lowest_edge(struct uplink *u, const struct uplink_node *newest)
 {
     const struct edge_duty_other *lowest = NULL;
 
@@ -162,21 +162,21 @@ static void agree_on_others(struct uplink *u, const struct uplink_node *newest)
 
 /* Measures the node's clock offset from a heartbeat response. Older global nodes do not report
  * their time. */
-static void take_clock(const struct uplink *u, struct uplink_node *n, const struct channel *sent,
-                       struct json_object *o, struct now now)
+static void measure_clock(const struct uplink *u, struct uplink_node *n, const struct channel *sent,
+                          struct json_object *o, struct now now)
 {
-    int64_t wall_ms = 0, corrected_ms = 0, way_ms = (now.mono_ms - sent->sent_ms) / 2;
+    int64_t wall_ms = 0, corrected_ms = 0, one_way_ms = (now.mono_ms - sent->sent_ms) / 2;
 
     if (JSON_GET(o, NULL, INTO("wall_ms", &wall_ms), INTO("corrected_ms", &corrected_ms)) < 0 ||
         wall_ms <= 0)
         return;
     n->clock_corrected_ms = corrected_ms;
-    n->clock_ahead_ms = wall_ms + way_ms - (now.wall_ms - u->clock_corrected_ms);
+    n->clock_ahead_ms = wall_ms + one_way_ms - (now.wall_ms - u->clock_corrected_ms);
     n->clock_mono_ms = now.mono_ms;
 }
 
-static bool answered(struct uplink *u, struct uplink_node *n, const struct channel *sent,
-                     struct json_object *o, struct now now, struct out *out)
+static bool handle_response(struct uplink *u, struct uplink_node *n, const struct channel *sent,
+                            struct json_object *o, struct now now, struct out *out)
 {
     struct edge_duty_token token;
     bool released = false, connected = !n->known;
@@ -188,11 +188,11 @@ static bool answered(struct uplink *u, struct uplink_node *n, const struct chann
     if (n->echoed)
         edge_duty_confirmed(&u->duty, uplink_index(u, n), now.mono_ms);
     edge_duty_answered(&u->duty, uplink_index(u, n), &token, released, now.mono_ms);
-    take_streams(u, n, o, now);
+    read_streams(u, n, o, now);
     if (JSON_GET(o, NULL, INTO("edges", &n->edges)) < 0)
         n->edges = 0;
-    take_clock(u, n, sent, o, now);
-    agree_on_others(u, n);
+    measure_clock(u, n, sent, o, now);
+    update_lowest_edge(u, n);
     if (connected)
         n->channels[CHANNEL_DIGEST].next_ms = now.mono_ms;
     return true;
@@ -209,7 +209,7 @@ void heartbeat_delivered(struct uplink *u, struct uplink_node *n, const struct c
         edge_duty_echo_not_sent(&u->duty);
     if (d->outcome == SEND_ANSWERED && d->status == 200)
         o = uplink_answer(u, n, d->body, out);
-    if (o != NULL && answered(u, n, sent, o, now, out)) {
+    if (o != NULL && handle_response(u, n, sent, o, now, out)) {
         channel_ok(c, now);
         c->next_ms = sent->sent_ms + interval - rand_between(&u->rand, 0, interval / 10);
     } else {
@@ -220,8 +220,8 @@ void heartbeat_delivered(struct uplink *u, struct uplink_node *n, const struct c
         c->next_ms = now.mono_ms + UPLINK_RETRY_HEARTBEAT_MS + rand_between(&u->rand, 0, 200);
         n->count.heartbeats_failed++;
         edge_duty_failed(&u->duty, uplink_index(u, n));
-        u->duty.news = true;
-        agree_on_others(u, n);
+        u->duty.must_announce = true;
+        update_lowest_edge(u, n);
     }
     n->echoed = false;
     json_object_put(o);

@@ -60,7 +60,7 @@ static const struct node_value node_values[] = {
      "Digests that found other firing alerts at the node.", value_mismatches},
 };
 
-static void refusals(const struct uplink *u, struct metrics *m)
+static void rejection_metrics(const struct uplink *u, struct metrics *m)
 {
     static const char name[] = "tocsin_uplink_refusals_total";
 
@@ -126,7 +126,7 @@ void uplink_metrics(const struct uplink *u, struct metrics *m, struct now now)
             metrics_u64(m, v->name, &label, 1, v->value(u, i, now));
         }
     }
-    refusals(u, m);
+    rejection_metrics(u, m);
     metrics_gauge(m, "tocsin_uplink_down", "Whether no global node takes what is critical.",
                   uplink_is_down(u, now));
     metrics_counter(m, "tocsin_uplink_epochs_raised_total", "Times the stream began anew.",

@@ -12,7 +12,7 @@
 #define ORIGIN_MAX IDENTITY_NAME_MAX
 #define MAC_CHARS 64
 
-struct mirror_text { /* A parsed mirror. All strings are borrowed. */
+struct parsed_mirror { /* A parsed mirror. All strings are borrowed. */
     struct str incident, origin;
     uint64_t epoch, ver;
     struct str body, mac;
@@ -23,30 +23,30 @@ struct mirror_text { /* A parsed mirror. All strings are borrowed. */
 
 /* The priority of a mirror, from lowest to highest. The lowest is evicted first, and the highest is
  * sent first. */
-enum reg_class { REG_OVER, REG_OPEN, REG_ACKED, REG_CLASSES };
+enum mirror_class { MIRROR_RESOLVED, MIRROR_OPEN, MIRROR_ACKED, MIRROR_CLASSES };
 
 /* A cached mirror. It owns the separate allocations `key`, `body` and `hint`. */
-struct reg {
+struct cached_mirror {
     char *key; /* the origin, a newline and the incident ID */
     size_t key_n, origin_n;
     uint64_t epoch, ver;
     char *body, *hint;
     size_t body_n, hint_n;
     char mac[MAC_CHARS + 1];
-    enum reg_class class;
+    enum mirror_class class;
     /* when the incident was resolved, on the origin's clock; 0 if unknown */
     int64_t resolved_wall_ms;
     struct now taken;   /* when this edge received this version */
     unsigned receipts;  /* bit mask of the nodes that have confirmed this version */
-    unsigned under_way; /* bit mask of the nodes to which this version is in flight */
-    TAILQ_ENTRY(reg) link;
+    unsigned in_flight; /* bit mask of the nodes to which this version is in flight */
+    TAILQ_ENTRY(cached_mirror) link;
     UT_hash_handle hh;
 };
 
 struct edge_mirrors {
-    struct reg *by_key;
+    struct cached_mirror *by_key;
     /* One list per priority class, with the least recently changed mirror first. */
-    TAILQ_HEAD(reg_list, reg) regs[REG_CLASSES];
+    TAILQ_HEAD(mirror_list, cached_mirror) lists[MIRROR_CLASSES];
     char nodes[EDGE_MIRRORS_NODES_MAX][IDENTITY_NAME_MAX + 1];
     size_t nodes_n;
     struct edge_mirrors_stats stats;
@@ -56,10 +56,10 @@ struct edge_mirrors {
         size_t all, own;
         /* Per class, a mirror up to which the node is known to have the whole list. NULL if the
          * search must start at the head. */
-        struct reg *after[REG_CLASSES];
+        struct cached_mirror *after[MIRROR_CLASSES];
     } lacking[EDGE_MIRRORS_NODES_MAX];
     struct { /* For each node, the mirrors in flight to it. This avoids scanning the whole cache. */
-        struct reg **v;
+        struct cached_mirror **v;
         size_t n, cap;
     } sent[EDGE_MIRRORS_NODES_MAX];
 };
@@ -68,33 +68,34 @@ struct edge_mirrors *edge_mirrors_new(void)
 {
     struct edge_mirrors *m = xcalloc(1, sizeof(*m));
 
-    for (int i = 0; i < REG_CLASSES; i++)
-        TAILQ_INIT(&m->regs[i]);
+    for (int i = 0; i < MIRROR_CLASSES; i++)
+        TAILQ_INIT(&m->lists[i]);
     return m;
 }
 
 /* Returns the first mirror of the highest nonempty class that is not above `class`, or NULL.
- * reg_first and reg_next use this to iterate from the highest priority to the lowest. */
-static struct reg *first_from(const struct edge_mirrors *m, int class)
+ * mirror_first and mirror_next use this to iterate from the highest priority to the lowest. */
+static struct cached_mirror *first_in_classes(const struct edge_mirrors *m, int class)
 {
-    while (class >= 0 && TAILQ_EMPTY(&m->regs[class]))
+    while (class >= 0 && TAILQ_EMPTY(&m->lists[class]))
         class --;
-    return class >= 0 ? TAILQ_FIRST(&m->regs[class]) : NULL;
+    return class >= 0 ? TAILQ_FIRST(&m->lists[class]) : NULL;
 }
 
-static struct reg *reg_first(const struct edge_mirrors *m)
+static struct cached_mirror *mirror_first(const struct edge_mirrors *m)
 {
-    return first_from(m, REG_CLASSES - 1);
+    return first_in_classes(m, MIRROR_CLASSES - 1);
 }
 
-static struct reg *reg_next(const struct edge_mirrors *m, const struct reg *r)
+static struct cached_mirror *mirror_next(const struct edge_mirrors *m,
+                                         const struct cached_mirror *r)
 {
-    struct reg *next = TAILQ_NEXT(r, link);
+    struct cached_mirror *next = TAILQ_NEXT(r, link);
 
-    return next != NULL ? next : first_from(m, (int)r->class - 1);
+    return next != NULL ? next : first_in_classes(m, (int)r->class - 1);
 }
 
-static void reg_free(struct reg *r)
+static void mirror_free(struct cached_mirror *r)
 {
     free(r->key);
     free(r->body);
@@ -104,26 +105,26 @@ static void reg_free(struct reg *r)
 
 void edge_mirrors_free(struct edge_mirrors *m)
 {
-    struct reg *r, *next;
+    struct cached_mirror *r, *next;
 
     if (m == NULL)
         return;
     HASH_CLEAR(hh, m->by_key);
     for (size_t i = 0; i < ARRAY_SIZE(m->sent); i++)
         VEC_CLEAR(&m->sent[i]);
-    for (r = reg_first(m); r != NULL; r = next) {
-        next = reg_next(m, r);
-        reg_free(r);
+    for (r = mirror_first(m); r != NULL; r = next) {
+        next = mirror_next(m, r);
+        mirror_free(r);
     }
     free(m);
 }
 
-static struct str reg_origin(const struct reg *r)
+static struct str mirror_origin(const struct cached_mirror *r)
 {
     return (struct str){r->key, r->origin_n};
 }
 
-static struct str reg_incident(const struct reg *r)
+static struct str mirror_incident(const struct cached_mirror *r)
 {
     return (struct str){r->key + r->origin_n + 1, r->key_n - r->origin_n - 1};
 }
@@ -142,18 +143,18 @@ static unsigned node_bit(const struct edge_mirrors *m, size_t node)
     return node < m->nodes_n ? BIT(node) : 0;
 }
 
-static void count(struct edge_mirrors *m, const struct reg *r, int by)
+static void count_lacking(struct edge_mirrors *m, const struct cached_mirror *r, int by)
 {
     for (size_t i = 0; i < m->nodes_n; i++) {
         if ((r->receipts & BIT(i)) != 0)
             continue;
         m->lacking[i].all += (size_t)by;
-        if (str_eq_c(reg_origin(r), m->nodes[i]))
+        if (str_eq_c(mirror_origin(r), m->nodes[i]))
             m->lacking[i].own += (size_t)by;
     }
 }
 
-static void set_receipts(struct edge_mirrors *m, struct reg *r, unsigned receipts)
+static void set_receipts(struct edge_mirrors *m, struct cached_mirror *r, unsigned receipts)
 {
     if (r->receipts == receipts)
         return;
@@ -161,40 +162,40 @@ static void set_receipts(struct edge_mirrors *m, struct reg *r, unsigned receipt
         if ((r->receipts & ~receipts & BIT(i)) != 0)
             m->lacking[i].after[r->class] = NULL;
     }
-    count(m, r, -1);
+    count_lacking(m, r, -1);
     r->receipts = receipts;
-    count(m, r, 1);
+    count_lacking(m, r, 1);
 }
 
-static void unfile(struct edge_mirrors *m, struct reg *r)
+static void unlink_from_class(struct edge_mirrors *m, struct cached_mirror *r)
 {
     for (size_t i = 0; i < m->nodes_n; i++) {
         if (m->lacking[i].after[r->class] == r)
-            m->lacking[i].after[r->class] = TAILQ_PREV(r, reg_list, link);
+            m->lacking[i].after[r->class] = TAILQ_PREV(r, mirror_list, link);
     }
-    TAILQ_REMOVE(&m->regs[r->class], r, link);
+    TAILQ_REMOVE(&m->lists[r->class], r, link);
 }
 
 /* Removes the mirror from the requests in flight to `nodes` (a bit mask), so that their responses
  * do not confirm it. */
-static void stop_waiting(struct edge_mirrors *m, struct reg *r, unsigned nodes)
+static void cancel_in_flight(struct edge_mirrors *m, struct cached_mirror *r, unsigned nodes)
 {
-    for (size_t i = 0; i < m->nodes_n && (r->under_way & nodes) != 0; i++) {
+    for (size_t i = 0; i < m->nodes_n && (r->in_flight & nodes) != 0; i++) {
         size_t at = 0;
 
-        if ((r->under_way & nodes & BIT(i)) == 0)
+        if ((r->in_flight & nodes & BIT(i)) == 0)
             continue;
         while (m->sent[i].v[at] != r)
             at++;
         m->sent[i].v[at] = m->sent[i].v[--m->sent[i].n];
-        r->under_way &= ~BIT(i);
+        r->in_flight &= ~BIT(i);
     }
 }
 
 void edge_mirrors_set_nodes(struct edge_mirrors *m, const struct str *names, size_t n)
 {
     size_t was[EDGE_MIRRORS_NODES_MAX];
-    struct reg *r;
+    struct cached_mirror *r;
 
     assert(n <= EDGE_MIRRORS_NODES_MAX);
     for (size_t i = 0; i < n; i++)
@@ -209,7 +210,7 @@ void edge_mirrors_set_nodes(struct edge_mirrors *m, const struct str *names, siz
     memset(m->lacking, 0, sizeof(m->lacking));
     for (size_t i = 0; i < ARRAY_SIZE(m->sent); i++)
         m->sent[i].n = 0;
-    for (r = reg_first(m); r != NULL; r = reg_next(m, r)) {
+    for (r = mirror_first(m); r != NULL; r = mirror_next(m, r)) {
         unsigned receipts = 0;
 
         for (size_t i = 0; i < n; i++) {
@@ -217,17 +218,17 @@ void edge_mirrors_set_nodes(struct edge_mirrors *m, const struct str *names, siz
                 receipts |= BIT(i);
         }
         r->receipts = receipts;
-        r->under_way = 0;
-        count(m, r, 1);
+        r->in_flight = 0;
+        count_lacking(m, r, 1);
     }
 }
 
 /* ---- adding and removing mirrors ---- */
 
-static enum reg_class classify(struct str body, int64_t *ret_resolved_wall_ms)
+static enum mirror_class classify(struct str body, int64_t *ret_resolved_wall_ms)
 {
     /* also the class of mirrors that do not describe an incident */
-    enum reg_class class = REG_ACKED;
+    enum mirror_class class = MIRROR_ACKED;
     const struct json_view *o = NULL;
     struct arena *a CLEARED_ARENA = arena_new(0);
     struct str state = STR_EMPTY;
@@ -236,18 +237,18 @@ static enum reg_class classify(struct str body, int64_t *ret_resolved_wall_ms)
     if (json_view_parse_object(body, a, &o, NULL) == 0 &&
         JSON_GET(o, NULL, INTO("state", &state)) == 0) {
         if (str_eq_c(state, "resolved"))
-            class = REG_OVER;
+            class = MIRROR_RESOLVED;
         else if (str_eq_c(state, "triggered"))
-            class = REG_OPEN;
+            class = MIRROR_OPEN;
     }
-    if (class == REG_OVER)
+    if (class == MIRROR_RESOLVED)
         (void)!JSON_GET(o, NULL, INTO("resolved_at_ms", ret_resolved_wall_ms));
     return class;
 }
 
-static bool parse(const struct json_view *o, struct mirror_text *ret)
+static bool parse(const struct json_view *o, struct parsed_mirror *ret)
 {
-    *ret = (struct mirror_text){0};
+    *ret = (struct parsed_mirror){0};
     return json_view_is(o, JSON_OBJECT) &&
            JSON_GET(o, NULL, INTO("incident", &ret->incident), INTO("origin", &ret->origin),
                     INTO("epoch", &ret->epoch), INTO("ver", &ret->ver), INTO("body", &ret->body),
@@ -259,33 +260,33 @@ static bool parse(const struct json_view *o, struct mirror_text *ret)
            ret->mac.n == MAC_CHARS;
 }
 
-static void write_reg(struct json_writer *w, const struct reg *r)
+static void write_mirror(struct json_writer *w, const struct cached_mirror *r)
 {
     json_open_object(w);
-    JSON_PUT(w, KV("incident", reg_incident(r)), KV("origin", reg_origin(r)), KV("epoch", r->epoch),
-             KV("ver", r->ver), kv_str("body", (struct str){r->body, r->body_n}),
-             KV("mac", r->mac));
+    JSON_PUT(w, KV("incident", mirror_incident(r)), KV("origin", mirror_origin(r)),
+             KV("epoch", r->epoch), KV("ver", r->ver),
+             kv_str("body", (struct str){r->body, r->body_n}), KV("mac", r->mac));
     if (r->hint_n > 0)
         json_put_str(w, "hint", (struct str){r->hint, r->hint_n});
 }
 
-static void put_reg(const struct reg *r, struct out *out)
+static void put_mirror(const struct cached_mirror *r, struct out *out)
 {
     struct buf b = BUF_EMPTY;
     struct json_writer w = {.out = &b};
 
-    write_reg(&w, r);
+    write_mirror(&w, r);
     json_put_i64(&w, "taken_ms", r->taken.wall_ms);
     json_close_object(&w);
     out_put(out, EDGE_ROW_MIRROR, (struct str){r->key, r->key_n}, buf_str(&b));
     buf_clear(&b);
 }
 
-static struct reg *find(const struct edge_mirrors *m, const struct mirror_text *t)
+static struct cached_mirror *find(const struct edge_mirrors *m, const struct parsed_mirror *t)
 {
     char key[ORIGIN_MAX + 1 + INCIDENT_MAX];
     size_t n = t->origin.n + 1 + t->incident.n;
-    struct reg *r = NULL;
+    struct cached_mirror *r = NULL;
 
     memcpy(key, t->origin.p, t->origin.n);
     key[t->origin.n] = '\n';
@@ -294,9 +295,9 @@ static struct reg *find(const struct edge_mirrors *m, const struct mirror_text *
     return r;
 }
 
-static struct reg *reg_new(struct edge_mirrors *m, const struct mirror_text *t)
+static struct cached_mirror *mirror_new(struct edge_mirrors *m, const struct parsed_mirror *t)
 {
-    struct reg *r = xcalloc(1, sizeof(*r));
+    struct cached_mirror *r = xcalloc(1, sizeof(*r));
 
     r->origin_n = t->origin.n;
     r->key_n = t->origin.n + 1 + t->incident.n;
@@ -305,13 +306,14 @@ static struct reg *reg_new(struct edge_mirrors *m, const struct mirror_text *t)
     r->key[t->origin.n] = '\n';
     memcpy(r->key + t->origin.n + 1, t->incident.p, t->incident.n);
     HASH_ADD_KEYPTR(hh, m->by_key, r->key, r->key_n, r);
-    TAILQ_INSERT_TAIL(&m->regs[r->class], r, link);
+    TAILQ_INSERT_TAIL(&m->lists[r->class], r, link);
     m->stats.registers++;
-    count(m, r, 1);
+    count_lacking(m, r, 1);
     return r;
 }
 
-static void reg_set(struct edge_mirrors *m, struct reg *r, const struct mirror_text *t)
+static void mirror_set(struct edge_mirrors *m, struct cached_mirror *r,
+                       const struct parsed_mirror *t)
 {
     free(r->body);
     free(r->hint);
@@ -325,42 +327,42 @@ static void reg_set(struct edge_mirrors *m, struct reg *r, const struct mirror_t
         memcpy(r->body, t->body.p, t->body.n);
     r->body_n = t->body.n;
     memcpy(r->mac, t->mac.p, MAC_CHARS);
-    stop_waiting(m, r, ~0U);
-    count(m, r, -1);
-    unfile(m, r);
+    cancel_in_flight(m, r, ~0U);
+    count_lacking(m, r, -1);
+    unlink_from_class(m, r);
     r->class = classify(t->body, &r->resolved_wall_ms);
-    TAILQ_INSERT_TAIL(&m->regs[r->class], r, link);
+    TAILQ_INSERT_TAIL(&m->lists[r->class], r, link);
     r->receipts = node_bit(m, find_node(m, t->origin)); /* the origin already has this version */
-    count(m, r, 1);
+    count_lacking(m, r, 1);
 }
 
-static void reg_drop(struct edge_mirrors *m, struct reg *r, struct out *out)
+static void mirror_drop(struct edge_mirrors *m, struct cached_mirror *r, struct out *out)
 {
     if (out != NULL)
         out_delete(out, EDGE_ROW_MIRROR, (struct str){r->key, r->key_n});
-    stop_waiting(m, r, ~0U);
-    count(m, r, -1);
+    cancel_in_flight(m, r, ~0U);
+    count_lacking(m, r, -1);
     HASH_DEL(m->by_key, r);
-    unfile(m, r);
+    unlink_from_class(m, r);
     m->stats.registers--;
-    reg_free(r);
+    mirror_free(r);
 }
 
 /* Evicts one mirror if the cache is over its limit. Mirrors of resolved incidents are evicted
  * first. Others are evicted only above EDGE_MIRRORS_OPEN_MAX, and acknowledged ones last. */
-static void bound(struct edge_mirrors *m, struct out *out)
+static void evict_if_full(struct edge_mirrors *m, struct out *out)
 {
-    int class = REG_OVER;
+    int class = MIRROR_RESOLVED;
 
     if (m->stats.registers <= EDGE_MIRRORS_MAX)
         return;
     if (m->stats.registers > EDGE_MIRRORS_OPEN_MAX) {
-        while (TAILQ_EMPTY(&m->regs[class]))
+        while (TAILQ_EMPTY(&m->lists[class]))
             class ++;
     }
-    if (TAILQ_EMPTY(&m->regs[class]))
+    if (TAILQ_EMPTY(&m->lists[class]))
         return;
-    reg_drop(m, TAILQ_FIRST(&m->regs[class]), out);
+    mirror_drop(m, TAILQ_FIRST(&m->lists[class]), out);
     m->stats.dropped++;
 }
 
@@ -369,19 +371,19 @@ static void bound(struct edge_mirrors *m, struct out *out)
 void edge_mirrors_expire(struct edge_mirrors *m, struct now now, struct out *out)
 {
     unsigned all = BIT(m->nodes_n) - 1;
-    struct reg *r, *next;
+    struct cached_mirror *r, *next;
 
     if (now.mono_ms < m->expire_mono_ms)
         return;
     m->expire_mono_ms = now.mono_ms + MS_PER_H;
-    TAILQ_FOREACH_SAFE (r, &m->regs[REG_OVER], link, next) {
+    TAILQ_FOREACH_SAFE (r, &m->lists[MIRROR_RESOLVED], link, next) {
         if (r->resolved_wall_ms > 0 && (r->receipts & all) == all &&
             now.wall_ms - r->resolved_wall_ms > EDGE_MIRROR_KEPT_MS)
-            reg_drop(m, r, out);
+            mirror_drop(m, r, out);
     }
 }
 
-static int cmp_ver(const struct reg *r, const struct mirror_text *t)
+static int cmp_ver(const struct cached_mirror *r, const struct parsed_mirror *t)
 {
     if (r->epoch != t->epoch)
         return r->epoch < t->epoch ? -1 : 1;
@@ -392,59 +394,60 @@ void edge_mirrors_restore(struct edge_mirrors *m, const struct row_op *row, stru
 {
     const struct json_view *o = NULL;
     struct arena *a CLEARED_ARENA = arena_new(0);
-    struct mirror_text t;
+    struct parsed_mirror t;
 
     if (row->kind != EDGE_ROW_MIRROR)
         return;
     if (json_view_parse(row->value, a, &o, NULL) == 0 && parse(o, &t) && find(m, &t) == NULL) {
-        struct reg *r = reg_new(m, &t);
+        struct cached_mirror *r = mirror_new(m, &t);
 
         t.taken.mono_ms = now.mono_ms - max_i64(now.wall_ms - max_i64(t.taken.wall_ms, 0), 0);
-        reg_set(m, r, &t);
+        mirror_set(m, r, &t);
         /* Send the mirror to its origin too, which lets the origin detect that it has lost its
          * database. */
         set_receipts(m, r, 0);
-        bound(m, NULL);
+        evict_if_full(m, NULL);
     } else {
         m->stats.refused++; /* the global nodes will send the mirror again */
     }
 }
 
-static bool take(struct edge_mirrors *m, const struct mirror_text *t, size_t from, struct out *out)
+static bool merge_mirror(struct edge_mirrors *m, const struct parsed_mirror *t, size_t from,
+                         struct out *out)
 {
-    struct reg *r = find(m, t);
+    struct cached_mirror *r = find(m, t);
     int cmp = r == NULL ? -1 : cmp_ver(r, t);
 
     if (cmp < 0) {
         if (r == NULL)
-            r = reg_new(m, t);
-        reg_set(m, r, t);
-        put_reg(r, out);
+            r = mirror_new(m, t);
+        mirror_set(m, r, t);
+        put_mirror(r, out);
         m->stats.taken++;
     }
     if (cmp <= 0)
         set_receipts(m, r, r->receipts | node_bit(m, from));
     if (cmp < 0)
-        bound(m, out);
+        evict_if_full(m, out);
     return cmp < 0;
 }
 
-size_t edge_mirrors_take(struct edge_mirrors *m, const struct json_view *list, size_t from,
-                         struct now now, struct out *out)
+size_t edge_mirrors_merge(struct edge_mirrors *m, const struct json_view *list, size_t from,
+                          struct now now, struct out *out)
 {
-    size_t news = 0;
+    size_t updated = 0;
 
     JSON_VIEW_EACH (list, it) {
-        struct mirror_text t;
+        struct parsed_mirror t;
 
         if (parse(it, &t)) {
             t.taken = now;
-            news += take(m, &t, from, out);
+            updated += merge_mirror(m, &t, from, out);
         } else {
             m->stats.refused++;
         }
     }
-    return news;
+    return updated;
 }
 
 /* ---- journal ---- */
@@ -464,10 +467,11 @@ bool edge_mirrors_lacking_own(const struct edge_mirrors *m, size_t node)
 /* Returns the first mirror of `class` that the node lacks, or NULL. The position is remembered, so
  * that during an alert storm each request does not rescan the mirrors that are already
  * confirmed. */
-static struct reg *first_lacking(struct edge_mirrors *m, size_t node, int class)
+static struct cached_mirror *first_lacking(struct edge_mirrors *m, size_t node, int class)
 {
-    struct reg **after = &m->lacking[node].after[class];
-    struct reg *r = *after != NULL ? TAILQ_NEXT(*after, link) : TAILQ_FIRST(&m->regs[class]);
+    struct cached_mirror **after = &m->lacking[node].after[class];
+    struct cached_mirror *r =
+        *after != NULL ? TAILQ_NEXT(*after, link) : TAILQ_FIRST(&m->lists[class]);
 
     for (; r != NULL && (r->receipts & BIT(node)) != 0; r = TAILQ_NEXT(r, link))
         *after = r;
@@ -481,17 +485,17 @@ size_t edge_mirrors_write_journal(struct edge_mirrors *m, size_t node, size_t n_
     size_t n = 0, begin = b->n;
 
     json_open_array(&w);
-    for (int class = REG_CLASSES - 1; class >= 0; class --) {
-        struct reg *r = first_lacking(m, node, class);
+    for (int class = MIRROR_CLASSES - 1; class >= 0; class --) {
+        struct cached_mirror *r = first_lacking(m, node, class);
 
         for (; r != NULL && n < n_max && b->n - begin <= bytes_max; r = TAILQ_NEXT(r, link)) {
             if ((r->receipts & BIT(node)) != 0)
                 continue;
-            write_reg(&w, r);
+            write_mirror(&w, r);
             json_close_object(&w);
-            if ((r->under_way & BIT(node)) == 0)
+            if ((r->in_flight & BIT(node)) == 0)
                 *VEC_PUSH(&m->sent[node]) = r;
-            r->under_way |= BIT(node);
+            r->in_flight |= BIT(node);
             n++;
         }
     }
@@ -501,23 +505,23 @@ size_t edge_mirrors_write_journal(struct edge_mirrors *m, size_t node, size_t n_
 
 void edge_mirrors_journal_done(struct edge_mirrors *m, size_t node, bool ok)
 {
-    VEC_EACH (&m->sent[node], struct reg *, it) {
-        struct reg *r = *it;
+    VEC_EACH (&m->sent[node], struct cached_mirror *, it) {
+        struct cached_mirror *r = *it;
 
         if (ok)
             set_receipts(m, r, r->receipts | BIT(node));
-        r->under_way &= ~BIT(node);
+        r->in_flight &= ~BIT(node);
     }
     m->sent[node].n = 0;
 }
 
 void edge_mirrors_forget_receipts(struct edge_mirrors *m, size_t node, bool only_open)
 {
-    for (struct reg *r = reg_first(m); r != NULL; r = reg_next(m, r)) {
-        if (only_open && r->class == REG_OVER)
+    for (struct cached_mirror *r = mirror_first(m); r != NULL; r = mirror_next(m, r)) {
+        if (only_open && r->class == MIRROR_RESOLVED)
             break;
         set_receipts(m, r, r->receipts & ~BIT(node));
-        stop_waiting(m, r, BIT(node));
+        cancel_in_flight(m, r, BIT(node));
     }
 }
 
@@ -526,7 +530,7 @@ void edge_mirrors_each(const struct edge_mirrors *m, int64_t since_mono_ms, on_e
 {
     struct buf b = BUF_EMPTY;
 
-    for (const struct reg *r = reg_first(m); r != NULL; r = reg_next(m, r)) {
+    for (const struct cached_mirror *r = mirror_first(m); r != NULL; r = mirror_next(m, r)) {
         struct str body = {r->body, r->body_n};
 
         if (r->taken.mono_ms < since_mono_ms)
@@ -539,15 +543,15 @@ void edge_mirrors_each(const struct edge_mirrors *m, int64_t since_mono_ms, on_e
             buf_add_str(&b, (struct str){r->hint + 1, r->hint_n - 1});
             body = buf_str(&b);
         }
-        fn(reg_incident(r), body, r->taken.mono_ms, arg);
+        fn(mirror_incident(r), body, r->taken.mono_ms, arg);
     }
     buf_clear(&b);
 }
 
 void edge_mirrors_put_all(const struct edge_mirrors *m, struct out *out)
 {
-    for (const struct reg *r = reg_first(m); r != NULL; r = reg_next(m, r))
-        put_reg(r, out);
+    for (const struct cached_mirror *r = mirror_first(m); r != NULL; r = mirror_next(m, r))
+        put_mirror(r, out);
 }
 
 struct edge_mirrors_stats edge_mirrors_stats(const struct edge_mirrors *m)
@@ -559,7 +563,7 @@ uint64_t edge_mirrors_digest(const struct edge_mirrors *m)
 {
     uint64_t h = m->stats.registers;
 
-    for (const struct reg *r = reg_first(m); r != NULL; r = reg_next(m, r))
+    for (const struct cached_mirror *r = mirror_first(m); r != NULL; r = mirror_next(m, r))
         h += hash_mix(fnv1a_64(FNV1A_64_BASIS, r->key, r->key_n),
                       hash_mix(r->epoch, hash_mix(r->ver, r->receipts)));
     return h;

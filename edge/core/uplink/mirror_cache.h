@@ -32,8 +32,8 @@ void edge_mirrors_set_nodes(struct edge_mirrors *m, const struct str *names, siz
 /* Merges the mirrors from a directives response of node `from`, and records that this node has
  * them. Returns the number of mirrors that were new or newer. Malformed mirrors are skipped and
  * counted. */
-size_t edge_mirrors_take(struct edge_mirrors *m, const struct json_view *list, size_t from,
-                         struct now now, struct out *out);
+size_t edge_mirrors_merge(struct edge_mirrors *m, const struct json_view *list, size_t from,
+                          struct now now, struct out *out);
 
 /* Returns whether there is a mirror that the node has not confirmed. */
 bool edge_mirrors_lacking(const struct edge_mirrors *m, size_t node);

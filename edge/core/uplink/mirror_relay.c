@@ -55,13 +55,14 @@ static int64_t run_channel(struct uplink *u, struct uplink_node *n, enum channel
 /* Returns whether polling must wait, for at most UPLINK_OWN_WAIT_MS, until the node has its own
  * mirrors back. A node with a new or restored database would otherwise publish outdated state under
  * a newer epoch, which would overwrite later acknowledgements. */
-static bool waits_for_own(const struct uplink *u, struct uplink_node *n, struct now now)
+static bool waits_for_own_mirrors(const struct uplink *u, struct uplink_node *n, struct now now)
 {
     if (!edge_mirrors_lacking_own(u->mirrors, uplink_index(u, n)))
-        n->own_since_ms = TIME_NEVER;
-    else if (n->own_since_ms == TIME_NEVER)
-        n->own_since_ms = now.mono_ms;
-    return n->own_since_ms != TIME_NEVER && now.mono_ms < n->own_since_ms + UPLINK_OWN_WAIT_MS;
+        n->lacks_own_since_ms = TIME_NEVER;
+    else if (n->lacks_own_since_ms == TIME_NEVER)
+        n->lacks_own_since_ms = now.mono_ms;
+    return n->lacks_own_since_ms != TIME_NEVER &&
+           now.mono_ms < n->lacks_own_since_ms + UPLINK_OWN_WAIT_MS;
 }
 
 /* A restarted node may have been restored from a backup. Before it pages again, it is sent the
@@ -87,8 +88,8 @@ int64_t relay_run(struct uplink *u, struct uplink_node *n, struct now now, struc
     edge_mirrors_expire(u->mirrors, now, out);
     if (!n->known || !n->reachable)
         return TIME_NEVER;
-    if (waits_for_own(u, n, now))
-        wake = n->own_since_ms + UPLINK_OWN_WAIT_MS;
+    if (waits_for_own_mirrors(u, n, now))
+        wake = n->lacks_own_since_ms + UPLINK_OWN_WAIT_MS;
     else if (n->poll_txn == 0)
         wake = run_channel(u, n, CHANNEL_POLL, send_poll, now, out);
     if (edge_mirrors_lacking(u->mirrors, uplink_index(u, n)) ||
@@ -100,7 +101,7 @@ int64_t relay_run(struct uplink *u, struct uplink_node *n, struct now now, struc
 /* Advances the poll position, which confirms the received mirrors to the node, once they are in the
  * database. Even mirrors that were already known may have to wait, because their copy from another
  * node may not be committed yet. */
-static void confirm(struct uplink *u, struct uplink_node *n, struct now now)
+static void confirm_when_stored(struct uplink *u, struct uplink_node *n, struct now now)
 {
     if (u->mirrors_txn != 0) {
         n->poll_txn = u->mirrors_txn;
@@ -108,8 +109,8 @@ static void confirm(struct uplink *u, struct uplink_node *n, struct now now)
         /* The mirrors may not be stored, so poll again later without confirming them. */
         channel_hold(&n->channels[CHANNEL_POLL], 5 * MS_PER_S, now);
     } else {
-        n->poll_epoch = n->poll_news_epoch;
-        n->poll_since = n->poll_news_since;
+        n->poll_epoch = n->poll_pending_epoch;
+        n->poll_since = n->poll_pending_since;
     }
 }
 
@@ -137,15 +138,15 @@ void relay_poll_answered(struct uplink *u, struct uplink_node *n, const struct c
     /* A different epoch means that the node's database is new or was restored from a backup. */
     if (n->poll_epoch != 0 && epoch != n->poll_epoch)
         edge_mirrors_forget_receipts(u->mirrors, uplink_index(u, n), false);
-    if (waits_for_own(u, n, now)) {
+    if (waits_for_own_mirrors(u, n, now)) {
         n->poll_epoch = epoch; /* discard this response and poll from the beginning later */
         n->poll_since = 0;
     } else if (moved) {
-        if (edge_mirrors_take(u->mirrors, list, uplink_index(u, n), now, out) > 0)
+        if (edge_mirrors_merge(u->mirrors, list, uplink_index(u, n), now, out) > 0)
             u->mirrors_txn = out_txn(out);
-        n->poll_news_epoch = epoch;
-        n->poll_news_since = upto;
-        confirm(u, n, now);
+        n->poll_pending_epoch = epoch;
+        n->poll_pending_since = upto;
+        confirm_when_stored(u, n, now);
     }
 }
 
@@ -155,8 +156,8 @@ void relay_stored(struct uplink_node *n, uint64_t txn, enum store_result result,
         return;
     n->poll_txn = 0;
     if (result == STORE_OK) {
-        n->poll_epoch = n->poll_news_epoch;
-        n->poll_since = n->poll_news_since;
+        n->poll_epoch = n->poll_pending_epoch;
+        n->poll_since = n->poll_pending_since;
     } else {
         /* The mirrors were not stored, so poll again later without confirming them. */
         channel_hold(&n->channels[CHANNEL_POLL], 5 * MS_PER_S, now);
@@ -165,8 +166,8 @@ void relay_stored(struct uplink_node *n, uint64_t txn, enum store_result result,
 
 /* Handles a rejected journal request. One bad mirror must not block the others, so the request size
  * is halved until that mirror is found, and the mirror is then skipped. */
-static void leave_out(struct uplink *u, struct uplink_node *n, const struct engine_delivery *d,
-                      struct out *out)
+static void handle_rejected_journal(struct uplink *u, struct uplink_node *n,
+                                    const struct engine_delivery *d, struct out *out)
 {
     size_t rows = n->channels[CHANNEL_JOURNAL].rows;
     uint64_t left_out;
@@ -203,7 +204,7 @@ void relay_journal_delivered(struct uplink *u, struct uplink_node *n,
     struct channel *c = &n->channels[CHANNEL_JOURNAL];
 
     if (d->outcome == SEND_ANSWERED && (d->status == 400 || d->status == 413 || d->status == 422)) {
-        leave_out(u, n, d, out);
+        handle_rejected_journal(u, n, d, out);
         channel_ok(c, now);
         return;
     }

@@ -86,7 +86,7 @@ void edge_duty_confirmed(struct edge_duty *d, size_t i, int64_t now_ms)
     if (!is_granted(d, i))
         return;
     /* If the grant had gone unconfirmed, the other edges need to learn that it works again. */
-    d->news |= now_ms - d->sure_ms >= DUTY_MESSAGE_MS;
+    d->must_announce |= now_ms - d->sure_ms >= DUTY_MESSAGE_MS;
     d->sure_ms = now_ms;
 }
 
@@ -126,7 +126,7 @@ static size_t find_usable(const struct edge_duty *d, const char *name)
 
 /* Returns the earliest time at which node `i` may replace the node that was granted the duty
  * last. */
-static int64_t stands_in_at(const struct edge_duty *d, size_t i)
+static int64_t may_replace_at(const struct edge_duty *d, size_t i)
 {
     for (size_t j = 0; j < d->nodes_n; j++) {
         if (is_granted(d, j) && !d->nodes[j].released)
@@ -146,7 +146,7 @@ static size_t find_followed(const struct edge_duty *d, int64_t now_ms)
 {
     const char *first = d->granter[0] != '\0' ? d->granter : d->self;
 
-    if (d->heard_ms != 0 && now_ms - d->heard_ms < edge_duty_term_ms(d->lease_ms) &&
+    if (d->last_message_ms != 0 && now_ms - d->last_message_ms < edge_duty_term_ms(d->lease_ms) &&
         strcmp(d->lowest.node, first) >= 0)
         return d->nodes_n;
     return find_usable(d, d->lowest.holder);
@@ -169,7 +169,7 @@ size_t edge_duty_choice(const struct edge_duty *d, int64_t now_ms)
         return followed;
     /* There is no usable holder, so choose the first responding node in configuration order. */
     for (size_t i = 0; i < d->nodes_n; i++) {
-        if (usable(d, i) && now_ms >= stands_in_at(d, i))
+        if (usable(d, i) && now_ms >= may_replace_at(d, i))
             return i;
     }
     return d->nodes_n;
@@ -183,7 +183,7 @@ int64_t edge_duty_next_ms(const struct edge_duty *d, int64_t now_ms)
                                              d->others_until_ms,
                                              lapse + d->turn_ms,
                                              d->listen_until_ms,
-                                             d->granter_heard_ms + DUTY_MESSAGE_MS,
+                                             d->granter_message_ms + DUTY_MESSAGE_MS,
                                              d->begun_ms + d->turn_ms,
                                              d->paused_ms + DUTY_PAUSE_MS};
     size_t n = 8;
@@ -191,7 +191,7 @@ int64_t edge_duty_next_ms(const struct edge_duty *d, int64_t now_ms)
     for (size_t i = 0; i < d->nodes_n; i++) {
         if (!usable(d, i))
             continue;
-        times[n++] = stands_in_at(d, i);
+        times[n++] = may_replace_at(d, i);
         times[n++] = d->nodes[i].answers_since_ms + DUTY_GATE_WAIT_MS;
         times[n++] = d->nodes[i].boot_at_ms + DUTY_GATE_WAIT_MS;
     }
@@ -203,7 +203,7 @@ int64_t edge_duty_next_ms(const struct edge_duty *d, int64_t now_ms)
 }
 
 /* Returns whether a term that this edge itself granted is still running. */
-static bool is_ours(const struct edge_duty *d, int64_t now_ms)
+static bool has_own_term(const struct edge_duty *d, int64_t now_ms)
 {
     return now_ms < d->own_until_ms;
 }
@@ -215,18 +215,19 @@ static bool is_ours(const struct edge_duty *d, int64_t now_ms)
  * reachable node could postpone it forever. With several edges, a term is therefore extended only
  * while the node may still have a confirmed grant. A term that has just begun is exempt, because
  * the edge that began it may be the one whose link loses echoes. */
-static bool may_go_on(const struct edge_duty *d, int64_t now_ms)
+static bool may_extend_term(const struct edge_duty *d, int64_t now_ms)
 {
     int64_t term_ms = edge_duty_term_ms(d->lease_ms);
 
     if (now_ms >= d->begun_ms + d->turn_ms && now_ms < d->begun_ms + DUTY_BEGIN_MS)
         return true;
-    return d->heard_ms == 0 || now_ms - d->heard_ms > 2 * term_ms || now_ms < d->sure_ms + term_ms;
+    return d->last_message_ms == 0 || now_ms - d->last_message_ms > 2 * term_ms ||
+           now_ms < d->sure_ms + term_ms;
 }
 
 /* Returns whether node `i` has restarted recently and is still waiting for mirrors. It may have
  * been restored from a backup and have lost acknowledgements that this edge has cached. */
-static bool is_reminded(const struct edge_duty *d, size_t i, int64_t now_ms)
+static bool awaits_mirrors_after_restart(const struct edge_duty *d, size_t i, int64_t now_ms)
 {
     const struct edge_duty_node *node = &d->nodes[i];
 
@@ -236,7 +237,7 @@ static bool is_reminded(const struct edge_duty *d, size_t i, int64_t now_ms)
 
 /* Returns whether node `i` may be granted the duty, considering the terms of other nodes and the
  * mirrors that it lacks. */
-static bool is_free_for(const struct edge_duty *d, size_t i, int64_t now_ms)
+static bool is_safe_to_grant(const struct edge_duty *d, size_t i, int64_t now_ms)
 {
     bool others = now_ms < d->others_until_ms;
     int64_t gate_ms;
@@ -244,14 +245,14 @@ static bool is_free_for(const struct edge_duty *d, size_t i, int64_t now_ms)
     /* An unanswered echo may have arrived, so no further grant is made until a response comes or
      * its term expires. */
     if (edge_duty_choice(d, now_ms) != i || (d->unanswered && now_ms < d->until_ms) ||
-        is_reminded(d, i, now_ms))
+        awaits_mirrors_after_restart(d, i, now_ms))
         return false;
     if (now_ms < d->until_ms && !is_granted(d, i))
         return false; /* another node's term is still running */
     /* Extend the running term, which this edge or another one granted. */
     if (now_ms < d->until_ms && d->echoed)
-        return may_go_on(d, now_ms) &&
-               (is_ours(d, now_ms) || (!others && !d->nodes[i].mirrors_lacking));
+        return may_extend_term(d, now_ms) &&
+               (has_own_term(d, now_ms) || (!others && !d->nodes[i].mirrors_lacking));
     if (others ||
         (now_ms >= d->until_ms && now_ms < max_i64(d->until_ms, d->others_until_ms) + d->turn_ms))
         return false;
@@ -271,7 +272,8 @@ static bool is_persisted(const struct edge_duty *d, size_t i)
 
 bool edge_duty_wants_persist(const struct edge_duty *d, size_t i, int64_t now_ms)
 {
-    return is_free_for(d, i, now_ms) && !is_persisted(d, i) && d->persist != DUTY_PERSIST_UNDER_WAY;
+    return is_safe_to_grant(d, i, now_ms) && !is_persisted(d, i) &&
+           d->persist != DUTY_PERSIST_UNDER_WAY;
 }
 
 void edge_duty_persisting(struct edge_duty *d, size_t i)
@@ -287,7 +289,7 @@ void edge_duty_persisted(struct edge_duty *d)
 
 /* Returns whether this edge leaves granting to another edge. It does not if node `i` still reports
  * no grant from a lower-named edge after DUTY_CONFIRM_MS. */
-static bool defers(const struct edge_duty *d, size_t i)
+static bool defers_to_peer(const struct edge_duty *d, size_t i)
 {
     const struct edge_duty_node *node = &d->nodes[i];
 
@@ -299,16 +301,17 @@ static bool is_ready_for(const struct edge_duty *d, size_t i, int64_t now_ms)
 {
     const struct edge_duty_node *node = &d->nodes[i];
 
-    if (defers(d, i) || (now_ms < d->listen_until_ms && !is_ours(d, now_ms)))
+    if (defers_to_peer(d, i) || (now_ms < d->listen_until_ms && !has_own_term(d, now_ms)))
         return false;
-    return is_free_for(d, i, now_ms) && is_persisted(d, i) && d->persist == DUTY_PERSIST_DONE &&
-           node->has_token && now_ms - node->token_at_ms <= DUTY_TOKEN_AGE_MAX_MS;
+    return is_safe_to_grant(d, i, now_ms) && is_persisted(d, i) &&
+           d->persist == DUTY_PERSIST_DONE && node->has_token &&
+           now_ms - node->token_at_ms <= DUTY_TOKEN_AGE_MAX_MS;
 }
 
 /* Returns whether another edge may currently be paging on standby. */
-static bool is_stood_by(const struct edge_duty *d, int64_t now_ms)
+static bool peers_may_be_on_standby(const struct edge_duty *d, int64_t now_ms)
 {
-    return d->others_page && now_ms >= edge_duty_lapses_ms(d) + DUTY_ALONE_MS;
+    return d->others_page && now_ms >= edge_duty_lapses_ms(d) + DUTY_STANDBY_AFTER_MS;
 }
 
 static bool is_paused(const struct edge_duty *d, int64_t now_ms)
@@ -319,13 +322,13 @@ static bool is_paused(const struct edge_duty *d, int64_t now_ms)
 bool edge_duty_may_echo(const struct edge_duty *d, size_t i, int64_t now_ms)
 {
     return is_ready_for(d, i, now_ms) &&
-           (!is_stood_by(d, now_ms) ||
+           (!peers_may_be_on_standby(d, now_ms) ||
             (is_paused(d, now_ms) && now_ms >= d->paused_ms + DUTY_PAUSE_MS));
 }
 
 void edge_duty_prepare(struct edge_duty *d, int64_t now_ms)
 {
-    if (!is_stood_by(d, now_ms) || is_paused(d, now_ms))
+    if (!peers_may_be_on_standby(d, now_ms) || is_paused(d, now_ms))
         return;
     for (size_t i = 0; i < d->nodes_n; i++) {
         if (!is_ready_for(d, i, now_ms))
@@ -346,12 +349,12 @@ void edge_duty_echo_sent(struct edge_duty *d, size_t i, int64_t now_ms)
     name_set(d->by, str_from(d->self));
     d->own_until_ms = now_ms + edge_duty_term_ms(d->lease_ms);
     d->until_ms = max_i64(d->until_ms, d->own_until_ms);
-    d->unanswered = d->echoed = d->news = true;
+    d->unanswered = d->echoed = d->must_announce = true;
 }
 
 bool edge_duty_begins(const struct edge_duty *d, int64_t now_ms)
 {
-    return !is_ours(d, now_ms);
+    return !has_own_term(d, now_ms);
 }
 
 const char *edge_duty_holder(const struct edge_duty *d, int64_t now_ms)
@@ -377,7 +380,7 @@ bool edge_duty_is_answered(const struct edge_duty *d)
 
 /* Updates `granter` from a peer's message. This edge defers to the lowest-named granting edge that
  * sorts before it. */
-static void defer_to(struct edge_duty *d, const struct edge_duty_message *w, int64_t now_ms)
+static void update_granter(struct edge_duty *d, const struct edge_duty_message *w, int64_t now_ms)
 {
     int order = strcmp(w->edge, d->granter);
 
@@ -387,7 +390,7 @@ static void defer_to(struct edge_duty *d, const struct edge_duty_message *w, int
         if (order != 0)
             d->granter_since_ms = now_ms;
         name_set(d->granter, str_from(w->edge));
-        d->granter_heard_ms = now_ms;
+        d->granter_message_ms = now_ms;
     } else if (!w->granting && order == 0) {
         d->granter[0] = '\0'; /* It has stopped granting, and this message covers its last grant. */
     }
@@ -397,12 +400,12 @@ static void defer_to(struct edge_duty *d, const struct edge_duty_message *w, int
  * hold the duty, and the grant of the edge with the lower name is the one that continues. If the
  * same edge made both grants, there is no overlap, because it knew that the earlier term had
  * ended. */
-static void take_other_node(struct edge_duty *d, const struct edge_duty_message *w,
-                            int64_t until_ms, int64_t now_ms)
+static void merge_grant_to_other_node(struct edge_duty *d, const struct edge_duty_message *w,
+                                      int64_t until_ms, int64_t now_ms)
 {
     bool runs = now_ms < d->until_ms, same_edge = strcmp(w->edge, d->by) == 0;
 
-    if (is_ours(d, now_ms) && now_ms >= d->others_until_ms)
+    if (has_own_term(d, now_ms) && now_ms >= d->others_until_ms)
         d->splits++;
     if (runs && !same_edge && d->by[0] != '\0' && strcmp(w->edge, d->by) > 0) {
         d->others_until_ms = max_i64(d->others_until_ms, until_ms);
@@ -425,17 +428,17 @@ void edge_duty_take(struct edge_duty *d, const struct edge_duty_message *w, int6
     /* add a margin for the drift of both clocks */
     int64_t until_ms = now_ms + edge_duty_term_ms(left_ms);
 
-    d->heard_ms = now_ms;
-    defer_to(d, w, now_ms);
+    d->last_message_ms = now_ms;
+    update_granter(d, w, now_ms);
     if (w->granting && (strcmp(w->node, d->granted) == 0 || strcmp(w->edge, d->granter) == 0))
         d->sure_ms = now_ms;
     if (left_ms == 0)
         return;
     if (strcmp(w->node, d->granted) != 0) {
-        take_other_node(d, w, until_ms, now_ms);
+        merge_grant_to_other_node(d, w, until_ms, now_ms);
         return;
     }
-    if (!is_ours(d, now_ms))
+    if (!has_own_term(d, now_ms))
         name_set(d->by, str_from(w->edge));
     /* On the sender's clock the previous term had expired, so this is a new term. */
     if (until_ms - d->until_ms > edge_duty_term_ms(d->lease_ms) - DUTY_TURN_MS)
@@ -447,7 +450,7 @@ void edge_duty_take(struct edge_duty *d, const struct edge_duty_message *w, int6
 
 void edge_duty_check_granter(struct edge_duty *d, bool alive, int64_t now_ms)
 {
-    if (d->granter[0] == '\0' || (alive && now_ms - d->granter_heard_ms < DUTY_MESSAGE_MS))
+    if (d->granter[0] == '\0' || (alive && now_ms - d->granter_message_ms < DUTY_MESSAGE_MS))
         return;
     /* The granting edge's last message may have been lost, so assume that it renewed the grant just
      * now. */
@@ -459,10 +462,10 @@ bool edge_duty_message(const struct edge_duty *d, int64_t now_ms, struct edge_du
 {
     size_t i = find_usable(d, d->granted);
 
-    if (!is_ours(d, now_ms))
+    if (!has_own_term(d, now_ms))
         return false;
     *ret = (struct edge_duty_message){.left_ms = d->own_until_ms - now_ms,
-                                      .granting = i < d->nodes_n && !defers(d, i) &&
+                                      .granting = i < d->nodes_n && !defers_to_peer(d, i) &&
                                                   now_ms - d->sure_ms < DUTY_MESSAGE_MS};
     name_set(ret->edge, str_from(d->self));
     name_set(ret->node, str_from(d->granted));
@@ -473,5 +476,5 @@ const char *edge_duty_granter(const struct edge_duty *d, int64_t now_ms)
 {
     if (d->granter[0] != '\0')
         return d->granter;
-    return is_ours(d, now_ms) ? d->self : "";
+    return has_own_term(d, now_ms) ? d->self : "";
 }

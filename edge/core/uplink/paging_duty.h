@@ -24,11 +24,11 @@
  * partition the nodes become reachable one by one, and without this wait each edge would grant the
  * duty to whichever node it reached first. */
 #define DUTY_PATIENCE_MS (8 * MS_PER_S)
-/* DUTY_ALONE_MS after a term has expired, the site's other edges may be on standby. They are then
- * asked to pause before a new term begins, because otherwise both tiers could run an escalation
- * step that is due at that moment. The grant waits DUTY_PAUSE_MS for the request to reach them.
- * After DUTY_PAUSED_MS, the request must be repeated. */
-#define DUTY_ALONE_MS MS_PER_S
+/* DUTY_STANDBY_AFTER_MS after a term has expired, the site's other edges may be on standby. They
+ * are then asked to pause before a new term begins, because otherwise both tiers could run an
+ * escalation step that is due at that moment. The grant waits DUTY_PAUSE_MS for the request to
+ * reach them. After DUTY_PAUSED_MS, the request must be repeated. */
+#define DUTY_STANDBY_AFTER_MS MS_PER_S
 #define DUTY_PAUSE_MS 500
 #define DUTY_PAUSED_MS (2 * MS_PER_S)
 #define DUTY_BOOT_CHARS 64
@@ -121,8 +121,9 @@ struct edge_duty {
     struct edge_duty_other lowest;
     /* The edge that grants the duty instead of this edge, or "" if there is none. */
     char granter[IDENTITY_NAME_MAX + 1];
-    int64_t granter_heard_ms, granter_since_ms;
-    int64_t heard_ms; /* when the last message from any other edge arrived, or 0 if none has */
+    int64_t granter_message_ms, granter_since_ms;
+    int64_t
+        last_message_ms; /* when the last message from any other edge arrived, or 0 if none has */
     /* When the `granted` node was last known to have received a grant from any edge. */
     int64_t sure_ms;
     int64_t begun_ms; /* when the first echo of the current term was sent, by any edge */
@@ -132,11 +133,11 @@ struct edge_duty {
     /* Until this time, the edge waits for messages from its peers and only renews its own running
      * grant. */
     int64_t listen_until_ms;
-    bool others_page;  /* the other edges may page on standby while no term is running */
-    int64_t paused_ms; /* when the other edges were last asked to pause standby, or 0 if never */
-    bool asks_pause;   /* a request to pause standby still has to be sent to the other edges */
-    bool news;         /* the state of the grant has to be sent to the other edges */
-    uint64_t splits;   /* how often another edge was found to have granted a different node */
+    bool others_page;   /* the other edges may page on standby while no term is running */
+    int64_t paused_ms;  /* when the other edges were last asked to pause standby, or 0 if never */
+    bool asks_pause;    /* a request to pause standby still has to be sent to the other edges */
+    bool must_announce; /* the state of the grant has to be sent to the other edges */
+    uint64_t splits;    /* how often another edge was found to have granted a different node */
 };
 
 void edge_duty_init(struct edge_duty *d, int64_t lease_ms);

@@ -5,7 +5,7 @@
 #include "edge/core/uplink/paging_duty.h"
 #include "edge/core/uplink/uplink_internal.h"
 
-bool uplink_is_heard(const struct uplink *u)
+bool uplink_is_reachable(const struct uplink *u)
 {
     for (size_t i = 0; i < u->nodes_n; i++) {
         if (u->nodes[i]->reachable)
@@ -47,15 +47,15 @@ static int64_t holder_down_ms(const struct uplink *u)
 
 /* Returns when the uplink counts as down because too many nodes reject rows, or TIME_NEVER. Cursors
  * do not show this, because they advance past a rejected row. */
-static int64_t refused_down_ms(const struct uplink *u)
+static int64_t rejected_down_ms(const struct uplink *u)
 {
     int64_t since_ms = 0;
     size_t others = u->nodes_n;
 
     for (size_t i = 0; i < u->nodes_n; i++) {
-        if (u->nodes[i]->refused_ms == 0)
+        if (u->nodes[i]->rejected_ms == 0)
             continue;
-        since_ms = max_i64(since_ms, u->nodes[i]->refused_since_ms);
+        since_ms = max_i64(since_ms, u->nodes[i]->rejected_since_ms);
         others--;
     }
     return since_ms != 0 && others < u->config->uplink.custody ? since_ms + UPLINK_DOWN_MS
@@ -65,7 +65,7 @@ static int64_t refused_down_ms(const struct uplink *u)
 int64_t uplink_down_ms(const struct uplink *u)
 {
     uint64_t cursor = uplink_custody_cursor(u);
-    int64_t answered = u->started_ms, holder = min_i64(holder_down_ms(u), refused_down_ms(u));
+    int64_t answered = u->started_ms, holder = min_i64(holder_down_ms(u), rejected_down_ms(u));
     struct spool_row row;
 
     for (size_t i = 0; i < u->nodes_n; i++)
@@ -74,10 +74,10 @@ int64_t uplink_down_ms(const struct uplink *u)
     if (cursor < spool_floor(u->spool))
         cursor = spool_floor(u->spool);
     if (spool_pending(u->spool) == 0 || !spool_next(u->spool, cursor + 1, &row))
-        return uplink_is_heard(u) ? holder : min_i64(holder, answered + UPLINK_SILENT_MS);
+        return uplink_is_reachable(u) ? holder : min_i64(holder, answered + UPLINK_SILENT_MS);
     /* A row inherits the age of the rows that it replaced, but those may have been delivered
      * already. Count from the last time at which enough nodes had every row. */
-    row.kept_mono_ms = max_i64(row.kept_mono_ms, u->taken_ms);
+    row.kept_mono_ms = max_i64(row.kept_mono_ms, u->delivered_until_ms);
     return min_i64(holder, min_i64(row.kept_mono_ms, answered) + UPLINK_DOWN_MS);
 }
 
@@ -86,16 +86,16 @@ bool uplink_is_down(const struct uplink *u, struct now now)
     return u->started && u->config != NULL && now.mono_ms >= uplink_down_ms(u);
 }
 
-struct str uplink_why(const struct uplink *u, struct arena *a)
+struct str uplink_errors(const struct uplink *u, struct arena *a)
 {
     struct str why = STR_EMPTY;
 
     for (size_t i = 0; i < u->nodes_n; i++) {
         const struct uplink_node *n = u->nodes[i];
 
-        if (n->why[0] != '\0')
+        if (n->last_error[0] != '\0')
             why = arena_fmt(a, STR_FMT "%s%s: %s", STR_ARG(why), why.n > 0 ? "; " : "", n->name,
-                            n->why);
+                            n->last_error);
     }
     return why;
 }
@@ -109,8 +109,8 @@ void uplink_status(const struct uplink *u, struct arena *a, struct api_status *r
 
         v[i] = (struct api_uplink){.name = str_from(n->name),
                                    .url = n->url,
-                                   .answers = n->reachable && n->why[0] == '\0',
-                                   .error = str_from(n->why)};
+                                   .answers = n->reachable && n->last_error[0] == '\0',
+                                   .error = str_from(n->last_error)};
     }
     ret->uplinks = v;
     ret->uplinks_n = u->nodes_n;

@@ -19,9 +19,9 @@ bool uplink_is_known(const struct uplink *u, uint64_t seq);
  * responded for 5 minutes. */
 bool uplink_is_down(const struct uplink *u, struct now now);
 /* Returns whether at least one global node responded to its latest request. */
-bool uplink_is_heard(const struct uplink *u);
+bool uplink_is_reachable(const struct uplink *u);
 /* Returns the current error of each global node as one string, or "" if there are no errors. */
-struct str uplink_why(const struct uplink *u, struct arena *a);
+struct str uplink_errors(const struct uplink *u, struct arena *a);
 void uplink_status(const struct uplink *u, struct arena *a, struct api_status *ret);
 
 bool uplink_spool_full(const struct uplink *u);

@@ -31,7 +31,7 @@ struct uplink *uplink_new(struct uplink_standby_hooks standby)
 static void node_free(struct uplink_node *n)
 {
     VEC_CLEAR(&n->suspects);
-    VEC_CLEAR(&n->refused);
+    VEC_CLEAR(&n->rejected);
     free(n);
 }
 
@@ -74,7 +74,7 @@ static void name_set(char *ret, struct str name)
 
 /* ---- configuration ---- */
 
-static struct uplink_node *node_take(struct uplink *u, struct str name, struct now now)
+static struct uplink_node *node_reuse_or_new(struct uplink *u, struct str name, struct now now)
 {
     struct uplink_node *n;
 
@@ -91,7 +91,7 @@ static struct uplink_node *node_take(struct uplink *u, struct str name, struct n
     n->rows_max = UPLINK_BATCH_ROWS;
     n->bytes_max = UPLINK_BODY_BYTES_MAX;
     n->stuck_since_ms = TIME_NEVER;
-    n->own_since_ms = TIME_NEVER;
+    n->lacks_own_since_ms = TIME_NEVER;
     n->journal_max = EDGE_MIRRORS_JOURNAL_MAX;
     return n;
 }
@@ -118,7 +118,7 @@ void uplink_configure(struct uplink *u, const struct federation_config *federati
         const struct config_node *g = &federation->uplink.globals[i];
 
         names[i] = g->name;
-        nodes[i] = node_take(u, g->name, now);
+        nodes[i] = node_reuse_or_new(u, g->name, now);
         nodes[i]->url = g->url;
     }
     for (size_t i = 0; i < u->nodes_n; i++) {
@@ -168,7 +168,7 @@ void uplink_start(struct uplink *u, const struct engine_start *start, struct now
     rand_seed(&u->rand, fnv1a_64(FNV1A_64_BASIS, u->boot, strlen(u->boot)));
     u->started = true;
     u->started_ms = now.mono_ms;
-    u->whole_start = start->clean && !lost && !start->fresh;
+    u->clean_start = start->clean && !lost && !start->fresh;
     u->lost = lost;
     if (lost)
         OUT_LOG(out, LOG_WARN, "uplink", "the store has lost rows, raising the epoch",
@@ -184,13 +184,14 @@ void uplink_start(struct uplink *u, const struct engine_start *start, struct now
 
 bool uplink_settled(const struct uplink *u, struct now now)
 {
-    return u->whole_start || now.mono_ms - u->started_ms >= u->resolve_timeout_ms + 60 * MS_PER_S;
+    return u->clean_start || now.mono_ms - u->started_ms >= u->resolve_timeout_ms + 60 * MS_PER_S;
 }
 
-void uplink_set_is_over(struct uplink *u, bool (*is_over)(uint64_t fp, void *arg), void *arg)
+void uplink_set_is_resolved(struct uplink *u, bool (*is_resolved)(uint64_t fp, void *arg),
+                            void *arg)
 {
-    u->is_over = is_over;
-    u->is_over_arg = arg;
+    u->is_resolved = is_resolved;
+    u->is_resolved_arg = arg;
 }
 
 bool uplink_next_overruled(struct uplink *u, uint64_t *ret_fp)
@@ -218,7 +219,7 @@ bool channel_idle(const struct channel *c, struct now now)
 
 bool channel_has_turn(const struct uplink_node *n, struct now now)
 {
-    for (size_t k = 0; k < CHANNELS && now.mono_ms < n->crowded_until_ms; k++) {
+    for (size_t k = 0; k < CHANNELS && now.mono_ms < n->overloaded_until_ms; k++) {
         if (k != CHANNEL_POLL && n->channels[k].send_id != 0)
             return false;
     }
@@ -348,7 +349,7 @@ void uplink_raise_epoch(struct uplink *u, uint64_t above, const char *cause, str
 /* Cancels the poll in flight, so that a new one is sent. A response that was lost in a network
  * partition arrives only when TCP retransmits it, which can take as long again as the partition
  * lasted. */
-static void poll_anew(struct uplink_node *n, struct now now, struct out *out)
+static void restart_poll(struct uplink_node *n, struct now now, struct out *out)
 {
     struct channel *c = &n->channels[CHANNEL_POLL];
 
@@ -374,7 +375,7 @@ static void node_answered(struct uplink_node *n, struct now now, struct out *out
                 channel_ok(c, now);
         }
         n->channels[CHANNEL_DIGEST].next_ms = now.mono_ms;
-        poll_anew(n, now, out);
+        restart_poll(n, now, out);
     }
     n->reachable = true;
     n->last_answer_ms = now.mono_ms;
@@ -395,26 +396,26 @@ static bool is_same_cause(const char *a, const char *b)
 }
 
 /* Records and logs the error of a failed request. The same error is logged again only after
- * UPLINK_WHY_MS. This includes nodes that have never responded, as happens with a wrong address or
- * CA. */
+ * UPLINK_ERROR_LOG_MS. This includes nodes that have never responded, as happens with a wrong
+ * address or CA. */
 static void node_failed(struct uplink_node *n, struct str why, struct now now, struct out *out)
 {
-    char was[UPLINK_WHY_MAX];
+    char was[UPLINK_ERROR_MAX];
 
-    memcpy(was, n->why, sizeof(was));
-    (void)snprintf(n->why, sizeof(n->why), STR_FMT, STR_ARG(why));
-    if (is_same_cause(was, n->why) && now.mono_ms < n->why_logged_ms + UPLINK_WHY_MS)
+    memcpy(was, n->last_error, sizeof(was));
+    (void)snprintf(n->last_error, sizeof(n->last_error), STR_FMT, STR_ARG(why));
+    if (is_same_cause(was, n->last_error) && now.mono_ms < n->error_logged_ms + UPLINK_ERROR_LOG_MS)
         return;
-    n->why_logged_ms = now.mono_ms;
+    n->error_logged_ms = now.mono_ms;
     OUT_LOG(out, LOG_WARN, "uplink", "global node does not answer", KV("node", n->name),
-            KV("url", n->url), KV("error", n->why));
+            KV("url", n->url), KV("error", n->last_error));
 }
 
 /* Adapts the body size limit to the speed of the link, because a body that cannot be transferred
  * within the timeout would never arrive. The limit is halved after a timeout, and doubled when a
  * large body took less than a quarter of the timeout. */
-static void fit_bytes(struct uplink_node *n, const struct channel *sent, enum send_outcome outcome,
-                      struct now now)
+static void adapt_body_limit(struct uplink_node *n, const struct channel *sent,
+                             enum send_outcome outcome, struct now now)
 {
     size_t half = sent->bytes / 2;
 
@@ -429,11 +430,11 @@ static void fit_bytes(struct uplink_node *n, const struct channel *sent, enum se
 /* Sets or clears the node's error according to the HTTP status of a heartbeat. A status other than
  * 200 can mean that the server is not a global node, or that it does not accept this edge's
  * certificate. */
-static void heartbeat_judged(struct uplink_node *n, const struct engine_delivery *d, struct now now,
-                             struct out *out)
+static void check_heartbeat_status(struct uplink_node *n, const struct engine_delivery *d,
+                                   struct now now, struct out *out)
 {
     if (d->status == 200)
-        n->why[0] = '\0';
+        n->last_error[0] = '\0';
     else
         node_failed(n,
                     arena_fmt(out_arena(out), "status %d to a heartbeat: " STR_FMT, d->status,
@@ -443,11 +444,11 @@ static void heartbeat_judged(struct uplink_node *n, const struct engine_delivery
 
 /* Reduces the load on a node to which many edges are reconnecting. The poll is delayed so that
  * other edges can connect first, because it needs an extra connection and no page depends on it. */
-static void make_way(struct uplink *u, struct uplink_node *n, struct now now)
+static void back_off_overloaded(struct uplink *u, struct uplink_node *n, struct now now)
 {
-    n->crowded_until_ms = now.mono_ms + UPLINK_CROWDED_MS;
+    n->overloaded_until_ms = now.mono_ms + UPLINK_OVERLOADED_MS;
     n->channels[CHANNEL_POLL].next_ms =
-        now.mono_ms + rand_between(&u->rand, UPLINK_CROWDED_MS / 6, UPLINK_CROWDED_MS / 2);
+        now.mono_ms + rand_between(&u->rand, UPLINK_OVERLOADED_MS / 6, UPLINK_OVERLOADED_MS / 2);
 }
 
 static void on_outcome(struct uplink *u, struct uplink_node *n, enum channel_kind kind,
@@ -455,13 +456,13 @@ static void on_outcome(struct uplink *u, struct uplink_node *n, enum channel_kin
 {
     struct channel *c = &n->channels[kind];
     struct channel sent = *c;
-    bool back_slowly = d->outcome == SEND_ANSWERED && !n->reachable && kind != CHANNEL_POLL &&
-                       now.mono_ms - sent.sent_ms > UPLINK_CROWDED_ANSWER_MS;
+    bool slow_reconnect = d->outcome == SEND_ANSWERED && !n->reachable && kind != CHANNEL_POLL &&
+                          now.mono_ms - sent.sent_ms > UPLINK_OVERLOADED_RESPONSE_MS;
 
     c->send_id = 0;
     if (d->outcome == SEND_ANSWERED)
         c->bytes = 0;
-    fit_bytes(n, &sent, d->outcome, now);
+    adapt_body_limit(n, &sent, d->outcome, now);
     if (d->outcome == SEND_ANSWERED) {
         node_answered(n, now, out);
     } else {
@@ -474,12 +475,12 @@ static void on_outcome(struct uplink *u, struct uplink_node *n, enum channel_kin
     }
     if (kind == CHANNEL_HEARTBEAT) {
         if (d->outcome == SEND_ANSWERED)
-            heartbeat_judged(n, d, now, out);
+            check_heartbeat_status(n, d, now, out);
         heartbeat_delivered(u, n, &sent, d, now, out);
         relay_note_boot(u, n);
     }
-    if (back_slowly && n->edges > UPLINK_CROWD_EDGES)
-        make_way(u, n, now);
+    if (slow_reconnect && n->edges > UPLINK_OVERLOAD_EDGES)
+        back_off_overloaded(u, n, now);
     if (kind == CHANNEL_JOURNAL)
         relay_journal_delivered(u, n, d, now, out);
     if (d->outcome != SEND_ANSWERED)
@@ -506,7 +507,7 @@ bool uplink_delivered(struct uplink *u, const struct engine_delivery *d, struct 
     return false;
 }
 
-static void duty_row_decided(struct uplink *u, bool stored, struct out *out)
+static void finish_duty_write(struct uplink *u, bool stored, struct out *out)
 {
     if (!stored)
         OUT_LOG(out, LOG_WARN, "uplink", "granting duty although its row is not stored",
@@ -522,28 +523,28 @@ void uplink_stored(struct uplink *u, uint64_t txn, enum store_result result, str
     for (size_t i = 0; i < u->nodes_n; i++)
         relay_stored(u->nodes[i], txn, result, now);
     if (u->duty_txn != 0 && txn >= u->duty_txn)
-        duty_row_decided(u, result == STORE_OK, out);
+        finish_duty_write(u, result == STORE_OK, out);
     if (u->mirrors_txn != 0 && txn >= u->mirrors_txn && result != STORE_UNKNOWN)
         u->mirrors_txn = 0;
     if (result == STORE_FULL)
         u->rows_lost = true;
 }
 
-bool uplink_put_again(struct uplink *u, size_t bytes_max, struct out *out)
+bool uplink_rewrite_rows(struct uplink *u, size_t bytes_max, struct out *out)
 {
     if (u->rows_lost) {
         u->rows_lost = false;
         edge_mirrors_put_all(u->mirrors, out);
         u->mirrors_txn = out_txn(out);
         out_put(out, EDGE_ROW_DUTY, KEY_GRANTED, str_from(u->duty.persisted));
-        u->putting = true;
-        u->put_next_seq = 0;
+        u->rewriting = true;
+        u->rewrite_next_seq = 0;
     }
-    if (u->putting) {
-        u->put_next_seq = spool_put_slice(u->spool, u->put_next_seq, bytes_max, out);
-        u->putting = u->put_next_seq != 0;
+    if (u->rewriting) {
+        u->rewrite_next_seq = spool_put_slice(u->spool, u->rewrite_next_seq, bytes_max, out);
+        u->rewriting = u->rewrite_next_seq != 0;
     }
-    return !u->putting;
+    return !u->rewriting;
 }
 
 /* ---- work in every step ---- */
@@ -597,7 +598,7 @@ static void free_rows(struct uplink *u, struct now now, struct out *out)
     if (uplink_spool_full(u))
         uplink_make_room(u, out);
     if (uplink_custody_cursor(u) >= u->mark_high) {
-        u->taken_ms = u->mark_ms;
+        u->delivered_until_ms = u->mark_ms;
         u->mark_ms = now.mono_ms;
         u->mark_high = spool_high(u->spool);
     }
@@ -616,7 +617,7 @@ static void choose_holder(struct uplink *u, struct now now, struct out *out)
 
         lanes_watch(u, u->nodes[i], now);
         d->mirrors_lacking = edge_mirrors_lacking(u->mirrors, i) ||
-                             (d->answers && (lanes_are_lost(u->nodes[i]) ||
+                             (d->answers && (lanes_node_lost_rows(u->nodes[i]) ||
                                              u->standby.is_lacked(i, u->standby.arg) ||
                                              u->standby.is_sending(now, u->standby.arg)));
         behind = lanes_left_behind(u, u->nodes[i], now);
@@ -628,7 +629,7 @@ static void choose_holder(struct uplink *u, struct now now, struct out *out)
     }
     choice = edge_duty_choice(&u->duty, now.mono_ms);
     if (u->duty_txn != 0 && now.mono_ms >= u->duty_put_ms + SPOOL_COMMIT_WAIT_MS)
-        duty_row_decided(u, false, out); /* the disk is hung, so stop waiting for it */
+        finish_duty_write(u, false, out); /* the disk is hung, so stop waiting for it */
     if (choice == u->nodes_n || !edge_duty_wants_persist(&u->duty, choice, now.mono_ms))
         return;
     edge_duty_persisting(&u->duty, choice);
@@ -653,13 +654,13 @@ static int64_t next_deadline(const struct uplink *u, struct now now)
     return wake;
 }
 
-static void tell_holder(struct uplink *u, struct now now, struct out *out)
+static void record_holder(struct uplink *u, struct now now, struct out *out)
 {
     struct str holder = uplink_holder(u, now);
 
-    if (str_eq_c(holder, u->told))
+    if (str_eq_c(holder, u->recorded_holder))
         return;
-    (void)snprintf(u->told, sizeof(u->told), STR_FMT, STR_ARG(holder));
+    (void)snprintf(u->recorded_holder, sizeof(u->recorded_holder), STR_FMT, STR_ARG(holder));
     out_ledger(out, &(struct ledger_row){
                         .verdict = LEDGER_HOLDER, .site = u->config->site, .node = holder});
 }
@@ -676,7 +677,7 @@ static int64_t run_duty(struct uplink *u, struct now now, struct out *out)
     wake = min_i64(wake, next_deadline(u, now));
     for (size_t i = 0; i < u->nodes_n; i++)
         wake = min_i64(wake, heartbeat_run(u, u->nodes[i], now, out));
-    tell_holder(u, now, out);
+    record_holder(u, now, out);
     return wake;
 }
 

@@ -73,11 +73,12 @@ void uplink_stored(struct uplink *u, uint64_t txn, enum store_result result, str
 /* Rewrites the uplink's rows after the database has rejected some, about `bytes_max` bytes of spool
  * rows per call. Returns true when nothing is left to write. Call it only while the database works
  * and its queue has room. */
-bool uplink_put_again(struct uplink *u, size_t bytes_max, struct out *out);
+bool uplink_rewrite_rows(struct uplink *u, size_t bytes_max, struct out *out);
 
 /* Sets the callback that returns whether an alert is known to be resolved. If a digest shows that a
  * global node considers such an alert firing, the resolution is sent immediately. */
-void uplink_set_is_over(struct uplink *u, bool (*is_over)(uint64_t fp, void *arg), void *arg);
+void uplink_set_is_resolved(struct uplink *u, bool (*is_resolved)(uint64_t fp, void *arg),
+                            void *arg);
 
 /* Pops the fingerprint of an alert that should be resolved locally, because it was restored from a
  * database that had lost rows and a global node knows that it has resolved since. Returns false if

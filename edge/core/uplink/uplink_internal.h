@@ -18,11 +18,12 @@ struct json_object;
 struct out;
 struct spool;
 
-#define UPLINK_WHY_MAX 240
-#define UPLINK_WHY_MS (10 * MS_PER_MIN) /* an unchanged error is logged again after this time */
+#define UPLINK_ERROR_MAX 240
+#define UPLINK_ERROR_LOG_MS \
+    (10 * MS_PER_MIN) /* an unchanged error is logged again after this time */
 #define UPLINK_BATCH_ROWS 2000
 /* Maximum number of alerts listed in the ledger row for one receipt. */
-#define UPLINK_TAKEN_MAX 10000
+#define UPLINK_RECEIPT_ALERTS_MAX 10000
 /* Size limit of batch and journal bodies, so that they can be transferred within the timeout. */
 #define UPLINK_BODY_BYTES_MAX MIB(1)
 #define UPLINK_BODY_BYTES_MIN KIB(4)
@@ -32,18 +33,18 @@ struct spool;
 #define UPLINK_BACKOFF_MAX_MS (30 * MS_PER_S)
 /* If a node's first response after an outage takes longer than this, many other edges are probably
  * reconnecting too. */
-#define UPLINK_CROWDED_ANSWER_MS 500
+#define UPLINK_OVERLOADED_RESPONSE_MS 500
 /* A node with at most this many edges never counts as overloaded, because it completes their TLS
  * handshakes quickly. */
-#define UPLINK_CROWD_EDGES 100
-#define UPLINK_CROWDED_MS (30 * MS_PER_S)
+#define UPLINK_OVERLOAD_EDGES 100
+#define UPLINK_OVERLOADED_MS (30 * MS_PER_S)
 /* Retry delay after an error that an immediate retry would not fix. */
 #define UPLINK_HOLD_MS (60 * MS_PER_S)
 /* If a node was unreachable for longer than this, its waiting rows become backlog. */
 #define UPLINK_BACKLOG_MS (30 * MS_PER_S)
 /* How long a rejection is remembered. Digests resend rejected rows every minute, so a lasting
  * problem renews it. */
-#define UPLINK_REFUSED_MS (3 * MS_PER_MIN)
+#define UPLINK_REJECTED_MS (3 * MS_PER_MIN)
 /* The uplink counts as down if rows have waited this long. */
 #define UPLINK_DOWN_MS (60 * MS_PER_S)
 /* The uplink counts as down if no node has responded for this long. */
@@ -100,17 +101,17 @@ struct uplink_node {
     /* Number of edges that the node serves, from its last heartbeat response. 0 if not reported. */
     uint64_t edges;
     /* State for sending resolutions first to a node that has too many alerts (see
-     * let_ends_pass). */
-    struct ends_ahead {
+     * send_resolves_first). */
+    struct resolves_first {
         uint64_t epoch, last;
         int64_t again_ms;
     } ends;
     /* Until this time, the node counts as overloaded (see channel_has_turn). */
-    int64_t crowded_until_ms;
+    int64_t overloaded_until_ms;
     bool reachable; /* the latest request to finish got a response */
     /* The latest error in reaching the node, or "" once a heartbeat has succeeded. */
-    char why[UPLINK_WHY_MAX];
-    int64_t why_logged_ms;      /* when `why` was last logged */
+    char last_error[UPLINK_ERROR_MAX];
+    int64_t error_logged_ms;    /* when `last_error` was last logged */
     bool known;                 /* the node has reported its position in this edge's stream */
     int64_t clock_mono_ms;      /* when the node's clock was last measured, or 0 if never */
     int64_t clock_ahead_ms;     /* how far the node's system clock was ahead of the local one */
@@ -132,16 +133,16 @@ struct uplink_node {
     /* Maximum number of rows per batch. Halved after a 413 response, and while searching for a row
      * that the node rejects. */
     size_t rows_max;
-    struct spool_refused refused;
-    /* When the node first and last rejected a row. `refused_ms` is 0 if it has not done so
+    struct spool_rejected rejected;
+    /* When the node first and last rejected a row. `rejected_ms` is 0 if it has not done so
      * recently. */
-    int64_t refused_since_ms, refused_ms;
+    int64_t rejected_since_ms, rejected_ms;
     /* Nonzero if the node has lost rows. It is up to date again when its cursor reaches this value.
      * UINT64_MAX until a digest has determined the value. */
     uint64_t lost;
     /* Sequence number of the last row that a digest resent, or 0 if none was resent since the last
      * rejection. */
-    uint64_t offered;
+    uint64_t resent_seq;
     /* Approximate limit for the body size. Halved after a timeout, and doubled after a fast
      * response. */
     size_t bytes_max;
@@ -151,11 +152,11 @@ struct uplink_node {
     /* The position up to which the next poll confirms the node's mirrors. */
     uint64_t poll_since, poll_epoch;
     /* The poll position that can be confirmed once `poll_txn` is committed. */
-    uint64_t poll_news_since, poll_news_epoch;
+    uint64_t poll_pending_since, poll_pending_epoch;
     uint64_t poll_txn; /* the transaction that polling waits for, or 0 */
     /* Since when the node has lacked mirrors that it published itself, or TIME_NEVER if it lacks
      * none. */
-    int64_t own_since_ms;
+    int64_t lacks_own_since_ms;
     /* Maximum number of mirrors per journal request. Halved after each rejection. */
     size_t journal_max;
     char boot[DUTY_BOOT_CHARS + 1]; /* boot ID of the node's process, for detecting restarts */
@@ -184,18 +185,20 @@ struct uplink {
     int64_t clock_corrected_ms; /* how far the wall time in `now` is ahead of the system clock */
     int64_t started_ms;
     bool started;
-    bool whole_start; /* The previous run shut down cleanly, and its database is complete. */
+    bool clean_start; /* The previous run shut down cleanly, and its database is complete. */
     bool sent_settled;
     bool duty_known; /* the database has a record of the last paging duty grant */
     char granted[IDENTITY_NAME_MAX + 1]; /* the node named in that record */
-    char told[IDENTITY_NAME_MAX + 1];    /* the duty holder that was last written to the ledger */
+    char recorded_holder[IDENTITY_NAME_MAX +
+                         1]; /* the duty holder that was last written to the ledger */
     uint64_t duty_txn;   /* The uncommitted transaction that stores the next duty holder, or 0. */
     int64_t duty_put_ms; /* when `duty_txn` was submitted */
     /* The newest transaction that writes mirrors, or 0 once it has been committed or rejected. */
     uint64_t mirrors_txn;
     /* At least `custody` nodes have all rows that were appended before this time. */
-    int64_t taken_ms;
-    /* The next value of `taken_ms`, which applies once `custody` nodes have the row `mark_high`. */
+    int64_t delivered_until_ms;
+    /* The next value of `delivered_until_ms`, which applies once `custody` nodes have the row
+     * `mark_high`. */
     int64_t mark_ms;
     uint64_t mark_high;
     struct {
@@ -204,14 +207,14 @@ struct uplink {
     } overruled; /* restored alerts that a global node knows to have resolved since */
     /* The database has rejected rows, so all rows are rewritten when it has room. */
     bool rows_lost;
-    bool putting; /* the spool is being rewritten in slices, continuing at `put_next_seq` */
-    uint64_t put_next_seq;
+    bool rewriting; /* the spool is being rewritten in slices, continuing at `rewrite_next_seq` */
+    uint64_t rewrite_next_seq;
     struct {
         uint64_t epochs_raised, refreshed, denied, bad_answers, freed_early, mirrors_left_out;
     } count;
     bool lost; /* the database was found to have lost rows at startup */
-    bool (*is_over)(uint64_t fp, void *arg);
-    void *is_over_arg;
+    bool (*is_resolved)(uint64_t fp, void *arg);
+    void *is_resolved_arg;
 };
 
 /* Initializes `b` and `w`, and writes the start of a request body:
