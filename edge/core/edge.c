@@ -284,7 +284,7 @@ static void handle_delivered(struct edge *e, const struct engine_delivery *d, st
     if (edge_snitch_delivered(e, d, now, out) || notifier_delivered(e->notifier, d, now, out))
         return;
     if (edge_is_federated(e) && !forward_delivered(e, d, now, out))
-        (void)standby_delivered(e, e->standby, d, now, out);
+        (void)standby_delivered(e->standby, d, now, out);
 }
 
 /* ---- timers ---- */
@@ -655,7 +655,7 @@ struct engine *edge_new(const struct edge_options *options)
     alerts_set_limit(e->alerts, e->limit);
     e->groups = groups_new(e->options.groups_max);
     e->nflog = nflog_new(EDGE_ROW_NFLOG, e->options.retention_ms, 0);
-    e->standby = standby_new();
+    e->standby = standby_new(e);
     /* The uplink exists even without a federation file, so that its rows are preserved while
      * federation is turned off. */
     e->uplink = uplink_new(standby_uplink_hooks(e->standby));

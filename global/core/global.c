@@ -34,8 +34,10 @@
 #include "global/core/lifecycle/retention.h"
 #include "global/core/lifecycle/review.h"
 #include "global/core/lifecycle/startup.h"
+#include "global/core/message_kinds.h"
 #include "global/core/node/limits.h"
 #include "global/core/node/node.h"
+#include "global/core/node/outboxes.h"
 #include "global/core/node/refusals.h"
 #include "global/core/node/rows.h"
 #include "global/core/node/state.h"
@@ -46,7 +48,6 @@
 #include "global/core/paging/ack_links.h"
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/followups.h"
-#include "global/core/paging/pages.h"
 #include "global/core/paging/phone_mirror.h"
 #include "global/core/paging/phone_opt_outs.h"
 #include "global/core/paging/responders.h"
@@ -232,10 +233,8 @@ static void on_stored(struct global *g, uint64_t txn, enum store_result result, 
 /* Offers the result to each module that sends, until one of them recognizes it. */
 static void on_delivered(struct global *g, const struct engine_delivery *d, struct out *out)
 {
-    if (global_snitch_delivered(g, d, out) || pages_on_delivered(g, d, out) ||
-        pagerduty_delivered(g, d, out) || paged_on_delivered(g, d, out))
-        return;
-    reminders_on_delivered(g, d, out);
+    if (!global_snitch_delivered(g, d, out) && !pagerduty_delivered(g, d, out))
+        outboxes_delivered(g, d, out);
 }
 
 static void on_gone(struct global *g, uint64_t request_id)
@@ -321,17 +320,15 @@ static int64_t run_incidents(struct global *g, struct out *out)
     /* Before pages leave: a claim's row has to be in this step's transaction, as its pages wait for
      * that. */
     incidents_flush(g, out);
-    wake = min_i64(wake, pages_tick(g, out));
-    paged_tick(g, out);
+    outboxes_run(g, out);
     wake = min_i64(wake, incidents_review_restored(g));
     incidents_flush(g, out); /* what a page's end changed */
     wake = min_i64(wake, waiting_acks_step(g, out));
     wake = min_i64(wake, waiting_deeds_step(g, out));
     wake = min_i64(wake, responders_next_ms(g));
-    wake = min_i64(wake, reminders_tick(g, out));
     wake = min_i64(wake, pagerduty_lookups_step(g, out));
     wake = min_i64(wake, pace_next_ms(g));
-    return min_i64(wake, min_i64(paged_next_ms(g), incidents_next_due_ms(g)));
+    return min_i64(wake, min_i64(outboxes_next_ms(g), incidents_next_due_ms(g)));
 }
 
 /* What others are told of the step: a snitch outside, the other nodes, and those who wait for an
@@ -451,6 +448,7 @@ static void new_modules(struct global *g, const struct global_options *options)
     uint64_t seed = fnv1a_64(FNV1A_64_BASIS, g->context.name, strlen(g->context.name));
 
     g->table_limits = table_limits_new();
+    g->outboxes = outboxes_new(g, global_message_kinds, seed);
     g->refusals = refusals_new();
     g->streams = streams_new();
     g->members = members_new();
@@ -459,14 +457,12 @@ static void new_modules(struct global *g, const struct global_options *options)
     g->cluster = global_cluster_new(&options->cluster);
     g->peers = global_peers_new();
     g->overrides = overrides_new();
-    g->reminders = reminders_new();
     g->silences = global_silences_new();
     g->incidents = incidents_new();
     g->throttle = throttle_new();
     g->recovery_buffer = recovery_buffer_new();
     g->actions = actions_new();
-    g->pages = pages_new(seed);
-    g->followups = paged_state_new(seed);
+    g->followups = paged_state_new();
     g->escalate_state = escalate_state_new();
     g->responders = responders_new();
     g->shift_changes = shift_changes_new();
@@ -526,13 +522,11 @@ static void free_modules(struct global *g)
     responders_free(g);
     escalate_state_free(g);
     paged_state_free(g);
-    pages_free(g);
     actions_free(g);
     recovery_buffer_free(g);
     throttle_free(g);
     incidents_free(g);
     global_silences_free(g);
-    reminders_free(g);
     overrides_free(g);
     global_peers_free(g);
     global_cluster_free(g);
@@ -541,6 +535,7 @@ static void free_modules(struct global *g)
     members_free(g);
     streams_free(g);
     refusals_free(g);
+    outboxes_free(g);
     table_limits_free(g);
 }
 

@@ -7,6 +7,7 @@
 #include "edge/core/node/node.h"
 #include "edge/core/node/rows.h"
 #include "edge/core/standby/followups_internal.h"
+#include "edge/core/standby/outbox_host.h"
 #include "edge/core/standby/standby_internal.h"
 
 #define PAGES_MAX 10000 /* beyond, the one that was paged first hears no more */
@@ -33,31 +34,23 @@ static const struct json_field fields[] = {
     JSON_FIELD(struct told_row, "forced_at_ms", forced_wall_ms, .optional = true),
 };
 
-struct standby_told *standby_told_new(struct rand *rand)
+struct standby_told *standby_told_new(struct edge *e, struct rand *rand)
 {
     struct standby_told *t = xcalloc(1, sizeof(*t));
 
     t->rand = rand;
     TAILQ_INIT(&t->pages);
-    heap_init(&t->next);
-    attempts_init(&t->attempts, "standby", "incident", rand);
+    outbox_init(&t->outbox, &standby_followup_kind, &edge_outbox_host, e, rand);
     return t;
 }
 
 /* ---- who has been paged ---- */
 
-void told_unbind(struct edge *e, struct told_page *p)
-{
-    edge_retire_config(e, p->config); /* what goes out in this step may lend from it */
-    p->config = NULL;
-}
-
-void told_drop(struct edge *e, struct standby_told *t, struct told_page *p, struct out *out)
+void told_drop(struct standby_told *t, struct told_page *p, struct out *out)
 {
     struct told_incident *i = p->of;
 
-    (void)attempt_stop(&t->attempts, &p->attempt, out);
-    heap_remove(&t->next, &p->next);
+    outbox_remove(&t->outbox, &p->outgoing, out);
     if (out != NULL)
         out_delete(out, EDGE_ROW_TOLD, str_from(p->r.id));
     TAILQ_REMOVE(&i->pages, p, link);
@@ -67,20 +60,16 @@ void told_drop(struct edge *e, struct standby_told *t, struct told_page *p, stru
         HASH_DELETE(hh, t->by_id, i);
         free(i);
     }
-    told_unbind(e, p);
-    arena_free(p->call.arena);
-    free(p->name);
     free(p);
 }
 
-void standby_told_free(struct edge *e, struct standby_told *t)
+void standby_told_free(struct standby_told *t)
 {
     struct told_page *p;
 
     while ((p = TAILQ_FIRST(&t->pages)) != NULL)
-        told_drop(e, t, p, NULL);
-    heap_clear(&t->next);
-    attempts_clear(&t->attempts);
+        told_drop(t, p, NULL);
+    outbox_clear(&t->outbox);
     free(t);
 }
 
@@ -106,8 +95,9 @@ void told_note_sent(struct told_page *p, struct out *out)
         p->r.heard = told_is_acked(p) && p->r.key[0] == '\0' ? NOTICE_ACKNOWLEDGED : NOTICE_PAGE;
         p->r.flapping = p->of->flapping = true;
         p->r.reopens++;
-        if (p->r.key[0] != '\0' && p->attempt.to != NULL)
-            p->r.open_until_wall_ms = p->env.now.wall_ms + p->attempt.to->retrigger_ms;
+        if (p->r.key[0] != '\0' && p->outgoing.attempt.to != NULL)
+            p->r.open_until_wall_ms =
+                p->outgoing.attempt.env->now.wall_ms + p->outgoing.attempt.to->retrigger_ms;
     } else {
         p->r.heard = p->event;
     }
@@ -134,7 +124,8 @@ static struct told_page *add(struct standby_told *t, const struct told_row *r, i
     p->of = i;
     i->flapping |= r->flapping;
     p->at_mono_ms = at_mono_ms;
-    p->cause = "";
+    outbox_add(&t->outbox, &p->outgoing, str_from(p->r.as));
+    p->outgoing.attempt.repeats = true;
     TAILQ_INSERT_TAIL(&i->pages, p, link);
     TAILQ_INSERT_TAIL(&t->pages, p, age);
     t->n++;
@@ -211,11 +202,11 @@ void standby_told_add(struct edge *e, struct standby_told *t, const struct stand
             continue;
         if (page->call->left_open)
             row.open_until_wall_ms = p->r.open_until_wall_ms;
-        told_drop(e, t, p, out); /* one message will do for both pages */
+        told_drop(t, p, out); /* one message will do for both pages */
     }
     if (t->n >= PAGES_MAX) {
         t->count.forgotten++;
-        told_drop(e, t, TAILQ_FIRST(&t->pages), out);
+        told_drop(t, TAILQ_FIRST(&t->pages), out);
     }
     p = add(t, &row, now.mono_ms);
     VEC_EACH (&i->firing, uint64_t, fp) {
@@ -270,7 +261,7 @@ void standby_told_yield(struct edge *e, struct standby_told *t, const struct sta
         next = TAILQ_NEXT(p, link);
         for (size_t n = 0; n < step->notify_n; n++) {
             if (p->r.key[0] == '\0' && str_eq_c(step->notify[n]->name, p->r.to)) {
-                told_drop(e, t, p, out);
+                told_drop(t, p, out);
                 break;
             }
         }
@@ -288,7 +279,7 @@ void standby_told_metrics(const struct standby_told *t, struct metrics *m)
                     t->count.told[e]);
     metrics_counter(m, "tocsin_standby_not_told_total",
                     "Such messages that were refused, or that nobody took within an hour.",
-                    t->count.given_up);
+                    t->outbox.counts.given_up);
     metrics_counter(m, "tocsin_standby_forgotten_total",
                     "Pages beyond the number that an edge remembers.", t->count.forgotten);
 }

@@ -24,8 +24,8 @@ struct row_op;
 struct standby_incident;
 struct standby_told;
 
-struct standby_told *standby_told_new(struct rand *rand);
-void standby_told_free(struct edge *e, struct standby_told *t);
+struct standby_told *standby_told_new(struct edge *e, struct rand *rand);
+void standby_told_free(struct standby_told *t);
 bool standby_told_restore(struct standby_told *t, const struct row_op *row, struct now now);
 /* Fills in `key`, `address` and `repeats_open` if the service is still escalating an earlier page
  * of this incident (see global/core/paging/open_service_pages.h). */
@@ -42,6 +42,6 @@ void standby_told_yield(struct edge *e, struct standby_told *t, const struct sta
 /* Returns the next wake-up (mono). */
 int64_t standby_told_run(struct edge *e, struct standby_told *t, struct now now, struct out *out);
 /* False: the send was none of ours. */
-bool standby_told_delivered(struct edge *e, struct standby_told *t, const struct engine_delivery *d,
-                            struct now now, struct out *out);
+bool standby_told_delivered(struct standby_told *t, const struct engine_delivery *d, struct now now,
+                            struct out *out);
 void standby_told_metrics(const struct standby_told *t, struct metrics *m);

@@ -57,7 +57,7 @@ static struct notice_page *notice_page(const struct told_page *p, struct now now
     char *hex = arena_alloc_raw(a, 2 * SHA256_BYTES + 1);
     bool acked = p->event == NOTICE_ACKNOWLEDGED, reopened = p->event == NOTICE_REOPENED;
 
-    *site = arena_str(a, p->config->federation->site);
+    *site = arena_str(a, ((const struct edge_config *)p->outgoing.config)->federation->site);
     sha256_hex(text.p, text.n, hex);
     *ret = (struct notice_page){
         .event = p->event,
@@ -75,7 +75,7 @@ static struct notice_page *notice_page(const struct told_page *p, struct now now
         .dedup_key = {hex, TOLD_KEY_N},
         .key = arena_str(a, str_from(p->r.key)),
         .address = arena_str(a, str_from(p->r.address)),
-        .possible_duplicate = str_from(p->cause),
+        .possible_duplicate = str_from(p->outgoing.duplicate_cause),
         .severity = STR("critical")};
     return ret;
 }

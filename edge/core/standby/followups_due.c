@@ -307,26 +307,25 @@ static void review(struct look *l, struct told_page *p)
     int64_t due_ms;
     enum notice_event event = owed(l, p, &due_ms);
 
-    if (p->attempt.send_id != 0 || (event == p->event && due_ms == p->due_mono_ms))
+    if (outbox_is_in_flight(&p->outgoing) || (event == p->event && due_ms == p->due_mono_ms))
         return; /* its answer decides */
-    if (attempt_may_have_arrived(&p->attempt) &&
+    if (attempt_may_have_arrived(&p->outgoing.attempt) &&
         (p->event == NOTICE_REOPENED || (p->event == NOTICE_RESOLVED && p->of->fires))) {
         told_note_sent(p, l->out);
         event = owed(l, p, &due_ms);
     }
-    (void)attempt_stop(&t->attempts, &p->attempt, l->out);
-    p->attempt.unsure = false;
-    heap_remove(&t->next, &p->next);
+    outbox_cancel(&t->outbox, &p->outgoing, l->out);
+    p->outgoing.attempt.unsure = false;
     p->event = event;
     p->due_mono_ms = due_ms;
-    p->first_mono_ms = TIME_NEVER;
-    p->cause = p->r.begun == event ? "restart" : "";
+    p->outgoing.first_try_mono_ms = TIME_NEVER;
+    p->outgoing.duplicate_cause = p->r.begun == event ? "restart" : "";
     if (event == NOTICE_RESOLVED) {
         p->resolved_mono_ms = p->of->over_mono_ms;
         p->r.resolved_wall_ms = l->now.wall_ms - (l->now.mono_ms - p->resolved_mono_ms);
     }
     if (event != NOTICE_PAGE)
-        heap_set(&t->next, &p->next, max_i64(due_ms, l->now.mono_ms));
+        outbox_schedule(&t->outbox, &p->outgoing, max_i64(due_ms, l->now.mono_ms));
 }
 
 /* After reopen_window, alerts that fire again are a new incident. */
@@ -351,7 +350,7 @@ void told_look(struct edge *e, struct standby *s, struct standby_told *t, struct
         look_at_standby(s, i);
     TAILQ_FOREACH_SAFE (p, &t->pages, age, next) {
         if (is_finished(&l, p)) {
-            told_drop(e, t, p, out);
+            told_drop(t, p, out);
             continue;
         }
         review(&l, p);

@@ -5,7 +5,7 @@
 #include "common/core/escalation/standby_id.h"
 #include "common/core/integrations/notice_alerts.h"
 #include "common/core/integrations/page_address.h"
-#include "common/core/notify/attempt.h"
+#include "common/core/notify/outbox.h"
 #include "edge/core/standby/followups.h"
 #include "edge/core/standby/record.h"
 #include "edge/core/standby/standby_internal.h"
@@ -59,14 +59,7 @@ struct told_page {
     bool paged_again;         /* the current step was paged again after NOTICE_RESOLVED */
     enum notice_event event;  /* due or under way; NOTICE_PAGE: nothing */
     int64_t due_mono_ms;
-    int64_t first_mono_ms;      /* its first attempt */
-    const char *cause;          /* possible duplicate; "" */
-    struct edge_config *config; /* counted; NULL: none yet */
-    struct integration_env env;
-    struct integration_call call;
-    struct attempt attempt;
-    char *name;
-    struct heap_node next;
+    struct outbox_message outgoing;
     TAILQ_ENTRY(told_page) link, age;
 };
 
@@ -77,23 +70,20 @@ struct standby_told {
     int64_t look_mono_ms, mirrors_mono_ms;
     int64_t reopen_ms; /* standby's, at the last look */
     uint64_t high;     /* of the spool, at the last look */
-    struct heap next;
-    struct attempts attempts;
+    struct outbox outbox;
     struct rand *rand;
-    const struct edge_config *config; /* that receivers' answers are remembered of */
     struct {
-        uint64_t told[NOTICE_REOPENED + 1], given_up, forgotten;
+        uint64_t told[NOTICE_REOPENED + 1], forgotten;
     } count;
 };
 
 /* ---- standby_told.c ---- */
 
 /* Its page needs to hear no more. out NULL: the engine ends, and the row stays. */
-void told_drop(struct edge *e, struct standby_told *t, struct told_page *p, struct out *out);
+void told_drop(struct standby_told *t, struct told_page *p, struct out *out);
 void told_put(const struct told_page *p, struct out *out);
 /* Records that the recipient has received p->event, or may have. */
 void told_note_sent(struct told_page *p, struct out *out);
-void told_unbind(struct edge *e, struct told_page *p); /* from the configuration */
 bool told_is_same(const struct told_page *p,
                   const struct told_row *r); /* one message does for both */
 
@@ -108,6 +98,8 @@ void told_look(struct edge *e, struct standby *s, struct standby_told *t, struct
                struct out *out);
 
 /* ---- standby_told_send.c ---- */
+
+extern const struct outbox_kind standby_followup_kind;
 
 /* The integration that got the page, or NULL if the configuration does not have it. */
 const struct receiver_integration *told_find_entry(const struct edge *e, const struct told_page *p,

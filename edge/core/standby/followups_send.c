@@ -4,40 +4,46 @@
 #include "edge/core/standby/pages.h"
 
 #define COMPONENT "standby"
-#define ANSWER_MS (30 * MS_PER_S) /* without a `timeout` of the receiver */
-#define LAST_MS MS_PER_H          /* then a message that nobody takes is given up */
+#define LAST_MS MS_PER_H /* then a message that nobody takes is given up */
+
+static struct told_page *page_of(struct outbox_message *m)
+{
+    return CONTAINER_OF(m, struct told_page, outgoing);
+}
 
 /* There is no more to be done about this, whatever came of it. */
-static void done(struct edge *e, struct standby_told *t, struct told_page *p, struct out *out)
+static void done(struct standby_told *t, struct told_page *p, struct out *out)
 {
     if (p->event == NOTICE_REPLACED) {
-        told_drop(e, t, p, out);
+        told_drop(t, p, out);
         return;
     }
     told_note_sent(p, out);
     t->look_mono_ms = 0;
 }
 
-static void go_on(struct edge *e, struct standby_told *t, struct told_page *p,
-                  enum attempt_state state, struct now now, struct out *out)
+static bool is_expired(void *e UNUSED, const struct outbox_message *m, struct now now)
 {
-    if (state == ATTEMPT_ACCEPTED) {
+    return now.mono_ms - m->first_try_mono_ms > LAST_MS;
+}
+
+static void on_finished(void *e, struct outbox_message *m, enum attempt_state result,
+                        struct now now, struct out *out)
+{
+    struct standby_told *t = edge_standby(e)->told;
+    struct told_page *p = page_of(m);
+
+    if (result == ATTEMPT_ACCEPTED) {
         t->count.told[p->event]++;
         OUT_LOG(out, LOG_INFO, COMPONENT, "those who were paged have been told",
                 KV("incident", (const char *)p->r.as), KV("target", (const char *)p->r.to),
-                KV("what", notice_event_name(p->event)), KV("possible_duplicate", p->cause));
-        done(e, t, p, out);
-    } else if (state == ATTEMPT_REFUSED ||
-               (state == ATTEMPT_FAILED && now.mono_ms - p->first_mono_ms > LAST_MS)) {
-        t->count.given_up++;
-        attempt_say_lost(&t->attempts, &p->attempt, "message to those who were paged given up", now,
-                         out);
-        done(e, t, p, out);
-    } else if (state == ATTEMPT_FAILED) {
-        if (p->attempt.unanswered)
-            p->cause = "ambiguous_send";
-        heap_set(&t->next, &p->next, p->attempt.again_mono_ms);
+                KV("what", notice_event_name(p->event)),
+                KV("possible_duplicate", m->duplicate_cause));
+    } else {
+        attempt_say_lost(&t->outbox.attempts, &m->attempt,
+                         "message to those who were paged given up", now, out);
     }
+    done(t, p, out);
 }
 
 const struct receiver_integration *told_find_entry(const struct edge *e, const struct told_page *p,
@@ -59,94 +65,61 @@ const struct receiver_integration *told_find_entry(const struct edge *e, const s
     return NULL;
 }
 
-static void bind(struct edge *e, struct told_page *p, const struct receiver_integration *to)
+static int64_t prepare(void *e, struct outbox_message *m, struct now now, struct out *out)
 {
-    char name[sizeof(p->r.to) + sizeof(p->r.entry) + 1];
-
-    told_unbind(e, p);
-    p->config = edge_config_ref(edge_config(e));
-    (void)snprintf(name, sizeof(name), "%s/%s", p->r.to, p->r.entry);
-    free(p->name);
-    p->name = xstrdup(name);
-    p->attempt.to = to;
-    p->attempt.call = &p->call;
-    p->attempt.env = &p->env;
-    p->attempt.entry = str_from(p->name);
-    p->attempt.about = str_from(p->r.as);
-    p->attempt.answer_ms = ANSWER_MS;
-    p->attempt.deadline_mono_ms = TIME_NEVER;
-    p->attempt.must_arrive = p->attempt.repeats = true;
-}
-
-static void send_message(struct edge *e, struct standby_told *t, struct told_page *p,
-                         struct now now, struct out *out)
-{
-    p->first_mono_ms = min_i64(p->first_mono_ms, now.mono_ms);
-    if (p->call.arena == NULL)
-        p->call.arena = arena_new(0);
-    arena_reset(p->call.arena);
-    p->env = standby_env(e, p->config);
-    p->call.env = &p->env;
-    p->call.config = p->attempt.to->config;
-    p->call.notice = told_notice(e, p, now, p->call.arena);
-    if (p->r.begun != p->event) { /* a restart is to know */
-        p->r.begun = p->event;
-        told_put(p, out);
-    }
-    go_on(e, t, p, attempt_begin(&t->attempts, &p->attempt, now, out), now, out);
-}
-
-static void try_send(struct edge *e, struct standby_told *t, struct told_page *p, struct now now,
-                     struct out *out)
-{
+    struct standby_told *t = edge_standby(e)->told;
+    struct told_page *p = page_of(m);
     const struct receiver_integration *to = told_find_entry(e, p, out_arena(out));
 
     if (to == NULL || !notice_is_wanted(to, p->event)) {
-        done(e, t, p, out);
-        return;
+        outbox_cancel(&t->outbox, m, out);
+        done(t, p, out);
+        return TIME_NEVER;
     }
-    if (p->config != edge_config(e))
-        bind(e, p, to);
-    if (attempt_ask(&t->attempts, &p->attempt, now))
-        send_message(e, t, p, now, out);
+    outbox_bind(&t->outbox, m, edge_config(e), str_from(p->r.to), to, out_arena(out));
+    return now.mono_ms;
 }
+
+static const struct notice *build(void *e, struct outbox_message *m, struct now now,
+                                  struct out *out)
+{
+    struct told_page *p = page_of(m);
+    const struct notice *notice = told_notice(e, p, now, m->call.arena);
+
+    if (p->r.begun != p->event) { /* After a restart, the message is a possible duplicate. */
+        p->r.begun = p->event;
+        told_put(p, out);
+    }
+    return notice;
+}
+
+const struct outbox_kind standby_followup_kind = {.component = COMPONENT,
+                                                  .about_key = "incident",
+                                                  .prepare = prepare,
+                                                  .build = build,
+                                                  .is_expired = is_expired,
+                                                  .finished = on_finished};
 
 int64_t standby_told_run(struct edge *e, struct standby_told *t, struct now now, struct out *out)
 {
     struct standby *s = edge_standby(e);
     int64_t wake = TIME_NEVER;
-    struct heap_node *n;
-    struct attempt *a;
 
     if (t->n == 0)
         return TIME_NEVER;
-    standby_note_changes(e, &t->config, &t->attempts);
     if (now.mono_ms >= t->look_mono_ms)
         told_look(e, s, t, now, out);
-    attempts_tick(&t->attempts, now, out);
-    while ((n = heap_first(&t->next)) != NULL && n->at_ms <= now.mono_ms) {
-        heap_remove(&t->next, n);
-        try_send(e, t, CONTAINER_OF(n, struct told_page, next), now, out);
+    outbox_run(&t->outbox, now, out);
+    if (s->on && s->pages.n > 0) { /* told_look may have added pages since their outbox ran. */
+        outbox_run(&s->pages, now, out);
+        wake = outbox_next_ms(&s->pages);
     }
-    while ((a = attempts_next(&t->attempts, now)) != NULL)
-        send_message(e, t, CONTAINER_OF(a, struct told_page, attempt), now, out);
-    if (s->on &&
-        !TAILQ_EMPTY(&s->waiting)) /* told_look has made pages after standby_run_pages ran */
-        wake = standby_run_pages(e, s, now, out);
     wake = min_i64(wake, t->n > 0 ? t->look_mono_ms : TIME_NEVER);
-    return min_i64(wake, min_i64(heap_next_ms(&t->next), attempts_next_ms(&t->attempts)));
+    return min_i64(wake, outbox_next_ms(&t->outbox));
 }
 
-bool standby_told_delivered(struct edge *e, struct standby_told *t, const struct engine_delivery *d,
-                            struct now now, struct out *out)
+bool standby_told_delivered(struct standby_told *t, const struct engine_delivery *d, struct now now,
+                            struct out *out)
 {
-    struct attempt *a;
-    enum attempt_state state;
-
-    standby_note_changes(e, &t->config, &t->attempts);
-    state = attempts_delivered(&t->attempts, d, &a, now, out);
-    if (state == ATTEMPT_UNKNOWN)
-        return false;
-    go_on(e, t, CONTAINER_OF(a, struct told_page, attempt), state, now, out);
-    return true;
+    return outbox_delivered(&t->outbox, d, now, out);
 }

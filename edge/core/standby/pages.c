@@ -5,10 +5,8 @@
 
 #include "common/base/vec.h"
 #include "common/core/alerts/alerts.h"
-#include "common/core/engine/deferred_replies.h"
 #include "common/core/escalation/reopen.h"
 #include "common/core/integrations/notice_alerts.h"
-#include "edge/core/alerts/store_backlog.h"
 #include "edge/core/node/node.h"
 #include "edge/core/standby/ack_links.h"
 #include "edge/core/standby/followups.h"
@@ -18,52 +16,35 @@
 #include "edge/core/standby/standby_internal.h"
 
 #define COMPONENT "standby"
-#define ALERTS_MAX 30             /* in one message; the rest is counted */
-#define ANSWER_MS (30 * MS_PER_S) /* without a `timeout` of the receiver */
-#define COMMIT_MS (3 * MS_PER_S)  /* a disk that hangs must not hold a page */
+#define ALERTS_MAX 30 /* in one message; the rest is counted */
 
 struct standby_page {
     struct standby_incident *incident;
-    const struct receiver *receiver; /* of `config` */
-    struct edge_config *config;      /* counted */
-    const char *cause;               /* possible duplicate; "" */
+    const struct receiver *receiver; /* Belongs to outgoing.config. */
     struct now left;                 /* when it was last sent */
-    uint64_t txn;                    /* it leaves after that; in standby.waiting until then */
-    bool waiting;
     int64_t again_wall_ms; /* when the step was paged again after a reopen; 0: it was not */
-    struct integration_env env;
-    struct integration_call call;
-    struct attempt attempt;
-    char *entry;
-    struct heap_node next;
-    TAILQ_ENTRY(standby_page) link, waiting_link;
+    struct outbox_message outgoing;
+    TAILQ_ENTRY(standby_page) link;
 };
 
-static void stop_waiting(struct standby *s, struct standby_page *p)
+static struct standby_page *page_of(struct outbox_message *m)
 {
-    if (p->waiting)
-        TAILQ_REMOVE(&s->waiting, p, waiting_link);
-    p->waiting = false;
+    return CONTAINER_OF(m, struct standby_page, outgoing);
 }
 
-static void free_page(struct edge *e, struct standby *s, struct standby_page *p, struct out *out)
+static void free_page(struct standby *s, struct standby_page *p, struct out *out)
 {
-    (void)attempt_stop(&s->attempts, &p->attempt, out);
-    heap_remove(&s->next, &p->next);
-    stop_waiting(s, p);
+    outbox_remove(&s->pages, &p->outgoing, out);
     TAILQ_REMOVE(&p->incident->pages, p, link);
-    edge_retire_config(e, p->config); /* what goes out in this step may lend from it */
-    arena_free(p->call.arena);
-    free(p->entry);
     free(p);
 }
 
 /* Whoever may have got it hears how it goes on. */
 static void call_off(struct edge *e, struct standby *s, struct standby_page *p, struct out *out)
 {
-    if (out != NULL && attempt_may_have_arrived(&p->attempt))
-        standby_told_add(e, s->told, p->incident, p->receiver, &p->attempt, p->left, out);
-    free_page(e, s, p, out);
+    if (out != NULL && attempt_may_have_arrived(&p->outgoing.attempt))
+        standby_told_add(e, s->told, p->incident, p->receiver, &p->outgoing.attempt, p->left, out);
+    free_page(s, p, out);
 }
 
 void standby_drop_pages(struct edge *e, struct standby *s, struct standby_incident *i,
@@ -81,7 +62,7 @@ void standby_drop_unsent(struct edge *e, struct standby *s, struct standby_incid
     struct standby_page *p, *next;
 
     TAILQ_FOREACH_SAFE (p, &i->pages, link, next) {
-        if (p->attempt.send_id == 0)
+        if (!outbox_is_in_flight(&p->outgoing))
             call_off(e, s, p, out);
     }
 }
@@ -90,29 +71,17 @@ static void make_page(struct edge *e, struct standby *s, struct standby_incident
                       const struct receiver *r, size_t integration, struct now now, struct out *out)
 {
     struct standby_page *p = xcalloc(1, sizeof(*p));
-    const struct receiver_integration *to = &r->v[integration];
 
     p->incident = i;
     p->receiver = r;
-    p->config = edge_config_ref(edge_config(e));
-    p->cause = i->cause;
-    p->txn = i->txn;
-    p->waiting = true;
-    p->entry = xstrdup(arena_fmt(out_arena(out), STR_FMT "/%s[%zu]", STR_ARG(r->name),
-                                 to->integration->name, to->index)
-                           .p);
-    p->attempt = (struct attempt){.to = to,
-                                  .call = &p->call,
-                                  .env = &p->env,
-                                  .entry = str_from(p->entry),
-                                  .about = str_from(i->r.id),
-                                  .answer_ms = ANSWER_MS,
-                                  .deadline_mono_ms = TIME_NEVER,
-                                  .must_arrive = true,
-                                  .repeats = i->r.steps > 1};
+    outbox_add(&s->pages, &p->outgoing, str_from(i->r.id));
+    outbox_bind(&s->pages, &p->outgoing, edge_config(e), r->name, &r->v[integration],
+                out_arena(out));
+    p->outgoing.duplicate_cause = i->cause;
+    p->outgoing.attempt.repeats = i->r.steps > 1;
     TAILQ_INSERT_TAIL(&i->pages, p, link);
-    TAILQ_INSERT_TAIL(&s->waiting, p, waiting_link);
-    heap_set(&s->next, &p->next, now.mono_ms + COMMIT_MS);
+    outbox_schedule(&s->pages, &p->outgoing,
+                    outbox_await_commit(&s->pages, &p->outgoing, i->txn, now));
 }
 
 void standby_page_all(struct edge *e, struct standby *s, struct standby_incident *i, struct now now,
@@ -136,7 +105,7 @@ void standby_page_again(struct edge *e, struct standby *s, struct standby_incide
     standby_page_all(e, s, i, now, out);
     TAILQ_FOREACH (p, &i->pages, link) {
         p->again_wall_ms = now.wall_ms;
-        p->cause = "";
+        p->outgoing.duplicate_cause = "";
     }
 }
 
@@ -184,12 +153,13 @@ static struct notice_page *notice_page(const struct edge *e, const struct standb
                                        struct now now, struct arena *a)
 {
     const struct standby_record *r = &p->incident->r;
-    size_t steps_n = p->config->federation->standby.steps_n;
+    const struct edge_config *config = p->outgoing.config;
+    size_t steps_n = config->federation->standby.steps_n;
     struct notice_page *ret = ARENA_NEW(a, struct notice_page);
     struct str *site = ARENA_NEW(a, struct str);
     struct str id = arena_str(a, str_from(standby_called(p->incident)));
-    struct str text =
-        arena_fmt(a, STR_FMT "|%lu|%lu|%s", STR_ARG(id), r->generation, r->steps, p->entry);
+    struct str text = arena_fmt(a, STR_FMT "|%lu|%lu|%s", STR_ARG(id), r->generation, r->steps,
+                                p->outgoing.attempt.entry.p);
     char *key = arena_alloc_raw(a, 2 * SHA256_BYTES + 1);
 
     if (p->again_wall_ms != 0)
@@ -199,7 +169,7 @@ static struct notice_page *notice_page(const struct edge *e, const struct standb
     *ret = (struct notice_page){
         .incident = id,
         .title = arena_str(a, str_from(p->incident->title)),
-        .url = standby_link(e, p->config, p->receiver, id, now, a),
+        .url = standby_link(e, config, p->receiver, id, now, a),
         .opened_wall_ms = opened_wall_ms(e, p->incident),
         .generation = r->generation,
         .affected_sites = site,
@@ -209,7 +179,7 @@ static struct notice_page *notice_page(const struct edge *e, const struct standb
         .target = p->receiver->name,
         .reason = str_from(p->again_wall_ms != 0 ? REASON_FIRING_AGAIN : "standby"),
         .dedup_key = {key, 32},
-        .possible_duplicate = str_from(p->cause),
+        .possible_duplicate = str_from(p->outgoing.duplicate_cause),
         .severity = STR("critical")};
     return ret;
 }
@@ -252,7 +222,7 @@ static const struct notice *notice_of(const struct edge *e, const struct standby
     n->common_annotations = notice_common_annotations(v, n->alerts_n, a);
     add_owner(s, i, n->common_labels, page, a);
     if (p->again_wall_ms == 0)
-        standby_told_continue(s->told, i, p->receiver, p->attempt.to, now, page, a);
+        standby_told_continue(s->told, i, p->receiver, p->outgoing.attempt.to, now, page, a);
     return n;
 }
 
@@ -265,13 +235,12 @@ static void accepted(struct edge *e, struct standby *s, struct standby_page *p, 
 {
     struct standby_incident *i = p->incident;
 
-    s->count.accepted++;
     OUT_LOG(out, LOG_INFO, COMPONENT, "paged", KV("incident", (const char *)i->r.id),
             KV("target", p->receiver->name), KV("step", i->r.steps),
-            KV("possible_duplicate", p->cause));
-    standby_note_accepted(s, i, p->receiver->name, &p->attempt, now);
-    standby_told_add(e, s->told, i, p->receiver, &p->attempt, now, out);
-    free_page(e, s, p, out);
+            KV("possible_duplicate", p->outgoing.duplicate_cause));
+    standby_note_accepted(s, i, p->receiver->name, &p->outgoing.attempt, now);
+    standby_told_add(e, s->told, i, p->receiver, &p->outgoing.attempt, now, out);
+    free_page(s, p, out);
     if (i->r.paged) {
         standby_put(i, out);
         return;
@@ -284,112 +253,49 @@ static void accepted(struct edge *e, struct standby *s, struct standby_page *p, 
     standby_changed(s, i, out);
 }
 
-static void refused(struct edge *e, struct standby *s, struct standby_page *p, struct now now,
-                    struct out *out)
+static void refused(struct standby *s, struct standby_page *p, struct now now, struct out *out)
 {
     struct standby_incident *i = p->incident;
 
-    s->count.refused++;
-    attempt_say_lost(&s->attempts, &p->attempt, "page given up", now, out);
+    attempt_say_lost(&s->pages.attempts, &p->outgoing.attempt, "page given up", now, out);
     standby_note_page(s, i, p->receiver->name, true, now);
     standby_put(i, out);
-    free_page(e, s, p, out);
+    free_page(s, p, out);
     i->refused = TAILQ_EMPTY(&i->pages) && !i->r.paged;
     s->due_mono_ms = now.mono_ms; /* the next step need not wait for an answer */
 }
 
-static void go_on(struct edge *e, struct standby *s, struct standby_page *p,
-                  enum attempt_state state, struct now now, struct out *out)
+static void on_finished(void *e, struct outbox_message *m, enum attempt_state result,
+                        struct now now, struct out *out)
 {
-    if (state == ATTEMPT_ACCEPTED) {
-        accepted(e, s, p, now, out);
-    } else if (state == ATTEMPT_REFUSED) {
-        refused(e, s, p, now, out);
-    } else if (state == ATTEMPT_FAILED) {
-        if (p->attempt.unanswered)
-            p->cause = "ambiguous_send";
-        if (!s->on) { /* it is a global node's affair by now */
-            call_off(e, s, p, out);
-            return;
-        }
-        heap_set(&s->next, &p->next, p->attempt.again_mono_ms);
-    }
+    if (result == ATTEMPT_ACCEPTED)
+        accepted(e, edge_standby(e), page_of(m), now, out);
+    else
+        refused(edge_standby(e), page_of(m), now, out);
 }
 
-struct integration_env standby_env(const struct edge *e, const struct edge_config *config)
+/* Once standby has ended, a global node is responsible for the page. */
+static void on_retrying(void *e, struct outbox_message *m, struct out *out)
 {
-    return (struct integration_env){.templates = config->templates,
-                                    .zones = edge_options(e)->template_zones,
-                                    .version = edge_options(e)->version,
-                                    .host = edge_options(e)->host,
-                                    .aws = edge_options(e)->aws};
+    if (!edge_standby(e)->on)
+        call_off(e, edge_standby(e), page_of(m), out);
 }
 
-void standby_note_changes(const struct edge *e, const struct edge_config **config,
-                          struct attempts *a)
+static const struct notice *build(void *e, struct outbox_message *m, struct now now,
+                                  struct out *out UNUSED)
 {
-    if (*config != edge_config(e) || a->files != edge_secret_files(e))
-        slots_forget(&a->slots);
-    *config = edge_config(e);
-    a->files = edge_secret_files(e);
+    page_of(m)->left = now;
+    return notice_of(e, edge_standby(e), page_of(m), now, m->call.arena);
 }
 
-static void send_page(struct edge *e, struct standby *s, struct standby_page *p, struct now now,
-                      struct out *out)
-{
-    if (p->call.arena == NULL)
-        p->call.arena = arena_new(0);
-    arena_reset(p->call.arena);
-    p->env = standby_env(e, p->config);
-    p->call.env = &p->env;
-    p->call.config = p->attempt.to->config;
-    p->call.notice = notice_of(e, s, p, now, p->call.arena);
-    s->count.sent++;
-    p->left = now;
-    go_on(e, s, p, attempt_begin(&s->attempts, &p->attempt, now, out), now, out);
-}
-
-int64_t standby_run_pages(struct edge *e, struct standby *s, struct now now, struct out *out)
-{
-    struct standby_page *p;
-    struct heap_node *n;
-    struct attempt *a;
-
-    standby_note_changes(e, &s->config, &s->attempts);
-    attempts_tick(&s->attempts, now, out);
-    while ((p = TAILQ_FIRST(&s->waiting)) != NULL &&
-           (edge_store_is_failing(e) || deferred_stored_txn(edge_deferred_replies(e)) >= p->txn)) {
-        stop_waiting(s, p);
-        heap_set(&s->next, &p->next, now.mono_ms);
-    }
-    while ((n = heap_first(&s->next)) != NULL && n->at_ms <= now.mono_ms) {
-        p = CONTAINER_OF(n, struct standby_page, next);
-        heap_remove(&s->next, n);
-        stop_waiting(s, p);
-        if (attempt_ask(&s->attempts, &p->attempt, now))
-            send_page(e, s, p, now, out);
-    }
-    while ((a = attempts_next(&s->attempts, now)) != NULL)
-        send_page(e, s, CONTAINER_OF(a, struct standby_page, attempt), now, out);
-    return min_i64(heap_next_ms(&s->next), attempts_next_ms(&s->attempts));
-}
+const struct outbox_kind standby_page_kind = {.component = COMPONENT,
+                                              .about_key = "incident",
+                                              .build = build,
+                                              .retrying = on_retrying,
+                                              .finished = on_finished};
 
 bool standby_is_sending(const struct standby *s, struct now now)
 {
-    return s->attempts.by_send != NULL &&
+    return outbox_next_in_flight(&s->pages, NULL) != NULL &&
            (s->on || now.mono_ms < s->ended_mono_ms + STANDBY_HAND_OVER_MS);
-}
-
-bool standby_page_delivered(struct edge *e, struct standby *s, const struct engine_delivery *d,
-                            struct now now, struct out *out)
-{
-    struct attempt *a;
-    enum attempt_state state;
-
-    standby_note_changes(e, &s->config, &s->attempts);
-    state = attempts_delivered(&s->attempts, d, &a, now, out);
-    if (state == ATTEMPT_UNKNOWN)
-        return false;
-    go_on(e, s, CONTAINER_OF(a, struct standby_page, attempt), state, now, out);
-    return true;
 }

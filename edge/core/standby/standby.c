@@ -10,6 +10,7 @@
 #include "edge/core/standby/followups.h"
 #include "edge/core/standby/global_state.h"
 #include "edge/core/standby/gossip.h"
+#include "edge/core/standby/outbox_host.h"
 #include "edge/core/standby/pages.h"
 #include "edge/core/standby/record.h"
 #include "edge/core/standby/select_alerts.h"
@@ -21,16 +22,14 @@
 #define COMPONENT "standby"
 #define REST "more" /* the incident of those that are too many to have one each */
 
-struct standby *standby_new(void)
+struct standby *standby_new(struct edge *e)
 {
     struct standby *s = xcalloc(1, sizeof(*s));
 
     s->reopen_ms = STANDBY_REOPEN_MS;
     TAILQ_INIT(&s->incidents);
-    TAILQ_INIT(&s->waiting);
-    heap_init(&s->next);
-    attempts_init(&s->attempts, COMPONENT, "incident", &s->rand);
-    s->told = standby_told_new(&s->rand);
+    outbox_init(&s->pages, &standby_page_kind, &edge_outbox_host, e, &s->rand);
+    s->told = standby_told_new(e, &s->rand);
     return s;
 }
 
@@ -93,11 +92,10 @@ void standby_free(struct edge *e, struct standby *s)
     if (s == NULL)
         return;
     drop_all(e, s, NULL);
-    standby_told_free(e, s->told);
+    standby_told_free(s->told);
     standby_known_free(s->known);
     standby_forget_refused(s);
-    heap_clear(&s->next);
-    attempts_clear(&s->attempts);
+    outbox_clear(&s->pages);
     free(s);
 }
 
@@ -386,7 +384,8 @@ static int64_t escalate(struct edge *e, struct standby *s, struct now now, struc
     }
     run_steps(e, s, now, out);
     wake = min_i64(wake, max_i64(s->acks_end_mono_ms, s->review_mono_ms));
-    wake = min_i64(wake, min_i64(s->due_mono_ms, standby_run_pages(e, s, now, out)));
+    outbox_run(&s->pages, now, out);
+    wake = min_i64(wake, min_i64(s->due_mono_ms, outbox_next_ms(&s->pages)));
     return min_i64(wake, standby_gossip_send(e, s, now));
 }
 
@@ -397,11 +396,10 @@ int64_t standby_run(struct edge *e, struct standby *s, struct now now, struct ou
     return min_i64(wake, standby_told_run(e, s->told, now, out));
 }
 
-bool standby_delivered(struct edge *e, struct standby *s, const struct engine_delivery *d,
-                       struct now now, struct out *out)
+bool standby_delivered(struct standby *s, const struct engine_delivery *d, struct now now,
+                       struct out *out)
 {
-    return standby_page_delivered(e, s, d, now, out) ||
-           standby_told_delivered(e, s->told, d, now, out);
+    return outbox_delivered(&s->pages, d, now, out) || standby_told_delivered(s->told, d, now, out);
 }
 
 /* ---- the rest ---- */
@@ -427,9 +425,9 @@ void standby_metrics(const struct standby *s, struct metrics *m)
     metrics_counter(m, "tocsin_standby_takeovers_total",
                     "Steps of other edges whose pages left from here.", s->count.takeovers);
     metrics_counter(m, "tocsin_standby_pages_total", "Pages that a receiver has accepted.",
-                    s->count.accepted);
+                    s->pages.counts.accepted);
     metrics_counter(m, "tocsin_standby_pages_refused_total",
-                    "Pages that a receiver has refused for good.", s->count.refused);
+                    "Pages that a receiver has refused for good.", s->pages.counts.given_up);
     standby_told_metrics(s->told, m);
 }
 

@@ -19,14 +19,14 @@ struct out;
 struct row_op;
 struct standby;
 
-struct standby *standby_new(void);
+struct standby *standby_new(struct edge *e);
 void standby_free(struct edge *e, struct standby *s);
 void standby_start(struct standby *s, uint64_t seed, struct now now);
 /* Restores a row of kind EDGE_ROW_STANDBY or EDGE_ROW_TOLD. An unreadable row is skipped. */
 void standby_restore(struct edge *e, struct standby *s, const struct row_op *row, struct now now);
 /* Returns false if the send was neither a standby page nor a follow-up message. */
-bool standby_delivered(struct edge *e, struct standby *s, const struct engine_delivery *d,
-                       struct now now, struct out *out);
+bool standby_delivered(struct standby *s, const struct engine_delivery *d, struct now now,
+                       struct out *out);
 /* In each step, after the uplink. Returns the next wake-up (mono). */
 int64_t standby_run(struct edge *e, struct standby *s, struct now now, struct out *out);
 /* Tells the paging duty whether the site's other edges may be on standby, in which case they are

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "common/core/model/link_rate_limit.h"
-#include "common/core/notify/attempt.h"
+#include "common/core/notify/outbox.h"
 #include "edge/core/config/config.h"
 #include "edge/core/standby/alert_set.h"
 #include "edge/core/standby/global_state.h"
@@ -114,13 +114,10 @@ struct standby {
     int64_t tell_mono_ms;         /* … and once more then */
     size_t peers_n;               /* of them, this one included */
     struct link_tries link_tries; /* rate limit for links with a wrong key */
-    struct attempts attempts;
+    struct outbox pages;
     struct rand rand;
-    struct heap next;                   /* pages that wait for their time */
-    TAILQ_HEAD(, standby_page) waiting; /* … for their record to be stored; by txn */
-    const struct edge_config *config;   /* that receivers' answers are remembered of */
     struct {
-        uint64_t acks, notes, begun, steps, takeovers, sent, accepted, refused, records_bad, forged;
+        uint64_t acks, notes, begun, steps, takeovers, records_bad, forged;
         uint64_t links_refused;
     } count;
 };

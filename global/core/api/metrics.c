@@ -11,10 +11,8 @@
 #include "global/core/incident/actions.h"
 #include "global/core/lifecycle/incident_metrics.h"
 #include "global/core/node/node.h"
+#include "global/core/node/outboxes.h"
 #include "global/core/oncall/overrides.h"
-#include "global/core/oncall/user_notices.h"
-#include "global/core/paging/followups.h"
-#include "global/core/paging/pages.h"
 #include "global/core/replication/cluster.h"
 #include "global/core/silences/silences.h"
 #include "global/core/sites/clock_skew.h"
@@ -57,9 +55,7 @@ static void alerting_metrics(const struct global *g, struct metrics *m)
     pagerduty_metrics(g, m);
     uncovered_metrics(g, m);
     incident_metrics(g, m);
-    pages_metrics(g, m);
-    paged_metrics(g, m);
-    reminders_metrics(g, m);
+    outboxes_metrics(g, m);
     global_silences_metrics(g, m);
     overrides_metrics(g, m);
     deeds_metrics(g, m);

@@ -1,6 +1,7 @@
 #include "global/core/node/node.h"
 
 #include "common/base/vec.h"
+#include "common/core/engine/deferred_replies.h"
 #include "global/core/config/config.h"
 #include "global/core/node/rows.h"
 #include "global/core/node/state.h"
@@ -28,6 +29,11 @@ void global_retire(struct global *g, struct global_config *c)
         *VEC_PUSH(&g->retired) = c;
 }
 
+bool node_is_committing(const struct global *g, uint64_t txn)
+{
+    return !g->context.failing && deferred_stored_txn(g->context.deferred) < txn;
+}
+
 uint64_t node_next_txn(const struct global *g)
 {
     return g->engine.next_txn;
@@ -43,6 +49,11 @@ void node_note_crash(struct global *g)
 struct table_limits *node_table_limits(const struct global *g)
 {
     return g->table_limits;
+}
+
+struct outboxes *node_outboxes(const struct global *g)
+{
+    return g->outboxes;
 }
 
 struct refusals *node_refusals(const struct global *g)
@@ -85,11 +96,6 @@ struct overrides *node_overrides(const struct global *g)
     return g->overrides;
 }
 
-struct reminders *node_reminders(const struct global *g)
-{
-    return g->reminders;
-}
-
 struct global_silences *node_silences(const struct global *g)
 {
     return g->silences;
@@ -113,11 +119,6 @@ struct recovery_buffer *node_recovery_buffer(const struct global *g)
 struct actions *node_actions(const struct global *g)
 {
     return g->actions;
-}
-
-struct pages *node_pages(const struct global *g)
-{
-    return g->pages;
 }
 
 struct paged_state *node_followups(const struct global *g)

@@ -30,19 +30,18 @@ struct members;
 struct mirrors;
 struct monitors;
 struct opt_outs;
+struct outboxes;
 struct overrides;
 struct owners;
 struct paged_state;
 struct pagerduty_acks;
 struct pagerduty_lookups;
-struct pages;
 struct pending_writes;
 struct phone_answers;
 struct phone_news;
 struct recovery;
 struct recovery_buffer;
 struct refusals;
-struct reminders;
 struct responders;
 struct retention;
 struct shift_changes;
@@ -130,6 +129,8 @@ void global_reply_stored(struct global *g, struct out *out, const struct engine_
 /* Gives up a reference, once what goes out in this step has gone. */
 void global_retire(struct global *g, struct global_config *c);
 
+/* Returns true while the transaction is not stored yet, unless the database is failing. */
+bool node_is_committing(const struct global *g, uint64_t txn);
 /* Returns the number of the next transaction. It changes whenever a step has written rows. */
 uint64_t node_next_txn(const struct global *g);
 /* Sets `crashed`, because a mirror shows that this node had a database before. */
@@ -143,6 +144,7 @@ void node_note_crash(struct global *g);
 
 /* node/ */
 NODE_STATE struct table_limits *node_table_limits(const struct global *g);
+NODE_STATE struct outboxes *node_outboxes(const struct global *g);
 NODE_STATE struct refusals *node_refusals(const struct global *g);
 
 /* sites/ */
@@ -157,7 +159,6 @@ NODE_STATE struct global_peers *node_peers(const struct global *g);
 
 /* oncall/ */
 NODE_STATE struct overrides *node_overrides(const struct global *g);
-NODE_STATE struct reminders *node_reminders(const struct global *g);
 
 /* silences/ */
 NODE_STATE struct global_silences *node_silences(const struct global *g);
@@ -169,7 +170,6 @@ NODE_STATE struct recovery_buffer *node_recovery_buffer(const struct global *g);
 NODE_STATE struct actions *node_actions(const struct global *g);
 
 /* paging/ */
-NODE_STATE struct pages *node_pages(const struct global *g);
 NODE_STATE struct paged_state *node_followups(const struct global *g);
 NODE_STATE struct escalate_state *node_escalate_state(const struct global *g);
 NODE_STATE struct responders *node_responders(const struct global *g);

@@ -23,19 +23,18 @@ struct members;
 struct mirrors;
 struct monitors;
 struct opt_outs;
+struct outboxes;
 struct overrides;
 struct owners;
 struct paged_state;
 struct pagerduty_acks;
 struct pagerduty_lookups;
-struct pages;
 struct pending_writes;
 struct phone_answers;
 struct phone_news;
 struct recovery;
 struct recovery_buffer;
 struct refusals;
-struct reminders;
 struct responders;
 struct retention;
 struct shift_changes;
@@ -66,6 +65,7 @@ struct global {
 
     /* node/ */
     struct table_limits *table_limits;
+    struct outboxes *outboxes;
     struct refusals *refusals;
 
     /* sites/ */
@@ -80,7 +80,6 @@ struct global {
 
     /* oncall/ */
     struct overrides *overrides;
-    struct reminders *reminders;
 
     /* silences/ */
     struct global_silences *silences;
@@ -92,7 +91,6 @@ struct global {
     struct actions *actions;
 
     /* paging/ */
-    struct pages *pages;
     struct paged_state *followups;
     struct escalate_state *escalate_state;
     struct responders *responders;

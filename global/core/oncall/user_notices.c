@@ -4,78 +4,31 @@
 #include "common/core/integrations/notice_alerts.h"
 #include "common/core/metrics/metrics.h"
 #include "common/core/mute/silence.h"
-#include "common/core/notify/attempt.h"
 #include "global/core/config/config.h"
 #include "global/core/config/people.h"
 #include "global/core/config/policy_reach.h"
 #include "global/core/config/time_zones.h"
 #include "global/core/node/node.h"
+#include "global/core/node/outboxes.h"
 #include "global/core/replication/cluster.h"
 
 #define COMPONENT "reminders"
-#define LAST_MS MS_PER_H          /* then it is given up */
-#define ANSWER_MS (30 * MS_PER_S) /* the timeout of a receiver that has none of its own */
+#define GIVE_UP_MS MS_PER_H
 
 struct reminder {
-    struct global_config *config; /* counted: the receiver's settings lie in it */
-    struct arena *texts;          /* the notice */
-    struct integration_env env;
-    struct integration_call call;
-    struct attempt attempt;
-    struct heap_node next;
-    TAILQ_ENTRY(reminder) link;
+    struct outbox_message outgoing;
+    struct arena *arena; /* Holds the notice. */
+    const struct notice *notice;
 };
 
-struct reminders {
-    struct attempts attempts;
-    struct heap next;
-    struct rand rand;
-    TAILQ_HEAD(, reminder) list;
-    size_t n;
-    struct {
-        uint64_t told, given_up;
-    } count;
-};
-
-static void drop(struct global *g, struct reminder *r, struct out *out)
+static struct outbox *outbox(const struct global *g)
 {
-    struct reminders *t = node_reminders(g);
-
-    (void)attempt_stop(&t->attempts, &r->attempt, out);
-    heap_remove(&t->next, &r->next);
-    TAILQ_REMOVE(&t->list, r, link);
-    t->n--;
-    global_retire(g, r->config);
-    arena_free(r->call.arena);
-    arena_free(r->texts);
-    free(r);
-}
-
-struct reminders *reminders_new(void)
-{
-    struct reminders *t = xcalloc(1, sizeof(*t));
-
-    heap_init(&t->next);
-    TAILQ_INIT(&t->list);
-    attempts_init(&t->attempts, COMPONENT, "id", &t->rand);
-    return t;
-}
-
-void reminders_free(struct global *g)
-{
-    struct reminders *t = node_reminders(g);
-    struct reminder *r;
-
-    while ((r = TAILQ_FIRST(&t->list)) != NULL)
-        drop(g, r, NULL);
-    heap_clear(&t->next);
-    attempts_clear(&t->attempts);
-    free(node_reminders(g));
+    return outbox_of(g, &user_notice_kind);
 }
 
 void reminders_start(struct global *g)
 {
-    rand_seed(&node_reminders(g)->rand,
+    rand_seed(outbox(g)->attempts.rand,
               fnv1a_64(FNV1A_64_BASIS, node_context(g)->boot, strlen(node_context(g)->boot)));
 }
 
@@ -170,21 +123,14 @@ static void add(struct global *g, const struct reminder_text *t, const struct pe
     struct reminder *r = xcalloc(1, sizeof(*r));
     struct arena *a = arena_new(0);
 
-    r->texts = a;
-    r->config = global_config_ref(t->config != NULL ? t->config : node_config(g));
-    r->call.notice = notice_of(g, t, p, to, a);
-    r->attempt = (struct attempt){
-        .to = &to->v[entry],
-        .call = &r->call,
-        .env = &r->env,
-        .entry = arena_fmt(a, STR_FMT "/" STR_FMT "/%s[%zu]", STR_ARG(p->user.name),
-                           STR_ARG(to->name), to->v[entry].integration->name, to->v[entry].index),
-        .about = arena_str(a, t->about),
-        .answer_ms = ANSWER_MS,
-        .deadline_mono_ms = node_now(g).mono_ms + LAST_MS};
-    TAILQ_INSERT_TAIL(&node_reminders(g)->list, r, link);
-    node_reminders(g)->n++;
-    heap_set(&node_reminders(g)->next, &r->next, node_now(g).mono_ms);
+    r->arena = a;
+    r->notice = notice_of(g, t, p, to, a);
+    outbox_add(outbox(g), &r->outgoing, arena_str(a, t->about));
+    outbox_bind(outbox(g), &r->outgoing, t->config != NULL ? t->config : node_config(g),
+                arena_fmt(a, STR_FMT "/" STR_FMT, STR_ARG(p->user.name), STR_ARG(to->name)),
+                &to->v[entry], a);
+    r->outgoing.attempt.deadline_mono_ms = node_now(g).mono_ms + GIVE_UP_MS;
+    outbox_schedule(outbox(g), &r->outgoing, node_now(g).mono_ms);
 }
 
 void reminder_tell(struct global *g, const struct reminder_text *t, const struct person *p,
@@ -194,7 +140,7 @@ void reminder_tell(struct global *g, const struct reminder_text *t, const struct
 
     if (to == NULL)
         return;
-    if (node_reminders(g)->n + to->n > REMINDERS_MAX) {
+    if (outbox(g)->n + to->n > REMINDERS_MAX) {
         OUT_LOG(out, LOG_WARN, COMPONENT, "too many reminders: somebody is not told",
                 KV("id", t->about), KV("user", p->user.name));
         return;
@@ -238,81 +184,46 @@ void reminder_add(struct global *g, const struct silence *s, size_t firing, stru
 
 /* ---- sending ---- */
 
-static void go_on(struct global *g, struct reminder *r, enum attempt_state state, struct out *out)
+static const struct notice *build(void *g UNUSED, struct outbox_message *m, struct now now UNUSED,
+                                  struct out *out UNUSED)
 {
-    struct reminders *t = node_reminders(g);
-
-    if (state == ATTEMPT_UNDER_WAY)
-        return;
-    if (state == ATTEMPT_FAILED && r->attempt.again_mono_ms < r->attempt.deadline_mono_ms) {
-        heap_set(&t->next, &r->next, r->attempt.again_mono_ms);
-        return;
-    }
-    if (state == ATTEMPT_ACCEPTED) {
-        t->count.told++;
-        OUT_LOG(out, LOG_INFO, COMPONENT, "somebody has been told", KV("id", r->attempt.about),
-                KV("target", r->attempt.entry));
-    } else {
-        t->count.given_up++;
-        attempt_say_lost(&t->attempts, &r->attempt, "somebody could not be told", node_now(g), out);
-    }
-    drop(g, r, out);
+    return CONTAINER_OF(m, struct reminder, outgoing)->notice;
 }
 
-static void send_reminder(struct global *g, struct reminder *r, struct out *out)
+static void discard(void *g, struct outbox_message *m)
 {
-    if (r->call.arena == NULL)
-        r->call.arena = arena_new(0);
-    arena_reset(r->call.arena);
-    r->env = (struct integration_env){.templates = r->config->templates,
-                                      .zones = node_context(g)->zones,
-                                      .host = str_from(node_context(g)->host),
-                                      .aws = node_context(g)->aws};
-    r->call.env = &r->env;
-    r->call.config = r->attempt.to->config;
-    go_on(g, r, attempt_begin(&node_reminders(g)->attempts, &r->attempt, node_now(g), out), out);
+    struct reminder *r = CONTAINER_OF(m, struct reminder, outgoing);
+
+    outbox_remove(outbox(g), m, NULL);
+    arena_free(r->arena);
+    free(r);
 }
 
-int64_t reminders_tick(struct global *g, struct out *out)
+static void finished(void *g, struct outbox_message *m, enum attempt_state result, struct now now,
+                     struct out *out)
 {
-    struct reminders *t = node_reminders(g);
-    struct heap_node *n;
-    struct attempt *a;
-
-    if (t->n == 0)
-        return TIME_NEVER;
-    t->attempts.files = node_context(g)->files;
-    attempts_tick(&t->attempts, node_now(g), out);
-    while ((n = heap_first(&t->next)) != NULL && n->at_ms <= node_now(g).mono_ms) {
-        struct reminder *r = CONTAINER_OF(n, struct reminder, next);
-
-        heap_remove(&t->next, n);
-        if (attempt_ask(&t->attempts, &r->attempt, node_now(g)))
-            send_reminder(g, r, out);
-    }
-    while ((a = attempts_next(&t->attempts, node_now(g))) != NULL)
-        send_reminder(g, CONTAINER_OF(a, struct reminder, attempt), out);
-    return min_i64(heap_next_ms(&t->next), attempts_next_ms(&t->attempts));
+    if (result == ATTEMPT_ACCEPTED)
+        OUT_LOG(out, LOG_INFO, COMPONENT, "somebody has been told", KV("id", m->attempt.about),
+                KV("target", m->attempt.entry));
+    else
+        attempt_say_lost(&outbox(g)->attempts, &m->attempt, "somebody could not be told", now, out);
+    discard(g, m);
 }
 
-void reminders_on_delivered(struct global *g, const struct engine_delivery *d, struct out *out)
+static void write_metrics(const void *g, struct metrics *m)
 {
-    struct attempt *a;
-    enum attempt_state state =
-        attempts_delivered(&node_reminders(g)->attempts, d, &a, node_now(g), out);
-
-    if (state != ATTEMPT_UNKNOWN)
-        go_on(g, CONTAINER_OF(a, struct reminder, attempt), state, out);
-}
-
-void reminders_metrics(const struct global *g, struct metrics *m)
-{
-    const struct reminders *t = node_reminders(g);
-
     metrics_counter(m, "tocsin_global_silence_reminders_total",
                     "Messages to people about their silences and shifts that were accepted.",
-                    t->count.told);
+                    outbox(g)->counts.accepted);
     metrics_counter(m, "tocsin_global_silence_reminders_given_up_total",
                     "Such messages that were refused, or that nobody took within an hour.",
-                    t->count.given_up);
+                    outbox(g)->counts.given_up);
 }
+
+const struct outbox_kind user_notice_kind = {.component = COMPONENT,
+                                             .about_key = "id",
+                                             .best_effort = true,
+                                             .build = build,
+                                             .finished = finished,
+                                             .discard = discard,
+                                             .metrics = write_metrics};

@@ -6,7 +6,7 @@
  * one fail meanwhile nobody does; every node's log has it. */
 #pragma once
 
-#include "common/core/engine/engine.h"
+#include "common/core/notify/outbox.h"
 
 #define REMINDERS_MAX 1000 /* on their way; more are only in the log */
 
@@ -16,9 +16,7 @@
 
 struct global;
 struct global_config;
-struct metrics;
 struct person;
-struct reminders;
 struct silence;
 
 struct reminder_text {
@@ -30,8 +28,8 @@ struct reminder_text {
     struct global_config *config;
 };
 
-struct reminders *reminders_new(void);
-void reminders_free(struct global *g);
+extern const struct outbox_kind user_notice_kind;
+
 /* Seeds the retry jitter from the boot ID. Call it before the first message. */
 void reminders_start(struct global *g);
 
@@ -43,8 +41,3 @@ void reminder_tell(struct global *g, const struct reminder_text *t, const struct
 
 /* firing: alerts that it silences. */
 void reminder_add(struct global *g, const struct silence *s, size_t firing, struct out *out);
-/* Sends what is due. Returns the next wake-up (mono). */
-int64_t reminders_tick(struct global *g, struct out *out);
-/* The answer to one; any other is ignored. */
-void reminders_on_delivered(struct global *g, const struct engine_delivery *d, struct out *out);
-void reminders_metrics(const struct global *g, struct metrics *m);

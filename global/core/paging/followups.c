@@ -11,6 +11,7 @@
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/node/node.h"
+#include "global/core/node/outboxes.h"
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/open_service_pages.h"
 #include "global/core/paging/page_content.h"
@@ -34,44 +35,34 @@ struct paged_message {
     enum notice_event event; /* what the attempt tells */
     uint64_t pages_n;        /* paged.n when the message was last tried */
     int64_t due_mono_ms;
-    int64_t first_mono_ms;        /* its first attempt */
-    const char *cause;            /* why it may have come before; "" */
-    bool to_current_key;          /* the page's former key has been dealt with (page_address.h) */
-    struct global_config *config; /* counted: the receiver's settings lie in it; NULL: not yet */
-    struct integration_env env;
-    struct integration_call call;
-    struct attempt attempt;
-    char *name; /* the attempt's entry */
-    struct heap_node next;
+    bool to_current_key; /* the page's former key has been dealt with (page_address.h) */
+    struct outbox_message outgoing;
 };
 
 struct paged_state {
-    struct attempts attempts;
-    struct heap next;
-    struct rand rand;
-    const struct global_config *config; /* that receivers' answers are remembered of */
     struct {
         uint64_t told[NOTICE_REOPENED + 1], given_up, forgotten;
     } counts;
 };
 
-struct paged_state *paged_state_new(uint64_t seed)
+struct paged_state *paged_state_new(void)
 {
-    struct paged_state *s = xcalloc(1, sizeof(*s));
-
-    heap_init(&s->next);
-    rand_seed(&s->rand, seed);
-    attempts_init(&s->attempts, COMPONENT, "incident", &s->rand);
-    return s;
+    return xcalloc(1, sizeof(struct paged_state));
 }
 
 void paged_state_free(struct global *g)
 {
-    struct paged_state *s = node_followups(g);
+    free(node_followups(g));
+}
 
-    heap_clear(&s->next);
-    attempts_clear(&s->attempts);
-    free(s);
+static struct outbox *outbox(const struct global *g)
+{
+    return outbox_of(g, &followup_kind);
+}
+
+static struct paged_message *message_of(struct outbox_message *outgoing)
+{
+    return CONTAINER_OF(outgoing, struct paged_message, outgoing);
 }
 
 /* ---- the list ---- */
@@ -117,15 +108,8 @@ static struct paged *find(const struct paged_list *l, const char *target, const 
 
 static void free_message(struct global *g, struct paged_message *m, struct out *out)
 {
-    struct paged_state *s = node_followups(g);
-
-    (void)attempt_stop(&s->attempts, &m->attempt, out);
-    heap_remove(&s->next, &m->next);
+    outbox_remove(outbox(g), &m->outgoing, out);
     m->to->message = NULL;
-    if (m->config != NULL)
-        global_retire(g, m->config);
-    arena_free(m->call.arena);
-    free(m->name);
     free(m);
 }
 
@@ -186,11 +170,12 @@ void paged_add(struct global *g, struct incident *i, struct str target,
 
 void paged_add_sent(struct global *g, const struct page *page, struct out *out)
 {
-    struct str key =
-        page->call.left_open ? page->call.notice->page->key : str_from(page->dedup_key);
-    struct paged *p = add(g, page->incident, str_from(page->target), page->attempt.to, key, out);
+    struct str key = page->outgoing.call.left_open ? page->outgoing.call.notice->page->key
+                                                   : str_from(page->dedup_key);
+    struct paged *p =
+        add(g, page->incident, str_from(page->target), page->outgoing.attempt.to, key, out);
 
-    if (!page->call.left_open)
+    if (!page->outgoing.call.left_open)
         open_page_begin(g, page, p);
 }
 
@@ -496,7 +481,8 @@ static const char *cause_of(const struct global *g, const struct paged_message *
 
 static bool is_outdated(const struct paged_message *m, struct owed o)
 {
-    return o.event != m->event || (m->attempt.tries == 0 && o.due_mono_ms < m->due_mono_ms);
+    return o.event != m->event ||
+           (m->outgoing.attempt.tries == 0 && o.due_mono_ms < m->due_mono_ms);
 }
 
 /* A message that got no response may have arrived, so a service may have closed or opened its
@@ -506,11 +492,11 @@ static void withdraw(struct global *g, struct paged_message *m, enum notice_even
 {
     struct paged *p = m->to;
 
-    if (attempt_may_have_arrived(&m->attempt) && m->event == NOTICE_RESOLVED &&
+    if (attempt_may_have_arrived(&m->outgoing.attempt) && m->event == NOTICE_RESOLVED &&
         !notice_event_closes(next)) {
         p->heard = m->event;
         incident_changed(g, m->incident);
-    } else if (attempt_may_have_arrived(&m->attempt) && m->event == NOTICE_REOPENED) {
+    } else if (attempt_may_have_arrived(&m->outgoing.attempt) && m->event == NOTICE_REOPENED) {
         note_reopened(g, m->incident, p);
         incident_changed(g, m->incident);
     }
@@ -526,7 +512,7 @@ void paged_review(struct global *g, struct incident *i, struct out *out)
         struct paged *p = *it;
         struct owed o = owed(g, i, p);
 
-        if (p->message != NULL && p->message->attempt.send_id != 0)
+        if (p->message != NULL && outbox_is_in_flight(&p->message->outgoing))
             continue; /* its answer decides */
         if (p->message != NULL && is_outdated(p->message, o)) {
             withdraw(g, p->message, o.event, out);
@@ -535,21 +521,13 @@ void paged_review(struct global *g, struct incident *i, struct out *out)
         if (o.event == NOTICE_PAGE || p->message != NULL)
             continue;
         p->message = xcalloc(1, sizeof(*p->message));
-        *p->message = (struct paged_message){.incident = i,
-                                             .to = p,
-                                             .event = o.event,
-                                             .due_mono_ms = o.due_mono_ms,
-                                             .first_mono_ms = TIME_NEVER,
-                                             .attempt = {.call = &p->message->call,
-                                                         .env = &p->message->env,
-                                                         .about = incident_id(i),
-                                                         .answer_ms = PAGE_ANSWER_MS,
-                                                         .deadline_mono_ms = TIME_NEVER,
-                                                         .must_arrive = true,
-                                                         .repeats = true}};
-        p->message->cause = cause_of(g, p->message);
-        heap_set(&node_followups(g)->next, &p->message->next,
-                 max_i64(node_now(g).mono_ms, wake_mono_ms(g, p->message)));
+        *p->message = (struct paged_message){
+            .incident = i, .to = p, .event = o.event, .due_mono_ms = o.due_mono_ms};
+        outbox_add(outbox(g), &p->message->outgoing, incident_id(i));
+        p->message->outgoing.attempt.repeats = true;
+        p->message->outgoing.duplicate_cause = cause_of(g, p->message);
+        outbox_schedule(outbox(g), &p->message->outgoing,
+                        max_i64(node_now(g).mono_ms, wake_mono_ms(g, p->message)));
     }
 }
 
@@ -575,11 +553,13 @@ static void accepted(struct global *g, struct paged_message *m, struct out *out)
     node_followups(g)->counts.told[m->event]++;
     OUT_LOG(out, LOG_INFO, COMPONENT, "those who were paged have been told",
             KV("incident", incident_id(m->incident)), KV("target", str_from(m->to->target)),
-            KV("what", what), KV("possible_duplicate", m->cause));
+            KV("what", what), KV("possible_duplicate", m->outgoing.duplicate_cause));
     if (m->event != NOTICE_REPLACED)
-        incident_add_entry(g, m->incident, out, "told", str_from(m->to->target),
-                           arena_fmt(out_arena(out), STR_FMT "%s%s", STR_ARG(what),
-                                     m->cause[0] != '\0' ? ", perhaps before: " : "", m->cause));
+        incident_add_entry(
+            g, m->incident, out, "told", str_from(m->to->target),
+            arena_fmt(out_arena(out), STR_FMT "%s%s", STR_ARG(what),
+                      m->outgoing.duplicate_cause[0] != '\0' ? ", perhaps before: " : "",
+                      m->outgoing.duplicate_cause));
     done(g, m, out);
 }
 
@@ -592,37 +572,39 @@ static void give_up(struct global *g, struct paged_message *m, struct str why, s
     done(g, m, out);
 }
 
-static bool is_former_key_done(const struct global *g, const struct paged_message *m,
-                               enum attempt_state state)
+static bool goes_to_former_key(const struct paged_message *m)
 {
-    return m->call.to_former_key && !m->to_current_key &&
-           (state == ATTEMPT_ACCEPTED || state == ATTEMPT_REFUSED ||
-            (state == ATTEMPT_FAILED && node_now(g).mono_ms - m->first_mono_ms > FORMER_KEY_MS));
+    return m->outgoing.call.to_former_key && !m->to_current_key;
 }
 
-static void go_on(struct global *g, struct paged_message *m, enum attempt_state state,
-                  struct out *out)
+static bool is_expired(void *g UNUSED, const struct outbox_message *outgoing, struct now now)
 {
-    struct paged_state *s = node_followups(g);
+    return now.mono_ms - outgoing->first_try_mono_ms >
+           (goes_to_former_key(message_of(unconst(outgoing))) ? FORMER_KEY_MS : PAGED_LAST_MS);
+}
 
-    if (is_former_key_done(g, m, state)) {
+/* The follow-up may have become outdated while it was in flight. */
+static void on_retrying(void *g, struct outbox_message *outgoing, struct out *out)
+{
+    paged_review(g, message_of(outgoing)->incident, out);
+}
+
+static void on_finished(void *g, struct outbox_message *outgoing, enum attempt_state result,
+                        struct now now, struct out *out)
+{
+    struct paged_message *m = message_of(outgoing);
+
+    if (goes_to_former_key(m)) {
         m->to_current_key = true;
-        m->attempt.unsure |= state == ATTEMPT_ACCEPTED; /* for withdraw() */
-        heap_set(&s->next, &m->next, node_now(g).mono_ms);
+        m->outgoing.attempt.unsure |= result == ATTEMPT_ACCEPTED; /* for withdraw() */
+        outbox_schedule(outbox(g), outgoing, now.mono_ms);
         paged_review(g, m->incident, out);
-    } else if (state == ATTEMPT_ACCEPTED) {
+    } else if (result == ATTEMPT_ACCEPTED) {
         accepted(g, m, out);
-    } else if (state == ATTEMPT_REFUSED ||
-               (state == ATTEMPT_FAILED &&
-                node_now(g).mono_ms - m->first_mono_ms > PAGED_LAST_MS)) {
-        attempt_say_lost(&s->attempts, &m->attempt, "message to those who were paged given up",
-                         node_now(g), out);
-        give_up(g, m, str_from(m->attempt.error), out);
-    } else if (state == ATTEMPT_FAILED) {
-        if (m->attempt.unanswered)
-            m->cause = "ambiguous_send";
-        heap_set(&s->next, &m->next, m->attempt.again_mono_ms);
-        paged_review(g, m->incident, out); /* it may be outdated by now */
+    } else {
+        attempt_say_lost(&outbox(g)->attempts, &m->outgoing.attempt,
+                         "message to those who were paged given up", now, out);
+        give_up(g, m, str_from(m->outgoing.attempt.error), out);
     }
 }
 
@@ -656,40 +638,18 @@ bool paged_await_end(const struct global *g, const struct paged_list *l)
     return false;
 }
 
-static void send_message(struct global *g, struct paged_message *m, struct out *out)
+static const struct notice *build(void *g, struct outbox_message *outgoing, struct now now UNUSED,
+                                  struct out *out UNUSED)
 {
-    struct paged_state *s = node_followups(g);
+    const struct paged_message *m = message_of(outgoing);
 
-    m->first_mono_ms = min_i64(m->first_mono_ms, node_now(g).mono_ms);
-    if (m->call.arena == NULL)
-        m->call.arena = arena_new(0);
-    arena_reset(m->call.arena);
-    m->env = (struct integration_env){.templates = m->config->templates,
-                                      .zones = node_context(g)->zones,
-                                      .host = str_from(node_context(g)->host),
-                                      .aws = node_context(g)->aws};
-    m->call.env = &m->env;
-    m->call.config = m->attempt.to->config;
-    m->call.notice =
-        paged_notice(g, m->incident, m->to, m->event, m->cause, m->to_current_key, m->call.arena);
-    go_on(g, m, attempt_begin(&s->attempts, &m->attempt, node_now(g), out), out);
+    return paged_notice(g, m->incident, m->to, m->event, m->outgoing.duplicate_cause,
+                        m->to_current_key, m->outgoing.call.arena);
 }
 
-static void bind(struct global *g, struct paged_message *m, const struct receiver_integration *to,
-                 struct str name)
+static int64_t prepare(void *g, struct outbox_message *outgoing, struct now now, struct out *out)
 {
-    if (m->config != NULL)
-        global_retire(g, m->config);
-    m->config = global_config_ref(node_config(g));
-    free(m->name);
-    m->name = xstrdup(name.p);
-    m->attempt.entry = str_from(m->name);
-    m->attempt.to = to;
-}
-
-static void try_send(struct global *g, struct paged_message *m, struct out *out)
-{
-    struct paged_state *s = node_followups(g);
+    struct paged_message *m = message_of(outgoing);
     int64_t at = turn_mono_ms(g, m->incident, m->to, m->due_mono_ms);
     const struct receiver_integration *to = paged_integration(g, m->to);
 
@@ -697,61 +657,21 @@ static void try_send(struct global *g, struct paged_message *m, struct out *out)
     /* firing_again_may_notify comes first, because a page does not wait for this node's turn. */
     if (node_context(g)->stopping ||
         (m->event == NOTICE_REOPENED && !firing_again_may_notify(g, m->incident, m->to, out)) ||
-        at > node_now(g).mono_ms) {
-        (void)attempt_stop(&s->attempts, &m->attempt, out);
-        heap_set(&s->next, &m->next, max_i64(wake_mono_ms(g, m), node_now(g).mono_ms + MS_PER_S));
-    } else if (to == NULL) {
+        at > now.mono_ms)
+        return max_i64(wake_mono_ms(g, m), now.mono_ms + MS_PER_S);
+    if (to == NULL) {
         give_up(g, m, STR("the receiver is gone"), out);
-    } else if (!notice_is_wanted(to, m->event)) {
+        return TIME_NEVER;
+    }
+    if (!notice_is_wanted(to, m->event)) {
         done(g, m, out);
-    } else {
-        if (m->config != node_config(g))
-            bind(g, m, to, arena_fmt(out_arena(out), "%s/%s", m->to->target, m->to->entry));
-        if (attempt_ask(&s->attempts, &m->attempt, node_now(g)))
-            send_message(g, m, out);
+        return TIME_NEVER;
     }
+    outbox_bind(outbox(g), outgoing, node_config(g), str_from(m->to->target), to, out_arena(out));
+    return now.mono_ms;
 }
 
-int64_t paged_next_ms(const struct global *g)
-{
-    const struct paged_state *s = node_followups(g);
-
-    return min_i64(heap_next_ms(&s->next), attempts_next_ms(&s->attempts));
-}
-
-void paged_tick(struct global *g, struct out *out)
-{
-    struct paged_state *s = node_followups(g);
-    struct heap_node *n;
-    struct attempt *a;
-
-    if (s->config != node_config(g) || s->attempts.files != node_context(g)->files) {
-        slots_forget(&s->attempts.slots);
-        s->config = node_config(g);
-        s->attempts.files = node_context(g)->files;
-    }
-    attempts_tick(&s->attempts, node_now(g), out);
-    while ((n = heap_first(&s->next)) != NULL && n->at_ms <= node_now(g).mono_ms) {
-        heap_remove(&s->next, n);
-        try_send(g, CONTAINER_OF(n, struct paged_message, next), out);
-    }
-    while ((a = attempts_next(&s->attempts, node_now(g))) != NULL)
-        try_send(g, CONTAINER_OF(a, struct paged_message, attempt), out);
-}
-
-bool paged_on_delivered(struct global *g, const struct engine_delivery *d, struct out *out)
-{
-    struct attempt *a;
-    enum attempt_state state =
-        attempts_delivered(&node_followups(g)->attempts, d, &a, node_now(g), out);
-
-    if (state == ATTEMPT_UNKNOWN)
-        return false;
-    go_on(g, CONTAINER_OF(a, struct paged_message, attempt), state, out);
-    return true;
-}
-
-void paged_metrics(const struct global *g, struct metrics *m)
+static void write_metrics(const void *g, struct metrics *m)
 {
     const struct paged_state *s = node_followups(g);
 
@@ -768,3 +688,12 @@ void paged_metrics(const struct global *g, struct metrics *m)
                     "Pages of an incident beyond the number that it remembers.",
                     s->counts.forgotten);
 }
+
+const struct outbox_kind followup_kind = {.component = COMPONENT,
+                                          .about_key = "incident",
+                                          .prepare = prepare,
+                                          .build = build,
+                                          .is_expired = is_expired,
+                                          .retrying = on_retrying,
+                                          .finished = on_finished,
+                                          .metrics = write_metrics};

@@ -14,6 +14,7 @@
 
 #include "common/base/json/json_view.h"
 #include "common/core/notify/attempt.h"
+#include "common/core/notify/outbox.h"
 #include "global/core/incident/incident.h"
 
 #define PAGED_MAX 128 /* of an incident; beyond, the one that was paged first hears no more */
@@ -41,7 +42,9 @@ struct paged {
     struct paged_message *message; /* due or under way; NULL */
 };
 
-struct paged_state *paged_state_new(uint64_t seed);
+extern const struct outbox_kind followup_kind;
+
+struct paged_state *paged_state_new(void);
 void paged_state_free(struct global *g);
 
 /* A page was accepted there, or may have been. */
@@ -51,10 +54,6 @@ void paged_add(struct global *g, struct incident *i, struct str target,
 void paged_add_sent(struct global *g, const struct page *page, struct out *out);
 /* After any change of the incident: what is owed becomes due, what no longer is goes. */
 void paged_review(struct global *g, struct incident *i, struct out *out);
-void paged_tick(struct global *g, struct out *out); /* sends what is due */
-int64_t paged_next_ms(const struct global *g);
-/* Returns false if the result does not belong to a follow-up. */
-bool paged_on_delivered(struct global *g, const struct engine_delivery *d, struct out *out);
 /* What another node, or the row, says. True: it is news. */
 bool paged_merge(struct incident *i, const struct paged_list *said);
 /* Whether a later page to the same integration has taken the place of `p`. */
@@ -70,5 +69,3 @@ void paged_clear(struct paged_list *l);                                 /* after
 /* "paged":[…]; nothing when there are none. */
 void paged_write(struct json_writer *w, const struct paged_list *l, bool for_mirror);
 void paged_read(const struct json_view *list, struct paged_list *ret);
-
-void paged_metrics(const struct global *g, struct metrics *m);

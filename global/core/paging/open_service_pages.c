@@ -78,7 +78,7 @@ static bool is_plain_repeat(const struct page *page, const struct notice_page *n
 void open_page_continue(const struct global *g, const struct page *page, struct notice_page *ret,
                         struct arena *a)
 {
-    const struct receiver_integration *to = page->attempt.to;
+    const struct receiver_integration *to = page->outgoing.attempt.to;
     const struct paged *last = NULL;
     struct str entry;
 
@@ -104,8 +104,8 @@ static void open_for(const struct global *g, struct paged *p, int64_t ms, uint64
 
 void open_page_begin(const struct global *g, const struct page *page, struct paged *p)
 {
-    set_address(g, p, page->call.address);
-    open_for(g, p, attempt_open_ms(&page->attempt), level_of(page->incident));
+    set_address(g, p, page->outgoing.call.address);
+    open_for(g, p, attempt_open_ms(&page->outgoing.attempt), level_of(page->incident));
 }
 
 void open_page_resume(const struct global *g, const struct incident *i, struct paged *p,

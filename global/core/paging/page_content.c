@@ -243,7 +243,7 @@ const struct notice *page_notice(const struct global *g, const struct page *p, s
     page->target = str_from(p->target);
     page->reason = reason_said(p, a);
     page->dedup_key = str_from(p->dedup_key);
-    page->possible_duplicate = str_from(p->cause);
+    page->possible_duplicate = str_from(p->outgoing.duplicate_cause);
     escalation_say(p, page, a);
     responder_say(p->incident, p->reason, page, a);
     open_page_continue(g, p, page, a);

@@ -1,13 +1,13 @@
 #include "global/core/paging/pages.h"
 
 #include "common/base/vec.h"
-#include "common/core/engine/deferred_replies.h"
 #include "common/core/metrics/metrics.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/node/node.h"
+#include "global/core/node/outboxes.h"
 #include "global/core/paging/deliveries.h"
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/followups.h"
@@ -21,65 +21,24 @@
 #include "global/core/replication/cluster.h"
 
 #define COMPONENT "pages"
-/* With so many pages owed, answers are stored together: a commit for every few would take a sixth
- * of the time, and hold up the rest. A crash then repeats those of so long, too. */
-#define STORM_PAGES 200
-#define STORM_WAIT_MS 4
 
-struct pages {
-    struct attempts attempts;
-    const struct global_config *config; /* that receivers' answers are remembered of */
-    struct heap next;                   /* pages that wait for their time */
-    TAILQ_HEAD(, page) waiting; /* … for a commit, and no longer than COMMIT_WAIT_MS; by txn */
-    struct rand rand;
-    size_t n;
-    struct {
-        uint64_t sent, accepted, failed, given_up, possible_duplicates, dropped;
-    } counts;
-};
-
-struct pages *pages_new(uint64_t seed)
+static struct outbox *outbox(const struct global *g)
 {
-    struct pages *p = xcalloc(1, sizeof(*p));
-
-    heap_init(&p->next);
-    TAILQ_INIT(&p->waiting);
-    rand_seed(&p->rand, seed);
-    attempts_init(&p->attempts, COMPONENT, "incident", &p->rand);
-    return p;
+    return outbox_of(g, &page_kind);
 }
 
-void pages_free(struct global *g)
+static struct page *page_of(struct outbox_message *m)
 {
-    struct pages *t = node_pages(g);
-
-    heap_clear(&t->next);
-    attempts_clear(&t->attempts);
-    free(t);
+    return CONTAINER_OF(m, struct page, outgoing);
 }
 
-static void stop_waiting(struct pages *t, struct page *p)
-{
-    if (p->waiting)
-        TAILQ_REMOVE(&t->waiting, p, waiting_link);
-    p->waiting = false;
-}
-
-/* out: what is on its way is cancelled. */
+/* Frees the page. Unless `out` is NULL, a request in flight is canceled. */
 static void free_page(struct global *g, struct page *p, struct out *out)
 {
-    struct pages *t = node_pages(g);
-
-    (void)attempt_stop(&t->attempts, &p->attempt, out);
-    heap_remove(&t->next, &p->next);
-    stop_waiting(t, p);
+    outbox_remove(outbox(g), &p->outgoing, out);
     TAILQ_REMOVE(&p->incident->pages, p, link);
-    t->n--;
-    global_retire(g, p->config);
-    arena_free(p->call.arena);
     free(p->target);
     free(p->reason);
-    free(p->entry);
     free(p);
 }
 
@@ -93,29 +52,22 @@ static void tell(struct out *out, enum ledger_verdict verdict, const struct page
                                          .round = p->at.round,
                                          .step = (unsigned)p->at.step,
                                          .target = str_from(p->target),
-                                         .what = str_from(p->entry),
-                                         .seq = p->attempt.tries,
+                                         .what = p->outgoing.attempt.entry,
+                                         .seq = p->outgoing.attempt.tries,
                                          .reason = str_from(p->reason),
                                          .cause = str_from(cause)});
-}
-
-/* They are to hear how it goes on. */
-static void note_paged(struct global *g, const struct page *p, struct out *out)
-{
-    paged_add_sent(g, p, out);
 }
 
 static void drop_page(struct global *g, struct page *p, const char *cause, struct out *out)
 {
     struct mark *m = mark_find(p->incident, str_from(p->target), str_from(p->reason));
 
-    if (m != NULL && (p->attempt.send_id != 0 || p->cause[0] != '\0'))
+    if (m != NULL && (outbox_is_in_flight(&p->outgoing) || p->outgoing.duplicate_cause[0] != '\0'))
         m->unsure = true;
-    if (out != NULL && attempt_may_have_arrived(&p->attempt))
-        note_paged(g, p, out);
+    if (out != NULL && attempt_may_have_arrived(&p->outgoing.attempt))
+        paged_add_sent(g, p, out);
     if (out != NULL)
         tell(out, LEDGER_PAGE_DROPPED, p, cause);
-    node_pages(g)->counts.dropped++;
     free_page(g, p, out);
 }
 
@@ -152,7 +104,7 @@ static void forget_mail(struct global *g, struct incident *i, struct out *out)
 {
     struct str entry;
 
-    while ((entry = attempts_forget_late(&node_pages(g)->attempts, incident_id(i), out)).n > 0)
+    while ((entry = attempts_forget_late(&outbox(g)->attempts, incident_id(i), out)).n > 0)
         unmark(g, i, entry, out_arena(out));
 }
 
@@ -191,7 +143,7 @@ void pages_drop_waiting(struct global *g, struct incident *i, const char *cause,
     struct page *p, *next;
 
     TAILQ_FOREACH_SAFE (p, &i->pages, link, next) {
-        if (p->attempt.send_id == 0 && !wanted(g, i, p->reason))
+        if (!outbox_is_in_flight(&p->outgoing) && !wanted(g, i, p->reason))
             drop_page(g, p, cause, out);
     }
     if (!responders_wait(i))
@@ -242,19 +194,13 @@ static void make_page(struct global *g, struct incident *i, struct mark *m, size
     p->target = xstrdup(m->target);
     p->reason = xstrdup(m->reason);
     p->integration = integration;
-    p->cause = cause_of(g, i, m);
     p->due_mono_ms = mark_due_mono(g, m);
-    p->config = global_config_ref(node_config(g));
-    p->attempt = (struct attempt){.call = &p->call,
-                                  .env = &p->env,
-                                  .about = incident_id(i),
-                                  .answer_ms = PAGE_ANSWER_MS,
-                                  .deadline_mono_ms = TIME_NEVER,
-                                  .must_arrive = true};
+    outbox_add(outbox(g), &p->outgoing, incident_id(i));
+    outbox_bind(outbox(g), &p->outgoing, node_config(g), STR_EMPTY, NULL, a);
+    p->outgoing.duplicate_cause = cause_of(g, i, m);
     page_key(i, m, integration, a, p->dedup_key);
     TAILQ_INSERT_TAIL(&i->pages, p, link);
-    heap_set(&node_pages(g)->next, &p->next, max_i64(at, p->due_mono_ms));
-    node_pages(g)->n++;
+    outbox_schedule(outbox(g), &p->outgoing, max_i64(at, p->due_mono_ms));
 }
 
 static bool has_pages(const struct incident *i, const struct mark *m)
@@ -286,7 +232,7 @@ static bool is_leaving(const struct incident *i, const struct mark *m)
     const struct page *p;
 
     TAILQ_FOREACH (p, &i->pages, link) {
-        if (p->attempt.tries > 0 && strcmp(p->target, m->target) == 0 &&
+        if (p->outgoing.attempt.tries > 0 && strcmp(p->target, m->target) == 0 &&
             strcmp(p->reason, m->reason) == 0)
             return true;
     }
@@ -396,10 +342,10 @@ static void give_up(struct global *g, struct page *p, const char *cause, struct 
     struct incident *i = p->incident;
     struct mark *m = mark_find(i, str_from(p->target), str_from(p->reason));
 
-    node_pages(g)->counts.given_up++;
     tell(out, LEDGER_PAGE_DROPPED, p, cause);
-    attempt_say_lost(&node_pages(g)->attempts, &p->attempt, "page given up", node_now(g), out);
-    incident_add_entry(g, i, out, "page refused", str_from(p->target), str_from(p->attempt.error));
+    attempt_say_lost(&outbox(g)->attempts, &p->outgoing.attempt, "page given up", node_now(g), out);
+    incident_add_entry(g, i, out, "page refused", str_from(p->target),
+                       str_from(p->outgoing.attempt.error));
     opt_outs_on_rejection(g, p, out);
     free_page(g, p, out);
     if (m != NULL && !has_pages(i, m)) {
@@ -435,23 +381,23 @@ static void accepted(struct global *g, struct page *p, struct out *out)
 {
     struct incident *i = p->incident;
     struct mark *m = mark_find(i, str_from(p->target), str_from(p->reason));
-    struct str text =
-        arena_fmt(out_arena(out), "%s%s%s%s", p->reason,
-                  p->call.left_open ? ", the service is still escalating the previous page" : "",
-                  p->cause[0] != '\0' ? ", perhaps sent before: " : "", p->cause);
+    struct str text = arena_fmt(
+        out_arena(out), "%s%s%s%s", p->reason,
+        p->outgoing.call.left_open ? ", the service is still escalating the previous page" : "",
+        p->outgoing.duplicate_cause[0] != '\0' ? ", perhaps sent before: " : "",
+        p->outgoing.duplicate_cause);
 
-    node_pages(g)->counts.accepted++;
-    tell(out, LEDGER_PAGED, p, p->cause);
+    tell(out, LEDGER_PAGED, p, p->outgoing.duplicate_cause);
     OUT_LOG(out, LOG_INFO, COMPONENT, "paged", KV("incident", incident_id(i)),
             KV("target", str_from(p->target)), KV("step", p->at.step + 1),
             KV("round", p->at.round + 1), KV("reason", str_from(p->reason)),
-            KV("possible_duplicate", p->cause));
+            KV("possible_duplicate", p->outgoing.duplicate_cause));
     incident_add_entry(g, i, out, "paged", str_from(p->target), text);
     i->page_accepted = true;
     deliveries_accept(g, i, p);
     notified_add(&i->notified, str_from(p->target), true);
-    note_paged(g, p, out);
-    if (m != NULL && same_receiver(p->config, node_config(g), str_from(p->target)))
+    paged_add_sent(g, p, out);
+    if (m != NULL && same_receiver(p->outgoing.config, node_config(g), str_from(p->target)))
         m->by |= integration_bit(p->integration);
     else if (m != NULL)
         m->unsure = true;
@@ -463,30 +409,27 @@ static void accepted(struct global *g, struct page *p, struct out *out)
     incident_changed(g, i);
 }
 
-static void try_again(struct global *g, struct page *p, struct out *out)
+static void on_retrying(void *g, struct outbox_message *m, struct out *out)
 {
-    node_pages(g)->counts.failed++;
-    if (p->attempt.unanswered) {
-        p->cause = "ambiguous_send";
-        node_pages(g)->counts.possible_duplicates++;
-    }
-    if (p->incident->resolved)
-        drop_page(g, p, "resolved", out);
-    else
-        heap_set(&node_pages(g)->next, &p->next, p->attempt.again_mono_ms);
+    if (page_of(m)->incident->resolved)
+        drop_page(g, page_of(m), "resolved", out);
 }
 
-static void go_on(struct global *g, struct page *p, enum attempt_state state, struct out *out)
+static bool is_expired(void *g, const struct outbox_message *m, struct now now UNUSED)
 {
-    if (state == ATTEMPT_ACCEPTED)
-        accepted(g, p, out);
-    else if (state == ATTEMPT_REFUSED)
-        give_up(g, p, "permanent failure", out);
-    else if (state == ATTEMPT_FAILED && escalate_is_long_over(g, p->incident) &&
-             !is_responder_reason(p->reason))
-        give_up(g, p, "policy ended", out);
-    else if (state == ATTEMPT_FAILED)
-        try_again(g, p, out);
+    const struct page *p = page_of(unconst(m));
+
+    return escalate_is_long_over(g, p->incident) && !is_responder_reason(p->reason);
+}
+
+static void on_finished(void *g, struct outbox_message *m, enum attempt_state result,
+                        struct now now UNUSED, struct out *out)
+{
+    if (result == ATTEMPT_ACCEPTED)
+        accepted(g, page_of(m), out);
+    else
+        give_up(g, page_of(m), result == ATTEMPT_REFUSED ? "permanent failure" : "policy ended",
+                out);
 }
 
 /* When it may leave, as far as that is known; asked again when it has its slot. A first attempt
@@ -508,103 +451,72 @@ static int64_t not_before(struct global *g, struct page *p, struct out *out)
     if (p->txn != 0)
         return node_now(g).mono_ms;
     p->txn = max_i64(1, (int64_t)global_txn(g, out));
-    if (node_context(g)->failing || deferred_stored_txn(node_context(g)->deferred) >= p->txn)
+    if (!node_is_committing(g, p->txn))
         return node_now(g).mono_ms;
-    p->waiting = true;
-    TAILQ_INSERT_TAIL(&node_pages(g)->waiting, p, waiting_link);
-    return node_now(g).mono_ms + COMMIT_WAIT_MS;
+    return outbox_await_commit(outbox(g), &p->outgoing, p->txn, node_now(g));
 }
 
 /* Finds the entry of the receiver that it is for. A new configuration may have mended that: what is
  * tried again goes by it. False: the receiver has other integrations, or none. */
 static bool bind(struct global *g, struct page *p, struct arena *a)
 {
-    const struct receiver *old = target_receiver(p->config, str_from(p->target), NULL);
-    const struct receiver *new = old;
-    const struct receiver_integration *to;
+    struct str target = str_from(p->target);
+    const struct receiver *old = target_receiver(p->outgoing.config, target, NULL);
+    const struct receiver *new =
+        p->outgoing.config == node_config(g) ? old : target_receiver(node_config(g), target, NULL);
 
-    if (p->config != node_config(g)) {
-        new = target_receiver(node_config(g), str_from(p->target), NULL);
-        if (new == NULL || new->n != old->n ||
-            new->v[p->integration].integration != old->v[p->integration].integration)
-            return false;
-        global_retire(g, p->config);
-        p->config = global_config_ref(node_config(g));
-    }
-    to = &new->v[p->integration];
-    if (p->attempt.to != to) {
-        free(p->entry);
-        p->entry = xstrdup(entry_name(p->target, to, a).p);
-        p->attempt.entry = str_from(p->entry);
-        p->attempt.to = to;
-    }
+    if (new == NULL || new->n != old->n ||
+        new->v[p->integration].integration != old->v[p->integration].integration)
+        return false;
+    outbox_bind(outbox(g), &p->outgoing, node_config(g), target, &new->v[p->integration], a);
     return true;
 }
 
-/* Whatever it has waited for is over, or the time to look again has come: so all of it is asked
- * again, in the order of the states in pages.h. */
-static bool may_leave(struct global *g, struct page *p, struct out *out)
+/* Checks every condition for sending again, in the order of the states in pages.h, because any of
+ * them may have changed while the page was waiting. */
+static int64_t prepare(void *g, struct outbox_message *m, struct now now, struct out *out)
 {
+    struct page *p = page_of(m);
     int64_t at;
 
     if (!wanted(g, p->incident, p->reason)) {
         drop_page(g, p, incident_acked(p->incident) ? "acked" : "no longer due", out);
-        return false;
+        return TIME_NEVER;
     }
     at = not_before(g, p, out);
-    if (at > node_now(g).mono_ms) {
-        (void)attempt_stop(&node_pages(g)->attempts, &p->attempt, out);
-        heap_set(&node_pages(g)->next, &p->next, at);
-        return false;
-    }
+    if (at > now.mono_ms)
+        return at;
     if (!bind(g, p, out_arena(out))) {
-        incident_changed(g, p->incident); /* what it has is paged instead */
+        incident_changed(g, p->incident); /* The receiver's new integrations are paged instead. */
         drop_page(g, p, "another receiver", out);
-        return false;
+        return TIME_NEVER;
     }
-    return true;
-}
-
-/* Sends it once it has a slot. What it says is written for each attempt: more alerts may fire by
- * now, and the configuration may have mended what failed. */
-static void try_send(struct global *g, struct page *p, struct out *out)
-{
-    struct attempts *m = &node_pages(g)->attempts;
-    bool first = p->attempt.tries == 0;
-    enum attempt_state state;
-
-    if (!may_leave(g, p, out))
-        return;
     if (incident_is_unreachable(g, p->incident))
-        p->cause = SITE_SILENT_CAUSE;
-    p->attempt.repeats = p->incident->page_accepted;
-    if (!attempt_ask(m, &p->attempt, node_now(g)))
-        return;
-    if (p->call.arena == NULL)
-        p->call.arena = arena_new(0);
-    arena_reset(p->call.arena);
-    p->env = (struct integration_env){.templates = p->config->templates,
-                                      .zones = node_context(g)->zones,
-                                      .host = str_from(node_context(g)->host),
-                                      .aws = node_context(g)->aws};
-    p->call.env = &p->env;
-    p->call.config = p->attempt.to->config;
-    p->call.notice = page_notice(g, p, p->call.arena);
-    state = attempt_begin(m, &p->attempt, node_now(g), out);
-    if (state == ATTEMPT_UNDER_WAY || state == ATTEMPT_ACCEPTED) {
-        node_pages(g)->counts.possible_duplicates += first && p->cause[0] != '\0';
-        node_pages(g)->counts.sent++;
-        tell(out, LEDGER_PAGE_SENT, p, p->cause);
-    }
-    go_on(g, p, state, out);
+        m->duplicate_cause = SITE_SILENT_CAUSE;
+    m->attempt.repeats = p->incident->page_accepted;
+    return now.mono_ms;
 }
 
-/* The stop does not wait for them any longer: whoever pages next says that they may have arrived.
- */
-static void hand_over(struct global *g)
+static const struct notice *build(void *g, struct outbox_message *m, struct now now UNUSED,
+                                  struct out *out UNUSED)
 {
-    for (struct attempt *a = node_pages(g)->attempts.by_send; a != NULL; a = a->hh.next) {
-        const struct page *p = CONTAINER_OF(a, struct page, attempt);
+    return page_notice(g, page_of(m), m->call.arena);
+}
+
+static void on_sent(void *g UNUSED, struct outbox_message *m, struct out *out)
+{
+    tell(out, LEDGER_PAGE_SENT, page_of(m), m->duplicate_cause);
+}
+
+/* Once a shutdown stops waiting for responses, records that the pages in flight may have arrived,
+ * so that the next node marks its own as possible duplicates. */
+static int64_t review_shutdown(void *g, struct now now UNUSED, struct out *out UNUSED)
+{
+    struct outbox_message *sent = NULL;
+
+    while (node_context(g)->answers_over &&
+           (sent = outbox_next_in_flight(outbox(g), sent)) != NULL) {
+        const struct page *p = page_of(sent);
         struct mark *m = mark_find(p->incident, str_from(p->target), str_from(p->reason));
 
         if (m == NULL || m->unsure)
@@ -612,87 +524,51 @@ static void hand_over(struct global *g)
         m->unsure = true;
         incident_changed(g, p->incident);
     }
-}
-
-int64_t pages_tick(struct global *g, struct out *out)
-{
-    struct pages *t = node_pages(g);
-    struct heap_node *n;
-    struct attempt *a;
-    struct page *p;
-
-    if (t->config != node_config(g) || t->attempts.files != node_context(g)->files) {
-        slots_forget(&t->attempts.slots); /* what receivers answered before may be mended */
-        t->config = node_config(g);
-        t->attempts.files = node_context(g)->files;
-    }
-    if (node_context(g)->answers_over)
-        hand_over(g);
-    attempts_tick(&t->attempts, node_now(g), out);
-    while ((p = TAILQ_FIRST(&t->waiting)) != NULL &&
-           (node_context(g)->failing || deferred_stored_txn(node_context(g)->deferred) >= p->txn)) {
-        stop_waiting(t, p);
-        heap_set(&t->next, &p->next, node_now(g).mono_ms);
-    }
-    while ((n = heap_first(&t->next)) != NULL && n->at_ms <= node_now(g).mono_ms) {
-        heap_remove(&t->next, n);
-        p = CONTAINER_OF(n, struct page, next);
-        stop_waiting(t, p);
-        try_send(g, p, out);
-    }
-    while ((a = attempts_next(&t->attempts, node_now(g))) != NULL)
-        try_send(g, CONTAINER_OF(a, struct page, attempt), out);
-    return min_i64(heap_next_ms(&t->next), attempts_next_ms(&t->attempts));
-}
-
-/* ---- the answer ---- */
-
-bool pages_on_delivered(struct global *g, const struct engine_delivery *d, struct out *out)
-{
-    struct attempt *a;
-    enum attempt_state state =
-        attempts_delivered(&node_pages(g)->attempts, d, &a, node_now(g), out);
-
-    if (node_pages(g)->n > STORM_PAGES)
-        out_let_rows_wait(out, STORM_WAIT_MS);
-    if (state == ATTEMPT_UNKNOWN)
-        return false;
-    go_on(g, CONTAINER_OF(a, struct page, attempt), state, out);
-    return true;
+    return TIME_NEVER;
 }
 
 void page_make_due(struct global *g, struct page *p)
 {
     p->due_mono_ms = node_now(g).mono_ms;
-    heap_set(&node_pages(g)->next, &p->next, node_now(g).mono_ms);
+    outbox_schedule(outbox(g), &p->outgoing, node_now(g).mono_ms);
 }
 
 bool pages_in_flight(const struct global *g)
 {
-    return node_pages(g)->attempts.by_send != NULL;
+    return outbox_next_in_flight(outbox(g), NULL) != NULL;
 }
 
 bool pages_reach_nobody(const struct global *g)
 {
-    return slots_reach_nobody(&node_pages(g)->attempts.slots);
+    return slots_reach_nobody(&outbox(g)->attempts.slots);
 }
 
-void pages_metrics(const struct global *g, struct metrics *m)
+static void write_metrics(const void *g, struct metrics *m)
 {
     metrics_gauge(m, "tocsin_global_pages_under_way", "Pages not accepted yet.",
-                  (int64_t)node_pages(g)->n);
+                  (int64_t)outbox(g)->n);
     metrics_counter(m, "tocsin_global_page_attempts_total", "Pages sent, retries included.",
-                    node_pages(g)->counts.sent);
+                    outbox(g)->counts.sent);
     metrics_counter(m, "tocsin_global_pages_total", "Pages accepted by a receiver.",
-                    node_pages(g)->counts.accepted);
+                    outbox(g)->counts.accepted);
     metrics_counter(m, "tocsin_global_page_failures_total", "Attempts that failed.",
-                    node_pages(g)->counts.failed);
+                    outbox(g)->counts.retried);
     metrics_counter(
         m, "tocsin_global_pages_given_up_total",
         "Pages refused finally, or not accepted long after a policy that stops had ended.",
-        node_pages(g)->counts.given_up);
+        outbox(g)->counts.given_up);
     metrics_counter(m, "tocsin_global_possible_duplicates_total",
-                    "Pages that may have been sent before.",
-                    node_pages(g)->counts.possible_duplicates);
-    attempts_metrics(&node_pages(g)->attempts, m);
+                    "Pages that may have been sent before.", outbox(g)->counts.possible_duplicates);
+    attempts_metrics(&outbox(g)->attempts, m);
 }
+
+const struct outbox_kind page_kind = {.component = COMPONENT,
+                                      .about_key = "incident",
+                                      .review = review_shutdown,
+                                      .prepare = prepare,
+                                      .build = build,
+                                      .sent = on_sent,
+                                      .is_expired = is_expired,
+                                      .retrying = on_retrying,
+                                      .finished = on_finished,
+                                      .metrics = write_metrics};

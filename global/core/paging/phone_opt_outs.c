@@ -231,12 +231,12 @@ void opt_outs_on_delivery(struct global *g, struct str number, struct out *out)
 /* Without an answer_url, nothing could ever end the opt-out, so it is not recorded. */
 void opt_outs_on_rejection(struct global *g, const struct page *p, struct out *out)
 {
-    const struct receiver_integration *to = p->attempt.to;
+    const struct receiver_integration *to = p->outgoing.attempt.to;
     const struct person *person;
 
     if (to == NULL || !entry_sends_texts(to) ||
         ((const struct twilio_config *)to->config)->answer_url.n == 0 ||
-        !str_contains(str_from(p->attempt.error), STR("error " TWILIO_OPTED_OUT ")")))
+        !str_contains(str_from(p->outgoing.attempt.error), STR("error " TWILIO_OPTED_OUT ")")))
         return;
     (void)target_receiver(node_config(g), str_from(p->target), &person);
     opt_outs_set(g, entry_phone_number(to, person, out_arena(out)), true, out);

@@ -335,7 +335,7 @@ static struct str paged_as(const struct incident *i, const struct called *c)
             name = named_by(str_from((*p)->target), c);
     }
     TAILQ_FOREACH (page, &i->pages, link) { /* Twilio may have sent it, and its answer is late */
-        if (name.n == 0 && attempt_may_have_arrived(&page->attempt))
+        if (name.n == 0 && attempt_may_have_arrived(&page->outgoing.attempt))
             name = named_by(str_from(page->target), c);
     }
     return name;
@@ -392,7 +392,7 @@ static bool was_texted(const struct global *g, const struct incident *i, const s
         }
     }
     TAILQ_FOREACH (page, &i->pages, link) {
-        if (attempt_may_have_arrived(&page->attempt) &&
+        if (attempt_may_have_arrived(&page->outgoing.attempt) &&
             entry_reached(g, i, page->target, page->integration, c, a))
             return true;
     }

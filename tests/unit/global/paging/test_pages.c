@@ -38,7 +38,7 @@ static void a_full_or_hanging_disk_stops_no_page(void **state)
     assert_int_equal(w.sent.n, 2); /* it fails already: not even one result is waited for */
     world_commit(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 3, .fp = 3, .episode = 3, .name = "C");
-    advance(&w, COMMIT_WAIT_MS - 1);
+    advance(&w, OUTBOX_COMMIT_WAIT_MS - 1);
     assert_int_equal(w.sent.n, 2);
     advance(&w, 1);
     assert_int_equal(w.sent.n, 3);
@@ -164,7 +164,7 @@ static void a_page_waits_for_a_place(void **state)
     deliver(&w, 0, SEND_ANSWERED, 200);
     deliver(&w, 1, SEND_ANSWERED, 200);
     assert_int_equal(w.sent.n, SLOTS_EACH + 2);
-    assert_int_equal(last_page(&w)->timeout_ms, PAGE_ANSWER_MS);
+    assert_int_equal(last_page(&w)->timeout_ms, OUTBOX_RESPONSE_TIMEOUT_MS);
     assert_non_null(strstr(last_page(&w)->body, "\"K\""));
     assert_int_equal(world_metric(&w, "tocsin_global_page_failures_total"), 0);
     deliver_all(&w);
@@ -384,7 +384,7 @@ static void an_incident_that_no_disk_knows_of_says_restart(void **state)
     begin(&w);
     w.manual = true;
     SAY(&w, fra_e1, UUID_A, .seq = 1);
-    advance(&w, COMMIT_WAIT_MS);
+    advance(&w, OUTBOX_COMMIT_WAIT_MS);
     assert_int_equal(w.sent.n, 1);
     w.manual = false;
     world_restart(&w);

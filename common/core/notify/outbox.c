@@ -1,0 +1,231 @@
+#include "common/core/notify/outbox.h"
+
+#include <assert.h>
+
+void outbox_init(struct outbox *o, const struct outbox_kind *kind, const struct outbox_host *host,
+                 void *engine, struct rand *rand)
+{
+    *o =
+        (struct outbox){.kind = kind, .host = host, .engine = engine, .review_mono_ms = TIME_NEVER};
+    heap_init(&o->timers);
+    TAILQ_INIT(&o->messages);
+    TAILQ_INIT(&o->awaiting_commit);
+    attempts_init(&o->attempts, kind->component, kind->about_key, rand);
+}
+
+void outbox_clear(struct outbox *o)
+{
+    while (o->n > 0) {
+        assert(o->kind->discard != NULL);
+        o->kind->discard(o->engine, TAILQ_FIRST(&o->messages));
+    }
+    heap_clear(&o->timers);
+    attempts_clear(&o->attempts);
+}
+
+/* ---- messages ---- */
+
+void outbox_add(struct outbox *o, struct outbox_message *m, struct str about)
+{
+    *m = (struct outbox_message){.attempt = {.call = &m->call,
+                                             .env = &m->env,
+                                             .about = about,
+                                             .answer_ms = OUTBOX_RESPONSE_TIMEOUT_MS,
+                                             .deadline_mono_ms = TIME_NEVER,
+                                             .must_arrive = !o->kind->best_effort},
+                                 .call.env = &m->env,
+                                 .duplicate_cause = "",
+                                 .first_try_mono_ms = TIME_NEVER};
+    TAILQ_INSERT_TAIL(&o->messages, m, link);
+    o->n++;
+}
+
+void outbox_bind(struct outbox *o, struct outbox_message *m, void *config, struct str recipient,
+                 const struct receiver_integration *to, struct arena *scratch)
+{
+    if (m->config != config) {
+        o->host->retire_config(o->engine, m->config);
+        o->host->ref_config(config);
+        m->config = config;
+    }
+    if (to == NULL || to == m->attempt.to)
+        return;
+    free(m->integration_name);
+    m->integration_name = xstrdup(
+        arena_fmt(scratch, STR_FMT "/%s[%zu]", STR_ARG(recipient), to->integration->name, to->index)
+            .p);
+    m->attempt.entry = str_from(m->integration_name);
+    m->attempt.to = to;
+}
+
+void outbox_schedule(struct outbox *o, struct outbox_message *m, int64_t at_mono_ms)
+{
+    heap_set(&o->timers, &m->timer, at_mono_ms);
+}
+
+int64_t outbox_await_commit(struct outbox *o, struct outbox_message *m, uint64_t txn,
+                            struct now now)
+{
+    assert(!m->awaits_commit);
+    m->awaits_commit = true;
+    m->awaited_txn = txn;
+    TAILQ_INSERT_TAIL(&o->awaiting_commit, m, commit_link);
+    return now.mono_ms + OUTBOX_COMMIT_WAIT_MS;
+}
+
+static void stop_awaiting_commit(struct outbox *o, struct outbox_message *m)
+{
+    if (m->awaits_commit)
+        TAILQ_REMOVE(&o->awaiting_commit, m, commit_link);
+    m->awaits_commit = false;
+}
+
+void outbox_cancel(struct outbox *o, struct outbox_message *m, struct out *out)
+{
+    (void)attempt_stop(&o->attempts, &m->attempt, out);
+    heap_remove(&o->timers, &m->timer);
+    stop_awaiting_commit(o, m);
+}
+
+void outbox_remove(struct outbox *o, struct outbox_message *m, struct out *out)
+{
+    outbox_cancel(o, m, out);
+    TAILQ_REMOVE(&o->messages, m, link);
+    o->n--;
+    o->host->retire_config(o->engine, m->config);
+    arena_free(m->call.arena);
+    free(m->integration_name);
+}
+
+struct outbox_message *outbox_next_in_flight(const struct outbox *o, const struct outbox_message *m)
+{
+    struct attempt *a = m == NULL ? o->attempts.by_send : m->attempt.hh.next;
+
+    return a != NULL ? CONTAINER_OF(a, struct outbox_message, attempt) : NULL;
+}
+
+/* ---- sending ---- */
+
+static bool should_retry(const struct outbox *o, const struct outbox_message *m, struct now now)
+{
+    return m->attempt.again_mono_ms < m->attempt.deadline_mono_ms &&
+           (o->kind->is_expired == NULL || !o->kind->is_expired(o->engine, m, now));
+}
+
+static void handle_result(struct outbox *o, struct outbox_message *m, enum attempt_state state,
+                          struct now now, struct out *out)
+{
+    if (state == ATTEMPT_UNDER_WAY)
+        return;
+    if (state == ATTEMPT_FAILED && should_retry(o, m, now)) {
+        o->counts.retried++;
+        if (m->attempt.unanswered) {
+            m->duplicate_cause = "ambiguous_send";
+            o->counts.possible_duplicates++;
+        }
+        outbox_schedule(o, m, m->attempt.again_mono_ms);
+        if (o->kind->retrying != NULL)
+            o->kind->retrying(o->engine, m, out);
+        return;
+    }
+    if (state == ATTEMPT_ACCEPTED)
+        o->counts.accepted++;
+    else
+        o->counts.given_up++;
+    o->kind->finished(o->engine, m, state, now, out);
+}
+
+/* The content is built for each try, because the incident or the configuration may have changed. */
+static void send_message(struct outbox *o, struct outbox_message *m, struct now now,
+                         struct out *out)
+{
+    enum attempt_state state;
+
+    m->first_try_mono_ms = min_i64(m->first_try_mono_ms, now.mono_ms);
+    if (m->call.arena == NULL)
+        m->call.arena = arena_new(0);
+    arena_reset(m->call.arena);
+    m->env = o->host->env(o->engine, m->config);
+    m->call.config = m->attempt.to->config;
+    m->call.notice = o->kind->build(o->engine, m, now, out);
+    state = attempt_begin(&o->attempts, &m->attempt, now, out);
+    if (state == ATTEMPT_UNDER_WAY || state == ATTEMPT_ACCEPTED) {
+        o->counts.sent++;
+        o->counts.possible_duplicates += m->attempt.tries == 1 && m->duplicate_cause[0] != '\0';
+        if (o->kind->sent != NULL)
+            o->kind->sent(o->engine, m, out);
+    }
+    handle_result(o, m, state, now, out);
+}
+
+static void try_to_send(struct outbox *o, struct outbox_message *m, struct now now, struct out *out)
+{
+    int64_t at = o->kind->prepare != NULL ? o->kind->prepare(o->engine, m, now, out) : now.mono_ms;
+
+    if (at == TIME_NEVER)
+        return;
+    if (at > now.mono_ms) {
+        (void)attempt_stop(&o->attempts, &m->attempt, out); /* Releases the slot, if it has one. */
+        outbox_schedule(o, m, at);
+    } else if (attempt_ask(&o->attempts, &m->attempt, now)) {
+        send_message(o, m, now, out);
+    }
+}
+
+/* Discards what is cached about receivers, such as tokens, if the configuration or a secret has
+ * changed. */
+static void check_for_reload(struct outbox *o)
+{
+    const void *config = o->host->current_config(o->engine);
+    const struct secret_files *files = o->host->secret_files(o->engine);
+
+    if (o->config != config || o->attempts.files != files)
+        slots_forget(&o->attempts.slots);
+    o->config = config;
+    o->attempts.files = files;
+}
+
+void outbox_run(struct outbox *o, struct now now, struct out *out)
+{
+    struct outbox_message *m;
+    struct heap_node *timer;
+    struct attempt *a;
+
+    check_for_reload(o);
+    if (o->kind->review != NULL)
+        o->review_mono_ms = o->kind->review(o->engine, now, out);
+    attempts_tick(&o->attempts, now, out);
+    while ((m = TAILQ_FIRST(&o->awaiting_commit)) != NULL &&
+           !o->host->is_committing(o->engine, m->awaited_txn)) {
+        stop_awaiting_commit(o, m);
+        outbox_schedule(o, m, now.mono_ms);
+    }
+    while ((timer = heap_first(&o->timers)) != NULL && timer->at_ms <= now.mono_ms) {
+        m = CONTAINER_OF(timer, struct outbox_message, timer);
+        heap_remove(&o->timers, timer);
+        stop_awaiting_commit(o, m);
+        try_to_send(o, m, now, out);
+    }
+    while ((a = attempts_next(&o->attempts, now)) != NULL)
+        try_to_send(o, CONTAINER_OF(a, struct outbox_message, attempt), now, out);
+}
+
+int64_t outbox_next_ms(const struct outbox *o)
+{
+    return min_i64(o->review_mono_ms,
+                   min_i64(heap_next_ms(&o->timers), attempts_next_ms(&o->attempts)));
+}
+
+bool outbox_delivered(struct outbox *o, const struct engine_delivery *d, struct now now,
+                      struct out *out)
+{
+    struct attempt *a;
+    enum attempt_state state;
+
+    check_for_reload(o);
+    state = attempts_delivered(&o->attempts, d, &a, now, out);
+    if (state == ATTEMPT_UNKNOWN)
+        return false;
+    handle_result(o, CONTAINER_OF(a, struct outbox_message, attempt), state, now, out);
+    return true;
+}

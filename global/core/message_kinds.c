@@ -1,0 +1,12 @@
+#include "global/core/message_kinds.h"
+
+#include "global/core/oncall/user_notices.h"
+#include "global/core/paging/followups.h"
+#include "global/core/paging/pages.h"
+
+const struct outbox_kind *const global_message_kinds[] = {
+    &page_kind,        /* Asks a person to acknowledge an incident. */
+    &followup_kind,    /* Notifies the recipients of a page of what happened next. */
+    &user_notice_kind, /* Notifies a user of a change to their shifts or silences. */
+    NULL,
+};

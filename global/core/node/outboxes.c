@@ -1,0 +1,137 @@
+#include "global/core/node/outboxes.h"
+
+#include "global/core/config/config.h"
+#include "global/core/node/node.h"
+
+#include <assert.h>
+
+/* With more messages than this in one outbox, delivery results are committed in batches. A commit
+ * for every few results would take a sixth of the time and delay the remaining pages. The cost is
+ * that a crash repeats the messages of the last STORM_COMMIT_DELAY_MS. */
+#define STORM_MESSAGES 200
+#define STORM_COMMIT_DELAY_MS 4
+
+struct outboxes {
+    size_t n;
+    struct seeded_outbox {
+        struct outbox outbox;
+        struct rand rand;
+    } v[];
+};
+
+static const void *current_config(const void *g)
+{
+    return node_config(g);
+}
+
+static const struct secret_files *secret_files(const void *g)
+{
+    return node_context(g)->files;
+}
+
+static void ref_config(void *config)
+{
+    (void)global_config_ref(config);
+}
+
+static void retire_config(void *g, void *config)
+{
+    global_retire(g, config);
+}
+
+static struct integration_env env(const void *g, const void *config)
+{
+    return (struct integration_env){.templates = ((const struct global_config *)config)->templates,
+                                    .zones = node_context(g)->zones,
+                                    .host = str_from(node_context(g)->host),
+                                    .aws = node_context(g)->aws};
+}
+
+static bool is_committing(const void *g, uint64_t txn)
+{
+    return node_is_committing(g, txn);
+}
+
+static const struct outbox_host host = {.current_config = current_config,
+                                        .secret_files = secret_files,
+                                        .ref_config = ref_config,
+                                        .retire_config = retire_config,
+                                        .env = env,
+                                        .is_committing = is_committing};
+
+struct outboxes *outboxes_new(struct global *g, const struct outbox_kind *const *kinds,
+                              uint64_t seed)
+{
+    struct outboxes *all;
+    size_t n = 0;
+
+    while (kinds[n] != NULL)
+        n++;
+    all = xcalloc(1, sizeof(*all) + n * sizeof(all->v[0]));
+    all->n = n;
+    for (size_t i = 0; i < n; i++) {
+        rand_seed(&all->v[i].rand, seed);
+        outbox_init(&all->v[i].outbox, kinds[i], &host, g, &all->v[i].rand);
+    }
+    return all;
+}
+
+void outboxes_free(struct global *g)
+{
+    struct outboxes *all = node_outboxes(g);
+
+    for (size_t i = 0; i < all->n; i++)
+        outbox_clear(&all->v[i].outbox);
+    free(all);
+}
+
+struct outbox *outbox_of(const struct global *g, const struct outbox_kind *kind)
+{
+    struct outboxes *all = node_outboxes(g);
+    size_t i = 0;
+
+    while (i < all->n && all->v[i].outbox.kind != kind)
+        i++;
+    assert(i < all->n);
+    return &all->v[i].outbox;
+}
+
+void outboxes_run(struct global *g, struct out *out)
+{
+    struct outboxes *all = node_outboxes(g);
+
+    for (size_t i = 0; i < all->n; i++)
+        outbox_run(&all->v[i].outbox, node_now(g), out);
+}
+
+int64_t outboxes_next_ms(const struct global *g)
+{
+    const struct outboxes *all = node_outboxes(g);
+    int64_t next = TIME_NEVER;
+
+    for (size_t i = 0; i < all->n; i++)
+        next = min_i64(next, outbox_next_ms(&all->v[i].outbox));
+    return next;
+}
+
+void outboxes_delivered(struct global *g, const struct engine_delivery *d, struct out *out)
+{
+    struct outboxes *all = node_outboxes(g);
+
+    for (size_t i = 0; i < all->n; i++) {
+        if (all->v[i].outbox.n > STORM_MESSAGES)
+            out_let_rows_wait(out, STORM_COMMIT_DELAY_MS);
+        if (outbox_delivered(&all->v[i].outbox, d, node_now(g), out))
+            return;
+    }
+}
+
+void outboxes_metrics(const struct global *g, struct metrics *m)
+{
+    const struct outboxes *all = node_outboxes(g);
+
+    for (size_t i = 0; i < all->n; i++) {
+        if (all->v[i].outbox.kind->metrics != NULL)
+            all->v[i].outbox.kind->metrics(g, m);
+    }
+}
