@@ -36,14 +36,11 @@ uint64_t standby_site_name_of(struct str site, uint64_t fp, int64_t starts_wall_
     return fnv1a_64(standby_name_of(fp, starts_wall_ms), site.p, site.n);
 }
 
-int standby_read_age(struct json_object *o, const char *key, struct now now, int64_t *wall_ms,
-                     struct err *err)
+bool standby_id_valid(struct str id)
 {
-    int64_t ago_ms = -1;
-    int r = json_get_i64(o, key, &ago_ms, err);
-
-    if (r == 0 && ago_ms >= 0)
-        *wall_ms = now.wall_ms - ago_ms;
-    *wall_ms = standby_time(*wall_ms);
-    return r;
+    for (size_t i = 0; i < id.n; i++) {
+        if (!((id.p[i] >= '0' && id.p[i] <= '9') || (id.p[i] >= 'a' && id.p[i] <= 'z')))
+            return false;
+    }
+    return id.n > 0 && id.n <= STANDBY_ID_N;
 }

@@ -2,7 +2,6 @@
  * identifies the alerts at one site that have the same alertname and service. */
 #pragma once
 
-#include "common/base/json/json.h"
 #include "common/base/now.h"
 #include "common/base/str.h"
 
@@ -10,6 +9,8 @@
 
 void standby_make_id(char ret[STANDBY_ID_N + 1], struct str site, struct str alertname,
                      struct str service);
+/* Returns whether the ID consists of 1 to STANDBY_ID_N lowercase letters and digits. */
+bool standby_id_valid(struct str id);
 
 /* Returns an identifier for one firing of an alert. It is derived from the fingerprint and the
  * sender's start time, so it is the same on every edge that received the alert. */
@@ -23,9 +24,3 @@ static inline int64_t standby_time(int64_t wall_ms)
 {
     return clamp_i64(wall_ms, 0, INT64_C(253402300799999)); /* End of the year 9999. */
 }
-
-/* Reads an age in milliseconds from the member `key` and converts it to local wall time in
- * *wall_ms. Nodes send ages so that their clocks need not agree. If the member is missing, *wall_ms
- * keeps the sender's timestamp. */
-MUST_CHECK int standby_read_age(struct json_object *o, const char *key, struct now now,
-                                int64_t *wall_ms, struct err *err);

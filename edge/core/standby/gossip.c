@@ -118,7 +118,7 @@ static void take_record(struct edge *e, struct standby *s, struct json_object *o
     struct str title;
     bool news, ended;
 
-    if (standby_read(o, now, &r, &title, NULL) < 0) {
+    if (standby_record_read(o, STANDBY_READER_EDGE, now, &r, &title, NULL) < 0) {
         s->count.records_bad++;
         return;
     }

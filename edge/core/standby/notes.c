@@ -62,14 +62,6 @@ void standby_write_notes(struct json_writer *w, const struct standby_incident *i
     json_close_array(w);
 }
 
-bool standby_has_notes(struct json_object *record)
-{
-    struct json_object *list = NULL;
-
-    return json_get_array(record, "notes", &list, NULL) == 0 && list != NULL &&
-           json_object_array_length(list) > 0;
-}
-
 bool standby_take_notes(struct standby_incident *i, struct json_object *record)
 {
     struct json_object *list = NULL;

@@ -20,6 +20,5 @@ struct standby_note {
 void standby_add_note(struct standby *s, struct standby_incident *i, struct str by, struct str text,
                       struct now now);
 void standby_write_notes(struct json_writer *w, const struct standby_incident *i);
-bool standby_has_notes(struct json_object *record);
 /* Those of a record. False: all are known. */
 bool standby_take_notes(struct standby_incident *i, struct json_object *record);

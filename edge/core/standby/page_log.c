@@ -3,19 +3,9 @@
  * to fit into one packet. */
 #include "edge/core/standby/page_log.h"
 
-#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/integrations/message.h"
 #include "edge/core/standby/standby_internal.h"
-
-static const struct json_field fields[] = {
-    JSON_FIELD(struct standby_paged, "id", id),
-    JSON_FIELD(struct standby_paged, "to", to),
-    JSON_FIELD(struct standby_paged, "as", as),
-    JSON_FIELD(struct standby_paged, "at_ms", at_wall_ms),
-    JSON_FIELD(struct standby_paged, "step", step),
-    JSON_FIELD(struct standby_paged, "refused", refused, .optional = true),
-};
 
 static void add(struct standby_incident *i, const struct standby_paged *p)
 {
@@ -53,11 +43,8 @@ void standby_write_paged(struct json_writer *w, const struct standby_incident *i
     if (i->paged.n == 0)
         return;
     json_key_array(w, "pages");
-    VEC_EACH (&i->paged, const struct standby_paged, p) {
-        json_open_object(w);
-        JSON_PUT_FIELDS(w, fields, p);
-        json_close_object(w);
-    }
+    VEC_EACH (&i->paged, const struct standby_paged, p)
+        standby_paged_write(w, p);
     json_close_array(w);
 }
 
@@ -68,10 +55,9 @@ void standby_restore_paged(struct standby_incident *i, struct json_object *recor
     if (json_get_array(record, "pages", &list, NULL) < 0)
         return;
     JSON_EACH (list, it) {
-        struct standby_paged p = {0};
+        struct standby_paged p;
 
-        if (json_object_is_type(it.o, json_type_object) &&
-            JSON_GET_FIELDS(it.o, fields, &p, NULL) == 0 && p.id[0] != '\0')
+        if (standby_paged_read(it.o, &p))
             add(i, &p);
     }
 }

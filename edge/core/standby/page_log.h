@@ -1,7 +1,7 @@
 /* The log of pages that this edge has sent for a standby incident. */
 #pragma once
 
-#include "common/core/escalation/standby_id.h"
+#include "common/core/escalation/standby_record.h"
 
 struct attempt;
 struct json_object;
@@ -9,15 +9,6 @@ struct standby;
 struct standby_incident;
 
 #define STANDBY_PAGED_MAX 40 /* pages of an incident that are remembered */
-
-struct standby_paged { /* one that left here, and its receiver's last word */
-    char id[17];
-    char to[129];
-    char as[STANDBY_ID_N + 1]; /* the incident's id in its text */
-    int64_t at_wall_ms;
-    uint64_t step;
-    bool refused;
-};
 
 /* Records a page that a receiver has accepted, like standby_note_page. If it has opened an alert in
  * a service, its id is the start of the alert's key, so that the global tier can match the

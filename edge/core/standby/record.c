@@ -1,7 +1,6 @@
 /* What an edge has done for an incident while it stood by, as text. */
 #include "edge/core/standby/record.h"
 
-#include "common/base/json/json_fields.h"
 #include "edge/core/node/rows.h"
 #include "edge/core/standby/alert_set.h"
 #include "edge/core/standby/followups.h"
@@ -11,35 +10,12 @@
 #include "edge/core/standby/site_key.h"
 #include "edge/core/standby/standby_internal.h"
 
-#include <errno.h>
 #include <limits.h>
 #include <stdlib.h>
 
-#define TITLE_MAX 200
-
-static const struct json_field fields[] = {
-    JSON_FIELD(struct standby_record, "incident", id),
-    JSON_FIELD(struct standby_record, "generation", generation),
-    JSON_FIELD(struct standby_record, "steps", steps),
-    JSON_FIELD(struct standby_record, "step_at_ms", step_wall_ms),
-    JSON_FIELD(struct standby_record, "next_ms", next_ms),
-    JSON_FIELD(struct standby_record, "by", by),
-    JSON_FIELD(struct standby_record, "paged", paged, .optional = true),
-    JSON_FIELD(struct standby_record, "ack", ack.id, .optional = true),
-    JSON_FIELD(struct standby_record, "ack_by", ack.by, .optional = true),
-    JSON_FIELD(struct standby_record, "ack_comment", ack.comment, .optional = true),
-    JSON_FIELD(struct standby_record, "ack_at_ms", ack.at_wall_ms, .optional = true),
-    JSON_FIELD(struct standby_record, "ack_timeout_ms", ack.timeout_ms, .optional = true),
-    JSON_FIELD(struct standby_record, "ack_stream", ack.stream, .optional = true),
-    JSON_FIELD(struct standby_record, "ack_epoch", ack.epoch, .optional = true),
-    JSON_FIELD(struct standby_record, "ack_seq", ack.seq, .optional = true),
-    JSON_FIELD(struct standby_record, "covered_at_ms", covered_wall_ms, .optional = true),
-};
-
 static void write_record(struct json_writer *w, const struct standby_incident *i)
 {
-    JSON_PUT_FIELDS(w, fields, &i->r);
-    json_put_str(w, "title", str_sub(str_from(i->title), 0, TITLE_MAX));
+    standby_record_write(w, &i->r, str_from(i->title));
     if (i->covered.n > 0)
         standby_names_write(w, "covered", &i->covered);
     standby_write_notes(w, i);
@@ -52,45 +28,12 @@ void standby_write(struct json_writer *w, const struct standby_incident *i, bool
     write_record(w, i);
     if (paged)
         standby_write_paged(w, i);
-    if (i->r.steps > 0)
-        json_put_i64(w, "step_ago_ms", now.mono_ms - i->step_mono_ms);
-    if (i->r.ack.id[0] != '\0')
-        json_put_i64(w, "ack_ago_ms", now.mono_ms - i->ack_mono_ms);
-    if (i->r.covered_wall_ms != 0)
-        json_put_i64(w, "covered_ago_ms", now.mono_ms - i->covered_mono_ms);
+    standby_record_write_ages(
+        w, &i->r,
+        (struct standby_ages){.step_ms = now.mono_ms - i->step_mono_ms,
+                              .ack_ms = now.mono_ms - i->ack_mono_ms,
+                              .covered_ms = now.mono_ms - i->covered_mono_ms});
     json_close_object(w);
-}
-
-bool standby_id_valid(struct str id)
-{
-    for (size_t i = 0; i < id.n; i++) {
-        if (!((id.p[i] >= '0' && id.p[i] <= '9') || (id.p[i] >= 'a' && id.p[i] <= 'z')))
-            return false;
-    }
-    return id.n > 0 && id.n <= STANDBY_ID_N;
-}
-
-int standby_read(struct json_object *o, struct now now, struct standby_record *ret,
-                 struct str *ret_title, struct err *err)
-{
-    struct standby_record r = {0};
-    struct str title = STR_EMPTY;
-
-    if (!json_object_is_type(o, json_type_object))
-        return err_set(err, -EINVAL, "no object");
-    if (JSON_GET_FIELDS(o, fields, &r, err) < 0 || json_get_str(o, "title", &title, err) < 0 ||
-        standby_read_age(o, "step_ago_ms", now, &r.step_wall_ms, err) < 0 ||
-        standby_read_age(o, "ack_ago_ms", now, &r.ack.at_wall_ms, err) < 0 ||
-        standby_read_age(o, "covered_ago_ms", now, &r.covered_wall_ms, err) < 0)
-        return -EINVAL;
-    if (!standby_id_valid(str_from(r.id)) || !identity_name_valid(str_from(r.by)) ||
-        (r.steps == 0 && r.ack.id[0] == '\0' && !standby_has_notes(o)) || r.next_ms < 0 ||
-        r.next_ms > STANDBY_DELAY_MAX_MS)
-        return err_set(err, -EINVAL, "a field is out of bounds");
-    r.ack.timeout_ms = clamp_i64(r.ack.timeout_ms, 0, STANDBY_TIMEOUT_MAX_MS);
-    *ret = r;
-    *ret_title = title;
-    return 0;
 }
 
 void standby_put(struct standby_incident *i, struct out *out)
@@ -123,26 +66,20 @@ static int64_t mono_of(int64_t wall_ms, struct now now)
     return now.mono_ms - max_i64(now.wall_ms - wall_ms, 0);
 }
 
-/* Of two records of an incident the one with the later step counts. Edges that were apart, or down,
- * have each numbered generations and steps by themselves, so numbers decide only between steps that
- * were taken together. */
+/* Returns whether both records describe the same step. Their generations can differ, because
+ * take_step keeps the higher one. */
+static bool is_same_step(const struct standby_record *r, int64_t step_ms,
+                         const struct standby_incident *i)
+{
+    return r->steps == i->r.steps && strcmp(r->by, i->r.by) == 0 &&
+           llabs(step_ms - i->step_mono_ms) <= STANDBY_TOGETHER_MS;
+}
+
 static bool is_later(const struct standby_record *r, int64_t step_ms,
                      const struct standby_incident *than)
 {
-    const struct standby_record *was = &than->r;
-    bool together = llabs(step_ms - than->step_mono_ms) <= STANDBY_TOGETHER_MS;
-
-    if (r->steps == 0 || step_ms <= than->anew_mono_ms)
-        return false;
-    if (was->steps == 0)
-        return true;
-    if (together && r->steps == was->steps &&
-        (r->generation == was->generation || strcmp(r->by, was->by) == 0))
-        return false; /* the same one */
-    if (!together)
-        return step_ms > than->step_mono_ms;
-    return r->generation != was->generation ? r->generation > was->generation
-                                            : r->steps > was->steps;
+    return step_ms > than->anew_mono_ms && !is_same_step(r, step_ms, than) &&
+           standby_step_cmp(r, step_ms, &than->r, than->step_mono_ms) > 0;
 }
 
 /* The page of a step that we know of has been accepted. */
@@ -239,7 +176,8 @@ bool standby_restore_record(struct edge *e, struct standby *s, const struct row_
     if (standby_restore_key(s, row))
         return true;
     ok = json_parse_object(row->value, &o, NULL) == 0 &&
-         standby_read(o, now, &r, &title, NULL) == 0 && str_eq_c(row->key, r.id);
+         standby_record_read(o, STANDBY_READER_EDGE, now, &r, &title, NULL) == 0 &&
+         str_eq_c(row->key, r.id);
 
     if (ok) {
         (void)standby_merge(e, s, &r, title, now, NULL);

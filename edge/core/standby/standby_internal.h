@@ -29,11 +29,7 @@ struct standby_told;
 #define STANDBY_REPEATED_MS (2 * MS_PER_MIN) /* Prometheus repeats what fires within */
 #define STANDBY_REOPEN_MS (5 * MS_PER_MIN)   /* reopen_window, while no global node has told it */
 #define STANDBY_KEPT_MS MS_PER_H             /* records, once a global node has the duty */
-#define STANDBY_DELAY_MAX_MS (7 * MS_PER_DAY)
-#define STANDBY_TIMEOUT_MAX_MS (3650 * MS_PER_DAY) /* keeps sums of times from overflowing */
-#define STANDBY_HAND_OVER_MS (8 * MS_PER_S) /* a page on its way holds up a grant no longer */
-#define STANDBY_TOGETHER_MS \
-    (3 * MS_PER_S) /* the edges hear of an alert, and of each other, within */
+#define STANDBY_HAND_OVER_MS (8 * MS_PER_S)  /* a page on its way holds up a grant no longer */
 #define STANDBY_POSITION_UNKNOWN UINT64_MAX
 #define STANDBY_LONG_AGO (INT64_MIN / 2) /* mono: nothing was done yet */
 

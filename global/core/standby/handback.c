@@ -144,7 +144,7 @@ static bool fires_since(const struct member *m, const struct standby_done *d)
     bool joined = m->joined.epoch == m->s.epoch && m->joined.episode == m->s.episode;
 
     return joined && m->opened_mono_ms > d->taken_mono_ms + TOGETHER_MS &&
-           m->s.first_seen_wall_ms > d->step_wall_ms;
+           m->s.first_seen_wall_ms > d->r.step_wall_ms;
 }
 
 /* What has joined the others since waits with them. */
@@ -168,10 +168,10 @@ int64_t standby_until_mono(const struct global *g, const struct incident *i)
         if (!same(&x, &last))
             d = find_done(m->stream->site, &x);
         last = x;
-        if (d == NULL || !d->paged || d->step_mono_ms <= i->step_mono_ms)
+        if (d == NULL || !d->r.paged || d->step_mono_ms <= i->step_mono_ms)
             return 0; /* somebody else's alert, or the last word is ours */
         if (!fires_since(m, d))
-            until = min_i64(until, d->step_mono_ms + d->next_ms);
+            until = min_i64(until, d->step_mono_ms + d->r.next_ms);
     }
     return until != TIME_NEVER ? until : 0;
 }
@@ -180,16 +180,16 @@ int64_t standby_until_mono(const struct global *g, const struct incident *i)
 static struct ack *take_ack(struct global *g, struct incident *i, const struct standby_done *d,
                             struct out *out)
 {
-    struct str id = str_from(d->ack.id), by = str_from(d->ack.by);
-    struct stream_position at = {.epoch = d->ack.epoch, .cursor = d->ack.seq};
-    struct ack *a = ack_add(g, i, id, by, d->ack.at_wall_ms);
+    struct str id = str_from(d->r.ack.id), by = str_from(d->r.ack.by);
+    struct stream_position at = {.epoch = d->r.ack.epoch, .cursor = d->r.ack.seq};
+    struct ack *a = ack_add(g, i, id, by, d->r.ack.at_wall_ms);
 
     if (a == NULL)
         return NULL;
-    comment_set(&a->comment, str_from(d->ack.comment));
+    comment_set(&a->comment, str_from(d->r.ack.comment));
     a->bounded = true;
     a->lap = i->at.lap;
-    known_add(&a->known, str_from(d->ack.stream), &at);
+    known_add(&a->known, str_from(d->r.ack.stream), &at);
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_ACK,
                                          .incident = incident_id(i),
                                          .generation = i->generation,
@@ -197,7 +197,7 @@ static struct ack *take_ack(struct global *g, struct incident *i, const struct s
                                          .target = by,
                                          .cause = STR("edge")});
     standby_tell_ack(g, i, d, out);
-    if (d->ack.timeout_ms > 0 && node_now(g).mono_ms - d->ack.mono_ms >= d->ack.timeout_ms) {
+    if (d->r.ack.timeout_ms > 0 && node_now(g).mono_ms - d->ack_mono_ms >= d->r.ack.timeout_ms) {
         a->revoked = true;
         incident_add_entry_once(g, i, out, "unacknowledged", STR("ack_timeout"),
                                 STR("it timed out while the site was on standby"), id);
@@ -212,7 +212,7 @@ static bool cover(struct global *g, struct incident *i, const struct member *m,
                   const struct standby_done *d, struct out *out)
 {
     struct str uuid = str_from(m->stream->uuid);
-    struct ack *a = ack_find(i, str_from(d->ack.id));
+    struct ack *a = ack_find(i, str_from(d->r.ack.id));
     bool news = a == NULL;
 
     if (a == NULL)
@@ -242,15 +242,15 @@ static bool fired_at(const struct global *g, const struct member *m, int64_t wal
 static bool fired_before_ack(const struct global *g, const struct member *m,
                              const struct standby_done *d)
 {
-    bool own = strcmp(m->stream->uuid, d->ack.stream) == 0 && m->s.epoch == d->ack.epoch;
+    bool own = strcmp(m->stream->uuid, d->r.ack.stream) == 0 && m->s.epoch == d->r.ack.epoch;
 
-    if (d->ack.id[0] == '\0' || !member_holds_open(g, m))
+    if (d->r.ack.id[0] == '\0' || !member_holds_open(g, m))
         return false;
-    if (own && m->s.episode <= d->ack.seq)
+    if (own && m->s.episode <= d->r.ack.seq)
         return true;
     if (d->covered.n > 0)
         return standby_done_covers(d, m);
-    return !own && fired_at(g, m, d->ack.at_wall_ms);
+    return !own && fired_at(g, m, d->r.ack.at_wall_ms);
 }
 
 /* After a long cut an edge's last word may be of an earlier firing of the alert, which has ended.
@@ -307,7 +307,7 @@ static bool may_be_for_previous(const struct global *g, const struct incident *i
         return false;
     incident_make_id(id, str_from(i->dedup_key), i->generation - 1);
     previous = incident_get(g, str_from(id));
-    return previous != NULL && ack_find(previous, str_from(d->ack.id)) != NULL;
+    return previous != NULL && ack_find(previous, str_from(d->r.ack.id)) != NULL;
 }
 
 static bool take_acks(struct global *g, struct incident *i, struct out *out)
@@ -378,9 +378,9 @@ bool standby_may_have_paged(const struct global *g, const struct incident *i)
         if (!same(&x, &last))
             d = find_done(m->stream->site, &x);
         last = x;
-        if (d != NULL && d->steps > 0 && !d->paged && member_holds_open(g, m) &&
+        if (d != NULL && d->r.steps > 0 && !d->r.paged && member_holds_open(g, m) &&
             (i->at.step < 0 || d->step_mono_ms > i->step_mono_ms) &&
-            node_now(g).mono_ms < d->step_mono_ms + d->next_ms)
+            node_now(g).mono_ms < d->step_mono_ms + d->r.next_ms)
             return true;
     }
     return false;

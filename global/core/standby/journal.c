@@ -1,7 +1,6 @@
 /* What a site's edges did while they reached no global node, as they bring it. */
 #include "global/core/standby/journal.h"
 
-#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "global/core/config/config.h"
 #include "global/core/node/node.h"
@@ -18,89 +17,52 @@
 #define NOTES_BYTES_MAX KIB(64) /* of a record */
 #define NEXT_MAX_MS MS_PER_H    /* so long a step at the edge holds up one here at most */
 #define COVERED_MAX 1000        /* alerts of a record; its edges name fewer */
-#define TOGETHER_MS (3 * MS_PER_S)
-
-static const struct json_field fields[] = {
-    JSON_FIELD(struct standby_done, "incident", id),
-    JSON_FIELD(struct standby_done, "generation", generation),
-    JSON_FIELD(struct standby_done, "steps", steps),
-    JSON_FIELD(struct standby_done, "step_at_ms", step_wall_ms),
-    JSON_FIELD(struct standby_done, "next_ms", next_ms),
-    JSON_FIELD(struct standby_done, "paged", paged, .optional = true),
-    JSON_FIELD(struct standby_done, "ack", ack.id, .optional = true),
-    JSON_FIELD(struct standby_done, "ack_by", ack.by, .optional = true),
-    JSON_FIELD(struct standby_done, "ack_comment", ack.comment, .optional = true),
-    JSON_FIELD(struct standby_done, "ack_at_ms", ack.at_wall_ms, .optional = true),
-    JSON_FIELD(struct standby_done, "ack_timeout_ms", ack.timeout_ms, .optional = true),
-    JSON_FIELD(struct standby_done, "ack_stream", ack.stream, .optional = true),
-    JSON_FIELD(struct standby_done, "ack_epoch", ack.epoch, .optional = true),
-    JSON_FIELD(struct standby_done, "ack_seq", ack.seq, .optional = true),
-};
-
-static struct json_object *notes_of(struct json_object *o) /* NULL: there are none */
-{
-    struct json_object *list = NULL;
-
-    return json_get_array(o, "notes", &list, NULL) == 0 && list != NULL &&
-                   json_object_array_length(list) > 0
-               ? list
-               : NULL;
-}
 
 static int read_done(struct json_object *o, struct now now, struct standby_done *ret,
                      struct err *err)
 {
     *ret = (struct standby_done){0};
-    if (!json_object_is_type(o, json_type_object))
-        return err_set(err, -EINVAL, "standby: not an array of objects");
-    if (JSON_GET_FIELDS(o, fields, ret, err) < 0 ||
-        standby_read_age(o, "step_ago_ms", now, &ret->step_wall_ms, err) < 0 ||
-        standby_read_age(o, "ack_ago_ms", now, &ret->ack.at_wall_ms, err) < 0)
+    if (standby_record_read(o, STANDBY_READER_GLOBAL, now, &ret->r, NULL, err) < 0)
         return -EINVAL;
-    if (ret->id[0] == '\0' || (ret->steps == 0 && ret->ack.id[0] == '\0' && notes_of(o) == NULL) ||
-        ret->next_ms < 0)
-        return err_set(err, -EINVAL, "standby: a field is out of bounds");
-    ret->next_ms = min_i64(ret->next_ms, NEXT_MAX_MS);
+    ret->r.next_ms = min_i64(ret->r.next_ms, NEXT_MAX_MS);
     /* Both wall clocks may be wrong. */
     ret->taken_mono_ms = now.mono_ms;
-    ret->step_mono_ms = now.mono_ms - clamp_i64(now.wall_ms - ret->step_wall_ms, 0, NEXT_MAX_MS);
-    ret->ack.mono_ms = now.mono_ms - max_i64(now.wall_ms - ret->ack.at_wall_ms, 0);
+    ret->step_mono_ms = now.mono_ms - clamp_i64(now.wall_ms - ret->r.step_wall_ms, 0, NEXT_MAX_MS);
+    ret->ack_mono_ms = now.mono_ms - max_i64(now.wall_ms - ret->r.ack.at_wall_ms, 0);
     return 0;
 }
 
-/* The edges of a site may number generations and steps differently, so the later step counts: word
- * of the same one comes within TOGETHER_MS. */
+/* Of two records of the same step, the one whose page was accepted is later. */
 static bool is_later(const struct standby_done *a, const struct standby_done *b)
 {
-    if (a->steps == 0 || b->steps == 0)
-        return a->steps > b->steps;
-    if (llabs(a->step_mono_ms - b->step_mono_ms) > TOGETHER_MS)
-        return a->step_mono_ms > b->step_mono_ms;
-    if (a->generation != b->generation)
-        return a->generation > b->generation;
-    return a->steps != b->steps ? a->steps > b->steps : a->paged && !b->paged;
+    int order = standby_step_cmp(&a->r, a->step_mono_ms, &b->r, b->step_mono_ms);
+
+    return order > 0 || (order == 0 && a->r.steps > 0 && a->r.paged && !b->r.paged);
 }
 
 /* One edge may know of a later step, and another one of a later acknowledgement. */
 static void merge(struct standby_done *d, const struct standby_done *done)
 {
     if (is_later(done, d)) {
-        d->generation = done->generation;
-        d->steps = done->steps;
-        d->step_wall_ms = done->step_wall_ms;
-        d->next_ms = done->next_ms;
-        d->paged = done->paged;
+        d->r.generation = done->r.generation;
+        d->r.steps = done->r.steps;
+        d->r.step_wall_ms = done->r.step_wall_ms;
+        d->r.next_ms = done->r.next_ms;
+        d->r.paged = done->r.paged;
         d->step_mono_ms = done->step_mono_ms;
         d->taken_mono_ms = done->taken_mono_ms;
     }
-    if (done->ack.id[0] != '\0' && (d->ack.id[0] == '\0' || done->ack.mono_ms > d->ack.mono_ms))
-        d->ack = done->ack;
+    if (done->r.ack.id[0] != '\0' &&
+        (d->r.ack.id[0] == '\0' || done->ack_mono_ms > d->ack_mono_ms)) {
+        d->r.ack = done->r.ack;
+        d->ack_mono_ms = done->ack_mono_ms;
+    }
 }
 
 /* Of two lists the longer one has what the other has: edges share them. */
 static void keep_notes(struct standby_done *d, struct json_object *o)
 {
-    struct json_object *list = notes_of(o);
+    struct json_object *list = standby_record_notes(o);
     const char *text =
         list != NULL ? json_object_to_json_string_ext(list, JSON_C_TO_STRING_PLAIN) : "";
 
@@ -141,7 +103,7 @@ static void take(struct site *site, const struct standby_done *done, struct json
 {
     struct standby_done *d;
 
-    HASH_FIND(hh, site->standby, done->id, strlen(done->id), d);
+    HASH_FIND(hh, site->standby, done->r.id, strlen(done->r.id), d);
     if (d != NULL) {
         merge(d, done);
         keep_notes(d, o);
@@ -154,7 +116,7 @@ static void take(struct site *site, const struct standby_done *done, struct json
     *d = *done;
     keep_notes(d, o);
     keep_covered(d, o);
-    HASH_ADD_KEYPTR(hh, site->standby, d->id, strlen(d->id), d);
+    HASH_ADD_KEYPTR(hh, site->standby, d->r.id, strlen(d->r.id), d);
 }
 
 int standby_take_journal(struct global *g, const struct stream *s, struct json_object *list,

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "common/base/map.h"
-#include "common/core/escalation/standby_id.h"
+#include "common/core/escalation/standby_record.h"
 #include "common/core/model/cert_identity.h"
 
 struct global;
@@ -13,31 +13,17 @@ struct stream;
 
 /* A page that one of them sent. */
 struct standby_told {
-    char id[17], to[129];
-    char as[STANDBY_ID_N + 1]; /* the incident's id in its text */
+    struct standby_paged page;
     char edge[IDENTITY_NAME_MAX + 1];
-    int64_t at_wall_ms;
-    uint64_t step;
-    bool refused;
     bool told; /* it is in a timeline */
 };
 
 /* The last step that they took for what fires under one alertname and service. */
 struct standby_done {
-    char id[STANDBY_ID_N + 1];
-    uint64_t generation, steps;
-    int64_t step_wall_ms, next_ms;
-    bool paged;
+    struct standby_record r;
     int64_t step_mono_ms;  /* by our clock */
     int64_t taken_mono_ms; /* when a journal brought it */
-    struct {               /* somebody has acknowledged it at an edge; id "": nobody */
-        char id[33], by[129], comment[201];
-        int64_t at_wall_ms;
-        char stream[37]; /* it covers what this one had told by then */
-        uint64_t epoch, seq;
-        int64_t mono_ms;    /* at_wall_ms by our clock */
-        int64_t timeout_ms; /* 0 if it does not time out at the edges */
-    } ack;
+    int64_t ack_mono_ms;   /* r.ack.at_wall_ms on the local clock */
     struct {
         uint64_t *v;
         size_t n, cap;

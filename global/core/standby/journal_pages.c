@@ -2,7 +2,6 @@
  */
 #include "global/core/standby/journal_pages.h"
 
-#include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "global/core/node/node.h"
 #include "global/core/sites/streams.h"
@@ -16,19 +15,10 @@
 #define SETTLE_MS \
     (5 * MS_PER_S) /* the rows of what was paged come with the journal, in any order */
 
-static const struct json_field fields[] = {
-    JSON_FIELD(struct standby_told, "id", id),
-    JSON_FIELD(struct standby_told, "to", to),
-    JSON_FIELD(struct standby_told, "as", as),
-    JSON_FIELD(struct standby_told, "at_ms", at_wall_ms),
-    JSON_FIELD(struct standby_told, "step", step),
-    JSON_FIELD(struct standby_told, "refused", refused, .optional = true),
-};
-
 static bool has(const struct standby_done *d, const char *id)
 {
     VEC_EACH (&d->pages, const struct standby_told, p) {
-        if (strcmp(p->id, id) == 0)
+        if (strcmp(p->page.id, id) == 0)
             return true;
     }
     return false;
@@ -47,10 +37,10 @@ void standby_keep_pages(struct global *g, const struct stream *s, struct json_ob
     JSON_EACH (list, it) {
         struct standby_told p = {0};
 
-        if (d == NULL || d->pages.n >= PAGES_MAX || !json_object_is_type(it.o, json_type_object) ||
-            JSON_GET_FIELDS(it.o, fields, &p, NULL) < 0 || strlen(p.id) != ID_N || has(d, p.id))
+        if (d == NULL || d->pages.n >= PAGES_MAX || !standby_paged_read(it.o, &p.page) ||
+            strlen(p.page.id) != ID_N || has(d, p.page.id))
             continue;
-        p.at_wall_ms = standby_time(p.at_wall_ms);
+        p.page.at_wall_ms = standby_time(p.page.at_wall_ms);
         (void)snprintf(p.edge, sizeof(p.edge), "%s", s->node);
         *VEC_PUSH(&d->pages) = p;
         standby_tell_at(g, s->site, node_now(g).mono_ms + SETTLE_MS);

@@ -75,20 +75,20 @@ static void backdate(struct global *g, struct incident *i, int64_t event_wall_ms
 static void tell(struct global *g, struct incident *i, struct standby_told *p, struct out *out)
 {
     p->told = true;
-    backdate(g, i, p->at_wall_ms);
-    if (standby_is_told(g, i, str_from(p->id)))
+    backdate(g, i, p->page.at_wall_ms);
+    if (standby_is_told(g, i, str_from(p->page.id)))
         return;
-    if (p->as[0] != '\0')
-        call(i, p->as);
+    if (p->page.as[0] != '\0')
+        call(i, p->page.as);
     incident_add_entry_of(
         g, i, out,
         &(struct new_entry){
-            .at_wall_ms = p->at_wall_ms,
-            .what = p->refused ? STR("page refused") : STR("paged"),
-            .who = str_from(p->to),
-            .text = arena_fmt(out_arena(out), "standby, step %lu, by %s", p->step, p->edge),
-            .id = str_from(p->id),
-            .as = strcmp(p->as, i->id) == 0 ? STR_EMPTY : str_from(p->as)});
+            .at_wall_ms = p->page.at_wall_ms,
+            .what = p->page.refused ? STR("page refused") : STR("paged"),
+            .who = str_from(p->page.to),
+            .text = arena_fmt(out_arena(out), "standby, step %lu, by %s", p->page.step, p->edge),
+            .id = str_from(p->page.id),
+            .as = strcmp(p->page.as, i->id) == 0 ? STR_EMPTY : str_from(p->page.as)});
     incident_changed(g, i);
 }
 
@@ -103,15 +103,15 @@ static bool is_better(const struct member *m, const struct member *than)
 void standby_tell_ack(struct global *g, struct incident *i, const struct standby_done *d,
                       struct out *out)
 {
-    backdate(g, i, d->ack.at_wall_ms);
+    backdate(g, i, d->r.ack.at_wall_ms);
     incident_add_entry_of(g, i, out,
-                          &(struct new_entry){.at_wall_ms = d->ack.at_wall_ms,
+                          &(struct new_entry){.at_wall_ms = d->r.ack.at_wall_ms,
                                               .what = STR("acknowledged"),
-                                              .who = str_from(d->ack.by),
-                                              .text = d->ack.comment[0] != '\0'
-                                                          ? str_from(d->ack.comment)
+                                              .who = str_from(d->r.ack.by),
+                                              .text = d->r.ack.comment[0] != '\0'
+                                                          ? str_from(d->r.ack.comment)
                                                           : STR("at the site while it was cut off"),
-                                              .key = str_from(d->ack.id)});
+                                              .key = str_from(d->r.ack.id)});
 }
 
 /* What is open takes notes and acks by what fires (standby.c). This is over: they are for people
@@ -120,7 +120,7 @@ static void tell_acts(struct global *g, struct incident *i, const struct standby
                       struct out *out)
 {
     standby_tell_notes(g, i, NULL, d, out);
-    if (d->ack.id[0] != '\0' && !standby_is_told(g, i, str_from(d->ack.id)))
+    if (d->r.ack.id[0] != '\0' && !standby_is_told(g, i, str_from(d->r.ack.id)))
         standby_tell_ack(g, i, d, out);
 }
 
@@ -130,7 +130,7 @@ static void tell_pages(struct global *g, struct standby_done *d, struct out *out
     struct member *m = d->member;
 
     VEC_EACH (&d->pages, struct standby_told, p) {
-        struct incident *i = incident_get(g, str_from(p->as));
+        struct incident *i = incident_get(g, str_from(p->page.as));
 
         if (i == NULL && !p->told && m != NULL)
             i = m->incident != NULL ? m->incident : incident_of_past(g, m, out);

@@ -1,0 +1,150 @@
+#include "common/core/escalation/standby_record.h"
+
+#include "common/base/json/json_fields.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#define TITLE_MAX 200
+
+static const struct json_field fields[] = {
+    JSON_FIELD(struct standby_record, "incident", id),
+    JSON_FIELD(struct standby_record, "generation", generation),
+    JSON_FIELD(struct standby_record, "steps", steps),
+    JSON_FIELD(struct standby_record, "step_at_ms", step_wall_ms),
+    JSON_FIELD(struct standby_record, "next_ms", next_ms),
+    JSON_FIELD(struct standby_record, "by", by),
+    JSON_FIELD(struct standby_record, "paged", paged, .optional = true),
+    JSON_FIELD(struct standby_record, "ack", ack.id, .optional = true),
+    JSON_FIELD(struct standby_record, "ack_by", ack.by, .optional = true),
+    JSON_FIELD(struct standby_record, "ack_comment", ack.comment, .optional = true),
+    JSON_FIELD(struct standby_record, "ack_at_ms", ack.at_wall_ms, .optional = true),
+    JSON_FIELD(struct standby_record, "ack_timeout_ms", ack.timeout_ms, .optional = true),
+    JSON_FIELD(struct standby_record, "ack_stream", ack.stream, .optional = true),
+    JSON_FIELD(struct standby_record, "ack_epoch", ack.epoch, .optional = true),
+    JSON_FIELD(struct standby_record, "ack_seq", ack.seq, .optional = true),
+    JSON_FIELD(struct standby_record, "covered_at_ms", covered_wall_ms, .optional = true),
+};
+
+static const struct json_field paged_fields[] = {
+    JSON_FIELD(struct standby_paged, "id", id),
+    JSON_FIELD(struct standby_paged, "to", to),
+    JSON_FIELD(struct standby_paged, "as", as),
+    JSON_FIELD(struct standby_paged, "at_ms", at_wall_ms),
+    JSON_FIELD(struct standby_paged, "step", step),
+    JSON_FIELD(struct standby_paged, "refused", refused, .optional = true),
+};
+
+/* Reads an age in milliseconds from the member `key` and converts it to local wall time in
+ * *wall_ms. If the member is missing, *wall_ms keeps the sender's timestamp. */
+static int read_age(struct json_object *o, const char *key, struct now now, int64_t *wall_ms,
+                    struct err *err)
+{
+    int64_t ago_ms = -1;
+    int r = json_get_i64(o, key, &ago_ms, err);
+
+    if (r == 0 && ago_ms >= 0)
+        *wall_ms = now.wall_ms - ago_ms;
+    *wall_ms = standby_time(*wall_ms);
+    return r;
+}
+
+static bool is_for_edges_only(const struct json_field *f)
+{
+    return f->offset == offsetof(struct standby_record, by) ||
+           f->offset == offsetof(struct standby_record, covered_wall_ms);
+}
+
+static bool is_valid(const struct standby_record *r, bool at_edge, bool has_notes)
+{
+    if (r->id[0] == '\0' || r->next_ms < 0 || (r->steps == 0 && r->ack.id[0] == '\0' && !has_notes))
+        return false;
+    return !at_edge || (standby_id_valid(str_from(r->id)) && identity_name_valid(str_from(r->by)) &&
+                        r->next_ms <= STANDBY_DELAY_MAX_MS);
+}
+
+int standby_record_read(struct json_object *o, enum standby_reader reader, struct now now,
+                        struct standby_record *ret, struct str *ret_title, struct err *err)
+{
+    bool at_edge = reader == STANDBY_READER_EDGE;
+    struct standby_record r = {0};
+    struct str title = STR_EMPTY;
+
+    if (!json_object_is_type(o, json_type_object))
+        return err_set(err, -EINVAL, "standby: not an array of objects");
+    for (const struct json_field *f = fields; f < fields + ARRAY_SIZE(fields); f++) {
+        if ((at_edge || !is_for_edges_only(f)) && json_get_fields(o, f, 1, &r, err) < 0)
+            return -EINVAL;
+    }
+    if (read_age(o, "step_ago_ms", now, &r.step_wall_ms, err) < 0 ||
+        read_age(o, "ack_ago_ms", now, &r.ack.at_wall_ms, err) < 0)
+        return -EINVAL;
+    if (at_edge) {
+        if (json_get_str(o, "title", &title, err) < 0 ||
+            read_age(o, "covered_ago_ms", now, &r.covered_wall_ms, err) < 0)
+            return -EINVAL;
+        r.ack.timeout_ms = clamp_i64(r.ack.timeout_ms, 0, STANDBY_TIMEOUT_MAX_MS);
+    }
+    if (!is_valid(&r, at_edge, standby_record_notes(o) != NULL))
+        return err_set(err, -EINVAL, "standby: a field is out of bounds");
+    *ret = r;
+    if (ret_title != NULL)
+        *ret_title = title;
+    return 0;
+}
+
+void standby_record_write(struct json_writer *w, const struct standby_record *r, struct str title)
+{
+    JSON_PUT_FIELDS(w, fields, r);
+    json_put_str(w, "title", str_sub(title, 0, TITLE_MAX));
+}
+
+void standby_record_write_ages(struct json_writer *w, const struct standby_record *r,
+                               struct standby_ages ages)
+{
+    if (r->steps > 0)
+        json_put_i64(w, "step_ago_ms", ages.step_ms);
+    if (r->ack.id[0] != '\0')
+        json_put_i64(w, "ack_ago_ms", ages.ack_ms);
+    if (r->covered_wall_ms != 0)
+        json_put_i64(w, "covered_ago_ms", ages.covered_ms);
+}
+
+struct json_object *standby_record_notes(struct json_object *o)
+{
+    struct json_object *list = NULL;
+
+    if (json_get_array(o, "notes", &list, NULL) < 0 || list == NULL)
+        return NULL;
+    return json_object_array_length(list) > 0 ? list : NULL;
+}
+
+int standby_step_cmp(const struct standby_record *a, int64_t a_mono_ms,
+                     const struct standby_record *b, int64_t b_mono_ms)
+{
+    if (a->steps > 0 && b->steps > 0) {
+        if (llabs(a_mono_ms - b_mono_ms) > STANDBY_TOGETHER_MS)
+            return a_mono_ms > b_mono_ms ? 1 : -1;
+        if (a->generation != b->generation)
+            return a->generation > b->generation ? 1 : -1;
+    }
+    return a->steps > b->steps ? 1 : a->steps < b->steps ? -1 : 0;
+}
+
+bool standby_paged_read(struct json_object *o, struct standby_paged *ret)
+{
+    struct standby_paged p = {0};
+
+    if (!json_object_is_type(o, json_type_object) ||
+        JSON_GET_FIELDS(o, paged_fields, &p, NULL) < 0 || p.id[0] == '\0')
+        return false;
+    *ret = p;
+    return true;
+}
+
+void standby_paged_write(struct json_writer *w, const struct standby_paged *p)
+{
+    json_open_object(w);
+    JSON_PUT_FIELDS(w, paged_fields, p);
+    json_close_object(w);
+}
