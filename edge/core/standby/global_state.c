@@ -6,6 +6,7 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/alerts/alerts.h"
+#include "common/core/escalation/position.h"
 #include "edge/core/node/node.h"
 #include "edge/core/spool/spool.h"
 #include "edge/core/spool/spool_query.h"
@@ -22,14 +23,14 @@ struct known_ack {
     int64_t at_mono_ms;           /* ack.at_wall_ms by our clock */
     bool of_alerts;               /* it covers those that its node knew, else everything */
     struct json_object *streams;  /* … up to where in each stream; lent by `objects` */
-    int lap;                      /* in which it was given */
+    unsigned lap;                 /* in which it was given */
     struct known_ack *next;
 };
 
 struct known_incident {
     struct str id, team;  /* team: lent by `objects`; "": nobody has said */
     uint64_t owner;       /* how often that had changed: the greater one holds */
-    int at[4];            /* lap, phase, round, step: the furthest of any node */
+    struct position at;   /* the latest that any node has reported */
     int64_t step_mono_ms; /* when that was taken */
     bool sure;            /* … as the node says that has taken it */
     int64_t due_mono_ms;  /* when the next one is, or was; TIME_NEVER: there is none */
@@ -101,7 +102,7 @@ static struct known_incident *incident_of(struct standby_known *k, struct str id
         return i;
     i = ARENA_NEW(k->a, struct known_incident);
     i->id = arena_str(k->a, id);
-    i->at[3] = -1;
+    i->at.step = -1;
     i->ack_timeout_ms = -1;
     i->due_mono_ms = TIME_NEVER;
     HASH_ADD_KEYPTR(hh, k->incidents, i->id.p, i->id.n, i);
@@ -177,18 +178,18 @@ static void add_position(const struct standby_known *k, struct known_incident *i
                          struct json_object *o, int64_t taken_mono_ms)
 {
     int64_t step_wall_ms = 0, step_ago_ms = -1, delay_ms = -1, ack_timeout_ms = -1;
-    int at[4] = {0, 0, 0, -1}, order = 0;
+    struct position at = {.step = -1};
+    int order;
 
-    if (JSON_GET(o, NULL, INTO("lap", &at[0]), INTO("phase", &at[1]), INTO("round", &at[2]),
-                 INTO("step", &at[3]), INTO("step_at_ms", &step_wall_ms),
+    if (JSON_GET(o, NULL, INTO("lap", &at.lap), INTO("phase", &at.phase), INTO("round", &at.round),
+                 INTO("step", &at.step), INTO("step_at_ms", &step_wall_ms),
                  INTO("step_ago_ms", &step_ago_ms), INTO("next_ms", &delay_ms),
                  INTO("ack_timeout_ms", &ack_timeout_ms)) < 0)
         return;
-    for (size_t n = 0; n < ARRAY_SIZE(at) && order == 0; n++)
-        order = at[n] - i->at[n];
+    order = position_cmp(&at, &i->at);
     if (order < 0 || (order == 0 && i->sure && step_ago_ms < 0))
         return;
-    memcpy(i->at, at, sizeof(at));
+    i->at = at;
     if (ack_timeout_ms >= 0)
         i->ack_timeout_ms = min_i64(ack_timeout_ms, STANDBY_TIMEOUT_MAX_MS);
     i->sure = step_ago_ms >= 0;
@@ -372,7 +373,7 @@ static bool is_new_to(const struct known_incident *i, const struct spool_row *ro
     bool acked = false;
 
     for (const struct known_ack *a = i->acks; a != NULL; a = a->next)
-        acked |= a->lap >= i->at[0] && !is_revoked(i, a->ack.id);
+        acked |= a->lap >= i->at.lap && !is_revoked(i, a->ack.id);
     return acked && i->step_mono_ms < row->first_seen_mono_ms;
 }
 
@@ -414,9 +415,10 @@ uint64_t standby_known_position(const struct standby_known *k, const char *id)
 
     for (const struct known_key *key = keys_of(k, id); key != NULL; key = key->next) {
         const struct known_incident *i = key->of;
+        const unsigned at[] = {i->at.lap, i->at.phase, i->at.round, (unsigned)i->at.step};
 
-        if (i->at[3] >= 0) /* in whatever order they are */
-            position += fnv1a_64(fnv1a_64(FNV1A_64_BASIS, i->id.p, i->id.n), i->at, sizeof(i->at));
+        if (i->at.step >= 0) /* in whatever order they are */
+            position += fnv1a_64(fnv1a_64(FNV1A_64_BASIS, i->id.p, i->id.n), at, sizeof(at));
     }
     return position;
 }
@@ -426,7 +428,7 @@ int64_t standby_known_stepped_mono(const struct standby_known *k, const char *id
     int64_t last_ms = STANDBY_LONG_AGO;
 
     for (const struct known_key *key = keys_of(k, id); key != NULL; key = key->next) {
-        if (key->of->at[3] >= 0)
+        if (key->of->at.step >= 0)
             last_ms = max_i64(last_ms, key->of->step_mono_ms);
     }
     return last_ms;
@@ -490,7 +492,7 @@ void standby_known_due(const struct standby_known *k, const char *id, const stru
         if (a != NULL) {
             paged = true;
             due_ms = min_i64(due_ms, a->ack.ends_mono_ms);
-        } else if (key->of->at[3] >= 0) {
+        } else if (key->of->at.step >= 0) {
             paged = true;
             due_ms = min_i64(due_ms, is_new_to(key->of, row) ? row->first_seen_mono_ms
                                                              : key->of->due_mono_ms);
@@ -509,7 +511,7 @@ bool standby_known_goes_on(const struct standby_known *k, const char *id, int64_
     int64_t due_ms = TIME_NEVER;
 
     for (const struct known_key *key = keys_of(k, id); key != NULL; key = key->next) {
-        if (key->of->acks != NULL || key->of->at[3] < 0)
+        if (key->of->acks != NULL || key->of->at.step < 0)
             return false;
         due_ms = min_i64(due_ms, key->of->due_mono_ms);
     }

@@ -24,6 +24,7 @@
 #include "common/base/heap.h"
 #include "common/base/map.h"
 #include "common/base/queue.h"
+#include "common/core/escalation/position.h"
 #include "global/core/incident/actions.h"
 #include "global/core/incident/delivery.h"
 #include "global/core/incident/forced_alerts.h"
@@ -54,13 +55,6 @@ enum severity {
     SEVERITY_WARNING,
     SEVERITY_ERROR,
     SEVERITY_CRITICAL
-};
-
-struct position {
-    unsigned lap, phase, round;
-    int step;             /* -1: nothing was claimed yet */
-    unsigned first_round; /* of this phase in this lap; follows from the others */
-    bool to_acker;        /* before the policy: whoever has acknowledged is paged (new_alerts.h) */
 };
 
 /* One page of the present step. */

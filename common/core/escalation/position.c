@@ -1,0 +1,16 @@
+#include "common/core/escalation/position.h"
+
+int position_cmp(const struct position *a, const struct position *b)
+{
+    if (a->lap != b->lap)
+        return a->lap > b->lap ? 1 : -1;
+    if (a->phase != b->phase)
+        return a->phase > b->phase ? 1 : -1;
+    if (a->round != b->round)
+        return a->round > b->round ? 1 : -1;
+    /* Nodes that were partitioned can use the same round, one to page the user who acknowledged and
+     * the other to start the policy. The policy is later. */
+    if (a->to_acker != b->to_acker)
+        return a->to_acker ? -1 : 1;
+    return a->step > b->step ? 1 : a->step < b->step ? -1 : 0;
+}
