@@ -16,8 +16,6 @@
 #include "edge/core/uplink/paging_duty.h"
 #include "edge/core/uplink/uplink.h"
 
-#define INCIDENT_N 24 /* other names are of other things */
-
 struct known_ack {
     struct standby_known_ack ack; /* its id is "" when somebody has closed the incident */
     int64_t at_mono_ms;           /* ack.at_wall_ms by our clock */
@@ -213,6 +211,12 @@ static void add_forced(struct standby_known *k, struct json_object *o)
     }
 }
 
+/* Every other kind of mirror has a "kind/" prefix, except for the status of a global node. */
+static bool is_incident_key(struct str key)
+{
+    return !str_contains(key, STR("/")) && !str_eq_c(key, "node");
+}
+
 static void on_mirror(struct str incident, struct str body, int64_t taken_mono_ms, void *arg)
 {
     struct standby_known *k = arg;
@@ -222,7 +226,7 @@ static void on_mirror(struct str incident, struct str body, int64_t taken_mono_m
     uint64_t owner = 0;
     bool forced = false;
 
-    if (incident.n != INCIDENT_N || json_parse_object(body, &o, NULL) < 0)
+    if (!is_incident_key(incident) || json_parse_object(body, &o, NULL) < 0)
         return;
     *VEC_PUSH(&k->objects) = o;
     if (JSON_GET(o, NULL, INTO("state", &state), INTO("team", &team), INTO("owner", &owner),
