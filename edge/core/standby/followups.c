@@ -3,6 +3,7 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "common/core/alerts/alerts.h"
+#include "common/core/escalation/followup.h"
 #include "common/core/metrics/metrics.h"
 #include "edge/core/node/node.h"
 #include "edge/core/node/rows.h"
@@ -91,8 +92,7 @@ void told_put(const struct told_page *p, struct out *out)
 void told_note_sent(struct told_page *p, struct out *out)
 {
     if (p->event == NOTICE_REOPENED) {
-        /* A service has a new alert, which it still has to be told is acknowledged. */
-        p->r.heard = told_is_acked(p) && p->r.key[0] == '\0' ? NOTICE_ACKNOWLEDGED : NOTICE_PAGE;
+        p->r.heard = followup_after_reopened(told_is_acked(p), p->r.key[0] != '\0');
         p->r.flapping = p->of->flapping = true;
         p->r.reopens++;
         if (p->r.key[0] != '\0' && p->outgoing.attempt.to != NULL)

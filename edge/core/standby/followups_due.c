@@ -1,8 +1,8 @@
 /* What has come of the incidents that this edge paged for, and what those who were paged are to
  * hear of it. */
-#include "common/base/hash.h"
 #include "common/base/json/json_fields.h"
 #include "common/core/alerts/alerts.h"
+#include "common/core/escalation/followup.h"
 #include "edge/core/node/node.h"
 #include "edge/core/spool/spool.h"
 #include "edge/core/spool/spool_query.h"
@@ -57,7 +57,7 @@ static void look_at_refused(const struct alert *a, int64_t since_mono_ms UNUSED,
 static bool is_named(const struct look *l, const struct alert *a, struct json_object *names)
 {
     struct str site = edge_config(l->e)->federation->site;
-    uint64_t own = fnv1a_64(standby_name_of(a->fp, a->starts_wall_ms), site.p, site.n), name;
+    uint64_t own = standby_site_name_of(site, a->fp, a->starts_wall_ms), name;
 
     JSON_EACH (names, it) {
         if (json_object_is_type(it.o, json_type_string) && str_to_hex_u64(json_str(it.o), &name) &&
@@ -277,26 +277,26 @@ static bool wants_resolved(const struct look *l, const struct told_page *p)
     return to != NULL && notice_is_wanted(to, NOTICE_RESOLVED);
 }
 
+/* The edge looks for changes periodically, so only the resolved notification has a due time. */
 static enum notice_event owed(const struct look *l, const struct told_page *p,
                               int64_t *ret_due_mono_ms)
 {
     const struct told_incident *i = p->of;
+    bool forced = p->r.forced_wall_ms != 0;
+    struct followup next = followup_next(
+        &(struct followup_state){.last_sent = p->r.heard,
+                                 .replaced = is_replaced(p),
+                                 .resolved = forced || i->over_mono_ms != 0,
+                                 .resolved_mono_ms = forced ? 0 : i->over_mono_ms,
+                                 .forced = forced,
+                                 .flapping = i->flapping,
+                                 .wants_resolved = i->over_mono_ms != 0 && wants_resolved(l, p),
+                                 .reopen_window_ms = l->t->reopen_ms,
+                                 .acknowledged = told_is_acked(p),
+                                 .reopened = needs_reopened_notice(l, p)});
 
-    *ret_due_mono_ms = 0;
-    if (p->r.heard == NOTICE_RESOLVED)
-        return needs_reopened_notice(l, p) ? NOTICE_REOPENED : NOTICE_PAGE;
-    if (is_replaced(p))
-        return NOTICE_REPLACED;
-    if (p->r.forced_wall_ms != 0)
-        return NOTICE_RESOLVED;
-    if (i->over_mono_ms != 0) {
-        /* A recipient that gets no resolved notification keeps its page until the window ends. */
-        *ret_due_mono_ms =
-            i->over_mono_ms +
-            reopen_resolved_delay_ms(i->flapping || !wants_resolved(l, p), l->t->reopen_ms);
-        return NOTICE_RESOLVED;
-    }
-    return told_is_acked(p) && p->r.heard < NOTICE_ACKNOWLEDGED ? NOTICE_ACKNOWLEDGED : NOTICE_PAGE;
+    *ret_due_mono_ms = next.due_mono_ms;
+    return next.event;
 }
 
 /* A message that the next change has made wrong does not leave. If it got no response it may have

@@ -2,7 +2,7 @@
 
 #include "common/base/json/json.h"
 #include "common/base/vec.h"
-#include "common/core/escalation/reopen.h"
+#include "common/core/escalation/followup.h"
 #include "common/core/integrations/notice_alerts.h"
 #include "common/core/integrations/page_address.h"
 #include "common/core/metrics/metrics.h"
@@ -314,11 +314,6 @@ bool paged_merge(struct incident *i, const struct paged_list *said)
 
 /* ---- what is owed ---- */
 
-struct owed {
-    enum notice_event event; /* NOTICE_PAGE: nothing */
-    int64_t due_mono_ms;
-};
-
 bool paged_is_replaced(const struct incident *i, const struct paged *p)
 {
     bool later = false;
@@ -367,38 +362,28 @@ static bool has_it_still(const struct global *g, const struct incident *i, const
                                     : targets_name(g, i->team, str_from(p->target));
 }
 
-/* A recipient that gets no resolved notification keeps its page for as long as the incident can
- * reopen. */
-static int64_t resolved_delay_ms(const struct global *g, const struct incident *i,
-                                 const struct paged *p)
+static struct followup owed(const struct global *g, const struct incident *i, const struct paged *p)
 {
-    if (i->forced)
-        return 0;
-    return reopen_resolved_delay_ms(incident_is_flapping(i) || !paged_wants_resolved(g, p),
-                                    node_config(g)->reopen_window_ms);
-}
+    int64_t reopened_mono_ms;
 
-static struct owed owed(const struct global *g, const struct incident *i, const struct paged *p)
-{
     if (i->past)
-        return (struct owed){NOTICE_PAGE, TIME_NEVER};
-    if (p->heard > NOTICE_ACKNOWLEDGED) {
-        int64_t due_mono_ms = firing_again_notice_mono(g, i, p);
-
-        if (due_mono_ms == TIME_NEVER || (i->owner.n > p->owner && !has_it_still(g, i, p)))
-            return (struct owed){NOTICE_PAGE, TIME_NEVER};
-        return (struct owed){NOTICE_REOPENED, due_mono_ms};
-    }
-    if (p->key[0] != '\0' && paged_is_replaced(i, p))
-        return (struct owed){NOTICE_REPLACED, 0};
-    if (i->owner.n > p->owner && !has_it_still(g, i, p))
-        return (struct owed){NOTICE_REASSIGNED, 0};
-    if (i->resolved)
-        return (struct owed){NOTICE_RESOLVED, i->resolved_mono_ms + resolved_delay_ms(g, i, p)};
-    if (incident_acked(i) && p->heard < NOTICE_ACKNOWLEDGED && !responder_is_called(i, p->target) &&
-        !has_acked_last(i, p))
-        return (struct owed){NOTICE_ACKNOWLEDGED, acked_mono_ms(i)};
-    return (struct owed){NOTICE_PAGE, TIME_NEVER};
+        return (struct followup){.event = NOTICE_PAGE};
+    reopened_mono_ms = firing_again_notice_mono(g, i, p);
+    return followup_next(&(struct followup_state){
+        .last_sent = p->heard,
+        .replaced = p->key[0] != '\0' && paged_is_replaced(i, p),
+        .reassigned = i->owner.n > p->owner && !has_it_still(g, i, p),
+        .resolved = i->resolved,
+        .resolved_mono_ms = i->resolved_mono_ms,
+        .forced = i->forced,
+        .flapping = i->resolved && incident_is_flapping(i),
+        .wants_resolved = i->resolved && paged_wants_resolved(g, p),
+        .reopen_window_ms = node_config(g)->reopen_window_ms,
+        .acknowledged =
+            incident_acked(i) && !responder_is_called(i, p->target) && !has_acked_last(i, p),
+        .acknowledged_mono_ms = acked_mono_ms(i),
+        .reopened = reopened_mono_ms != TIME_NEVER,
+        .reopened_mono_ms = reopened_mono_ms});
 }
 
 static bool is_ours(const struct global *g, const struct paged *p)
@@ -465,7 +450,7 @@ static void note_reopened(const struct global *g, const struct incident *i, stru
 {
     (void)snprintf(p->by, sizeof(p->by), "%s", node_name(g));
     p->reopened_n = p->n++;
-    p->heard = incident_acked(i) && p->key[0] == '\0' ? NOTICE_ACKNOWLEDGED : NOTICE_PAGE;
+    p->heard = followup_after_reopened(incident_acked(i), p->key[0] != '\0');
     open_page_resume(g, i, p, 0);
 }
 
@@ -479,7 +464,7 @@ static const char *cause_of(const struct global *g, const struct paged_message *
                : "";
 }
 
-static bool is_outdated(const struct paged_message *m, struct owed o)
+static bool is_outdated(const struct paged_message *m, struct followup o)
 {
     return o.event != m->event ||
            (m->outgoing.attempt.tries == 0 && o.due_mono_ms < m->due_mono_ms);
@@ -510,7 +495,7 @@ void paged_review(struct global *g, struct incident *i, struct out *out)
     firing_again_review(g, i, out);
     VEC_EACH (&i->paged, struct paged *, it) {
         struct paged *p = *it;
-        struct owed o = owed(g, i, p);
+        struct followup o = owed(g, i, p);
 
         if (p->message != NULL && outbox_is_in_flight(&p->message->outgoing))
             continue; /* its answer decides */
