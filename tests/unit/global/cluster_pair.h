@@ -1,6 +1,6 @@
-/* Two global nodes, g1 and g2, in a cluster, in virtual time: what one says reaches the other after
- * a millisecond, unless they are cut from each other. What edges carry between them is up to the
- * test. */
+/* Test fixture with two clustered global nodes, g1 and g2, in virtual time. A message from one node
+ * reaches the other after one millisecond, unless the test has partitioned them. The test decides
+ * which mirrors the edges relay between the nodes. */
 #pragma once
 
 #include "common/base/queue.h"
@@ -9,25 +9,27 @@
 #define CLUSTER_DELAY_MS 1
 #define CONNECTIONS_MAX 4096
 
-struct cluster_news { /* on its way */
+struct cluster_news { /* A cluster event in transit. */
     TAILQ_ENTRY(cluster_news) link;
     int64_t at_ms;
     int to;
-    uint64_t number; /* of a stream; 0: a packet */
+    uint64_t number; /* Connection number, or 0 for a packet. */
     struct engine_cluster_input in;
     char *bytes;
 };
 
 struct cluster_pair {
     struct world v[2];
-    struct relay down[2]; /* fra1's edge, that stores what a node tells */
+    struct relay down[2]; /* The edge of fra1, which stores each node's mirrors. */
     bool cut;
-    TAILQ_HEAD(, cluster_news) news;    /* all take the same time */
-    uint64_t conns[CONNECTIONS_MAX][2]; /* the two ends' ids; by connection, from 1 */
+    /* In delivery order, because all events have the same delay. */
+    TAILQ_HEAD(, cluster_news) news;
+    /* Connection IDs at both ends, indexed by connection number starting at 1. */
+    uint64_t conns[CONNECTIONS_MAX][2];
     uint64_t connections;
 };
 
-static struct cluster_pair *the_pair; /* whose worlds speak */
+static struct cluster_pair *the_pair; /* The pair that the cluster callbacks operate on. */
 
 static inline struct gossip_address pair_address(int i)
 {
@@ -122,7 +124,7 @@ static inline void pair_stand_at(struct cluster_pair *p, int64_t mono_ms)
     }
 }
 
-/* Time passes for both. */
+/* Advances the time of both nodes by `ms`, running their timers and delivering cluster events. */
 static inline void pair_run(struct cluster_pair *p, int64_t ms)
 {
     int64_t end = p->v[0].now.mono_ms + ms;
@@ -158,7 +160,8 @@ static inline void pair_start(struct cluster_pair *p, int i, const char *boot, b
     world_start(&p->v[i], boot, regressed);
 }
 
-/* secret: of the second node; NULL: that of the first. */
+/* Starts both nodes and lets them form a cluster. `secret` is the cluster secret of g2. If it is
+ * NULL, g2 uses the same secret as g1. */
 static inline struct cluster_pair *pair_new(const char *config, const char *secret)
 {
     struct cluster_pair *p = xcalloc(1, sizeof(*p));
@@ -191,8 +194,8 @@ static inline void pair_free(struct cluster_pair *p)
     free(p);
 }
 
-/* The edge grants the first node, or tells the second that it does; it stores what they tell and
- * carries nothing on. */
+/* Sends a heartbeat from the edge of fra1 to both nodes. It grants paging duty to g1 and reports to
+ * g2 that g1 holds it. */
 static inline void pair_beat(struct cluster_pair *p)
 {
     grant(&p->v[0], fra_e1, UUID_A);

@@ -1,7 +1,8 @@
-/* A global engine with its own store, in virtual time. By default the events about members,
- * sites, duty and mirrors (node/events.h) are only recorded, so a test sees exactly what sites/
- * and replication/ report. With FIXTURE_INCIDENTS all events have their real handlers, and
- * world.config_text is the configuration. */
+/* Test fixture that runs a global engine with a fake database, in virtual time.
+ *
+ * By default, the events about members, sites, paging duty and mirrors (node/events.h) are only
+ * recorded, so a test sees exactly what sites/ and replication/ report. If FIXTURE_INCIDENTS is
+ * defined, all events have their real handlers and world.config_text is the configuration. */
 #pragma once
 
 #include "common/base/json/json.h"
@@ -24,7 +25,7 @@
 
 struct row_copy {
     uint32_t kind;
-    char *key, *value; /* value NULL: removal */
+    char *key, *value; /* `value` is NULL if the row is being deleted. */
     size_t key_n, value_n;
     uint64_t txn;
 };
@@ -37,9 +38,9 @@ struct rows {
 struct answer {
     uint64_t id;
     int status;
-    char *body; /* all slices so far */
+    char *body; /* All slices of the response received so far. */
     bool more;
-    char allow[32]; /* the header of a 405 */
+    char allow[32]; /* The Allow header of a 405 response. */
     bool uncached;
 };
 
@@ -69,11 +70,12 @@ struct world {
     struct answers answers;
     uint64_t next_request, newest_txn;
     int64_t wake;
-    bool manual; /* rows wait for world_commit or world_fail */
+    /* If true, rows stay queued until the test calls world_commit() or world_fail(). */
+    bool manual;
     size_t ledger[LEDGER_VERDICTS];
     int64_t last_duty_until;
-    void (*on_cluster)(struct world *w,
-                       const struct engine_cluster *cluster); /* NULL: nobody listens */
+    /* Receives the cluster output of each step. May be NULL. */
+    void (*on_cluster)(struct world *w, const struct engine_cluster *cluster);
 };
 
 static inline struct global_config *world_config(const struct world *w)
@@ -97,7 +99,7 @@ static inline struct global_config *world_config(const struct world *w)
     "escalation_policies: [{name: p, steps: [{notify: [{receiver: r}]}]}]\n" \
     "teams: [{name: root, escalation_policy: p}]\n"
 
-/* ---- recorded events ---- */
+/* ---- Recorded events ---- */
 
 static struct {
     size_t changes[MEMBER_HELD + 1];
@@ -133,7 +135,7 @@ static void record_mirror(struct global *g UNUSED, struct str origin UNUSED, str
     (void)snprintf(heard.last_mirror, sizeof(heard.last_mirror), STR_FMT, STR_ARG(name));
 }
 
-static struct global_events test_events; /* a test may replace further callbacks */
+static struct global_events test_events; /* A test may replace more of these callbacks. */
 
 /* If a test sets this, it is called once, at the start of the next step. */
 static void (*inside_step)(struct global *g, struct out *out);
@@ -166,7 +168,7 @@ static inline void record_events(struct global *g)
 
 #endif
 
-/* ---- steps ---- */
+/* ---- Running the engine ---- */
 
 static inline struct global *world_global(struct world *w)
 {
@@ -218,7 +220,7 @@ static inline void rows_drop(struct rows *r)
     VEC_CLEAR(r);
 }
 
-/* All queued rows reach the disk. */
+/* Writes all queued rows to the fake disk and reports the commit to the engine. */
 static inline void world_commit(struct world *w)
 {
     struct engine_input in = {.kind = ENGINE_STORED,
@@ -235,7 +237,7 @@ static inline void world_fail(struct world *w, enum store_result result)
     struct engine_input in = {.kind = ENGINE_STORED,
                               .stored = {.txn = w->newest_txn, .result = result}};
 
-    world_step(w, &in); /* the rows stay queued: the store tries again */
+    world_step(w, &in); /* The rows stay queued because the store retries. */
 }
 
 static inline void answer_append(struct world *w, const struct engine_reply *r)
@@ -322,7 +324,7 @@ static inline void world_step(struct world *w, struct engine_input *in)
         world_commit(w);
 }
 
-/* Runs the wake-ups that are asked for up to the given time, then stands there. */
+/* Advances the clocks to `mono_ms`, running every timer that the engine sets on the way. */
 static inline void world_run_to(struct world *w, int64_t mono_ms)
 {
     struct engine_input tick = {.kind = ENGINE_TICK};
@@ -400,7 +402,7 @@ static inline void world_init(struct world *w)
 }
 #endif
 
-/* The process dies: what was not committed is gone. */
+/* Simulates a crash and a restart. Uncommitted rows are lost. */
 static inline void world_restart(struct world *w)
 {
     rows_drop(&w->queued);
@@ -424,7 +426,7 @@ static inline void world_clear(struct world *w)
     VEC_CLEAR(&w->sent);
 }
 
-/* ---- requests ---- */
+/* ---- Requests ---- */
 
 struct peer {
     const char *site, *node;
@@ -473,7 +475,7 @@ static inline const struct answer *world_answer(const struct world *w, uint64_t 
     return NULL;
 }
 
-/* 0 while there is no answer */
+/* Returns the HTTP status of the response to a request, or 0 if there is no response yet. */
 static inline int world_status(const struct world *w, uint64_t id)
 {
     const struct answer *a = world_answer(w, id);
@@ -490,7 +492,7 @@ static inline int world_status(const struct world *w, uint64_t id)
                      (want_status), (want_text)); \
     } while (0)
 
-/* A row of a batch. */
+/* Appends one row to the JSON list of rows for a batch. */
 static inline void row_text(struct buf *b, uint64_t seq, uint64_t fp, uint64_t episode,
                             const char *state)
 {
@@ -520,7 +522,8 @@ static inline uint64_t world_batch(struct world *w, struct peer peer, const char
     return id;
 }
 
-/* One row: the alert fp is in the state from seq on. */
+/* Sends a batch with a single row, number `seq`, that puts alert `fp` in the given state. Returns
+ * the request ID. */
 static inline uint64_t world_say(struct world *w, struct peer peer, const char *uuid, uint64_t seq,
                                  uint64_t fp, const char *state)
 {

@@ -1,5 +1,6 @@
-/* Worlds with the real incident side: two sites, an edge each or two, two globals g1 and g2 whose
- * mirrors a fake edge carries. */
+/* Test fixture with real incident handling. It provides two sites with one or two edges each,
+ * configurations for one or two global nodes (g1 and g2), and a fake edge that relays mirrors
+ * between the nodes. */
 #pragma once
 
 #define FIXTURE_INCIDENTS
@@ -64,7 +65,8 @@ struct say {
     int64_t first_seen_ms, starts_ms;
 };
 
-/* A row of an alert; labels by default alertname A, team plat, critical. fp 0: 1. */
+/* Sends one alert row from an edge. Fields that are left unset default to a firing, critical alert
+ * with alertname A, team plat and fingerprint 1. */
 static inline uint64_t say_full(struct world *w, struct peer peer, const char *uuid, struct say s)
 {
     char row[1024];
@@ -86,7 +88,7 @@ static inline uint64_t say_full(struct world *w, struct peer peer, const char *u
 
 #define SAY(w, peer, uuid, ...) (void)say_full((w), (peer), (uuid), (struct say){__VA_ARGS__})
 
-/* A heartbeat that grants this node, or says that another one holds. */
+/* Sends a heartbeat in which the edge grants paging duty to this node. */
 static inline void grant(struct world *w, struct peer peer, const char *uuid)
 {
     char more[160];
@@ -109,7 +111,8 @@ static inline void beat_holder(struct world *w, struct peer peer, const char *uu
     (void)world_post(w, peer, "heartbeats", body);
 }
 
-/* The same of an edge that was last answered by g2 so long ago. */
+/* Sends a heartbeat in which the edge reports that `holder` has paging duty and that g2 last
+ * responded `heard_ms` ago. */
 static inline void beat_heard(struct world *w, struct peer peer, const char *uuid,
                               const char *holder, int heard_ms)
 {
@@ -123,7 +126,7 @@ static inline void beat_heard(struct world *w, struct peer peer, const char *uui
     (void)world_post(w, peer, "heartbeats", body);
 }
 
-/* Time passes; the site's edge grants every ten seconds. */
+/* Advances the time by `ms` while the edge renews this node's paging duty every 10 seconds. */
 static inline void stay(struct world *w, struct peer peer, const char *uuid, int64_t ms)
 {
     for (; ms > 0; ms -= 10000) {
@@ -132,7 +135,8 @@ static inline void stay(struct world *w, struct peer peer, const char *uuid, int
     }
 }
 
-/* Every edge that is there says that it has stored what a lone node has told. */
+/* Makes every live edge confirm that it has stored this node's mirrors. Does nothing if more than
+ * one global node is configured. */
 static inline void edges_store(struct world *w)
 {
     const struct global *g = real(w);
@@ -245,7 +249,7 @@ static inline void deliver(struct world *w, size_t n, enum send_outcome outcome,
     deliver_after(w, n, outcome, status, -1);
 }
 
-/* Every receiver accepts what is under way. */
+/* Responds with 200 to every notification that is in flight. */
 static inline void deliver_all(struct world *w)
 {
     for (size_t n = 0; n < w->sent.n; n++) {
@@ -254,7 +258,7 @@ static inline void deliver_all(struct world *w)
     }
 }
 
-/* An edge carries what another node has said. */
+/* Relays another node's mirror to this node through the edge of fra1. */
 static inline void send_one(struct world *w, const struct mirror *m)
 {
     struct json_writer j;
@@ -276,7 +280,7 @@ static inline void send_one(struct world *w, const struct mirror *m)
     buf_clear(&b);
 }
 
-/* The same in words of its own. */
+/* Builds and signs a mirror with the given body, and relays it to this node through an edge. */
 static inline void send_body(struct world *w, const char *origin, uint64_t ver,
                              const char *incident, const char *body)
 {
@@ -290,11 +294,12 @@ static inline void send_body(struct world *w, const char *origin, uint64_t ver,
     send_one(w, &m);
 }
 
-/* ---- the fake edge: carries what `from` tells its stream to `to`, and confirms it ---- */
+/* ---- Fake edge that fetches mirrors from one node, confirms them and relays them to another
+ * ---- */
 
 struct relay {
     uint64_t since;
-    uint64_t request; /* the poll under way; 0: none */
+    uint64_t request; /* ID of the pending poll request, or 0 if there is none. */
 };
 
 static inline void relay_poll(struct relay *r, struct world *from, struct peer peer,
@@ -307,7 +312,8 @@ static inline void relay_poll(struct relay *r, struct world *from, struct peer p
     r->request = world_request(from, peer, "GET", "/federation/v1/directives", query, "");
 }
 
-/* What has been told since is stored at the edge and, with `to`, carried on. */
+/* Fetches and confirms all new mirrors of node `from`. Also relays them to node `to`, unless `to`
+ * is NULL. */
 static inline void relay(struct relay *r, struct world *from, struct world *to, struct peer peer,
                          const char *uuid)
 {

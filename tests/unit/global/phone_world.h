@@ -1,4 +1,4 @@
-/* Worlds with people who are paged by phone, and what Twilio posts. */
+/* Test fixture with users who are paged by phone, and helpers that simulate Twilio's callbacks. */
 #pragma once
 
 #include "tests/unit/global/incident_world.h"
@@ -27,11 +27,12 @@
 
 struct posted {
     const char *query;
-    const char *fields[10]; /* name, value …, by name */
-    const char *token;      /* NULL: the right one */
+    const char *fields[10]; /* Alternating names and values, sorted by name. */
+    const char *token;      /* Token to sign the request with, or NULL for the correct one. */
 };
 
-/* As Twilio does: the URL, then names and values. */
+/* Posts a callback to the node. Like Twilio, it signs the URL followed by the field names and
+ * values. */
 static inline uint64_t post(struct world *w, const struct posted *p)
 {
     struct engine_input in = {.kind = ENGINE_REQUEST};
@@ -65,8 +66,8 @@ static inline uint64_t post(struct world *w, const struct posted *p)
     POST((w), .fields = {"Body", text, "From", from, "MessageSid", sid, NULL})
 #define ANN "+491711"
 
-/* The query of the address at which the n-th message wants to hear what has become of it; "": it
- * does not. */
+/* Returns the query string of the status callback URL in sent message `n`, or "" if the message has
+ * no status callback. */
 static inline const char *report_query(const struct world *w, size_t n, char ret[1024])
 {
     static const char name[] = "&StatusCallback=";

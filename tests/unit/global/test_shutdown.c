@@ -1,4 +1,4 @@
-/* An orderly stop with pages on their way. */
+/* Tests a graceful shutdown while pages are in flight. */
 #include "tests/unit/global/incident_world.h"
 
 #include "global/core/shutdown.h"
@@ -29,9 +29,9 @@ static void duty_is_given_up_once_the_answer_is_in_and_told(void **state)
     assert_false(has_released(&w));
     w.manual = true;
     deliver(&w, 0, SEND_ANSWERED, 200);
-    assert_false(has_released(&w)); /* nobody else can know of it yet */
+    assert_false(has_released(&w)); /* No other node can know of the delivery yet. */
     world_commit(&w);
-    advance(&w, HAND_OVER_SEND_MS); /* no poll of the edge's comes */
+    advance(&w, HAND_OVER_SEND_MS); /* The edge does not poll during this time. */
     assert_true(has_released(&w));
     assert_int_equal(w.sent.n, 1);
     world_clear(&w);
@@ -46,14 +46,16 @@ static void an_answer_is_not_waited_for_longer(void **state)
     advance(&w, HAND_OVER_MS - 1);
     assert_false(has_released(&w));
     assert_false(newest(&w)->marks.v[0].unsure);
-    w.now.mono_ms += 3; /* a timer is late */
+    w.now.mono_ms += 3; /* The timer fires late. */
     w.manual = true;
     tick(&w);
-    assert_true(newest(&w)->marks.v[0].unsure); /* the next node says that it may have arrived … */
+    /* The next node will flag this page as a possible duplicate. */
+    assert_true(newest(&w)->marks.v[0].unsure);
     advance(&w, 100);
-    assert_false(has_released(&w)); /* … once it can know */
+    /* The node keeps paging duty until the next node can learn of the unconfirmed page. */
+    assert_false(has_released(&w));
     world_commit(&w);
-    advance(&w, HAND_OVER_SEND_MS); /* no poll of the edge's comes */
+    advance(&w, HAND_OVER_SEND_MS); /* The edge does not poll during this time. */
     assert_true(has_released(&w));
     assert_false(w.sent.v[0].cancelled);
     world_clear(&w);

@@ -1,4 +1,4 @@
-/* What the web page asks a global node for, again and again. */
+/* Tests the endpoints that the web interface polls on a global node, including their ETags. */
 #include "tests/unit/global/incident_world.h"
 
 struct said {
@@ -6,7 +6,8 @@ struct said {
     char tag[100], body[8000];
 };
 
-/* The answer may take steps. */
+/* Sends a GET request and runs the engine until it responds, which may take several steps. The
+ * result is valid until the next call. */
 static const struct said *ask(struct world *w, const char *path, const char *query, const char *tag)
 {
     static struct said said;
@@ -92,7 +93,8 @@ static void views_are_written_once_for_those_who_ask_again(void **state)
         SAY(&w, fra_e1, UUID_A, .seq = 2 + i, .suppressed = i % 2 == 0 ? "muted:night" : "");
         assert_int_equal(ask(&w, paths[i], "", tag)->status, 200);
     }
-    assert_string_equal(ask(&w, "/api/v1/sites", "", "")->tag, ""); /* says how long ago */
+    /* This response has no ETag because it contains relative times. */
+    assert_string_equal(ask(&w, "/api/v1/sites", "", "")->tag, "");
     world_clear(&w);
 }
 

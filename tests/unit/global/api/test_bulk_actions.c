@@ -1,4 +1,4 @@
-/* One request for all incidents that match. */
+/* Tests requests that apply one action to all matching incidents. */
 #include "global/core/api/bulk_actions.h"
 #include "global/core/lifecycle/pending_writes.h"
 #include "tests/unit/global/cluster_pair.h"
@@ -70,7 +70,7 @@ static void all_that_match_are_acknowledged(void **state)
     }
 }
 
-/* What one refuses does not stop the others, and the answer says so. */
+/* A failure for one incident does not stop the others, and the response reports each result. */
 static void each_has_its_answer(void **state)
 {
     struct world w;

@@ -1,10 +1,10 @@
-/* Calendars of who is on call: who may read them, and what stands in them. */
+/* Tests the on-call calendar feeds: who can read them and what they contain. */
 #include "common/base/json/json.h"
 #include "global/core/api/ics.h"
 #include "global/core/oncall/overrides.h"
 #include "tests/unit/global/incident_world.h"
 
-/* The worlds begin on Tuesday, 14 November 2023, at 22:13 UTC. */
+/* Tests start on Tuesday, 14 November 2023, at 22:13 UTC. */
 #define PEOPLE \
     "receivers: [{name: push, webhook_configs: [{url: 'http://push/'}]}]\n" \
     "users:\n" \
@@ -20,7 +20,8 @@
     "layers: [{users: [ann, bob], start: 2023-11-06 09:00, " \
     "every: 1w}]}\n"
 
-/* The address without what stands before the path. */
+/* Requests a calendar URL from `path` and returns the URL's query string. The string is valid until
+ * the next call. */
 static const char *address(struct world *w, const char *path)
 {
     static const char start[] = "https://g1:9193/calendar.ics?";
@@ -77,11 +78,11 @@ static void only_who_has_the_address_may_read(void **state)
     (void)snprintf(forged, sizeof(forged), "%s", schedule);
     forged[strlen(forged) - 1] ^= 1;
     assert_int_equal(fetch(&w, forged)->status, 404);
-    /* The key of one opens no other. */
+    /* The key of one calendar is not valid for another. */
     (void)snprintf(forged, sizeof(forged), "schedule=always&%s", strstr(schedule, "key="));
     assert_int_equal(fetch(&w, forged)->status, 404);
     assert_answer(&w, web(&w, "GET", "/api/v1/users/eve/calendar", "", ""), 404, "no user eve");
-    /* It outlives a restart, and ends with another `calendar`. */
+    /* The URL survives a restart, and changing the schedule's `calendar` setting revokes it. */
     world_restart(&w);
     assert_int_equal(fetch(&w, schedule)->status, 200);
     w.config_text = PEOPLE WEEK("calendar: again, ");
@@ -100,7 +101,7 @@ static void it_has_the_shifts_and_overrides_of_two_months(void **state)
     world_init_config(&w, "g1", PEOPLE WEEK(""));
     body = fetch(&w, address(&w, "/api/v1/schedules/week/calendar"))->body;
     assert_int_equal(strncmp(body, "BEGIN:VCALENDAR\r\nVERSION:2.0\r\n", 30), 0);
-    /* The present one as a whole, and all that begin before February. */
+    /* The feed has the whole current shift and every shift that starts before February. */
     assert_contains(body, "DTSTART:20231113T090000Z\r\nDTEND:20231120T090000Z\r\nSUMMARY:bob "
                           "(week)\r\n");
     assert_contains(body, "DTSTART:20240129T090000Z\r\nDTEND:20240205T090000Z\r\n");
@@ -123,15 +124,16 @@ static void it_has_the_shifts_and_overrides_of_two_months(void **state)
     world_clear(&w);
 }
 
-/* The clock goes on, and the node looks at what is over. */
+/* Moves the wall clock forward by `ms` and lets the node run its periodic cleanup. */
 static void pass(struct world *w, int64_t ms)
 {
     w->now.wall_ms += ms;
     advance(w, 11 * MS_PER_MIN);
 }
 
-/* Else the shift that it has cut would be whole again, under a name and number that programs have
- * seen before. So it is at each node, wherever it was made, and over a restart. */
+/* If the override were dropped earlier, the shift that it split would reappear with a UID and
+ * SEQUENCE that calendar clients have already seen. Every node must keep the override, including
+ * across a restart. */
 static void an_override_is_known_while_its_time_is_shown(void **state)
 {
     static const char cut[] = "DTSTART:20231122T000000Z\r\n";
@@ -149,10 +151,10 @@ static void an_override_is_known_while_its_time_is_shown(void **state)
                   200, "joe");
     relay(&r, &w[0], &w[1], fra_e1, UUID_A);
     for (size_t i = 0; i < 2; i++) {
-        pass(&w[i], 16 * MS_PER_DAY); /* 30 November */
+        pass(&w[i], 16 * MS_PER_DAY); /* 30 November. */
         assert_contains(fetch(&w[i], address(&w[i], "/api/v1/schedules/always/calendar"))->body,
                         cut);
-        pass(&w[i], 31 * MS_PER_DAY); /* the calendar begins with November still */
+        pass(&w[i], 31 * MS_PER_DAY); /* The calendar still starts in November. */
         world_restart(&w[i]);
         assert_contains(fetch(&w[i], address(&w[i], "/api/v1/schedules/always/calendar"))->body,
                         cut);
@@ -162,7 +164,7 @@ static void an_override_is_known_while_its_time_is_shown(void **state)
     }
 }
 
-/* The name of the present shift's event; another one when it is somebody else's by now. */
+/* The UID of the current shift changes when a different user holds that shift. */
 static void another_persons_shift_is_another_event(void **state)
 {
     struct world w;
@@ -221,7 +223,7 @@ static void lines_are_folded_between_characters(void **state)
     size_t line = 0;
 
     (void)state;
-    for (int n = 0; n < 100; n++) { /* with the cut in each place */
+    for (int n = 0; n < 100; n++) { /* Move the fold to every possible offset. */
         char text[400];
 
         memset(text, 'x', (size_t)n);

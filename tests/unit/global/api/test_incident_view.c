@@ -1,4 +1,4 @@
-/* What the API reports about an incident matches what happens to it. */
+/* Tests that the API's view of an incident matches the incident's actual state. */
 #include "tests/unit/global/incident_world.h"
 
 static const char *show(struct world *w)
@@ -46,7 +46,7 @@ static void the_second_edge_of_a_site_is_a_duplicate(void **state)
     assert_int_equal(occurrences(text, "\"fingerprint\""), 3);
     assert_int_equal(occurrences(text, "\"duplicate\":true"), 1);
 
-    /* The edge whose report still pages represents the alert. */
+    /* The unsuppressed report represents the alert, and the silenced one is the duplicate. */
     SAY(&w, fra_e1, UUID_A, .seq = 2, .suppressed = "silence:1");
     text = show(&w);
     assert_int_equal(occurrences(text, "\"duplicate\":true"), 1);

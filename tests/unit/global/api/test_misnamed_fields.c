@@ -1,5 +1,5 @@
-/* Overrides and silences with a restricting field under a wrong name. Bulk actions are in
- * test_many.c. */
+/* Tests that overrides and silences are rejected if a field that restricts them is misnamed. For
+ * bulk actions, see test_bulk_actions.c. */
 #include "tests/unit/global/incident_world.h"
 
 #define CONFIG \

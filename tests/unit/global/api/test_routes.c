@@ -1,3 +1,5 @@
+/* Tests the HTTP API of a global node: authentication, routing, errors, incident actions and alert
+ * listings. */
 #include "global/core/lifecycle/pending_writes.h"
 #include "global/core/node/refusals.h"
 #include "tests/unit/global/incident_world.h"
@@ -156,7 +158,7 @@ static void each_path_has_its_methods_and_errors(void **state)
         char path[128];
 
         (void)snprintf(path, sizeof(path), "/api/v1/incidents/%.8s%s", newest(&w)->id,
-                       acts[n].verb); /* a prefix that only it has */
+                       acts[n].verb); /* Uses a unique prefix of the ID. */
         assert_answer(&w, web(&w, acts[n].method, path, "", acts[n].body), acts[n].status,
                       acts[n].text);
     }
@@ -240,12 +242,12 @@ static void an_ack_waits_for_the_disk_and_says_when_it_fails(void **state)
     world_commit(&w);
     edges_store(&w);
     assert_answer(&w, id, 200, "true");
-    id = act(&w, newest(&w), "ack", ""); /* it is known: nothing to be written */
+    id = act(&w, newest(&w), "ack", ""); /* A repeated ack needs no write. */
     assert_answer(&w, id, 200, "true");
     world_clear(&w);
 }
 
-/* The same of a resolve, although the alert fires: it holds once it is stored. */
+/* An ack or a forced resolve is rolled back if it cannot be stored, so escalation continues. */
 static void what_the_disk_refuses_silences_nothing(void **state)
 {
     static const struct {
@@ -266,7 +268,7 @@ static void what_the_disk_refuses_silences_nothing(void **state)
         world_fail(&w, STORE_UNKNOWN);
         assert_answer(&w, id, 503, "not_stored");
         assert_string_equal(incident_state(newest(&w)), "triggered");
-        id = act(&w, newest(&w), cases[n].verb, cases[n].body); /* it fails still */
+        id = act(&w, newest(&w), cases[n].verb, cases[n].body); /* The disk is still failing. */
         assert_answer(&w, id, 503, "not_stored");
         assert_string_equal(incident_state(newest(&w)), "triggered");
         world_commit(&w);
@@ -278,8 +280,8 @@ static void what_the_disk_refuses_silences_nothing(void **state)
     }
 }
 
-/* Another alert of the kind has opened the next generation meanwhile: all are its members then, and
- * after a restart, too. */
+/* A new alert opens the next generation before the forced resolve fails to be stored. All alerts
+ * then belong to that generation, even after a restart. */
 static void a_refused_resolve_gives_its_alerts_to_the_next_generation(void **state)
 {
     struct world w;
@@ -306,7 +308,7 @@ static void a_refused_resolve_gives_its_alerts_to_the_next_generation(void **sta
     world_clear(&w);
 }
 
-/* Whose ack is stored is told so, whatever the disk does now. */
+/* Repeating an ack that is already stored succeeds even while the disk is failing. */
 static void a_stored_ack_holds_while_the_disk_fails(void **state)
 {
     struct world w;
@@ -368,7 +370,7 @@ static void alerts_come_in_slices(void **state)
     while (world_answer(&w, id)->more) {
         size_t had = strlen(world_answer(&w, id)->body);
 
-        if (slices++ == 1) { /* what ends in between does not end the walk */
+        if (slices++ == 1) { /* An alert that resolves between slices must not abort the listing. */
             SAY(&w, fra_e1, UUID_A, .seq = 2501, .fp = 2500, .episode = 2500, .name = "N2500",
                 .state = "resolved");
             w.now.wall_ms += 721 * MS_PER_H;
@@ -406,10 +408,10 @@ static void listings_are_bounded_and_end_with_their_client(void **state)
 
         world_step(&w, &in);
     }
-    more(&w, first); /* too late: nothing */
+    more(&w, first); /* Has no effect, because the client is gone. */
     id = web(&w, "GET", "/api/v2/alerts", "", "");
     assert_true(world_answer(&w, id)->more);
-    world_clear(&w); /* with lists under way */
+    world_clear(&w); /* Frees the node while listings are in progress. */
 }
 
 static void one_alert_a_site_of_two_edges(void **state)
@@ -425,7 +427,7 @@ static void one_alert_a_site_of_two_edges(void **state)
     world_clear(&w);
 }
 
-/* With this node's store the ack would be gone: nobody else has it yet. */
+/* Until an edge has a copy, the ack would be lost together with this node's database. */
 static void an_ack_is_in_transit_until_an_edge_has_it(void **state)
 {
     struct world w;
@@ -447,7 +449,7 @@ static void an_ack_is_in_transit_until_an_edge_has_it(void **state)
     world_clear(&w);
 }
 
-/* Its edges cannot hear of the ack, and page on. */
+/* The edges of a partitioned site cannot receive the ack, so they keep paging. */
 static void an_ack_names_the_site_that_is_cut_off(void **state)
 {
     const struct incident *i;
@@ -476,7 +478,8 @@ static void a_site_with_nothing_to_page_is_not_named(void **state)
     SAY(&w, ams_e1, UUID_B, .seq = 1);
     i = newest(&w);
     stay(&w, fra_e1, UUID_A, 100 * MS_PER_S);
-    SAY(&w, ams_e1, UUID_B, .seq = 2, .state = "resolved"); /* there is nothing to page any more */
+    /* The edges of ams1 have nothing left to page. */
+    SAY(&w, ams_e1, UUID_B, .seq = 2, .state = "resolved");
     assert_answer(&w, act(&w, i, "ack", ""), 200, "\"effective\":true");
     world_clear(&w);
 }

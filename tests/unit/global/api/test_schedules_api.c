@@ -1,4 +1,4 @@
-/* Times that people type, and what they are shown. */
+/* Tests how the schedules API parses the times that users enter, and which times it reports. */
 #include "tests/unit/global/incident_world.h"
 
 #define CONFIG \
@@ -17,7 +17,7 @@ static uint64_t override(struct world *w, const char *from, const char *until)
     return web(w, "POST", "/api/v1/schedules/all/overrides", "", body);
 }
 
-/* It is 22:13 on the 14th. */
+/* The current time is 22:13 on 14 November. */
 static void an_hour_is_the_next_one(void **state)
 {
     static const struct {
@@ -58,7 +58,7 @@ static void an_override_of_the_wrong_year_is_shown(void **state)
     world_clear(&w);
 }
 
-/* bob takes over for the evening, and has the night anyway. */
+/* Bob covers the evening with an override, and his regular night shift follows it. */
 static void on_call_lasts_until_somebody_else_comes(void **state)
 {
     struct world w;

@@ -1,4 +1,4 @@
-/* A datacenter is gone for good. */
+/* Tests deleting a site that has been permanently shut down. */
 #include "tests/unit/global/incident_world.h"
 
 #define FRA1 "/api/v1/sites/fra1"
@@ -14,7 +14,7 @@ static const struct incident *titled(struct world *w, const char *title)
     return NULL;
 }
 
-/* Both edges of fra1 have an alert, ams1 has another one; fra1 falls silent. */
+/* Fires one alert at both edges of fra1 and another at ams1, and then lets fra1 go silent. */
 static void begin(struct world *w, const char *config)
 {
     world_init_config(w, "g1", config);
@@ -52,7 +52,7 @@ static void nobody_waits_for_it_any_more(void **state)
     world_clear(&w);
 }
 
-/* Its edges were told of what was wrong there, too. */
+/* The deleted site is part of an incident that is still firing at ams1. */
 static void an_incident_of_two_sites_goes_on_at_the_other(void **state)
 {
     const struct incident *i;

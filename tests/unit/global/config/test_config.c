@@ -1,3 +1,5 @@
+/* Tests the parsing and validation of teams, escalation policies, rules and cluster settings in
+ * global.yml. */
 #include "tests/lib/config_text.h"
 #include "tests/lib/test.h"
 
@@ -154,7 +156,7 @@ static void rules_are_tried_in_order_and_end_in_the_default(void **state)
     global_config_unref(c);
 }
 
-/* Else a chat would say for ever that it burns. */
+/* Otherwise a chat channel would show the incident as firing forever. */
 static void whoever_is_paged_hears_of_the_end(void **state)
 {
     struct global_config *c = NULL;
@@ -308,7 +310,8 @@ static void ties_are_found(void **state)
         {"['team=~\"a*\"']", "['team=~\"b\"']", false},
         {"['team=~\"ab*\"']", "['team=~\"ac*\"']", true},
         {"['team=~\"a.*|b.*\"']", "['team=~\"c.*|bd\"']", true},
-        {"['team=~\"(a|b).*\"']", "['team=~\"c.*\"']", true}, /* not understood: better safe */
+        /* This pattern is too complex to analyze, so an overlap is assumed. */
+        {"['team=~\"(a|b).*\"']", "['team=~\"c.*\"']", true},
         {"['team=~\"(a|b).*\"']", "[team=c]", false},
         {"['team=~\"(?i)A\"']", "['team=~\"b.*\"']", true},
         {"[team=a]", "['team!=a']", false},
@@ -335,7 +338,7 @@ static void ties_are_found(void **state)
     }
     assert_string_equal(mistakes(REST "teams:\n" ROOT "- {name: a, owns: [x=y]}\n"
                                       "- {name: b, parent: a, owns: [x=y]}\n"),
-                        ""); /* deeper is no tie */
+                        ""); /* Teams at different depths do not tie. */
 }
 
 static void thousands_of_teams_load_in_moments(void **state)

@@ -1,3 +1,5 @@
+/* Tests the configuration warnings about gaps in on-call coverage and about ineffective schedule
+ * layers. */
 #include "global/core/config/config.h"
 #include "global/core/config/people.h"
 #include "tests/lib/config_text.h"
@@ -13,7 +15,8 @@
     "users:\n" \
     "- {name: ann, notify: [{receiver: chat}, {receiver: pager, after: 5m}]}\n" \
     "- {name: joe, notify: [{receiver: chat}]}\n"
-/* Work days, 09:00 to 17:00; the afternoons of all days; always. */
+/* "day" covers weekdays from 09:00 to 17:00, "late" covers every day from noon, and "all" has no
+ * gaps. */
 #define SCHEDULES \
     "schedules:\n" \
     "- {name: day, time_zone: UTC, layers: [{users: [ann], time_intervals: [{weekdays: " \
@@ -24,7 +27,7 @@
 
 static struct arena *arena;
 
-static int berlin(struct str location, int64_t wall_ms, void *arg) /* in this spring */
+static int berlin(struct str location, int64_t wall_ms, void *arg) /* Valid for spring 2026. */
 {
     (void)location;
     (void)arg;
@@ -68,7 +71,7 @@ static void an_hour_without_anybody_is_found(void **state)
         "nobody: "
         "2026-01-05T00:00:00Z to 2026-01-05T09:00:00Z, 2026-01-05T17:00:00Z to "
         "2026-01-06T09:00:00Z, 2026-01-06T17:00:00Z to 2026-01-07T09:00:00Z and 20 times more\n");
-    /* Another step has somebody then. */
+    /* Hours that another step covers are not reported. */
     assert_string_equal(
         found("- {name: p, steps: [{notify: [{schedule: day}]}, {notify: [{schedule: late}]}, "
               "{notify: [{schedule: day}]}]}\n",
@@ -79,7 +82,7 @@ static void an_hour_without_anybody_is_found(void **state)
         "2026-01-06T09:00:00Z, 2026-01-07T00:00:00Z to 2026-01-07T09:00:00Z and 27 times more\n");
     assert_string_equal(
         found("- {name: p, steps: [{notify: [{schedule: day}, {user: ann}]}]}\n", ROOT), "");
-    /* By the roles of each team, and through the one above it. */
+    /* Each team is checked with its own roles, including steps that page its parent. */
     text = found("- {name: p, steps: [{notify: [{role: primary}]}]}\n"
                  "- {name: q, steps: [{notify: [{team: parent}]}]}\n",
                  ROOT "- {name: a, owns: [x=y], roles: {primary: day}}\n"
@@ -111,7 +114,7 @@ static void a_start_that_no_clock_shows_is_told(void **state)
                         "7: schedule \"s\": the clocks skip this start: the first turn begins at "
                         "2026-03-29T03:00:00+02:00\n");
     mistakes_clear(&m);
-    layer.start_local_ms += 36 * 366 * MS_PER_DAY; /* 2062 for 2026 */
+    layer.start_local_ms += 36 * 366 * MS_PER_DAY; /* A typo: 2062 instead of 2026. */
     mistakes_init(&m);
     coverage_check(&c, INT64_C(1774751400000), (struct interval_zones){.offset_s = berlin}, &m);
     assert_string_equal(config_text_mistakes(arena, &m),
@@ -120,7 +123,8 @@ static void a_start_that_no_clock_shows_is_told(void **state)
     mistakes_clear(&m);
 }
 
-/* Every day another one, on work days only: of seven people two would have the weekends. */
+/* The rotation changes daily but applies only on weekdays. With seven users, two of them always
+ * fall on the weekend. */
 static void who_never_has_a_turn_is_told(void **state)
 {
     static struct interval_range week = {1, 5};
@@ -129,7 +133,7 @@ static void who_never_has_a_turn_is_told(void **state)
     const struct person *all[ARRAY_SIZE(names)];
     struct person v[ARRAY_SIZE(names)];
     struct schedule_layer layer = {.people = all,
-                                   .start_local_ms = INT64_C(1767571200000), /* a Monday */
+                                   .start_local_ms = INT64_C(1767571200000), /* A Monday. */
                                    .every_ms = MS_PER_DAY,
                                    .only = {.v = &entry, .n = 1},
                                    .line = 7};

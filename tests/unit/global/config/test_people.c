@@ -1,4 +1,4 @@
-/* `users` and `schedules` of global.yml. */
+/* Tests the `users` and `schedules` sections of global.yml. */
 #include "global/core/config/people.h"
 #include "tests/lib/config_text.h"
 #include "tests/lib/test.h"

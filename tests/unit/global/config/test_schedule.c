@@ -1,4 +1,5 @@
-/* Who is on call when. The whole year, minute by minute: tests/compat/test_schedules.py. */
+/* Tests who is on call at a given time. tests/compat/test_schedules.py checks a whole year minute
+ * by minute. */
 #include "global/core/config/people.h"
 #include "tests/lib/test.h"
 
@@ -68,7 +69,7 @@ static void a_week_ends_at_the_same_hour_whatever_the_clock_does(void **state)
     assert_string_equal(on_call(&s, none, "2026-10-25T12:00:00Z"), "bob until 2026-10-26T08:00");
 }
 
-/* At 02:00 the clocks go to 03:00; in October at 03:00 to 02:00. */
+/* In March, the clocks jump from 02:00 to 03:00. In October, they go back from 03:00 to 02:00. */
 static void a_change_happens_once_where_its_hour_comes_never_or_twice(void **state)
 {
     (void)state;
@@ -102,7 +103,7 @@ static void the_last_layer_that_has_somebody_holds(void **state)
     assert_string_equal(on_call(&s, none, "2026-01-10T08:00:00Z"), "eve until 2026-01-10T11:00");
     assert_string_equal(on_call(&s, none, "2026-01-10T11:00:00Z"), "ann until 2026-01-10T23:00");
 
-    /* Midnight changes nothing. */
+    /* A shift does not end at midnight. */
     shift = schedule_shift(&s, none, at("2026-01-10T11:00:00Z"), INT64_MAX, zones);
     assert_string_equal(shift_text(shift), "ann until 2026-01-11T08:00");
     shift = schedule_shift(&s, none, at("2026-01-10T11:00:00Z"), at("2026-01-11T00:00:00Z"), zones);
@@ -146,7 +147,7 @@ static void overrides_apply_one_after_the_other(void **state)
     assert_string_equal(on_call(&s, o, "2026-01-04T08:00:00Z"), "nobody until 2026-01-05T08:00");
 }
 
-/* Whoever asks again, or for longer, does not want it undone. */
+/* A user who repeats or extends a swap does not intend to undo it. */
 static void who_has_swapped_does_not_swap_back_by_another_swap(void **state)
 {
     (void)state;

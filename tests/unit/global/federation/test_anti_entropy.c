@@ -1,3 +1,4 @@
+/* Tests how a global node compares an edge's digest with its own members. */
 #include "tests/unit/global/fixture.h"
 
 struct sums {
@@ -29,7 +30,7 @@ static void test_match_and_difference(void **state)
 
     (void)state;
     world_init(&w);
-    assert_answer(&w, send_digest(&w, &s, 1, 0), 200, "\"match\":true"); /* nothing on both sides */
+    assert_answer(&w, send_digest(&w, &s, 1, 0), 200, "\"match\":true"); /* Both sides are empty. */
     (void)world_say(&w, fra_e1, UUID_A, 1, 0x107, "firing");
     (void)world_say(&w, fra_e1, UUID_A, 2, 0x207, "firing");
     (void)world_say(&w, fra_e1, UUID_A, 3, 0x107, "resolved");
@@ -39,7 +40,7 @@ static void test_match_and_difference(void **state)
     s.v[9] = 1;
     assert_answer(&w, send_digest(&w, &s, 1, 3), 200,
                   "\"match\":false,\"have\":{\"7\":[[\"0000000000000207\",1,2]],\"9\":[]}}");
-    /* Rows are on their way: no comparison. */
+    /* Digests are not compared while rows are still in transit. */
     assert_answer(&w, send_digest(&w, &s, 1, 4), 200, "\"match\":null");
     assert_answer(&w, send_digest(&w, &s, 2, 3), 200, "\"match\":null");
     (void)world_batch(&w, fra_e1, UUID_A, 1, "live", true, 9, 9, "", "[9,9]");
@@ -47,7 +48,8 @@ static void test_match_and_difference(void **state)
     world_clear(&w);
 }
 
-/* The store was wiped: an epoch without a row yet. What stands here from before is told. */
+/* The edge's database was wiped, so its new epoch has no rows yet. The response lists the members
+ * left from the previous epoch. */
 static void test_new_empty_epoch(void **state)
 {
     struct sums s = {{0}};

@@ -1,3 +1,4 @@
+/* Tests how a global node validates, applies and confirms batches of rows from edges. */
 #include "global/core/api/metrics.h"
 #include "global/core/digest.h"
 #include "global/core/federation/ingest.h"
@@ -16,8 +17,10 @@ static void test_receipt_follows_commit(void **state)
     w.manual = true;
     id = world_say(&w, fra_e1, UUID_A, 1, 7, "firing");
     assert_int_equal(world_status(&w, id), 0);
-    assert_true(world_member(&w, UUID_A, 7)->s.firing); /* memory does not wait */
-    /* What a heartbeat says is a promise, too, but for what is taken. */
+    /* The in-memory state changes before the commit. */
+    assert_true(world_member(&w, UUID_A, 7)->s.firing);
+    /* Like a receipt, a heartbeat response reports only committed rows. The exception is
+     * "taken". */
     id = world_beat(&w, fra_e1, UUID_A, 1, "");
     assert_answer(&w, id, 200, "\"epoch\":0,\"cursor\":0,\"taken\":1,");
     world_commit(&w);
@@ -27,7 +30,8 @@ static void test_receipt_follows_commit(void **state)
     world_clear(&w);
 }
 
-/* A heartbeat never says less than a receipt did, whatever else is on its way to the disk. */
+/* A heartbeat response never reports a lower cursor than an earlier receipt, even while more rows
+ * are waiting for a commit. */
 static void test_position_never_falls_behind_a_receipt(void **state)
 {
     struct world w;
@@ -43,14 +47,15 @@ static void test_position_never_falls_behind_a_receipt(void **state)
     world_step(&w, &stored);
     assert_answer(&w, id, 200, "\"cursor\":1");
     assert_answer(&w, world_beat(&w, fra_e1, UUID_A, 2, ""), 200, "\"cursor\":1");
-    for (uint64_t seq = 3; seq < 100; seq++) /* more than are remembered */
+    /* Queue more commits than the stream tracks positions for. */
+    for (uint64_t seq = 3; seq < 100; seq++)
         (void)world_say(&w, fra_e1, UUID_A, seq, 7, "firing");
     world_commit(&w);
     assert_answer(&w, world_beat(&w, fra_e1, UUID_A, 2, ""), 200, "\"cursor\":99");
     world_clear(&w);
 }
 
-/* The resend of a batch whose commit is under way waits for that commit. */
+/* If a batch is resent while its commit is in progress, the response waits for that commit. */
 static void test_resend_waits_too(void **state)
 {
     struct world w;
@@ -80,7 +85,8 @@ static void test_failed_commit_promises_nothing(void **state)
     first = world_say(&w, fra_e1, UUID_A, 1, 7, "firing");
     world_fail(&w, STORE_FULL);
     assert_answer(&w, first, 503, "not_stored");
-    assert_int_equal(heard.changes[MEMBER_OPENED], 1); /* it pages all the same */
+    /* The alert is processed anyway, so it can be paged. */
+    assert_int_equal(heard.changes[MEMBER_OPENED], 1);
     second = world_say(&w, fra_e1, UUID_A, 1, 7, "firing");
     assert_int_equal(world_status(&w, second), 0);
     world_fail(&w, STORE_UNKNOWN);
@@ -122,7 +128,7 @@ static void test_epochs(void **state)
                   "\"epoch\":5,\"cursor\":1");
     assert_answer(&w, world_batch(&w, fra_e1, UUID_A, 4, "backlog", false, 2, 2, "", "[2,2]"), 409,
                   "\"error\":\"fenced\",\"epoch\":5");
-    /* An unknown epoch begins at its first row. */
+    /* A new epoch must start with its first row. */
     assert_answer(&w, world_batch(&w, fra_e1, UUID_A, 6, "backlog", false, 9, 9, "", "[9,9]"), 409,
                   "\"error\":\"need_base\",\"epoch\":6,\"cursor\":0");
     assert_answer(&w, world_batch(&w, fra_e1, UUID_A, 5, "backlog", false, 2, 2, "", "[2,2]"), 200,
@@ -136,16 +142,16 @@ static void test_epochs(void **state)
     world_clear(&w);
 }
 
-/* The edge has an old backup, and repeats from it what has ended since. */
+/* The edge was restored from an old backup and resends an alert that has since resolved. */
 static void test_a_newer_end_is_kept(void **state)
 {
     static const struct {
         const char *more;
         bool firing;
     } cases[] = {
-        {",\"was_epoch\":1,\"was_seq\":1", false}, /* the end came as (1, 2) */
-        {",\"was_epoch\":1,\"was_seq\":3", true}, /* it has fired again, which was not heard here */
-        {"", true},                               /* its source says so */
+        {",\"was_epoch\":1,\"was_seq\":1", false}, /* Older than the resolve at epoch 1, row 2. */
+        {",\"was_epoch\":1,\"was_seq\":3", true},  /* A later firing that this node missed. */
+        {"", true},                                /* Freshly reported by the alert's sender. */
     };
 
     (void)state;
@@ -157,7 +163,7 @@ static void test_a_newer_end_is_kept(void **state)
         (void)world_say(&w, fra_e1, UUID_A, 1, 7, "firing");
         (void)world_say(&w, fra_e1, UUID_A, 2, 7, "resolved");
         row_text(&row, 1, 7, 1, "firing");
-        row.n--; /* its brace */
+        row.n--; /* Remove the closing brace. */
         buf_add_fmt(&row, "%s}", cases[i].more);
         assert_answer(&w, world_batch(&w, fra_e1, UUID_A, 2, "backlog", false, 1, 1, row.p, ""),
                       200, "\"epoch\":2,\"cursor\":1");
@@ -188,10 +194,11 @@ static void test_live_window(void **state)
     assert_answer(&w, live(&w, false, 10, 10, "firing"), 409, "need_base");
     assert_answer(&w, live(&w, true, 10, 10, "firing"), 200, "\"cursor\":1,\"live\":[10,10]");
     assert_answer(&w, live(&w, false, 11, 11, "firing"), 200, "\"live\":[10,11]");
-    /* The start once more: a late copy must not shrink the window. */
+    /* A late duplicate of the window's first batch must not shrink the window. */
     assert_answer(&w, live(&w, true, 10, 10, "firing"), 200, "\"live\":[10,11]");
     assert_answer(&w, live(&w, false, 13, 13, "firing"), 409, "need_base");
-    /* A newer window: the older one is forgotten, its rows come again and change nothing. */
+    /* A new window replaces the old one. The old window's rows are sent again and have no
+     * effect. */
     assert_answer(&w, live(&w, true, 20, 11, "resolved"), 200, "\"cursor\":1,\"live\":[20,20]");
     assert_int_equal(heard.changes[MEMBER_OPENED], 3);
     assert_answer(&w, world_batch(&w, fra_e1, UUID_A, 1, "backlog", false, 2, 9, "", "[2,9]"), 200,
@@ -201,7 +208,7 @@ static void test_live_window(void **state)
     assert_int_equal(heard.changes[MEMBER_OPENED], 3);
     assert_false(world_member(&w, UUID_A, 11)->s.firing);
     world_restart(&w);
-    /* The backlog meets the window: the cursor jumps to its end. */
+    /* When the backlog reaches the window, the cursor jumps to the end of the window. */
     assert_answer(&w, world_batch(&w, fra_e1, UUID_A, 1, "backlog", false, 12, 19, "", "[12,19]"),
                   200, "{\"v\":1,\"epoch\":1,\"cursor\":20,");
     assert_answer(&w, live(&w, true, 21, 21, "firing"), 200, "\"cursor\":21,");
@@ -223,7 +230,7 @@ static void test_foreign_stream(void **state)
     assert_true(global_digest_alerts(world_global(&w)) == digest);
     assert_int_equal(refusal_count(world_global(&w), REFUSED_FOREIGN_STREAM), 3);
     assert_int_equal(w.ledger[LEDGER_REFUSED], 3);
-    world_restart(&w); /* the binding is kept */
+    world_restart(&w); /* The stream stays bound to its edge. */
     assert_answer(&w, world_say(&w, ams_e1, UUID_A, 2, 7, "resolved"), 403, "foreign_stream");
     world_clear(&w);
 }
@@ -319,7 +326,7 @@ static void test_bad_batches_change_nothing(void **state)
     world_clear(&w);
 }
 
-/* A legal alert is never refused for its size. */
+/* A valid alert is never rejected because of its size. */
 static void test_long_texts_are_cut(void **state)
 {
     struct world w;
@@ -345,7 +352,7 @@ static void test_long_texts_are_cut(void **state)
                   "\"cursor\":1");
     m = world_member(&w, UUID_A, 7);
     assert_str_eq(labels_get(m->s.labels, STR("severity")), "critical");
-    assert_int_equal(m->s.labels.n, MEMBER_LABELS_MAX + 1); /* and the site */
+    assert_int_equal(m->s.labels.n, MEMBER_LABELS_MAX + 1); /* Plus the site label. */
     v = labels_get(m->s.labels, STR("a"));
     assert_true(v.n <= MEMBER_LABEL_MAX && str_ends(v, STR("é…")));
     v = labels_get(m->s.annotations, STR("x"));
@@ -396,7 +403,7 @@ static void test_metrics(void **state)
     world_clear(&w);
 }
 
-/* ---- replay and order ---- */
+/* ---- Replay and ordering ---- */
 
 #define STORY 60
 
@@ -436,8 +443,8 @@ static uint64_t told_in_order(void)
     return digest;
 }
 
-/* Pieces in any order, repeated, overlapping, with restarts in between: once the backlog has been
- * through, the state is that of one orderly batch. */
+/* Sends overlapping and repeated batches in random order, with restarts in between. Once the whole
+ * backlog has been sent, the state must equal the result of a single ordered batch. */
 static void test_any_order_is_the_same(void **state)
 {
     uint64_t want = told_in_order();
@@ -467,7 +474,7 @@ static void test_any_order_is_the_same(void **state)
     }
 }
 
-/* Whatever was receipted is there after a crash. */
+/* Every row that was confirmed by a receipt survives a crash. */
 static void test_crash_keeps_what_was_receipted(void **state)
 {
     struct rand r;
@@ -500,7 +507,7 @@ static void test_crash_keeps_what_was_receipted(void **state)
     }
 }
 
-/* What another site says in between waits for one slice, and not for all of a storm. */
+/* A batch from another site waits for only one slice of a large batch, not for all of it. */
 static void test_a_large_batch_is_taken_in_slices(void **state)
 {
     struct world w;
@@ -528,7 +535,7 @@ static void test_a_large_batch_is_taken_in_slices(void **state)
     assert_true(slices > 2);
     assert_answer(&w, storm, 200, "\"cursor\":2000");
     assert_int_equal(member_count(world_global(&w)), 1901);
-    /* Its client has gone: what was taken stays. */
+    /* If the client disconnects, the rows that were already applied are kept. */
     storm = world_batch(&w, fra_e2, UUID_C, 1, "backlog", false, 1, 1900, rows.p, "");
     world_step(&w, &(struct engine_input){.kind = ENGINE_GONE, .request_id = storm});
     world_commit(&w);
@@ -544,7 +551,7 @@ static void keep_member(struct global *g UNUSED, struct member *m UNUSED, struct
 {
 }
 
-/* Nothing forgets them in this world. */
+/* This test disables the eviction of resolved members, so they accumulate. */
 static void test_ends_have_a_bound_too(void **state)
 {
     struct world w;
@@ -559,7 +566,7 @@ static void test_ends_have_a_bound_too(void **state)
            world_status(&w, world_say(&w, fra_e1, UUID_A, seq, seq, "resolved")) == 200)
         seq++;
     assert_int_equal(member_count(world_global(&w)),
-                     2 + BATCH_ROWS_MAX + 1); /* twice the bound, and a batch */
+                     2 + BATCH_ROWS_MAX + 1); /* Twice the limit, plus one batch. */
     assert_answer(&w, world_say(&w, fra_e1, UUID_A, seq, seq, "resolved"), 503, "too_many_members");
     assert_answer(&w, world_say(&w, fra_e1, UUID_A, seq, 1, "resolved"), 200, "cursor");
     world_clear(&w);

@@ -1,4 +1,4 @@
-/* Jobs that must say again and again that they have run. */
+/* Tests heartbeat monitors for jobs that must report regularly, and the snitch. */
 #include "tests/unit/global/cluster_pair.h"
 
 #define HEARTBEATS "heartbeats: [{name: backup, every: 1h, labels: {team: plat}}]\n"
@@ -31,7 +31,8 @@ static void a_job_that_has_not_run_is_paged_until_it_has(void **state)
     tick(&w);
     assert_true(is_open(&w));
     assert_string_equal(newest(&w)->title, "TocsinHeartbeatMissing backup");
-    assert_int_equal(pages_to(&w, "http://pager/"), 1); /* by its labels it is plat's */
+    /* The labels route the incident to team plat. */
+    assert_int_equal(pages_to(&w, "http://pager/"), 1);
     assert_non_null(strstr(last_page(&w)->body, "has not come for 1h"));
     post(&w, "backup", 200);
     assert_false(is_open(&w));
@@ -110,7 +111,7 @@ static void the_api_says_what_is_expected_and_refuses_the_rest(void **state)
     world_clear(&w);
 }
 
-/* How often the snitch is told within that time. */
+/* Advances the time by `ms` and returns the number of requests sent to the snitch. */
 static size_t told(struct world *w, int64_t ms)
 {
     size_t before = pages_to(w, "http://snitch/");

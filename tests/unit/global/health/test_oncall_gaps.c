@@ -1,8 +1,9 @@
-/* Hours for which nobody is on call: who is told, when, and how it ends. */
+/* Tests incidents about gaps in on-call coverage: which team is notified, when, and how the
+ * incident resolves. */
 #include "tests/unit/global/cluster_pair.h"
 
-/* Nobody on that day of November 2023 from 02:00 to 03:00, and for a minute of each other day. The
- * worlds begin on the 14th at 22:13 UTC. */
+/* A schedule with a gap from 02:00 to 03:00 on `day` of November 2023, and a one-minute gap on
+ * every other day. Tests start on 14 November at 22:13 UTC. */
 #define LATE(before, day, after) \
     "- name: late\n" \
     "  time_zone: UTC\n" \
@@ -34,7 +35,7 @@
     "cluster: {secret_file: key}\n" \
     "globals: [{name: g1, url: 'https://g1:9193'}, {name: g2, url: 'https://g2:9193'}]\n"
 
-#define TOLD_MS (35 * MS_PER_H + 46 * MS_PER_MIN + 40 * MS_PER_S) /* the 16th, 10:00 */
+#define TOLD_MS (35 * MS_PER_H + 46 * MS_PER_MIN + 40 * MS_PER_S) /* 16 Nov, 10:00. */
 
 static void reload(struct world *w, const char *text)
 {
@@ -66,7 +67,7 @@ static void a_team_is_told_a_day_ahead_by_day(void **state)
     world_restart(&w);
     advance(&w, 30 * MS_PER_H - MS_PER_MIN);
     assert_false(newest(&w)->resolved);
-    advance(&w, MS_PER_H + 2 * MS_PER_MIN); /* 03:00 has come */
+    advance(&w, MS_PER_H + 2 * MS_PER_MIN); /* The gap ends at 03:00. */
     assert_true(newest(&w)->resolved);
     advance(&w, 5 * MS_PER_DAY);
     assert_int_equal(count(&w), 1);
@@ -81,13 +82,14 @@ static void an_override_of_any_node_ends_it(void **state)
 
     (void)state;
     pair_run(p, MS_PER_MIN);
-    assert_int_equal(count(&p->v[0]), 0); /* there may be overrides that it has not heard of */
+    /* A node that has just started may not have received all overrides. */
+    assert_int_equal(count(&p->v[0]), 0);
     pair_run(p, 2 * MS_PER_MIN);
     assert_int_equal(count(&p->v[0]), 1);
     assert_int_equal(count(&p->v[1]), 1);
     assert_string_equal(newest(&p->v[0])->id, newest(&p->v[1])->id);
     assert_int_equal(p->v[0].sent.n + p->v[1].sent.n, 1);
-    /* Half of it is not enough. */
+    /* An override that covers half of the gap does not resolve the incident. */
     request =
         web(&p->v[1], "POST", "/api/v1/schedules/late/overrides", "",
             "{\"user\":\"bob\",\"from\":\"2023-11-16 01:00\",\"until\":\"2023-11-16 02:30\"}");
@@ -118,7 +120,7 @@ static void a_reload_ends_it_and_may_begin_it_at_once(void **state)
     advance(&w, 1);
     assert_int_equal(count(&w), 1);
     assert_false(newest(&w)->resolved);
-    reload(&w, SOMEBODY); /* the schedule is gone, and one of the teams */
+    reload(&w, SOMEBODY); /* Removes the schedule and one of the teams. */
     advance(&w, 1);
     assert_true(newest(&w)->resolved);
     world_clear(&w);

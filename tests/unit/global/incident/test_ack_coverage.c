@@ -1,6 +1,9 @@
+/* Tests which alerts an acknowledgement covers, and who is paged for the alerts that it does not
+ * cover. */
 #include "tests/unit/global/incident_world.h"
 
-/* Two sites that grant g1. The alert of fra1 is paged and acknowledged. */
+/* Starts g1 with paging duty for two sites. An alert fires in fra1 and is paged and
+ * acknowledged. */
 static void begin(struct world *w, const char *config)
 {
     world_init_config(w, "g1", config);
@@ -13,7 +16,8 @@ static void begin(struct world *w, const char *config)
     assert_string_equal(incident_state(newest(w)), "acknowledged");
 }
 
-/* Time passes; both sites grant g1, and receivers accept. */
+/* Advances the time while both sites renew g1's paging duty and every receiver accepts every
+ * page. */
 static void pass(struct world *w, int64_t ms)
 {
     for (; ms > 0; ms -= 10000) {
@@ -24,7 +28,7 @@ static void pass(struct world *w, int64_t ms)
     }
 }
 
-/* Whoever has acknowledged reads first what is new. */
+/* Asserts that the page lists the new alerts before the acknowledged alert. */
 static void assert_old_ones_last(const char *body)
 {
     const char *old = strstr(body, "\"fingerprint\":\"0000000000000001\"");
@@ -47,7 +51,8 @@ static void an_ack_covers_what_its_node_knew(void **state)
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
     pass(&w, 19999);
     assert_int_equal(w.sent.n, 1);
-    pass(&w, 1); /* 30 s after the first of them: one page for both, to the policy's first step */
+    /* 30 s after the first new alert, the policy's first step gets one page for both alerts. */
+    pass(&w, 1);
     assert_int_equal(w.sent.n, 2);
     assert_int_equal(pages_to(&w, "http://pager/"), 2);
     assert_non_null(strstr(last_page(&w)->body, "\"reason\":\"new_alerts:1\""));
@@ -59,7 +64,7 @@ static void an_ack_covers_what_its_node_knew(void **state)
     assert_answer(&w, act(&w, newest(&w), "", ""), 200, "\"suppressed\":\"\",\"covered\":true,");
     assert_answer(&w, act(&w, newest(&w), "", ""), 200, "\"suppressed\":\"\",\"covered\":false,");
     assert_answer(&w, act(&w, newest(&w), "", ""), 200, "\"holds\":true,\"covers\":\"alerts\"}");
-    pass(&w, 2 * MS_PER_MIN); /* the second */
+    pass(&w, 2 * MS_PER_MIN); /* The second step is due. */
     assert_int_equal(pages_to(&w, "http://lead/"), 1);
     assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "true");
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
@@ -68,7 +73,8 @@ static void an_ack_covers_what_its_node_knew(void **state)
     world_clear(&w);
 }
 
-/* The policy ends as it does in the first lap, and no two pages have the same key. */
+/* A later lap runs to the end of the policy like the first lap, and no two pages have the same
+ * dedup key. */
 static void a_lap_goes_through_the_whole_policy(void **state)
 {
     struct world w;
@@ -77,7 +83,7 @@ static void a_lap_goes_through_the_whole_policy(void **state)
     begin(&w, ONE);
     SAY(&w, ams_e1, UUID_B, .seq = 1, .fp = 7);
     pass(&w, 30000 + 10 * MS_PER_MIN - 1);
-    assert_int_equal(pages_to(&w, "http://pager/"), 3); /* and two rounds */
+    assert_int_equal(pages_to(&w, "http://pager/"), 3); /* The original page plus two rounds. */
     assert_int_equal(newest(&w)->at.phase, 0);
     pass(&w, 1);
     assert_int_equal(newest(&w)->at.phase, 1);
@@ -92,8 +98,8 @@ static void a_lap_goes_through_the_whole_policy(void **state)
     world_clear(&w);
 }
 
-/* An alert is known by site and fingerprint, whichever edge tells of it, and however often it ends
- * and begins while the incident is open. */
+/* An alert is identified by its site and fingerprint. It stays covered no matter which edge reports
+ * it or how often it flaps while the incident is open. */
 static void what_was_known_stays_covered(void **state)
 {
     struct world w;
@@ -104,7 +110,8 @@ static void what_was_known_stays_covered(void **state)
     SAY(&w, fra_e2, UUID_C, .seq = 2, .fp = 2, .episode = 2);
     pass(&w, 10000);
     assert_int_equal(newest(&w)->new_alerts.n, 1);
-    assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "true"); /* again, and for more */
+    /* The second ack also covers the new alert. */
+    assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "true");
     assert_int_equal(newest(&w)->new_alerts.n, 0);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     SAY(&w, fra_e2, UUID_C, .seq = 3, .state = "resolved");
@@ -133,8 +140,8 @@ static void say_ahead(struct world *w, uint64_t seq)
     assert_answer(w, world_batch(w, fra_e1, UUID_A, 1, "live", true, seq, seq, row, ""), 200, "");
 }
 
-/* In a storm an edge sends alerts ahead of those that wait, each in a window of its own: all that
- * had come is known, and what comes from in between is not. */
+/* During an alert storm, an edge sends some rows ahead of its backlog, each in a separate window.
+ * An ack covers every row that has arrived, but not the rows in the gaps between them. */
 static void what_came_ahead_of_others_is_covered(void **state)
 {
     struct world w;
@@ -174,14 +181,14 @@ static void what_is_new_and_ends_at_once_wakes_nobody(void **state)
     assert_int_equal(w.sent.n, 2);
     SAY(&w, ams_e1, UUID_B, .seq = 5, .fp = 3, .episode = 3, .state = "resolved");
     assert_string_equal(incident_state(newest(&w)),
-                        "acknowledged"); /* the first ack is for the rest */
+                        "acknowledged"); /* The first ack covers the remaining alert. */
     pass(&w, 10 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 2);
     world_clear(&w);
 }
 
-/* Each alert fires when the one before has been paged and acknowledged: {minutes after that page}
- */
+/* Each new alert fires after the previous one has been paged and acknowledged. `apart_min` lists
+ * the expected minutes between consecutive pages. */
 static void laps_begin_ever_farther_apart(void **state)
 {
     static const int64_t apart_min[] = {5, 10, 20, 40, 60, 60};
@@ -199,7 +206,7 @@ static void laps_begin_ever_farther_apart(void **state)
         SAY(&w, ams_e1, UUID_B, .seq = seq, .fp = seq, .episode = seq);
         for (int64_t min = 1; min < apart_min[n]; min++) {
             pass(&w, MS_PER_MIN);
-            if (min % 15 == 0) /* or it would lapse */
+            if (min % 15 == 0) /* Keep the ack from timing out. */
                 newest(&w)->acks.v[newest(&w)->acks.n - 1].at_mono_ms = w.now.mono_ms;
         }
         pass(&w, MS_PER_MIN - 1);
@@ -229,7 +236,8 @@ static void what_is_worse_does_not_wait_for_the_last_lap(void **state)
     world_clear(&w);
 }
 
-/* Each comment is an ack. However many there are, the next one counts, and so do the first. */
+/* Each comment is recorded as an ack. Even at the limit, a new ack takes effect and the alerts of
+ * the earliest acks stay covered. */
 static void there_is_room_for_another_ack(void **state)
 {
     struct world w;
@@ -263,7 +271,7 @@ static void a_rule_may_have_acks_cover_the_whole_incident(void **state)
     world_clear(&w);
 }
 
-/* ---- whoever has acknowledged is paged first ---- */
+/* ---- The user who acknowledged is paged first ---- */
 
 #define ALICE \
     "- {name: push, webhook_configs: [{url: 'http://push/', send_resolved: false}]}\n" \
@@ -294,7 +302,7 @@ static void whoever_has_acknowledged_is_paged_first(void **state)
     assert_int_equal(pages_to(&w, "http://push/"), 1);
     assert_non_null(strstr(last_page(&w)->body, "\"reason\":\"new_alerts:1\""));
     assert_answer(&w, act(&w, newest(&w), "", ""), 200, "\"next\":[\"pager\"]");
-    pass(&w, MS_PER_MIN); /* by their own rules */
+    pass(&w, MS_PER_MIN); /* Alice's notification rules apply. */
     assert_int_equal(pages_to(&w, "http://call/"), 1);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "true");
@@ -303,11 +311,12 @@ static void whoever_has_acknowledged_is_paged_first(void **state)
     world_clear(&w);
 }
 
-/* Who was on call at the ack, and is no longer, sleeps; a volunteer does not. */
+/* If the user acknowledged while on call and their shift has ended, their successor is paged
+ * instead. A user who acknowledged without being on call is still paged first. */
 static void whoever_has_taken_over_is_paged_instead(void **state)
 {
     static const char config[] = RECEIVERS ALICE_AND_BOB
-        "schedules:\n" /* alice's shift ends some seven minutes after the start */
+        "schedules:\n" /* Alice's shift ends about seven minutes into the test. */
         "- {name: s, time_zone: UTC, layers: [{users: [%s], start: 2023-11-13 22:20, every: 1d}]}\n"
         "escalation_policies: [{name: p, steps: [{notify: [{role: primary}], delay: 2m}]}]\n"
         "teams: [{name: root, escalation_policy: p, roles: {primary: s}}]\n" RULES;
@@ -331,7 +340,8 @@ static void whoever_has_taken_over_is_paged_instead(void **state)
     }
 }
 
-/* After the delay of the policy's first step that one is next, also over a restart. */
+/* If the user who acknowledged does not respond within the delay of the first step, that step is
+ * paged, even after a restart. */
 static void who_does_not_answer_is_followed_by_the_policy(void **state)
 {
     (void)state;
@@ -372,7 +382,7 @@ static void who_cannot_be_reached_is_followed_sooner(void **state)
     world_clear(&w);
 }
 
-/* ---- between nodes ---- */
+/* ---- Multiple nodes ---- */
 
 static void carry(struct relay *r, struct world *from, struct world *to)
 {
@@ -380,7 +390,8 @@ static void carry(struct relay *r, struct world *from, struct world *to)
         relay(r, from, to, fra_e1, UUID_A);
 }
 
-/* fra1 grants g1, which takes an ack; then it dies. What fires is known to both nodes. */
+/* g1 has paging duty for fra1, accepts an ack and then crashes. Both nodes know the firing
+ * alert. */
 static void the_next_node_knows_what_an_ack_covers(void **state)
 {
     struct world a, b;
@@ -407,7 +418,8 @@ static void the_next_node_knows_what_an_ack_covers(void **state)
     world_clear(&b);
 }
 
-/* The node that pages begins a lap, and dies: the next one goes on there. */
+/* Lets g1 start a new lap and crash. g2 (world `b`) takes over and runs until its next step is
+ * due. */
 static void take_over(const char *config, struct world *b)
 {
     struct relay ab = {0};
@@ -444,7 +456,7 @@ static void a_lap_is_taken_over(void **state)
     take_over(TWO, &b);
     assert_int_equal(pages_to(&b, "http://lead/"), 1);
     world_clear(&b);
-    take_over(TWO_ALICE, &b); /* she has been paged, and no step of the policy */
+    take_over(TWO_ALICE, &b); /* g1 has paged only Alice, not a step of the policy. */
     assert_int_equal(pages_to(&b, "http://push/"), 0);
     assert_int_equal(pages_to(&b, "http://call/"), 1);
     assert_int_equal(pages_to(&b, "http://lead/"), 0);
@@ -452,7 +464,8 @@ static void a_lap_is_taken_over(void **state)
     world_clear(&b);
 }
 
-/* g2 is a released node: it tells of acks, its own and others', without what was known. */
+/* g2 runs an older release, which replicates both its own acks and those of other nodes without the
+ * stream positions that they cover. */
 static void an_ack_without_positions_covers_everything(void **state)
 {
     (void)state;

@@ -1,7 +1,8 @@
-/* How long an ack holds for what ends and fires again, when a site was cut off meanwhile. */
+/* Tests how long an ack applies to an alert that resolves and fires again while its site is
+ * partitioned. */
 #include "tests/unit/global/incident_world.h"
 
-/* An alert has ended, and fires again since ten seconds later: both come at once. */
+/* Sends one batch in which the alert resolves and fires again ten seconds later. */
 static void say_again(struct world *w, struct peer peer, const char *uuid)
 {
     static const char rows[] =
@@ -27,7 +28,8 @@ static void begin(struct world *w, size_t edges)
     stay(w, fra_e1, UUID_A, MS_PER_MIN);
 }
 
-/* While the second edge has not told of the end, the incident is never over here. */
+/* With two edges, the incident never resolves on this node, because the second edge has not
+ * reported the resolve yet. */
 static void an_ack_ends_however_many_edges_tell(void **state)
 {
     (void)state;
@@ -48,7 +50,7 @@ static void an_ack_ends_however_many_edges_tell(void **state)
     }
 }
 
-/* The live lane has told that it fires again before the backlog says when it had ended. */
+/* The live lane reports the new firing before the backlog reports the earlier resolve. */
 static void an_ack_ends_though_the_end_is_told_late(void **state)
 {
     static const char live[] =
@@ -72,7 +74,7 @@ static void an_ack_ends_though_the_end_is_told_late(void **state)
     world_clear(&w);
 }
 
-/* An episode of one of two alerts; ends_s 0: it fires. */
+/* Sends a row for one episode of alert `fp`. The alert is firing if `ends_s` is 0. */
 static void say_of(struct world *w, struct peer peer, const char *uuid, uint64_t seq, unsigned fp,
                    uint64_t episode, long starts_s, long ends_s)
 {
@@ -88,7 +90,8 @@ static void say_of(struct world *w, struct peer peer, const char *uuid, uint64_t
                   "cursor");
 }
 
-/* It had ended before this incident began, and one edge said so late: an ack is not for it. */
+/* Alert 1 had resolved before this incident began, but one edge reported that late. An ack of this
+ * incident does not cover alert 1. */
 static void an_ack_is_not_for_what_an_edge_held_open(void **state)
 {
     const long day = 1700000000;

@@ -1,4 +1,4 @@
-/* Notes and what else people do to incidents besides acks: all nodes have it. */
+/* Tests notes and manual escalation, and their replication to all nodes. */
 #include "global/core/lifecycle/pending_writes.h"
 #include "global/core/replication/cluster.h"
 #include "tests/unit/global/cluster_pair.h"
@@ -36,7 +36,7 @@ static size_t times_shown(struct cluster_pair *p, int i, const char *text)
     return n;
 }
 
-/* ---- notes ---- */
+/* ---- Notes ---- */
 
 static void a_note_is_shown_by_all_nodes(void **state)
 {
@@ -49,7 +49,7 @@ static void a_note_is_shown_by_all_nodes(void **state)
     for (int i = 0; i < 2; i++)
         assert_true(
             shows(p, i, "\"what\":\"note\",\"who\":\"alice\",\"text\":\"disk in row 4\",\"id\":"));
-    /* Whoever has no answer asks again. */
+    /* A client that received no response retries at the other node. */
     (void)act(&p->v[0], newest(&p->v[0]), "note", "{\"comment\":\"disk in row 4\"}");
     pair_run(p, SOON_MS);
     for (int i = 0; i < 2; i++)
@@ -90,7 +90,7 @@ static void a_note_taken_during_a_cut_arrives_after_it(void **state)
     pair_free(p);
 }
 
-/* Of a restart, and of a store that is lost, one sees nothing. */
+/* Notes survive both a restart and the loss of a node's database. */
 static void notes_outlive_a_node(void **state)
 {
     (void)state;
@@ -116,8 +116,8 @@ static void notes_outlive_a_node(void **state)
     }
 }
 
-/* A lone node that has lost its store: its edges know what it has said, before or after the alerts.
- */
+/* A single node loses its database. An edge returns the mirror with its notes, either before or
+ * after the alerts. */
 static void edges_bring_notes_back(void **state)
 {
     (void)state;
@@ -144,7 +144,8 @@ static void edges_bring_notes_back(void **state)
     }
 }
 
-/* Edges may forget it, and so do all nodes once the incident goes. */
+/* The mirror with the notes is marked as resolved so that edges can drop it. All nodes delete it
+ * when the incident is purged. */
 static void notes_go_with_their_incident(void **state)
 {
     struct cluster_pair *p = paged_pair();
@@ -192,11 +193,12 @@ static void notes_have_bounds(void **state)
         assert_answer(&w, act(&w, newest(&w), "note", note), 200, "true");
     }
     assert_int_equal(newest(&w)->deeds.n, DEEDS_MAX);
-    assert_answer(&w, act(&w, newest(&w), "", ""), 200, " 0\""); /* a timeline keeps more */
+    /* The timeline still has the oldest note. */
+    assert_answer(&w, act(&w, newest(&w), "", ""), 200, " 0\"");
     world_clear(&w);
 }
 
-/* ---- the next step at once ---- */
+/* ---- Manual escalation ---- */
 
 static void the_next_step_is_paged_at_once(void **state)
 {
@@ -221,7 +223,7 @@ static void the_next_step_is_paged_at_once(void **state)
             assert_string_equal(incident_state(newest(&p->v[i])), "triggered");
             assert_int_equal(newest(&p->v[i])->at.step, 1);
         }
-        /* The answer was lost, and the client asks again. */
+        /* The response was lost, so the client retries. */
         (void)act(&p->v[0], newest(&p->v[0]), "escalate", "{\"comment\":\"no idea\"}");
         pair_run(p, SOON_MS);
         assert_int_equal(newest(&p->v[0])->at.step, 1);
@@ -229,7 +231,8 @@ static void the_next_step_is_paged_at_once(void **state)
     }
 }
 
-/* The step that follows has its delay again, and an ack stops it. */
+/* After a manual escalation, the following step waits for the usual delay, and an ack cancels
+ * it. */
 static void the_policy_goes_on_after_it(void **state)
 {
     (void)state;

@@ -1,4 +1,5 @@
-/* The alerts that hold an incident open, against a walk over all of them. */
+/* Tests the index of the alerts that keep an incident open by comparing it with a scan of all
+ * members. */
 #include "global/core/incident/incident.h"
 #include "global/core/sites/members.h"
 #include "tests/lib/test.h"
@@ -39,7 +40,8 @@ static void each_site_has_its_own(void **state)
     for (size_t k = 0; k < MEMBERS; k++)
         members[k].stream = &streams[k % ARRAY_SIZE(streams)];
     for (int step = 0; step < 20000; step++) {
-        bool held = rand_between(&r, 0, 9) < (step / 500 % 2 == 0 ? 7 : 1); /* sites run empty */
+        /* Alternate between filling and emptying the sites. */
+        bool held = rand_between(&r, 0, 9) < (step / 500 % 2 == 0 ? 7 : 1);
 
         holding_set(&incident, &members[rand_between(&r, 0, MEMBERS - 1)], held);
         for (size_t k = 0; k < SITES; k++)

@@ -1,8 +1,9 @@
+/* Tests the throttling of reviews and mirror updates for incidents with many sites. */
 #include "tests/unit/global/incident_world.h"
 
 #include "global/core/sites/stream_cursors.h"
 
-#define SITES 200 /* so many that a mirror waits longer than a review */
+#define SITES 200 /* Enough sites that a mirror update is delayed longer than a review. */
 
 static struct {
     char name[16], uuid[STREAM_UUID_MAX + 1];
@@ -29,7 +30,8 @@ static const struct mirror *own(struct world *w)
     return mirror_find(real(w), STR("g1"), incident_id(newest(w)));
 }
 
-/* An incident of so many sites has been paged, and was told a moment ago. */
+/* Opens and pages an incident with `sites_n` sites. On return, its mirror has just been
+ * published. */
 static void begin(struct world *w, size_t sites_n)
 {
     world_init_config(w, "g1", TWO);
@@ -38,7 +40,8 @@ static void begin(struct world *w, size_t sites_n)
     deliver_all(w);
     advance(w, PACE_TELL_MAX_MS);
     fire_at(w, sites_n - 1, "warning");
-    assert_int_equal(own(w)->sites_n, sites_n); /* after a calm nothing waits */
+    /* The first change after a quiet period is not delayed. */
+    assert_int_equal(own(w)->sites_n, sites_n);
     assert_int_equal(w->sent.n, 1);
 }
 
@@ -83,7 +86,8 @@ static void a_higher_severity_is_paged_within_a_second(void **state)
     advance(&w, MS_PER_S);
     assert_int_equal(w.sent.n, 2);
     assert_non_null(strstr(last_page(&w)->body, "\"reason\":\"severity\""));
-    assert_int_equal(own(&w)->sites_n, SITES + 1); /* no other node pages it, too */
+    /* The mirror is published with the page, so no other node repeats it. */
+    assert_int_equal(own(&w)->sites_n, SITES + 1);
     world_clear(&w);
 }
 
@@ -112,7 +116,7 @@ static void the_end_does_not_wait(void **state)
     world_clear(&w);
 }
 
-/* Else its edges would page the incident by themselves. */
+/* Without the mirror, the site's edges would page for the incident themselves. */
 static void a_stop_tells_the_site_that_has_just_joined(void **state)
 {
     struct relay polls[SITES + 1] = {{0}};

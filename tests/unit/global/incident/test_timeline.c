@@ -1,8 +1,9 @@
-/* An incident's timeline is the same at all nodes, whatever happened to them. */
+/* Tests that an incident's timeline is identical on all nodes, even after restarts, network
+ * partitions and the loss of a database. */
 #include "common/base/hash.h"
 #include "tests/unit/global/cluster_pair.h"
 
-/* As people see it, without the rest of the incident; to be freed. */
+/* Returns the incident's API response from the timeline onward. The caller frees the string. */
 static char *timeline_at(struct world *w, const char *id)
 {
     char path[64];
@@ -84,7 +85,7 @@ static void all_nodes_tell_the_same(void **state)
     pair_free(p);
 }
 
-/* Each sees it by itself. */
+/* Each node detects the resolve and the reopen independently. */
 static void an_end_and_a_new_beginning_are_told_once(void **state)
 {
     char id[INCIDENT_ID_N + 1];
@@ -118,7 +119,7 @@ static void a_clock_that_is_off_moves_no_answer_before_its_question(void **state
     pair_free(p);
 }
 
-/* More than an incident's mirror has room for, and than is kept. */
+/* Creates more entries than fit in an incident's mirror, and more than a timeline keeps. */
 static void a_long_one_is_the_same_too(void **state)
 {
     char id[INCIDENT_ID_N + 1];
@@ -142,7 +143,7 @@ static void a_long_one_is_the_same_too(void **state)
     pair_free(p);
 }
 
-/* What g1 said before: an edge has kept it, as g2 has. */
+/* Sends g1's earlier mirrors back to it as an edge would, using the copies that g2 has. */
 static void bring_back(struct cluster_pair *p)
 {
     for (const struct mirror *m = mirror_other_first(real(&p->v[1])); m != NULL;
@@ -178,7 +179,7 @@ static void a_node_that_lost_its_store_has_all_of_it_again(void **state)
     pair_free(p);
 }
 
-/* It was over long before the node came back without its store. */
+/* The incident was resolved long before the node restarted with an empty database. */
 static void what_is_over_comes_back_for_people(void **state)
 {
     char id[INCIDENT_ID_N + 1];
@@ -199,11 +200,11 @@ static void what_is_over_comes_back_for_people(void **state)
     assert_string_equal(incident_state(newest(&p->v[0])), "resolved");
     world_restart(&p->v[0]);
     pair_run(p, MS_PER_H);
-    assert_int_equal(pages_to(&p->v[0], "http://pager/"), sent); /* nobody hears of it again */
+    assert_int_equal(pages_to(&p->v[0], "http://pager/"), sent); /* No one is notified again. */
     pair_free(p);
 }
 
-/* Whatever people do at whichever node, while they hear each other or not, and through restarts. */
+/* Runs random user actions on either node, mixed with network partitions and restarts. */
 static void after_a_cut_all_tell_the_same(void **state)
 {
     static const char *const verbs[] = {"ack", "unack", "note", "escalate"};

@@ -1,8 +1,11 @@
+/* Tests how two global nodes share an incident's state through mirrors, including failovers and the
+ * loss of a database. */
 #include "global/core/paging/paging_node.h"
 #include "global/core/replication/node_status.h"
 #include "tests/unit/global/incident_world.h"
 
-/* Two globals; fra1's edge grants g1, and carries what each tells to the other. */
+/* Two global nodes. The edge of fra1 grants paging duty to g1 and relays mirrors in both
+ * directions. */
 struct pair {
     struct world a, b;
     struct relay ab, ba;
@@ -37,7 +40,7 @@ static void carry(struct pair *p)
         SAY(&(p)->b, fra_e1, UUID_A, __VA_ARGS__); \
     } while (0)
 
-/* g1 dies; its term ends; the edge grants g2. */
+/* Simulates a crash of g1. Its paging duty term expires, and the edge grants duty to g2. */
 static void fail_over(struct pair *p)
 {
     for (int n = 0; n < 3; n++) {
@@ -60,9 +63,9 @@ static void ids_are_equal_and_a_position_is_taken_over(void **state)
     assert_int_equal(newest(&p.b)->at.step, 0);
     assert_true(newest(&p.b)->marks.v[0].done);
     fail_over(&p);
-    assert_int_equal(p.b.sent.n, 0); /* step 1 is known to be accepted */
+    assert_int_equal(p.b.sent.n, 0); /* g2 knows that the page of step 1 was accepted. */
     stay(&p.b, fra_e1, UUID_A, 80000);
-    assert_int_equal(pages_to(&p.b, "http://lead/"), 1); /* step 2 follows when it is due */
+    assert_int_equal(pages_to(&p.b, "http://lead/"), 1); /* Step 2 is paged when it is due. */
     assert_int_equal(pages_to(&p.b, "http://pager/"), 0);
     pair_clear(&p);
 }
@@ -73,7 +76,7 @@ static void a_page_still_owed_is_sent_by_the_next_node(void **state)
 
     (void)state;
     pair_init(&p);
-    BOTH(&p, .seq = 1); /* accepted by nobody yet */
+    BOTH(&p, .seq = 1); /* The page has not been accepted yet. */
     carry(&p);
     assert_int_equal(p.b.sent.n, 0);
     fail_over(&p);
@@ -82,12 +85,12 @@ static void a_page_still_owed_is_sent_by_the_next_node(void **state)
     pair_clear(&p);
 }
 
-/* The policy is to stop, and all that it may tell refuse: the next node goes to root for the one
- * that dies before. */
+/* The policy has on_exhausted: stop, and g1 crashes after paging. If every integration rejected the
+ * page, the node that takes over pages root. */
 static void a_refused_page_is_none_to_the_next_node(void **state)
 {
     static const struct {
-        int one, two; /* statuses */
+        int one, two; /* HTTP statuses returned by the two integrations. */
         size_t sre;
     } cases[] = {{404, 404, 1}, {404, 200, 0}, {200, 200, 0}};
 
@@ -110,7 +113,8 @@ static void a_refused_page_is_none_to_the_next_node(void **state)
     }
 }
 
-/* A send was called off under way, and its node dies before it is known what became of it. */
+/* A send has an unknown outcome and is then canceled by a silence. g1 crashes before the retry
+ * completes. */
 static void a_page_that_may_have_arrived_says_so_at_the_next_node(void **state)
 {
     struct pair p;
@@ -153,7 +157,8 @@ static void an_acks_200_waits_for_the_mirror_and_is_never_forgotten(void **state
     pair_clear(&p);
 }
 
-/* The first node takes its ack back while nobody hears of it; the next one is asked meanwhile. */
+/* g1 revokes its ack while it cannot reach g2. A user acknowledges on g2 before the revocation
+ * arrives there. */
 static void an_ack_answered_200_outlives_a_revocation_heard_later(void **state)
 {
     struct pair p;
@@ -194,7 +199,8 @@ static void an_unconfirmed_ack_is_202(void **state)
     pair_clear(&p);
 }
 
-/* The edge grants somebody else while the ack waits: nobody has confirmed anything. */
+/* The node's paging duty term expires while the ack waits for confirmation, so the ack stays
+ * unconfirmed. */
 static void an_ack_whose_duty_ends_is_202(void **state)
 {
     struct pair p;
@@ -226,7 +232,8 @@ static void another_nodes_incident_is_421_and_503(void **state)
     pair_clear(&p);
 }
 
-/* Nobody is known to page: kept, and told when it reaches the node that does. */
+/* If a node does not know which node pages, it keeps the ack. The ack takes effect when it is
+ * replicated to the paging node. */
 static void an_ack_without_a_pager_is_kept(void **state)
 {
     struct pair p;
@@ -236,7 +243,7 @@ static void an_ack_without_a_pager_is_kept(void **state)
     BOTH(&p, .seq = 1);
     deliver_all(&p.a);
     carry(&p);
-    advance(&p.b, 40000); /* what the edge said of g1 has lapsed */
+    advance(&p.b, 40000); /* The edge's report that g1 has paging duty expires. */
     assert_answer(&p.b, act(&p.b, newest(&p.b), "ack", ""), 202, "false");
     carry(&p);
     assert_true(incident_acked(newest(&p.a)));
@@ -262,7 +269,7 @@ static void a_forced_resolve_travels(void **state)
     pair_clear(&p);
 }
 
-/* An alert that began after the end by force reaches g2 before the word of that end. */
+/* An alert that started after a forced resolve reaches g2 before the forced resolve does. */
 static void what_began_after_a_forced_end_stays_open(void **state)
 {
     struct pair p;
@@ -281,7 +288,8 @@ static void what_began_after_a_forced_end_stays_open(void **state)
     assert_int_equal(newest(&p.b)->members_n, 1);
     assert_int_equal(world_metric(&p.b, "tocsin_global_incidents_open"), 1);
     fail_over(&p);
-    assert_int_equal(pages_to(&p.b, "http://pager/"), 1); /* g1's was not accepted */
+    /* g1's page for the new incident was never accepted. */
+    assert_int_equal(pages_to(&p.b, "http://pager/"), 1);
     pair_clear(&p);
 }
 
@@ -310,7 +318,7 @@ static void what_people_say_is_known_to_all_nodes(void **state)
     pair_clear(&p);
 }
 
-/* A third node hears of the end from the second one. */
+/* A third node learns of the forced resolve indirectly, from g2. */
 static void a_forced_end_says_to_all_what_was_known(void **state)
 {
     struct relay bc = {0};
@@ -336,7 +344,7 @@ static void a_forced_end_says_to_all_what_was_known(void **state)
     pair_clear(&p);
 }
 
-/* The edge's clock is ahead: by its word the alert began after the end by force. */
+/* The edge's clock is ahead, so the alert appears to have started after the forced resolve. */
 static void what_was_known_at_a_forced_end_stays_closed(void **state)
 {
     struct pair p;
@@ -354,8 +362,8 @@ static void what_was_known_at_a_forced_end_stays_closed(void **state)
     pair_clear(&p);
 }
 
-/* g1 missed that the alert was resolved and fired again: gen 1 and its ack must not stand in the
- * way of gen 2. */
+/* g1 missed that the alert resolved and fired again. Generation 1 and its ack must not suppress
+ * generation 2. */
 static void generations_converge_upwards(void **state)
 {
     struct pair p;
@@ -383,7 +391,8 @@ static void generations_converge_upwards(void **state)
     pair_clear(&p);
 }
 
-/* An alert ended soon after its beginning, and fires anew since long after. */
+/* Sends a row for an alert that either resolved one second after the Unix epoch or, if `firing` is
+ * set, started an hour after it. The gap is far longer than reopen_window. */
 static void say_anew(struct world *w, struct peer peer, const char *uuid, uint64_t seq, bool firing)
 {
     char row[512];
@@ -398,9 +407,9 @@ static void say_anew(struct world *w, struct peer peer, const char *uuid, uint64
                   "cursor");
 }
 
-/* g2 was away while the alert ended, fired anew, and was acknowledged. It hears of the new incident
- * first, and then from each edge of the end before: that makes it no other one, which would be
- * paged. */
+/* g2 was unreachable while the alert resolved, fired again and was acknowledged. It receives the
+ * mirror of the new incident first, and then each edge's rows about the earlier resolve. Those rows
+ * must not open yet another generation, which would be paged. */
 static void a_node_that_was_away_numbers_as_the_others_do(void **state)
 {
     const struct {
@@ -443,8 +452,8 @@ static void a_node_that_was_away_numbers_as_the_others_do(void **state)
     }
 }
 
-/* The alert came and went while g1 was away, and nobody was told of it. When it fires again both
- * number it alike, whether g2 hears first of that, or of what g1 has made of it. */
+/* The alert fired and resolved while g1 was unreachable, and no one was paged. When it fires again,
+ * both nodes must use the same generation, whether g2 first receives the alert or g1's mirror. */
 static void what_nobody_was_told_of_uses_up_no_number(void **state)
 {
     (void)state;
@@ -480,7 +489,8 @@ static void what_nobody_was_told_of_uses_up_no_number(void **state)
     }
 }
 
-/* All that fires again is in what begins under that number, whatever was there before. */
+/* When a generation number is reused, the incident lists exactly the sites where the alert fires
+ * again, regardless of the sites that it had before. */
 static void what_begins_under_an_old_number_has_all_its_sites(void **state)
 {
     const struct incident *i;
@@ -504,7 +514,8 @@ static void what_begins_under_an_old_number_has_all_its_sites(void **state)
     pair_clear(&p);
 }
 
-/* A position that another node claimed a moment ago, with its page under way: no second one. */
+/* If another node has just claimed a step and its page is in flight, this node does not send a
+ * second page. */
 static void a_step_heard_of_is_not_sent_again_at_once(void **state)
 {
     struct pair p;
@@ -513,7 +524,7 @@ static void a_step_heard_of_is_not_sent_again_at_once(void **state)
     (void)state;
     pair_init(&p);
     BOTH(&p, .seq = 1);
-    carry(&p); /* g2 knows of the step, not of its end */
+    carry(&p); /* g2 knows of the step, but not that its page was accepted. */
     grant(&p.b, fra_e1, UUID_A);
     assert_true(escalate_pager(real(&p.b), newest(&p.b), &winner) == PAGER_SELF);
     tick(&p.b);
@@ -525,7 +536,8 @@ static void a_step_heard_of_is_not_sent_again_at_once(void **state)
     pair_clear(&p);
 }
 
-/* The clock of the node that claims is hours behind: the other one does not step in early. */
+/* The clock of the node that claimed the step is hours behind. The other node must not take over
+ * early. */
 static void a_wrong_clock_is_no_takeover(void **state)
 {
     struct pair p;
@@ -546,14 +558,15 @@ static void a_wrong_clock_is_no_takeover(void **state)
         grant(&p.b, ams_e1, UUID_B);
         beat_holder(&p.b, fra_e1, UUID_A, "g1", "");
         if (escalate_pager(real(&p.b), newest(&p.b), &winner) != PAGER_OTHER)
-            break; /* then it is its turn */
+            break; /* g2 is the preferred node, so it may page. */
         advance(&p.b, 10000);
         assert_int_equal(p.b.sent.n, 0);
     }
     pair_clear(&p);
 }
 
-/* g1 comes first for the incident, but has no duty any more. g2 has heard of its step late. */
+/* g1 is the preferred node for the incident but has lost paging duty. g2 learns of g1's step
+ * late. */
 static void a_node_that_has_lost_the_duty_is_not_waited_for(void **state)
 {
     enum pager who = PAGER_NONE;
@@ -586,7 +599,8 @@ static void a_node_that_has_lost_the_duty_is_not_waited_for(void **state)
     pair_clear(&p);
 }
 
-/* An incident of very many sites still tells its position and its acks. */
+/* The mirror of an incident with very many sites is truncated, but it still carries the position
+ * and the acks. */
 static void a_mirror_that_is_too_long_is_cut(void **state)
 {
     struct pair p;
@@ -607,9 +621,9 @@ static void a_mirror_that_is_too_long_is_cut(void **state)
     pair_clear(&p);
 }
 
-/* g1 was away with its store when its incident was resolved. An edge still carries what g1 said
- * before, and tells it after what g2 says: that is no news of the incident, and the ack of it is
- * not for what fires later. */
+/* g1 was down and lost its database when its incident was resolved. An edge delivers g1's old
+ * mirror after the newer mirror of g2. The old mirror must not revive the incident, and its ack
+ * must not cover an alert that fires later. */
 static void what_we_said_before_a_lost_store_is_the_oldest_word(void **state)
 {
     char id[INCIDENT_ID_N + 1];
@@ -631,15 +645,15 @@ static void what_we_said_before_a_lost_store_is_the_oldest_word(void **state)
     send_one(&p.a, mirror_find(real(&p.b), STR("g2"), str_from(id)));
     send_one(&p.a, mirror_find(real(&p.b), STR("g1"), str_from(id)));
     assert_int_equal(count(&p.a), 0);
-    SAY(&p.a, fra_e1, UUID_A, .seq = 1, .episode = 3); /* its rows begin anew */
+    SAY(&p.a, fra_e1, UUID_A, .seq = 1, .episode = 3); /* Row numbers start again at 1. */
     assert_int_equal(pages_to(&p.a, "http://pager/"), 1);
     assert_int_equal(newest(&p.a)->generation, 2);
     assert_false(incident_acked(newest(&p.a)));
     pair_clear(&p);
 }
 
-/* The node that took an ack is gone for good. One that is new hears from another node that the
- * incident is over, and then from an edge what the first one said last. */
+/* The node that accepted an ack is permanently gone. A new node learns from g2 that the incident is
+ * resolved, and then receives the last mirror of the lost node from an edge. */
 static void the_last_word_of_a_node_that_is_gone_acks_nothing_new(void **state)
 {
     for (int long_after = 0; long_after < 2; long_after++) {
@@ -659,7 +673,7 @@ static void the_last_word_of_a_node_that_is_gone_acks_nothing_new(void **state)
         world_init_config(&p.a, "g3", TWO);
         p.a.now.wall_ms = p.b.now.wall_ms + (long_after ? 721 : 1) * MS_PER_H;
         grant(&p.a, fra_e1, UUID_A);
-        if (!long_after) /* by then g2 has forgotten it */
+        if (!long_after) /* After 721 hours, g2 has purged the incident. */
             send_one(&p.a, mirror_find(real(&p.b), STR("g2"), str_from(id)));
         send_one(&p.a, mirror_find(real(&p.b), STR("g1"), str_from(id)));
         world_restart(&p.a);
@@ -672,8 +686,9 @@ static void the_last_word_of_a_node_that_is_gone_acks_nothing_new(void **state)
     }
 }
 
-/* g1 lost its store long after an ack, and only its edge knows of that. It stands for what fires
- * since, not for what began long after and has the same name. */
+/* g1 loses its database long after an ack, and the ack comes back from an edge. It covers an alert
+ * that has been firing the whole time, but not a much later alert that gets the same incident
+ * ID. */
 static void an_old_ack_outlives_the_store_for_what_fires_since(void **state)
 {
     (void)state;
@@ -708,7 +723,7 @@ static size_t told_n(struct world *w)
     return n;
 }
 
-/* g2 is told of two incidents that it never had; one of them is resolved. */
+/* g2 receives mirrors of two incidents that it does not have. One of them is resolved. */
 static void a_mirror_without_an_incident_goes_when_it_is_over_for_long(void **state)
 {
     struct pair p;
@@ -725,7 +740,7 @@ static void a_mirror_without_an_incident_goes_when_it_is_over_for_long(void **st
     advance(&p.b, 11 * MS_PER_MIN);
     assert_int_equal(told_n(&p.b), 1);
     advance(&p.b, 25 * MS_PER_H);
-    assert_int_equal(told_n(&p.b), 1); /* B fires, for all that g2 knows */
+    assert_int_equal(told_n(&p.b), 1); /* As far as g2 knows, B is still firing. */
     SAY(&p.b, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
     assert_int_equal(newest(&p.b)->at.step, 0);
     pair_clear(&p);
@@ -752,7 +767,7 @@ static void odd_bodies_change_nothing(void **state)
         struct mirror *m = mirror_find(real(&p.a), STR("g1"), incident_id(newest(&p.a)));
         char *was = m->text;
 
-        m->body = str_from(bodies[n]); /* signed, so it comes from a node, but an odd one */
+        m->body = str_from(bodies[n]); /* A malformed body with a valid signature. */
         m->epoch += 1;
         mirror_sign(real(&p.a), m);
         send_one(&p.b, m);

@@ -1,3 +1,4 @@
+/* Tests how incidents open, resolve, reopen and are purged on a single global node. */
 #include "tests/unit/global/incident_world.h"
 
 static void begin(struct world *w)
@@ -33,7 +34,8 @@ static void sites_merge_and_the_last_one_resolves(void **state)
     world_clear(&w);
 }
 
-/* {when it fires again after the resolve, the incidents then} */
+/* Each case gives the time between resolving and firing again, and the expected number of
+ * incidents. */
 static void it_reopens_within_the_window_only(void **state)
 {
     static const struct {
@@ -64,7 +66,8 @@ static void end_for(struct world *w, uint64_t seq, int64_t ms)
     SAY(w, fra_e1, UUID_A, .seq = seq + 1, .episode = seq + 1, .team = "root");
 }
 
-/* Who has seen the end may be asleep. What comes and goes is no news to them, what stays is. */
+/* A user who has seen the incident resolve may have gone back to sleep. The ack still covers a
+ * flapping alert, but an alert that keeps firing is paged again. */
 static void an_ack_does_not_outlive_the_end_for_long(void **state)
 {
     struct world w;
@@ -95,7 +98,7 @@ static void an_ack_does_not_outlive_the_end_for_long(void **state)
     world_clear(&w);
 }
 
-/* An ack that is given after the new beginning is for that. */
+/* An ack that is given after the incident has reopened covers the new firing. */
 static void an_ack_after_the_new_beginning_holds(void **state)
 {
     struct world w;
@@ -134,8 +137,9 @@ static void add_row(struct buf *b, uint64_t seq, uint64_t fp, uint64_t episode, 
                 b->n > 0 ? "," : "", seq, fp, episode, state);
 }
 
-/* Two alerts fire at two edges, of which one dies and the other is cut off. What ended and began
- * anew meanwhile comes in one batch, and the incident was open all the time. */
+/* Two alerts fire at two edges. One edge crashes and the other is partitioned. Later, a single
+ * batch reports that both alerts resolved and one fired again. The incident must stay open
+ * throughout. */
 static void a_batch_that_ends_and_begins_alerts_closes_nothing(void **state)
 {
     struct world w;
@@ -165,7 +169,7 @@ static void a_batch_that_ends_and_begins_alerts_closes_nothing(void **state)
     world_clear(&w);
 }
 
-/* An alert ended, and began again after that pause. */
+/* Sends one batch in which the alert resolves and fires again `pause_ms` later. */
 static void say_anew(struct world *w, struct peer peer, const char *uuid, int64_t pause_ms)
 {
     struct buf b;
@@ -182,7 +186,8 @@ static void say_anew(struct world *w, struct peer peer, const char *uuid, int64_
     buf_clear(&b);
 }
 
-/* The site was cut off meanwhile, and both come at once: {pause, incidents} */
+/* The site was partitioned, so the resolve and the new firing arrive together. Each case gives the
+ * gap between them and the expected number of incidents. */
 static void an_ack_does_not_hold_for_what_began_long_after(void **state)
 {
     static const struct {
@@ -197,7 +202,7 @@ static void an_ack_does_not_hold_for_what_began_long_after(void **state)
     (void)state;
     for (size_t n = 0; n < 2 * ARRAY_SIZE(cases); n++) {
         size_t want = cases[n / 2].incidents;
-        bool two = n % 2 == 1; /* edges, of which one comes back first */
+        bool two = n % 2 == 1; /* Use two edges, which reconnect one after the other. */
         struct world w;
 
         begin(&w);
@@ -212,13 +217,13 @@ static void an_ack_does_not_hold_for_what_began_long_after(void **state)
             say_anew(&w, fra_e2, UUID_B, cases[n / 2].pause_ms);
         tick(&w);
         assert_int_equal(count(&w), want);
-        assert_int_equal(w.sent.n, want); /* a new one is paged */
+        assert_int_equal(w.sent.n, want); /* Each new incident is paged. */
         assert_false(newest(&w)->resolved);
         world_clear(&w);
     }
 }
 
-/* Another alert of the incident fired all the time. */
+/* Another alert of the incident keeps firing the whole time. */
 static void an_ack_holds_while_anything_fires(void **state)
 {
     struct world w;
@@ -250,8 +255,9 @@ static void say_at(struct world *w, struct peer peer, const char *uuid, uint64_t
                   "cursor");
 }
 
-/* Only the first edge had told of the alert when its site fell silent. The second comes back before
- * it, says when the alert ended, and then that it fires anew: {pause, is it another incident?} */
+/* Only the first edge had reported the alert when its site went silent. The second edge reconnects
+ * first and reports that the alert resolved and then fired again. Each case gives the gap, and
+ * whether the new firing is a separate incident. */
 static void an_ack_does_not_hold_for_what_another_edge_saw_end(void **state)
 {
     static const struct {
@@ -279,7 +285,7 @@ static void an_ack_does_not_hold_for_what_another_edge_saw_end(void **state)
     }
 }
 
-/* The end was heard of late, and then the node restarts. */
+/* The node learns of the resolve late and then restarts. */
 static void a_restart_knows_when_an_alert_ended(void **state)
 {
     (void)state;
@@ -302,11 +308,11 @@ static void a_restart_knows_when_an_alert_ended(void **state)
     }
 }
 
-/* One site tells late that its alert has ended, and then another site's begins. */
+/* One site reports late that its alert has resolved, and then an alert starts at another site. */
 static void an_ack_does_not_hold_for_what_began_elsewhere_long_after(void **state)
 {
     static const struct {
-        bool away; /* the first site was cut off; otherwise a clock is wrong */
+        bool away; /* The first site was partitioned. If false, its clock is wrong instead. */
         int64_t pause_ms;
         size_t incidents;
     } cases[] = {{true, 5 * MS_PER_MIN - 1, 1},
@@ -317,7 +323,7 @@ static void an_ack_does_not_hold_for_what_began_elsewhere_long_after(void **stat
     (void)state;
     for (size_t n = 0; n < 2 * ARRAY_SIZE(cases); n++) {
         size_t want = cases[n / 2].incidents;
-        bool back = n % 2 == 1; /* another edge is back, which does not know of the end */
+        bool back = n % 2 == 1; /* A second edge reconnects and does not know of the resolve. */
         const struct incident *i;
         struct world w;
 
@@ -351,12 +357,13 @@ static void an_ack_does_not_hold_for_what_began_elsewhere_long_after(void **stat
 
 #define WHOLE RECEIVERS TEAMS POLICIES "rules: [{name: whole, ack_covers: incident}]\n"
 
-/* … or it tells so when the other site's alert has begun, and people could not know: {when somebody
- * acknowledges, who is paged} */
+/* The first site reports its resolve only after the alert at a second site has started. If the gap
+ * was at least reopen_window, the second alert is paged as a new incident, unless a user has
+ * acknowledged since it started. */
 static void an_end_that_is_sent_late_ends_the_ack_of_what_was_before(void **state)
 {
     static const struct {
-        bool ack_after; /* the second alert had begun */
+        bool ack_after; /* A user acknowledges after the second alert has started. */
         int64_t pause_ms;
         uint64_t generation;
     } cases[] = {
@@ -386,7 +393,7 @@ static void an_end_that_is_sent_late_ends_the_ack_of_what_was_before(void **stat
     }
 }
 
-/* An edge was off while its alert ended, and comes back with what it knew. */
+/* An edge was down while its alert resolved, and returns with stale state. */
 static void an_edge_that_is_back_wakes_nobody_for_what_ended(void **state)
 {
     struct world w;
@@ -406,7 +413,8 @@ static void an_edge_that_is_back_wakes_nobody_for_what_ended(void **state)
         stay(&w, fra_e1, UUID_A, 10000);
         assert_int_equal(w.sent.n, 1);
     }
-    (void)world_beat(&w, fra_e2, UUID_B, 1, ""); /* it says so still: then that is so */
+    /* The edge still reports the alert, so it is believed. */
+    (void)world_beat(&w, fra_e2, UUID_B, 1, "");
     tick(&w);
     assert_int_equal(w.sent.n, 2);
     world_clear(&w);
@@ -422,7 +430,7 @@ static void what_was_forced_stays_closed_until_it_fires_anew(void **state)
     deliver_all(&w);
     assert_answer(&w, act(&w, newest(&w), "resolve", "{}"), 409, "still fires");
     assert_answer(&w, act(&w, newest(&w), "resolve", "{\"force\":true}"), 200, "true");
-    SAY(&w, fra_e1, UUID_A, .seq = 2); /* the same episode, refreshed */
+    SAY(&w, fra_e1, UUID_A, .seq = 2); /* A refresh of the same episode. */
     stay(&w, fra_e1, UUID_A, 600000);
     assert_int_equal(w.sent.n, 1);
     world_restart(&w);
@@ -466,9 +474,10 @@ static void a_silent_site_is_an_incident_until_it_is_back(void **state)
     advance(&w, 1);
     assert_int_equal(count(&w), 2);
     tick(&w);
-    assert_int_equal(pages_to(&w, "http://sre/"), 1); /* no duty is needed for it */
+    assert_int_equal(pages_to(&w, "http://sre/"), 1); /* This page needs no paging duty. */
     assert_non_null(strstr(last_page(&w)->body, "TocsinSiteSilent"));
-    assert_false(incident_first(real(&w))->resolved); /* stale, not over */
+    /* The alert's incident is stale but stays open. */
+    assert_false(incident_first(real(&w))->resolved);
     deliver_all(&w);
     world_restart(&w);
     advance(&w, 10000);
@@ -491,7 +500,7 @@ static void health(struct world *w, int64_t cert_left_ms)
     tick(w);
 }
 
-/* Without any site or duty: it is this node's own affair. */
+/* The incident concerns only this node, so it needs neither a site nor paging duty. */
 static void a_certificate_that_ends_is_an_incident_of_its_own(void **state)
 {
     struct world w;
@@ -507,30 +516,32 @@ static void a_certificate_that_ends_is_an_incident_of_its_own(void **state)
     assert_non_null(strstr(last_page(&w)->body, "\"what\":\"certificate\""));
     assert_non_null(strstr(last_page(&w)->body, "\"severity\":\"warning\""));
     deliver_all(&w);
-    health(&w, 20 * MS_PER_DAY); /* nothing new */
+    health(&w, 20 * MS_PER_DAY); /* No new threshold is crossed. */
     assert_int_equal(w.sent.n, 1);
     world_restart(&w);
     health(&w, 8 * MS_PER_DAY);
     assert_int_equal(count(&w), 1);
     assert_int_equal(w.sent.n, 1);
-    assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "true"); /* nobody else is to know */
-    health(&w, 7 * MS_PER_DAY); /* the ack was for the one before, which ends */
+    /* No other node needs to confirm this ack. */
+    assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "true");
+    /* The next threshold resolves the acknowledged incident and opens a new one. */
+    health(&w, 7 * MS_PER_DAY);
     assert_int_equal(count(&w), 2);
     assert_int_equal(world_metric(&w, "tocsin_global_incidents_open"), 1);
     assert_int_equal(w.sent.n, 2);
     assert_non_null(strstr(last_page(&w)->body, "\"severity\":\"critical\""));
     deliver_all(&w);
     assert_answer(&w, act(&w, newest(&w), "resolve", "{\"force\":true}"), 200, "true");
-    health(&w, 6 * MS_PER_DAY); /* stays closed */
+    health(&w, 6 * MS_PER_DAY); /* The incident stays resolved. */
     assert_int_equal(count(&w), 2);
     assert_true(newest(&w)->resolved);
     health(&w, MS_PER_DAY);
     assert_int_equal(count(&w), 3);
     assert_int_equal(w.sent.n, 3);
     assert_non_null(strstr(last_page(&w)->body, "\"within\":\"1d\""));
-    health(&w, 365 * MS_PER_DAY); /* renewed */
+    health(&w, 365 * MS_PER_DAY); /* The certificate is renewed. */
     assert_int_equal(world_metric(&w, "tocsin_global_incidents_open"), 0);
-    health(&w, 7 * MS_PER_DAY); /* the next generation */
+    health(&w, 7 * MS_PER_DAY); /* Opens the next generation. */
     assert_int_equal(count(&w), 4);
     assert_false(newest(&w)->resolved);
     health(&w, TIME_NEVER);
@@ -547,7 +558,7 @@ static void a_lost_incident_is_told_anew(void **state)
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
     for (size_t i = 0; i < w.disk.n; i++) {
-        if (w.disk.v[i].kind == GLOBAL_ROW_INCIDENT) { /* a damaged row */
+        if (w.disk.v[i].kind == GLOBAL_ROW_INCIDENT) { /* Corrupt the row. */
             w.disk.v[i].value[w.disk.v[i].value_n - 1] = ' ';
         }
     }
@@ -558,7 +569,7 @@ static void a_lost_incident_is_told_anew(void **state)
     world_clear(&w);
 }
 
-/* A row with a field of a wrong type leaves nothing half made behind. */
+/* A row with a field of the wrong type does not leave a partially restored incident behind. */
 static void a_half_readable_row_is_left_out_whole(void **state)
 {
     struct world w;
@@ -579,7 +590,7 @@ static void a_half_readable_row_is_left_out_whole(void **state)
     assert_int_equal(count(&w), 0);
     assert_int_equal(world_metric(&w, "tocsin_global_incidents_open"), 0);
     assert_int_equal(node_context(real(&w))->rows_damaged,
-                     5); /* and four entries of its timeline */
+                     5); /* The incident and its four timeline entries. */
     world_clear(&w);
 }
 
@@ -596,17 +607,19 @@ static void purge_takes_rows_and_members_along(void **state)
     assert_int_equal(count(&w), 2);
     w.now.wall_ms += 721 * MS_PER_H;
     stay(&w, fra_e1, UUID_A, 11 * MS_PER_MIN);
-    assert_int_equal(count(&w), 1); /* B fires still: forgotten, it would page at the next start */
+    /* B is kept because it is still firing. If it were purged, it would be paged after the next
+     * restart. */
+    assert_int_equal(count(&w), 1);
     assert_string_equal(newest(&w)->title, "B");
     assert_int_equal(rows_of(&w, GLOBAL_ROW_INCIDENT), 1);
     assert_int_equal(rows_of(&w, GLOBAL_ROW_MEMBER), 1);
     assert_null(world_member(&w, UUID_A, 1));
     SAY(&w, fra_e1, UUID_A, .seq = 4, .episode = 4);
-    assert_int_equal(newest(&w)->generation, 2); /* the name is not used again */
+    assert_int_equal(newest(&w)->generation, 2); /* The incident ID is not reused. */
     world_clear(&w);
 }
 
-/* A label that differs at each firing, and an incident that never ends. */
+/* Simulates an incident that never resolves and has a label that differs in every alert. */
 static void ended_alerts_make_room_before_their_incident_goes(void **state)
 {
     const struct mirror *told;
@@ -628,11 +641,13 @@ static void ended_alerts_make_room_before_their_incident_goes(void **state)
     assert_true(world_metric(&w, "tocsin_global_members_forgotten_total") > 20);
     assert_int_equal(count(&w), 2);
     assert_int_equal(world_metric(&w, "tocsin_global_incidents_open"), 2);
-    assert_non_null(world_member(&w, UUID_A, 1));  /* fires */
-    assert_null(world_member(&w, UUID_C, 50));     /* the only one of its site */
-    assert_non_null(world_member(&w, UUID_A, 60)); /* denies what another edge says */
+    assert_non_null(world_member(&w, UUID_A, 1)); /* Kept because it is firing. */
+    /* Evicted although it was the only member from its site. */
+    assert_null(world_member(&w, UUID_C, 50));
+    /* Kept because it contradicts another edge's report. */
+    assert_non_null(world_member(&w, UUID_A, 60));
     told = mirror_find(real(&w), STR("g1"), incident_id(world_member(&w, UUID_A, 1)->incident));
-    assert_int_equal(told->sites_n, 2); /* ams1 hears of the incident all the same */
+    assert_int_equal(told->sites_n, 2); /* The mirror is still addressed to ams1. */
     world_restart(&w);
     assert_int_equal(member_count(real(&w)), rows_of(&w, GLOBAL_ROW_MEMBER));
     world_clear(&w);
@@ -651,7 +666,8 @@ static void a_full_table_takes_more_once_something_ends(void **state)
     SAY(&w, fra_e1, UUID_A, .seq = 5, .fp = 3, .state = "resolved");
     assert_answer(&w, say_full(&w, fra_e1, UUID_A, (struct say){.seq = 6, .fp = 5}), 200, "");
     assert_null(world_member(&w, UUID_A, 3));
-    /* the end of one that it has refused may stand before those that make room */
+    /* A resolve for an unknown alert is accepted even when the table is full, because it may
+     * precede the rows that free up space. */
     assert_answer(
         &w, say_full(&w, fra_e1, UUID_A, (struct say){.seq = 7, .fp = 6, .state = "resolved"}), 200,
         "");
@@ -659,7 +675,7 @@ static void a_full_table_takes_more_once_something_ends(void **state)
     world_clear(&w);
 }
 
-/* An edge died, and another one of its site has told of the end since. */
+/* One edge has crashed, and another edge of the same site has since reported the resolve. */
 static void a_dead_edge_keeps_no_incident_for_ever(void **state)
 {
     struct world w;
@@ -675,10 +691,12 @@ static void a_dead_edge_keeps_no_incident_for_ever(void **state)
     stay(&w, fra_e2, UUID_B, 11 * MS_PER_MIN);
     assert_int_equal(count(&w), 0);
     assert_int_equal(rows_of(&w, GLOBAL_ROW_MEMBER), 0);
-    assert_int_equal(dedup_count(real(&w)), 1); /* the other nodes may have it */
+    /* The key is kept because other nodes may still have the incident. */
+    assert_int_equal(dedup_count(real(&w)), 1);
     stay(&w, fra_e2, UUID_B, 25 * MS_PER_H);
     assert_int_equal(dedup_count(real(&w)), 0);
-    SAY(&w, fra_e1, UUID_A, .seq = 2); /* it is back, and says again what fires */
+    /* The crashed edge returns and reports the alert as firing. */
+    SAY(&w, fra_e1, UUID_A, .seq = 2);
     assert_false(newest(&w)->resolved);
     world_clear(&w);
 }
@@ -702,7 +720,7 @@ static void the_timeline_is_bounded(void **state)
     assert_true(newest(&w)->timeline.n <= TIMELINE_MAX);
     assert_true(newest(&w)->timeline.n > TIMELINE_MAX - 20);
     assert_true(left_out(newest(&w)) > 0);
-    assert_true(newest(&w)->acks.n <= INCIDENT_ACKS_MAX); /* revoked ones made room */
+    assert_true(newest(&w)->acks.n <= INCIDENT_ACKS_MAX); /* Revoked acks were evicted. */
     assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "true");
     assert_true(incident_acked(newest(&w)));
     world_clear(&w);
@@ -718,7 +736,7 @@ static bool says(const struct incident *i, size_t at, const char *what)
     return str_eq_c(e.what, what) || str_eq_c(e.text, what);
 }
 
-/* Hundreds of steps and pages hide neither how it began nor the ack that ended them. */
+/* Hundreds of steps and pages must not evict the first entries of the timeline or the final ack. */
 static void a_long_timeline_keeps_its_milestones_and_its_end(void **state)
 {
     const struct incident *i;
@@ -727,8 +745,9 @@ static void a_long_timeline_keeps_its_milestones_and_its_end(void **state)
 
     (void)state;
     begin(&w);
-    advance(&w, 90000); /* the site is silent: root's policy goes on for ever */
-    (void)act(&w, newest(&w), "ack", "{\"comment\":\"early\"}"); /* no edge is there to have it */
+    advance(&w, 90000); /* The site goes silent, and root's policy repeats indefinitely. */
+    /* No edge is available to confirm the ack. */
+    (void)act(&w, newest(&w), "ack", "{\"comment\":\"early\"}");
     assert_answer(&w, act(&w, newest(&w), "unack", ""), 200, "");
     advance(&w, TIMELINE_MAX * 5 * MS_PER_MIN);
     (void)act(&w, newest(&w), "ack", "{\"comment\":\"late\"}");
@@ -747,8 +766,8 @@ static void a_long_timeline_keeps_its_milestones_and_its_end(void **state)
     world_clear(&w);
 }
 
-/* Its alerts belong to other teams now, and their new episodes to other incidents: the old one does
- * not stay open without anybody in it. */
+/* After a reload, the alerts belong to other teams, so their new episodes join other incidents. The
+ * original incident must not stay open without members. */
 static void an_incident_that_all_have_left_is_resolved(void **state)
 {
     struct world w;

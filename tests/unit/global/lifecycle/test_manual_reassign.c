@@ -1,4 +1,4 @@
-/* An incident is given to another team, or to a user. */
+/* Tests manual reassignment of an incident to another team or to a user. */
 #include "tests/unit/global/cluster_pair.h"
 
 #define SOON_MS 20
@@ -60,7 +60,8 @@ static uint64_t reassign_as(struct world *w, const char *user, const char *body)
     return in.request.id;
 }
 
-/* Also when it was acknowledged, and whichever node is asked. */
+/* The new team is paged even if the incident was acknowledged, and even if the request goes to the
+ * node that does not page. */
 static void the_first_step_of_the_new_team_is_due(void **state)
 {
     (void)state;
@@ -85,7 +86,8 @@ static void the_first_step_of_the_new_team_is_due(void **state)
         }
         pair_stay(p, MS_PER_MIN);
         assert_int_equal(pages_to(g1, "http://disks/"), 1);
-        assert_int_equal(pages_to(g1, "http://pager/"), 2); /* they have heard whose it is */
+        /* The previous team was notified of the reassignment. */
+        assert_int_equal(pages_to(g1, "http://pager/"), 2);
         assert_contains(last_to(g1, "http://disks/"), "\"reason\":\"owner\"");
         assert_contains(last_to(g1, "http://disks/"), "\"comment\":\"full disk\"");
         assert_contains(last_to(g1, "http://pager/"), "\"event\":\"reassigned\"");
@@ -114,13 +116,13 @@ static void it_stays_there_whatever_the_configuration_says(void **state)
     assert_string_equal(newest(&w)->team_name, "quiet");
     assert_answer(&w, act(&w, newest(&w), "", ""), 200, "somebody has given it to them");
     assert_int_equal(pages_to(&w, "http://one/"), 1);
-    /* And back: whoever has had it before is paged anew. */
+    /* Reassigning the incident back pages the original team again. */
     assert_answer(&w, act(&w, newest(&w), "reassign", "{\"team\":\"plat\"}"), 200, "true");
     assert_int_equal(pages_to(&w, "http://pager/"), 2);
     world_clear(&w);
 }
 
-/* The policy waits for the user as long as for those whom its step has named. */
+/* The user gets the full delay of the current step to respond. */
 static void a_user_is_paged_before_the_policy_goes_on(void **state)
 {
     struct cluster_pair *p = paged_pair();
@@ -135,7 +137,8 @@ static void a_user_is_paged_before_the_policy_goes_on(void **state)
         assert_answer(&p->v[i], act(&p->v[i], newest(&p->v[i]), "", ""), 200,
                       "\"given_to\":\"bob\"");
     pair_stay(p, 4 * MS_PER_MIN + 50 * MS_PER_S);
-    assert_int_equal(pages_to(g1, "http://pager/"), 2); /* they have heard whose it is */
+    /* The previous recipients were notified of the reassignment. */
+    assert_int_equal(pages_to(g1, "http://pager/"), 2);
     assert_contains(last_to(g1, "http://pager/"), "\"event\":\"reassigned\"");
     assert_int_equal(pages_to(g1, "http://sre/"), 0);
     pair_stay(p, 20 * MS_PER_S);
@@ -164,7 +167,8 @@ static void pass(struct world *w, int64_t ms)
     }
 }
 
-/* They heard that somebody else has it. The policy names them anew. */
+/* The previous recipient was notified of the reassignment, so their remaining notification rules
+ * are canceled. They are paged again when the policy repeats. */
 static void whoever_had_it_is_not_paged_by_later_rules(void **state)
 {
     (void)state;
@@ -189,7 +193,7 @@ static void whoever_had_it_is_not_paged_by_later_rules(void **state)
     }
 }
 
-/* Nobody waits for the answer of somebody who heard nothing. */
+/* The policy does not wait for a response from a user whose page was rejected. */
 static void a_user_who_cannot_be_reached_holds_nothing_up(void **state)
 {
     struct world w;
@@ -213,7 +217,7 @@ static void a_user_who_cannot_be_reached_holds_nothing_up(void **state)
     world_clear(&w);
 }
 
-/* bob has it, and is paged for what is new, while g2 hears nothing of that. */
+/* While g2 is partitioned, Bob acknowledges the incident and is then paged for a new alert. */
 static void a_node_that_was_away_knows_who_has_time_to_answer(void **state)
 {
     struct cluster_pair *p = paged_pair();
@@ -249,7 +253,8 @@ static void two_may_give_it_away_at_once(void **state)
     p->cut = false;
     pair_stay(p, MS_PER_MIN);
     for (int i = 0; i < 2; i++) {
-        assert_string_equal(newest(&p->v[i])->team_name, "storage"); /* g2's */
+        /* The reassignment on g2 wins. */
+        assert_string_equal(newest(&p->v[i])->team_name, "storage");
         assert_answer(&p->v[i], act(&p->v[i], newest(&p->v[i]), "", ""), 200, "team root");
         assert_answer(&p->v[i], act(&p->v[i], newest(&p->v[i]), "", ""), 200, "team storage");
     }

@@ -1,5 +1,5 @@
-/* The owner of an open incident, when the configuration changes; and two nodes that hear a site
- * each. */
+/* Tests how the owner of an open incident follows configuration changes, and which node pages if
+ * each of two nodes reaches a different site. */
 #include "global/core/paging/paging_node.h"
 #include "tests/unit/global/cluster_pair.h"
 
@@ -40,11 +40,12 @@ static void the_owner_follows_the_configuration(void **state)
     memcpy(id, newest(&w)->id, sizeof(id));
     assert_answer(&w, act(&w, newest(&w), "", ""), 200, "no team owns its alerts");
     reload(&w, MENDED);
-    assert_int_equal(pages_to(&w, "http://pager/"), 1); /* at once */
+    assert_int_equal(pages_to(&w, "http://pager/"), 1); /* The new owner is paged immediately. */
     assert_answer(&w, act(&w, newest(&w), "", ""), 200,
                   "\"team_because\":\"owns {team=\\\"plat\\\"}\"");
     deliver_all(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2); /* its new key leads there */
+    /* The alert's new key maps to the existing incident. */
+    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
     SAY(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
     assert_int_equal(count(&w), 1);
     assert_int_equal(newest(&w)->members_n, 2);
@@ -75,11 +76,12 @@ static bool is_page_of(const struct page_sent *p, const char *reason)
     return strstr(p->body, text) != NULL;
 }
 
-/* The same people under another name: nobody is paged anew, and the policy goes on where it was. */
+/* The team keeps its recipients and changes only its name, so no one is paged again and the policy
+ * continues from its current step. */
 static void a_renamed_team_is_not_paged_again(void **state)
 {
     static const int64_t after_ms[] = {0, 3 * MS_PER_MIN, 6 * MS_PER_MIN, 20 * MS_PER_MIN};
-    static const size_t steps_after[] = {3, 1, 3, 1}; /* pages of the step that follows */
+    static const size_t steps_after[] = {3, 1, 3, 1}; /* Number of pages in the next step. */
 
     (void)state;
     for (size_t n = 0; n < ARRAY_SIZE(after_ms); n++) {
@@ -109,7 +111,8 @@ static void a_renamed_team_is_not_paged_again(void **state)
     }
 }
 
-/* … though just then nothing fires: what comes back within reopen_window is the same incident. */
+/* The team is renamed while no alert is firing. An alert that fires again within reopen_window
+ * still joins the same incident. */
 static void a_team_is_renamed_while_its_alert_is_over(void **state)
 {
     (void)state;
@@ -135,8 +138,8 @@ static void a_team_is_renamed_while_its_alert_is_over(void **state)
     }
 }
 
-/* Of the new owner's steps the first one that names somebody new is due; who has been told is not
- * told again. */
+/* The first step of the new owner's policy that has a new recipient is due immediately. Recipients
+ * who were already notified are not paged again. */
 static void a_new_owner_pages_those_who_have_not_been_notified(void **state)
 {
     struct world w;
@@ -148,7 +151,7 @@ static void a_new_owner_pages_those_who_have_not_been_notified(void **state)
     deliver_all(&w);
     stay(&w, fra_e1, UUID_A, 3 * MS_PER_MIN);
     deliver_all(&w);
-    assert_int_equal(w.sent.n, 4); /* pager; lead, chat, sre */
+    assert_int_equal(w.sent.n, 4); /* Step 1 paged pager. Step 2 paged lead, chat and sre. */
     reload(&w, TEAM_DEFAULT("base", "pager", "pair"));
     assert_int_equal(pages_to(&w, "http://one/"), 1);
     assert_int_equal(pages_to(&w, "http://two/"), 1);
@@ -157,13 +160,15 @@ static void a_new_owner_pages_those_who_have_not_been_notified(void **state)
     deliver_all(&w);
     world_restart(&w);
     grant(&w, fra_e1, UUID_A);
-    reload(&w, TEAM_DEFAULT("plat", "pager", "lead")); /* back: everybody knows of it */
+    /* Revert to the first team, whose recipients were all notified. */
+    reload(&w, TEAM_DEFAULT("plat", "pager", "lead"));
     assert_string_equal(newest(&w)->team_name, "plat");
     assert_int_equal(w.sent.n, 6);
     world_clear(&w);
 }
 
-/* Root had it for an hour by a mistake: its rounds are none of the owner's, whose policy begins. */
+/* A configuration error gives the incident to root for an hour. Root's rounds do not count against
+ * the policy of the real owner when it gets the incident back. */
 static void an_owner_that_gets_it_back_is_paged_again(void **state)
 {
     struct world w;
@@ -186,7 +191,7 @@ static void an_owner_that_gets_it_back_is_paged_again(void **state)
     assert_string_equal(newest(&w)->team_name, "root");
     told = pages_to(&w, "http://pager/");
     reload(&w, TEAM_DEFAULT("plat", "pager", "lead"));
-    assert_int_equal(pages_to(&w, "http://pager/"), told); /* they know */
+    assert_int_equal(pages_to(&w, "http://pager/"), told); /* The team was already notified. */
     for (int min = 0; min < 4; min++) {
         deliver_all(&w);
         stay(&w, fra_e1, UUID_A, MS_PER_MIN);
@@ -196,7 +201,7 @@ static void an_owner_that_gets_it_back_is_paged_again(void **state)
     world_clear(&w);
 }
 
-/* Whoever was named but has perhaps not been reached is told by the new owner's step. */
+/* The new owner's step also pages earlier recipients whose page may not have arrived. */
 static void a_new_owner_pages_those_who_were_not_reached(void **state)
 {
     static const char both[] = TEAMS_OF(
@@ -239,8 +244,8 @@ static void a_new_owner_pages_those_who_were_not_reached(void **state)
     "teams:\n- {name: root, escalation_policy: sre, roles: {primary: y}}\n" \
     "escalation_policies:\n- {name: sre, steps: [{notify: [{role: primary}], delay: 1h}]}\n"
 
-/* A page that does not arrive goes where the mended configuration has its receiver: under another
- * name, or with other integrations. */
+/* An undelivered page is sent to the receiver in the fixed configuration, even if that receiver has
+ * a different name or different integrations. */
 static void an_owed_page_follows_its_receiver(void **state)
 {
     static const char *const mended[] = {X_Y, X_TWO};
@@ -266,7 +271,7 @@ static void an_owed_page_follows_its_receiver(void **state)
     }
 }
 
-/* … and so do those who are told again when it gets worse. */
+/* The page for a higher severity also goes to the renamed receiver. */
 static void a_higher_severity_finds_a_renamed_receiver(void **state)
 {
     struct world w;
@@ -334,8 +339,9 @@ static void assert_no_key_twice(const struct world *w)
     }
 }
 
-/* Root was paged when nobody of the first team had reacted, and is again when nobody of the second
- * has: under other keys, or their services would take it for the same page. */
+/* Root is paged when the first team does not respond, and again when the second team does not
+ * respond. The pages need different dedup keys, or the receiving service would treat them as one
+ * page. */
 static void no_two_pages_have_the_same_key(void **state)
 {
     struct world w;
@@ -356,7 +362,8 @@ static void no_two_pages_have_the_same_key(void **state)
     world_clear(&w);
 }
 
-/* The same when the policies have rounds, and what begins them anew is another alert or the end. */
+/* Dedup keys also stay unique if the policies have several rounds, whether a new owner, a new alert
+ * or a reopen restarts the policy. */
 static void rounds_are_counted_on_from_roots(void **state)
 {
     (void)state;
@@ -386,14 +393,14 @@ static void rounds_are_counted_on_from_roots(void **state)
             }
         }
         assert_int_equal(count(&w), 1);
-        assert_true(w.sent.n > 10); /* two laps */
+        assert_true(w.sent.n > 10); /* The policy ran for two laps. */
         assert_no_key_twice(&w);
         world_clear(&w);
     }
 }
 
-/* Alerts of one incident belong to several teams now: the nearest team above them has it, and each
- * alert that fires anew goes where it belongs. */
+/* After a reload, the alerts of one incident belong to different teams. Their nearest common
+ * ancestor owns the incident, and each alert that fires again goes to its own team. */
 static void an_incident_of_several_owners_goes_up(void **state)
 {
     static const char split[] =
@@ -420,7 +427,7 @@ static void an_incident_of_several_owners_goes_up(void **state)
     world_clear(&w);
 }
 
-/* ---- several nodes ---- */
+/* ---- Multiple nodes ---- */
 
 static void the_owner_changes_when_all_nodes_have_the_configuration(void **state)
 {
@@ -441,7 +448,7 @@ static void the_owner_changes_when_all_nodes_have_the_configuration(void **state
     assert_answer(&p->v[0], act(&p->v[0], newest(&p->v[0]), "", ""), 200, "not all global nodes");
     reload(&p->v[1], MENDED GLOBALS);
     pair_beat(p);
-    pair_run(p, 12 * MS_PER_S); /* they tell of themselves every 10 s at most */
+    pair_run(p, 12 * MS_PER_S); /* Nodes publish their status at most every 10 s. */
     assert_int_equal(pages_to(&p->v[0], "http://pager/"), 1);
     deliver_all(&p->v[0]);
     pair_run(p, MS_PER_S);
@@ -455,8 +462,8 @@ static void the_owner_changes_when_all_nodes_have_the_configuration(void **state
     pair_free(p);
 }
 
-/* One node has the team under its new name, the other one does not yet: the next step is the team's
- * all the same, not root's. */
+/* One node has the team's new name and the other still has the old one. The next step must still
+ * page the team rather than root. */
 static void a_step_due_before_all_nodes_agree_is_for_the_renamed_team(void **state)
 {
     struct cluster_pair *p = pair_new(TEAM_DEFAULT("plat", "pager", "lead") GLOBALS, NULL);
@@ -482,8 +489,8 @@ static void a_step_due_before_all_nodes_agree_is_for_the_renamed_team(void **sta
     pair_free(p);
 }
 
-/* Each node has duty for a site of the incident. The one that does not page it has the receiver
- * under its new name already: it is not for that one to say that the page is pointless. */
+/* Each node has paging duty for one site of the incident. The node that does not page already has a
+ * configuration in which the receiver is renamed. That must not cancel the other node's page. */
 static void another_configuration_elsewhere_calls_off_no_page(void **state)
 {
     (void)state;
@@ -513,9 +520,10 @@ static void another_configuration_elsewhere_calls_off_no_page(void **state)
     }
 }
 
-#define POLICY_PAGES 5 /* the first step, the second one's three, the first of the next round */
+#define POLICY_PAGES 5 /* One page for step 1, three for step 2, and one for the next round. */
 
-/* fra1 reaches g1 alone, and ams1 g2: {when the second site's alert begins} */
+/* fra1 reaches only g1, and ams1 reaches only g2. Each case gives the delay before the alert starts
+ * at the second site. */
 static void of_two_nodes_that_hear_a_site_each_one_pages(void **state)
 {
     static const int64_t apart_ms[] = {0, 50, 5000};
@@ -550,13 +558,15 @@ static void of_two_nodes_that_hear_a_site_each_one_pages(void **state)
             assert_int_equal(newest(&p->v[k])->sites.n, 2);
         }
         assert_int_equal(p->v[0].sent.n + p->v[1].sent.n, POLICY_PAGES + (apart_ms[n] == 0));
-        /* One of the nodes marks what it pages first: it can't know that the other has nothing. */
+        /* One node may flag its first page as a possible duplicate, because it cannot know that the
+         * other node has not paged. */
         assert_true(apart_ms[n] == 0 ? unmarked == POLICY_PAGES : unmarked >= POLICY_PAGES - 1);
         pair_free(p);
     }
 }
 
-/* A site is cut from g1 alone: nobody else has that to tell, whoever comes first by the draw. */
+/* A site is partitioned from g1 only. No other node has an incident for that, so g1 pages
+ * immediately even if it is not the preferred node. */
 static void a_site_that_one_node_does_not_hear_is_paged_by_it_at_once(void **state)
 {
     static const char *const sites[] = {"ams1", "lon1", "nyc1", "sin1"};

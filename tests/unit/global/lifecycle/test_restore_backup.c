@@ -1,8 +1,9 @@
-/* Nodes and edges whose store is lost, or an old backup, in a tier that remembers. */
+/* Tests nodes and edges that lose their database or restore an old backup while their peers keep
+ * the current state. */
 #include "tests/unit/global/incident_world.h"
 
-/* The edge of fra1 says from an old store that the alert fires; more: what goes before its labels.
- */
+/* Sends a firing row from the edge of fra1, which has been restored from an old backup. `more`
+ * holds extra JSON fields to insert before the labels. */
 static void repeat_of_old(struct world *w, const char *more)
 {
     char row[600];
@@ -17,8 +18,8 @@ static void repeat_of_old(struct world *w, const char *more)
                   "\"epoch\":2,\"cursor\":1");
 }
 
-/* g1 has lost its store, and the edge has an old one: both have forgotten the end, and g2 has not.
- */
+/* g1 has lost its database and the edge runs on an old backup, so only g2 remembers that the alert
+ * resolved. */
 static void an_end_is_known_while_one_node_remembers(void **state)
 {
     static const struct {
@@ -49,7 +50,8 @@ static void an_end_is_known_while_one_node_remembers(void **state)
     }
 }
 
-/* It has taken the second step, of which nobody has heard, and begins again with an empty store. */
+/* The node may have paged the second step without replicating it. It then restarts with an empty
+ * database. */
 static void a_page_of_before_a_lost_store_may_come_twice_with_its_cause(void **state)
 {
     struct world before, after;
@@ -74,7 +76,7 @@ static void a_page_of_before_a_lost_store_may_come_twice_with_its_cause(void **s
     world_clear(&after);
 }
 
-/* Its edge brings back what it once said, before or after the alerts of which that was. */
+/* The edge returns the node's old mirror either before or after the alert that it refers to. */
 static void an_ack_is_brought_back_in_any_order(void **state)
 {
     (void)state;
@@ -141,7 +143,7 @@ static void a_forced_resolve_survives_the_restore_of_the_edge(void **state)
             report(&w, 2, 1, 1, "anti_entropy", 5000);
         report(&w, 2, 1 + is_same, 1 + is_same, "open", is_same ? 5000 : 9000);
         assert_int_equal(pages_to(&w, "http://pager/"), is_same ? 1 : 2);
-        if (is_same) { /* After a real end, the same startsAt pages again. */
+        if (is_same) { /* After a real resolve, the same startsAt pages again. */
             report(&w, 2, 3, 2, "explicit", 5000);
             report(&w, 3, 1, 1, "open", 5000);
             assert_int_equal(pages_to(&w, "http://pager/"), 2);

@@ -1,4 +1,4 @@
-/* The effective retention when the number of incidents reaches its limit. */
+/* Tests the effective retention when the number of incidents reaches its limit. */
 #include "tests/unit/global/incident_world.h"
 
 #define INCIDENTS 20

@@ -1,4 +1,4 @@
-/* What a global node stores, and tells the others: read and written again, byte for byte. */
+/* Tests that the rows and mirrors of a global node survive a read and a write byte for byte. */
 #include "global/core/lifecycle/incident_mirror.h"
 #include "global/core/lifecycle/incident_rows.h"
 #include "tests/unit/global/incident_world.h"
@@ -44,7 +44,7 @@ static const char full[] =
     "\"claimed_here\":false,\"pages\":[],\"told_known\":{},\"news\":0,\"news_at_ms\":0," \
     "\"severity_paged\":0,\"sites_paged\":0,\"told\":false}"
 
-/* What the others are told of the first of them. */
+/* The expected mirror of the incident in `full`. */
 static const char told[] =
     "{\"dedup_key\":\"" SECRET "\",\"generation\":2,\"team\":\"plat\",\"owner\":3,"
     "\"owner_by\":\"g2\",\"opened_at_ms\":1699999000000,\"state\":\"resolved\","
@@ -80,7 +80,7 @@ static const char heard[] =
     "\"told_known\":{\"" UUID_A "\":[2,20]},\"news\":2,\"news_at_ms\":1699999250000,"
     "\"severity_paged\":4,\"sites_paged\":2,\"told\":true}";
 
-/* An engine that writes anew what the world has. */
+/* A fake engine that writes out all rows and mirrors of the world's node again. */
 struct writer {
     struct engine engine;
     struct world *w;
@@ -160,7 +160,7 @@ static void rows_are_written_as_they_were_read(void **state)
     }
     restore(&w, GLOBAL_ROW_INCIDENT, id_of(1, one), LEAST("1"));
     restore(&w, GLOBAL_ROW_INCIDENT, id_of(2, two), full);
-    newest(&w)->marks.v[2].unsure = true; /* not stored, but told */
+    newest(&w)->marks.v[2].unsure = true; /* This flag is replicated but not stored. */
     o = written(&w);
     assert_written(&o, GLOBAL_ROW_STREAM, UUID_A, STREAM_ROW);
     for (size_t n = 0; n < ARRAY_SIZE(members); n++) {
@@ -169,12 +169,13 @@ static void rows_are_written_as_they_were_read(void **state)
     }
     assert_written(&o, GLOBAL_ROW_INCIDENT, one, LEAST("1"));
     assert_written(&o, GLOBAL_ROW_INCIDENT, two, full);
-    assert_null(mirror_find(real(&w), STR("g1"), str_from(one))); /* nothing to tell yet */
+    /* This incident has no state to replicate yet. */
+    assert_null(mirror_find(real(&w), STR("g1"), str_from(one)));
     assert_str_eq(mirror_find(real(&w), STR("g1"), str_from(two))->body, told);
     world_clear(&w);
 }
 
-/* The incident as g2 has it after g1's word. */
+/* Checks the row that g2 stores after it has merged g1's mirror. */
 static void what_a_node_tells_is_taken_over(void **state)
 {
     char id[INCIDENT_ID_N + 1];

@@ -1,4 +1,4 @@
-/* How many overrides are kept. */
+/* Tests the limit on the number of stored overrides. */
 #include "global/core/oncall/overrides.h"
 #include "tests/unit/global/incident_world.h"
 
@@ -8,7 +8,8 @@ static struct {
     int64_t end_ms;
 } todo;
 
-/* In the place of the node's own step. */
+/* Replaces the node's step function and creates overrides until there are enough or the limit is
+ * reached. */
 static int64_t make_some(struct engine *e UNUSED, const struct engine_input *in, struct out *out)
 {
     struct global *g = real(todo.w);
@@ -27,14 +28,14 @@ static int64_t make_some(struct engine *e UNUSED, const struct engine_input *in,
     return overrides_step(g, out);
 }
 
-/* How many of those there was room for; they end in an hour. */
+/* Tries to create `most` overrides that end in one hour. Returns the number that were created. */
 static size_t make(struct world *w, size_t most)
 {
     static const struct engine_ops ops = {.step = make_some};
     const struct engine_ops *own = w->engine->ops;
     struct engine_input tick = {.kind = ENGINE_TICK};
 
-    world_step(w, &tick); /* it knows the time */
+    world_step(w, &tick); /* Updates the node's current time. */
     todo.w = w;
     todo.most = most;
     todo.made = 0;
@@ -45,7 +46,7 @@ static size_t make(struct world *w, size_t most)
     return todo.made;
 }
 
-/* Those that ended five days ago make room. */
+/* Overrides that ended five days ago are evicted to make room. */
 static void old_overrides_take_no_room_from_new_ones(void **state)
 {
     struct world w;

@@ -1,9 +1,10 @@
-/* A reload that changes who is on call notifies both people. */
+/* Tests that a reload that changes who is on call notifies both the outgoing and the incoming
+ * user. */
 #include "tests/unit/global/cluster_pair.h"
 
 #define USER(name) "- {name: " name ", notify: [{receiver: to-" name "}]}\n"
 #define RECEIVER(name) "- {name: to-" name ", webhook_configs: [{url: 'http://" name "/'}]}\n"
-/* The tests start in the second turn. */
+/* Tests start during the second shift of the rotation. */
 #define CONFIG(receivers, users, rotation, lead) \
     "receivers:\n" RECEIVER("ann") RECEIVER("bob") RECEIVER("cleo") receivers \
         "users:\n" USER("ann") USER("bob") USER("cleo") users \

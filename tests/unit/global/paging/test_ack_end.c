@@ -1,4 +1,4 @@
-/* What happens when an acknowledgement ends or a shift changes during an escalation. */
+/* Tests what happens when an acknowledgement ends or a shift changes during an escalation. */
 #include "tests/unit/global/cluster_pair.h"
 
 #include "global/core/paging/targets.h"
@@ -301,7 +301,7 @@ static void each_request_waits_for_its_own_people(void **state)
     (void)act(w, newest(w), "responders", "{\"user\":\"noah\"}");
     run(p, SOON_MS);
     act_at(p, 1, "mia", "ack");
-    act_at(p, 1, "olga", "unack"); /* Mia's answer is permanent. */
+    act_at(p, 1, "olga", "unack"); /* This does not undo Mia's response to the request. */
     act_at(p, 1, "olga", "ack");
     run(p, 10 * MS_PER_MIN);
     assert_int_equal(pages_to(w, "http://mia-call/"), 0);

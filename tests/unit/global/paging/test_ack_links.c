@@ -1,4 +1,5 @@
-/* The links in pages: who gets a key, and what it opens. */
+/* Tests the acknowledgement links in pages: which recipients get a key, and what the key gives
+ * access to. */
 #include "tests/unit/global/incident_world.h"
 
 #include "common/core/model/ack_link_key.h"
@@ -22,7 +23,8 @@ static void begin(struct world *w, const char *config)
     SAY(w, fra_e1, UUID_A, .seq = 1);
 }
 
-/* What stands behind this in the newest page to the receiver, up to a quote. */
+/* Copies to `ret` the text between the given prefix and the next double quote in the most recent
+ * page to `receiver`. */
 static void read_link(const struct world *w, const char *receiver, const char *behind, char *ret,
                       size_t size)
 {
@@ -68,7 +70,7 @@ static void only_a_page_to_one_person_has_a_key(void **state UNUSED)
     read_link(&w, "http://push/", "\"url\":\"", link, sizeof(link));
     assert_memory_equal(link, want, strlen(want));
     assert_memory_equal(link + strlen(want), "?key=", 5);
-    assert_null(strchr(link, '_')); /* Markdown */
+    assert_null(strchr(link, '_')); /* An underscore would be interpreted as Markdown. */
     world_clear(&w);
 
     begin(&w, CONFIG("", "web_url: https://tocsin.example.org/x/\n"));
@@ -98,7 +100,7 @@ static void a_key_shows_and_acknowledges_its_incident(void **state UNUSED)
     world_clear(&w);
 }
 
-/* Each answer is read by somebody who holds a phone. */
+/* Each error message must make sense to a user who opened the link on a phone. */
 static void other_keys_are_refused(void **state UNUSED)
 {
     char good[sizeof(key)], id[INCIDENT_ID_N + 1];
@@ -107,7 +109,7 @@ static void other_keys_are_refused(void **state UNUSED)
     begin(&w, PLAIN);
     memcpy(id, newest(&w)->id, sizeof(id));
     read_link(&w, "http://push/", "?key=", good, sizeof(good));
-    for (size_t n = 0; n < strlen(good); n += 7) { /* forged, or cut */
+    for (size_t n = 0; n < strlen(good); n += 7) { /* Try altered and truncated keys. */
         memcpy(key, good, sizeof(key));
         key[n] = key[n] == '1' ? '2' : '1';
         assert_answer(&w, by_key(&w, "POST", id, "/ack", ""), 403, "part of it is missing");
@@ -134,7 +136,7 @@ static void other_keys_are_refused(void **state UNUSED)
     world_clear(&w);
 }
 
-/* Whoever tries keys is slowed down; those who have a right one, and share the address, are not. */
+/* A client that guesses keys is rate limited. A valid key from the same address still works. */
 static void wrong_keys_are_limited(void **state UNUSED)
 {
     char good[sizeof(key)];

@@ -1,5 +1,5 @@
-/* Contact methods that cannot work are shown in the on-call list and when an override is created.
- */
+/* Tests that unusable contact methods are reported in the on-call list and when an override is
+ * created. */
 #include "tests/unit/global/cluster_pair.h"
 #include "tests/unit/global/phone_world.h"
 
@@ -55,7 +55,7 @@ static void stop_raises_an_alarm_until_start(void **state)
     assert_stopped(&w, true);
     (void)TEXT(&w, ANN, SM("2"), "START");
     assert_stopped(&w, false);
-    (void)TEXT(&w, ANN, SM("1"), "STOP"); /* Twilio repeats its request */
+    (void)TEXT(&w, ANN, SM("1"), "STOP"); /* Twilio retries its earlier request. */
     assert_stopped(&w, false);
     world_clear(&w);
 }

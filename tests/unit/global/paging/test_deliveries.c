@@ -1,4 +1,5 @@
-/* A person is reached only if the provider does not report otherwise. */
+/* Tests how delivery reports affect escalation. A person counts as reached unless the provider
+ * reports a failure. */
 #include "global/core/paging/deliveries.h"
 #include "tests/unit/global/cluster_pair.h"
 #include "tests/unit/global/phone_world.h"
@@ -42,7 +43,7 @@ static void begin(struct world *w, const char *config)
     deliver_all(w);
 }
 
-/* Time passes, and every provider accepts every page. */
+/* Advances the time while every provider accepts every page. */
 static void pass(struct world *w, int seconds)
 {
     for (int s = 0; s < seconds; s += 5) {
@@ -124,7 +125,7 @@ static void a_late_report_continues_a_policy_that_has_ended(void **state)
     report(&w, 1, "undelivered");
     world_restart(&w);
     pass(&w, 1200);
-    assert_int_equal(pages_to(&w, ROOT), 0); /* as far as anyone knows, Ann was reached */
+    assert_int_equal(pages_to(&w, ROOT), 0); /* Ann still counts as reached. */
     report(&w, 0, "undelivered");
     assert_int_equal(pages_to(&w, ROOT), 1);
     world_clear(&w);
@@ -412,7 +413,8 @@ static void a_report_to_another_node_pages_root_once(void **state)
     pair_free(p);
 }
 
-/* The report arrives after the paging node is gone and before the next one has paging duty. */
+/* The report arrives after the paging node has become unreachable and before the next node has
+ * paging duty. */
 static void the_node_that_takes_over_reacts_to_the_report(void **state)
 {
     struct cluster_pair *p = begin_pair(ONE_STEP(SMS ", {receiver: call, after: 9m}") NODES);
@@ -519,7 +521,8 @@ static void the_number_of_records_is_limited(void **state)
     world_clear(&w);
 }
 
-/* The resolved notification goes out, and the alert fires again. Returns the unanswered page. */
+/* Resolves the alert, waits for the resolved notification, and fires the alert again. Returns the
+ * index of the new page, which is still in flight. */
 static size_t flap(struct world *w, uint64_t seq)
 {
     size_t before = w->sent.n;
@@ -536,7 +539,8 @@ static size_t flap(struct world *w, uint64_t seq)
 static void a_page_before_the_resolved_notification_does_not_count(void **state)
 {
     static const struct {
-        const char *config, *status; /* status NULL: the provider's response decides */
+        /* If `status` is NULL, there is no delivery report and only `response` counts. */
+        const char *config, *status;
         int response;
         size_t root_pages;
     } cases[] = {
@@ -556,7 +560,7 @@ static void a_page_before_the_resolved_notification_does_not_count(void **state)
         pass(&w, 40);
         page = flap(&w, 2);
         stay(&w, fra_e1, UUID_A, 5 * MS_PER_S);
-        assert_int_equal(pages_to(&w, ROOT), 0); /* the new page is still on its way */
+        assert_int_equal(pages_to(&w, ROOT), 0); /* The new page is still in flight. */
         deliver(&w, page, SEND_ANSWERED, cases[n].response);
         if (cases[n].status != NULL) {
             world_restart(&w);

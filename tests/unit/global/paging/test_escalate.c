@@ -1,9 +1,11 @@
+/* Tests when the steps of an escalation policy are due, when a policy stops, and which node
+ * pages. */
 #include "global/core/paging/paging_node.h"
 #include "tests/unit/global/incident_world.h"
 
 #include "common/core/escalation/standby_id.h"
 
-/* fra1 grants g1; A fires there. */
+/* Starts g1 and gives it paging duty for fra1. */
 static void begin(struct world *w, const char *config)
 {
     world_init_config(w, "g1", config);
@@ -21,18 +23,20 @@ static void steps_rounds_and_root_follow_the_policy(void **state)
     deliver_all(&w);
     stay(&w, fra_e1, UUID_A, 119000);
     assert_int_equal(w.sent.n, 1);
-    stay(&w, fra_e1, UUID_A, 1000); /* secondary, chat and, beside them, the parent's first */
+    /* Step 2 pages the secondary, the chat and the first step of the parent team. */
+    stay(&w, fra_e1, UUID_A, 1000);
     assert_int_equal(w.sent.n, 4);
     assert_int_equal(pages_to(&w, "http://lead/"), 1);
     assert_int_equal(pages_to(&w, "http://chat/"), 1);
     assert_int_equal(pages_to(&w, "http://sre/"), 1);
     deliver_all(&w);
-    stay(&w, fra_e1, UUID_A, 180000); /* round 2 */
+    stay(&w, fra_e1, UUID_A, 180000); /* Round 2 starts. */
     assert_int_equal(pages_to(&w, "http://pager/"), 2);
     deliver_all(&w);
     stay(&w, fra_e1, UUID_A, 120000);
     deliver_all(&w);
-    stay(&w, fra_e1, UUID_A, 180000); /* exhausted: root's policy, for ever */
+    /* The policy is exhausted, so root's policy repeats indefinitely. */
+    stay(&w, fra_e1, UUID_A, 180000);
     assert_int_equal(newest(&w)->at.phase, 1);
     assert_int_equal(pages_to(&w, "http://sre/"), 3);
     deliver_all(&w);
@@ -42,7 +46,8 @@ static void steps_rounds_and_root_follow_the_policy(void **state)
     world_clear(&w);
 }
 
-/* Only e2 has told of the alert, and it is silent when the step is due; e1 has kept the duty. */
+/* Only edge e2 has reported the alert, and e2 is silent when the step is due. Edge e1 keeps
+ * renewing the node's paging duty. */
 static void a_step_that_was_due_while_its_edge_was_silent_comes(void **state)
 {
     struct world w;
@@ -70,13 +75,13 @@ static void on_exhausted_stop_records_why(void **state)
     SAY(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
     deliver_all(&w);
     stay(&w, fra_e1, UUID_A, 600000);
-    assert_int_equal(w.sent.n, 2); /* the pair, once */
+    assert_int_equal(w.sent.n, 2); /* One page to each of the receiver's two integrations. */
     assert_non_null(newest(&w)->terminal);
     assert_int_equal(w.ledger[LEDGER_TERMINAL], 1);
     world_clear(&w);
 }
 
-/* The policy had ended with nobody's ack, and so had the alert. */
+/* The policy stops without an acknowledgement, and the alert resolves before it fires again. */
 static void what_fires_again_after_the_policy_has_ended_is_paged(void **state)
 {
     struct world w;
@@ -97,7 +102,8 @@ static void what_fires_again_after_the_policy_has_ended_is_paged(void **state)
     world_clear(&w);
 }
 
-/* … also when a reload brings that about, and no longer when one lets the policy go on. */
+/* The incident records why its policy stopped when a reload causes the stop. The reason is cleared
+ * when another reload lets the policy continue. */
 static void a_reload_may_end_a_policy_or_let_it_go_on(void **state)
 {
     static const char goes_on[] = RECEIVERS TEAMS
@@ -124,7 +130,7 @@ static void a_reload_may_end_a_policy_or_let_it_go_on(void **state)
     world_clear(&w);
 }
 
-/* Who is refused by all that it may tell has told nobody. */
+/* If every integration rejects the page, no one was notified, so root is paged. */
 static void a_policy_does_not_stop_when_all_refuse(void **state)
 {
     struct world w;
@@ -141,7 +147,8 @@ static void a_policy_does_not_stop_when_all_refuse(void **state)
     world_clear(&w);
 }
 
-/* 10 s go by, and whoever is sent something does not answer, but for `url`. */
+/* Fails every pending send with an unknown outcome, except that sends to `url` succeed. Then
+ * advances the time by 10 seconds. */
 static void stay_unanswered(struct world *w, const char *url)
 {
     for (size_t n = 0; n < w->sent.n; n++) {
@@ -155,7 +162,7 @@ static void stay_unanswered(struct world *w, const char *url)
     stay(w, fra_e1, UUID_A, 10000);
 }
 
-/* Nobody knows whether they were told. */
+/* Without a response, it is unknown whether the page arrived, so root is paged. */
 static void a_policy_does_not_stop_when_nobody_answers(void **state)
 {
     size_t sent;
@@ -175,7 +182,8 @@ static void a_policy_does_not_stop_when_nobody_answers(void **state)
     world_clear(&w);
 }
 
-/* One of the two accepts, so somebody knows; the other one is not tried for ever. */
+/* One of the two integrations accepts the page, so the policy stops. The other integration is
+ * retried only for a limited time. */
 static void what_a_stopped_policy_owes_is_given_up(void **state)
 {
     size_t sent;
@@ -209,10 +217,10 @@ static void an_ack_ends_steps_and_lapses(void **state)
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
     assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "\"effective\":true");
-    w.now.wall_ms += MS_PER_DAY; /* no wall clock ends an ack */
+    w.now.wall_ms += MS_PER_DAY; /* A wall clock jump does not expire the ack. */
     stay(&w, fra_e1, UUID_A, 20 * MS_PER_MIN - 1000);
     assert_int_equal(w.sent.n, 1);
-    stay(&w, fra_e1, UUID_A, 1000); /* ack_timeout */
+    stay(&w, fra_e1, UUID_A, 1000); /* The ack_timeout expires. */
     assert_int_equal(w.sent.n, 2);
     assert_int_equal(pages_to(&w, "http://pager/"), 2);
     assert_int_equal(newest(&w)->acks.v[0].revoked, true);
@@ -237,15 +245,16 @@ static void unack_restarts_the_policy_immediately(void **state)
     world_clear(&w);
 }
 
-/* The second of two nodes, in the last seconds of its term, with a step that the first has not
- * claimed: it must neither send nor spin. */
+/* This node is second in line for a step that the first node has not claimed, and its paging duty
+ * term is about to expire. It must neither send the page nor busy-loop. */
 static void the_end_of_a_term_stops_a_takeover(void **state)
 {
     struct world w;
     struct str winner;
 
     (void)state;
-    for (uint64_t fp = 1; fp < 30; fp++) { /* until g2 comes first for the incident */
+    for (uint64_t fp = 1; fp < 30; fp++) {
+        /* Find an incident for which g2 is the preferred node. */
         char name[16];
 
         world_init_config(&w, "g1", TWO);
@@ -261,7 +270,7 @@ static void the_end_of_a_term_stops_a_takeover(void **state)
         world_clear(&w);
     }
     assert_int_equal(w.sent.n, 0);
-    advance(&w, 7000); /* due for a takeover, 3 s of the term are left */
+    advance(&w, 7000); /* The takeover is due, but only 3 s of the term are left. */
     assert_int_equal(w.sent.n, 0);
     grant(&w, fra_e1, UUID_A);
     advance(&w, 1000);
@@ -270,15 +279,15 @@ static void the_end_of_a_term_stops_a_takeover(void **state)
     world_clear(&w);
 }
 
-/* An edge is restarted on an older store, and knows nothing of its last grant: the node that has it
- * may page until its term ends, and comes first. */
+/* An edge restarts with an older database and has forgotten that it granted paging duty to g2. g2
+ * may still page until that term expires, so it remains the preferred node until then. */
 static void a_term_outlives_the_edge_that_granted_it(void **state)
 {
     struct str winner;
     struct world w;
 
     (void)state;
-    for (uint64_t fp = 1;; fp++) { /* until g2 comes first for the incident */
+    for (uint64_t fp = 1;; fp++) { /* Find an incident for which g2 is the preferred node. */
         char name[16];
 
         world_init_config(&w, "g1", TWO);
@@ -303,14 +312,16 @@ static void a_term_outlives_the_edge_that_granted_it(void **state)
     world_clear(&w);
 }
 
-/* Edges of one site that grant different nodes: each may page, so both say that they may. One that
- * leaves granting to another edge has only not heard yet. */
+/* If two edges of one site grant paging duty to different nodes, both nodes may page, so their
+ * pages are flagged as possible duplicates. An edge that leaves granting to another edge and names
+ * a different holder is only out of date, which is not a split. */
 static void a_split_site_marks_its_pages(void **state)
 {
     struct world w;
 
     (void)state;
-    for (uint64_t fp = 1, round = 0; round < 3; fp++) { /* until this node comes first, thrice */
+    for (uint64_t fp = 1, round = 0; round < 3; fp++) {
+        /* For each of the three cases, find an incident that this node pages for. */
         bool split = round == 1;
         char name[16];
 
@@ -334,13 +345,14 @@ static void a_split_site_marks_its_pages(void **state)
     }
 }
 
-/* Each of two sites reaches another node, and the nodes do not hear each other: both go on. */
+/* The two sites reach different nodes, and the nodes cannot reach each other, so both nodes
+ * continue to escalate. */
 static void nodes_that_are_cut_apart_mark_what_both_may_page(void **state)
 {
     struct world w;
 
     (void)state;
-    for (uint64_t fp = 1;; fp++) { /* until this node comes first */
+    for (uint64_t fp = 1;; fp++) { /* Find an incident for which this node is the preferred node. */
         char name[16];
 
         world_init_config(&w, "g1", TWO);
@@ -363,7 +375,8 @@ static void nodes_that_are_cut_apart_mark_what_both_may_page(void **state)
     world_clear(&w);
 }
 
-/* Another node had duty at the first site, and may have died before it could say what it paged. */
+/* Another node had paging duty for the first site and may have crashed before it could replicate
+ * the pages that it sent. */
 static void what_ended_elsewhere_may_have_been_paged_there(void **state)
 {
     struct world w;
@@ -390,8 +403,9 @@ static void what_ended_elsewhere_may_have_been_paged_there(void **state)
     }
 }
 
-/* The holder was cut off and its term is over: what was due before it ended may have been paged by
- * it; what came after the cut, or is due later, was not. */
+/* The previous holder became unreachable and its term has expired. It may have sent the pages that
+ * were due during its term. It cannot have paged for alerts that fired after it became unreachable,
+ * or for steps that are due later. */
 static void duty_that_comes_without_a_word_marks_what_was_due(void **state)
 {
     struct world w;
@@ -419,7 +433,7 @@ static void duty_that_comes_without_a_word_marks_what_was_due(void **state)
                                                      : "\"possible_duplicate\":\"\""));
     }
     stay(&w, fra_e1, UUID_A, 130000);
-    assert_true(w.sent.n > 2); /* the next step */
+    assert_true(w.sent.n > 2); /* The next step has been paged. */
     assert_non_null(strstr(last_page(&w)->body, "\"possible_duplicate\":\"\""));
     world_clear(&w);
 }
@@ -433,8 +447,8 @@ static void duty_that_comes_without_a_word_marks_what_was_due(void **state)
     "                                        {notify: [{user: ann}], delay: 1h}]}]\n" \
     "teams: [{name: root, escalation_policy: p}]\n"
 
-/* The site's edges may have paged a moment ago. The first step finds nobody here: the next one
- * follows at once, and says so. */
+/* The site's edges may have just paged while on standby. The first step has no one on call, so the
+ * second step follows immediately and its page is flagged as a takeover. */
 static void a_takeover_that_finds_nobody_is_one_with_the_next_step(void **state)
 {
     char id[STANDBY_ID_N + 1], body[400];
@@ -456,7 +470,8 @@ static void a_takeover_that_finds_nobody_is_one_with_the_next_step(void **state)
     world_clear(&w);
 }
 
-/* An old due time that comes back gives the first node its five seconds, too. */
+/* When a silence ends, the step is long overdue. The preferred node still gets five seconds to page
+ * before this node takes over. */
 static void a_silence_that_ends_is_no_takeover(void **state)
 {
     struct world w;
@@ -505,8 +520,8 @@ static void no_duty_no_page_and_none_forgotten(void **state)
     world_clear(&w);
 }
 
-/* A site's silence needs no grant: what became of it while this node was down is for the edges to
- * tell first. */
+/* Paging for a silent site needs no paging duty. After a restart, the node therefore first gives
+ * the edges time to report what happened to that incident while it was down. */
 static void a_node_that_starts_hears_before_it_pages_for_a_site(void **state)
 {
     struct world w;
@@ -519,7 +534,7 @@ static void a_node_that_starts_hears_before_it_pages_for_a_site(void **state)
     assert_int_equal(pages_to(&w, "http://sre/"), 1);
     assert_non_null(strstr(last_page(&w)->body, "TocsinSiteSilent"));
     deliver_all(&w);
-    w.now.mono_ms += 6 * MS_PER_MIN; /* down; the second round is due by now */
+    w.now.mono_ms += 6 * MS_PER_MIN; /* The node is down until the second round is due. */
     w.now.wall_ms += 6 * MS_PER_MIN;
     world_restart(&w);
     advance(&w, 29999);
@@ -543,7 +558,8 @@ static void a_higher_severity_and_each_threshold_page_once(void **state)
     assert_non_null(strstr(last_page(&w)->body, "\"reason\":\"severity\""));
     deliver_all(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 3, .fp = 3, .episode = 3, .name = "Wide");
-    assert_int_equal(w.sent.n, 3); /* a second rise within the step is a page of its own */
+    /* A second increase in severity during the same step is a separate page. */
+    assert_int_equal(w.sent.n, 3);
     assert_non_null(strstr(last_page(&w)->body, "\"reason\":\"severity:critical\""));
     deliver_all(&w);
     SAY(&w, ams_e1, UUID_B, .seq = 1, .name = "Wide");

@@ -1,4 +1,4 @@
-/* What those who were paged hear next, once each. */
+/* Tests the follow-ups that are sent to the recipients of a page. Each follow-up is sent once. */
 #include "tests/unit/global/incident_world.h"
 
 #define SERVICES \
@@ -22,9 +22,9 @@
 #define SERVICES_TWO \
     SERVICES "cluster: {secret_file: key}\n" \
              "globals: [{name: g1, url: 'https://g1:9193'}, {name: g2, url: 'https://g2:9193'}]\n"
-#define WINDOW_MS (5 * MS_PER_MIN) /* reopen_window */
+#define WINDOW_MS (5 * MS_PER_MIN) /* The default reopen_window. */
 
-/* Time passes; every receiver accepts what it gets. */
+/* Advances the time while every receiver accepts every notification. */
 static void pass(struct world *w, int64_t ms)
 {
     for (; ms > 0; ms -= 10000) {
@@ -43,7 +43,7 @@ static void begin(struct world *w, const char *config)
     deliver_all(w);
 }
 
-/* How many messages to this address say this. */
+/* Returns the number of messages to `url` whose body contains the given string. */
 static size_t told(const struct world *w, const char *url, const char *words)
 {
     size_t n = 0;
@@ -274,7 +274,7 @@ static void an_incident_that_reopens_silenced_stays_quiet(void **state)
     world_clear(&w);
 }
 
-/* What a person has closed does not go on. */
+/* The follow-up is not delayed, because a manually resolved incident cannot reopen. */
 static void an_end_by_hand_is_told_at_once(void **state)
 {
     struct world w;
@@ -288,7 +288,8 @@ static void an_end_by_hand_is_told_at_once(void **state)
     world_clear(&w);
 }
 
-/* A repetition under one key wakes nobody, and two open ones for one thing help nobody. */
+/* PagerDuty does not notify again for a repeated dedup key, so the next page uses a new key. The
+ * previous page is resolved so that only one stays open. */
 static void the_next_page_closes_the_one_before(void **state)
 {
     char first[DEDUP_KEY_N + 1], second[DEDUP_KEY_N + 1], closed[DEDUP_KEY_N + 1];
@@ -327,7 +328,8 @@ static void an_ack_that_is_taken_back_is_told_again_with_the_next(void **state)
     world_clear(&w);
 }
 
-/* Refused for good, or for an hour: the incident says so, and nobody is asked for ever. */
+/* A follow-up is abandoned if it is rejected permanently or keeps failing for an hour. The incident
+ * records the failure. */
 static void what_nobody_takes_is_given_up(void **state)
 {
     struct world w;
@@ -351,7 +353,7 @@ static void what_nobody_takes_is_given_up(void **state)
     world_clear(&w);
 }
 
-/* However long the node has been up. */
+/* A follow-up is retried after its first failure, regardless of the node's uptime. */
 static void one_failure_gives_nothing_up(void **state)
 {
     struct world w;
@@ -364,7 +366,7 @@ static void one_failure_gives_nothing_up(void **state)
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
     while (told(&w, "http://pd/", RESOLVE) ==
-           0) { /* the next step's page takes the first one's place */
+           0) { /* Wait until the page of the next step replaces the first page. */
         stay(&w, fra_e1, UUID_A, 10000);
         for (size_t i = 0; i < w.sent.n; i++) {
             if (!w.sent.v[i].done && strstr(w.sent.v[i].body, RESOLVE) == NULL)
@@ -379,7 +381,8 @@ static void one_failure_gives_nothing_up(void **state)
     world_clear(&w);
 }
 
-/* Their receiver was away for so long that the alert fires again. */
+/* The receiver is down for so long that the alert fires again before the resolved notification is
+ * delivered. */
 static void a_late_end_does_not_deny_what_fires(void **state)
 {
     struct world w;
@@ -401,7 +404,8 @@ static void a_late_end_does_not_deny_what_fires(void **state)
     world_clear(&w);
 }
 
-/* It is in the row: nothing is told twice, nothing is left out. */
+/* The recipients are stored in the incident's row, so a restart neither repeats nor drops a
+ * follow-up. */
 static void a_restart_forgets_nobody(void **state)
 {
     struct world w;
@@ -424,7 +428,7 @@ static void a_restart_forgets_nobody(void **state)
     world_clear(&w);
 }
 
-/* Their answer never came: the page has arrived, and then the process died. */
+/* The pages arrive, but the node crashes before it receives the responses. */
 static void who_may_have_been_paged_before_a_crash_hears_the_end(void **state)
 {
     char opened[DEDUP_KEY_N + 1], closed[DEDUP_KEY_N + 1];
@@ -443,14 +447,15 @@ static void who_may_have_been_paged_before_a_crash_hears_the_end(void **state)
     assert_int_equal(told(&w, "http://usual/", EVENT("resolved")), 1);
     assert_int_equal(told(&w, "http://pd/", RESOLVE), 1);
     assert_string_equal(key_of(&w, TRIGGER, opened), key_of(&w, RESOLVE, closed));
-    assert_int_equal(w.sent.n, 7); /* and nobody was paged again */
+    assert_int_equal(w.sent.n, 7); /* No page was repeated. */
     world_restart(&w);
     pass(&w, WINDOW_MS + MS_PER_MIN);
     assert_int_equal(w.sent.n, 7);
     world_clear(&w);
 }
 
-/* What was under way when the process died may have arrived. */
+/* A follow-up that was in flight during a crash may have arrived, so its retry is flagged as a
+ * possible duplicate. */
 static void a_message_that_may_have_arrived_says_so(void **state)
 {
     struct world w;
@@ -468,7 +473,7 @@ static void a_message_that_may_have_arrived_says_so(void **state)
     world_clear(&w);
 }
 
-/* g1 has paged and dies; the alert ends: g2 tells it. */
+/* g1 pages and then crashes. When the alert resolves, g2 sends the resolved notifications. */
 static void another_node_tells_the_end(void **state)
 {
     struct relay ab = {0};
@@ -491,7 +496,8 @@ static void another_node_tells_the_end(void **state)
     world_clear(&b);
 }
 
-/* What this node had said of its newest incident, as edges keep it. */
+/* Returns a copy of this node's mirror of its newest incident, as the edges store it. The caller
+ * frees the copy. */
 static char *last_word(struct world *w, char ret_id[INCIDENT_ID_N + 1])
 {
     const struct mirror *m = mirror_find(real(w), STR("g1"), incident_id(newest(w)));
@@ -500,7 +506,8 @@ static char *last_word(struct world *w, char ret_id[INCIDENT_ID_N + 1])
     return xstrndup(m->body.p, m->body.n);
 }
 
-/* … and brings back once the node has lost its store. */
+/* Restarts the node with an empty database, and has an edge send the saved mirror `body` back to
+ * it. Frees `body`. */
 static void lose_store(struct world *w, const char *id, char *body)
 {
     int64_t wall_ms = w->now.wall_ms;
@@ -528,11 +535,11 @@ static void a_lost_store_does_not_leave_them_waiting(void **state)
     pass(&w, 2 * MS_PER_MIN);
     assert_int_equal(told(&w, "http://pd/", RESOLVE), 1);
     assert_int_equal(told(&w, "http://usual/", "\"title\":\"A\""), 1);
-    /* Its alerts are forgotten, and receivers count on one. */
+    /* The incident's alerts were lost, but receivers expect at least one alert in the payload. */
     assert_int_equal(told(&w, "http://usual/", "\"alerts\":[{\"status\":\"resolved\""), 1);
     pass(&w, MS_PER_H);
     assert_int_equal(w.sent.n, 3);
-    /* Who has heard of it is not told again. */
+    /* A second database loss does not repeat the resolved notifications. */
     body = last_word(&w, id);
     lose_store(&w, id, body);
     pass(&w, MS_PER_H);
@@ -570,7 +577,7 @@ static void nor_does_one_that_was_lost_before_the_end(void **state)
     "escalation_policies: [{name: all, steps: [{notify: [{user: alice}, {user: bob}]}]}]\n" \
     "teams: [{name: root, escalation_policy: all}]\n"
 
-/* A second message in the night would only say what they have just done. */
+/* The follow-up would only disturb the user to report their own action. */
 static void whoever_has_acknowledged_is_not_told_of_it(void **state)
 {
     struct world w;
@@ -588,7 +595,8 @@ static void whoever_has_acknowledged_is_not_told_of_it(void **state)
     world_clear(&w);
 }
 
-/* g2 has learned what g1 has sent, and has been running for longer than a duty lease. */
+/* Starts g2 in world `b` and relays g1's mirrors to it. On return, g2 has been running for longer
+ * than one paging duty term. */
 static void follow_g1(struct world *a, struct world *b)
 {
     struct relay ab = {0};

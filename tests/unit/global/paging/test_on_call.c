@@ -1,4 +1,5 @@
-/* People in escalation: who is found when a step is due, and how they are paged. */
+/* Tests escalation to users and schedules: who is on call when a step is due, and how that user is
+ * paged. */
 #include "global/core/oncall/overrides.h"
 #include "tests/unit/global/cluster_pair.h"
 
@@ -11,7 +12,7 @@
     "users:\n" \
     "- {name: ann, notify: [{receiver: push}, {receiver: call, after: 5m}]}\n" \
     "- {name: bob, notify: [{receiver: lead}]}\n" \
-    "schedules:\n" /* nobody before 2023-11-14 22:20, six minutes and some after the start */ \
+    "schedules:\n" /* Schedule "late" is empty until 22:20, 6 min 40 s into a test. */ \
     "- {name: late, time_zone: UTC, layers: [{users: [bob, ann], start: 2023-11-14 22:20, every: " \
     "1d}]}\n" \
     "- {name: all, time_zone: UTC, layers: [{users: [ann]}]}\n"
@@ -57,7 +58,7 @@ static void a_user_is_paged_by_their_own_rules_whatever_step_follows(void **stat
     "escalation_policies: [{name: p, steps: [{notify: [{user: ann}], delay: 1h}]}]\n" \
     "teams: [{name: root, escalation_policy: p}]\n"
 
-/* By the same receiver, for whoever sleeps on: each reminder is a page of its own. */
+/* The reminders use the same receiver as the first page, and each one is a separate page. */
 static void a_user_is_reminded_until_an_ack(void **state)
 {
     (void)state;
@@ -88,7 +89,8 @@ static void a_user_is_reminded_until_an_ack(void **state)
     }
 }
 
-/* The one that was left out has not arrived: a mark that is done would tell other nodes so. */
+/* Of several overdue reminders, only the last is sent. The skipped reminder must not be marked as
+ * done, because other nodes would conclude that it was delivered. */
 static void reminders_do_not_come_all_at_once(void **state)
 {
     struct world w;
@@ -113,7 +115,8 @@ static void reminders_do_not_come_all_at_once(void **state)
     world_clear(&w);
 }
 
-/* Who can't be reached has no need of reminders: the next step follows soon. */
+/* If the user cannot be reached, the next step follows soon instead of waiting for the
+ * reminders. */
 static void reminders_do_not_hold_up_the_next_step(void **state)
 {
     struct world w;
@@ -137,7 +140,7 @@ static bool zone_at(struct str location, int64_t epoch_s, int *ret_offset_s, str
     return true;
 }
 
-/* The world begins on 14 November 2023 at 22:13:20 UTC. */
+/* Virtual time starts on 14 November 2023 at 22:13:20 UTC. */
 static void times_are_those_of_whoever_is_paged(void **state)
 {
     static const struct {
@@ -211,7 +214,7 @@ static void a_round_that_finds_nobody_waits(void **state)
     stay(&w, fra_e1, UUID_A, 2 * MS_PER_S);
     assert_int_equal(newest(&w)->at.round, 1);
     assert_int_equal(w.sent.n, 0);
-    stay(&w, fra_e1, UUID_A, 7 * MS_PER_MIN); /* bob's shift has begun */
+    stay(&w, fra_e1, UUID_A, 7 * MS_PER_MIN); /* Bob's shift has begun. */
     assert_int_equal(pages_to(&w, "http://lead/"), 1);
     world_clear(&w);
 }
@@ -251,7 +254,7 @@ static void an_override_holds_on_all_nodes(void **state)
     }
     PAIR_SAY(p, .seq = 1);
     pair_run(p, MS_PER_S);
-    /* Both have been told who is on call, and bob is paged. */
+    /* Both users were notified of the override, and Bob was paged. */
     assert_int_equal(pages_to(&p->v[0], "http://lead/") + pages_to(&p->v[1], "http://lead/"), 2);
     assert_int_equal(pages_to(&p->v[0], "http://push/") + pages_to(&p->v[1], "http://push/"), 1);
     pair_free(p);
@@ -270,7 +273,8 @@ static void assert_on_call(struct world *w, const char *user)
     assert_answer(w, web(w, "GET", "/api/v1/oncall", "", ""), 200, text);
 }
 
-/* Nobody answers who does not know that it is their turn. */
+/* Users must be notified of an override, because otherwise they would not know that they are on
+ * call. */
 static void people_hear_what_others_do_to_their_shifts(void **state)
 {
     static const char alice[] = "{\"user\":\"alice\",\"for\":\"1h\"}";
@@ -288,7 +292,7 @@ static void people_hear_what_others_do_to_their_shifts(void **state)
     assert_contains(last_to(&w, "http://push/"), "You are not on call: all, from Tue 14 Nov");
     deliver_all(&w);
     (void) override(&w, "{\"user\":\"bob\",\"for\":\"2h\",\"comment\":\"ann is ill\"}");
-    assert_int_equal(w.sent.n, 2); /* again, as no answer had come */
+    assert_int_equal(w.sent.n, 2); /* A retry of the same request sends no more notices. */
     assert_answer(&w, override(&w, alice), 400, "no user alice");
 
     assert_answer(&w, override(&w, "{\"user\":\"ann\",\"instead_of\":\"bob\",\"for\":\"1h\"}"), 200,
@@ -302,7 +306,7 @@ static void people_hear_what_others_do_to_their_shifts(void **state)
     world_clear(&w);
 }
 
-/* Nobody is on call before 22:20, and the chat does not answer. */
+/* No one is on call before 22:20, and a chat message does not count as reaching a person. */
 static void a_chat_is_nobody(void **state)
 {
     struct world w;
@@ -336,7 +340,7 @@ static void steps_that_name_no_role_are_listed(void **state)
     world_clear(&w);
 }
 
-/* Of what people say, the last holds, also if somebody had said it before. */
+/* The most recent override takes precedence, even if it is identical to an earlier one. */
 static void whoever_says_it_last_is_heard(void **state)
 {
     static const char bob[] = "{\"user\":\"bob\",\"until\":\"2023-11-20\"}";
@@ -348,7 +352,8 @@ static void whoever_says_it_last_is_heard(void **state)
     begin(&w, TEAM("{notify: [{schedule: all}], delay: 1h}"));
     assert_answer(&w, override(&w, swap), 200, "\"user\":\"bob\"");
     advance(&w, 10 * MS_PER_S);
-    assert_answer(&w, override(&w, swap), 200, "\"user\":\"bob\""); /* no answer had come */
+    /* The client retries after a lost response. */
+    assert_answer(&w, override(&w, swap), 200, "\"user\":\"bob\"");
     assert_int_equal(overrides_all(real(&w)).n, 1);
     advance(&w, MS_PER_MIN);
     assert_answer(&w,
@@ -382,7 +387,7 @@ static size_t reload_says(struct world *w, const char *config, const char *messa
     return n;
 }
 
-/* Whoever joins the list moves all turns, the present one, too. */
+/* Adding a user to a rotation moves every shift, including the current one. */
 static void a_reload_that_changes_who_is_on_call_says_so(void **state)
 {
     static const char config[] =

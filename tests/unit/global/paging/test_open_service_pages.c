@@ -1,4 +1,4 @@
-/* Pages to services that escalate by themselves. */
+/* Tests pages to services that do their own escalation, such as PagerDuty. */
 #include "tests/unit/global/incident_world.h"
 
 #define CONFIG_WITH(entry, policy) \
@@ -25,7 +25,7 @@
 #define TRIGGER "\"trigger\""
 #define RESOLVE "\"resolve\""
 
-/* How each service's requests look. */
+/* Strings that identify each kind of request to each service. */
 static const struct service_case {
     const char *config, *opens, *acknowledges, *closes, *key;
 } services[] = {
@@ -68,7 +68,7 @@ static size_t requests(const struct world *w, const char *text, const char *othe
     return n;
 }
 
-/* The number of different keys, which is how often the service has started to escalate. */
+/* Returns the number of distinct keys sent, which is how often the service started to escalate. */
 static size_t alerts_opened(const struct world *w, const struct service_case *c)
 {
     const char *last = "";
@@ -117,7 +117,7 @@ static void the_end_of_an_acknowledgement_triggers_again(void **state)
         pass(&w, 20000);
         assert_int_equal(alerts_opened(&w, c), 2);
         (void)act(&w, newest(&w), "ack", "");
-        pass(&w, 5 * MS_PER_MIN + 20000); /* ack_timeout */
+        pass(&w, 5 * MS_PER_MIN + 20000); /* The ack_timeout expires. */
         assert_int_equal(alerts_opened(&w, c), 3);
         assert_int_equal(requests(&w, c->acknowledges, ""), 2);
         assert_int_equal(requests(&w, c->closes, ""), 2);
@@ -193,7 +193,8 @@ static void pushover_rings_again_after_an_acknowledgement_has_ended(void **state
 static void follow_ups_go_to_the_address_of_their_page(void **state)
 {
     (void)state;
-    for (size_t n = 0; n < ARRAY_SIZE(services); n += 2) { /* Opsgenie's key is in a header */
+    for (size_t n = 0; n < ARRAY_SIZE(services); n += 2) {
+        /* Skip Opsgenie, whose key is in a header. */
         const struct service_case *c = &services[n];
         struct world w;
 

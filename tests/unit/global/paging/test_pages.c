@@ -1,3 +1,5 @@
+/* Tests how pages are sent, retried and canceled, including after disk failures, restarts and
+ * reloads. */
 #include "tests/unit/global/incident_world.h"
 
 static void begin(struct world *w)
@@ -35,7 +37,8 @@ static void a_full_or_hanging_disk_stops_no_page(void **state)
     assert_int_equal(w.sent.n, 1);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
     tick(&w);
-    assert_int_equal(w.sent.n, 2); /* it fails already: not even one result is waited for */
+    /* The disk is already failing, so the page does not wait for a commit. */
+    assert_int_equal(w.sent.n, 2);
     world_commit(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 3, .fp = 3, .episode = 3, .name = "C");
     advance(&w, OUTBOX_COMMIT_WAIT_MS - 1);
@@ -67,12 +70,13 @@ static void an_alert_that_two_edges_tell_is_shown_once(void **state)
     SAY(&w, ams_e1, UUID_C, .seq = 1);
     grant(&w, fra_e1, UUID_A);
     assert_int_equal(w.sent.n, 1);
-    assert_int_equal(times(last_page(&w)->body, "\"fingerprint\":"), 2); /* one a site */
+    assert_int_equal(times(last_page(&w)->body, "\"fingerprint\":"), 2); /* One alert per site. */
     assert_int_equal(times(last_page(&w)->body, "\"truncatedAlerts\":0"), 1);
     world_clear(&w);
 }
 
-/* The ack, the resolve and the end of the term that come before the commit. */
+/* No page is sent if the incident is acknowledged or resolved, or the paging duty term runs out,
+ * before the commit. */
 static void what_ends_before_the_commit_sends_nothing(void **state)
 {
     struct world w;
@@ -90,7 +94,7 @@ static void what_ends_before_the_commit_sends_nothing(void **state)
     SAY(&w, fra_e1, UUID_A, .seq = 3, .fp = 2, .episode = 2, .name = "B", .state = "resolved");
     world_commit(&w);
     assert_int_equal(w.sent.n, 0);
-    advance(&w, 23000); /* less than a send's time-out is left of the term */
+    advance(&w, 23000); /* The rest of the term is shorter than the send timeout. */
     SAY(&w, fra_e1, UUID_A, .seq = 4, .fp = 4, .episode = 4, .name = "C");
     world_commit(&w);
     assert_int_equal(w.sent.n, 0);
@@ -122,7 +126,7 @@ static void a_page_is_tried_until_accepted(void **state)
     world_clear(&w);
 }
 
-/* A second sending would double it. */
+/* A slow request is not canceled early, because a retry would duplicate the page. */
 static void a_receiver_has_its_own_time_to_answer(void **state)
 {
     static const char config[] =
@@ -140,14 +144,15 @@ static void a_receiver_has_its_own_time_to_answer(void **state)
     assert_int_equal(w.sent.n, 2);
     assert_int_equal(w.sent.v[0].timeout_ms, 30 * MS_PER_S);
     assert_int_equal(w.sent.v[1].timeout_ms, 45 * MS_PER_S);
-    advance(&w, 44 * MS_PER_S); /* the term has ended meanwhile */
+    advance(&w, 44 * MS_PER_S); /* The paging duty term expires during this time. */
     assert_false(w.sent.v[1].cancelled);
     deliver(&w, 1, SEND_ANSWERED, 200);
     assert_int_equal(pages_to(&w, "http://slow/"), 1);
     world_clear(&w);
 }
 
-/* Each has all of its time to answer, and what is over meanwhile never leaves. */
+/* A queued page gets its full timeout when it is sent. If its incident resolves while it is queued,
+ * it is never sent. */
 static void a_page_waits_for_a_place(void **state)
 {
     static const char *const names[] = {"A", "B", "C", "D", "E", "F", "G", "H", "I", "J", "K"};
@@ -173,7 +178,8 @@ static void a_page_waits_for_a_place(void **state)
     world_clear(&w);
 }
 
-/* Otherwise a receiver that takes less than is repeated would never hear of the rest. */
+/* Without this priority, repeated pages could saturate a slow receiver, and it would never be
+ * notified of new incidents. */
 static void an_incident_that_nobody_knows_of_comes_first(void **state)
 {
     struct world w;
@@ -197,7 +203,7 @@ static void an_incident_that_nobody_knows_of_comes_first(void **state)
     world_clear(&w);
 }
 
-/* One that waits when the term ends is left to the next node. */
+/* A page that is still queued when the paging duty term runs out is left to the next node. */
 static void a_page_with_a_place_still_needs_duty(void **state)
 {
     struct world w;
@@ -212,7 +218,7 @@ static void a_page_with_a_place_still_needs_duty(void **state)
         SAY(&w, fra_e1, UUID_A, .seq = n, .fp = n, .episode = n, .name = name);
     }
     assert_int_equal(w.sent.n, SLOTS_EACH);
-    advance(&w, 3000); /* less is left than a page needs to leave */
+    advance(&w, 3000); /* Too little of the term is left to send a page. */
     deliver(&w, 0, SEND_ANSWERED, 200);
     advance(&w, 1000);
     assert_int_equal(w.sent.n, SLOTS_EACH);
@@ -222,7 +228,7 @@ static void a_page_with_a_place_still_needs_duty(void **state)
     world_clear(&w);
 }
 
-/* A receiver that asks for an hour is asked again within a minute and a half. */
+/* The page is retried within 90 seconds even if the receiver's Retry-After is one hour. */
 static void a_receiver_does_not_put_a_page_off_for_long(void **state)
 {
     struct world w;
@@ -250,7 +256,7 @@ static void refused_by_all_the_next_step_comes_soon(void **state)
     world_clear(&w);
 }
 
-/* Two integrations: one that accepts is enough, in either order. */
+/* The receiver has two integrations. The page succeeds if either one accepts it. */
 static void one_integration_of_a_receiver_is_enough(void **state)
 {
     static const int answers[][2] = {{200, 400}, {400, 200}};
@@ -270,8 +276,8 @@ static void one_integration_of_a_receiver_is_enough(void **state)
     }
 }
 
-/* One integration accepts, the other one is away: what ends and begins meanwhile tells the first
- * one nothing new. */
+/* One integration accepts the page and the other is down. If the alert flaps or is briefly silenced
+ * during the retries, the first integration is not paged again. */
 static void an_integration_that_has_accepted_is_not_paged_again(void **state)
 {
     struct world w;
@@ -296,7 +302,7 @@ static void an_integration_that_has_accepted_is_not_paged_again(void **state)
     world_clear(&w);
 }
 
-/* The page that follows the end of the acknowledgement is a new page, not a repetition. */
+/* The page that follows the unacknowledgement is a new page, not a retry of the canceled one. */
 static void an_ack_cancels_a_page_in_flight_permanently(void **state)
 {
     struct world w;
@@ -339,18 +345,19 @@ static void restart_repeats_nothing_and_forgets_nothing(void **state)
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
-    world_restart(&w); /* B's page is under way */
+    world_restart(&w); /* The page for B is in flight. */
     stay(&w, fra_e1, UUID_A, 110000);
     assert_int_equal(w.sent.n, 3);
     assert_non_null(strstr(last_page(&w)->body, "\"possible_duplicate\":\"restart\""));
     assert_non_null(strstr(last_page(&w)->body, "\"B\""));
     deliver(&w, 2, SEND_ANSWERED, 200);
-    stay(&w, fra_e1, UUID_A, 20000); /* both go on with their second step */
+    stay(&w, fra_e1, UUID_A, 20000); /* Both incidents continue with their second step. */
     assert_int_equal(pages_to(&w, "http://lead/"), 2);
     world_clear(&w);
 }
 
-/* The disk took no claim, and then the node died: what it had paged comes again, and says why. */
+/* The node crashes before the step's claim is written to disk. After the restart, the page is
+ * repeated and flagged as a possible duplicate. */
 static void a_step_that_no_disk_knows_of_says_restart(void **state)
 {
     struct world w;
@@ -369,13 +376,13 @@ static void a_step_that_no_disk_knows_of_says_restart(void **state)
     assert_int_equal(pages_to(&w, "http://lead/"), 2);
     assert_non_null(strstr(last_page(&w)->body, "\"possible_duplicate\":\"restart\""));
     deliver_all(&w);
-    stay(&w, fra_e1, UUID_A, 200000); /* the next step was due after the start */
+    stay(&w, fra_e1, UUID_A, 200000); /* The next step becomes due after the restart. */
     assert_non_null(strstr(last_page(&w)->body, "\"possible_duplicate\":\"\""));
     world_clear(&w);
 }
 
-/* The same of an incident of which nothing was stored; one that begins later is new to everybody.
- */
+/* The node crashes before the incident is written to disk, so its page is repeated and flagged as a
+ * possible duplicate. An incident that starts after the restart is not flagged. */
 static void an_incident_that_no_disk_knows_of_says_restart(void **state)
 {
     struct world w;
@@ -401,8 +408,8 @@ static void an_incident_that_no_disk_knows_of_says_restart(void **state)
     world_clear(&w);
 }
 
-/* A reload that mends the receiver is used by the next attempt; one that removes it fails the
- * target, and the next step follows. */
+/* If a reload fixes the receiver, the next attempt uses the new settings. If a reload removes the
+ * receiver, the target fails and the next step follows. */
 static void reload_mends_or_removes_a_receiver(void **state)
 {
     struct world w;
@@ -432,12 +439,13 @@ static void reload_mends_or_removes_a_receiver(void **state)
     world_step(&w, &in);
     advance(&w, 1000);
     assert_int_equal(pages_to(&w, "http://new/"), 1);
-    w.config_text = removed; /* team, receiver and policy */
+    w.config_text = removed; /* Removes the team and its receiver. */
     in.global_config = world_config(&w);
     world_step(&w, &in);
     deliver(&w, 1, SEND_ANSWERED, 200);
     stay(&w, fra_e1, UUID_A, 300000);
-    sre = pages_to(&w, "http://sre/"); /* at once, and once more when the step's delay is over */
+    /* Root is paged immediately, and again after the step's delay. */
+    sre = pages_to(&w, "http://sre/");
     assert_true(sre >= 1);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
     assert_int_equal(pages_to(&w, "http://sre/"), sre + 1);
@@ -453,7 +461,8 @@ static void reload(struct world *w, const char *text)
     world_step(w, &in);
 }
 
-/* Who has accepted is known by its place among the receiver's integrations. */
+/* The integrations that accepted a page are recorded by their index in the receiver, and a reload
+ * can change the indexes. */
 static void a_reload_mistakes_no_integration_for_another(void **state)
 {
     static const char only_two[] =
@@ -466,7 +475,8 @@ static void a_reload_mistakes_no_integration_for_another(void **state)
         "- {name: sre, steps: [{notify: [{role: primary}], delay: 5m}]}\n";
 
     (void)state;
-    for (int late = 0; late < 2; late++) { /* the first one accepts after the reload */
+    for (int late = 0; late < 2; late++) {
+        /* If `late` is set, the first integration accepts after the reload. */
         struct world w;
 
         begin(&w);
@@ -479,7 +489,8 @@ static void a_reload_mistakes_no_integration_for_another(void **state)
         deliver(&w, 1, SEND_ANSWERED, 503);
         SAY(&w, fra_e1, UUID_A, .seq = 2, .team = "quiet", .state = "resolved");
         SAY(&w, fra_e1, UUID_A, .seq = 3, .team = "quiet", .episode = 3);
-        assert_int_equal(pages_to(&w, "http://one/"), 1); /* the same receiver as before */
+        /* The reload did not change the receiver. */
+        assert_int_equal(pages_to(&w, "http://one/"), 1);
         assert_int_equal(pages_to(&w, "http://two/"), 2);
         deliver(&w, 2, SEND_ANSWERED, 503);
         reload(&w, only_two);
@@ -492,7 +503,8 @@ static void a_reload_mistakes_no_integration_for_another(void **state)
     }
 }
 
-/* A pager for which no request can be made fails at once, so that the next step comes soon. */
+/* If the request for a receiver cannot be built, the page fails immediately so that the next step
+ * follows soon. */
 static void a_receiver_that_cannot_be_sent_fails_at_once(void **state)
 {
     struct world w;
@@ -515,7 +527,7 @@ static void a_receiver_that_cannot_be_sent_fails_at_once(void **state)
     world_clear(&w);
 }
 
-/* A token's file that is not there yet does not end the page: the next attempt finds it. */
+/* A missing token file does not fail the page. The next attempt uses the file once it exists. */
 static void a_page_waits_for_a_file(void **state)
 {
     struct secret_file f = {.path = STR("token"), .content = STR("42:ABC\n")};
@@ -539,7 +551,8 @@ static void a_page_waits_for_a_file(void **state)
     world_clear(&w);
 }
 
-/* The last page, a mail that its server has put off for the second recipient. */
+/* Completes the most recent page, an email, with an SMTP result that defers one of the
+ * recipients. */
 static void put_off(struct world *w, const char *answer)
 {
     struct engine_input in = {.kind = ENGINE_DELIVERED};
@@ -582,7 +595,7 @@ static void nobody_is_paged_late_for_what_is_over(void **state)
     world_clear(&w);
 }
 
-/* More than are looked at again in one step. */
+/* Uses more incidents than the node reviews in one engine step. */
 static void a_start_writes_no_incident_anew_and_all_go_on(void **state)
 {
     const size_t n = 450;

@@ -1,4 +1,4 @@
-/* People who are paged for an incident because somebody asked for them. */
+/* Tests responders, who are paged for an incident at the request of a user. */
 #include "tests/unit/global/cluster_pair.h"
 
 #include "global/core/paging/responders.h"
@@ -48,7 +48,8 @@ static void pair_stay(struct cluster_pair *p, int64_t ms)
     pair_run(p, SOON_MS);
 }
 
-/* By their own rules, whoever has acknowledged before, until somebody else does. */
+/* A responder is paged by their own notification rules even if the incident is already
+ * acknowledged. The pages stop only when a different user acknowledges it. */
 static void a_user_is_paged_for_an_acknowledged_incident(void **state)
 {
     (void)state;
@@ -83,7 +84,8 @@ static void a_user_is_paged_for_an_acknowledged_incident(void **state)
     }
 }
 
-/* Also if they had the incident already: else nothing would stop their phone. */
+/* A responder can acknowledge even if they had already acknowledged the incident. Otherwise they
+ * could not stop the pages. */
 static void whoever_is_called_can_answer(void **state)
 {
     static const char *const called[] = {"{\"user\":\"ann\"}", "{\"schedule\":\"all\"}"};
@@ -100,7 +102,8 @@ static void whoever_is_called_can_answer(void **state)
         pair_run(p, SOON_MS);
         assert_int_equal(pages_to(g1, "http://push/"), 1);
         deliver_all(g1);
-        (void)act_as(&p->v[1], "bob", "ack"); /* he had it, too, and brings nobody */
+        /* Bob had already acknowledged, so this does not answer the request. */
+        (void)act_as(&p->v[1], "bob", "ack");
         pair_run(p, SOON_MS);
         assert_true(responders_wait(newest(g1)));
         (void)act_as(&p->v[1], "ann", "ack");
@@ -111,11 +114,14 @@ static void whoever_is_called_can_answer(void **state)
     }
 }
 
-/* What follows ends acks, but whoever has answered, or has asked for the next step, is awake. */
+/* Escalating or reassigning ends all acks. A user who has acknowledged or escalated is awake, so
+ * their remaining notification rules are canceled anyway. */
 static void nothing_more_comes_to_who_is_awake(void **state)
 {
     static const struct {
-        const char *who, *verb, *body; /* after an ack of ann's; "": without one */
+        /* The action that follows the optional ack by Ann. If `who` is "", the default user sends
+         * `body`. */
+        const char *who, *verb, *body;
         bool called, acks;
     } cases[] = {
         {"ann", "escalate", "", false, true},
@@ -147,12 +153,12 @@ static void nothing_more_comes_to_who_is_awake(void **state)
             (void)act(&w, newest(&w), cases[n].verb, cases[n].body);
         stay(&w, fra_e1, UUID_A, 8 * MS_PER_MIN);
         assert_int_equal(pages_to(&w, "http://call/"), 0);
-        assert_true(pages_to(&w, "http://lead/") > 0); /* and the others are paged */
+        assert_true(pages_to(&w, "http://lead/") > 0); /* The other recipients are still paged. */
         world_clear(&w);
     }
 }
 
-/* Steps follow, and their pages are no reason to forget the others. */
+/* Later steps are paged as usual and do not cancel the responder's pending pages. */
 static void the_policy_goes_on_as_before(void **state)
 {
     (void)state;
@@ -178,7 +184,8 @@ static void the_policy_goes_on_as_before(void **state)
     }
 }
 
-/* A node that knows nothing of such requests takes pages that others owe. */
+/* The request is also replicated as a pending page, so that a node that does not support responder
+ * requests still sends it. */
 static void it_is_told_as_a_page_that_is_owed(void **state)
 {
     struct cluster_pair *p = paged_pair();
@@ -199,7 +206,8 @@ static void it_is_told_as_a_page_that_is_owed(void **state)
     pair_free(p);
 }
 
-/* The two travel apart. */
+/* The pending page and the responder request are replicated separately, so the page can arrive
+ * first. */
 static void a_page_may_be_known_before_its_request(void **state)
 {
     struct world w;
@@ -216,7 +224,8 @@ static void a_page_may_be_known_before_its_request(void **state)
     world_clear(&w);
 }
 
-/* That node has gone on meanwhile, and takes no pages of a step before. */
+/* During the partition, the paging node moves on to the next step, so it ignores pending pages that
+ * belong to the earlier step. */
 static void a_request_outlives_a_cut(void **state)
 {
     struct cluster_pair *p = paged_pair();

@@ -1,5 +1,5 @@
-/* Pages that Twilio has taken and could not deliver: whoever is to be reached in another way does
- * not wait for it. */
+/* Tests pages that Twilio accepts but cannot deliver. The user's next contact method is then tried
+ * without its usual delay. */
 #include "tests/unit/global/cluster_pair.h"
 #include "tests/unit/global/phone_world.h"
 
@@ -24,7 +24,7 @@ static void begin(struct world *w, const char *config)
     assert_int_equal(w->sent.n, 1);
 }
 
-/* Twilio says so of the n-th message, to whichever node. */
+/* Posts to node `to` a Twilio status report for message `n` of node `of`. */
 static void report(struct world *to, const struct world *of, size_t n, const char *status,
                    const char *code)
 {
@@ -51,7 +51,7 @@ static void the_next_way_does_not_wait(void **state)
     assert_int_equal(w.sent.n, 2);
     assert_string_equal(w.sent.v[1].url, "http://chat/");
     deliver_all(&w);
-    report(&w, &w, 0, "undelivered", "30003"); /* said again, it is no news */
+    report(&w, &w, 0, "undelivered", "30003"); /* A duplicate report has no effect. */
     stay(&w, fra_e1, UUID_A, 170 * MS_PER_S);
     assert_int_equal(w.sent.n, 2);
     assert_answer(&w, act(&w, newest(&w), "", ""), 200,
@@ -61,7 +61,7 @@ static void the_next_way_does_not_wait(void **state)
     world_clear(&w);
 }
 
-/* Refused at once is no better than undelivered. */
+/* A message that Twilio rejects immediately is handled like an undelivered one. */
 static void nor_when_the_service_refuses(void **state)
 {
     struct world w;
@@ -76,7 +76,8 @@ static void nor_when_the_service_refuses(void **state)
     world_clear(&w);
 }
 
-/* Who hears the phone ring has as long as the step says, but the next way comes at once. */
+/* The user may have heard the phone ring, so the step keeps its full delay. The next contact method
+ * is still tried immediately. */
 static void a_call_that_nobody_answers(void **state)
 {
     struct world w;
@@ -107,7 +108,7 @@ static void when_nobody_got_anything_the_next_step_is_due(void **state)
     world_clear(&w);
 }
 
-/* The phone may be on again when the reminder comes. */
+/* The reminder is still sent because the phone may be reachable again by then. */
 static void a_reminder_comes_all_the_same(void **state)
 {
     struct world w;
@@ -138,7 +139,7 @@ static void after_an_ack_nobody_is_in_a_hurry(void **state)
     world_clear(&w);
 }
 
-/* Twilio tells one node, and another one pages. */
+/* Twilio reports the failure to the node that did not send the page. */
 static void the_node_that_pages_hears_of_it(void **state)
 {
     struct cluster_pair *p =
@@ -156,7 +157,7 @@ static void the_node_that_pages_hears_of_it(void **state)
     pair_run(p, 2 * MS_PER_S);
     assert_int_equal(w->sent.n, 2);
     assert_int_equal(p->v[1].sent.n, 0);
-    /* and an answer that counted there counts here no more */
+    /* An SMS reply that one node has processed is not processed again by the other node. */
     assert_answer(&p->v[1], TEXT(&p->v[1], "+491712", SM("1"), "1"), 200, "No incident waits");
     pair_run(p, 2 * MS_PER_S);
     assert_answer(w, TEXT(w, "+491712", SM("1"), "1"), 200, "counted before");

@@ -1,4 +1,4 @@
-/* Escalation while no global node can reach the incident's site. */
+/* Tests escalation while no global node can reach the incident's site. */
 #include "tests/unit/global/cluster_pair.h"
 
 #define SOON_MS 20
@@ -32,7 +32,7 @@
     "dc}\n" \
     "rules: [{name: held, matchers: ['alertname=\"Held\"'], on_site_silent: hold}]\n"
 
-/* Time passes without any word from the site. */
+/* Advances the time without any heartbeat from the site. */
 static void run(struct cluster_pair *p, int64_t ms)
 {
     for (; ms > 0; ms -= MS_PER_S) {
@@ -178,7 +178,7 @@ static void a_node_that_another_node_replaces_pages_nothing(void **state)
 
     (void)state;
     run(p, 30 * MS_PER_S);
-    for (int n = 0; n < 60; n++) { /* The site only reaches g2. */
+    for (int n = 0; n < 60; n++) { /* The site can reach only g2. */
         grant(&p->v[1], fra_e1, UUID_A);
         run(p, 10 * MS_PER_S);
     }

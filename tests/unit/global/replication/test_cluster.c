@@ -1,5 +1,5 @@
-/* Global nodes in a cluster: what one decides the other knows at once, without an edge that carries
- * it, and an ack holds whichever of them took it. */
+/* Tests direct replication between clustered global nodes. Changes reach the other node immediately
+ * without an edge, and an ack takes effect on whichever node receives it. */
 #include "global/core/lifecycle/pending_writes.h"
 #include "global/core/paging/paging_node.h"
 #include "global/core/replication/cluster_internal.h"
@@ -15,7 +15,7 @@ static struct global_cluster *cluster_of(struct cluster_pair *p, int i)
     return node_cluster(real(&p->v[i]));
 }
 
-/* Each node may have a register about itself, too. */
+/* Returns the number of mirrors on node `i`, excluding the status mirrors of the nodes. */
 static size_t mirrors_of_incidents(struct cluster_pair *p, int i)
 {
     size_t n = 0;
@@ -57,7 +57,7 @@ static void a_claim_is_sent_with_the_page(void **state)
     pair_free(p);
 }
 
-/* ---- acks ---- */
+/* ---- Acks ---- */
 
 static void an_ack_at_the_other_node_holds(void **state)
 {
@@ -72,7 +72,8 @@ static void an_ack_at_the_other_node_holds(void **state)
     pair_run(p, SOON_MS);
     id = act(&p->v[1], newest(&p->v[1]), "ack", "{\"comment\":\"on it\"}");
     pair_run(p, SOON_MS);
-    assert_true(incident_acked(newest(&p->v[0]))); /* and yet its edge does not have it */
+    /* The paging node has the ack, but its edge does not yet. */
+    assert_true(incident_acked(newest(&p->v[0])));
     assert_int_equal(world_status(&p->v[1], id), 0);
     pair_store(p);
     pair_run(p, SOON_MS);
@@ -82,7 +83,8 @@ static void an_ack_at_the_other_node_holds(void **state)
     pair_free(p);
 }
 
-/* No edge has said yet who pages: that node answers all the same. */
+/* g2 does not know which node pages, because no edge has reported it. The paging node confirms the
+ * ack anyway. */
 static void an_ack_holds_though_the_pager_is_not_known(void **state)
 {
     struct cluster_pair *p = pair_new(TWO, NULL);
@@ -100,7 +102,8 @@ static void an_ack_holds_though_the_pager_is_not_known(void **state)
     pair_free(p);
 }
 
-/* Its configuration is of the time when it was alone, or has no list of nodes. */
+/* The configuration does not list the global nodes, for example because it was written for a single
+ * node. */
 static void an_ack_waits_for_a_pager_that_is_not_configured(void **state)
 {
     struct cluster_pair *p = pair_new(ONE "cluster: {secret_file: key}\n", NULL);
@@ -160,7 +163,7 @@ static void an_ack_taken_during_a_cut_arrives_after_it(void **state)
     pair_free(p);
 }
 
-/* Any node's web page does all that there is to do, while the one that pages hears of it. */
+/* Every action works on any node as long as the paging node is reachable. */
 static void any_node_takes_acks_back_and_resolves(void **state)
 {
     struct cluster_pair *p = pair_new(TWO, NULL);
@@ -203,9 +206,9 @@ static void during_a_cut_the_node_that_pages_decides(void **state)
     pair_free(p);
 }
 
-/* ---- what was missed ---- */
+/* ---- Catching up ---- */
 
-/* So many incidents that one message does not hold them. */
+/* Uses more incidents than fit in one message. */
 static void a_node_that_was_away_asks_for_all(void **state)
 {
     struct cluster_pair *p = pair_new(TWO, NULL);
@@ -228,7 +231,8 @@ static void a_node_that_was_away_asks_for_all(void **state)
     pair_free(p);
 }
 
-/* It is back before anybody has missed it, and what it had lost is there at once. */
+/* The node restarts with an empty database before its peer notices the outage, and immediately gets
+ * the mirrors back. */
 static void a_node_that_starts_again_asks_at_once(void **state)
 {
     struct cluster_pair *p = pair_new(TWO, NULL);
@@ -267,7 +271,7 @@ static void a_lost_store_begins_a_new_epoch(void **state)
     pair_free(p);
 }
 
-/* ---- whom to believe ---- */
+/* ---- Message validation ---- */
 
 static void nothing_is_taken_under_another_key(void **state)
 {
@@ -283,7 +287,7 @@ static void nothing_is_taken_under_another_key(void **state)
     pair_free(p);
 }
 
-/* As the other node's gossip carries it. */
+/* Sends `data` to node `to` as a gossip message from the other node. */
 static void say_to(struct cluster_pair *p, int to, struct str data)
 {
     struct cluster *from = &cluster_of(p, 1 - to)->base;
@@ -316,12 +320,12 @@ static void strange_messages_do_no_harm(void **state)
     buf_init(&b, 0);
     cluster_message_add(real(&p->v[0]), &b, &w);
     say_to(p, 1, buf_str(&b));
-    assert_int_equal(mirrors_epoch(real(&p->v[1])), 1); /* that can be none of ours */
+    assert_int_equal(mirrors_epoch(real(&p->v[1])), 1); /* The impossible epoch is ignored. */
     b.p[b.n - 1] ^= 1;
     say_to(p, 1, buf_str(&b));
     assert_int_equal(refused[CLUSTER_REFUSED_SEAL], 1);
     buf_reset(&b);
-    w.node = STR("g2"); /* its own name */
+    w.node = STR("g2"); /* The recipient's own name. */
     cluster_message_add(real(&p->v[0]), &b, &w);
     say_to(p, 1, buf_str(&b));
     assert_int_equal(refused[CLUSTER_REFUSED_ROOM], 1);
@@ -338,10 +342,10 @@ static void strange_messages_do_no_harm(void **state)
     pair_free(p);
 }
 
-/* ---- who takes over ---- */
+/* ---- Takeover ---- */
 
-/* Half a minute in which one site grants g1, and the other one's edge says that it grants g2 and
- * hears it, or has heard it last when the time began. */
+/* Runs for 30 seconds in which fra1 grants paging duty to g1, and ams1 reports g2 as its holder.
+ * Unless `g2_answers` is set, ams1 reports no response from g2 during that time. */
 static void half_a_minute(struct cluster_pair *p, bool g2_answers)
 {
     for (int s = 0; s <= 30; s += 5) {
@@ -352,7 +356,8 @@ static void half_a_minute(struct cluster_pair *p, bool g2_answers)
     }
 }
 
-/* Opens incidents of both sites until g2 comes first for one; how many pages that one has. */
+/* Opens incidents that span both sites until g2 is the preferred node for one. Returns the number
+ * of pages that g1 sent for that incident. */
 static size_t pages_of_the_others(struct cluster_pair *p)
 {
     struct world *w = &p->v[0];
@@ -384,7 +389,7 @@ static void a_node_that_nobody_hears_is_not_waited_for(void **state)
     pair_free(p);
 }
 
-/* g2 pages: the edges hear it. */
+/* The edges can still reach g2, so g1 leaves the paging to it. */
 static void a_cut_between_nodes_takes_nothing_over(void **state)
 {
     struct cluster_pair *p = pair_new(TWO, NULL);

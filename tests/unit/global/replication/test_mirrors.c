@@ -1,9 +1,11 @@
+/* Tests how a global node publishes its mirrors to edges and accepts mirrors from their
+ * journals. */
 #include "global/core/federation/mirror_exchange.h"
 #include "global/core/node/refusals.h"
 #include "global/core/replication/mirrors.h"
 #include "tests/unit/global/fixture.h"
 
-/* What the next step does on behalf of the incident side. */
+/* The mirror operation that the next engine step performs in place of the incident code. */
 static struct {
     const char *incident, *site, *body;
     bool forget;
@@ -88,8 +90,8 @@ static void test_poll_waits_for_news_and_its_commit(void **state)
     world_commit(&w);
     assert_answer(&w, held, 200, "\"incident\":\"i1\",\"origin\":\"g1\",\"epoch\":1,\"ver\":1,");
     assert_answer(&w, held, 200, "\"upto\":1}");
-    assert_int_equal(world_status(&w, other), 0); /* not its site */
-    /* About sites themselves: everybody's. */
+    assert_int_equal(world_status(&w, other), 0); /* The incident does not involve ams1. */
+    /* A mirror without sites is sent to every edge. */
     touch(&w, "i2", NULL, "{}");
     world_commit(&w);
     assert_answer(&w, other, 200, "\"incident\":\"i2\"");
@@ -112,7 +114,7 @@ static void test_poll_ends_after_25_s(void **state)
     assert_int_equal(world_status(&w, id), 0);
     world_run_to(&w, t + 25000);
     assert_answer(&w, id, 200, "\"mirrors\":[],\"upto\":0");
-    /* One under way: a second one takes its place. A client that left is forgotten. */
+    /* A second poll replaces the pending one. The poll of a disconnected client is dropped. */
     id = poll(&w, fra_e1, UUID_A, 1, 0);
     assert_int_equal(world_status(&w, id), 0);
     assert_int_equal(world_status(&w, poll(&w, fra_e1, UUID_A, 1, 0)), 0);
@@ -137,13 +139,14 @@ static void test_only_the_newest_version_comes(void **state)
     touch(&w, "i1", "fra1", "{\"a\":1}");
     touch(&w, "i2", "fra1", "{\"a\":1}");
     touch(&w, "i1", "fra1", "{\"a\":2}");
-    touch(&w, "i1", "fra1", "{\"a\":2}"); /* says nothing new */
+    touch(&w, "i1", "fra1", "{\"a\":2}"); /* An unchanged body does not create a new version. */
     id = poll(&w, fra_e1, UUID_A, 1, 0);
     assert_answer(&w, id, 200, "\"upto\":3}");
     assert_answer(&w, id, 200, "\"ver\":2,");
     assert_answer(&w, id, 200, "{\\\"a\\\":2}");
     assert_null(strstr(world_answer(&w, id)->body, "\"ver\":1,"));
-    world_restart(&w); /* the counter goes on, in the same epoch; the last one is told again */
+    /* Versions continue in the same epoch, and the latest mirror is published again. */
+    world_restart(&w);
     touch(&w, "i3", "fra1", "{}");
     id = poll(&w, fra_e1, UUID_A, 1, 3);
     assert_answer(&w, id, 200, "\"incident\":\"i3\",\"origin\":\"g1\",\"epoch\":1,\"ver\":5");
@@ -181,9 +184,9 @@ static void test_confirmation(void **state)
     (void)poll(&w, ams_e1, UUID_B, 0, 0);
     assert_false(mirror_confirmed(g, STR("i1")));
     touch(&w, "i1", "fra1", "{}");
-    assert_true(mirror_confirmed(g, STR("i1"))); /* nobody grants us duty */
+    assert_true(mirror_confirmed(g, STR("i1"))); /* No edge grants paging duty to this node. */
     grant(&w, fra_e1, UUID_A);
-    grant(&w, ams_e1, UUID_B); /* not concerned */
+    grant(&w, ams_e1, UUID_B); /* This site is not part of the incident. */
     assert_false(mirror_confirmed(g, STR("i1")));
     (void)poll(&w, fra_e1, UUID_A, 1, 0);
     assert_false(mirror_confirmed(g, STR("i1")));
@@ -191,12 +194,13 @@ static void test_confirmation(void **state)
     assert_true(mirror_confirmed(g, STR("i1")));
     touch(&w, "i1", "fra1", "{\"b\":1}");
     assert_false(mirror_confirmed(g, STR("i1")));
-    (void)poll(&w, fra_e1, UUID_A, 7, 2); /* of another epoch: confirms nothing */
+    (void)poll(&w, fra_e1, UUID_A, 7, 2); /* A poll with a different epoch confirms nothing. */
     assert_false(mirror_confirmed(g, STR("i1")));
     world_clear(&w);
 }
 
-/* The edge that does not grant now will when the other one dies: it has to know, too. */
+/* An edge that does not grant paging duty takes over if the granting edge dies, so it must have the
+ * mirror too. */
 static void test_confirmation_by_all_edges_of_a_site(void **state)
 {
     struct world w;
@@ -219,14 +223,15 @@ static void test_confirmation_by_all_edges_of_a_site(void **state)
     grant(&w, fra_e1, UUID_A);
     (void)poll(&w, fra_e1, UUID_A, 1, 2);
     assert_false(mirror_confirmed(g, STR("i1")));
-    world_run_to(&w, w.now.mono_ms + 29999); /* it is gone, and holds up nothing for ever */
+    /* A dead edge delays the confirmation for only 30 s. */
+    world_run_to(&w, w.now.mono_ms + 29999);
     assert_false(mirror_confirmed(g, STR("i1")));
     world_run_to(&w, w.now.mono_ms + 1);
     assert_true(mirror_confirmed(g, STR("i1")));
     world_clear(&w);
 }
 
-/* Nothing can be confirmed before it was told. */
+/* An edge cannot confirm a version that the node has not published. */
 static void test_confirmation_from_the_future(void **state)
 {
     struct world w;
@@ -234,7 +239,8 @@ static void test_confirmation_from_the_future(void **state)
     (void)state;
     world_init(&w);
     grant(&w, fra_e1, UUID_A);
-    /* It has what this node has never said, in the same epoch: the store is a new one. */
+    /* The edge has a version of the current epoch that this node never published, so the node must
+     * have lost its database. */
     assert_answer(&w, poll(&w, fra_e1, UUID_A, 1, 1000), 200, "\"epoch\":2,");
     touch(&w, "i1", "fra1", "{}");
     assert_false(mirror_confirmed(world_global(&w), STR("i1")));
@@ -242,7 +248,8 @@ static void test_confirmation_from_the_future(void **state)
     world_clear(&w);
 }
 
-/* An edge knows an epoch of ours that we do not: our store is an older one, or new. */
+/* An edge reports a higher epoch for this node than the node has stored, so the node's database is
+ * a restored backup or is new. */
 static void test_lost_store_raises_the_epoch(void **state)
 {
     struct world w;
@@ -253,8 +260,10 @@ static void test_lost_store_raises_the_epoch(void **state)
     touch(&w, "i1", "fra1", "{}");
     touch(&w, "i2", NULL, "{}");
     id = poll(&w, fra_e1, UUID_A, 5, 77);
-    assert_answer(&w, id, 200, "\"epoch\":6,\"mirrors\":[]"); /* not stored before this commit */
-    /* An edge that takes whatever has a newer epoch gets time to bring back what we said since. */
+    /* The mirrors of the new epoch are not committed yet. */
+    assert_answer(&w, id, 200, "\"epoch\":6,\"mirrors\":[]");
+    /* An older edge replaces its copy with any mirror of a newer epoch. The response is delayed so
+     * that the edge can first return the mirrors that this node has lost. */
     id = poll(&w, fra_e1, UUID_A, 6, 0);
     assert_int_equal(world_status(&w, id), 0);
     world_run_to(&w, w.now.mono_ms + OWN_WAIT_MS);
@@ -266,7 +275,7 @@ static void test_lost_store_raises_the_epoch(void **state)
     assert_int_equal(mirrors_epoch(world_global(&w)), 6);
     assert_answer(&w, poll(&w, fra_e1, UUID_A, UINT64_MAX, 0), 400, "bad_request");
     assert_answer(&w, poll(&w, fra_e1, UUID_A, 6 + 1000001, 0), 400, "bad_request");
-    /* A store that is known to have lost something says so itself. */
+    /* If the database itself reports a loss at startup, the node also raises its epoch. */
     rows_drop(&w.queued);
     engine_free(w.engine);
     world_start(&w, BOOT, true);
@@ -276,7 +285,7 @@ static void test_lost_store_raises_the_epoch(void **state)
     world_clear(&w);
 }
 
-/* All but what the last step wrote. */
+/* Commits all queued rows except those of the last engine step. */
 static void commit_but_the_last(struct world *w)
 {
     struct engine_input in = {.kind = ENGINE_STORED,
@@ -289,7 +298,7 @@ static void commit_but_the_last(struct world *w)
     world_step(w, &in);
 }
 
-/* i1 has changed before it could be told, and that change is lost. */
+/* i1 changes again before its first version is published, and a crash loses the second change. */
 static void test_what_a_crash_left_untold_is_told(void **state)
 {
     struct world w;
@@ -343,9 +352,10 @@ static void test_answers_are_bounded(void **state)
     world_clear(&w);
 }
 
-/* ---- journal ---- */
+/* ---- Journal ---- */
 
-/* What g1 tells an edge of fra1 about its incident i1, as an edge would pass it on. */
+/* Returns the JSON array of mirrors that an edge of fra1 would relay after `node` has updated
+ * `incident` `touches` times. The caller frees the string. */
 static char *told_by(const char *node, const char *incident, const char *body, int touches)
 {
     struct world w;
@@ -399,7 +409,7 @@ static void test_journal(void **state)
     world_commit(&w);
     assert_answer(&w, id, 200, "{\"v\":1,\"receipt\":true}");
     w.manual = false;
-    /* Replayed, or late: nothing happens, and there is a receipt. */
+    /* A late or replayed mirror has no effect, but still gets a receipt. */
     assert_answer(&w, journal(&w, old), 200, "receipt");
     assert_answer(&w, journal(&w, new), 200, "receipt");
     assert_int_equal(heard.mirrors, 1);
@@ -408,7 +418,7 @@ static void test_journal(void **state)
     assert_non_null(m);
     assert_str_eq(m->body, "{\"state\":\"acknowledged\"}");
     assert_null(mirror_other_next(m));
-    /* Another node's register does not go down as a directive of ours. */
+    /* Another node's mirror is not sent to edges as one of this node's directives. */
     (void)poll(&w, fra_e1, UUID_A, 0, 0);
     assert_int_equal(world_status(&w, poll(&w, fra_e1, UUID_A, 1, 0)), 0);
     forget(&w, "i1");
@@ -430,14 +440,14 @@ static void test_forged_mirrors(void **state)
     assert_answer(&w, journal(&w, bad), 200, "receipt");
     assert_int_equal(heard.mirrors, 0);
     assert_int_equal(refusal_count(world_global(&w), REFUSED_MAC), 1);
-    /* The rest of the request stands. */
+    /* The valid mirror in the same request is accepted. */
     buf_init(&both, 0);
     buf_add_fmt(&both, "[%.*s,%s", (int)strlen(bad) - 2, bad + 1, good + 1);
     assert_answer(&w, journal(&w, both.p), 200, "receipt");
     assert_int_equal(heard.mirrors, 1);
     buf_clear(&both);
     world_clear(&w);
-    /* Without a key nothing can be believed. */
+    /* Without a cluster secret, no mirror is accepted. */
     world_init(&w);
     node_config(world_global(&w))->secret = STR_EMPTY;
     (void)journal(&w, good);
@@ -447,7 +457,7 @@ static void test_forged_mirrors(void **state)
     world_clear(&w);
 }
 
-/* What we said ourselves before our store was lost. */
+/* An edge returns a mirror that this node published before it lost its database. */
 static void test_own_mirror_comes_back(void **state)
 {
     char *own = told_by("g1", "i1", "{\"a\":1}", 3);
@@ -457,14 +467,16 @@ static void test_own_mirror_comes_back(void **state)
     world_init(&w);
     assert_answer(&w, journal(&w, own), 200, "receipt");
     assert_int_equal(heard.mirrors, 1);
-    assert_int_equal(mirror_count(world_global(&w)), 0);  /* it is ours to say again */
-    assert_int_equal(mirrors_epoch(world_global(&w)), 2); /* … so that edges take it for newer */
+    /* The node will republish it instead of storing it. */
+    assert_int_equal(mirror_count(world_global(&w)), 0);
+    /* Edges will treat the republished mirror as newer. */
+    assert_int_equal(mirrors_epoch(world_global(&w)), 2);
     free(own);
     world_clear(&w);
 }
 
-/* One of them has come, and an alert has made us open the other incident anew: what we had said of
- * that is still news, an ack for one. */
+/* After a database loss, one old mirror has come back and an alert has recreated a second incident.
+ * The old mirror of the second incident must still be merged, because it may contain an ack. */
 static void test_own_mirror_comes_back_late(void **state)
 {
     char *first = told_by("g1", "i1", "{\"a\":1}", 3), *late = told_by("g1", "i2", "{\"a\":2}", 3);
@@ -520,8 +532,8 @@ static void test_bound_of_mirrors(void **state)
     world_clear(&w);
 }
 
-/* What is over, and then what this node says itself, makes room; what only another node knows to be
- * open does not. */
+/* At the limit, mirrors of resolved incidents are evicted first, followed by those of incidents
+ * that this node also publishes. The only mirror of an open incident is never evicted. */
 static void test_what_is_over_makes_room(void **state)
 {
     char *over = told_by("g2", "i1", "{\"n\":1}", 1), *open = told_by("g2", "i2", "{}", 1);
@@ -533,7 +545,8 @@ static void test_what_is_over_makes_room(void **state)
     world_init(&w);
     g = world_global(&w);
     g->context.limits.mirrors_max = 2;
-    for (int i = 0; i < 5; i++) /* our own are bounded by the incidents */
+    /* The node's own mirrors count against the incident limit instead. */
+    for (int i = 0; i < 5; i++)
         touch(&w, (const char *[]){"o1", "o2", "o3", "o4", "o5"}[i], "fra1", "{}");
     assert_answer(&w, journal(&w, open), 200, "receipt");
     assert_answer(&w, journal(&w, over), 200, "receipt");

@@ -1,8 +1,9 @@
-/* A global node that dies is named by the others. */
+/* Tests that the remaining global nodes open an incident for a node that has died. */
 #include "tests/unit/global/cluster_pair.h"
 
 #define SILENT_MS (90 * MS_PER_S)
-#define SEEN_MS (20 * MS_PER_S) /* gossip takes its time to be sure, and each look, too */
+#define SEEN_MS (20 * MS_PER_S) /* Time for gossip to confirm a change, plus the check interval. \
+                                 */
 
 static void kill_second(struct cluster_pair *p)
 {
@@ -10,7 +11,7 @@ static void kill_second(struct cluster_pair *p)
     p->v[1].engine = NULL;
 }
 
-/* The incident about it; NULL: there is none, or it is over. */
+/* Returns g1's open TocsinNodeSilent incident for g2, or NULL if there is none. */
 static const struct incident *named(struct cluster_pair *p)
 {
     const struct incident *i;
@@ -62,7 +63,7 @@ static void one_that_edges_hear_is_not_silent(void **state)
     pair_free(p);
 }
 
-/* The store knows of it, and that it was silent; what it does not know is whether it still is. */
+/* After a restart, g1 knows from its database that g2 was silent, but not whether it still is. */
 static void a_restart_neither_ends_nor_repeats_it(void **state)
 {
     struct cluster_pair *p = pair_new(TWO, NULL);

@@ -1,8 +1,9 @@
-/* When a repeated silence comes back. */
+/* Tests when the next occurrence of a recurring silence starts and ends. */
 #include "global/core/silences/recurring.h"
 #include "tests/lib/test.h"
 
-/* Summer, an hour ahead, from 2026-03-29 01:00 UTC to 2026-10-25 01:00. */
+/* A fake Europe/Berlin time zone with daylight saving time from 2026-03-29 01:00 UTC to 2026-10-25
+ * 01:00 UTC. */
 static bool zone_at(struct str location, int64_t epoch_s, int *ret_offset_s, struct str *ret_name,
                     void *arg)
 {
@@ -33,7 +34,7 @@ static void it_comes_back_at_its_hour(void **state)
         const char *every, *zone, *now, *starts, *ends;
         int64_t times;
     } cases[] = {
-        /* from 02:00 to 04:00 on Tuesday, 24 March 2026 */
+        /* The first occurrence is from 02:00 to 04:00 UTC on Tuesday, 24 March 2026. */
         {"1w", "", "2026-03-24T04:00:00Z", "2026-03-31T02:00:00.000Z", "2026-03-31T04:00:00.000Z",
          1},
         {"1w", "Europe/Berlin", "2026-03-24T04:00:00Z", "2026-03-31T01:00:00.000Z",
@@ -42,7 +43,8 @@ static void it_comes_back_at_its_hour(void **state)
          2},
         {"1w", "", "2026-04-07T04:00:00Z", "2026-04-14T02:00:00.000Z", "2026-04-14T04:00:00.000Z",
          3},
-        /* Its last hour has gone with the clocks: the time after that. */
+        /* The clock change moved this week's occurrence an hour earlier, so it has already
+         * ended. */
         {"1w", "Europe/Berlin", "2026-03-31T03:30:00Z", "2026-04-07T01:00:00.000Z",
          "2026-04-07T03:00:00.000Z", 2},
         {"12h", "Europe/Berlin", "2026-03-24T04:00:00Z", "2026-03-24T14:00:00.000Z",
@@ -68,8 +70,8 @@ static void it_comes_back_at_its_hour(void **state)
     }
 }
 
-/* Every day from half past two to half past three, in the nights in which the clocks change, too.
- */
+/* A daily silence from 02:30 to 03:30 local time also occurs on the nights when the clocks
+ * change. */
 static void it_keeps_an_hour_that_comes_twice_or_not_at_all(void **state)
 {
     static const char *const starts[2][4] = {
@@ -96,7 +98,8 @@ static void it_keeps_an_hour_that_comes_twice_or_not_at_all(void **state)
     }
 }
 
-/* Whoever moves one that is late has chosen its hour. */
+/* If a user moves an occurrence that a clock change has delayed, the new start time applies to
+ * later occurrences as entered. */
 static void a_new_start_is_not_taken_for_a_late_one(void **state)
 {
     struct arena *a = arena_new(0);
@@ -107,7 +110,7 @@ static void a_new_start_is_not_taken_for_a_late_one(void **state)
     (void)state;
     s = silence_repeat_next(&s, &zones, (struct now){.wall_ms = s.ends_wall_ms}, a);
     assert_str_eq(labels_get(s.annotations, STR(REPEAT_LATE)), "30m");
-    s.starts_wall_ms += 5 * MS_PER_H; /* eight o'clock */
+    s.starts_wall_ms += 5 * MS_PER_H; /* 08:00 local time. */
     s.ends_wall_ms += 5 * MS_PER_H;
     s = silence_repeat_next(&s, &zones, (struct now){.wall_ms = s.ends_wall_ms}, a);
     assert_str_eq(time_rfc3339_ms(a, s.starts_wall_ms), "2026-03-30T06:00:00.000Z");

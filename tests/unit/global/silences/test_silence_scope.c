@@ -1,5 +1,5 @@
-/* What a person's silence says at the edges, by random trees of teams and random matchers: nothing
- * that another team owns, and all that is theirs. */
+/* Tests the matchers that edges receive for a user's silence, using random team trees and random
+ * matchers. They must match all silenced alerts of the user's teams and none of any other team. */
 #include "common/base/rand.h"
 #include "common/core/mute/org_silence_copy.h"
 #include "global/core/config/config.h"
@@ -43,7 +43,8 @@ static void add_matcher(struct buf *b, struct rand *r)
         buf_add_fmt(b, "'%s%s\"%s\"'", name, rand_chance(r, 7000) ? "=~" : "!~", ANY(r, patterns));
 }
 
-/* Teams of one depth differ in one label, as they must: that of their depth. */
+/* Appends a random team tree to the configuration. Teams at the same depth must not overlap, so
+ * each depth has one label in which its teams differ. */
 static void add_tree(struct buf *b, struct rand *r)
 {
     static const char *const apart[] = {"", "team", "service", "env", "site"};
@@ -90,7 +91,8 @@ static struct matchers random_matchers(struct rand *r, struct arena *a)
     return m;
 }
 
-/* An alert as global has it; at its edge it lacks `site`, the last but one. */
+/* Returns random alert labels as a global node sees them. They include `site` (index 3 in `names`),
+ * which the alert does not have at its edge. */
 static struct labels random_alert(struct rand *r, struct label v[LABELS_N])
 {
     size_t n = 0;
@@ -115,7 +117,7 @@ static struct labels without_site(struct labels l, struct label v[LABELS_N])
     return (struct labels){.v = v, .n = n};
 }
 
-/* The silences at the edges of a site. */
+/* The matcher sets that the edges of one site receive. */
 struct at_site {
     struct matchers v[SILENCE_PLAIN_MAX];
     size_t n;
@@ -192,7 +194,7 @@ static void try_silence(const struct global_config *c, struct rand *r, struct se
 
 static void nobody_silences_what_others_own(void **state)
 {
-    const char *text = getenv("TOCSIN_LONG"); /* 0 or 1 from tests/run */
+    const char *text = getenv("TOCSIN_LONG"); /* tests/run sets this to 0 or 1. */
     int trees = text != NULL && strcmp(text, "1") == 0 ? 10000 : 400;
     struct seen seen = {0};
     struct rand r;
@@ -219,7 +221,7 @@ static void nobody_silences_what_others_own(void **state)
     assert_true(seen.silenced > 1000 && seen.spared > 1000);
 }
 
-/* ---- what the sets look like ---- */
+/* ---- Shape of the matcher sets ---- */
 
 #define TREE \
     HEAD ", members: [boss]}\n" \

@@ -1,4 +1,4 @@
-/* A global silence never covers more teams than it did when it was created. */
+/* Tests that a global silence never covers more teams than it did when it was created. */
 #include "global/core/node/rows.h"
 #include "global/core/silences/silence_teams.h"
 #include "global/core/silences/silences.h"
@@ -41,7 +41,8 @@ static uint64_t ask(struct world *w, const char *login, const char *method, cons
     return in.request.id;
 }
 
-/* A silence for the first hour of the test. The text is valid until the next call. */
+/* Returns the JSON for a silence that covers the first hour of the test. The string is valid until
+ * the next call. */
 static const char *silence_json(const char *matchers, const char *fields)
 {
     static char body[512];
@@ -58,7 +59,7 @@ static uint64_t post(struct world *w, const char *login, const char *matchers, c
     return ask(w, login, "POST", "/api/v2/silences", silence_json(matchers, fields));
 }
 
-/* Returns the field with which a later request edits the silence. */
+/* Creates a silence and returns the JSON "id" field that a later request needs to edit it. */
 static const char *create(struct world *w, const char *login, const char *matchers,
                           const char *fields)
 {
@@ -113,7 +114,7 @@ static void configuration_changes_add_no_teams(void **state)
     } cases[] = {
         {PAT_IN_QUIET, false},
         {PAT_IN_ROOT, true},
-        /* A login in no team has authority over all teams while root has no members. */
+        /* While root has no members, a user who is in no team has permission for all teams. */
         {CONFIG("members: []", "members: []", "members: [quinn]"), true},
         {CONFIG("members: [rita]", "members: [pat]", "members: [pat]"), true},
         {CONFIG("members: [rita]", "members: [pat]", "parent: plat"), true},
@@ -163,7 +164,7 @@ static void edits_add_no_teams(void **state)
     id = create(&w, "rita", SITE, id);
     assert_covers_only_plat(&w, true);
     assert_answer(&w, post(&w, "rita", MATCHER("team", "quiet"), id), 403, "create a new silence");
-    (void)create(&w, "rita", SITE "," MATCHER("rack", ""), id); /* replaces the silence */
+    (void)create(&w, "rita", SITE "," MATCHER("rack", ""), id); /* Replaces the silence. */
     assert_true(mutes(&w, "plat"));
     assert_false(mutes(&w, "quiet"));
     world_clear(&w);
@@ -271,9 +272,9 @@ static void a_silence_recovered_from_an_edge_survives_a_restart(void **state)
     world_clear(&lost);
 }
 
-/* ---- older versions, which do not record teams ---- */
+/* ---- Older versions, which do not record teams ---- */
 
-/* The mirror of a silence by pat. The text is valid until the next call. */
+/* Returns the mirror body of a silence created by pat. The string is valid until the next call. */
 static const char *old_mirror(const char *annotations, const char *copies)
 {
     static char body[1024];

@@ -1,5 +1,5 @@
-/* Silences made at a global node: what they silence pages nobody, an incident shows why, and they
- * hold at the other nodes and over a restart. */
+/* Tests global silences. Silenced alerts are not paged, incidents show which silence applies, and
+ * silences are replicated and survive a restart. */
 #include "global/core/silences/silences.h"
 #include "tests/unit/global/cluster_pair.h"
 
@@ -35,7 +35,8 @@ static uint64_t ask(struct world *w, const char *method, const char *path, const
 #define AND_NOT(name, value) \
     ",{\"name\":\"" name "\",\"value\":\"" value "\",\"isRegex\":false,\"isEqual\":false}"
 
-/* For the hour that begins with the world; more: matchers besides, and then other fields. */
+/* Posts a silence that covers the first hour of the test to `path`. `more` holds either extra
+ * matchers or extra JSON fields. */
 static uint64_t post_to(struct world *w, const char *path, const char *name, const char *value,
                         const char *more)
 {
@@ -50,13 +51,14 @@ static uint64_t post_to(struct world *w, const char *path, const char *name, con
     return ask(w, "POST", path, "", body);
 }
 
-/* One matcher; more: other fields. */
+/* Creates a silence for `name`=`value`. `more` holds either extra matchers or extra JSON fields. */
 static uint64_t post(struct world *w, const char *name, const char *value, const char *more)
 {
     return post_to(w, "/api/v2/silences", name, value, more);
 }
 
-/* Of a 200; lent until the next call. */
+/* Asserts that the request succeeded and returns the silence ID. The string is valid until the next
+ * call. */
 static const char *id_of(struct world *w, uint64_t request)
 {
     static char id[37];
@@ -88,7 +90,7 @@ static void what_is_silenced_pages_nobody(void **state)
     SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .team = "quiet");
     stay(&w, fra_e1, UUID_A, 30000);
     assert_int_equal(pages_to(&w, "http://pager/"), 0);
-    assert_int_equal(pages_to(&w, "http://one/"), 1); /* another team's */
+    assert_int_equal(pages_to(&w, "http://one/"), 1); /* The other team's alert is paged. */
     assert_answer(&w, ask(&w, "GET", "/api/v1/incidents", "team=plat", ""), 200,
                   "\"suppressed\":\"silenced\",\"silenced_by\":[{\"id\":\"");
     assert_answer(&w, ask(&w, "GET", "/api/v1/incidents", "team=plat", ""), 200,
@@ -97,7 +99,7 @@ static void what_is_silenced_pages_nobody(void **state)
                   "\"state\":\"suppressed\"");
     assert_answer(&w, ask(&w, "GET", "/api/v2/alerts", "filter=team%3D%22plat%22", ""), 200, id);
     assert_answer(&w, expire(&w, id), 200, "");
-    assert_int_equal(pages_to(&w, "http://pager/"), 1); /* at once */
+    assert_int_equal(pages_to(&w, "http://pager/"), 1); /* The page is sent immediately. */
     world_clear(&w);
 }
 
@@ -114,7 +116,7 @@ static void what_fires_at_its_end_is_paged_then(void **state)
     stay(&w, fra_e1, UUID_A, MS_PER_H - 10000);
     assert_int_equal(pages_to(&w, "http://lead/"), 0);
     stay(&w, fra_e1, UUID_A, 20000);
-    assert_int_equal(pages_to(&w, "http://lead/"), 1); /* the next step, long due */
+    assert_int_equal(pages_to(&w, "http://lead/"), 1); /* The overdue second step is paged. */
     world_clear(&w);
 }
 
@@ -148,7 +150,7 @@ static void it_outlives_a_restart(void **state)
     world_clear(&w);
 }
 
-/* Only what is durable may keep a page back. */
+/* A silence must be stored before it can suppress a page. */
 static void what_the_store_refuses_silences_nothing(void **state)
 {
     struct world w;
@@ -182,7 +184,8 @@ static void all_nodes_share_it(void **state)
     pair_run(p, MS_PER_S);
     assert_int_equal(p->v[0].sent.n + p->v[1].sent.n, 0);
     assert_answer(&p->v[0], ask(&p->v[0], "GET", "/api/v2/silences", "", ""), 200, id);
-    assert_answer(&p->v[0], expire(&p->v[0], id), 200, ""); /* at the other one */
+    /* g2 created the silence, and g1 expires it. */
+    assert_answer(&p->v[0], expire(&p->v[0], id), 200, "");
     pair_run(p, 100);
     assert_answer(&p->v[1], ask(&p->v[1], "GET", "/api/v2/silences", "", ""), 200,
                   "\"state\":\"expired\"");
@@ -205,7 +208,7 @@ static void send_config(struct world *w, const char *text)
     world_step(w, &in);
 }
 
-/* What the newest register of a silence tells the edges. */
+/* Returns the newest silence mirror as it is sent to the edges. */
 static const char *told(struct world *w)
 {
     const struct mirror *m = mirror_own_last(real(w));
@@ -233,7 +236,7 @@ static void nobody_silences_another_team(void **state)
     SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .team = "quiet");
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     assert_int_equal(pages_to(&w, "http://one/"), 0);
-    /* Who has left a team silences nothing there from the reload on. */
+    /* After a reload removes the author from a team, the silence stops applying to that team. */
     send_config(&w, TEAMS_OF("quinn"));
     assert_int_equal(pages_to(&w, "http://one/"), 1);
     assert_non_null(strstr(told(&w), "\"at_edges\":[],\"gone\":[\""));
@@ -271,13 +274,14 @@ static void planned_work_comes_back(void **state)
     world_restart(&w);
     grant(&w, fra_e1, UUID_A);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
-    assert_int_equal(pages_to(&w, "http://pager/"), 1); /* between two times */
+    /* The alert fires between two occurrences. */
+    assert_int_equal(pages_to(&w, "http://pager/"), 1);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     advance(&w, 7 * MS_PER_DAY - 2 * MS_PER_H + MS_PER_MIN);
     grant(&w, fra_e1, UUID_A);
     SAY(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
-    /* Who ends it ends it for good. */
+    /* Expiring a recurring silence also cancels all future occurrences. */
     assert_answer(&w, expire(&w, id), 200, "");
     assert_int_equal(pages_to(&w, "http://pager/"), 2);
     advance(&w, 7 * MS_PER_DAY);
@@ -285,7 +289,8 @@ static void planned_work_comes_back(void **state)
     world_clear(&w);
 }
 
-/* Whoever extends tonight's work by a web page that knows nothing of its return does not end it. */
+/* A client that does not know about recurrence may edit the current occurrence. That must not
+ * cancel the future occurrences. */
 static void a_change_without_a_word_of_its_return_is_for_this_time(void **state)
 {
     struct world w;
@@ -309,7 +314,7 @@ static void a_change_without_a_word_of_its_return_is_for_this_time(void **state)
     world_clear(&w);
 }
 
-/* It was away for longer than the silence lasts. */
+/* The node is down for longer than one occurrence lasts. */
 static void a_node_that_was_away_has_it_back(void **state)
 {
     struct world w;
@@ -349,7 +354,8 @@ static void one_sees_what_silences_do(void **state)
     world_clear(&w);
 }
 
-static size_t warned, reminded; /* log records about silences that end soon, or have ended */
+/* Number of log records about silences that have ended (`warned`) or end soon (`reminded`). */
+static size_t warned, reminded;
 
 static void on_output(struct world *w, const struct engine_cluster *cluster)
 {
@@ -375,7 +381,7 @@ static void a_forgotten_one_is_told_of(void **state)
     w.on_cluster = on_output;
     reminded = warned = 0;
     (void)id_of(&w, ask(&w, "POST", "/api/v2/silences", "", three_days));
-    (void)id_of(&w, post(&w, "team", "quiet", "")); /* for an hour: nobody forgets that */
+    (void)id_of(&w, post(&w, "team", "quiet", "")); /* A one-hour silence gets no reminder. */
     stay(&w, fra_e1, UUID_A, 2 * MS_PER_DAY - MS_PER_MIN);
     assert_int_equal(reminded, 0);
     assert_answer(&w, ask(&w, "GET", "/api/v1/silences", "", ""), 200, "\"state\":\"active\"");
@@ -385,13 +391,14 @@ static void a_forgotten_one_is_told_of(void **state)
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     stay(&w, fra_e1, UUID_A, MS_PER_DAY);
     assert_int_equal(reminded, 1);
-    assert_int_equal(warned, 1); /* its alert still fires */
+    assert_int_equal(warned, 1); /* The warning is logged because the alert is still firing. */
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     assert_answer(&w, ask(&w, "GET", "/api/v1/silences", "", ""), 200, "\"alerts\":1,");
     world_clear(&w);
 }
 
-/* By what only sends chat, though other receivers come first when they are paged. */
+/* The author is notified through their chat receiver, even though another receiver comes first in
+ * their notification rules. */
 static void the_author_of_a_long_one_hears_of_its_end(void **state)
 {
     static const char *const config = RECEIVERS
@@ -408,7 +415,7 @@ static void the_author_of_a_long_one_hears_of_its_end(void **state)
     world_init_config(&w, "g1", config);
     grant(&w, fra_e1, UUID_A);
     (void)id_of(&w, ask(&w, "POST", "/api/v2/silences", "", three_days));
-    (void)id_of(&w, post(&w, "team", "quiet", "")); /* for an hour */
+    (void)id_of(&w, post(&w, "team", "quiet", "")); /* A one-hour silence gets no notice. */
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     stay(&w, fra_e1, UUID_A, 2 * MS_PER_DAY - MS_PER_MIN);
     assert_int_equal(w.sent.n, 0);
@@ -419,14 +426,16 @@ static void the_author_of_a_long_one_hears_of_its_end(void **state)
     deliver_all(&w);
     stay(&w, fra_e1, UUID_A, MS_PER_DAY);
     assert_int_equal(pages_to(&w, "http://talk/"), 2);
-    assert_int_equal(pages_to(&w, "http://pager/"), 1); /* for what still fires */
+    /* The alert is still firing, so it is paged. */
+    assert_int_equal(pages_to(&w, "http://pager/"), 1);
     deliver_all(&w);
     stay(&w, fra_e1, UUID_A, MS_PER_H);
     assert_int_equal(pages_to(&w, "http://talk/"), 2);
     world_clear(&w);
 }
 
-/* Whoever makes one that does nothing learns of it then, and not from a page at night. */
+/* The author of a silence that has no effect must find out when creating it, not from a page at
+ * night. */
 static void what_silences_nothing_has_an_answer(void **state)
 {
     static const struct {

@@ -1,10 +1,10 @@
-/* Clocks of edges and of the node itself, by heartbeats. */
+/* Tests how a node uses heartbeats to detect a wrong clock on an edge or on its own machine. */
 #include "global/core/sites/clock_skew.h"
 #include "tests/unit/global/incident_world.h"
 
 static const int64_t off_ms[] = {-3 * MS_PER_H, -10 * MS_PER_MIN, 10 * MS_PER_MIN, 3 * MS_PER_H};
 
-/* Times are ahead of the node's machine by so much. */
+/* Sends a heartbeat from an edge whose clock is `ahead_ms` ahead of the node's system clock. */
 static void beat(struct world *w, struct peer peer, const char *uuid, int64_t ahead_ms)
 {
     char more[100];
@@ -48,7 +48,7 @@ static void an_edge_with_another_time_is_named(void **state)
     }
 }
 
-/* It goes by the time of most, and what it tells is right. */
+/* The node adopts the time of the majority, so the times that it reports are correct. */
 static void a_node_with_another_time_goes_by_the_edges(void **state)
 {
     (void)state;
@@ -67,7 +67,7 @@ static void a_node_with_another_time_goes_by_the_edges(void **state)
     }
 }
 
-/* Nobody knows which of the two is right. */
+/* With only two clocks, there is no way to know which one is right. */
 static void one_edge_does_not_set_the_time(void **state)
 {
     struct world w;

@@ -1,3 +1,5 @@
+/* Tests how members change with incoming rows, and when a member of a silent stream stops keeping
+ * its incident open. */
 #include "global/core/digest.h"
 #include "tests/unit/global/fixture.h"
 
@@ -24,9 +26,11 @@ static void test_changes(void **state)
         {"\"episode\":1,\"state\":\"resolved\"", MEMBER_RESOLVED},
         {"\"episode\":1,\"state\":\"resolved\"", MEMBER_REFRESHED},
         {"\"episode\":7,\"state\":\"firing\"", MEMBER_OPENED},
-        {"\"episode\":8,\"state\":\"firing\"", MEMBER_OPENED}, /* the end between was skipped */
+        /* The resolve in between was skipped. */
+        {"\"episode\":8,\"state\":\"firing\"", MEMBER_OPENED},
         {"\"episode\":8,\"state\":\"resolved\"", MEMBER_RESOLVED},
-        {"\"episode\":10,\"state\":\"resolved\"", MEMBER_RESOLVED}, /* came and went unheard */
+        /* The start of this episode was never received. */
+        {"\"episode\":10,\"state\":\"resolved\"", MEMBER_RESOLVED},
     };
     struct world w;
 
@@ -41,7 +45,7 @@ static void test_changes(void **state)
     world_clear(&w);
 }
 
-/* Two edges of a site say that the alert fires. The first one falls silent, the second resolves. */
+/* Starts a node and has two edges of one site report the same firing alert. */
 static void two_edges(struct world *w)
 {
     world_init(w);
@@ -76,14 +80,14 @@ static void test_dead_stream_is_released_by_a_later_resolve(void **state)
     keep_second_alive(&w, t + 50000, 1);
     (void)world_say(&w, fra_e2, UUID_B, 2, 7, "resolved");
     keep_second_alive(&w, t + 89999, 2);
-    assert_true(held(&w)); /* it may be alive */
+    assert_true(held(&w)); /* The first edge may still be alive. */
     keep_second_alive(&w, t + 90000, 2);
     assert_false(held(&w));
     assert_int_equal(heard.changes[MEMBER_RELEASED], 1);
     world_restart(&w);
     keep_second_alive(&w, t + 90500, 2);
     assert_false(held(&w));
-    /* It comes back: what it says counts again. */
+    /* The first edge reconnects, so its report counts again. */
     (void)world_beat(&w, fra_e1, UUID_A, 1, "");
     assert_true(held(&w));
     assert_int_equal(heard.changes[MEMBER_HELD], 1);
@@ -106,7 +110,8 @@ static void test_resolve_after_the_silence_began(void **state)
     world_clear(&w);
 }
 
-/* A batch of an edge that was cut off: what it says in the end counts, not what it says between. */
+/* In a batch from an edge that was partitioned, only the final state of the alert counts, not the
+ * intermediate states. */
 static void test_a_batch_releases_as_a_whole(void **state)
 {
     struct world w;
@@ -130,7 +135,7 @@ static void test_a_batch_releases_as_a_whole(void **state)
     world_clear(&w);
 }
 
-/* Over a slow link the end comes in one batch and the new beginning in a later one. */
+/* Over a slow link, the resolve arrives in one batch and the new firing in a later one. */
 static void test_a_backlog_releases_as_a_whole(void **state)
 {
     struct world w;
@@ -138,7 +143,8 @@ static void test_a_backlog_releases_as_a_whole(void **state)
     (void)state;
     two_edges(&w);
     world_run_to(&w, w.now.mono_ms + 200000);
-    (void)world_say(&w, fra_e2, UUID_B, 2, 7, "resolved"); /* before its heartbeat */
+    /* The row arrives before the edge's first heartbeat. */
+    (void)world_say(&w, fra_e2, UUID_B, 2, 7, "resolved");
     assert_true(held(&w));
     (void)world_beat(&w, fra_e2, UUID_B, 4, "");
     assert_true(held(&w));
@@ -150,7 +156,7 @@ static void test_a_backlog_releases_as_a_whole(void **state)
     world_clear(&w);
 }
 
-/* Whoever released it may restart or fall silent: that is no news of the alert. */
+/* A member stays released even if the edge that reported the resolve restarts or goes silent. */
 static void test_what_is_released_stays_so(void **state)
 {
     struct world w;
@@ -178,7 +184,8 @@ static void test_what_is_released_stays_so(void **state)
     world_clear(&w);
 }
 
-/* The other edge had resolved before the dead one spoke last: the last word was "firing". */
+/* The second edge reported the resolve before the last heartbeat of the dead edge, so the most
+ * recent report is that the alert is firing. */
 static void test_last_word_stands(void **state)
 {
     struct world w;
@@ -199,7 +206,7 @@ static void test_last_word_stands(void **state)
     world_clear(&w);
 }
 
-/* The process restarts before the dead stream's silence is complete. */
+/* The node restarts before the dead stream has been declared silent. */
 static void test_doubt_survives_a_restart(void **state)
 {
     struct world w;
@@ -236,12 +243,12 @@ static void test_unsettled_stream_releases_nothing(void **state)
                   200, "token");
     world_run_to(&w, t + 95000);
     assert_true(held(&w));
-    keep_second_alive(&w, t + 100000, 2); /* settled */
+    keep_second_alive(&w, t + 100000, 2); /* The second edge is settled again. */
     assert_false(held(&w));
     world_clear(&w);
 }
 
-/* A stream that never had the alert says nothing about it. */
+/* A stream that never reported the alert cannot release it. */
 static void test_stranger_releases_nothing(void **state)
 {
     struct world w;
@@ -254,7 +261,7 @@ static void test_stranger_releases_nothing(void **state)
     world_clear(&w);
 }
 
-/* The node lost its store and came back with a new one. */
+/* The edge loses its database and reconnects with a new stream. */
 static void test_new_store_of_the_same_node(void **state)
 {
     struct world w;
@@ -266,11 +273,12 @@ static void test_new_store_of_the_same_node(void **state)
     (void)world_say(&w, fra_e1, UUID_C, 1, 8, "firing");
     world_run_to(&w, w.now.mono_ms + 90000);
     assert_true(held(&w));
-    (void)world_beat(&w, fra_e1, UUID_C, 2, ""); /* a row is still on its way */
+    (void)world_beat(&w, fra_e1, UUID_C, 2, ""); /* One row has not arrived yet. */
     assert_true(held(&w));
     (void)world_beat(&w, fra_e1, UUID_C, 1, "");
     assert_false(held(&w));
-    assert_true(world_member(&w, UUID_A, 8)->holds_open); /* the new store says so, too */
+    /* The new stream also reports alert 8 as firing. */
+    assert_true(world_member(&w, UUID_A, 8)->holds_open);
     world_clear(&w);
 }
 

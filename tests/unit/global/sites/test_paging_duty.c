@@ -1,3 +1,4 @@
+/* Tests how a global node acquires, keeps and releases paging duty through heartbeats. */
 #include "global/core/node/refusals.h"
 #include "global/core/replication/cluster.h"
 #include "global/core/sites/paging_duty.h"
@@ -34,14 +35,14 @@ static void test_token_and_term(void **state)
                    "\"token\":{\"node\":\"g1\",\"boot\":\"" BOOT "\",\"mono_ms\":%ld}", t);
     assert_answer(&w, world_beat(&w, fra_e1, UUID_A, 0, ""), 200, want);
     assert_int_equal(duty_of(&w, "fra1"), 0);
-    /* Whenever the echo comes, the term counts from the token. */
+    /* The term starts when the token was issued, regardless of when the echo arrives. */
     world_run_to(&w, t + 12000);
     (void)echo(&w, fra_e1, UUID_A, "g1", BOOT, t);
     assert_int_equal(duty_of(&w, "fra1"), t + DUTY_LEASE_MS);
     assert_int_equal(w.last_duty_until, t + DUTY_LEASE_MS);
     assert_int_equal(heard.duty, 1);
     assert_int_equal(w.wake, t + DUTY_LEASE_MS);
-    /* An older echo that was overtaken shortens nothing. */
+    /* An older echo that arrives out of order does not shorten the term. */
     (void)echo(&w, fra_e1, UUID_A, "g1", BOOT, t + 10000);
     (void)echo(&w, fra_e1, UUID_A, "g1", BOOT, t + 5000);
     assert_int_equal(duty_of(&w, "fra1"), t + 10000 + DUTY_LEASE_MS);
@@ -90,7 +91,7 @@ static void test_new_boot_holds_nothing(void **state)
     world_clear(&w);
 }
 
-/* A copy of the store with an older epoch grants nothing. */
+/* An edge that runs on a copy of its database with an older epoch cannot grant paging duty. */
 static void test_fenced_copy_grants_nothing(void **state)
 {
     struct world w;
@@ -115,7 +116,7 @@ static void test_stop_releases(void **state)
     assert_answer(&w, echo(&w, fra_e1, UUID_A, "g1", BOOT, t), 200, "\"released\":false");
     world_step(&w, &stop);
     assert_int_equal(duty_of(&w, "fra1"), 0);
-    world_run_to(&w, w.now.mono_ms + MS_PER_S); /* no poll of the edge's comes */
+    world_run_to(&w, w.now.mono_ms + MS_PER_S); /* The edge does not poll during this time. */
     assert_int_equal(heard.duty, 2);
     assert_answer(&w, echo(&w, fra_e1, UUID_A, "g1", BOOT, t), 200, "\"released\":true");
     assert_int_equal(duty_of(&w, "fra1"), 0);
@@ -143,10 +144,10 @@ static void test_what_streams_say_of_each_other(void **state)
     assert_false(global_peer_alive(g, STR("g3")));
     world_run_to(&w, w.now.mono_ms + 1001);
     assert_false(global_peer_alive(g, STR("g2")));
-    /* Our own knowledge goes before what is said of others. */
+    /* The node's own grant takes precedence over what other edges report. */
     (void)echo(&w, fra_e1, UUID_A, "g1", BOOT, w.now.mono_ms);
     assert_str_eq(duty_holder(g, site_find(g, STR("fra1"))), "g1");
-    /* What a stream said last holds for a term. */
+    /* The holder that a stream reported expires after one term. */
     world_run_to(&w, w.now.mono_ms + DUTY_LEASE_MS);
     assert_str_eq(duty_holder(g, site_find(g, STR("fra1"))), "");
     world_clear(&w);
@@ -161,11 +162,11 @@ static void test_who_grants(void **state)
     world_init(&w);
     (void)world_beat(&w, fra_e1, UUID_A, 0, "");
     site = site_find(world_global(&w), STR("fra1"));
-    assert_str_eq(duty_granter(site), ""); /* an edge of before says nothing of it */
+    assert_str_eq(duty_granter(site), ""); /* Older edges do not report a granter. */
     (void)world_beat(&w, fra_e1, UUID_A, 0, ",\"granter\":\"e9\"");
     assert_str_eq(duty_granter(site), "e9");
     (void)world_beat(&w, fra_e2, UUID_B, 0, ",\"granter\":\"e2\"");
-    assert_str_eq(duty_granter(site), "e2"); /* it should know */
+    assert_str_eq(duty_granter(site), "e2"); /* An edge that names itself takes precedence. */
     (void)world_beat(&w, fra_e2, UUID_B, 0, ",\"granter\":\"Not a name\"");
     assert_str_eq(duty_granter(site), "e9");
     world_clear(&w);

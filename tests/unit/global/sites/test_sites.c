@@ -1,3 +1,4 @@
+/* Tests when sites and streams are declared silent, and the limits on the number of streams. */
 #include "tests/unit/global/fixture.h"
 
 static void test_silent_at_90_s_not_before(void **state)
@@ -45,7 +46,7 @@ static void test_one_live_stream_keeps_the_site(void **state)
     world_clear(&w);
 }
 
-/* A restart counts silence anew, and does not tell again what was so before. */
+/* A restart resets the silence timer, and does not report an already silent site again. */
 static void test_restart(void **state)
 {
     struct world w;
@@ -71,7 +72,8 @@ static void test_restart(void **state)
     world_clear(&w);
 }
 
-/* Suspended for minutes, this node has heard nobody; the edges get their time to be heard. */
+/* The node was suspended for minutes and could not receive heartbeats, so the edges get a full
+ * timeout to reconnect. */
 static void test_who_stood_still_accuses_nobody(void **state)
 {
     struct engine_input tick = {.kind = ENGINE_TICK};
@@ -91,7 +93,7 @@ static void test_who_stood_still_accuses_nobody(void **state)
     world_clear(&w);
 }
 
-/* Silence resolves nothing. */
+/* A silent site does not resolve its alerts. */
 static void test_members_go_stale_only(void **state)
 {
     struct world w;
@@ -108,7 +110,7 @@ static void test_members_go_stale_only(void **state)
     world_clear(&w);
 }
 
-/* Edges of fra1, each with a stream of its own. */
+/* Connects `n` edges of fra1, each with a separate stream. */
 static void fill_site(struct world *w, int n)
 {
     for (int i = 0; i < n; i++) {
@@ -132,12 +134,12 @@ static void test_streams_are_bounded(void **state)
     world_clear(&w);
     world_init(&w);
     fill_site(&w, STREAMS_PER_SITE_MAX);
-    /* A silent one makes room. */
+    /* A silent stream is evicted to make room. */
     world_run_to(&w, w.now.mono_ms + 90000);
     assert_answer(&w, world_beat(&w, fra_e1, UUID_A, 0, ""), 200, "token");
     world_restart(&w);
     assert_int_equal(site_find(world_global(&w), STR("fra1"))->streams_n, STREAMS_PER_SITE_MAX);
-    /* So it does for another site when there are too many of all. */
+    /* At the total stream limit, a silent stream is also evicted for a different site. */
     world_global(&w)->context.limits.streams_max = STREAMS_PER_SITE_MAX + 1;
     assert_answer(&w, world_beat(&w, ams_e1, UUID_C, 0, ""), 200, "token");
     assert_int_equal(stream_count(world_global(&w)), STREAMS_PER_SITE_MAX + 1);

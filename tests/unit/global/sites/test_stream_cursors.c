@@ -1,3 +1,4 @@
+/* Tests the sets of stream positions that record which rows a node has received. */
 #include "global/core/sites/stream_cursors.h"
 #include "tests/lib/test.h"
 
@@ -26,7 +27,7 @@ static void assert_text(const struct known *k, const char *want)
     buf_clear(&b);
 }
 
-/* Rows up to the cursor, and those in the window ahead of it. */
+/* A position includes the rows up to its cursor and the rows in the windows beyond it. */
 static void a_position_knows_its_rows(void **state)
 {
     static const struct {
@@ -45,7 +46,7 @@ static void a_position_knows_its_rows(void **state)
     known_clear(&k);
 }
 
-/* {one, the other, both} */
+/* Each case gives two sets of positions and their expected union. */
 static void what_was_known_stays_known(void **state)
 {
     static const struct {

@@ -1,4 +1,5 @@
-/* Edges whose store is new at each start. */
+/* Tests the eviction of streams left behind by edges that start with an empty database every
+ * time. */
 #include "tests/unit/global/incident_world.h"
 
 #define LIVES (3 * STREAMS_PER_SITE_MAX)
@@ -12,7 +13,7 @@ static struct life life(int n)
     struct life l;
 
     (void)snprintf(l.uuid, sizeof(l.uuid), "%08x-0000-4000-8000-000000000000",
-                   (unsigned)n * 2654435761U); /* as random as real ones: no order */
+                   (unsigned)n * 2654435761U); /* Scrambled, because real UUIDs have no order. */
     return l;
 }
 
@@ -27,7 +28,7 @@ static void beat(struct world *w, struct peer peer, struct life l, uint64_t high
     assert_answer(w, world_post(w, peer, "heartbeats", body), 200, "token");
 }
 
-/* It lives for two minutes. */
+/* Keeps one incarnation of an edge alive for two minutes. */
 static void live(struct world *w, struct peer peer, struct life l, bool settled)
 {
     for (int n = 0; n < 4; n++) {
@@ -41,7 +42,7 @@ static size_t streams_n(struct world *w)
     return site_find(real(w), STR("fra1"))->streams_n;
 }
 
-/* The alert fires all the time, and each life tells of it. */
+/* The alert keeps firing, and every incarnation of the edge reports it. */
 static void who_has_acked_is_left_alone_however_often_the_edge_restarts(void **state)
 {
     struct world w;
@@ -75,8 +76,9 @@ static void who_has_acked_is_left_alone_however_often_the_edge_restarts(void **s
     world_clear(&w);
 }
 
-/* Only the first life had the alert, and the others do not last until they know what fires: that is
- * no end. The one that settles ends it. */
+/* Only the first incarnation of the edge reports the alert. Later incarnations exit before they are
+ * settled, so the alert stays open. It resolves when an incarnation settles without reporting
+ * it. */
 static void an_alert_outlasts_the_stream_that_told_of_it(void **state)
 {
     struct world w;
@@ -98,7 +100,7 @@ static void an_alert_outlasts_the_stream_that_told_of_it(void **state)
     world_clear(&w);
 }
 
-/* Faster than silence is noticed. */
+/* The edge restarts faster than its old streams are declared silent. */
 static void a_crash_loop_refuses_nobody(void **state)
 {
     struct world w;
@@ -116,7 +118,7 @@ static void a_crash_loop_refuses_nobody(void **state)
     world_clear(&w);
 }
 
-/* Also after a restart, when nobody has been heard yet. */
+/* The eviction order also applies after a restart, before any stream has sent a heartbeat. */
 static void who_has_been_silent_the_longest_goes_first(void **state)
 {
     struct world w;
@@ -137,9 +139,9 @@ static void who_has_been_silent_the_longest_goes_first(void **state)
     world_clear(&w);
 }
 
-/* Nodes with a new name each time: nobody may say that the alert of another one is over. */
-/* The edges of a large site are all alive. Only far beyond is one refused; it waits with its
- * alerts, and here somebody is told, once it has lasted. */
+/* All edges of a large site are alive. An edge is rejected only at the much higher limit on live
+ * streams, and keeps its alerts while it waits. If that lasts for a minute, the node opens an
+ * incident. */
 static void many_live_edges_have_room(void **state)
 {
     struct life last = life(STREAMS_LIVE_PER_SITE_MAX);
@@ -160,7 +162,7 @@ static void many_live_edges_have_room(void **state)
     }
     assert_string_equal(newest(&w)->title, "TocsinTableFull g1 streams");
     assert_int_equal(pages_to(&w, "http://sre/"), 1);
-    advance(&w, 10 * MS_PER_S); /* the first ones have been silent for long enough */
+    advance(&w, 10 * MS_PER_S); /* The first streams are silent by this time. */
     beat(&w, fra_e1, last, 0, true);
     advance(&w, 5 * MS_PER_MIN);
     assert_non_null(strstr(newest(&w)->title, "TocsinSiteSilent"));
@@ -168,6 +170,8 @@ static void many_live_edges_have_room(void **state)
     world_clear(&w);
 }
 
+/* The edge has a new node name after each restart. An edge with a different name cannot resolve the
+ * alert of an earlier one. */
 static void a_new_name_ends_nothing(void **state)
 {
     struct world w;
@@ -186,7 +190,8 @@ static void a_new_name_ends_nothing(void **state)
     world_clear(&w);
 }
 
-/* The other edge told of an end before that: the last word stands. One told since is an end. */
+/* When a stream is evicted, its alert resolves only if the other edge's resolve arrived after the
+ * evicted stream's last report. */
 static void an_end_counts_if_it_was_sent_last(void **state)
 {
     (void)state;
@@ -202,7 +207,7 @@ static void an_end_counts_if_it_was_sent_last(void **state)
         if (!since)
             SAY(&w, fra_e1, UUID_A, .seq = 1);
         advance(&w, 30 * MS_PER_S);
-        beat(&w, fra_e2, (struct life){UUID_B}, 3, true); /* a row is on its way */
+        beat(&w, fra_e2, (struct life){UUID_B}, 3, true); /* One row has not arrived yet. */
         advance(&w, 70 * MS_PER_S);
         assert_false(newest(&w)->resolved);
         beat(&w, ams_e1, (struct life){UUID_C}, 0, true);
@@ -212,7 +217,8 @@ static void an_end_counts_if_it_was_sent_last(void **state)
     }
 }
 
-/* Each life says anew what fires: that fills the table of alerts, too. */
+/* Every incarnation of the edge reports its firing alerts again, which would eventually fill the
+ * member table. */
 static void alerts_that_are_told_anew_take_no_room_for_ever(void **state)
 {
     struct world w;

@@ -1,4 +1,4 @@
-/* Nodes, edges and machines whose clocks differ: people are paged as if they did not. */
+/* Tests that clock differences between nodes and edges do not affect paging. */
 #include "global/core/paging/escalate.h"
 #include "global/core/sites/clock_skew.h"
 #include "tests/unit/global/cluster_pair.h"
@@ -13,7 +13,8 @@
     "{notify: [{receiver: lead}], delay: 1h}]}]\n" \
     "teams: [{name: root, escalation_policy: default}]\n"
 
-/* g1 has duty; the edge's clock is ahead of theirs. */
+/* Sends a heartbeat to both nodes that gives paging duty to g1. The edge's clock is `ahead_ms`
+ * ahead of each node's clock. */
 static void beat(struct cluster_pair *p, struct peer edge, int64_t ahead_ms)
 {
     char more[300], body[600];
@@ -41,7 +42,7 @@ static void pair_stay(struct cluster_pair *p, struct peer edge, int64_t ahead_ms
     }
 }
 
-/* Whichever node the site's name leads to. */
+/* Tries several site names, because the name determines which node is preferred. */
 static void one_node_pages_for_an_edges_clock(void **state)
 {
     static const char *const sites[] = {"fra1", "ams1", "lon1", "par1", "nyc1", "sin1"};
@@ -81,7 +82,7 @@ static void a_wish_is_no_repetition_of_an_older_one(void **state)
     pair_free(p);
 }
 
-/* It speaks to the node whose clock is behind. */
+/* The job sends its heartbeats to the node whose clock is behind. */
 static void a_healthy_job_raises_no_alarm(void **state)
 {
     struct cluster_pair *p = pair_new(CONFIG "heartbeats: [{name: backup, every: 2m}]\n", NULL);
@@ -119,7 +120,7 @@ static void beat_three(struct world *w, int64_t ahead_ms, int64_t ms)
     }
 }
 
-/* The times in its rows are not those of its machine. */
+/* The node's rows hold corrected times, which differ from its system clock. */
 static void an_ack_outlives_a_restart_of_a_machine_that_is_ahead(void **state)
 {
     const struct incident *i;
@@ -142,7 +143,7 @@ static void an_ack_outlives_a_restart_of_a_machine_that_is_ahead(void **state)
     world_clear(&w);
 }
 
-/* Nobody's correction holds for a clock that has been set. */
+/* A stored clock correction is discarded after the system clock has been set. */
 static void a_clock_that_has_been_set_is_believed(void **state)
 {
     struct world w;

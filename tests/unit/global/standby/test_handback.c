@@ -1,4 +1,5 @@
-/* What a site's edges did while they reached no global node counts at the one that pages next. */
+/* Tests how a global node takes over the pages, acks and notes from a site's edges after they were
+ * on standby. */
 #include "global/core/incident/system_alert.h"
 #include "tests/unit/global/cluster_pair.h"
 
@@ -13,8 +14,9 @@ static const char *id_of(const char *site, const char *alertname)
     return id;
 }
 
-/* An edge of fra1 has taken a step for its alert A so long ago, whose next one comes 4 min later.
- */
+/* Posts a journal in which edge `peer` reports that it ran a standby step for alert A of `site`
+ * `ago_ms` ago, with the next step due 4 minutes after that. `more` holds extra JSON fields.
+ * Returns the HTTP status. */
 static int bring(struct world *w, struct peer peer, const char *site, int64_t ago_ms,
                  const char *more)
 {
@@ -30,7 +32,7 @@ static int bring(struct world *w, struct peer peer, const char *site, int64_t ag
 
 #define PAGED ",\"paged\":true"
 
-/* The team gets its first page, and then the site is partitioned for 70 seconds. */
+/* Sends the team its first page and then partitions the site for 70 seconds. */
 static void page_and_partition(struct world *w)
 {
     world_init_config(w, "g1", ONE);
@@ -120,12 +122,12 @@ static void a_page_that_nobody_accepted_holds_up_nothing(void **state)
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     grant(&w, fra_e1, UUID_A);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
-    /* It may have arrived. */
+    /* The edge's page may have arrived. */
     assert_non_null(strstr(last_page(&w)->body, "\"possible_duplicate\":\"takeover\""));
     world_clear(&w);
 }
 
-/* One of them was down, and has counted its incidents differently. */
+/* One edge was down for a while, so the two edges report different generations. */
 static void the_later_step_of_two_edges_counts(void **state)
 {
     struct world w;
@@ -138,7 +140,8 @@ static void the_later_step_of_two_edges_counts(void **state)
     world_clear(&w);
 }
 
-/* Its edge's clock may be hours off, or that of the edge which took the step. */
+/* The age of the step is used because the clock of the reporting edge, or of the edge that ran the
+ * step, may be hours off. */
 static void an_age_counts_more_than_a_time(void **state)
 {
     struct world w;
@@ -164,7 +167,7 @@ static void a_page_says_nothing_of_what_fires_later(void **state)
     world_clear(&w);
 }
 
-/* The connection broke between the journal and the rows that were to come with it. */
+/* The connection breaks after the journal is sent but before the related rows are sent. */
 static void a_page_holds_for_rows_that_come_late(void **state)
 {
     struct world w;
@@ -180,7 +183,7 @@ static void a_page_holds_for_rows_that_come_late(void **state)
     world_clear(&w);
 }
 
-/* The incident goes on, and so does the step that the edge has taken for it. */
+/* The alert reopens the same incident, so the edge's standby step still applies. */
 static void a_page_holds_for_what_ends_and_fires_again_soon(void **state)
 {
     struct world w;
@@ -212,13 +215,15 @@ static void an_ack_at_the_edge_holds_here(void **state)
     assert_int_equal(w.sent.n, 0);
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
     assert_string_equal(newest(&w)->acks.v[0].user, "bob");
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .episode = 2, .fp = 2); /* it was not known there */
+    /* The edge did not know this alert at the time of the ack. */
+    SAY(&w, fra_e1, UUID_A, .seq = 2, .episode = 2, .fp = 2);
     stay(&w, fra_e1, UUID_A, 40000);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     world_clear(&w);
 }
 
-/* It was given in the cut, when the alert had ended and fired again. */
+/* The alert started and was acknowledged during the partition, so the incident's opening time must
+ * precede the ack. */
 static void an_incident_that_began_on_standby_opens_before_its_ack(void **state)
 {
     struct world w;
@@ -254,7 +259,8 @@ static void an_ack_at_the_edge_is_for_what_fires_since(void **state)
     world_clear(&w);
 }
 
-/* It died before its rows went up: another edge has told the same alert. */
+/* The edge that accepted the ack died before it sent its rows. Another edge reports the same
+ * alert. */
 static void an_ack_holds_though_its_edge_is_gone(void **state)
 {
     char more[600];
@@ -267,13 +273,14 @@ static void an_ack_holds_though_its_edge_is_gone(void **state)
     SAY(&w, fra_e2, UUID_C, .seq = 1);
     stay(&w, fra_e2, UUID_C, 10 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 0);
-    SAY(&w, fra_e2, UUID_C, .seq = 2, .episode = 2, .fp = 2); /* it was not known there */
+    /* The edge did not know this alert at the time of the ack. */
+    SAY(&w, fra_e2, UUID_C, .seq = 2, .episode = 2, .fp = 2);
     stay(&w, fra_e2, UUID_C, 40000);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     world_clear(&w);
 }
 
-/* e1 has yet to tell that it ended, and fires anew. */
+/* Edge e1 has not yet reported that the alert resolved and fired again. */
 static void an_ack_is_for_no_later_firing(void **state)
 {
     char more[600];
@@ -319,7 +326,8 @@ static void a_note_is_in_the_timeline_once(void **state)
 
     (void)state;
     world_init_config(&w, "g1", ONE);
-    assert_int_equal(bring(&w, fra_e1, "fra1", 300000, PAGED NOTE), 200); /* before its alert */
+    /* The note arrives before its alert. */
+    assert_int_equal(bring(&w, fra_e1, "fra1", 300000, PAGED NOTE), 200);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     grant(&w, fra_e1, UUID_A);
     assert_int_equal(bring(&w, fra_e1, "fra1", 300000, PAGED NOTE), 200);
@@ -356,7 +364,7 @@ static size_t count_pages(const struct incident *i)
     return n;
 }
 
-/* By the id that stands in the page, too, also after a restart. */
+/* The incident can also be looked up by the ID in the edge's page, even after a restart. */
 static void who_was_paged_at_the_site_is_in_the_timeline_once(void **state)
 {
     static const char *const pages[] = {PAGED PAGE("0123456789abcdef", OTHER_ID),
@@ -384,7 +392,7 @@ static void who_was_paged_at_the_site_is_in_the_timeline_once(void **state)
     world_clear(&w);
 }
 
-/* It began and ended while the site was cut off. */
+/* The alert fired and resolved while the site was partitioned. */
 static void what_was_over_by_then_is_found_as_well(void **state)
 {
     struct world w;
@@ -402,13 +410,14 @@ static void what_was_over_by_then_is_found_as_well(void **state)
     assert_answer(&w, web(&w, "GET", "/api/v1/incidents/" OTHER_ID, "", ""), 200, newest(&w)->id);
     stay(&w, fra_e1, UUID_A, 10 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 0);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .episode = 2); /* it is paged as ever */
+    SAY(&w, fra_e1, UUID_A, .seq = 2, .episode = 2); /* A new firing is paged as usual. */
     stay(&w, fra_e1, UUID_A, 10000);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     world_clear(&w);
 }
 
-/* So is what people did there meanwhile: once, and with its own time. */
+/* Notes and acks for an incident that resolved during the partition are added to the timeline once,
+ * with their original times. */
 static void what_people_did_about_it_is_found_too(void **state)
 {
     static const char *const said[] = {
@@ -432,7 +441,8 @@ static void what_people_did_about_it_is_found_too(void **state)
     world_clear(&w);
 }
 
-/* Else whoever answers that page acknowledges what began since. */
+/* If the generation were reused, a response to the edge's page would acknowledge the newer
+ * incident. */
 static void what_edges_have_paged_keeps_its_number(void **state)
 {
     struct world w;
@@ -470,7 +480,8 @@ static void times_out_of_this_world_do_no_harm(void **state)
     }
 }
 
-/* The node dies as soon as it has answered the journal, and no edge comes back to it. */
+/* The node crashes right after it has confirmed the journal, and no edge sends the journal
+ * again. */
 static void an_ack_outlives_the_node(void **state)
 {
     struct world w;
@@ -497,7 +508,7 @@ static void an_old_ack_does_not_cover_a_generation_that_another_node_opened(void
     PAIR_SAY(p, .seq = 1);
     assert_int_equal(bring(g2, fra_e1, "fra1", 0, ACK("1")), 200);
     pair_run(p, 10 * MS_PER_MIN);
-    /* Only g1 has received that the alert resolved and fired again during the partition. */
+    /* Only g1 learns that the alert resolved and fired again during the partition. */
     SAY(g1, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     pair_run(p, 10 * MS_PER_MIN);
     SAY(g1, fra_e1, UUID_A, .seq = 3, .episode = 3, .first_seen_ms = g1->now.wall_ms);
@@ -529,7 +540,8 @@ static void an_old_ack_is_none_of_the_next_incident(void **state)
     world_clear(&w);
 }
 
-/* The other site's alert joined them at the global tier, and bob has not seen it. */
+/* The global tier merged the alerts of two sites, but Bob saw only fra1's alert when he
+ * acknowledged. */
 static void an_ack_at_one_site_leaves_the_other_one_paging(void **state)
 {
     struct world w;
@@ -561,7 +573,8 @@ static void an_ack_holds_though_our_clock_was_set_back(void **state)
     world_clear(&w);
 }
 
-/* Its record is of another alert, and a certificate speaks for its own site only. */
+/* Neither record from ams1 applies to fra1's alert, because a certificate is valid only for its own
+ * site. */
 static void a_site_speaks_for_its_own_alerts(void **state)
 {
     struct world w;
@@ -598,7 +611,8 @@ static void a_mirror_says_what_an_edge_has_to_know(void **state)
     (void)state;
     world_init_config(&w, "g1", ONE);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
-    SAY(&w, fra_e2, UUID_C, .seq = 1, .fp = 2); /* only what the asking edge has is named to it */
+    /* The hint lists only the alerts of the edge that polls. */
+    SAY(&w, fra_e2, UUID_C, .seq = 1, .fp = 2);
     grant(&w, fra_e1, UUID_A);
     id = world_request(&w, fra_e1, "GET", "/federation/v1/directives",
                        "stream=" UUID_A "&epoch=0&since=0", "");
@@ -613,7 +627,8 @@ static void a_mirror_says_what_an_edge_has_to_know(void **state)
     world_clear(&w);
 }
 
-/* Its edges page them, and whoever is told of the silence reads what may be going on there. */
+/* The site's edges page for its open incidents. The TocsinSiteSilent page lists them so that its
+ * recipient knows what may be happening there. */
 static void a_silent_site_has_its_open_incidents_named(void **state)
 {
     struct world w;

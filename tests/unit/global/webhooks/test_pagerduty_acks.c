@@ -1,4 +1,4 @@
-/* What people do at PagerDuty, as its webhooks tell it. */
+/* Tests PagerDuty webhooks that report acknowledgements and other user actions. */
 #include "common/base/text/time_text.h"
 #include "common/core/escalation/standby_id.h"
 #include "global/core/paging/followups.h"
@@ -26,10 +26,10 @@
 
 struct hook {
     const char *type, *id, *key, *agent;
-    const char *secret; /* NULL: the first */
-    const char *before; /* in the header */
+    const char *secret; /* Signing secret, or NULL for SECRET_1. */
+    const char *before; /* Text to put before the signature in the header. */
     const char *incident;
-    const char *more; /* of the incident */
+    const char *more; /* Extra JSON fields for the incident object. */
     int64_t ago_ms;
     bool forged;
 };
@@ -103,7 +103,7 @@ static void an_ack_there_stops_the_pages_here(void **state)
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
     assert_string_equal(newest(&w)->acks.v[0].user, "Ann Example");
     pass(&w, 10 * MS_PER_MIN);
-    assert_int_equal(pages_to(&w, "http://pd/"), 1); /* it knows */
+    assert_int_equal(pages_to(&w, "http://pd/"), 1); /* The ack is not sent back to PagerDuty. */
     assert_int_equal(pages_to(&w, "http://all/"), 2);
     assert_answer(&w, HOOK(&w, .type = "acknowledged", .key = key), 200, "repeated");
     assert_int_equal(newest(&w)->acks.n, 1);
@@ -121,13 +121,13 @@ static void taking_it_back_there_lets_them_go_on(void **state)
     begin(&w, CONFIG HOOKS, key);
     (void)HOOK(&w, .type = "acknowledged", .key = key, .id = "01A");
     pass(&w, MS_PER_MIN);
-    /* PagerDuty does it by itself after a while. */
+    /* PagerDuty unacknowledges automatically after a timeout. */
     assert_answer(
         &w,
         HOOK(&w, .type = "unacknowledged", .key = key, .id = "01B", .agent = "service_reference"),
         200, "taken");
     assert_string_equal(incident_state(newest(&w)), "triggered");
-    /* What comes once more brings nothing back. */
+    /* A replayed webhook does not restore the ack. */
     assert_answer(&w,
                   HOOK(&w, .type = "acknowledged", .key = key, .id = "01A", .ago_ms = MS_PER_MIN),
                   200, "repeated");
@@ -135,7 +135,7 @@ static void taking_it_back_there_lets_them_go_on(void **state)
     (void)HOOK(&w, .type = "acknowledged", .key = key, .id = "01C");
     (void)HOOK(&w, .type = "unacknowledged", .key = key, .id = "01B", .ago_ms = MS_PER_MIN);
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
-    /* An ack that was given here stays. */
+    /* An ack that was given in tocsin is not revoked. */
     (void)act(&w, newest(&w), "ack", "");
     pass(&w, MS_PER_MIN);
     (void)HOOK(&w, .type = "unacknowledged", .key = key, .id = "01D");
@@ -143,7 +143,7 @@ static void taking_it_back_there_lets_them_go_on(void **state)
     world_clear(&w);
 }
 
-/* Whoever has it now is paged there. */
+/* After a handover, PagerDuty pages the new assignee, so the incident is unacknowledged again. */
 static void passing_it_on_there_takes_it_back(void **state)
 {
     static const char *const kinds[] = {"reassigned", "escalated", "delegated"};
@@ -156,7 +156,7 @@ static void passing_it_on_there_takes_it_back(void **state)
         begin(&w, CONFIG HOOKS, key);
         (void)HOOK(&w, .type = "acknowledged", .key = key, .id = "01A");
         pass(&w, MS_PER_MIN);
-        /* An ack does it, too. */
+        /* An ack in PagerDuty can also produce these events. */
         assert_answer(&w,
                       HOOK(&w, .type = kinds[i], .key = key, .id = "01B",
                            .more = "\"status\":\"acknowledged\","),
@@ -185,7 +185,7 @@ static void taking_it_back_is_never_too_late(void **state)
         &w, HOOK(&w, .type = "unacknowledged", .key = key, .id = "01B", .ago_ms = 46 * MS_PER_H),
         200, "taken");
     assert_string_equal(incident_state(newest(&w)), "triggered");
-    /* It ends none that was given since. */
+    /* An old unacknowledgement does not revoke a newer ack. */
     (void)HOOK(&w, .type = "acknowledged", .key = key, .id = "01C");
     assert_answer(
         &w, HOOK(&w, .type = "unacknowledged", .key = key, .id = "01D", .ago_ms = 50 * MS_PER_H),
@@ -207,7 +207,7 @@ static void a_merge_there_is_no_ack(void **state)
                                "\"incident\":{\"id\":\"PINTO\"}},"),
                   200, "ignored");
     assert_string_equal(incident_state(newest(&w)), "triggered");
-    /* What was given before one ends with the incident that has the alert since. */
+    /* An ack from before a merge is revoked through the incident that the alert was merged into. */
     (void)HOOK(&w, .type = "acknowledged", .key = key, .id = "01B");
     pass(&w, MS_PER_MIN);
     assert_answer(&w,
@@ -249,7 +249,7 @@ static void only_what_is_signed_counts(void **state)
     assert_answer(&w, HOOK(&w, .type = "acknowledged", .key = key, .secret = ""), 401, "forged");
     assert_answer(&w, HOOK(&w, .type = "acknowledged", .key = key, .before = "v0="), 401, "forged");
     assert_string_equal(incident_state(newest(&w)), "triggered");
-    /* An old and a new one, while the secret changes. */
+    /* During a secret rotation, the header has both an old and a new signature. */
     assert_answer(
         &w, HOOK(&w, .type = "acknowledged", .key = key, .secret = SECRET_2, .before = "v1=0123, "),
         200, "taken");
@@ -259,7 +259,7 @@ static void only_what_is_signed_counts(void **state)
     world_clear(&w);
 }
 
-/* Nothing of it may be refused, or PagerDuty gives the subscription up. */
+/* Irrelevant events must get a 200, because PagerDuty disables a subscription that rejects them. */
 static void what_is_none_of_our_business_is_passed_over(void **state)
 {
     char key[DEDUP_KEY_N + 1];
@@ -268,7 +268,7 @@ static void what_is_none_of_our_business_is_passed_over(void **state)
     (void)state;
     begin(&w, CONFIG HOOKS, key);
     assert_answer(&w, HOOK(&w, .type = "triggered", .key = key), 200, "ignored");
-    /* This is how our own messages come back. */
+    /* PagerDuty reports tocsin's own events with this agent type. */
     assert_answer(
         &w, HOOK(&w, .type = "acknowledged", .key = key, .agent = "inbound_integration_reference"),
         200, "ignored");
@@ -308,7 +308,8 @@ static void asked(struct world *w, int status, const char *body)
     asked_for(w, 100, 0, status, body);
 }
 
-/* n of others, then that of the key, when there is one. */
+/* Builds a PagerDuty response that lists `n` unrelated alerts, followed by one with `key` unless
+ * `key` is NULL. */
 static const char *alerts(struct buf *b, size_t n, const char *key, bool more)
 {
     buf_reset(b);
@@ -370,7 +371,7 @@ static void all_alerts_of_an_incident_are_looked_through(void **state)
     asked_for(&w, 100, 131, 200, alerts(&b, 3, NULL, false));
     assert_results(&w, "taken", 1);
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
-    /* One that never ends, and one that says so. */
+    /* The lookup gives up on an endless list, and on an empty response that claims to have more. */
     (void)HOOK(&w, .type = "unacknowledged", .id = "01B");
     for (size_t i = 0; i < 10; i++)
         asked_for(&w, 100, 100 * i, 200, alerts(&b, 100, NULL, true));
@@ -392,11 +393,12 @@ static void long_alerts_come_in_smaller_numbers(void **state)
     (void)HOOK(&w, .type = "acknowledged");
     asked(&w, 200, NULL);
     asked_for(&w, 10, 0, 200, NULL);
-    asked_for(&w, 1, 0, 200, NULL); /* that one is passed over */
+    asked_for(&w, 1, 0, 200, NULL); /* This oversized alert is skipped. */
     asked_for(&w, 1, 1, 200, alerts(&b, 1, NULL, true));
-    asked_for(&w, 100, 2, 200, alerts(&b, 0, key, false)); /* it was short */
+    /* The last response was small, so the limit is reset. */
+    asked_for(&w, 100, 2, 200, alerts(&b, 0, key, false));
     assert_results(&w, "taken", 1);
-    /* All of them are too long. */
+    /* Every alert is too large. */
     (void)HOOK(&w, .type = "unacknowledged", .id = "01B");
     asked(&w, 200, NULL);
     asked_for(&w, 10, 0, 200, NULL);
@@ -430,7 +432,8 @@ static void stored_webhooks_survive_a_restart_in_their_order(void **state)
     world_clear(&w);
 }
 
-/* PagerDuty's incident Pn has the page keys[n]. Returns how many lookups were running. */
+/* Responds to all pending lookups, giving PagerDuty incident P<n> the alert key keys[n]. Returns
+ * the number of lookups that were pending. */
 static size_t answer_lookups(struct world *w, char (*keys)[DEDUP_KEY_N + 1], int status)
 {
     static const char prefix[] = "http://api/incidents/P";
@@ -508,7 +511,7 @@ static void a_lookup_that_fails_for_an_hour_is_given_up(void **state)
     world_clear(&w);
 }
 
-/* PagerDuty is already notifying someone, perhaps the person it was just reassigned to. */
+/* No new page is opened, because PagerDuty is already notifying the current assignee. */
 static void an_acknowledgement_that_ends_in_pagerduty_keeps_its_page(void **state)
 {
     char key[DEDUP_KEY_N + 1];
@@ -529,7 +532,7 @@ static void an_acknowledgement_that_ends_in_pagerduty_keeps_its_page(void **stat
     world_clear(&w);
 }
 
-/* Nobody there has seen what joined after it was given. */
+/* A delayed ack does not cover alerts that joined the incident after the user acknowledged. */
 static void one_that_comes_late_covers_what_was_paged(void **state)
 {
     char key[DEDUP_KEY_N + 1];
@@ -631,7 +634,7 @@ static void an_acknowledgement_that_arrives_after_its_end_is_ignored(void **stat
     assert_string_equal(incident_state(newest(&a)), "triggered");
     (void)HOOK(&a, .type = "acknowledged", .key = key, .id = "01C", .ago_ms = 5000);
     assert_string_equal(incident_state(newest(&a)), "acknowledged");
-    /* The time of the event counts, not the time at which its webhook arrived. */
+    /* Events are ordered by when they occurred, not by when their webhooks arrived. */
     (void)HOOK(&a, .type = "unacknowledged", .key = key, .id = "01D", .ago_ms = 4000);
     (void)HOOK(&a, .type = "acknowledged", .key = key, .id = "01E", .ago_ms = 3000);
     assert_string_equal(incident_state(newest(&a)), "acknowledged");

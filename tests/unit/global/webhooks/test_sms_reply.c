@@ -1,4 +1,4 @@
-/* Which text messages count as an acknowledgement, and which incident they apply to. */
+/* Tests which text messages count as an acknowledgement, and which incident they apply to. */
 #include "global/core/paging/phone_opt_outs.h"
 #include "tests/unit/global/phone_world.h"
 
@@ -32,7 +32,7 @@ static void report(struct world *w, size_t n, const char *status)
 static void common_replies_are_understood(void **state)
 {
     static const struct {
-        const char *text, *id; /* id NULL: not an acknowledgement */
+        const char *text, *id; /* `id` is NULL if the text is not an acknowledgement. */
     } cases[] = {
         {"1", ""},
         {"ok", ""},
@@ -134,7 +134,7 @@ static void an_undelivered_message_does_not_make_a_reply_ambiguous(void **state)
     (void)state;
     begin(&w, CONFIG("{receiver: sms}"));
     SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
-    report(&w, 1, "undelivered"); /* before Twilio's own response */
+    report(&w, 1, "undelivered"); /* The report arrives before Twilio's response to the send. */
     assert_answer(&w, TEXT(&w, ANN, SM("1"), "ok"), 200, "Acknowledged: A.");
     world_clear(&w);
 }

@@ -1,4 +1,4 @@
-/* Acks by a key that is pressed in a call, and by text message. */
+/* Tests acknowledging by text message and by pressing a key during a call. */
 #include "global/core/webhooks/twilio_acks.h"
 #include "tests/unit/global/phone_world.h"
 
@@ -26,7 +26,7 @@ static void a_text_message_acknowledges_once(void **state)
     assert_answer(&w, TEXT(&w, ANN, SM("1"), " Ack. "), 200, "Acknowledged: A.");
     assert_answer(&w, TEXT(&w, ANN, SM("2"), "1"), 200, "A: ann has acknowledged it already.");
     assert_int_equal(newest(&w)->acks.n, 1);
-    /* who copied the request can acknowledge nothing by it, wherever its fields are taken to end */
+    /* A replayed request acknowledges nothing, even if its field boundaries are shifted. */
     (void)act(&w, newest(&w), "unack", "");
     assert_answer(&w, TEXT(&w, ANN, SM("1"), " Ack. "), 200, "counted before");
     assert_answer(&w, TEXT(&w, ANN, SM("1") "NumMedia0", " Ack. "), 400, "neither a call");
@@ -61,7 +61,7 @@ static void only_what_twilio_has_signed_counts(void **state)
     world_clear(&w);
 }
 
-/* Somebody else has acknowledged, and wants help: the answer stops the calls. */
+/* Another user has acknowledged and asked for help. The responder's reply stops the calls. */
 static void whoever_is_called_for_help_can_answer(void **state)
 {
     (void)state;
@@ -114,7 +114,7 @@ static void of_several_incidents_one_is_named(void **state)
     assert_answer(&w, TEXT(&w, ANN, SM("4"), "1"), 200, id);
     assert_false(incident_acked(newest(&w)));
     assert_answer(&w, TEXT(&w, ANN, SM("2"), id), 200, "Acknowledged: B.");
-    /* what was unclear then does not become an ack now */
+    /* Replaying the earlier ambiguous reply does not acknowledge the remaining incident. */
     assert_answer(&w, TEXT(&w, ANN, SM("1"), "1"), 200, "counted before");
     assert_true(incident_acked(newest(&w)));
     assert_answer(&w, TEXT(&w, ANN, SM("3"), "1"), 200, "Acknowledged: A.");
@@ -132,7 +132,7 @@ static void a_key_acknowledges_what_the_call_is_about(void **state)
     assert_non_null(strstr(w.sent.v[0].body, "Answer+1+to+acknowledge."));
     assert_non_null(strstr(w.sent.v[1].body, "%3CGather+numDigits%3D%221%22"));
     assert_non_null(strstr(w.sent.v[1].body, newest(&w)->id));
-    /* another key may be a slip: the same call asks again */
+    /* A different key may be an accident, so the call prompts again. */
     assert_answer(
         &w, POST(&w, query, {"CallSid", CA("1"), "Digits", "3", NULL}), 200,
         "<Gather numDigits=\"1\" timeout=\"10\"><Say language=\"en-GB\">Not acknowledged.");
@@ -145,7 +145,6 @@ static void a_key_acknowledges_what_the_call_is_about(void **state)
     world_clear(&w);
 }
 
-/* Whoever has copied what Twilio posted cannot acknowledge by it what fires later. */
 #define OWN_NUMBER(name) \
     "- {name: " name ", twilio_configs: [{account_sid: AC1, secret: token, from: '+1', " \
     "to: '+49 171 1', answer_url: '" URL "'}]}\n"
@@ -163,7 +162,8 @@ static void assert_counts(const char *config)
     world_clear(&w);
 }
 
-/* It stands in the receiver, of a user, or of one team of many that have the same. */
+/* The phone number can be set in a receiver instead of a user's contacts. That receiver may belong
+ * to a user, or be one of many team receivers with the same number. */
 static void a_number_may_be_anywhere(void **state)
 {
     struct buf b CLEARED = BUF_EMPTY;
@@ -182,7 +182,7 @@ static void a_number_may_be_anywhere(void **state)
     assert_counts(b.p);
 }
 
-/* Twilio has sent the message, and its own answer is late. */
+/* Twilio has delivered the message, but its API response has not arrived yet. */
 static void an_answer_may_come_before_twilios(void **state)
 {
     struct world w;
@@ -196,6 +196,7 @@ static void an_answer_may_come_before_twilios(void **state)
     world_clear(&w);
 }
 
+/* A replayed Twilio request cannot acknowledge an alert that fires later. */
 static void an_answer_counts_once_over_a_restart(void **state)
 {
     struct world w;
@@ -220,7 +221,7 @@ static void an_answer_counts_once_over_a_restart(void **state)
     world_clear(&w);
 }
 
-/* Twilio answers them by itself, and refuses our message. */
+/* Twilio replies to opt-out messages itself and would reject a reply from tocsin. */
 static void who_wants_no_messages_gets_none(void **state)
 {
     struct world w;
@@ -236,7 +237,7 @@ static void who_wants_no_messages_gets_none(void **state)
     world_clear(&w);
 }
 
-/* Twilio has answered them already. */
+/* Twilio has already replied to these keywords. */
 static void what_twilio_answers_itself_gets_no_second_answer(void **state)
 {
     static const char *const types[] = {"START", "HELP"};
@@ -251,12 +252,12 @@ static void what_twilio_answers_itself_gets_no_second_answer(void **state)
                       200, "<Response></Response>");
     assert_int_equal(world_metric(&w, "tocsin_global_phone_answers_total{result=\"keyword\"}"), 2);
     assert_int_equal(world_metric(&w, "tocsin_global_phone_answers_total{result=\"unclear\"}"), 0);
-    /* and without the keywords of a messaging service */
+    /* The keyword is also recognized without the OptOutType field of a messaging service. */
     assert_answer(&w, TEXT(&w, ANN, SM("2"), "START"), 200, "<Response></Response>");
     world_clear(&w);
 }
 
-/* A program that answers whatever comes would else do so for ever. */
+/* Replying every time would cause an endless loop with an auto-responder. */
 static void an_automatic_answer_is_answered_once(void **state)
 {
     static const char away[] = "I am on holiday until Monday.";
@@ -272,12 +273,12 @@ static void an_automatic_answer_is_answered_once(void **state)
     assert_answer(&w, TEXT(&w, "+491712", SM("5"), away), 200, "Answer 1 to acknowledge.");
     assert_int_equal(world_metric(&w, "tocsin_global_phone_answers_total{result=\"unclear\"}"), 3);
     assert_int_equal(world_metric(&w, "tocsin_global_phone_answers_total{result=\"unknown\"}"), 2);
-    /* what is clear is always answered */
+    /* A valid ack always gets a reply. */
     assert_answer(&w, TEXT(&w, ANN, SM("9"), "1"), 200, "Acknowledged: A.");
     assert_answer(&w, TEXT(&w, ANN, SM("a"), "1"), 200, "acknowledged it already");
     advance(&w, PHONE_HINT_EVERY_MS);
     assert_answer(&w, TEXT(&w, ANN, SM("6"), away), 200, "Answer 1 to acknowledge.");
-    /* the memory of them has an end: the first is forgotten */
+    /* The list of recently answered numbers is limited, so Ann's number is evicted. */
     for (int i = 0; i < PHONE_HINTS_MAX; i++) {
         (void)snprintf(from, sizeof(from), "+4930%d", i);
         assert_answer(&w, TEXT(&w, from, SM("7"), away), 200, "Nobody is paged at this number.");
