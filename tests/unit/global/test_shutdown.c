@@ -3,7 +3,7 @@
 
 #include "global/core/shutdown.h"
 
-static void begin(struct world *w)
+static void page_and_stop(struct world *w)
 {
     world_init_config(w, "g1", TWO);
     grant(w, fra_e1, UUID_A);
@@ -12,39 +12,39 @@ static void begin(struct world *w)
     world_step(w, &(struct engine_input){.kind = ENGINE_STOP});
 }
 
-static bool has_released(struct world *w)
+static bool has_released_duty(struct world *w)
 {
     uint64_t id = world_beat(w, fra_e1, UUID_A, 0, "");
 
     return strstr(world_answer(w, id)->body, "\"released\":true") != NULL;
 }
 
-static void duty_is_given_up_once_the_answer_is_in_and_told(void **state)
+static void duty_is_released_after_the_delivery_is_replicated(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    page_and_stop(&w);
     advance(&w, 5000);
-    assert_false(has_released(&w));
+    assert_false(has_released_duty(&w));
     w.manual = true;
     deliver(&w, 0, SEND_ANSWERED, 200);
-    assert_false(has_released(&w)); /* No other node can know of the delivery yet. */
+    assert_false(has_released_duty(&w)); /* No other node can know of the delivery yet. */
     world_commit(&w);
     advance(&w, HAND_OVER_SEND_MS); /* The edge does not poll during this time. */
-    assert_true(has_released(&w));
+    assert_true(has_released_duty(&w));
     assert_int_equal(w.sent.n, 1);
     world_clear(&w);
 }
 
-static void an_answer_is_not_waited_for_longer(void **state)
+static void waiting_for_a_response_times_out(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    page_and_stop(&w);
     advance(&w, HAND_OVER_MS - 1);
-    assert_false(has_released(&w));
+    assert_false(has_released_duty(&w));
     assert_false(newest(&w)->marks.v[0].unsure);
     w.now.mono_ms += 3; /* The timer fires late. */
     w.manual = true;
@@ -53,33 +53,33 @@ static void an_answer_is_not_waited_for_longer(void **state)
     assert_true(newest(&w)->marks.v[0].unsure);
     advance(&w, 100);
     /* The node keeps paging duty until the next node can learn of the unconfirmed page. */
-    assert_false(has_released(&w));
+    assert_false(has_released_duty(&w));
     world_commit(&w);
     advance(&w, HAND_OVER_SEND_MS); /* The edge does not poll during this time. */
-    assert_true(has_released(&w));
+    assert_true(has_released_duty(&w));
     assert_false(w.sent.v[0].cancelled);
     world_clear(&w);
 }
 
-static void nothing_is_tried_again(void **state)
+static void failed_page_is_not_retried_during_shutdown(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    page_and_stop(&w);
     deliver(&w, 0, SEND_ANSWERED, 503);
     advance(&w, MS_PER_MIN);
     assert_int_equal(w.sent.n, 1);
-    assert_true(has_released(&w));
+    assert_true(has_released_duty(&w));
     world_clear(&w);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(duty_is_given_up_once_the_answer_is_in_and_told),
-        cmocka_unit_test(an_answer_is_not_waited_for_longer),
-        cmocka_unit_test(nothing_is_tried_again),
+        cmocka_unit_test(duty_is_released_after_the_delivery_is_replicated),
+        cmocka_unit_test(waiting_for_a_response_times_out),
+        cmocka_unit_test(failed_page_is_not_retried_during_shutdown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

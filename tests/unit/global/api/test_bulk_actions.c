@@ -16,12 +16,12 @@ static void three_incidents(struct world *w)
     assert_int_equal(count(w), 3);
 }
 
-static uint64_t acts(struct world *w, const char *body)
+static uint64_t post_bulk_action(struct world *w, const char *body)
 {
     return web(w, "POST", "/api/v1/incidents/acts", "", body);
 }
 
-static size_t acked(struct world *w)
+static size_t count_acked(struct world *w)
 {
     struct incident *i;
     size_t n = 0;
@@ -31,7 +31,7 @@ static size_t acked(struct world *w)
     return n;
 }
 
-static void all_that_match_are_acknowledged(void **state)
+static void all_matching_incidents_are_acknowledged(void **state)
 {
     static const struct {
         const char *filter;
@@ -54,38 +54,40 @@ static void all_that_match_are_acknowledged(void **state)
         three_incidents(&w);
         (void)snprintf(body, sizeof(body), "{\"act\":\"ack\",%s,\"dry_run\":true}",
                        cases[k].filter);
-        id = acts(&w, body);
+        id = post_bulk_action(&w, body);
         (void)snprintf(body, sizeof(body), "\"matching\":%zu", cases[k].n);
         assert_answer(&w, id, 200, body);
-        assert_int_equal(acked(&w), 0);
+        assert_int_equal(count_acked(&w), 0);
         (void)snprintf(body, sizeof(body), "{\"act\":\"ack\",%s,\"with\":{\"comment\":\"mine\"}}",
                        cases[k].filter);
-        id = acts(&w, body);
+        id = post_bulk_action(&w, body);
         assert_answer(&w, id, 200,
                       cases[k].n > 0 ? "\"status\":200,\"answer\":{\"v\":1,\"effective\":true}"
                                      : "\"incidents\":[]");
-        assert_int_equal(acked(&w), cases[k].n);
+        assert_int_equal(count_acked(&w), cases[k].n);
         assert_int_equal(many_count(real(&w)), 0);
         world_clear(&w);
     }
 }
 
 /* A failure for one incident does not stop the others, and the response reports each result. */
-static void each_has_its_answer(void **state)
+static void each_incident_has_its_own_result(void **state)
 {
     struct world w;
 
     (void)state;
     three_incidents(&w);
-    assert_answer(&w, acts(&w, "{\"act\":\"escalate\",\"site\":\"fra1\"}"), 409,
+    assert_answer(&w, post_bulk_action(&w, "{\"act\":\"escalate\",\"site\":\"fra1\"}"), 409,
                   "\"status\":409,\"answer\":{\"error\":\"the escalation policy has no more steps");
     assert_int_equal(pages_to(&w, "http://lead/"), 2);
-    assert_answer(&w, acts(&w, "{\"act\":\"note\",\"site\":\"fra1\",\"with\":{\"comment\":\"a\"}}"),
-                  200, "true");
+    assert_answer(
+        &w,
+        post_bulk_action(&w, "{\"act\":\"note\",\"site\":\"fra1\",\"with\":{\"comment\":\"a\"}}"),
+        200, "true");
     world_clear(&w);
 }
 
-static void it_waits_for_the_node_that_pages(void **state)
+static void a_bulk_action_waits_for_the_paging_node(void **state)
 {
     struct cluster_pair *p = pair_new(TWO, NULL);
     uint64_t id;
@@ -95,22 +97,22 @@ static void it_waits_for_the_node_that_pages(void **state)
     PAIR_SAY(p, .seq = 1);
     pair_run(p, SOON_MS);
     p->cut = true;
-    id = acts(&p->v[1], "{\"act\":\"ack\",\"team\":\"plat\"}");
+    id = post_bulk_action(&p->v[1], "{\"act\":\"ack\",\"team\":\"plat\"}");
     pair_run(p, SOON_MS);
     assert_int_equal(world_status(&p->v[1], id), 0);
     pair_run(p, 2 * ACK_WAIT_MS);
     assert_answer(&p->v[1], id, 202, "\"effective\":false,\"node\":\"g1\"");
-    id = acts(&p->v[1], "{\"act\":\"resolve\",\"team\":\"plat\"}");
+    id = post_bulk_action(&p->v[1], "{\"act\":\"resolve\",\"team\":\"plat\"}");
     assert_answer(&p->v[1], id, 409, "\"url\":\"https://g1:9193\"");
     pair_free(p);
 }
 
-static void bounds_hold(void **state)
+static void invalid_or_oversized_requests_are_rejected(void **state)
 {
     static const struct {
         const char *body;
         int status;
-        const char *says;
+        const char *message;
     } cases[] = {
         {"", 400, ""},
         {"{\"act\":\"ack\"}", 400, "must say which incidents"},
@@ -126,8 +128,8 @@ static void bounds_hold(void **state)
     (void)state;
     three_incidents(&w);
     for (size_t n = 0; n < ARRAY_SIZE(cases); n++)
-        assert_answer(&w, acts(&w, cases[n].body), cases[n].status, cases[n].says);
-    assert_int_equal(acked(&w), 0);
+        assert_answer(&w, post_bulk_action(&w, cases[n].body), cases[n].status, cases[n].message);
+    assert_int_equal(count_acked(&w), 0);
     world_clear(&w);
 }
 
@@ -136,7 +138,7 @@ static void bounds_hold(void **state)
 static void a_misnamed_restriction_is_rejected(void **state UNUSED)
 {
     static const struct {
-        const char *body, *says;
+        const char *body, *message;
     } cases[] = {
         {RESOLVE "\"with\":{\"force\":true},\"dryRun\":true}", "dryRun"},
         {RESOLVE "\"dry_run\":false,\"dry-run\":\"yes\"}", "dry-run"},
@@ -153,7 +155,7 @@ static void a_misnamed_restriction_is_rejected(void **state UNUSED)
 
     three_incidents(&w);
     for (size_t n = 0; n < ARRAY_SIZE(cases); n++)
-        assert_answer(&w, acts(&w, cases[n].body), 400, cases[n].says);
+        assert_answer(&w, post_bulk_action(&w, cases[n].body), 400, cases[n].message);
     assert_answer(&w,
                   web(&w, "POST", "/api/v1/incidents/acts", "dry_run=true",
                       RESOLVE "\"with\":{\"force\":true}}"),
@@ -169,21 +171,22 @@ static void harmless_extra_fields_are_ignored(void **state UNUSED)
 
     three_incidents(&w);
     assert_answer(&w,
-                  acts(&w,
-                       "{\"v\":1,\"act\":\"ack\",\"team\":\"plat\",\"owner\":\"ci\",\"id\":7,"
-                       "\"host\":\"ci-1\",\"ticket\":\"OPS-1\",\"dryRun\":false,\"filter\":null}"),
+                  post_bulk_action(
+                      &w,
+                      "{\"v\":1,\"act\":\"ack\",\"team\":\"plat\",\"owner\":\"ci\",\"id\":7,"
+                      "\"host\":\"ci-1\",\"ticket\":\"OPS-1\",\"dryRun\":false,\"filter\":null}"),
                   200, "\"effective\":true");
-    assert_int_equal(acked(&w), 2);
+    assert_int_equal(count_acked(&w), 2);
     world_clear(&w);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_that_match_are_acknowledged),
-        cmocka_unit_test(each_has_its_answer),
-        cmocka_unit_test(it_waits_for_the_node_that_pages),
-        cmocka_unit_test(bounds_hold),
+        cmocka_unit_test(all_matching_incidents_are_acknowledged),
+        cmocka_unit_test(each_incident_has_its_own_result),
+        cmocka_unit_test(a_bulk_action_waits_for_the_paging_node),
+        cmocka_unit_test(invalid_or_oversized_requests_are_rejected),
         cmocka_unit_test(a_misnamed_restriction_is_rejected),
         cmocka_unit_test(harmless_extra_fields_are_ignored),
     };

@@ -22,7 +22,7 @@
 
 /* Requests a calendar URL from `path` and returns the URL's query string. The string is valid until
  * the next call. */
-static const char *address(struct world *w, const char *path)
+static const char *calendar_query(struct world *w, const char *path)
 {
     static const char start[] = "https://g1:9193/calendar.ics?";
     const struct answer *a = world_answer(w, web(w, "GET", path, "", ""));
@@ -62,7 +62,7 @@ static size_t count_of(const char *text, const char *part)
     return n;
 }
 
-static void only_who_has_the_address_may_read(void **state)
+static void a_calendar_requires_its_secret_url(void **state)
 {
     char schedule[200], forged[200];
     struct world w;
@@ -71,7 +71,7 @@ static void only_who_has_the_address_may_read(void **state)
     world_init_config(&w, "g1", PEOPLE WEEK(""));
     assert_answer(&w, web(&w, "GET", "/robots.txt", "", ""), 200, "Allow: /calendar.ics\n");
     (void)snprintf(schedule, sizeof(schedule), "%s",
-                   address(&w, "/api/v1/schedules/week/calendar"));
+                   calendar_query(&w, "/api/v1/schedules/week/calendar"));
     assert_int_equal(fetch(&w, schedule)->status, 200);
     assert_int_equal(fetch(&w, "schedule=week")->status, 404);
     assert_int_equal(fetch(&w, "schedule=none&key=0123456789abcdef0123456789abcdef")->status, 404);
@@ -88,18 +88,18 @@ static void only_who_has_the_address_may_read(void **state)
     w.config_text = PEOPLE WEEK("calendar: again, ");
     world_restart(&w);
     assert_int_equal(fetch(&w, schedule)->status, 404);
-    assert_int_equal(fetch(&w, address(&w, "/api/v1/schedules/week/calendar"))->status, 200);
+    assert_int_equal(fetch(&w, calendar_query(&w, "/api/v1/schedules/week/calendar"))->status, 200);
     world_clear(&w);
 }
 
-static void it_has_the_shifts_and_overrides_of_two_months(void **state)
+static void a_calendar_lists_two_months_of_shifts_and_overrides(void **state)
 {
     const char *body, *again;
     struct world w;
 
     (void)state;
     world_init_config(&w, "g1", PEOPLE WEEK(""));
-    body = fetch(&w, address(&w, "/api/v1/schedules/week/calendar"))->body;
+    body = fetch(&w, calendar_query(&w, "/api/v1/schedules/week/calendar"))->body;
     assert_int_equal(strncmp(body, "BEGIN:VCALENDAR\r\nVERSION:2.0\r\n", 30), 0);
     /* The feed has the whole current shift and every shift that starts before February. */
     assert_contains(body, "DTSTART:20231113T090000Z\r\nDTEND:20231120T090000Z\r\nSUMMARY:bob "
@@ -107,7 +107,7 @@ static void it_has_the_shifts_and_overrides_of_two_months(void **state)
     assert_contains(body, "DTSTART:20240129T090000Z\r\nDTEND:20240205T090000Z\r\n");
     assert_int_equal(count_of(body, "BEGIN:VEVENT"), 12);
     advance(&w, 3 * MS_PER_H);
-    again = fetch(&w, address(&w, "/api/v1/schedules/week/calendar"))->body;
+    again = fetch(&w, calendar_query(&w, "/api/v1/schedules/week/calendar"))->body;
     assert_string_equal(again, body);
     assert_answer(&w,
                   web(&w, "POST", "/api/v1/schedules/week/overrides", "",
@@ -115,7 +115,7 @@ static void it_has_the_shifts_and_overrides_of_two_months(void **state)
                       "00:00\",\"comment\":\"moving; boxes, a van\\nand all of the plants that "
                       "stand in the living room\"}"),
                   200, "joe");
-    body = fetch(&w, address(&w, "/api/v1/schedules/week/calendar"))->body;
+    body = fetch(&w, calendar_query(&w, "/api/v1/schedules/week/calendar"))->body;
     assert_int_equal(count_of(body, "BEGIN:VEVENT"), 14);
     assert_contains(body, "SEQUENCE:1\r\nDTSTART:20231121T000000Z\r\nDTEND:20231122T000000Z\r\n"
                           "SUMMARY:joe (week)\r\n"
@@ -125,7 +125,7 @@ static void it_has_the_shifts_and_overrides_of_two_months(void **state)
 }
 
 /* Moves the wall clock forward by `ms` and lets the node run its periodic cleanup. */
-static void pass(struct world *w, int64_t ms)
+static void skip_time(struct world *w, int64_t ms)
 {
     w->now.wall_ms += ms;
     advance(w, 11 * MS_PER_MIN);
@@ -134,9 +134,9 @@ static void pass(struct world *w, int64_t ms)
 /* If the override were dropped earlier, the shift that it split would reappear with a UID and
  * SEQUENCE that calendar clients have already seen. Every node must keep the override, including
  * across a restart. */
-static void an_override_is_known_while_its_time_is_shown(void **state)
+static void an_override_is_kept_while_the_calendar_shows_it(void **state)
 {
-    static const char cut[] = "DTSTART:20231122T000000Z\r\n";
+    static const char split_shift[] = "DTSTART:20231122T000000Z\r\n";
     struct relay r = {0};
     struct world w[2];
 
@@ -151,66 +151,68 @@ static void an_override_is_known_while_its_time_is_shown(void **state)
                   200, "joe");
     relay(&r, &w[0], &w[1], fra_e1, UUID_A);
     for (size_t i = 0; i < 2; i++) {
-        pass(&w[i], 16 * MS_PER_DAY); /* 30 November. */
-        assert_contains(fetch(&w[i], address(&w[i], "/api/v1/schedules/always/calendar"))->body,
-                        cut);
-        pass(&w[i], 31 * MS_PER_DAY); /* The calendar still starts in November. */
+        skip_time(&w[i], 16 * MS_PER_DAY); /* 30 November. */
+        assert_contains(
+            fetch(&w[i], calendar_query(&w[i], "/api/v1/schedules/always/calendar"))->body,
+            split_shift);
+        skip_time(&w[i], 31 * MS_PER_DAY); /* The calendar still starts in November. */
         world_restart(&w[i]);
-        assert_contains(fetch(&w[i], address(&w[i], "/api/v1/schedules/always/calendar"))->body,
-                        cut);
-        pass(&w[i], 31 * MS_PER_DAY);
+        assert_contains(
+            fetch(&w[i], calendar_query(&w[i], "/api/v1/schedules/always/calendar"))->body,
+            split_shift);
+        skip_time(&w[i], 31 * MS_PER_DAY);
         assert_int_equal(overrides_all(real(&w[i])).n, 0);
         world_clear(&w[i]);
     }
 }
 
 /* The UID of the current shift changes when a different user holds that shift. */
-static void another_persons_shift_is_another_event(void **state)
+static void a_shift_gets_a_new_uid_when_its_user_changes(void **state)
 {
     struct world w;
 
     (void)state;
     world_init_config(&w, "g1", PEOPLE WEEK(""));
-    assert_contains(fetch(&w, address(&w, "/api/v1/schedules/week/calendar"))->body,
+    assert_contains(fetch(&w, calendar_query(&w, "/api/v1/schedules/week/calendar"))->body,
                     "UID:1699866000-1700470800-bob-week@on-call.tocsin\r\n");
     w.config_text = PEOPLE "- {name: week, time_zone: UTC, layers: [{users: [ann, joe], start: "
                            "2023-11-06 09:00, every: 1w}]}\n";
     world_restart(&w);
-    assert_contains(fetch(&w, address(&w, "/api/v1/schedules/week/calendar"))->body,
+    assert_contains(fetch(&w, calendar_query(&w, "/api/v1/schedules/week/calendar"))->body,
                     "UID:1699866000-1700470800-joe-week@on-call.tocsin\r\n");
     world_clear(&w);
 }
 
-static void a_user_has_the_shifts_of_all_schedules(void **state)
+static void a_users_calendar_has_the_shifts_of_all_schedules(void **state)
 {
     const char *body;
     struct world w;
 
     (void)state;
     world_init_config(&w, "g1", PEOPLE WEEK(""));
-    body = fetch(&w, address(&w, "/api/v1/users/bob/calendar"))->body;
+    body = fetch(&w, calendar_query(&w, "/api/v1/users/bob/calendar"))->body;
     assert_int_equal(count_of(body, "SUMMARY:on call: week\r\n"), 6);
     assert_int_equal(count_of(body, "SUMMARY:on call: always\r\n"), 1);
-    body = fetch(&w, address(&w, "/api/v1/users/joe/calendar"))->body;
+    body = fetch(&w, calendar_query(&w, "/api/v1/users/joe/calendar"))->body;
     assert_int_equal(count_of(body, "BEGIN:VEVENT"), 0);
     assert_int_equal(count_of(body, "BEGIN:VTIMEZONE"), 1);
     world_clear(&w);
 }
 
-#define TURNS(n) \
+#define ROTATION(n) \
     "- {name: d" n ", time_zone: UTC, layers: [{users: [ann, bob, joe], start: 2023-11-06 09:00, " \
     "every: 8h}]}\n"
 
-static void of_many_schedules_none_is_missing(void **state)
+static void a_large_calendar_omits_no_schedule(void **state)
 {
     const struct answer *a;
     struct world w;
 
     (void)state;
     world_init_config(&w, "g1",
-                      PEOPLE WEEK("") TURNS("1") TURNS("2") TURNS("3") TURNS("4") TURNS("5")
-                          TURNS("6") TURNS("7") TURNS("8"));
-    a = fetch(&w, address(&w, "/api/v1/users/ann/calendar"));
+                      PEOPLE WEEK("") ROTATION("1") ROTATION("2") ROTATION("3") ROTATION("4")
+                          ROTATION("5") ROTATION("6") ROTATION("7") ROTATION("8"));
+    a = fetch(&w, calendar_query(&w, "/api/v1/users/ann/calendar"));
     assert_true(count_of(a->body, "SUMMARY:on call: d1\r") > 40);
     assert_int_equal(count_of(a->body, "SUMMARY:on call: d8\r"),
                      count_of(a->body, "SUMMARY:on call: d1\r"));
@@ -248,12 +250,12 @@ static void lines_are_folded_between_characters(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_who_has_the_address_may_read),
-        cmocka_unit_test(it_has_the_shifts_and_overrides_of_two_months),
-        cmocka_unit_test(an_override_is_known_while_its_time_is_shown),
-        cmocka_unit_test(another_persons_shift_is_another_event),
-        cmocka_unit_test(a_user_has_the_shifts_of_all_schedules),
-        cmocka_unit_test(of_many_schedules_none_is_missing),
+        cmocka_unit_test(a_calendar_requires_its_secret_url),
+        cmocka_unit_test(a_calendar_lists_two_months_of_shifts_and_overrides),
+        cmocka_unit_test(an_override_is_kept_while_the_calendar_shows_it),
+        cmocka_unit_test(a_shift_gets_a_new_uid_when_its_user_changes),
+        cmocka_unit_test(a_users_calendar_has_the_shifts_of_all_schedules),
+        cmocka_unit_test(a_large_calendar_omits_no_schedule),
         cmocka_unit_test(lines_are_folded_between_characters),
     };
 

@@ -38,7 +38,7 @@ static void only_misnamed_restrictions_are_rejected(void **state UNUSED)
     static const struct {
         const char *path, *body;
         int status;
-        const char *says;
+        const char *message;
     } cases[] = {
         {OVERRIDE("\"start\":\"2023-12-24 09:00\""), 400,
          "\\\"start\\\": did you mean \\\"from\\\""},
@@ -56,7 +56,8 @@ static void only_misnamed_restrictions_are_rejected(void **state UNUSED)
         struct world w;
 
         world_init_config(&w, "g1", CONFIG);
-        assert_answer(&w, post(&w, cases[n].path, cases[n].body), cases[n].status, cases[n].says);
+        assert_answer(&w, post(&w, cases[n].path, cases[n].body), cases[n].status,
+                      cases[n].message);
         world_clear(&w);
     }
 }

@@ -4,7 +4,7 @@
 #include "global/core/node/refusals.h"
 #include "tests/unit/global/incident_world.h"
 
-static void begin(struct world *w)
+static void setup(struct world *w)
 {
     world_init_config(w, "g1", ONE);
     grant(w, fra_e1, UUID_A);
@@ -25,7 +25,7 @@ static uint64_t web_as(struct world *w, struct principal who, const char *method
     return in.request.id;
 }
 
-static void only_health_is_open(void **state)
+static void only_health_endpoints_work_without_credentials(void **state)
 {
     static const char *const closed[] = {"/api/v1/incidents",
                                          "/api/v1/sites",
@@ -34,23 +34,23 @@ static void only_health_is_open(void **state)
                                          "/metrics",
                                          "/api/v2/status",
                                          "/api/v1/incidents/abcdef/ack"};
-    struct principal nobody = {.kind = PRINCIPAL_NONE};
+    struct principal anonymous = {.kind = PRINCIPAL_NONE};
     struct principal edge = {.kind = PRINCIPAL_PEER};
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     for (size_t n = 0; n < ARRAY_SIZE(closed); n++) {
-        assert_answer(&w, web_as(&w, nobody, "GET", closed[n], ""), 401, "credentials");
+        assert_answer(&w, web_as(&w, anonymous, "GET", closed[n], ""), 401, "credentials");
         assert_answer(&w, web_as(&w, edge, "POST", closed[n], ""), 403, "no person's");
     }
     assert_int_equal(refusal_count(real(&w), REFUSED_IDENTITY), ARRAY_SIZE(closed));
-    assert_answer(&w, web_as(&w, nobody, "GET", "/-/healthy", ""), 200, "OK");
-    assert_answer(&w, web_as(&w, nobody, "GET", "/-/ready", ""), 200, "OK");
+    assert_answer(&w, web_as(&w, anonymous, "GET", "/-/healthy", ""), 200, "OK");
+    assert_answer(&w, web_as(&w, anonymous, "GET", "/-/ready", ""), 200, "OK");
     world_clear(&w);
 }
 
-static void what_is_suppressed_says_so(void **state)
+static void a_suppressed_incident_reports_the_cause(void **state)
 {
     static const char *const causes[][2] = {
         {"silence:1b9c", "silenced"}, {"inhibited:9f", "inhibited"}, {"muted:night", "muted"}};
@@ -58,7 +58,7 @@ static void what_is_suppressed_says_so(void **state)
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     for (uint64_t n = 0; n < ARRAY_SIZE(causes); n++) {
         char text[64];
@@ -74,7 +74,7 @@ static void what_is_suppressed_says_so(void **state)
     world_clear(&w);
 }
 
-static void an_incident_names_who_is_next(void **state)
+static void an_incident_lists_the_next_recipients(void **state)
 {
     const char *next = "\"next\":[\"lead\",\"chat\",\"sre\"]";
     const struct answer *a;
@@ -82,7 +82,7 @@ static void an_incident_names_who_is_next(void **state)
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     (void)snprintf(path, sizeof(path), "/api/v1/incidents/%s", newest(&w)->id);
     (void)snprintf(ack, sizeof(ack), "%s/ack", path);
@@ -95,7 +95,7 @@ static void an_incident_names_who_is_next(void **state)
     world_clear(&w);
 }
 
-static void each_path_has_its_methods_and_errors(void **state)
+static void each_route_returns_the_expected_status(void **state)
 {
     static const struct {
         const char *method, *path, *query, *body;
@@ -129,7 +129,7 @@ static void each_path_has_its_methods_and_errors(void **state)
         const char *method, *verb, *body;
         int status;
         const char *text;
-    } acts[] = {
+    } actions[] = {
         {"GET", "", "", 200, "\"members_left_out\":0"},
         {"POST", "", "", 405, "not allowed"},
         {"GET", "/ack", "", 405, "not allowed"},
@@ -149,23 +149,23 @@ static void each_path_has_its_methods_and_errors(void **state)
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     for (size_t n = 0; n < ARRAY_SIZE(cases); n++)
         assert_answer(&w, web(&w, cases[n].method, cases[n].path, cases[n].query, cases[n].body),
                       cases[n].status, cases[n].text);
-    for (size_t n = 0; n < ARRAY_SIZE(acts); n++) {
+    for (size_t n = 0; n < ARRAY_SIZE(actions); n++) {
         char path[128];
 
         (void)snprintf(path, sizeof(path), "/api/v1/incidents/%.8s%s", newest(&w)->id,
-                       acts[n].verb); /* Uses a unique prefix of the ID. */
-        assert_answer(&w, web(&w, acts[n].method, path, "", acts[n].body), acts[n].status,
-                      acts[n].text);
+                       actions[n].verb); /* Uses a unique prefix of the ID. */
+        assert_answer(&w, web(&w, actions[n].method, path, "", actions[n].body), actions[n].status,
+                      actions[n].text);
     }
     world_clear(&w);
 }
 
-static void a_refused_method_names_the_others(void **state)
+static void a_405_lists_the_allowed_methods(void **state)
 {
     static const struct {
         const char *method, *path, *allow;
@@ -178,22 +178,22 @@ static void a_refused_method_names_the_others(void **state)
         {"GET", "/metricsabc", ""},
         {"GET", "/api/v1/incidents/a/ack/b", ""},
     };
-    struct principal nobody = {.kind = PRINCIPAL_NONE};
+    struct principal anonymous = {.kind = PRINCIPAL_NONE};
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     for (size_t n = 0; n < ARRAY_SIZE(cases); n++) {
         uint64_t id = web(&w, cases[n].method, cases[n].path, "", "");
 
         assert_int_equal(world_status(&w, id), cases[n].allow[0] != '\0' ? 405 : 404);
         assert_string_equal(world_answer(&w, id)->allow, cases[n].allow);
     }
-    assert_answer(&w, web_as(&w, nobody, "OPTIONS", "/-/ready", ""), 200, "OK");
+    assert_answer(&w, web_as(&w, anonymous, "OPTIONS", "/-/ready", ""), 200, "OK");
     world_clear(&w);
 }
 
-static void a_foreign_page_cannot_act(void **state)
+static void cross_origin_actions_are_rejected(void **state)
 {
     static const struct {
         const char *origin;
@@ -208,7 +208,7 @@ static void a_foreign_page_cannot_act(void **state)
     char path[128];
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     (void)snprintf(path, sizeof(path), "/api/v1/incidents/%s/ack", newest(&w)->id);
     for (size_t n = 0; n < ARRAY_SIZE(cases); n++) {
@@ -220,13 +220,13 @@ static void a_foreign_page_cannot_act(void **state)
     world_clear(&w);
 }
 
-static void an_ack_waits_for_the_disk_and_says_when_it_fails(void **state)
+static void an_ack_waits_for_the_commit_and_reports_a_failure(void **state)
 {
     struct world w;
     uint64_t id;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     w.manual = true;
     id = act(&w, newest(&w), "ack", "");
@@ -248,7 +248,7 @@ static void an_ack_waits_for_the_disk_and_says_when_it_fails(void **state)
 }
 
 /* An ack or a forced resolve is rolled back if it cannot be stored, so escalation continues. */
-static void what_the_disk_refuses_silences_nothing(void **state)
+static void an_action_that_cannot_be_stored_is_rolled_back(void **state)
 {
     static const struct {
         const char *verb, *body;
@@ -259,7 +259,7 @@ static void what_the_disk_refuses_silences_nothing(void **state)
         struct world w;
         uint64_t id;
 
-        begin(&w);
+        setup(&w);
         SAY(&w, fra_e1, UUID_A, .seq = 1);
         deliver_all(&w);
         w.manual = true;
@@ -282,13 +282,13 @@ static void what_the_disk_refuses_silences_nothing(void **state)
 
 /* A new alert opens the next generation before the forced resolve fails to be stored. All alerts
  * then belong to that generation, even after a restart. */
-static void a_refused_resolve_gives_its_alerts_to_the_next_generation(void **state)
+static void a_failed_resolve_moves_its_alerts_to_the_next_generation(void **state)
 {
     struct world w;
     uint64_t id;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
     w.manual = true;
@@ -309,13 +309,13 @@ static void a_refused_resolve_gives_its_alerts_to_the_next_generation(void **sta
 }
 
 /* Repeating an ack that is already stored succeeds even while the disk is failing. */
-static void a_stored_ack_holds_while_the_disk_fails(void **state)
+static void a_stored_ack_stays_active_while_the_disk_fails(void **state)
 {
     struct world w;
     uint64_t id;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "true");
     w.manual = true;
@@ -329,7 +329,7 @@ static void a_stored_ack_holds_while_the_disk_fails(void **state)
     world_clear(&w);
 }
 
-static size_t elements(const char *body)
+static size_t json_array_length(const char *body)
 {
     struct json_object *o = NULL;
     size_t n;
@@ -350,14 +350,14 @@ static void fire_many(struct world *w, uint64_t n)
     }
 }
 
-static void more(struct world *w, uint64_t id)
+static void request_next_slice(struct world *w, uint64_t id)
 {
     struct engine_input in = {.kind = ENGINE_MORE, .request_id = id};
 
     world_step(w, &in);
 }
 
-static void alerts_come_in_slices(void **state)
+static void a_long_alert_list_is_sent_in_slices(void **state)
 {
     struct world w;
     uint64_t id;
@@ -376,19 +376,19 @@ static void alerts_come_in_slices(void **state)
             w.now.wall_ms += 721 * MS_PER_H;
             advance(&w, 1);
         }
-        more(&w, id);
+        request_next_slice(&w, id);
         assert_true(strlen(world_answer(&w, id)->body) - had < KIB(200));
     }
     assert_true(slices > 3);
-    assert_int_equal(elements(world_answer(&w, id)->body), 2499);
+    assert_int_equal(json_array_length(world_answer(&w, id)->body), 2499);
     id = web(&w, "GET", "/api/v2/alerts", "filter=alertname%3D%22N2400%22", "");
     while (world_answer(&w, id)->more)
-        more(&w, id);
-    assert_int_equal(elements(world_answer(&w, id)->body), 1);
+        request_next_slice(&w, id);
+    assert_int_equal(json_array_length(world_answer(&w, id)->body), 1);
     world_clear(&w);
 }
 
-static void listings_are_bounded_and_end_with_their_client(void **state)
+static void listings_are_limited_and_freed_on_disconnect(void **state)
 {
     struct world w;
     uint64_t first = 0, id;
@@ -408,22 +408,23 @@ static void listings_are_bounded_and_end_with_their_client(void **state)
 
         world_step(&w, &in);
     }
-    more(&w, first); /* Has no effect, because the client is gone. */
+    request_next_slice(&w, first); /* Has no effect, because the client is gone. */
     id = web(&w, "GET", "/api/v2/alerts", "", "");
     assert_true(world_answer(&w, id)->more);
     world_clear(&w); /* Frees the node while listings are in progress. */
 }
 
-static void one_alert_a_site_of_two_edges(void **state)
+static void an_alert_from_two_edges_is_listed_once_per_site(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     SAY(&w, fra_e2, UUID_B, .seq = 1);
     SAY(&w, ams_e1, UUID_C, .seq = 1);
-    assert_int_equal(elements(world_answer(&w, web(&w, "GET", "/api/v2/alerts", "", ""))->body), 2);
+    assert_int_equal(
+        json_array_length(world_answer(&w, web(&w, "GET", "/api/v2/alerts", "", ""))->body), 2);
     world_clear(&w);
 }
 
@@ -435,7 +436,7 @@ static void an_ack_is_in_transit_until_an_edge_has_it(void **state)
     uint64_t id;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     (void)snprintf(path, sizeof(path), "/api/v1/incidents/%s/ack", newest(&w)->id);
     world_restart(&w);
@@ -450,13 +451,13 @@ static void an_ack_is_in_transit_until_an_edge_has_it(void **state)
 }
 
 /* The edges of a partitioned site cannot receive the ack, so they keep paging. */
-static void an_ack_names_the_site_that_is_cut_off(void **state)
+static void an_ack_response_lists_partitioned_sites(void **state)
 {
     const struct incident *i;
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     SAY(&w, ams_e1, UUID_B, .seq = 1);
     i = newest(&w);
@@ -467,13 +468,13 @@ static void an_ack_names_the_site_that_is_cut_off(void **state)
     world_clear(&w);
 }
 
-static void a_site_with_nothing_to_page_is_not_named(void **state)
+static void an_ack_response_omits_a_site_with_no_firing_alerts(void **state)
 {
     const struct incident *i;
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     SAY(&w, ams_e1, UUID_B, .seq = 1);
     i = newest(&w);
@@ -487,22 +488,22 @@ static void a_site_with_nothing_to_page_is_not_named(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_health_is_open),
-        cmocka_unit_test(what_is_suppressed_says_so),
-        cmocka_unit_test(an_incident_names_who_is_next),
-        cmocka_unit_test(each_path_has_its_methods_and_errors),
-        cmocka_unit_test(a_refused_method_names_the_others),
-        cmocka_unit_test(a_foreign_page_cannot_act),
-        cmocka_unit_test(an_ack_waits_for_the_disk_and_says_when_it_fails),
-        cmocka_unit_test(what_the_disk_refuses_silences_nothing),
-        cmocka_unit_test(a_refused_resolve_gives_its_alerts_to_the_next_generation),
-        cmocka_unit_test(a_stored_ack_holds_while_the_disk_fails),
+        cmocka_unit_test(only_health_endpoints_work_without_credentials),
+        cmocka_unit_test(a_suppressed_incident_reports_the_cause),
+        cmocka_unit_test(an_incident_lists_the_next_recipients),
+        cmocka_unit_test(each_route_returns_the_expected_status),
+        cmocka_unit_test(a_405_lists_the_allowed_methods),
+        cmocka_unit_test(cross_origin_actions_are_rejected),
+        cmocka_unit_test(an_ack_waits_for_the_commit_and_reports_a_failure),
+        cmocka_unit_test(an_action_that_cannot_be_stored_is_rolled_back),
+        cmocka_unit_test(a_failed_resolve_moves_its_alerts_to_the_next_generation),
+        cmocka_unit_test(a_stored_ack_stays_active_while_the_disk_fails),
         cmocka_unit_test(an_ack_is_in_transit_until_an_edge_has_it),
-        cmocka_unit_test(an_ack_names_the_site_that_is_cut_off),
-        cmocka_unit_test(a_site_with_nothing_to_page_is_not_named),
-        cmocka_unit_test(alerts_come_in_slices),
-        cmocka_unit_test(listings_are_bounded_and_end_with_their_client),
-        cmocka_unit_test(one_alert_a_site_of_two_edges),
+        cmocka_unit_test(an_ack_response_lists_partitioned_sites),
+        cmocka_unit_test(an_ack_response_omits_a_site_with_no_firing_alerts),
+        cmocka_unit_test(a_long_alert_list_is_sent_in_slices),
+        cmocka_unit_test(listings_are_limited_and_freed_on_disconnect),
+        cmocka_unit_test(an_alert_from_two_edges_is_listed_once_per_site),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

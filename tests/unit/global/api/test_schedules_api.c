@@ -18,10 +18,10 @@ static uint64_t override(struct world *w, const char *from, const char *until)
 }
 
 /* The current time is 22:13 on 14 November. */
-static void an_hour_is_the_next_one(void **state)
+static void a_time_without_a_date_means_its_next_occurrence(void **state)
 {
     static const struct {
-        const char *from, *until, *says;
+        const char *from, *until, *message;
         int status;
     } cases[] = {
         {"", "23:00", "\"until\":\"2023-11-14T23:00:00Z\"", 200},
@@ -40,12 +40,12 @@ static void an_hour_is_the_next_one(void **state)
 
         world_init_config(&w, "g1", CONFIG);
         assert_answer(&w, override(&w, cases[n].from, cases[n].until), cases[n].status,
-                      cases[n].says);
+                      cases[n].message);
         world_clear(&w);
     }
 }
 
-static void an_override_of_the_wrong_year_is_shown(void **state)
+static void an_override_far_in_the_future_is_listed(void **state)
 {
     static const char path[] = "/api/v1/schedules/all";
     struct world w;
@@ -59,7 +59,7 @@ static void an_override_of_the_wrong_year_is_shown(void **state)
 }
 
 /* Bob covers the evening with an override, and his regular night shift follows it. */
-static void on_call_lasts_until_somebody_else_comes(void **state)
+static void on_call_lasts_until_a_different_user_takes_over(void **state)
 {
     struct world w;
 
@@ -83,9 +83,9 @@ static void on_call_lasts_until_somebody_else_comes(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_hour_is_the_next_one),
-        cmocka_unit_test(an_override_of_the_wrong_year_is_shown),
-        cmocka_unit_test(on_call_lasts_until_somebody_else_comes),
+        cmocka_unit_test(a_time_without_a_date_means_its_next_occurrence),
+        cmocka_unit_test(an_override_far_in_the_future_is_listed),
+        cmocka_unit_test(on_call_lasts_until_a_different_user_takes_over),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -3,7 +3,7 @@
 
 #define FRA1 "/api/v1/sites/fra1"
 
-static const struct incident *titled(struct world *w, const char *title)
+static const struct incident *find_by_title(struct world *w, const char *title)
 {
     const struct incident *i;
 
@@ -15,7 +15,7 @@ static const struct incident *titled(struct world *w, const char *title)
 }
 
 /* Fires one alert at both edges of fra1 and another at ams1, and then lets fra1 go silent. */
-static void begin(struct world *w, const char *config)
+static void setup(struct world *w, const char *config)
 {
     world_init_config(w, "g1", config);
     grant(w, fra_e1, UUID_A);
@@ -26,24 +26,24 @@ static void begin(struct world *w, const char *config)
     SAY(w, ams_e1, UUID_B, .seq = 1, .name = "There");
     stay(w, ams_e1, UUID_B, 3 * MS_PER_MIN);
     deliver_all(w);
-    assert_string_equal(incident_state(titled(w, "TocsinSiteSilent fra1")), "triggered");
-    assert_string_equal(incident_state(titled(w, "Here")), "triggered");
+    assert_string_equal(incident_state(find_by_title(w, "TocsinSiteSilent fra1")), "triggered");
+    assert_string_equal(incident_state(find_by_title(w, "Here")), "triggered");
 }
 
-static void nobody_waits_for_it_any_more(void **state)
+static void deleting_a_site_resolves_its_incidents(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, ONE);
+    setup(&w, ONE);
     assert_answer(&w, web(&w, "DELETE", "/api/v1/sites/par1", "", ""), 404, "no site par1");
     assert_answer(&w, web(&w, "DELETE", FRA1, "", ""), 200, "\"site\":\"fra1\"");
     for (int n = 0; n < 2; n++) {
         assert_null(site_find(real(&w), STR("fra1")));
         assert_int_equal(site_silent_count(real(&w)), 0);
-        assert_string_equal(incident_state(titled(&w, "TocsinSiteSilent fra1")), "resolved");
-        assert_string_equal(incident_state(titled(&w, "Here")), "resolved");
-        assert_string_equal(incident_state(titled(&w, "There")), "triggered");
+        assert_string_equal(incident_state(find_by_title(&w, "TocsinSiteSilent fra1")), "resolved");
+        assert_string_equal(incident_state(find_by_title(&w, "Here")), "resolved");
+        assert_string_equal(incident_state(find_by_title(&w, "There")), "triggered");
         stay(&w, ams_e1, UUID_B, 3 * MS_PER_MIN);
         world_restart(&w);
         stay(&w, ams_e1, UUID_B, 3 * MS_PER_MIN);
@@ -53,16 +53,16 @@ static void nobody_waits_for_it_any_more(void **state)
 }
 
 /* The deleted site is part of an incident that is still firing at ams1. */
-static void an_incident_of_two_sites_goes_on_at_the_other(void **state)
+static void an_incident_stays_open_for_its_remaining_site(void **state)
 {
     const struct incident *i;
     struct world w;
 
     (void)state;
-    begin(&w, ONE);
+    setup(&w, ONE);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "There");
     stay(&w, ams_e1, UUID_B, 3 * MS_PER_MIN);
-    i = titled(&w, "There");
+    i = find_by_title(&w, "There");
     assert_int_equal(i->sites.n, 2);
     assert_answer(&w, web(&w, "DELETE", FRA1, "", ""), 200, "\"site\":\"fra1\"");
     assert_answer(&w, act(&w, i, "note", "{\"comment\":\"it goes on\"}"), 200, "\"v\":1");
@@ -72,26 +72,26 @@ static void an_incident_of_two_sites_goes_on_at_the_other(void **state)
     world_clear(&w);
 }
 
-static void an_edge_that_comes_back_makes_it_anew(void **state)
+static void a_returning_edge_recreates_the_site(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, ONE);
+    setup(&w, ONE);
     assert_answer(&w, web(&w, "DELETE", FRA1, "", ""), 200, "\"v\":1");
     SAY(&w, fra_e1, UUID_A, .seq = 2, .episode = 2, .name = "Again");
     assert_answer(&w, web(&w, "DELETE", FRA1, "", ""), 409, "edges of fra1 are heard");
     stay(&w, ams_e1, UUID_B, 3 * MS_PER_MIN);
-    assert_string_equal(incident_state(titled(&w, "TocsinSiteSilent fra1")), "triggered");
+    assert_string_equal(incident_state(find_by_title(&w, "TocsinSiteSilent fra1")), "triggered");
     world_clear(&w);
 }
 
-static void only_members_of_root_may(void **state)
+static void only_members_of_root_can_delete_a_site(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, RECEIVERS "teams:\n"
+    setup(&w, RECEIVERS "teams:\n"
                         "- {name: root, escalation_policy: sre, roles: {primary: sre}, "
                         "members: [bob]}\n" POLICIES);
     assert_answer(&w, web(&w, "DELETE", FRA1, "", ""), 403, "alice is no member of the team root");
@@ -102,10 +102,10 @@ static void only_members_of_root_may(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(nobody_waits_for_it_any_more),
-        cmocka_unit_test(an_incident_of_two_sites_goes_on_at_the_other),
-        cmocka_unit_test(an_edge_that_comes_back_makes_it_anew),
-        cmocka_unit_test(only_members_of_root_may),
+        cmocka_unit_test(deleting_a_site_resolves_its_incidents),
+        cmocka_unit_test(an_incident_stays_open_for_its_remaining_site),
+        cmocka_unit_test(a_returning_edge_recreates_the_site),
+        cmocka_unit_test(only_members_of_root_can_delete_a_site),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -36,7 +36,7 @@ static int parse(const char *text, struct global_config **ret)
     return global_config_parse(str_from(text), MATCHER_FALLBACK, ret, &report);
 }
 
-static const char *mistakes(const char *text)
+static const char *config_errors(const char *text)
 {
     struct global_config *c = NULL;
 
@@ -63,7 +63,7 @@ static void teams_policies_and_roles_are_linked(void **state)
     (void)state;
     struct global_config *c;
 
-    assert_string_equal(mistakes(RECEIVERS POLICIES TEAMS), "");
+    assert_string_equal(config_errors(RECEIVERS POLICIES TEAMS), "");
     assert_int_equal(parse(RECEIVERS POLICIES TEAMS, &c), 0);
 
     const struct team *storage = global_config_find_team(c, STR("storage"));
@@ -100,7 +100,7 @@ static void teams_policies_and_roles_are_linked(void **state)
     global_config_unref(c);
 }
 
-static void the_deepest_owner_wins_and_root_has_the_rest(void **state)
+static void the_deepest_matching_team_owns_an_alert_or_else_root(void **state)
 {
     (void)state;
     struct global_config *c;
@@ -120,7 +120,7 @@ static void the_deepest_owner_wins_and_root_has_the_rest(void **state)
     global_config_unref(c);
 }
 
-static void rules_are_tried_in_order_and_end_in_the_default(void **state)
+static void the_first_matching_rule_applies_or_else_the_default(void **state)
 {
     (void)state;
     struct global_config *c;
@@ -157,7 +157,7 @@ static void rules_are_tried_in_order_and_end_in_the_default(void **state)
 }
 
 /* Otherwise a chat channel would show the incident as firing forever. */
-static void whoever_is_paged_hears_of_the_end(void **state)
+static void send_resolved_defaults_to_true(void **state)
 {
     struct global_config *c = NULL;
     const struct receiver *r;
@@ -177,7 +177,7 @@ static void whoever_is_paged_hears_of_the_end(void **state)
     global_config_unref(c);
 }
 
-static void the_secret_is_set_once_read(void **state)
+static void the_cluster_secret_is_validated_and_trimmed(void **state)
 {
     (void)state;
     struct global_config *c;
@@ -204,7 +204,7 @@ static void the_secret_is_set_once_read(void **state)
 
 #define REST RECEIVERS POLICIES
 
-static void mistakes_have_lines(void **state)
+static void errors_include_line_numbers(void **state)
 {
     (void)state;
     static const struct {
@@ -286,10 +286,10 @@ static void mistakes_have_lines(void **state)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-        assert_string_equal(mistakes(cases[i].text), cases[i].want);
+        assert_string_equal(config_errors(cases[i].text), cases[i].want);
 }
 
-static void ties_are_found(void **state)
+static void overlapping_teams_at_the_same_depth_are_rejected(void **state)
 {
     (void)state;
     static const struct {
@@ -329,19 +329,19 @@ static void ties_are_found(void **state)
                                     REST "teams:\n" ROOT "- {name: a, owns: %s}\n"
                                          "- {name: b, owns: %s}\n",
                                     cases[i].a, cases[i].b);
-        const char *got = mistakes(text.p);
+        const char *got = config_errors(text.p);
 
         if (cases[i].tie)
             assert_non_null(strstr(got, "14: tie: teams \"a\" and \"b\""));
         else
             assert_string_equal(got, "");
     }
-    assert_string_equal(mistakes(REST "teams:\n" ROOT "- {name: a, owns: [x=y]}\n"
-                                      "- {name: b, parent: a, owns: [x=y]}\n"),
+    assert_string_equal(config_errors(REST "teams:\n" ROOT "- {name: a, owns: [x=y]}\n"
+                                           "- {name: b, parent: a, owns: [x=y]}\n"),
                         ""); /* Teams at different depths do not tie. */
 }
 
-static void thousands_of_teams_load_in_moments(void **state)
+static void thousands_of_teams_load_quickly(void **state)
 {
     (void)state;
     struct buf b;
@@ -377,13 +377,13 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(teams_policies_and_roles_are_linked),
-        cmocka_unit_test(the_deepest_owner_wins_and_root_has_the_rest),
-        cmocka_unit_test(rules_are_tried_in_order_and_end_in_the_default),
-        cmocka_unit_test(whoever_is_paged_hears_of_the_end),
-        cmocka_unit_test(the_secret_is_set_once_read),
-        cmocka_unit_test(mistakes_have_lines),
-        cmocka_unit_test(ties_are_found),
-        cmocka_unit_test(thousands_of_teams_load_in_moments),
+        cmocka_unit_test(the_deepest_matching_team_owns_an_alert_or_else_root),
+        cmocka_unit_test(the_first_matching_rule_applies_or_else_the_default),
+        cmocka_unit_test(send_resolved_defaults_to_true),
+        cmocka_unit_test(the_cluster_secret_is_validated_and_trimmed),
+        cmocka_unit_test(errors_include_line_numbers),
+        cmocka_unit_test(overlapping_teams_at_the_same_depth_are_rejected),
+        cmocka_unit_test(thousands_of_teams_load_quickly),
     };
 
     return cmocka_run_group_tests(tests, setup, teardown);

@@ -34,7 +34,7 @@ static int berlin(struct str location, int64_t wall_ms, void *arg) /* Valid for 
     return wall_ms < INT64_C(1774746000000) ? 3600 : 7200;
 }
 
-static const char *found(const char *policies, const char *teams)
+static const char *coverage_warnings(const char *policies, const char *teams)
 {
     static const int64_t monday_ms = INT64_C(1767571200000); /* 2026-01-05 */
     struct global_config *c = NULL;
@@ -59,39 +59,42 @@ static const char *found(const char *policies, const char *teams)
 
 #define ROOT "- {name: root, escalation_policy: p, roles: {primary: all, second: day}}\n"
 
-static void an_hour_without_anybody_is_found(void **state)
+static void a_gap_in_coverage_is_reported(void **state)
 {
     (void)state;
     const char *text;
 
-    assert_string_equal(found("- {name: p, steps: [{notify: [{role: primary}]}]}\n", ROOT), "");
     assert_string_equal(
-        found("- {name: p, steps: [{notify: [{schedule: day}]}]}\n", ROOT),
+        coverage_warnings("- {name: p, steps: [{notify: [{role: primary}]}]}\n", ROOT), "");
+    assert_string_equal(
+        coverage_warnings("- {name: p, steps: [{notify: [{schedule: day}]}]}\n", ROOT),
         "14: team \"root\": for 544 h of the next 30 days its escalation policy \"p\" finds "
         "nobody: "
         "2026-01-05T00:00:00Z to 2026-01-05T09:00:00Z, 2026-01-05T17:00:00Z to "
         "2026-01-06T09:00:00Z, 2026-01-06T17:00:00Z to 2026-01-07T09:00:00Z and 20 times more\n");
     /* Hours that another step covers are not reported. */
     assert_string_equal(
-        found("- {name: p, steps: [{notify: [{schedule: day}]}, {notify: [{schedule: late}]}, "
-              "{notify: [{schedule: day}]}]}\n",
-              ROOT),
+        coverage_warnings(
+            "- {name: p, steps: [{notify: [{schedule: day}]}, {notify: [{schedule: late}]}, "
+            "{notify: [{schedule: day}]}]}\n",
+            ROOT),
         "14: team \"root\": for 294 h of the next 30 days its escalation policy \"p\" finds "
         "nobody: "
         "2026-01-05T00:00:00Z to 2026-01-05T09:00:00Z, 2026-01-06T00:00:00Z to "
         "2026-01-06T09:00:00Z, 2026-01-07T00:00:00Z to 2026-01-07T09:00:00Z and 27 times more\n");
     assert_string_equal(
-        found("- {name: p, steps: [{notify: [{schedule: day}, {user: ann}]}]}\n", ROOT), "");
+        coverage_warnings("- {name: p, steps: [{notify: [{schedule: day}, {user: ann}]}]}\n", ROOT),
+        "");
     /* Each team is checked with its own roles, including steps that page its parent. */
-    text = found("- {name: p, steps: [{notify: [{role: primary}]}]}\n"
-                 "- {name: q, steps: [{notify: [{team: parent}]}]}\n",
-                 ROOT "- {name: a, owns: [x=y], roles: {primary: day}}\n"
-                      "- {name: b, owns: [x=z], escalation_policy: q}\n");
+    text = coverage_warnings("- {name: p, steps: [{notify: [{role: primary}]}]}\n"
+                             "- {name: q, steps: [{notify: [{team: parent}]}]}\n",
+                             ROOT "- {name: a, owns: [x=y], roles: {primary: day}}\n"
+                                  "- {name: b, owns: [x=z], escalation_policy: q}\n");
     assert_contains(text, "16: team \"a\": for 544 h");
     assert_lacks(text, "17: ");
 }
 
-static void a_start_that_no_clock_shows_is_told(void **state)
+static void a_nonexistent_or_distant_start_time_is_reported(void **state)
 {
     (void)state;
     struct person p = {.user = {.name = STR_INIT("ann")}};
@@ -125,7 +128,7 @@ static void a_start_that_no_clock_shows_is_told(void **state)
 
 /* The rotation changes daily but applies only on weekdays. With seven users, two of them always
  * fall on the weekend. */
-static void who_never_has_a_turn_is_told(void **state)
+static void a_user_who_is_never_on_call_is_reported(void **state)
 {
     static struct interval_range week = {1, 5};
     static const char *const names[] = {"a", "b", "c", "d", "e", "f", "g"};
@@ -159,13 +162,13 @@ static void who_never_has_a_turn_is_told(void **state)
     }
 }
 
-static void a_layer_that_another_one_hides_is_told(void **state)
+static void a_layer_hidden_by_another_is_reported(void **state)
 {
     static const struct person v[2] = {{.user = {.name = STR_INIT("a")}},
                                        {.user = {.name = STR_INIT("b")}}};
     static const struct {
         int64_t hours_later;
-        bool limited, told;
+        bool limited, warns;
     } cases[] = {{12, false, true}, {0, false, true}, {12, true, false}, {14 * 24, false, false}};
     static struct interval_range evening = {18 * 60, 24 * 60};
     struct interval entry = {.fields = {[INTERVAL_TIMES] = {true, &evening, 1}}};
@@ -191,7 +194,7 @@ static void a_layer_that_another_one_hides_is_told(void **state)
         mistakes_init(&m);
         coverage_check(&c, layers[0].start_local_ms, (struct interval_zones){0}, &m);
         assert_string_equal(config_text_mistakes(arena, &m),
-                            cases[i].told
+                            cases[i].warns
                                 ? "7: schedule \"s\": nobody is on call by this layer, as "
                                   "the one on line 8 always has somebody: give that one "
                                   "time_intervals\n"
@@ -200,30 +203,31 @@ static void a_layer_that_another_one_hides_is_told(void **state)
     }
 }
 
-static void the_last_step_must_wake_somebody(void **state)
+static void a_last_step_with_only_mail_or_chat_is_reported(void **state)
 {
     (void)state;
 
     assert_string_equal(
-        found("- {name: p, steps: [{notify: [{user: ann}]}, {notify: [{receiver: "
-              "chat}, {user: joe}]}]}\n",
-              ROOT),
+        coverage_warnings("- {name: p, steps: [{notify: [{user: ann}]}, {notify: [{receiver: "
+                          "chat}, {user: joe}]}]}\n",
+                          ROOT),
         "12: escalation policy \"p\" ends in receivers that wake nobody: mail and chat "
         "only\n");
-    assert_string_equal(found("- {name: p, steps: [{notify: [{receiver: chat}]}, {notify: [{role: "
-                              "primary}]}]}\n",
-                              ROOT),
-                        "");
+    assert_string_equal(
+        coverage_warnings("- {name: p, steps: [{notify: [{receiver: chat}]}, {notify: [{role: "
+                          "primary}]}]}\n",
+                          ROOT),
+        "");
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_hour_without_anybody_is_found),
-        cmocka_unit_test(a_start_that_no_clock_shows_is_told),
-        cmocka_unit_test(who_never_has_a_turn_is_told),
-        cmocka_unit_test(a_layer_that_another_one_hides_is_told),
-        cmocka_unit_test(the_last_step_must_wake_somebody),
+        cmocka_unit_test(a_gap_in_coverage_is_reported),
+        cmocka_unit_test(a_nonexistent_or_distant_start_time_is_reported),
+        cmocka_unit_test(a_user_who_is_never_on_call_is_reported),
+        cmocka_unit_test(a_layer_hidden_by_another_is_reported),
+        cmocka_unit_test(a_last_step_with_only_mail_or_chat_is_reported),
     };
     int failed;
 

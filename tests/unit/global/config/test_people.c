@@ -19,7 +19,7 @@
 static struct arena *arena;
 static struct config_report report;
 
-static bool known(struct str location, void *arg)
+static bool is_known_zone(struct str location, void *arg)
 {
     (void)arg;
     return str_eq_c(location, "Europe/Berlin");
@@ -32,7 +32,7 @@ static struct global_config *parse(const char *text)
     config_report_clear(&report);
     config_report_init(&report, STR("global.yml"));
     if (global_config_parse(str_from(text), MATCHER_FALLBACK, &c, &report) == 0 &&
-        global_config_check_zones(c, &report, known, NULL) == 0)
+        global_config_check_zones(c, &report, is_known_zone, NULL) == 0)
         return c;
     global_config_unref(c);
     return NULL;
@@ -69,7 +69,7 @@ static void users_and_schedules_are_linked(void **state)
     global_config_unref(c);
 }
 
-static void mistakes_say_what_to_do(void **state)
+static void errors_explain_how_to_fix_them(void **state)
 {
     (void)state;
     static const struct {
@@ -124,7 +124,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(users_and_schedules_are_linked),
-        cmocka_unit_test(mistakes_say_what_to_do),
+        cmocka_unit_test(errors_explain_how_to_fix_them),
     };
     int failed;
 

@@ -50,16 +50,16 @@ static const char *on_call(const struct schedule *s, struct schedule_overrides o
 static const struct schedule_overrides none;
 static const struct person *const two[] = {&ann, &bob};
 
-static struct schedule_layer turns(const char *start, int64_t every_ms)
+static struct schedule_layer rotation(const char *start, int64_t every_ms)
 {
     return (struct schedule_layer){
         .people = two, .people_n = 2, .start_local_ms = at(start), .every_ms = every_ms};
 }
 
-static void a_week_ends_at_the_same_hour_whatever_the_clock_does(void **state)
+static void a_weekly_handoff_keeps_its_local_time_across_dst(void **state)
 {
     (void)state;
-    struct schedule_layer layer = turns("2026-01-05 09:00:00", 7 * MS_PER_DAY);
+    struct schedule_layer layer = rotation("2026-01-05 09:00:00", 7 * MS_PER_DAY);
     struct schedule s = {.time_zone = STR("Europe/Berlin"), .layers = &layer, .layers_n = 1};
 
     assert_string_equal(on_call(&s, none, "2026-01-05T07:59:59Z"), "nobody until 2026-01-05T08:00");
@@ -70,10 +70,10 @@ static void a_week_ends_at_the_same_hour_whatever_the_clock_does(void **state)
 }
 
 /* In March, the clocks jump from 02:00 to 03:00. In October, they go back from 03:00 to 02:00. */
-static void a_change_happens_once_where_its_hour_comes_never_or_twice(void **state)
+static void a_handoff_in_a_skipped_or_repeated_hour_happens_once(void **state)
 {
     (void)state;
-    struct schedule_layer layer = turns("2026-01-05 02:30:00", MS_PER_DAY);
+    struct schedule_layer layer = rotation("2026-01-05 02:30:00", MS_PER_DAY);
     struct schedule s = {.time_zone = STR("Europe/Berlin"), .layers = &layer, .layers_n = 1};
 
     assert_string_equal(on_call(&s, none, "2026-03-29T00:59:59Z"), "ann until 2026-03-29T01:00");
@@ -83,7 +83,7 @@ static void a_change_happens_once_where_its_hour_comes_never_or_twice(void **sta
     assert_string_equal(on_call(&s, none, "2026-10-25T01:10:00Z"), "bob until 2026-10-26T01:30");
 }
 
-static void the_last_layer_that_has_somebody_holds(void **state)
+static void the_last_layer_with_a_user_on_call_wins(void **state)
 {
     (void)state;
     static const struct person *const one[] = {&eve};
@@ -93,7 +93,7 @@ static void the_last_layer_that_has_somebody_holds(void **state)
             {[INTERVAL_TIMES] = {true, &morning, 1}, [INTERVAL_WEEKDAYS] = {true, weekend, 2}},
         .location = STR("Europe/Berlin")};
     struct schedule_layer layers[] = {
-        turns("2026-01-05 09:00:00", 7 * MS_PER_DAY),
+        rotation("2026-01-05 09:00:00", 7 * MS_PER_DAY),
         {.people = one, .people_n = 1, .every_ms = MS_PER_DAY, .only = {.v = &entry, .n = 1}},
     };
     struct schedule s = {.time_zone = STR("Europe/Berlin"), .layers = layers, .layers_n = 2};
@@ -115,10 +115,10 @@ static void the_last_layer_that_has_somebody_holds(void **state)
     assert_string_equal(on_call(&s, none, "2026-01-10T07:59:00Z"), "nobody until 2026-01-10T08:00");
 }
 
-static void overrides_apply_one_after_the_other(void **state)
+static void overrides_apply_in_order(void **state)
 {
     (void)state;
-    struct schedule_layer layer = turns("2026-01-05 09:00:00", 7 * MS_PER_DAY);
+    struct schedule_layer layer = rotation("2026-01-05 09:00:00", 7 * MS_PER_DAY);
     struct schedule s = {.time_zone = STR("Europe/Berlin"), .layers = &layer, .layers_n = 1};
     struct schedule_override v[] = {
         {.person = &bob,
@@ -148,10 +148,10 @@ static void overrides_apply_one_after_the_other(void **state)
 }
 
 /* A user who repeats or extends a swap does not intend to undo it. */
-static void who_has_swapped_does_not_swap_back_by_another_swap(void **state)
+static void a_second_swap_does_not_undo_the_first(void **state)
 {
     (void)state;
-    struct schedule_layer layer = turns("2026-01-05 09:00:00", 7 * MS_PER_DAY);
+    struct schedule_layer layer = rotation("2026-01-05 09:00:00", 7 * MS_PER_DAY);
     struct schedule s = {.time_zone = STR("Europe/Berlin"), .layers = &layer, .layers_n = 1};
     struct schedule_override v[] = {
         {.person = &bob,
@@ -175,11 +175,11 @@ static void who_has_swapped_does_not_swap_back_by_another_swap(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_week_ends_at_the_same_hour_whatever_the_clock_does),
-        cmocka_unit_test(a_change_happens_once_where_its_hour_comes_never_or_twice),
-        cmocka_unit_test(the_last_layer_that_has_somebody_holds),
-        cmocka_unit_test(overrides_apply_one_after_the_other),
-        cmocka_unit_test(who_has_swapped_does_not_swap_back_by_another_swap),
+        cmocka_unit_test(a_weekly_handoff_keeps_its_local_time_across_dst),
+        cmocka_unit_test(a_handoff_in_a_skipped_or_repeated_hour_happens_once),
+        cmocka_unit_test(the_last_layer_with_a_user_on_call_wins),
+        cmocka_unit_test(overrides_apply_in_order),
+        cmocka_unit_test(a_second_swap_does_not_undo_the_first),
     };
     int failed;
 

@@ -23,7 +23,7 @@ static uint64_t send_digest(struct world *w, const struct sums *s, uint64_t epoc
     return id;
 }
 
-static void test_match_and_difference(void **state)
+static void test_digest_reports_a_match_or_the_differing_buckets(void **state)
 {
     struct sums s = {{0}};
     struct world w;
@@ -50,7 +50,7 @@ static void test_match_and_difference(void **state)
 
 /* The edge's database was wiped, so its new epoch has no rows yet. The response lists the members
  * left from the previous epoch. */
-static void test_new_empty_epoch(void **state)
+static void test_new_empty_epoch_lists_the_old_members(void **state)
 {
     struct sums s = {{0}};
     struct world w;
@@ -63,7 +63,7 @@ static void test_new_empty_epoch(void **state)
     world_clear(&w);
 }
 
-static void test_at_most_16_buckets(void **state)
+static void test_response_lists_at_most_16_buckets(void **state)
 {
     struct sums s = {{0}};
     struct world w;
@@ -79,7 +79,7 @@ static void test_at_most_16_buckets(void **state)
     world_clear(&w);
 }
 
-static void test_bad_digests(void **state)
+static void test_malformed_digests_are_rejected(void **state)
 {
     static const char *const bodies[] = {
         "{\"v\":1,\"stream\":\"" UUID_A "\"}",
@@ -98,10 +98,10 @@ static void test_bad_digests(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_match_and_difference),
-        cmocka_unit_test(test_new_empty_epoch),
-        cmocka_unit_test(test_at_most_16_buckets),
-        cmocka_unit_test(test_bad_digests),
+        cmocka_unit_test(test_digest_reports_a_match_or_the_differing_buckets),
+        cmocka_unit_test(test_new_empty_epoch_lists_the_old_members),
+        cmocka_unit_test(test_response_lists_at_most_16_buckets),
+        cmocka_unit_test(test_malformed_digests_are_rejected),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

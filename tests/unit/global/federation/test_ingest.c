@@ -56,7 +56,7 @@ static void test_position_never_falls_behind_a_receipt(void **state)
 }
 
 /* If a batch is resent while its commit is in progress, the response waits for that commit. */
-static void test_resend_waits_too(void **state)
+static void test_resent_batch_waits_for_the_commit(void **state)
 {
     struct world w;
     uint64_t id;
@@ -74,7 +74,7 @@ static void test_resend_waits_too(void **state)
     world_clear(&w);
 }
 
-static void test_failed_commit_promises_nothing(void **state)
+static void test_failed_commit_sends_no_receipt(void **state)
 {
     struct world w;
     uint64_t first, second;
@@ -100,7 +100,7 @@ static void test_failed_commit_promises_nothing(void **state)
     world_clear(&w);
 }
 
-static void test_hole_needs_base(void **state)
+static void test_gap_in_rows_returns_need_base(void **state)
 {
     struct world w;
 
@@ -115,7 +115,7 @@ static void test_hole_needs_base(void **state)
     world_clear(&w);
 }
 
-static void test_epochs(void **state)
+static void test_old_epoch_is_fenced_and_new_epoch_starts_at_row_1(void **state)
 {
     struct world w;
     struct buf row;
@@ -143,7 +143,7 @@ static void test_epochs(void **state)
 }
 
 /* The edge was restored from an old backup and resends an alert that has since resolved. */
-static void test_a_newer_end_is_kept(void **state)
+static void test_row_from_a_backup_does_not_undo_a_newer_resolve(void **state)
 {
     static const struct {
         const char *more;
@@ -184,7 +184,7 @@ static uint64_t live(struct world *w, bool start, uint64_t seq, uint64_t fp, con
     return id;
 }
 
-static void test_live_window(void **state)
+static void test_live_window_runs_ahead_of_the_backlog(void **state)
 {
     struct world w;
 
@@ -215,7 +215,7 @@ static void test_live_window(void **state)
     world_clear(&w);
 }
 
-static void test_foreign_stream(void **state)
+static void test_stream_of_another_edge_is_rejected(void **state)
 {
     struct world w;
     uint64_t digest;
@@ -250,7 +250,7 @@ static void test_site_comes_from_the_certificate(void **state)
     world_clear(&w);
 }
 
-static void test_other_identities(void **state)
+static void test_wrong_identity_method_or_path_is_rejected(void **state)
 {
     struct world w;
     struct engine_input in = {.kind = ENGINE_REQUEST};
@@ -327,7 +327,7 @@ static void test_bad_batches_change_nothing(void **state)
 }
 
 /* A valid alert is never rejected because of its size. */
-static void test_long_texts_are_cut(void **state)
+static void test_long_labels_and_annotations_are_truncated(void **state)
 {
     struct world w;
     struct buf row;
@@ -362,7 +362,7 @@ static void test_long_texts_are_cut(void **state)
     world_clear(&w);
 }
 
-static void test_bound_of_members(void **state)
+static void test_number_of_members_is_limited(void **state)
 {
     struct world w;
 
@@ -375,7 +375,7 @@ static void test_bound_of_members(void **state)
     world_clear(&w);
 }
 
-static void test_metrics(void **state)
+static void test_metrics_count_rows_streams_and_members(void **state)
 {
     static const char *const want[] = {
         "tocsin_global_rows_total{result=\"applied\"} 1\n",
@@ -405,39 +405,39 @@ static void test_metrics(void **state)
 
 /* ---- Replay and ordering ---- */
 
-#define STORY 60
+#define TOTAL_ROWS 60
 
-struct piece {
+struct batch_range {
     uint64_t from, to;
     bool live, start;
 };
 
-static void story_rows(struct buf *rows, uint64_t from, uint64_t to)
+static void add_rows(struct buf *rows, uint64_t from, uint64_t to)
 {
     for (uint64_t seq = from; seq <= to; seq++)
         row_text(rows, seq, seq % 7, seq, seq / 7 % 2 == 0 ? "firing" : "resolved");
 }
 
-static int send_piece(struct world *w, struct piece p)
+static int send_range(struct world *w, struct batch_range p)
 {
     struct buf rows;
     uint64_t id;
 
     buf_init(&rows, 0);
-    story_rows(&rows, p.from, p.to);
+    add_rows(&rows, p.from, p.to);
     id = world_batch(w, fra_e1, UUID_A, 1, p.live ? "live" : "backlog", p.start, p.from, p.to,
                      rows.p, "");
     buf_clear(&rows);
     return world_status(w, id);
 }
 
-static uint64_t told_in_order(void)
+static uint64_t digest_of_ordered_batch(void)
 {
     struct world w;
     uint64_t digest;
 
     world_init(&w);
-    assert_int_equal(send_piece(&w, (struct piece){1, STORY, false, false}), 200);
+    assert_int_equal(send_range(&w, (struct batch_range){1, TOTAL_ROWS, false, false}), 200);
     digest = global_digest_alerts(world_global(&w));
     world_clear(&w);
     return digest;
@@ -445,9 +445,9 @@ static uint64_t told_in_order(void)
 
 /* Sends overlapping and repeated batches in random order, with restarts in between. Once the whole
  * backlog has been sent, the state must equal the result of a single ordered batch. */
-static void test_any_order_is_the_same(void **state)
+static void test_batch_order_does_not_affect_the_result(void **state)
 {
-    uint64_t want = told_in_order();
+    uint64_t want = digest_of_ordered_batch();
     struct rand r;
 
     (void)state;
@@ -457,25 +457,25 @@ static void test_any_order_is_the_same(void **state)
 
         world_init(&w);
         for (int i = 0; i < 40; i++) {
-            struct piece p = {.from = 1 + rand_below(&r, STORY)};
+            struct batch_range p = {.from = 1 + rand_below(&r, TOTAL_ROWS)};
 
-            p.to = p.from + rand_below(&r, STORY - p.from + 1);
+            p.to = p.from + rand_below(&r, TOTAL_ROWS - p.from + 1);
             p.live = rand_chance(&r, 6000);
             p.start = p.live && rand_chance(&r, 5000);
-            (void)send_piece(&w, p);
+            (void)send_range(&w, p);
             if (rand_chance(&r, 500))
                 world_restart(&w);
         }
-        for (uint64_t seq = 1; seq <= STORY; seq++)
-            assert_int_equal(send_piece(&w, (struct piece){seq, seq, false, false}), 200);
+        for (uint64_t seq = 1; seq <= TOTAL_ROWS; seq++)
+            assert_int_equal(send_range(&w, (struct batch_range){seq, seq, false, false}), 200);
         assert_true(global_digest_alerts(world_global(&w)) == want);
-        assert_int_equal(stream_find(world_global(&w), STR(UUID_A))->at.cursor, STORY);
+        assert_int_equal(stream_find(world_global(&w), STR(UUID_A))->at.cursor, TOTAL_ROWS);
         world_clear(&w);
     }
 }
 
 /* Every row that was confirmed by a receipt survives a crash. */
-static void test_crash_keeps_what_was_receipted(void **state)
+static void test_confirmed_rows_survive_a_crash(void **state)
 {
     struct rand r;
 
@@ -487,8 +487,8 @@ static void test_crash_keeps_what_was_receipted(void **state)
 
         world_init(&w);
         w.manual = true;
-        for (uint64_t seq = 1; seq <= STORY; seq++) {
-            if (send_piece(&w, (struct piece){seq, seq, false, false}) == 0 &&
+        for (uint64_t seq = 1; seq <= TOTAL_ROWS; seq++) {
+            if (send_range(&w, (struct batch_range){seq, seq, false, false}) == 0 &&
                 rand_chance(&r, 4000)) {
                 world_commit(&w);
                 cursor = seq;
@@ -502,13 +502,13 @@ static void test_crash_keeps_what_was_receipted(void **state)
         }
         world_commit(&w);
         w.manual = false;
-        assert_true(global_digest_alerts(world_global(&w)) == told_in_order());
+        assert_true(global_digest_alerts(world_global(&w)) == digest_of_ordered_batch());
         world_clear(&w);
     }
 }
 
 /* A batch from another site waits for only one slice of a large batch, not for all of it. */
-static void test_a_large_batch_is_taken_in_slices(void **state)
+static void test_large_batch_is_applied_in_slices(void **state)
 {
     struct world w;
     struct buf rows;
@@ -552,7 +552,7 @@ static void keep_member(struct global *g UNUSED, struct member *m UNUSED, struct
 }
 
 /* This test disables the eviction of resolved members, so they accumulate. */
-static void test_ends_have_a_bound_too(void **state)
+static void test_number_of_resolved_members_is_limited(void **state)
 {
     struct world w;
     uint64_t seq = 2;
@@ -577,23 +577,23 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_receipt_follows_commit),
         cmocka_unit_test(test_position_never_falls_behind_a_receipt),
-        cmocka_unit_test(test_resend_waits_too),
-        cmocka_unit_test(test_failed_commit_promises_nothing),
-        cmocka_unit_test(test_hole_needs_base),
-        cmocka_unit_test(test_epochs),
-        cmocka_unit_test(test_a_newer_end_is_kept),
-        cmocka_unit_test(test_live_window),
-        cmocka_unit_test(test_a_large_batch_is_taken_in_slices),
-        cmocka_unit_test(test_foreign_stream),
+        cmocka_unit_test(test_resent_batch_waits_for_the_commit),
+        cmocka_unit_test(test_failed_commit_sends_no_receipt),
+        cmocka_unit_test(test_gap_in_rows_returns_need_base),
+        cmocka_unit_test(test_old_epoch_is_fenced_and_new_epoch_starts_at_row_1),
+        cmocka_unit_test(test_row_from_a_backup_does_not_undo_a_newer_resolve),
+        cmocka_unit_test(test_live_window_runs_ahead_of_the_backlog),
+        cmocka_unit_test(test_large_batch_is_applied_in_slices),
+        cmocka_unit_test(test_stream_of_another_edge_is_rejected),
         cmocka_unit_test(test_site_comes_from_the_certificate),
-        cmocka_unit_test(test_other_identities),
+        cmocka_unit_test(test_wrong_identity_method_or_path_is_rejected),
         cmocka_unit_test(test_bad_batches_change_nothing),
-        cmocka_unit_test(test_long_texts_are_cut),
-        cmocka_unit_test(test_bound_of_members),
-        cmocka_unit_test(test_metrics),
-        cmocka_unit_test(test_any_order_is_the_same),
-        cmocka_unit_test(test_crash_keeps_what_was_receipted),
-        cmocka_unit_test(test_ends_have_a_bound_too),
+        cmocka_unit_test(test_long_labels_and_annotations_are_truncated),
+        cmocka_unit_test(test_number_of_members_is_limited),
+        cmocka_unit_test(test_metrics_count_rows_streams_and_members),
+        cmocka_unit_test(test_batch_order_does_not_affect_the_result),
+        cmocka_unit_test(test_confirmed_rows_survive_a_crash),
+        cmocka_unit_test(test_number_of_resolved_members_is_limited),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

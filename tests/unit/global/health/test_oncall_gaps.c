@@ -28,14 +28,14 @@
     "escalation_policies: [{name: p, steps: [{notify: [{role: primary}], delay: 1h}]}]\n" \
     "teams:\n" \
     "- {name: root, escalation_policy: p, roles: {primary: all}}\n" late
-#define NOBODY PEOPLE LATE("17", "18", "19") TEAMS_OF(TEAM_LATE)
-#define SOON PEOPLE LATE("15", "16", "17") TEAMS_OF(TEAM_LATE)
-#define SOMEBODY PEOPLE TEAMS_OF("- {name: disks, owns: ['service=\"disks\"']}\n")
+#define WITH_GAP PEOPLE LATE("17", "18", "19") TEAMS_OF(TEAM_LATE)
+#define WITH_EARLY_GAP PEOPLE LATE("15", "16", "17") TEAMS_OF(TEAM_LATE)
+#define WITHOUT_GAP PEOPLE TEAMS_OF("- {name: disks, owns: ['service=\"disks\"']}\n")
 #define GLOBALS \
     "cluster: {secret_file: key}\n" \
     "globals: [{name: g1, url: 'https://g1:9193'}, {name: g2, url: 'https://g2:9193'}]\n"
 
-#define TOLD_MS (35 * MS_PER_H + 46 * MS_PER_MIN + 40 * MS_PER_S) /* 16 Nov, 10:00. */
+#define NOTIFY_AFTER_MS (35 * MS_PER_H + 46 * MS_PER_MIN + 40 * MS_PER_S) /* 16 Nov, 10:00. */
 
 static void reload(struct world *w, const char *text)
 {
@@ -46,13 +46,13 @@ static void reload(struct world *w, const char *text)
     world_step(w, &in);
 }
 
-static void a_team_is_told_a_day_ahead_by_day(void **state)
+static void a_team_is_notified_a_day_ahead_during_daytime(void **state)
 {
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", NOBODY);
-    advance(&w, TOLD_MS - MS_PER_S);
+    world_init_config(&w, "g1", WITH_GAP);
+    advance(&w, NOTIFY_AFTER_MS - MS_PER_S);
     assert_int_equal(count(&w), 0);
     advance(&w, 2 * MS_PER_S);
     assert_int_equal(count(&w), 1);
@@ -75,9 +75,9 @@ static void a_team_is_told_a_day_ahead_by_day(void **state)
     world_clear(&w);
 }
 
-static void an_override_of_any_node_ends_it(void **state)
+static void an_override_on_any_node_resolves_the_incident(void **state)
 {
-    struct cluster_pair *p = pair_new(SOON GLOBALS, NULL);
+    struct cluster_pair *p = pair_new(WITH_EARLY_GAP GLOBALS, NULL);
     uint64_t request;
 
     (void)state;
@@ -108,19 +108,19 @@ static void an_override_of_any_node_ends_it(void **state)
     pair_free(p);
 }
 
-static void a_reload_ends_it_and_may_begin_it_at_once(void **state)
+static void a_reload_opens_or_resolves_the_incident_immediately(void **state)
 {
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", SOMEBODY);
-    advance(&w, TOLD_MS + 5 * MS_PER_H);
+    world_init_config(&w, "g1", WITHOUT_GAP);
+    advance(&w, NOTIFY_AFTER_MS + 5 * MS_PER_H);
     assert_int_equal(count(&w), 0);
-    reload(&w, NOBODY);
+    reload(&w, WITH_GAP);
     advance(&w, 1);
     assert_int_equal(count(&w), 1);
     assert_false(newest(&w)->resolved);
-    reload(&w, SOMEBODY); /* Removes the schedule and one of the teams. */
+    reload(&w, WITHOUT_GAP); /* Removes the schedule and one of the teams. */
     advance(&w, 1);
     assert_true(newest(&w)->resolved);
     world_clear(&w);
@@ -129,9 +129,9 @@ static void a_reload_ends_it_and_may_begin_it_at_once(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_team_is_told_a_day_ahead_by_day),
-        cmocka_unit_test(an_override_of_any_node_ends_it),
-        cmocka_unit_test(a_reload_ends_it_and_may_begin_it_at_once),
+        cmocka_unit_test(a_team_is_notified_a_day_ahead_during_daytime),
+        cmocka_unit_test(an_override_on_any_node_resolves_the_incident),
+        cmocka_unit_test(a_reload_opens_or_resolves_the_incident_immediately),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

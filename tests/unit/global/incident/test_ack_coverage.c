@@ -4,7 +4,7 @@
 
 /* Starts g1 with paging duty for two sites. An alert fires in fra1 and is paged and
  * acknowledged. */
-static void begin(struct world *w, const char *config)
+static void setup(struct world *w, const char *config)
 {
     world_init_config(w, "g1", config);
     grant(w, fra_e1, UUID_A);
@@ -18,7 +18,7 @@ static void begin(struct world *w, const char *config)
 
 /* Advances the time while both sites renew g1's paging duty and every receiver accepts every
  * page. */
-static void pass(struct world *w, int64_t ms)
+static void run(struct world *w, int64_t ms)
 {
     for (; ms > 0; ms -= 10000) {
         grant(w, fra_e1, UUID_A);
@@ -29,7 +29,7 @@ static void pass(struct world *w, int64_t ms)
 }
 
 /* Asserts that the page lists the new alerts before the acknowledged alert. */
-static void assert_old_ones_last(const char *body)
+static void assert_new_alerts_first(const char *body)
 {
     const char *old = strstr(body, "\"fingerprint\":\"0000000000000001\"");
 
@@ -38,54 +38,54 @@ static void assert_old_ones_last(const char *body)
     assert_true(strstr(body, "\"fingerprint\":\"0000000000000007\"") < old);
 }
 
-static void an_ack_covers_what_its_node_knew(void **state)
+static void an_ack_covers_only_the_alerts_its_node_knew(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, ONE);
-    pass(&w, 60000);
+    setup(&w, ONE);
+    run(&w, 60000);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
-    pass(&w, 10000);
+    run(&w, 10000);
     SAY(&w, ams_e1, UUID_B, .seq = 1, .fp = 7);
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
-    pass(&w, 19999);
+    run(&w, 19999);
     assert_int_equal(w.sent.n, 1);
     /* 30 s after the first new alert, the policy's first step gets one page for both alerts. */
-    pass(&w, 1);
+    run(&w, 1);
     assert_int_equal(w.sent.n, 2);
     assert_int_equal(pages_to(&w, "http://pager/"), 2);
     assert_non_null(strstr(last_page(&w)->body, "\"reason\":\"new_alerts:1\""));
     assert_non_null(strstr(last_page(&w)->body, "ams1"));
-    assert_old_ones_last(last_page(&w)->body);
+    assert_new_alerts_first(last_page(&w)->body);
     assert_non_null(strstr(last_page(&w)->body, "\"possible_duplicate\":\"\""));
     assert_string_equal(incident_state(newest(&w)), "triggered");
     assert_answer(&w, act(&w, newest(&w), "", ""), 200, "\"new_alerts\":2,");
     assert_answer(&w, act(&w, newest(&w), "", ""), 200, "\"suppressed\":\"\",\"covered\":true,");
     assert_answer(&w, act(&w, newest(&w), "", ""), 200, "\"suppressed\":\"\",\"covered\":false,");
     assert_answer(&w, act(&w, newest(&w), "", ""), 200, "\"holds\":true,\"covers\":\"alerts\"}");
-    pass(&w, 2 * MS_PER_MIN); /* The second step is due. */
+    run(&w, 2 * MS_PER_MIN); /* The second step is due. */
     assert_int_equal(pages_to(&w, "http://lead/"), 1);
     assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "true");
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
-    pass(&w, 10 * MS_PER_MIN);
+    run(&w, 10 * MS_PER_MIN);
     assert_int_equal(pages_to(&w, "http://pager/"), 2);
     world_clear(&w);
 }
 
 /* A later lap runs to the end of the policy like the first lap, and no two pages have the same
  * dedup key. */
-static void a_lap_goes_through_the_whole_policy(void **state)
+static void a_new_lap_runs_the_whole_policy(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, ONE);
+    setup(&w, ONE);
     SAY(&w, ams_e1, UUID_B, .seq = 1, .fp = 7);
-    pass(&w, 30000 + 10 * MS_PER_MIN - 1);
+    run(&w, 30000 + 10 * MS_PER_MIN - 1);
     assert_int_equal(pages_to(&w, "http://pager/"), 3); /* The original page plus two rounds. */
     assert_int_equal(newest(&w)->at.phase, 0);
-    pass(&w, 1);
+    run(&w, 1);
     assert_int_equal(newest(&w)->at.phase, 1);
     assert_int_equal(newest(&w)->at.lap, 1);
     for (size_t a = 0; a < w.sent.n; a++) {
@@ -100,35 +100,35 @@ static void a_lap_goes_through_the_whole_policy(void **state)
 
 /* An alert is identified by its site and fingerprint. It stays covered no matter which edge reports
  * it or how often it flaps while the incident is open. */
-static void what_was_known_stays_covered(void **state)
+static void a_known_alert_stays_covered(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, ONE);
+    setup(&w, ONE);
     SAY(&w, fra_e2, UUID_C, .seq = 1);
     SAY(&w, fra_e2, UUID_C, .seq = 2, .fp = 2, .episode = 2);
-    pass(&w, 10000);
+    run(&w, 10000);
     assert_int_equal(newest(&w)->new_alerts.n, 1);
     /* The second ack also covers the new alert. */
     assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "true");
     assert_int_equal(newest(&w)->new_alerts.n, 0);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     SAY(&w, fra_e2, UUID_C, .seq = 3, .state = "resolved");
-    pass(&w, 60000);
+    run(&w, 60000);
     SAY(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
-    pass(&w, 60000);
+    run(&w, 60000);
     world_restart(&w);
-    pass(&w, 10 * MS_PER_MIN);
+    run(&w, 10 * MS_PER_MIN);
     assert_int_equal(count(&w), 1);
     assert_int_equal(w.sent.n, 1);
     SAY(&w, fra_e1, UUID_A, .seq = 4, .fp = 4, .episode = 4);
-    pass(&w, 30000);
+    run(&w, 30000);
     assert_int_equal(w.sent.n, 2);
     world_clear(&w);
 }
 
-static void say_ahead(struct world *w, uint64_t seq)
+static void send_live_row(struct world *w, uint64_t seq)
 {
     char row[256];
 
@@ -142,7 +142,7 @@ static void say_ahead(struct world *w, uint64_t seq)
 
 /* During an alert storm, an edge sends some rows ahead of its backlog, each in a separate window.
  * An ack covers every row that has arrived, but not the rows in the gaps between them. */
-static void what_came_ahead_of_others_is_covered(void **state)
+static void rows_sent_ahead_of_the_backlog_are_covered(void **state)
 {
     struct world w;
 
@@ -150,8 +150,8 @@ static void what_came_ahead_of_others_is_covered(void **state)
     world_init_config(&w, "g1", ONE);
     grant(&w, fra_e1, UUID_A);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
-    say_ahead(&w, 15);
-    say_ahead(&w, 19);
+    send_live_row(&w, 15);
+    send_live_row(&w, 19);
     deliver_all(&w);
     assert_int_equal(newest(&w)->members_n, 3);
     assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "true");
@@ -163,55 +163,55 @@ static void what_came_ahead_of_others_is_covered(void **state)
     world_clear(&w);
 }
 
-static void what_is_new_and_ends_at_once_wakes_nobody(void **state)
+static void a_new_alert_that_resolves_quickly_is_not_paged(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, ONE);
+    setup(&w, ONE);
     SAY(&w, ams_e1, UUID_B, .seq = 1);
-    pass(&w, 20000);
+    run(&w, 20000);
     SAY(&w, ams_e1, UUID_B, .seq = 2, .state = "resolved");
-    pass(&w, 60000);
+    run(&w, 60000);
     SAY(&w, ams_e1, UUID_B, .seq = 3, .fp = 3, .episode = 3, .suppressed = "silence:1");
-    pass(&w, 60000);
+    run(&w, 60000);
     assert_int_equal(w.sent.n, 1);
     SAY(&w, ams_e1, UUID_B, .seq = 4, .fp = 3, .episode = 3);
-    pass(&w, 30000);
+    run(&w, 30000);
     assert_int_equal(w.sent.n, 2);
     SAY(&w, ams_e1, UUID_B, .seq = 5, .fp = 3, .episode = 3, .state = "resolved");
     assert_string_equal(incident_state(newest(&w)),
                         "acknowledged"); /* The first ack covers the remaining alert. */
-    pass(&w, 10 * MS_PER_MIN);
+    run(&w, 10 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 2);
     world_clear(&w);
 }
 
 /* Each new alert fires after the previous one has been paged and acknowledged. `apart_min` lists
  * the expected minutes between consecutive pages. */
-static void laps_begin_ever_farther_apart(void **state)
+static void the_interval_between_laps_increases(void **state)
 {
     static const int64_t apart_min[] = {5, 10, 20, 40, 60, 60};
     struct world w;
     uint64_t seq = 2;
 
     (void)state;
-    begin(&w, ONE);
+    setup(&w, ONE);
     SAY(&w, ams_e1, UUID_B, .seq = 1);
-    pass(&w, 30000);
+    run(&w, 30000);
     for (size_t n = 0; n < ARRAY_SIZE(apart_min); n++, seq++) {
         size_t sent = w.sent.n;
 
         assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "true");
         SAY(&w, ams_e1, UUID_B, .seq = seq, .fp = seq, .episode = seq);
         for (int64_t min = 1; min < apart_min[n]; min++) {
-            pass(&w, MS_PER_MIN);
+            run(&w, MS_PER_MIN);
             if (min % 15 == 0) /* Keep the ack from timing out. */
                 newest(&w)->acks.v[newest(&w)->acks.n - 1].at_mono_ms = w.now.mono_ms;
         }
-        pass(&w, MS_PER_MIN - 1);
+        run(&w, MS_PER_MIN - 1);
         assert_int_equal(w.sent.n, sent);
-        pass(&w, 1);
+        run(&w, 1);
         assert_int_equal(w.sent.n, sent + 1);
         if (n == 1)
             world_restart(&w);
@@ -219,7 +219,7 @@ static void laps_begin_ever_farther_apart(void **state)
     world_clear(&w);
 }
 
-static void what_is_worse_does_not_wait_for_the_last_lap(void **state)
+static void a_higher_severity_skips_the_interval_between_laps(void **state)
 {
     struct world w;
 
@@ -229,7 +229,7 @@ static void what_is_worse_does_not_wait_for_the_last_lap(void **state)
     for (uint64_t n = 1; n < 4; n++) {
         SAY(&w, fra_e1, UUID_A, .seq = n, .fp = n, .episode = n,
             .severity = n < 3 ? "warning" : "critical");
-        pass(&w, 30000);
+        run(&w, 30000);
         assert_int_equal(w.sent.n, n);
         assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "true");
     }
@@ -238,34 +238,34 @@ static void what_is_worse_does_not_wait_for_the_last_lap(void **state)
 
 /* Each comment is recorded as an ack. Even at the limit, a new ack takes effect and the alerts of
  * the earliest acks stay covered. */
-static void there_is_room_for_another_ack(void **state)
+static void a_new_ack_takes_effect_at_the_ack_limit(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, ONE);
+    setup(&w, ONE);
     for (int n = 0; n < INCIDENT_ACKS_MAX + 5; n++)
         (void)act(&w, newest(&w), "ack", "{\"comment\":\"still at it\"}");
     SAY(&w, ams_e1, UUID_B, .seq = 1, .fp = 7);
-    pass(&w, MS_PER_MIN);
+    run(&w, MS_PER_MIN);
     assert_int_equal(pages_to(&w, "http://pager/"), 2);
     assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "true");
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
     assert_int_equal(newest(&w)->new_alerts.n, 0);
-    pass(&w, 10 * MS_PER_MIN);
+    run(&w, 10 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 2);
     assert_int_equal(newest(&w)->acks.n, INCIDENT_ACKS_MAX);
     world_clear(&w);
 }
 
-static void a_rule_may_have_acks_cover_the_whole_incident(void **state)
+static void a_rule_can_make_acks_cover_the_whole_incident(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, RECEIVERS TEAMS POLICIES "rules: [{name: whole, ack_covers: incident}]\n");
+    setup(&w, RECEIVERS TEAMS POLICIES "rules: [{name: whole, ack_covers: incident}]\n");
     SAY(&w, ams_e1, UUID_B, .seq = 1);
-    pass(&w, 15 * MS_PER_MIN);
+    run(&w, 15 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 1);
     assert_answer(&w, act(&w, newest(&w), "", ""), 200, "\"covers\":\"incident\"}");
     world_clear(&w);
@@ -288,32 +288,32 @@ static void a_rule_may_have_acks_cover_the_whole_incident(void **state)
     "cluster: {secret_file: key}\n" \
     "globals: [{name: g1, url: 'https://g1:9193'}, {name: g2, url: 'https://g2:9193'}]\n"
 
-static void whoever_has_acknowledged_is_paged_first(void **state)
+static void the_acknowledging_user_is_paged_first(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, ONE_ALICE);
+    setup(&w, ONE_ALICE);
     SAY(&w, ams_e1, UUID_B, .seq = 1);
     assert_answer(&w, act(&w, newest(&w), "", ""), 200, "\"next\":[\"alice\"]");
-    pass(&w, 29999);
+    run(&w, 29999);
     assert_int_equal(w.sent.n, 1);
-    pass(&w, 1);
+    run(&w, 1);
     assert_int_equal(pages_to(&w, "http://push/"), 1);
     assert_non_null(strstr(last_page(&w)->body, "\"reason\":\"new_alerts:1\""));
     assert_answer(&w, act(&w, newest(&w), "", ""), 200, "\"next\":[\"pager\"]");
-    pass(&w, MS_PER_MIN); /* Alice's notification rules apply. */
+    run(&w, MS_PER_MIN); /* Alice's notification rules apply. */
     assert_int_equal(pages_to(&w, "http://call/"), 1);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "true");
-    pass(&w, 10 * MS_PER_MIN);
+    run(&w, 10 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 3);
     world_clear(&w);
 }
 
 /* If the user acknowledged while on call and their shift has ended, their successor is paged
  * instead. A user who acknowledged without being on call is still paged first. */
-static void whoever_has_taken_over_is_paged_instead(void **state)
+static void the_next_on_call_user_is_paged_after_a_shift_change(void **state)
 {
     static const char config[] = RECEIVERS ALICE_AND_BOB
         "schedules:\n" /* Alice's shift ends about seven minutes into the test. */
@@ -327,10 +327,10 @@ static void whoever_has_taken_over_is_paged_instead(void **state)
         struct world w;
 
         (void)snprintf(text, sizeof(text), config, volunteer ? "bob" : "alice, bob");
-        begin(&w, text);
-        pass(&w, 8 * MS_PER_MIN);
+        setup(&w, text);
+        run(&w, 8 * MS_PER_MIN);
         SAY(&w, ams_e1, UUID_B, .seq = 1);
-        pass(&w, 30000);
+        run(&w, 30000);
         assert_int_equal(w.sent.n, 2);
         assert_int_equal(pages_to(&w, "http://push/"), 1);
         assert_int_equal(pages_to(&w, "http://lead/"), 1);
@@ -342,24 +342,24 @@ static void whoever_has_taken_over_is_paged_instead(void **state)
 
 /* If the user who acknowledged does not respond within the delay of the first step, that step is
  * paged, even after a restart. */
-static void who_does_not_answer_is_followed_by_the_policy(void **state)
+static void the_policy_starts_if_the_acker_does_not_respond(void **state)
 {
     (void)state;
     for (int restart = 0; restart < 2; restart++) {
         struct world w;
 
-        begin(&w, ONE_ALICE);
+        setup(&w, ONE_ALICE);
         SAY(&w, ams_e1, UUID_B, .seq = 1);
-        pass(&w, 30000);
+        run(&w, 30000);
         if (restart)
             world_restart(&w);
-        pass(&w, 2 * MS_PER_MIN - 1);
+        run(&w, 2 * MS_PER_MIN - 1);
         assert_int_equal(pages_to(&w, "http://pager/"), 1);
-        pass(&w, 1);
+        run(&w, 1);
         assert_int_equal(pages_to(&w, "http://pager/"), 2);
         assert_int_equal(pages_to(&w, "http://lead/"), 0);
         assert_non_null(strstr(last_page(&w)->body, "\"reason\":\"new_alerts:1\""));
-        pass(&w, 2 * MS_PER_MIN);
+        run(&w, 2 * MS_PER_MIN);
         assert_int_equal(pages_to(&w, "http://lead/"), 1);
         assert_int_equal(pages_to(&w, "http://push/"), 1);
         assert_int_equal(pages_to(&w, "http://call/"), 1);
@@ -367,24 +367,24 @@ static void who_does_not_answer_is_followed_by_the_policy(void **state)
     }
 }
 
-static void who_cannot_be_reached_is_followed_sooner(void **state)
+static void the_policy_starts_sooner_if_the_acker_is_unreachable(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, RECEIVERS ALICE_ONCE TEAMS POLICIES RULES);
+    setup(&w, RECEIVERS ALICE_ONCE TEAMS POLICIES RULES);
     SAY(&w, ams_e1, UUID_B, .seq = 1);
     stay(&w, fra_e1, UUID_A, 30000);
     assert_int_equal(pages_to(&w, "http://lead/"), 1);
     deliver(&w, w.sent.n - 1, SEND_ANSWERED, 400);
-    pass(&w, 30000);
+    run(&w, 30000);
     assert_int_equal(pages_to(&w, "http://pager/"), 2);
     world_clear(&w);
 }
 
 /* ---- Multiple nodes ---- */
 
-static void carry(struct relay *r, struct world *from, struct world *to)
+static void relay_all(struct relay *r, struct world *from, struct world *to)
 {
     for (int n = 0; n < 3; n++)
         relay(r, from, to, fra_e1, UUID_A);
@@ -405,7 +405,7 @@ static void the_next_node_knows_what_an_ack_covers(void **state)
         SAY(n == 0 ? &a : &b, fra_e1, UUID_A, .seq = 1);
     deliver_all(&a);
     (void)act(&a, newest(&a), "ack", "");
-    carry(&ab, &a, &b);
+    relay_all(&ab, &a, &b);
     SAY(&b, fra_e2, UUID_C, .seq = 1);
     SAY(&b, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
     assert_int_equal(newest(&b)->new_alerts.n, 1);
@@ -436,7 +436,7 @@ static void take_over(const char *config, struct world *b)
         if (seq == 1)
             (void)act(&a, newest(&a), "ack", "");
         advance(b, 30000);
-        carry(&ab, &a, b);
+        relay_all(&ab, &a, b);
     }
     assert_int_equal(a.sent.n, 2);
     assert_int_equal(newest(b)->at.lap, 1);
@@ -448,7 +448,7 @@ static void take_over(const char *config, struct world *b)
     stay(b, fra_e1, UUID_A, 1000);
 }
 
-static void a_lap_is_taken_over(void **state)
+static void the_next_node_continues_a_lap(void **state)
 {
     struct world b;
 
@@ -474,7 +474,7 @@ static void an_ack_without_positions_covers_everything(void **state)
         char body[512];
         struct world w;
 
-        begin(&w, TWO);
+        setup(&w, TWO);
         i = newest(&w);
         (void)snprintf(body, sizeof(body),
                        "{\"dedup_key\":\"%s\",\"generation\":1,\"state\":\"acknowledged\","
@@ -483,7 +483,7 @@ static void an_ack_without_positions_covers_everything(void **state)
         send_body(&w, "g2", 1, i->id, body);
         assert_int_equal(i->acks.n, own ? 2 : 1);
         SAY(&w, ams_e1, UUID_B, .seq = 1);
-        pass(&w, 60000);
+        run(&w, 60000);
         assert_int_equal(w.sent.n, own ? 1 : 2);
         world_clear(&w);
     }
@@ -492,21 +492,21 @@ static void an_ack_without_positions_covers_everything(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_ack_covers_what_its_node_knew),
-        cmocka_unit_test(a_lap_goes_through_the_whole_policy),
-        cmocka_unit_test(what_was_known_stays_covered),
-        cmocka_unit_test(what_came_ahead_of_others_is_covered),
-        cmocka_unit_test(what_is_new_and_ends_at_once_wakes_nobody),
-        cmocka_unit_test(laps_begin_ever_farther_apart),
-        cmocka_unit_test(what_is_worse_does_not_wait_for_the_last_lap),
-        cmocka_unit_test(there_is_room_for_another_ack),
-        cmocka_unit_test(a_rule_may_have_acks_cover_the_whole_incident),
-        cmocka_unit_test(whoever_has_acknowledged_is_paged_first),
-        cmocka_unit_test(whoever_has_taken_over_is_paged_instead),
-        cmocka_unit_test(who_does_not_answer_is_followed_by_the_policy),
-        cmocka_unit_test(who_cannot_be_reached_is_followed_sooner),
+        cmocka_unit_test(an_ack_covers_only_the_alerts_its_node_knew),
+        cmocka_unit_test(a_new_lap_runs_the_whole_policy),
+        cmocka_unit_test(a_known_alert_stays_covered),
+        cmocka_unit_test(rows_sent_ahead_of_the_backlog_are_covered),
+        cmocka_unit_test(a_new_alert_that_resolves_quickly_is_not_paged),
+        cmocka_unit_test(the_interval_between_laps_increases),
+        cmocka_unit_test(a_higher_severity_skips_the_interval_between_laps),
+        cmocka_unit_test(a_new_ack_takes_effect_at_the_ack_limit),
+        cmocka_unit_test(a_rule_can_make_acks_cover_the_whole_incident),
+        cmocka_unit_test(the_acknowledging_user_is_paged_first),
+        cmocka_unit_test(the_next_on_call_user_is_paged_after_a_shift_change),
+        cmocka_unit_test(the_policy_starts_if_the_acker_does_not_respond),
+        cmocka_unit_test(the_policy_starts_sooner_if_the_acker_is_unreachable),
         cmocka_unit_test(the_next_node_knows_what_an_ack_covers),
-        cmocka_unit_test(a_lap_is_taken_over),
+        cmocka_unit_test(the_next_node_continues_a_lap),
         cmocka_unit_test(an_ack_without_positions_covers_everything),
     };
 

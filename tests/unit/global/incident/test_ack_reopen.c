@@ -3,7 +3,7 @@
 #include "tests/unit/global/incident_world.h"
 
 /* Sends one batch in which the alert resolves and fires again ten seconds later. */
-static void say_again(struct world *w, struct peer peer, const char *uuid)
+static void send_refire_batch(struct world *w, struct peer peer, const char *uuid)
 {
     static const char rows[] =
         "{\"seq\":2,\"kind\":\"episode\",\"fp\":\"0000000000000001\",\"episode\":1,"
@@ -16,7 +16,7 @@ static void say_again(struct world *w, struct peer peer, const char *uuid)
                   "cursor");
 }
 
-static void begin(struct world *w, size_t edges)
+static void setup(struct world *w, size_t edges)
 {
     world_init_config(w, "g1", ONE);
     SAY(w, fra_e1, UUID_A, .seq = 1);
@@ -30,16 +30,16 @@ static void begin(struct world *w, size_t edges)
 
 /* With two edges, the incident never resolves on this node, because the second edge has not
  * reported the resolve yet. */
-static void an_ack_ends_however_many_edges_tell(void **state)
+static void an_ack_expires_after_a_refire_with_one_or_two_edges(void **state)
 {
     (void)state;
     for (size_t edges = 1; edges <= 2; edges++) {
         struct world w;
 
-        begin(&w, edges);
-        say_again(&w, fra_e1, UUID_A);
+        setup(&w, edges);
+        send_refire_batch(&w, fra_e1, UUID_A);
         if (edges > 1)
-            say_again(&w, fra_e2, UUID_B);
+            send_refire_batch(&w, fra_e2, UUID_B);
         stay(&w, fra_e1, UUID_A, 5 * MS_PER_MIN - 1000);
         assert_string_equal(incident_state(newest(&w)), "acknowledged");
         assert_int_equal(w.sent.n, 1);
@@ -51,7 +51,7 @@ static void an_ack_ends_however_many_edges_tell(void **state)
 }
 
 /* The live lane reports the new firing before the backlog reports the earlier resolve. */
-static void an_ack_ends_though_the_end_is_told_late(void **state)
+static void an_ack_ends_even_if_the_resolve_arrives_late(void **state)
 {
     static const char live[] =
         "{\"seq\":3,\"kind\":\"episode\",\"fp\":\"0000000000000001\",\"episode\":3,"
@@ -63,7 +63,7 @@ static void an_ack_ends_though_the_end_is_told_late(void **state)
     struct world w;
 
     (void)state;
-    begin(&w, 1);
+    setup(&w, 1);
     assert_answer(&w, world_batch(&w, fra_e1, UUID_A, 1, "live", true, 3, 3, live, ""), 200,
                   "cursor");
     assert_answer(&w, world_batch(&w, fra_e1, UUID_A, 1, "backlog", false, 2, 2, backlog, ""), 200,
@@ -75,8 +75,8 @@ static void an_ack_ends_though_the_end_is_told_late(void **state)
 }
 
 /* Sends a row for one episode of alert `fp`. The alert is firing if `ends_s` is 0. */
-static void say_of(struct world *w, struct peer peer, const char *uuid, uint64_t seq, unsigned fp,
-                   uint64_t episode, long starts_s, long ends_s)
+static void send_episode(struct world *w, struct peer peer, const char *uuid, uint64_t seq,
+                         unsigned fp, uint64_t episode, long starts_s, long ends_s)
 {
     char row[400];
 
@@ -92,33 +92,33 @@ static void say_of(struct world *w, struct peer peer, const char *uuid, uint64_t
 
 /* Alert 1 had resolved before this incident began, but one edge reported that late. An ack of this
  * incident does not cover alert 1. */
-static void an_ack_is_not_for_what_an_edge_held_open(void **state)
+static void an_ack_does_not_cover_an_alert_left_open_by_a_stale_edge(void **state)
 {
     const long day = 1700000000;
     struct world w;
 
     (void)state;
     world_init_config(&w, "g1", ONE);
-    say_of(&w, fra_e1, UUID_A, 1, 1, 1, day, 0);
-    say_of(&w, fra_e2, UUID_B, 1, 1, 1, day, 0);
+    send_episode(&w, fra_e1, UUID_A, 1, 1, 1, day, 0);
+    send_episode(&w, fra_e2, UUID_B, 1, 1, 1, day, 0);
     grant(&w, fra_e1, UUID_A);
     deliver_all(&w);
     assert_answer(&w, act(&w, newest(&w), "ack", "{}"), 200, "true");
-    say_of(&w, fra_e1, UUID_A, 2, 1, 1, day, day + 10);
-    say_of(&w, fra_e1, UUID_A, 3, 2, 3, day + 900, 0);
+    send_episode(&w, fra_e1, UUID_A, 2, 1, 1, day, day + 10);
+    send_episode(&w, fra_e1, UUID_A, 3, 2, 3, day + 900, 0);
     grant(&w, fra_e1, UUID_A);
     assert_int_equal(pages_to(&w, "http://pager/"), 2);
     deliver_all(&w);
-    say_of(&w, fra_e2, UUID_B, 2, 1, 1, day, day + 10);
+    send_episode(&w, fra_e2, UUID_B, 2, 1, 1, day, day + 10);
     assert_answer(&w, act(&w, newest(&w), "ack", "{}"), 200, "true");
-    say_of(&w, fra_e1, UUID_A, 4, 1, 4, day + 960, 0);
-    say_of(&w, fra_e2, UUID_B, 3, 1, 3, day + 960, 0);
+    send_episode(&w, fra_e1, UUID_A, 4, 1, 4, day + 960, 0);
+    send_episode(&w, fra_e2, UUID_B, 3, 1, 3, day + 960, 0);
     stay(&w, fra_e1, UUID_A, MS_PER_MIN);
     assert_int_equal(pages_to(&w, "http://pager/"), 3);
     world_clear(&w);
 }
 
-static void an_ack_stands_while_another_alert_fires_since(void **state)
+static void an_ack_stays_active_while_another_alert_keeps_firing(void **state)
 {
     struct world w;
 
@@ -129,7 +129,7 @@ static void an_ack_stands_while_another_alert_fires_since(void **state)
     grant(&w, fra_e1, UUID_A);
     deliver_all(&w);
     assert_answer(&w, act(&w, newest(&w), "ack", "{}"), 200, "true");
-    say_again(&w, fra_e1, UUID_A);
+    send_refire_batch(&w, fra_e1, UUID_A);
     stay(&w, fra_e1, UUID_A, 15 * MS_PER_MIN);
     assert_string_equal(incident_state(world_member(&w, UUID_A, 1)->incident), "acknowledged");
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
@@ -139,10 +139,10 @@ static void an_ack_stands_while_another_alert_fires_since(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_ack_ends_however_many_edges_tell),
-        cmocka_unit_test(an_ack_ends_though_the_end_is_told_late),
-        cmocka_unit_test(an_ack_is_not_for_what_an_edge_held_open),
-        cmocka_unit_test(an_ack_stands_while_another_alert_fires_since),
+        cmocka_unit_test(an_ack_expires_after_a_refire_with_one_or_two_edges),
+        cmocka_unit_test(an_ack_ends_even_if_the_resolve_arrives_late),
+        cmocka_unit_test(an_ack_does_not_cover_an_alert_left_open_by_a_stale_edge),
+        cmocka_unit_test(an_ack_stays_active_while_another_alert_keeps_firing),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -17,14 +17,14 @@ static struct cluster_pair *paged_pair(void)
     return p;
 }
 
-static bool shows(struct cluster_pair *p, int i, const char *text)
+static bool view_contains(struct cluster_pair *p, int i, const char *text)
 {
     uint64_t id = act(&p->v[i], newest(&p->v[i]), "", "");
 
     return strstr(world_answer(&p->v[i], id)->body, text) != NULL;
 }
 
-static size_t times_shown(struct cluster_pair *p, int i, const char *text)
+static size_t count_in_view(struct cluster_pair *p, int i, const char *text)
 {
     const char *at = world_answer(&p->v[i], act(&p->v[i], newest(&p->v[i]), "", ""))->body;
     size_t n = 0;
@@ -47,17 +47,17 @@ static void a_note_is_shown_by_all_nodes(void **state)
     pair_run(p, SOON_MS);
     assert_answer(&p->v[1], id, 200, "{\"v\":1,\"effective\":true}");
     for (int i = 0; i < 2; i++)
-        assert_true(
-            shows(p, i, "\"what\":\"note\",\"who\":\"alice\",\"text\":\"disk in row 4\",\"id\":"));
+        assert_true(view_contains(
+            p, i, "\"what\":\"note\",\"who\":\"alice\",\"text\":\"disk in row 4\",\"id\":"));
     /* A client that received no response retries at the other node. */
     (void)act(&p->v[0], newest(&p->v[0]), "note", "{\"comment\":\"disk in row 4\"}");
     pair_run(p, SOON_MS);
     for (int i = 0; i < 2; i++)
-        assert_int_equal(times_shown(p, i, "row 4"), 1);
+        assert_int_equal(count_in_view(p, i, "row 4"), 1);
     pair_free(p);
 }
 
-static void a_note_may_follow_the_end(void **state)
+static void a_note_can_be_added_to_a_resolved_incident(void **state)
 {
     struct cluster_pair *p = paged_pair();
     uint64_t id;
@@ -68,12 +68,12 @@ static void a_note_may_follow_the_end(void **state)
     id = act(&p->v[1], newest(&p->v[1]), "note", "{\"comment\":\"it was the fan\"}");
     pair_run(p, SOON_MS);
     assert_answer(&p->v[1], id, 200, "true");
-    assert_true(shows(p, 0, "it was the fan"));
+    assert_true(view_contains(p, 0, "it was the fan"));
     assert_string_equal(incident_state(newest(&p->v[0])), "resolved");
     pair_free(p);
 }
 
-static void a_note_taken_during_a_cut_arrives_after_it(void **state)
+static void a_note_added_during_a_partition_is_replicated_later(void **state)
 {
     struct cluster_pair *p = paged_pair();
     uint64_t id;
@@ -83,15 +83,15 @@ static void a_note_taken_during_a_cut_arrives_after_it(void **state)
     id = act(&p->v[1], newest(&p->v[1]), "note", "{\"comment\":\"called ann\"}");
     pair_run(p, 2 * ACK_WAIT_MS);
     assert_answer(&p->v[1], id, 202, "\"effective\":false,\"node\":\"g1\"");
-    assert_false(shows(p, 0, "called ann"));
+    assert_false(view_contains(p, 0, "called ann"));
     p->cut = false;
     pair_run(p, CLUSTER_HAVE_MS + MS_PER_S);
-    assert_true(shows(p, 0, "called ann"));
+    assert_true(view_contains(p, 0, "called ann"));
     pair_free(p);
 }
 
 /* Notes survive both a restart and the loss of a node's database. */
-static void notes_outlive_a_node(void **state)
+static void notes_survive_a_restart_and_a_database_loss(void **state)
 {
     (void)state;
     for (int lost = 0; lost < 2; lost++) {
@@ -110,15 +110,15 @@ static void notes_outlive_a_node(void **state)
         if (lost)
             SAY(&p->v[1], fra_e1, UUID_A, .seq = 1);
         pair_run(p, MS_PER_S);
-        assert_int_equal(times_shown(p, 1, "\"text\":\"first\""), 1);
-        assert_int_equal(times_shown(p, 1, "\"text\":\"second\""), 1);
+        assert_int_equal(count_in_view(p, 1, "\"text\":\"first\""), 1);
+        assert_int_equal(count_in_view(p, 1, "\"text\":\"second\""), 1);
         pair_free(p);
     }
 }
 
 /* A single node loses its database. An edge returns the mirror with its notes, either before or
  * after the alerts. */
-static void edges_bring_notes_back(void **state)
+static void notes_are_recovered_from_edges(void **state)
 {
     (void)state;
     for (int alerts_first = 0; alerts_first < 2; alerts_first++) {
@@ -146,7 +146,7 @@ static void edges_bring_notes_back(void **state)
 
 /* The mirror with the notes is marked as resolved so that edges can drop it. All nodes delete it
  * when the incident is purged. */
-static void notes_go_with_their_incident(void **state)
+static void notes_are_purged_with_their_incident(void **state)
 {
     struct cluster_pair *p = paged_pair();
     char name[64];
@@ -170,7 +170,7 @@ static void notes_go_with_their_incident(void **state)
     pair_free(p);
 }
 
-static void notes_have_bounds(void **state)
+static void note_length_and_count_are_limited(void **state)
 {
     static char long_note[DEED_TEXT_MAX + 32];
     struct world w;
@@ -200,7 +200,7 @@ static void notes_have_bounds(void **state)
 
 /* ---- Manual escalation ---- */
 
-static void the_next_step_is_paged_at_once(void **state)
+static void escalating_pages_the_next_step_immediately(void **state)
 {
     (void)state;
     for (int acked = 0; acked < 2; acked++) {
@@ -218,8 +218,8 @@ static void the_next_step_is_paged_at_once(void **state)
         assert_contains(last_page(&p->v[0])->body, "\"by\":\"alice\",\"comment\":\"no idea\"");
         assert_int_equal(p->v[1].sent.n, 0);
         for (int i = 0; i < 2; i++) {
-            assert_true(
-                shows(p, i, "\"what\":\"escalated\",\"who\":\"alice\",\"text\":\"no idea\""));
+            assert_true(view_contains(
+                p, i, "\"what\":\"escalated\",\"who\":\"alice\",\"text\":\"no idea\""));
             assert_string_equal(incident_state(newest(&p->v[i])), "triggered");
             assert_int_equal(newest(&p->v[i])->at.step, 1);
         }
@@ -233,7 +233,7 @@ static void the_next_step_is_paged_at_once(void **state)
 
 /* After a manual escalation, the following step waits for the usual delay, and an ack cancels
  * it. */
-static void the_policy_goes_on_after_it(void **state)
+static void the_policy_continues_after_a_manual_escalation(void **state)
 {
     (void)state;
     for (int acked = 0; acked < 2; acked++) {
@@ -256,7 +256,7 @@ static void the_policy_goes_on_after_it(void **state)
     }
 }
 
-static void nothing_follows_what_is_over(void **state)
+static void escalating_is_rejected_if_no_step_can_follow(void **state)
 {
     struct world w;
 
@@ -277,15 +277,15 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_note_is_shown_by_all_nodes),
-        cmocka_unit_test(a_note_may_follow_the_end),
-        cmocka_unit_test(a_note_taken_during_a_cut_arrives_after_it),
-        cmocka_unit_test(notes_outlive_a_node),
-        cmocka_unit_test(edges_bring_notes_back),
-        cmocka_unit_test(notes_go_with_their_incident),
-        cmocka_unit_test(notes_have_bounds),
-        cmocka_unit_test(the_next_step_is_paged_at_once),
-        cmocka_unit_test(the_policy_goes_on_after_it),
-        cmocka_unit_test(nothing_follows_what_is_over),
+        cmocka_unit_test(a_note_can_be_added_to_a_resolved_incident),
+        cmocka_unit_test(a_note_added_during_a_partition_is_replicated_later),
+        cmocka_unit_test(notes_survive_a_restart_and_a_database_loss),
+        cmocka_unit_test(notes_are_recovered_from_edges),
+        cmocka_unit_test(notes_are_purged_with_their_incident),
+        cmocka_unit_test(note_length_and_count_are_limited),
+        cmocka_unit_test(escalating_pages_the_next_step_immediately),
+        cmocka_unit_test(the_policy_continues_after_a_manual_escalation),
+        cmocka_unit_test(escalating_is_rejected_if_no_step_can_follow),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -22,7 +22,7 @@ static void check_site(const struct incident *i, const struct site *site,
     assert_int_equal(found, expected);
 }
 
-static void each_site_has_its_own(void **state)
+static void the_index_lists_the_firing_members_of_each_site(void **state)
 {
     static struct site sites[SITES];
     static struct stream streams[2 * SITES];
@@ -56,7 +56,7 @@ static void each_site_has_its_own(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_site_has_its_own),
+        cmocka_unit_test(the_index_lists_the_firing_members_of_each_site),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

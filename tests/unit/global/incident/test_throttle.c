@@ -25,14 +25,14 @@ static void fire_at(struct world *w, size_t site, const char *severity)
     SAY(w, peer, sites[site].uuid, .seq = 1, .severity = severity);
 }
 
-static const struct mirror *own(struct world *w)
+static const struct mirror *own_mirror(struct world *w)
 {
     return mirror_find(real(w), STR("g1"), incident_id(newest(w)));
 }
 
 /* Opens and pages an incident with `sites_n` sites. On return, its mirror has just been
  * published. */
-static void begin(struct world *w, size_t sites_n)
+static void setup(struct world *w, size_t sites_n)
 {
     world_init_config(w, "g1", TWO);
     for (size_t site = 0; site + 1 < sites_n; site++)
@@ -41,37 +41,37 @@ static void begin(struct world *w, size_t sites_n)
     advance(w, PACE_TELL_MAX_MS);
     fire_at(w, sites_n - 1, "warning");
     /* The first change after a quiet period is not delayed. */
-    assert_int_equal(own(w)->sites_n, sites_n);
+    assert_int_equal(own_mirror(w)->sites_n, sites_n);
     assert_int_equal(w->sent.n, 1);
 }
 
-static void few_sites_never_wait(void **state)
+static void an_incident_with_few_sites_is_not_throttled(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, PACE_SITES_MIN - 2);
+    setup(&w, PACE_SITES_MIN - 2);
     fire_at(&w, SITES, "critical");
-    assert_int_equal(own(&w)->sites_n, PACE_SITES_MIN - 1);
+    assert_int_equal(own_mirror(&w)->sites_n, PACE_SITES_MIN - 1);
     assert_int_equal(w.sent.n, 2);
     world_clear(&w);
 }
 
-static void sites_that_join_together_are_told_together(void **state)
+static void sites_that_join_together_share_one_mirror_update(void **state)
 {
     struct world w;
     uint64_t before;
 
     (void)state;
-    begin(&w, SITES);
-    before = own(&w)->ver;
+    setup(&w, SITES);
+    before = own_mirror(&w)->ver;
     fire_at(&w, SITES, "warning");
     fire_at(&w, SITES + 1, "warning");
     assert_int_equal(newest(&w)->sites.n, SITES + 2);
     advance(&w, PACE_REVIEW_MAX_MS);
-    assert_int_equal(own(&w)->ver, before);
+    assert_int_equal(own_mirror(&w)->ver, before);
     advance(&w, PACE_TELL_MAX_MS - PACE_REVIEW_MAX_MS);
-    assert_int_equal(own(&w)->sites_n, SITES + 2);
+    assert_int_equal(own_mirror(&w)->sites_n, SITES + 2);
     assert_int_equal(pace_next_ms(real(&w)), TIME_NEVER);
     world_clear(&w);
 }
@@ -81,49 +81,49 @@ static void a_higher_severity_is_paged_within_a_second(void **state)
     struct world w;
 
     (void)state;
-    begin(&w, SITES);
+    setup(&w, SITES);
     fire_at(&w, SITES, "critical");
     advance(&w, MS_PER_S);
     assert_int_equal(w.sent.n, 2);
     assert_non_null(strstr(last_page(&w)->body, "\"reason\":\"severity\""));
     /* The mirror is published with the page, so no other node repeats it. */
-    assert_int_equal(own(&w)->sites_n, SITES + 1);
+    assert_int_equal(own_mirror(&w)->sites_n, SITES + 1);
     world_clear(&w);
 }
 
-static void an_ack_does_not_wait(void **state)
+static void an_ack_is_not_throttled(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, SITES);
+    setup(&w, SITES);
     fire_at(&w, SITES, "warning");
     (void)act(&w, newest(&w), "ack", "");
-    assert_true(str_contains(own(&w)->body, STR("\"state\":\"acknowledged\"")));
-    assert_int_equal(own(&w)->sites_n, SITES + 1);
+    assert_true(str_contains(own_mirror(&w)->body, STR("\"state\":\"acknowledged\"")));
+    assert_int_equal(own_mirror(&w)->sites_n, SITES + 1);
     world_clear(&w);
 }
 
-static void the_end_does_not_wait(void **state)
+static void a_resolve_is_not_throttled(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, SITES);
+    setup(&w, SITES);
     for (size_t site = 0; site < SITES; site++)
         SAY(&w, peer_of(site), sites[site].uuid, .seq = 2, .state = "resolved");
-    assert_true(str_contains(own(&w)->body, STR("\"state\":\"resolved\"")));
+    assert_true(str_contains(own_mirror(&w)->body, STR("\"state\":\"resolved\"")));
     world_clear(&w);
 }
 
 /* Without the mirror, the site's edges would page for the incident themselves. */
-static void a_stop_tells_the_site_that_has_just_joined(void **state)
+static void shutdown_flushes_a_throttled_mirror_update(void **state)
 {
     struct relay polls[SITES + 1] = {{0}};
     struct world w;
 
     (void)state;
-    begin(&w, SITES);
+    setup(&w, SITES);
     fire_at(&w, SITES, "warning");
     for (size_t site = 0; site <= SITES; site++)
         relay(&polls[site], &w, NULL, peer_of(site), sites[site].uuid);
@@ -133,7 +133,7 @@ static void a_stop_tells_the_site_that_has_just_joined(void **state)
     world_clear(&w);
 }
 
-static void the_end_of_an_ack_is_stored_with_its_cause(void **state)
+static void the_effect_of_a_refire_on_an_ack_is_stored_immediately(void **state)
 {
     static const char again[] =
         "{\"seq\":2,\"kind\":\"episode\",\"fp\":\"0000000000000001\",\"episode\":1,"
@@ -144,7 +144,7 @@ static void the_end_of_an_ack_is_stored_with_its_cause(void **state)
     struct world w;
 
     (void)state;
-    begin(&w, SITES);
+    setup(&w, SITES);
     SAY(&w, fra_e1, UUID_A, .seq = 1, .severity = "warning");
     SAY(&w, fra_e2, UUID_B, .seq = 1, .severity = "warning");
     for (size_t site = 0; site < SITES; site++)
@@ -159,12 +159,12 @@ static void the_end_of_an_ack_is_stored_with_its_cause(void **state)
     world_clear(&w);
 }
 
-static void a_crash_loses_nothing_that_waits(void **state)
+static void throttled_changes_survive_a_crash(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, SITES);
+    setup(&w, SITES);
     fire_at(&w, SITES, "critical");
     assert_int_equal(w.sent.n, 1);
     world_restart(&w);
@@ -173,11 +173,11 @@ static void a_crash_loses_nothing_that_waits(void **state)
         grant(&w, peer_of(site), sites[site].uuid);
     advance(&w, PACE_TELL_MAX_MS);
     assert_non_null(strstr(last_page(&w)->body, "\"reason\":\"severity\""));
-    assert_int_equal(own(&w)->sites_n, SITES + 1);
+    assert_int_equal(own_mirror(&w)->sites_n, SITES + 1);
     world_clear(&w);
 }
 
-static void what_is_known_of_many_streams_is_found_in_any_order(void **state)
+static void stream_cursors_are_found_regardless_of_insertion_order(void **state)
 {
     struct known k = {.v = NULL};
 
@@ -198,15 +198,15 @@ static void what_is_known_of_many_streams_is_found_in_any_order(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(few_sites_never_wait),
-        cmocka_unit_test(sites_that_join_together_are_told_together),
+        cmocka_unit_test(an_incident_with_few_sites_is_not_throttled),
+        cmocka_unit_test(sites_that_join_together_share_one_mirror_update),
         cmocka_unit_test(a_higher_severity_is_paged_within_a_second),
-        cmocka_unit_test(an_ack_does_not_wait),
-        cmocka_unit_test(the_end_does_not_wait),
-        cmocka_unit_test(a_stop_tells_the_site_that_has_just_joined),
-        cmocka_unit_test(the_end_of_an_ack_is_stored_with_its_cause),
-        cmocka_unit_test(a_crash_loses_nothing_that_waits),
-        cmocka_unit_test(what_is_known_of_many_streams_is_found_in_any_order),
+        cmocka_unit_test(an_ack_is_not_throttled),
+        cmocka_unit_test(a_resolve_is_not_throttled),
+        cmocka_unit_test(shutdown_flushes_a_throttled_mirror_update),
+        cmocka_unit_test(the_effect_of_a_refire_on_an_ack_is_stored_immediately),
+        cmocka_unit_test(throttled_changes_survive_a_crash),
+        cmocka_unit_test(stream_cursors_are_found_regardless_of_insertion_order),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -19,7 +19,7 @@ static char *timeline_at(struct world *w, const char *id)
     return xstrdup(from);
 }
 
-static void assert_same(struct cluster_pair *p, const char *id, const char *with)
+static void assert_same_timeline(struct cluster_pair *p, const char *id, const char *with)
 {
     char *a = timeline_at(&p->v[0], id), *b = timeline_at(&p->v[1], id);
 
@@ -30,7 +30,7 @@ static void assert_same(struct cluster_pair *p, const char *id, const char *with
     free(b);
 }
 
-static size_t count_in(struct cluster_pair *p, const char *id, const char *what)
+static size_t count_in_timeline(struct cluster_pair *p, const char *id, const char *what)
 {
     char *text = timeline_at(&p->v[0], id);
     size_t n = 0;
@@ -47,7 +47,7 @@ static void settle(struct cluster_pair *p)
     pair_run(p, 3 * MS_PER_S);
 }
 
-static struct cluster_pair *begin(char id[INCIDENT_ID_N + 1])
+static struct cluster_pair *setup(char id[INCIDENT_ID_N + 1])
 {
     struct cluster_pair *p = pair_new(TWO, NULL);
 
@@ -59,13 +59,14 @@ static struct cluster_pair *begin(char id[INCIDENT_ID_N + 1])
     return p;
 }
 
-static void all_nodes_tell_the_same(void **state)
+static void all_nodes_show_the_same_timeline(void **state)
 {
     char id[INCIDENT_ID_N + 1];
-    struct cluster_pair *p = begin(id);
+    struct cluster_pair *p = setup(id);
 
     (void)state;
-    assert_same(p, id, "\"what\":\"paged\",\"who\":\"pager\",\"text\":\"step\",\"node\":\"g1\"");
+    assert_same_timeline(p, id,
+                         "\"what\":\"paged\",\"who\":\"pager\",\"text\":\"step\",\"node\":\"g1\"");
     (void)act(&p->v[1], newest(&p->v[1]), "ack", "{\"comment\":\"on my way\"}");
     settle(p);
     (void)act(&p->v[0], newest(&p->v[0]), "note", "{\"comment\":\"a new disk\"}");
@@ -74,45 +75,45 @@ static void all_nodes_tell_the_same(void **state)
     settle(p);
     (void)act(&p->v[0], newest(&p->v[0]), "resolve", "{\"force\":true,\"comment\":\"a test\"}");
     settle(p);
-    assert_same(p, id, "\"text\":\"on my way\",\"node\":\"g2\"");
-    assert_same(p, id, "\"text\":\"a new disk\"");
-    assert_same(p, id, "\"text\":\"a test\"");
-    assert_int_equal(count_in(p, id, "\"opened\""), 1);
-    assert_int_equal(count_in(p, id, "\"acknowledged\""), 1);
-    assert_int_equal(count_in(p, id, "\"unacknowledged\""), 1);
-    assert_int_equal(count_in(p, id, "\"resolved\""), 1);
-    assert_int_equal(count_in(p, id, "\"note\""), 1);
+    assert_same_timeline(p, id, "\"text\":\"on my way\",\"node\":\"g2\"");
+    assert_same_timeline(p, id, "\"text\":\"a new disk\"");
+    assert_same_timeline(p, id, "\"text\":\"a test\"");
+    assert_int_equal(count_in_timeline(p, id, "\"opened\""), 1);
+    assert_int_equal(count_in_timeline(p, id, "\"acknowledged\""), 1);
+    assert_int_equal(count_in_timeline(p, id, "\"unacknowledged\""), 1);
+    assert_int_equal(count_in_timeline(p, id, "\"resolved\""), 1);
+    assert_int_equal(count_in_timeline(p, id, "\"note\""), 1);
     pair_free(p);
 }
 
 /* Each node detects the resolve and the reopen independently. */
-static void an_end_and_a_new_beginning_are_told_once(void **state)
+static void each_resolve_and_reopen_is_listed_once(void **state)
 {
     char id[INCIDENT_ID_N + 1];
-    struct cluster_pair *p = begin(id);
+    struct cluster_pair *p = setup(id);
 
     (void)state;
     for (uint64_t seq = 2; seq < 6; seq++) {
         PAIR_SAY(p, .seq = seq, .episode = seq, .state = seq % 2 == 0 ? "resolved" : "firing");
         settle(p);
     }
-    assert_same(p, id, "\"reopened\"");
-    assert_int_equal(count_in(p, id, "\"resolved\""), 2);
-    assert_int_equal(count_in(p, id, "\"reopened\""), 2);
+    assert_same_timeline(p, id, "\"reopened\"");
+    assert_int_equal(count_in_timeline(p, id, "\"resolved\""), 2);
+    assert_int_equal(count_in_timeline(p, id, "\"reopened\""), 2);
     pair_free(p);
 }
 
-static void a_clock_that_is_off_moves_no_answer_before_its_question(void **state)
+static void clock_skew_does_not_put_an_ack_before_its_page(void **state)
 {
     char id[INCIDENT_ID_N + 1];
-    struct cluster_pair *p = begin(id);
+    struct cluster_pair *p = setup(id);
     char *text;
 
     (void)state;
     p->v[1].now.wall_ms -= MS_PER_H;
     (void)act(&p->v[1], newest(&p->v[1]), "ack", "");
     settle(p);
-    assert_same(p, id, "\"acknowledged\"");
+    assert_same_timeline(p, id, "\"acknowledged\"");
     text = timeline_at(&p->v[0], id);
     assert_true(strstr(text, "\"acknowledged\"") > strstr(text, "\"paged\""));
     free(text);
@@ -120,10 +121,10 @@ static void a_clock_that_is_off_moves_no_answer_before_its_question(void **state
 }
 
 /* Creates more entries than fit in an incident's mirror, and more than a timeline keeps. */
-static void a_long_one_is_the_same_too(void **state)
+static void a_long_timeline_is_the_same_on_all_nodes(void **state)
 {
     char id[INCIDENT_ID_N + 1];
-    struct cluster_pair *p = begin(id);
+    struct cluster_pair *p = setup(id);
 
     (void)state;
     for (int n = 0; n < 230; n++) {
@@ -135,26 +136,26 @@ static void a_long_one_is_the_same_too(void **state)
         pair_run(p, 300);
         if (n % 40 == 39) {
             settle(p);
-            assert_same(p, id, "\"opened\"");
+            assert_same_timeline(p, id, "\"opened\"");
         }
     }
-    assert_true(count_in(p, id, "\"what\"") <= TIMELINE_MAX);
-    assert_same(p, id, "\"timeline_left_out\":");
+    assert_true(count_in_timeline(p, id, "\"what\"") <= TIMELINE_MAX);
+    assert_same_timeline(p, id, "\"timeline_left_out\":");
     pair_free(p);
 }
 
 /* Sends g1's earlier mirrors back to it as an edge would, using the copies that g2 has. */
-static void bring_back(struct cluster_pair *p)
+static void return_own_mirrors(struct cluster_pair *p)
 {
     for (const struct mirror *m = mirror_other_first(real(&p->v[1])); m != NULL;
          m = mirror_other_next(m))
         send_one(&p->v[0], m);
 }
 
-static void a_node_that_lost_its_store_has_all_of_it_again(void **state)
+static void the_timeline_is_recovered_after_a_database_loss(void **state)
 {
     char id[INCIDENT_ID_N + 1];
-    struct cluster_pair *p = begin(id);
+    struct cluster_pair *p = setup(id);
     char *before, *after;
 
     (void)state;
@@ -170,7 +171,7 @@ static void a_node_that_lost_its_store_has_all_of_it_again(void **state)
     p->down[0] = (struct relay){0};
     SAY(&p->v[0], fra_e1, UUID_A, .seq = 1);
     pair_run(p, 5 * MS_PER_S);
-    bring_back(p);
+    return_own_mirrors(p);
     settle(p);
     after = timeline_at(&p->v[0], id);
     assert_string_equal(before, after);
@@ -180,10 +181,10 @@ static void a_node_that_lost_its_store_has_all_of_it_again(void **state)
 }
 
 /* The incident was resolved long before the node restarted with an empty database. */
-static void what_is_over_comes_back_for_people(void **state)
+static void a_resolved_incident_is_recovered_without_paging(void **state)
 {
     char id[INCIDENT_ID_N + 1];
-    struct cluster_pair *p = begin(id);
+    struct cluster_pair *p = setup(id);
     size_t sent;
 
     (void)state;
@@ -194,9 +195,9 @@ static void what_is_over_comes_back_for_people(void **state)
     rows_drop(&p->v[0].disk);
     pair_start(p, 0, "b007b007b007b00a", false);
     pair_run(p, 15 * MS_PER_MIN);
-    bring_back(p);
+    return_own_mirrors(p);
     sent = pages_to(&p->v[0], "http://pager/");
-    assert_same(p, id, "\"text\":\"a new disk\"");
+    assert_same_timeline(p, id, "\"text\":\"a new disk\"");
     assert_string_equal(incident_state(newest(&p->v[0])), "resolved");
     world_restart(&p->v[0]);
     pair_run(p, MS_PER_H);
@@ -205,14 +206,14 @@ static void what_is_over_comes_back_for_people(void **state)
 }
 
 /* Runs random user actions on either node, mixed with network partitions and restarts. */
-static void after_a_cut_all_tell_the_same(void **state)
+static void timelines_converge_after_a_partition(void **state)
 {
     static const char *const verbs[] = {"ack", "unack", "note", "escalate"};
 
     (void)state;
     for (uint64_t seed = 1; seed <= 6; seed++) {
         char id[INCIDENT_ID_N + 1], comment[48];
-        struct cluster_pair *p = begin(id);
+        struct cluster_pair *p = setup(id);
         uint64_t random = seed, seq = 1;
 
         for (int n = 0; n < 40; n++) {
@@ -237,7 +238,7 @@ static void after_a_cut_all_tell_the_same(void **state)
         p->cut = false;
         pair_run(p, MS_PER_MIN);
         settle(p);
-        assert_same(p, id, "\"opened\"");
+        assert_same_timeline(p, id, "\"opened\"");
         pair_free(p);
     }
 }
@@ -245,13 +246,13 @@ static void after_a_cut_all_tell_the_same(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_nodes_tell_the_same),
-        cmocka_unit_test(an_end_and_a_new_beginning_are_told_once),
-        cmocka_unit_test(a_clock_that_is_off_moves_no_answer_before_its_question),
-        cmocka_unit_test(a_long_one_is_the_same_too),
-        cmocka_unit_test(a_node_that_lost_its_store_has_all_of_it_again),
-        cmocka_unit_test(what_is_over_comes_back_for_people),
-        cmocka_unit_test(after_a_cut_all_tell_the_same),
+        cmocka_unit_test(all_nodes_show_the_same_timeline),
+        cmocka_unit_test(each_resolve_and_reopen_is_listed_once),
+        cmocka_unit_test(clock_skew_does_not_put_an_ack_before_its_page),
+        cmocka_unit_test(a_long_timeline_is_the_same_on_all_nodes),
+        cmocka_unit_test(the_timeline_is_recovered_after_a_database_loss),
+        cmocka_unit_test(a_resolved_incident_is_recovered_without_paging),
+        cmocka_unit_test(timelines_converge_after_a_partition),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -26,7 +26,7 @@ static void pair_clear(struct pair *p)
     world_clear(&p->b);
 }
 
-static void carry(struct pair *p)
+static void relay_both_ways(struct pair *p)
 {
     for (int n = 0; n < 3; n++) {
         relay(&p->ab, &p->a, &p->b, fra_e1, UUID_A);
@@ -50,7 +50,7 @@ static void fail_over(struct pair *p)
     stay(&p->b, fra_e1, UUID_A, 10000);
 }
 
-static void ids_are_equal_and_a_position_is_taken_over(void **state)
+static void nodes_agree_on_the_id_and_take_over_the_position(void **state)
 {
     struct pair p;
 
@@ -59,7 +59,7 @@ static void ids_are_equal_and_a_position_is_taken_over(void **state)
     BOTH(&p, .seq = 1);
     assert_string_equal(newest(&p.a)->id, newest(&p.b)->id);
     deliver_all(&p.a);
-    carry(&p);
+    relay_both_ways(&p);
     assert_int_equal(newest(&p.b)->at.step, 0);
     assert_true(newest(&p.b)->marks.v[0].done);
     fail_over(&p);
@@ -70,14 +70,14 @@ static void ids_are_equal_and_a_position_is_taken_over(void **state)
     pair_clear(&p);
 }
 
-static void a_page_still_owed_is_sent_by_the_next_node(void **state)
+static void a_pending_page_is_sent_by_the_next_node(void **state)
 {
     struct pair p;
 
     (void)state;
     pair_init(&p);
     BOTH(&p, .seq = 1); /* The page has not been accepted yet. */
-    carry(&p);
+    relay_both_ways(&p);
     assert_int_equal(p.b.sent.n, 0);
     fail_over(&p);
     assert_int_equal(pages_to(&p.b, "http://pager/"), 1);
@@ -87,7 +87,7 @@ static void a_page_still_owed_is_sent_by_the_next_node(void **state)
 
 /* The policy has on_exhausted: stop, and g1 crashes after paging. If every integration rejected the
  * page, the node that takes over pages root. */
-static void a_refused_page_is_none_to_the_next_node(void **state)
+static void the_next_node_knows_that_a_page_was_rejected(void **state)
 {
     static const struct {
         int one, two; /* HTTP statuses returned by the two integrations. */
@@ -100,10 +100,10 @@ static void a_refused_page_is_none_to_the_next_node(void **state)
 
         pair_init(&p);
         BOTH(&p, .seq = 1, .team = "quiet");
-        carry(&p);
+        relay_both_ways(&p);
         deliver(&p.a, 0, SEND_ANSWERED, cases[n].one);
         deliver(&p.a, 1, SEND_ANSWERED, cases[n].two);
-        carry(&p);
+        relay_both_ways(&p);
         fail_over(&p);
         stay(&p.b, fra_e1, UUID_A, 5 * MS_PER_MIN - 45 * MS_PER_S);
         assert_int_equal(pages_to(&p.b, "http://one/"), 0);
@@ -115,7 +115,7 @@ static void a_refused_page_is_none_to_the_next_node(void **state)
 
 /* A send has an unknown outcome and is then canceled by a silence. g1 crashes before the retry
  * completes. */
-static void a_page_that_may_have_arrived_says_so_at_the_next_node(void **state)
+static void the_next_node_flags_a_page_that_may_have_arrived(void **state)
 {
     struct pair p;
 
@@ -125,14 +125,14 @@ static void a_page_that_may_have_arrived_says_so_at_the_next_node(void **state)
     deliver(&p.a, 0, SEND_AMBIGUOUS, 0);
     BOTH(&p, .seq = 2, .suppressed = "silence:1");
     BOTH(&p, .seq = 3);
-    carry(&p);
+    relay_both_ways(&p);
     fail_over(&p);
     assert_int_equal(pages_to(&p.b, "http://pager/"), 1);
     assert_non_null(strstr(last_page(&p.b)->body, "\"possible_duplicate\":\"ambiguous_send\""));
     pair_clear(&p);
 }
 
-static void an_acks_200_waits_for_the_mirror_and_is_never_forgotten(void **state)
+static void an_ack_returns_200_once_replicated_and_survives_failover(void **state)
 {
     struct pair p;
     uint64_t id;
@@ -141,10 +141,10 @@ static void an_acks_200_waits_for_the_mirror_and_is_never_forgotten(void **state
     pair_init(&p);
     BOTH(&p, .seq = 1);
     deliver_all(&p.a);
-    carry(&p);
+    relay_both_ways(&p);
     id = act(&p.a, newest(&p.a), "ack", "{\"comment\":\"mine\"}");
     assert_int_equal(world_status(&p.a, id), 0);
-    carry(&p);
+    relay_both_ways(&p);
     assert_answer(&p.a, id, 200, "\"effective\":true");
     assert_true(incident_acked(newest(&p.b)));
     assert_string_equal(newest(&p.b)->acks.v[0].user, "alice");
@@ -159,7 +159,7 @@ static void an_acks_200_waits_for_the_mirror_and_is_never_forgotten(void **state
 
 /* g1 revokes its ack while it cannot reach g2. A user acknowledges on g2 before the revocation
  * arrives there. */
-static void an_ack_answered_200_outlives_a_revocation_heard_later(void **state)
+static void a_new_ack_survives_the_late_revocation_of_an_older_ack(void **state)
 {
     struct pair p;
 
@@ -167,22 +167,22 @@ static void an_ack_answered_200_outlives_a_revocation_heard_later(void **state)
     pair_init(&p);
     BOTH(&p, .seq = 1);
     deliver_all(&p.a);
-    carry(&p);
+    relay_both_ways(&p);
     (void)act(&p.a, newest(&p.a), "ack", "");
-    carry(&p);
+    relay_both_ways(&p);
     advance(&p.a, 41000);
     fail_over(&p);
     assert_answer(&p.a, act(&p.a, newest(&p.a), "unack", ""), 200, "");
     assert_true(incident_acked(newest(&p.b)));
     (void)act(&p.b, newest(&p.b), "ack", "");
-    carry(&p);
+    relay_both_ways(&p);
     assert_int_equal(newest(&p.b)->acks.n, 2);
     assert_true(newest(&p.b)->acks.v[0].revoked);
     assert_true(incident_acked(newest(&p.b)));
     pair_clear(&p);
 }
 
-static void an_unconfirmed_ack_is_202(void **state)
+static void an_unconfirmed_ack_returns_202(void **state)
 {
     struct pair p;
     uint64_t id;
@@ -201,7 +201,7 @@ static void an_unconfirmed_ack_is_202(void **state)
 
 /* The node's paging duty term expires while the ack waits for confirmation, so the ack stays
  * unconfirmed. */
-static void an_ack_whose_duty_ends_is_202(void **state)
+static void an_ack_returns_202_if_paging_duty_expires(void **state)
 {
     struct pair p;
     uint64_t id;
@@ -218,7 +218,7 @@ static void an_ack_whose_duty_ends_is_202(void **state)
     pair_clear(&p);
 }
 
-static void another_nodes_incident_is_421_and_503(void **state)
+static void a_node_that_does_not_page_returns_421_or_503(void **state)
 {
     struct pair p;
 
@@ -234,7 +234,7 @@ static void another_nodes_incident_is_421_and_503(void **state)
 
 /* If a node does not know which node pages, it keeps the ack. The ack takes effect when it is
  * replicated to the paging node. */
-static void an_ack_without_a_pager_is_kept(void **state)
+static void an_ack_is_kept_if_the_paging_node_is_unknown(void **state)
 {
     struct pair p;
 
@@ -242,27 +242,27 @@ static void an_ack_without_a_pager_is_kept(void **state)
     pair_init(&p);
     BOTH(&p, .seq = 1);
     deliver_all(&p.a);
-    carry(&p);
+    relay_both_ways(&p);
     advance(&p.b, 40000); /* The edge's report that g1 has paging duty expires. */
     assert_answer(&p.b, act(&p.b, newest(&p.b), "ack", ""), 202, "false");
-    carry(&p);
+    relay_both_ways(&p);
     assert_true(incident_acked(newest(&p.a)));
     stay(&p.a, fra_e1, UUID_A, 300000);
     assert_int_equal(p.a.sent.n, 1);
     pair_clear(&p);
 }
 
-static void a_forced_resolve_travels(void **state)
+static void a_forced_resolve_is_replicated(void **state)
 {
     struct pair p;
 
     (void)state;
     pair_init(&p);
     BOTH(&p, .seq = 1);
-    carry(&p);
+    relay_both_ways(&p);
     assert_answer(&p.a, act(&p.a, newest(&p.a), "resolve", ""), 409, "force");
     assert_answer(&p.a, act(&p.a, newest(&p.a), "resolve", "{\"force\":true}"), 200, "true");
-    carry(&p);
+    relay_both_ways(&p);
     assert_true(newest(&p.b)->resolved);
     fail_over(&p);
     assert_int_equal(p.b.sent.n, 0);
@@ -270,7 +270,7 @@ static void a_forced_resolve_travels(void **state)
 }
 
 /* An alert that started after a forced resolve reaches g2 before the forced resolve does. */
-static void what_began_after_a_forced_end_stays_open(void **state)
+static void an_alert_newer_than_a_forced_resolve_stays_open(void **state)
 {
     struct pair p;
 
@@ -278,12 +278,12 @@ static void what_began_after_a_forced_end_stays_open(void **state)
     pair_init(&p);
     BOTH(&p, .seq = 1);
     deliver_all(&p.a);
-    carry(&p);
+    relay_both_ways(&p);
     assert_answer(&p.a, act(&p.a, newest(&p.a), "resolve", "{\"force\":true}"), 200, "true");
     BOTH(&p, .seq = 2, .fp = 2, .episode = 2, .first_seen_ms = p.a.now.wall_ms + 1000);
     assert_int_equal(newest(&p.a)->generation, 2);
     assert_int_equal(newest(&p.b)->members_n, 2);
-    carry(&p);
+    relay_both_ways(&p);
     assert_string_equal(newest(&p.a)->id, newest(&p.b)->id);
     assert_int_equal(newest(&p.b)->members_n, 1);
     assert_int_equal(world_metric(&p.b, "tocsin_global_incidents_open"), 1);
@@ -293,7 +293,7 @@ static void what_began_after_a_forced_end_stays_open(void **state)
     pair_clear(&p);
 }
 
-static void what_people_say_is_known_to_all_nodes(void **state)
+static void comments_are_replicated_to_all_nodes(void **state)
 {
     struct pair p;
 
@@ -301,12 +301,12 @@ static void what_people_say_is_known_to_all_nodes(void **state)
     pair_init(&p);
     BOTH(&p, .seq = 1);
     deliver_all(&p.a);
-    carry(&p);
+    relay_both_ways(&p);
     (void)act(&p.a, newest(&p.a), "ack", "{\"comment\":\"on my way\"}");
-    carry(&p);
+    relay_both_ways(&p);
     (void)act(&p.a, newest(&p.a), "resolve", "{\"force\":true,\"comment\":\"a test\"}");
     world_restart(&p.a);
-    carry(&p);
+    relay_both_ways(&p);
     for (int n = 0; n < 2; n++) {
         struct world *w = n == 0 ? &p.a : &p.b;
 
@@ -319,7 +319,7 @@ static void what_people_say_is_known_to_all_nodes(void **state)
 }
 
 /* A third node learns of the forced resolve indirectly, from g2. */
-static void a_forced_end_says_to_all_what_was_known(void **state)
+static void a_relayed_forced_resolve_keeps_its_coverage(void **state)
 {
     struct relay bc = {0};
     struct world c;
@@ -331,11 +331,11 @@ static void a_forced_end_says_to_all_what_was_known(void **state)
     BOTH(&p, .seq = 1);
     SAY(&c, fra_e1, UUID_A, .seq = 1);
     deliver_all(&p.a);
-    carry(&p);
+    relay_both_ways(&p);
     assert_answer(&p.a, act(&p.a, newest(&p.a), "resolve", "{\"force\":true}"), 200, "true");
     SAY(&p.b, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
     SAY(&c, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
-    carry(&p);
+    relay_both_ways(&p);
     relay(&bc, &p.b, &c, fra_e1, UUID_A);
     assert_int_equal(world_metric(&p.b, "tocsin_global_incidents_open"), 1);
     assert_int_equal(world_metric(&c, "tocsin_global_incidents_open"), 1);
@@ -345,7 +345,7 @@ static void a_forced_end_says_to_all_what_was_known(void **state)
 }
 
 /* The edge's clock is ahead, so the alert appears to have started after the forced resolve. */
-static void what_was_known_at_a_forced_end_stays_closed(void **state)
+static void an_alert_known_at_a_forced_resolve_stays_resolved(void **state)
 {
     struct pair p;
 
@@ -354,9 +354,9 @@ static void what_was_known_at_a_forced_end_stays_closed(void **state)
     BOTH(&p, .seq = 1, .first_seen_ms = p.a.now.wall_ms + MS_PER_H);
     SAY(&p.b, fra_e2, UUID_B, .seq = 1, .first_seen_ms = p.a.now.wall_ms + MS_PER_H);
     deliver_all(&p.a);
-    carry(&p);
+    relay_both_ways(&p);
     assert_answer(&p.a, act(&p.a, newest(&p.a), "resolve", "{\"force\":true}"), 200, "true");
-    carry(&p);
+    relay_both_ways(&p);
     assert_int_equal(count(&p.b), 1);
     assert_true(newest(&p.b)->resolved);
     pair_clear(&p);
@@ -364,7 +364,7 @@ static void what_was_known_at_a_forced_end_stays_closed(void **state)
 
 /* g1 missed that the alert resolved and fired again. Generation 1 and its ack must not suppress
  * generation 2. */
-static void generations_converge_upwards(void **state)
+static void nodes_converge_on_the_highest_generation(void **state)
 {
     struct pair p;
 
@@ -372,15 +372,15 @@ static void generations_converge_upwards(void **state)
     pair_init(&p);
     BOTH(&p, .seq = 1);
     deliver_all(&p.a);
-    carry(&p);
+    relay_both_ways(&p);
     (void)act(&p.a, newest(&p.a), "ack", "");
-    carry(&p);
+    relay_both_ways(&p);
     SAY(&p.b, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     stay(&p.b, fra_e1, UUID_A, 400000);
     grant(&p.b, fra_e1, UUID_A);
     SAY(&p.b, fra_e1, UUID_A, .seq = 3, .episode = 3);
     assert_int_equal(newest(&p.b)->generation, 2);
-    carry(&p);
+    relay_both_ways(&p);
     assert_int_equal(newest(&p.a)->generation, 2);
     assert_string_equal(newest(&p.a)->id, newest(&p.b)->id);
     assert_false(incident_acked(newest(&p.a)));
@@ -393,7 +393,8 @@ static void generations_converge_upwards(void **state)
 
 /* Sends a row for an alert that either resolved one second after the Unix epoch or, if `firing` is
  * set, started an hour after it. The gap is far longer than reopen_window. */
-static void say_anew(struct world *w, struct peer peer, const char *uuid, uint64_t seq, bool firing)
+static void send_episode(struct world *w, struct peer peer, const char *uuid, uint64_t seq,
+                         bool firing)
 {
     char row[512];
 
@@ -410,7 +411,7 @@ static void say_anew(struct world *w, struct peer peer, const char *uuid, uint64
 /* g2 was unreachable while the alert resolved, fired again and was acknowledged. It receives the
  * mirror of the new incident first, and then each edge's rows about the earlier resolve. Those rows
  * must not open yet another generation, which would be paged. */
-static void a_node_that_was_away_numbers_as_the_others_do(void **state)
+static void a_returning_node_adopts_the_generation_of_its_peers(void **state)
 {
     const struct {
         struct peer peer;
@@ -427,21 +428,21 @@ static void a_node_that_was_away_numbers_as_the_others_do(void **state)
             SAY(&p.b, edges[e].peer, edges[e].uuid, .seq = 1);
         }
         deliver_all(&p.a);
-        carry(&p);
+        relay_both_ways(&p);
         for (uint64_t seq = 2; seq <= 3; seq++) {
             for (size_t e = 0; e < edges_n; e++)
-                say_anew(&p.a, edges[e].peer, edges[e].uuid, seq, seq == 3);
+                send_episode(&p.a, edges[e].peer, edges[e].uuid, seq, seq == 3);
             stay(&p.a, fra_e1, UUID_A, 400000);
         }
         deliver_all(&p.a);
         (void)act(&p.a, newest(&p.a), "ack", "");
-        carry(&p);
+        relay_both_ways(&p);
         assert_int_equal(newest(&p.b)->generation, 2);
         for (size_t e = 0; e < edges_n; e++) {
-            say_anew(&p.b, edges[e].peer, edges[e].uuid, 2, false);
-            say_anew(&p.b, edges[e].peer, edges[e].uuid, 3, true);
+            send_episode(&p.b, edges[e].peer, edges[e].uuid, 2, false);
+            send_episode(&p.b, edges[e].peer, edges[e].uuid, 3, true);
         }
-        carry(&p);
+        relay_both_ways(&p);
         assert_int_equal(newest(&p.b)->generation, 2);
         assert_string_equal(newest(&p.a)->id, newest(&p.b)->id);
         fail_over(&p);
@@ -454,7 +455,7 @@ static void a_node_that_was_away_numbers_as_the_others_do(void **state)
 
 /* The alert fired and resolved while g1 was unreachable, and no one was paged. When it fires again,
  * both nodes must use the same generation, whether g2 first receives the alert or g1's mirror. */
-static void what_nobody_was_told_of_uses_up_no_number(void **state)
+static void an_unpaged_incident_does_not_use_up_a_generation(void **state)
 {
     (void)state;
     for (int mirror_first = 0; mirror_first < 2; mirror_first++) {
@@ -462,22 +463,22 @@ static void what_nobody_was_told_of_uses_up_no_number(void **state)
         struct pair p;
 
         pair_init(&p);
-        say_anew(&p.b, fra_e1, UUID_A, 1, true);
-        say_anew(&p.b, fra_e1, UUID_A, 2, false);
+        send_episode(&p.b, fra_e1, UUID_A, 1, true);
+        send_episode(&p.b, fra_e1, UUID_A, 2, false);
         assert_true(newest(&p.b)->resolved);
         advance(&p.b, 10 * MS_PER_MIN);
         beat_holder(&p.b, fra_e1, UUID_A, "g1", "");
         stay(&p.a, fra_e1, UUID_A, 10 * MS_PER_MIN);
         (void)world_batch(&p.a, fra_e1, UUID_A, 1, "backlog", false, 1, 2, "", "[1,2]");
-        say_anew(&p.a, fra_e1, UUID_A, 3, true);
+        send_episode(&p.a, fra_e1, UUID_A, 3, true);
         deliver_all(&p.a);
         if (!mirror_first)
-            say_anew(&p.b, fra_e1, UUID_A, 3, true);
-        carry(&p);
+            send_episode(&p.b, fra_e1, UUID_A, 3, true);
+        relay_both_ways(&p);
         (void)act(&p.a, newest(&p.a), "ack", "");
-        carry(&p);
+        relay_both_ways(&p);
         if (mirror_first)
-            say_anew(&p.b, fra_e1, UUID_A, 3, true);
+            send_episode(&p.b, fra_e1, UUID_A, 3, true);
         i = world_member(&p.b, UUID_A, 1)->incident;
         assert_string_equal(i->id, newest(&p.a)->id);
         assert_string_equal(incident_state(i), "acknowledged");
@@ -491,7 +492,7 @@ static void what_nobody_was_told_of_uses_up_no_number(void **state)
 
 /* When a generation number is reused, the incident lists exactly the sites where the alert fires
  * again, regardless of the sites that it had before. */
-static void what_begins_under_an_old_number_has_all_its_sites(void **state)
+static void a_reused_generation_lists_only_its_current_sites(void **state)
 {
     const struct incident *i;
     struct pair p;
@@ -499,24 +500,24 @@ static void what_begins_under_an_old_number_has_all_its_sites(void **state)
     (void)state;
     pair_init(&p);
     for (uint64_t seq = 1; seq <= 2; seq++) {
-        say_anew(&p.b, fra_e1, UUID_A, seq, seq == 1);
-        say_anew(&p.b, ams_e1, UUID_B, seq, seq == 1);
+        send_episode(&p.b, fra_e1, UUID_A, seq, seq == 1);
+        send_episode(&p.b, ams_e1, UUID_B, seq, seq == 1);
     }
     i = newest(&p.b);
     assert_true(i->resolved);
     assert_int_equal(i->sites.n, 2);
     advance(&p.b, 10 * MS_PER_MIN);
-    say_anew(&p.b, ams_e1, UUID_B, 3, true);
+    send_episode(&p.b, ams_e1, UUID_B, 3, true);
     assert_ptr_equal(newest(&p.b), i);
     assert_int_equal(i->sites.n, 1);
-    say_anew(&p.b, fra_e1, UUID_A, 3, true);
+    send_episode(&p.b, fra_e1, UUID_A, 3, true);
     assert_int_equal(i->sites.n, 2);
     pair_clear(&p);
 }
 
 /* If another node has just claimed a step and its page is in flight, this node does not send a
  * second page. */
-static void a_step_heard_of_is_not_sent_again_at_once(void **state)
+static void a_step_just_claimed_by_another_node_is_not_repeated(void **state)
 {
     struct pair p;
     struct str winner;
@@ -524,13 +525,13 @@ static void a_step_heard_of_is_not_sent_again_at_once(void **state)
     (void)state;
     pair_init(&p);
     BOTH(&p, .seq = 1);
-    carry(&p); /* g2 knows of the step, but not that its page was accepted. */
+    relay_both_ways(&p); /* g2 knows of the step, but not that its page was accepted. */
     grant(&p.b, fra_e1, UUID_A);
     assert_true(escalate_pager(real(&p.b), newest(&p.b), &winner) == PAGER_SELF);
     tick(&p.b);
     assert_int_equal(p.b.sent.n, 0);
     deliver_all(&p.a);
-    carry(&p);
+    relay_both_ways(&p);
     stay(&p.b, fra_e1, UUID_A, 20000);
     assert_int_equal(p.b.sent.n, 0);
     pair_clear(&p);
@@ -538,7 +539,7 @@ static void a_step_heard_of_is_not_sent_again_at_once(void **state)
 
 /* The clock of the node that claimed the step is hours behind. The other node must not take over
  * early. */
-static void a_wrong_clock_is_no_takeover(void **state)
+static void a_wrong_clock_does_not_cause_a_takeover(void **state)
 {
     struct pair p;
 
@@ -550,7 +551,7 @@ static void a_wrong_clock_is_no_takeover(void **state)
     BOTH(&p, .seq = 1);
     SAY(&p.b, ams_e1, UUID_B, .seq = 1);
     deliver_all(&p.a);
-    carry(&p);
+    relay_both_ways(&p);
     beat_holder(&p.b, fra_e1, UUID_A, "g1", "");
     for (int n = 0; n < 3; n++) {
         struct str winner;
@@ -567,7 +568,7 @@ static void a_wrong_clock_is_no_takeover(void **state)
 
 /* g1 is the preferred node for the incident but has lost paging duty. g2 learns of g1's step
  * late. */
-static void a_node_that_has_lost_the_duty_is_not_waited_for(void **state)
+static void a_step_does_not_wait_for_a_node_that_lost_paging_duty(void **state)
 {
     enum pager who = PAGER_NONE;
     struct str winner;
@@ -589,7 +590,7 @@ static void a_node_that_has_lost_the_duty_is_not_waited_for(void **state)
         grant(&p.b, ams_e1, UUID_B);
         SAY(&p.b, fra_e1, UUID_A, .seq = 1, .fp = fp, .name = name, .team = "plat");
         SAY(&p.b, ams_e1, UUID_B, .seq = 1, .fp = fp, .name = name, .team = "plat");
-        carry(&p);
+        relay_both_ways(&p);
         who = escalate_pager(real(&p.b), newest(&p.b), &winner);
     }
     stay(&p.b, ams_e1, UUID_B, 30000);
@@ -601,7 +602,7 @@ static void a_node_that_has_lost_the_duty_is_not_waited_for(void **state)
 
 /* The mirror of an incident with very many sites is truncated, but it still carries the position
  * and the acks. */
-static void a_mirror_that_is_too_long_is_cut(void **state)
+static void an_oversized_mirror_is_truncated(void **state)
 {
     struct pair p;
     char site[64];
@@ -615,7 +616,7 @@ static void a_mirror_that_is_too_long_is_cut(void **state)
         (void)incident_add_site(newest(&p.a), str_from(site));
     }
     (void)act(&p.a, newest(&p.a), "ack", "");
-    carry(&p);
+    relay_both_ways(&p);
     assert_true(incident_acked(newest(&p.b)));
     assert_true(world_metric(&p.a, "tocsin_global_mirror_bodies_cut_total") > 0);
     pair_clear(&p);
@@ -624,7 +625,7 @@ static void a_mirror_that_is_too_long_is_cut(void **state)
 /* g1 was down and lost its database when its incident was resolved. An edge delivers g1's old
  * mirror after the newer mirror of g2. The old mirror must not revive the incident, and its ack
  * must not cover an alert that fires later. */
-static void what_we_said_before_a_lost_store_is_the_oldest_word(void **state)
+static void an_old_own_mirror_does_not_override_newer_state(void **state)
 {
     char id[INCIDENT_ID_N + 1];
     struct pair p;
@@ -633,9 +634,9 @@ static void what_we_said_before_a_lost_store_is_the_oldest_word(void **state)
     pair_init(&p);
     BOTH(&p, .seq = 1);
     deliver_all(&p.a);
-    carry(&p);
+    relay_both_ways(&p);
     (void)act(&p.a, newest(&p.a), "ack", "");
-    carry(&p);
+    relay_both_ways(&p);
     SAY(&p.b, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     memcpy(id, newest(&p.b)->id, sizeof(id));
     world_clear(&p.a);
@@ -654,7 +655,7 @@ static void what_we_said_before_a_lost_store_is_the_oldest_word(void **state)
 
 /* The node that accepted an ack is permanently gone. A new node learns from g2 that the incident is
  * resolved, and then receives the last mirror of the lost node from an edge. */
-static void the_last_word_of_a_node_that_is_gone_acks_nothing_new(void **state)
+static void an_ack_from_a_removed_node_does_not_cover_new_alerts(void **state)
 {
     for (int long_after = 0; long_after < 2; long_after++) {
         char id[INCIDENT_ID_N + 1];
@@ -664,9 +665,9 @@ static void the_last_word_of_a_node_that_is_gone_acks_nothing_new(void **state)
         pair_init(&p);
         BOTH(&p, .seq = 1);
         deliver_all(&p.a);
-        carry(&p);
+        relay_both_ways(&p);
         (void)act(&p.a, newest(&p.a), "ack", "");
-        carry(&p);
+        relay_both_ways(&p);
         SAY(&p.b, fra_e1, UUID_A, .seq = 2, .state = "resolved");
         memcpy(id, newest(&p.b)->id, sizeof(id));
         world_clear(&p.a);
@@ -689,32 +690,32 @@ static void the_last_word_of_a_node_that_is_gone_acks_nothing_new(void **state)
 /* g1 loses its database long after an ack, and the ack comes back from an edge. It covers an alert
  * that has been firing the whole time, but not a much later alert that gets the same incident
  * ID. */
-static void an_old_ack_outlives_the_store_for_what_fires_since(void **state)
+static void a_recovered_ack_covers_only_alerts_that_kept_firing(void **state)
 {
     (void)state;
-    for (int anew = 0; anew < 2; anew++) {
+    for (int started_later = 0; started_later < 2; started_later++) {
         char id[INCIDENT_ID_N + 1];
         int64_t began_wall_ms;
         struct pair p;
 
         pair_init(&p);
-        began_wall_ms = p.a.now.wall_ms + (anew ? 720 * MS_PER_H : 0);
+        began_wall_ms = p.a.now.wall_ms + (started_later ? 720 * MS_PER_H : 0);
         BOTH(&p, .seq = 1);
         deliver_all(&p.a);
         (void)act(&p.a, newest(&p.a), "ack", "");
-        carry(&p);
+        relay_both_ways(&p);
         memcpy(id, newest(&p.a)->id, sizeof(id));
         world_clear(&p.a);
         world_init_config(&p.a, "g1", TWO);
         p.a.now.wall_ms = p.b.now.wall_ms + 721 * MS_PER_H;
         SAY(&p.a, fra_e1, UUID_A, .seq = 1, .first_seen_ms = began_wall_ms);
         send_one(&p.a, mirror_find(real(&p.b), STR("g1"), str_from(id)));
-        assert_int_equal(incident_acked(newest(&p.a)), !anew);
+        assert_int_equal(incident_acked(newest(&p.a)), !started_later);
         pair_clear(&p);
     }
 }
 
-static size_t told_n(struct world *w)
+static size_t count_incident_mirrors(struct world *w)
 {
     size_t n = 0;
 
@@ -724,7 +725,7 @@ static size_t told_n(struct world *w)
 }
 
 /* g2 receives mirrors of two incidents that it does not have. One of them is resolved. */
-static void a_mirror_without_an_incident_goes_when_it_is_over_for_long(void **state)
+static void an_orphaned_resolved_mirror_is_purged_after_retention(void **state)
 {
     struct pair p;
 
@@ -734,19 +735,19 @@ static void a_mirror_without_an_incident_goes_when_it_is_over_for_long(void **st
     SAY(&p.a, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
     deliver_all(&p.a);
     SAY(&p.a, fra_e1, UUID_A, .seq = 3, .state = "resolved");
-    carry(&p);
-    assert_int_equal(told_n(&p.b), 2);
+    relay_both_ways(&p);
+    assert_int_equal(count_incident_mirrors(&p.b), 2);
     p.b.now.wall_ms += 720 * MS_PER_H;
     advance(&p.b, 11 * MS_PER_MIN);
-    assert_int_equal(told_n(&p.b), 1);
+    assert_int_equal(count_incident_mirrors(&p.b), 1);
     advance(&p.b, 25 * MS_PER_H);
-    assert_int_equal(told_n(&p.b), 1); /* As far as g2 knows, B is still firing. */
+    assert_int_equal(count_incident_mirrors(&p.b), 1); /* As far as g2 knows, B is still firing. */
     SAY(&p.b, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
     assert_int_equal(newest(&p.b)->at.step, 0);
     pair_clear(&p);
 }
 
-static void odd_bodies_change_nothing(void **state)
+static void malformed_mirror_bodies_are_ignored(void **state)
 {
     static const char *const bodies[] = {
         "{}",
@@ -765,13 +766,13 @@ static void odd_bodies_change_nothing(void **state)
     BOTH(&p, .seq = 1);
     for (size_t n = 0; n < ARRAY_SIZE(bodies); n++) {
         struct mirror *m = mirror_find(real(&p.a), STR("g1"), incident_id(newest(&p.a)));
-        char *was = m->text;
+        char *original = m->text;
 
         m->body = str_from(bodies[n]); /* A malformed body with a valid signature. */
         m->epoch += 1;
         mirror_sign(real(&p.a), m);
         send_one(&p.b, m);
-        m->body = str_from(was);
+        m->body = str_from(original);
     }
     assert_int_equal(newest(&p.b)->acks.n, 0);
     assert_int_equal(newest(&p.b)->at.step, -1);
@@ -782,34 +783,34 @@ static void odd_bodies_change_nothing(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(ids_are_equal_and_a_position_is_taken_over),
-        cmocka_unit_test(a_page_still_owed_is_sent_by_the_next_node),
-        cmocka_unit_test(a_refused_page_is_none_to_the_next_node),
-        cmocka_unit_test(a_page_that_may_have_arrived_says_so_at_the_next_node),
-        cmocka_unit_test(an_acks_200_waits_for_the_mirror_and_is_never_forgotten),
-        cmocka_unit_test(an_ack_answered_200_outlives_a_revocation_heard_later),
-        cmocka_unit_test(an_unconfirmed_ack_is_202),
-        cmocka_unit_test(an_ack_whose_duty_ends_is_202),
-        cmocka_unit_test(another_nodes_incident_is_421_and_503),
-        cmocka_unit_test(an_ack_without_a_pager_is_kept),
-        cmocka_unit_test(a_forced_resolve_travels),
-        cmocka_unit_test(what_began_after_a_forced_end_stays_open),
-        cmocka_unit_test(what_people_say_is_known_to_all_nodes),
-        cmocka_unit_test(a_forced_end_says_to_all_what_was_known),
-        cmocka_unit_test(what_was_known_at_a_forced_end_stays_closed),
-        cmocka_unit_test(generations_converge_upwards),
-        cmocka_unit_test(a_node_that_was_away_numbers_as_the_others_do),
-        cmocka_unit_test(what_nobody_was_told_of_uses_up_no_number),
-        cmocka_unit_test(what_begins_under_an_old_number_has_all_its_sites),
-        cmocka_unit_test(a_step_heard_of_is_not_sent_again_at_once),
-        cmocka_unit_test(a_wrong_clock_is_no_takeover),
-        cmocka_unit_test(a_node_that_has_lost_the_duty_is_not_waited_for),
-        cmocka_unit_test(a_mirror_that_is_too_long_is_cut),
-        cmocka_unit_test(what_we_said_before_a_lost_store_is_the_oldest_word),
-        cmocka_unit_test(the_last_word_of_a_node_that_is_gone_acks_nothing_new),
-        cmocka_unit_test(an_old_ack_outlives_the_store_for_what_fires_since),
-        cmocka_unit_test(a_mirror_without_an_incident_goes_when_it_is_over_for_long),
-        cmocka_unit_test(odd_bodies_change_nothing),
+        cmocka_unit_test(nodes_agree_on_the_id_and_take_over_the_position),
+        cmocka_unit_test(a_pending_page_is_sent_by_the_next_node),
+        cmocka_unit_test(the_next_node_knows_that_a_page_was_rejected),
+        cmocka_unit_test(the_next_node_flags_a_page_that_may_have_arrived),
+        cmocka_unit_test(an_ack_returns_200_once_replicated_and_survives_failover),
+        cmocka_unit_test(a_new_ack_survives_the_late_revocation_of_an_older_ack),
+        cmocka_unit_test(an_unconfirmed_ack_returns_202),
+        cmocka_unit_test(an_ack_returns_202_if_paging_duty_expires),
+        cmocka_unit_test(a_node_that_does_not_page_returns_421_or_503),
+        cmocka_unit_test(an_ack_is_kept_if_the_paging_node_is_unknown),
+        cmocka_unit_test(a_forced_resolve_is_replicated),
+        cmocka_unit_test(an_alert_newer_than_a_forced_resolve_stays_open),
+        cmocka_unit_test(comments_are_replicated_to_all_nodes),
+        cmocka_unit_test(a_relayed_forced_resolve_keeps_its_coverage),
+        cmocka_unit_test(an_alert_known_at_a_forced_resolve_stays_resolved),
+        cmocka_unit_test(nodes_converge_on_the_highest_generation),
+        cmocka_unit_test(a_returning_node_adopts_the_generation_of_its_peers),
+        cmocka_unit_test(an_unpaged_incident_does_not_use_up_a_generation),
+        cmocka_unit_test(a_reused_generation_lists_only_its_current_sites),
+        cmocka_unit_test(a_step_just_claimed_by_another_node_is_not_repeated),
+        cmocka_unit_test(a_wrong_clock_does_not_cause_a_takeover),
+        cmocka_unit_test(a_step_does_not_wait_for_a_node_that_lost_paging_duty),
+        cmocka_unit_test(an_oversized_mirror_is_truncated),
+        cmocka_unit_test(an_old_own_mirror_does_not_override_newer_state),
+        cmocka_unit_test(an_ack_from_a_removed_node_does_not_cover_new_alerts),
+        cmocka_unit_test(a_recovered_ack_covers_only_alerts_that_kept_firing),
+        cmocka_unit_test(an_orphaned_resolved_mirror_is_purged_after_retention),
+        cmocka_unit_test(malformed_mirror_bodies_are_ignored),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

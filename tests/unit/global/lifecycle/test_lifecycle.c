@@ -1,13 +1,13 @@
 /* Tests how incidents open, resolve, reopen and are purged on a single global node. */
 #include "tests/unit/global/incident_world.h"
 
-static void begin(struct world *w)
+static void setup(struct world *w)
 {
     world_init_config(w, "g1", ONE);
     grant(w, fra_e1, UUID_A);
 }
 
-static size_t rows_of(const struct world *w, uint32_t kind)
+static size_t count_rows(const struct world *w, uint32_t kind)
 {
     size_t n = 0;
 
@@ -16,12 +16,12 @@ static size_t rows_of(const struct world *w, uint32_t kind)
     return n;
 }
 
-static void sites_merge_and_the_last_one_resolves(void **state)
+static void an_incident_spans_sites_and_resolves_with_the_last_one(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     SAY(&w, ams_e1, UUID_B, .seq = 1);
     assert_int_equal(count(&w), 1);
@@ -36,7 +36,7 @@ static void sites_merge_and_the_last_one_resolves(void **state)
 
 /* Each case gives the time between resolving and firing again, and the expected number of
  * incidents. */
-static void it_reopens_within_the_window_only(void **state)
+static void an_incident_reopens_only_within_the_reopen_window(void **state)
 {
     static const struct {
         int64_t after_ms;
@@ -47,7 +47,7 @@ static void it_reopens_within_the_window_only(void **state)
     for (size_t n = 0; n < ARRAY_SIZE(cases); n++) {
         struct world w;
 
-        begin(&w);
+        setup(&w);
         SAY(&w, fra_e1, UUID_A, .seq = 1);
         SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
         stay(&w, fra_e1, UUID_A, cases[n].after_ms);
@@ -59,7 +59,7 @@ static void it_reopens_within_the_window_only(void **state)
     }
 }
 
-static void end_for(struct world *w, uint64_t seq, int64_t ms)
+static void resolve_and_refire(struct world *w, uint64_t seq, int64_t ms)
 {
     SAY(w, fra_e1, UUID_A, .seq = seq, .state = "resolved", .team = "root");
     stay(w, fra_e1, UUID_A, ms);
@@ -68,17 +68,17 @@ static void end_for(struct world *w, uint64_t seq, int64_t ms)
 
 /* A user who has seen the incident resolve may have gone back to sleep. The ack still covers a
  * flapping alert, but an alert that keeps firing is paged again. */
-static void an_ack_does_not_outlive_the_end_for_long(void **state)
+static void an_ack_expires_if_a_reopened_incident_keeps_firing(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1, .team = "root");
     deliver_all(&w);
     (void)act(&w, newest(&w), "ack", "");
     for (uint64_t seq = 2; seq < 12; seq += 2) {
-        end_for(&w, seq, 2 * MS_PER_MIN);
+        resolve_and_refire(&w, seq, 2 * MS_PER_MIN);
         stay(&w, fra_e1, UUID_A, 5 * MS_PER_MIN - 1000);
         assert_string_equal(incident_state(newest(&w)), "acknowledged");
     }
@@ -99,28 +99,28 @@ static void an_ack_does_not_outlive_the_end_for_long(void **state)
 }
 
 /* An ack that is given after the incident has reopened covers the new firing. */
-static void an_ack_after_the_new_beginning_holds(void **state)
+static void an_ack_after_a_reopen_stays_active(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1, .team = "root");
     deliver_all(&w);
     (void)act(&w, newest(&w), "ack", "");
-    end_for(&w, 2, MS_PER_MIN);
+    resolve_and_refire(&w, 2, MS_PER_MIN);
     (void)act(&w, newest(&w), "ack", "");
     stay(&w, fra_e1, UUID_A, 15 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 1);
     world_clear(&w);
 }
 
-static void what_is_over_shows_how_bad_it_was(void **state)
+static void a_resolved_incident_keeps_its_severity(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1, .team = "root");
     deliver_all(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .team = "root", .state = "resolved");
@@ -140,13 +140,13 @@ static void add_row(struct buf *b, uint64_t seq, uint64_t fp, uint64_t episode, 
 /* Two alerts fire at two edges. One edge crashes and the other is partitioned. Later, a single
  * batch reports that both alerts resolved and one fired again. The incident must stay open
  * throughout. */
-static void a_batch_that_ends_and_begins_alerts_closes_nothing(void **state)
+static void a_batch_that_resolves_and_refires_keeps_the_incident_open(void **state)
 {
     struct world w;
     struct buf b;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     buf_init(&b, 0);
     add_row(&b, 1, 1, 1, "firing");
     add_row(&b, 2, 2, 2, "firing");
@@ -170,7 +170,7 @@ static void a_batch_that_ends_and_begins_alerts_closes_nothing(void **state)
 }
 
 /* Sends one batch in which the alert resolves and fires again `pause_ms` later. */
-static void say_anew(struct world *w, struct peer peer, const char *uuid, int64_t pause_ms)
+static void send_refire_batch(struct world *w, struct peer peer, const char *uuid, int64_t pause_ms)
 {
     struct buf b;
 
@@ -188,7 +188,7 @@ static void say_anew(struct world *w, struct peer peer, const char *uuid, int64_
 
 /* The site was partitioned, so the resolve and the new firing arrive together. Each case gives the
  * gap between them and the expected number of incidents. */
-static void an_ack_does_not_hold_for_what_began_long_after(void **state)
+static void an_ack_does_not_cover_a_much_later_firing(void **state)
 {
     static const struct {
         int64_t pause_ms;
@@ -202,19 +202,19 @@ static void an_ack_does_not_hold_for_what_began_long_after(void **state)
     (void)state;
     for (size_t n = 0; n < 2 * ARRAY_SIZE(cases); n++) {
         size_t want = cases[n / 2].incidents;
-        bool two = n % 2 == 1; /* Use two edges, which reconnect one after the other. */
+        bool two_edges = n % 2 == 1; /* Use two edges, which reconnect one after the other. */
         struct world w;
 
-        begin(&w);
+        setup(&w);
         SAY(&w, fra_e1, UUID_A, .seq = 1);
-        if (two)
+        if (two_edges)
             SAY(&w, fra_e2, UUID_B, .seq = 1);
         deliver_all(&w);
         assert_answer(&w, act(&w, newest(&w), "ack", "{}"), 200, "true");
         stay(&w, fra_e1, UUID_A, MS_PER_MIN);
-        say_anew(&w, fra_e1, UUID_A, cases[n / 2].pause_ms);
-        if (two)
-            say_anew(&w, fra_e2, UUID_B, cases[n / 2].pause_ms);
+        send_refire_batch(&w, fra_e1, UUID_A, cases[n / 2].pause_ms);
+        if (two_edges)
+            send_refire_batch(&w, fra_e2, UUID_B, cases[n / 2].pause_ms);
         tick(&w);
         assert_int_equal(count(&w), want);
         assert_int_equal(w.sent.n, want); /* Each new incident is paged. */
@@ -224,24 +224,24 @@ static void an_ack_does_not_hold_for_what_began_long_after(void **state)
 }
 
 /* Another alert of the incident keeps firing the whole time. */
-static void an_ack_holds_while_anything_fires(void **state)
+static void an_ack_stays_active_while_any_alert_fires(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     SAY(&w, ams_e1, UUID_C, .seq = 1);
     deliver_all(&w);
     assert_answer(&w, act(&w, newest(&w), "ack", "{}"), 200, "true");
-    say_anew(&w, fra_e1, UUID_A, MS_PER_H);
+    send_refire_batch(&w, fra_e1, UUID_A, MS_PER_H);
     assert_int_equal(count(&w), 1);
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
     world_clear(&w);
 }
 
-static void say_at(struct world *w, struct peer peer, const char *uuid, uint64_t seq, bool firing,
-                   int64_t at_ms)
+static void send_alert_at(struct world *w, struct peer peer, const char *uuid, uint64_t seq,
+                          bool firing, int64_t at_ms)
 {
     char row[512];
 
@@ -258,7 +258,7 @@ static void say_at(struct world *w, struct peer peer, const char *uuid, uint64_t
 /* Only the first edge had reported the alert when its site went silent. The second edge reconnects
  * first and reports that the alert resolved and then fired again. Each case gives the gap, and
  * whether the new firing is a separate incident. */
-static void an_ack_does_not_hold_for_what_another_edge_saw_end(void **state)
+static void an_ack_ends_when_another_edge_reports_a_long_gap(void **state)
 {
     static const struct {
         int64_t pause_ms;
@@ -270,23 +270,23 @@ static void an_ack_does_not_hold_for_what_another_edge_saw_end(void **state)
         const struct incident *i;
         struct world w;
 
-        begin(&w);
+        setup(&w);
         SAY(&w, fra_e1, UUID_A, .seq = 1);
         deliver_all(&w);
         i = newest(&w);
         assert_answer(&w, act(&w, i, "ack", "{}"), 200, "true");
         advance(&w, 200000);
-        say_at(&w, fra_e2, UUID_B, 1, false, 1700000000000);
+        send_alert_at(&w, fra_e2, UUID_B, 1, false, 1700000000000);
         stay(&w, fra_e2, UUID_B, 20000);
         assert_true(i->resolved);
-        say_at(&w, fra_e2, UUID_B, 2, true, 1700000000000 + cases[n].pause_ms);
+        send_alert_at(&w, fra_e2, UUID_B, 2, true, 1700000000000 + cases[n].pause_ms);
         assert_int_equal(i->resolved, cases[n].another);
         world_clear(&w);
     }
 }
 
 /* The node learns of the resolve late and then restarts. */
-static void a_restart_knows_when_an_alert_ended(void **state)
+static void the_resolve_time_survives_a_restart(void **state)
 {
     (void)state;
     for (int another = 0; another < 2; another++) {
@@ -294,14 +294,14 @@ static void a_restart_knows_when_an_alert_ended(void **state)
         struct world w;
         char id[INCIDENT_ID_N + 1];
 
-        begin(&w);
+        setup(&w);
         SAY(&w, fra_e1, UUID_A, .seq = 1);
         deliver_all(&w);
         assert_answer(&w, act(&w, newest(&w), "ack", "{}"), 200, "true");
-        say_at(&w, fra_e1, UUID_A, 2, false, 1700000000000);
+        send_alert_at(&w, fra_e1, UUID_A, 2, false, 1700000000000);
         memcpy(id, newest(&w)->id, sizeof(id));
         world_restart(&w);
-        say_at(&w, fra_e1, UUID_A, 3, true, 1700000000000 + 5 * MS_PER_MIN - !another);
+        send_alert_at(&w, fra_e1, UUID_A, 3, true, 1700000000000 + 5 * MS_PER_MIN - !another);
         i = incident_get(real(&w), str_from(id));
         assert_int_equal(i->resolved, another);
         world_clear(&w);
@@ -309,10 +309,11 @@ static void a_restart_knows_when_an_alert_ended(void **state)
 }
 
 /* One site reports late that its alert has resolved, and then an alert starts at another site. */
-static void an_ack_does_not_hold_for_what_began_elsewhere_long_after(void **state)
+static void an_ack_does_not_cover_a_much_later_alert_at_another_site(void **state)
 {
     static const struct {
-        bool away; /* The first site was partitioned. If false, its clock is wrong instead. */
+        bool
+            partitioned; /* The first site was partitioned. If false, its clock is wrong instead. */
         int64_t pause_ms;
         size_t incidents;
     } cases[] = {{true, 5 * MS_PER_MIN - 1, 1},
@@ -323,44 +324,46 @@ static void an_ack_does_not_hold_for_what_began_elsewhere_long_after(void **stat
     (void)state;
     for (size_t n = 0; n < 2 * ARRAY_SIZE(cases); n++) {
         size_t want = cases[n / 2].incidents;
-        bool back = n % 2 == 1; /* A second edge reconnects and does not know of the resolve. */
+        bool stale_edge_returns =
+            n % 2 == 1; /* A second edge reconnects and does not know of the resolve. */
         const struct incident *i;
         struct world w;
 
-        begin(&w);
+        setup(&w);
         SAY(&w, fra_e1, UUID_A, .seq = 1);
-        if (back)
+        if (stale_edge_returns)
             SAY(&w, fra_e2, UUID_B, .seq = 1);
         deliver_all(&w);
         assert_answer(&w, act(&w, newest(&w), "ack", "{}"), 200, "true");
         for (int tens = 0; tens < 60; tens++) {
-            if (!cases[n / 2].away)
+            if (!cases[n / 2].partitioned)
                 grant(&w, fra_e1, UUID_A);
             stay(&w, ams_e1, UUID_C, 10000);
         }
-        if (back)
+        if (stale_edge_returns)
             (void)world_beat(&w, fra_e2, UUID_B, 1, "");
-        say_at(&w, fra_e1, UUID_A, 2, false, 1700000000000);
+        send_alert_at(&w, fra_e1, UUID_A, 2, false, 1700000000000);
         i = world_member(&w, UUID_A, 1)->incident;
-        assert_int_equal(i->resolved, !back);
+        assert_int_equal(i->resolved, !stale_edge_returns);
         stay(&w, ams_e1, UUID_C, 10000);
-        say_at(&w, ams_e1, UUID_C, 1, true, 1700000000000 + cases[n / 2].pause_ms);
+        send_alert_at(&w, ams_e1, UUID_C, 1, true, 1700000000000 + cases[n / 2].pause_ms);
         tick(&w);
         i = world_member(&w, UUID_C, 1)->incident;
         assert_int_equal(i->generation, want);
         assert_int_equal(pages_to(&w, "http://pager/"), want);
         assert_false(i->resolved);
-        assert_int_equal(i->sites.n, want == 1 || back ? 2 : 1);
+        assert_int_equal(i->sites.n, want == 1 || stale_edge_returns ? 2 : 1);
         world_clear(&w);
     }
 }
 
-#define WHOLE RECEIVERS TEAMS POLICIES "rules: [{name: whole, ack_covers: incident}]\n"
+#define ACK_COVERS_INCIDENT \
+    RECEIVERS TEAMS POLICIES "rules: [{name: whole, ack_covers: incident}]\n"
 
 /* The first site reports its resolve only after the alert at a second site has started. If the gap
  * was at least reopen_window, the second alert is paged as a new incident, unless a user has
  * acknowledged since it started. */
-static void an_end_that_is_sent_late_ends_the_ack_of_what_was_before(void **state)
+static void a_late_resolve_ends_the_ack_of_the_earlier_alert(void **state)
 {
     static const struct {
         bool ack_after; /* A user acknowledges after the second alert has started. */
@@ -373,19 +376,19 @@ static void an_end_that_is_sent_late_ends_the_ack_of_what_was_before(void **stat
     for (size_t n = 0; n < ARRAY_SIZE(cases); n++) {
         struct world w;
 
-        world_init_config(&w, "g1", WHOLE);
+        world_init_config(&w, "g1", ACK_COVERS_INCIDENT);
         grant(&w, fra_e1, UUID_A);
-        say_at(&w, fra_e1, UUID_A, 1, true, 1);
+        send_alert_at(&w, fra_e1, UUID_A, 1, true, 1);
         deliver_all(&w);
         assert_answer(&w, act(&w, newest(&w), "ack", "{}"), 200, "true");
         stay(&w, ams_e1, UUID_C, 10 * MS_PER_MIN);
-        say_at(&w, ams_e1, UUID_C, 1, true, 1700000000000 + cases[n].pause_ms);
+        send_alert_at(&w, ams_e1, UUID_C, 1, true, 1700000000000 + cases[n].pause_ms);
         stay(&w, ams_e1, UUID_C, MS_PER_MIN);
         assert_int_equal(pages_to(&w, "http://pager/"), 1);
         if (cases[n].ack_after)
             assert_answer(&w, act(&w, world_member(&w, UUID_C, 1)->incident, "ack", "{}"), 202,
                           "\"cut_off\":[\"fra1\"]");
-        say_at(&w, fra_e1, UUID_A, 2, false, 1700000000000);
+        send_alert_at(&w, fra_e1, UUID_A, 2, false, 1700000000000);
         tick(&w);
         assert_int_equal(world_member(&w, UUID_C, 1)->incident->generation, cases[n].generation);
         assert_int_equal(pages_to(&w, "http://pager/"), cases[n].generation);
@@ -394,18 +397,18 @@ static void an_end_that_is_sent_late_ends_the_ack_of_what_was_before(void **stat
 }
 
 /* An edge was down while its alert resolved, and returns with stale state. */
-static void an_edge_that_is_back_wakes_nobody_for_what_ended(void **state)
+static void a_returning_edge_does_not_page_for_a_resolved_alert(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
-    say_at(&w, fra_e1, UUID_A, 1, true, 1700000000000);
-    say_at(&w, fra_e2, UUID_B, 1, true, 1700000000000);
+    setup(&w);
+    send_alert_at(&w, fra_e1, UUID_A, 1, true, 1700000000000);
+    send_alert_at(&w, fra_e2, UUID_B, 1, true, 1700000000000);
     deliver_all(&w);
     assert_int_equal(w.sent.n, 1);
     stay(&w, fra_e1, UUID_A, 100000);
-    say_at(&w, fra_e1, UUID_A, 2, false, 1700000100000);
+    send_alert_at(&w, fra_e1, UUID_A, 2, false, 1700000100000);
     assert_true(newest(&w)->resolved);
     stay(&w, fra_e1, UUID_A, 10 * MS_PER_MIN);
     for (int tens = 0; tens < 36; tens++) {
@@ -420,12 +423,12 @@ static void an_edge_that_is_back_wakes_nobody_for_what_ended(void **state)
     world_clear(&w);
 }
 
-static void what_was_forced_stays_closed_until_it_fires_anew(void **state)
+static void a_forced_resolve_lasts_until_the_next_episode(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
     assert_answer(&w, act(&w, newest(&w), "resolve", "{}"), 409, "still fires");
@@ -444,12 +447,12 @@ static void what_was_forced_stays_closed_until_it_fires_anew(void **state)
     world_clear(&w);
 }
 
-static void suppressed_members_page_nobody_and_have_no_severity(void **state)
+static void suppressed_members_do_not_page_or_affect_severity(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1, .suppressed = "silence:1");
     stay(&w, fra_e1, UUID_A, 60000);
     assert_int_equal(w.sent.n, 0);
@@ -461,12 +464,12 @@ static void suppressed_members_page_nobody_and_have_no_severity(void **state)
     world_clear(&w);
 }
 
-static void a_silent_site_is_an_incident_until_it_is_back(void **state)
+static void a_silent_site_opens_an_incident_until_it_reconnects(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
     advance(&w, 89999);
@@ -487,7 +490,7 @@ static void a_silent_site_is_an_incident_until_it_is_back(void **state)
     world_clear(&w);
 }
 
-static void health(struct world *w, int64_t cert_left_ms)
+static void report_cert_expiry(struct world *w, int64_t cert_left_ms)
 {
     struct engine_input in = {.kind = ENGINE_HEALTH,
                               .health = {.cert_ends_wall_ms = cert_left_ms == TIME_NEVER
@@ -501,60 +504,60 @@ static void health(struct world *w, int64_t cert_left_ms)
 }
 
 /* The incident concerns only this node, so it needs neither a site nor paging duty. */
-static void a_certificate_that_ends_is_an_incident_of_its_own(void **state)
+static void an_expiring_certificate_opens_an_incident(void **state)
 {
     struct world w;
 
     (void)state;
     world_init_config(&w, "g1", TWO);
-    health(&w, 30 * MS_PER_DAY + 1);
+    report_cert_expiry(&w, 30 * MS_PER_DAY + 1);
     assert_int_equal(count(&w), 0);
-    health(&w, 30 * MS_PER_DAY);
+    report_cert_expiry(&w, 30 * MS_PER_DAY);
     assert_int_equal(count(&w), 1);
     assert_int_equal(pages_to(&w, "http://sre/"), 1);
     assert_non_null(strstr(last_page(&w)->body, "\"alertname\":\"TocsinCertificateExpiring\""));
     assert_non_null(strstr(last_page(&w)->body, "\"what\":\"certificate\""));
     assert_non_null(strstr(last_page(&w)->body, "\"severity\":\"warning\""));
     deliver_all(&w);
-    health(&w, 20 * MS_PER_DAY); /* No new threshold is crossed. */
+    report_cert_expiry(&w, 20 * MS_PER_DAY); /* No new threshold is crossed. */
     assert_int_equal(w.sent.n, 1);
     world_restart(&w);
-    health(&w, 8 * MS_PER_DAY);
+    report_cert_expiry(&w, 8 * MS_PER_DAY);
     assert_int_equal(count(&w), 1);
     assert_int_equal(w.sent.n, 1);
     /* No other node needs to confirm this ack. */
     assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "true");
     /* The next threshold resolves the acknowledged incident and opens a new one. */
-    health(&w, 7 * MS_PER_DAY);
+    report_cert_expiry(&w, 7 * MS_PER_DAY);
     assert_int_equal(count(&w), 2);
     assert_int_equal(world_metric(&w, "tocsin_global_incidents_open"), 1);
     assert_int_equal(w.sent.n, 2);
     assert_non_null(strstr(last_page(&w)->body, "\"severity\":\"critical\""));
     deliver_all(&w);
     assert_answer(&w, act(&w, newest(&w), "resolve", "{\"force\":true}"), 200, "true");
-    health(&w, 6 * MS_PER_DAY); /* The incident stays resolved. */
+    report_cert_expiry(&w, 6 * MS_PER_DAY); /* The incident stays resolved. */
     assert_int_equal(count(&w), 2);
     assert_true(newest(&w)->resolved);
-    health(&w, MS_PER_DAY);
+    report_cert_expiry(&w, MS_PER_DAY);
     assert_int_equal(count(&w), 3);
     assert_int_equal(w.sent.n, 3);
     assert_non_null(strstr(last_page(&w)->body, "\"within\":\"1d\""));
-    health(&w, 365 * MS_PER_DAY); /* The certificate is renewed. */
+    report_cert_expiry(&w, 365 * MS_PER_DAY); /* The certificate is renewed. */
     assert_int_equal(world_metric(&w, "tocsin_global_incidents_open"), 0);
-    health(&w, 7 * MS_PER_DAY); /* Opens the next generation. */
+    report_cert_expiry(&w, 7 * MS_PER_DAY); /* Opens the next generation. */
     assert_int_equal(count(&w), 4);
     assert_false(newest(&w)->resolved);
-    health(&w, TIME_NEVER);
+    report_cert_expiry(&w, TIME_NEVER);
     assert_true(newest(&w)->resolved);
     world_clear(&w);
 }
 
-static void a_lost_incident_is_told_anew(void **state)
+static void an_incident_with_a_corrupt_row_is_paged_again(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
     for (size_t i = 0; i < w.disk.n; i++) {
@@ -570,12 +573,12 @@ static void a_lost_incident_is_told_anew(void **state)
 }
 
 /* A row with a field of the wrong type does not leave a partially restored incident behind. */
-static void a_half_readable_row_is_left_out_whole(void **state)
+static void a_partially_readable_row_is_skipped_entirely(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     for (size_t i = 0; i < w.disk.n; i++) {
@@ -594,12 +597,12 @@ static void a_half_readable_row_is_left_out_whole(void **state)
     world_clear(&w);
 }
 
-static void purge_takes_rows_and_members_along(void **state)
+static void purging_an_incident_deletes_its_rows_and_members(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     SAY(&w, fra_e1, UUID_A, .seq = 3, .fp = 3, .episode = 3, .name = "B");
@@ -611,8 +614,8 @@ static void purge_takes_rows_and_members_along(void **state)
      * restart. */
     assert_int_equal(count(&w), 1);
     assert_string_equal(newest(&w)->title, "B");
-    assert_int_equal(rows_of(&w, GLOBAL_ROW_INCIDENT), 1);
-    assert_int_equal(rows_of(&w, GLOBAL_ROW_MEMBER), 1);
+    assert_int_equal(count_rows(&w, GLOBAL_ROW_INCIDENT), 1);
+    assert_int_equal(count_rows(&w, GLOBAL_ROW_MEMBER), 1);
     assert_null(world_member(&w, UUID_A, 1));
     SAY(&w, fra_e1, UUID_A, .seq = 4, .episode = 4);
     assert_int_equal(newest(&w)->generation, 2); /* The incident ID is not reused. */
@@ -620,13 +623,13 @@ static void purge_takes_rows_and_members_along(void **state)
 }
 
 /* Simulates an incident that never resolves and has a label that differs in every alert. */
-static void ended_alerts_make_room_before_their_incident_goes(void **state)
+static void resolved_members_are_evicted_from_an_open_incident(void **state)
 {
-    const struct mirror *told;
+    const struct mirror *own_mirror;
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     real(&w)->context.limits.members_max = 8;
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     SAY(&w, ams_e1, UUID_C, .seq = 1, .fp = 50);
@@ -646,19 +649,20 @@ static void ended_alerts_make_room_before_their_incident_goes(void **state)
     assert_null(world_member(&w, UUID_C, 50));
     /* Kept because it contradicts another edge's report. */
     assert_non_null(world_member(&w, UUID_A, 60));
-    told = mirror_find(real(&w), STR("g1"), incident_id(world_member(&w, UUID_A, 1)->incident));
-    assert_int_equal(told->sites_n, 2); /* The mirror is still addressed to ams1. */
+    own_mirror =
+        mirror_find(real(&w), STR("g1"), incident_id(world_member(&w, UUID_A, 1)->incident));
+    assert_int_equal(own_mirror->sites_n, 2); /* The mirror is still addressed to ams1. */
     world_restart(&w);
-    assert_int_equal(member_count(real(&w)), rows_of(&w, GLOBAL_ROW_MEMBER));
+    assert_int_equal(member_count(real(&w)), count_rows(&w, GLOBAL_ROW_MEMBER));
     world_clear(&w);
 }
 
-static void a_full_table_takes_more_once_something_ends(void **state)
+static void a_full_member_table_accepts_alerts_after_a_resolve(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     real(&w)->context.limits.members_max = 4;
     for (uint64_t n = 1; n <= 4; n++)
         SAY(&w, fra_e1, UUID_A, .seq = n, .fp = n);
@@ -676,12 +680,12 @@ static void a_full_table_takes_more_once_something_ends(void **state)
 }
 
 /* One edge has crashed, and another edge of the same site has since reported the resolve. */
-static void a_dead_edge_keeps_no_incident_for_ever(void **state)
+static void a_dead_edge_does_not_prevent_a_purge(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     SAY(&w, fra_e2, UUID_B, .seq = 1);
     stay(&w, fra_e2, UUID_B, 2 * MS_PER_MIN);
@@ -690,7 +694,7 @@ static void a_dead_edge_keeps_no_incident_for_ever(void **state)
     w.now.wall_ms += 721 * MS_PER_H;
     stay(&w, fra_e2, UUID_B, 11 * MS_PER_MIN);
     assert_int_equal(count(&w), 0);
-    assert_int_equal(rows_of(&w, GLOBAL_ROW_MEMBER), 0);
+    assert_int_equal(count_rows(&w, GLOBAL_ROW_MEMBER), 0);
     /* The key is kept because other nodes may still have the incident. */
     assert_int_equal(dedup_count(real(&w)), 1);
     stay(&w, fra_e2, UUID_B, 25 * MS_PER_H);
@@ -701,17 +705,17 @@ static void a_dead_edge_keeps_no_incident_for_ever(void **state)
     world_clear(&w);
 }
 
-static uint64_t left_out(const struct incident *i)
+static uint64_t omitted_entries(const struct incident *i)
 {
     return i->timeline.next - i->timeline.n;
 }
 
-static void the_timeline_is_bounded(void **state)
+static void the_timeline_length_is_limited(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     for (int n = 0; n < 250; n++) {
         assert_answer(&w, act(&w, newest(&w), "ack", "{\"comment\":\"c\"}"), 200, "");
@@ -719,14 +723,14 @@ static void the_timeline_is_bounded(void **state)
     }
     assert_true(newest(&w)->timeline.n <= TIMELINE_MAX);
     assert_true(newest(&w)->timeline.n > TIMELINE_MAX - 20);
-    assert_true(left_out(newest(&w)) > 0);
+    assert_true(omitted_entries(newest(&w)) > 0);
     assert_true(newest(&w)->acks.n <= INCIDENT_ACKS_MAX); /* Revoked acks were evicted. */
     assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "true");
     assert_true(incident_acked(newest(&w)));
     world_clear(&w);
 }
 
-static bool says(const struct incident *i, size_t at, const char *what)
+static bool entry_matches(const struct incident *i, size_t at, const char *what)
 {
     struct new_entry e;
 
@@ -737,30 +741,30 @@ static bool says(const struct incident *i, size_t at, const char *what)
 }
 
 /* Hundreds of steps and pages must not evict the first entries of the timeline or the final ack. */
-static void a_long_timeline_keeps_its_milestones_and_its_end(void **state)
+static void a_long_timeline_keeps_its_milestones_and_last_entries(void **state)
 {
     const struct incident *i;
     struct world w;
-    uint64_t untold;
+    uint64_t omitted;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     advance(&w, 90000); /* The site goes silent, and root's policy repeats indefinitely. */
     /* No edge is available to confirm the ack. */
     (void)act(&w, newest(&w), "ack", "{\"comment\":\"early\"}");
     assert_answer(&w, act(&w, newest(&w), "unack", ""), 200, "");
     advance(&w, TIMELINE_MAX * 5 * MS_PER_MIN);
     (void)act(&w, newest(&w), "ack", "{\"comment\":\"late\"}");
-    untold = left_out(newest(&w));
-    assert_true(untold > 0);
-    for (int life = 0; life < 2; life++) {
+    omitted = omitted_entries(newest(&w));
+    assert_true(omitted > 0);
+    for (int restarts = 0; restarts < 2; restarts++) {
         i = newest(&w);
         assert_true(i->timeline.n > TIMELINE_MAX - 20);
-        assert_int_equal(left_out(i), untold);
-        assert_true(says(i, 0, "opened"));
-        assert_true(says(i, 1, "early"));
-        assert_true(says(i, 2, "unacknowledged"));
-        assert_true(says(i, i->timeline.n - 1, "late"));
+        assert_int_equal(omitted_entries(i), omitted);
+        assert_true(entry_matches(i, 0, "opened"));
+        assert_true(entry_matches(i, 1, "early"));
+        assert_true(entry_matches(i, 2, "unacknowledged"));
+        assert_true(entry_matches(i, i->timeline.n - 1, "late"));
         world_restart(&w);
     }
     world_clear(&w);
@@ -768,13 +772,13 @@ static void a_long_timeline_keeps_its_milestones_and_its_end(void **state)
 
 /* After a reload, the alerts belong to other teams, so their new episodes join other incidents. The
  * original incident must not stay open without members. */
-static void an_incident_that_all_have_left_is_resolved(void **state)
+static void an_incident_without_members_is_resolved(void **state)
 {
     struct world w;
     struct engine_input in = {.kind = ENGINE_CONFIG};
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1, .team = "x");
     SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .team = "y");
     assert_int_equal(count(&w), 1);
@@ -789,12 +793,12 @@ static void an_incident_that_all_have_left_is_resolved(void **state)
     world_clear(&w);
 }
 
-static void the_list_is_by_age_after_a_restart(void **state)
+static void incidents_are_ordered_by_age_after_a_restart(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     for (uint64_t n = 1; n <= 8; n++) {
         char name[8];
 
@@ -808,13 +812,13 @@ static void the_list_is_by_age_after_a_restart(void **state)
     world_clear(&w);
 }
 
-static void beyond_the_bound_the_oldest_that_are_over_go(void **state)
+static void the_oldest_resolved_incidents_are_evicted_at_the_limit(void **state)
 {
     const struct incident *i;
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     real(&w)->context.limits.incidents_max = 64;
     SAY(&w, fra_e1, UUID_A, .seq = 1, .name = "Stays");
     for (uint64_t n = 2; n < 200; n += 2) {
@@ -837,34 +841,34 @@ static void beyond_the_bound_the_oldest_that_are_over_go(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(sites_merge_and_the_last_one_resolves),
-        cmocka_unit_test(it_reopens_within_the_window_only),
-        cmocka_unit_test(an_ack_does_not_outlive_the_end_for_long),
-        cmocka_unit_test(an_ack_after_the_new_beginning_holds),
-        cmocka_unit_test(what_is_over_shows_how_bad_it_was),
-        cmocka_unit_test(a_batch_that_ends_and_begins_alerts_closes_nothing),
-        cmocka_unit_test(an_ack_does_not_hold_for_what_began_long_after),
-        cmocka_unit_test(an_ack_does_not_hold_for_what_another_edge_saw_end),
-        cmocka_unit_test(a_restart_knows_when_an_alert_ended),
-        cmocka_unit_test(an_ack_does_not_hold_for_what_began_elsewhere_long_after),
-        cmocka_unit_test(an_end_that_is_sent_late_ends_the_ack_of_what_was_before),
-        cmocka_unit_test(an_edge_that_is_back_wakes_nobody_for_what_ended),
-        cmocka_unit_test(an_ack_holds_while_anything_fires),
-        cmocka_unit_test(what_was_forced_stays_closed_until_it_fires_anew),
-        cmocka_unit_test(suppressed_members_page_nobody_and_have_no_severity),
-        cmocka_unit_test(a_certificate_that_ends_is_an_incident_of_its_own),
-        cmocka_unit_test(a_silent_site_is_an_incident_until_it_is_back),
-        cmocka_unit_test(a_lost_incident_is_told_anew),
-        cmocka_unit_test(a_half_readable_row_is_left_out_whole),
-        cmocka_unit_test(purge_takes_rows_and_members_along),
-        cmocka_unit_test(ended_alerts_make_room_before_their_incident_goes),
-        cmocka_unit_test(a_full_table_takes_more_once_something_ends),
-        cmocka_unit_test(a_dead_edge_keeps_no_incident_for_ever),
-        cmocka_unit_test(the_timeline_is_bounded),
-        cmocka_unit_test(a_long_timeline_keeps_its_milestones_and_its_end),
-        cmocka_unit_test(an_incident_that_all_have_left_is_resolved),
-        cmocka_unit_test(the_list_is_by_age_after_a_restart),
-        cmocka_unit_test(beyond_the_bound_the_oldest_that_are_over_go),
+        cmocka_unit_test(an_incident_spans_sites_and_resolves_with_the_last_one),
+        cmocka_unit_test(an_incident_reopens_only_within_the_reopen_window),
+        cmocka_unit_test(an_ack_expires_if_a_reopened_incident_keeps_firing),
+        cmocka_unit_test(an_ack_after_a_reopen_stays_active),
+        cmocka_unit_test(a_resolved_incident_keeps_its_severity),
+        cmocka_unit_test(a_batch_that_resolves_and_refires_keeps_the_incident_open),
+        cmocka_unit_test(an_ack_does_not_cover_a_much_later_firing),
+        cmocka_unit_test(an_ack_ends_when_another_edge_reports_a_long_gap),
+        cmocka_unit_test(the_resolve_time_survives_a_restart),
+        cmocka_unit_test(an_ack_does_not_cover_a_much_later_alert_at_another_site),
+        cmocka_unit_test(a_late_resolve_ends_the_ack_of_the_earlier_alert),
+        cmocka_unit_test(a_returning_edge_does_not_page_for_a_resolved_alert),
+        cmocka_unit_test(an_ack_stays_active_while_any_alert_fires),
+        cmocka_unit_test(a_forced_resolve_lasts_until_the_next_episode),
+        cmocka_unit_test(suppressed_members_do_not_page_or_affect_severity),
+        cmocka_unit_test(an_expiring_certificate_opens_an_incident),
+        cmocka_unit_test(a_silent_site_opens_an_incident_until_it_reconnects),
+        cmocka_unit_test(an_incident_with_a_corrupt_row_is_paged_again),
+        cmocka_unit_test(a_partially_readable_row_is_skipped_entirely),
+        cmocka_unit_test(purging_an_incident_deletes_its_rows_and_members),
+        cmocka_unit_test(resolved_members_are_evicted_from_an_open_incident),
+        cmocka_unit_test(a_full_member_table_accepts_alerts_after_a_resolve),
+        cmocka_unit_test(a_dead_edge_does_not_prevent_a_purge),
+        cmocka_unit_test(the_timeline_length_is_limited),
+        cmocka_unit_test(a_long_timeline_keeps_its_milestones_and_last_entries),
+        cmocka_unit_test(an_incident_without_members_is_resolved),
+        cmocka_unit_test(incidents_are_ordered_by_age_after_a_restart),
+        cmocka_unit_test(the_oldest_resolved_incidents_are_evicted_at_the_limit),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

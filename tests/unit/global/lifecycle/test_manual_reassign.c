@@ -34,7 +34,7 @@ static struct cluster_pair *paged_pair(void)
     return p;
 }
 
-static void pair_stay(struct cluster_pair *p, int64_t ms)
+static void run_with_duty(struct cluster_pair *p, int64_t ms)
 {
     for (; ms > 0; ms -= 10000) {
         pair_beat(p);
@@ -84,7 +84,7 @@ static void the_first_step_of_the_new_team_is_due(void **state)
             assert_answer(&p->v[i], act(&p->v[i], newest(&p->v[i]), "", ""), 200,
                           "\"text\":\"team storage: full disk\"");
         }
-        pair_stay(p, MS_PER_MIN);
+        run_with_duty(p, MS_PER_MIN);
         assert_int_equal(pages_to(g1, "http://disks/"), 1);
         /* The previous team was notified of the reassignment. */
         assert_int_equal(pages_to(g1, "http://pager/"), 2);
@@ -95,7 +95,7 @@ static void the_first_step_of_the_new_team_is_due(void **state)
     }
 }
 
-static void it_stays_there_whatever_the_configuration_says(void **state)
+static void a_reassignment_survives_a_restart_and_a_reload(void **state)
 {
     struct engine_input in = {.kind = ENGINE_CONFIG};
     struct world w;
@@ -123,25 +123,25 @@ static void it_stays_there_whatever_the_configuration_says(void **state)
 }
 
 /* The user gets the full delay of the current step to respond. */
-static void a_user_is_paged_before_the_policy_goes_on(void **state)
+static void an_assigned_user_is_paged_before_the_policy_continues(void **state)
 {
     struct cluster_pair *p = paged_pair();
     struct world *g1 = &p->v[0];
 
     (void)state;
-    pair_stay(p, 4 * MS_PER_MIN);
+    run_with_duty(p, 4 * MS_PER_MIN);
     (void)reassign_as(&p->v[1], "bob", "{\"user\":\"bob\"}");
     pair_run(p, SOON_MS);
     assert_int_equal(pages_to(g1, "http://push/"), 1);
     for (int i = 0; i < 2; i++)
         assert_answer(&p->v[i], act(&p->v[i], newest(&p->v[i]), "", ""), 200,
                       "\"given_to\":\"bob\"");
-    pair_stay(p, 4 * MS_PER_MIN + 50 * MS_PER_S);
+    run_with_duty(p, 4 * MS_PER_MIN + 50 * MS_PER_S);
     /* The previous recipients were notified of the reassignment. */
     assert_int_equal(pages_to(g1, "http://pager/"), 2);
     assert_contains(last_to(g1, "http://pager/"), "\"event\":\"reassigned\"");
     assert_int_equal(pages_to(g1, "http://sre/"), 0);
-    pair_stay(p, 20 * MS_PER_S);
+    run_with_duty(p, 20 * MS_PER_S);
     assert_int_equal(pages_to(g1, "http://sre/"), 1);
     assert_int_equal(pages_to(g1, "http://push/"), 1);
     pair_free(p);
@@ -159,7 +159,7 @@ static void a_user_is_paged_before_the_policy_goes_on(void **state)
     "- {name: default, steps: [{notify: [{user: ann}], delay: 10m}], repeat: 1}\n" \
     "teams: [{name: root, escalation_policy: default}]\n"
 
-static void pass(struct world *w, int64_t ms)
+static void run(struct world *w, int64_t ms)
 {
     for (; ms > 0; ms -= 10000) {
         stay(w, fra_e1, UUID_A, 10000);
@@ -169,7 +169,7 @@ static void pass(struct world *w, int64_t ms)
 
 /* The previous recipient was notified of the reassignment, so their remaining notification rules
  * are canceled. They are paged again when the policy repeats. */
-static void whoever_had_it_is_not_paged_by_later_rules(void **state)
+static void reassignment_cancels_the_previous_recipients_rules(void **state)
 {
     (void)state;
     for (int acked = 0; acked < 2; acked++) {
@@ -183,18 +183,18 @@ static void whoever_had_it_is_not_paged_by_later_rules(void **state)
         if (acked)
             assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "true");
         assert_answer(&w, act(&w, newest(&w), "reassign", "{\"user\":\"bob\"}"), 200, "true");
-        pass(&w, 3 * MS_PER_MIN);
+        run(&w, 3 * MS_PER_MIN);
         assert_int_equal(pages_to(&w, "http://call/"), 1);
         assert_contains(last_to(&w, "http://call/"), "\"reason\":\"given:1\"");
         assert_int_equal(pages_to(&w, "http://sms/"), 0);
-        pass(&w, 10 * MS_PER_MIN);
+        run(&w, 10 * MS_PER_MIN);
         assert_int_equal(pages_to(&w, "http://sms/"), 1);
         world_clear(&w);
     }
 }
 
 /* The policy does not wait for a response from a user whose page was rejected. */
-static void a_user_who_cannot_be_reached_holds_nothing_up(void **state)
+static void an_unreachable_assignee_does_not_delay_the_policy(void **state)
 {
     struct world w;
 
@@ -218,7 +218,7 @@ static void a_user_who_cannot_be_reached_holds_nothing_up(void **state)
 }
 
 /* While g2 is partitioned, Bob acknowledges the incident and is then paged for a new alert. */
-static void a_node_that_was_away_knows_who_has_time_to_answer(void **state)
+static void a_returning_node_learns_that_the_acker_was_paged(void **state)
 {
     struct cluster_pair *p = paged_pair();
     const struct position *here, *there;
@@ -226,14 +226,14 @@ static void a_node_that_was_away_knows_who_has_time_to_answer(void **state)
     (void)state;
     p->cut = true;
     (void)reassign_as(&p->v[0], "carl", "{\"team\":\"storage\"}");
-    pair_stay(p, 10 * MS_PER_S);
+    run_with_duty(p, 10 * MS_PER_S);
     (void)act_as(&p->v[0], "bob", "ack");
-    pair_stay(p, 10 * MS_PER_S);
+    run_with_duty(p, 10 * MS_PER_S);
     PAIR_SAY(p, .seq = 2, .fp = 2, .episode = 2);
-    pair_stay(p, 40 * MS_PER_S);
+    run_with_duty(p, 40 * MS_PER_S);
     assert_int_equal(pages_to(&p->v[0], "http://push/"), 1);
     p->cut = false;
-    pair_stay(p, 20 * MS_PER_S);
+    run_with_duty(p, 20 * MS_PER_S);
     here = &newest(&p->v[0])->at;
     there = &newest(&p->v[1])->at;
     assert_true(here->to_acker && there->to_acker);
@@ -241,7 +241,7 @@ static void a_node_that_was_away_knows_who_has_time_to_answer(void **state)
     pair_free(p);
 }
 
-static void two_may_give_it_away_at_once(void **state)
+static void concurrent_reassignments_converge(void **state)
 {
     struct cluster_pair *p = paged_pair();
 
@@ -251,7 +251,7 @@ static void two_may_give_it_away_at_once(void **state)
     (void)reassign_as(&p->v[1], "carl", "{\"team\":\"storage\"}");
     pair_run(p, MS_PER_S);
     p->cut = false;
-    pair_stay(p, MS_PER_MIN);
+    run_with_duty(p, MS_PER_MIN);
     for (int i = 0; i < 2; i++) {
         /* The reassignment on g2 wins. */
         assert_string_equal(newest(&p->v[i])->team_name, "storage");
@@ -262,12 +262,12 @@ static void two_may_give_it_away_at_once(void **state)
     pair_free(p);
 }
 
-static void it_takes_a_member(void **state)
+static void reassignment_requires_team_membership_and_a_valid_target(void **state)
 {
     static const struct {
         const char *who, *body;
         int status;
-        const char *says;
+        const char *message;
     } cases[] = {
         {"dora", "{\"team\":\"storage\"}", 403, "dora is no member of plat"},
         {"ann", "{\"team\":\"root\"}", 403, "ann is no member of plat"},
@@ -283,7 +283,7 @@ static void it_takes_a_member(void **state)
         uint64_t id = reassign_as(&p->v[0], cases[n].who, cases[n].body);
 
         pair_run(p, SOON_MS);
-        assert_answer(&p->v[0], id, cases[n].status, cases[n].says);
+        assert_answer(&p->v[0], id, cases[n].status, cases[n].message);
     }
     pair_free(p);
 }
@@ -292,13 +292,13 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_first_step_of_the_new_team_is_due),
-        cmocka_unit_test(it_stays_there_whatever_the_configuration_says),
-        cmocka_unit_test(a_user_is_paged_before_the_policy_goes_on),
-        cmocka_unit_test(whoever_had_it_is_not_paged_by_later_rules),
-        cmocka_unit_test(a_user_who_cannot_be_reached_holds_nothing_up),
-        cmocka_unit_test(a_node_that_was_away_knows_who_has_time_to_answer),
-        cmocka_unit_test(two_may_give_it_away_at_once),
-        cmocka_unit_test(it_takes_a_member),
+        cmocka_unit_test(a_reassignment_survives_a_restart_and_a_reload),
+        cmocka_unit_test(an_assigned_user_is_paged_before_the_policy_continues),
+        cmocka_unit_test(reassignment_cancels_the_previous_recipients_rules),
+        cmocka_unit_test(an_unreachable_assignee_does_not_delay_the_policy),
+        cmocka_unit_test(a_returning_node_learns_that_the_acker_was_paged),
+        cmocka_unit_test(concurrent_reassignments_converge),
+        cmocka_unit_test(reassignment_requires_team_membership_and_a_valid_target),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

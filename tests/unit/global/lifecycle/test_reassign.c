@@ -6,9 +6,9 @@
 #define TEAMS_OF(rest) \
     RECEIVERS \
     "teams:\n- {name: root, escalation_policy: sre, roles: {primary: sre}}\n" rest POLICIES
-#define NOBODY \
+#define UNOWNED \
     TEAMS_OF("- {name: plat, parent: root, owns: ['team=\"typo\"'], roles: {primary: pager}}\n")
-#define MENDED \
+#define FIXED \
     TEAMS_OF("- {name: plat, parent: root, owns: ['team=\"plat\"'], roles: {primary: pager}}\n")
 #define RENAMED \
     TEAMS_OF("- {name: base, parent: root, owns: ['team=\"plat\"'], roles: {primary: lead}}\n")
@@ -32,14 +32,14 @@ static void the_owner_follows_the_configuration(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", NOBODY);
+    world_init_config(&w, "g1", UNOWNED);
     grant(&w, fra_e1, UUID_A);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
     assert_int_equal(pages_to(&w, "http://sre/"), 1);
     memcpy(id, newest(&w)->id, sizeof(id));
     assert_answer(&w, act(&w, newest(&w), "", ""), 200, "no team owns its alerts");
-    reload(&w, MENDED);
+    reload(&w, FIXED);
     assert_int_equal(pages_to(&w, "http://pager/"), 1); /* The new owner is paged immediately. */
     assert_answer(&w, act(&w, newest(&w), "", ""), 200,
                   "\"team_because\":\"owns {team=\\\"plat\\\"}\"");
@@ -68,7 +68,7 @@ static void the_owner_follows_the_configuration(void **state)
              "   escalation_policy: default, roles: {primary: " primary ", secondary: " secondary \
              "}}\n")
 
-static bool is_page_of(const struct page_sent *p, const char *reason)
+static bool has_reason(const struct page_sent *p, const char *reason)
 {
     char text[64];
 
@@ -106,14 +106,14 @@ static void a_renamed_team_is_not_paged_again(void **state)
         while (w.sent.n == sent)
             stay(&w, fra_e1, UUID_A, 10000);
         assert_int_equal(w.sent.n, sent + steps_after[n]);
-        assert_true(is_page_of(last_page(&w), "step"));
+        assert_true(has_reason(last_page(&w), "step"));
         world_clear(&w);
     }
 }
 
 /* The team is renamed while no alert is firing. An alert that fires again within reopen_window
  * still joins the same incident. */
-static void a_team_is_renamed_while_its_alert_is_over(void **state)
+static void an_incident_reopens_after_its_team_is_renamed(void **state)
 {
     (void)state;
     for (int restarts = 0; restarts < 2; restarts++) {
@@ -140,7 +140,7 @@ static void a_team_is_renamed_while_its_alert_is_over(void **state)
 
 /* The first step of the new owner's policy that has a new recipient is due immediately. Recipients
  * who were already notified are not paged again. */
-static void a_new_owner_pages_those_who_have_not_been_notified(void **state)
+static void a_new_owner_pages_only_new_recipients(void **state)
 {
     struct world w;
 
@@ -156,7 +156,7 @@ static void a_new_owner_pages_those_who_have_not_been_notified(void **state)
     assert_int_equal(pages_to(&w, "http://one/"), 1);
     assert_int_equal(pages_to(&w, "http://two/"), 1);
     assert_int_equal(w.sent.n, 6);
-    assert_true(is_page_of(last_page(&w), "owner"));
+    assert_true(has_reason(last_page(&w), "owner"));
     deliver_all(&w);
     world_restart(&w);
     grant(&w, fra_e1, UUID_A);
@@ -169,10 +169,10 @@ static void a_new_owner_pages_those_who_have_not_been_notified(void **state)
 
 /* A configuration error gives the incident to root for an hour. Root's rounds do not count against
  * the policy of the real owner when it gets the incident back. */
-static void an_owner_that_gets_it_back_is_paged_again(void **state)
+static void an_owner_that_regains_the_incident_is_paged_again(void **state)
 {
     struct world w;
-    size_t told;
+    size_t pages_before;
 
     (void)state;
     world_init_config(&w, "g1", TEAM_DEFAULT("plat", "pager", "lead"));
@@ -182,27 +182,28 @@ static void an_owner_that_gets_it_back_is_paged_again(void **state)
     stay(&w, fra_e1, UUID_A, 3 * MS_PER_MIN);
     deliver_all(&w);
     assert_int_equal(pages_to(&w, "http://lead/"), 1);
-    reload(&w, NOBODY);
+    reload(&w, UNOWNED);
     for (int min = 0; min < 60; min++) {
         deliver_all(&w);
         stay(&w, fra_e1, UUID_A, MS_PER_MIN);
     }
     deliver_all(&w);
     assert_string_equal(newest(&w)->team_name, "root");
-    told = pages_to(&w, "http://pager/");
+    pages_before = pages_to(&w, "http://pager/");
     reload(&w, TEAM_DEFAULT("plat", "pager", "lead"));
-    assert_int_equal(pages_to(&w, "http://pager/"), told); /* The team was already notified. */
+    assert_int_equal(pages_to(&w, "http://pager/"),
+                     pages_before); /* The team was already notified. */
     for (int min = 0; min < 4; min++) {
         deliver_all(&w);
         stay(&w, fra_e1, UUID_A, MS_PER_MIN);
     }
-    assert_int_equal(pages_to(&w, "http://pager/"), told + 1);
+    assert_int_equal(pages_to(&w, "http://pager/"), pages_before + 1);
     assert_int_equal(newest(&w)->at.phase, 0);
     world_clear(&w);
 }
 
 /* The new owner's step also pages earlier recipients whose page may not have arrived. */
-static void a_new_owner_pages_those_who_were_not_reached(void **state)
+static void a_new_owner_pages_unconfirmed_recipients_again(void **state)
 {
     static const char both[] = TEAMS_OF(
         "- {name: both, parent: root, owns: ['team=\"plat\"'], escalation_policy: both,\n"
@@ -220,7 +221,7 @@ static void a_new_owner_pages_those_who_were_not_reached(void **state)
     for (size_t n = 1; n < 3; n++) {
         bool again = strcmp(w.sent.v[n].url, "http://pager/") == 0;
 
-        assert_true(is_page_of(&w.sent.v[n], "owner"));
+        assert_true(has_reason(&w.sent.v[n], "owner"));
         assert_non_null(strstr(w.sent.v[n].body, again ? "\"possible_duplicate\":\"ambiguous_send\""
                                                        : "\"possible_duplicate\":\"\""));
     }
@@ -246,9 +247,9 @@ static void a_new_owner_pages_those_who_were_not_reached(void **state)
 
 /* An undelivered page is sent to the receiver in the fixed configuration, even if that receiver has
  * a different name or different integrations. */
-static void an_owed_page_follows_its_receiver(void **state)
+static void a_pending_page_follows_a_changed_receiver(void **state)
 {
-    static const char *const mended[] = {X_Y, X_TWO};
+    static const char *const fixed[] = {X_Y, X_TWO};
 
     (void)state;
     for (size_t n = 0; n < 4; n++) {
@@ -258,7 +259,7 @@ static void an_owed_page_follows_its_receiver(void **state)
         grant(&w, fra_e1, UUID_A);
         SAY(&w, fra_e1, UUID_A, .seq = 1);
         deliver(&w, 0, SEND_NOT_SENT, 0);
-        reload(&w, mended[n % 2]);
+        reload(&w, fixed[n % 2]);
         if (n >= 2)
             world_restart(&w);
         stay(&w, fra_e1, UUID_A, 2 * MS_PER_MIN);
@@ -284,23 +285,23 @@ static void a_higher_severity_finds_a_renamed_receiver(void **state)
     reload(&w, X_Y);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
     assert_int_equal(pages_to(&w, "http://new/"), 1);
-    assert_true(is_page_of(last_page(&w), "severity"));
+    assert_true(has_reason(last_page(&w), "severity"));
     world_clear(&w);
 }
 
 #define RULE_OF_ALL(name) "rules: [{name: " name ", by: [alertname], ack_covers: incident}]\n"
 
-static void an_ack_covers_the_same_under_a_renamed_rule(void **state)
+static void ack_coverage_survives_a_rule_rename(void **state)
 {
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", MENDED RULE_OF_ALL("all"));
+    world_init_config(&w, "g1", FIXED RULE_OF_ALL("all"));
     grant(&w, fra_e1, UUID_A);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
     (void)act(&w, newest(&w), "ack", "");
-    reload(&w, MENDED RULE_OF_ALL("whole"));
+    reload(&w, FIXED RULE_OF_ALL("whole"));
     world_restart(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
     stay(&w, fra_e1, UUID_A, 10 * MS_PER_MIN);
@@ -309,17 +310,17 @@ static void an_ack_covers_the_same_under_a_renamed_rule(void **state)
     world_clear(&w);
 }
 
-static void an_ack_outlives_its_owner(void **state)
+static void an_ack_survives_an_owner_change(void **state)
 {
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", NOBODY);
+    world_init_config(&w, "g1", UNOWNED);
     grant(&w, fra_e1, UUID_A);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
     (void)act(&w, newest(&w), "ack", "");
-    reload(&w, MENDED);
+    reload(&w, FIXED);
     stay(&w, fra_e1, UUID_A, 10 * MS_PER_MIN);
     assert_string_equal(newest(&w)->team_name, "plat");
     assert_int_equal(w.sent.n, 1);
@@ -347,7 +348,7 @@ static void no_two_pages_have_the_same_key(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", MENDED);
+    world_init_config(&w, "g1", FIXED);
     grant(&w, fra_e1, UUID_A);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     for (int n = 0; n < 2; n++) {
@@ -364,10 +365,10 @@ static void no_two_pages_have_the_same_key(void **state)
 
 /* Dedup keys also stay unique if the policies have several rounds, whether a new owner, a new alert
  * or a reopen restarts the policy. */
-static void rounds_are_counted_on_from_roots(void **state)
+static void round_numbers_continue_after_roots_rounds(void **state)
 {
     (void)state;
-    for (int way = 0; way < 3; way++) {
+    for (int cause = 0; cause < 3; cause++) {
         struct world w;
 
         world_init_config(&w, "g1", TEAM_DEFAULT("plat", "pager", "lead"));
@@ -379,9 +380,9 @@ static void rounds_are_counted_on_from_roots(void **state)
                 stay(&w, fra_e1, UUID_A, MS_PER_MIN);
             }
             deliver_all(&w);
-            if (way == 0) {
+            if (cause == 0) {
                 reload(&w, TEAM_DEFAULT("base", "pair", "lead"));
-            } else if (way == 1) {
+            } else if (cause == 1) {
                 (void)act(&w, newest(&w), "ack", "");
                 SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
                 stay(&w, fra_e1, UUID_A, MS_PER_MIN);
@@ -401,7 +402,7 @@ static void rounds_are_counted_on_from_roots(void **state)
 
 /* After a reload, the alerts of one incident belong to different teams. Their nearest common
  * ancestor owns the incident, and each alert that fires again goes to its own team. */
-static void an_incident_of_several_owners_goes_up(void **state)
+static void an_incident_with_several_owners_goes_to_their_ancestor(void **state)
 {
     static const char split[] =
         TEAMS_OF("- {name: plat, parent: root, owns: ['team=~\"x|y\"'], roles: {primary: pager}}\n"
@@ -410,7 +411,7 @@ static void an_incident_of_several_owners_goes_up(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", NOBODY);
+    world_init_config(&w, "g1", UNOWNED);
     grant(&w, fra_e1, UUID_A);
     SAY(&w, fra_e1, UUID_A, .seq = 1, .fp = 1, .team = "x");
     SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .team = "y");
@@ -431,7 +432,7 @@ static void an_incident_of_several_owners_goes_up(void **state)
 
 static void the_owner_changes_when_all_nodes_have_the_configuration(void **state)
 {
-    struct cluster_pair *p = pair_new(NOBODY GLOBALS, NULL);
+    struct cluster_pair *p = pair_new(UNOWNED GLOBALS, NULL);
 
     (void)state;
     for (int tens = 0; tens < 4; tens++) {
@@ -442,11 +443,11 @@ static void the_owner_changes_when_all_nodes_have_the_configuration(void **state
     PAIR_SAY(p, .seq = 1);
     deliver_all(&p->v[0]);
     pair_run(p, MS_PER_S);
-    reload(&p->v[0], MENDED GLOBALS);
+    reload(&p->v[0], FIXED GLOBALS);
     pair_run(p, 5 * MS_PER_S);
     assert_string_equal(newest(&p->v[0])->team_name, "root");
     assert_answer(&p->v[0], act(&p->v[0], newest(&p->v[0]), "", ""), 200, "not all global nodes");
-    reload(&p->v[1], MENDED GLOBALS);
+    reload(&p->v[1], FIXED GLOBALS);
     pair_beat(p);
     pair_run(p, 12 * MS_PER_S); /* Nodes publish their status at most every 10 s. */
     assert_int_equal(pages_to(&p->v[0], "http://pager/"), 1);
@@ -464,7 +465,7 @@ static void the_owner_changes_when_all_nodes_have_the_configuration(void **state
 
 /* One node has the team's new name and the other still has the old one. The next step must still
  * page the team rather than root. */
-static void a_step_due_before_all_nodes_agree_is_for_the_renamed_team(void **state)
+static void a_step_during_a_rolling_rename_pages_the_team(void **state)
 {
     struct cluster_pair *p = pair_new(TEAM_DEFAULT("plat", "pager", "lead") GLOBALS, NULL);
     struct world *w = &p->v[0];
@@ -491,7 +492,7 @@ static void a_step_due_before_all_nodes_agree_is_for_the_renamed_team(void **sta
 
 /* Each node has paging duty for one site of the incident. The node that does not page already has a
  * configuration in which the receiver is renamed. That must not cancel the other node's page. */
-static void another_configuration_elsewhere_calls_off_no_page(void **state)
+static void another_nodes_configuration_does_not_cancel_a_page(void **state)
 {
     (void)state;
     for (int pager = 0; pager < 2; pager++) {
@@ -524,14 +525,14 @@ static void another_configuration_elsewhere_calls_off_no_page(void **state)
 
 /* fra1 reaches only g1, and ams1 reaches only g2. Each case gives the delay before the alert starts
  * at the second site. */
-static void of_two_nodes_that_hear_a_site_each_one_pages(void **state)
+static void only_one_node_pages_when_each_reaches_a_different_site(void **state)
 {
     static const int64_t apart_ms[] = {0, 50, 5000};
 
     (void)state;
     for (size_t n = 0; n < ARRAY_SIZE(apart_ms); n++) {
         struct cluster_pair *p = pair_new(TWO, NULL);
-        size_t unmarked = 0, steps;
+        size_t unflagged = 0, steps;
 
         for (int tens = 0; tens < 3; tens++) {
             grant(&p->v[0], fra_e1, UUID_A);
@@ -554,20 +555,20 @@ static void of_two_nodes_that_hear_a_site_each_one_pages(void **state)
         assert_int_equal(steps, 3);
         for (int k = 0; k < 2; k++) {
             for (size_t s = 0; s < p->v[k].sent.n; s++)
-                unmarked += strstr(p->v[k].sent.v[s].body, "\"possible_duplicate\":\"\"") != NULL;
+                unflagged += strstr(p->v[k].sent.v[s].body, "\"possible_duplicate\":\"\"") != NULL;
             assert_int_equal(newest(&p->v[k])->sites.n, 2);
         }
         assert_int_equal(p->v[0].sent.n + p->v[1].sent.n, POLICY_PAGES + (apart_ms[n] == 0));
         /* One node may flag its first page as a possible duplicate, because it cannot know that the
          * other node has not paged. */
-        assert_true(apart_ms[n] == 0 ? unmarked == POLICY_PAGES : unmarked >= POLICY_PAGES - 1);
+        assert_true(apart_ms[n] == 0 ? unflagged == POLICY_PAGES : unflagged >= POLICY_PAGES - 1);
         pair_free(p);
     }
 }
 
 /* A site is partitioned from g1 only. No other node has an incident for that, so g1 pages
  * immediately even if it is not the preferred node. */
-static void a_site_that_one_node_does_not_hear_is_paged_by_it_at_once(void **state)
+static void a_node_pages_immediately_for_a_site_only_it_cannot_reach(void **state)
 {
     static const char *const sites[] = {"ams1", "lon1", "nyc1", "sin1"};
 
@@ -594,22 +595,22 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_owner_follows_the_configuration),
         cmocka_unit_test(a_renamed_team_is_not_paged_again),
-        cmocka_unit_test(a_team_is_renamed_while_its_alert_is_over),
-        cmocka_unit_test(a_new_owner_pages_those_who_have_not_been_notified),
-        cmocka_unit_test(an_owner_that_gets_it_back_is_paged_again),
-        cmocka_unit_test(a_new_owner_pages_those_who_were_not_reached),
-        cmocka_unit_test(an_owed_page_follows_its_receiver),
+        cmocka_unit_test(an_incident_reopens_after_its_team_is_renamed),
+        cmocka_unit_test(a_new_owner_pages_only_new_recipients),
+        cmocka_unit_test(an_owner_that_regains_the_incident_is_paged_again),
+        cmocka_unit_test(a_new_owner_pages_unconfirmed_recipients_again),
+        cmocka_unit_test(a_pending_page_follows_a_changed_receiver),
         cmocka_unit_test(a_higher_severity_finds_a_renamed_receiver),
-        cmocka_unit_test(an_ack_covers_the_same_under_a_renamed_rule),
-        cmocka_unit_test(an_ack_outlives_its_owner),
+        cmocka_unit_test(ack_coverage_survives_a_rule_rename),
+        cmocka_unit_test(an_ack_survives_an_owner_change),
         cmocka_unit_test(no_two_pages_have_the_same_key),
-        cmocka_unit_test(rounds_are_counted_on_from_roots),
-        cmocka_unit_test(an_incident_of_several_owners_goes_up),
+        cmocka_unit_test(round_numbers_continue_after_roots_rounds),
+        cmocka_unit_test(an_incident_with_several_owners_goes_to_their_ancestor),
         cmocka_unit_test(the_owner_changes_when_all_nodes_have_the_configuration),
-        cmocka_unit_test(a_step_due_before_all_nodes_agree_is_for_the_renamed_team),
-        cmocka_unit_test(another_configuration_elsewhere_calls_off_no_page),
-        cmocka_unit_test(of_two_nodes_that_hear_a_site_each_one_pages),
-        cmocka_unit_test(a_site_that_one_node_does_not_hear_is_paged_by_it_at_once),
+        cmocka_unit_test(a_step_during_a_rolling_rename_pages_the_team),
+        cmocka_unit_test(another_nodes_configuration_does_not_cancel_a_page),
+        cmocka_unit_test(only_one_node_pages_when_each_reaches_a_different_site),
+        cmocka_unit_test(a_node_pages_immediately_for_a_site_only_it_cannot_reach),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

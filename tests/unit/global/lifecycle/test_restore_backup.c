@@ -4,7 +4,7 @@
 
 /* Sends a firing row from the edge of fra1, which has been restored from an old backup. `more`
  * holds extra JSON fields to insert before the labels. */
-static void repeat_of_old(struct world *w, const char *more)
+static void send_stale_row(struct world *w, const char *more)
 {
     char row[600];
 
@@ -20,7 +20,7 @@ static void repeat_of_old(struct world *w, const char *more)
 
 /* g1 has lost its database and the edge runs on an old backup, so only g2 remembers that the alert
  * resolved. */
-static void an_end_is_known_while_one_node_remembers(void **state)
+static void a_resolve_survives_if_one_node_remembers_it(void **state)
 {
     static const struct {
         const char *more;
@@ -42,7 +42,7 @@ static void an_end_is_known_while_one_node_remembers(void **state)
         relay(&there, &g1, &g2, fra_e1, UUID_A);
         SAY(&g2, fra_e1, UUID_A, .seq = 2, .state = "resolved");
         relay(&back, &g2, &again, fra_e1, UUID_A);
-        repeat_of_old(&again, cases[n].more);
+        send_stale_row(&again, cases[n].more);
         assert_int_equal(count(&again) > 0 && !newest(&again)->resolved, cases[n].opens);
         world_clear(&g1);
         world_clear(&g2);
@@ -52,7 +52,7 @@ static void an_end_is_known_while_one_node_remembers(void **state)
 
 /* The node may have paged the second step without replicating it. It then restarts with an empty
  * database. */
-static void a_page_of_before_a_lost_store_may_come_twice_with_its_cause(void **state)
+static void a_page_after_a_database_loss_is_flagged_as_a_duplicate(void **state)
 {
     struct world before, after;
     struct relay back = {0};
@@ -77,7 +77,7 @@ static void a_page_of_before_a_lost_store_may_come_twice_with_its_cause(void **s
 }
 
 /* The edge returns the node's old mirror either before or after the alert that it refers to. */
-static void an_ack_is_brought_back_in_any_order(void **state)
+static void an_ack_is_recovered_before_or_after_its_alert(void **state)
 {
     (void)state;
     for (int first = 0; first < 2; first++) {
@@ -103,8 +103,8 @@ static void an_ack_is_brought_back_in_any_order(void **state)
     }
 }
 
-static void report(struct world *w, uint64_t epoch, uint64_t seq, uint64_t episode,
-                   const char *reason, int64_t starts_ms)
+static void send_alert(struct world *w, uint64_t epoch, uint64_t seq, uint64_t episode,
+                       const char *reason, int64_t starts_ms)
 {
     char row[600];
 
@@ -120,7 +120,7 @@ static void report(struct world *w, uint64_t epoch, uint64_t seq, uint64_t episo
                   200, "cursor");
 }
 
-static void force(struct world *w)
+static void force_resolve(struct world *w)
 {
     deliver_all(w);
     (void)act(w, newest(w), "resolve", "{\"force\":true}");
@@ -135,17 +135,17 @@ static void a_forced_resolve_survives_the_restore_of_the_edge(void **state)
 
         world_init_config(&w, "g1", ONE);
         grant(&w, fra_e1, UUID_A);
-        report(&w, 1, 1, 1, "open", 5000);
-        force(&w);
+        send_alert(&w, 1, 1, 1, "open", 5000);
+        force_resolve(&w);
         world_restart(&w);
         grant(&w, fra_e1, UUID_A);
         if (is_same)
-            report(&w, 2, 1, 1, "anti_entropy", 5000);
-        report(&w, 2, 1 + is_same, 1 + is_same, "open", is_same ? 5000 : 9000);
+            send_alert(&w, 2, 1, 1, "anti_entropy", 5000);
+        send_alert(&w, 2, 1 + is_same, 1 + is_same, "open", is_same ? 5000 : 9000);
         assert_int_equal(pages_to(&w, "http://pager/"), is_same ? 1 : 2);
         if (is_same) { /* After a real resolve, the same startsAt pages again. */
-            report(&w, 2, 3, 2, "explicit", 5000);
-            report(&w, 3, 1, 1, "open", 5000);
+            send_alert(&w, 2, 3, 2, "explicit", 5000);
+            send_alert(&w, 3, 1, 1, "open", 5000);
             assert_int_equal(pages_to(&w, "http://pager/"), 2);
         }
         world_clear(&w);
@@ -163,15 +163,15 @@ static void a_forced_resolve_survives_the_restore_of_a_global_node(void **state)
         world_init_config(&g2, "g2", TWO);
         world_init_config(&restored, "g1", TWO);
         grant(&g2, fra_e1, UUID_A);
-        report(&g2, 1, 1, 1, "open", 5000);
-        force(&g2);
-        report(&g2, 1, 2, 1, "explicit", 5000);
-        report(&g2, 1, 3, 3, "open", 9000);
-        force(&g2);
+        send_alert(&g2, 1, 1, 1, "open", 5000);
+        force_resolve(&g2);
+        send_alert(&g2, 1, 2, 1, "explicit", 5000);
+        send_alert(&g2, 1, 3, 3, "open", 9000);
+        force_resolve(&g2);
         assert_int_equal(newest(&g2)->generation, 2);
         if (mirror_first)
             relay(&back, &g2, &restored, fra_e1, UUID_A);
-        report(&restored, 2, 1, 1, "open", 9000);
+        send_alert(&restored, 2, 1, 1, "open", 9000);
         relay(&back, &g2, &restored, fra_e1, UUID_A);
         stay(&restored, fra_e1, UUID_A, MS_PER_MIN);
         assert_int_equal(pages_to(&restored, "http://pager/"), 0);
@@ -184,9 +184,9 @@ static void a_forced_resolve_survives_the_restore_of_a_global_node(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_end_is_known_while_one_node_remembers),
-        cmocka_unit_test(an_ack_is_brought_back_in_any_order),
-        cmocka_unit_test(a_page_of_before_a_lost_store_may_come_twice_with_its_cause),
+        cmocka_unit_test(a_resolve_survives_if_one_node_remembers_it),
+        cmocka_unit_test(an_ack_is_recovered_before_or_after_its_alert),
+        cmocka_unit_test(a_page_after_a_database_loss_is_flagged_as_a_duplicate),
         cmocka_unit_test(a_forced_resolve_survives_the_restore_of_the_edge),
         cmocka_unit_test(a_forced_resolve_survives_the_restore_of_a_global_node),
     };

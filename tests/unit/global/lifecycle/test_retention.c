@@ -4,7 +4,7 @@
 #define INCIDENTS 20
 
 /* Opens and resolves one incident every ten minutes. */
-static void begin(struct world *w)
+static void setup(struct world *w)
 {
     world_init_config(w, "g1", ONE);
     grant(w, fra_e1, UUID_A);
@@ -47,12 +47,12 @@ static void assert_retention(struct world *w, int64_t ms)
     assert_answer(w, web(w, "GET", "/metrics", "", ""), 200, line);
 }
 
-static void the_metric_follows_the_evictions(void **state)
+static void the_retention_metric_reflects_evictions(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     assert_retention(&w, 720 * MS_PER_H);
     (void)lower_limit(&w, 11);
     assert_retention(&w, 2 * MS_PER_H);
@@ -66,7 +66,7 @@ static void the_warning_is_logged_once_an_hour(void **state)
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     assert_true(str_eq(lower_limit(&w, INCIDENTS - 1), STR("3h20m")));
     assert_true(str_eq(lower_limit(&w, INCIDENTS - 2), STR("")));
     stay(&w, fra_e1, UUID_A, MS_PER_H);
@@ -77,7 +77,7 @@ static void the_warning_is_logged_once_an_hour(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_metric_follows_the_evictions),
+        cmocka_unit_test(the_retention_metric_reflects_evictions),
         cmocka_unit_test(the_warning_is_logged_once_an_hour),
     };
 

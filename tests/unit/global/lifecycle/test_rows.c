@@ -35,7 +35,7 @@ static const char full[] =
     "\"told_known\":{\"" UUID_A "\":[2,20]},\"news\":2,\"news_at_ms\":1699999250000,"
     "\"severity_paged\":4,\"sites_paged\":2,\"told\":true,\"terminal\":\"the policy is to stop\"}";
 
-#define LEAST(generation) \
+#define MINIMAL_ROW(generation) \
     "{\"v\":1,\"dedup_key\":\"" SECRET "\",\"generation\":" generation \
     ",\"team\":\"\",\"owners\":" \
     "\"0000000000000000\",\"linked\":false,\"rule\":\"\",\"title\":\"\",\"sites\":[]," \
@@ -45,7 +45,7 @@ static const char full[] =
     "\"severity_paged\":0,\"sites_paged\":0,\"told\":false}"
 
 /* The expected mirror of the incident in `full`. */
-static const char told[] =
+static const char mirror_body[] =
     "{\"dedup_key\":\"" SECRET "\",\"generation\":2,\"team\":\"plat\",\"owner\":3,"
     "\"owner_by\":\"g2\",\"opened_at_ms\":1699999000000,\"state\":\"resolved\","
     "\"resolved_at_ms\":1699999500000,\"sites\":[\"ams1\",\"fra1\"],\"lap\":1,\"first_round\":2,"
@@ -62,7 +62,7 @@ static const char told[] =
     "\"revoked\":[\"a2\"],\"forced\":true,\"forced_by\":\"bob\",\"forced_comment\":\"a test\","
     "\"told\":true}";
 
-static const char heard[] =
+static const char merged_row[] =
     "{\"v\":1,\"dedup_key\":\"" SECRET "\",\"generation\":2,\"team\":\"plat\",\"owner\":3,"
     "\"owner_by\":\"g2\",\"owners\":\"0000000000000000\",\"linked\":false,\"rule\":\"\","
     "\"title\":\"\",\"sites\":[\"ams1\",\"fra1\"],\"resolved\":true,\"forced\":true,"
@@ -105,7 +105,7 @@ static int64_t write_all(struct engine *e, const struct engine_input *in, struct
     return TIME_NEVER;
 }
 
-static struct engine_output written(struct world *w)
+static struct engine_output rewrite_rows(struct world *w)
 {
     static const struct engine_ops ops = {.step = write_all};
     struct writer writer = {.engine = {.ops = &ops, .next_txn = 1}, .w = w};
@@ -158,25 +158,25 @@ static void rows_are_written_as_they_were_read(void **state)
         (void)snprintf(key, sizeof(key), UUID_A " %016zx", n);
         restore(&w, GLOBAL_ROW_MEMBER, key, members[n]);
     }
-    restore(&w, GLOBAL_ROW_INCIDENT, id_of(1, one), LEAST("1"));
+    restore(&w, GLOBAL_ROW_INCIDENT, id_of(1, one), MINIMAL_ROW("1"));
     restore(&w, GLOBAL_ROW_INCIDENT, id_of(2, two), full);
     newest(&w)->marks.v[2].unsure = true; /* This flag is replicated but not stored. */
-    o = written(&w);
+    o = rewrite_rows(&w);
     assert_written(&o, GLOBAL_ROW_STREAM, UUID_A, STREAM_ROW);
     for (size_t n = 0; n < ARRAY_SIZE(members); n++) {
         (void)snprintf(key, sizeof(key), UUID_A " %016zx", n);
         assert_written(&o, GLOBAL_ROW_MEMBER, key, members[n]);
     }
-    assert_written(&o, GLOBAL_ROW_INCIDENT, one, LEAST("1"));
+    assert_written(&o, GLOBAL_ROW_INCIDENT, one, MINIMAL_ROW("1"));
     assert_written(&o, GLOBAL_ROW_INCIDENT, two, full);
     /* This incident has no state to replicate yet. */
     assert_null(mirror_find(real(&w), STR("g1"), str_from(one)));
-    assert_str_eq(mirror_find(real(&w), STR("g1"), str_from(two))->body, told);
+    assert_str_eq(mirror_find(real(&w), STR("g1"), str_from(two))->body, mirror_body);
     world_clear(&w);
 }
 
 /* Checks the row that g2 stores after it has merged g1's mirror. */
-static void what_a_node_tells_is_taken_over(void **state)
+static void a_mirror_is_merged_into_the_incident_row(void **state)
 {
     char id[INCIDENT_ID_N + 1];
     struct engine_output o;
@@ -184,10 +184,10 @@ static void what_a_node_tells_is_taken_over(void **state)
 
     (void)state;
     world_init_config(&w, "g2", TWO);
-    restore(&w, GLOBAL_ROW_INCIDENT, id_of(2, id), LEAST("2"));
-    send_body(&w, "g1", 1, id, told);
-    o = written(&w);
-    assert_written(&o, GLOBAL_ROW_INCIDENT, id, heard);
+    restore(&w, GLOBAL_ROW_INCIDENT, id_of(2, id), MINIMAL_ROW("2"));
+    send_body(&w, "g1", 1, id, mirror_body);
+    o = rewrite_rows(&w);
+    assert_written(&o, GLOBAL_ROW_INCIDENT, id, merged_row);
     world_clear(&w);
 }
 
@@ -195,7 +195,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(rows_are_written_as_they_were_read),
-        cmocka_unit_test(what_a_node_tells_is_taken_over),
+        cmocka_unit_test(a_mirror_is_merged_into_the_incident_row),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

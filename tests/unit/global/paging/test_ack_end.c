@@ -43,7 +43,7 @@ static void run(struct cluster_pair *p, int64_t ms)
     pair_run(p, SOON_MS);
 }
 
-static struct cluster_pair *begin(const char *config)
+static struct cluster_pair *setup(const char *config)
 {
     struct cluster_pair *p = pair_new(config, NULL);
 
@@ -59,16 +59,16 @@ static void act_at(struct cluster_pair *p, int node, const char *user, const cha
     run(p, SOON_MS);
 }
 
-static void end(struct cluster_pair *p)
+static void teardown(struct cluster_pair *p)
 {
     assert_int_equal(p->v[1].sent.n, 0);
     pair_free(p);
 }
 
-static void a_timeout_restarts_a_policy_that_has_stopped(void **state)
+static void a_timeout_restarts_a_stopped_policy(void **state)
 {
     struct cluster_pair *p =
-        begin(CONFIG("steps: [" MIA ", " LEAD "], on_exhausted: stop, ack_timeout: 10m"));
+        setup(CONFIG("steps: [" MIA ", " LEAD "], on_exhausted: stop, ack_timeout: 10m"));
     struct world *w = &p->v[0];
 
     (void)state;
@@ -85,7 +85,7 @@ static void a_timeout_restarts_a_policy_that_has_stopped(void **state)
     assert_null(newest(w)->terminal);
     run(p, MS_PER_MIN);
     assert_int_equal(pages_to(w, "http://lead/"), 2);
-    end(p);
+    teardown(p);
 }
 
 static void unacknowledging_at_any_node_restarts_and_skips_the_user(void **state)
@@ -94,7 +94,7 @@ static void unacknowledging_at_any_node_restarts_and_skips_the_user(void **state
     for (int node = 0; node < 2; node++) {
         for (int by_mia = 0; by_mia < 2; by_mia++) {
             struct cluster_pair *p =
-                begin(CONFIG("steps: [" MIA ", " LEAD "], on_exhausted: stop"));
+                setup(CONFIG("steps: [" MIA ", " LEAD "], on_exhausted: stop"));
             struct world *w = &p->v[0];
 
             run(p, 2 * MS_PER_MIN);
@@ -102,25 +102,25 @@ static void unacknowledging_at_any_node_restarts_and_skips_the_user(void **state
             act_at(p, node, by_mia ? "mia" : "olga", "unack");
             assert_int_equal(pages_to(w, "http://mia-sms/"), by_mia ? 1 : 2);
             assert_int_equal(pages_to(w, "http://lead/"), by_mia ? 2 : 1);
-            end(p);
+            teardown(p);
         }
     }
 }
 
 static void the_only_step_is_not_skipped(void **state)
 {
-    struct cluster_pair *p = begin(CONFIG("steps: [" MIA "], on_exhausted: stop"));
+    struct cluster_pair *p = setup(CONFIG("steps: [" MIA "], on_exhausted: stop"));
 
     (void)state;
     act_at(p, 0, "mia", "ack");
     act_at(p, 0, "mia", "unack");
     assert_int_equal(pages_to(&p->v[0], "http://mia-sms/"), 2);
-    end(p);
+    teardown(p);
 }
 
-static void escalating_an_acknowledged_incident_restarts_a_policy_that_has_stopped(void **state)
+static void escalating_an_acked_incident_restarts_a_stopped_policy(void **state)
 {
-    struct cluster_pair *p = begin(CONFIG("steps: [" LEAD "], on_exhausted: stop"));
+    struct cluster_pair *p = setup(CONFIG("steps: [" LEAD "], on_exhausted: stop"));
     struct world *w = &p->v[0];
 
     (void)state;
@@ -128,14 +128,14 @@ static void escalating_an_acknowledged_incident_restarts_a_policy_that_has_stopp
     act_at(p, 0, "olga", "ack");
     act_at(p, 1, "olga", "escalate");
     assert_int_equal(pages_to(w, "http://lead/"), 2);
-    end(p);
+    teardown(p);
 }
 
 static void a_round_that_was_acknowledged_and_escalated_does_not_stop(void **state)
 {
     (void)state;
     for (int acked = 0; acked < 2; acked++) {
-        struct cluster_pair *p = begin(CONFIG("steps: [" MIA ", " LEAD "], on_exhausted: stop"));
+        struct cluster_pair *p = setup(CONFIG("steps: [" MIA ", " LEAD "], on_exhausted: stop"));
 
         if (acked)
             act_at(p, 0, "mia", "ack");
@@ -143,7 +143,7 @@ static void a_round_that_was_acknowledged_and_escalated_does_not_stop(void **sta
         assert_int_equal(pages_to(&p->v[0], "http://lead/"), 1);
         run(p, 31 * MS_PER_MIN);
         assert_int_equal(pages_to(&p->v[0], "http://sre/"), acked);
-        end(p);
+        teardown(p);
     }
 }
 
@@ -168,7 +168,7 @@ static void a_pending_restart_survives_a_restart_of_the_node(void **state)
 
 static void a_timeout_pages_the_person_who_is_on_call_now(void **state)
 {
-    struct cluster_pair *p = begin(CONFIG("steps: [" ROTA "], ack_timeout: 10m"));
+    struct cluster_pair *p = setup(CONFIG("steps: [" ROTA "], ack_timeout: 10m"));
     struct world *w = &p->v[0];
 
     (void)state;
@@ -179,27 +179,27 @@ static void a_timeout_pages_the_person_who_is_on_call_now(void **state)
     assert_int_equal(pages_to(w, "http://noah-sms/"), 1);
     assert_int_equal(pages_to(w, "http://noah-call/"), 1);
     assert_int_equal(w->sent.n, 3);
-    end(p);
+    teardown(p);
 }
 
 static void escalating_does_not_resume_the_rules_that_an_ack_canceled(void **state)
 {
     (void)state;
     for (int node = 0; node < 2; node++) {
-        struct cluster_pair *p = begin(CONFIG("steps: [" MIA ", " LEAD "]"));
+        struct cluster_pair *p = setup(CONFIG("steps: [" MIA ", " LEAD "]"));
 
         act_at(p, node, "olga", "ack");
         act_at(p, node, "olga", "escalate");
         run(p, 10 * MS_PER_MIN);
         assert_int_equal(pages_to(&p->v[0], "http://lead/"), 1);
         assert_int_equal(pages_to(&p->v[0], "http://mia-call/"), 0);
-        end(p);
+        teardown(p);
     }
 }
 
 static void escalating_keeps_the_rules_of_a_user_whose_ack_ended_earlier(void **state)
 {
-    struct cluster_pair *p = begin(CONFIG("steps: [{notify: [{user: mia}], delay: 5m}, " LEAD "]"));
+    struct cluster_pair *p = setup(CONFIG("steps: [{notify: [{user: mia}], delay: 5m}, " LEAD "]"));
 
     (void)state;
     act_at(p, 0, "mia", "ack");
@@ -207,12 +207,12 @@ static void escalating_keeps_the_rules_of_a_user_whose_ack_ended_earlier(void **
     act_at(p, 0, "olga", "escalate");
     run(p, 9 * MS_PER_MIN);
     assert_int_equal(pages_to(&p->v[0], "http://mia-call/"), 1);
-    end(p);
+    teardown(p);
 }
 
 static void a_shift_change_moves_the_pages_to_the_incoming_person(void **state)
 {
-    struct cluster_pair *p = begin(CONFIG("steps: [{notify: [{schedule: rota}], delay: 1m}, "
+    struct cluster_pair *p = setup(CONFIG("steps: [{notify: [{schedule: rota}], delay: 1m}, "
                                           "{notify: [{receiver: lead}], delay: 9m}, " LEAD "]"));
     struct world *w = &p->v[0];
 
@@ -226,12 +226,12 @@ static void a_shift_change_moves_the_pages_to_the_incoming_person(void **state)
     assert_int_equal(pages_to(w, "http://noah-sms/"), 1);
     assert_int_equal(pages_to(w, "http://noah-call/"), 1);
     assert_int_equal(pages_to(w, "http://lead/"), 2);
-    end(p);
+    teardown(p);
 }
 
 static void a_second_shift_change_cancels_the_rules_of_the_first_person(void **state)
 {
-    struct cluster_pair *p = begin(CONFIG("steps: [" ROTA "]"));
+    struct cluster_pair *p = setup(CONFIG("steps: [" ROTA "]"));
     struct world *w = &p->v[0];
     struct mark *m;
 
@@ -244,22 +244,22 @@ static void a_second_shift_change_cancels_the_rules_of_the_first_person(void **s
     run(p, 5 * MS_PER_MIN);
     assert_int_equal(pages_to(w, "http://noah-sms/"), 1);
     assert_int_equal(pages_to(w, "http://lead/"), 0);
-    end(p);
+    teardown(p);
 }
 
-static void a_shift_change_pages_nobody_for_a_step_that_has_not_been_reached(void **state)
+static void a_shift_change_does_not_page_for_a_future_step(void **state)
 {
-    struct cluster_pair *p = begin(CONFIG("steps: [" LEAD ", " ROTA "]"));
+    struct cluster_pair *p = setup(CONFIG("steps: [" LEAD ", " ROTA "]"));
 
     (void)state;
     run(p, 20 * MS_PER_MIN);
     assert_int_equal(p->v[0].sent.n, 1);
-    end(p);
+    teardown(p);
 }
 
 static void an_override_counts_as_a_shift_change(void **state)
 {
-    struct cluster_pair *p = begin(CONFIG("steps: [" ROTA "]"));
+    struct cluster_pair *p = setup(CONFIG("steps: [" ROTA "]"));
     struct world *w = &p->v[0];
     uint64_t id;
 
@@ -277,7 +277,7 @@ static void an_override_counts_as_a_shift_change(void **state)
 
 static void a_shift_change_applies_to_a_requested_schedule(void **state)
 {
-    struct cluster_pair *p = begin(CONFIG("steps: [" LEAD "]"));
+    struct cluster_pair *p = setup(CONFIG("steps: [" LEAD "]"));
     struct world *w = &p->v[0];
 
     (void)state;
@@ -288,12 +288,12 @@ static void a_shift_change_applies_to_a_requested_schedule(void **state)
     assert_int_equal(pages_to(w, "http://mia-call/"), 0);
     assert_int_equal(pages_to(w, "http://noah-sms/"), 1);
     assert_int_equal(pages_to(w, "http://noah-call/"), 1);
-    end(p);
+    teardown(p);
 }
 
-static void each_request_waits_for_its_own_people(void **state)
+static void each_request_waits_for_its_own_responder(void **state)
 {
-    struct cluster_pair *p = begin(CONFIG("steps: [" LEAD "]"));
+    struct cluster_pair *p = setup(CONFIG("steps: [" LEAD "]"));
     struct world *w = &p->v[0];
 
     (void)state;
@@ -306,12 +306,12 @@ static void each_request_waits_for_its_own_people(void **state)
     run(p, 10 * MS_PER_MIN);
     assert_int_equal(pages_to(w, "http://mia-call/"), 0);
     assert_int_equal(pages_to(w, "http://noah-call/"), 1);
-    end(p);
+    teardown(p);
 }
 
 static void simultaneous_requests_at_two_nodes_stay_separate(void **state)
 {
-    struct cluster_pair *p = begin(CONFIG("steps: [" LEAD "]"));
+    struct cluster_pair *p = setup(CONFIG("steps: [" LEAD "]"));
     struct world *w = &p->v[0], *other = &p->v[1];
 
     (void)state;
@@ -322,7 +322,7 @@ static void simultaneous_requests_at_two_nodes_stay_separate(void **state)
     run(p, 10 * MS_PER_MIN);
     assert_int_equal(pages_to(w, "http://mia-call/"), 0);
     assert_int_equal(pages_to(w, "http://noah-call/"), 1);
-    end(p);
+    teardown(p);
 }
 
 static void a_colleague_answers_for_a_requested_team_or_schedule(void **state)
@@ -336,14 +336,14 @@ static void a_colleague_answers_for_a_requested_team_or_schedule(void **state)
 
     (void)state;
     for (size_t n = 0; n < ARRAY_SIZE(cases); n++) {
-        struct cluster_pair *p = begin(CONFIG("steps: [" LEAD "]"));
+        struct cluster_pair *p = setup(CONFIG("steps: [" LEAD "]"));
         struct world *w = &p->v[0];
 
         (void)act(w, newest(w), "responders", cases[n].request);
         run(p, SOON_MS);
         act_at(p, 1, cases[n].user, "ack");
         assert_answer(w, act(w, newest(w), "", ""), 200, cases[n].waits);
-        end(p);
+        teardown(p);
     }
 }
 
@@ -362,12 +362,12 @@ static void a_responder_is_paged_if_the_ack_came_before_the_first_step(void **st
     assert_int_equal(w->sent.n, 1);
     act_at(p, 0, "olga", "escalate");
     assert_contains(last_to(w, "http://lead/"), "\"reason\":\"step\"");
-    end(p);
+    teardown(p);
 }
 
 static void a_person_who_comes_back_on_call_gets_their_canceled_call(void **state)
 {
-    struct cluster_pair *p = begin(CONFIG("steps: [" ROTA "]"));
+    struct cluster_pair *p = setup(CONFIG("steps: [" ROTA "]"));
     struct world *w = &p->v[0];
 
     (void)state;
@@ -386,7 +386,7 @@ static void a_reassignment_leaves_requests_waiting(void **state)
 
     (void)state;
     for (size_t n = 0; n < ARRAY_SIZE(owners); n++) {
-        struct cluster_pair *p = begin(CONFIG("steps: [" LEAD "]"));
+        struct cluster_pair *p = setup(CONFIG("steps: [" LEAD "]"));
         struct world *w = &p->v[0];
 
         (void)act(w, newest(w), "responders", "{\"user\":\"noah\"}");
@@ -394,13 +394,13 @@ static void a_reassignment_leaves_requests_waiting(void **state)
         assert_answer(w, act(w, newest(w), "reassign", owners[n]), 200, "true");
         run(p, 10 * MS_PER_MIN);
         assert_int_equal(pages_to(w, "http://noah-call/"), 1);
-        end(p);
+        teardown(p);
     }
 }
 
 static void a_reloaded_timeout_reaches_the_edges_and_the_view(void **state)
 {
-    struct cluster_pair *p = begin(CONFIG("steps: [" MIA "], on_exhausted: stop"));
+    struct cluster_pair *p = setup(CONFIG("steps: [" MIA "], on_exhausted: stop"));
     struct world *w = &p->v[0];
     struct engine_input reload = {.kind = ENGINE_CONFIG};
     uint64_t id;
@@ -417,16 +417,16 @@ static void a_reloaded_timeout_reaches_the_edges_and_the_view(void **state)
     assert_answer(w, id, 200, "\"after_ack\":[\"mia\"]");
     assert_null(strstr(world_answer(w, id)->body, "\"terminal\""));
     assert_null(strstr(world_answer(w, id)->body, "\"due_at\""));
-    end(p);
+    teardown(p);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_timeout_restarts_a_policy_that_has_stopped),
+        cmocka_unit_test(a_timeout_restarts_a_stopped_policy),
         cmocka_unit_test(unacknowledging_at_any_node_restarts_and_skips_the_user),
         cmocka_unit_test(the_only_step_is_not_skipped),
-        cmocka_unit_test(escalating_an_acknowledged_incident_restarts_a_policy_that_has_stopped),
+        cmocka_unit_test(escalating_an_acked_incident_restarts_a_stopped_policy),
         cmocka_unit_test(a_round_that_was_acknowledged_and_escalated_does_not_stop),
         cmocka_unit_test(a_pending_restart_survives_a_restart_of_the_node),
         cmocka_unit_test(a_timeout_pages_the_person_who_is_on_call_now),
@@ -434,10 +434,10 @@ int main(void)
         cmocka_unit_test(escalating_keeps_the_rules_of_a_user_whose_ack_ended_earlier),
         cmocka_unit_test(a_shift_change_moves_the_pages_to_the_incoming_person),
         cmocka_unit_test(a_second_shift_change_cancels_the_rules_of_the_first_person),
-        cmocka_unit_test(a_shift_change_pages_nobody_for_a_step_that_has_not_been_reached),
+        cmocka_unit_test(a_shift_change_does_not_page_for_a_future_step),
         cmocka_unit_test(an_override_counts_as_a_shift_change),
         cmocka_unit_test(a_shift_change_applies_to_a_requested_schedule),
-        cmocka_unit_test(each_request_waits_for_its_own_people),
+        cmocka_unit_test(each_request_waits_for_its_own_responder),
         cmocka_unit_test(simultaneous_requests_at_two_nodes_stay_separate),
         cmocka_unit_test(a_colleague_answers_for_a_requested_team_or_schedule),
         cmocka_unit_test(a_responder_is_paged_if_the_ack_came_before_the_first_step),

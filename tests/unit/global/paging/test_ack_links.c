@@ -16,7 +16,7 @@
 
 static char key[512];
 
-static void begin(struct world *w, const char *config)
+static void setup(struct world *w, const char *config)
 {
     world_init_config(w, "g1", config);
     grant(w, fra_e1, UUID_A);
@@ -25,22 +25,22 @@ static void begin(struct world *w, const char *config)
 
 /* Copies to `ret` the text between the given prefix and the next double quote in the most recent
  * page to `receiver`. */
-static void read_link(const struct world *w, const char *receiver, const char *behind, char *ret,
+static void read_link(const struct world *w, const char *receiver, const char *prefix, char *ret,
                       size_t size)
 {
     ret[0] = '\0';
     for (size_t n = 0; n < w->sent.n; n++) {
         const char *at =
-            strcmp(w->sent.v[n].url, receiver) == 0 ? strstr(w->sent.v[n].body, behind) : NULL;
+            strcmp(w->sent.v[n].url, receiver) == 0 ? strstr(w->sent.v[n].body, prefix) : NULL;
 
         if (at != NULL)
-            (void)snprintf(ret, size, "%.*s", (int)strcspn(at + strlen(behind), "\""),
-                           at + strlen(behind));
+            (void)snprintf(ret, size, "%.*s", (int)strcspn(at + strlen(prefix), "\""),
+                           at + strlen(prefix));
     }
 }
 
-static uint64_t by_key(struct world *w, const char *method, const char *id, const char *verb,
-                       const char *body)
+static uint64_t request_with_key(struct world *w, const char *method, const char *id,
+                                 const char *verb, const char *body)
 {
     struct engine_input in = {.kind = ENGINE_REQUEST};
     char path[128], query[sizeof(key) + 8];
@@ -63,7 +63,7 @@ static void only_a_page_to_one_person_has_a_key(void **state UNUSED)
     char link[512], want[128];
     struct world w;
 
-    begin(&w, PLAIN);
+    setup(&w, PLAIN);
     (void)snprintf(want, sizeof(want), "https://g1:9193/#/incidents/%s", newest(&w)->id);
     read_link(&w, "http://chat/", "\"url\":\"", link, sizeof(link));
     assert_string_equal(link, want);
@@ -73,7 +73,7 @@ static void only_a_page_to_one_person_has_a_key(void **state UNUSED)
     assert_null(strchr(link, '_')); /* An underscore would be interpreted as Markdown. */
     world_clear(&w);
 
-    begin(&w, CONFIG("", "web_url: https://tocsin.example.org/x/\n"));
+    setup(&w, CONFIG("", "web_url: https://tocsin.example.org/x/\n"));
     read_link(&w, "http://chat/", "\"url\":\"", link, sizeof(link));
     (void)snprintf(want, sizeof(want), "https://tocsin.example.org/x/#/incidents/%s",
                    newest(&w)->id);
@@ -81,91 +81,96 @@ static void only_a_page_to_one_person_has_a_key(void **state UNUSED)
     world_clear(&w);
 }
 
-static void a_key_shows_and_acknowledges_its_incident(void **state UNUSED)
+static void a_key_can_view_and_acknowledge_its_incident(void **state UNUSED)
 {
     struct world w;
     const char *id;
 
-    begin(&w, PLAIN);
+    setup(&w, PLAIN);
     id = newest(&w)->id;
     read_link(&w, "http://push/", "?key=", key, sizeof(key));
-    assert_answer(&w, by_key(&w, "GET", id, "", ""), 200, "\"you\":\"bob_b\",\"by_link\":true");
+    assert_answer(&w, request_with_key(&w, "GET", id, "", ""), 200,
+                  "\"you\":\"bob_b\",\"by_link\":true");
     assert_true(w.answers.v[w.answers.n - 1].uncached);
     assert_int_equal(newest(&w)->acks.n, 0);
-    assert_answer(&w, by_key(&w, "POST", id, "/ack", "{\"comment\":\"on it\"}"), 200, "true");
-    assert_answer(&w, by_key(&w, "GET", id, "", ""), 200, "\"acked_by\":\"bob_b\"");
-    assert_answer(&w, by_key(&w, "GET", id, "", ""), 200, "on it (by link)");
-    assert_answer(&w, by_key(&w, "POST", id, "/unack", ""), 401, "credentials");
-    assert_answer(&w, by_key(&w, "POST", id, "/resolve", ""), 401, "credentials");
+    assert_answer(&w, request_with_key(&w, "POST", id, "/ack", "{\"comment\":\"on it\"}"), 200,
+                  "true");
+    assert_answer(&w, request_with_key(&w, "GET", id, "", ""), 200, "\"acked_by\":\"bob_b\"");
+    assert_answer(&w, request_with_key(&w, "GET", id, "", ""), 200, "on it (by link)");
+    assert_answer(&w, request_with_key(&w, "POST", id, "/unack", ""), 401, "credentials");
+    assert_answer(&w, request_with_key(&w, "POST", id, "/resolve", ""), 401, "credentials");
     world_clear(&w);
 }
 
 /* Each error message must make sense to a user who opened the link on a phone. */
-static void other_keys_are_refused(void **state UNUSED)
+static void invalid_keys_are_rejected(void **state UNUSED)
 {
     char good[sizeof(key)], id[INCIDENT_ID_N + 1];
     struct world w;
 
-    begin(&w, PLAIN);
+    setup(&w, PLAIN);
     memcpy(id, newest(&w)->id, sizeof(id));
     read_link(&w, "http://push/", "?key=", good, sizeof(good));
     for (size_t n = 0; n < strlen(good); n += 7) { /* Try altered and truncated keys. */
         memcpy(key, good, sizeof(key));
         key[n] = key[n] == '1' ? '2' : '1';
-        assert_answer(&w, by_key(&w, "POST", id, "/ack", ""), 403, "part of it is missing");
+        assert_answer(&w, request_with_key(&w, "POST", id, "/ack", ""), 403,
+                      "part of it is missing");
         key[n] = '\0';
         if (n > 0)
-            assert_answer(&w, by_key(&w, "POST", id, "/ack", ""), 403, "part of it is missing");
+            assert_answer(&w, request_with_key(&w, "POST", id, "/ack", ""), 403,
+                          "part of it is missing");
     }
     memcpy(key, good, sizeof(key));
     SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .name = "B");
     assert_string_not_equal(newest(&w)->id, id);
-    assert_answer(&w, by_key(&w, "GET", newest(&w)->id, "", ""), 403, "not for this incident");
+    assert_answer(&w, request_with_key(&w, "GET", newest(&w)->id, "", ""), 403,
+                  "not for this incident");
 
     w.now.wall_ms += ACT_LINK_LASTS_MS;
-    assert_answer(&w, by_key(&w, "GET", id, "", ""), 200, id);
+    assert_answer(&w, request_with_key(&w, "GET", id, "", ""), 200, id);
     w.now.wall_ms += MS_PER_H;
-    assert_answer(&w, by_key(&w, "POST", id, "/ack", ""), 403, "expired");
+    assert_answer(&w, request_with_key(&w, "POST", id, "/ack", ""), 403, "expired");
     w.now.wall_ms -= ACT_LINK_LASTS_MS;
     w.config_text = "receivers: [{name: chat, webhook_configs: [{url: 'http://chat/'}]}]\n"
                     "escalation_policies: [{name: p, steps: [{notify: [{receiver: chat}]}]}]\n"
                     "teams: [{name: root, escalation_policy: p}]\n";
     world_restart(&w);
-    assert_answer(&w, by_key(&w, "POST", id, "/ack", ""), 403, "bob_b is no user");
+    assert_answer(&w, request_with_key(&w, "POST", id, "/ack", ""), 403, "bob_b is no user");
     assert_int_equal(incident_get(real(&w), str_from(id))->acks.n, 0);
     world_clear(&w);
 }
 
 /* A client that guesses keys is rate limited. A valid key from the same address still works. */
-static void wrong_keys_are_limited(void **state UNUSED)
+static void invalid_keys_are_rate_limited(void **state UNUSED)
 {
     char good[sizeof(key)];
     struct world w;
     const char *id;
 
-    begin(&w, PLAIN);
+    setup(&w, PLAIN);
     id = newest(&w)->id;
     read_link(&w, "http://push/", "?key=", good, sizeof(good));
     memcpy(key, good, sizeof(key));
-    assert_answer(&w, by_key(&w, "GET", id, "", ""), 200, id);
+    assert_answer(&w, request_with_key(&w, "GET", id, "", ""), 200, id);
     key[strlen(key) - 1] ^= 1;
     for (int n = 0; n < 100; n++)
-        assert_int_equal(world_status(&w, by_key(&w, "POST", id, "/ack", "")), 403);
-    assert_answer(&w, by_key(&w, "POST", id, "/ack", ""), 429, "in a minute");
+        assert_int_equal(world_status(&w, request_with_key(&w, "POST", id, "/ack", "")), 403);
+    assert_answer(&w, request_with_key(&w, "POST", id, "/ack", ""), 429, "in a minute");
     memcpy(key, good, sizeof(key));
-    assert_answer(&w, by_key(&w, "GET", id, "", ""), 200, id);
+    assert_answer(&w, request_with_key(&w, "GET", id, "", ""), 200, id);
     key[strlen(key) - 1] ^= 1;
     advance(&w, MS_PER_MIN);
-    assert_answer(&w, by_key(&w, "POST", id, "/ack", ""), 403, "missing");
+    assert_answer(&w, request_with_key(&w, "POST", id, "/ack", ""), 403, "missing");
     assert_int_equal(newest(&w)->acks.n, 0);
     world_clear(&w);
 }
 
-static void a_key_opens_exact_paths_only(void **state UNUSED)
+static void a_key_is_valid_for_exact_paths_only(void **state UNUSED)
 {
     static const struct {
         const char *path;
-        bool opens;
+        bool allowed;
     } cases[] = {
         {"/api/v1/incidents/0123456789abcdef01234567", true},
         {"/api/v1/incidents/0123456789abcdef01234567/ack", true},
@@ -184,17 +189,17 @@ static void a_key_opens_exact_paths_only(void **state UNUSED)
 
     for (size_t n = 0; n < ARRAY_SIZE(cases); n++)
         assert_int_equal(act_link_path(str_from(cases[n].path), STR("/api/v1/incidents/")),
-                         cases[n].opens);
+                         cases[n].allowed);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_a_page_to_one_person_has_a_key),
-        cmocka_unit_test(a_key_shows_and_acknowledges_its_incident),
-        cmocka_unit_test(other_keys_are_refused),
-        cmocka_unit_test(wrong_keys_are_limited),
-        cmocka_unit_test(a_key_opens_exact_paths_only),
+        cmocka_unit_test(a_key_can_view_and_acknowledge_its_incident),
+        cmocka_unit_test(invalid_keys_are_rejected),
+        cmocka_unit_test(invalid_keys_are_rate_limited),
+        cmocka_unit_test(a_key_is_valid_for_exact_paths_only),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

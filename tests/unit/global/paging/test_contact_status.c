@@ -30,7 +30,7 @@ static void reload(struct world *w, const char *config)
     tick(w);
 }
 
-static void assert_stopped(struct world *w, bool stopped)
+static void assert_opted_out(struct world *w, bool stopped)
 {
     const struct incident *i;
     size_t open = 0;
@@ -42,25 +42,25 @@ static void assert_stopped(struct world *w, bool stopped)
     assert_int_equal(open, stopped);
 }
 
-static void stop_raises_an_alarm_until_start(void **state)
+static void stop_reply_opens_an_incident_until_start_reply(void **state)
 {
     struct world w;
 
     (void)state;
     world_init_config(&w, "g1", CONFIG(ANN));
-    assert_stopped(&w, false);
+    assert_opted_out(&w, false);
     (void)TEXT(&w, ANN, SM("1"), "STOP");
-    assert_stopped(&w, true);
+    assert_opted_out(&w, true);
     world_restart(&w);
-    assert_stopped(&w, true);
+    assert_opted_out(&w, true);
     (void)TEXT(&w, ANN, SM("2"), "START");
-    assert_stopped(&w, false);
+    assert_opted_out(&w, false);
     (void)TEXT(&w, ANN, SM("1"), "STOP"); /* Twilio retries its earlier request. */
-    assert_stopped(&w, false);
+    assert_opted_out(&w, false);
     world_clear(&w);
 }
 
-static void a_new_number_ends_the_alarm(void **state)
+static void changing_the_number_resolves_the_incident(void **state)
 {
     struct world w;
 
@@ -68,7 +68,7 @@ static void a_new_number_ends_the_alarm(void **state)
     world_init_config(&w, "g1", CONFIG(ANN));
     (void)TEXT(&w, ANN, SM("1"), "STOP");
     reload(&w, CONFIG("+491719"));
-    assert_stopped(&w, false);
+    assert_opted_out(&w, false);
     world_clear(&w);
 }
 
@@ -79,15 +79,15 @@ static void stop_and_start_may_arrive_at_different_nodes(void **state)
     (void)state;
     (void)TEXT(&p->v[0], ANN, SM("1"), "STOP");
     pair_run(p, 2 * MS_PER_S);
-    assert_stopped(&p->v[1], true);
+    assert_opted_out(&p->v[1], true);
     (void)TEXT(&p->v[1], ANN, SM("2"), "START");
     pair_run(p, 2 * MS_PER_S);
-    assert_stopped(&p->v[0], false);
-    assert_stopped(&p->v[1], false);
+    assert_opted_out(&p->v[0], false);
+    assert_opted_out(&p->v[1], false);
     pair_free(p);
 }
 
-static void delivery_reports_show_a_stop_and_its_end(void **state)
+static void delivery_reports_set_and_clear_the_opt_out(void **state)
 {
     struct world w;
     char query[1024];
@@ -99,13 +99,13 @@ static void delivery_reports_show_a_stop_and_its_end(void **state)
     deliver_all(&w);
     (void)POST(&w, report_query(&w, 0, query),
                {"ErrorCode", "21610", "MessageStatus", "failed", "To", ANN});
-    assert_stopped(&w, true);
+    assert_opted_out(&w, true);
     (void)POST(&w, query, {"MessageStatus", "delivered", "To", ANN});
-    assert_stopped(&w, false);
+    assert_opted_out(&w, false);
     world_clear(&w);
 }
 
-static void a_rejected_page_shows_a_stop(void **state)
+static void a_rejected_page_records_the_opt_out(void **state)
 {
     struct engine_input in = {.kind = ENGINE_DELIVERED};
     struct world w;
@@ -120,7 +120,7 @@ static void a_rejected_page_shows_a_stop(void **state)
         .status = 400,
         .body = STR("{\"code\": 21610, \"message\": \"Unsubscribed recipient\"}")};
     world_step(&w, &in);
-    assert_stopped(&w, true);
+    assert_opted_out(&w, true);
     world_clear(&w);
 }
 
@@ -129,7 +129,7 @@ static uint64_t override(struct world *w, const char *body)
     return web(w, "POST", "/api/v1/schedules/week/overrides", "", body);
 }
 
-static void an_override_warns_about_its_substitute(void **state)
+static void an_override_warns_about_an_unreachable_substitute(void **state)
 {
     static const char missing[] =
         "\"warning\":\"bob has no usable contact method: sms (the contact phone is missing)\"";
@@ -150,12 +150,12 @@ static void an_override_warns_about_its_substitute(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(stop_raises_an_alarm_until_start),
-        cmocka_unit_test(a_new_number_ends_the_alarm),
+        cmocka_unit_test(stop_reply_opens_an_incident_until_start_reply),
+        cmocka_unit_test(changing_the_number_resolves_the_incident),
         cmocka_unit_test(stop_and_start_may_arrive_at_different_nodes),
-        cmocka_unit_test(delivery_reports_show_a_stop_and_its_end),
-        cmocka_unit_test(a_rejected_page_shows_a_stop),
-        cmocka_unit_test(an_override_warns_about_its_substitute),
+        cmocka_unit_test(delivery_reports_set_and_clear_the_opt_out),
+        cmocka_unit_test(a_rejected_page_records_the_opt_out),
+        cmocka_unit_test(an_override_warns_about_an_unreachable_substitute),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

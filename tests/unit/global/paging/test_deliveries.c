@@ -37,14 +37,14 @@ static void open_incident(struct world *w, const char *config)
     SAY(w, fra_e1, UUID_A, .seq = 1);
 }
 
-static void begin(struct world *w, const char *config)
+static void setup(struct world *w, const char *config)
 {
     open_incident(w, config);
     deliver_all(w);
 }
 
 /* Advances the time while every provider accepts every page. */
-static void pass(struct world *w, int seconds)
+static void run_seconds(struct world *w, int seconds)
 {
     for (int s = 0; s < seconds; s += 5) {
         stay(w, fra_e1, UUID_A, 5 * MS_PER_S);
@@ -76,7 +76,7 @@ static void report(struct world *w, size_t n, const char *status)
     deliver_all(w);
 }
 
-static void root_is_paged_if_the_only_page_reached_nobody(void **state)
+static void root_is_paged_if_the_only_page_is_undelivered(void **state)
 {
     static const struct {
         const char *config, *status;
@@ -91,12 +91,12 @@ static void root_is_paged_if_the_only_page_reached_nobody(void **state)
     for (size_t n = 0; n < ARRAY_SIZE(cases); n++) {
         struct world w;
 
-        begin(&w, cases[n].config);
+        setup(&w, cases[n].config);
         assert_non_null(newest(&w)->terminal);
         report(&w, 0, cases[n].status);
-        pass(&w, 25);
+        run_seconds(&w, 25);
         assert_int_equal(w.sent.n, 1);
-        pass(&w, 10);
+        run_seconds(&w, 10);
         assert_int_equal(pages_to(&w, ROOT), cases[n].root_pages);
         assert_int_equal(newest(&w)->terminal == NULL, cases[n].root_pages);
         world_clear(&w);
@@ -110,21 +110,21 @@ static void a_report_may_arrive_before_the_acceptance(void **state)
     (void)state;
     open_incident(&w, ONE_STEP(SMS));
     report(&w, 0, "failed");
-    pass(&w, 35);
+    run_seconds(&w, 35);
     assert_int_equal(pages_to(&w, ROOT), 1);
     world_clear(&w);
 }
 
-static void a_late_report_continues_a_policy_that_has_ended(void **state)
+static void a_late_report_resumes_a_stopped_policy(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, TWO_STEPS(SMS));
-    pass(&w, 605);
+    setup(&w, TWO_STEPS(SMS));
+    run_seconds(&w, 605);
     report(&w, 1, "undelivered");
     world_restart(&w);
-    pass(&w, 1200);
+    run_seconds(&w, 1200);
     assert_int_equal(pages_to(&w, ROOT), 0); /* Ann still counts as reached. */
     report(&w, 0, "undelivered");
     assert_int_equal(pages_to(&w, ROOT), 1);
@@ -136,10 +136,10 @@ static void a_failure_does_not_count_for_another_step(void **state)
     struct world w;
 
     (void)state;
-    begin(&w, STOPPING(SMS, "steps: [" STEP("ann") ", " STEP("ann") ", " STEP("bob") "]"));
-    pass(&w, 605);
+    setup(&w, STOPPING(SMS, "steps: [" STEP("ann") ", " STEP("ann") ", " STEP("bob") "]"));
+    run_seconds(&w, 605);
     report(&w, 0, "undelivered");
-    pass(&w, 500);
+    run_seconds(&w, 500);
     assert_int_equal(w.sent.n, 2);
     world_clear(&w);
 }
@@ -149,10 +149,10 @@ static void only_the_last_round_lets_a_policy_stop(void **state)
     struct world w;
 
     (void)state;
-    begin(&w, STOPPING("{receiver: push}", "repeat: 1, steps: [" STEP("ann") "]"));
+    setup(&w, STOPPING("{receiver: push}", "repeat: 1, steps: [" STEP("ann") "]"));
     stay(&w, fra_e1, UUID_A, 605 * MS_PER_S);
     deliver(&w, 1, SEND_ANSWERED, 400);
-    pass(&w, 35);
+    run_seconds(&w, 35);
     assert_int_equal(pages_to(&w, ROOT), 1);
     world_clear(&w);
 }
@@ -162,23 +162,23 @@ static void an_earlier_step_of_the_round_lets_a_policy_stop(void **state)
     struct world w;
 
     (void)state;
-    begin(&w, TWO_STEPS("{receiver: push}"));
-    pass(&w, 605);
+    setup(&w, TWO_STEPS("{receiver: push}"));
+    run_seconds(&w, 605);
     world_restart(&w);
     report(&w, 1, "undelivered");
-    pass(&w, 1200);
+    run_seconds(&w, 1200);
     assert_int_equal(pages_to(&w, ROOT), 0);
     world_clear(&w);
 }
 
-static void a_receiver_fails_when_all_its_entries_have(void **state)
+static void a_receiver_fails_when_all_its_integrations_fail(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, ONE_STEP("{receiver: both}"));
+    setup(&w, ONE_STEP("{receiver: both}"));
     report(&w, 0, "undelivered");
-    pass(&w, 60);
+    run_seconds(&w, 60);
     assert_int_equal(w.sent.n, 2);
     report(&w, 1, "no-answer");
     assert_int_equal(pages_to(&w, ROOT), 1);
@@ -190,36 +190,36 @@ static void voicemail_is_followed_by_the_next_method_and_step(void **state)
     struct world w;
 
     (void)state;
-    begin(&w, TWO_STEPS(CALL ", {receiver: sms, after: 5m}, {receiver: call, after: 8m}"));
+    setup(&w, TWO_STEPS(CALL ", {receiver: sms, after: 5m}, {receiver: call, after: 8m}"));
     report(&w, 0, "completed");
     assert_int_equal(w.sent.n, 2);
     assert_answer(&w, act(&w, newest(&w), "", ""), 200, "voicemail");
     report(&w, 1, "undelivered");
     assert_int_equal(w.sent.n, 3);
     report(&w, 2, "completed");
-    pass(&w, 35);
+    run_seconds(&w, 35);
     assert_int_equal(w.sent.n, 4);
     assert_contains(w.sent.v[3].body, "To=%2B491712");
     world_clear(&w);
 }
 
-static void a_reminder_does_not_hold_up_the_next_step(void **state)
+static void a_reminder_does_not_delay_the_next_step(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, TWO_STEPS(SMS ", {receiver: sms, after: 5m}"));
+    setup(&w, TWO_STEPS(SMS ", {receiver: sms, after: 5m}"));
     report(&w, 0, "undelivered");
-    pass(&w, 35);
+    run_seconds(&w, 35);
     assert_int_equal(w.sent.n, 2);
     assert_contains(w.sent.v[1].body, "To=%2B491712");
-    pass(&w, 270);
+    run_seconds(&w, 270);
     assert_int_equal(w.sent.n, 3);
     assert_contains(w.sent.v[2].body, "To=%2B491711");
     world_clear(&w);
 }
 
-static void any_key_shows_that_a_person_was_reached(void **state)
+static void any_keypress_shows_that_a_person_was_reached(void **state)
 {
     static const char *const keys[] = {"1", "7"};
 
@@ -228,12 +228,12 @@ static void any_key_shows_that_a_person_was_reached(void **state)
         struct world w;
         char query[64];
 
-        begin(&w, ONE_STEP(CALL));
+        setup(&w, ONE_STEP(CALL));
         (void)snprintf(query, sizeof(query), "incident=%s&user=ann", newest(&w)->id);
         (void)POST(&w, query, {"CallSid", CA("1"), "Digits", keys[n]});
         world_restart(&w);
         report(&w, 0, "completed");
-        pass(&w, 60);
+        run_seconds(&w, 60);
         assert_int_equal(w.sent.n, 1);
         assert_int_equal(world_metric(&w, "tocsin_global_pages_undelivered_total"), 0);
         world_clear(&w);
@@ -245,17 +245,17 @@ static void a_busy_line_is_called_once_more(void **state)
     struct world w;
 
     (void)state;
-    begin(&w, TWO_STEPS(CALL));
-    pass(&w, 10);
+    setup(&w, TWO_STEPS(CALL));
+    run_seconds(&w, 10);
     report(&w, 0, "busy");
-    pass(&w, 25);
+    run_seconds(&w, 25);
     assert_int_equal(w.sent.n, 1);
     world_restart(&w);
-    pass(&w, 60);
+    run_seconds(&w, 60);
     assert_int_equal(w.sent.n, 2);
     assert_true(is_call(&w, 1));
     report(&w, 1, "busy");
-    pass(&w, 120);
+    run_seconds(&w, 120);
     assert_int_equal(w.sent.n, 3);
     assert_contains(w.sent.v[2].body, "To=%2B491712");
     world_clear(&w);
@@ -266,13 +266,13 @@ static void a_busy_line_is_called_again_after_the_round_has_ended(void **state)
     struct world w;
 
     (void)state;
-    begin(&w, STOPPING(CALL,
+    setup(&w, STOPPING(CALL,
                        "repeat: 1, steps: [" STEP("bob") ", {notify: [{user: ann}], delay: 10s}]"));
     (void)act(&w, newest(&w), "escalate", "");
-    pass(&w, 20);
+    run_seconds(&w, 20);
     assert_int_equal(w.sent.n, 3);
     report(&w, 1, "busy");
-    pass(&w, 35);
+    run_seconds(&w, 35);
     assert_int_equal(w.sent.n, 4);
     assert_true(is_call(&w, 3));
     world_clear(&w);
@@ -283,23 +283,23 @@ static void a_busy_reminder_is_called_once_more(void **state)
     struct world w;
 
     (void)state;
-    begin(&w, TWO_STEPS(CALL ", {receiver: call, after: 1m}"));
-    pass(&w, 65);
+    setup(&w, TWO_STEPS(CALL ", {receiver: call, after: 1m}"));
+    run_seconds(&w, 65);
     report(&w, 1, "busy");
-    pass(&w, 35);
+    run_seconds(&w, 35);
     assert_int_equal(w.sent.n, 3);
     assert_true(is_call(&w, 2));
     world_clear(&w);
 }
 
-static void only_the_busy_entry_of_a_receiver_is_repeated(void **state)
+static void only_the_busy_integration_of_a_receiver_is_retried(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, TWO_STEPS("{receiver: both}"));
+    setup(&w, TWO_STEPS("{receiver: both}"));
     report(&w, 1, "busy");
-    pass(&w, 60);
+    run_seconds(&w, 60);
     assert_int_equal(w.sent.n, 3);
     assert_true(is_call(&w, 2));
     world_clear(&w);
@@ -310,21 +310,21 @@ static void an_acknowledgement_cancels_the_redial(void **state)
     struct world w;
 
     (void)state;
-    begin(&w, TWO_STEPS(CALL));
+    setup(&w, TWO_STEPS(CALL));
     report(&w, 0, "busy");
     (void)act(&w, newest(&w), "ack", "");
-    pass(&w, 60);
+    run_seconds(&w, 60);
     assert_int_equal(w.sent.n, 1);
     world_clear(&w);
 }
 
-static void an_added_responder_is_redialed_and_tried_another_way(void **state)
+static void a_responder_is_redialed_and_paged_by_the_next_method(void **state)
 {
     struct world w;
     size_t call;
 
     (void)state;
-    begin(&w, STOPPING(CALL ", {receiver: push, after: 5m}", "steps: [" STEP("bob") "]"));
+    setup(&w, STOPPING(CALL ", {receiver: push, after: 5m}", "steps: [" STEP("bob") "]"));
     (void)act(&w, newest(&w), "ack", "");
     deliver_all(&w);
     call = w.sent.n;
@@ -332,7 +332,7 @@ static void an_added_responder_is_redialed_and_tried_another_way(void **state)
     deliver_all(&w);
     report(&w, call, "busy");
     assert_int_equal(pages_to(&w, "http://push/"), 1);
-    pass(&w, 35);
+    run_seconds(&w, 35);
     assert_int_equal(w.sent.n, call + 3);
     assert_true(is_call(&w, call + 2));
     world_clear(&w);
@@ -344,20 +344,20 @@ static void a_page_before_an_ended_acknowledgement_does_not_count(void **state)
     size_t page;
 
     (void)state;
-    begin(&w, ONE_STEP(SMS));
+    setup(&w, ONE_STEP(SMS));
     report(&w, 0, "delivered");
     (void)act(&w, newest(&w), "ack", "");
-    pass(&w, 10);
+    run_seconds(&w, 10);
     page = w.sent.n;
     (void)act(&w, newest(&w), "unack", "");
-    pass(&w, 10);
+    run_seconds(&w, 10);
     report(&w, page, "undelivered");
-    pass(&w, 35);
+    run_seconds(&w, 35);
     assert_int_equal(pages_to(&w, ROOT), 1);
     world_clear(&w);
 }
 
-static struct cluster_pair *begin_pair(const char *config)
+static struct cluster_pair *setup_pair(const char *config)
 {
     struct cluster_pair *p = pair_new(config, NULL);
 
@@ -370,7 +370,7 @@ static struct cluster_pair *begin_pair(const char *config)
     return p;
 }
 
-static void pass_pair(struct cluster_pair *p, int duty, int seconds)
+static void run_pair_seconds(struct cluster_pair *p, int duty, int seconds)
 {
     for (int s = 0; s < seconds; s++) {
         grant(&p->v[duty], fra_e1, UUID_A);
@@ -382,12 +382,12 @@ static void pass_pair(struct cluster_pair *p, int duty, int seconds)
     }
 }
 
-static void a_responder_is_tried_another_way_after_the_policy_has_restarted(void **state)
+static void a_responders_next_method_is_tried_after_a_policy_restart(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, STOPPING(SMS ", {receiver: call, after: 5m}, {receiver: push, after: 9m}",
+    setup(&w, STOPPING(SMS ", {receiver: call, after: 5m}, {receiver: push, after: 9m}",
                        "steps: [" STEP("bob") "]"));
     (void)act(&w, newest(&w), "responders", "{\"user\":\"ann\"}");
     deliver_all(&w);
@@ -395,7 +395,7 @@ static void a_responder_is_tried_another_way_after_the_policy_has_restarted(void
     assert_true(is_call(&w, 2));
     (void)act(&w, newest(&w), "ack", "");
     (void)act(&w, newest(&w), "unack", "");
-    pass(&w, 5);
+    run_seconds(&w, 5);
     report(&w, 2, "no-answer");
     assert_int_equal(pages_to(&w, "http://push/"), 1);
     world_clear(&w);
@@ -403,11 +403,11 @@ static void a_responder_is_tried_another_way_after_the_policy_has_restarted(void
 
 static void a_report_to_another_node_pages_root_once(void **state)
 {
-    struct cluster_pair *p = begin_pair(ONE_STEP(SMS) NODES);
+    struct cluster_pair *p = setup_pair(ONE_STEP(SMS) NODES);
 
     (void)state;
     report_to(&p->v[1], &p->v[0], 0, "undelivered");
-    pass_pair(p, 0, 60);
+    run_pair_seconds(p, 0, 60);
     assert_int_equal(pages_to(&p->v[0], ROOT), 1);
     assert_int_equal(p->v[1].sent.n, 0);
     pair_free(p);
@@ -417,39 +417,39 @@ static void a_report_to_another_node_pages_root_once(void **state)
  * paging duty. */
 static void the_node_that_takes_over_reacts_to_the_report(void **state)
 {
-    struct cluster_pair *p = begin_pair(ONE_STEP(SMS ", {receiver: call, after: 9m}") NODES);
+    struct cluster_pair *p = setup_pair(ONE_STEP(SMS ", {receiver: call, after: 9m}") NODES);
 
     (void)state;
     p->cut = true;
     report_to(&p->v[1], &p->v[0], 0, "undelivered");
-    pass_pair(p, 1, 30);
+    run_pair_seconds(p, 1, 30);
     assert_int_equal(p->v[1].sent.n, 1);
     report(&p->v[1], 0, "completed");
-    pass_pair(p, 1, 10);
+    run_pair_seconds(p, 1, 10);
     assert_int_equal(pages_to(&p->v[1], ROOT), 1);
     pair_free(p);
 }
 
-static void a_node_that_has_lost_paging_duty_leaves_the_report_to_its_successor(void **state)
+static void a_former_duty_holder_leaves_the_report_to_its_successor(void **state)
 {
-    struct cluster_pair *p = begin_pair(ONE_STEP(SMS ", {receiver: call, after: 9m}") NODES);
+    struct cluster_pair *p = setup_pair(ONE_STEP(SMS ", {receiver: call, after: 9m}") NODES);
 
     (void)state;
     for (int s = 0; s < 60; s += 10) {
         beat_holder(&p->v[0], fra_e1, UUID_A, "g2", "");
-        pass_pair(p, 1, 10);
+        run_pair_seconds(p, 1, 10);
     }
     report_to(&p->v[0], &p->v[0], 0, "undelivered");
-    pass_pair(p, 1, 10);
+    run_pair_seconds(p, 1, 10);
     assert_int_equal(p->v[1].sent.n, 1);
     assert_true(is_call(&p->v[1], 0));
     pair_free(p);
 }
 
-static void failures_that_two_partitioned_nodes_handled_start_the_next_method(void **state)
+static void failures_seen_by_partitioned_nodes_start_the_next_method(void **state)
 {
     struct cluster_pair *p =
-        begin_pair(ONE_STEP(SMS ", " CALL ", {receiver: push, after: 9m}") NODES);
+        setup_pair(ONE_STEP(SMS ", " CALL ", {receiver: push, after: 9m}") NODES);
     struct world *g1 = &p->v[0], *g2 = &p->v[1];
 
     (void)state;
@@ -461,17 +461,17 @@ static void failures_that_two_partitioned_nodes_handled_start_the_next_method(vo
     pair_run(p, 10 * MS_PER_S);
     assert_int_equal(pages_to(g1, "http://push/") + pages_to(g2, "http://push/"), 0);
     p->cut = false;
-    pass_pair(p, 0, 30);
+    run_pair_seconds(p, 0, 30);
     assert_int_equal(pages_to(g1, "http://push/") + pages_to(g2, "http://push/"), 1);
     pair_free(p);
 }
 
-static void a_failed_step_keeps_its_age_over_a_restart(void **state)
+static void a_failed_step_keeps_its_age_across_a_restart(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, TWO_STEPS(SMS));
+    setup(&w, TWO_STEPS(SMS));
     report(&w, 0, "undelivered");
     w.now.wall_ms += 5 * MS_PER_MIN; /* The node is down. */
     world_restart(&w);
@@ -482,7 +482,7 @@ static void a_failed_step_keeps_its_age_over_a_restart(void **state)
 static void a_report_waits_for_the_mirror_of_the_node_that_sent_the_page(void **state)
 {
     struct cluster_pair *p =
-        begin_pair(STOPPING(SMS ", {receiver: call, after: 9m}", "steps: [" STEP("bob") "]") NODES);
+        setup_pair(STOPPING(SMS ", {receiver: call, after: 9m}", "steps: [" STEP("bob") "]") NODES);
     struct world *g1 = &p->v[0], *g2 = &p->v[1];
     struct incident *i = newest(g2);
     size_t page, calls = 0;
@@ -497,19 +497,19 @@ static void a_report_waits_for_the_mirror_of_the_node_that_sent_the_page(void **
     deliver_all(g2);
     report_to(g1, g2, page, "undelivered");
     p->cut = false;
-    pass_pair(p, 0, 60);
+    run_pair_seconds(p, 0, 60);
     for (size_t n = 0; n < g1->sent.n; n++)
         calls += is_call(g1, n);
     assert_int_equal(calls, 1);
     pair_free(p);
 }
 
-static void the_number_of_records_is_limited(void **state)
+static void the_number_of_delivery_records_is_limited(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, ONE_STEP(SMS));
+    setup(&w, ONE_STEP(SMS));
     for (int n = 0; n <= DELIVERIES_MAX; n++) {
         char key[16];
 
@@ -528,7 +528,7 @@ static size_t flap(struct world *w, uint64_t seq)
     size_t before = w->sent.n;
 
     SAY(w, fra_e1, UUID_A, .seq = seq, .episode = seq / 2, .state = "resolved");
-    pass(w, 20);
+    run_seconds(w, 20);
     assert_true(w->sent.n > before);
     before = w->sent.n;
     SAY(w, fra_e1, UUID_A, .seq = seq + 1, .episode = seq / 2 + 1);
@@ -556,8 +556,8 @@ static void a_page_before_the_resolved_notification_does_not_count(void **state)
         struct world w;
         size_t page;
 
-        begin(&w, cases[n].config);
-        pass(&w, 40);
+        setup(&w, cases[n].config);
+        run_seconds(&w, 40);
         page = flap(&w, 2);
         stay(&w, fra_e1, UUID_A, 5 * MS_PER_S);
         assert_int_equal(pages_to(&w, ROOT), 0); /* The new page is still in flight. */
@@ -566,32 +566,32 @@ static void a_page_before_the_resolved_notification_does_not_count(void **state)
             world_restart(&w);
             report(&w, page, cases[n].status);
         }
-        pass(&w, 60);
+        run_seconds(&w, 60);
         assert_int_equal(pages_to(&w, ROOT), cases[n].root_pages);
         world_clear(&w);
     }
 }
 
-static void a_failed_page_after_a_flap_is_followed_by_the_next_method_and_step(void **state)
+static void a_failed_page_after_a_flap_starts_the_next_method_and_step(void **state)
 {
     (void)state;
     for (int called_before = 0; called_before < 2; called_before++) {
         struct world w;
         size_t page;
 
-        begin(&w, TWO_STEPS(SMS ", {receiver: call, after: 5m}"));
-        pass(&w, called_before ? 310 : 10);
+        setup(&w, TWO_STEPS(SMS ", {receiver: call, after: 5m}"));
+        run_seconds(&w, called_before ? 310 : 10);
         page = flap(&w, 2);
         deliver_all(&w);
         report(&w, page, "undelivered");
-        pass(&w, 40);
+        run_seconds(&w, 40);
         assert_int_equal(w.sent.n, page + 2);
         assert_true(is_call(&w, page + 1));
         report(&w, page + 1, "no-answer");
         assert_int_equal(w.sent.n, page + 3);
         assert_contains(w.sent.v[page + 2].body, "491712");
         report(&w, page + 2, "undelivered");
-        pass(&w, 35);
+        run_seconds(&w, 35);
         assert_int_equal(pages_to(&w, ROOT), 1);
         world_clear(&w);
     }
@@ -618,18 +618,18 @@ static void a_page_to_a_person_who_went_off_call_does_not_count(void **state)
         char query[1024];
         size_t page;
 
-        begin(&w, cases[n].config);
+        setup(&w, cases[n].config);
         page = w.sent.n;
-        pass(&w, 5);
+        run_seconds(&w, 5);
         assert_answer(&w,
                       web(&w, "POST", "/api/v1/schedules/s/overrides", "",
                           "{\"user\":\"bob\",\"for\":\"2h\"}"),
                       200, "bob");
-        pass(&w, 5);
+        run_seconds(&w, 5);
         while (page < w.sent.n && strstr(report_query(&w, page, query), "shift_change") == NULL)
             page++;
         report(&w, page, cases[n].status);
-        pass(&w, 35);
+        run_seconds(&w, 35);
         assert_int_equal(newest(&w)->at.step, cases[n].step);
         assert_int_equal(newest(&w)->at.phase, cases[n].phase);
         world_clear(&w);
@@ -641,27 +641,27 @@ static void a_redial_counts_from_the_report_if_paging_duty_comes_later(void **st
     struct world w;
 
     (void)state;
-    begin(&w, TWO_STEPS(CALL));
+    setup(&w, TWO_STEPS(CALL));
     world_restart(&w);
     report(&w, 0, "busy");
     advance(&w, 25 * MS_PER_S);
-    pass(&w, 10);
+    run_seconds(&w, 10);
     assert_true(w.sent.n >= 2 && is_call(&w, 1));
     world_clear(&w);
 }
 
-static void a_redial_from_the_previous_step_does_not_use_up_this_steps_redial(void **state)
+static void each_step_gets_its_own_redial(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, STOPPING(CALL, "steps: [{notify: [{user: ann}], delay: 20s}, " STEP("ann") "]"));
-    pass(&w, 5);
+    setup(&w, STOPPING(CALL, "steps: [{notify: [{user: ann}], delay: 20s}, " STEP("ann") "]"));
+    run_seconds(&w, 5);
     report(&w, 0, "busy");
-    pass(&w, 40);
+    run_seconds(&w, 40);
     assert_int_equal(w.sent.n, 3); /* Step 1, step 2, and the redial for step 1. */
     report(&w, 1, "busy");
-    pass(&w, 35);
+    run_seconds(&w, 35);
     assert_int_equal(w.sent.n, 4);
     assert_true(is_call(&w, 3));
     world_clear(&w);
@@ -670,36 +670,36 @@ static void a_redial_from_the_previous_step_does_not_use_up_this_steps_redial(vo
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(root_is_paged_if_the_only_page_reached_nobody),
+        cmocka_unit_test(root_is_paged_if_the_only_page_is_undelivered),
         cmocka_unit_test(a_report_may_arrive_before_the_acceptance),
-        cmocka_unit_test(a_late_report_continues_a_policy_that_has_ended),
+        cmocka_unit_test(a_late_report_resumes_a_stopped_policy),
         cmocka_unit_test(a_failure_does_not_count_for_another_step),
         cmocka_unit_test(only_the_last_round_lets_a_policy_stop),
         cmocka_unit_test(an_earlier_step_of_the_round_lets_a_policy_stop),
-        cmocka_unit_test(a_receiver_fails_when_all_its_entries_have),
+        cmocka_unit_test(a_receiver_fails_when_all_its_integrations_fail),
         cmocka_unit_test(voicemail_is_followed_by_the_next_method_and_step),
-        cmocka_unit_test(a_reminder_does_not_hold_up_the_next_step),
-        cmocka_unit_test(any_key_shows_that_a_person_was_reached),
+        cmocka_unit_test(a_reminder_does_not_delay_the_next_step),
+        cmocka_unit_test(any_keypress_shows_that_a_person_was_reached),
         cmocka_unit_test(a_busy_line_is_called_once_more),
         cmocka_unit_test(a_busy_line_is_called_again_after_the_round_has_ended),
         cmocka_unit_test(a_busy_reminder_is_called_once_more),
-        cmocka_unit_test(only_the_busy_entry_of_a_receiver_is_repeated),
+        cmocka_unit_test(only_the_busy_integration_of_a_receiver_is_retried),
         cmocka_unit_test(an_acknowledgement_cancels_the_redial),
-        cmocka_unit_test(an_added_responder_is_redialed_and_tried_another_way),
+        cmocka_unit_test(a_responder_is_redialed_and_paged_by_the_next_method),
         cmocka_unit_test(a_page_before_an_ended_acknowledgement_does_not_count),
-        cmocka_unit_test(a_responder_is_tried_another_way_after_the_policy_has_restarted),
+        cmocka_unit_test(a_responders_next_method_is_tried_after_a_policy_restart),
         cmocka_unit_test(a_report_to_another_node_pages_root_once),
         cmocka_unit_test(the_node_that_takes_over_reacts_to_the_report),
-        cmocka_unit_test(a_node_that_has_lost_paging_duty_leaves_the_report_to_its_successor),
-        cmocka_unit_test(failures_that_two_partitioned_nodes_handled_start_the_next_method),
-        cmocka_unit_test(a_failed_step_keeps_its_age_over_a_restart),
+        cmocka_unit_test(a_former_duty_holder_leaves_the_report_to_its_successor),
+        cmocka_unit_test(failures_seen_by_partitioned_nodes_start_the_next_method),
+        cmocka_unit_test(a_failed_step_keeps_its_age_across_a_restart),
         cmocka_unit_test(a_report_waits_for_the_mirror_of_the_node_that_sent_the_page),
-        cmocka_unit_test(the_number_of_records_is_limited),
+        cmocka_unit_test(the_number_of_delivery_records_is_limited),
         cmocka_unit_test(a_page_before_the_resolved_notification_does_not_count),
-        cmocka_unit_test(a_failed_page_after_a_flap_is_followed_by_the_next_method_and_step),
+        cmocka_unit_test(a_failed_page_after_a_flap_starts_the_next_method_and_step),
         cmocka_unit_test(a_page_to_a_person_who_went_off_call_does_not_count),
         cmocka_unit_test(a_redial_counts_from_the_report_if_paging_duty_comes_later),
-        cmocka_unit_test(a_redial_from_the_previous_step_does_not_use_up_this_steps_redial),
+        cmocka_unit_test(each_step_gets_its_own_redial),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

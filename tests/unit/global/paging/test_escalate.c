@@ -6,18 +6,18 @@
 #include "common/core/escalation/standby_id.h"
 
 /* Starts g1 and gives it paging duty for fra1. */
-static void begin(struct world *w, const char *config)
+static void setup(struct world *w, const char *config)
 {
     world_init_config(w, "g1", config);
     grant(w, fra_e1, UUID_A);
 }
 
-static void steps_rounds_and_root_follow_the_policy(void **state)
+static void escalation_runs_all_steps_and_rounds_then_pages_root(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, ONE);
+    setup(&w, ONE);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     deliver_all(&w);
@@ -48,12 +48,12 @@ static void steps_rounds_and_root_follow_the_policy(void **state)
 
 /* Only edge e2 has reported the alert, and e2 is silent when the step is due. Edge e1 keeps
  * renewing the node's paging duty. */
-static void a_step_that_was_due_while_its_edge_was_silent_comes(void **state)
+static void an_overdue_step_is_paged_when_its_silent_edge_returns(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, ONE);
+    setup(&w, ONE);
     grant(&w, fra_e2, UUID_B);
     SAY(&w, fra_e2, UUID_B, .seq = 1);
     deliver_all(&w);
@@ -66,12 +66,12 @@ static void a_step_that_was_due_while_its_edge_was_silent_comes(void **state)
     world_clear(&w);
 }
 
-static void on_exhausted_stop_records_why(void **state)
+static void on_exhausted_stop_records_the_reason(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, ONE);
+    setup(&w, ONE);
     SAY(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
     deliver_all(&w);
     stay(&w, fra_e1, UUID_A, 600000);
@@ -82,12 +82,12 @@ static void on_exhausted_stop_records_why(void **state)
 }
 
 /* The policy stops without an acknowledgement, and the alert resolves before it fires again. */
-static void what_fires_again_after_the_policy_has_ended_is_paged(void **state)
+static void refiring_after_the_policy_has_stopped_pages_again(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, ONE);
+    setup(&w, ONE);
     SAY(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
     deliver_all(&w);
     stay(&w, fra_e1, UUID_A, 3 * MS_PER_MIN);
@@ -104,9 +104,9 @@ static void what_fires_again_after_the_policy_has_ended_is_paged(void **state)
 
 /* The incident records why its policy stopped when a reload causes the stop. The reason is cleared
  * when another reload lets the policy continue. */
-static void a_reload_may_end_a_policy_or_let_it_go_on(void **state)
+static void a_reload_can_stop_or_resume_a_policy(void **state)
 {
-    static const char goes_on[] = RECEIVERS TEAMS
+    static const char repeating[] = RECEIVERS TEAMS
         "escalation_policies:\n"
         "- {name: sre, steps: [{notify: [{role: primary}]}]}\n"
         "- {name: default, steps: [{notify: [{role: primary}]}]}\n"
@@ -114,14 +114,14 @@ static void a_reload_may_end_a_policy_or_let_it_go_on(void **state)
     struct world w;
 
     (void)state;
-    begin(&w, goes_on);
+    setup(&w, repeating);
     SAY(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
     deliver_all(&w);
     for (int n = 0; n < 4; n++) {
         struct engine_input in = {.kind = ENGINE_CONFIG};
 
         assert_int_equal(newest(&w)->terminal != NULL, n % 2);
-        w.config_text = n % 2 == 0 ? ONE : goes_on;
+        w.config_text = n % 2 == 0 ? ONE : repeating;
         in.global_config = world_config(&w);
         world_step(&w, &in);
     }
@@ -131,12 +131,12 @@ static void a_reload_may_end_a_policy_or_let_it_go_on(void **state)
 }
 
 /* If every integration rejects the page, no one was notified, so root is paged. */
-static void a_policy_does_not_stop_when_all_refuse(void **state)
+static void a_policy_does_not_stop_if_every_page_is_rejected(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, ONE);
+    setup(&w, ONE);
     SAY(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
     assert_int_equal(w.sent.n, 2);
     deliver(&w, 0, SEND_ANSWERED, 400);
@@ -149,7 +149,7 @@ static void a_policy_does_not_stop_when_all_refuse(void **state)
 
 /* Fails every pending send with an unknown outcome, except that sends to `url` succeed. Then
  * advances the time by 10 seconds. */
-static void stay_unanswered(struct world *w, const char *url)
+static void run_without_responses(struct world *w, const char *url)
 {
     for (size_t n = 0; n < w->sent.n; n++) {
         if (w->sent.v[n].done || w->sent.v[n].cancelled)
@@ -163,57 +163,57 @@ static void stay_unanswered(struct world *w, const char *url)
 }
 
 /* Without a response, it is unknown whether the page arrived, so root is paged. */
-static void a_policy_does_not_stop_when_nobody_answers(void **state)
+static void a_policy_does_not_stop_if_no_receiver_responds(void **state)
 {
     size_t sent;
     struct world w;
 
     (void)state;
-    begin(&w, ONE);
+    setup(&w, ONE);
     SAY(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
     for (int tens = 0; tens < 13; tens++)
-        stay_unanswered(&w, "http://sre/");
+        run_without_responses(&w, "http://sre/");
     assert_int_equal(pages_to(&w, "http://sre/"), 1);
     assert_null(newest(&w)->terminal);
     sent = pages_to(&w, "http://one/");
     for (int tens = 0; tens < 60; tens++)
-        stay_unanswered(&w, "http://sre/");
+        run_without_responses(&w, "http://sre/");
     assert_int_equal(pages_to(&w, "http://one/"), sent);
     world_clear(&w);
 }
 
 /* One of the two integrations accepts the page, so the policy stops. The other integration is
  * retried only for a limited time. */
-static void what_a_stopped_policy_owes_is_given_up(void **state)
+static void pending_pages_of_a_stopped_policy_are_abandoned(void **state)
 {
     size_t sent;
     struct world w;
 
     (void)state;
-    begin(&w, ONE);
+    setup(&w, ONE);
     SAY(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
     for (int tens = 0; tens < 6 * 58; tens++)
-        stay_unanswered(&w, "http://one/");
+        run_without_responses(&w, "http://one/");
     assert_non_null(newest(&w)->terminal);
     assert_int_equal(world_metric(&w, "tocsin_global_pages_given_up_total"), 0);
     for (int tens = 0; tens < 6 * 4; tens++)
-        stay_unanswered(&w, "http://one/");
+        run_without_responses(&w, "http://one/");
     assert_int_equal(world_metric(&w, "tocsin_global_pages_given_up_total"), 1);
     sent = w.sent.n;
     for (int tens = 0; tens < 6 * 60; tens++)
-        stay_unanswered(&w, "http://one/");
+        run_without_responses(&w, "http://one/");
     assert_int_equal(w.sent.n, sent);
     assert_int_equal(pages_to(&w, "http://one/"), 1);
     assert_int_equal(pages_to(&w, "http://sre/"), 0);
     world_clear(&w);
 }
 
-static void an_ack_ends_steps_and_lapses(void **state)
+static void an_ack_stops_escalation_until_it_times_out(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, ONE);
+    setup(&w, ONE);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
     assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "\"effective\":true");
@@ -232,7 +232,7 @@ static void unack_restarts_the_policy_immediately(void **state)
     struct world w;
 
     (void)state;
-    begin(&w, ONE);
+    setup(&w, ONE);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
     (void)act(&w, newest(&w), "ack", "");
@@ -247,7 +247,7 @@ static void unack_restarts_the_policy_immediately(void **state)
 
 /* This node is second in line for a step that the first node has not claimed, and its paging duty
  * term is about to expire. It must neither send the page nor busy-loop. */
-static void the_end_of_a_term_stops_a_takeover(void **state)
+static void an_expiring_duty_term_prevents_a_takeover(void **state)
 {
     struct world w;
     struct str winner;
@@ -281,7 +281,7 @@ static void the_end_of_a_term_stops_a_takeover(void **state)
 
 /* An edge restarts with an older database and has forgotten that it granted paging duty to g2. g2
  * may still page until that term expires, so it remains the preferred node until then. */
-static void a_term_outlives_the_edge_that_granted_it(void **state)
+static void a_duty_term_survives_a_restart_of_the_granting_edge(void **state)
 {
     struct str winner;
     struct world w;
@@ -315,7 +315,7 @@ static void a_term_outlives_the_edge_that_granted_it(void **state)
 /* If two edges of one site grant paging duty to different nodes, both nodes may page, so their
  * pages are flagged as possible duplicates. An edge that leaves granting to another edge and names
  * a different holder is only out of date, which is not a split. */
-static void a_split_site_marks_its_pages(void **state)
+static void pages_for_a_split_site_are_flagged_as_possible_duplicates(void **state)
 {
     struct world w;
 
@@ -347,7 +347,7 @@ static void a_split_site_marks_its_pages(void **state)
 
 /* The two sites reach different nodes, and the nodes cannot reach each other, so both nodes
  * continue to escalate. */
-static void nodes_that_are_cut_apart_mark_what_both_may_page(void **state)
+static void partitioned_nodes_flag_pages_that_both_may_send(void **state)
 {
     struct world w;
 
@@ -377,26 +377,26 @@ static void nodes_that_are_cut_apart_mark_what_both_may_page(void **state)
 
 /* Another node had paging duty for the first site and may have crashed before it could replicate
  * the pages that it sent. */
-static void what_ended_elsewhere_may_have_been_paged_there(void **state)
+static void a_page_is_flagged_if_another_sites_holder_may_have_sent_it(void **state)
 {
     struct world w;
 
     (void)state;
-    for (int mine = 0; mine < 2; mine++) {
+    for (int holds_duty = 0; holds_duty < 2; holds_duty++) {
         world_init_config(&w, "g1", TWO);
-        if (mine == 1)
+        if (holds_duty == 1)
             grant(&w, fra_e1, UUID_A);
         else
             beat_holder(&w, fra_e1, UUID_A, "g2", "");
         grant(&w, ams_e1, UUID_B);
-        SAY(&w, fra_e1, UUID_A, .seq = 1, .suppressed = mine == 1 ? "silenced" : NULL);
+        SAY(&w, fra_e1, UUID_A, .seq = 1, .suppressed = holds_duty == 1 ? "silenced" : NULL);
         advance(&w, 1500);
         assert_int_equal(w.sent.n, 0);
         SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
         SAY(&w, ams_e1, UUID_B, .seq = 1);
         tick(&w);
         assert_int_equal(w.sent.n, 1);
-        assert_non_null(strstr(last_page(&w)->body, mine == 1
+        assert_non_null(strstr(last_page(&w)->body, holds_duty == 1
                                                         ? "\"possible_duplicate\":\"\""
                                                         : "\"possible_duplicate\":\"dc_split\""));
         world_clear(&w);
@@ -406,7 +406,7 @@ static void what_ended_elsewhere_may_have_been_paged_there(void **state)
 /* The previous holder became unreachable and its term has expired. It may have sent the pages that
  * were due during its term. It cannot have paged for alerts that fired after it became unreachable,
  * or for steps that are due later. */
-static void duty_that_comes_without_a_word_marks_what_was_due(void **state)
+static void failover_flags_only_pages_due_in_the_previous_term(void **state)
 {
     struct world w;
     char echo[256];
@@ -438,7 +438,7 @@ static void duty_that_comes_without_a_word_marks_what_was_due(void **state)
     world_clear(&w);
 }
 
-#define NOBODY_FIRST \
+#define EMPTY_FIRST_STEP \
     "receivers: [{name: push, webhook_configs: [{url: 'http://push/'}]}]\n" \
     "users: [{name: ann, notify: [{receiver: push}]}]\n" \
     "schedules: [{name: late, time_zone: UTC, layers: [{users: [ann], start: 2030-01-01 " \
@@ -449,13 +449,13 @@ static void duty_that_comes_without_a_word_marks_what_was_due(void **state)
 
 /* The site's edges may have just paged while on standby. The first step has no one on call, so the
  * second step follows immediately and its page is flagged as a takeover. */
-static void a_takeover_that_finds_nobody_is_one_with_the_next_step(void **state)
+static void the_takeover_flag_carries_over_an_empty_step(void **state)
 {
     char id[STANDBY_ID_N + 1], body[400];
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", NOBODY_FIRST);
+    world_init_config(&w, "g1", EMPTY_FIRST_STEP);
     standby_make_id(id, STR("fra1"), STR("A"), STR_EMPTY);
     (void)snprintf(body, sizeof(body),
                    "{\"v\":1,\"stream\":\"%s\",\"mirrors\":[],\"standby\":[{\"incident\":\"%s\","
@@ -472,7 +472,7 @@ static void a_takeover_that_finds_nobody_is_one_with_the_next_step(void **state)
 
 /* When a silence ends, the step is long overdue. The preferred node still gets five seconds to page
  * before this node takes over. */
-static void a_silence_that_ends_is_no_takeover(void **state)
+static void the_end_of_a_silence_does_not_cause_an_early_takeover(void **state)
 {
     struct world w;
     struct str winner;
@@ -505,7 +505,7 @@ static void a_silence_that_ends_is_no_takeover(void **state)
     world_clear(&w);
 }
 
-static void no_duty_no_page_and_none_forgotten(void **state)
+static void a_page_waits_until_the_node_has_paging_duty(void **state)
 {
     struct world w;
 
@@ -522,7 +522,7 @@ static void no_duty_no_page_and_none_forgotten(void **state)
 
 /* Paging for a silent site needs no paging duty. After a restart, the node therefore first gives
  * the edges time to report what happened to that incident while it was down. */
-static void a_node_that_starts_hears_before_it_pages_for_a_site(void **state)
+static void a_restarted_node_waits_before_paging_for_a_silent_site(void **state)
 {
     struct world w;
 
@@ -550,7 +550,7 @@ static void a_higher_severity_and_each_threshold_page_once(void **state)
     static const struct peer lon = {"lon1", "e1"};
 
     (void)state;
-    begin(&w, ONE);
+    setup(&w, ONE);
     SAY(&w, fra_e1, UUID_A, .seq = 1, .name = "Wide", .severity = "warning");
     deliver_all(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "Wide", .severity = "error");
@@ -578,26 +578,26 @@ static void a_higher_severity_and_each_threshold_page_once(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(steps_rounds_and_root_follow_the_policy),
-        cmocka_unit_test(a_step_that_was_due_while_its_edge_was_silent_comes),
-        cmocka_unit_test(on_exhausted_stop_records_why),
-        cmocka_unit_test(what_fires_again_after_the_policy_has_ended_is_paged),
-        cmocka_unit_test(a_reload_may_end_a_policy_or_let_it_go_on),
-        cmocka_unit_test(a_policy_does_not_stop_when_all_refuse),
-        cmocka_unit_test(a_policy_does_not_stop_when_nobody_answers),
-        cmocka_unit_test(what_a_stopped_policy_owes_is_given_up),
-        cmocka_unit_test(an_ack_ends_steps_and_lapses),
+        cmocka_unit_test(escalation_runs_all_steps_and_rounds_then_pages_root),
+        cmocka_unit_test(an_overdue_step_is_paged_when_its_silent_edge_returns),
+        cmocka_unit_test(on_exhausted_stop_records_the_reason),
+        cmocka_unit_test(refiring_after_the_policy_has_stopped_pages_again),
+        cmocka_unit_test(a_reload_can_stop_or_resume_a_policy),
+        cmocka_unit_test(a_policy_does_not_stop_if_every_page_is_rejected),
+        cmocka_unit_test(a_policy_does_not_stop_if_no_receiver_responds),
+        cmocka_unit_test(pending_pages_of_a_stopped_policy_are_abandoned),
+        cmocka_unit_test(an_ack_stops_escalation_until_it_times_out),
         cmocka_unit_test(unack_restarts_the_policy_immediately),
-        cmocka_unit_test(the_end_of_a_term_stops_a_takeover),
-        cmocka_unit_test(a_term_outlives_the_edge_that_granted_it),
-        cmocka_unit_test(a_split_site_marks_its_pages),
-        cmocka_unit_test(nodes_that_are_cut_apart_mark_what_both_may_page),
-        cmocka_unit_test(what_ended_elsewhere_may_have_been_paged_there),
-        cmocka_unit_test(duty_that_comes_without_a_word_marks_what_was_due),
-        cmocka_unit_test(a_takeover_that_finds_nobody_is_one_with_the_next_step),
-        cmocka_unit_test(a_silence_that_ends_is_no_takeover),
-        cmocka_unit_test(no_duty_no_page_and_none_forgotten),
-        cmocka_unit_test(a_node_that_starts_hears_before_it_pages_for_a_site),
+        cmocka_unit_test(an_expiring_duty_term_prevents_a_takeover),
+        cmocka_unit_test(a_duty_term_survives_a_restart_of_the_granting_edge),
+        cmocka_unit_test(pages_for_a_split_site_are_flagged_as_possible_duplicates),
+        cmocka_unit_test(partitioned_nodes_flag_pages_that_both_may_send),
+        cmocka_unit_test(a_page_is_flagged_if_another_sites_holder_may_have_sent_it),
+        cmocka_unit_test(failover_flags_only_pages_due_in_the_previous_term),
+        cmocka_unit_test(the_takeover_flag_carries_over_an_empty_step),
+        cmocka_unit_test(the_end_of_a_silence_does_not_cause_an_early_takeover),
+        cmocka_unit_test(a_page_waits_until_the_node_has_paging_duty),
+        cmocka_unit_test(a_restarted_node_waits_before_paging_for_a_silent_site),
         cmocka_unit_test(a_higher_severity_and_each_threshold_page_once),
     };
 

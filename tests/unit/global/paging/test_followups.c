@@ -25,7 +25,7 @@
 #define WINDOW_MS (5 * MS_PER_MIN) /* The default reopen_window. */
 
 /* Advances the time while every receiver accepts every notification. */
-static void pass(struct world *w, int64_t ms)
+static void run(struct world *w, int64_t ms)
 {
     for (; ms > 0; ms -= 10000) {
         grant(w, fra_e1, UUID_A);
@@ -35,7 +35,7 @@ static void pass(struct world *w, int64_t ms)
     }
 }
 
-static void begin(struct world *w, const char *config)
+static void setup(struct world *w, const char *config)
 {
     world_init_config(w, "g1", config);
     grant(w, fra_e1, UUID_A);
@@ -44,16 +44,17 @@ static void begin(struct world *w, const char *config)
 }
 
 /* Returns the number of messages to `url` whose body contains the given string. */
-static size_t told(const struct world *w, const char *url, const char *words)
+static size_t count_messages(const struct world *w, const char *url, const char *text)
 {
     size_t n = 0;
 
     for (size_t i = 0; i < w->sent.n; i++)
-        n += strcmp(w->sent.v[i].url, url) == 0 && strstr(w->sent.v[i].body, words) != NULL;
+        n += strcmp(w->sent.v[i].url, url) == 0 && strstr(w->sent.v[i].body, text) != NULL;
     return n;
 }
 
-static const char *key_of(const struct world *w, const char *action, char ret[DEDUP_KEY_N + 1])
+static const char *last_dedup_key(const struct world *w, const char *action,
+                                  char ret[DEDUP_KEY_N + 1])
 {
     ret[0] = '\0';
     for (size_t i = 0; i < w->sent.n; i++) {
@@ -70,47 +71,47 @@ static const char *key_of(const struct world *w, const char *action, char ret[DE
 #define RESOLVE "\"event_action\":\"resolve\""
 #define EVENT(name) "\"event\":\"" name "\""
 
-static void each_hears_once_what_it_wants_to(void **state)
+static void each_integration_gets_its_configured_follow_ups_once(void **state)
 {
     char opened[DEDUP_KEY_N + 1], closed[DEDUP_KEY_N + 1];
     struct world w;
 
     (void)state;
-    begin(&w, SERVICES);
+    setup(&w, SERVICES);
     assert_int_equal(w.sent.n, 4);
     (void)act(&w, newest(&w), "ack", "");
-    pass(&w, MS_PER_MIN);
+    run(&w, MS_PER_MIN);
     assert_int_equal(w.sent.n, 6);
-    assert_int_equal(told(&w, "http://pd/", ACK), 1);
-    assert_int_equal(told(&w, "http://all/", EVENT("acknowledged")), 1);
-    assert_int_equal(told(&w, "http://all/", "\"by\":\"alice\""), 1);
+    assert_int_equal(count_messages(&w, "http://pd/", ACK), 1);
+    assert_int_equal(count_messages(&w, "http://all/", EVENT("acknowledged")), 1);
+    assert_int_equal(count_messages(&w, "http://all/", "\"by\":\"alice\""), 1);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
-    pass(&w, 30000);
+    run(&w, 30000);
     assert_int_equal(w.sent.n, 9);
-    assert_int_equal(told(&w, "http://pd/", RESOLVE), 1);
-    assert_int_equal(told(&w, "http://all/", EVENT("resolved")), 1);
-    assert_int_equal(told(&w, "http://usual/", EVENT("resolved")), 1);
+    assert_int_equal(count_messages(&w, "http://pd/", RESOLVE), 1);
+    assert_int_equal(count_messages(&w, "http://all/", EVENT("resolved")), 1);
+    assert_int_equal(count_messages(&w, "http://usual/", EVENT("resolved")), 1);
     assert_int_equal(pages_to(&w, "http://pages/"), 1);
-    assert_string_equal(key_of(&w, TRIGGER, opened), key_of(&w, RESOLVE, closed));
-    pass(&w, MS_PER_H);
+    assert_string_equal(last_dedup_key(&w, TRIGGER, opened), last_dedup_key(&w, RESOLVE, closed));
+    run(&w, MS_PER_H);
     assert_int_equal(w.sent.n, 9);
     assert_answer(&w, web(&w, "GET", "/metrics", "", ""), 200,
                   "tocsin_global_paged_told_total{event=\"resolved\"} 3\n");
     world_clear(&w);
 }
 
-static void what_two_edges_had_is_over_once(void **state)
+static void an_alert_from_two_edges_is_listed_once_when_resolved(void **state)
 {
     const char *body = NULL;
     struct world w;
 
     (void)state;
-    begin(&w, SERVICES);
+    setup(&w, SERVICES);
     grant(&w, fra_e2, UUID_C);
     SAY(&w, fra_e2, UUID_C, .seq = 1);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     SAY(&w, fra_e2, UUID_C, .seq = 2, .state = "resolved");
-    pass(&w, WINDOW_MS + 10000);
+    run(&w, WINDOW_MS + 10000);
     for (size_t i = 0; i < w.sent.n; i++) {
         if (strcmp(w.sent.v[i].url, "http://usual/") == 0)
             body = w.sent.v[i].body;
@@ -126,14 +127,14 @@ static void what_two_edges_had_is_over_once(void **state)
 static void resolve_and_notify(struct world *w)
 {
     SAY(w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
-    pass(w, 30000);
-    assert_int_equal(told(w, "http://pd/", RESOLVE), 1);
+    run(w, 30000);
+    assert_int_equal(count_messages(w, "http://pd/", RESOLVE), 1);
 }
 
 static void fire_again(struct world *w)
 {
     SAY(w, fra_e1, UUID_A, .seq = 3, .episode = 3);
-    pass(w, 1000);
+    run(w, 1000);
 }
 
 #define FIRING_AGAIN "\"reason\":\"firing_again\""
@@ -143,11 +144,11 @@ static void a_gap_of_a_few_seconds_is_not_reported(void **state)
     struct world w;
 
     (void)state;
-    begin(&w, SERVICES);
+    setup(&w, SERVICES);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
-    pass(&w, 10000);
+    run(&w, 10000);
     fire_again(&w);
-    pass(&w, MS_PER_MIN);
+    run(&w, MS_PER_MIN);
     assert_int_equal(w.sent.n, 4);
     world_clear(&w);
 }
@@ -158,21 +159,21 @@ static void an_unacknowledged_incident_that_reopens_is_paged_again(void **state)
     struct world w;
 
     (void)state;
-    begin(&w, SERVICES);
+    setup(&w, SERVICES);
     resolve_and_notify(&w);
     fire_again(&w);
-    assert_int_equal(told(&w, "http://pd/", TRIGGER), 2);
-    assert_int_equal(told(&w, "http://usual/", FIRING_AGAIN), 1);
-    assert_int_equal(told(&w, "http://usual/", EVENT("page")), 2);
+    assert_int_equal(count_messages(&w, "http://pd/", TRIGGER), 2);
+    assert_int_equal(count_messages(&w, "http://usual/", FIRING_AGAIN), 1);
+    assert_int_equal(count_messages(&w, "http://usual/", EVENT("page")), 2);
     world_restart(&w);
-    pass(&w, MS_PER_MIN);
+    run(&w, MS_PER_MIN);
     assert_int_equal(w.sent.n, 11);
     SAY(&w, fra_e1, UUID_A, .seq = 4, .episode = 3, .state = "resolved");
-    pass(&w, WINDOW_MS - 10000);
+    run(&w, WINDOW_MS - 10000);
     assert_int_equal(w.sent.n, 11);
-    pass(&w, 20000);
-    assert_int_equal(told(&w, "http://usual/", EVENT("resolved")), 2);
-    assert_string_equal(key_of(&w, TRIGGER, opened), key_of(&w, RESOLVE, closed));
+    run(&w, 20000);
+    assert_int_equal(count_messages(&w, "http://usual/", EVENT("resolved")), 2);
+    assert_string_equal(last_dedup_key(&w, TRIGGER, opened), last_dedup_key(&w, RESOLVE, closed));
     world_clear(&w);
 }
 
@@ -182,28 +183,28 @@ static void an_acknowledged_incident_that_flaps_is_reported_once(void **state)
     size_t sent;
 
     (void)state;
-    begin(&w, SERVICES);
+    setup(&w, SERVICES);
     (void)act(&w, newest(&w), "ack", "");
     deliver_all(&w);
     resolve_and_notify(&w);
     fire_again(&w);
-    assert_int_equal(told(&w, "http://usual/", EVENT("page")), 1);
-    assert_int_equal(told(&w, "http://usual/", EVENT("reopened")), 1);
-    assert_int_equal(told(&w, "http://usual/", "\"by\":\"alice\""), 1);
-    assert_int_equal(told(&w, "http://usual/", "\"pager\",\"status\":\"firing\""), 2);
-    assert_int_equal(told(&w, "http://all/", EVENT("acknowledged")), 1);
+    assert_int_equal(count_messages(&w, "http://usual/", EVENT("page")), 1);
+    assert_int_equal(count_messages(&w, "http://usual/", EVENT("reopened")), 1);
+    assert_int_equal(count_messages(&w, "http://usual/", "\"by\":\"alice\""), 1);
+    assert_int_equal(count_messages(&w, "http://usual/", "\"pager\",\"status\":\"firing\""), 2);
+    assert_int_equal(count_messages(&w, "http://all/", EVENT("acknowledged")), 1);
     assert_int_equal(pages_to(&w, "http://pages/"), 1);
-    assert_int_equal(told(&w, "http://pd/", TRIGGER), 2);
-    assert_int_equal(told(&w, "http://pd/", ACK), 2);
+    assert_int_equal(count_messages(&w, "http://pd/", TRIGGER), 2);
+    assert_int_equal(count_messages(&w, "http://pd/", ACK), 2);
     sent = w.sent.n;
     for (uint64_t seq = 4; seq <= 10; seq++) {
         SAY(&w, fra_e1, UUID_A, .seq = seq, .episode = seq - 1 + seq % 2,
             .state = seq % 2 == 0 ? "resolved" : "firing");
-        pass(&w, 2 * MS_PER_MIN);
+        run(&w, 2 * MS_PER_MIN);
     }
     assert_int_equal(w.sent.n, sent);
-    pass(&w, WINDOW_MS);
-    assert_int_equal(told(&w, "http://pd/", RESOLVE), 2);
+    run(&w, WINDOW_MS);
+    assert_int_equal(count_messages(&w, "http://pd/", RESOLVE), 2);
     world_clear(&w);
 }
 
@@ -221,13 +222,13 @@ static void recipients_of_earlier_steps_learn_that_it_is_firing_again(void **sta
     struct world w;
 
     (void)state;
-    begin(&w, TWO_STEPS);
-    pass(&w, 90000);
+    setup(&w, TWO_STEPS);
+    run(&w, 90000);
     resolve_and_notify(&w);
     fire_again(&w);
-    assert_int_equal(told(&w, "http://lead/", EVENT("page")), 2);
-    assert_int_equal(told(&w, "http://pd/", TRIGGER), 2);
-    pass(&w, 10 * MS_PER_MIN);
+    assert_int_equal(count_messages(&w, "http://lead/", EVENT("page")), 2);
+    assert_int_equal(count_messages(&w, "http://pd/", TRIGGER), 2);
+    run(&w, 10 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 6);
     world_clear(&w);
 }
@@ -237,12 +238,12 @@ static void a_step_that_is_due_at_the_reopen_pages_only_once(void **state)
     struct world w;
 
     (void)state;
-    begin(&w, SERVICES);
+    setup(&w, SERVICES);
     resolve_and_notify(&w);
-    pass(&w, 3 * MS_PER_MIN);
+    run(&w, 3 * MS_PER_MIN);
     fire_again(&w);
-    pass(&w, MS_PER_MIN);
-    assert_int_equal(told(&w, "http://pd/", TRIGGER), 2);
+    run(&w, MS_PER_MIN);
+    assert_int_equal(count_messages(&w, "http://pd/", TRIGGER), 2);
     assert_int_equal(pages_to(&w, "http://usual/"), 3);
     world_clear(&w);
 }
@@ -252,12 +253,12 @@ static void an_unanswered_resolved_notification_counts_as_sent(void **state)
     struct world w;
 
     (void)state;
-    begin(&w, TWO_STEPS);
+    setup(&w, TWO_STEPS);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     stay(&w, fra_e1, UUID_A, 20000);
     deliver(&w, 1, SEND_AMBIGUOUS, 0);
     fire_again(&w);
-    assert_int_equal(told(&w, "http://pd/", TRIGGER), 2);
+    assert_int_equal(count_messages(&w, "http://pd/", TRIGGER), 2);
     world_clear(&w);
 }
 
@@ -266,77 +267,77 @@ static void an_incident_that_reopens_silenced_stays_quiet(void **state)
     struct world w;
 
     (void)state;
-    begin(&w, TWO_STEPS);
+    setup(&w, TWO_STEPS);
     resolve_and_notify(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 3, .episode = 3, .suppressed = "silenced");
-    pass(&w, 2 * MS_PER_MIN);
+    run(&w, 2 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 2);
     world_clear(&w);
 }
 
 /* The follow-up is not delayed, because a manually resolved incident cannot reopen. */
-static void an_end_by_hand_is_told_at_once(void **state)
+static void a_manual_resolve_is_sent_immediately(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, SERVICES);
+    setup(&w, SERVICES);
     (void)act(&w, newest(&w), "resolve", "{\"force\":true}");
     advance(&w, 0);
-    assert_int_equal(told(&w, "http://pd/", RESOLVE), 1);
-    assert_int_equal(told(&w, "http://all/", "\"by\":\"alice\""), 1);
+    assert_int_equal(count_messages(&w, "http://pd/", RESOLVE), 1);
+    assert_int_equal(count_messages(&w, "http://all/", "\"by\":\"alice\""), 1);
     world_clear(&w);
 }
 
 /* PagerDuty does not notify again for a repeated dedup key, so the next page uses a new key. The
  * previous page is resolved so that only one stays open. */
-static void the_next_page_closes_the_one_before(void **state)
+static void the_next_page_resolves_the_previous_page(void **state)
 {
     char first[DEDUP_KEY_N + 1], second[DEDUP_KEY_N + 1], closed[DEDUP_KEY_N + 1];
     struct world w;
 
     (void)state;
-    begin(&w, SERVICES);
-    (void)key_of(&w, TRIGGER, first);
-    pass(&w, 2 * MS_PER_MIN + 20000);
-    assert_int_equal(told(&w, "http://pd/", TRIGGER), 2);
-    assert_int_equal(told(&w, "http://pd/", RESOLVE), 1);
-    assert_string_not_equal(key_of(&w, TRIGGER, second), first);
-    assert_string_equal(key_of(&w, RESOLVE, closed), first);
+    setup(&w, SERVICES);
+    (void)last_dedup_key(&w, TRIGGER, first);
+    run(&w, 2 * MS_PER_MIN + 20000);
+    assert_int_equal(count_messages(&w, "http://pd/", TRIGGER), 2);
+    assert_int_equal(count_messages(&w, "http://pd/", RESOLVE), 1);
+    assert_string_not_equal(last_dedup_key(&w, TRIGGER, second), first);
+    assert_string_equal(last_dedup_key(&w, RESOLVE, closed), first);
     (void)act(&w, newest(&w), "ack", "");
-    pass(&w, 20000);
-    assert_string_equal(key_of(&w, ACK, closed), second);
-    assert_int_equal(told(&w, "http://pd/", ACK), 1);
-    assert_int_equal(told(&w, "http://all/", EVENT("acknowledged")), 1);
+    run(&w, 20000);
+    assert_string_equal(last_dedup_key(&w, ACK, closed), second);
+    assert_int_equal(count_messages(&w, "http://pd/", ACK), 1);
+    assert_int_equal(count_messages(&w, "http://all/", EVENT("acknowledged")), 1);
     world_clear(&w);
 }
 
-static void an_ack_that_is_taken_back_is_told_again_with_the_next(void **state)
+static void a_second_ack_after_an_unack_is_sent_again(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, SERVICES);
+    setup(&w, SERVICES);
     (void)act(&w, newest(&w), "ack", "");
-    pass(&w, 20000);
+    run(&w, 20000);
     (void)act(&w, newest(&w), "unack", "");
-    pass(&w, 2 * MS_PER_MIN);
+    run(&w, 2 * MS_PER_MIN);
     (void)act(&w, newest(&w), "ack", "");
-    pass(&w, 20000);
-    assert_int_equal(told(&w, "http://pd/", ACK), 2);
-    assert_int_equal(told(&w, "http://all/", EVENT("acknowledged")), 2);
+    run(&w, 20000);
+    assert_int_equal(count_messages(&w, "http://pd/", ACK), 2);
+    assert_int_equal(count_messages(&w, "http://all/", EVENT("acknowledged")), 2);
     world_clear(&w);
 }
 
 /* A follow-up is abandoned if it is rejected permanently or keeps failing for an hour. The incident
  * records the failure. */
-static void what_nobody_takes_is_given_up(void **state)
+static void an_undeliverable_follow_up_is_abandoned(void **state)
 {
     struct world w;
     size_t sent;
 
     (void)state;
-    begin(&w, SERVICES);
+    setup(&w, SERVICES);
     (void)act(&w, newest(&w), "ack", "");
     assert_int_equal(w.sent.n, 6);
     deliver(&w, 4, SEND_ANSWERED, 400);
@@ -348,13 +349,13 @@ static void what_nobody_takes_is_given_up(void **state)
     sent = w.sent.n;
     stay(&w, fra_e1, UUID_A, MS_PER_H);
     assert_int_equal(w.sent.n, sent);
-    assert_int_equal(told(&w, "http://all/", EVENT("acknowledged")), 1);
-    assert_true(told(&w, "http://pd/", ACK) > 1);
+    assert_int_equal(count_messages(&w, "http://all/", EVENT("acknowledged")), 1);
+    assert_true(count_messages(&w, "http://pd/", ACK) > 1);
     world_clear(&w);
 }
 
 /* A follow-up is retried after its first failure, regardless of the node's uptime. */
-static void one_failure_gives_nothing_up(void **state)
+static void a_follow_up_is_retried_after_one_failure(void **state)
 {
     struct world w;
     size_t closing;
@@ -365,7 +366,7 @@ static void one_failure_gives_nothing_up(void **state)
     stay(&w, fra_e1, UUID_A, 2 * MS_PER_H);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
-    while (told(&w, "http://pd/", RESOLVE) ==
+    while (count_messages(&w, "http://pd/", RESOLVE) ==
            0) { /* Wait until the page of the next step replaces the first page. */
         stay(&w, fra_e1, UUID_A, 10000);
         for (size_t i = 0; i < w.sent.n; i++) {
@@ -377,18 +378,18 @@ static void one_failure_gives_nothing_up(void **state)
         continue;
     deliver(&w, closing, SEND_ANSWERED, 503);
     stay(&w, fra_e1, UUID_A, MS_PER_MIN);
-    assert_int_equal(told(&w, "http://pd/", RESOLVE), 2);
+    assert_int_equal(count_messages(&w, "http://pd/", RESOLVE), 2);
     world_clear(&w);
 }
 
 /* The receiver is down for so long that the alert fires again before the resolved notification is
  * delivered. */
-static void a_late_end_does_not_deny_what_fires(void **state)
+static void a_late_resolved_notification_reports_the_refiring(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, SERVICES);
+    setup(&w, SERVICES);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     for (int64_t ms = 0; ms < WINDOW_MS + MS_PER_MIN; ms += 10000) {
         stay(&w, fra_e1, UUID_A, 10000);
@@ -398,38 +399,38 @@ static void a_late_end_does_not_deny_what_fires(void **state)
         }
     }
     SAY(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
-    pass(&w, 2 * MS_PER_MIN);
-    assert_int_equal(told(&w, "http://usual/", "\"event\":\"page\""), 3);
-    assert_int_equal(told(&w, "http://usual/", "\"reason\":\"fires_again\""), 1);
+    run(&w, 2 * MS_PER_MIN);
+    assert_int_equal(count_messages(&w, "http://usual/", "\"event\":\"page\""), 3);
+    assert_int_equal(count_messages(&w, "http://usual/", "\"reason\":\"fires_again\""), 1);
     world_clear(&w);
 }
 
 /* The recipients are stored in the incident's row, so a restart neither repeats nor drops a
  * follow-up. */
-static void a_restart_forgets_nobody(void **state)
+static void recipients_survive_a_restart(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, SERVICES);
+    setup(&w, SERVICES);
     (void)act(&w, newest(&w), "ack", "");
     deliver_all(&w);
     world_restart(&w);
-    pass(&w, MS_PER_MIN);
+    run(&w, MS_PER_MIN);
     assert_int_equal(w.sent.n, 6);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     world_restart(&w);
-    pass(&w, WINDOW_MS + MS_PER_MIN);
-    assert_int_equal(told(&w, "http://pd/", RESOLVE), 1);
-    assert_int_equal(told(&w, "http://usual/", EVENT("resolved")), 1);
+    run(&w, WINDOW_MS + MS_PER_MIN);
+    assert_int_equal(count_messages(&w, "http://pd/", RESOLVE), 1);
+    assert_int_equal(count_messages(&w, "http://usual/", EVENT("resolved")), 1);
     world_restart(&w);
-    pass(&w, WINDOW_MS + MS_PER_MIN);
+    run(&w, WINDOW_MS + MS_PER_MIN);
     assert_int_equal(w.sent.n, 9);
     world_clear(&w);
 }
 
 /* The pages arrive, but the node crashes before it receives the responses. */
-static void who_may_have_been_paged_before_a_crash_hears_the_end(void **state)
+static void unconfirmed_recipients_get_the_resolve_after_a_crash(void **state)
 {
     char opened[DEDUP_KEY_N + 1], closed[DEDUP_KEY_N + 1];
     struct world w;
@@ -443,44 +444,44 @@ static void who_may_have_been_paged_before_a_crash_hears_the_end(void **state)
         w.sent.v[n].done = true;
     world_restart(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
-    pass(&w, WINDOW_MS + MS_PER_MIN);
-    assert_int_equal(told(&w, "http://usual/", EVENT("resolved")), 1);
-    assert_int_equal(told(&w, "http://pd/", RESOLVE), 1);
-    assert_string_equal(key_of(&w, TRIGGER, opened), key_of(&w, RESOLVE, closed));
+    run(&w, WINDOW_MS + MS_PER_MIN);
+    assert_int_equal(count_messages(&w, "http://usual/", EVENT("resolved")), 1);
+    assert_int_equal(count_messages(&w, "http://pd/", RESOLVE), 1);
+    assert_string_equal(last_dedup_key(&w, TRIGGER, opened), last_dedup_key(&w, RESOLVE, closed));
     assert_int_equal(w.sent.n, 7); /* No page was repeated. */
     world_restart(&w);
-    pass(&w, WINDOW_MS + MS_PER_MIN);
+    run(&w, WINDOW_MS + MS_PER_MIN);
     assert_int_equal(w.sent.n, 7);
     world_clear(&w);
 }
 
 /* A follow-up that was in flight during a crash may have arrived, so its retry is flagged as a
  * possible duplicate. */
-static void a_message_that_may_have_arrived_says_so(void **state)
+static void a_follow_up_repeated_after_a_crash_is_flagged(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, SERVICES);
+    setup(&w, SERVICES);
     (void)act(&w, newest(&w), "ack", "");
     assert_int_equal(w.sent.n, 6);
     for (size_t n = 4; n < 6; n++)
         w.sent.v[n].done = true;
     world_restart(&w);
-    pass(&w, MS_PER_MIN);
-    assert_int_equal(told(&w, "http://all/", EVENT("acknowledged")), 2);
-    assert_int_equal(told(&w, "http://all/", "\"possible_duplicate\":\"restart\""), 1);
+    run(&w, MS_PER_MIN);
+    assert_int_equal(count_messages(&w, "http://all/", EVENT("acknowledged")), 2);
+    assert_int_equal(count_messages(&w, "http://all/", "\"possible_duplicate\":\"restart\""), 1);
     world_clear(&w);
 }
 
 /* g1 pages and then crashes. When the alert resolves, g2 sends the resolved notifications. */
-static void another_node_tells_the_end(void **state)
+static void another_node_sends_the_resolved_notification(void **state)
 {
     struct relay ab = {0};
     struct world a, b;
 
     (void)state;
-    begin(&a, SERVICES_TWO);
+    setup(&a, SERVICES_TWO);
     world_init_config(&b, "g2", SERVICES_TWO);
     beat_holder(&b, fra_e1, UUID_A, "g1", "");
     SAY(&b, fra_e1, UUID_A, .seq = 1);
@@ -488,9 +489,9 @@ static void another_node_tells_the_end(void **state)
         relay(&ab, &a, &b, fra_e1, UUID_A);
     assert_int_equal(newest(&b)->paged.n, 4);
     SAY(&b, fra_e1, UUID_A, .seq = 2, .state = "resolved");
-    pass(&b, WINDOW_MS + 5 * MS_PER_MIN);
-    assert_int_equal(told(&b, "http://pd/", RESOLVE), 1);
-    assert_int_equal(told(&b, "http://usual/", "\"possible_duplicate\":\"takeover\""), 1);
+    run(&b, WINDOW_MS + 5 * MS_PER_MIN);
+    assert_int_equal(count_messages(&b, "http://pd/", RESOLVE), 1);
+    assert_int_equal(count_messages(&b, "http://usual/", "\"possible_duplicate\":\"takeover\""), 1);
     assert_int_equal(b.sent.n, 3);
     world_clear(&a);
     world_clear(&b);
@@ -498,7 +499,7 @@ static void another_node_tells_the_end(void **state)
 
 /* Returns a copy of this node's mirror of its newest incident, as the edges store it. The caller
  * frees the copy. */
-static char *last_word(struct world *w, char ret_id[INCIDENT_ID_N + 1])
+static char *copy_own_mirror(struct world *w, char ret_id[INCIDENT_ID_N + 1])
 {
     const struct mirror *m = mirror_find(real(w), STR("g1"), incident_id(newest(w)));
 
@@ -508,7 +509,7 @@ static char *last_word(struct world *w, char ret_id[INCIDENT_ID_N + 1])
 
 /* Restarts the node with an empty database, and has an edge send the saved mirror `body` back to
  * it. Frees `body`. */
-static void lose_store(struct world *w, const char *id, char *body)
+static void lose_database(struct world *w, const char *id, char *body)
 {
     int64_t wall_ms = w->now.wall_ms;
 
@@ -520,34 +521,35 @@ static void lose_store(struct world *w, const char *id, char *body)
     free(body);
 }
 
-static void a_lost_store_does_not_leave_them_waiting(void **state)
+static void a_pending_resolve_is_sent_after_a_database_loss(void **state)
 {
     char id[INCIDENT_ID_N + 1];
     struct world w;
     char *body;
 
     (void)state;
-    begin(&w, SERVICES);
+    setup(&w, SERVICES);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
-    pass(&w, 5000);
-    body = last_word(&w, id);
-    lose_store(&w, id, body);
-    pass(&w, 2 * MS_PER_MIN);
-    assert_int_equal(told(&w, "http://pd/", RESOLVE), 1);
-    assert_int_equal(told(&w, "http://usual/", "\"title\":\"A\""), 1);
+    run(&w, 5000);
+    body = copy_own_mirror(&w, id);
+    lose_database(&w, id, body);
+    run(&w, 2 * MS_PER_MIN);
+    assert_int_equal(count_messages(&w, "http://pd/", RESOLVE), 1);
+    assert_int_equal(count_messages(&w, "http://usual/", "\"title\":\"A\""), 1);
     /* The incident's alerts were lost, but receivers expect at least one alert in the payload. */
-    assert_int_equal(told(&w, "http://usual/", "\"alerts\":[{\"status\":\"resolved\""), 1);
-    pass(&w, MS_PER_H);
+    assert_int_equal(count_messages(&w, "http://usual/", "\"alerts\":[{\"status\":\"resolved\""),
+                     1);
+    run(&w, MS_PER_H);
     assert_int_equal(w.sent.n, 3);
     /* A second database loss does not repeat the resolved notifications. */
-    body = last_word(&w, id);
-    lose_store(&w, id, body);
-    pass(&w, MS_PER_H);
+    body = copy_own_mirror(&w, id);
+    lose_database(&w, id, body);
+    run(&w, MS_PER_H);
     assert_int_equal(w.sent.n, 0);
     world_clear(&w);
 }
 
-static void nor_does_one_that_was_lost_before_the_end(void **state)
+static void an_incident_resolved_during_a_database_loss_is_reported(void **state)
 {
     char id[INCIDENT_ID_N + 1];
     struct world w;
@@ -556,15 +558,15 @@ static void nor_does_one_that_was_lost_before_the_end(void **state)
     for (int fires = 0; fires < 2; fires++) {
         char *body;
 
-        begin(&w, SERVICES);
-        pass(&w, MS_PER_MIN);
-        body = last_word(&w, id);
-        lose_store(&w, id, body);
+        setup(&w, SERVICES);
+        run(&w, MS_PER_MIN);
+        body = copy_own_mirror(&w, id);
+        lose_database(&w, id, body);
         if (fires)
             SAY(&w, fra_e1, UUID_A, .seq = 1);
-        pass(&w, WINDOW_MS + 2 * MS_PER_MIN);
-        assert_int_equal(told(&w, "http://usual/", EVENT("resolved")), !fires);
-        assert_int_equal(told(&w, "http://all/", EVENT("resolved")), !fires);
+        run(&w, WINDOW_MS + 2 * MS_PER_MIN);
+        assert_int_equal(count_messages(&w, "http://usual/", EVENT("resolved")), !fires);
+        assert_int_equal(count_messages(&w, "http://all/", EVENT("resolved")), !fires);
         world_clear(&w);
     }
 }
@@ -578,20 +580,20 @@ static void nor_does_one_that_was_lost_before_the_end(void **state)
     "teams: [{name: root, escalation_policy: all}]\n"
 
 /* The follow-up would only disturb the user to report their own action. */
-static void whoever_has_acknowledged_is_not_told_of_it(void **state)
+static void the_acknowledging_user_gets_no_ack_follow_up(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, TWO_USERS);
+    setup(&w, TWO_USERS);
     (void)act(&w, newest(&w), "ack", "");
-    pass(&w, MS_PER_MIN);
-    assert_int_equal(told(&w, "http://push/", EVENT("acknowledged")), 0);
-    assert_int_equal(told(&w, "http://sms/", EVENT("acknowledged")), 1);
+    run(&w, MS_PER_MIN);
+    assert_int_equal(count_messages(&w, "http://push/", EVENT("acknowledged")), 0);
+    assert_int_equal(count_messages(&w, "http://sms/", EVENT("acknowledged")), 1);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
-    pass(&w, WINDOW_MS + 10000);
-    assert_int_equal(told(&w, "http://push/", EVENT("resolved")), 1);
-    assert_int_equal(told(&w, "http://sms/", EVENT("resolved")), 1);
+    run(&w, WINDOW_MS + 10000);
+    assert_int_equal(count_messages(&w, "http://push/", EVENT("resolved")), 1);
+    assert_int_equal(count_messages(&w, "http://sms/", EVENT("resolved")), 1);
     world_clear(&w);
 }
 
@@ -619,7 +621,7 @@ static void follow_ups_are_taken_over_with_the_paging_duty(void **state)
     for (int resolve = 0; resolve <= 1; resolve++) {
         struct world a, b;
 
-        begin(&a, SERVICES_TWO);
+        setup(&a, SERVICES_TWO);
         follow_g1(&a, &b);
         if (resolve)
             SAY(&b, fra_e1, UUID_A, .seq = 2, .state = "resolved");
@@ -628,30 +630,30 @@ static void follow_ups_are_taken_over_with_the_paging_duty(void **state)
         grant(&b, fra_e1, UUID_A);
         if (!resolve)
             (void)act(&b, newest(&b), "ack", "");
-        pass(&b, 10000);
-        assert_int_equal(told(&b, "http://pd/", resolve ? RESOLVE : ACK), 1);
+        run(&b, 10000);
+        assert_int_equal(count_messages(&b, "http://pd/", resolve ? RESOLVE : ACK), 1);
         world_clear(&a);
         world_clear(&b);
     }
 }
 
-static void an_incident_that_reopens_during_a_failover_is_paged_with_the_duty(void **state)
+static void a_reopen_during_failover_is_paged_by_the_new_duty_holder(void **state)
 {
     struct world a, b;
 
     (void)state;
-    begin(&a, SERVICES_TWO);
+    setup(&a, SERVICES_TWO);
     SAY(&a, fra_e1, UUID_A, .seq = 2, .state = "resolved");
-    pass(&a, 40000);
-    assert_int_equal(told(&a, "http://pd/", RESOLVE), 1);
+    run(&a, 40000);
+    assert_int_equal(count_messages(&a, "http://pd/", RESOLVE), 1);
     follow_g1(&a, &b);
     SAY(&b, fra_e1, UUID_A, .seq = 3, .episode = 3);
     advance(&b, 24000);
     assert_int_equal(b.sent.n, 0);
-    pass(&b, 1000);
-    assert_int_equal(told(&b, "http://pd/", TRIGGER), 1);
-    pass(&b, 20000);
-    assert_int_equal(told(&b, "http://pd/", TRIGGER), 1);
+    run(&b, 1000);
+    assert_int_equal(count_messages(&b, "http://pd/", TRIGGER), 1);
+    run(&b, 20000);
+    assert_int_equal(count_messages(&b, "http://pd/", TRIGGER), 1);
     world_clear(&a);
     world_clear(&b);
 }
@@ -659,9 +661,9 @@ static void an_incident_that_reopens_during_a_failover_is_paged_with_the_duty(vo
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_two_edges_had_is_over_once),
-        cmocka_unit_test(each_hears_once_what_it_wants_to),
-        cmocka_unit_test(whoever_has_acknowledged_is_not_told_of_it),
+        cmocka_unit_test(an_alert_from_two_edges_is_listed_once_when_resolved),
+        cmocka_unit_test(each_integration_gets_its_configured_follow_ups_once),
+        cmocka_unit_test(the_acknowledging_user_gets_no_ack_follow_up),
         cmocka_unit_test(a_gap_of_a_few_seconds_is_not_reported),
         cmocka_unit_test(an_unacknowledged_incident_that_reopens_is_paged_again),
         cmocka_unit_test(an_acknowledged_incident_that_flaps_is_reported_once),
@@ -669,20 +671,20 @@ int main(void)
         cmocka_unit_test(a_step_that_is_due_at_the_reopen_pages_only_once),
         cmocka_unit_test(an_unanswered_resolved_notification_counts_as_sent),
         cmocka_unit_test(an_incident_that_reopens_silenced_stays_quiet),
-        cmocka_unit_test(an_end_by_hand_is_told_at_once),
-        cmocka_unit_test(the_next_page_closes_the_one_before),
-        cmocka_unit_test(an_ack_that_is_taken_back_is_told_again_with_the_next),
-        cmocka_unit_test(what_nobody_takes_is_given_up),
-        cmocka_unit_test(one_failure_gives_nothing_up),
-        cmocka_unit_test(a_late_end_does_not_deny_what_fires),
-        cmocka_unit_test(a_restart_forgets_nobody),
-        cmocka_unit_test(who_may_have_been_paged_before_a_crash_hears_the_end),
-        cmocka_unit_test(a_message_that_may_have_arrived_says_so),
-        cmocka_unit_test(another_node_tells_the_end),
-        cmocka_unit_test(a_lost_store_does_not_leave_them_waiting),
-        cmocka_unit_test(nor_does_one_that_was_lost_before_the_end),
+        cmocka_unit_test(a_manual_resolve_is_sent_immediately),
+        cmocka_unit_test(the_next_page_resolves_the_previous_page),
+        cmocka_unit_test(a_second_ack_after_an_unack_is_sent_again),
+        cmocka_unit_test(an_undeliverable_follow_up_is_abandoned),
+        cmocka_unit_test(a_follow_up_is_retried_after_one_failure),
+        cmocka_unit_test(a_late_resolved_notification_reports_the_refiring),
+        cmocka_unit_test(recipients_survive_a_restart),
+        cmocka_unit_test(unconfirmed_recipients_get_the_resolve_after_a_crash),
+        cmocka_unit_test(a_follow_up_repeated_after_a_crash_is_flagged),
+        cmocka_unit_test(another_node_sends_the_resolved_notification),
+        cmocka_unit_test(a_pending_resolve_is_sent_after_a_database_loss),
+        cmocka_unit_test(an_incident_resolved_during_a_database_loss_is_reported),
         cmocka_unit_test(follow_ups_are_taken_over_with_the_paging_duty),
-        cmocka_unit_test(an_incident_that_reopens_during_a_failover_is_paged_with_the_duty),
+        cmocka_unit_test(a_reopen_during_failover_is_paged_by_the_new_duty_holder),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

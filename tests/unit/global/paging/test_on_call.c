@@ -20,18 +20,18 @@
     PEOPLE "escalation_policies: [{name: p, steps: [" steps "]}]\n" \
            "teams: [{name: root, escalation_policy: p, roles: {primary: all, second: bob}}]\n"
 
-static void begin(struct world *w, const char *config)
+static void setup(struct world *w, const char *config)
 {
     world_init_config(w, "g1", config);
     grant(w, fra_e1, UUID_A);
 }
 
-static void a_user_is_paged_by_their_own_rules_whatever_step_follows(void **state)
+static void a_users_notification_rules_continue_during_later_steps(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w,
+    setup(&w,
           TEAM("{notify: [{role: primary}], delay: 2m}, {notify: [{role: second}], delay: 1h}"));
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     assert_int_equal(pages_to(&w, "http://push/"), 1);
@@ -62,42 +62,42 @@ static void a_user_is_paged_by_their_own_rules_whatever_step_follows(void **stat
 static void a_user_is_reminded_until_an_ack(void **state)
 {
     (void)state;
-    for (int called = 0; called < 2; called++) {
+    for (int as_responder = 0; as_responder < 2; as_responder++) {
         struct world w;
 
-        begin(&w, REMINDERS);
+        setup(&w, REMINDERS);
         SAY(&w, fra_e1, UUID_A, .seq = 1);
         deliver_all(&w);
-        if (called) {
+        if (as_responder) {
             (void)act(&w, newest(&w), "ack", "");
             (void)act(&w, newest(&w), "responders", "{\"user\":\"ann\"}");
             deliver_all(&w);
         }
-        assert_int_equal(w.sent.n, 1 + called);
+        assert_int_equal(w.sent.n, 1 + as_responder);
         for (size_t n = 1; n <= 2; n++) {
             stay(&w, fra_e1, UUID_A, 2 * MS_PER_MIN);
-            assert_int_equal(w.sent.n, 1 + called + n);
-            assert_contains(last_page(&w)->body, called ? "\"reason\":\"responder:1:reminder:"
-                                                        : "\"reason\":\"step:reminder:");
+            assert_int_equal(w.sent.n, 1 + as_responder + n);
+            assert_contains(last_page(&w)->body, as_responder ? "\"reason\":\"responder:1:reminder:"
+                                                              : "\"reason\":\"step:reminder:");
             deliver_all(&w);
             world_restart(&w);
         }
         (void)act_as(&w, "ann", "ack");
         stay(&w, fra_e1, UUID_A, 10 * MS_PER_MIN);
-        assert_int_equal(w.sent.n, 3 + called);
+        assert_int_equal(w.sent.n, 3 + as_responder);
         world_clear(&w);
     }
 }
 
 /* Of several overdue reminders, only the last is sent. The skipped reminder must not be marked as
  * done, because other nodes would conclude that it was delivered. */
-static void reminders_do_not_come_all_at_once(void **state)
+static void only_the_last_overdue_reminder_is_sent(void **state)
 {
     struct world w;
     size_t done = 0;
 
     (void)state;
-    begin(&w, REMINDERS);
+    setup(&w, REMINDERS);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .suppressed = "silence:1");
@@ -117,12 +117,12 @@ static void reminders_do_not_come_all_at_once(void **state)
 
 /* If the user cannot be reached, the next step follows soon instead of waiting for the
  * reminders. */
-static void reminders_do_not_hold_up_the_next_step(void **state)
+static void reminders_do_not_delay_the_next_step(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, REMINDERS);
+    setup(&w, REMINDERS);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     deliver_after(&w, 0, SEND_ANSWERED, 404, 0);
     stay(&w, fra_e1, UUID_A, 31 * MS_PER_S);
@@ -141,7 +141,7 @@ static bool zone_at(struct str location, int64_t epoch_s, int *ret_offset_s, str
 }
 
 /* Virtual time starts on 14 November 2023 at 22:13:20 UTC. */
-static void times_are_those_of_whoever_is_paged(void **state)
+static void pages_use_the_time_zone_of_the_recipient(void **state)
 {
     static const struct {
         const char *zones, *want;
@@ -173,12 +173,12 @@ static void times_are_those_of_whoever_is_paged(void **state)
     }
 }
 
-static void an_ack_ends_them(void **state)
+static void an_ack_cancels_the_remaining_notification_rules(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, TEAM("{notify: [{user: ann}], delay: 1h}"));
+    setup(&w, TEAM("{notify: [{user: ann}], delay: 1h}"));
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
     assert_int_equal(world_status(&w, act(&w, newest(&w), "ack", "")), 200);
@@ -187,12 +187,12 @@ static void an_ack_ends_them(void **state)
     world_clear(&w);
 }
 
-static void a_step_that_finds_nobody_goes_on_at_once(void **state)
+static void a_step_with_no_one_on_call_is_skipped_immediately(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w,
+    setup(&w,
           TEAM("{notify: [{schedule: late}], delay: 1h}, {notify: [{schedule: all}], delay: 1h}"));
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     advance(&w, 0);
@@ -201,12 +201,12 @@ static void a_step_that_finds_nobody_goes_on_at_once(void **state)
     world_clear(&w);
 }
 
-static void a_round_that_finds_nobody_waits(void **state)
+static void a_round_with_no_one_on_call_waits_before_repeating(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w,
+    setup(&w,
           TEAM("{notify: [{schedule: late}], delay: 1h}, {notify: [{schedule: late}], delay: 1h}"));
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     stay(&w, fra_e1, UUID_A, 29 * MS_PER_S);
@@ -219,7 +219,7 @@ static void a_round_that_finds_nobody_waits(void **state)
     world_clear(&w);
 }
 
-static void an_override_holds_on_all_nodes(void **state)
+static void an_override_applies_on_all_nodes(void **state)
 {
     struct cluster_pair *p = pair_new(
         TEAM("{notify: [{schedule: all}], delay: 1h}") "cluster: {secret_file: key}\n"
@@ -275,13 +275,13 @@ static void assert_on_call(struct world *w, const char *user)
 
 /* Users must be notified of an override, because otherwise they would not know that they are on
  * call. */
-static void people_hear_what_others_do_to_their_shifts(void **state)
+static void users_are_notified_of_overrides_to_their_shifts(void **state)
 {
     static const char alice[] = "{\"user\":\"alice\",\"for\":\"1h\"}";
     struct world w;
 
     (void)state;
-    begin(&w, TEAM("{notify: [{schedule: all}], delay: 1h}"));
+    setup(&w, TEAM("{notify: [{schedule: all}], delay: 1h}"));
     assert_answer(&w, override(&w, "{\"user\":\"bob\",\"for\":\"2h\",\"comment\":\"ann is ill\"}"),
                   200, "bob");
     assert_int_equal(w.sent.n, 2);
@@ -307,12 +307,12 @@ static void people_hear_what_others_do_to_their_shifts(void **state)
 }
 
 /* No one is on call before 22:20, and a chat message does not count as reaching a person. */
-static void a_chat_is_nobody(void **state)
+static void a_chat_message_does_not_count_as_reaching_a_person(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, TEAM("{notify: [{schedule: late}, {receiver: chat}], delay: 10m}, "
+    setup(&w, TEAM("{notify: [{schedule: late}, {receiver: chat}], delay: 10m}, "
                    "{notify: [{receiver: lead}], delay: 1h}"));
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
@@ -325,13 +325,13 @@ static void a_chat_is_nobody(void **state)
     world_clear(&w);
 }
 
-static void steps_that_name_no_role_are_listed(void **state)
+static void the_on_call_list_includes_steps_without_a_role(void **state)
 {
     struct world w;
     uint64_t id;
 
     (void)state;
-    begin(&w, TEAM("{notify: [{role: second}]}, {notify: [{schedule: all}, {user: bob}]}"));
+    setup(&w, TEAM("{notify: [{role: second}]}, {notify: [{schedule: all}, {user: bob}]}"));
     for (int i = 0; i < 2; i++) {
         id = web(&w, "GET", "/api/v1/oncall", i == 0 ? "" : "team=root", "");
         assert_answer(&w, id, 200, "\"role\":\"step 2\",\"schedule\":\"all\",\"user\":\"ann\"");
@@ -341,7 +341,7 @@ static void steps_that_name_no_role_are_listed(void **state)
 }
 
 /* The most recent override takes precedence, even if it is identical to an earlier one. */
-static void whoever_says_it_last_is_heard(void **state)
+static void the_most_recent_override_wins(void **state)
 {
     static const char bob[] = "{\"user\":\"bob\",\"until\":\"2023-11-20\"}";
     static const char swap[] =
@@ -349,7 +349,7 @@ static void whoever_says_it_last_is_heard(void **state)
     struct world w;
 
     (void)state;
-    begin(&w, TEAM("{notify: [{schedule: all}], delay: 1h}"));
+    setup(&w, TEAM("{notify: [{schedule: all}], delay: 1h}"));
     assert_answer(&w, override(&w, swap), 200, "\"user\":\"bob\"");
     advance(&w, 10 * MS_PER_S);
     /* The client retries after a lost response. */
@@ -373,7 +373,7 @@ static void whoever_says_it_last_is_heard(void **state)
     world_clear(&w);
 }
 
-static size_t reload_says(struct world *w, const char *config, const char *message)
+static size_t reload_and_count_logs(struct world *w, const char *config, const char *message)
 {
     struct engine_input in = {.kind = ENGINE_CONFIG, .now = w->now};
     struct engine_output o;
@@ -388,7 +388,7 @@ static size_t reload_says(struct world *w, const char *config, const char *messa
 }
 
 /* Adding a user to a rotation moves every shift, including the current one. */
-static void a_reload_that_changes_who_is_on_call_says_so(void **state)
+static void a_reload_that_changes_who_is_on_call_is_logged(void **state)
 {
     static const char config[] =
         PEOPLE "- {name: day, time_zone: UTC, layers: [{users: [%sann, bob], start: 2023-11-14, "
@@ -402,15 +402,16 @@ static void a_reload_that_changes_who_is_on_call_says_so(void **state)
         char text[sizeof(config) + 8];
 
         (void)snprintf(text, sizeof(text), config, "");
-        begin(&w, text);
+        setup(&w, text);
         (void)snprintf(text, sizeof(text), config, joins ? "bob, " : "");
-        assert_int_equal(reload_says(&w, text, "the new configuration puts somebody else on call"),
-                         joins);
+        assert_int_equal(
+            reload_and_count_logs(&w, text, "the new configuration puts somebody else on call"),
+            joins);
         world_clear(&w);
     }
 }
 
-static void an_override_that_a_reload_makes_void_is_told(void **state)
+static void an_override_invalidated_by_a_reload_is_logged(void **state)
 {
     static const char config[] =
         "receivers: [{name: push, webhook_configs: [{url: 'http://push/'}]}]\n"
@@ -420,7 +421,7 @@ static void an_override_that_a_reload_makes_void_is_told(void **state)
         "teams: [{name: root, escalation_policy: p}]\n";
     static const struct {
         const char *user, *schedule;
-        size_t told;
+        size_t warnings;
     } cases[] = {{"bob", "all", 0}, {"eve", "all", 1}, {"bob", "every", 1}};
 
     (void)state;
@@ -429,12 +430,13 @@ static void an_override_that_a_reload_makes_void_is_told(void **state)
         struct world w;
 
         (void)snprintf(text, sizeof(text), config, "bob", "all");
-        begin(&w, text);
+        setup(&w, text);
         assert_answer(&w, override(&w, "{\"user\":\"bob\",\"from\":\"2023-11-16\",\"for\":\"8h\"}"),
                       200, "bob");
         (void)snprintf(text, sizeof(text), config, cases[i].user, cases[i].schedule);
-        assert_int_equal(reload_says(&w, text, "an override names what the configuration lacks"),
-                         cases[i].told);
+        assert_int_equal(
+            reload_and_count_logs(&w, text, "an override names what the configuration lacks"),
+            cases[i].warnings);
         world_clear(&w);
     }
 }
@@ -442,21 +444,21 @@ static void an_override_that_a_reload_makes_void_is_told(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_user_is_paged_by_their_own_rules_whatever_step_follows),
+        cmocka_unit_test(a_users_notification_rules_continue_during_later_steps),
         cmocka_unit_test(a_user_is_reminded_until_an_ack),
-        cmocka_unit_test(reminders_do_not_come_all_at_once),
-        cmocka_unit_test(reminders_do_not_hold_up_the_next_step),
-        cmocka_unit_test(times_are_those_of_whoever_is_paged),
-        cmocka_unit_test(an_ack_ends_them),
-        cmocka_unit_test(a_step_that_finds_nobody_goes_on_at_once),
-        cmocka_unit_test(a_round_that_finds_nobody_waits),
-        cmocka_unit_test(an_override_holds_on_all_nodes),
-        cmocka_unit_test(whoever_says_it_last_is_heard),
-        cmocka_unit_test(people_hear_what_others_do_to_their_shifts),
-        cmocka_unit_test(a_chat_is_nobody),
-        cmocka_unit_test(steps_that_name_no_role_are_listed),
-        cmocka_unit_test(a_reload_that_changes_who_is_on_call_says_so),
-        cmocka_unit_test(an_override_that_a_reload_makes_void_is_told),
+        cmocka_unit_test(only_the_last_overdue_reminder_is_sent),
+        cmocka_unit_test(reminders_do_not_delay_the_next_step),
+        cmocka_unit_test(pages_use_the_time_zone_of_the_recipient),
+        cmocka_unit_test(an_ack_cancels_the_remaining_notification_rules),
+        cmocka_unit_test(a_step_with_no_one_on_call_is_skipped_immediately),
+        cmocka_unit_test(a_round_with_no_one_on_call_waits_before_repeating),
+        cmocka_unit_test(an_override_applies_on_all_nodes),
+        cmocka_unit_test(the_most_recent_override_wins),
+        cmocka_unit_test(users_are_notified_of_overrides_to_their_shifts),
+        cmocka_unit_test(a_chat_message_does_not_count_as_reaching_a_person),
+        cmocka_unit_test(the_on_call_list_includes_steps_without_a_role),
+        cmocka_unit_test(a_reload_that_changes_who_is_on_call_is_logged),
+        cmocka_unit_test(an_override_invalidated_by_a_reload_is_logged),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -37,7 +37,7 @@ static const struct service_case {
      "\"RECOVERY\"", "\"entity_id\":\""},
 };
 
-static void pass(struct world *w, int64_t ms)
+static void run(struct world *w, int64_t ms)
 {
     for (; ms > 0; ms -= 10000) {
         grant(w, fra_e1, UUID_A);
@@ -46,7 +46,7 @@ static void pass(struct world *w, int64_t ms)
     }
 }
 
-static void begin(struct world *w, const char *config, const char *severity)
+static void setup(struct world *w, const char *config, const char *severity)
 {
     world_init_config(w, "g1", config);
     grant(w, fra_e1, UUID_A);
@@ -54,17 +54,17 @@ static void begin(struct world *w, const char *config, const char *severity)
     deliver_all(w);
 }
 
-static bool has(const struct page_sent *s, const char *text)
+static bool request_contains(const struct page_sent *s, const char *text)
 {
     return strstr(s->url, text) != NULL || strstr(s->body, text) != NULL;
 }
 
-static size_t requests(const struct world *w, const char *text, const char *other_text)
+static size_t count_requests(const struct world *w, const char *text, const char *other_text)
 {
     size_t n = 0;
 
     VEC_EACH (&w->sent, const struct page_sent, s)
-        n += has(s, text) && has(s, other_text);
+        n += request_contains(s, text) && request_contains(s, other_text);
     return n;
 }
 
@@ -75,7 +75,7 @@ static size_t alerts_opened(const struct world *w, const struct service_case *c)
     size_t n = 0;
 
     VEC_EACH (&w->sent, const struct page_sent, s) {
-        const char *key = has(s, c->opens) ? strstr(s->body, c->key) : NULL;
+        const char *key = request_contains(s, c->opens) ? strstr(s->body, c->key) : NULL;
 
         if (key == NULL)
             continue;
@@ -91,15 +91,15 @@ static void repeats_leave_the_open_page_alone_for_an_hour(void **state)
     for (const struct service_case *c = services; c < services + ARRAY_SIZE(services); c++) {
         struct world w;
 
-        begin(&w, c->config, NULL);
-        pass(&w, 25 * MS_PER_MIN);
+        setup(&w, c->config, NULL);
+        run(&w, 25 * MS_PER_MIN);
         world_restart(&w);
-        pass(&w, 30 * MS_PER_MIN);
+        run(&w, 30 * MS_PER_MIN);
         assert_int_equal(alerts_opened(&w, c), 1);
-        assert_int_equal(requests(&w, c->closes, ""), 0);
-        pass(&w, 20 * MS_PER_MIN);
+        assert_int_equal(count_requests(&w, c->closes, ""), 0);
+        run(&w, 20 * MS_PER_MIN);
         assert_int_equal(alerts_opened(&w, c), 2);
-        assert_int_equal(requests(&w, c->closes, ""), 1);
+        assert_int_equal(count_requests(&w, c->closes, ""), 1);
         world_clear(&w);
     }
 }
@@ -110,17 +110,17 @@ static void the_end_of_an_acknowledgement_triggers_again(void **state)
     for (const struct service_case *c = services; c < services + ARRAY_SIZE(services); c++) {
         struct world w;
 
-        begin(&w, c->config, NULL);
+        setup(&w, c->config, NULL);
         (void)act(&w, newest(&w), "ack", "");
-        pass(&w, MS_PER_MIN);
+        run(&w, MS_PER_MIN);
         (void)act(&w, newest(&w), "unack", "");
-        pass(&w, 20000);
+        run(&w, 20000);
         assert_int_equal(alerts_opened(&w, c), 2);
         (void)act(&w, newest(&w), "ack", "");
-        pass(&w, 5 * MS_PER_MIN + 20000); /* The ack_timeout expires. */
+        run(&w, 5 * MS_PER_MIN + 20000); /* The ack_timeout expires. */
         assert_int_equal(alerts_opened(&w, c), 3);
-        assert_int_equal(requests(&w, c->acknowledges, ""), 2);
-        assert_int_equal(requests(&w, c->closes, ""), 2);
+        assert_int_equal(count_requests(&w, c->acknowledges, ""), 2);
+        assert_int_equal(count_requests(&w, c->closes, ""), 2);
         world_clear(&w);
     }
 }
@@ -130,12 +130,12 @@ static void a_higher_severity_or_a_manual_escalation_triggers_again(void **state
     struct world w;
 
     (void)state;
-    begin(&w, CONFIG(PAGERDUTY), "warning");
+    setup(&w, CONFIG(PAGERDUTY), "warning");
     SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
-    pass(&w, 15 * MS_PER_MIN);
+    run(&w, 15 * MS_PER_MIN);
     assert_int_equal(alerts_opened(&w, &services[0]), 2);
     (void)act(&w, newest(&w), "escalate", "");
-    pass(&w, 20000);
+    run(&w, 20000);
     assert_int_equal(alerts_opened(&w, &services[0]), 3);
     world_clear(&w);
 }
@@ -145,10 +145,10 @@ static void a_repeat_to_another_address_is_a_new_page(void **state)
     struct world w;
 
     (void)state;
-    begin(&w, CONFIG("pagerduty_configs: [{routing_key: 'round-{{ .Incident.Round }}'}]"), NULL);
-    pass(&w, 11 * MS_PER_MIN);
+    setup(&w, CONFIG("pagerduty_configs: [{routing_key: 'round-{{ .Incident.Round }}'}]"), NULL);
+    run(&w, 11 * MS_PER_MIN);
     assert_int_equal(alerts_opened(&w, &services[0]), 2);
-    assert_int_equal(requests(&w, RESOLVE, "round-1"), 1);
+    assert_int_equal(count_requests(&w, RESOLVE, "round-1"), 1);
     world_clear(&w);
 }
 
@@ -168,8 +168,8 @@ static void pushover_is_not_repeated_while_an_emergency_message_rings(void **sta
     for (size_t n = 0; n < ARRAY_SIZE(cases); n++) {
         struct world w;
 
-        begin(&w, cases[n].config, NULL);
-        pass(&w, 55 * MS_PER_MIN);
+        setup(&w, cases[n].config, NULL);
+        run(&w, 55 * MS_PER_MIN);
         assert_int_equal(w.sent.n, cases[n].messages);
         world_clear(&w);
     }
@@ -180,13 +180,13 @@ static void pushover_rings_again_after_an_acknowledgement_has_ended(void **state
     struct world w;
 
     (void)state;
-    begin(&w, CONFIG(PUSHOVER("")), NULL);
+    setup(&w, CONFIG(PUSHOVER("")), NULL);
     (void)act(&w, newest(&w), "ack", "");
-    pass(&w, MS_PER_MIN);
-    assert_int_equal(requests(&w, "cancel_by_tag", ""), 1);
+    run(&w, MS_PER_MIN);
+    assert_int_equal(count_requests(&w, "cancel_by_tag", ""), 1);
     (void)act(&w, newest(&w), "unack", "");
-    pass(&w, 20000);
-    assert_int_equal(requests(&w, "priority=2", ""), 2);
+    run(&w, 20000);
+    assert_int_equal(count_requests(&w, "priority=2", ""), 2);
     world_clear(&w);
 }
 
@@ -198,14 +198,14 @@ static void follow_ups_go_to_the_address_of_their_page(void **state)
         const struct service_case *c = &services[n];
         struct world w;
 
-        begin(&w, c->config, NULL);
+        setup(&w, c->config, NULL);
         world_restart(&w);
-        pass(&w, MS_PER_MIN);
+        run(&w, MS_PER_MIN);
         (void)act(&w, newest(&w), "reassign", "{\"team\":\"db\"}");
-        pass(&w, MS_PER_MIN);
-        assert_int_equal(requests(&w, c->opens, "SECRET-db"), 1);
-        assert_int_equal(requests(&w, c->closes, "SECRET-plat"), 1);
-        assert_int_equal(requests(&w, c->closes, "SECRET-db"), 0);
+        run(&w, MS_PER_MIN);
+        assert_int_equal(count_requests(&w, c->opens, "SECRET-db"), 1);
+        assert_int_equal(count_requests(&w, c->closes, "SECRET-plat"), 1);
+        assert_int_equal(count_requests(&w, c->closes, "SECRET-db"), 0);
         world_clear(&w);
     }
 }
@@ -215,7 +215,7 @@ static const char *mirror_of(struct world *w)
     return mirror_find(real(w), STR("g1"), incident_id(newest(w)))->body.p;
 }
 
-static void another_node_knows_the_address_but_the_edges_do_not(void **state)
+static void the_address_is_replicated_but_hidden_from_edges(void **state)
 {
     static const char config[] =
         CONFIG("pagerduty_configs: [{routing_key: 'SECRET-{{ .Status }}'}]") CLUSTER;
@@ -223,19 +223,19 @@ static void another_node_knows_the_address_but_the_edges_do_not(void **state)
     struct world a, b;
 
     (void)state;
-    begin(&a, config, NULL);
+    setup(&a, config, NULL);
     assert_null(strstr(mirror_of(&a), "SECRET"));
     world_init_config(&b, "g2", config);
     beat_holder(&b, fra_e1, UUID_A, "g1", "");
     SAY(&b, fra_e1, UUID_A, .seq = 1);
     for (int n = 0; n < 3; n++)
         relay(&ab, &a, &b, fra_e1, UUID_A);
-    pass(&b, 15 * MS_PER_MIN);
-    assert_int_equal(requests(&b, TRIGGER, ""), 1);
-    assert_int_equal(requests(&b, RESOLVE, ""), 0);
+    run(&b, 15 * MS_PER_MIN);
+    assert_int_equal(count_requests(&b, TRIGGER, ""), 1);
+    assert_int_equal(count_requests(&b, RESOLVE, ""), 0);
     SAY(&b, fra_e1, UUID_A, .seq = 2, .state = "resolved");
-    pass(&b, 30000);
-    assert_int_equal(requests(&b, RESOLVE, "SECRET-firing"), 1);
+    run(&b, 30000);
+    assert_int_equal(count_requests(&b, RESOLVE, "SECRET-firing"), 1);
     world_clear(&a);
     world_clear(&b);
 }
@@ -254,8 +254,8 @@ static void without_a_cluster_secret_the_address_stays_out_of_the_mirror(void **
     assert_null(strstr(mirror_of(&w), "SECRET"));
     world_restart(&w);
     (void)act(&w, newest(&w), "reassign", "{\"team\":\"db\"}");
-    pass(&w, MS_PER_MIN);
-    assert_int_equal(requests(&w, RESOLVE, "SECRET-plat"), 1);
+    run(&w, MS_PER_MIN);
+    assert_int_equal(count_requests(&w, RESOLVE, "SECRET-plat"), 1);
     world_clear(&w);
 }
 
@@ -263,13 +263,13 @@ static void without_a_cluster_secret_the_address_stays_out_of_the_mirror(void **
 
 static void follow_ups_go_to_both_keys_after_a_fixed_key_has_changed(void **state)
 {
-    static const int former_key_status[] = {202, 400, 500};
+    static const int old_key_status[] = {202, 400, 500};
 
     (void)state;
-    for (size_t n = 0; n < ARRAY_SIZE(former_key_status); n++) {
+    for (size_t n = 0; n < ARRAY_SIZE(old_key_status); n++) {
         struct world w;
 
-        begin(&w, FIXED("SECRET-old"), NULL);
+        setup(&w, FIXED("SECRET-old"), NULL);
         assert_null(strstr(mirror_of(&w), "SECRET"));
         w.config_text = FIXED("SECRET-new");
         world_restart(&w);
@@ -279,29 +279,29 @@ static void follow_ups_go_to_both_keys_after_a_fixed_key_has_changed(void **stat
             for (size_t k = 0; k < w.sent.n; k++) {
                 if (!w.sent.v[k].done)
                     deliver(&w, k, SEND_ANSWERED,
-                            has(&w.sent.v[k], "SECRET-old") ? former_key_status[n] : 202);
+                            request_contains(&w.sent.v[k], "SECRET-old") ? old_key_status[n] : 202);
             }
         }
-        assert_true(requests(&w, RESOLVE, "SECRET-old") >= 1);
-        assert_int_equal(requests(&w, RESOLVE, "SECRET-new"), 1);
+        assert_true(count_requests(&w, RESOLVE, "SECRET-old") >= 1);
+        assert_int_equal(count_requests(&w, RESOLVE, "SECRET-new"), 1);
         assert_answer(&w, web(&w, "GET", "/metrics", "", ""), 200,
                       "tocsin_global_paged_not_told_total 0\n");
         world_clear(&w);
     }
 }
 
-static void a_repeat_after_a_fixed_key_has_changed_closes_the_former_page(void **state)
+static void a_repeat_after_a_key_change_resolves_the_old_page(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, FIXED("SECRET-old"), NULL);
+    setup(&w, FIXED("SECRET-old"), NULL);
     w.config_text = FIXED("SECRET-new");
     world_restart(&w);
-    pass(&w, 11 * MS_PER_MIN);
+    run(&w, 11 * MS_PER_MIN);
     assert_int_equal(alerts_opened(&w, &services[0]), 2);
-    assert_int_equal(requests(&w, TRIGGER, "SECRET-new"), 1);
-    assert_int_equal(requests(&w, RESOLVE, "SECRET-old"), 1);
+    assert_int_equal(count_requests(&w, TRIGGER, "SECRET-new"), 1);
+    assert_int_equal(count_requests(&w, RESOLVE, "SECRET-old"), 1);
     world_clear(&w);
 }
 
@@ -315,10 +315,10 @@ int main(void)
         cmocka_unit_test(pushover_is_not_repeated_while_an_emergency_message_rings),
         cmocka_unit_test(pushover_rings_again_after_an_acknowledgement_has_ended),
         cmocka_unit_test(follow_ups_go_to_the_address_of_their_page),
-        cmocka_unit_test(another_node_knows_the_address_but_the_edges_do_not),
+        cmocka_unit_test(the_address_is_replicated_but_hidden_from_edges),
         cmocka_unit_test(without_a_cluster_secret_the_address_stays_out_of_the_mirror),
         cmocka_unit_test(follow_ups_go_to_both_keys_after_a_fixed_key_has_changed),
-        cmocka_unit_test(a_repeat_after_a_fixed_key_has_changed_closes_the_former_page),
+        cmocka_unit_test(a_repeat_after_a_key_change_resolves_the_old_page),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

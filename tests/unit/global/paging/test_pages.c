@@ -2,18 +2,18 @@
  * reloads. */
 #include "tests/unit/global/incident_world.h"
 
-static void begin(struct world *w)
+static void setup(struct world *w)
 {
     world_init_config(w, "g1", ONE);
     grant(w, fra_e1, UUID_A);
 }
 
-static void a_page_waits_for_the_claims_commit(void **state)
+static void a_page_waits_until_its_claim_is_committed(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     w.manual = true;
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     tick(&w);
@@ -24,12 +24,12 @@ static void a_page_waits_for_the_claims_commit(void **state)
     world_clear(&w);
 }
 
-static void a_full_or_hanging_disk_stops_no_page(void **state)
+static void a_full_or_hanging_disk_does_not_block_pages(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     w.manual = true;
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     tick(&w);
@@ -48,7 +48,7 @@ static void a_full_or_hanging_disk_stops_no_page(void **state)
     world_clear(&w);
 }
 
-static size_t times(const char *text, const char *word)
+static size_t count_occurrences(const char *text, const char *word)
 {
     size_t n = 0;
 
@@ -59,7 +59,7 @@ static size_t times(const char *text, const char *word)
     return n;
 }
 
-static void an_alert_that_two_edges_tell_is_shown_once(void **state)
+static void an_alert_reported_by_two_edges_is_listed_once(void **state)
 {
     struct world w;
 
@@ -70,19 +70,20 @@ static void an_alert_that_two_edges_tell_is_shown_once(void **state)
     SAY(&w, ams_e1, UUID_C, .seq = 1);
     grant(&w, fra_e1, UUID_A);
     assert_int_equal(w.sent.n, 1);
-    assert_int_equal(times(last_page(&w)->body, "\"fingerprint\":"), 2); /* One alert per site. */
-    assert_int_equal(times(last_page(&w)->body, "\"truncatedAlerts\":0"), 1);
+    assert_int_equal(count_occurrences(last_page(&w)->body, "\"fingerprint\":"),
+                     2); /* One alert per site. */
+    assert_int_equal(count_occurrences(last_page(&w)->body, "\"truncatedAlerts\":0"), 1);
     world_clear(&w);
 }
 
 /* No page is sent if the incident is acknowledged or resolved, or the paging duty term runs out,
  * before the commit. */
-static void what_ends_before_the_commit_sends_nothing(void **state)
+static void a_page_canceled_before_the_commit_is_not_sent(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     w.manual = true;
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     tick(&w);
@@ -105,12 +106,12 @@ static void what_ends_before_the_commit_sends_nothing(void **state)
     world_clear(&w);
 }
 
-static void a_page_is_tried_until_accepted(void **state)
+static void a_page_is_retried_until_accepted(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     deliver(&w, 0, SEND_NOT_SENT, 0);
     advance(&w, 1000);
@@ -127,7 +128,7 @@ static void a_page_is_tried_until_accepted(void **state)
 }
 
 /* A slow request is not canceled early, because a retry would duplicate the page. */
-static void a_receiver_has_its_own_time_to_answer(void **state)
+static void each_integration_uses_its_configured_timeout(void **state)
 {
     static const char config[] =
         "receivers:\n"
@@ -153,13 +154,13 @@ static void a_receiver_has_its_own_time_to_answer(void **state)
 
 /* A queued page gets its full timeout when it is sent. If its incident resolves while it is queued,
  * it is never sent. */
-static void a_page_waits_for_a_place(void **state)
+static void a_page_waits_for_a_free_slot(void **state)
 {
     static const char *const names[] = {"A", "B", "C", "D", "E", "F", "G", "H", "I", "J", "K"};
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     for (size_t n = 0; n < ARRAY_SIZE(names); n++)
         SAY(&w, fra_e1, UUID_A, .seq = n + 1, .fp = n + 1, .episode = n + 1, .name = names[n]);
     assert_int_equal(w.sent.n, SLOTS_EACH);
@@ -180,13 +181,13 @@ static void a_page_waits_for_a_place(void **state)
 
 /* Without this priority, repeated pages could saturate a slow receiver, and it would never be
  * notified of new incidents. */
-static void an_incident_that_nobody_knows_of_comes_first(void **state)
+static void the_first_page_of_an_incident_has_priority(void **state)
 {
     struct world w;
     char name[8];
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1, .fp = 1, .severity = "warning");
     deliver(&w, 0, SEND_ANSWERED, 200);
     for (size_t n = 2; n <= SLOTS_EACH + 1; n++) {
@@ -204,12 +205,12 @@ static void an_incident_that_nobody_knows_of_comes_first(void **state)
 }
 
 /* A page that is still queued when the paging duty term runs out is left to the next node. */
-static void a_page_with_a_place_still_needs_duty(void **state)
+static void a_queued_page_still_needs_paging_duty(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     advance(&w, 20000);
     for (size_t n = 1; n <= SLOTS_EACH + 1; n++) {
         char name[8];
@@ -229,12 +230,12 @@ static void a_page_with_a_place_still_needs_duty(void **state)
 }
 
 /* The page is retried within 90 seconds even if the receiver's Retry-After is one hour. */
-static void a_receiver_does_not_put_a_page_off_for_long(void **state)
+static void a_long_retry_after_is_capped(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     deliver_after(&w, 0, SEND_ANSWERED, 503, MS_PER_H);
     stay(&w, fra_e1, UUID_A, 90000);
@@ -242,12 +243,12 @@ static void a_receiver_does_not_put_a_page_off_for_long(void **state)
     world_clear(&w);
 }
 
-static void refused_by_all_the_next_step_comes_soon(void **state)
+static void the_next_step_follows_soon_if_all_pages_are_rejected(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     deliver(&w, 0, SEND_ANSWERED, 400);
     assert_true(newest(&w)->marks.v[0].failed);
@@ -265,7 +266,7 @@ static void one_integration_of_a_receiver_is_enough(void **state)
     for (size_t n = 0; n < ARRAY_SIZE(answers); n++) {
         struct world w;
 
-        begin(&w);
+        setup(&w);
         SAY(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
         assert_int_equal(w.sent.n, 2);
         deliver(&w, 0, SEND_ANSWERED, answers[n][0]);
@@ -283,7 +284,7 @@ static void an_integration_that_has_accepted_is_not_paged_again(void **state)
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
     deliver(&w, 0, SEND_ANSWERED, 200);
     deliver(&w, 1, SEND_ANSWERED, 503);
@@ -308,7 +309,7 @@ static void an_ack_cancels_a_page_in_flight_permanently(void **state)
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     (void)act(&w, newest(&w), "ack", "");
     assert_true(w.sent.v[0].cancelled);
@@ -320,12 +321,12 @@ static void an_ack_cancels_a_page_in_flight_permanently(void **state)
     world_clear(&w);
 }
 
-static void a_silence_stops_what_is_tried_again(void **state)
+static void a_silence_suspends_retries(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     deliver(&w, 0, SEND_NOT_SENT, 0);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .suppressed = "silence:1");
@@ -336,12 +337,12 @@ static void a_silence_stops_what_is_tried_again(void **state)
     world_clear(&w);
 }
 
-static void restart_repeats_nothing_and_forgets_nothing(void **state)
+static void a_restart_resends_only_the_page_in_flight(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
@@ -358,12 +359,12 @@ static void restart_repeats_nothing_and_forgets_nothing(void **state)
 
 /* The node crashes before the step's claim is written to disk. After the restart, the page is
  * repeated and flagged as a possible duplicate. */
-static void a_step_that_no_disk_knows_of_says_restart(void **state)
+static void an_uncommitted_step_is_flagged_after_a_restart(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
     w.manual = true;
@@ -383,12 +384,12 @@ static void a_step_that_no_disk_knows_of_says_restart(void **state)
 
 /* The node crashes before the incident is written to disk, so its page is repeated and flagged as a
  * possible duplicate. An incident that starts after the restart is not flagged. */
-static void an_incident_that_no_disk_knows_of_says_restart(void **state)
+static void an_uncommitted_incident_is_flagged_after_a_restart(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     w.manual = true;
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     advance(&w, OUTBOX_COMMIT_WAIT_MS);
@@ -410,12 +411,12 @@ static void an_incident_that_no_disk_knows_of_says_restart(void **state)
 
 /* If a reload fixes the receiver, the next attempt uses the new settings. If a reload removes the
  * receiver, the target fails and the next step follows. */
-static void reload_mends_or_removes_a_receiver(void **state)
+static void a_reload_can_fix_or_remove_a_receiver(void **state)
 {
     struct world w;
     size_t sre;
     struct engine_input in = {.kind = ENGINE_CONFIG};
-    static const char mended[] =
+    static const char fixed[] =
         "receivers:\n"
         "- {name: sre, webhook_configs: [{url: 'http://sre/'}]}\n"
         "- {name: pager, webhook_configs: [{url: 'http://new/'}]}\n"
@@ -431,10 +432,10 @@ static void reload_mends_or_removes_a_receiver(void **state)
         "- {name: sre, steps: [{notify: [{role: primary}], delay: 5m}]}\n";
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     deliver(&w, 0, SEND_NOT_SENT, 0);
-    w.config_text = mended;
+    w.config_text = fixed;
     in.global_config = world_config(&w);
     world_step(&w, &in);
     advance(&w, 1000);
@@ -463,7 +464,7 @@ static void reload(struct world *w, const char *text)
 
 /* The integrations that accepted a page are recorded by their index in the receiver, and a reload
  * can change the indexes. */
-static void a_reload_mistakes_no_integration_for_another(void **state)
+static void a_reload_does_not_confuse_integrations(void **state)
 {
     static const char only_two[] =
         "receivers:\n"
@@ -479,7 +480,7 @@ static void a_reload_mistakes_no_integration_for_another(void **state)
         /* If `late` is set, the first integration accepts after the reload. */
         struct world w;
 
-        begin(&w);
+        setup(&w);
         SAY(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
         if (!late)
             deliver(&w, 0, SEND_ANSWERED, 200);
@@ -505,7 +506,7 @@ static void a_reload_mistakes_no_integration_for_another(void **state)
 
 /* If the request for a receiver cannot be built, the page fails immediately so that the next step
  * follows soon. */
-static void a_receiver_that_cannot_be_sent_fails_at_once(void **state)
+static void a_page_that_cannot_be_built_fails_immediately(void **state)
 {
     struct world w;
 
@@ -528,7 +529,7 @@ static void a_receiver_that_cannot_be_sent_fails_at_once(void **state)
 }
 
 /* A missing token file does not fail the page. The next attempt uses the file once it exists. */
-static void a_page_waits_for_a_file(void **state)
+static void a_page_waits_for_a_missing_secret_file(void **state)
 {
     struct secret_file f = {.path = STR("token"), .content = STR("42:ABC\n")};
     struct engine_input in = {.kind = ENGINE_FILES};
@@ -553,7 +554,7 @@ static void a_page_waits_for_a_file(void **state)
 
 /* Completes the most recent page, an email, with an SMTP result that defers one of the
  * recipients. */
-static void put_off(struct world *w, const char *answer)
+static void defer_recipient(struct world *w, const char *answer)
 {
     struct engine_input in = {.kind = ENGINE_DELIVERED};
     struct page_sent *s = &w->sent.v[w->sent.n - 1];
@@ -567,7 +568,7 @@ static void put_off(struct world *w, const char *answer)
     world_step(w, &in);
 }
 
-static void nobody_is_paged_late_for_what_is_over(void **state)
+static void a_deferred_email_is_not_retried_after_the_resolve(void **state)
 {
     struct world w;
 
@@ -582,10 +583,10 @@ static void nobody_is_paged_late_for_what_is_over(void **state)
     grant(&w, fra_e1, UUID_A);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     assert_int_equal(w.sent.n, 1);
-    put_off(&w, "{\"refused\":[{\"to\":1,\"code\":451,\"text\":\"greylisted\"}]}");
+    defer_recipient(&w, "{\"refused\":[{\"to\":1,\"code\":451,\"text\":\"greylisted\"}]}");
     stay(&w, fra_e1, UUID_A, 10000);
     assert_int_equal(w.sent.n, 2);
-    put_off(&w, "{\"refused\":[{\"to\":0,\"code\":451,\"text\":\"greylisted\"}]}");
+    defer_recipient(&w, "{\"refused\":[{\"to\":0,\"code\":451,\"text\":\"greylisted\"}]}");
     SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     stay(&w, fra_e1, UUID_A, 4 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 2);
@@ -596,13 +597,13 @@ static void nobody_is_paged_late_for_what_is_over(void **state)
 }
 
 /* Uses more incidents than the node reviews in one engine step. */
-static void a_start_writes_no_incident_anew_and_all_go_on(void **state)
+static void startup_resumes_all_incidents_without_rewriting_them(void **state)
 {
     const size_t n = 450;
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     for (size_t i = 1; i <= n; i++) {
         char name[16];
 
@@ -627,30 +628,30 @@ static void a_start_writes_no_incident_anew_and_all_go_on(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_page_waits_for_the_claims_commit),
-        cmocka_unit_test(a_full_or_hanging_disk_stops_no_page),
-        cmocka_unit_test(an_alert_that_two_edges_tell_is_shown_once),
-        cmocka_unit_test(what_ends_before_the_commit_sends_nothing),
-        cmocka_unit_test(a_page_is_tried_until_accepted),
-        cmocka_unit_test(a_receiver_does_not_put_a_page_off_for_long),
-        cmocka_unit_test(a_receiver_has_its_own_time_to_answer),
-        cmocka_unit_test(a_page_waits_for_a_place),
-        cmocka_unit_test(an_incident_that_nobody_knows_of_comes_first),
-        cmocka_unit_test(a_page_with_a_place_still_needs_duty),
-        cmocka_unit_test(refused_by_all_the_next_step_comes_soon),
+        cmocka_unit_test(a_page_waits_until_its_claim_is_committed),
+        cmocka_unit_test(a_full_or_hanging_disk_does_not_block_pages),
+        cmocka_unit_test(an_alert_reported_by_two_edges_is_listed_once),
+        cmocka_unit_test(a_page_canceled_before_the_commit_is_not_sent),
+        cmocka_unit_test(a_page_is_retried_until_accepted),
+        cmocka_unit_test(a_long_retry_after_is_capped),
+        cmocka_unit_test(each_integration_uses_its_configured_timeout),
+        cmocka_unit_test(a_page_waits_for_a_free_slot),
+        cmocka_unit_test(the_first_page_of_an_incident_has_priority),
+        cmocka_unit_test(a_queued_page_still_needs_paging_duty),
+        cmocka_unit_test(the_next_step_follows_soon_if_all_pages_are_rejected),
         cmocka_unit_test(one_integration_of_a_receiver_is_enough),
         cmocka_unit_test(an_integration_that_has_accepted_is_not_paged_again),
-        cmocka_unit_test(a_page_waits_for_a_file),
-        cmocka_unit_test(nobody_is_paged_late_for_what_is_over),
-        cmocka_unit_test(a_receiver_that_cannot_be_sent_fails_at_once),
+        cmocka_unit_test(a_page_waits_for_a_missing_secret_file),
+        cmocka_unit_test(a_deferred_email_is_not_retried_after_the_resolve),
+        cmocka_unit_test(a_page_that_cannot_be_built_fails_immediately),
         cmocka_unit_test(an_ack_cancels_a_page_in_flight_permanently),
-        cmocka_unit_test(a_silence_stops_what_is_tried_again),
-        cmocka_unit_test(restart_repeats_nothing_and_forgets_nothing),
-        cmocka_unit_test(a_step_that_no_disk_knows_of_says_restart),
-        cmocka_unit_test(an_incident_that_no_disk_knows_of_says_restart),
-        cmocka_unit_test(reload_mends_or_removes_a_receiver),
-        cmocka_unit_test(a_reload_mistakes_no_integration_for_another),
-        cmocka_unit_test(a_start_writes_no_incident_anew_and_all_go_on),
+        cmocka_unit_test(a_silence_suspends_retries),
+        cmocka_unit_test(a_restart_resends_only_the_page_in_flight),
+        cmocka_unit_test(an_uncommitted_step_is_flagged_after_a_restart),
+        cmocka_unit_test(an_uncommitted_incident_is_flagged_after_a_restart),
+        cmocka_unit_test(a_reload_can_fix_or_remove_a_receiver),
+        cmocka_unit_test(a_reload_does_not_confuse_integrations),
+        cmocka_unit_test(startup_resumes_all_incidents_without_rewriting_them),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

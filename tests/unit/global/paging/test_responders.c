@@ -38,7 +38,7 @@ static struct cluster_pair *paged_pair(void)
     return p;
 }
 
-static void pair_stay(struct cluster_pair *p, int64_t ms)
+static void run_with_duty(struct cluster_pair *p, int64_t ms)
 {
     for (; ms > 0; ms -= 10000) {
         pair_beat(p);
@@ -73,9 +73,9 @@ static void a_user_is_paged_for_an_acknowledged_incident(void **state)
                 "\"what\":\"responder\",\"who\":\"alice\",\"text\":\"user ann: the array\"");
         deliver_all(g1);
         (void)act_as(g1, answered ? "ann" : "bob", "ack");
-        pair_stay(p, 4 * MS_PER_MIN);
+        run_with_duty(p, 4 * MS_PER_MIN);
         assert_int_equal(pages_to(g1, "http://call/"), 0);
-        pair_stay(p, 2 * MS_PER_MIN);
+        run_with_duty(p, 2 * MS_PER_MIN);
         assert_int_equal(pages_to(g1, "http://call/"), answered ? 0 : 1);
         assert_int_equal(pages_to(g1, "http://lead/"), 1);
         assert_int_equal(pages_to(g1, "http://push/"), 1);
@@ -86,7 +86,7 @@ static void a_user_is_paged_for_an_acknowledged_incident(void **state)
 
 /* A responder can acknowledge even if they had already acknowledged the incident. Otherwise they
  * could not stop the pages. */
-static void whoever_is_called_can_answer(void **state)
+static void a_responder_who_already_acked_can_answer_the_request(void **state)
 {
     static const char *const called[] = {"{\"user\":\"ann\"}", "{\"schedule\":\"all\"}"};
 
@@ -107,7 +107,7 @@ static void whoever_is_called_can_answer(void **state)
         pair_run(p, SOON_MS);
         assert_true(responders_wait(newest(g1)));
         (void)act_as(&p->v[1], "ann", "ack");
-        pair_stay(p, 6 * MS_PER_MIN);
+        run_with_duty(p, 6 * MS_PER_MIN);
         assert_int_equal(pages_to(g1, "http://call/"), 0);
         assert_false(responders_wait(newest(g1)));
         pair_free(p);
@@ -116,7 +116,7 @@ static void whoever_is_called_can_answer(void **state)
 
 /* Escalating or reassigning ends all acks. A user who has acknowledged or escalated is awake, so
  * their remaining notification rules are canceled anyway. */
-static void nothing_more_comes_to_who_is_awake(void **state)
+static void a_user_who_has_reacted_gets_no_further_pages(void **state)
 {
     static const struct {
         /* The action that follows the optional ack by Ann. If `who` is "", the default user sends
@@ -159,7 +159,7 @@ static void nothing_more_comes_to_who_is_awake(void **state)
 }
 
 /* Later steps are paged as usual and do not cancel the responder's pending pages. */
-static void the_policy_goes_on_as_before(void **state)
+static void adding_a_responder_does_not_affect_the_policy(void **state)
 {
     (void)state;
     for (int restarts = 0; restarts < 2; restarts++) {
@@ -186,7 +186,7 @@ static void the_policy_goes_on_as_before(void **state)
 
 /* The request is also replicated as a pending page, so that a node that does not support responder
  * requests still sends it. */
-static void it_is_told_as_a_page_that_is_owed(void **state)
+static void a_request_is_replicated_as_a_pending_page(void **state)
 {
     struct cluster_pair *p = paged_pair();
     struct incident *i = newest(&p->v[1]);
@@ -200,7 +200,7 @@ static void it_is_told_as_a_page_that_is_owed(void **state)
     assert_non_null(mark_find(i, STR("ann/push"), STR("responder:2")));
     assert_int_equal(p->v[1].sent.n, 0);
     p->cut = false;
-    pair_stay(p, MS_PER_MIN);
+    run_with_duty(p, MS_PER_MIN);
     assert_int_equal(pages_to(&p->v[0], "http://push/"), 1);
     assert_int_equal(p->v[1].sent.n, 0);
     pair_free(p);
@@ -208,7 +208,7 @@ static void it_is_told_as_a_page_that_is_owed(void **state)
 
 /* The pending page and the responder request are replicated separately, so the page can arrive
  * first. */
-static void a_page_may_be_known_before_its_request(void **state)
+static void a_pending_page_may_arrive_before_its_request(void **state)
 {
     struct world w;
 
@@ -226,7 +226,7 @@ static void a_page_may_be_known_before_its_request(void **state)
 
 /* During the partition, the paging node moves on to the next step, so it ignores pending pages that
  * belong to the earlier step. */
-static void a_request_outlives_a_cut(void **state)
+static void a_request_survives_a_network_partition(void **state)
 {
     struct cluster_pair *p = paged_pair();
     const struct incident *i = newest(&p->v[0]);
@@ -234,11 +234,11 @@ static void a_request_outlives_a_cut(void **state)
     (void)state;
     p->cut = true;
     (void)act(&p->v[1], newest(&p->v[1]), "responders", "{\"user\":\"ann\"}");
-    pair_stay(p, 4 * MS_PER_MIN);
+    run_with_duty(p, 4 * MS_PER_MIN);
     assert_int_equal(i->at.step, 1);
     assert_int_equal(pages_to(&p->v[0], "http://push/"), 0);
     p->cut = false;
-    pair_stay(p, MS_PER_MIN);
+    run_with_duty(p, MS_PER_MIN);
     assert_int_equal(pages_to(&p->v[0], "http://push/"), 1);
     assert_int_equal(pages_to(&p->v[1], "http://push/"), 0);
     pair_free(p);
@@ -259,17 +259,17 @@ static void a_responders_rules_survive_a_partition_between_the_nodes(void **stat
     (void)act(&p->v[0], incident_first(real(&p->v[0])), "escalate", "");
     pair_run(p, MS_PER_S);
     p->cut = false;
-    pair_stay(p, 6 * MS_PER_MIN);
+    run_with_duty(p, 6 * MS_PER_MIN);
     assert_int_equal(pages_to(&p->v[0], "http://call/"), 1);
     pair_free(p);
 }
 
-static void somebody_has_to_be_there(void **state)
+static void invalid_responder_requests_are_rejected(void **state)
 {
     static const struct {
         const char *body;
         int status;
-        const char *says;
+        const char *message;
     } cases[] = {
         {"", 400, "names a user, a schedule or a team"},
         {"{\"user\":\"ann\",\"team\":\"root\"}", 400, "names a user, a schedule or a team"},
@@ -285,7 +285,7 @@ static void somebody_has_to_be_there(void **state)
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     for (size_t n = 0; n < ARRAY_SIZE(cases); n++)
         assert_answer(&w, act(&w, newest(&w), "responders", cases[n].body), cases[n].status,
-                      cases[n].says);
+                      cases[n].message);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     assert_answer(&w, act(&w, newest(&w), "responders", "{\"user\":\"ann\"}"), 409, "is resolved");
     assert_int_equal(w.sent.n, 1);
@@ -296,14 +296,14 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_user_is_paged_for_an_acknowledged_incident),
-        cmocka_unit_test(whoever_is_called_can_answer),
-        cmocka_unit_test(nothing_more_comes_to_who_is_awake),
-        cmocka_unit_test(the_policy_goes_on_as_before),
-        cmocka_unit_test(it_is_told_as_a_page_that_is_owed),
-        cmocka_unit_test(a_page_may_be_known_before_its_request),
-        cmocka_unit_test(a_request_outlives_a_cut),
+        cmocka_unit_test(a_responder_who_already_acked_can_answer_the_request),
+        cmocka_unit_test(a_user_who_has_reacted_gets_no_further_pages),
+        cmocka_unit_test(adding_a_responder_does_not_affect_the_policy),
+        cmocka_unit_test(a_request_is_replicated_as_a_pending_page),
+        cmocka_unit_test(a_pending_page_may_arrive_before_its_request),
+        cmocka_unit_test(a_request_survives_a_network_partition),
         cmocka_unit_test(a_responders_rules_survive_a_partition_between_the_nodes),
-        cmocka_unit_test(somebody_has_to_be_there),
+        cmocka_unit_test(invalid_responder_requests_are_rejected),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -15,7 +15,7 @@
     "cluster: {secret_file: key}\n" \
     "globals: [{name: g1, url: 'https://g1:9193'}, {name: g2, url: 'https://g2:9193'}]\n"
 
-static void begin(struct world *w, const char *config)
+static void setup(struct world *w, const char *config)
 {
     world_init_config(w, "g1", config);
     grant(w, fra_e1, UUID_A);
@@ -39,12 +39,12 @@ static void report(struct world *to, const struct world *of, size_t n, const cha
     assert_int_equal(world_status(to, request), 204);
 }
 
-static void the_next_way_does_not_wait(void **state)
+static void an_undelivered_page_starts_the_next_contact_method(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, PEOPLE("{receiver: sms}, {receiver: chat, after: 1m}, {receiver: call, after: 3m}"));
+    setup(&w, PEOPLE("{receiver: sms}, {receiver: chat, after: 1m}, {receiver: call, after: 3m}"));
     report(&w, &w, 0, "sent", NULL);
     assert_int_equal(w.sent.n, 1);
     report(&w, &w, 0, "undelivered", "30003");
@@ -62,7 +62,7 @@ static void the_next_way_does_not_wait(void **state)
 }
 
 /* A message that Twilio rejects immediately is handled like an undelivered one. */
-static void nor_when_the_service_refuses(void **state)
+static void a_rejected_page_starts_the_next_contact_method(void **state)
 {
     struct world w;
 
@@ -78,12 +78,12 @@ static void nor_when_the_service_refuses(void **state)
 
 /* The user may have heard the phone ring, so the step keeps its full delay. The next contact method
  * is still tried immediately. */
-static void a_call_that_nobody_answers(void **state)
+static void an_unanswered_call_starts_the_next_method_but_not_step(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, PEOPLE("{receiver: call}, {receiver: sms, after: 3m}"));
+    setup(&w, PEOPLE("{receiver: call}, {receiver: sms, after: 3m}"));
     report(&w, &w, 0, "no-answer", NULL);
     assert_int_equal(w.sent.n, 2);
     deliver_all(&w);
@@ -94,12 +94,12 @@ static void a_call_that_nobody_answers(void **state)
     world_clear(&w);
 }
 
-static void when_nobody_got_anything_the_next_step_is_due(void **state)
+static void the_next_step_is_due_when_no_page_was_delivered(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, PEOPLE("{receiver: sms}"));
+    setup(&w, PEOPLE("{receiver: sms}"));
     stay(&w, fra_e1, UUID_A, MS_PER_MIN);
     assert_int_equal(w.sent.n, 1);
     report(&w, &w, 0, "failed", "30034");
@@ -109,12 +109,12 @@ static void when_nobody_got_anything_the_next_step_is_due(void **state)
 }
 
 /* The reminder is still sent because the phone may be reachable again by then. */
-static void a_reminder_comes_all_the_same(void **state)
+static void a_reminder_is_still_sent_after_a_failed_delivery(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, PEOPLE("{receiver: sms}, {receiver: sms, after: 2m}, {receiver: call, after: 5m}"));
+    setup(&w, PEOPLE("{receiver: sms}, {receiver: sms, after: 2m}, {receiver: call, after: 5m}"));
     report(&w, &w, 0, "undelivered", "30003");
     assert_int_equal(w.sent.n, 2);
     assert_non_null(strstr(w.sent.v[1].url, "/Calls.json"));
@@ -125,12 +125,12 @@ static void a_reminder_comes_all_the_same(void **state)
     world_clear(&w);
 }
 
-static void after_an_ack_nobody_is_in_a_hurry(void **state)
+static void a_failure_report_after_an_ack_sends_no_page(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, PEOPLE("{receiver: sms}, {receiver: call, after: 3m}"));
+    setup(&w, PEOPLE("{receiver: sms}, {receiver: call, after: 3m}"));
     (void)act(&w, newest(&w), "ack", "");
     deliver_all(&w);
     report(&w, &w, 0, "undelivered", "30003");
@@ -140,7 +140,7 @@ static void after_an_ack_nobody_is_in_a_hurry(void **state)
 }
 
 /* Twilio reports the failure to the node that did not send the page. */
-static void the_node_that_pages_hears_of_it(void **state)
+static void a_report_is_replicated_to_the_paging_node(void **state)
 {
     struct cluster_pair *p =
         pair_new(PEOPLE("{receiver: sms}, {receiver: call, after: 3m}") NODES, NULL);
@@ -164,7 +164,7 @@ static void the_node_that_pages_hears_of_it(void **state)
     pair_free(p);
 }
 
-static size_t entries(struct world *w, const char *what)
+static size_t count_timeline_entries(struct world *w, const char *what)
 {
     const struct incident *i = newest(w);
     size_t n = 0;
@@ -174,7 +174,7 @@ static size_t entries(struct world *w, const char *what)
     return n;
 }
 
-static void a_restart_acts_on_no_report_again(void **state)
+static void a_restart_does_not_process_a_report_again(void **state)
 {
     struct cluster_pair *p =
         pair_new(PEOPLE("{receiver: sms}, {receiver: call, after: 3m}") NODES, NULL);
@@ -190,14 +190,14 @@ static void a_restart_acts_on_no_report_again(void **state)
     pair_run(p, 2 * MS_PER_S);
     pair_store(p);
     edges_store(w);
-    assert_int_equal(entries(w, "not delivered"), 1);
+    assert_int_equal(count_timeline_entries(w, "not delivered"), 1);
     world_restart(w);
     edges_store(w);
-    assert_int_equal(entries(w, "not delivered"), 1);
+    assert_int_equal(count_timeline_entries(w, "not delivered"), 1);
     pair_free(p);
 }
 
-static void a_node_may_have_a_name_of_any_length(void **state)
+static void replies_work_with_the_longest_node_name(void **state)
 {
     struct world w;
 
@@ -212,15 +212,15 @@ static void a_node_may_have_a_name_of_any_length(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_next_way_does_not_wait),
-        cmocka_unit_test(nor_when_the_service_refuses),
-        cmocka_unit_test(a_call_that_nobody_answers),
-        cmocka_unit_test(when_nobody_got_anything_the_next_step_is_due),
-        cmocka_unit_test(a_reminder_comes_all_the_same),
-        cmocka_unit_test(after_an_ack_nobody_is_in_a_hurry),
-        cmocka_unit_test(the_node_that_pages_hears_of_it),
-        cmocka_unit_test(a_restart_acts_on_no_report_again),
-        cmocka_unit_test(a_node_may_have_a_name_of_any_length),
+        cmocka_unit_test(an_undelivered_page_starts_the_next_contact_method),
+        cmocka_unit_test(a_rejected_page_starts_the_next_contact_method),
+        cmocka_unit_test(an_unanswered_call_starts_the_next_method_but_not_step),
+        cmocka_unit_test(the_next_step_is_due_when_no_page_was_delivered),
+        cmocka_unit_test(a_reminder_is_still_sent_after_a_failed_delivery),
+        cmocka_unit_test(a_failure_report_after_an_ack_sends_no_page),
+        cmocka_unit_test(a_report_is_replicated_to_the_paging_node),
+        cmocka_unit_test(a_restart_does_not_process_a_report_again),
+        cmocka_unit_test(replies_work_with_the_longest_node_name),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

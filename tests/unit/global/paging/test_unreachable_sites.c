@@ -42,22 +42,22 @@ static void run(struct cluster_pair *p, int64_t ms)
     }
 }
 
-static void beat(struct cluster_pair *p, int holder)
+static void send_heartbeats(struct cluster_pair *p, int holder)
 {
     grant(&p->v[holder], fra_e1, UUID_A);
     beat_holder(&p->v[1 - holder], fra_e1, UUID_A, holder == 0 ? "g1" : "g2", "");
     beat_holder(&p->v[holder], fra_e1, UUID_A, holder == 0 ? "g1" : "g2", "");
 }
 
-static struct cluster_pair *begin(const char *alertname, int holder)
+static struct cluster_pair *setup(const char *alertname, int holder)
 {
     struct cluster_pair *p = pair_new(CONFIG, NULL);
 
     for (int n = 0; n < 4; n++) {
-        beat(p, holder);
+        send_heartbeats(p, holder);
         run(p, 10 * MS_PER_S);
     }
-    beat(p, holder);
+    send_heartbeats(p, holder);
     PAIR_SAY(p, .seq = 1, .name = alertname);
     run(p, SOON_MS);
     assert_int_equal(pages_to(&p->v[holder], "http://sms/"), 1);
@@ -69,7 +69,7 @@ static struct incident *incident_at(struct world *w)
     return incident_first(real(w));
 }
 
-static size_t pages(const struct cluster_pair *p, const char *url)
+static size_t total_pages_to(const struct cluster_pair *p, const char *url)
 {
     return pages_to(&p->v[0], url) + pages_to(&p->v[1], url);
 }
@@ -78,35 +78,35 @@ static void the_last_holder_escalates_through_one_round_of_root(void **state)
 {
     (void)state;
     for (int holder = 0; holder < 2; holder++) {
-        struct cluster_pair *p = begin("A", holder);
+        struct cluster_pair *p = setup("A", holder);
         struct world *w = &p->v[holder];
 
         run(p, 85 * MS_PER_S);
         assert_contains(last_to(w, "http://call/"), SILENT);
-        assert_int_equal(pages(p, "http://lead/"), 0); /* The site is not silent yet. */
+        assert_int_equal(total_pages_to(p, "http://lead/"), 0); /* The site is not silent yet. */
         run(p, 10 * MS_PER_S);
         assert_contains(last_to(w, "http://lead/"), SILENT);
         run(p, MS_PER_H);
-        assert_int_equal(pages(p, "http://call/"), 1);
-        assert_int_equal(pages(p, "http://lead/"), 1);
-        assert_int_equal(pages(p, "http://sre/"), 1);
-        assert_int_equal(pages(p, "http://cto/"), 1);
+        assert_int_equal(total_pages_to(p, "http://call/"), 1);
+        assert_int_equal(total_pages_to(p, "http://lead/"), 1);
+        assert_int_equal(total_pages_to(p, "http://sre/"), 1);
+        assert_int_equal(total_pages_to(p, "http://cto/"), 1);
         assert_int_equal(pages_to(w, "http://cto/"), 1);
         for (int n = 0; n < 2; n++)
             assert_answer(&p->v[n], act(&p->v[n], incident_at(&p->v[n]), "", ""), 200,
                           "\"terminal\":\"the site is unreachable and root's policy has run once");
 
-        beat(p, holder);
+        send_heartbeats(p, holder);
         run(p, MS_PER_S);
-        assert_int_equal(pages(p, "http://sre/"), 2);
+        assert_int_equal(total_pages_to(p, "http://sre/"), 2);
         assert_contains(last_to(w, "http://sre/"), "\"possible_duplicate\":\"\"");
         pair_free(p);
     }
 }
 
-static void requests_are_carried_out_before_the_site_is_silent(void **state)
+static void user_requests_are_paged_before_the_site_is_silent(void **state)
 {
-    struct cluster_pair *p = begin("Held", 0);
+    struct cluster_pair *p = setup("Held", 0);
     struct world *other = &p->v[1];
     uint64_t id;
 
@@ -124,57 +124,57 @@ static void requests_are_carried_out_before_the_site_is_silent(void **state)
 
 static void a_rule_can_hold_the_steps(void **state)
 {
-    struct cluster_pair *p = begin("Held", 0);
+    struct cluster_pair *p = setup("Held", 0);
     struct world *w = &p->v[0];
     uint64_t id;
 
     (void)state;
     run(p, 20 * MS_PER_MIN);
-    assert_int_equal(pages(p, "http://call/"), 1);
-    assert_int_equal(pages(p, "http://lead/"), 0);
+    assert_int_equal(total_pages_to(p, "http://call/"), 1);
+    assert_int_equal(total_pages_to(p, "http://lead/"), 0);
     id = act(w, incident_at(w), "", "");
     assert_answer(w, id, 200, "on_site_silent is hold");
     assert_null(strstr(world_answer(w, id)->body, "next_step_at"));
-    beat(p, 0);
+    send_heartbeats(p, 0);
     run(p, MS_PER_S);
-    assert_int_equal(pages(p, "http://lead/"), 1);
+    assert_int_equal(total_pages_to(p, "http://lead/"), 1);
     pair_free(p);
 }
 
 static void escalate_pages_a_held_incident_whose_ack_has_timed_out(void **state)
 {
-    struct cluster_pair *p = begin("Held", 0);
+    struct cluster_pair *p = setup("Held", 0);
     struct world *w = &p->v[0];
 
     (void)state;
     (void)act(w, incident_at(w), "ack", "");
     run(p, 11 * MS_PER_MIN);
-    assert_int_equal(pages(p, "http://sms/"), 1);
+    assert_int_equal(total_pages_to(p, "http://sms/"), 1);
     (void)act(w, incident_at(w), "escalate", "");
     run(p, MS_PER_S);
-    assert_int_equal(pages(p, "http://sms/"), 2);
+    assert_int_equal(total_pages_to(p, "http://sms/"), 2);
     pair_free(p);
 }
 
 static void an_ack_stops_the_pages_until_it_times_out(void **state)
 {
-    struct cluster_pair *p = begin("A", 0);
+    struct cluster_pair *p = setup("A", 0);
 
     (void)state;
     run(p, 2 * MS_PER_MIN);
     (void)act(&p->v[1], incident_at(&p->v[1]), "ack", "");
     run(p, 9 * MS_PER_MIN);
-    assert_int_equal(pages(p, "http://sre/"), 0);
-    assert_int_equal(pages(p, "http://sms/"), 1);
+    assert_int_equal(total_pages_to(p, "http://sre/"), 0);
+    assert_int_equal(total_pages_to(p, "http://sms/"), 1);
     run(p, 65 * MS_PER_S);
-    assert_int_equal(pages(p, "http://sms/"), 2);
+    assert_int_equal(total_pages_to(p, "http://sms/"), 2);
     assert_contains(last_to(&p->v[0], "http://sms/"), SILENT);
     pair_free(p);
 }
 
-static void a_node_that_another_node_replaces_pages_nothing(void **state)
+static void a_replaced_duty_holder_stops_paging(void **state)
 {
-    struct cluster_pair *p = begin("A", 0);
+    struct cluster_pair *p = setup("A", 0);
 
     (void)state;
     run(p, 30 * MS_PER_S);
@@ -185,7 +185,7 @@ static void a_node_that_another_node_replaces_pages_nothing(void **state)
     assert_int_equal(pages_to(&p->v[1], "http://lead/"), 1);
     assert_int_equal(pages_to(&p->v[0], "http://lead/"), 0);
     assert_int_equal(pages_to(&p->v[0], "http://sre/"), 0);
-    assert_int_equal(pages(p, "http://call/"), 1);
+    assert_int_equal(total_pages_to(p, "http://call/"), 1);
     pair_free(p);
 }
 
@@ -210,23 +210,23 @@ static void a_restart_neither_ends_nor_repeats_the_round(void **state)
     world_clear(&w);
 }
 
-static void a_node_that_missed_the_resolve_pages_nothing(void **state)
+static void a_node_that_missed_the_resolve_does_not_page(void **state)
 {
-    struct cluster_pair *p = begin("A", 0);
+    struct cluster_pair *p = setup("A", 0);
 
     (void)state;
     SAY(&p->v[1], fra_e1, UUID_A, .seq = 2, .state = "resolved");
     run(p, 20 * MS_PER_MIN);
-    assert_int_equal(pages(p, "http://lead/"), 0);
+    assert_int_equal(total_pages_to(p, "http://lead/"), 0);
     assert_true(incident_at(&p->v[0])->resolved);
     pair_free(p);
 }
 
-static void only_a_global_silence_is_known_to_end(void **state)
+static void only_a_global_silence_expires_while_the_site_is_unreachable(void **state)
 {
     (void)state;
     for (int is_global = 0; is_global < 2; is_global++) {
-        struct cluster_pair *p = begin("A", 0);
+        struct cluster_pair *p = setup("A", 0);
         struct world *w = &p->v[0];
 
         if (is_global)
@@ -240,9 +240,9 @@ static void only_a_global_silence_is_known_to_end(void **state)
         run(p, MS_PER_S);
         PAIR_SAY(p, .seq = 2, .suppressed = "silence:1");
         run(p, 9 * MS_PER_MIN);
-        assert_int_equal(pages(p, "http://lead/"), 0);
+        assert_int_equal(total_pages_to(p, "http://lead/"), 0);
         run(p, 2 * MS_PER_MIN);
-        assert_int_equal(pages(p, "http://lead/"), is_global);
+        assert_int_equal(total_pages_to(p, "http://lead/"), is_global);
         pair_free(p);
     }
 }
@@ -251,14 +251,14 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_last_holder_escalates_through_one_round_of_root),
-        cmocka_unit_test(requests_are_carried_out_before_the_site_is_silent),
+        cmocka_unit_test(user_requests_are_paged_before_the_site_is_silent),
         cmocka_unit_test(a_rule_can_hold_the_steps),
         cmocka_unit_test(escalate_pages_a_held_incident_whose_ack_has_timed_out),
         cmocka_unit_test(an_ack_stops_the_pages_until_it_times_out),
-        cmocka_unit_test(a_node_that_another_node_replaces_pages_nothing),
+        cmocka_unit_test(a_replaced_duty_holder_stops_paging),
         cmocka_unit_test(a_restart_neither_ends_nor_repeats_the_round),
-        cmocka_unit_test(a_node_that_missed_the_resolve_pages_nothing),
-        cmocka_unit_test(only_a_global_silence_is_known_to_end),
+        cmocka_unit_test(a_node_that_missed_the_resolve_does_not_page),
+        cmocka_unit_test(only_a_global_silence_expires_while_the_site_is_unreachable),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

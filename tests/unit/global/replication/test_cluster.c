@@ -25,7 +25,7 @@ static size_t mirrors_of_incidents(struct cluster_pair *p, int i)
     return n;
 }
 
-static void they_find_each_other(void **state)
+static void nodes_discover_each_other(void **state)
 {
     struct cluster_pair *p = pair_new(TWO, NULL);
     uint64_t id = web(&p->v[0], "GET", "/api/v2/status", "", "");
@@ -59,7 +59,7 @@ static void a_claim_is_sent_with_the_page(void **state)
 
 /* ---- Acks ---- */
 
-static void an_ack_at_the_other_node_holds(void **state)
+static void an_ack_at_the_non_paging_node_takes_effect(void **state)
 {
     struct cluster_pair *p = pair_new(TWO, NULL);
     uint64_t id;
@@ -85,7 +85,7 @@ static void an_ack_at_the_other_node_holds(void **state)
 
 /* g2 does not know which node pages, because no edge has reported it. The paging node confirms the
  * ack anyway. */
-static void an_ack_holds_though_the_pager_is_not_known(void **state)
+static void an_ack_takes_effect_if_the_paging_node_is_unknown(void **state)
 {
     struct cluster_pair *p = pair_new(TWO, NULL);
     uint64_t id;
@@ -104,7 +104,7 @@ static void an_ack_holds_though_the_pager_is_not_known(void **state)
 
 /* The configuration does not list the global nodes, for example because it was written for a single
  * node. */
-static void an_ack_waits_for_a_pager_that_is_not_configured(void **state)
+static void an_ack_waits_for_a_paging_node_that_is_not_configured(void **state)
 {
     struct cluster_pair *p = pair_new(ONE "cluster: {secret_file: key}\n", NULL);
     uint64_t id;
@@ -122,7 +122,7 @@ static void an_ack_waits_for_a_pager_that_is_not_configured(void **state)
     pair_free(p);
 }
 
-static void an_ack_that_nobody_confirms_is_kept(void **state)
+static void an_unconfirmed_ack_is_kept(void **state)
 {
     struct cluster_pair *p = pair_new(TWO, NULL);
     uint64_t id;
@@ -143,7 +143,7 @@ static void an_ack_that_nobody_confirms_is_kept(void **state)
     pair_free(p);
 }
 
-static void an_ack_taken_during_a_cut_arrives_after_it(void **state)
+static void an_ack_during_a_partition_is_replicated_later(void **state)
 {
     struct cluster_pair *p = pair_new(TWO, NULL);
     uint64_t id;
@@ -164,7 +164,7 @@ static void an_ack_taken_during_a_cut_arrives_after_it(void **state)
 }
 
 /* Every action works on any node as long as the paging node is reachable. */
-static void any_node_takes_acks_back_and_resolves(void **state)
+static void any_node_can_unacknowledge_and_resolve(void **state)
 {
     struct cluster_pair *p = pair_new(TWO, NULL);
     struct world *g1 = &p->v[0], *g2 = &p->v[1];
@@ -187,7 +187,7 @@ static void any_node_takes_acks_back_and_resolves(void **state)
     pair_free(p);
 }
 
-static void during_a_cut_the_node_that_pages_decides(void **state)
+static void unack_and_resolve_need_the_paging_node_during_a_partition(void **state)
 {
     struct cluster_pair *p = pair_new(TWO, NULL);
     struct world *g2 = &p->v[1];
@@ -209,7 +209,7 @@ static void during_a_cut_the_node_that_pages_decides(void **state)
 /* ---- Catching up ---- */
 
 /* Uses more incidents than fit in one message. */
-static void a_node_that_was_away_asks_for_all(void **state)
+static void a_reconnected_node_fetches_all_missed_mirrors(void **state)
 {
     struct cluster_pair *p = pair_new(TWO, NULL);
     enum { MANY = CLUSTER_MESSAGE_MIRRORS_MAX + 100 };
@@ -233,7 +233,7 @@ static void a_node_that_was_away_asks_for_all(void **state)
 
 /* The node restarts with an empty database before its peer notices the outage, and immediately gets
  * the mirrors back. */
-static void a_node_that_starts_again_asks_at_once(void **state)
+static void a_restarted_node_fetches_mirrors_immediately(void **state)
 {
     struct cluster_pair *p = pair_new(TWO, NULL);
 
@@ -249,7 +249,7 @@ static void a_node_that_starts_again_asks_at_once(void **state)
     pair_free(p);
 }
 
-static void a_lost_store_begins_a_new_epoch(void **state)
+static void a_database_loss_starts_a_new_epoch(void **state)
 {
     struct cluster_pair *p = pair_new(TWO, NULL);
 
@@ -273,7 +273,7 @@ static void a_lost_store_begins_a_new_epoch(void **state)
 
 /* ---- Message validation ---- */
 
-static void nothing_is_taken_under_another_key(void **state)
+static void messages_signed_with_another_key_are_rejected(void **state)
 {
     struct cluster_pair *p = pair_new(TWO, "another0another0another0another0");
 
@@ -288,7 +288,7 @@ static void nothing_is_taken_under_another_key(void **state)
 }
 
 /* Sends `data` to node `to` as a gossip message from the other node. */
-static void say_to(struct cluster_pair *p, int to, struct str data)
+static void send_gossip(struct cluster_pair *p, int to, struct str data)
 {
     struct cluster *from = &cluster_of(p, 1 - to)->base;
     struct arena *a = arena_new(0);
@@ -301,7 +301,7 @@ static void say_to(struct cluster_pair *p, int to, struct str data)
     pair_run(p, SOON_MS);
 }
 
-static void strange_messages_do_no_harm(void **state)
+static void invalid_messages_are_ignored(void **state)
 {
     struct cluster_pair *p = pair_new(TWO, NULL);
     struct cluster_message w = {.node = STR("g1"),
@@ -315,19 +315,19 @@ static void strange_messages_do_no_harm(void **state)
     struct buf b;
 
     (void)state;
-    say_to(p, 1, STR("\x0a\xff"));
+    send_gossip(p, 1, STR("\x0a\xff"));
     assert_int_equal(refused[CLUSTER_REFUSED_FORM], 1);
     buf_init(&b, 0);
     cluster_message_add(real(&p->v[0]), &b, &w);
-    say_to(p, 1, buf_str(&b));
+    send_gossip(p, 1, buf_str(&b));
     assert_int_equal(mirrors_epoch(real(&p->v[1])), 1); /* The impossible epoch is ignored. */
     b.p[b.n - 1] ^= 1;
-    say_to(p, 1, buf_str(&b));
+    send_gossip(p, 1, buf_str(&b));
     assert_int_equal(refused[CLUSTER_REFUSED_SEAL], 1);
     buf_reset(&b);
     w.node = STR("g2"); /* The recipient's own name. */
     cluster_message_add(real(&p->v[0]), &b, &w);
-    say_to(p, 1, buf_str(&b));
+    send_gossip(p, 1, buf_str(&b));
     assert_int_equal(refused[CLUSTER_REFUSED_ROOM], 1);
     buf_reset(&b);
     w = (struct cluster_message){.node = STR("g1"),
@@ -336,7 +336,7 @@ static void strange_messages_do_no_harm(void **state)
                                  .incident = STR("none"),
                                  .ack = STR("none")};
     cluster_message_add(real(&p->v[0]), &b, &w);
-    say_to(p, 1, buf_str(&b));
+    send_gossip(p, 1, buf_str(&b));
     assert_int_equal(waiting_acks_count(real(&p->v[1])), 0);
     buf_clear(&b);
     pair_free(p);
@@ -346,7 +346,7 @@ static void strange_messages_do_no_harm(void **state)
 
 /* Runs for 30 seconds in which fra1 grants paging duty to g1, and ams1 reports g2 as its holder.
  * Unless `g2_answers` is set, ams1 reports no response from g2 during that time. */
-static void half_a_minute(struct cluster_pair *p, bool g2_answers)
+static void run_30_seconds(struct cluster_pair *p, bool g2_answers)
 {
     for (int s = 0; s <= 30; s += 5) {
         grant(&p->v[0], fra_e1, UUID_A);
@@ -358,7 +358,7 @@ static void half_a_minute(struct cluster_pair *p, bool g2_answers)
 
 /* Opens incidents that span both sites until g2 is the preferred node for one. Returns the number
  * of pages that g1 sent for that incident. */
-static size_t pages_of_the_others(struct cluster_pair *p)
+static size_t pages_for_g2s_incident(struct cluster_pair *p)
 {
     struct world *w = &p->v[0];
     struct str winner;
@@ -375,53 +375,53 @@ static size_t pages_of_the_others(struct cluster_pair *p)
     }
 }
 
-static void a_node_that_nobody_hears_is_not_waited_for(void **state)
+static void an_unreachable_node_is_taken_over_immediately(void **state)
 {
     struct cluster_pair *p = pair_new(TWO, NULL);
 
     (void)state;
     engine_free(p->v[1].engine);
     p->v[1].engine = NULL;
-    half_a_minute(p, false);
+    run_30_seconds(p, false);
     assert_true(global_node_gone(real(&p->v[0]), STR("g2")));
-    assert_int_equal(pages_of_the_others(p), 1);
+    assert_int_equal(pages_for_g2s_incident(p), 1);
     assert_non_null(strstr(last_page(&p->v[0])->body, "\"possible_duplicate\":\"takeover\""));
     pair_free(p);
 }
 
 /* The edges can still reach g2, so g1 leaves the paging to it. */
-static void a_cut_between_nodes_takes_nothing_over(void **state)
+static void a_partition_between_nodes_causes_no_takeover(void **state)
 {
     struct cluster_pair *p = pair_new(TWO, NULL);
 
     (void)state;
     p->cut = true;
-    half_a_minute(p, true);
+    run_30_seconds(p, true);
     assert_int_equal(global_cluster_life(real(&p->v[0]), STR("g2")), CLUSTER_LIFE_GONE);
     assert_false(global_node_gone(real(&p->v[0]), STR("g2")));
-    assert_int_equal(pages_of_the_others(p), 0);
+    assert_int_equal(pages_for_g2s_incident(p), 0);
     pair_free(p);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(they_find_each_other),
+        cmocka_unit_test(nodes_discover_each_other),
         cmocka_unit_test(a_claim_is_sent_with_the_page),
-        cmocka_unit_test(an_ack_at_the_other_node_holds),
-        cmocka_unit_test(an_ack_holds_though_the_pager_is_not_known),
-        cmocka_unit_test(an_ack_waits_for_a_pager_that_is_not_configured),
-        cmocka_unit_test(an_ack_that_nobody_confirms_is_kept),
-        cmocka_unit_test(an_ack_taken_during_a_cut_arrives_after_it),
-        cmocka_unit_test(any_node_takes_acks_back_and_resolves),
-        cmocka_unit_test(during_a_cut_the_node_that_pages_decides),
-        cmocka_unit_test(a_node_that_was_away_asks_for_all),
-        cmocka_unit_test(a_node_that_starts_again_asks_at_once),
-        cmocka_unit_test(a_lost_store_begins_a_new_epoch),
-        cmocka_unit_test(nothing_is_taken_under_another_key),
-        cmocka_unit_test(strange_messages_do_no_harm),
-        cmocka_unit_test(a_node_that_nobody_hears_is_not_waited_for),
-        cmocka_unit_test(a_cut_between_nodes_takes_nothing_over),
+        cmocka_unit_test(an_ack_at_the_non_paging_node_takes_effect),
+        cmocka_unit_test(an_ack_takes_effect_if_the_paging_node_is_unknown),
+        cmocka_unit_test(an_ack_waits_for_a_paging_node_that_is_not_configured),
+        cmocka_unit_test(an_unconfirmed_ack_is_kept),
+        cmocka_unit_test(an_ack_during_a_partition_is_replicated_later),
+        cmocka_unit_test(any_node_can_unacknowledge_and_resolve),
+        cmocka_unit_test(unack_and_resolve_need_the_paging_node_during_a_partition),
+        cmocka_unit_test(a_reconnected_node_fetches_all_missed_mirrors),
+        cmocka_unit_test(a_restarted_node_fetches_mirrors_immediately),
+        cmocka_unit_test(a_database_loss_starts_a_new_epoch),
+        cmocka_unit_test(messages_signed_with_another_key_are_rejected),
+        cmocka_unit_test(invalid_messages_are_ignored),
+        cmocka_unit_test(an_unreachable_node_is_taken_over_immediately),
+        cmocka_unit_test(a_partition_between_nodes_causes_no_takeover),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

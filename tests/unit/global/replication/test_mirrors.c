@@ -9,27 +9,28 @@
 static struct {
     const char *incident, *site, *body;
     bool forget;
-} todo;
+} pending_op;
 
-static void do_it(struct global *g, struct out *out)
+static void run_pending_op(struct global *g, struct out *out)
 {
-    struct site *site = todo.site != NULL ? site_find(g, str_from(todo.site)) : NULL;
+    struct site *site = pending_op.site != NULL ? site_find(g, str_from(pending_op.site)) : NULL;
 
-    if (todo.forget)
-        mirror_forget(g, str_from(todo.incident), out);
+    if (pending_op.forget)
+        mirror_forget(g, str_from(pending_op.incident), out);
     else
-        mirror_touch(g, str_from(todo.incident), &site, site != NULL, str_from(todo.body), out);
+        mirror_touch(g, str_from(pending_op.incident), &site, site != NULL,
+                     str_from(pending_op.body), out);
 }
 
 static void touch(struct world *w, const char *incident, const char *site, const char *body)
 {
     struct engine_input tick = {.kind = ENGINE_TICK};
 
-    todo.incident = incident;
-    todo.site = site;
-    todo.body = body;
-    todo.forget = false;
-    inside_step = do_it;
+    pending_op.incident = incident;
+    pending_op.site = site;
+    pending_op.body = body;
+    pending_op.forget = false;
+    inside_step = run_pending_op;
     world_step(w, &tick);
 }
 
@@ -37,9 +38,9 @@ static void forget(struct world *w, const char *incident)
 {
     struct engine_input tick = {.kind = ENGINE_TICK};
 
-    todo.incident = incident;
-    todo.forget = true;
-    inside_step = do_it;
+    pending_op.incident = incident;
+    pending_op.forget = true;
+    inside_step = run_pending_op;
     world_step(w, &tick);
 }
 
@@ -72,7 +73,7 @@ static void grant(struct world *w, struct peer peer, const char *uuid)
     (void)world_beat(w, peer, uuid, 0, more);
 }
 
-static void test_poll_waits_for_news_and_its_commit(void **state)
+static void test_poll_waits_for_a_committed_change(void **state)
 {
     struct world w;
     uint64_t first, held, other;
@@ -99,7 +100,7 @@ static void test_poll_waits_for_news_and_its_commit(void **state)
     world_clear(&w);
 }
 
-static void test_poll_ends_after_25_s(void **state)
+static void test_poll_times_out_after_25_seconds(void **state)
 {
     struct world w;
     int64_t t;
@@ -128,7 +129,7 @@ static void test_poll_ends_after_25_s(void **state)
     world_clear(&w);
 }
 
-static void test_only_the_newest_version_comes(void **state)
+static void test_only_the_newest_version_is_sent(void **state)
 {
     struct world w;
     uint64_t id;
@@ -159,7 +160,7 @@ static void test_only_the_newest_version_comes(void **state)
     world_clear(&w);
 }
 
-static void test_acks_go_down(void **state)
+static void test_acks_are_sent_to_edges(void **state)
 {
     struct world w;
 
@@ -172,7 +173,7 @@ static void test_acks_go_down(void **state)
     world_clear(&w);
 }
 
-static void test_confirmation(void **state)
+static void test_granting_edge_confirms_a_mirror_by_polling(void **state)
 {
     struct world w;
     struct global *g;
@@ -201,7 +202,7 @@ static void test_confirmation(void **state)
 
 /* An edge that does not grant paging duty takes over if the granting edge dies, so it must have the
  * mirror too. */
-static void test_confirmation_by_all_edges_of_a_site(void **state)
+static void test_all_live_edges_of_a_site_must_confirm(void **state)
 {
     struct world w;
     struct global *g;
@@ -232,7 +233,7 @@ static void test_confirmation_by_all_edges_of_a_site(void **state)
 }
 
 /* An edge cannot confirm a version that the node has not published. */
-static void test_confirmation_from_the_future(void **state)
+static void test_unpublished_version_cannot_be_confirmed(void **state)
 {
     struct world w;
 
@@ -250,7 +251,7 @@ static void test_confirmation_from_the_future(void **state)
 
 /* An edge reports a higher epoch for this node than the node has stored, so the node's database is
  * a restored backup or is new. */
-static void test_lost_store_raises_the_epoch(void **state)
+static void test_database_loss_raises_the_epoch(void **state)
 {
     struct world w;
     uint64_t id;
@@ -299,7 +300,7 @@ static void commit_but_the_last(struct world *w)
 }
 
 /* i1 changes again before its first version is published, and a crash loses the second change. */
-static void test_what_a_crash_left_untold_is_told(void **state)
+static void test_unpublished_mirror_is_sent_after_a_crash(void **state)
 {
     struct world w;
     uint64_t id;
@@ -321,7 +322,7 @@ static void test_what_a_crash_left_untold_is_told(void **state)
     world_clear(&w);
 }
 
-static void test_answers_are_bounded(void **state)
+static void test_response_size_is_limited(void **state)
 {
     struct world w;
     struct buf body;
@@ -356,7 +357,7 @@ static void test_answers_are_bounded(void **state)
 
 /* Returns the JSON array of mirrors that an edge of fra1 would relay after `node` has updated
  * `incident` `touches` times. The caller frees the string. */
-static char *told_by(const char *node, const char *incident, const char *body, int touches)
+static char *mirrors_from(const char *node, const char *incident, const char *body, int touches)
 {
     struct world w;
     const char *from, *to;
@@ -379,7 +380,7 @@ static char *told_by(const char *node, const char *incident, const char *body, i
     return text;
 }
 
-static uint64_t journal(struct world *w, const char *mirrors)
+static uint64_t post_journal(struct world *w, const char *mirrors)
 {
     struct buf b;
     uint64_t id;
@@ -391,10 +392,10 @@ static uint64_t journal(struct world *w, const char *mirrors)
     return id;
 }
 
-static void test_journal(void **state)
+static void test_journal_stores_the_newest_mirror_of_another_node(void **state)
 {
-    char *old = told_by("g2", "i1", "{\"state\":\"triggered\"}", 1);
-    char *new = told_by("g2", "i1", "{\"state\":\"acknowledged\"}", 2);
+    char *old = mirrors_from("g2", "i1", "{\"state\":\"triggered\"}", 1);
+    char *new = mirrors_from("g2", "i1", "{\"state\":\"acknowledged\"}", 2);
     struct world w;
     struct mirror *m;
     uint64_t id;
@@ -402,7 +403,7 @@ static void test_journal(void **state)
     (void)state;
     world_init(&w);
     w.manual = true;
-    id = journal(&w, new);
+    id = post_journal(&w, new);
     assert_int_equal(world_status(&w, id), 0);
     assert_int_equal(heard.mirrors, 1);
     assert_string_equal(heard.last_mirror, "i1");
@@ -410,8 +411,8 @@ static void test_journal(void **state)
     assert_answer(&w, id, 200, "{\"v\":1,\"receipt\":true}");
     w.manual = false;
     /* A late or replayed mirror has no effect, but still gets a receipt. */
-    assert_answer(&w, journal(&w, old), 200, "receipt");
-    assert_answer(&w, journal(&w, new), 200, "receipt");
+    assert_answer(&w, post_journal(&w, old), 200, "receipt");
+    assert_answer(&w, post_journal(&w, new), 200, "receipt");
     assert_int_equal(heard.mirrors, 1);
     world_restart(&w);
     m = mirror_other_first(world_global(&w));
@@ -428,29 +429,29 @@ static void test_journal(void **state)
     world_clear(&w);
 }
 
-static void test_forged_mirrors(void **state)
+static void test_forged_mirrors_are_ignored(void **state)
 {
-    char *good = told_by("g2", "i1", "{\"acks\":[]}", 1), *bad = xstrdup(good);
+    char *good = mirrors_from("g2", "i1", "{\"acks\":[]}", 1), *bad = xstrdup(good);
     struct world w;
     struct buf both;
 
     (void)state;
     world_init(&w);
     memcpy(strstr(bad, "acks"), "ackz", 4);
-    assert_answer(&w, journal(&w, bad), 200, "receipt");
+    assert_answer(&w, post_journal(&w, bad), 200, "receipt");
     assert_int_equal(heard.mirrors, 0);
     assert_int_equal(refusal_count(world_global(&w), REFUSED_MAC), 1);
     /* The valid mirror in the same request is accepted. */
     buf_init(&both, 0);
     buf_add_fmt(&both, "[%.*s,%s", (int)strlen(bad) - 2, bad + 1, good + 1);
-    assert_answer(&w, journal(&w, both.p), 200, "receipt");
+    assert_answer(&w, post_journal(&w, both.p), 200, "receipt");
     assert_int_equal(heard.mirrors, 1);
     buf_clear(&both);
     world_clear(&w);
     /* Without a cluster secret, no mirror is accepted. */
     world_init(&w);
     node_config(world_global(&w))->secret = STR_EMPTY;
-    (void)journal(&w, good);
+    (void)post_journal(&w, good);
     assert_int_equal(heard.mirrors, 0);
     free(good);
     free(bad);
@@ -458,14 +459,14 @@ static void test_forged_mirrors(void **state)
 }
 
 /* An edge returns a mirror that this node published before it lost its database. */
-static void test_own_mirror_comes_back(void **state)
+static void test_returned_own_mirror_raises_the_epoch(void **state)
 {
-    char *own = told_by("g1", "i1", "{\"a\":1}", 3);
+    char *own = mirrors_from("g1", "i1", "{\"a\":1}", 3);
     struct world w;
 
     (void)state;
     world_init(&w);
-    assert_answer(&w, journal(&w, own), 200, "receipt");
+    assert_answer(&w, post_journal(&w, own), 200, "receipt");
     assert_int_equal(heard.mirrors, 1);
     /* The node will republish it instead of storing it. */
     assert_int_equal(mirror_count(world_global(&w)), 0);
@@ -477,16 +478,17 @@ static void test_own_mirror_comes_back(void **state)
 
 /* After a database loss, one old mirror has come back and an alert has recreated a second incident.
  * The old mirror of the second incident must still be merged, because it may contain an ack. */
-static void test_own_mirror_comes_back_late(void **state)
+static void test_own_mirror_is_merged_even_if_it_returns_late(void **state)
 {
-    char *first = told_by("g1", "i1", "{\"a\":1}", 3), *late = told_by("g1", "i2", "{\"a\":2}", 3);
+    char *first = mirrors_from("g1", "i1", "{\"a\":1}", 3),
+         *late = mirrors_from("g1", "i2", "{\"a\":2}", 3);
     struct world w;
 
     (void)state;
     world_init(&w);
-    assert_answer(&w, journal(&w, first), 200, "receipt");
+    assert_answer(&w, post_journal(&w, first), 200, "receipt");
     touch(&w, "i2", "fra1", "{}");
-    assert_answer(&w, journal(&w, late), 200, "receipt");
+    assert_answer(&w, post_journal(&w, late), 200, "receipt");
     assert_int_equal(heard.mirrors, 2);
     assert_int_equal(mirrors_epoch(world_global(&w)), 2);
     free(first);
@@ -494,7 +496,7 @@ static void test_own_mirror_comes_back_late(void **state)
     world_clear(&w);
 }
 
-static void test_bad_journals(void **state)
+static void test_malformed_journals_are_rejected(void **state)
 {
     static const char *const mirrors[] = {
         "7",
@@ -513,20 +515,20 @@ static void test_bad_journals(void **state)
     (void)state;
     world_init(&w);
     for (size_t i = 0; i < ARRAY_SIZE(mirrors); i++)
-        assert_answer(&w, journal(&w, mirrors[i]), 400, "bad_request");
+        assert_answer(&w, post_journal(&w, mirrors[i]), 400, "bad_request");
     world_clear(&w);
 }
 
-static void test_bound_of_mirrors(void **state)
+static void test_number_of_mirrors_is_limited(void **state)
 {
-    char *one = told_by("g2", "i1", "{}", 1), *two = told_by("g2", "i2", "{}", 1);
+    char *one = mirrors_from("g2", "i1", "{}", 1), *two = mirrors_from("g2", "i2", "{}", 1);
     struct world w;
 
     (void)state;
     world_init(&w);
     world_global(&w)->context.limits.mirrors_max = 1;
-    assert_answer(&w, journal(&w, one), 200, "receipt");
-    assert_answer(&w, journal(&w, two), 503, "too_many_mirrors");
+    assert_answer(&w, post_journal(&w, one), 200, "receipt");
+    assert_answer(&w, post_journal(&w, two), 503, "too_many_mirrors");
     free(one);
     free(two);
     world_clear(&w);
@@ -534,10 +536,11 @@ static void test_bound_of_mirrors(void **state)
 
 /* At the limit, mirrors of resolved incidents are evicted first, followed by those of incidents
  * that this node also publishes. The only mirror of an open incident is never evicted. */
-static void test_what_is_over_makes_room(void **state)
+static void test_resolved_mirrors_are_evicted_first(void **state)
 {
-    char *over = told_by("g2", "i1", "{\"n\":1}", 1), *open = told_by("g2", "i2", "{}", 1);
-    char *more = told_by("g2", "i3", "{}", 1), *last = told_by("g2", "i4", "{}", 1);
+    char *resolved = mirrors_from("g2", "i1", "{\"n\":1}", 1),
+         *open = mirrors_from("g2", "i2", "{}", 1);
+    char *more = mirrors_from("g2", "i3", "{}", 1), *last = mirrors_from("g2", "i4", "{}", 1);
     struct world w;
     struct global *g;
 
@@ -548,29 +551,29 @@ static void test_what_is_over_makes_room(void **state)
     /* The node's own mirrors count against the incident limit instead. */
     for (int i = 0; i < 5; i++)
         touch(&w, (const char *[]){"o1", "o2", "o3", "o4", "o5"}[i], "fra1", "{}");
-    assert_answer(&w, journal(&w, open), 200, "receipt");
-    assert_answer(&w, journal(&w, over), 200, "receipt");
+    assert_answer(&w, post_journal(&w, open), 200, "receipt");
+    assert_answer(&w, post_journal(&w, resolved), 200, "receipt");
     mirror_find(g, STR("g2"), STR("i1"))->over_wall_ms = 1;
-    assert_answer(&w, journal(&w, more), 200, "receipt");
+    assert_answer(&w, post_journal(&w, more), 200, "receipt");
     assert_null(mirror_find(g, STR("g2"), STR("i1")));
     assert_non_null(mirror_find(g, STR("g2"), STR("i2")));
-    assert_answer(&w, journal(&w, last), 503, "too_many_mirrors");
+    assert_answer(&w, post_journal(&w, last), 503, "too_many_mirrors");
     touch(&w, "i3", "fra1", "{\"merged\":1}");
     world_run_to(&w, w.now.mono_ms + 1000);
-    assert_answer(&w, journal(&w, last), 200, "receipt");
+    assert_answer(&w, post_journal(&w, last), 200, "receipt");
     assert_null(mirror_find(g, STR("g2"), STR("i3")));
     assert_non_null(mirror_find(g, STR("g2"), STR("i2")));
     assert_int_equal(world_metric(&w, "tocsin_global_mirrors_dropped_total"), 2);
     world_restart(&w);
     assert_int_equal(count_others(&w), 2);
-    free(over);
+    free(resolved);
     free(open);
     free(more);
     free(last);
     world_clear(&w);
 }
 
-static size_t answered(const struct world *w, const uint64_t *ids, size_t n)
+static size_t count_responses(const struct world *w, const uint64_t *ids, size_t n)
 {
     size_t count = 0;
 
@@ -579,7 +582,7 @@ static size_t answered(const struct world *w, const uint64_t *ids, size_t n)
     return count;
 }
 
-static void test_much_for_many_goes_in_several_steps(void **state)
+static void test_large_fan_out_is_spread_over_several_steps(void **state)
 {
     static char body[KIB(60)];
     uint64_t ids[2 * POLL_STEP_BYTES / sizeof(body)];
@@ -598,7 +601,7 @@ static void test_much_for_many_goes_in_several_steps(void **state)
     w.manual = true;
     touch(&w, "i1", NULL, body);
     world_commit(&w);
-    assert_in_range(answered(&w, ids, ARRAY_SIZE(ids)), 1, ARRAY_SIZE(ids) - 1);
+    assert_in_range(count_responses(&w, ids, ARRAY_SIZE(ids)), 1, ARRAY_SIZE(ids) - 1);
     world_run_to(&w, w.now.mono_ms + 1);
     for (size_t i = 0; i < ARRAY_SIZE(ids); i++)
         assert_answer(&w, ids[i], 200, "\"incident\":\"i1\"");
@@ -608,24 +611,24 @@ static void test_much_for_many_goes_in_several_steps(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_poll_waits_for_news_and_its_commit),
-        cmocka_unit_test(test_poll_ends_after_25_s),
-        cmocka_unit_test(test_only_the_newest_version_comes),
-        cmocka_unit_test(test_acks_go_down),
-        cmocka_unit_test(test_confirmation),
-        cmocka_unit_test(test_confirmation_by_all_edges_of_a_site),
-        cmocka_unit_test(test_confirmation_from_the_future),
-        cmocka_unit_test(test_lost_store_raises_the_epoch),
-        cmocka_unit_test(test_what_a_crash_left_untold_is_told),
-        cmocka_unit_test(test_answers_are_bounded),
-        cmocka_unit_test(test_journal),
-        cmocka_unit_test(test_forged_mirrors),
-        cmocka_unit_test(test_own_mirror_comes_back),
-        cmocka_unit_test(test_own_mirror_comes_back_late),
-        cmocka_unit_test(test_bad_journals),
-        cmocka_unit_test(test_bound_of_mirrors),
-        cmocka_unit_test(test_what_is_over_makes_room),
-        cmocka_unit_test(test_much_for_many_goes_in_several_steps),
+        cmocka_unit_test(test_poll_waits_for_a_committed_change),
+        cmocka_unit_test(test_poll_times_out_after_25_seconds),
+        cmocka_unit_test(test_only_the_newest_version_is_sent),
+        cmocka_unit_test(test_acks_are_sent_to_edges),
+        cmocka_unit_test(test_granting_edge_confirms_a_mirror_by_polling),
+        cmocka_unit_test(test_all_live_edges_of_a_site_must_confirm),
+        cmocka_unit_test(test_unpublished_version_cannot_be_confirmed),
+        cmocka_unit_test(test_database_loss_raises_the_epoch),
+        cmocka_unit_test(test_unpublished_mirror_is_sent_after_a_crash),
+        cmocka_unit_test(test_response_size_is_limited),
+        cmocka_unit_test(test_journal_stores_the_newest_mirror_of_another_node),
+        cmocka_unit_test(test_forged_mirrors_are_ignored),
+        cmocka_unit_test(test_returned_own_mirror_raises_the_epoch),
+        cmocka_unit_test(test_own_mirror_is_merged_even_if_it_returns_late),
+        cmocka_unit_test(test_malformed_journals_are_rejected),
+        cmocka_unit_test(test_number_of_mirrors_is_limited),
+        cmocka_unit_test(test_resolved_mirrors_are_evicted_first),
+        cmocka_unit_test(test_large_fan_out_is_spread_over_several_steps),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -2,8 +2,9 @@
 #include "tests/unit/global/cluster_pair.h"
 
 #define SILENT_MS (90 * MS_PER_S)
-#define SEEN_MS (20 * MS_PER_S) /* Time for gossip to confirm a change, plus the check interval. \
-                                 */
+#define DETECTION_MS \
+    (20 * MS_PER_S) /* Time for gossip to confirm a change, plus the check interval. \
+                     */
 
 static void kill_second(struct cluster_pair *p)
 {
@@ -12,7 +13,7 @@ static void kill_second(struct cluster_pair *p)
 }
 
 /* Returns g1's open TocsinNodeSilent incident for g2, or NULL if there is none. */
-static const struct incident *named(struct cluster_pair *p)
+static const struct incident *silent_node_incident(struct cluster_pair *p)
 {
     const struct incident *i;
 
@@ -23,7 +24,7 @@ static const struct incident *named(struct cluster_pair *p)
     return NULL;
 }
 
-static void a_dead_node_is_named_until_it_is_back(void **state)
+static void a_dead_node_opens_an_incident_until_it_returns(void **state)
 {
     struct cluster_pair *p = pair_new(TWO, NULL);
 
@@ -32,19 +33,19 @@ static void a_dead_node_is_named_until_it_is_back(void **state)
     assert_int_equal(count(&p->v[0]), 0);
     kill_second(p);
     pair_run(p, SILENT_MS - 10 * MS_PER_S);
-    assert_null(named(p));
-    pair_run(p, SEEN_MS + 10 * MS_PER_S);
-    assert_non_null(named(p));
+    assert_null(silent_node_incident(p));
+    pair_run(p, DETECTION_MS + 10 * MS_PER_S);
+    assert_non_null(silent_node_incident(p));
     assert_int_equal(pages_to(&p->v[0], "http://sre/"), 1);
     assert_non_null(strstr(last_page(&p->v[0])->body, "neither g1 nor any edge hears"));
     pair_start(p, 1, "b007b007b007b00a", false);
-    pair_run(p, SEEN_MS);
-    assert_null(named(p));
+    pair_run(p, DETECTION_MS);
+    assert_null(silent_node_incident(p));
     assert_int_equal(count(&p->v[0]), 1);
     pair_free(p);
 }
 
-static void one_that_edges_hear_is_not_silent(void **state)
+static void a_node_that_edges_can_reach_is_not_silent(void **state)
 {
     struct cluster_pair *p = pair_new(TWO, NULL);
 
@@ -54,60 +55,60 @@ static void one_that_edges_hear_is_not_silent(void **state)
         beat_heard(&p->v[0], fra_e1, UUID_A, "g2", 9);
         pair_run(p, 10 * MS_PER_S);
     }
-    assert_null(named(p));
+    assert_null(silent_node_incident(p));
     for (int i = 0; i < 10; i++) {
         beat_heard(&p->v[0], fra_e1, UUID_A, "g2", i * 10000);
         pair_run(p, 10 * MS_PER_S);
     }
-    assert_non_null(named(p));
+    assert_non_null(silent_node_incident(p));
     pair_free(p);
 }
 
 /* After a restart, g1 knows from its database that g2 was silent, but not whether it still is. */
-static void a_restart_neither_ends_nor_repeats_it(void **state)
+static void a_restart_neither_resolves_nor_repeats_the_incident(void **state)
 {
     struct cluster_pair *p = pair_new(TWO, NULL);
 
     (void)state;
     kill_second(p);
-    pair_run(p, SILENT_MS + SEEN_MS);
-    assert_non_null(named(p));
+    pair_run(p, SILENT_MS + DETECTION_MS);
+    assert_non_null(silent_node_incident(p));
     engine_free(p->v[0].engine);
     pair_start(p, 0, "b007b007b007b00a", false);
     pair_run(p, 10 * MS_PER_S);
-    assert_non_null(named(p));
-    pair_run(p, SILENT_MS + SEEN_MS);
+    assert_non_null(silent_node_incident(p));
+    pair_run(p, SILENT_MS + DETECTION_MS);
     assert_int_equal(count(&p->v[0]), 1);
     pair_start(p, 1, "b007b007b007b00b", false);
-    pair_run(p, SEEN_MS);
-    assert_null(named(p));
+    pair_run(p, DETECTION_MS);
+    assert_null(silent_node_incident(p));
     pair_free(p);
 }
 
-static void one_that_is_taken_out_of_the_configuration_is_not_missed(void **state)
+static void removing_the_node_from_the_config_resolves_the_incident(void **state)
 {
     struct cluster_pair *p = pair_new(TWO, NULL);
     struct engine_input in = {.kind = ENGINE_CONFIG};
 
     (void)state;
     kill_second(p);
-    pair_run(p, SILENT_MS + SEEN_MS);
-    assert_non_null(named(p));
+    pair_run(p, SILENT_MS + DETECTION_MS);
+    assert_non_null(silent_node_incident(p));
     p->v[0].config_text = ONE "cluster: {secret_file: key}\n";
     in.global_config = world_config(&p->v[0]);
     world_step(&p->v[0], &in);
-    pair_run(p, SEEN_MS);
-    assert_null(named(p));
+    pair_run(p, DETECTION_MS);
+    assert_null(silent_node_incident(p));
     pair_free(p);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_dead_node_is_named_until_it_is_back),
-        cmocka_unit_test(one_that_edges_hear_is_not_silent),
-        cmocka_unit_test(a_restart_neither_ends_nor_repeats_it),
-        cmocka_unit_test(one_that_is_taken_out_of_the_configuration_is_not_missed),
+        cmocka_unit_test(a_dead_node_opens_an_incident_until_it_returns),
+        cmocka_unit_test(a_node_that_edges_can_reach_is_not_silent),
+        cmocka_unit_test(a_restart_neither_resolves_nor_repeats_the_incident),
+        cmocka_unit_test(removing_the_node_from_the_config_resolves_the_incident),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -15,8 +15,8 @@ static bool zone_at(struct str location, int64_t epoch_s, int *ret_offset_s, str
 
 static const struct template_zones zones = {.at = zone_at};
 
-static struct silence make(const char *starts, const char *ends, const char *every,
-                           const char *zone, struct label v[2])
+static struct silence make_silence(const char *starts, const char *ends, const char *every,
+                                   const char *zone, struct label v[2])
 {
     struct silence s = {.updated_wall_us = 100};
 
@@ -28,7 +28,7 @@ static struct silence make(const char *starts, const char *ends, const char *eve
     return s;
 }
 
-static void it_comes_back_at_its_hour(void **state)
+static void the_next_occurrence_starts_at_the_same_time_of_day(void **state)
 {
     static const struct {
         const char *every, *zone, *now, *starts, *ends;
@@ -55,8 +55,8 @@ static void it_comes_back_at_its_hour(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         struct arena *a = arena_new(0);
         struct label v[2];
-        struct silence s =
-            make("2026-03-24T02:00:00Z", "2026-03-24T04:00:00Z", cases[i].every, cases[i].zone, v);
+        struct silence s = make_silence("2026-03-24T02:00:00Z", "2026-03-24T04:00:00Z",
+                                        cases[i].every, cases[i].zone, v);
         struct now now = {0};
 
         assert_true(silence_repeats(&s));
@@ -72,7 +72,7 @@ static void it_comes_back_at_its_hour(void **state)
 
 /* A daily silence from 02:30 to 03:30 local time also occurs on the nights when the clocks
  * change. */
-static void it_keeps_an_hour_that_comes_twice_or_not_at_all(void **state)
+static void an_occurrence_survives_a_skipped_or_repeated_hour(void **state)
 {
     static const char *const starts[2][4] = {
         {"2026-03-28T01:30:00.000Z", "2026-03-29T01:00:00.000Z", "2026-03-30T00:30:00.000Z",
@@ -86,8 +86,8 @@ static void it_keeps_an_hour_that_comes_twice_or_not_at_all(void **state)
         struct arena *a = arena_new(0);
         struct label v[2];
         struct silence s =
-            make(starts[k][0], k == 0 ? "2026-03-28T02:30:00Z" : "2026-10-24T01:30:00Z", "1d",
-                 "Europe/Berlin", v);
+            make_silence(starts[k][0], k == 0 ? "2026-03-28T02:30:00Z" : "2026-10-24T01:30:00Z",
+                         "1d", "Europe/Berlin", v);
 
         for (size_t i = 1; i < ARRAY_SIZE(starts[k]); i++) {
             s = silence_repeat_next(&s, &zones, (struct now){.wall_ms = s.ends_wall_ms}, a);
@@ -100,12 +100,12 @@ static void it_keeps_an_hour_that_comes_twice_or_not_at_all(void **state)
 
 /* If a user moves an occurrence that a clock change has delayed, the new start time applies to
  * later occurrences as entered. */
-static void a_new_start_is_not_taken_for_a_late_one(void **state)
+static void an_edited_start_time_discards_the_dst_delay(void **state)
 {
     struct arena *a = arena_new(0);
     struct label v[2];
     struct silence s =
-        make("2026-03-28T01:30:00Z", "2026-03-28T02:30:00Z", "1d", "Europe/Berlin", v);
+        make_silence("2026-03-28T01:30:00Z", "2026-03-28T02:30:00Z", "1d", "Europe/Berlin", v);
 
     (void)state;
     s = silence_repeat_next(&s, &zones, (struct now){.wall_ms = s.ends_wall_ms}, a);
@@ -118,7 +118,7 @@ static void a_new_start_is_not_taken_for_a_late_one(void **state)
     arena_free(a);
 }
 
-static void what_cannot_be_followed_is_refused(void **state)
+static void an_invalid_recurrence_is_rejected(void **state)
 {
     static const struct {
         const char *every, *zone, *text;
@@ -134,8 +134,8 @@ static void what_cannot_be_followed_is_refused(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         struct err err = {0};
         struct label v[2];
-        struct silence s =
-            make("2026-03-24T02:00:00Z", "2026-03-24T04:00:00Z", cases[i].every, cases[i].zone, v);
+        struct silence s = make_silence("2026-03-24T02:00:00Z", "2026-03-24T04:00:00Z",
+                                        cases[i].every, cases[i].zone, v);
 
         assert_int_equal(silence_repeat_check(&s, &zones, &err), -EINVAL);
         assert_non_null(strstr(err.text, cases[i].text));
@@ -145,10 +145,10 @@ static void what_cannot_be_followed_is_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(it_comes_back_at_its_hour),
-        cmocka_unit_test(it_keeps_an_hour_that_comes_twice_or_not_at_all),
-        cmocka_unit_test(a_new_start_is_not_taken_for_a_late_one),
-        cmocka_unit_test(what_cannot_be_followed_is_refused),
+        cmocka_unit_test(the_next_occurrence_starts_at_the_same_time_of_day),
+        cmocka_unit_test(an_occurrence_survives_a_skipped_or_repeated_hour),
+        cmocka_unit_test(an_edited_start_time_discards_the_dst_delay),
+        cmocka_unit_test(an_invalid_recurrence_is_rejected),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -47,19 +47,19 @@ static void add_matcher(struct buf *b, struct rand *r)
  * each depth has one label in which its teams differ. */
 static void add_tree(struct buf *b, struct rand *r)
 {
-    static const char *const apart[] = {"", "team", "service", "env", "site"};
-    size_t depth[TEAMS_N] = {0}, used[ARRAY_SIZE(apart)] = {0};
+    static const char *const label_by_depth[] = {"", "team", "service", "env", "site"};
+    size_t depth[TEAMS_N] = {0}, used[ARRAY_SIZE(label_by_depth)] = {0};
 
     buf_add_str(b, STR(HEAD));
     buf_add_str(b, rand_chance(r, 9000) ? STR(", members: [boss]}\n") : STR("}\n"));
     for (size_t i = 1; i < TEAMS_N; i++) {
         size_t parent = (size_t)rand_below(r, i);
 
-        while (depth[parent] + 1 == ARRAY_SIZE(apart) || used[depth[parent] + 1] == 5)
+        while (depth[parent] + 1 == ARRAY_SIZE(label_by_depth) || used[depth[parent] + 1] == 5)
             parent = (parent + 1) % i;
         depth[i] = depth[parent] + 1;
         buf_add_fmt(b, "- {name: t%zu, members: [u%zu, v%zu], owns: ['%s=\"%s\"'", i, i, i / 3,
-                    apart[depth[i]], values[++used[depth[i]]]);
+                    label_by_depth[depth[i]], values[++used[depth[i]]]);
         while (rand_chance(r, 3000)) {
             buf_add_char(b, ',');
             add_matcher(b, r);
@@ -139,20 +139,20 @@ static void send_to(struct at_site *to, struct str site, const struct matchers *
 static bool silenced_at(const struct at_site *site, struct labels l)
 {
     struct label room[LABELS_N];
-    struct labels there = without_site(l, room);
+    struct labels edge_labels = without_site(l, room);
 
     for (size_t i = 0; i < site->n; i++) {
-        if (matchers_match(&site->v[i], there))
+        if (matchers_match(&site->v[i], edge_labels))
             return true;
     }
     return false;
 }
 
-struct seen {
+struct stats {
     size_t trees, silences, whole, silenced, spared;
 };
 
-static void try_silence(const struct global_config *c, struct rand *r, struct seen *seen)
+static void try_silence(const struct global_config *c, struct rand *r, struct stats *stats)
 {
     struct arena *a = arena_new(0);
     struct matchers m = random_matchers(r, a), *sets;
@@ -167,22 +167,22 @@ static void try_silence(const struct global_config *c, struct rand *r, struct se
     assert_true(n <= SILENCE_PLAIN_MAX && (whole || n == 0));
     for (int i = 0; i < 2; i++)
         send_to(&sites[i], i == 0 ? STR("a") : STR("b"), sets, n, a);
-    seen->silences++;
-    seen->whole += whole;
+    stats->silences++;
+    stats->whole += whole;
     for (int i = 0; i < 40; i++) {
         struct label v[LABELS_N];
         struct labels l = random_alert(r, v);
         bool matches = matchers_match(&m, l);
         bool mine = matches && authority_over(c, str_from(login), team_owner(c, l));
-        bool there = silenced_at(&sites[str_eq_c(labels_get(l, STR("site")), "b")], l);
+        bool silenced_there = silenced_at(&sites[str_eq_c(labels_get(l, STR("site")), "b")], l);
 
-        if (there && !mine)
+        if (silenced_there && !mine)
             fail_msg("%s silences what team " STR_FMT " owns", login,
                      STR_ARG(team_owner(c, l)->name));
-        if (whole && mine && !there && labels_get(l, STR("alertname")).n > 0)
+        if (whole && mine && !silenced_there && labels_get(l, STR("alertname")).n > 0)
             fail_msg("%s does not silence what is theirs", login);
-        seen->silenced += there;
-        seen->spared += matches && !mine;
+        stats->silenced += silenced_there;
+        stats->spared += matches && !mine;
     }
     for (int i = 0; i < 2; i++) {
         for (size_t k = 0; k < sites[i].n; k++)
@@ -192,11 +192,11 @@ static void try_silence(const struct global_config *c, struct rand *r, struct se
     arena_free(a);
 }
 
-static void nobody_silences_what_others_own(void **state)
+static void a_silence_never_matches_another_teams_alerts(void **state)
 {
     const char *text = getenv("TOCSIN_LONG"); /* tests/run sets this to 0 or 1. */
     int trees = text != NULL && strcmp(text, "1") == 0 ? 10000 : 400;
-    struct seen seen = {0};
+    struct stats stats = {0};
     struct rand r;
 
     (void)state;
@@ -208,17 +208,17 @@ static void nobody_silences_what_others_own(void **state)
         buf_init(&b, 0);
         add_tree(&b, &r);
         if (parse(b.p, &c)) {
-            seen.trees++;
+            stats.trees++;
             for (int k = 0; k < 10; k++)
-                try_silence(c, &r, &seen);
+                try_silence(c, &r, &stats);
             global_config_unref(c);
         }
         buf_clear(&b);
     }
     print_message("%zu trees, %zu silences, %zu whole; alerts: %zu silenced, %zu of others\n",
-                  seen.trees, seen.silences, seen.whole, seen.silenced, seen.spared);
-    assert_true(seen.trees > 200 && seen.whole > seen.silences / 2);
-    assert_true(seen.silenced > 1000 && seen.spared > 1000);
+                  stats.trees, stats.silences, stats.whole, stats.silenced, stats.spared);
+    assert_true(stats.trees > 200 && stats.whole > stats.silences / 2);
+    assert_true(stats.silenced > 1000 && stats.spared > 1000);
 }
 
 /* ---- Shape of the matcher sets ---- */
@@ -232,7 +232,7 @@ static void nobody_silences_what_others_own(void **state)
          "- {name: west, parent: web, owns: ['team=\"west\"']}\n" \
          "- {name: shop, parent: west, owns: ['service=\"shop\"', 'env=\"prod\"']}\n"
 
-static void sets_are_few_and_plain(void **state)
+static void matcher_sets_are_few_and_simple(void **state)
 {
     static const struct {
         const char *login, *silence, *sets;
@@ -271,7 +271,7 @@ static void sets_are_few_and_plain(void **state)
     global_config_unref(c);
 }
 
-static void members_speak_for_teams_below(void **state)
+static void members_have_permission_for_descendant_teams(void **state)
 {
     static const struct {
         const char *login, *team;
@@ -298,9 +298,9 @@ static void members_speak_for_teams_below(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(nobody_silences_what_others_own),
-        cmocka_unit_test(sets_are_few_and_plain),
-        cmocka_unit_test(members_speak_for_teams_below),
+        cmocka_unit_test(a_silence_never_matches_another_teams_alerts),
+        cmocka_unit_test(matcher_sets_are_few_and_simple),
+        cmocka_unit_test(members_have_permission_for_descendant_teams),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

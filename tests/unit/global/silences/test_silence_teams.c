@@ -25,8 +25,8 @@
 
 #define OLD_ID "11111111-1111-4111-8111-111111111111"
 
-static uint64_t ask(struct world *w, const char *login, const char *method, const char *path,
-                    const char *body)
+static uint64_t request_as(struct world *w, const char *login, const char *method, const char *path,
+                           const char *body)
 {
     struct engine_input in = {.kind = ENGINE_REQUEST};
 
@@ -56,7 +56,7 @@ static const char *silence_json(const char *matchers, const char *fields)
 
 static uint64_t post(struct world *w, const char *login, const char *matchers, const char *fields)
 {
-    return ask(w, login, "POST", "/api/v2/silences", silence_json(matchers, fields));
+    return request_as(w, login, "POST", "/api/v2/silences", silence_json(matchers, fields));
 }
 
 /* Creates a silence and returns the JSON "id" field that a later request needs to edit it. */
@@ -222,7 +222,7 @@ static void a_recurring_silence_keeps_its_teams(void **state)
     }
 }
 
-static void the_next_occurrence_follows_changes_made_while_the_node_was_down(void **state)
+static void a_recurrence_follows_team_changes_made_during_downtime(void **state)
 {
     struct world w;
 
@@ -237,23 +237,24 @@ static void the_next_occurrence_follows_changes_made_while_the_node_was_down(voi
     world_clear(&w);
 }
 
-static void the_preview_the_answer_and_the_list_name_the_same_teams(void **state)
+static void preview_response_and_list_report_the_same_teams(void **state)
 {
     struct world w;
 
     (void)state;
     world_init_config(&w, "g1", PAT_IN_PLAT);
     SAY(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
-    assert_answer(&w, ask(&w, "pat", "POST", "/api/v1/silences/preview", silence_json(SITE, "")),
-                  200,
-                  "\"alerts\":0,\"of_other_teams\":1,\"at_edges\":true,\"incidents\":[],\"next\":[]"
-                  ",\"teams\":[\"plat\"]");
+    assert_answer(
+        &w, request_as(&w, "pat", "POST", "/api/v1/silences/preview", silence_json(SITE, "")), 200,
+        "\"alerts\":0,\"of_other_teams\":1,\"at_edges\":true,\"incidents\":[],\"next\":[]"
+        ",\"teams\":[\"plat\"]");
     assert_answer(
         &w, post(&w, "pat", SITE, ""), 200,
         "1 matching alert is not silenced, because this silence covers only these teams: plat");
-    assert_answer(&w, ask(&w, "rita", "GET", "/api/v1/silences", ""), 200, "\"teams\":[\"plat\"]");
+    assert_answer(&w, request_as(&w, "rita", "GET", "/api/v1/silences", ""), 200,
+                  "\"teams\":[\"plat\"]");
     reload(&w, PAT_IN_QUIET);
-    assert_answer(&w, ask(&w, "rita", "GET", "/api/v1/silences", ""), 200, "\"teams\":[]");
+    assert_answer(&w, request_as(&w, "rita", "GET", "/api/v1/silences", ""), 200, "\"teams\":[]");
     world_clear(&w);
 }
 
@@ -289,7 +290,7 @@ static const char *old_mirror(const char *annotations, const char *copies)
     return body;
 }
 
-static void a_silence_from_an_older_node_gets_a_record(void **state)
+static void teams_are_recorded_for_a_silence_from_an_older_node(void **state)
 {
     struct world w;
 
@@ -342,7 +343,7 @@ static void store_old_mirror(struct world *w, const char *body)
     buf_clear(&b);
 }
 
-static void a_stored_silence_of_an_older_version_gets_a_record(void **state)
+static void teams_are_recorded_for_a_silence_from_an_older_version(void **state)
 {
     static const struct {
         const char *copies, *config_at_upgrade;
@@ -374,16 +375,16 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(configuration_changes_add_no_teams),
         cmocka_unit_test(a_silence_for_all_teams_shrinks_with_its_author),
-        cmocka_unit_test(the_preview_the_answer_and_the_list_name_the_same_teams),
+        cmocka_unit_test(preview_response_and_list_report_the_same_teams),
         cmocka_unit_test(a_silence_recovered_from_an_edge_survives_a_restart),
         cmocka_unit_test(edits_add_no_teams),
         cmocka_unit_test(moving_to_another_team_does_not_allow_edits_for_it),
         cmocka_unit_test(a_client_can_only_narrow_the_teams),
         cmocka_unit_test(a_recurring_silence_keeps_its_teams),
-        cmocka_unit_test(the_next_occurrence_follows_changes_made_while_the_node_was_down),
-        cmocka_unit_test(a_silence_from_an_older_node_gets_a_record),
+        cmocka_unit_test(a_recurrence_follows_team_changes_made_during_downtime),
+        cmocka_unit_test(teams_are_recorded_for_a_silence_from_an_older_node),
         cmocka_unit_test(copies_that_an_older_node_widened_are_narrowed_again),
-        cmocka_unit_test(a_stored_silence_of_an_older_version_gets_a_record),
+        cmocka_unit_test(teams_are_recorded_for_a_silence_from_an_older_version),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

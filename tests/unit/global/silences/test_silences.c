@@ -5,7 +5,7 @@
 
 #define HOUR "\"startsAt\":\"2023-11-14T22:13:20Z\",\"endsAt\":\"2023-11-14T23:13:20Z\""
 
-static void begin(struct world *w)
+static void setup(struct world *w)
 {
     world_init_config(w, "g1", ONE);
     grant(w, fra_e1, UUID_A);
@@ -13,8 +13,8 @@ static void begin(struct world *w)
 
 static const char *login = "alice";
 
-static uint64_t ask(struct world *w, const char *method, const char *path, const char *query,
-                    const char *body)
+static uint64_t api_request(struct world *w, const char *method, const char *path,
+                            const char *query, const char *body)
 {
     struct engine_input in = {.kind = ENGINE_REQUEST};
 
@@ -48,7 +48,7 @@ static uint64_t post_to(struct world *w, const char *path, const char *name, con
         "{\"matchers\":[" MATCHER("%s", "%s") "%s]," HOUR
                                               ",\"createdBy\":\"bob\",\"comment\":\"new disks\"%s}",
         name, value, fields ? "" : more, fields ? more : "");
-    return ask(w, "POST", path, "", body);
+    return api_request(w, "POST", path, "", body);
 }
 
 /* Creates a silence for `name`=`value`. `more` holds either extra matchers or extra JSON fields. */
@@ -75,40 +75,41 @@ static uint64_t expire(struct world *w, const char *id)
     char path[128];
 
     (void)snprintf(path, sizeof(path), "/api/v2/silence/%s", id);
-    return ask(w, "DELETE", path, "", "");
+    return api_request(w, "DELETE", path, "", "");
 }
 
-static void what_is_silenced_pages_nobody(void **state)
+static void a_silenced_alert_is_not_paged(void **state)
 {
     struct world w;
     char id[37];
 
     (void)state;
-    begin(&w);
+    setup(&w);
     memcpy(id, id_of(&w, post(&w, "team", "plat", "")), 37);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .team = "quiet");
     stay(&w, fra_e1, UUID_A, 30000);
     assert_int_equal(pages_to(&w, "http://pager/"), 0);
     assert_int_equal(pages_to(&w, "http://one/"), 1); /* The other team's alert is paged. */
-    assert_answer(&w, ask(&w, "GET", "/api/v1/incidents", "team=plat", ""), 200,
+    assert_answer(&w, api_request(&w, "GET", "/api/v1/incidents", "team=plat", ""), 200,
                   "\"suppressed\":\"silenced\",\"silenced_by\":[{\"id\":\"");
-    assert_answer(&w, ask(&w, "GET", "/api/v1/incidents", "team=plat", ""), 200,
+    assert_answer(&w, api_request(&w, "GET", "/api/v1/incidents", "team=plat", ""), 200,
                   "\"created_by\":\"alice\",\"comment\":\"new disks\"");
-    assert_answer(&w, ask(&w, "GET", "/api/v2/alerts", "filter=team%3D%22plat%22", ""), 200,
+    assert_answer(&w, api_request(&w, "GET", "/api/v2/alerts", "filter=team%3D%22plat%22", ""), 200,
                   "\"state\":\"suppressed\"");
-    assert_answer(&w, ask(&w, "GET", "/api/v2/alerts", "filter=team%3D%22plat%22", ""), 200, id);
+    assert_answer(&w, api_request(&w, "GET", "/api/v2/alerts", "filter=team%3D%22plat%22", ""), 200,
+                  id);
     assert_answer(&w, expire(&w, id), 200, "");
     assert_int_equal(pages_to(&w, "http://pager/"), 1); /* The page is sent immediately. */
     world_clear(&w);
 }
 
-static void what_fires_at_its_end_is_paged_then(void **state)
+static void a_firing_alert_is_paged_when_its_silence_expires(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     deliver_all(&w);
@@ -125,39 +126,40 @@ static void a_silent_site_can_be_silenced(void **state)
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     (void)id_of(&w, post(&w, "site", "fra1", ""));
     advance(&w, 5 * MS_PER_MIN);
     assert_int_equal(count(&w), 1);
-    assert_answer(&w, ask(&w, "GET", "/api/v1/incidents", "", ""), 200,
+    assert_answer(&w, api_request(&w, "GET", "/api/v1/incidents", "", ""), 200,
                   "\"suppressed\":\"silenced\"");
     assert_int_equal(w.sent.n, 0);
     world_clear(&w);
 }
 
-static void it_outlives_a_restart(void **state)
+static void a_silence_survives_a_restart(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     (void)id_of(&w, post(&w, "team", "plat", ""));
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     world_restart(&w);
     stay(&w, fra_e1, UUID_A, 20000);
     assert_int_equal(w.sent.n, 0);
-    assert_answer(&w, ask(&w, "GET", "/api/v2/silences", "", ""), 200, "\"state\":\"active\"");
+    assert_answer(&w, api_request(&w, "GET", "/api/v2/silences", "", ""), 200,
+                  "\"state\":\"active\"");
     world_clear(&w);
 }
 
 /* A silence must be stored before it can suppress a page. */
-static void what_the_store_refuses_silences_nothing(void **state)
+static void a_silence_that_cannot_be_stored_has_no_effect(void **state)
 {
     struct world w;
     uint64_t request;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     w.manual = true;
     request = post(&w, "team", "plat", "");
     assert_int_equal(world_status(&w, request), 0);
@@ -171,7 +173,7 @@ static void what_the_store_refuses_silences_nothing(void **state)
     world_clear(&w);
 }
 
-static void all_nodes_share_it(void **state)
+static void a_silence_is_replicated_to_all_nodes(void **state)
 {
     struct cluster_pair *p = pair_new(TWO, NULL);
     char id[37];
@@ -183,11 +185,11 @@ static void all_nodes_share_it(void **state)
     PAIR_SAY(p, .seq = 1);
     pair_run(p, MS_PER_S);
     assert_int_equal(p->v[0].sent.n + p->v[1].sent.n, 0);
-    assert_answer(&p->v[0], ask(&p->v[0], "GET", "/api/v2/silences", "", ""), 200, id);
+    assert_answer(&p->v[0], api_request(&p->v[0], "GET", "/api/v2/silences", "", ""), 200, id);
     /* g2 created the silence, and g1 expires it. */
     assert_answer(&p->v[0], expire(&p->v[0], id), 200, "");
     pair_run(p, 100);
-    assert_answer(&p->v[1], ask(&p->v[1], "GET", "/api/v2/silences", "", ""), 200,
+    assert_answer(&p->v[1], api_request(&p->v[1], "GET", "/api/v2/silences", "", ""), 200,
                   "\"state\":\"expired\"");
     pair_free(p);
 }
@@ -199,7 +201,7 @@ static void all_nodes_share_it(void **state)
               "- {name: quiet, owns: ['team=\"quiet\"'], roles: {primary: pair},\n" \
               "   members: [" quiet "]}\n" POLICIES "rules: []\n"
 
-static void send_config(struct world *w, const char *text)
+static void reload(struct world *w, const char *text)
 {
     struct engine_input in = {.kind = ENGINE_CONFIG};
 
@@ -209,7 +211,7 @@ static void send_config(struct world *w, const char *text)
 }
 
 /* Returns the newest silence mirror as it is sent to the edges. */
-static const char *told(struct world *w)
+static const char *last_silence_mirror(struct world *w)
 {
     const struct mirror *m = mirror_own_last(real(w));
 
@@ -218,7 +220,7 @@ static const char *told(struct world *w)
     return m->text;
 }
 
-static void nobody_silences_another_team(void **state)
+static void a_user_cannot_silence_another_teams_alerts(void **state)
 {
     struct world w;
 
@@ -230,20 +232,21 @@ static void nobody_silences_another_team(void **state)
     login = "quentin";
     (void)id_of(&w, post(&w, "alertname", "A", ""));
     login = "alice";
-    assert_non_null(strstr(told(&w), "\"whole\":true,\"at_edges\":[[[\"=\",\"alertname\",\"A\"],"
-                                     "[\"=\",\"team\",\"quiet\"]]]"));
+    assert_non_null(strstr(last_silence_mirror(&w),
+                           "\"whole\":true,\"at_edges\":[[[\"=\",\"alertname\",\"A\"],"
+                           "[\"=\",\"team\",\"quiet\"]]]"));
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .team = "quiet");
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     assert_int_equal(pages_to(&w, "http://one/"), 0);
     /* After a reload removes the author from a team, the silence stops applying to that team. */
-    send_config(&w, TEAMS_OF("quinn"));
+    reload(&w, TEAMS_OF("quinn"));
     assert_int_equal(pages_to(&w, "http://one/"), 1);
-    assert_non_null(strstr(told(&w), "\"at_edges\":[],\"gone\":[\""));
+    assert_non_null(strstr(last_silence_mirror(&w), "\"at_edges\":[],\"gone\":[\""));
     world_clear(&w);
 }
 
-static void others_silences_are_changed_by_those_who_speak_for_as_many(void **state)
+static void editing_a_silence_requires_the_permissions_of_its_author(void **state)
 {
     struct world w;
     char more[64];
@@ -261,16 +264,17 @@ static void others_silences_are_changed_by_those_who_speak_for_as_many(void **st
 
 static const char *const weekly = ",\"annotations\":{\"repeat_every\":\"1w\"}";
 
-static void planned_work_comes_back(void **state)
+static void a_recurring_silence_repeats_until_it_is_expired(void **state)
 {
     struct world w;
     char id[37];
 
     (void)state;
-    begin(&w);
+    setup(&w);
     memcpy(id, id_of(&w, post(&w, "team", "plat", weekly)), 37);
     advance(&w, 2 * MS_PER_H);
-    assert_answer(&w, ask(&w, "GET", "/api/v2/silences", "", ""), 200, "\"state\":\"pending\"");
+    assert_answer(&w, api_request(&w, "GET", "/api/v2/silences", "", ""), 200,
+                  "\"state\":\"pending\"");
     world_restart(&w);
     grant(&w, fra_e1, UUID_A);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
@@ -285,19 +289,19 @@ static void planned_work_comes_back(void **state)
     assert_answer(&w, expire(&w, id), 200, "");
     assert_int_equal(pages_to(&w, "http://pager/"), 2);
     advance(&w, 7 * MS_PER_DAY);
-    assert_answer(&w, ask(&w, "GET", "/api/v2/silences", "expired=false", ""), 200, "[]");
+    assert_answer(&w, api_request(&w, "GET", "/api/v2/silences", "expired=false", ""), 200, "[]");
     world_clear(&w);
 }
 
 /* A client that does not know about recurrence may edit the current occurrence. That must not
  * cancel the future occurrences. */
-static void a_change_without_a_word_of_its_return_is_for_this_time(void **state)
+static void an_edit_without_recurrence_changes_only_this_occurrence(void **state)
 {
     struct world w;
     char id[37], more[64];
 
     (void)state;
-    begin(&w);
+    setup(&w);
     memcpy(id, id_of(&w, post(&w, "team", "plat", weekly)), 37);
     (void)snprintf(more, sizeof(more), ",\"id\":\"%s\"", id);
     advance(&w, MS_PER_MIN);
@@ -315,23 +319,24 @@ static void a_change_without_a_word_of_its_return_is_for_this_time(void **state)
 }
 
 /* The node is down for longer than one occurrence lasts. */
-static void a_node_that_was_away_has_it_back(void **state)
+static void a_recurring_silence_survives_a_long_downtime(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     (void)id_of(&w, post(&w, "team", "plat", weekly));
     w.now.wall_ms += MS_PER_DAY;
     w.now.mono_ms += MS_PER_DAY;
     world_restart(&w);
-    assert_answer(&w, ask(&w, "GET", "/api/v2/silences", "", ""), 200, "\"state\":\"pending\"");
+    assert_answer(&w, api_request(&w, "GET", "/api/v2/silences", "", ""), 200,
+                  "\"state\":\"pending\"");
     world_clear(&w);
 }
 
-static void one_sees_what_silences_do(void **state)
+static void preview_and_list_count_the_affected_alerts(void **state)
 {
-    static const char *const asked =
+    static const char *const preview_body =
         "{\"matchers\":[{\"name\":\"alertname\",\"value\":\"A\",\"isRegex\":false}]," HOUR
         ",\"createdBy\":\"\",\"comment\":\"\"}";
     struct world w;
@@ -342,14 +347,15 @@ static void one_sees_what_silences_do(void **state)
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .team = "quiet");
     login = "quentin";
-    assert_answer(&w, ask(&w, "POST", "/api/v1/silences/preview", "", asked), 200,
+    assert_answer(&w, api_request(&w, "POST", "/api/v1/silences/preview", "", preview_body), 200,
                   "\"alerts\":1,\"of_other_teams\":1,\"at_edges\":true,\"incidents\":[{\"id\":");
-    assert_answer(&w, ask(&w, "GET", "/api/v2/silences", "", ""), 200, "[]"); /* none was made */
-    assert_answer(&w, ask(&w, "POST", "/api/v1/silences/preview", "", "5"), 400, "");
+    assert_answer(&w, api_request(&w, "GET", "/api/v2/silences", "", ""), 200,
+                  "[]"); /* none was made */
+    assert_answer(&w, api_request(&w, "POST", "/api/v1/silences/preview", "", "5"), 400, "");
     (void)id_of(&w, post(&w, "alertname", "A", ""));
-    assert_answer(&w, ask(&w, "GET", "/api/v1/silences", "", ""), 200,
+    assert_answer(&w, api_request(&w, "GET", "/api/v1/silences", "", ""), 200,
                   "\"state\":\"active\",\"matchers\":\"{alertname=\\\"A\\\"}\"");
-    assert_answer(&w, ask(&w, "GET", "/api/v1/silences", "", ""), 200, "\"alerts\":1,");
+    assert_answer(&w, api_request(&w, "GET", "/api/v1/silences", "", ""), 200, "\"alerts\":1,");
     login = "alice";
     world_clear(&w);
 }
@@ -369,7 +375,7 @@ static void on_output(struct world *w, const struct engine_cluster *cluster)
     }
 }
 
-static void a_forgotten_one_is_told_of(void **state)
+static void the_end_of_a_long_silence_is_logged(void **state)
 {
     static const char *const three_days = "{\"matchers\":[" MATCHER(
         "team", "plat") "],\"startsAt\":\"2023-11-14T22:13:20Z\","
@@ -377,29 +383,31 @@ static void a_forgotten_one_is_told_of(void **state)
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     w.on_cluster = on_output;
     reminded = warned = 0;
-    (void)id_of(&w, ask(&w, "POST", "/api/v2/silences", "", three_days));
+    (void)id_of(&w, api_request(&w, "POST", "/api/v2/silences", "", three_days));
     (void)id_of(&w, post(&w, "team", "quiet", "")); /* A one-hour silence gets no reminder. */
     stay(&w, fra_e1, UUID_A, 2 * MS_PER_DAY - MS_PER_MIN);
     assert_int_equal(reminded, 0);
-    assert_answer(&w, ask(&w, "GET", "/api/v1/silences", "", ""), 200, "\"state\":\"active\"");
+    assert_answer(&w, api_request(&w, "GET", "/api/v1/silences", "", ""), 200,
+                  "\"state\":\"active\"");
     stay(&w, fra_e1, UUID_A, 2 * MS_PER_MIN);
     assert_int_equal(reminded, 1);
-    assert_answer(&w, ask(&w, "GET", "/api/v1/silences", "", ""), 200, "\"state\":\"ending\"");
+    assert_answer(&w, api_request(&w, "GET", "/api/v1/silences", "", ""), 200,
+                  "\"state\":\"ending\"");
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     stay(&w, fra_e1, UUID_A, MS_PER_DAY);
     assert_int_equal(reminded, 1);
     assert_int_equal(warned, 1); /* The warning is logged because the alert is still firing. */
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
-    assert_answer(&w, ask(&w, "GET", "/api/v1/silences", "", ""), 200, "\"alerts\":1,");
+    assert_answer(&w, api_request(&w, "GET", "/api/v1/silences", "", ""), 200, "\"alerts\":1,");
     world_clear(&w);
 }
 
 /* The author is notified through their chat receiver, even though another receiver comes first in
  * their notification rules. */
-static void the_author_of_a_long_one_hears_of_its_end(void **state)
+static void the_author_is_notified_when_a_long_silence_ends(void **state)
 {
     static const char *const config = RECEIVERS
         "- {name: talk, slack_configs: [{api_url: 'http://talk/', channel: '#a'}]}\n"
@@ -414,7 +422,7 @@ static void the_author_of_a_long_one_hears_of_its_end(void **state)
     (void)state;
     world_init_config(&w, "g1", config);
     grant(&w, fra_e1, UUID_A);
-    (void)id_of(&w, ask(&w, "POST", "/api/v2/silences", "", three_days));
+    (void)id_of(&w, api_request(&w, "POST", "/api/v2/silences", "", three_days));
     (void)id_of(&w, post(&w, "team", "quiet", "")); /* A one-hour silence gets no notice. */
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     stay(&w, fra_e1, UUID_A, 2 * MS_PER_DAY - MS_PER_MIN);
@@ -436,7 +444,7 @@ static void the_author_of_a_long_one_hears_of_its_end(void **state)
 
 /* The author of a silence that has no effect must find out when creating it, not from a page at
  * night. */
-static void what_silences_nothing_has_an_answer(void **state)
+static void an_ineffective_silence_gets_a_warning_or_an_error(void **state)
 {
     static const struct {
         const char *login, *name, *value, *more;
@@ -476,12 +484,12 @@ static void what_silences_nothing_has_an_answer(void **state)
     world_clear(&w);
 }
 
-static void a_site_that_is_cut_off_hears_of_it_later(void **state)
+static void a_new_silence_warns_about_partitioned_sites(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     SAY(&w, ams_e1, UUID_B, .seq = 1);
     assert_null(strstr(world_answer(&w, post(&w, "team", "plat", ""))->body, "warning"));
@@ -491,7 +499,7 @@ static void a_site_that_is_cut_off_hears_of_it_later(void **state)
     world_clear(&w);
 }
 
-static void each_request_has_its_answer(void **state)
+static void each_request_returns_the_expected_status(void **state)
 {
     static const struct {
         const char *method, *path, *query, *body;
@@ -525,12 +533,13 @@ static void each_request_has_its_answer(void **state)
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     (void)id_of(&w, post(&w, "team", "plat", ""));
     for (size_t n = 0; n < ARRAY_SIZE(cases); n++)
-        assert_answer(&w, ask(&w, cases[n].method, cases[n].path, cases[n].query, cases[n].body),
-                      cases[n].status, cases[n].text);
-    assert_answer(&w, ask(&w, "GET", "/metrics", "", ""), 200,
+        assert_answer(
+            &w, api_request(&w, cases[n].method, cases[n].path, cases[n].query, cases[n].body),
+            cases[n].status, cases[n].text);
+    assert_answer(&w, api_request(&w, "GET", "/metrics", "", ""), 200,
                   "tocsin_global_silences{state=\"active\"} 1");
     world_clear(&w);
 }
@@ -538,23 +547,23 @@ static void each_request_has_its_answer(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_site_that_is_cut_off_hears_of_it_later),
-        cmocka_unit_test(the_author_of_a_long_one_hears_of_its_end),
-        cmocka_unit_test(what_is_silenced_pages_nobody),
-        cmocka_unit_test(what_fires_at_its_end_is_paged_then),
+        cmocka_unit_test(a_new_silence_warns_about_partitioned_sites),
+        cmocka_unit_test(the_author_is_notified_when_a_long_silence_ends),
+        cmocka_unit_test(a_silenced_alert_is_not_paged),
+        cmocka_unit_test(a_firing_alert_is_paged_when_its_silence_expires),
         cmocka_unit_test(a_silent_site_can_be_silenced),
-        cmocka_unit_test(it_outlives_a_restart),
-        cmocka_unit_test(what_the_store_refuses_silences_nothing),
-        cmocka_unit_test(all_nodes_share_it),
-        cmocka_unit_test(nobody_silences_another_team),
-        cmocka_unit_test(others_silences_are_changed_by_those_who_speak_for_as_many),
-        cmocka_unit_test(planned_work_comes_back),
-        cmocka_unit_test(a_change_without_a_word_of_its_return_is_for_this_time),
-        cmocka_unit_test(a_node_that_was_away_has_it_back),
-        cmocka_unit_test(one_sees_what_silences_do),
-        cmocka_unit_test(a_forgotten_one_is_told_of),
-        cmocka_unit_test(what_silences_nothing_has_an_answer),
-        cmocka_unit_test(each_request_has_its_answer),
+        cmocka_unit_test(a_silence_survives_a_restart),
+        cmocka_unit_test(a_silence_that_cannot_be_stored_has_no_effect),
+        cmocka_unit_test(a_silence_is_replicated_to_all_nodes),
+        cmocka_unit_test(a_user_cannot_silence_another_teams_alerts),
+        cmocka_unit_test(editing_a_silence_requires_the_permissions_of_its_author),
+        cmocka_unit_test(a_recurring_silence_repeats_until_it_is_expired),
+        cmocka_unit_test(an_edit_without_recurrence_changes_only_this_occurrence),
+        cmocka_unit_test(a_recurring_silence_survives_a_long_downtime),
+        cmocka_unit_test(preview_and_list_count_the_affected_alerts),
+        cmocka_unit_test(the_end_of_a_long_silence_is_logged),
+        cmocka_unit_test(an_ineffective_silence_gets_a_warning_or_an_error),
+        cmocka_unit_test(each_request_returns_the_expected_status),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

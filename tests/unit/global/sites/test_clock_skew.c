@@ -2,10 +2,10 @@
 #include "global/core/sites/clock_skew.h"
 #include "tests/unit/global/incident_world.h"
 
-static const int64_t off_ms[] = {-3 * MS_PER_H, -10 * MS_PER_MIN, 10 * MS_PER_MIN, 3 * MS_PER_H};
+static const int64_t skews_ms[] = {-3 * MS_PER_H, -10 * MS_PER_MIN, 10 * MS_PER_MIN, 3 * MS_PER_H};
 
 /* Sends a heartbeat from an edge whose clock is `ahead_ms` ahead of the node's system clock. */
-static void beat(struct world *w, struct peer peer, const char *uuid, int64_t ahead_ms)
+static void send_heartbeat(struct world *w, struct peer peer, const char *uuid, int64_t ahead_ms)
 {
     char more[100];
 
@@ -14,53 +14,53 @@ static void beat(struct world *w, struct peer peer, const char *uuid, int64_t ah
     (void)world_beat(w, peer, uuid, 0, more);
 }
 
-static void beat_for(struct world *w, int64_t ms, int64_t fra_e1_ms, int64_t others_ms)
+static void run_with_skew(struct world *w, int64_t ms, int64_t fra_e1_ms, int64_t others_ms)
 {
     for (int64_t end = w->now.mono_ms + ms; w->now.mono_ms < end; advance(w, 10 * MS_PER_S)) {
-        beat(w, fra_e1, UUID_A, fra_e1_ms);
-        beat(w, fra_e2, UUID_B, others_ms);
-        beat(w, ams_e1, UUID_C, others_ms);
+        send_heartbeat(w, fra_e1, UUID_A, fra_e1_ms);
+        send_heartbeat(w, fra_e2, UUID_B, others_ms);
+        send_heartbeat(w, ams_e1, UUID_C, others_ms);
     }
 }
 
-static void begin(struct world *w)
+static void setup(struct world *w)
 {
     world_init_config(w, "g1", ONE);
 }
 
-static void an_edge_with_another_time_is_named(void **state)
+static void an_edge_with_a_wrong_clock_opens_an_incident(void **state)
 {
     (void)state;
-    for (size_t i = 0; i < ARRAY_SIZE(off_ms); i++) {
+    for (size_t i = 0; i < ARRAY_SIZE(skews_ms); i++) {
         struct world w;
 
-        begin(&w);
-        beat_for(&w, MS_PER_MIN, 0, 0);
+        setup(&w);
+        run_with_skew(&w, MS_PER_MIN, 0, 0);
         assert_int_equal(count(&w), 0);
-        beat_for(&w, 2 * MS_PER_MIN, off_ms[i], 0);
+        run_with_skew(&w, 2 * MS_PER_MIN, skews_ms[i], 0);
         assert_int_equal(count(&w), 1);
         assert_string_equal(newest(&w)->title, "TocsinClockWrong fra1/e1");
         assert_int_equal(clocks_corrected_ms(real(&w)), 0);
         assert_false(newest(&w)->resolved);
-        beat_for(&w, MS_PER_MIN, 0, 0);
+        run_with_skew(&w, MS_PER_MIN, 0, 0);
         assert_true(newest(&w)->resolved);
         world_clear(&w);
     }
 }
 
 /* The node adopts the time of the majority, so the times that it reports are correct. */
-static void a_node_with_another_time_goes_by_the_edges(void **state)
+static void a_node_with_a_wrong_clock_adopts_the_time_of_the_edges(void **state)
 {
     (void)state;
-    for (size_t i = 0; i < ARRAY_SIZE(off_ms); i++) {
+    for (size_t i = 0; i < ARRAY_SIZE(skews_ms); i++) {
         struct world w;
 
-        begin(&w);
-        beat_for(&w, 2 * MS_PER_MIN, off_ms[i], off_ms[i]);
-        assert_int_equal(node_now(real(&w)).wall_ms, w.now.wall_ms + off_ms[i]);
+        setup(&w);
+        run_with_skew(&w, 2 * MS_PER_MIN, skews_ms[i], skews_ms[i]);
+        assert_int_equal(node_now(real(&w)).wall_ms, w.now.wall_ms + skews_ms[i]);
         assert_int_equal(count(&w), 1);
         assert_string_equal(newest(&w)->title, "TocsinClockWrong g1");
-        beat_for(&w, MS_PER_MIN, 0, 0);
+        run_with_skew(&w, MS_PER_MIN, 0, 0);
         assert_int_equal(node_now(real(&w)).wall_ms, w.now.wall_ms);
         assert_true(newest(&w)->resolved);
         world_clear(&w);
@@ -68,14 +68,14 @@ static void a_node_with_another_time_goes_by_the_edges(void **state)
 }
 
 /* With only two clocks, there is no way to know which one is right. */
-static void one_edge_does_not_set_the_time(void **state)
+static void a_single_edge_cannot_correct_the_nodes_clock(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     for (unsigned n = 0; n < 10; n++) {
-        beat(&w, fra_e1, UUID_A, MS_PER_H);
+        send_heartbeat(&w, fra_e1, UUID_A, MS_PER_H);
         advance(&w, 10 * MS_PER_S);
     }
     assert_int_equal(clocks_corrected_ms(real(&w)), 0);
@@ -85,13 +85,13 @@ static void one_edge_does_not_set_the_time(void **state)
 }
 
 /* Edges of an earlier version report the clocks of their alert senders. */
-static void alert_senders_do_not_vote(void **state)
+static void the_clocks_of_alert_senders_are_ignored(void **state)
 {
     char more[256];
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     for (int tens = 0; tens < 12; tens++) {
         (void)snprintf(more, sizeof(more),
                        ",\"wall_ms\":%ld,\"sources\":[{\"name\":\"00000000000000a1\",\"ahead_ms\":"
@@ -109,10 +109,10 @@ static void alert_senders_do_not_vote(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_edge_with_another_time_is_named),
-        cmocka_unit_test(a_node_with_another_time_goes_by_the_edges),
-        cmocka_unit_test(one_edge_does_not_set_the_time),
-        cmocka_unit_test(alert_senders_do_not_vote),
+        cmocka_unit_test(an_edge_with_a_wrong_clock_opens_an_incident),
+        cmocka_unit_test(a_node_with_a_wrong_clock_adopts_the_time_of_the_edges),
+        cmocka_unit_test(a_single_edge_cannot_correct_the_nodes_clock),
+        cmocka_unit_test(the_clocks_of_alert_senders_are_ignored),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

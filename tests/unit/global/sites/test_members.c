@@ -3,7 +3,7 @@
 #include "global/core/digest.h"
 #include "tests/unit/global/fixture.h"
 
-static uint64_t say_row(struct world *w, uint64_t seq, const char *fields)
+static uint64_t send_row(struct world *w, uint64_t seq, const char *fields)
 {
     char row[512];
 
@@ -13,7 +13,7 @@ static uint64_t say_row(struct world *w, uint64_t seq, const char *fields)
     return world_batch(w, fra_e1, UUID_A, 1, "backlog", false, seq, seq, row, "");
 }
 
-static void test_changes(void **state)
+static void test_each_row_reports_the_expected_change(void **state)
 {
     static const struct {
         const char *fields;
@@ -38,7 +38,7 @@ static void test_changes(void **state)
     world_init(&w);
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         memset(&heard, 0, sizeof(heard));
-        assert_answer(&w, say_row(&w, i + 1, cases[i].fields), 200, "cursor");
+        assert_answer(&w, send_row(&w, i + 1, cases[i].fields), 200, "cursor");
         for (size_t c = 0; c < ARRAY_SIZE(heard.changes); c++)
             assert_int_equal(heard.changes[c], c == cases[i].want);
     }
@@ -46,7 +46,7 @@ static void test_changes(void **state)
 }
 
 /* Starts a node and has two edges of one site report the same firing alert. */
-static void two_edges(struct world *w)
+static void setup_two_edges(struct world *w)
 {
     world_init(w);
     (void)world_say(w, fra_e1, UUID_A, 1, 7, "firing");
@@ -61,7 +61,7 @@ static void keep_second_alive(struct world *w, int64_t until_mono_ms, uint64_t h
     }
 }
 
-static bool held(struct world *w)
+static bool keeps_incident_open(struct world *w)
 {
     struct member *m = world_member(w, UUID_A, 7);
 
@@ -75,50 +75,50 @@ static void test_dead_stream_is_released_by_a_later_resolve(void **state)
     int64_t t;
 
     (void)state;
-    two_edges(&w);
+    setup_two_edges(&w);
     t = w.now.mono_ms;
     keep_second_alive(&w, t + 50000, 1);
     (void)world_say(&w, fra_e2, UUID_B, 2, 7, "resolved");
     keep_second_alive(&w, t + 89999, 2);
-    assert_true(held(&w)); /* The first edge may still be alive. */
+    assert_true(keeps_incident_open(&w)); /* The first edge may still be alive. */
     keep_second_alive(&w, t + 90000, 2);
-    assert_false(held(&w));
+    assert_false(keeps_incident_open(&w));
     assert_int_equal(heard.changes[MEMBER_RELEASED], 1);
     world_restart(&w);
     keep_second_alive(&w, t + 90500, 2);
-    assert_false(held(&w));
+    assert_false(keeps_incident_open(&w));
     /* The first edge reconnects, so its report counts again. */
     (void)world_beat(&w, fra_e1, UUID_A, 1, "");
-    assert_true(held(&w));
+    assert_true(keeps_incident_open(&w));
     assert_int_equal(heard.changes[MEMBER_HELD], 1);
     world_clear(&w);
 }
 
-static void test_resolve_after_the_silence_began(void **state)
+static void test_resolve_releases_an_already_silent_stream(void **state)
 {
     struct world w;
     int64_t t;
 
     (void)state;
-    two_edges(&w);
+    setup_two_edges(&w);
     t = w.now.mono_ms;
     keep_second_alive(&w, t + 200000, 1);
-    assert_true(held(&w));
+    assert_true(keeps_incident_open(&w));
     (void)world_say(&w, fra_e2, UUID_B, 2, 7, "resolved");
-    assert_false(held(&w));
+    assert_false(keeps_incident_open(&w));
     assert_int_equal(heard.changes[MEMBER_RELEASED], 1);
     world_clear(&w);
 }
 
 /* In a batch from an edge that was partitioned, only the final state of the alert counts, not the
  * intermediate states. */
-static void test_a_batch_releases_as_a_whole(void **state)
+static void test_only_the_final_state_of_a_batch_releases(void **state)
 {
     struct world w;
     struct buf rows;
 
     (void)state;
-    two_edges(&w);
+    setup_two_edges(&w);
     keep_second_alive(&w, w.now.mono_ms + 200000, 1);
     buf_init(&rows, 0);
     row_text(&rows, 2, 7, 1, "resolved");
@@ -129,99 +129,99 @@ static void test_a_batch_releases_as_a_whole(void **state)
                   "cursor");
     buf_clear(&rows);
     assert_int_equal(heard.changes[MEMBER_RELEASED], 0);
-    assert_true(held(&w));
+    assert_true(keeps_incident_open(&w));
     (void)world_say(&w, fra_e2, UUID_B, 6, 7, "resolved");
-    assert_false(held(&w));
+    assert_false(keeps_incident_open(&w));
     world_clear(&w);
 }
 
 /* Over a slow link, the resolve arrives in one batch and the new firing in a later one. */
-static void test_a_backlog_releases_as_a_whole(void **state)
+static void test_only_the_final_state_of_a_backlog_releases(void **state)
 {
     struct world w;
 
     (void)state;
-    two_edges(&w);
+    setup_two_edges(&w);
     world_run_to(&w, w.now.mono_ms + 200000);
     /* The row arrives before the edge's first heartbeat. */
     (void)world_say(&w, fra_e2, UUID_B, 2, 7, "resolved");
-    assert_true(held(&w));
+    assert_true(keeps_incident_open(&w));
     (void)world_beat(&w, fra_e2, UUID_B, 4, "");
-    assert_true(held(&w));
+    assert_true(keeps_incident_open(&w));
     (void)world_say(&w, fra_e2, UUID_B, 3, 7, "firing");
-    assert_true(held(&w));
+    assert_true(keeps_incident_open(&w));
     (void)world_say(&w, fra_e2, UUID_B, 4, 7, "resolved");
-    assert_false(held(&w));
+    assert_false(keeps_incident_open(&w));
     assert_int_equal(heard.changes[MEMBER_RELEASED], 1);
     world_clear(&w);
 }
 
 /* A member stays released even if the edge that reported the resolve restarts or goes silent. */
-static void test_what_is_released_stays_so(void **state)
+static void test_a_released_member_stays_released(void **state)
 {
     struct world w;
 
     (void)state;
-    two_edges(&w);
+    setup_two_edges(&w);
     keep_second_alive(&w, w.now.mono_ms + 200000, 1);
     (void)world_say(&w, fra_e2, UUID_B, 2, 7, "resolved");
-    assert_false(held(&w));
+    assert_false(keeps_incident_open(&w));
     for (int restarts = 0; restarts < 2; restarts++) {
         assert_answer(&w,
                       world_post(&w, fra_e2, "heartbeats",
                                  "{\"v\":1,\"stream\":\"" UUID_B
                                  "\",\"epoch\":1,\"high\":2,\"settled\":false}"),
                       200, "token");
-        assert_false(held(&w));
+        assert_false(keeps_incident_open(&w));
         world_run_to(&w, w.now.mono_ms + 200000);
-        assert_false(held(&w));
+        assert_false(keeps_incident_open(&w));
         world_restart(&w);
-        assert_false(held(&w));
+        assert_false(keeps_incident_open(&w));
     }
     assert_int_equal(heard.changes[MEMBER_HELD], 0);
     (void)world_beat(&w, fra_e1, UUID_A, 1, "");
-    assert_true(held(&w));
+    assert_true(keeps_incident_open(&w));
     world_clear(&w);
 }
 
 /* The second edge reported the resolve before the last heartbeat of the dead edge, so the most
  * recent report is that the alert is firing. */
-static void test_last_word_stands(void **state)
+static void test_an_earlier_resolve_does_not_release(void **state)
 {
     struct world w;
     int64_t t;
 
     (void)state;
-    two_edges(&w);
+    setup_two_edges(&w);
     t = w.now.mono_ms;
     (void)world_say(&w, fra_e2, UUID_B, 2, 7, "resolved");
     world_run_to(&w, t + 10000);
     (void)world_beat(&w, fra_e1, UUID_A, 1, "");
     keep_second_alive(&w, t + 300000, 2);
     assert_true(world_member(&w, UUID_A, 7)->stream->silent);
-    assert_true(held(&w));
+    assert_true(keeps_incident_open(&w));
     world_restart(&w);
     keep_second_alive(&w, t + 600000, 2);
-    assert_true(held(&w));
+    assert_true(keeps_incident_open(&w));
     world_clear(&w);
 }
 
 /* The node restarts before the dead stream has been declared silent. */
-static void test_doubt_survives_a_restart(void **state)
+static void test_a_pending_release_survives_a_restart(void **state)
 {
     struct world w;
     int64_t t;
 
     (void)state;
-    two_edges(&w);
+    setup_two_edges(&w);
     t = w.now.mono_ms;
     keep_second_alive(&w, t + 50000, 1);
     (void)world_say(&w, fra_e2, UUID_B, 2, 7, "resolved");
     world_restart(&w);
     keep_second_alive(&w, t + 139999, 2);
-    assert_true(held(&w));
+    assert_true(keeps_incident_open(&w));
     keep_second_alive(&w, t + 140000, 2);
-    assert_false(held(&w));
+    assert_false(keeps_incident_open(&w));
     world_clear(&w);
 }
 
@@ -231,7 +231,7 @@ static void test_unsettled_stream_releases_nothing(void **state)
     int64_t t;
 
     (void)state;
-    two_edges(&w);
+    setup_two_edges(&w);
     t = w.now.mono_ms;
     keep_second_alive(&w, t + 50000, 1);
     (void)world_say(&w, fra_e2, UUID_B, 2, 7, "resolved");
@@ -242,14 +242,14 @@ static void test_unsettled_stream_releases_nothing(void **state)
                              "\",\"epoch\":1,\"high\":2,\"settled\":false}"),
                   200, "token");
     world_run_to(&w, t + 95000);
-    assert_true(held(&w));
+    assert_true(keeps_incident_open(&w));
     keep_second_alive(&w, t + 100000, 2); /* The second edge is settled again. */
-    assert_false(held(&w));
+    assert_false(keeps_incident_open(&w));
     world_clear(&w);
 }
 
 /* A stream that never reported the alert cannot release it. */
-static void test_stranger_releases_nothing(void **state)
+static void test_stream_without_the_alert_releases_nothing(void **state)
 {
     struct world w;
 
@@ -257,12 +257,12 @@ static void test_stranger_releases_nothing(void **state)
     world_init(&w);
     (void)world_say(&w, fra_e1, UUID_A, 1, 7, "firing");
     keep_second_alive(&w, w.now.mono_ms + 300000, 0);
-    assert_true(held(&w));
+    assert_true(keeps_incident_open(&w));
     world_clear(&w);
 }
 
 /* The edge loses its database and reconnects with a new stream. */
-static void test_new_store_of_the_same_node(void **state)
+static void test_new_stream_of_the_same_edge_releases_old_members(void **state)
 {
     struct world w;
 
@@ -272,17 +272,17 @@ static void test_new_store_of_the_same_node(void **state)
     (void)world_say(&w, fra_e1, UUID_A, 2, 8, "firing");
     (void)world_say(&w, fra_e1, UUID_C, 1, 8, "firing");
     world_run_to(&w, w.now.mono_ms + 90000);
-    assert_true(held(&w));
+    assert_true(keeps_incident_open(&w));
     (void)world_beat(&w, fra_e1, UUID_C, 2, ""); /* One row has not arrived yet. */
-    assert_true(held(&w));
+    assert_true(keeps_incident_open(&w));
     (void)world_beat(&w, fra_e1, UUID_C, 1, "");
-    assert_false(held(&w));
+    assert_false(keeps_incident_open(&w));
     /* The new stream also reports alert 8 as firing. */
     assert_true(world_member(&w, UUID_A, 8)->holds_open);
     world_clear(&w);
 }
 
-static void test_registers_come_back(void **state)
+static void test_members_are_restored_after_a_restart(void **state)
 {
     struct world w;
     uint64_t digest;
@@ -290,11 +290,11 @@ static void test_registers_come_back(void **state)
 
     (void)state;
     world_init(&w);
-    (void)say_row(&w, 1,
-                  "\"episode\":1,\"state\":\"firing\",\"suppressed\":\"silence:é\",\"labels\":{"
-                  "\"alertname\":\"A\",\"b\":\"<\\u0000\\\"\"},\"annotations\":{\"s\":\"t\"},"
-                  "\"generator_url\":\"http://x/?a=b&c\",\"starts_at_ms\":5,\"first_seen_ms\":6,"
-                  "\"transitions\":3");
+    (void)send_row(&w, 1,
+                   "\"episode\":1,\"state\":\"firing\",\"suppressed\":\"silence:é\",\"labels\":{"
+                   "\"alertname\":\"A\",\"b\":\"<\\u0000\\\"\"},\"annotations\":{\"s\":\"t\"},"
+                   "\"generator_url\":\"http://x/?a=b&c\",\"starts_at_ms\":5,\"first_seen_ms\":6,"
+                   "\"transitions\":3");
     digest = global_digest_alerts(world_global(&w));
     world_restart(&w);
     assert_true(global_digest_alerts(world_global(&w)) == digest);
@@ -307,7 +307,7 @@ static void test_registers_come_back(void **state)
     world_clear(&w);
 }
 
-static void test_orphans_go_after_an_hour(void **state)
+static void test_orphaned_members_are_deleted_after_an_hour(void **state)
 {
     struct world w;
 
@@ -327,7 +327,7 @@ static void test_orphans_go_after_an_hour(void **state)
     world_clear(&w);
 }
 
-static void test_damaged_rows_are_left_out(void **state)
+static void test_damaged_rows_are_skipped(void **state)
 {
     static const struct {
         uint32_t kind;
@@ -362,27 +362,27 @@ static void test_damaged_rows_are_left_out(void **state)
     }
     world_restart(&w);
     assert_int_equal(node_context(world_global(&w))->rows_damaged, ARRAY_SIZE(rows));
-    assert_true(held(&w));
+    assert_true(keeps_incident_open(&w));
     world_clear(&w);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_changes),
+        cmocka_unit_test(test_each_row_reports_the_expected_change),
         cmocka_unit_test(test_dead_stream_is_released_by_a_later_resolve),
-        cmocka_unit_test(test_resolve_after_the_silence_began),
-        cmocka_unit_test(test_a_batch_releases_as_a_whole),
-        cmocka_unit_test(test_a_backlog_releases_as_a_whole),
-        cmocka_unit_test(test_what_is_released_stays_so),
-        cmocka_unit_test(test_last_word_stands),
-        cmocka_unit_test(test_doubt_survives_a_restart),
+        cmocka_unit_test(test_resolve_releases_an_already_silent_stream),
+        cmocka_unit_test(test_only_the_final_state_of_a_batch_releases),
+        cmocka_unit_test(test_only_the_final_state_of_a_backlog_releases),
+        cmocka_unit_test(test_a_released_member_stays_released),
+        cmocka_unit_test(test_an_earlier_resolve_does_not_release),
+        cmocka_unit_test(test_a_pending_release_survives_a_restart),
         cmocka_unit_test(test_unsettled_stream_releases_nothing),
-        cmocka_unit_test(test_stranger_releases_nothing),
-        cmocka_unit_test(test_new_store_of_the_same_node),
-        cmocka_unit_test(test_registers_come_back),
-        cmocka_unit_test(test_orphans_go_after_an_hour),
-        cmocka_unit_test(test_damaged_rows_are_left_out),
+        cmocka_unit_test(test_stream_without_the_alert_releases_nothing),
+        cmocka_unit_test(test_new_stream_of_the_same_edge_releases_old_members),
+        cmocka_unit_test(test_members_are_restored_after_a_restart),
+        cmocka_unit_test(test_orphaned_members_are_deleted_after_an_hour),
+        cmocka_unit_test(test_damaged_rows_are_skipped),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -4,8 +4,8 @@
 #include "global/core/sites/paging_duty.h"
 #include "tests/unit/global/fixture.h"
 
-static uint64_t echo(struct world *w, struct peer peer, const char *uuid, const char *node,
-                     const char *boot, int64_t mono_ms)
+static uint64_t send_echo(struct world *w, struct peer peer, const char *uuid, const char *node,
+                          const char *boot, int64_t mono_ms)
 {
     char more[256];
 
@@ -22,7 +22,7 @@ static int64_t duty_of(struct world *w, const char *site)
     return s != NULL ? duty_until(world_global(w), s) : 0;
 }
 
-static void test_token_and_term(void **state)
+static void test_echoed_token_grants_duty_for_one_term(void **state)
 {
     struct world w;
     int64_t t;
@@ -37,14 +37,14 @@ static void test_token_and_term(void **state)
     assert_int_equal(duty_of(&w, "fra1"), 0);
     /* The term starts when the token was issued, regardless of when the echo arrives. */
     world_run_to(&w, t + 12000);
-    (void)echo(&w, fra_e1, UUID_A, "g1", BOOT, t);
+    (void)send_echo(&w, fra_e1, UUID_A, "g1", BOOT, t);
     assert_int_equal(duty_of(&w, "fra1"), t + DUTY_LEASE_MS);
     assert_int_equal(w.last_duty_until, t + DUTY_LEASE_MS);
     assert_int_equal(heard.duty, 1);
     assert_int_equal(w.wake, t + DUTY_LEASE_MS);
     /* An older echo that arrives out of order does not shorten the term. */
-    (void)echo(&w, fra_e1, UUID_A, "g1", BOOT, t + 10000);
-    (void)echo(&w, fra_e1, UUID_A, "g1", BOOT, t + 5000);
+    (void)send_echo(&w, fra_e1, UUID_A, "g1", BOOT, t + 10000);
+    (void)send_echo(&w, fra_e1, UUID_A, "g1", BOOT, t + 5000);
     assert_int_equal(duty_of(&w, "fra1"), t + 10000 + DUTY_LEASE_MS);
     world_run_to(&w, t + 39999);
     assert_int_equal(duty_of(&w, "fra1"), t + 40000);
@@ -56,7 +56,7 @@ static void test_token_and_term(void **state)
     world_clear(&w);
 }
 
-static void test_echoes_that_count_for_nothing(void **state)
+static void test_invalid_echoes_grant_no_duty(void **state)
 {
     struct world w;
     int64_t t;
@@ -64,47 +64,47 @@ static void test_echoes_that_count_for_nothing(void **state)
     (void)state;
     world_init(&w);
     t = w.now.mono_ms;
-    assert_answer(&w, echo(&w, fra_e1, UUID_A, "g2", BOOT, t), 200, "token");
-    assert_answer(&w, echo(&w, fra_e1, UUID_A, "g1", "b007b007b007b00", t), 200, "token");
-    assert_answer(&w, echo(&w, fra_e1, UUID_A, "g1", BOOT, t + 1), 200, "token");
-    assert_answer(&w, echo(&w, fra_e1, UUID_A, "g1", BOOT, t - DUTY_LEASE_MS), 200, "token");
-    assert_answer(&w, echo(&w, fra_e1, UUID_A, "g1", BOOT, -1), 200, "token");
-    assert_answer(&w, echo(&w, fra_e1, UUID_A, "g1", BOOT, INT64_MAX), 200, "token");
+    assert_answer(&w, send_echo(&w, fra_e1, UUID_A, "g2", BOOT, t), 200, "token");
+    assert_answer(&w, send_echo(&w, fra_e1, UUID_A, "g1", "b007b007b007b00", t), 200, "token");
+    assert_answer(&w, send_echo(&w, fra_e1, UUID_A, "g1", BOOT, t + 1), 200, "token");
+    assert_answer(&w, send_echo(&w, fra_e1, UUID_A, "g1", BOOT, t - DUTY_LEASE_MS), 200, "token");
+    assert_answer(&w, send_echo(&w, fra_e1, UUID_A, "g1", BOOT, -1), 200, "token");
+    assert_answer(&w, send_echo(&w, fra_e1, UUID_A, "g1", BOOT, INT64_MAX), 200, "token");
     assert_int_equal(duty_of(&w, "fra1"), 0);
     assert_int_equal(w.ledger[LEDGER_DUTY], 0);
     assert_int_equal(refusal_count(world_global(&w), REFUSED_ECHO), 6);
     world_clear(&w);
 }
 
-static void test_new_boot_holds_nothing(void **state)
+static void test_duty_does_not_survive_a_restart(void **state)
 {
     struct world w;
 
     (void)state;
     world_init(&w);
-    (void)echo(&w, fra_e1, UUID_A, "g1", BOOT, w.now.mono_ms);
+    (void)send_echo(&w, fra_e1, UUID_A, "g1", BOOT, w.now.mono_ms);
     assert_true(duty_of(&w, "fra1") > w.now.mono_ms);
     world_restart(&w);
     assert_int_equal(duty_of(&w, "fra1"), 0);
-    (void)echo(&w, fra_e1, UUID_A, "g1", BOOT, w.now.mono_ms);
+    (void)send_echo(&w, fra_e1, UUID_A, "g1", BOOT, w.now.mono_ms);
     assert_int_equal(duty_of(&w, "fra1"), 0);
     world_clear(&w);
 }
 
 /* An edge that runs on a copy of its database with an older epoch cannot grant paging duty. */
-static void test_fenced_copy_grants_nothing(void **state)
+static void test_edge_with_an_old_epoch_cannot_grant_duty(void **state)
 {
     struct world w;
 
     (void)state;
     world_init(&w);
     (void)world_batch(&w, fra_e1, UUID_A, 2, "backlog", false, 1, 1, "", "[1,1]");
-    assert_answer(&w, echo(&w, fra_e1, UUID_A, "g1", BOOT, w.now.mono_ms), 200, "\"epoch\":2");
+    assert_answer(&w, send_echo(&w, fra_e1, UUID_A, "g1", BOOT, w.now.mono_ms), 200, "\"epoch\":2");
     assert_int_equal(duty_of(&w, "fra1"), 0);
     world_clear(&w);
 }
 
-static void test_stop_releases(void **state)
+static void test_shutdown_releases_duty(void **state)
 {
     struct engine_input stop = {.kind = ENGINE_STOP};
     struct world w;
@@ -113,17 +113,17 @@ static void test_stop_releases(void **state)
     (void)state;
     world_init(&w);
     t = w.now.mono_ms;
-    assert_answer(&w, echo(&w, fra_e1, UUID_A, "g1", BOOT, t), 200, "\"released\":false");
+    assert_answer(&w, send_echo(&w, fra_e1, UUID_A, "g1", BOOT, t), 200, "\"released\":false");
     world_step(&w, &stop);
     assert_int_equal(duty_of(&w, "fra1"), 0);
     world_run_to(&w, w.now.mono_ms + MS_PER_S); /* The edge does not poll during this time. */
     assert_int_equal(heard.duty, 2);
-    assert_answer(&w, echo(&w, fra_e1, UUID_A, "g1", BOOT, t), 200, "\"released\":true");
+    assert_answer(&w, send_echo(&w, fra_e1, UUID_A, "g1", BOOT, t), 200, "\"released\":true");
     assert_int_equal(duty_of(&w, "fra1"), 0);
     world_clear(&w);
 }
 
-static void test_what_streams_say_of_each_other(void **state)
+static void test_heartbeats_report_the_holder_and_live_nodes(void **state)
 {
     struct world w;
     struct global *g;
@@ -145,7 +145,7 @@ static void test_what_streams_say_of_each_other(void **state)
     world_run_to(&w, w.now.mono_ms + 1001);
     assert_false(global_peer_alive(g, STR("g2")));
     /* The node's own grant takes precedence over what other edges report. */
-    (void)echo(&w, fra_e1, UUID_A, "g1", BOOT, w.now.mono_ms);
+    (void)send_echo(&w, fra_e1, UUID_A, "g1", BOOT, w.now.mono_ms);
     assert_str_eq(duty_holder(g, site_find(g, STR("fra1"))), "g1");
     /* The holder that a stream reported expires after one term. */
     world_run_to(&w, w.now.mono_ms + DUTY_LEASE_MS);
@@ -153,7 +153,7 @@ static void test_what_streams_say_of_each_other(void **state)
     world_clear(&w);
 }
 
-static void test_who_grants(void **state)
+static void test_heartbeats_report_the_granting_edge(void **state)
 {
     struct world w;
     struct site *site;
@@ -172,7 +172,7 @@ static void test_who_grants(void **state)
     world_clear(&w);
 }
 
-static void test_bad_heartbeats(void **state)
+static void test_malformed_heartbeats_are_rejected(void **state)
 {
     static const char *const bodies[] = {
         "{\"v\":1,\"stream\":\"" UUID_A "\",\"epoch\":-1}",
@@ -200,14 +200,14 @@ static void test_bad_heartbeats(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_token_and_term),
-        cmocka_unit_test(test_echoes_that_count_for_nothing),
-        cmocka_unit_test(test_new_boot_holds_nothing),
-        cmocka_unit_test(test_fenced_copy_grants_nothing),
-        cmocka_unit_test(test_stop_releases),
-        cmocka_unit_test(test_what_streams_say_of_each_other),
-        cmocka_unit_test(test_who_grants),
-        cmocka_unit_test(test_bad_heartbeats),
+        cmocka_unit_test(test_echoed_token_grants_duty_for_one_term),
+        cmocka_unit_test(test_invalid_echoes_grant_no_duty),
+        cmocka_unit_test(test_duty_does_not_survive_a_restart),
+        cmocka_unit_test(test_edge_with_an_old_epoch_cannot_grant_duty),
+        cmocka_unit_test(test_shutdown_releases_duty),
+        cmocka_unit_test(test_heartbeats_report_the_holder_and_live_nodes),
+        cmocka_unit_test(test_heartbeats_report_the_granting_edge),
+        cmocka_unit_test(test_malformed_heartbeats_are_rejected),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,7 +1,7 @@
 /* Tests when sites and streams are declared silent, and the limits on the number of streams. */
 #include "tests/unit/global/fixture.h"
 
-static void test_silent_at_90_s_not_before(void **state)
+static void test_site_is_silent_after_exactly_90_seconds(void **state)
 {
     struct world w;
     int64_t t;
@@ -26,7 +26,7 @@ static void test_silent_at_90_s_not_before(void **state)
     world_clear(&w);
 }
 
-static void test_one_live_stream_keeps_the_site(void **state)
+static void test_one_live_stream_keeps_the_site_alive(void **state)
 {
     struct world w;
     int64_t t;
@@ -47,7 +47,7 @@ static void test_one_live_stream_keeps_the_site(void **state)
 }
 
 /* A restart resets the silence timer, and does not report an already silent site again. */
-static void test_restart(void **state)
+static void test_restart_resets_the_silence_timer(void **state)
 {
     struct world w;
     int64_t t;
@@ -74,7 +74,7 @@ static void test_restart(void **state)
 
 /* The node was suspended for minutes and could not receive heartbeats, so the edges get a full
  * timeout to reconnect. */
-static void test_who_stood_still_accuses_nobody(void **state)
+static void test_suspended_node_does_not_declare_sites_silent(void **state)
 {
     struct engine_input tick = {.kind = ENGINE_TICK};
     struct world w;
@@ -94,7 +94,7 @@ static void test_who_stood_still_accuses_nobody(void **state)
 }
 
 /* A silent site does not resolve its alerts. */
-static void test_members_go_stale_only(void **state)
+static void test_members_of_a_silent_site_are_stale_but_not_resolved(void **state)
 {
     struct world w;
 
@@ -122,7 +122,7 @@ static void fill_site(struct world *w, int n)
     }
 }
 
-static void test_streams_are_bounded(void **state)
+static void test_number_of_streams_is_limited(void **state)
 {
     struct world w;
 
@@ -149,12 +149,12 @@ static void test_streams_are_bounded(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_silent_at_90_s_not_before),
-        cmocka_unit_test(test_one_live_stream_keeps_the_site),
-        cmocka_unit_test(test_restart),
-        cmocka_unit_test(test_who_stood_still_accuses_nobody),
-        cmocka_unit_test(test_members_go_stale_only),
-        cmocka_unit_test(test_streams_are_bounded),
+        cmocka_unit_test(test_site_is_silent_after_exactly_90_seconds),
+        cmocka_unit_test(test_one_live_stream_keeps_the_site_alive),
+        cmocka_unit_test(test_restart_resets_the_silence_timer),
+        cmocka_unit_test(test_suspended_node_does_not_declare_sites_silent),
+        cmocka_unit_test(test_members_of_a_silent_site_are_stale_but_not_resolved),
+        cmocka_unit_test(test_number_of_streams_is_limited),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -2,7 +2,7 @@
 #include "global/core/sites/stream_cursors.h"
 #include "tests/lib/test.h"
 
-static struct known known_of(const char *json)
+static struct known parse_positions(const char *json)
 {
     const struct json_view *o = NULL;
     struct arena *a CLEARED_ARENA = arena_new(0);
@@ -13,7 +13,7 @@ static struct known known_of(const char *json)
     return k;
 }
 
-static void assert_text(const struct known *k, const char *want)
+static void assert_json(const struct known *k, const char *want)
 {
     struct json_writer w;
     struct buf b;
@@ -28,7 +28,7 @@ static void assert_text(const struct known *k, const char *want)
 }
 
 /* A position includes the rows up to its cursor and the rows in the windows beyond it. */
-static void a_position_knows_its_rows(void **state)
+static void a_position_includes_its_cursor_and_windows(void **state)
 {
     static const struct {
         const char *stream;
@@ -37,7 +37,7 @@ static void a_position_knows_its_rows(void **state)
     } cases[] = {{"a", 3, 1, true},  {"a", 3, 10, true},  {"a", 3, 11, false}, {"a", 3, 20, true},
                  {"a", 3, 25, true}, {"a", 3, 26, false}, {"a", 2, 99, true},  {"a", 4, 1, false},
                  {"a", 3, 30, true}, {"b", 1, 5, true},   {"b", 1, 6, false},  {"c", 1, 1, false}};
-    struct known k = known_of("{\"a\":[3,10,20,25,30,30],\"b\":[1,5]}");
+    struct known k = parse_positions("{\"a\":[3,10,20,25,30,30],\"b\":[1,5]}");
 
     (void)state;
     for (size_t n = 0; n < ARRAY_SIZE(cases); n++)
@@ -47,7 +47,7 @@ static void a_position_knows_its_rows(void **state)
 }
 
 /* Each case gives two sets of positions and their expected union. */
-static void what_was_known_stays_known(void **state)
+static void merging_positions_yields_their_union(void **state)
 {
     static const struct {
         const char *a, *b, *both;
@@ -64,19 +64,19 @@ static void what_was_known_stays_known(void **state)
     (void)state;
     for (size_t n = 0; n < 2 * ARRAY_SIZE(cases); n++) {
         bool swap = n % 2 == 1;
-        struct known a = known_of(swap ? cases[n / 2].b : cases[n / 2].a);
-        struct known b = known_of(swap ? cases[n / 2].a : cases[n / 2].b);
+        struct known a = parse_positions(swap ? cases[n / 2].b : cases[n / 2].a);
+        struct known b = parse_positions(swap ? cases[n / 2].a : cases[n / 2].b);
 
         known_add_all(&a, &b);
         assert_true(known_has_all(&a, &b));
         if (!swap || a.n == 1)
-            assert_text(&a, cases[n / 2].both);
+            assert_json(&a, cases[n / 2].both);
         known_clear(&a);
         known_clear(&b);
     }
 }
 
-static void the_lowest_of_too_many_windows_is_forgotten(void **state)
+static void the_lowest_window_is_dropped_at_the_limit(void **state)
 {
     struct known k = {0};
 
@@ -89,23 +89,23 @@ static void the_lowest_of_too_many_windows_is_forgotten(void **state)
     known_clear(&k);
 }
 
-static void odd_positions_are_left_out(void **state)
+static void malformed_positions_are_skipped(void **state)
 {
-    struct known k = known_of("{\"a\":[1],\"b\":7,\"c\":[1,\"x\"],\"d\":[1,2,3],\"e\":[1,2],"
-                              "\"a name that is longer than that of a stream\":[1,2]}");
+    struct known k = parse_positions("{\"a\":[1],\"b\":7,\"c\":[1,\"x\"],\"d\":[1,2,3],\"e\":[1,2],"
+                                     "\"a name that is longer than that of a stream\":[1,2]}");
 
     (void)state;
-    assert_text(&k, "{\"k\":{\"e\":[1,2]}}");
+    assert_json(&k, "{\"k\":{\"e\":[1,2]}}");
     known_clear(&k);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_position_knows_its_rows),
-        cmocka_unit_test(what_was_known_stays_known),
-        cmocka_unit_test(the_lowest_of_too_many_windows_is_forgotten),
-        cmocka_unit_test(odd_positions_are_left_out),
+        cmocka_unit_test(a_position_includes_its_cursor_and_windows),
+        cmocka_unit_test(merging_positions_yields_their_union),
+        cmocka_unit_test(the_lowest_window_is_dropped_at_the_limit),
+        cmocka_unit_test(malformed_positions_are_skipped),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

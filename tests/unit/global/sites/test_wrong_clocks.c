@@ -15,7 +15,7 @@
 
 /* Sends a heartbeat to both nodes that gives paging duty to g1. The edge's clock is `ahead_ms`
  * ahead of each node's clock. */
-static void beat(struct cluster_pair *p, struct peer edge, int64_t ahead_ms)
+static void send_heartbeats(struct cluster_pair *p, struct peer edge, int64_t ahead_ms)
 {
     char more[300], body[600];
 
@@ -32,10 +32,10 @@ static void beat(struct cluster_pair *p, struct peer edge, int64_t ahead_ms)
     (void)world_post(&p->v[1], edge, "heartbeats", body);
 }
 
-static void pair_stay(struct cluster_pair *p, struct peer edge, int64_t ahead_ms, int64_t ms)
+static void run_with_duty(struct cluster_pair *p, struct peer edge, int64_t ahead_ms, int64_t ms)
 {
     for (; ms > 0; ms -= 10 * MS_PER_S) {
-        beat(p, edge, ahead_ms);
+        send_heartbeats(p, edge, ahead_ms);
         pair_run(p, 10 * MS_PER_S);
         deliver_all(&p->v[0]);
         deliver_all(&p->v[1]);
@@ -43,7 +43,7 @@ static void pair_stay(struct cluster_pair *p, struct peer edge, int64_t ahead_ms
 }
 
 /* Tries several site names, because the name determines which node is preferred. */
-static void one_node_pages_for_an_edges_clock(void **state)
+static void only_one_node_pages_for_an_edges_wrong_clock(void **state)
 {
     static const char *const sites[] = {"fra1", "ams1", "lon1", "par1", "nyc1", "sin1"};
 
@@ -52,15 +52,15 @@ static void one_node_pages_for_an_edges_clock(void **state)
         struct cluster_pair *p = pair_new(CONFIG, NULL);
         struct peer edge = {sites[i], "e1"};
 
-        pair_stay(p, edge, 0, MS_PER_MIN);
-        pair_stay(p, edge, 10 * MS_PER_MIN, 4 * MS_PER_MIN);
+        run_with_duty(p, edge, 0, MS_PER_MIN);
+        run_with_duty(p, edge, 10 * MS_PER_MIN, 4 * MS_PER_MIN);
         assert_contains(newest(&p->v[0])->title, "TocsinClockWrong");
         assert_int_equal(pages_to(&p->v[0], "http://sre/") + pages_to(&p->v[1], "http://sre/"), 1);
         pair_free(p);
     }
 }
 
-static void a_wish_is_no_repetition_of_an_older_one(void **state)
+static void a_second_escalation_is_not_mistaken_for_a_retry(void **state)
 {
     struct cluster_pair *p = pair_new(CONFIG, NULL);
     uint64_t id;
@@ -68,39 +68,39 @@ static void a_wish_is_no_repetition_of_an_older_one(void **state)
 
     (void)state;
     p->v[1].now.wall_ms += 50 * MS_PER_S;
-    pair_stay(p, fra_e1, 0, 10 * MS_PER_S);
+    run_with_duty(p, fra_e1, 0, 10 * MS_PER_S);
     PAIR_SAY(p, .seq = 1);
-    pair_stay(p, fra_e1, 0, 20 * MS_PER_S);
+    run_with_duty(p, fra_e1, 0, 20 * MS_PER_S);
     (void)act_as(&p->v[1], "alice", "escalate");
-    pair_stay(p, fra_e1, 0, 30 * MS_PER_S);
+    run_with_duty(p, fra_e1, 0, 30 * MS_PER_S);
     step = newest(&p->v[0])->at.step;
     assert_int_equal(step, 1);
     id = act_as(&p->v[0], "alice", "escalate");
-    pair_stay(p, fra_e1, 0, 20 * MS_PER_S);
+    run_with_duty(p, fra_e1, 0, 20 * MS_PER_S);
     assert_int_equal(world_status(&p->v[0], id), 200);
     assert_int_not_equal(newest(&p->v[0])->at.round, 0);
     pair_free(p);
 }
 
 /* The job sends its heartbeats to the node whose clock is behind. */
-static void a_healthy_job_raises_no_alarm(void **state)
+static void a_healthy_job_opens_no_incident_despite_clock_skew(void **state)
 {
     struct cluster_pair *p = pair_new(CONFIG "heartbeats: [{name: backup, every: 2m}]\n", NULL);
 
     (void)state;
     p->v[1].now.wall_ms -= 50 * MS_PER_S;
-    pair_stay(p, fra_e1, 0, MS_PER_MIN);
+    run_with_duty(p, fra_e1, 0, MS_PER_MIN);
     for (int n = 0; n < 10; n++) {
         (void)web(&p->v[1], "POST", "/api/v1/heartbeats/backup", "", "");
-        pair_stay(p, fra_e1, 0, 100 * MS_PER_S);
+        run_with_duty(p, fra_e1, 0, 100 * MS_PER_S);
     }
     assert_int_equal(count(&p->v[0]) + count(&p->v[1]), 0);
-    pair_stay(p, fra_e1, 0, 5 * MS_PER_MIN);
+    run_with_duty(p, fra_e1, 0, 5 * MS_PER_MIN);
     assert_int_equal(count(&p->v[0]), 1);
     pair_free(p);
 }
 
-static void beat_three(struct world *w, int64_t ahead_ms, int64_t ms)
+static void run_with_three_edges(struct world *w, int64_t ahead_ms, int64_t ms)
 {
     const struct peer edges[] = {fra_e1, fra_e2, ams_e1};
     static const char *const uuids[] = {UUID_A, UUID_B, UUID_C};
@@ -121,7 +121,7 @@ static void beat_three(struct world *w, int64_t ahead_ms, int64_t ms)
 }
 
 /* The node's rows hold corrected times, which differ from its system clock. */
-static void an_ack_outlives_a_restart_of_a_machine_that_is_ahead(void **state)
+static void an_ack_survives_a_restart_with_a_fast_system_clock(void **state)
 {
     const struct incident *i;
     struct world w;
@@ -129,14 +129,14 @@ static void an_ack_outlives_a_restart_of_a_machine_that_is_ahead(void **state)
 
     (void)state;
     world_init_config(&w, "g1", ONE);
-    beat_three(&w, -MS_PER_H, 2 * MS_PER_MIN);
+    run_with_three_edges(&w, -MS_PER_H, 2 * MS_PER_MIN);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
-    beat_three(&w, -MS_PER_H, 20 * MS_PER_S);
+    run_with_three_edges(&w, -MS_PER_H, 20 * MS_PER_S);
     (void)act_as(&w, "alice", "ack");
-    beat_three(&w, -MS_PER_H, MS_PER_MIN);
+    run_with_three_edges(&w, -MS_PER_H, MS_PER_MIN);
     world_restart(&w);
     assert_int_equal(clocks_corrected_ms(real(&w)), -MS_PER_H);
-    beat_three(&w, -MS_PER_H, MS_PER_MIN);
+    run_with_three_edges(&w, -MS_PER_H, MS_PER_MIN);
     for (i = incident_first(real(&w)); i != NULL; i = incident_next(i))
         acked += incident_acked(i);
     assert_int_equal(acked, 1);
@@ -144,13 +144,13 @@ static void an_ack_outlives_a_restart_of_a_machine_that_is_ahead(void **state)
 }
 
 /* A stored clock correction is discarded after the system clock has been set. */
-static void a_clock_that_has_been_set_is_believed(void **state)
+static void setting_the_system_clock_discards_the_correction(void **state)
 {
     struct world w;
 
     (void)state;
     world_init_config(&w, "g1", ONE);
-    beat_three(&w, -MS_PER_H, 2 * MS_PER_MIN);
+    run_with_three_edges(&w, -MS_PER_H, 2 * MS_PER_MIN);
     assert_int_equal(clocks_corrected_ms(real(&w)), -MS_PER_H);
     w.now.wall_ms -= MS_PER_H;
     world_restart(&w);
@@ -161,11 +161,11 @@ static void a_clock_that_has_been_set_is_believed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(one_node_pages_for_an_edges_clock),
-        cmocka_unit_test(a_wish_is_no_repetition_of_an_older_one),
-        cmocka_unit_test(a_healthy_job_raises_no_alarm),
-        cmocka_unit_test(an_ack_outlives_a_restart_of_a_machine_that_is_ahead),
-        cmocka_unit_test(a_clock_that_has_been_set_is_believed),
+        cmocka_unit_test(only_one_node_pages_for_an_edges_wrong_clock),
+        cmocka_unit_test(a_second_escalation_is_not_mistaken_for_a_retry),
+        cmocka_unit_test(a_healthy_job_opens_no_incident_despite_clock_skew),
+        cmocka_unit_test(an_ack_survives_a_restart_with_a_fast_system_clock),
+        cmocka_unit_test(setting_the_system_clock_discards_the_correction),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -17,8 +17,8 @@ static const char *id_of(const char *site, const char *alertname)
 /* Posts a journal in which edge `peer` reports that it ran a standby step for alert A of `site`
  * `ago_ms` ago, with the next step due 4 minutes after that. `more` holds extra JSON fields.
  * Returns the HTTP status. */
-static int bring(struct world *w, struct peer peer, const char *site, int64_t ago_ms,
-                 const char *more)
+static int post_standby_record(struct world *w, struct peer peer, const char *site, int64_t ago_ms,
+                               const char *more)
 {
     char body[600];
 
@@ -50,7 +50,7 @@ static void assert_second_step_after(struct world *w, int64_t ms)
     assert_int_equal(pages_to(w, "http://lead/"), 1);
 }
 
-static void the_next_step_waits_as_it_would_have_there(void **state)
+static void the_next_step_waits_for_the_standby_delay(void **state)
 {
     struct arena *a = arena_new(0);
     struct world w;
@@ -58,7 +58,7 @@ static void the_next_step_waits_as_it_would_have_there(void **state)
 
     (void)state;
     page_and_partition(&w);
-    assert_int_equal(bring(&w, fra_e1, "fra1", 60000, PAGED), 200);
+    assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 60000, PAGED), 200);
     due = arena_fmt(a, "\"next_step_at\":\"" STR_FMT "\"",
                     STR_ARG(time_rfc3339_ms(a, w.now.wall_ms + 180000)));
     assert_answer(&w, web(&w, "GET", "/api/v1/incidents", "", ""), 200, due.p);
@@ -73,7 +73,7 @@ static void a_team_that_was_not_paged_yet_is_paged_at_the_reconnect(void **state
 
     (void)state;
     world_init_config(&w, "g1", ONE);
-    assert_int_equal(bring(&w, fra_e1, "fra1", 1000, PAGED), 200);
+    assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 1000, PAGED), 200);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     grant(&w, fra_e1, UUID_A);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
@@ -88,7 +88,7 @@ static void a_requested_step_does_not_wait_for_the_standby_delay(void **state)
 
     (void)state;
     page_and_partition(&w);
-    assert_int_equal(bring(&w, fra_e1, "fra1", 1000, PAGED), 200);
+    assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 1000, PAGED), 200);
     grant(&w, fra_e1, UUID_A);
     assert_answer(&w, act(&w, newest(&w), "escalate", ""), 200, "true");
     assert_int_equal(pages_to(&w, "http://lead/"), 1);
@@ -101,9 +101,10 @@ static void an_ack_that_timed_out_on_standby_stays_ended(void **state)
 
     (void)state;
     page_and_partition(&w);
-    assert_int_equal(bring(&w, fra_e1, "fra1", 1000,
-                           PAGED ",\"ack\":\"a1\",\"ack_by\":\"mia\",\"ack_ago_ms\":30000,"
-                                 "\"ack_timeout_ms\":20000"),
+    assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 1000,
+                                         PAGED
+                                         ",\"ack\":\"a1\",\"ack_by\":\"mia\",\"ack_ago_ms\":30000,"
+                                         "\"ack_timeout_ms\":20000"),
                      200);
     grant(&w, fra_e1, UUID_A);
     assert_int_equal(newest(&w)->acks.n, 1);
@@ -112,13 +113,13 @@ static void an_ack_that_timed_out_on_standby_stays_ended(void **state)
     world_clear(&w);
 }
 
-static void a_page_that_nobody_accepted_holds_up_nothing(void **state)
+static void an_unaccepted_standby_page_does_not_delay_the_first_step(void **state)
 {
     struct world w;
 
     (void)state;
     world_init_config(&w, "g1", ONE);
-    assert_int_equal(bring(&w, fra_e1, "fra1", 0, ""), 200);
+    assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 0, ""), 200);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     grant(&w, fra_e1, UUID_A);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
@@ -128,38 +129,41 @@ static void a_page_that_nobody_accepted_holds_up_nothing(void **state)
 }
 
 /* One edge was down for a while, so the two edges report different generations. */
-static void the_later_step_of_two_edges_counts(void **state)
+static void the_most_recent_step_of_two_edges_wins(void **state)
 {
     struct world w;
 
     (void)state;
     page_and_partition(&w);
-    assert_int_equal(bring(&w, fra_e1, "fra1", 200000, PAGED ",\"generation\":7"), 200);
-    assert_int_equal(bring(&w, fra_e1, "fra1", 60000, PAGED ",\"generation\":2"), 200);
+    assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 200000, PAGED ",\"generation\":7"),
+                     200);
+    assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 60000, PAGED ",\"generation\":2"),
+                     200);
     assert_second_step_after(&w, 180000);
     world_clear(&w);
 }
 
 /* The age of the step is used because the clock of the reporting edge, or of the edge that ran the
  * step, may be hours off. */
-static void an_age_counts_more_than_a_time(void **state)
+static void a_steps_age_takes_precedence_over_its_timestamp(void **state)
 {
     struct world w;
 
     (void)state;
     page_and_partition(&w);
-    assert_int_equal(bring(&w, fra_e1, "fra1", 5 * MS_PER_H, PAGED ",\"step_ago_ms\":60000"), 200);
+    assert_int_equal(
+        post_standby_record(&w, fra_e1, "fra1", 5 * MS_PER_H, PAGED ",\"step_ago_ms\":60000"), 200);
     assert_second_step_after(&w, 180000);
     world_clear(&w);
 }
 
-static void a_page_says_nothing_of_what_fires_later(void **state)
+static void a_standby_page_does_not_cover_later_alerts(void **state)
 {
     struct world w;
 
     (void)state;
     page_and_partition(&w);
-    assert_int_equal(bring(&w, fra_e1, "fra1", 1000, PAGED), 200);
+    assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 1000, PAGED), 200);
     stay(&w, fra_e1, UUID_A, 10000);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .first_seen_ms = w.now.wall_ms);
     SAY(&w, fra_e1, UUID_A, .seq = 3, .state = "resolved");
@@ -168,13 +172,13 @@ static void a_page_says_nothing_of_what_fires_later(void **state)
 }
 
 /* The connection breaks after the journal is sent but before the related rows are sent. */
-static void a_page_holds_for_rows_that_come_late(void **state)
+static void a_standby_page_covers_rows_that_arrive_late(void **state)
 {
     struct world w;
 
     (void)state;
     page_and_partition(&w);
-    assert_int_equal(bring(&w, fra_e1, "fra1", 1000, PAGED), 200);
+    assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 1000, PAGED), 200);
     stay(&w, fra_e1, UUID_A, 10000);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2,
         .first_seen_ms = w.now.wall_ms - MS_PER_MIN);
@@ -184,13 +188,13 @@ static void a_page_holds_for_rows_that_come_late(void **state)
 }
 
 /* The alert reopens the same incident, so the edge's standby step still applies. */
-static void a_page_holds_for_what_ends_and_fires_again_soon(void **state)
+static void a_standby_page_still_applies_after_a_reopen(void **state)
 {
     struct world w;
 
     (void)state;
     page_and_partition(&w);
-    assert_int_equal(bring(&w, fra_e1, "fra1", 1000, PAGED), 200);
+    assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 1000, PAGED), 200);
     stay(&w, fra_e1, UUID_A, 30000);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .episode = 1, .state = "resolved");
     stay(&w, fra_e1, UUID_A, 10000);
@@ -199,7 +203,7 @@ static void a_page_holds_for_what_ends_and_fires_again_soon(void **state)
     world_clear(&w);
 }
 
-static void an_ack_at_the_edge_holds_here(void **state)
+static void an_ack_at_the_edge_applies_on_the_global_node(void **state)
 {
 #define ACK(seq) \
     PAGED ",\"ack\":\"0123456789abcdef0123456789abcdef\",\"ack_by\":\"bob\",\"ack_at_ms\":" \
@@ -209,7 +213,7 @@ static void an_ack_at_the_edge_holds_here(void **state)
 
     (void)state;
     world_init_config(&w, "g1", ONE);
-    assert_int_equal(bring(&w, fra_e1, "fra1", 300000, ACK("1")), 200);
+    assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 300000, ACK("1")), 200);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     stay(&w, fra_e1, UUID_A, 600000);
     assert_int_equal(w.sent.n, 0);
@@ -231,7 +235,7 @@ static void an_incident_that_began_on_standby_opens_before_its_ack(void **state)
     (void)state;
     world_init_config(&w, "g1", ONE);
     advance(&w, MS_PER_MIN);
-    assert_int_equal(bring(&w, fra_e1, "fra1", 70000, ACK("1")), 200);
+    assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 70000, ACK("1")), 200);
     SAY(&w, fra_e1, UUID_A, .seq = 1, .first_seen_ms = 1699999980000);
     stay(&w, fra_e1, UUID_A, 10000);
     assert_answer(&w, act(&w, newest(&w), "", ""), 200,
@@ -241,7 +245,7 @@ static void an_incident_that_began_on_standby_opens_before_its_ack(void **state)
     world_clear(&w);
 }
 
-static void an_ack_at_the_edge_is_for_what_fires_since(void **state)
+static void an_ack_at_the_edge_covers_a_refire_that_the_edge_knew(void **state)
 {
     struct world w;
 
@@ -250,7 +254,7 @@ static void an_ack_at_the_edge_is_for_what_fires_since(void **state)
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     grant(&w, fra_e1, UUID_A);
     deliver_all(&w);
-    assert_int_equal(bring(&w, fra_e1, "fra1", 0, ACK("3")), 200);
+    assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 0, ACK("3")), 200);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     SAY(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
     stay(&w, fra_e1, UUID_A, 15 * MS_PER_MIN);
@@ -261,7 +265,7 @@ static void an_ack_at_the_edge_is_for_what_fires_since(void **state)
 
 /* The edge that accepted the ack died before it sent its rows. Another edge reports the same
  * alert. */
-static void an_ack_holds_though_its_edge_is_gone(void **state)
+static void an_ack_applies_even_if_its_edge_has_died(void **state)
 {
     char more[600];
     struct world w;
@@ -269,7 +273,7 @@ static void an_ack_holds_though_its_edge_is_gone(void **state)
     (void)state;
     world_init_config(&w, "g1", ONE);
     (void)snprintf(more, sizeof(more), ACK("1") ",\"covered\":[\"%016lx\"]", standby_name_of(1, 1));
-    assert_int_equal(bring(&w, fra_e2, "fra1", 300000, more), 200);
+    assert_int_equal(post_standby_record(&w, fra_e2, "fra1", 300000, more), 200);
     SAY(&w, fra_e2, UUID_C, .seq = 1);
     stay(&w, fra_e2, UUID_C, 10 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 0);
@@ -281,7 +285,7 @@ static void an_ack_holds_though_its_edge_is_gone(void **state)
 }
 
 /* Edge e1 has not yet reported that the alert resolved and fired again. */
-static void an_ack_is_for_no_later_firing(void **state)
+static void an_ack_does_not_cover_a_later_firing(void **state)
 {
     char more[600];
     struct world w;
@@ -291,13 +295,13 @@ static void an_ack_is_for_no_later_firing(void **state)
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     SAY(&w, fra_e2, UUID_C, .seq = 1, .starts_ms = MS_PER_H);
     (void)snprintf(more, sizeof(more), ACK("1") ",\"covered\":[\"%016lx\"]", standby_name_of(1, 1));
-    assert_int_equal(bring(&w, fra_e1, "fra1", 300000, more), 200);
+    assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 300000, more), 200);
     stay(&w, fra_e2, UUID_C, 5 * MS_PER_S);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     world_clear(&w);
 }
 
-static void an_ack_for_an_open_incident_holds_at_once(void **state)
+static void an_ack_for_an_open_incident_applies_immediately(void **state)
 {
     struct world w;
 
@@ -307,9 +311,9 @@ static void an_ack_for_an_open_incident_holds_at_once(void **state)
     grant(&w, fra_e1, UUID_A);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     assert_string_equal(incident_state(newest(&w)), "triggered");
-    assert_int_equal(bring(&w, fra_e1, "fra1", 0, ACK("1")), 200);
+    assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 0, ACK("1")), 200);
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
-    assert_int_equal(bring(&w, fra_e1, "fra1", 0, ACK("1")), 200);
+    assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 0, ACK("1")), 200);
     assert_int_equal(newest(&w)->acks.n, 1);
     world_clear(&w);
 }
@@ -318,7 +322,7 @@ static void an_ack_for_an_open_incident_holds_at_once(void **state)
     ",\"notes\":[{\"id\":\"0123456789abcdef\",\"by\":\"bob\",\"at_ms\":1700000000000," \
     "\"text\":\"row 4\"},7,{\"id\":\"short\",\"text\":\"no\"}]"
 
-static void a_note_is_in_the_timeline_once(void **state)
+static void a_note_is_added_to_the_timeline_once(void **state)
 {
     const struct incident *i;
     struct world w;
@@ -327,19 +331,19 @@ static void a_note_is_in_the_timeline_once(void **state)
     (void)state;
     world_init_config(&w, "g1", ONE);
     /* The note arrives before its alert. */
-    assert_int_equal(bring(&w, fra_e1, "fra1", 300000, PAGED NOTE), 200);
+    assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 300000, PAGED NOTE), 200);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     grant(&w, fra_e1, UUID_A);
-    assert_int_equal(bring(&w, fra_e1, "fra1", 300000, PAGED NOTE), 200);
+    assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 300000, PAGED NOTE), 200);
     i = newest(&w);
     VEC_EACH (&i->timeline, const struct timeline_entry, e) {
-        struct new_entry said = timeline_read_entry(e);
+        struct new_entry recorded = timeline_read_entry(e);
 
-        if (!str_eq_c(said.what, "note"))
+        if (!str_eq_c(recorded.what, "note"))
             continue;
         notes++;
-        assert_int_equal(said.at_wall_ms, 1700000000000);
-        assert_true(str_eq_c(said.who, "bob") && str_eq_c(said.text, "row 4"));
+        assert_int_equal(recorded.at_wall_ms, 1700000000000);
+        assert_true(str_eq_c(recorded.who, "bob") && str_eq_c(recorded.text, "row 4"));
     }
     assert_int_equal(notes, 1);
     assert_string_equal(incident_state(i), "triggered");
@@ -356,16 +360,16 @@ static size_t count_pages(const struct incident *i)
     size_t n = 0;
 
     VEC_EACH (&i->timeline, const struct timeline_entry, e) {
-        struct new_entry said = timeline_read_entry(e);
+        struct new_entry recorded = timeline_read_entry(e);
 
-        n += str_eq_c(said.what, "paged") && str_eq_c(said.who, "sms") &&
-             str_eq_c(said.text, "standby, step 2, by e1");
+        n += str_eq_c(recorded.what, "paged") && str_eq_c(recorded.who, "sms") &&
+             str_eq_c(recorded.text, "standby, step 2, by e1");
     }
     return n;
 }
 
 /* The incident can also be looked up by the ID in the edge's page, even after a restart. */
-static void who_was_paged_at_the_site_is_in_the_timeline_once(void **state)
+static void standby_pages_are_added_to_the_timeline_once(void **state)
 {
     static const char *const pages[] = {PAGED PAGE("0123456789abcdef", OTHER_ID),
                                         PAGED PAGE("fedcba9876543210", OTHER_ID)};
@@ -373,16 +377,16 @@ static void who_was_paged_at_the_site_is_in_the_timeline_once(void **state)
 
     (void)state;
     world_init_config(&w, "g1", ONE);
-    assert_int_equal(bring(&w, fra_e1, "fra1", 60000, pages[0]), 200);
+    assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 60000, pages[0]), 200);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     stay(&w, fra_e1, UUID_A, 10000);
     assert_int_equal(count_pages(newest(&w)), 1);
-    assert_int_equal(bring(&w, fra_e1, "fra1", 60000, pages[0]), 200);
-    assert_int_equal(bring(&w, fra_e1, "fra1", 60000, pages[1]), 200);
+    assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 60000, pages[0]), 200);
+    assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 60000, pages[1]), 200);
     stay(&w, fra_e1, UUID_A, 10000);
     assert_int_equal(count_pages(newest(&w)), 2);
     world_restart(&w);
-    assert_int_equal(bring(&w, fra_e1, "fra1", 60000, pages[0]), 200);
+    assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 60000, pages[0]), 200);
     stay(&w, fra_e1, UUID_A, 10000);
     assert_int_equal(count_pages(newest(&w)), 2);
     assert_answer(&w, web(&w, "GET", "/api/v1/incidents/" OTHER_ID, "", ""), 200, newest(&w)->id);
@@ -393,7 +397,7 @@ static void who_was_paged_at_the_site_is_in_the_timeline_once(void **state)
 }
 
 /* The alert fired and resolved while the site was partitioned. */
-static void what_was_over_by_then_is_found_as_well(void **state)
+static void an_incident_resolved_on_standby_is_recorded(void **state)
 {
     struct world w;
 
@@ -401,8 +405,9 @@ static void what_was_over_by_then_is_found_as_well(void **state)
     world_init_config(&w, "g1", ONE);
     SAY(&w, fra_e1, UUID_A, .seq = 1, .state = "resolved");
     assert_int_equal(count(&w), 0);
-    assert_int_equal(bring(&w, fra_e1, "fra1", 60000, PAGED PAGE("0123456789abcdef", OTHER_ID)),
-                     200);
+    assert_int_equal(
+        post_standby_record(&w, fra_e1, "fra1", 60000, PAGED PAGE("0123456789abcdef", OTHER_ID)),
+        200);
     stay(&w, fra_e1, UUID_A, 10000);
     assert_int_equal(count(&w), 1);
     assert_int_equal(count_pages(newest(&w)), 1);
@@ -418,9 +423,9 @@ static void what_was_over_by_then_is_found_as_well(void **state)
 
 /* Notes and acks for an incident that resolved during the partition are added to the timeline once,
  * with their original times. */
-static void what_people_did_about_it_is_found_too(void **state)
+static void notes_and_acks_of_a_resolved_incident_are_recorded(void **state)
 {
-    static const char *const said[] = {
+    static const char *const recorded[] = {
         "\"at\":\"2023-11-14T22:13:20.000Z\",\"what\":\"note\",\"who\":\"bob\",\"text\":\"row 4\"",
         "\"at\":\"2023-11-14T22:13:20.000Z\",\"what\":\"acknowledged\",\"who\":\"bob\""};
     struct world w;
@@ -429,13 +434,13 @@ static void what_people_did_about_it_is_found_too(void **state)
     world_init_config(&w, "g1", ONE);
     SAY(&w, fra_e1, UUID_A, .seq = 1, .state = "resolved");
     for (int n = 0; n < 2; n++) {
-        assert_int_equal(
-            bring(&w, fra_e1, "fra1", 60000, ACK("1") NOTE PAGE("0123456789abcdee", OTHER_ID)),
-            200);
+        assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 60000,
+                                             ACK("1") NOTE PAGE("0123456789abcdee", OTHER_ID)),
+                         200);
         stay(&w, fra_e1, UUID_A, 10000);
     }
-    for (size_t n = 0; n < ARRAY_SIZE(said); n++)
-        assert_answer(&w, act(&w, newest(&w), "", ""), 200, said[n]);
+    for (size_t n = 0; n < ARRAY_SIZE(recorded); n++)
+        assert_answer(&w, act(&w, newest(&w), "", ""), 200, recorded[n]);
     assert_int_equal(newest(&w)->timeline.n, 6);
     assert_string_equal(incident_state(newest(&w)), "resolved");
     world_clear(&w);
@@ -443,22 +448,23 @@ static void what_people_did_about_it_is_found_too(void **state)
 
 /* If the generation were reused, a response to the edge's page would acknowledge the newer
  * incident. */
-static void what_edges_have_paged_keeps_its_number(void **state)
+static void a_generation_paged_on_standby_is_not_reused(void **state)
 {
     struct world w;
 
     (void)state;
     world_init_config(&w, "g1", TWO);
     SAY(&w, fra_e1, UUID_A, .seq = 1, .state = "resolved");
-    assert_int_equal(bring(&w, fra_e1, "fra1", 60000, PAGED PAGE("0123456789abcdef", OTHER_ID)),
-                     200);
+    assert_int_equal(
+        post_standby_record(&w, fra_e1, "fra1", 60000, PAGED PAGE("0123456789abcdef", OTHER_ID)),
+        200);
     stay(&w, fra_e1, UUID_A, 10 * MS_PER_MIN);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .episode = 2);
     assert_int_equal(world_member(&w, UUID_A, 1)->incident->generation, 2);
     world_clear(&w);
 }
 
-static void times_out_of_this_world_do_no_harm(void **state)
+static void extreme_timestamps_are_harmless(void **state)
 {
     static const char *const times[] = {"-9223372036854775808", "9223372036854775807"};
     struct world w;
@@ -474,7 +480,7 @@ static void times_out_of_this_world_do_no_harm(void **state)
                        PAGED ",\"step_at_ms\":%s,\"ack\":\"a1\",\"ack_at_ms\":%s,"
                              "\"notes\":[{\"id\":\"0123456789abcdef\",\"at_ms\":%s}]",
                        times[n], times[n], times[n]);
-        (void)bring(&w, fra_e1, "fra1", 0, more);
+        (void)post_standby_record(&w, fra_e1, "fra1", 0, more);
         stay(&w, fra_e1, UUID_A, MS_PER_MIN);
         world_clear(&w);
     }
@@ -482,7 +488,7 @@ static void times_out_of_this_world_do_no_harm(void **state)
 
 /* The node crashes right after it has confirmed the journal, and no edge sends the journal
  * again. */
-static void an_ack_outlives_the_node(void **state)
+static void a_standby_ack_survives_a_restart_of_the_node(void **state)
 {
     struct world w;
 
@@ -490,7 +496,7 @@ static void an_ack_outlives_the_node(void **state)
     world_init_config(&w, "g1", ONE);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     grant(&w, fra_e1, UUID_A);
-    assert_int_equal(bring(&w, fra_e1, "fra1", 0, ACK("1")), 200);
+    assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 0, ACK("1")), 200);
     world_restart(&w);
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
     stay(&w, fra_e1, UUID_A, 10 * MS_PER_MIN);
@@ -498,7 +504,7 @@ static void an_ack_outlives_the_node(void **state)
     world_clear(&w);
 }
 
-static void an_old_ack_does_not_cover_a_generation_that_another_node_opened(void **state)
+static void an_old_ack_does_not_cover_another_nodes_new_generation(void **state)
 {
     struct cluster_pair *p = pair_new(TWO, NULL);
     struct world *g1 = &p->v[0], *g2 = &p->v[1];
@@ -506,7 +512,7 @@ static void an_old_ack_does_not_cover_a_generation_that_another_node_opened(void
     (void)state;
     pair_beat(p);
     PAIR_SAY(p, .seq = 1);
-    assert_int_equal(bring(g2, fra_e1, "fra1", 0, ACK("1")), 200);
+    assert_int_equal(post_standby_record(g2, fra_e1, "fra1", 0, ACK("1")), 200);
     pair_run(p, 10 * MS_PER_MIN);
     /* Only g1 learns that the alert resolved and fired again during the partition. */
     SAY(g1, fra_e1, UUID_A, .seq = 2, .state = "resolved");
@@ -514,12 +520,12 @@ static void an_old_ack_does_not_cover_a_generation_that_another_node_opened(void
     SAY(g1, fra_e1, UUID_A, .seq = 3, .episode = 3, .first_seen_ms = g1->now.wall_ms);
     grant(g1, fra_e1, UUID_A);
     pair_run(p, MS_PER_S);
-    assert_int_equal(bring(g2, fra_e1, "fra1", 0, ACK("1")), 200);
+    assert_int_equal(post_standby_record(g2, fra_e1, "fra1", 0, ACK("1")), 200);
     assert_int_equal(incident_get(real(g2), incident_id(newest(g1)))->acks.n, 0);
     pair_free(p);
 }
 
-static void an_old_ack_is_none_of_the_next_incident(void **state)
+static void an_old_ack_does_not_apply_to_the_next_incident(void **state)
 {
     struct world w;
 
@@ -527,7 +533,7 @@ static void an_old_ack_is_none_of_the_next_incident(void **state)
     world_init_config(&w, "g1", ONE);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     grant(&w, fra_e1, UUID_A);
-    assert_int_equal(bring(&w, fra_e1, "fra1", 0, ACK("1") ",\"ack_ago_ms\":0"), 200);
+    assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 0, ACK("1") ",\"ack_ago_ms\":0"), 200);
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
     SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     stay(&w, fra_e1, UUID_A, MS_PER_H);
@@ -542,7 +548,7 @@ static void an_old_ack_is_none_of_the_next_incident(void **state)
 
 /* The global tier merged the alerts of two sites, but Bob saw only fra1's alert when he
  * acknowledged. */
-static void an_ack_at_one_site_leaves_the_other_one_paging(void **state)
+static void an_ack_at_one_site_does_not_cover_another_site(void **state)
 {
     struct world w;
 
@@ -553,13 +559,13 @@ static void an_ack_at_one_site_leaves_the_other_one_paging(void **state)
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     deliver_all(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
-    assert_int_equal(bring(&w, fra_e1, "fra1", 0, ACK("1")), 200);
+    assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 0, ACK("1")), 200);
     stay(&w, ams_e1, UUID_B, 40000);
     assert_int_equal(pages_to(&w, "http://pager/"), 2);
     world_clear(&w);
 }
 
-static void an_ack_holds_though_our_clock_was_set_back(void **state)
+static void an_ack_applies_after_the_nodes_clock_was_set_back(void **state)
 {
     struct world w;
 
@@ -568,28 +574,29 @@ static void an_ack_holds_though_our_clock_was_set_back(void **state)
     SAY(&w, fra_e1, UUID_A, .seq = 1, .first_seen_ms = w.now.wall_ms);
     stay(&w, fra_e1, UUID_A, 2 * MS_PER_MIN);
     w.now.wall_ms -= 5 * MS_PER_H;
-    assert_int_equal(bring(&w, fra_e1, "fra1", 0, ACK("1") ",\"ack_ago_ms\":60000"), 200);
+    assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 0, ACK("1") ",\"ack_ago_ms\":60000"),
+                     200);
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
     world_clear(&w);
 }
 
 /* Neither record from ams1 applies to fra1's alert, because a certificate is valid only for its own
  * site. */
-static void a_site_speaks_for_its_own_alerts(void **state)
+static void a_site_cannot_report_on_another_sites_alerts(void **state)
 {
     struct world w;
 
     (void)state;
     world_init_config(&w, "g1", ONE);
-    assert_int_equal(bring(&w, ams_e1, "fra1", 0, PAGED), 200);
-    assert_int_equal(bring(&w, ams_e1, "ams1", 0, PAGED), 200);
+    assert_int_equal(post_standby_record(&w, ams_e1, "fra1", 0, PAGED), 200);
+    assert_int_equal(post_standby_record(&w, ams_e1, "ams1", 0, PAGED), 200);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     grant(&w, fra_e1, UUID_A);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     world_clear(&w);
 }
 
-static void what_cannot_be_read_is_refused_whole(void **state)
+static void a_malformed_record_rejects_the_whole_journal(void **state)
 {
     static const char *const bad[] = {",\"steps\":0", ",\"next_ms\":-1", ",\"incident\":\"\"",
                                       ",\"paged\":1"};
@@ -598,11 +605,11 @@ static void what_cannot_be_read_is_refused_whole(void **state)
     (void)state;
     world_init_config(&w, "g1", ONE);
     for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
-        assert_int_equal(bring(&w, fra_e1, "fra1", 0, bad[i]), 400);
+        assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 0, bad[i]), 400);
     world_clear(&w);
 }
 
-static void a_mirror_says_what_an_edge_has_to_know(void **state)
+static void a_mirror_includes_the_standby_hint_for_the_edge(void **state)
 {
     struct world w;
     char want[300];
@@ -629,7 +636,7 @@ static void a_mirror_says_what_an_edge_has_to_know(void **state)
 
 /* The site's edges page for its open incidents. The TocsinSiteSilent page lists them so that its
  * recipient knows what may be happening there. */
-static void a_silent_site_has_its_open_incidents_named(void **state)
+static void a_silent_site_incident_lists_the_sites_open_incidents(void **state)
 {
     struct world w;
 
@@ -651,7 +658,7 @@ static void new_alerts_from_standby_reach_the_team_at_the_reconnect(void **state
     (void)state;
     page_and_partition(&w);
     (void)act(&w, newest(&w), "ack", "");
-    assert_int_equal(bring(&w, fra_e1, "fra1", 1000, PAGED), 200);
+    assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 1000, PAGED), 200);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
     stay(&w, fra_e1, UUID_A, 40000);
     assert_contains(last_to(&w, "http://pager/"), "new_alerts:1");
@@ -661,37 +668,37 @@ static void new_alerts_from_standby_reach_the_team_at_the_reconnect(void **state
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_next_step_waits_as_it_would_have_there),
+        cmocka_unit_test(the_next_step_waits_for_the_standby_delay),
         cmocka_unit_test(a_team_that_was_not_paged_yet_is_paged_at_the_reconnect),
         cmocka_unit_test(a_requested_step_does_not_wait_for_the_standby_delay),
         cmocka_unit_test(an_ack_that_timed_out_on_standby_stays_ended),
-        cmocka_unit_test(a_page_that_nobody_accepted_holds_up_nothing),
-        cmocka_unit_test(the_later_step_of_two_edges_counts),
-        cmocka_unit_test(an_age_counts_more_than_a_time),
-        cmocka_unit_test(a_page_says_nothing_of_what_fires_later),
-        cmocka_unit_test(a_page_holds_for_rows_that_come_late),
-        cmocka_unit_test(a_page_holds_for_what_ends_and_fires_again_soon),
-        cmocka_unit_test(an_ack_at_the_edge_holds_here),
+        cmocka_unit_test(an_unaccepted_standby_page_does_not_delay_the_first_step),
+        cmocka_unit_test(the_most_recent_step_of_two_edges_wins),
+        cmocka_unit_test(a_steps_age_takes_precedence_over_its_timestamp),
+        cmocka_unit_test(a_standby_page_does_not_cover_later_alerts),
+        cmocka_unit_test(a_standby_page_covers_rows_that_arrive_late),
+        cmocka_unit_test(a_standby_page_still_applies_after_a_reopen),
+        cmocka_unit_test(an_ack_at_the_edge_applies_on_the_global_node),
         cmocka_unit_test(an_incident_that_began_on_standby_opens_before_its_ack),
-        cmocka_unit_test(an_ack_at_the_edge_is_for_what_fires_since),
-        cmocka_unit_test(an_ack_holds_though_its_edge_is_gone),
-        cmocka_unit_test(an_ack_is_for_no_later_firing),
-        cmocka_unit_test(an_ack_for_an_open_incident_holds_at_once),
-        cmocka_unit_test(an_ack_holds_though_our_clock_was_set_back),
-        cmocka_unit_test(a_note_is_in_the_timeline_once),
-        cmocka_unit_test(who_was_paged_at_the_site_is_in_the_timeline_once),
-        cmocka_unit_test(what_was_over_by_then_is_found_as_well),
-        cmocka_unit_test(what_people_did_about_it_is_found_too),
-        cmocka_unit_test(what_edges_have_paged_keeps_its_number),
-        cmocka_unit_test(times_out_of_this_world_do_no_harm),
-        cmocka_unit_test(an_ack_outlives_the_node),
-        cmocka_unit_test(an_old_ack_does_not_cover_a_generation_that_another_node_opened),
-        cmocka_unit_test(an_old_ack_is_none_of_the_next_incident),
-        cmocka_unit_test(an_ack_at_one_site_leaves_the_other_one_paging),
-        cmocka_unit_test(a_site_speaks_for_its_own_alerts),
-        cmocka_unit_test(what_cannot_be_read_is_refused_whole),
-        cmocka_unit_test(a_silent_site_has_its_open_incidents_named),
-        cmocka_unit_test(a_mirror_says_what_an_edge_has_to_know),
+        cmocka_unit_test(an_ack_at_the_edge_covers_a_refire_that_the_edge_knew),
+        cmocka_unit_test(an_ack_applies_even_if_its_edge_has_died),
+        cmocka_unit_test(an_ack_does_not_cover_a_later_firing),
+        cmocka_unit_test(an_ack_for_an_open_incident_applies_immediately),
+        cmocka_unit_test(an_ack_applies_after_the_nodes_clock_was_set_back),
+        cmocka_unit_test(a_note_is_added_to_the_timeline_once),
+        cmocka_unit_test(standby_pages_are_added_to_the_timeline_once),
+        cmocka_unit_test(an_incident_resolved_on_standby_is_recorded),
+        cmocka_unit_test(notes_and_acks_of_a_resolved_incident_are_recorded),
+        cmocka_unit_test(a_generation_paged_on_standby_is_not_reused),
+        cmocka_unit_test(extreme_timestamps_are_harmless),
+        cmocka_unit_test(a_standby_ack_survives_a_restart_of_the_node),
+        cmocka_unit_test(an_old_ack_does_not_cover_another_nodes_new_generation),
+        cmocka_unit_test(an_old_ack_does_not_apply_to_the_next_incident),
+        cmocka_unit_test(an_ack_at_one_site_does_not_cover_another_site),
+        cmocka_unit_test(a_site_cannot_report_on_another_sites_alerts),
+        cmocka_unit_test(a_malformed_record_rejects_the_whole_journal),
+        cmocka_unit_test(a_silent_site_incident_lists_the_sites_open_incidents),
+        cmocka_unit_test(a_mirror_includes_the_standby_hint_for_the_edge),
         cmocka_unit_test(new_alerts_from_standby_reach_the_team_at_the_reconnect),
     };
 

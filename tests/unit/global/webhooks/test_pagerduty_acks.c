@@ -34,7 +34,7 @@ struct hook {
     bool forged;
 };
 
-static uint64_t hook_full(struct world *w, struct hook h)
+static uint64_t post_webhook(struct world *w, struct hook h)
 {
     struct engine_input in = {.kind = ENGINE_REQUEST};
     const char *secret = h.secret != NULL ? h.secret : SECRET_1;
@@ -66,9 +66,9 @@ static uint64_t hook_full(struct world *w, struct hook h)
     return in.request.id;
 }
 
-#define HOOK(w, ...) hook_full((w), (struct hook){__VA_ARGS__})
+#define HOOK(w, ...) post_webhook((w), (struct hook){__VA_ARGS__})
 
-static void begin(struct world *w, const char *config, char ret_key[DEDUP_KEY_N + 1])
+static void setup(struct world *w, const char *config, char ret_key[DEDUP_KEY_N + 1])
 {
     world_init_config(w, "g1", config);
     grant(w, fra_e1, UUID_A);
@@ -83,7 +83,7 @@ static void begin(struct world *w, const char *config, char ret_key[DEDUP_KEY_N 
     }
 }
 
-static void pass(struct world *w, int64_t ms)
+static void run(struct world *w, int64_t ms)
 {
     for (; ms > 0; ms -= 10000) {
         grant(w, fra_e1, UUID_A);
@@ -92,17 +92,17 @@ static void pass(struct world *w, int64_t ms)
     }
 }
 
-static void an_ack_there_stops_the_pages_here(void **state)
+static void an_ack_in_pagerduty_stops_escalation(void **state)
 {
     char key[DEDUP_KEY_N + 1];
     struct world w;
 
     (void)state;
-    begin(&w, CONFIG HOOKS, key);
+    setup(&w, CONFIG HOOKS, key);
     assert_answer(&w, HOOK(&w, .type = "acknowledged", .key = key), 200, "taken");
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
     assert_string_equal(newest(&w)->acks.v[0].user, "Ann Example");
-    pass(&w, 10 * MS_PER_MIN);
+    run(&w, 10 * MS_PER_MIN);
     assert_int_equal(pages_to(&w, "http://pd/"), 1); /* The ack is not sent back to PagerDuty. */
     assert_int_equal(pages_to(&w, "http://all/"), 2);
     assert_answer(&w, HOOK(&w, .type = "acknowledged", .key = key), 200, "repeated");
@@ -112,15 +112,15 @@ static void an_ack_there_stops_the_pages_here(void **state)
     world_clear(&w);
 }
 
-static void taking_it_back_there_lets_them_go_on(void **state)
+static void an_unack_in_pagerduty_resumes_escalation(void **state)
 {
     char key[DEDUP_KEY_N + 1];
     struct world w;
 
     (void)state;
-    begin(&w, CONFIG HOOKS, key);
+    setup(&w, CONFIG HOOKS, key);
     (void)HOOK(&w, .type = "acknowledged", .key = key, .id = "01A");
-    pass(&w, MS_PER_MIN);
+    run(&w, MS_PER_MIN);
     /* PagerDuty unacknowledges automatically after a timeout. */
     assert_answer(
         &w,
@@ -137,14 +137,14 @@ static void taking_it_back_there_lets_them_go_on(void **state)
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
     /* An ack that was given in tocsin is not revoked. */
     (void)act(&w, newest(&w), "ack", "");
-    pass(&w, MS_PER_MIN);
+    run(&w, MS_PER_MIN);
     (void)HOOK(&w, .type = "unacknowledged", .key = key, .id = "01D");
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
     world_clear(&w);
 }
 
 /* After a handover, PagerDuty pages the new assignee, so the incident is unacknowledged again. */
-static void passing_it_on_there_takes_it_back(void **state)
+static void a_handover_in_pagerduty_revokes_the_ack(void **state)
 {
     static const char *const kinds[] = {"reassigned", "escalated", "delegated"};
 
@@ -153,9 +153,9 @@ static void passing_it_on_there_takes_it_back(void **state)
         char key[DEDUP_KEY_N + 1];
         struct world w;
 
-        begin(&w, CONFIG HOOKS, key);
+        setup(&w, CONFIG HOOKS, key);
         (void)HOOK(&w, .type = "acknowledged", .key = key, .id = "01A");
-        pass(&w, MS_PER_MIN);
+        run(&w, MS_PER_MIN);
         /* An ack in PagerDuty can also produce these events. */
         assert_answer(&w,
                       HOOK(&w, .type = kinds[i], .key = key, .id = "01B",
@@ -172,13 +172,13 @@ static void passing_it_on_there_takes_it_back(void **state)
     }
 }
 
-static void taking_it_back_is_never_too_late(void **state)
+static void a_late_unack_revokes_only_older_acks(void **state)
 {
     char key[DEDUP_KEY_N + 1];
     struct world w;
 
     (void)state;
-    begin(&w, CONFIG HOOKS, key);
+    setup(&w, CONFIG HOOKS, key);
     (void)HOOK(&w, .type = "acknowledged", .key = key, .id = "01A", .ago_ms = 47 * MS_PER_H);
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
     assert_answer(
@@ -194,13 +194,13 @@ static void taking_it_back_is_never_too_late(void **state)
     world_clear(&w);
 }
 
-static void a_merge_there_is_no_ack(void **state)
+static void a_merge_in_pagerduty_is_not_an_ack(void **state)
 {
     char key[DEDUP_KEY_N + 1];
     struct world w;
 
     (void)state;
-    begin(&w, CONFIG HOOKS, key);
+    setup(&w, CONFIG HOOKS, key);
     assert_answer(&w,
                   HOOK(&w, .type = "resolved", .key = key,
                        .more = "\"resolve_reason\":{\"type\":\"merge_resolve_reason\","
@@ -209,7 +209,7 @@ static void a_merge_there_is_no_ack(void **state)
     assert_string_equal(incident_state(newest(&w)), "triggered");
     /* An ack from before a merge is revoked through the incident that the alert was merged into. */
     (void)HOOK(&w, .type = "acknowledged", .key = key, .id = "01B");
-    pass(&w, MS_PER_MIN);
+    run(&w, MS_PER_MIN);
     assert_answer(&w,
                   HOOK(&w, .type = "unacknowledged", .key = key, .id = "01C", .incident = "PINTO"),
                   200, "taken");
@@ -217,34 +217,34 @@ static void a_merge_there_is_no_ack(void **state)
     world_clear(&w);
 }
 
-static void a_resolve_there_is_an_ack_while_it_fires(void **state)
+static void a_resolve_in_pagerduty_acks_a_firing_incident(void **state)
 {
     char key[DEDUP_KEY_N + 1];
     struct world w;
 
     (void)state;
-    begin(&w, CONFIG HOOKS, key);
+    setup(&w, CONFIG HOOKS, key);
     assert_answer(&w, HOOK(&w, .type = "resolved", .key = key), 200, "taken");
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
     assert_string_equal(newest(&w)->acks.v[0].comment, "resolved at PagerDuty");
-    pass(&w, MS_PER_MIN);
+    run(&w, MS_PER_MIN);
     assert_answer(&w, HOOK(&w, .type = "reopened", .key = key, .id = "01C"), 200, "taken");
     assert_string_equal(incident_state(newest(&w)), "triggered");
     assert_int_equal(newest(&w)->at.lap, 1);
     assert_contains(last_to(&w, "http://pd/"), "\"trigger\"");
     SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
-    pass(&w, 6 * MS_PER_MIN);
+    run(&w, 6 * MS_PER_MIN);
     assert_answer(&w, HOOK(&w, .type = "acknowledged", .key = key, .id = "01B"), 200, "unknown");
     world_clear(&w);
 }
 
-static void only_what_is_signed_counts(void **state)
+static void a_webhook_requires_a_valid_signature(void **state)
 {
     char key[DEDUP_KEY_N + 1];
     struct world w;
 
     (void)state;
-    begin(&w, CONFIG HOOKS, key);
+    setup(&w, CONFIG HOOKS, key);
     assert_answer(&w, HOOK(&w, .type = "acknowledged", .key = key, .forged = true), 401, "forged");
     assert_answer(&w, HOOK(&w, .type = "acknowledged", .key = key, .secret = ""), 401, "forged");
     assert_answer(&w, HOOK(&w, .type = "acknowledged", .key = key, .before = "v0="), 401, "forged");
@@ -254,19 +254,19 @@ static void only_what_is_signed_counts(void **state)
         &w, HOOK(&w, .type = "acknowledged", .key = key, .secret = SECRET_2, .before = "v1=0123, "),
         200, "taken");
     world_clear(&w);
-    begin(&w, CONFIG, key);
+    setup(&w, CONFIG, key);
     assert_answer(&w, HOOK(&w, .type = "acknowledged", .key = key), 404, "webhook_secrets");
     world_clear(&w);
 }
 
 /* Irrelevant events must get a 200, because PagerDuty disables a subscription that rejects them. */
-static void what_is_none_of_our_business_is_passed_over(void **state)
+static void irrelevant_events_are_accepted_and_ignored(void **state)
 {
     char key[DEDUP_KEY_N + 1];
     struct world w;
 
     (void)state;
-    begin(&w, CONFIG HOOKS, key);
+    setup(&w, CONFIG HOOKS, key);
     assert_answer(&w, HOOK(&w, .type = "triggered", .key = key), 200, "ignored");
     /* PagerDuty reports tocsin's own events with this agent type. */
     assert_answer(
@@ -280,7 +280,8 @@ static void what_is_none_of_our_business_is_passed_over(void **state)
     world_clear(&w);
 }
 
-static void asked_for(struct world *w, size_t limit, size_t offset, int status, const char *body)
+static void answer_lookup_at(struct world *w, size_t limit, size_t offset, int status,
+                             const char *body)
 {
     struct engine_input in = {.kind = ENGINE_DELIVERED};
     struct page_sent *s = NULL;
@@ -303,14 +304,14 @@ static void asked_for(struct world *w, size_t limit, size_t offset, int status, 
     world_step(w, &in);
 }
 
-static void asked(struct world *w, int status, const char *body)
+static void answer_lookup(struct world *w, int status, const char *body)
 {
-    asked_for(w, 100, 0, status, body);
+    answer_lookup_at(w, 100, 0, status, body);
 }
 
 /* Builds a PagerDuty response that lists `n` unrelated alerts, followed by one with `key` unless
  * `key` is NULL. */
-static const char *alerts(struct buf *b, size_t n, const char *key, bool more)
+static const char *alerts_response(struct buf *b, size_t n, const char *key, bool more)
 {
     buf_reset(b);
     buf_add_fmt(b, "{\"more\":%s,\"alerts\":[", more ? "true" : "false");
@@ -331,101 +332,101 @@ static void assert_results(struct world *w, const char *result, uint64_t n)
     assert_int_equal(world_metric(w, series), n);
 }
 
-static void an_incident_without_a_key_is_known_by_its_alerts(void **state)
+static void an_incident_without_a_key_is_looked_up_by_its_alerts(void **state)
 {
     char key[DEDUP_KEY_N + 1];
     struct buf b CLEARED = BUF_EMPTY;
     struct world w;
 
     (void)state;
-    begin(&w, CONFIG WITH_API, key);
+    setup(&w, CONFIG WITH_API, key);
     assert_answer(&w, HOOK(&w, .type = "acknowledged"), 202, "searching");
-    asked(&w, 0, "");
+    answer_lookup(&w, 0, "");
     advance(&w, MS_PER_S);
-    asked(&w, 404, "{}");
+    answer_lookup(&w, 404, "{}");
     assert_results(&w, "unknown", 1);
     (void)HOOK(&w, .type = "acknowledged");
-    asked(&w, 200, "{\"alerts\":[{\"alert_key\":\"another\"},{\"alert_key\":null},3]}");
+    answer_lookup(&w, 200, "{\"alerts\":[{\"alert_key\":\"another\"},{\"alert_key\":null},3]}");
     assert_results(&w, "unknown", 2);
     assert_string_equal(incident_state(newest(&w)), "triggered");
     (void)HOOK(&w, .type = "acknowledged");
-    asked(&w, 200, alerts(&b, 1, key, false));
+    answer_lookup(&w, 200, alerts_response(&b, 1, key, false));
     assert_results(&w, "taken", 1);
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
     world_clear(&w);
 }
 
-static void all_alerts_of_an_incident_are_looked_through(void **state)
+static void a_lookup_paginates_through_all_alerts(void **state)
 {
     struct buf b CLEARED = BUF_EMPTY;
     char key[DEDUP_KEY_N + 1];
     struct world w;
 
     (void)state;
-    begin(&w, CONFIG WITH_API, key);
+    setup(&w, CONFIG WITH_API, key);
     (void)HOOK(&w, .type = "acknowledged");
-    asked(&w, 200, alerts(&b, 100, NULL, true));
-    asked_for(&w, 100, 100, 503, "");
+    answer_lookup(&w, 200, alerts_response(&b, 100, NULL, true));
+    answer_lookup_at(&w, 100, 100, 503, "");
     advance(&w, MS_PER_S);
-    asked_for(&w, 100, 100, 200, alerts(&b, 30, key, true));
-    asked_for(&w, 100, 131, 200, alerts(&b, 3, NULL, false));
+    answer_lookup_at(&w, 100, 100, 200, alerts_response(&b, 30, key, true));
+    answer_lookup_at(&w, 100, 131, 200, alerts_response(&b, 3, NULL, false));
     assert_results(&w, "taken", 1);
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
     /* The lookup gives up on an endless list, and on an empty response that claims to have more. */
     (void)HOOK(&w, .type = "unacknowledged", .id = "01B");
     for (size_t i = 0; i < 10; i++)
-        asked_for(&w, 100, 100 * i, 200, alerts(&b, 100, NULL, true));
+        answer_lookup_at(&w, 100, 100 * i, 200, alerts_response(&b, 100, NULL, true));
     (void)HOOK(&w, .type = "unacknowledged", .id = "01B");
-    asked(&w, 200, alerts(&b, 0, NULL, true));
+    answer_lookup(&w, 200, alerts_response(&b, 0, NULL, true));
     assert_results(&w, "unknown", 2);
     assert_int_equal(pagerduty_lookup_count(real(&w)), 0);
     world_clear(&w);
 }
 
-static void long_alerts_come_in_smaller_numbers(void **state)
+static void a_lookup_lowers_its_limit_after_an_oversized_response(void **state)
 {
     struct buf b CLEARED = BUF_EMPTY;
     char key[DEDUP_KEY_N + 1];
     struct world w;
 
     (void)state;
-    begin(&w, CONFIG WITH_API, key);
+    setup(&w, CONFIG WITH_API, key);
     (void)HOOK(&w, .type = "acknowledged");
-    asked(&w, 200, NULL);
-    asked_for(&w, 10, 0, 200, NULL);
-    asked_for(&w, 1, 0, 200, NULL); /* This oversized alert is skipped. */
-    asked_for(&w, 1, 1, 200, alerts(&b, 1, NULL, true));
+    answer_lookup(&w, 200, NULL);
+    answer_lookup_at(&w, 10, 0, 200, NULL);
+    answer_lookup_at(&w, 1, 0, 200, NULL); /* This oversized alert is skipped. */
+    answer_lookup_at(&w, 1, 1, 200, alerts_response(&b, 1, NULL, true));
     /* The last response was small, so the limit is reset. */
-    asked_for(&w, 100, 2, 200, alerts(&b, 0, key, false));
+    answer_lookup_at(&w, 100, 2, 200, alerts_response(&b, 0, key, false));
     assert_results(&w, "taken", 1);
     /* Every alert is too large. */
     (void)HOOK(&w, .type = "unacknowledged", .id = "01B");
-    asked(&w, 200, NULL);
-    asked_for(&w, 10, 0, 200, NULL);
+    answer_lookup(&w, 200, NULL);
+    answer_lookup_at(&w, 10, 0, 200, NULL);
     for (size_t i = 0; pagerduty_lookup_count(real(&w)) > 0; i++)
-        asked_for(&w, 1, i, 200, NULL);
+        answer_lookup_at(&w, 1, i, 200, NULL);
     assert_results(&w, "unknown", 1);
     world_clear(&w);
 }
 
-static void stored_webhooks_survive_a_restart_in_their_order(void **state)
+static void stored_webhooks_survive_a_restart_in_order(void **state)
 {
     struct buf b CLEARED = BUF_EMPTY;
     char key[DEDUP_KEY_N + 1];
     struct world w;
 
     (void)state;
-    begin(&w, CONFIG WITH_API, key);
+    setup(&w, CONFIG WITH_API, key);
     assert_answer(&w, HOOK(&w, .type = "acknowledged", .ago_ms = 1000), 202, "searching");
     assert_answer(&w, HOOK(&w, .type = "acknowledged", .ago_ms = 1000), 202, "searching");
     assert_answer(&w, HOOK(&w, .type = "unacknowledged", .id = "01B"), 202, "searching");
     assert_answer(&w, web(&w, "GET", "/metrics", "", ""), 200,
                   "tocsin_global_pagerduty_webhooks_pending 2\n");
     world_restart(&w);
-    asked(&w, 200, alerts(&b, 0, key, false));
+    answer_lookup(&w, 200, alerts_response(&b, 0, key, false));
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
     assert_string_equal(newest(&w)->acks.v[0].user, "Ann Example");
-    asked(&w, 200, alerts(&b, 0, key, false));
+    answer_lookup(&w, 200, alerts_response(&b, 0, key, false));
     assert_string_equal(incident_state(newest(&w)), "triggered");
     world_restart(&w);
     assert_int_equal(pagerduty_lookup_count(real(&w)), 0);
@@ -451,8 +452,8 @@ static size_t answer_lookups(struct world *w, char (*keys)[DEDUP_KEY_N + 1], int
             .send_id = s->id,
             .outcome = SEND_ANSWERED,
             .status = status,
-            .body =
-                str_from(alerts(&b, 0, keys[strtoul(s->url + strlen(prefix), NULL, 10)], false)),
+            .body = str_from(
+                alerts_response(&b, 0, keys[strtoul(s->url + strlen(prefix), NULL, 10)], false)),
             .retry_after_ms = -1};
         world_step(w, &in);
         running++;
@@ -460,7 +461,7 @@ static size_t answer_lookups(struct world *w, char (*keys)[DEDUP_KEY_N + 1], int
     return running;
 }
 
-static void sixty_acknowledgements_at_once_are_all_applied(void **state)
+static void sixty_simultaneous_acknowledgements_are_all_applied(void **state)
 {
     char keys[60][DEDUP_KEY_N + 1], name[16];
     const struct incident *i;
@@ -468,7 +469,7 @@ static void sixty_acknowledgements_at_once_are_all_applied(void **state)
     size_t n = 0;
 
     (void)state;
-    begin(&w, CONFIG WITH_API, keys[0]);
+    setup(&w, CONFIG WITH_API, keys[0]);
     for (uint64_t seq = 2; seq <= ARRAY_SIZE(keys); seq++) {
         (void)snprintf(name, sizeof(name), "A%lu", seq);
         SAY(&w, fra_e1, UUID_A, .seq = seq, .fp = seq, .episode = seq, .name = name);
@@ -494,17 +495,17 @@ static void sixty_acknowledgements_at_once_are_all_applied(void **state)
     world_clear(&w);
 }
 
-static void a_lookup_that_fails_for_an_hour_is_given_up(void **state)
+static void a_lookup_that_fails_for_an_hour_is_abandoned(void **state)
 {
     char key[DEDUP_KEY_N + 1];
     struct world w;
 
     (void)state;
-    begin(&w, CONFIG WITH_API, key);
+    setup(&w, CONFIG WITH_API, key);
     (void)HOOK(&w, .type = "acknowledged");
     for (int minute = 0; minute <= 61; minute++) {
         assert_results(&w, "failed", 0);
-        asked(&w, 401, "{}");
+        answer_lookup(&w, 401, "{}");
         advance(&w, MS_PER_MIN);
     }
     assert_results(&w, "failed", 1);
@@ -512,19 +513,19 @@ static void a_lookup_that_fails_for_an_hour_is_given_up(void **state)
 }
 
 /* No new page is opened, because PagerDuty is already notifying the current assignee. */
-static void an_acknowledgement_that_ends_in_pagerduty_keeps_its_page(void **state)
+static void an_unack_in_pagerduty_keeps_the_existing_page(void **state)
 {
     char key[DEDUP_KEY_N + 1];
     struct world w;
 
     (void)state;
-    begin(&w, CONFIG HOOKS, key);
+    setup(&w, CONFIG HOOKS, key);
     (void)HOOK(&w, .type = "acknowledged", .key = key);
-    pass(&w, MS_PER_MIN);
+    run(&w, MS_PER_MIN);
     (void)HOOK(&w, .type = "unacknowledged", .key = key, .id = "01B");
-    pass(&w, 5 * MS_PER_MIN);
+    run(&w, 5 * MS_PER_MIN);
     (void)act(&w, newest(&w), "ack", "");
-    pass(&w, 10000);
+    run(&w, 10000);
     VEC_EACH (&w.sent, const struct page_sent, s)
         assert_true(strcmp(s->url, "http://pd/") != 0 ||
                     (strstr(s->body, key) != NULL && strstr(s->body, "\"resolve\"") == NULL));
@@ -533,19 +534,19 @@ static void an_acknowledgement_that_ends_in_pagerduty_keeps_its_page(void **stat
 }
 
 /* A delayed ack does not cover alerts that joined the incident after the user acknowledged. */
-static void one_that_comes_late_covers_what_was_paged(void **state)
+static void a_late_ack_covers_only_the_paged_alerts(void **state)
 {
     char key[DEDUP_KEY_N + 1];
     struct world w;
 
     (void)state;
-    begin(&w, CONFIG HOOKS, key);
+    setup(&w, CONFIG HOOKS, key);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
     advance(&w, MS_PER_MIN);
     (void)HOOK(&w, .type = "acknowledged", .key = key, .ago_ms = 21 * MS_PER_MIN);
     assert_int_equal(newest(&w)->new_alerts.n, 1);
     world_clear(&w);
-    begin(&w, CONFIG HOOKS, key);
+    setup(&w, CONFIG HOOKS, key);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
     advance(&w, MS_PER_MIN);
     (void)HOOK(&w, .type = "acknowledged", .key = key);
@@ -569,12 +570,12 @@ static void a_late_acknowledgement_does_not_override_a_later_action(void **state
         char key[DEDUP_KEY_N + 1];
         struct world w;
 
-        begin(&w, config, key);
-        pass(&w, 20000);
+        setup(&w, config, key);
+        run(&w, 20000);
         if (n == 0)
             (void)act(&w, newest(&w), "ack", "");
         (void)act(&w, newest(&w), actions[n][0], actions[n][1]);
-        pass(&w, 10000);
+        run(&w, 10000);
         world_restart(&w);
         assert_answer(&w, HOOK(&w, .type = "acknowledged", .key = key, .ago_ms = 15000), 200,
                       "old");
@@ -601,11 +602,11 @@ static void a_page_with_an_ignored_acknowledgement_is_not_reused(void **state)
     struct world w;
 
     (void)state;
-    begin(&w, config, key);
-    pass(&w, 20000);
+    setup(&w, config, key);
+    run(&w, 20000);
     (void)act(&w, newest(&w), "escalate", "");
     assert_answer(&w, HOOK(&w, .type = "acknowledged", .key = key, .ago_ms = 5000), 200, "old");
-    pass(&w, 3 * MS_PER_MIN);
+    run(&w, 3 * MS_PER_MIN);
     VEC_EACH (&w.sent, const struct page_sent, s)
         new_pages += strcmp(s->url, "http://pd/") == 0 && strstr(s->body, key) == NULL;
     assert_int_equal(new_pages, 1);
@@ -619,11 +620,11 @@ static void an_acknowledgement_that_arrives_after_its_end_is_ignored(void **stat
     struct world a, b;
 
     (void)state;
-    begin(&a, CONFIG HOOKS CLUSTER, key);
+    setup(&a, CONFIG HOOKS CLUSTER, key);
     world_init_config(&b, "g2", CONFIG HOOKS CLUSTER);
     beat_holder(&b, fra_e1, UUID_A, "g1", "");
     SAY(&b, fra_e1, UUID_A, .seq = 1);
-    pass(&a, 20000);
+    run(&a, 20000);
     advance(&b, 20000);
     (void)HOOK(&a, .type = "unacknowledged", .key = key, .id = "01B", .ago_ms = 10000);
     for (int n = 0; n < 3; n++)
@@ -649,7 +650,7 @@ static void an_acknowledgement_of_a_standby_page_applies(void **state)
     struct world w;
 
     (void)state;
-    begin(&w, CONFIG HOOKS, key);
+    setup(&w, CONFIG HOOKS, key);
     standby_make_id(id, STR("fra1"), STR("A"), STR_EMPTY);
     (void)snprintf(body, sizeof(body),
                    "{\"v\":1,\"stream\":\"" UUID_A "\",\"mirrors\":[],\"standby\":[{\"incident\":"
@@ -658,11 +659,11 @@ static void an_acknowledgement_of_a_standby_page_applies(void **state)
                    "\"step\":1}]}]}",
                    id, w.now.wall_ms, edge_key, id, w.now.wall_ms);
     assert_int_equal(world_status(&w, world_post(&w, fra_e1, "journal", body)), 200);
-    pass(&w, 20000);
+    run(&w, 20000);
     world_restart(&w);
     assert_answer(&w, HOOK(&w, .type = "acknowledged", .key = edge_key), 200, "taken");
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
-    pass(&w, 10000);
+    run(&w, 10000);
     assert_answer(&w, HOOK(&w, .type = "unacknowledged", .key = edge_key, .id = "01B"), 200,
                   "taken");
     assert_string_equal(incident_state(newest(&w)), "triggered");
@@ -672,22 +673,22 @@ static void an_acknowledgement_of_a_standby_page_applies(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_ack_there_stops_the_pages_here),
-        cmocka_unit_test(taking_it_back_there_lets_them_go_on),
-        cmocka_unit_test(passing_it_on_there_takes_it_back),
-        cmocka_unit_test(taking_it_back_is_never_too_late),
-        cmocka_unit_test(a_merge_there_is_no_ack),
-        cmocka_unit_test(a_resolve_there_is_an_ack_while_it_fires),
-        cmocka_unit_test(only_what_is_signed_counts),
-        cmocka_unit_test(what_is_none_of_our_business_is_passed_over),
-        cmocka_unit_test(an_incident_without_a_key_is_known_by_its_alerts),
-        cmocka_unit_test(all_alerts_of_an_incident_are_looked_through),
-        cmocka_unit_test(long_alerts_come_in_smaller_numbers),
-        cmocka_unit_test(stored_webhooks_survive_a_restart_in_their_order),
-        cmocka_unit_test(sixty_acknowledgements_at_once_are_all_applied),
-        cmocka_unit_test(a_lookup_that_fails_for_an_hour_is_given_up),
-        cmocka_unit_test(an_acknowledgement_that_ends_in_pagerduty_keeps_its_page),
-        cmocka_unit_test(one_that_comes_late_covers_what_was_paged),
+        cmocka_unit_test(an_ack_in_pagerduty_stops_escalation),
+        cmocka_unit_test(an_unack_in_pagerduty_resumes_escalation),
+        cmocka_unit_test(a_handover_in_pagerduty_revokes_the_ack),
+        cmocka_unit_test(a_late_unack_revokes_only_older_acks),
+        cmocka_unit_test(a_merge_in_pagerduty_is_not_an_ack),
+        cmocka_unit_test(a_resolve_in_pagerduty_acks_a_firing_incident),
+        cmocka_unit_test(a_webhook_requires_a_valid_signature),
+        cmocka_unit_test(irrelevant_events_are_accepted_and_ignored),
+        cmocka_unit_test(an_incident_without_a_key_is_looked_up_by_its_alerts),
+        cmocka_unit_test(a_lookup_paginates_through_all_alerts),
+        cmocka_unit_test(a_lookup_lowers_its_limit_after_an_oversized_response),
+        cmocka_unit_test(stored_webhooks_survive_a_restart_in_order),
+        cmocka_unit_test(sixty_simultaneous_acknowledgements_are_all_applied),
+        cmocka_unit_test(a_lookup_that_fails_for_an_hour_is_abandoned),
+        cmocka_unit_test(an_unack_in_pagerduty_keeps_the_existing_page),
+        cmocka_unit_test(a_late_ack_covers_only_the_paged_alerts),
         cmocka_unit_test(a_late_acknowledgement_does_not_override_a_later_action),
         cmocka_unit_test(a_page_with_an_ignored_acknowledgement_is_not_reused),
         cmocka_unit_test(an_acknowledgement_that_arrives_after_its_end_is_ignored),

@@ -13,7 +13,7 @@
          "escalation_policies: [{name: sre, steps: [{notify: [{user: ann}], delay: 30m}]},\n" \
          "                      {name: net, steps: [{notify: [{receiver: push}], delay: 30m}]}]\n"
 
-static void begin(struct world *w, const char *config)
+static void setup(struct world *w, const char *config)
 {
     world_init_config(w, "g1", config);
     grant(w, fra_e1, UUID_A);
@@ -77,7 +77,7 @@ static void yes_acknowledges_even_if_twilio_calls_it_a_keyword(void **state)
     struct world w;
 
     (void)state;
-    begin(&w, CONFIG("{receiver: sms}"));
+    setup(&w, CONFIG("{receiver: sms}"));
     assert_answer(&w,
                   POST(&w, .fields = {"Body", "Yes", "From", ANN, "MessageSid", SM("1"),
                                       "OptOutType", "START"}),
@@ -91,7 +91,7 @@ static void a_reply_does_not_apply_to_an_undelivered_message(void **state)
     char id[9];
 
     (void)state;
-    begin(&w, CONFIG("{receiver: sms}"));
+    setup(&w, CONFIG("{receiver: sms}"));
     SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     SAY(&w, fra_e1, UUID_A, .seq = 3, .fp = 2, .episode = 2, .name = "B");
     deliver_all(&w);
@@ -120,7 +120,7 @@ static void a_reply_does_not_apply_to_other_methods_or_phones(void **state)
     for (size_t n = 0; n < ARRAY_SIZE(cases); n++) {
         struct world w;
 
-        begin(&w, cases[n].config);
+        setup(&w, cases[n].config);
         assert_answer(&w, TEXT(&w, cases[n].from, SM("1"), "1"), 200, "Nothing was acknowledged.");
         assert_false(incident_acked(newest(&w)));
         world_clear(&w);
@@ -132,7 +132,7 @@ static void an_undelivered_message_does_not_make_a_reply_ambiguous(void **state)
     struct world w;
 
     (void)state;
-    begin(&w, CONFIG("{receiver: sms}"));
+    setup(&w, CONFIG("{receiver: sms}"));
     SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
     report(&w, 1, "undelivered"); /* The report arrives before Twilio's response to the send. */
     assert_answer(&w, TEXT(&w, ANN, SM("1"), "ok"), 200, "Acknowledged: A.");
@@ -144,7 +144,7 @@ static void one_delivered_message_is_enough(void **state)
     struct world w;
 
     (void)state;
-    begin(&w, CONFIG("{receiver: sms}, {receiver: sms, after: 1m}"));
+    setup(&w, CONFIG("{receiver: sms}, {receiver: sms, after: 1m}"));
     stay(&w, fra_e1, UUID_A, 65 * MS_PER_S);
     deliver_all(&w);
     report(&w, 1, "undelivered");
@@ -168,12 +168,12 @@ static void assert_id_is_needed(struct world *w)
     assert_answer(w, TEXT(w, ANN, SM("2"), id), 200, "Acknowledged: ");
 }
 
-static void a_reassignment_ends_the_claim_to_a_reply(void **state)
+static void a_reply_after_a_reassignment_needs_the_incident_id(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w, CONFIG("{receiver: sms}"));
+    setup(&w, CONFIG("{receiver: sms}"));
     (void)act(&w, newest(&w), "reassign", "{\"team\":\"net\"}");
     assert_id_is_needed(&w);
     world_clear(&w);
@@ -184,7 +184,7 @@ static void a_reply_to_a_notice_acknowledges_nothing(void **state)
     struct world w;
 
     (void)state;
-    begin(&w, CONFIG("{receiver: sms}"));
+    setup(&w, CONFIG("{receiver: sms}"));
     SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
     deliver_all(&w);
     report(&w, 1, "delivered");
@@ -197,7 +197,7 @@ static void a_reply_to_a_notice_acknowledges_nothing(void **state)
     world_clear(&w);
 }
 
-static void an_unconfirmed_message_does_not_take_the_reply_to_a_recent_one(void **state)
+static void a_reply_needs_an_id_if_the_latest_message_is_unconfirmed(void **state)
 {
     enum { UNCONFIRMED, CONFIRMED, LONG_AGO, ANSWERED, CASES };
 
@@ -205,7 +205,7 @@ static void an_unconfirmed_message_does_not_take_the_reply_to_a_recent_one(void 
     for (int n = 0; n < CASES; n++) {
         struct world w;
 
-        begin(&w, CONFIG("{receiver: sms}"));
+        setup(&w, CONFIG("{receiver: sms}"));
         if (n == ANSWERED)
             assert_answer(&w, TEXT(&w, ANN, SM("0"), "1"), 200, "Acknowledged: A.");
         SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
@@ -232,7 +232,7 @@ static void yes_after_stop_only_opts_in(void **state)
     const struct incident *i;
 
     (void)state;
-    begin(&w, CONFIG("{receiver: sms}"));
+    setup(&w, CONFIG("{receiver: sms}"));
     i = newest(&w);
     (void)TEXT(&w, ANN, SM("1"), "STOP");
     assert_true(opt_out_applies(real(&w), STR("ann"), STR(ANN)));
@@ -242,14 +242,14 @@ static void yes_after_stop_only_opts_in(void **state)
     world_clear(&w);
 }
 
-static void the_answer_says_that_a_site_has_not_received_the_acknowledgement(void **state)
+static void the_response_warns_if_a_site_has_not_received_the_ack(void **state)
 {
     struct world w;
     uint64_t request;
     char id[9];
 
     (void)state;
-    begin(&w, CONFIG("{receiver: sms}"));
+    setup(&w, CONFIG("{receiver: sms}"));
     (void)snprintf(id, sizeof(id), "%s", newest(&w)->id);
     advance(&w, 10 * MS_PER_MIN);
     request = TEXT(&w, ANN, SM("1"), id);
@@ -267,11 +267,11 @@ int main(void)
         cmocka_unit_test(a_reply_does_not_apply_to_other_methods_or_phones),
         cmocka_unit_test(an_undelivered_message_does_not_make_a_reply_ambiguous),
         cmocka_unit_test(one_delivered_message_is_enough),
-        cmocka_unit_test(a_reassignment_ends_the_claim_to_a_reply),
+        cmocka_unit_test(a_reply_after_a_reassignment_needs_the_incident_id),
         cmocka_unit_test(a_reply_to_a_notice_acknowledges_nothing),
-        cmocka_unit_test(an_unconfirmed_message_does_not_take_the_reply_to_a_recent_one),
+        cmocka_unit_test(a_reply_needs_an_id_if_the_latest_message_is_unconfirmed),
         cmocka_unit_test(yes_after_stop_only_opts_in),
-        cmocka_unit_test(the_answer_says_that_a_site_has_not_received_the_acknowledgement),
+        cmocka_unit_test(the_response_warns_if_a_site_has_not_received_the_ack),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

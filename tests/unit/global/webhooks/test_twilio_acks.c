@@ -4,7 +4,7 @@
 
 #include "global/core/paging/responders.h"
 
-static void begin(struct world *w)
+static void setup(struct world *w)
 {
     world_init_config(w, "g1", PHONES);
     grant(w, fra_e1, UUID_A);
@@ -18,7 +18,7 @@ static void a_text_message_acknowledges_once(void **state)
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     assert_answer(&w, TEXT(&w, ANN, SM("1"), " Ack. "), 200, "<Message>Acknowledged: A.</Message>");
     assert_true(incident_acked(newest(&w)));
     assert_string_equal(newest(&w)->acks.v[0].user, "ann");
@@ -34,13 +34,13 @@ static void a_text_message_acknowledges_once(void **state)
     world_clear(&w);
 }
 
-static void only_what_twilio_has_signed_counts(void **state)
+static void a_callback_requires_a_valid_signature(void **state)
 {
     struct engine_input in = {.kind = ENGINE_REQUEST};
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     assert_answer(&w,
                   POST(&w, .fields = {"Body", "1", "From", ANN, "MessageSid", SM("1"), NULL},
                        .token = "guessed"),
@@ -62,14 +62,14 @@ static void only_what_twilio_has_signed_counts(void **state)
 }
 
 /* Another user has acknowledged and asked for help. The responder's reply stops the calls. */
-static void whoever_is_called_for_help_can_answer(void **state)
+static void a_responder_can_acknowledge_by_call_or_text(void **state)
 {
     (void)state;
     for (int by_call = 0; by_call < 2; by_call++) {
         struct world w;
         char query[64];
 
-        begin(&w);
+        setup(&w);
         (void)act(&w, newest(&w), "ack", "");
         (void)act(&w, newest(&w), "responders", "{\"user\":\"ann\"}");
         deliver_all(&w);
@@ -85,12 +85,12 @@ static void whoever_is_called_for_help_can_answer(void **state)
     }
 }
 
-static void who_answers_hears_why_nothing_is_acknowledged(void **state)
+static void the_response_explains_why_nothing_was_acknowledged(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     assert_answer(&w, TEXT(&w, "+4917199", SM("1"), "1"), 200, "Nobody is paged at this number.");
     assert_answer(&w, TEXT(&w, "+491712", SM("2"), "1"), 200, "No incident waits for you.");
     assert_answer(&w, TEXT(&w, ANN, SM("3"), "who is this?"), 200, "Answer 1 to acknowledge.");
@@ -100,13 +100,13 @@ static void who_answers_hears_why_nothing_is_acknowledged(void **state)
     world_clear(&w);
 }
 
-static void of_several_incidents_one_is_named(void **state)
+static void a_reply_needs_an_id_if_several_incidents_are_open(void **state)
 {
     struct world w;
     char id[9];
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
     deliver_all(&w);
     (void)snprintf(id, sizeof(id), "%s", newest(&w)->id);
@@ -121,13 +121,13 @@ static void of_several_incidents_one_is_named(void **state)
     world_clear(&w);
 }
 
-static void a_key_acknowledges_what_the_call_is_about(void **state)
+static void a_keypress_acknowledges_the_incident_of_the_call(void **state)
 {
     struct world w;
     char query[64];
 
     (void)state;
-    begin(&w);
+    setup(&w);
     (void)snprintf(query, sizeof(query), "incident=%s&user=ann", newest(&w)->id);
     assert_non_null(strstr(w.sent.v[0].body, "Answer+1+to+acknowledge."));
     assert_non_null(strstr(w.sent.v[1].body, "%3CGather+numDigits%3D%221%22"));
@@ -149,7 +149,7 @@ static void a_key_acknowledges_what_the_call_is_about(void **state)
     "- {name: " name ", twilio_configs: [{account_sid: AC1, secret: token, from: '+1', " \
     "to: '+49 171 1', answer_url: '" URL "'}]}\n"
 
-static void assert_counts(const char *config)
+static void assert_reply_acknowledges(const char *config)
 {
     struct world w;
 
@@ -164,12 +164,12 @@ static void assert_counts(const char *config)
 
 /* The phone number can be set in a receiver instead of a user's contacts. That receiver may belong
  * to a user, or be one of many team receivers with the same number. */
-static void a_number_may_be_anywhere(void **state)
+static void a_reply_from_a_number_set_in_a_receiver_is_accepted(void **state)
 {
     struct buf b CLEARED = BUF_EMPTY;
 
     (void)state;
-    assert_counts("receivers:\n" OWN_NUMBER(
+    assert_reply_acknowledges("receivers:\n" OWN_NUMBER(
         "ann-sms") "users: [{name: ann, notify: [{receiver: ann-sms}]}]\n"
                    "teams: [{name: root, escalation_policy: sre}]\n"
                    "escalation_policies: [{name: sre, steps: [{notify: [{user: ann}]}]}]\n");
@@ -179,11 +179,11 @@ static void a_number_may_be_anywhere(void **state)
     buf_add_str(&b, STR("teams: [{name: root, escalation_policy: sre}]\n"
                         "escalation_policies: [{name: sre, steps: [{notify: [{receiver: "
                         "team40}]}]}]\n"));
-    assert_counts(b.p);
+    assert_reply_acknowledges(b.p);
 }
 
 /* Twilio has delivered the message, but its API response has not arrived yet. */
-static void an_answer_may_come_before_twilios(void **state)
+static void a_reply_may_arrive_before_twilios_response(void **state)
 {
     struct world w;
 
@@ -197,13 +197,13 @@ static void an_answer_may_come_before_twilios(void **state)
 }
 
 /* A replayed Twilio request cannot acknowledge an alert that fires later. */
-static void an_answer_counts_once_over_a_restart(void **state)
+static void a_reply_is_processed_once_across_a_restart(void **state)
 {
     struct world w;
     char query[1024];
 
     (void)state;
-    begin(&w);
+    setup(&w);
     SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     assert_answer(&w, TEXT(&w, ANN, SM("1"), "1"), 200, "A is over.");
     world_restart(&w);
@@ -222,12 +222,12 @@ static void an_answer_counts_once_over_a_restart(void **state)
 }
 
 /* Twilio replies to opt-out messages itself and would reject a reply from tocsin. */
-static void who_wants_no_messages_gets_none(void **state)
+static void an_opt_out_gets_no_response_message(void **state)
 {
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     assert_answer(&w, TEXT(&w, ANN, SM("1"), " Stop "), 200, "<Response></Response>");
     assert_answer(&w,
                   POST(&w, .fields = {"Body", "Arret", "From", ANN, "MessageSid", SM("2"),
@@ -238,13 +238,13 @@ static void who_wants_no_messages_gets_none(void **state)
 }
 
 /* Twilio has already replied to these keywords. */
-static void what_twilio_answers_itself_gets_no_second_answer(void **state)
+static void a_twilio_keyword_gets_no_second_response(void **state)
 {
     static const char *const types[] = {"START", "HELP"};
     struct world w;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     for (size_t i = 0; i < ARRAY_SIZE(types); i++)
         assert_answer(&w,
                       POST(&w, .fields = {"Body", "Hilfe", "From", ANN, "MessageSid", SM("1"),
@@ -258,43 +258,45 @@ static void what_twilio_answers_itself_gets_no_second_answer(void **state)
 }
 
 /* Replying every time would cause an endless loop with an auto-responder. */
-static void an_automatic_answer_is_answered_once(void **state)
+static void an_auto_reply_is_answered_only_once(void **state)
 {
-    static const char away[] = "I am on holiday until Monday.";
+    static const char auto_reply[] = "I am on holiday until Monday.";
     struct world w;
     char from[20];
 
     (void)state;
-    begin(&w);
-    assert_answer(&w, TEXT(&w, ANN, SM("1"), away), 200, "Answer 1 to acknowledge.");
-    assert_answer(&w, TEXT(&w, ANN, SM("2"), away), 200, "<Response></Response>");
-    assert_answer(&w, TEXT(&w, "+4917199", SM("3"), away), 200, "Nobody is paged at this number.");
-    assert_answer(&w, TEXT(&w, "+4917199", SM("4"), away), 200, "<Response></Response>");
-    assert_answer(&w, TEXT(&w, "+491712", SM("5"), away), 200, "Answer 1 to acknowledge.");
+    setup(&w);
+    assert_answer(&w, TEXT(&w, ANN, SM("1"), auto_reply), 200, "Answer 1 to acknowledge.");
+    assert_answer(&w, TEXT(&w, ANN, SM("2"), auto_reply), 200, "<Response></Response>");
+    assert_answer(&w, TEXT(&w, "+4917199", SM("3"), auto_reply), 200,
+                  "Nobody is paged at this number.");
+    assert_answer(&w, TEXT(&w, "+4917199", SM("4"), auto_reply), 200, "<Response></Response>");
+    assert_answer(&w, TEXT(&w, "+491712", SM("5"), auto_reply), 200, "Answer 1 to acknowledge.");
     assert_int_equal(world_metric(&w, "tocsin_global_phone_answers_total{result=\"unclear\"}"), 3);
     assert_int_equal(world_metric(&w, "tocsin_global_phone_answers_total{result=\"unknown\"}"), 2);
     /* A valid ack always gets a reply. */
     assert_answer(&w, TEXT(&w, ANN, SM("9"), "1"), 200, "Acknowledged: A.");
     assert_answer(&w, TEXT(&w, ANN, SM("a"), "1"), 200, "acknowledged it already");
     advance(&w, PHONE_HINT_EVERY_MS);
-    assert_answer(&w, TEXT(&w, ANN, SM("6"), away), 200, "Answer 1 to acknowledge.");
+    assert_answer(&w, TEXT(&w, ANN, SM("6"), auto_reply), 200, "Answer 1 to acknowledge.");
     /* The list of recently answered numbers is limited, so Ann's number is evicted. */
     for (int i = 0; i < PHONE_HINTS_MAX; i++) {
         (void)snprintf(from, sizeof(from), "+4930%d", i);
-        assert_answer(&w, TEXT(&w, from, SM("7"), away), 200, "Nobody is paged at this number.");
-        assert_answer(&w, TEXT(&w, from, SM("7"), away), 200, "<Response></Response>");
+        assert_answer(&w, TEXT(&w, from, SM("7"), auto_reply), 200,
+                      "Nobody is paged at this number.");
+        assert_answer(&w, TEXT(&w, from, SM("7"), auto_reply), 200, "<Response></Response>");
     }
-    assert_answer(&w, TEXT(&w, ANN, SM("8"), away), 200, "Answer 1 to acknowledge.");
+    assert_answer(&w, TEXT(&w, ANN, SM("8"), auto_reply), 200, "Answer 1 to acknowledge.");
     world_clear(&w);
 }
 
-static void what_the_disk_refuses_is_not_acknowledged(void **state)
+static void an_ack_that_cannot_be_stored_is_reported_as_failed(void **state)
 {
     struct world w;
     uint64_t request;
 
     (void)state;
-    begin(&w);
+    setup(&w);
     w.manual = true;
     request = TEXT(&w, ANN, SM("1"), "1");
     assert_null(world_answer(&w, request));
@@ -308,18 +310,18 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_text_message_acknowledges_once),
-        cmocka_unit_test(only_what_twilio_has_signed_counts),
-        cmocka_unit_test(whoever_is_called_for_help_can_answer),
-        cmocka_unit_test(who_answers_hears_why_nothing_is_acknowledged),
-        cmocka_unit_test(of_several_incidents_one_is_named),
-        cmocka_unit_test(a_key_acknowledges_what_the_call_is_about),
-        cmocka_unit_test(a_number_may_be_anywhere),
-        cmocka_unit_test(an_answer_may_come_before_twilios),
-        cmocka_unit_test(an_answer_counts_once_over_a_restart),
-        cmocka_unit_test(who_wants_no_messages_gets_none),
-        cmocka_unit_test(what_twilio_answers_itself_gets_no_second_answer),
-        cmocka_unit_test(an_automatic_answer_is_answered_once),
-        cmocka_unit_test(what_the_disk_refuses_is_not_acknowledged),
+        cmocka_unit_test(a_callback_requires_a_valid_signature),
+        cmocka_unit_test(a_responder_can_acknowledge_by_call_or_text),
+        cmocka_unit_test(the_response_explains_why_nothing_was_acknowledged),
+        cmocka_unit_test(a_reply_needs_an_id_if_several_incidents_are_open),
+        cmocka_unit_test(a_keypress_acknowledges_the_incident_of_the_call),
+        cmocka_unit_test(a_reply_from_a_number_set_in_a_receiver_is_accepted),
+        cmocka_unit_test(a_reply_may_arrive_before_twilios_response),
+        cmocka_unit_test(a_reply_is_processed_once_across_a_restart),
+        cmocka_unit_test(an_opt_out_gets_no_response_message),
+        cmocka_unit_test(a_twilio_keyword_gets_no_second_response),
+        cmocka_unit_test(an_auto_reply_is_answered_only_once),
+        cmocka_unit_test(an_ack_that_cannot_be_stored_is_reported_as_failed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
