@@ -366,8 +366,8 @@ static void a_follow_up_is_retried_after_one_failure(void **state)
     stay(&w, fra_e1, UUID_A, 2 * MS_PER_H);
     SAY(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
-    while (count_messages(&w, "http://pd/", RESOLVE) ==
-           0) { /* Wait until the page of the next step replaces the first page. */
+    /* Wait until the page of the next step replaces the first page. */
+    while (count_messages(&w, "http://pd/", RESOLVE) == 0) {
         stay(&w, fra_e1, UUID_A, 10000);
         for (size_t i = 0; i < w.sent.n; i++) {
             if (!w.sent.v[i].done && strstr(w.sent.v[i].body, RESOLVE) == NULL)

@@ -2,9 +2,8 @@
 #include "tests/unit/global/cluster_pair.h"
 
 #define SILENT_MS (90 * MS_PER_S)
-#define DETECTION_MS \
-    (20 * MS_PER_S) /* Time for gossip to confirm a change, plus the check interval. \
-                     */
+/* Time for gossip to confirm a change, plus the check interval. */
+#define DETECTION_MS (20 * MS_PER_S)
 
 static void kill_second(struct cluster_pair *p)
 {

@@ -350,7 +350,7 @@ static void preview_and_list_count_the_affected_alerts(void **state)
     assert_answer(&w, api_request(&w, "POST", "/api/v1/silences/preview", "", preview_body), 200,
                   "\"alerts\":1,\"of_other_teams\":1,\"at_edges\":true,\"incidents\":[{\"id\":");
     assert_answer(&w, api_request(&w, "GET", "/api/v2/silences", "", ""), 200,
-                  "[]"); /* none was made */
+                  "[]"); /* The preview created no silence. */
     assert_answer(&w, api_request(&w, "POST", "/api/v1/silences/preview", "", "5"), 400, "");
     (void)id_of(&w, post(&w, "alertname", "A", ""));
     assert_answer(&w, api_request(&w, "GET", "/api/v1/silences", "", ""), 200,
