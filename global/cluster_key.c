@@ -7,7 +7,7 @@
 
 #define LOG_COMPONENT "global"
 #define KEY_BYTES 32
-#define KEY_TEXT_MIN 16 /* of cluster.secret_file, too */
+#define KEY_TEXT_MIN 16 /* Same minimum length as for cluster.secret_file. */
 #define KEY_TEXT_MAX KIB(4)
 
 enum { IN_STORE, BESIDE_CONFIG, PLACES };

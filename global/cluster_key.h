@@ -1,13 +1,16 @@
-/* The key of a global node that has no `cluster.secret_file`, as it is alone. With it the node
- * seals what edges keep for it, and believes them when its store was lost. So the key lies outside
- * the store, in cluster-NODE.key beside the configuration; a second copy in the store's folder goes
- * into every backup, and wins: what a backup knows was sealed with it. */
+/* Provides the signing key of a single global node that has no `cluster.secret_file`.
+ *
+ * The node signs the mirrors that edges keep for it with this key, so that it can trust them after
+ * it has lost its database. The key is therefore kept outside the database, in cluster-NODE.key
+ * next to the configuration file. A second copy in the storage directory is included in every
+ * backup. That copy takes precedence, because the data in a backup was signed with it. */
 #pragma once
 
 #include "common/base/arena.h"
 #include "common/base/err.h"
 
-/* The text of the key; made when there is none, and copied to where it is missing. "" when that is
- * impossible, which the log says: then acks do not outlive the store. */
+/* Returns the key, generating it if neither copy exists, and writes it to each location that lacks
+ * it. If no copy can be saved, logs a warning and returns "". Acks then do not survive the loss of
+ * the database. */
 struct str cluster_key(const char *config_file, const char *storage_path, const char *node,
                        struct arena *a);

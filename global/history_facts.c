@@ -8,7 +8,8 @@
 
 #define INCIDENT_ID_N 24
 #define WHAT_MAX 32
-#define MOMENT_MS (5 * MS_PER_S) /* an entry so old was made elsewhere, and told later */
+/* A timeline entry older than this was created elsewhere and reported late. */
+#define MOMENT_MS (5 * MS_PER_S)
 
 struct row_found {
     const struct row_op *row;
@@ -18,23 +19,25 @@ struct row_found {
 struct taking {
     struct history *history;
     struct history_repeats *repeats;
-    const char *node; /* this one */
+    const char *node; /* Name of this node. */
     const struct engine_output *o;
     struct now now;
-    size_t members_at; /* rows before it are of earlier alerts: they are in the ledger's order */
+    /* Index at which the search for the next member row starts. Member rows are in the same order
+     * as the ledger rows. */
+    size_t members_at;
     struct row_found *incidents, *room;
     struct arena *scratch;
 };
 
-/* ---- texts of rows ---- */
+/* ---- extracting fields from JSON rows ---- */
 
-/* The rows' writer escapes quotes within texts, so a mark with quotes stands between fields only.
- * But labels and annotations may be called as any field is: what stands behind them is looked for
- * behind the brace that ends them. */
+/* Fields are found by substring search. The JSON writer escapes quotes inside strings, so a marker
+ * that contains quotes never matches inside a value. A label or annotation can have the same name
+ * as a field, however, so the search for later fields starts after these closing braces. */
 #define LABELS_END "},\"annotations\":"
 #define ANNOTATIONS_END "},\"generator_url\":"
 
-/* What follows the mark. "": it is not there. */
+/* Returns the part of the row after the marker, or "" if the marker is not found. */
 static struct str behind(struct str row, const char *mark)
 {
     const char *at = memmem(row.p, row.n, mark, strlen(mark));
@@ -58,7 +61,8 @@ static int64_t number_of(struct str row, const char *before)
     return n;
 }
 
-/* A text as it is written, with its quotes; the mark ends with the first. "": it is empty, too. */
+/* Returns a JSON string as it appears in the row, including its quotes. `before` must end with the
+ * opening quote. Returns "" if the string is missing or empty. */
 static struct str text_of(struct str row, const char *before)
 {
     struct str rest = behind(row, before);
@@ -78,7 +82,8 @@ static struct str labels_of(struct str row)
 
 /* ---- alerts ---- */
 
-/* The row that was written with this verdict: its key is "STREAM FINGERPRINT". */
+/* Returns the member row that was written together with the ledger row, or NULL. The key of a
+ * member row is "STREAM FINGERPRINT". */
 static const struct row_op *member_row(struct taking *t, const struct ledger_row *r)
 {
     char key[128];
@@ -188,7 +193,8 @@ static void find_incidents(struct taking *t)
     }
 }
 
-/* An incident's row is written with each of its timeline entries. Returns "" if it is missing. */
+/* Returns the incident's row from the engine output, or "" if it is missing. The engine writes this
+ * row whenever it writes a timeline entry for the incident. */
 static struct str incident_row(struct taking *t, struct str id)
 {
     struct row_found *f;
@@ -199,8 +205,8 @@ static struct str incident_row(struct taking *t, struct str id)
     return f != NULL ? f->row->value : STR_EMPTY;
 }
 
-/* tocsin's own incidents, such as a missing heartbeat, have no alert from an edge. They get alert
- * lines too, because the history is searched by labels. */
+/* Writes an alert line for a system incident, such as a missing heartbeat. Such an incident has no
+ * alert from an edge, but it needs alert lines because the history is searched by labels. */
 static void note_system_alert(struct taking *t, struct str id, struct str what, int64_t at_wall_ms)
 {
     bool firing = str_eq_c(what, "opened") || str_eq_c(what, "reopened");
@@ -212,7 +218,7 @@ static void note_system_alert(struct taking *t, struct str id, struct str what, 
     labels = between(incident_row(t, id), ",\"system\":{", "},\"system_summary\":");
     if (labels.n == 0)
         return;
-    labels = (struct str){labels.p - 1, labels.n + 2}; /* with the braces */
+    labels = (struct str){labels.p - 1, labels.n + 2}; /* Include the braces. */
     w = history_begin(t->history, "alert", t->now);
     json_key(w, "fp");
     json_add_hex(w, xxh64(labels.p, labels.n, 0));
@@ -237,7 +243,7 @@ static void add_name(struct taking *t, struct str id, struct json_writer *w)
         json_put_raw(w, "team", team);
 }
 
-/* The ledger's row of a page that the entry tells of. */
+/* Returns the ledger row of the page that was sent to `target` for the incident, or NULL. */
 static const struct ledger_row *page_of(const struct taking *t, struct str id, struct str target)
 {
     for (size_t i = 0; i < t->o->ledger_n; i++) {
@@ -250,7 +256,8 @@ static const struct ledger_row *page_of(const struct taking *t, struct str id, s
     return NULL;
 }
 
-/* A page went to an integration of the target, which may be one of a user's. */
+/* Adds the number of attempts, the round and the step of a page, and the cause if the page may be a
+ * duplicate. */
 static void add_page(const struct ledger_row *r, struct json_writer *w)
 {
     JSON_PUT(w, KV("tries", r->seq), KV("round", r->round + 1), KV("step", r->step + 1));
@@ -269,7 +276,8 @@ static bool is_message(struct str what)
     return found;
 }
 
-/* In the timeline `who` is a receiver, a site, a team or a user. */
+/* Adds the `who` field of a timeline entry under the appropriate key. Depending on the kind of
+ * entry, `who` is a receiver, a site, a team or a user. */
 static void add_who(struct json_writer *w, struct str what, struct str who,
                     const struct ledger_row *page)
 {
@@ -286,7 +294,8 @@ static void add_who(struct json_writer *w, struct str what, struct str who,
     }
 }
 
-/* "page refused" is page_refused, as all of the history's words. */
+/* Converts the kind of a timeline entry to a history event name by replacing spaces with
+ * underscores. For example, "page refused" becomes page_refused. */
 static void word_of(struct str what, char ret[WHAT_MAX])
 {
     size_t n = what.n < WHAT_MAX ? what.n : WHAT_MAX - 1;
@@ -312,7 +321,7 @@ static void note_entry(struct taking *t, const struct row_op *row)
     if (json_view_parse_object(row->value, t->scratch, &o, NULL) < 0 ||
         JSON_GET(o, NULL, INTO("at", &at), INTO("what", &what), INTO("who", &who),
                  INTO("text", &text), INTO("incident", &as), INTO("node", &node)) < 0 ||
-        !str_eq_c(node, t->node) || /* kept for another one, which has lost it */
+        !str_eq_c(node, t->node) || /* Skip entries kept for another node. */
         time_parse(at, &at_wall_ms, NULL) < 0)
         return;
     if (str_eq_c(what, "paged") || str_eq_c(what, "page refused"))
@@ -336,7 +345,7 @@ static void note_entry(struct taking *t, const struct row_op *row)
     history_end(t->history);
 }
 
-/* ---- others ---- */
+/* ---- sites and configuration ---- */
 
 static void note_site(struct taking *t, const struct ledger_row *r)
 {
@@ -354,7 +363,8 @@ static void note_config(struct taking *t, const struct ledger_row *r)
     history_end(t->history);
 }
 
-/* Alerts come first: what happens to an incident follows from them. */
+/* Writes the alert lines before the incident lines, because the alerts cause the incident
+ * events. */
 void history_facts_take(struct history *h, struct history_repeats *repeats, const char *node,
                         const struct engine_output *o, struct now now)
 {

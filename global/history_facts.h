@@ -1,6 +1,6 @@
-/* What of the global engine's output goes into the node's history: alerts as edges tell of them,
- * and what happens to incidents. A fact is a line at the node where it arises, and at no other;
- * docs/operate/history.md has the fields. */
+/* Converts the output of the global engine into lines of the node's history. The lines record
+ * alerts as the edges report them, and the events of incidents. Only the node where an event
+ * originates writes a line for it. docs/operate/history.md describes the fields. */
 #pragma once
 
 #include "common/core/engine/engine.h"

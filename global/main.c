@@ -1,4 +1,5 @@
-/* tocsin-global: options, files, and the global engine in a daemon. */
+/* Entry point of tocsin-global. Parses the options, loads the configuration files and runs the
+ * global engine in the daemon. */
 #include "common/core/config/template_check.h"
 #include "common/daemon/cluster_options.h"
 #include "common/daemon/daemon.h"
@@ -50,7 +51,8 @@ static int read_secret(struct settings *s, struct global_config *config, struct 
     return 0;
 }
 
-/* With several nodes each must be in the list, or nobody could be sent to it. */
+/* Checks that `globals`, if it is set, lists this node. Otherwise API responses could not direct
+ * clients to this node. */
 static int check_node(const struct settings *s, const struct global_config *config, struct err *err)
 {
     if (config->nodes_n == 0 || global_config_find_node(config, str_from(s->node)) != NULL)
@@ -69,7 +71,8 @@ static int load_templates(struct global_config *config, struct config_report *re
     return r;
 }
 
-/* The number of those that fail; each is a warning. */
+/* Test-renders the receivers' templates and adds a warning for each failure. Returns the number of
+ * failures. */
 static size_t try_templates(const struct settings *s, const struct global_config *config,
                             struct str text, struct config_report *report)
 {
@@ -83,7 +86,8 @@ static size_t try_templates(const struct settings *s, const struct global_config
     return template_faults_find(&subject, &report->warnings);
 }
 
-/* Edges have a cluster of their own; this one is the global nodes'. */
+/* Opens the gossip cluster of the global nodes, which is separate from the clusters of the
+ * edges. */
 static int open_cluster(struct daemon *d, struct settings *s, struct err *err)
 {
     if (s->cluster.peer_name[0] == '\0')
@@ -206,7 +210,8 @@ static int settle_node(struct settings *s)
 
 int main(int argc, char **argv)
 {
-    static struct settings s; /* what the options point at lives as long as the process */
+    /* Static, because the options point into it until the process exits. */
+    static struct settings s;
     const struct option_row rows[] = {
         {"config.file", OPTION_TEXT, &s.config_file, "global.yml",
          "Teams, escalation policies, rules, receivers."},

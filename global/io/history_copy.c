@@ -20,14 +20,17 @@
 #include <unistd.h>
 
 #define LOG_COMPONENT "history"
-#define LOOK_MS (2 * MS_PER_S)       /* for new blocks, which come as often */
-#define AGAIN_MS_MAX (30 * MS_PER_S) /* between two tries while it fails */
-#define TEND_MS MS_PER_H             /* partitions ahead, and old ones */
-#define BATCH_BYTES KIB(512)         /* in one transaction */
-#define STOP_S 3                     /* libpq may be looking up a name, which nothing ends */
+/* Interval between checks for new blocks. Blocks are written at the same interval. */
+#define LOOK_MS (2 * MS_PER_S)
+#define AGAIN_MS_MAX (30 * MS_PER_S) /* Maximum delay between retries. */
+#define TEND_MS MS_PER_H             /* Interval for creating and dropping monthly partitions. */
+#define BATCH_BYTES KIB(512)         /* Approximate amount of data per transaction. */
+/* Maximum time to wait for the thread at shutdown. libpq may be in a DNS lookup, which cannot be
+ * interrupted. */
+#define STOP_S 3
 #define DIGEST_CHARS 32
 
-struct target { /* owns its texts */
+struct target { /* Destination settings. Owns its strings. */
     char *dsn, *dsn_file;
     int64_t retention_ms;
 };
@@ -36,37 +39,38 @@ struct history_copy {
     char *folder, *node, *config_file;
     int wake_fd;
     pthread_t thread;
-    bool started; /* the thread; with the first database */
+    bool started; /* The thread is running. It starts when a database is first configured. */
 
-    pthread_mutex_t lock; /* of these */
+    pthread_mutex_t lock; /* Protects the members in this group. */
     struct target given;
     bool changed, stopping;
     struct history_copy_stats stats;
 
-    /* The thread's own. */
+    /* Only the copy thread accesses the remaining members. */
     struct target target;
-    struct postgres_config config; /* the same, lent */
+    struct postgres_config config; /* The settings of `target`, with borrowed strings. */
     struct file_mark dsn_mark;
-    struct buf dsn; /* as it was last read; the connection is by it */
+    struct buf dsn; /* Most recently read connection string, which the connection uses. */
     struct postgres_link *link;
-    struct file_id file; /* the history that `next` is about */
-    int64_t next;        /* number of the block that comes next; 0: not known */
-    bool asked;          /* the database, whether that is so */
-    int64_t doubted;     /* a `next` of which it has said that it is there */
+    struct file_id file; /* Identifies the history file that `next` refers to. */
+    int64_t next;        /* Number of the next block to copy, or 0 if unknown. */
+    bool asked;          /* `next` has been verified against PostgreSQL. */
+    int64_t doubted;     /* Value of `next` that PostgreSQL rejected as a duplicate, or 0. */
     /* Digest of the newest block known to be in the database, or "". A failover behind a connection
      * pooler can lose it without closing our connection. */
     char newest[DIGEST_CHARS + 1];
     int64_t tend_mono_ms;
-    int64_t again_ms; /* 0: it works */
-    bool told;        /* that it works */
+    int64_t again_ms; /* Current retry delay, or 0 if the last attempt succeeded. */
+    bool told;        /* The success message has been logged. */
     struct load_state state;
-    enum { MANY_BLOCKS, ONE_BLOCK, ONE_AS_TEXT } care; /* after data that it did not take */
+    /* Fallback after PostgreSQL rejected data. */
+    enum { MANY_BLOCKS, ONE_BLOCK, ONE_AS_TEXT } care;
     struct buf batch;
 };
 
-/* ---- lines ---- */
+/* ---- encoding blocks ---- */
 
-/* jsonb has no NUL in texts: \u0000 becomes \ufffd. */
+/* Appends the line, replacing \u0000 with \ufffd because jsonb does not allow NUL in strings. */
 static void add_without_nul(struct buf *b, struct str line)
 {
     static const char nul[] = "\\u0000";
@@ -93,7 +97,8 @@ static bool is_object(struct str line)
     return good;
 }
 
-/* A line that is none, or that PostgreSQL does not take, becomes the text of one. */
+/* Appends one history line. If the line is not a JSON object, or `as_text` is set because
+ * PostgreSQL rejected it, wraps it as a string in an "unreadable" line. */
 static void add_line(struct json_writer *w, struct str line, int64_t wall_ms, bool as_text)
 {
     struct buf own CLEARED = BUF_EMPTY;
@@ -106,11 +111,12 @@ static void add_line(struct json_writer *w, struct str line, int64_t wall_ms, bo
         json_close_object(&text);
         line = buf_str(&own);
     }
-    json_add_raw(w, STR_EMPTY); /* the comma before it */
+    json_add_raw(w, STR_EMPTY); /* Writes the separating comma. */
     add_without_nul(w->out, line);
 }
 
-/* By node, number and text: it names the block for ever. */
+/* Computes the permanent identifier of a block from the node name, the block number and the block's
+ * contents. */
 static void digest(const char *node, const struct history_tail_block *block,
                    char ret[DIGEST_CHARS + 1])
 {
@@ -142,7 +148,7 @@ static void add_block(struct history_copy *c, struct json_writer *w,
     json_close_object(w);
 }
 
-/* ---- where to go on ---- */
+/* ---- finding where to resume ---- */
 
 static int has_block(struct history_copy *c, const char *name, bool *ret, struct err *err)
 {
@@ -156,7 +162,7 @@ static int has_block(struct history_copy *c, const char *name, bool *ret, struct
     return r;
 }
 
-/* Whether it has the block with that number, or the next one that is here. */
+/* Checks whether PostgreSQL has the first local block whose number is at least `number`. */
 static int has_number(struct history_copy *c, struct history_tail *t, int64_t number, bool *ret,
                       struct err *err)
 {
@@ -169,7 +175,7 @@ static int has_number(struct history_copy *c, struct history_tail *t, int64_t nu
         return r;
     digest(c->node, &block, name);
     r = has_block(c, name, ret, err);
-    if (*ret) /* find_next only moves forward from a block that it has found */
+    if (*ret) /* The last block that find_next finds is the newest. */
         memcpy(c->newest, name, sizeof(name));
     return r;
 }
@@ -198,7 +204,8 @@ static int check_newest(struct history_copy *c, struct err *err)
     return r;
 }
 
-/* The newest block of this node that is there, by its number; 0: there is none. */
+/* Gets the number of the block that this node copied to PostgreSQL most recently, or 0 if there is
+ * none. */
 static int last_there(struct history_copy *c, int64_t *ret, struct err *err)
 {
     const char *const params[] = {c->node};
@@ -212,8 +219,9 @@ static int last_there(struct history_copy *c, int64_t *ret, struct err *err)
     return r;
 }
 
-/* It has nothing of what is left here. What came next may be forgotten by now: then it stays the
- * next one, and the gap is counted. */
+/* Sets `next` when PostgreSQL has none of the remaining local blocks. If the blocks after the last
+ * copied one have already been deleted locally, `next` points to the first deleted block, so that
+ * the gap is counted. */
 static int find_lost(struct history_copy *c, int64_t first, struct err *err)
 {
     int64_t last;
@@ -221,15 +229,16 @@ static int find_lost(struct history_copy *c, int64_t first, struct err *err)
 
     if (r < 0)
         return r;
-    if (last > 0 && last < first) /* else it is of another file */
+    if (last > 0 && last < first) /* Otherwise `last` belongs to a different history file. */
         c->next = max_i64(c->next, last + 1);
     if (c->next == 0 || c->next > first)
         c->next = first;
     return 0;
 }
 
-/* Blocks are copied in their order, so those that it has come first: from the newest back in
- * growing steps to one that it has, then halving what is between. */
+/* Finds the first local block that PostgreSQL does not have. Blocks are copied in order, so the
+ * copied ones form a prefix. Searches backward from the newest block in doubling steps until it
+ * finds a copied block, then bisects the remaining range. */
 static int find_next(struct history_copy *c, struct history_tail *t, struct err *err)
 {
     struct history_tail_block first;
@@ -279,7 +288,8 @@ static void count(struct history_copy *c, uint64_t rows, uint64_t missed, int64_
                   KV("blocks", missed));
 }
 
-/* The next blocks, as the text of one statement. Returns how many. */
+/* Encodes the next blocks into `c->batch` as the JSON parameter of one statement. Returns the
+ * number of blocks, or a negative error code. */
 static int gather(struct history_copy *c, struct history_tail *t, int64_t *ret_next,
                   char ret_newest[DIGEST_CHARS + 1], struct err *err)
 {
@@ -298,14 +308,14 @@ static int gather(struct history_copy *c, struct history_tail *t, int64_t *ret_n
         if (r < 0)
             return r;
         if (n > 0 && block.number > *ret_next)
-            break; /* forgotten meanwhile: the next call counts them */
+            break; /* Blocks were deleted in the meantime. The next call counts them. */
         if (n == 0) {
             count(c, 0, (uint64_t)(block.number - *ret_next), block.from_wall_ms);
-            c->next = block.number; /* so that another try does not count them again */
+            c->next = block.number; /* Prevents a retry from counting the missed blocks again. */
         }
         *ret_next = block.number + 1;
         if (block.to_wall_ms < oldest_ms)
-            continue; /* it would be removed there */
+            continue; /* The block is older than the retention period in PostgreSQL. */
         digest(c->node, &block, ret_newest);
         add_block(c, &w, &block, ret_newest);
         n++;
@@ -314,8 +324,8 @@ static int gather(struct history_copy *c, struct history_tail *t, int64_t *ret_n
     return n;
 }
 
-/* The statement that inserts a batch also checks for the block before it. A failover therefore
- * cannot leave a gap, which find_next would not see. */
+/* Inserts the batch. The same statement checks that the preceding block exists, so a failover
+ * cannot leave a gap, which find_next would not detect. */
 static int copy_batch(struct history_copy *c, int64_t next, const char *newest, struct err *err)
 {
     const char *const params[] = {c->node, c->batch.p, c->newest[0] != '\0' ? c->newest : NULL};
@@ -326,7 +336,8 @@ static int copy_batch(struct history_copy *c, int64_t next, const char *newest, 
                               "OR EXISTS (SELECT FROM tocsin.blocks WHERE digest = $3::uuid)",
                               params, 3, &rows, err);
 
-    if (r == -EEXIST && c->doubted != c->next) { /* it was done, and we did not hear the answer */
+    if (r == -EEXIST && c->doubted != c->next) {
+        /* An earlier insert succeeded, but its response was lost. */
         c->doubted = c->next;
         c->asked = false;
         return 0;
@@ -360,13 +371,13 @@ static int copy_all(struct history_copy *c, struct history_tail *t, struct err *
 
     if (r < 0)
         return r;
-    if (next < c->next - 1) /* another file, whatever its inode says */
+    if (next < c->next - 1) /* The file was replaced, even if its inode is the same. */
         forget_place(c);
     r = check_newest(c, err);
     do {
         if (r == 0 && !c->asked)
             r = find_next(c, t, err);
-        if (r < 0 || !c->asked) /* an empty history */
+        if (r < 0 || !c->asked) /* The query failed, or the history is empty. */
             return r;
         r = gather(c, t, &next, newest, err);
         if (r == 0)
@@ -378,9 +389,10 @@ static int copy_all(struct history_copy *c, struct history_tail *t, struct err *
     return r;
 }
 
-/* ---- the database ---- */
+/* ---- connection and maintenance ---- */
 
-/* A file is read when it changes, and each time while it is no good. */
+/* Updates the connection string and closes the connection if the string has changed. The DSN file
+ * is read whenever it changes, and on every attempt while it is invalid. */
 static int settle_dsn(struct history_copy *c, bool changed, struct err *err)
 {
     const char *file = c->target.dsn_file;
@@ -458,7 +470,7 @@ static int tend(struct history_copy *c, struct err *err)
     return r;
 }
 
-/* ---- the thread ---- */
+/* ---- copy thread ---- */
 
 static int look(struct history_copy *c, bool changed, struct err *err)
 {
@@ -480,7 +492,8 @@ static int look(struct history_copy *c, bool changed, struct err *err)
     if (r == 0 && t != NULL)
         r = copy_all(c, t, err);
     history_tail_close(t);
-    return r < 0 ? r : tend(c, err); /* last, so that its failure does not prevent copying */
+    /* Maintenance runs last, so that its failure does not prevent copying. */
+    return r < 0 ? r : tend(c, err);
 }
 
 static void note(struct history_copy *c, int r, const struct err *err)
@@ -516,14 +529,15 @@ static void target_clear(struct target *t)
     *t = (struct target){0};
 }
 
-/* False: the thread is to end. */
+/* Picks up new settings from the event loop. Returns false if the thread must exit. */
 static bool take_target(struct history_copy *c, bool *ret_changed)
 {
     uint64_t wakes;
     bool goes_on;
 
-    /* First, and each time: whatever woke us was set before, so it is seen below. What is set later
-     * wakes us again, at worst once too often. */
+    /* Always drain the eventfd first. The change that caused a wake-up was made before the wake-up,
+     * so it is visible below. A later change wakes the thread again, which at worst causes one
+     * unnecessary wake-up. */
     (void)!read(c->wake_fd, &wakes, sizeof(wakes));
     pthread_mutex_lock(&c->lock);
     goes_on = !c->stopping;
@@ -573,7 +587,7 @@ static void *run(void *arg)
     return NULL;
 }
 
-/* ---- on the loop ---- */
+/* ---- functions called from the event loop ---- */
 
 struct history_copy *history_copy_new(const struct history_copy_options *o)
 {
@@ -605,7 +619,7 @@ static void start(struct history_copy *c)
 
 void history_copy_configure(struct history_copy *c, const struct postgres_config *config)
 {
-    /* What is under way ends when something is new, and that is not so with each reload. */
+    /* Waking the thread aborts the statement in progress, so skip reloads that change nothing. */
     if (str_eq(config->dsn, str_from(c->given.dsn)) &&
         str_eq(config->dsn_file, str_from(c->given.dsn_file)) &&
         config->retention_ms == c->given.retention_ms)
@@ -641,7 +655,7 @@ void history_copy_free(struct history_copy *c)
     (void)clock_gettime(CLOCK_REALTIME, &until);
     until.tv_sec += STOP_S;
     if (c->started && pthread_timedjoin_np(c->thread, NULL, &until) != 0)
-        return; /* it goes with the process, and so does what it has */
+        return; /* The thread still uses `c`. Both are released when the process exits. */
     target_clear(&c->given);
     target_clear(&c->target);
     buf_clear(&c->dsn);

@@ -1,9 +1,10 @@
-/* Copies this node's history.db into PostgreSQL, on a thread of its own: neither the loop nor the
- * local history waits for it, and after an outage it goes on where it was.
+/* Copies this node's history.db to PostgreSQL. The module owns a dedicated thread and its
+ * connection, so neither the event loop nor the local history ever waits for PostgreSQL. After an
+ * outage, copying resumes where it stopped.
  *
- * PostgreSQL knows each block by a digest and takes it in one transaction with its lines
- * (postgres_schema.sql). So it can be asked where to go on, whatever broke, was lost or restored on
- * either side, and nothing is there twice. */
+ * PostgreSQL identifies each block by a digest and inserts the block and its lines in one
+ * transaction (see postgres_schema.sql). The thread can therefore always query where to resume,
+ * even if data was lost or restored on either side, and no line is inserted twice. */
 #pragma once
 
 #include "common/base/buf.h"
@@ -11,24 +12,26 @@
 
 struct history_copy;
 
-struct history_copy_options { /* copied */
-    const char *folder;       /* of history.db */
-    const char *node;         /* whose it is */
-    const char *config_file;  /* where `dsn` stands */
+struct history_copy_options { /* history_copy_new copies the strings. */
+    const char *folder;       /* Directory that contains history.db. */
+    const char *node;         /* Name of the node that writes the history. */
+    const char *config_file;  /* Path of the configuration file that sets `dsn`. */
 };
 
 struct history_copy *history_copy_new(const struct history_copy_options *o);
-/* Ends what is under way; the next start goes on with it. NULL is fine. */
+/* Aborts any copy in progress and frees `c`, which may be NULL. Copying resumes at the next
+ * start. */
 void history_copy_free(struct history_copy *c);
 
-/* From now on there, or nowhere. Copied. */
+/* Sets the database to copy to, or disables copying if `config` names no database. Makes a copy of
+ * `config`. */
 void history_copy_configure(struct history_copy *c, const struct postgres_config *config);
 
 struct history_copy_stats {
     bool wanted;
     uint64_t rows, errors, retention_errors;
-    uint64_t missed_blocks;     /* forgotten here before they were there */
-    int64_t waits_from_wall_ms; /* the oldest line that is not there; 0: all are */
+    uint64_t missed_blocks;     /* Blocks deleted locally before they were copied. */
+    int64_t waits_from_wall_ms; /* Time of the oldest line not yet copied, or 0 if there is none. */
 };
 void history_copy_stats_get(struct history_copy *c, struct history_copy_stats *ret);
 void history_copy_metrics(struct history_copy *c, struct buf *b);

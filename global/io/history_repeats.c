@@ -10,16 +10,17 @@
 #define KEPT_MS (10 * MS_PER_MIN)
 
 struct last_lines {
-    uint64_t alert; /* hash of its site and fingerprint */
+    uint64_t alert; /* Hash of the alert's site and fingerprint. */
     struct {
-        uint64_t text, edge; /* hashes; 0 if there is no such line */
+        /* Hashes of the line's text and of the edge's name. 0 if there is no line. */
+        uint64_t text, edge;
     } by_kind[HISTORY_MUTE + 1];
     int64_t written_mono_ms;
     UT_hash_handle hh;
 };
 
 struct history_repeats {
-    struct last_lines *by_alert; /* least recently written first */
+    struct last_lines *by_alert; /* Ordered by last write, oldest first. */
 };
 
 struct history_repeats *history_repeats_new(void)
@@ -66,7 +67,8 @@ bool history_is_repeat(struct history_repeats *t, const struct ledger_row *repor
     else
         last = xcalloc(1, sizeof(*last));
     last->alert = alert;
-    last->by_kind[HISTORY_MUTE].text = 0; /* each firing has its own mute lines */
+    /* Each time the alert fires, its mute is recorded again. */
+    last->by_kind[HISTORY_MUTE].text = 0;
     last->by_kind[kind].text = line;
     last->by_kind[kind].edge = edge;
     last->written_mono_ms = now.mono_ms;

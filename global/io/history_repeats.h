@@ -1,5 +1,6 @@
-/* Every edge of a site reports the same alerts. This table remembers the last history line of each
- * alert, so that the same report from another edge is not written again. */
+/* Removes duplicate alert reports from the history. Every edge of a site reports the same alerts,
+ * so this table remembers the last history line of each alert, and the same report from another
+ * edge is not written again. */
 #pragma once
 
 #include "common/core/engine/engine.h"

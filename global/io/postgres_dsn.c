@@ -13,7 +13,8 @@ const char *postgres_dsn_value(const PQconninfoOption *all, const char *keyword)
     return "";
 }
 
-/* libpq's own words have parts of the text, which may be the password's. */
+/* Validates a connection string. Discards libpq's error message, because it quotes parts of the
+ * string and could reveal the password. */
 static int check(const char *dsn, struct err *err)
 {
     char *words = NULL;

@@ -1,4 +1,5 @@
-/* Connection strings of libpq, which mostly have a password: nothing said here repeats them. */
+/* Reads and validates libpq connection strings. A connection string usually contains a password, so
+ * error messages never quote it. */
 #pragma once
 
 #include "common/base/buf.h"
@@ -7,14 +8,15 @@
 
 #define POSTGRES_DSN_BYTES_MAX KIB(16)
 
-struct _PQconninfoOption; /* libpq's */
-/* What a connection string that libpq has taken apart says; "": nothing. all may be NULL. */
+struct _PQconninfoOption; /* Defined by libpq. */
+/* Returns the value of `keyword` in a connection string that libpq has parsed, or "" if it is not
+ * set. `all` may be NULL. */
 const char *postgres_dsn_value(const struct _PQconninfoOption *all, const char *keyword);
 
-/* The one in force, from the configuration or its file, checked. */
+/* Reads the connection string from `dsn` or `dsn_file` into *ret and validates it. */
 MUST_CHECK int postgres_dsn_read(const struct postgres_config *c, struct buf *ret, struct err *err);
 
-/* It has a password, and everybody on this machine may read the file in which it stands: its own or
- * config_file. */
+/* Returns whether the connection string contains a password and is stored in a world-readable file.
+ * That file is `dsn_file` if it is set, and otherwise `config_file`. */
 bool postgres_dsn_is_public(const struct postgres_config *c, struct str dsn,
                             const char *config_file);

@@ -13,7 +13,8 @@ struct postgres_link {
     int stop_fd;
 };
 
-/* In one line: libpq's texts have several, and a newline at the end. */
+/* Sets `err` to a single-line version of the message. libpq's messages can span several lines and
+ * end with a newline. */
 static int fail(int code, const char *text, struct err *err)
 {
     struct buf b CLEARED = BUF_UP_TO(600);
@@ -38,7 +39,7 @@ static int await(struct postgres_link *l, short events, int64_t deadline_mono_ms
         return err_set(err, -ECANCELED, "stopping");
     if (n == 0)
         return fail(-ETIMEDOUT, "no answer in time", err);
-    return 0; /* interrupted: whoever waits looks again */
+    return 0; /* If poll was interrupted, the caller checks its condition and waits again. */
 }
 
 static int connect_it(struct postgres_link *l, int64_t timeout_ms, struct err *err)
@@ -58,16 +59,17 @@ static int connect_it(struct postgres_link *l, int64_t timeout_ms, struct err *e
     return PQsetnonblocking(l->conn, 1) == 0 ? 0 : fail(-EIO, PQerrorMessage(l->conn), err);
 }
 
-/* Notices, such as that a table is there already, are for people at a terminal. */
+/* Discards server notices such as "relation already exists", which are only useful in interactive
+ * sessions. */
 static void on_notice(void *arg UNUSED, const char *text UNUSED)
 {
 }
 
-/* What the connection string says of its servers. */
+/* The servers listed in the connection string. */
 struct servers {
     PQconninfoOption *all;
     size_t n;
-    int64_t timeout_ms; /* for each */
+    int64_t timeout_ms; /* Connection timeout per server. */
 };
 
 static size_t count_items(const char *list)
@@ -93,7 +95,8 @@ static void read_servers(const char *dsn, struct servers *ret)
         ret->timeout_ms = (int64_t)timeout_s * MS_PER_S;
 }
 
-/* "b,c,a" of "a,b,c" when it is turned by one. */
+/* Appends a comma-separated list, rotated left by `by` items. For example, "a,b,c" rotated by one
+ * is "b,c,a". */
 static void add_turned(struct buf *b, const char *list, size_t by)
 {
     const char *at = list, *comma;
@@ -105,7 +108,7 @@ static void add_turned(struct buf *b, const char *list, size_t by)
         buf_add_fmt(b, ",%.*s", (int)(at - 1 - list), list);
 }
 
-/* With that server as the first one. */
+/* Connects to the listed servers, starting with the server at index `first`. */
 static int open_from(struct postgres_link *l, const char *dsn, const char *name,
                      const struct servers *s, size_t first, struct err *err)
 {
@@ -118,7 +121,7 @@ static int open_from(struct postgres_link *l, const char *dsn, const char *name,
         add_turned(&host, postgres_dsn_value(s->all, "host"), first);
         add_turned(&hostaddr, postgres_dsn_value(s->all, "hostaddr"), first);
         add_turned(&port, postgres_dsn_value(s->all, "port"), first);
-        values[2] = host.p; /* what is empty, libpq passes over */
+        values[2] = host.p; /* libpq ignores empty values. */
         values[3] = hostaddr.p;
         values[4] = port.p;
     }
@@ -127,8 +130,9 @@ static int open_from(struct postgres_link *l, const char *dsn, const char *name,
     return connect_it(l, s->timeout_ms, err);
 }
 
-/* libpq goes on to the next server by itself when one refuses, but waits for ever for one that says
- * nothing: its connect_timeout is for the calls that block. */
+/* libpq tries the next server if one refuses the connection, but it waits forever for an
+ * unresponsive server, because connect_timeout only applies to its blocking calls. This function
+ * therefore moves on to the next server after a timeout. */
 int postgres_link_open(const char *dsn, const char *name, int stop_fd, struct postgres_link **ret,
                        struct err *err)
 {
@@ -163,7 +167,8 @@ bool postgres_link_is_open(const struct postgres_link *l)
     return l != NULL && PQstatus(l->conn) == CONNECTION_OK;
 }
 
-/* Without the statement and the place in it, which are ours. */
+/* Converts a failed result into an error code and message. The message omits the statement and the
+ * position in it, because they are internal to tocsin. */
 static int refused(const PGresult *r, struct err *err)
 {
     const char *state = PQresultErrorField(r, PG_DIAG_SQLSTATE);
@@ -190,7 +195,8 @@ static int flush(struct postgres_link *l, int64_t deadline, struct err *err)
     return left == 0 ? 0 : fail(-ENOTCONN, PQerrorMessage(l->conn), err);
 }
 
-/* All results are read, or the connection takes no other statement; the first error counts. */
+/* Reads all results, because the connection accepts no new statement until then. Returns the first
+ * error. */
 static int read_answer(struct postgres_link *l, int64_t deadline, struct buf *ret, struct err *err)
 {
     PGresult *result;
@@ -235,7 +241,7 @@ int postgres_link_ask(struct postgres_link *l, const char *sql, const char *cons
     if (r == 0)
         r = read_answer(l, deadline, ret, err);
     if (r < 0 && r != -EEXIST && r != -EBADMSG) {
-        PQfinish(l->conn); /* an answer may still be under way, a transaction open */
+        PQfinish(l->conn); /* A response may still be pending, or a transaction may be open. */
         l->conn = NULL;
     }
     return r;

@@ -1,27 +1,31 @@
-/* One connection to PostgreSQL, for a thread that may wait: but never longer than it says, and not
- * at all once `stop_fd` can be read. After any error but -EEXIST and -EBADMSG it is closed. */
+/* A PostgreSQL connection for use on a thread that is allowed to block. Every wait has a timeout
+ * and ends immediately when `stop_fd` becomes readable. Any error other than -EEXIST and -EBADMSG
+ * closes the connection. */
 #pragma once
 
 #include "common/base/buf.h"
 #include "common/base/err.h"
 
-#define POSTGRES_CONNECT_MS (10 * MS_PER_S) /* a server; connect_timeout says otherwise */
+#define POSTGRES_CONNECT_MS (10 * MS_PER_S) /* Per server. connect_timeout overrides it. */
 #define POSTGRES_ANSWER_MS (60 * MS_PER_S)
 
 struct postgres_link;
 
-/* The connection string has been checked. name: what the server's lists call it. */
+/* Connects to the database. `dsn` must already be validated. `name` is the default application
+ * name, which the server shows in its list of sessions. */
 MUST_CHECK int postgres_link_open(const char *dsn, const char *name, int stop_fd,
                                   struct postgres_link **ret, struct err *err);
-void postgres_link_close(struct postgres_link *l); /* NULL is fine */
+void postgres_link_close(struct postgres_link *l); /* Accepts NULL. */
 bool postgres_link_is_open(const struct postgres_link *l);
 
-/* Runs a statement and appends the first value of its first row to *ret (NULL: nobody asks).
- * Without parameters there may be several statements. -EEXIST: such a row is there already;
- * -EBADMSG: it does not take the data; -ECANCELED: we are to stop. Whether it was done is unknown
- * if the connection broke. */
+/* Runs a statement and appends the first value of the first result row to *ret, unless `ret` is
+ * NULL. If there are no parameters, `sql` may contain several statements.
+ *
+ * Returns -EEXIST for a unique violation, -EBADMSG if PostgreSQL rejects the data, and -ECANCELED
+ * if `stop_fd` became readable. If the connection broke, it is unknown whether the statement was
+ * executed. */
 MUST_CHECK int postgres_link_ask(struct postgres_link *l, const char *sql,
                                  const char *const *params, size_t params_n, struct buf *ret,
                                  struct err *err);
-/* "db.example.org tocsin": where it leads. */
+/* Appends the host and the database name, for example "db.example.org tocsin". */
 void postgres_link_add_place(const struct postgres_link *l, struct buf *b);

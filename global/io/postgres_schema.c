@@ -1,9 +1,9 @@
 #include "global/io/postgres_schema.h"
 
-#define VERSION 2 /* one more with each change of postgres_schema.sql */
+#define VERSION 2 /* Increment whenever a statement in postgres_schema.sql changes. */
 
-/* The assembler puts the file between two symbols; CMakeLists.txt knows that this one depends on
- * it. */
+/* Embeds the SQL file as a NUL-terminated string. CMakeLists.txt declares that this source file
+ * depends on the SQL file. */
 __asm__(".section .rodata\n"
         "postgres_schema: .incbin \"global/io/postgres_schema.sql\"\n"
         ".byte 0\n"
@@ -25,8 +25,9 @@ static int ask_version(struct postgres_link *l, uint64_t *ret, struct err *err)
     return r;
 }
 
-/* The version is a comment on a table, because the schema may belong to the database administrator.
- * Older nodes look for it on the schema, and would otherwise install their own functions. */
+/* Records the schema version as a comment on a table, because the schema may belong to the database
+ * administrator. Also tries to set the comment on the schema, because older nodes look for it there
+ * and would otherwise install their own functions. */
 static int set_version(struct postgres_link *l, struct err *err)
 {
     struct buf sql CLEARED = BUF_EMPTY;
@@ -47,7 +48,7 @@ static int bring_up(struct postgres_link *l, struct err *err)
 
     if (r == 0)
         r = ask_version(l, &version, err);
-    if (r == 0 && version < VERSION) { /* else another node was faster */
+    if (r == 0 && version < VERSION) { /* Another node may have upgraded it in the meantime. */
         r = postgres_link_ask(l, postgres_schema, NULL, 0, NULL, err);
         if (r == 0)
             r = set_version(l, err);

@@ -1,7 +1,8 @@
-/* The tables of the history, made and brought up to date. */
+/* Creates and upgrades the history tables in PostgreSQL. */
 #pragma once
 
 #include "global/io/postgres_link.h"
 
-/* One node at a time changes them, and only adds: those of an earlier version go on writing. */
+/* Installs the schema if it is missing or outdated. A lock ensures that only one node changes it at
+ * a time. Changes are only additive, so nodes of an earlier version can keep writing. */
 MUST_CHECK int postgres_schema_settle(struct postgres_link *l, struct err *err);

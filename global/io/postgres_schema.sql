@@ -1,5 +1,6 @@
--- What tocsin-global keeps in PostgreSQL. Each node that connects runs this as one transaction, under a lock; again and again, so all
--- of it must be possible twice, and right for nodes of the version before: it only ever adds.
+-- The schema of tocsin-global's history in PostgreSQL. A node that finds the schema missing or outdated runs this file in one
+-- transaction, under a lock. Every statement must be idempotent. Changes must be additive, so that nodes of the previous version keep
+-- working.
 
 DO $$ BEGIN
     IF current_setting('server_encoding') <> 'UTF8' THEN
@@ -14,27 +15,27 @@ DO $$ BEGIN
     END IF;
 END $$;
 
--- A node's history.db is copied block by block. A block that is here has all its lines in `history`: both come in one transaction.
+-- A node's history.db is copied block by block. A block and its lines in `history` are inserted in one transaction.
 CREATE TABLE IF NOT EXISTS tocsin.blocks (
     id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
-    digest uuid NOT NULL UNIQUE, -- of node, number and text
+    digest uuid NOT NULL UNIQUE, -- Hash of the node name, the block number and the block's contents.
     node text NOT NULL,
-    number bigint NOT NULL, -- in the node's file; one that was lost or restored gives numbers again
+    number bigint NOT NULL, -- Block number in the node's file. Numbers are reused after the file is lost or restored.
     lines integer NOT NULL,
     ends_at timestamptz NOT NULL,
     written_at timestamptz NOT NULL DEFAULT now()
 );
 CREATE INDEX IF NOT EXISTS blocks_ends_at ON tocsin.blocks (ends_at);
 
--- Only an alert's own lines have its labels; later ones name its fingerprint.
+-- Maps fingerprints to labels. Only the lines that record an alert's state include its labels. Other lines refer to its fingerprint.
 CREATE TABLE IF NOT EXISTS tocsin.alerts (
     fingerprint text NOT NULL,
-    site text NOT NULL, -- '': none
+    site text NOT NULL, -- Empty if the alert has no site.
     labels jsonb NOT NULL,
     team text,
-    incident text, -- its last one
+    incident text, -- The alert's most recent incident.
     first_at timestamptz NOT NULL,
-    last_at timestamptz NOT NULL, -- to the day
+    last_at timestamptz NOT NULL, -- Accurate to one day.
     PRIMARY KEY (fingerprint, site)
 ) WITH (fillfactor = 80);
 CREATE INDEX IF NOT EXISTS alerts_labels ON tocsin.alerts USING gin (labels jsonb_path_ops) WITH (fastupdate = off);
@@ -42,10 +43,10 @@ CREATE INDEX IF NOT EXISTS alerts_labels ON tocsin.alerts USING gin (labels json
 CREATE TABLE IF NOT EXISTS tocsin.incidents (
     incident text PRIMARY KEY,
     team text,
-    last_at timestamptz NOT NULL -- to the day
+    last_at timestamptz NOT NULL -- Accurate to one day.
 ) WITH (fillfactor = 80);
 
--- One row a line. (block, line) is its name.
+-- One row per history line, identified by (block, line).
 CREATE TABLE IF NOT EXISTS tocsin.history (
     at timestamptz NOT NULL,
     block bigint NOT NULL,
@@ -53,19 +54,19 @@ CREATE TABLE IF NOT EXISTS tocsin.history (
     node text NOT NULL,
     what text NOT NULL,
     site text,
-    team text, -- whose it was then
+    team text, -- The team that owned the alert or incident at the time.
     fingerprint text,
     incident text,
-    target text, -- receiver or user
-    alerts text[], -- fingerprints, where a line names several
-    body jsonb NOT NULL -- the whole line
+    target text, -- A receiver or a user.
+    alerts text[], -- Fingerprints, if the line refers to several alerts.
+    body jsonb NOT NULL -- The complete line.
 ) PARTITION BY RANGE (at);
 CREATE INDEX IF NOT EXISTS history_team ON tocsin.history (team, at);
 CREATE INDEX IF NOT EXISTS history_fingerprint ON tocsin.history (fingerprint, at) WHERE fingerprint IS NOT NULL;
 CREATE INDEX IF NOT EXISTS history_incident ON tocsin.history (incident, at) WHERE incident IS NOT NULL;
 CREATE INDEX IF NOT EXISTS history_alerts ON tocsin.history USING gin (alerts) WITH (fastupdate = off) WHERE alerts IS NOT NULL;
 
--- The month's partition, when there is none. It is made apart and attached, so that nobody who reads has to wait.
+-- Creates the month's partition if it does not exist. The table is created separately and then attached, so that readers are not blocked.
 CREATE OR REPLACE FUNCTION tocsin.make_month(month timestamptz) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
     starts timestamptz := date_trunc('month', month, 'UTC');
@@ -74,7 +75,7 @@ BEGIN
     IF to_regclass('tocsin.' || name) IS NOT NULL THEN
         RETURN;
     END IF;
-    LOCK TABLE tocsin.history IN SHARE UPDATE EXCLUSIVE MODE; -- one at a time, and what others have made is seen
+    LOCK TABLE tocsin.history IN SHARE UPDATE EXCLUSIVE MODE; -- Serializes callers and makes their new partitions visible.
     IF to_regclass('tocsin.' || name) IS NOT NULL THEN
         RETURN;
     END IF;
@@ -88,8 +89,8 @@ CREATE OR REPLACE FUNCTION tocsin.texts(list jsonb) RETURNS text[] LANGUAGE sql 
     SELECT CASE jsonb_typeof(list) WHEN 'array' THEN ARRAY(SELECT left(t, 200) FROM jsonb_array_elements_text(list) t) END
 $$;
 
--- Blocks of a node: [{"digest","number","ends_at_ms","lines":[{…},…]},…]. All or nothing; one that is here already is an error.
--- What a line says is read by the names of its fields, whatever kind it is.
+-- Inserts a node's blocks atomically and returns the number of lines. A block that already exists causes an error.
+-- `given` has the form [{"digest","number","ends_at_ms","lines":[{…},…]},…]. Columns are filled by field name, for every kind of line.
 CREATE OR REPLACE FUNCTION tocsin.take(writer text, given jsonb) RETURNS bigint LANGUAGE plpgsql AS $$
 DECLARE
     said tocsin.history[];
@@ -101,7 +102,7 @@ BEGIN
         FROM jsonb_array_elements(given) b;
     said := ARRAY(
         SELECT ROW(to_timestamp(least(greatest((l.o->>'at_ms')::float8, 0), 4102444800000) / 1000), k.id, l.n, writer,
-                   CASE WHEN l.o->'row' ? 'firing' THEN -- as the history's API says it
+                   CASE WHEN l.o->'row' ? 'firing' THEN -- Use the same event names as the history API.
                        CASE WHEN l.o->'row'->>'firing' = 'true' THEN 'fires' WHEN l.o->'row'->>'timeout' = 'true' THEN 'timed_out'
                             ELSE 'ended' END
                    ELSE left(coalesce(l.o->>'what', ''), 200) END, left(coalesce(l.o->>'site', l.o->'row'->>'site'), 200),
@@ -117,7 +118,7 @@ BEGIN
         ORDER BY incident, at DESC
         ON CONFLICT (incident) DO UPDATE SET team = excluded.team, last_at = greatest(i.last_at, excluded.last_at)
             WHERE excluded.team <> coalesce(i.team, '') OR excluded.last_at > i.last_at + interval '1 day';
-    -- The team is the incident's owner; only for what has none its label counts.
+    -- An alert's team is the owner of its incident. The `team` label is used only if no owner is known.
     INSERT INTO tocsin.alerts AS a (fingerprint, site, labels, team, incident, first_at, last_at)
         SELECT DISTINCT ON (s.fingerprint, coalesce(s.site, '')) s.fingerprint, coalesce(s.site, ''), l.labels,
                coalesce(s.team, i.team, left(l.labels->>'team', 200)), s.incident, s.at, s.at
@@ -166,7 +167,7 @@ BEGIN
         WHEN OTHERS THEN
             GET STACKED DIAGNOSTICS detail = PG_EXCEPTION_DETAIL;
             failures := concat_ws('; ', failures, concat_ws(': ', month.name, SQLERRM, nullif(detail, '')));
-            oldest := least(oldest, month.ends - interval '32 days'); -- the month still needs its alerts and incidents
+            oldest := least(oldest, month.ends - interval '32 days'); -- The month still needs its alerts and incidents.
         END;
     END LOOP;
     DELETE FROM tocsin.blocks WHERE ends_at < oldest;
@@ -186,19 +187,20 @@ BEGIN
         PERFORM tocsin.drop_old_months(keep);
     END IF;
 EXCEPTION WHEN lock_not_available THEN
-    NULL; -- the next time
+    NULL; -- The next call tries again.
 END
 $$;
 
--- For people and Grafana.
+-- A view and a function for ad hoc queries and Grafana.
 
 CREATE OR REPLACE VIEW tocsin.timeline AS
     SELECT h.at, h.what, h.team, h.site, a.labels->>'alertname' AS alertname, h.target, h.body->>'cause' AS cause, h.incident, h.node,
            h.fingerprint, a.labels, h.body
-    FROM tocsin.history h LEFT JOIN LATERAL ( -- looked up one by one: a join would often read all alerts
+    FROM tocsin.history h LEFT JOIN LATERAL ( -- Look up each row separately, because a plain join often scans all alerts.
         SELECT labels FROM tocsin.alerts WHERE fingerprint = h.fingerprint AND site = coalesce(h.site, '') LIMIT 1) a ON true;
 
--- What happened to alerts with these labels: their own lines, those that list them, and those of their incidents.
+-- Returns the history of the alerts with these labels. It includes the alerts' own lines, lines that list the alerts, and the lines
+-- of their incidents.
 CREATE OR REPLACE FUNCTION tocsin.about(wanted jsonb, since timestamptz, until timestamptz DEFAULT now())
 RETURNS SETOF tocsin.history LANGUAGE sql STABLE ROWS 100 AS $$
     WITH wanted_alerts AS MATERIALIZED (SELECT fingerprint, site FROM tocsin.alerts WHERE labels @> wanted),

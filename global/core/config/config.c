@@ -39,7 +39,7 @@ static const struct config_field cluster_fields[] = {
 };
 static const struct config_section cluster_section = {"cluster", KEYS(cluster_fields)};
 
-/* In the order in which they are read: each may look up what stands above it. */
+/* The keys are parsed in this order, so each key may refer to the keys above it. */
 static const struct config_field fields[] = {
     KEY(global, CUSTOM, "As in Alertmanager's file.", .type = "[global](#global)",
         .parse = parse_global),
@@ -120,7 +120,7 @@ static void load(struct global_loader *l, const struct yaml_node *root)
 
     am_global_load(&l->base, NULL, &l->c->global);
     config_load(&l->base, root, &global_section, l->c);
-    /* what has just been made may still be written on */
+    /* Get writable pointers to the const arrays, which the checks below still modify. */
     memcpy(&l->policies, &l->c->policies, sizeof(l->policies));
     memcpy(&l->teams, &l->c->teams, sizeof(l->teams));
     if (l->c->nodes_n > 1 && l->c->secret_file.n == 0)
@@ -293,7 +293,7 @@ const struct team *team_owner(const struct global_config *c, struct labels label
         if (matchers_match(&c->deepest_first[i]->owns, labels))
             return c->deepest_first[i];
     }
-    return c->root; /* comes last and has no matchers: not reached */
+    return c->root; /* Not reached, because root comes last and matches everything. */
 }
 
 const struct team_role *team_role(const struct team *t, struct str role)
@@ -320,5 +320,5 @@ const struct rule *rule_for(const struct global_config *c, struct labels labels)
 
     while (i + 1 < c->rules_n && !matchers_match(&c->rules[i].matchers, labels))
         i++;
-    return &c->rules[i]; /* the last one matches everything */
+    return &c->rules[i]; /* The last rule matches every alert. */
 }

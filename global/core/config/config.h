@@ -1,5 +1,8 @@
-/* global.yml as an immutable snapshot, everything linked: teams know parent, depth and effective
- * policy; what a step may name is known to resolve for every team that can reach it. */
+/* Parses global.yml into an immutable, reference-counted snapshot that owns all of its data.
+ *
+ * All references in a snapshot are resolved. Each team has its parent, its depth and its effective
+ * escalation policy, and every target of a step is guaranteed to resolve for every team that uses
+ * the policy. */
 #pragma once
 
 #include "common/core/model/matcher.h"
@@ -29,25 +32,25 @@
 #define SECRET_BYTES_MIN 16
 
 enum target_kind {
-    TARGET_ROLE,     /* the owning team's receiver for the role, bound when the step fires */
-    TARGET_RECEIVER, /* one fixed receiver */
+    TARGET_ROLE,     /* The holder of a role in the owning team, resolved when the step runs. */
+    TARGET_RECEIVER, /* A fixed receiver. */
     TARGET_USER,
-    TARGET_SCHEDULE, /* whoever is on call by it when the step fires */
-    TARGET_PARENT /* {team: parent}: those whom the first step of the parent team's policy tells */
+    TARGET_SCHEDULE, /* The person on call in a schedule when the step runs. */
+    TARGET_PARENT /* {team: parent}, the targets of the first step of the parent team's policy. */
 };
 
 struct policy_target {
     enum target_kind kind;
-    struct str role;                 /* TARGET_ROLE */
-    const struct receiver *receiver; /* TARGET_RECEIVER */
-    const struct person *person;     /* TARGET_USER */
-    const struct schedule *schedule; /* TARGET_SCHEDULE */
+    struct str role;                 /* Set for TARGET_ROLE. */
+    const struct receiver *receiver; /* Set for TARGET_RECEIVER. */
+    const struct person *person;     /* Set for TARGET_USER. */
+    const struct schedule *schedule; /* Set for TARGET_SCHEDULE. */
 };
 
 struct policy_step {
-    const struct policy_target *targets; /* ≥ 1; kinds may be mixed in a step */
+    const struct policy_target *targets; /* At least one. The targets may be of different kinds. */
     size_t targets_n;
-    int64_t delay_ms; /* from this step to the next (or to the next round, or to exhaustion) */
+    int64_t delay_ms; /* Delay until the next step, the next round or the end of the policy. */
     int line;
 };
 
@@ -56,15 +59,15 @@ enum on_exhausted { EXHAUSTED_ROOT, EXHAUSTED_STOP };
 struct policy {
     struct str name;
     size_t index;
-    const struct policy_step *steps; /* ≥ 1 */
+    const struct policy_step *steps; /* At least one. */
     size_t steps_n;
-    uint64_t repeat;        /* rounds after the first; 0: one round */
-    int64_t ack_timeout_ms; /* 0: an ack holds for ever */
+    uint64_t repeat;        /* Number of additional rounds after the first. */
+    int64_t ack_timeout_ms; /* 0 if acks never expire. */
     enum on_exhausted on_exhausted;
     int line;
 };
 
-struct team_role { /* who has it: one of them */
+struct team_role { /* Exactly one of receiver, person and schedule is set. */
     struct str role;
     const struct receiver *receiver;
     const struct person *person;
@@ -73,48 +76,53 @@ struct team_role { /* who has it: one of them */
 
 struct team {
     struct str name;
-    size_t index;                  /* in global_config.teams, file order */
-    struct str parent_name;        /* as written */
-    const struct team *parent;     /* NULL for root only */
-    size_t depth;                  /* 0 for root */
-    struct matchers owns;          /* all must hold; empty for root only */
-    const struct policy *policy;   /* own, or the nearest ancestor's; never NULL */
-    const struct team_role *roles; /* own ones only; see team_role */
+    size_t index;              /* Index in global_config.teams, which is in file order. */
+    struct str parent_name;    /* The parent's name from the file. Defaults to root. */
+    const struct team *parent; /* NULL only for root. */
+    size_t depth;              /* 0 for root. */
+    struct matchers owns; /* The team owns alerts that match all of these. Empty only for root. */
+    const struct policy *policy;   /* The team's policy or its nearest ancestor's. Never NULL. */
+    const struct team_role *roles; /* Excludes inherited roles, which team_role() finds. */
     size_t roles_n;
-    struct str_list members; /* logins */
+    struct str_list members; /* Login names. */
     int line;
 };
 
 enum rule_mode { RULE_MERGE, RULE_PER_SITE };
 
-/* How alerts become incidents. The first rule whose matchers hold counts; a last one without
- * matchers, by [alertname, service], is always there. */
+/* A rule defines how alerts are grouped into incidents. The first matching rule applies. The last
+ * rule is always the built-in default, which matches every alert and groups by alertname and
+ * service. */
 struct rule {
-    struct str name; /* unique; "default" for the last one */
+    struct str name; /* Unique. The built-in last rule is named "default". */
     size_t index;
     struct matchers matchers;
-    const struct str *by; /* labels of the identity, in byte order, unique */
+    /* Labels that identify an incident, sorted bytewise, without duplicates. */
+    const struct str *by;
     size_t by_n;
     enum rule_mode mode;
-    bool dedup;               /* false: each member is an incident of its own */
-    bool ack_covers_all;      /* an ack is for the whole incident, whatever joins it */
+    bool dedup;               /* If false, each member gets a separate incident. */
+    bool ack_covers_all;      /* An ack also covers alerts that join the incident later. */
     bool hold_on_site_silent; /* Escalation waits while the incident's sites are unreachable. */
-    const uint64_t *on_sites; /* page again when this many sites are affected; rising, ≥ 2 */
+    /* Numbers of affected sites at which the incident pages again. Ascending, and at least 2. */
+    const uint64_t *on_sites;
     size_t on_sites_n;
     int line;
 };
 
 struct global_config {
-    uint64_t hash;   /* of the text */
-    uint64_t owners; /* of what says whose an alert is, and which incident's: teams and rules */
+    uint64_t hash; /* Hash of the file's contents. */
+    /* Hash of the teams and rules, which determine an alert's owner and incident. */
+    uint64_t owners;
     struct am_global global;
     struct receivers receivers;
-    const struct config_node *nodes; /* `globals`; may be empty with one node */
+    const struct config_node *nodes; /* The `globals` list. May be empty for a single node. */
     size_t nodes_n;
-    struct str web_url;     /* without a slash at its end; "": each node's own */
-    struct str time_zone;   /* of messages; "": UTC */
-    struct str secret_file; /* cluster.secret_file as written, relative to global.yml; "": none */
-    struct str secret;      /* its bytes: global_config_set_secret */
+    struct str web_url;   /* Has no trailing slash. If "", each node uses its external URL. */
+    struct str time_zone; /* Time zone for times in messages, or "" for UTC. */
+    /* cluster.secret_file as written (relative to global.yml), or "" if it is not set. */
+    struct str secret_file;
+    struct str secret; /* The signing key, set by global_config_set_secret. */
     const struct person *users;
     size_t users_n;
     const struct person *const *users_by_name;
@@ -123,53 +131,61 @@ struct global_config {
     const struct team *teams;
     size_t teams_n;
     const struct team *root;
-    const struct team_login *logins; /* who belongs where, by login: authority.h */
+    const struct team_login *logins; /* Team memberships, sorted by login. See permissions.h. */
     size_t logins_n;
-    const struct team *const *deepest_first; /* all teams; of equal depth in file order */
+    /* All teams, by descending depth and then in file order. */
+    const struct team *const *deepest_first;
     const struct policy *policies;
     size_t policies_n;
-    const struct rule *rules; /* ≥ 1: the default is the last */
+    const struct rule *rules; /* At least one, because the default rule comes last. */
     size_t rules_n;
     struct monitor_rules heartbeats;
     struct snitch_config snitch;
     struct pagerduty_acks_config pagerduty;
     struct history_config history;
-    int64_t reopen_window_ms;       /* default 5m */
-    int64_t retention_ms;           /* default 720h */
-    int64_t silent_after_ms;        /* default 90s */
-    struct str_list template_files; /* patterns */
-    struct template_set *templates; /* never NULL: the defaults, and what set_templates gave */
-    struct arena *arena;            /* everything lies in it, regexes apart */
+    int64_t reopen_window_ms;       /* Defaults to 5m. */
+    int64_t retention_ms;           /* Defaults to 720h. */
+    int64_t silent_after_ms;        /* Defaults to 90s. */
+    struct str_list template_files; /* Glob patterns. */
+    /* The default templates, or the set passed to global_config_set_templates. Never NULL. */
+    struct template_set *templates;
+    struct arena *arena; /* Holds all data except the regexes and the templates. */
     unsigned refs;
 };
 
-extern const struct config_section global_section; /* the file, for the reference page */
+/* Schema of the whole file, used to generate the reference document. */
+extern const struct config_section global_section;
 
 MUST_CHECK int global_config_parse(struct str text, enum matcher_mode mode,
                                    struct global_config **ret, struct config_report *report);
-/* Time zones that nobody knows are mistakes; `known` as in intervals_check_locations. */
+/* Reports an error for each unknown time zone. `known` is the same callback as in
+ * intervals_check_locations. */
 MUST_CHECK int global_config_check_zones(const struct global_config *c,
                                          struct config_report *report,
                                          bool (*known)(struct str location, void *arg), void *arg);
-/* The key that signs what globals tell each other; copied. Once, before the engine gets the
- * configuration. At least SECRET_BYTES_MIN bytes after trimming white space, else -EINVAL. */
+/* Copies in the key that signs messages between global nodes. Call it once, before passing the
+ * configuration to the engine. Returns -EINVAL if the key has fewer than SECRET_BYTES_MIN bytes
+ * after trimming white space. */
 MUST_CHECK int global_config_set_secret(struct global_config *c, struct str secret,
                                         struct err *err);
-/* The templates of its files, instead of the defaults alone. Takes over the set. Before the engine
- * gets the configuration. */
+/* Replaces the default templates with the set loaded from the configured files, and takes ownership
+ * of the set. Call it before passing the configuration to the engine. */
 void global_config_set_templates(struct global_config *c, struct template_set *set);
 struct global_config *global_config_ref(struct global_config *c);
-void global_config_unref(struct global_config *c); /* frees with the last; NULL is fine */
+/* Frees the configuration when the last reference is dropped. Accepts NULL. */
+void global_config_unref(struct global_config *c);
 
 const struct team *global_config_find_team(const struct global_config *c, struct str name);
 const struct person *global_config_find_user(const struct global_config *c, struct str name);
 const struct schedule *global_config_find_schedule(const struct global_config *c, struct str name);
 const struct config_node *global_config_find_node(const struct global_config *c, struct str name);
 
-/* The one owner: the deepest team whose owns all hold; root when none does. */
+/* Returns the team that owns an alert with these labels. This is the deepest team whose `owns`
+ * matchers all match, or root if no other team matches. */
 const struct team *team_owner(const struct global_config *c, struct labels labels);
-/* Who has the role: by the team itself, else by the nearest one above that says; NULL when none
- * does (which parsing excludes for every role a reachable policy names). */
+/* Looks up a role in the team and then in its ancestors, nearest first. Returns NULL if none of
+ * them defines it. Parsing guarantees that every role in the team's policy is defined. */
 const struct team_role *team_role(const struct team *t, struct str role);
-struct str team_role_holder(const struct team_role *r); /* their name */
+/* Returns the name of the receiver, user or schedule that holds the role. */
+struct str team_role_holder(const struct team_role *r);
 const struct rule *rule_for(const struct global_config *c, struct labels labels);

@@ -5,12 +5,13 @@
 #include "global/core/config/schedule.h"
 #include "global/core/config/time_zones.h"
 
-#define GAPS_SHOWN 3 /* of a team */
+#define GAPS_SHOWN 3 /* Maximum number of gaps listed per team. */
 #define YEAR_MS (366 * MS_PER_DAY)
 
-/* ---- when nobody is ---- */
+/* ---- schedule checks ---- */
 
-/* 2062 for 2026 empties the layer, and those whom the next step pages have its work. */
+/* Reports layers that start more than a year from now. A typo such as 2062 for 2026 leaves the
+ * layer empty, so its pages fall to the next step of the policy. */
 static void check_years(const struct schedule *s, int64_t from, struct interval_zones zones,
                         struct mistakes *ret)
 {
@@ -32,7 +33,7 @@ static void check_years(const struct schedule *s, int64_t from, struct interval_
     }
 }
 
-/* No clock shows the hours that summer time skips. */
+/* Reports layers that start at a local time that is skipped when daylight saving time begins. */
 static void check_starts(const struct schedule *s, struct interval_zones zones,
                          struct mistakes *ret)
 {
@@ -53,8 +54,10 @@ static void check_starts(const struct schedule *s, struct interval_zones zones,
     }
 }
 
-/* A day and a night shift, written as two layers of twelve hours that begin at 06:00 and 18:00: the
- * second one has somebody all day. One that begins long after the other one takes its place. */
+/* Reports a layer that never applies because a later layer always has a person on call. This
+ * typically happens when day and night shifts are written as two 12-hour layers that start at 06:00
+ * and 18:00. A layer that starts more than one turn later is an intended replacement and is not
+ * reported. */
 static void check_hidden(const struct schedule *s, size_t layer, struct mistakes *ret)
 {
     const struct schedule_layer *l = &s->layers[layer];
@@ -73,8 +76,9 @@ static void check_hidden(const struct schedule *s, size_t layer, struct mistakes
     }
 }
 
-/* Turns go on while nobody of the layer is on call: with seven people who change every day, two
- * have nothing but weekends. */
+/* Reports users whose turns always fall outside the layer's time intervals. The rotation also
+ * advances outside those intervals. For example, if seven users rotate daily in a weekday-only
+ * layer, the turns of two of them always fall on the weekend. */
 static void check_turns(const struct schedule *s, const struct schedule_layer *l, int64_t from,
                         struct interval_zones zones, struct mistakes *ret)
 {
@@ -152,7 +156,8 @@ static void tell_gaps(const struct team *t, const struct gaps *gaps, const struc
     arena_free(a);
 }
 
-/* by_schedule: the gaps of each, by index. */
+/* Reports the periods in which the team's policy reaches no one. `by_schedule` holds the gaps of
+ * each schedule, by schedule index. */
 static void check_team(const struct global_config *c, const struct team *t,
                        const struct gaps *by_schedule, struct interval_zones zones,
                        struct mistakes *ret)
@@ -168,7 +173,8 @@ static void check_team(const struct global_config *c, const struct team *t,
     reach_clear(&r);
 }
 
-/* Each policy once, by the first team that uses it. */
+/* Reports a policy whose last step cannot wake anyone. Each policy is checked only once, for the
+ * first team that uses it. */
 static void check_end(const struct team *t, bool *checked, struct mistakes *ret)
 {
     const struct policy *p = t->policy;

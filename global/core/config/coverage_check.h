@@ -1,12 +1,16 @@
-/* What a configuration leaves to chance: hours in which a team's escalation policy finds nobody,
- * policies whose last step wakes nobody, turns that begin when no clock says so, people who never
- * have one. Pure. Overrides are not looked at: they belong to the running nodes. */
+/* Finds weaknesses in the on-call coverage of a configuration. It reports periods in which a team's
+ * escalation policy reaches no one, policies whose last step cannot wake anyone, rotations that
+ * start at a nonexistent local time, and users who are never on call.
+ *
+ * The check is a pure function of the configuration. It ignores overrides, because only the running
+ * nodes know them. */
 #pragma once
 
 #include "global/core/config/config.h"
 
 #define COVERAGE_MS (30 * MS_PER_DAY)
 
-/* Appends what is found from that time on, COVERAGE_MS long, by line. */
+/* Checks the COVERAGE_MS that follow `from_wall_ms`, and appends each finding to *ret with its line
+ * number. */
 void coverage_check(const struct global_config *c, int64_t from_wall_ms,
                     struct interval_zones zones, struct mistakes *ret);

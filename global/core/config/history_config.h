@@ -1,11 +1,12 @@
-/* `history`: where the memory of what happened goes besides this node's own file. */
+/* The `history` section of global.yml, which configures where the history is copied in addition to
+ * the node's local file. */
 #pragma once
 
 #include "common/core/schema/schema.h"
 
 struct postgres_config {
-    struct str dsn, dsn_file; /* one of them, or neither: nothing goes there */
-    int64_t retention_ms;     /* 0: for ever */
+    struct str dsn, dsn_file; /* At most one is set. If neither is set, copying is disabled. */
+    int64_t retention_ms;     /* 0 keeps the history forever. */
     int line;
 };
 

@@ -4,7 +4,7 @@
 #include "common/core/schema/schema.h"
 
 struct pagerduty_acks_config {
-    struct str_list secrets; /* none: there are no webhooks */
+    struct str_list secrets; /* Empty if webhooks are disabled. */
     struct str api_key, api_url;
 };
 

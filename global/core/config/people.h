@@ -1,4 +1,4 @@
-/* Users and schedules as global.yml describes them. */
+/* The users and on-call schedules defined in global.yml. */
 #pragma once
 
 #include "common/core/model/user.h"
@@ -14,35 +14,37 @@
 #define TURN_MS_MIN MS_PER_H
 #define TURN_MS_MAX (365 * MS_PER_DAY)
 
-struct user_rule { /* how a person is paged */
+struct user_rule { /* A notification rule, which defines one way to page a user. */
     const struct receiver *receiver;
-    int64_t after_ms; /* from when they are first paged */
+    int64_t after_ms; /* Delay after the user is first paged. */
     int line;
 };
 
 struct person {
     struct user user;
-    const struct user_rule *rules; /* ≥ 1 */
+    const struct user_rule *rules; /* At least one. */
     size_t rules_n;
-    struct str calendar; /* what its address hangs on (calendar.h) */
+    /* Arbitrary string from which the user's secret calendar URL is derived. See api/calendar.h. */
+    struct str calendar;
     int line;
 };
 
-/* A rotation: one turn after the other, in calendar time. */
+/* A rotation in which users take turns. Turns are measured in local calendar time. */
 struct schedule_layer {
-    const struct person *const *people; /* ≥ 1; one may come several times */
+    const struct person *const *people; /* At least one. A user may appear several times. */
     size_t people_n;
-    int64_t start_local_ms;     /* of the first turn, as the local clock shows it */
-    int64_t every_ms;           /* a turn, by the same clock */
-    struct named_interval only; /* its people are on call then; without entries always */
+    int64_t start_local_ms;     /* Start of the first turn, in local time. */
+    int64_t every_ms;           /* Length of a turn, in local time. */
+    struct named_interval only; /* Times at which the layer applies. If empty, it always applies. */
     int line;
 };
 
 struct schedule {
     struct str name;
     struct str time_zone;
-    const struct schedule_layer *layers; /* ≥ 1; the last one that has somebody holds */
+    /* At least one. The last layer that has a person on call takes precedence. */
+    const struct schedule_layer *layers;
     size_t layers_n;
-    struct str calendar; /* as a person's */
+    struct str calendar; /* Arbitrary string from which the secret calendar URL is derived. */
     int line;
 };

@@ -1,4 +1,4 @@
-/* `users` and `schedules`. */
+/* Parses and validates the `users` and `schedules` sections of global.yml. */
 #include "common/base/text/typo.h"
 #include "global/core/config/sections.h"
 #include "global/core/config/time_zones.h"
@@ -88,7 +88,7 @@ static int cmp_person(const void *pa, const void *pb)
     const struct person *b = *(const struct person *const *)pb;
     int c = str_cmp(a->user.name, b->user.name);
 
-    return c != 0 ? c : a < b ? -1 : a > b; /* one array: in the file's order */
+    return c != 0 ? c : a < b ? -1 : a > b; /* Equal names stay in file order. */
 }
 
 static void sort_users(struct global_loader *l)
@@ -99,14 +99,14 @@ static void sort_users(struct global_loader *l)
     for (size_t i = 0; i < n; i++)
         v[i] = &l->c->users[i];
     if (n > 1)
-        /* NOLINTNEXTLINE(bugprone-sizeof-expression): pointers are what is sorted */
+        /* NOLINTNEXTLINE(bugprone-sizeof-expression): the array elements are pointers */
         qsort(v, n, sizeof(*v), cmp_person);
     l->c->users_by_name = v;
 }
 
 const struct person *global_loader_find_user(struct global_loader *l, struct str name)
 {
-    if (l->c->users_by_name == NULL) /* the first one who asks */
+    if (l->c->users_by_name == NULL) /* Build the index on first use. */
         sort_users(l);
     return global_config_find_user(l->c, name);
 }
@@ -267,7 +267,7 @@ void people_check(struct global_loader *l)
         check_schedule(l, &c->schedules[i]);
 }
 
-/* ---- the tz database ---- */
+/* ---- time zone validation ---- */
 
 struct zone_check {
     struct config_loader *l;

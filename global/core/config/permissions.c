@@ -13,7 +13,8 @@ static int cmp(const void *pa, const void *pb)
     return c != 0 ? c : a->team->index < b->team->index ? -1 : a->team->index > b->team->index;
 }
 
-/* A member is a login and need not be a user, so a similar name is only a note. */
+/* Adds a note if the member's name looks like a misspelled user name. This is not an error, because
+ * a member is a login and does not have to be a configured user. */
 static void note_similar_user(struct global_loader *l, const struct team *t, struct str member)
 {
     if (global_loader_find_user(l, member) != NULL)
@@ -59,7 +60,7 @@ void authority_load(struct global_loader *l)
                     "root has no members: a login that no team lists speaks for all teams");
 }
 
-/* The first entry of the login, or of what comes after it. */
+/* Returns the index of the login's first entry, or the index at which it would be inserted. */
 static size_t find(const struct global_config *c, struct str login)
 {
     size_t low = 0, high = c->logins_n;
@@ -103,7 +104,7 @@ const bool *authority_teams(const struct global_config *c, struct str login, str
     v[c->root->index] = c->root->members.n == 0 && !is_listed(c, first, login);
     for (size_t i = first; is_listed(c, i, login); i++)
         v[c->logins[i].team->index] = true;
-    for (size_t i = c->teams_n; i-- > 0;) { /* whoever is above comes first */
+    for (size_t i = c->teams_n; i-- > 0;) { /* Visit parents before their children. */
         const struct team *t = c->deepest_first[i];
 
         v[t->index] = v[t->index] || (t->parent != NULL && v[t->parent->index]);

@@ -1,5 +1,6 @@
-/* Who belongs to a team (`teams[].members`), and so may speak for it and for those below it. While
- * root has no members, a login that no team lists is root's. */
+/* Determines which teams a login is authorized for. A member of a team (`teams[].members`) is
+ * authorized for that team and all of its descendants. If root has no members, a login that no team
+ * lists is treated as a member of root. */
 #pragma once
 
 #include "global/core/config/config.h"
@@ -11,9 +12,11 @@ struct team_login {
 
 struct global_loader;
 
-void authority_load(struct global_loader *l); /* once teams are linked */
+/* Builds the sorted index of logins. Call it after the team tree is linked. */
+void authority_load(struct global_loader *l);
 
-/* Is the login a member of the team, or of one above it? */
+/* Returns whether the login is a member of the team or of one of its ancestors. */
 bool authority_over(const struct global_config *c, struct str login, const struct team *t);
-/* The same of all teams, by index; in the arena. */
+/* Returns an array, allocated in the arena and indexed by team, that marks the teams for which the
+ * login is authorized. */
 const bool *authority_teams(const struct global_config *c, struct str login, struct arena *a);

@@ -1,4 +1,4 @@
-/* `escalation_policies`. */
+/* Parses and validates the `escalation_policies` section of global.yml. */
 #include "global/core/config/sections.h"
 
 static void parse_receiver(struct config_loader *l, const struct yaml_node *n, void *ret)

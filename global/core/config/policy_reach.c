@@ -3,7 +3,7 @@
 #include "common/base/vec.h"
 #include "common/core/integrations/integration.h"
 
-/* ---- who is reached ---- */
+/* ---- reachable targets ---- */
 
 bool receiver_wakes(const struct receiver *r)
 {
@@ -88,9 +88,9 @@ void reach_clear(struct reach *r)
     VEC_CLEAR(&r->schedules);
 }
 
-/* ---- when nobody is ---- */
+/* ---- coverage gaps ---- */
 
-/* What both have; frees a. */
+/* Returns the intersection of two lists of gaps, and frees `a`. */
 static struct gaps common(struct gaps a, const struct gaps *b)
 {
     struct gaps ret = {0};

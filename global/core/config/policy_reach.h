@@ -1,34 +1,39 @@
-/* Whom a team's escalation policy can reach, and when it reaches nobody. Pure. */
+/* Computes which people a team's escalation policy can reach, and the periods in which it reaches
+ * no one. The functions depend only on their arguments. */
 #pragma once
 
 #include "global/core/config/config.h"
 
-/* Mail and chat are read by people who are awake. Of a webhook nobody knows. */
+/* Returns whether the receiver can wake a person. Email and chat cannot. A webhook is assumed to be
+ * able to, because its effect is unknown. */
 bool receiver_wakes(const struct receiver *r);
 
-struct gap { /* nobody is on call */
+struct gap { /* A period in which no one is on call. */
     int64_t from_ms, until_ms;
 };
 
-struct gaps { /* in the order of time, apart from each other */
+struct gaps { /* Sorted by time. The gaps do not overlap. */
     struct gap *v;
     size_t n, cap;
 };
 
-/* Always somebody, or whoever is on call by some schedules. Zeroed at first. */
+/* The people that a set of steps can reach. If `always` is set, a person is reachable at any time.
+ * Otherwise it depends on who is on call in `schedules`. Initialize the struct to zero. */
 struct reach {
     bool always;
-    bool wakes; /* not only by mail and chat */
+    bool wakes; /* At least one target uses more than email and chat. */
     struct {
-        const struct schedule **v; /* each once */
+        const struct schedule **v; /* Has no duplicates. */
         size_t n, cap;
     } schedules;
 };
 
 void reach_add_step(struct reach *r, const struct team *t, const struct policy_step *step);
-void reach_add_policy(struct reach *r, const struct team *t); /* all steps of the team's */
+/* Adds all steps of the team's policy. */
+void reach_add_policy(struct reach *r, const struct team *t);
 void reach_clear(struct reach *r);
 
-/* When none of them has anybody. by_schedule: the gaps of each schedule of c, by index. */
+/* Returns the periods in which `r` reaches no one. `by_schedule` holds the gaps of each schedule in
+ * `c`, by schedule index. */
 struct gaps reach_gaps(const struct reach *r, const struct global_config *c,
                        const struct gaps *by_schedule);

@@ -1,4 +1,5 @@
-/* `rules`: how alerts become incidents. */
+/* Parses and validates the `rules` section of global.yml, which defines how alerts are grouped into
+ * incidents. */
 #include "common/core/schema/matchers_load.h"
 #include "global/core/config/sections.h"
 
@@ -92,7 +93,7 @@ static const struct config_field fields[] = {
     KEY(mode, WORD, "merge: one incident for all sites; per-site: one for each.",
         .fallback = "merge", .words = {"merge", "per-site"}),
     KEY(dedup, BOOL, "false: every alert is an incident of its own.", .fallback = "true",
-        .min = 1), /* null is the default, too */
+        .min = 1), /* With `min` set, a YAML null also selects the default. */
     KEY_AT(ack_covers, ack_covers_all, WORD,
            "alerts: an ack is for those that were known when it was given; incident: for all that "
            "join it.",

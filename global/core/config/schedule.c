@@ -4,7 +4,8 @@
 
 /* ---- layers ---- */
 
-/* The one whose turn it is; NULL before the first one's. */
+/* Returns the person whose turn it is in the layer, or NULL before the first turn. Lowers *until to
+ * the time of the next handoff. */
 static const struct person *turn(const struct schedule *s, const struct schedule_layer *l,
                                  int64_t wall_ms, struct interval_zones zones, int64_t *until)
 {
@@ -15,7 +16,8 @@ static const struct person *turn(const struct schedule *s, const struct schedule
         return l->people[0];
     if (local_ms < l->start_local_ms)
         turns = -1;
-    /* A clock that was put back may show a time before a change that has been. */
+    /* After the clocks go back, the local time can be earlier than a handoff that has already
+     * happened. */
     while ((next = zone_first_shown(s->time_zone, l->start_local_ms + (turns + 1) * l->every_ms,
                                     zones)) <= wall_ms)
         turns++;
@@ -48,7 +50,8 @@ static bool holds(const struct schedule_override *o, int64_t wall_ms)
     return o->starts_wall_ms <= wall_ms && wall_ms < o->ends_wall_ms;
 }
 
-/* These two have swapped already: whoever says so again does not want it undone. */
+/* Returns whether the override at index `at` repeats an earlier active swap between the same two
+ * people. A user who enters a swap twice does not want to undo it. */
 static bool is_repeated(struct schedule_overrides o, size_t at, int64_t wall_ms)
 {
     const struct schedule_override *v = &o.v[at];

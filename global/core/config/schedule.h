@@ -1,35 +1,41 @@
-/* Who is on call by a schedule at an instant. Pure: no clock; the tz database is the caller's.
+/* Computes who is on call in a schedule at a given time. The functions read no clock, and the
+ * caller provides the time zone database.
  *
- * Each layer is a rotation whose turns change when the clock of the schedule's time zone first
- * shows the hour of the change or a later one: once, also in the night in which that hour comes
- * twice or not at all. The last layer that has somebody holds. Overrides come on top, one after the
- * other: the last one wins, but two who have swapped do not swap back by another swap. */
+ * Each layer is a rotation. A handoff happens at the first instant when the local time in the
+ * schedule's time zone reaches or passes the handoff time. It therefore happens exactly once, even
+ * if a daylight saving change repeats or skips that time. The last layer that has a person on call
+ * takes precedence.
+ *
+ * Overrides are then applied in order, so the last one wins. As an exception, a second swap between
+ * the same two people does not undo the first. */
 #pragma once
 
 #include "global/core/config/people.h"
 
-/* Within a time somebody is on call instead of whoever would be. */
+/* Puts `person` on call for a period, in place of the scheduled person. */
 struct schedule_override {
     const struct person *person;
-    const struct person *instead_of; /* only when it would be this one; NULL: whoever it is */
-    bool swap;                       /* and this one instead of the first */
+    const struct person *instead_of; /* The only person to replace, or NULL to replace anyone. */
+    bool swap; /* If set, `instead_of` also takes over the shifts of `person`. */
     int64_t starts_wall_ms, ends_wall_ms;
 };
 
-struct schedule_overrides { /* in the order in which they apply */
+struct schedule_overrides { /* In the order in which they are applied. */
     const struct schedule_override *v;
     size_t n;
 };
 
 struct shift {
-    const struct person *person;  /* NULL: nobody is on call */
-    const struct person *planned; /* whom the layers say; another one when it is overridden */
+    const struct person *person;  /* NULL if no one is on call. */
+    const struct person *planned; /* The person on call before overrides are applied. */
     int64_t until_wall_ms;
 };
 
-/* Costs as much as there are layers. It stays as it is until then, and may do so beyond. */
+/* Returns who is on call at `wall_ms`, in time proportional to the number of layers. The result is
+ * valid at least until `until_wall_ms`, but the shift may continue after that. */
 struct shift schedule_at(const struct schedule *s, struct schedule_overrides o, int64_t wall_ms,
                          struct interval_zones zones);
-/* Until it is really another one's turn, or `end` has come. */
+/* Returns who is on call at `wall_ms`. Unlike with schedule_at, `until_wall_ms` is the actual end
+ * of the shift, or `end_wall_ms` if that is earlier. */
 struct shift schedule_shift(const struct schedule *s, struct schedule_overrides o, int64_t wall_ms,
                             int64_t end_wall_ms, struct interval_zones zones);

@@ -1,15 +1,18 @@
-/* The sections of global.yml. For global_config.c. Their tables are read in the order below, since
- * each looks up what those before it have made, then each is checked and linked. */
+/* Internal interface between config.c and the loaders of the sections of global.yml. The sections
+ * are parsed in the order in which they are declared below, because each one refers to earlier
+ * ones. They are then validated and linked. */
 #pragma once
 
 #include "global/core/config/config.h"
 
 struct global_loader {
-    struct config_loader base; /* first: parsers get it and cast back */
+    struct config_loader base; /* Must be first, because parsers cast it to global_loader. */
     struct global_config *c;
-    struct policy *policies; /* c->policies, to write on */
-    struct team *teams;      /* c->teams */
-    bool *misplaced;         /* by index: a mistake hides where the team is, or one above it */
+    struct policy *policies; /* Writable pointer to c->policies. */
+    struct team *teams;      /* Writable pointer to c->teams. */
+    /* Indexed by team. True if an error makes the position of the team or of an ancestor in the
+     * tree unknown. */
+    bool *misplaced;
 };
 
 extern const struct config_section user_section, schedule_section, policy_section, team_section,
@@ -17,19 +20,24 @@ extern const struct config_section user_section, schedule_section, policy_sectio
 
 void people_check(struct global_loader *l);
 void policies_check(struct global_loader *l);
-void teams_check(struct global_loader *l, int line); /* on which they are */
+/* `line` is the line number of the `teams` section. */
+void teams_check(struct global_loader *l, int line);
 void rules_check(struct global_loader *l);
 
-/* Two teams of one depth that could own the same alert, each pair a mistake. */
+/* Reports an error for each pair of teams at the same depth that could own the same alert. */
 void teams_check_ties(struct global_loader *l);
 
-const struct person *global_loader_find_user(struct global_loader *l, struct str name); /* NULL */
-/* NULL: there is none, which has been told, or the name is empty. */
+/* Returns the user with this name, or NULL. Does not report an error. */
+const struct person *global_loader_find_user(struct global_loader *l, struct str name);
+/* Returns the user with this name. If there is no such user, returns NULL and, unless the name is
+ * empty, reports an error. */
 const struct person *global_loader_user(struct global_loader *l, int line, struct str name);
 
-/* What a mistake says before the word receiver; NULL when it can page somebody. Without an
- * integration it can't, while at an edge that is a way to drop alerts. */
+/* Returns NULL if the receiver can be used for paging. Otherwise returns the phrase that precedes
+ * "receiver" in the error message. A receiver without integrations is an error here, although edges
+ * allow it as a way to drop alerts. */
 const char *global_pager_fault(const struct receiver *r);
 
-/* 1 to 63 of letters, digits, '.', '_' and '-', else a mistake. */
+/* Returns whether the name consists of 1 to 63 letters, digits, '.', '_' and '-'. Reports an error
+ * if it does not. */
 bool global_name_check(struct global_loader *l, int line, const char *what, struct str name);

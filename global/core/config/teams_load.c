@@ -1,4 +1,5 @@
-/* `teams`: the tree, who owns what, and whether every step finds somebody. */
+/* Parses and validates the `teams` section of global.yml. Builds the team tree and checks that
+ * every step of each team's policy has a valid target. */
 #include "common/core/schema/matchers_load.h"
 #include "global/core/config/permissions.h"
 #include "global/core/config/sections.h"
@@ -7,7 +8,7 @@
 
 #define SHOWN(s) STR_ARG(str_sub((s), 0, 70))
 
-/* Whoever is called so: a receiver, a user or a schedule. */
+/* Resolves the name of a role's holder to a receiver, a user or a schedule. */
 static void find_holder(struct global_loader *l, int line, struct str name, struct team_role *ret)
 {
     ret->receiver = receivers_find(&l->c->receivers, name);
@@ -102,8 +103,9 @@ static void check_team(struct global_loader *l, struct team *t)
     t->parent_name = STR_EMPTY;
 }
 
-/* Goes on under root, so that the other teams can be judged. What depends on its true place is not:
- * it would only be wrong in consequence. */
+/* Attaches a team with an invalid parent to root, so that the other teams can still be validated.
+ * Checks that depend on the team's real position are skipped, because they would only report
+ * follow-on errors. */
 static void misplace(struct global_loader *l, struct team *t)
 {
     t->parent = l->c->root;
@@ -120,7 +122,8 @@ static void link_parent(struct global_loader *l, struct team *t)
     if (t->parent != NULL)
         return;
     misplace(l, t);
-    if (!str_eq(parent, STR(TEAM_ROOT))) /* that there is no root is told once */
+    /* A missing root team is reported only once, by teams_check. */
+    if (!str_eq(parent, STR(TEAM_ROOT)))
         config_mistake(&l->base, t->line, "team \"" STR_FMT "\": undefined parent \"" STR_FMT "\"",
                        STR_ARG(str_sub(t->name, 0, 70)), STR_ARG(str_sub(parent, 0, 70)));
 }
@@ -169,12 +172,13 @@ static void sort_by_depth(struct global_loader *l)
     for (size_t i = 0; i < n; i++)
         v[i] = &l->teams[i];
     if (n > 1)
-        /* NOLINTNEXTLINE(bugprone-sizeof-expression): pointers are what is sorted */
+        /* NOLINTNEXTLINE(bugprone-sizeof-expression): the array elements are pointers */
         qsort(v, n, sizeof(*v), cmp_deepest);
     l->c->deepest_first = v;
 }
 
-/* Parents first, so that the nearest ancestor's policy is known when it is inherited. */
+/* Propagates escalation policies down the team tree. Visits parents first, so that a parent's
+ * policy is known before its children inherit it. */
 static void inherit(struct global_loader *l)
 {
     for (size_t i = l->c->teams_n; i-- > 0;) {
@@ -191,7 +195,8 @@ static void inherit(struct global_loader *l)
                        "root needs an escalation_policy: others fall back on it");
 }
 
-/* With a receiver or not: that its receiver is undefined is a mistake of its own. */
+/* Returns whether the team or an ancestor defines the role. It does not matter whether the role's
+ * holder exists, because an undefined holder is reported separately. */
 static bool role_is_given(const struct team *t, struct str role)
 {
     for (; t != NULL; t = t->parent) {

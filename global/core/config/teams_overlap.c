@@ -1,5 +1,5 @@
-/* Two teams of one depth must never own the same alert. That they do not must be seen from their
- * matchers: on some label what one takes the other cannot take. */
+/* Checks that two teams at the same depth can never own the same alert. This must be provable from
+ * their matchers, so for at least one label no value may match both teams. */
 #include "common/core/model/matcher_disjoint.h"
 #include "global/core/config/sections.h"
 

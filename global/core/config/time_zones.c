@@ -4,10 +4,11 @@
 #include "common/base/text/time_text.h"
 #include "common/core/template/gotime.h"
 
-#define ZONE_REACH_MS (26 * MS_PER_H) /* no clock is further from UTC */
+#define ZONE_REACH_MS (26 * MS_PER_H) /* Upper limit on any zone's offset from UTC. */
 
-/* Within these two days the clock changes once at most. A time that comes twice comes first by the
- * offset before the change; one that is left out is passed when the clock changes. */
+/* Assumes that the offset changes at most once within ZONE_REACH_MS on either side. For a repeated
+ * local time, the first occurrence uses the offset before the change. For a skipped local time, the
+ * result is the instant of the change. */
 int64_t zone_first_shown(struct str zone, int64_t local_ms, struct interval_zones zones)
 {
     int64_t before_ms = interval_offset_ms(zone, local_ms - ZONE_REACH_MS, zones);
@@ -41,7 +42,7 @@ static int offset_s(struct str location, int64_t wall_ms, void *arg)
 
 struct interval_zones zones_of_templates(const struct template_zones *zones)
 {
-    union { /* nobody writes on it */
+    union { /* Casts away const. The callback only reads the zones. */
         const struct template_zones *zones;
         void *arg;
     } u = {.zones = zones};

@@ -12,12 +12,14 @@
 #include <stdlib.h>
 
 #define COMPARE_MS (30 * MS_PER_S)
-#define WRONG_MS (5 * MS_PER_MIN) /* from here on somebody is told */
+#define WRONG_MS (5 * MS_PER_MIN) /* A skew of this size or more is reported as an incident. */
 
 struct clocks {
-    int64_t corrected_ms; /* most clocks are so far ahead of this machine's: `now` is corrected */
+    /* How far the majority of clocks is ahead of this machine's clock. `now` already includes this
+     * correction. */
+    int64_t corrected_ms;
     int64_t compare_mono_ms;
-    enum clock_verdict verdict; /* of this node's */
+    enum clock_verdict verdict; /* Verdict on this node's clock. */
 };
 
 struct clocks *clocks_new(void)
@@ -51,7 +53,7 @@ int64_t clocks_corrected_ms(const struct global *g)
     return node_clocks(g)->corrected_ms;
 }
 
-/* How far the machine's clock of each live edge is ahead of ours. */
+/* For each live edge, how far its machine's clock is ahead of this machine's clock. */
 struct witnesses {
     int64_t *v;
     size_t n, cap;
@@ -70,14 +72,15 @@ static struct witnesses find_witnesses(const struct global *g)
 
 static size_t agreeing(const struct witnesses *all, int64_t ahead_ms)
 {
-    size_t n = llabs(ahead_ms) < CLOCKS_AGREE_MS; /* this machine's */
+    size_t n = llabs(ahead_ms) < CLOCKS_AGREE_MS; /* Count this machine's clock if it agrees. */
 
     VEC_EACH (all, const int64_t, other_ms)
         n += llabs(*other_ms - ahead_ms) < CLOCKS_AGREE_MS;
     return n;
 }
 
-/* ret_most: as many clocks agree on it. */
+/* Returns how far the majority time is ahead of this machine's clock, or 0 if the two agree. Sets
+ * *ret_most to the number of clocks in the majority. */
 static int64_t time_ahead_ms(const struct witnesses *all, size_t *ret_most)
 {
     size_t most = agreeing(all, 0);
@@ -95,7 +98,8 @@ static int64_t time_ahead_ms(const struct witnesses *all, size_t *ret_most)
     return llabs(ahead) < CLOCKS_AGREE_MS ? 0 : ahead;
 }
 
-/* site "": this node's own. */
+/* Updates the verdict on one clock and raises on_clock when the clock becomes right or wrong.
+ * `site` is "" for this node's clock. */
 static void review(struct global *g, enum clock_verdict *verdict, struct str site, struct str node,
                    int64_t ahead_ms, struct out *out)
 {
@@ -109,7 +113,7 @@ static void review(struct global *g, enum clock_verdict *verdict, struct str sit
     }
 }
 
-/* When this machine was started, by its own clock. */
+/* Returns this machine's boot time according to its uncorrected wall clock. */
 static int64_t booted_wall_ms(const struct global *g, int64_t corrected_ms)
 {
     return node_now(g).wall_ms - corrected_ms - node_now(g).mono_ms;
@@ -142,7 +146,7 @@ static void compare(struct global *g, struct out *out)
     size_t most;
     int64_t ahead = time_ahead_ms(&all, &most);
 
-    if (all.n == 0) /* nobody is heard, as after a start: what was known holds */
+    if (all.n == 0) /* Without live edges, as after a start, keep the current correction. */
         return;
     if (ahead != node_clocks(g)->corrected_ms &&
         (ahead == 0 || llabs(ahead - node_clocks(g)->corrected_ms) >= CLOCKS_AGREE_MS)) {

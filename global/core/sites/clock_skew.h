@@ -1,12 +1,16 @@
-/* The clocks of the edges and of this node, compared by heartbeats.
+/* Detects clock skew by comparing this node's clock with the clocks that edges report in their
+ * heartbeats. The module owns the node's clock correction and stores it in the database.
  *
- * What most agree on is taken for the time: of two, our own. When that is another time than this
- * machine's, the node goes by it, as schedules and silences name hours. */
+ * The time on which the most clocks agree is considered correct, and this node's clock wins a tie.
+ * If the correct time differs from this machine's time, the node uses the correct time, because
+ * schedules and silences depend on the time of day. */
 #pragma once
 
 #include "common/base/base.h"
 
-#define CLOCKS_AGREE_MS MS_PER_MIN /* heartbeats are under way for seconds at most */
+/* Clocks that differ by less than this agree. A heartbeat is in transit for a few seconds at
+ * most. */
+#define CLOCKS_AGREE_MS MS_PER_MIN
 
 struct clocks;
 struct global;
@@ -18,14 +22,16 @@ struct stream;
 struct clocks *clocks_new(void);
 void clocks_free(struct global *g);
 
-/* A heartbeat tells the clock of its machine, and by how much the edge has corrected it. */
+/* Records the clock from an edge's heartbeat. `wall_ms` is the time on the edge's machine, and
+ * `corrected_ms` is the correction that the edge applies to it. */
 void clocks_heard(const struct global *g, struct stream *s, int64_t wall_ms, int64_t corrected_ms);
-/* A time that this stream's edge has told, by our clock. */
+/* Converts a timestamp from the stream's edge to this node's time. */
 int64_t clocks_translate(const struct stream *s, int64_t wall_ms);
 /* Returns the correction that is added to this machine's wall clock. */
 int64_t clocks_corrected_ms(const struct global *g);
-/* The row of the correction. It holds as long as nobody has set this machine's clock. */
+/* Restores the correction from its database row. Discards the correction if this machine's clock
+ * has been set since the row was written. */
 bool clocks_restore(struct global *g, struct json_object *row);
-/* Compares them now and then; the next time (mono). */
+/* Compares the clocks if a comparison is due. Returns the monotonic time of the next comparison. */
 int64_t clocks_run(struct global *g, struct out *out);
 void clocks_metrics(const struct global *g, struct metrics *m);

@@ -8,11 +8,12 @@
 #define MARK "…"
 #define SITE_LABEL "site"
 
-/* The whole of a row's labels and the whole of its annotations. */
+/* Limits on the total size of a row's labels and of its annotations. */
 #define LABELS_BYTES_MAX KIB(16)
 #define ANNOTATIONS_BYTES_MAX KIB(16)
 
-/* Kept when there are more labels than we keep: what incidents are usually made of. */
+/* Returns whether a label must be kept when a row has too many labels. Incidents are usually routed
+ * and grouped by these labels. */
 static bool label_matters(struct str name)
 {
     return str_eq_c(name, "alertname") || str_eq_c(name, "severity") || str_eq_c(name, "team") ||
@@ -36,8 +37,8 @@ struct text_limits {
     size_t n_max, value_max, bytes_max;
 };
 
-/* Sorted, with at most n_max pairs and bytes_max bytes; of too many, those that matter and the
- * first by name. */
+/* Sorts the labels and limits them to `n_max` pairs and `bytes_max` bytes. If there are too many,
+ * keeps the essential labels and then the first of the others by name. */
 static struct labels bounded(struct arena *a, struct label *v, size_t n, struct text_limits max,
                              struct member_row_limits *limits)
 {
@@ -87,7 +88,7 @@ static int read_labels(const struct json_view *o, const char *key, struct arena 
     return 0;
 }
 
-/* A certificate speaks for its own site, whatever the labels say. */
+/* Sets the `site` label to the site in the edge's certificate, overriding any value in the row. */
 static struct labels with_site(struct arena *a, struct labels l, struct str site,
                                struct member_row_limits *limits)
 {

@@ -12,11 +12,11 @@
 #include <stdio.h>
 
 struct members {
-    struct member *by_key; /* uthash */
+    struct member *by_key; /* Hash table (uthash). */
     size_t n;
     uint64_t next_order;
-    TAILQ_HEAD(, member) orphans; /* resolved without an incident, by time */
-    TAILQ_HEAD(, member) ended;   /* all that are resolved, by time */
+    TAILQ_HEAD(, member) orphans; /* Resolved members without an incident, oldest first. */
+    TAILQ_HEAD(, member) ended;   /* All resolved members, oldest first. */
     TAILQ_HEAD(, member_cursor) cursors;
 };
 
@@ -130,7 +130,7 @@ static struct member *member_make(struct global *g, struct stream *s, uint64_t f
     return m;
 }
 
-/* ---- texts: one block a member, its label arrays in front ---- */
+/* ---- string storage (one block per member, with the label arrays first) ---- */
 
 struct packer {
     struct label *labels;
@@ -188,7 +188,7 @@ static void set_state(struct member *m, const struct member_state *s)
     m->texts = texts;
 }
 
-/* ---- who holds an incident open ---- */
+/* ---- deciding which members hold an incident open ---- */
 
 bool stream_is_whole(const struct stream *s)
 {
@@ -197,13 +197,14 @@ bool stream_is_whole(const struct stream *s)
     return s->said_epoch > s->at.epoch && s->high == 0;
 }
 
-/* The rules of members.h for a firing member of a silent stream, as one other stream sees it. */
+/* Returns whether the stream `other` releases m, which is a firing member of a silent stream.
+ * members.h describes the rules. */
 static bool released_by(const struct global *g, const struct member *m, const struct stream *other)
 {
     const struct member *same;
 
     if (other == m->stream || !stream_live(other) || !other->settled || !stream_is_whole(other))
-        return false; /* a row that is on its way may say that the alert fires again */
+        return false; /* A row that is still in transit may report the alert as firing again. */
     same = member_find(g, other, m->fp);
     if (same != NULL && same->s.firing)
         return false;
@@ -282,8 +283,9 @@ struct str member_site(const struct member *m)
     return labels_get(m->s.labels, STR("site"));
 }
 
-/* For a firing member. Once released it stays so until its own stream is heard: that another one
- * restarts or falls silent is no news of the alert. */
+/* Recomputes holds_open for a firing member. A released member stays released until its own stream
+ * is live again, because a restart or silence of another stream carries no information about the
+ * alert. */
 static void review(struct global *g, struct member *m, struct out *out)
 {
     bool holds;
@@ -339,10 +341,13 @@ static void set_doubt(struct member *m, bool doubted)
         m->stream->doubted_n--;
 }
 
-/* The stream of m says that the alert is over: what other streams say, and have not said since, is
- * doubted. Stored only when such a stream falls silent, so that the usual case (both edges resolve
- * within seconds) writes nothing more. Whether that releases them is asked after the whole batch
- * (members_review_site): its next row may say that the alert fires again. */
+/* Marks the firing members for the same alert in the site's other streams as doubted, because m has
+ * been resolved.
+ *
+ * The flag is stored only once the other stream is silent, so the usual case, in which both edges
+ * resolve the alert within seconds, causes no extra write. members_review_site decides after the
+ * whole batch whether to release the members, because the next row may report the alert as firing
+ * again. */
 static void doubt_others(struct global *g, const struct member *m, struct out *out)
 {
     struct stream *other;
@@ -367,7 +372,7 @@ void members_on_heard(struct global *g, struct stream *s, bool was_silent, struc
             if (!m->doubted)
                 continue;
             set_doubt(m, false);
-            if (was_silent) /* only then was it stored */
+            if (was_silent) /* The flag is stored only for silent streams. */
                 member_put(m, out);
         }
     }
@@ -388,7 +393,7 @@ void members_on_silent_stream(struct global *g, struct stream *s, struct out *ou
     review_stream(g, s, out);
 }
 
-/* ---- rows ---- */
+/* ---- applying rows ---- */
 
 static bool newer(const struct member_state *a, const struct member_state *b)
 {
@@ -425,8 +430,8 @@ static const char *const change_names[] = {
     [MEMBER_HELD] = "held",
 };
 
-/* In the lists of what may be forgotten: those that are over, and of them those without an
- * incident. */
+/* Updates the member's entries in the two eviction lists, which hold the resolved members and the
+ * resolved members without an incident. */
 static void file_ended(struct global *g, struct member *m)
 {
     if (m->ended)
@@ -443,7 +448,7 @@ static void file_ended(struct global *g, struct member *m)
     }
 }
 
-/* Takes over what the row says. Returns what is new in it. */
+/* Copies the row into the member. Returns the kind of change. */
 static enum member_change take_row(struct global *g, struct member *m,
                                    const struct member_state *row, bool known)
 {
@@ -455,11 +460,12 @@ static enum member_change take_row(struct global *g, struct member *m,
     m->changed_wall_ms = node_now(g).wall_ms;
     if (change == MEMBER_OPENED)
         m->opened_mono_ms = node_now(g).mono_ms;
-    m->holds_open = row->firing; /* its stream was heard just now */
+    m->holds_open = row->firing; /* The stream is live, because it has just sent this row. */
     return change;
 }
 
-/* What is kept and told of it, once it has its incident. */
+/* Records a change in the ledger and in the database. Runs after the member has been assigned to
+ * its incident. */
 static void note_change(struct global *g, struct member *m, enum member_change change,
                         struct out *out)
 {
@@ -490,7 +496,7 @@ bool member_apply(struct global *g, struct stream *s, uint64_t fp, const struct 
 
     if (known && !newer(row, &m->s)) {
         if (m->s.firing && !row->firing && row->epoch == m->s.epoch &&
-            row->episode < m->s.episode) /* the live lane was ahead */
+            row->episode < m->s.episode) /* The live lane delivered a later episode first. */
             node_events(g)->on_past_end(g, m, row->ends_wall_ms, out);
         return false;
     }
@@ -537,7 +543,7 @@ void member_put(struct member *m, struct out *out)
     buf_clear(&b);
 }
 
-/* The row goes, and m from its stream. */
+/* Deletes the member's row and removes the member from its stream and from the table. */
 static void unfile(struct global *g, struct member *m, struct out *out)
 {
     char key[MEMBER_KEY_SIZE];
@@ -588,7 +594,7 @@ int64_t members_tick(struct global *g, struct out *out)
             return m->orphan_mono_ms + MEMBER_ORPHAN_MS;
         if (m->incident == NULL) {
             member_forget(g, m, out);
-        } else { /* it was given one since */
+        } else { /* The member has joined an incident in the meantime. */
             TAILQ_REMOVE(&node_members(g)->orphans, m, orphan_link);
             m->orphan_mono_ms = -1;
         }
@@ -596,7 +602,7 @@ int64_t members_tick(struct global *g, struct out *out)
     return TIME_NEVER;
 }
 
-/* ---- the store ---- */
+/* ---- restoring from the database ---- */
 
 static bool restore_member(struct global *g, struct stream *s, uint64_t fp,
                            const struct json_view *o, struct arena *a)
@@ -646,8 +652,9 @@ bool member_restore(struct global *g, const struct row_op *row, struct arena *a)
            json_view_parse_object(row->value, a, &o, NULL) == 0 && restore_member(g, s, fp, o, a);
 }
 
-/* Doubts about a stream that was not silent were not stored. What another stream resolved after
- * this one's last row is doubted again: if this one lives it will be heard before that counts. */
+/* Recomputes the `doubted` flag, which is not stored for live streams. The member is doubted if
+ * another stream resolved the alert after the member's last change. If the member's stream is still
+ * alive, its next request clears the flag before the flag has any effect. */
 static void restore_doubt(struct global *g, struct member *m)
 {
     const struct stream *other;
@@ -667,6 +674,7 @@ void members_start(struct global *g)
             m->holds_open = true;
             restore_doubt(g, m);
         }
-        file_ended(g, m); /* members_tick sees which have got their incident back by then */
+        /* members_tick skips the members that have rejoined their incident by then. */
+        file_ended(g, m);
     }
 }

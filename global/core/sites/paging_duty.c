@@ -61,7 +61,7 @@ bool duty_left_to_another(const struct stream *s)
     return s->granter[0] != '\0' && strcmp(s->granter, s->node) != 0;
 }
 
-/* Who says so of itself is believed before others. */
+/* Prefers an edge that names itself as the granter over reports from other edges. */
 struct str duty_granter(const struct site *site)
 {
     struct str reported = STR_EMPTY;
@@ -78,7 +78,8 @@ struct str duty_granter(const struct site *site)
     return reported;
 }
 
-/* The last time, or any from `enough` on. */
+/* Returns when the named global node last responded to an edge, or -1. Stops searching as soon as
+ * it finds a time of `enough_mono_ms` or later. */
 static int64_t heard_until(const struct global *g, struct str name, int64_t enough_mono_ms)
 {
     int64_t heard = -1;
@@ -126,7 +127,7 @@ size_t duty_count(const struct global *g)
     return n;
 }
 
-/* Tells the incidents when the site's duty has come or gone. */
+/* Notifies the incident code if this node has gained or lost the site's duty. */
 static void tell(struct global *g, struct site *site, struct out *out)
 {
     bool duty = duty_until(g, site) > node_now(g).mono_ms;
@@ -155,7 +156,7 @@ bool duty_grant(struct global *g, struct stream *s, struct str node, struct str 
     if (until <= node_now(g).mono_ms)
         return false;
     if (until <= s->duty_until_mono_ms)
-        return true; /* an older echo, overtaken */
+        return true; /* A newer echo has already extended the term. */
     s->duty_until_mono_ms = until;
     heap_set(&node_streams(g)->duty, &s->duty, until);
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_DUTY,

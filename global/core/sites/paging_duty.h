@@ -1,7 +1,9 @@
-/* Paging duty as its holder sees it (docs/formats/federation.md, "Paging duty"): an edge grants by
- * echoing our token; we hold until token.mono_ms + DUTY_LEASE_MS on our own clock, whenever the
- * echo came. Duty is per stream; a site's is that of any of its streams. Nothing of it is stored: a
- * new boot holds nothing. After ENGINE_STOP there is none. */
+/* Tracks the paging duty that this node holds. See "Paging duty" in docs/formats/federation.md.
+ *
+ * An edge grants duty by echoing this node's token. The term ends at token.mono_ms + DUTY_LEASE_MS
+ * on this node's clock, regardless of when the echo arrived. Duty is tracked per stream, and the
+ * node has duty for a site if any of the site's streams grants it. Duty is never stored, so the
+ * node holds none after a restart. It also holds none after ENGINE_STOP. */
 #pragma once
 
 #include "common/base/str.h"
@@ -14,45 +16,51 @@ struct out;
 struct site;
 struct stream;
 
-/* When this node's duty for the site ends, in mono_ms of this node; 0 or past: it has none. A send
- * may be started while now + its time-out < duty_until. */
+/* Returns the monotonic time at which this node's duty for the site ends. The result is 0 or in the
+ * past if the node has no duty. A send may start only if it would time out before that time. */
 int64_t duty_until(const struct global *g, const struct site *site);
 bool duty_for_stream(const struct global *g, const struct stream *s);
 
-/* What a stream said of its holder holds for a lease's time at most. */
+/* Returns whether the stream has named a duty holder within the last lease period. Older reports
+ * are no longer valid. */
 bool duty_reported_lately(const struct global *g, const struct stream *s);
-/* Whom the edge may have granted a term that lasts: the holder that it names, or has named in its
- * life before. "" when nobody is known. */
+/* Returns the node that may hold an unexpired term from this edge, or "" if none is known. This is
+ * the holder that the edge reports, or the one that it reported before it restarted. */
 struct str duty_granted_by(const struct global *g, const struct stream *s);
-/* Who holds the site's duty as its streams report it: the holder of the first stream, in order of
- * node name, that has named one lately. "" when nobody knows. This node counts by its own
- * knowledge. */
+/* Returns the node that holds the site's duty, or "" if it is unknown. If this node does not hold
+ * the duty, the result comes from the first stream, ordered by edge name, that has recently
+ * reported another node as the holder. */
 struct str duty_holder(const struct global *g, const struct site *site);
 
-/* The edge that grants the site's duty, as its streams report it; "" when nobody knows. */
+/* Returns the edge that grants the site's duty according to the site's streams, or "" if it is
+ * unknown. */
 struct str duty_granter(const struct site *site);
-/* Whether the edge takes this node for the holder, as it said within a lease's time: it grants it,
- * or will when the edge that does is gone. */
+/* Returns whether the edge has reported within the last lease period that it considers this node
+ * the holder. Such an edge either grants the duty itself or will do so if the granting edge
+ * fails. */
 bool duty_known_to(const struct global *g, const struct stream *s);
-/* Whether the stream leaves granting to another edge of its site, as it said last. */
+/* Returns whether the stream last reported that another edge of its site grants the duty. */
 bool duty_left_to_another(const struct stream *s);
 
-/* Whether the site's duty came here from a node that no edge hears now, and that may have paged
- * what was due then before its term ended, without anybody having been notified. known: since when
- * it can have known of that at the latest, if it was notified at all. DUTY_BLIND_MS: by how much
- * the two nodes may differ. */
+/* Returns whether the previous duty holder may have sent a page without this node learning of it.
+ * This is possible if no edge can reach that node and the page was due before the duty moved here.
+ *
+ * `due_mono_ms` is when the page was due. `known_mono_ms` is the latest time at which the previous
+ * holder can have learned of the alert, if it did at all. DUTY_BLIND_MS is the tolerance for timing
+ * differences between the two nodes. */
 bool duty_came_blind(const struct global *g, const struct site *site, int64_t due_mono_ms,
                      int64_t known_mono_ms);
 #define DUTY_BLIND_MS (10 * MS_PER_S)
-/* When some edge was last answered by that global node; -1: not that we know. */
+/* Returns when the named global node last responded to any edge, or -1 if that is unknown. */
 int64_t peer_heard_mono(const struct global *g, struct str name);
-/* Returns whether that global node has answered some edge within PEER_ALIVE_MS. */
+/* Returns whether the named global node has responded to any edge within PEER_ALIVE_MS. */
 bool peer_heard_lately(const struct global *g, struct str name);
 
-/* The echo of a heartbeat. Refused (false) when it is not this node's, of another boot, from the
- * future or lapsed already. */
+/* Processes the token echoed in a heartbeat. Returns false if the token belongs to another node or
+ * another boot, is dated in the future, or has already expired. */
 bool duty_grant(struct global *g, struct stream *s, struct str node, struct str boot,
                 int64_t token_mono_ms, struct out *out);
-void duty_release(struct global *g, struct out *out); /* ENGINE_STOP */
-void duty_tick(struct global *g, struct out *out);    /* terms that have lapsed */
-size_t duty_count(const struct global *g);            /* streams that grant us now */
+void duty_release(struct global *g, struct out *out); /* Gives up all duty, on ENGINE_STOP. */
+void duty_tick(struct global *g, struct out *out);    /* Ends the terms that have expired. */
+/* Returns the number of streams that currently grant duty to this node. */
+size_t duty_count(const struct global *g);

@@ -1,4 +1,4 @@
-/* What the federation handlers share: requests in, answers out. */
+/* Helpers that the federation handlers share for parsing requests and writing responses. */
 #pragma once
 
 #include "common/base/json/json_fields.h"
@@ -8,20 +8,22 @@ struct global;
 struct stream;
 struct stream_position;
 
-/* Reads the body, an object that begins a v1 conversation, and returns the stream that it names.
- * *ret_body lies in the arena. NULL: it was refused and answered. */
+/* Parses the request body, which must be a JSON object with "v": 1, and returns the stream that it
+ * names. *ret_body is allocated in the arena. If the request is rejected, sends the error response
+ * and returns NULL. */
 struct stream *wire_request(struct global *g, const struct engine_request *r, size_t bytes_max,
                             struct arena *a, const struct json_view **ret_body, struct out *out);
-/* 400 with the error's text. */
+/* Responds with status 400 and the error's message. */
 void wire_bad_request(struct global *g, const struct engine_request *r, const struct err *err,
                       struct out *out);
 
-/* An answer under construction: {"v":1, … */
+/* Starts a JSON response by writing {"v":1 into `b`. */
 void wire_open(struct json_writer *w, struct buf *b);
-/* … } : closes, copies into the output's arena and releases b. */
+/* Closes the JSON response, frees `b`, and returns a copy of the response in the output's arena. */
 struct str wire_close(struct json_writer *w, struct buf *b, struct out *out);
-/* "epoch", "cursor" and, with a window, "live". */
+/* Writes the fields "epoch" and "cursor", and "live" if the stream has a live window. */
 void wire_put_position(struct json_writer *w, const struct stream_position *at);
 
-bool wire_query(struct str query, const char *name, struct str *ret); /* undecoded */
-struct str wire_name(struct str s, size_t max); /* s, or "" when it is longer than max */
+/* Finds a query parameter and returns its value in *ret without percent-decoding it. */
+bool wire_query(struct str query, const char *name, struct str *ret);
+struct str wire_name(struct str s, size_t max); /* Returns `s`, or "" if it is longer than `max`. */

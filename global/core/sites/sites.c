@@ -9,9 +9,10 @@
 #include "global/core/sites/sites_internal.h"
 #include "global/core/sites/streams.h"
 
-/* The wall time in a site's row is for people: it need not be fresher than this. */
+/* Interval between updates of a site's row. Its timestamp is only for display, so it may be this
+ * old. */
 #define SITE_ROW_EVERY_MS MS_PER_H
-#define AWAY_MS (30 * MS_PER_S) /* three heartbeats */
+#define AWAY_MS (30 * MS_PER_S) /* Three missed heartbeats count as an outage. */
 
 bool stream_live(const struct stream *s)
 {
@@ -67,7 +68,8 @@ static void site_changed(struct global *g, struct site *site, bool silent, struc
     node_events(g)->on_site(g, site, silent, out);
 }
 
-/* What waited is told within minutes; after reopen_window nobody asks any more. */
+/* A site sends its backlog within minutes of reconnecting, so the outage is irrelevant once
+ * reopen_window has passed. */
 int64_t site_unheard_since(const struct global *g, const struct site *site)
 {
     bool is_back = site->back_mono_ms > 0 &&
@@ -98,13 +100,14 @@ void site_heard(struct global *g, struct stream *s, struct out *out)
     node_events(g)->on_site_heard(g, site, out);
     if (was_silent) {
         s->back_mono_ms = node_now(g).mono_ms;
-        s->said_epoch = 0; /* it has more rows by now than its last heartbeat told of */
+        /* `high` is outdated, because the edge may have written more rows since. */
+        s->said_epoch = 0;
         stream_put(s, out);
     }
     if (site->silent)
         site_changed(g, site, false, out);
     members_on_heard(g, s, was_silent, out);
-    if (was_silent) /* a step that was due meanwhile waits for nothing else */
+    if (was_silent) /* Run any step that became due during the silence. */
         node_events(g)->on_duty_change(g, site, out);
 }
 

@@ -1,5 +1,6 @@
-/* Sites live and silent; streams.h has the structures. Each change raises the on_site event.
- */
+/* Tracks whether streams and sites are live or silent. A site is silent when none of its streams is
+ * live. Each change of a site's state raises the on_site event. The structures are defined in
+ * streams.h. */
 #pragma once
 
 #include "common/base/base.h"
@@ -9,20 +10,25 @@ struct out;
 struct site;
 struct stream;
 
-/* The stream was heard: ends its silence and that of its site, and doubts about its members. */
+/* Records a request from the stream. Marks the stream and its site as live, and clears the
+ * `doubted` flag of the stream's members. */
 void site_heard(struct global *g, struct stream *s, struct out *out);
-/* Since when what the site tells now may have waited there: now, unless it is just back. */
+/* Returns the earliest time at which the site may have queued an update that arrives now. This is
+ * the start of the outage if the site has recently reconnected, and the current time otherwise. */
 int64_t site_unheard_since(const struct global *g, const struct site *site);
-/* From now on the stream's silence is counted (again). */
+/* Starts or restarts the stream's silence timer. */
 void sites_watch(struct global *g, struct stream *s);
-void sites_watch_all(struct global *g); /* the same for all that are not silent */
-/* After the rows were given: a site that was silent before is silent still. */
+void sites_watch_all(struct global *g); /* Restarts the silence timer of every live stream. */
+/* Initializes the site's state after all rows have been restored. A site that was silent before the
+ * restart stays silent. */
 void site_start(struct global *g, struct site *site);
-/* Ends the silence of a site that is about to be deleted. */
+/* Clears the silent state of a site that is about to be deleted. */
 void site_retire(struct global *g, struct site *site, struct out *out);
-/* Streams whose silence is due by now, and then sites without any live stream. */
+/* Marks streams as silent when their timer has expired, and marks sites as silent when they have no
+ * live stream left. */
 void sites_tick(struct global *g, struct out *out);
-/* Heard within silent_after. After a restart a stream that was silent before is not live until it
- * is heard; the others have silent_after from the start. */
+/* Returns whether the stream has sent a request within silent_after. After a restart, a stream that
+ * was silent stays silent until its next request, and every other stream is live for
+ * silent_after. */
 bool stream_live(const struct stream *s);
 int64_t silent_after_ms(const struct global *g);

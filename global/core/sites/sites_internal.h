@@ -1,4 +1,4 @@
-/* The table of streams and sites, which only the files in sites/ may access. */
+/* The table of streams and sites. Only the files in sites/ may access it. */
 #pragma once
 
 #include "common/base/heap.h"
@@ -8,11 +8,13 @@ struct site;
 struct stream;
 
 struct streams {
-    struct stream *by_uuid; /* uthash */
-    struct site *sites;     /* uthash, in order of first use */
+    struct stream *by_uuid; /* Hash table (uthash). */
+    struct site *sites;     /* Hash table (uthash), in order of first use. */
     struct heap silence, duty, poll;
     TAILQ_HEAD(, stream) dirty;
     size_t silent_sites;
-    uint64_t silences;  /* of streams, so far: an order without a clock */
-    uint64_t forgotten; /* streams that were evicted to make room */
+    /* Number of times that a stream has become silent. Orders these events without relying on a
+     * clock. */
+    uint64_t silences;
+    uint64_t forgotten; /* Number of streams that were evicted to make room. */
 };

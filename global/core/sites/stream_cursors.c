@@ -10,7 +10,7 @@ void known_clear(struct known *k)
     VEC_CLEAR(k);
 }
 
-/* Of the stream, or where it would go. */
+/* Returns the index of the stream, or the index at which it would be inserted. */
 static size_t place_of(const struct known *k, struct str uuid)
 {
     size_t low = 0, high = k->n;
@@ -36,7 +36,7 @@ static struct known_stream *find(const struct known *k, struct str uuid)
 static bool has(const struct known_stream *s, uint64_t epoch, struct known_window rows)
 {
     if (s->epoch != epoch)
-        return s->epoch > epoch; /* it has said anew what was there before */
+        return s->epoch > epoch; /* A newer epoch repeats the state of the earlier ones. */
     VEC_EACH (&s->windows, const struct known_window, w) {
         if (rows.from >= w->from && rows.to <= w->to)
             return true;
@@ -44,9 +44,9 @@ static bool has(const struct known_stream *s, uint64_t epoch, struct known_windo
     return rows.to <= s->cursor;
 }
 
-/* ---- adding ---- */
+/* ---- adding rows ---- */
 
-/* Windows that the cursor has reached are part of what lies before it. */
+/* Advances the cursor and merges into it the windows that it reaches. */
 static void raise_cursor(struct known_stream *s, uint64_t cursor)
 {
     if (cursor > s->cursor)
@@ -66,7 +66,8 @@ static void add_window(struct known_stream *s, struct known_window w)
         return;
     while (at < s->windows.n && s->windows.v[at].to + 1 < w.from)
         at++;
-    while (at < s->windows.n && s->windows.v[at].from <= w.to + 1) { /* they touch: one window */
+    while (at < s->windows.n && s->windows.v[at].from <= w.to + 1) {
+        /* Merge windows that overlap or are adjacent. */
         if (s->windows.v[at].from < w.from)
             w.from = s->windows.v[at].from;
         if (s->windows.v[at].to > w.to)
@@ -81,7 +82,8 @@ static void add_window(struct known_stream *s, struct known_window w)
     raise_cursor(s, 0);
 }
 
-/* The stream in that epoch; NULL: a newer one is known, or there is no room. */
+/* Returns the stream's entry for the epoch, creating or resetting it if necessary. Returns NULL if
+ * a newer epoch is known or if there is no room for the stream. */
 static struct known_stream *in_epoch(struct known *k, struct str uuid, uint64_t epoch)
 {
     struct known_stream *s = find(k, uuid);
@@ -142,7 +144,7 @@ void known_add_all(struct known *k, const struct known *more)
     }
 }
 
-/* ---- asking ---- */
+/* ---- queries ---- */
 
 bool known_has(const struct known *k, const char *uuid, uint64_t epoch, uint64_t seq)
 {
@@ -190,7 +192,8 @@ void known_write(struct json_writer *w, const char *key, const struct known *k)
     json_close_object(w);
 }
 
-/* Numbers, an even count of them. */
+/* Reads an array of numbers into `v` and returns its length. Returns 0 if the array is malformed,
+ * too long or of odd length. */
 static size_t read_numbers(const struct json_view *o, uint64_t v[2 + 2 * KNOWN_WINDOWS_MAX])
 {
     size_t n = json_view_is(o, JSON_ARRAY) ? o->n : 0;

@@ -11,7 +11,8 @@ static bool same_node(const struct stream *a, const struct stream *b)
     return strcmp(a->node, b->node) == 0 && strcmp(a->group, b->group) == 0;
 }
 
-/* A node has one store at a time: its former lives are over, however lately they were heard. */
+/* Returns whether the stream belongs to an earlier database of the newcomer. A node has only one
+ * database at a time, so such a stream is obsolete even if it was active recently. */
 static bool is_former_life(const struct stream *s, const struct identity *newcomer)
 {
     return strcmp(s->site->name, newcomer->site) == 0 && strcmp(s->node, newcomer->node) == 0 &&
@@ -32,7 +33,8 @@ static bool goes_before(const struct stream *a, const struct stream *b)
                      : a->last_heard_mono_ms < b->last_heard_mono_ms;
 }
 
-/* site: NULL for any. */
+/* Returns the best stream to evict from `site`, or from any site if `site` is NULL. Returns NULL if
+ * no stream can be evicted. */
 static struct stream *find_oldest(const struct global *g, const struct site *site,
                                   const struct identity *newcomer)
 {
@@ -46,7 +48,8 @@ static struct stream *find_oldest(const struct global *g, const struct site *sit
     return oldest;
 }
 
-/* Another stream's register of the alert in m's incident, before others one that holds it open. */
+/* Returns another stream's member for the same alert and incident as m, or NULL. Prefers a member
+ * that holds the incident open. */
 static const struct member *find_same(const struct global *g, const struct member *m)
 {
     const struct member *found = NULL;
@@ -64,8 +67,9 @@ static const struct member *find_same(const struct global *g, const struct membe
     return found;
 }
 
-/* Who goes on saying what only m does: one that knows nothing of the alert, or else knows of an end
- * before m's last word. NULL: all others have told of its end since. */
+/* Returns the stream that takes over an alert that only m reports as firing. Prefers a stream that
+ * does not know the alert, and then a stream that resolved it before m's stream was last active.
+ * Returns NULL if all other streams have resolved the alert since then. */
 static struct stream *find_heir(const struct global *g, const struct member *m)
 {
     struct stream *s, *heir = NULL;

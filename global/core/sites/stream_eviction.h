@@ -1,9 +1,10 @@
-/* Room in full tables, of streams and of members. An edge whose store is new at each start leaves a
- * stream behind each time, with the alerts that fired then: nobody is refused for those.
+/* Evicts streams when the table of streams or members is full. An edge that gets a new database at
+ * every start leaves behind one stream each time, with the alerts that were firing then. Eviction
+ * ensures that such leftovers do not cause requests to be rejected.
  *
- * The stream that has been silent the longest goes. What it alone holds open goes over to another
- * stream of the site, to a later life of the same node if there is one, and stays as stale there:
- * that there is no room is no end of an alert. */
+ * The stream that has been silent the longest is evicted first. Alerts that only this stream holds
+ * open move to another stream of the site, preferably a newer stream of the same node, and remain
+ * stale there. A lack of space therefore never resolves an alert. */
 #pragma once
 
 #include "common/base/base.h"
@@ -13,9 +14,11 @@ struct identity;
 struct out;
 struct site;
 
-/* False: every stream is in use, or the last one of a site whose alerts fire. */
+/* Evicts a stream if that is necessary to admit a new one. Returns false if there is no room,
+ * because every stream is either in use or the last stream of a site with firing alerts. */
 bool stream_make_room(struct global *g, const struct identity *newcomer, struct out *out);
-/* The oldest stream of a node that has come back with a new store, and has told what fires. */
+/* Evicts the oldest silent stream whose node has come back with a new database and has reported all
+ * of its firing alerts. */
 void streams_drop_former(struct global *g, struct out *out);
-/* All of the site: what fires there ends. */
+/* Deletes all streams of the site, which resolves the site's firing alerts. */
 void streams_forget_all(struct global *g, struct site *site, struct out *out);

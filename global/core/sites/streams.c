@@ -180,7 +180,7 @@ static bool uuid_valid(struct str uuid)
     return uuid.n > 0 && uuid.n <= STREAM_UUID_MAX;
 }
 
-/* The first use: binds the stream to whom the certificate names. */
+/* Creates a stream on its first use and binds it to the identity in the client's certificate. */
 static struct stream *bind_stream(struct global *g, const struct engine_request *r, struct str uuid,
                                   struct out *out)
 {
@@ -274,7 +274,7 @@ void streams_on_stored(struct global *g)
     }
 }
 
-/* ---- the store ---- */
+/* ---- restoring from the database ---- */
 
 static int restore_live(struct json_object *o, struct stream_position *at)
 {
