@@ -1,11 +1,11 @@
-/* An edge and its store without sockets, threads and clocks, for counting instructions: the same
- * load takes the same ones each time. What is to be counted happens in counted().
+/* Runs an edge and its database without sockets, threads or clocks, so that a workload executes the
+ * same instructions every time. Only the work inside counted() is measured.
  *
- *     bench_counted FOLDER LOAD      the folder is empty; its file system has no part in the
- * figures
+ *     bench_counted DIRECTORY
  *
- * Prints how many pieces the load has had, and what it was built with. tests/bench/count runs it.
- */
+ * The directory must be empty. Its file system does not affect the results. The program prints the
+ * number of items in each workload, and the versions of the compiler and libraries.
+ * tests/bench/count runs it. */
 #include "common/base/vec.h"
 #include "common/io/store/store.h"
 #include "edge/core/edge.h"
@@ -15,8 +15,8 @@
 #include <sqlite3.h>
 #include <stdio.h>
 
-#define BATCH 64    /* alerts in a POST */
-#define SOON_MAX 16 /* transactions that nobody waits for, and that are written together */
+#define BATCH 64    /* Alerts per POST. */
+#define SOON_MAX 16 /* Number of non-urgent transactions that are committed together. */
 #define FAR "2027-01-01T00:00:00Z"
 
 #define CONFIG_WAIT(group_wait) \
@@ -30,9 +30,9 @@ struct node {
     const char *folder;
     struct now now;
     int64_t wake_mono_ms;
-    uint64_t requests, last_send; /* the latter: of a notification, not answered yet; 0: none */
-    uint64_t stored;              /* the last transaction reported */
-    unsigned soon;                /* transactions that wait */
+    uint64_t requests, last_send; /* `last_send` is the id of the pending notification, or 0. */
+    uint64_t stored;              /* The last transaction that was reported as stored. */
+    unsigned soon;                /* Number of non-urgent transactions waiting for a commit. */
     struct bodies {
         struct body {
             const char *path;
@@ -40,10 +40,10 @@ struct node {
         } * v;
         size_t n, cap;
         struct arena *arena;
-    } bodies; /* made before anything is counted */
+    } bodies; /* Request bodies, built before the measurement starts. */
 };
 
-/* ---- the daemon's part ---- */
+/* ---- minimal replacement for the daemon ---- */
 
 static void step(struct node *n, struct engine_input *in);
 
@@ -151,7 +151,7 @@ static void post(struct node *n, const struct body *b)
     step(n, &in);
 }
 
-/* ---- loads ---- */
+/* ---- workloads ---- */
 
 static void add_alert(struct buf *b, size_t i)
 {
@@ -188,7 +188,7 @@ static void make_alerts(struct node *n, size_t from, size_t count, size_t batch)
     }
 }
 
-/* Half by equality, half by an expression. */
+/* Builds requests for silences. Half of them use an equality matcher and half use a regex. */
 static void make_silences(struct node *n, size_t from, size_t count)
 {
     struct buf b CLEARED = BUF_EMPTY;
@@ -239,13 +239,14 @@ static void forget_bodies(struct node *n)
     arena_reset(n->bodies.arena);
 }
 
-/* ---- what is counted ---- */
+/* ---- measurement ---- */
 
 #define PIECES 256
 
 static const struct load {
     const char *name;
-    bool notified; /* each alert is a group of its own, told at once, and then the next one comes */
+    /* Each alert forms a separate group and is notified before the next alert is posted. */
+    bool notified;
     size_t pieces;
 } loads[] = {{"new", false, PIECES},
              {"again", false, PIECES},
@@ -258,14 +259,15 @@ static const char *config_of(const struct load *load)
     return load->notified ? CONFIG_WAIT("0s") : CONFIG_WAIT("10m");
 }
 
-/* What comes before, so that tables and caches are there; and the bodies of what is counted. */
+/* Warms up the tables and caches, and builds the request bodies for the measured part. */
 static void prepare(struct node *n, const struct load *load)
 {
     configure(n, config_of(load));
     start(n);
     make_alerts(n, 0, load->notified ? 20 : PIECES, load->notified ? 1 : BATCH);
     post_all(n, load->notified);
-    if (str_eq_c(STR("again"), load->name)) { /* the first repetition is stored, too */
+    if (str_eq_c(STR("again"), load->name)) {
+        /* Warm up with one resend, because the first resend is also stored. */
         n->now.mono_ms += MS_PER_MIN;
         n->now.wall_ms += MS_PER_MIN;
         post_all(n, false);
@@ -286,7 +288,7 @@ static void prepare(struct node *n, const struct load *load)
 
 void counted(struct node *n, const struct load *load);
 
-/* Callgrind knows it by its name. */
+/* Runs the measured part. It must not be inlined, because Callgrind selects it by name. */
 __attribute__((noinline)) void counted(struct node *n, const struct load *load)
 {
     if (str_eq_c(STR("start"), load->name))

@@ -1,7 +1,7 @@
-/* The global node's core by itself, without HTTP, disk and network: what an alert costs it.
+/* Measures the cost per alert of the global node's core, without HTTP, disk or network.
  *
- *     bench_global LOAD [alerts [sites]]      10000 and 1 by default
- *     bench_global --growth                   fails when an alert's cost grows with the load
+ *     bench_global LOAD [alerts [sites]]      the defaults are 10000 alerts and 1 site
+ *     bench_global --growth                   fails if the cost per alert grows with the load
  *
  * To count instructions:
  *     valgrind --tool=callgrind --toggle-collect=meter_run bench_global LOAD … */
@@ -12,7 +12,7 @@
 #include <stdio.h>
 
 #define SIZE_TIMES 8
-#define GROWTH_MAX 1.25 /* hash tables and heaps may take a little more */
+#define GROWTH_MAX 1.25 /* Allows for some growth in hash tables and heaps. */
 
 static double blocks_each(const struct hierarchy_load *l, size_t size, size_t sites)
 {
@@ -20,7 +20,8 @@ static double blocks_each(const struct hierarchy_load *l, size_t size, size_t si
     return (double)hierarchy_cost().blocks / (double)size;
 }
 
-/* Counted, never timed. */
+/* Returns whether the cost per alert grows with the load. It counts basic blocks instead of
+ * measuring time. */
 static bool grows(const struct hierarchy_load *l)
 {
     size_t size = l->growth_size, sites = l->growth_sites;

@@ -14,10 +14,12 @@
 #include <time.h>
 
 #define BOOT "b007b007b007b007"
-#define POLL_SHIFT 40  /* of a request's id: which edge polls, from 1 */
-#define SECOND 100000  /* plus the number of a site, which is its first edge's: its second edge */
-#define ROWS_MAX 50    /* of a batch */
-#define WIDE_ALERTS 20 /* of a site */
+/* The bits of a request id from this one up hold the polling edge's number plus 1. */
+#define POLL_SHIFT 40
+/* A site's first edge has the site's number. Add this offset to get its second edge. */
+#define SECOND 100000
+#define ROWS_MAX 50    /* Maximum rows per batch. */
+#define WIDE_ALERTS 20 /* Alerts per site in the "wide" workload. */
 #define TERM_MS (10 * MS_PER_S)
 
 static const char config_text[] =
@@ -27,7 +29,7 @@ static const char config_text[] =
     "cluster: {secret_file: key}\n"
     "globals: [{name: g1, url: 'https://g1:9193'}, {name: g2, url: 'https://g2:9193'}]\n";
 
-/* ---- what it costs ---- */
+/* ---- measurement ---- */
 
 static struct {
     struct hierarchy_cost cost;
@@ -38,7 +40,7 @@ static struct {
 
 static uint64_t blocks;
 
-/* The compiler calls it in each block of what is built with -fsanitize-coverage=trace-pc. */
+/* Counts basic blocks. Code built with -fsanitize-coverage=trace-pc calls it in every block. */
 void __sanitizer_cov_trace_pc(void);
 void __sanitizer_cov_trace_pc(void)
 {
@@ -53,7 +55,7 @@ static double cpu_s(void)
     return (double)t.tv_sec + (double)t.tv_nsec / 1e9;
 }
 
-/* The measured part begins, for callgrind as well: --toggle-collect=meter_run. */
+/* Runs and measures `part`. Callgrind can select it with --toggle-collect=meter_run. */
 static void __attribute__((noinline)) meter_run(void (*part)(void *arg), void *arg)
 {
     double cpu = cpu_s();
@@ -72,20 +74,20 @@ struct hierarchy_cost hierarchy_cost(void)
     return meter.cost;
 }
 
-/* ---- the node ---- */
+/* ---- the global node ---- */
 
 struct row {
-    char *key; /* kind, then the row's */
+    char *key; /* The row's kind as one byte, followed by its key. */
     size_t key_n;
     char *value;
     size_t value_n;
     UT_hash_handle hh;
 };
 
-/* What follows from an output, as an input that is still to come. */
+/* A pending engine input that results from an earlier output. */
 struct event {
-    enum engine_input_kind kind; /* ENGINE_REQUEST: the edge polls again */
-    uint64_t id;                 /* transaction, send or edge */
+    enum engine_input_kind kind; /* ENGINE_REQUEST means that the edge polls again. */
+    uint64_t id;                 /* Transaction id, send id or edge number, depending on `kind`. */
     uint64_t since;
 };
 
@@ -205,7 +207,7 @@ static void poll_again(struct node *n, size_t edge, uint64_t since)
             buf_str(&query), STR_EMPTY);
 }
 
-/* Until nothing follows any more. */
+/* Delivers pending events until none are left. */
 static void settle(struct node *n)
 {
     while (n->events_done < n->events.n) {
@@ -249,7 +251,7 @@ static void post(struct node *n, size_t edge, const char *path, struct str body)
     settle(n);
 }
 
-/* The site's edge lets this node page for it. */
+/* Sends a heartbeat in which the edge grants paging duty to the node. */
 static void grant(struct node *n, size_t edge)
 {
     struct buf b CLEARED = BUF_EMPTY;
@@ -315,7 +317,8 @@ static struct node *node_new(const char *name, size_t sites)
     return n;
 }
 
-/* With so many incidents, or the load has not done what it is for. */
+/* Frees the node. Exits with an error unless the node has the expected number of incidents, because
+ * the workload would then be invalid. */
 static void node_free(struct node *n, size_t incidents)
 {
     const struct global *g = (const struct global *)n->engine;
@@ -339,13 +342,13 @@ static void node_free(struct node *n, size_t incidents)
     free(n);
 }
 
-/* Rows come to a start by kind and key. */
+/* Orders rows by kind and key, which is the order in which they are restored. */
 static int by_key(const struct row *a, const struct row *b)
 {
     return str_cmp((struct str){a->key, a->key_n}, (struct str){b->key, b->key_n});
 }
 
-/* The process has ended; `start` begins the next one. */
+/* Simulates the exit of the process. Call start() to restart the node. */
 static void stop(struct node *n)
 {
     char name[IDENTITY_NAME_MAX + 1];
@@ -359,16 +362,16 @@ static void stop(struct node *n)
 /* ---- alerts ---- */
 
 struct alerts {
-    size_t n, edge, batch; /* the latter: rows of one */
-    bool together;         /* all are of one incident */
-    bool over;             /* they end; they have fired */
+    size_t n, edge, batch; /* `batch` is the number of rows per batch. */
+    bool together;         /* All alerts belong to one incident. */
+    bool over;             /* Resolve the alerts, which must have been sent as firing before. */
 };
 
-/* One after the other, in batches; the site's edge renews the term. */
+/* Sends the alerts in batches, and renews the paging duty when necessary. */
 static void send_alerts(struct node *n, const struct alerts *a)
 {
     int64_t granted_mono_ms = 0;
-    size_t before = a->over ? a->n : 0; /* rows of the stream */
+    size_t before = a->over ? a->n : 0; /* Rows already sent in the stream. */
 
     for (size_t from = 0; from < a->n; from += a->batch) {
         size_t to = from + a->batch < a->n ? from + a->batch : a->n;
@@ -400,7 +403,7 @@ static void send_alerts(struct node *n, const struct alerts *a)
     }
 }
 
-/* ---- loads ---- */
+/* ---- workloads ---- */
 
 struct part {
     struct node *node, *other;
@@ -439,7 +442,7 @@ static void run_full(size_t size, size_t sites)
     node_free(p.node, size);
 }
 
-/* The first edge brings what the other node has said, then all alerts. */
+/* Makes the first edge deliver the other node's mirrors, and then all alerts. */
 static void part_join(void *arg)
 {
     const struct part *p = arg;
@@ -477,7 +480,7 @@ static void run_join(size_t size, size_t sites)
     node_free(p.other, size);
 }
 
-/* Both edges tell all of it. */
+/* Makes both edges of the site report all alerts. */
 static void part_both(void *arg)
 {
     struct part *p = arg;
@@ -499,7 +502,7 @@ static void run_end(size_t size, size_t sites)
     node_free(p.node, 1);
 }
 
-/* One site after the other. */
+/* Makes each site in turn report its alerts. */
 static void part_wide(void *arg)
 {
     struct part *p = arg;

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #define READ_BYTES KIB(256)
-#define ANSWER_WAIT_S 600 /* an answer that takes longer is a hang */
+#define ANSWER_WAIT_S 600 /* A slower response counts as a hang. */
 
 void die(const char *fmt, ...)
 {
@@ -110,7 +110,7 @@ static void take_body(struct conn *c, size_t n)
     }
 }
 
-/* The line at the front, without its end; stays in the buffer. */
+/* Returns the first line in the buffer, without CRLF. Does not consume it. */
 static struct str line(struct conn *c)
 {
     const char *end;

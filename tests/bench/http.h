@@ -1,27 +1,28 @@
-/* As little HTTP/1.1 over loopback as a load generator needs: blocking, keep-alive, bodies by
- * Content-Length or in chunks. A failure ends the program with a message: a figure measured over
- * failures is worth nothing. */
+/* A minimal blocking HTTP/1.1 implementation for load generators on loopback. It supports
+ * keep-alive, Content-Length and chunked bodies. Any failure exits the program with a message,
+ * because it would make the measurement meaningless. */
 #pragma once
 
 #include "common/base/buf.h"
 
 struct conn {
     int fd;
-    struct buf in;    /* received and not yet taken */
-    int status;       /* of the last answer */
-    size_t body_n;    /* bytes of the last answer's body */
-    struct buf *keep; /* when set, the body goes there */
+    struct buf in;    /* Received data that has not been consumed yet. */
+    int status;       /* Status of the last response. */
+    size_t body_n;    /* Body size of the last response, in bytes. */
+    struct buf *keep; /* If set, response bodies are appended to this buffer. */
 };
 
 void die(const char *fmt, ...) PRINTF_LIKE(1, 2) __attribute__((noreturn));
-int64_t clock_ns(void); /* monotonic */
+int64_t clock_ns(void); /* Reads the monotonic clock. */
 
 void conn_open(struct conn *c, const char *host, int port);
 void conn_close(struct conn *c);
 void conn_send(struct conn *c, struct str request);
-void conn_answer(struct conn *c); /* reads one answer to its end */
+void conn_answer(struct conn *c); /* Reads one complete response. */
 
-int listen_on(int port); /* loopback */
+int listen_on(int port); /* Listens on loopback and returns the socket. */
 
-/* True once b begins with a whole request with a Content-Length; its length in *ret_n. */
+/* Returns whether `b` starts with a complete request, and its length in *ret_n. The request must
+ * have a Content-Length header. */
 bool request_whole(const struct buf *b, size_t *ret_n);

@@ -1,6 +1,6 @@
-/* Loads an Alertmanager API and says how long the answers took, as one line of JSON on stdout.
- * What the server spent is read from outside, by tests/bench/run. Bodies are built before the clock
- * starts. See usage() for the modes. */
+/* Generates load on an Alertmanager API and prints the response times as one line of JSON on
+ * stdout. tests/bench/run measures the server's resource usage separately. Request bodies are built
+ * before timing starts. See usage() for the modes. */
 #include "tests/bench/http.h"
 
 #include "common/base/text/time_text.h"
@@ -20,7 +20,7 @@
 #define CONNECTIONS_MAX 64
 #define SINK_CONNS_MAX 4096
 #define NOTICE_WAIT_MS 30000
-/* 190 names in 21 namespaces: about 4000 groups by (alertname, namespace). */
+/* 190 alert names in 21 namespaces give about 4,000 groups by (alertname, namespace). */
 #define ALERT_NAMES 190
 #define NAMESPACES 21
 
@@ -28,12 +28,12 @@ struct settings {
     const char *host, *path, *file;
     int port, sink_port;
     int alerts, batch, connections, first;
-    int critical_permille; /* so many of 1000 alerts have severity="critical" */
-    int teams;             /* alert i is of team i modulo this */
-    int limit_ms;          /* no request is begun later than this; 0: all are */
-    int ended;             /* 1: the alerts have just ended */
-    int text;              /* so many bytes more in an annotation */
-    int per_s;             /* alerts or silences a second; 0: as fast as answers come */
+    int critical_permille; /* Number of alerts per 1,000 that have severity="critical". */
+    int teams;             /* Alert i belongs to team i % teams. */
+    int limit_ms;          /* No request starts after this time. 0 means no limit. */
+    int ended;             /* If 1, the alerts are sent as just resolved. */
+    int text;              /* Extra bytes to add to an annotation. */
+    int per_s;             /* Alerts or silences per second, or 0 for no rate limit. */
 };
 
 /* ---- latencies ---- */
@@ -72,7 +72,7 @@ static void report(int64_t *ns, size_t n, int64_t took_ns, double first_s, size_
            (double)ns[n - 1] / 1000, first_s, bytes, own_cpu_s());
 }
 
-/* Until so many pieces are due at the pace that was asked for. */
+/* Sleeps until item number `pieces` is due at the configured rate. */
 static void keep_pace(const struct settings *s, int64_t from_ns, size_t pieces)
 {
     int64_t at_ns = s->per_s > 0 ? from_ns + (int64_t)pieces * 1000000000 / s->per_s : 0;
@@ -84,7 +84,7 @@ static void keep_pace(const struct settings *s, int64_t from_ns, size_t pieces)
 
 /* ---- requests ---- */
 
-/* Which alerts are critical has nothing to do with their names. */
+/* Hashes an alert's number, so that its severity is independent of its name. */
 static uint32_t hash_of(int i)
 {
     uint32_t x = (uint32_t)i;
@@ -94,7 +94,8 @@ static uint32_t hash_of(int i)
     return x ^ x >> 16;
 }
 
-/* Alert i as Prometheus would send it, about 764 bytes; ends long after the run, or now. */
+/* Appends alert i as Prometheus would send it, which takes about 764 bytes. Its end time is long
+ * after the run, or now if --ended is set. */
 static void add_alert(struct buf *b, const struct settings *s, int i, int64_t now_wall_ms)
 {
     int name = i % ALERT_NAMES, space = i / ALERT_NAMES % NAMESPACES;
@@ -146,7 +147,7 @@ static void add_post(struct buf *b, const char *path, struct str body)
     buf_add_str(b, body);
 }
 
-/* The request with alerts [first, first + n). */
+/* Builds the request that posts the alerts [first, first + n). */
 static struct buf make_post(const struct settings *s, int first, int n)
 {
     int64_t now = wall_ms();
@@ -164,8 +165,8 @@ static struct buf make_post(const struct settings *s, int first, int n)
     return request;
 }
 
-/* Silence i, as an operator would make it: for one instance, or, one in ten, for the pods of a
- * workload. It is meant for an alert that `ingest` would make of the same number. */
+/* Builds the request for silence i, which matches alert i of the `ingest` mode. Like typical
+ * silences, nine in ten match one instance, and the others match the pods of a workload. */
 static struct buf make_silence(int i, int64_t now_wall_ms)
 {
     struct buf body, request;
@@ -192,15 +193,18 @@ static struct buf make_silence(int i, int64_t now_wall_ms)
     return request;
 }
 
-/* ---- ingest, silences: all requests over several connections, each as fast as its answers come.
- * When the time is up, those not begun are left out. ---- */
+/* ---- modes "ingest" and "silences" ----
+ *
+ * These modes spread the requests over several connections, and each connection sends its next
+ * request when the previous response arrives. Requests that have not started by the time limit are
+ * skipped. */
 
 struct job {
     const struct settings *s;
     struct buf *requests;
-    int64_t *ns; /* by request */
+    int64_t *ns; /* Latency of each request. */
     int64_t from_ns;
-    int64_t end_ns; /* no request is begun later */
+    int64_t end_ns; /* No request starts after this time. */
     size_t n;
     atomic_size_t next;
 };
@@ -294,7 +298,7 @@ static void run_silences(const struct settings *s)
     job_clear(&job);
 }
 
-/* ---- get: one connection, one after the other ---- */
+/* ---- mode "get" (sequential requests on one connection) ---- */
 
 static void run_get(const struct settings *s)
 {
@@ -323,14 +327,14 @@ static void run_get(const struct settings *s)
     free(ns);
 }
 
-/* ---- notify: from a POST's first byte to the webhook's last, in one thread ---- */
+/* ---- mode "notify" (latency from a POST to its webhook, in one thread) ---- */
 
 struct sink {
-    struct pollfd fds[SINK_CONNS_MAX + 1]; /* the listener first */
+    struct pollfd fds[SINK_CONNS_MAX + 1]; /* fds[0] is the listener. */
     struct buf in[SINK_CONNS_MAX + 1];
     nfds_t n;
-    int requests;     /* so far */
-    int64_t first_ns; /* when the first one came */
+    int requests;     /* Number of requests received so far. */
+    int64_t first_ns; /* When the first request arrived. */
 };
 
 static void sink_accept(struct sink *k)
@@ -354,12 +358,13 @@ static void sink_drop(struct sink *k, nfds_t i)
     k->in[i] = k->in[k->n];
 }
 
-/* True when a request that names `want` has come whole; each request is answered 200 and counted.
- */
+/* Reads from a connection, and counts and responds with 200 to each complete request. Returns true
+ * if one of the requests contains `want`. */
 static bool sink_read(struct sink *k, nfds_t i, const char *want, bool *ret_closed)
 {
+    /* Same body as Slack's response. */
     static const struct str ok = STR_INIT("HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\n"
-                                          "Content-Length: 2\r\n\r\nok"); /* as Slack does */
+                                          "Content-Length: 2\r\n\r\nok");
     struct buf *b = &k->in[i];
     bool seen = false;
     size_t length;
@@ -383,7 +388,7 @@ static bool sink_read(struct sink *k, nfds_t i, const char *want, bool *ret_clos
     return seen;
 }
 
-/* Reads what has come, or comes next; true when `want` was among it. */
+/* Waits for input and processes it. Returns true if a request contained `want`. */
 static bool sink_turn(struct sink *k, const char *want)
 {
     int ready = poll(k->fds, k->n, NOTICE_WAIT_MS);
@@ -407,7 +412,7 @@ static bool sink_turn(struct sink *k, const char *want)
     return found;
 }
 
-/* Waits until the webhook with `want` is there; when that was. */
+/* Waits for a webhook that contains `want`, and returns its arrival time. */
 static int64_t sink_wait(struct sink *k, const char *want)
 {
     while (!sink_turn(k, want))
@@ -428,7 +433,7 @@ static void sink_close(struct sink *k)
     (void)close(k->fds[0].fd);
 }
 
-/* Every alert has a name of its own, hence a group of its own. */
+/* Builds a request with one alert. Each alert has a unique name, so it forms a separate group. */
 static void make_notify_post(struct buf *request, const char *name)
 {
     struct buf body;
@@ -474,7 +479,7 @@ static void run_notify(const struct settings *s)
     free(ns);
 }
 
-/* ---- messages: as many as alerts, while those are still being posted ---- */
+/* ---- mode "messages" (receives one message per alert while posting) ---- */
 
 static void run_messages(const struct settings *s)
 {
@@ -498,7 +503,7 @@ static void run_messages(const struct settings *s)
     job_clear(&job);
 }
 
-/* ---- fsync: what the disk below the store takes ---- */
+/* ---- mode "fsync" (sync latency of the database's disk) ---- */
 
 #define PAGE_BYTES 4096
 
@@ -536,7 +541,7 @@ static void run_fsync(const struct settings *s)
     free(ns);
 }
 
-/* ---- least: a server that does nothing but what no server can leave out ---- */
+/* ---- mode "least" (a baseline server that does only the unavoidable work) ---- */
 
 static void run_least(const struct settings *s)
 {
@@ -568,7 +573,7 @@ static void run_least(const struct settings *s)
     conn_close(&client);
 }
 
-/* ---- */
+/* ---- command line ---- */
 
 static const struct mode {
     const char *name;

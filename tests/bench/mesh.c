@@ -1,6 +1,6 @@
-/* Notifications of a cluster: posts the same alerts, each a group of its own, to all its members at
- * once, takes their webhooks, and says how often each alert was told, as one line of JSON on
- * stdout. See usage(). */
+/* Measures the notifications of a cluster. Posts the same alerts to all members in parallel, with
+ * one group per alert, and receives their webhooks. Prints how often the alerts were notified, as
+ * one line of JSON on stdout. See usage() for the options. */
 #include "tests/bench/http.h"
 
 #include "common/base/text/time_text.h"
@@ -20,29 +20,30 @@
 #define CONNS_MAX 60000
 #define BATCH 64
 #define EVENTS 256
-#define SHOWN_MAX 20 /* repeats that are described */
+#define SHOWN_MAX 20 /* Maximum number of duplicates that are logged. */
 
 struct settings {
     int ports[MEMBERS_MAX];
     int members;
     int sink_port;
-    int alerts, rounds; /* so many alerts in each round, new ones */
-    bool resolve;       /* each round's alerts end before the next begins */
-    int watch_ms;       /* for repeats, once all are told */
-    int give_up_ms;     /* for a round to be told */
+    int alerts, rounds; /* `alerts` is the number of new alerts per round. */
+    bool resolve;       /* Resolve each round's alerts before the next round. */
+    int watch_ms;       /* Time to wait for duplicates after the last round. */
+    int give_up_ms;     /* Timeout for the notifications of one round. */
 };
 
 struct first {
-    int64_t at_ns; /* 0: never */
+    int64_t at_ns; /* Time of the first notification, or 0 if there was none. */
     size_t member;
 };
 
-/* What came of the alerts. One's firing is v[2 * i], its end v[2 * i + 1]. */
+/* The notifications received. For alert i, v[2 * i] is the firing notification and v[2 * i + 1] is
+ * the resolved one. */
 struct told {
     struct first *v;
-    size_t n, due;     /* v[0 .. n); of them, posted so far */
-    size_t once, more; /* told at least once; told again, each time counted */
-    size_t strange;    /* of what was never posted, or not yet */
+    size_t n, due;     /* Length of `v`, and number of notifications expected so far. */
+    size_t once, more; /* Numbers of distinct and of duplicate notifications. */
+    size_t strange;    /* Number of notifications for unknown alerts. */
     size_t by_member[MEMBERS_MAX];
     int64_t last_news_ns;
 };
@@ -54,14 +55,14 @@ struct client {
 
 struct sink {
     int epoll, listener;
-    struct client *clients; /* by descriptor */
+    struct client *clients; /* Indexed by file descriptor. */
     struct told told;
 };
 
-/* ---- what is told ---- */
+/* ---- recording notifications ---- */
 
-/* The webhook's path is /N, of the member N; its group is one alert, whose number is in `instance`.
- */
+/* Records one webhook request. Member N posts to the path /N. Each group consists of one alert,
+ * whose number is in the `instance` label. */
 static void take(struct told *t, const char *request, size_t n)
 {
     static const char instance[] = "\"instance\":\"i-", firing[] = "\"status\":\"firing\"";
@@ -88,7 +89,7 @@ static void take(struct told *t, const char *request, size_t n)
     }
 }
 
-/* ---- the sink ---- */
+/* ---- webhook sink ---- */
 
 static void watch_fd(struct sink *k, int fd)
 {
@@ -102,7 +103,8 @@ static void sink_open(struct sink *k, const struct settings *s)
 {
     struct rlimit files = {.rlim_cur = CONNS_MAX, .rlim_max = CONNS_MAX};
 
-    (void)setrlimit(RLIMIT_NOFILE, &files); /* without it there are fewer, and accept says so */
+    /* If this fails, accept reports an error at the lower limit. */
+    (void)setrlimit(RLIMIT_NOFILE, &files);
     k->told.n = 2 * (size_t)s->alerts * (size_t)s->rounds;
     k->told.v = xcalloc(k->told.n, sizeof(*k->told.v));
     k->clients = xcalloc(CONNS_MAX, sizeof(*k->clients));
@@ -173,7 +175,7 @@ static void sink_turn(struct sink *k, int wait_ms)
     }
 }
 
-/* ---- posts ---- */
+/* ---- posting alerts ---- */
 
 struct poster {
     pthread_t thread;
@@ -200,7 +202,7 @@ static void add_alerts(struct buf *b, int first, int n, bool resolved)
                     "%s{\"labels\":{\"alertname\":\"MeshAlert%02d\",\"instance\":\"i-%07d\","
                     "\"severity\":\"warning\"},\"annotations\":{\"summary\":\"one of many\"},",
                     i == first ? "[" : ",", i % 20, i);
-        /* Its start must not differ from its end's: what ends has begun before. */
+        /* A resolved alert must start before it ends. */
         buf_add_str(b, STR("\"startsAt\":\""));
         time_add_rfc3339_ms(b, now - (resolved ? MS_PER_S : 0));
         buf_add_str(b, STR("\",\"endsAt\":\""));
@@ -245,8 +247,8 @@ static void *post(void *arg)
 /* ---- rounds ---- */
 
 struct figures {
-    double post_s; /* the slowest round's */
-    double told_s; /* from its first POST until the last one was told, the slowest round's */
+    double post_s; /* Longest time that a round took to post its alerts. */
+    double told_s; /* Longest time from a round's first POST to its last notification. */
 };
 
 static double seconds(int64_t ns)
@@ -259,7 +261,8 @@ static void worst(double *ret, double value)
     *ret = value > *ret ? value : *ret;
 }
 
-/* Posts what begins or ends and takes webhooks until it is told; false when that took too long. */
+/* Posts a round's alerts as firing or resolved, and receives webhooks until all alerts have been
+ * notified. Returns false on timeout. */
 static bool run_round(const struct settings *s, struct sink *k, int round, bool resolved,
                       struct figures *f)
 {
@@ -323,7 +326,7 @@ static void run(const struct settings *s)
     sink_close(&k);
 }
 
-/* ---- */
+/* ---- command line ---- */
 
 static void usage(void)
 {

@@ -1,11 +1,12 @@
-/* Muting by itself, without HTTP: how long silences and inhibition rules take to judge every alert
- * once. One line a case on stdout.
+/* Measures how long silences and inhibition rules take to evaluate every alert once, without HTTP.
+ * Prints one line per case on stdout.
  *
- *     bench_mute [alerts]      100000 by default
+ *     bench_mute [alerts]      the default is 100000
  *
- * Silences: half by equality of instance, half by a regular expression on it (a literal prefix),
- * all active, none or all of them about the alerts at hand. Inhibition: a rule for each team,
- * critical mutes warning where cluster and namespace agree. */
+ * All silences are active. Half of them match `instance` by equality, and half by a regex with a
+ * literal prefix. Depending on the case, either all or none of them refer to existing alerts. There
+ * is one inhibition rule per team, in which a critical alert mutes the warnings with the same
+ * cluster and namespace. */
 #include "common/core/mute/inhibit.h"
 #include "common/core/mute/silence.h"
 

@@ -1,11 +1,12 @@
-/* Routing by itself, without HTTP: how long a tree of sibling team routes takes to find the routes
- * of an alert, in CPU time. One line a case on stdout.
+/* Measures the CPU time to route an alert through a tree of sibling team routes, without HTTP.
+ * Prints one line per case on stdout.
  *
- *     bench_route [alerts]      100000 by default
+ *     bench_route [alerts]      the default is 100000
  *
- * One sibling for each team, found by its label in different ways; alerts are spread evenly over
- * the teams and have eight labels. The second pass over the alerts is what counts for the automata,
- * which are built as texts come; both are shown. */
+ * Each team has one route, and each case matches the team label in a different way. The alerts have
+ * eight labels and are spread evenly over the teams. The results of two passes are shown. The
+ * second pass is the representative one, because regex automata are built lazily during the
+ * first. */
 #include "common/core/config/am_config.h"
 
 #include <stdio.h>
@@ -16,7 +17,7 @@
 
 static const struct shape {
     const char *name;
-    const char *before, *behind; /* of the team's number, in the matcher */
+    const char *before, *behind; /* Matcher text before and after the team's number. */
 } shapes[] = {
     {"equality", "team=\"team-", "\""},
     {"alternation", "team=~\"team-", "|other\""},
@@ -31,7 +32,7 @@ static double seconds(void)
 {
     struct timespec ts;
 
-    clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &ts); /* others may be busy */
+    clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &ts); /* Unaffected by other processes. */
     return (double)ts.tv_sec + (double)ts.tv_nsec / 1e9;
 }
 

@@ -1,11 +1,11 @@
-/* A storm in a large hierarchy, simulated (scale_net.h): at one moment all sites have critical
- * alerts, at both of their edges.
+/* Simulates an alert storm in a large deployment (see scale_net.h). Both edges of every site
+ * receive critical alerts at the same moment.
  *
- *     bench_scale [sites [nodes [alerts [incidents [alerts.max]]]]]      500 5 200000 2000 and as
- * many as the alerts need
+ *     bench_scale [sites [nodes [alerts [incidents [alerts.max]]]]]
  *
- * An incident's alerts are of one site; with a negative number of incidents, of all sites. Fails
- * unless each incident is paged, and once. */
+ * The defaults are 500 sites, 5 nodes, 200,000 alerts, 2,000 incidents, and an alerts.max that fits
+ * all alerts. Each incident's alerts come from one site, or from all sites if `incidents` is
+ * negative. The program fails unless each incident is paged exactly once. */
 #include "global/core/config/config.h"
 #include "global/core/global.h"
 #include "global/core/node/refusals.h"
@@ -20,17 +20,17 @@
 #include <malloc.h>
 #include <stdio.h>
 
-#define EDGES 2 /* of a site */
+#define EDGES 2 /* Edges per site. */
 #define POST_ALERTS 64
 #define US_PER_S INT64_C(1000000)
-#define SETTLE_S 60 /* until duty is granted */
+#define SETTLE_S 60 /* Time for paging duty to be granted. */
 #define PATIENCE_S 900
-#define CALM 0.05 /* of a processor */
+#define CALM 0.05 /* Share of one CPU below which a node counts as idle. */
 
 struct load {
     int64_t sites, nodes, alerts, incidents, alerts_max;
     bool wide;
-    uint8_t *paged; /* how often, by incident */
+    uint8_t *paged; /* Number of pages for each incident. */
     size_t paged_n, again_n, others_n;
     int64_t begin_us, first_us, last_us;
 };
@@ -52,7 +52,7 @@ static void on_page(struct net *net, struct str body, void *arg)
     }
 }
 
-/* ---- the nodes ---- */
+/* ---- starting the nodes ---- */
 
 static void add_globals(struct buf *b, const struct load *l)
 {
@@ -131,7 +131,7 @@ static void start_edge(struct net *net, size_t node, const struct load *l)
     start(net, node, &in);
 }
 
-/* ---- the storm ---- */
+/* ---- alert storm ---- */
 
 static void post_site(struct net *net, int64_t site, const struct load *l)
 {
@@ -155,7 +155,7 @@ static void post_site(struct net *net, int64_t site, const struct load *l)
     }
 }
 
-/* A second; the share of it for which the busiest global node has worked. */
+/* Simulates one second, and returns the CPU utilization of the busiest global node. */
 static double run_second(struct net *net)
 {
     double before[9], most = 0;

@@ -6,25 +6,26 @@
 #include <time.h>
 
 #define WALL_START_MS INT64_C(1800000000000)
-#define OURS (UINT64_C(1) << 60) /* ids of requests that no node has sent */
+/* Flags the ids of requests that the benchmark sends, rather than a node. */
+#define OURS (UINT64_C(1) << 60)
 
 struct net_event {
     struct heap_node at;
     TAILQ_ENTRY(net_event) link;
     size_t to;
     struct engine_input in;
-    uint64_t stream;  /* of a cluster's event; 0: none */
-    uint64_t timeout; /* not 0: it is no input, but the deadline of that call */
+    uint64_t stream;  /* Connection of a cluster event, or 0. */
+    uint64_t timeout; /* If not 0, the event is the timeout of the call with this id. */
     char texts[];
 };
 
-struct net_call { /* a request of an edge, until it is answered or given up */
+struct net_call { /* A request from an edge that is waiting for its response or timeout. */
     uint64_t id, send_id;
     size_t from, to;
     UT_hash_handle hh;
 };
 
-struct net_stream { /* a connection of the cluster */
+struct net_stream { /* A gossip connection. */
     size_t nodes[2];
     uint64_t ids[2];
 };
@@ -92,7 +93,7 @@ void net_post_alerts(struct net *net, size_t node, struct str body)
     (void)request(net, node, net->now_us, "POST", STR("/api/v2/alerts"), body);
 }
 
-/* ---- the uplink ---- */
+/* ---- federation requests ---- */
 
 static void call_begin(struct net *net, size_t from, const struct engine_send *s)
 {
@@ -111,7 +112,8 @@ static void call_begin(struct net *net, size_t from, const struct engine_send *s
     event_new(net, from, at_us + s->timeout_ms * 1000, ENGINE_TICK, 0)->timeout = c->id;
 }
 
-/* status 0: the edge has waited long enough. */
+/* Completes a call and delivers the result to the edge. A `status` of 0 means that the call timed
+ * out. */
 static void call_end(struct net *net, uint64_t id, int64_t at_us, int status, struct str body)
 {
     struct net_call *c;
@@ -128,7 +130,7 @@ static void call_end(struct net *net, uint64_t id, int64_t at_us, int status, st
     free(c);
 }
 
-/* ---- the cluster ---- */
+/* ---- gossip ---- */
 
 static struct net_event *tell(struct net *net, size_t from, size_t to, enum cluster_event what,
                               uint64_t stream, struct str bytes)
@@ -201,7 +203,7 @@ static void take_output(struct net *net, size_t from, const struct engine_output
 
     for (size_t i = 0; i < o->rows_n; i++)
         n->row_bytes += o->rows[i].key.n + o->rows[i].value.n;
-    if (o->rows_n > 0) { /* with all that has come while the last commit was under way */
+    if (o->rows_n > 0) { /* Transactions that arrive during a commit share the next commit. */
         if (n->stored_us < n->busy_us + NET_COMMIT_US)
             n->stored_us = max_i64(n->stored_us, n->busy_us) + NET_COMMIT_US;
         event_new(net, from, n->stored_us, ENGINE_STORED, 0)->in.stored.txn = o->txn;
@@ -307,7 +309,7 @@ void net_run(struct net *net, int64_t us)
     net->now_us = until_us;
 }
 
-/* ---- life ---- */
+/* ---- setup and teardown ---- */
 
 void net_init(struct net *net, size_t globals_n, size_t n)
 {

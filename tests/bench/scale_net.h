@@ -1,6 +1,7 @@
-/* Engines of both tiers, a thousand of them, joined in one process. Time is virtual, and each node
- * has a processor of its own: a step keeps it busy for as long as it has taken here. The network,
- * disks and receivers take a fixed time and lose nothing; TLS, HTTP and SQLite take no CPU. */
+/* Connects up to about a thousand edge and global engines in one process, in virtual time. Each
+ * node has a separate simulated CPU, which a step keeps busy for the CPU time that the step really
+ * took. The network, disks and receivers have fixed latencies and never fail. TLS, HTTP and SQLite
+ * are assumed to use no CPU. */
 #pragma once
 
 #include "common/base/heap.h"
@@ -17,20 +18,20 @@ struct net_node {
     struct engine *engine;
     struct identity identity;
     TAILQ_HEAD(, net_event) inbox;
-    struct heap_node next; /* in µs */
+    struct heap_node next; /* Time of the node's next step, in microseconds. */
     int64_t busy_us, wake_us, stored_us;
-    /* what it has taken */
+    /* Resource usage. */
     double cpu_s, step_s;
     uint64_t row_bytes, sent_bytes, timeouts;
 };
 
 struct net {
-    struct net_node *nodes; /* the global ones first, named g1, g2 … */
+    struct net_node *nodes; /* The global nodes come first and are named g1, g2 and so on. */
     size_t globals_n, n;
     int64_t now_us;
     void (*on_page)(struct net *net, struct str body, void *arg);
     void *arg;
-    /* its own */
+    /* The remaining members are private. */
     struct heap events, ready;
     struct arena *arena;
     struct net_call *calls;
@@ -42,10 +43,12 @@ struct net {
 };
 
 struct gossip_address net_address(size_t node);
-void net_init(struct net *net, size_t globals_n,
-              size_t n);         /* engines and identities are to be set */
-void net_clear(struct net *net); /* engines that are left, too */
+/* Initializes the network. The caller must then set each node's engine and identity. */
+void net_init(struct net *net, size_t globals_n, size_t n);
+void net_clear(struct net *net); /* Frees the network and any remaining engines. */
 
-void net_step(struct net *net, size_t node, struct engine_input *in); /* at once */
-void net_post_alerts(struct net *net, size_t node, struct str body);  /* when it has the time */
+/* Runs one step on the node immediately. */
+void net_step(struct net *net, size_t node, struct engine_input *in);
+/* Queues a POST of alerts, which the node handles when its CPU is free. */
+void net_post_alerts(struct net *net, size_t node, struct str body);
 void net_run(struct net *net, int64_t us);

@@ -1,4 +1,5 @@
-/* What every fuzz target includes. A target checks what the parser's header promises by assert. */
+/* Common header of all fuzz targets. Each target uses assert to check the guarantees in its
+ * parser's header. */
 #pragma once
 
 #include <assert.h>

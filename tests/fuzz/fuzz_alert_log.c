@@ -1,3 +1,4 @@
+/* Fuzzes the reader of the edge's alert log. */
 #include "tests/fuzz/fuzz.h"
 
 #include "edge/core/alerts/alert_log.h"
@@ -11,10 +12,10 @@ static void assert_same(uint64_t fp, struct alert_row *again, void *arg)
     assert(labels_eq(again->in.annotations, row->in.annotations));
     assert(str_eq(again->in.generator_url, row->in.generator_url));
     assert(again->firing == row->firing);
-    row->forwarded = true; /* it has come back */
+    row->forwarded = true; /* Used here to record that the callback ran. */
 }
 
-/* What can be read is written so that the same comes back. */
+/* Checks that an alert that was parsed survives a write and read round trip. */
 static void write_again(uint64_t fp, struct alert_row *row, void *arg)
 {
     struct alert_log_block block = {.bytes = BUF_EMPTY};
@@ -24,7 +25,8 @@ static void write_again(uint64_t fp, struct alert_row *row, void *arg)
 
     (void)fp;
     (void)arg;
-    row->in.starts_wall_ms = min_i64(row->in.starts_wall_ms, row->in.ends_wall_ms); /* as an edge */
+    /* An edge does the same. */
+    row->in.starts_wall_ms = min_i64(row->in.starts_wall_ms, row->in.ends_wall_ms);
     assert(alerts_restore(t, &row->in, row->firing, 1000, (struct now){0}, &a) == 0);
     alert_log_add_alert(&block, a, (struct now){0});
     assert(alert_log_read(&reader, buf_str(&block.bytes), assert_same, row, NULL) == 0);

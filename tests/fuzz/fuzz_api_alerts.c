@@ -1,9 +1,10 @@
+/* Fuzzes the body of POST /api/v2/alerts. */
 #include "tests/fuzz/fuzz.h"
 
 #include "common/base/utf8.h"
 #include "common/core/api/api_v2.h"
 
-/* What was taken in can be kept, and is found again as it was said. */
+/* Checks that each accepted alert can be put into the alert table and is retrieved unchanged. */
 static void keep(const struct api_post *post, struct now now, struct arena *a)
 {
     struct alerts *t = alerts_new(1000);

@@ -1,9 +1,10 @@
-/* The body of POST /api/v2/silences, and the id in a path. */
+/* Fuzzes the body of POST /api/v2/silences, and the silence id in a URL path. */
 #include "tests/fuzz/fuzz.h"
 
 #include "common/core/api/api_silences.h"
 
-/* What is taken in can be shown, and what is shown is taken in again. */
+/* Checks that an accepted silence can be serialized, and that the result parses to the same
+ * silence. */
 static void check_again(const struct silence *s, struct now now, struct arena *a)
 {
     struct engine_request r = {.method = STR("POST"), .content_type = STR("application/json")};

@@ -1,4 +1,5 @@
-/* The loaders of all three files. Text behind a line "%%" is the federation file. */
+/* Fuzzes the loaders of all three configuration files. Input after a line "%%" is used as the
+ * federation file. */
 #include "tests/fuzz/fuzz.h"
 
 #include "edge/core/config/config.h"

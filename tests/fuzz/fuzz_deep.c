@@ -5,8 +5,9 @@
 
 #include <errno.h>
 
-/* The input is, one after the other, a rendered text and a value of the configuration. What comes
- * out is JSON in both cases, though json_parse reads no deep one and no NUL in a key. */
+/* Fuzzes nested template values. The input is used first as a rendered string and then as a
+ * configuration value. The output must be valid JSON in both cases, although json_parse rejects
+ * deep nesting and NUL in a key. */
 
 static void check_json(const struct buf *b)
 {

@@ -1,4 +1,5 @@
-/* What global nodes say to each other over their cluster, before it is known who says it. */
+/* Fuzzes the parser of cluster messages between global nodes, which runs before the sender is
+ * authenticated. */
 #include "tests/fuzz/fuzz.h"
 
 #include "common/base/err.h"

@@ -1,5 +1,5 @@
-/* A datagram: what can be read can be written, and is then read as the same; and a node that gets
- * it stays sound. */
+/* Fuzzes gossip datagrams. A message that parses must survive a write and read round trip, and a
+ * node that receives the datagram must stay consistent. */
 #include "tests/fuzz/fuzz.h"
 
 #include "common/core/gossip/gossip.h"
@@ -36,7 +36,7 @@ static struct gossip *node(struct now now)
     return gossip_new(&o, now);
 }
 
-/* Alive, so that accusations have somebody to accuse. */
+/* An alive message for a peer, so that suspect and dead messages have a target. */
 static const char other[] = "\x04\x86\xa4"
                             "Addr\xa4\x0a\x00\x00\x02\xabIncarnation\x05\xa4Meta\xa0\xa4Node\xa1"
                             "b\xa4Port\xcd\x23\x86\xa3Vsn\xa6\x01\x05\x02\x00\x00\x00";

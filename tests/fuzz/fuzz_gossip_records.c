@@ -1,5 +1,6 @@
-/* The first byte says what the others are: a part, a full state, or a run of silences or entries.
- * What is read is written, and that reads and writes the same again. */
+/* Fuzzes gossip records. The first byte selects whether the rest is parsed as a part or full state,
+ * as a sequence of silences, or as a sequence of notification log entries. A record that parses
+ * must survive a write and read round trip. */
 #include "tests/fuzz/fuzz.h"
 
 #include "common/core/gossip/wire/nflog_record.h"
@@ -20,7 +21,7 @@ static void check_silence(struct str record, struct arena *a)
     buf_init(&first, 0);
     buf_init(&second, 0);
     silence_record_add(&first, &s);
-    /* with lengths of more bytes than were needed it may have been at the bound */
+    /* Re-encoding may push a record that was close to the size limit over it. */
     if (first.n <= SILENCE_RECORD_BYTES_MAX) {
         int rc = silence_record_read(buf_str(&first), 0, a, &again, &err);
 

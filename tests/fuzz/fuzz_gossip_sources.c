@@ -1,5 +1,5 @@
-/* What edges tell each other of sources of inhibition. What is read is written, and reads the same
- * again. */
+/* Fuzzes the messages in which edges share inhibition source alerts. A message that parses must
+ * survive a write and read round trip. */
 #include "tests/fuzz/fuzz.h"
 
 #include "edge/core/cluster/inhibit_codec.h"

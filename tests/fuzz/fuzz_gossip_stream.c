@@ -1,6 +1,6 @@
-/* A conversation: the same whether it comes whole or in pieces, within its bounds; and a node that
- * is told it stays sound. The first byte says how long the pieces are and from which side it comes.
- */
+/* Fuzzes gossip stream connections. The input must parse the same whether it arrives whole or in
+ * pieces, the parser must respect its limits, and a node that receives the input must stay
+ * consistent. The first byte selects the piece size and the sending side. */
 #include "tests/fuzz/fuzz.h"
 
 #include "common/core/gossip/gossip.h"
@@ -24,7 +24,7 @@ static void compare(struct str bytes, size_t piece, bool from_dialler, struct ar
     const char *why = NULL, *why_cut = NULL;
     int done = read_in_pieces(bytes, bytes.n, from_dialler, &whole, &why);
 
-    /* Only a map that is too long may be seen earlier in one than in the other. */
+    /* The results may differ only for an oversized map, which one reader may detect earlier. */
     assert(read_in_pieces(bytes, piece, from_dialler, &cut, &why_cut) == done ||
            bytes.n > CONN_PIECE_MAX);
     assert(whole.expanded.n <= CONN_EXPANDED_MAX && whole.in.n <= bytes.n);

@@ -1,5 +1,5 @@
-/* Frames of the TLS transport: what can be read is no longer than what came, and what is written of
- * it is read as the same. */
+/* Fuzzes the frames of the gossip TLS transport. A parsed frame must not be longer than the input,
+ * and must survive a write and read round trip. */
 #include "tests/fuzz/fuzz.h"
 
 #include "common/core/gossip/wire/tls_frame.h"

@@ -1,5 +1,5 @@
-/* A connection's bytes, cut in three ways: the requests that come out must be the same, and
- * whatever is accepted must be unambiguous. */
+/* Fuzzes the HTTP request reader. The input is split in three different ways, which must all
+ * produce the same requests. Every accepted request must be unambiguous. */
 #include "tests/fuzz/fuzz.h"
 
 #include "common/base/hash.h"
@@ -36,7 +36,8 @@ static void check_request(const struct http_reader *r)
     assert(r->chunked || r->body.n == r->content_length);
 }
 
-/* A digest of all that was read. step 0: bodies go past feed where they can. */
+/* Parses the input in pieces of `step` bytes and returns a hash of all requests. If `step` is 0,
+ * bodies are copied directly into the reader's buffer where possible. */
 static uint64_t run(const char *p, size_t n, size_t step)
 {
     uint64_t h = FNV1A_64_BASIS;
@@ -64,7 +65,8 @@ static uint64_t run(const char *p, size_t n, size_t step)
         h = hash_mix(h, (uint64_t)r.keep_alive << 1 | r.expect_continue);
         http_reader_reset(&r);
     }
-    /* Which of two faults is named first may depend on the cut; that there is one may not. */
+    /* Hash only whether an error occurred, because the split may affect which of two errors is
+     * reported. */
     h = hash_mix(h, r.state == HTTP_READER_ERROR);
     http_reader_clear(&r);
     return h;

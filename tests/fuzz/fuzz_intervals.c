@@ -1,5 +1,6 @@
-/* The list under `time_intervals`: what was read holds at the same instants as what is written of
- * it, and never when it says that it can't. */
+/* Fuzzes the `time_intervals` list. A parsed interval must contain the same instants after a write
+ * and read round trip. An interval that is reported as impossible or expired must not contain the
+ * instant. */
 #include "tests/fuzz/fuzz.h"
 
 #include "common/base/rand.h"
@@ -8,7 +9,8 @@
 
 #define INSTANTS 50
 
-/* Every location has an offset of its own that changes twice a year. */
+/* A fake time zone database in which each location has its own offset, which changes twice a
+ * year. */
 static int offset_s(struct str location, int64_t wall_ms, void *arg)
 {
     int summer = (int)(wall_ms / MS_PER_DAY / 182 % 2) * 3600;

@@ -1,3 +1,5 @@
+/* Fuzzes the JSON parser, the JSON view and the JSON writer, and compares the parser with
+ * json-c. */
 #include "tests/fuzz/fuzz.h"
 
 #include "common/base/json/json.h"
@@ -28,7 +30,7 @@ static void check_value(struct json_object *o, unsigned depth)
     }
 }
 
-/* What was accepted is written by json-c and accepted again, with the same meaning. */
+/* Checks that accepted input, serialized by json-c, parses again to an equal value. */
 static void check_parse(struct str text, struct json_opt opt)
 {
     struct json_object *o = NULL, *again = NULL;
@@ -49,8 +51,9 @@ static void check_parse(struct str text, struct json_opt opt)
     json_object_put(o);
 }
 
-/* json-c 0.16 reads U+FFFD where an escaped pair means a character such as U+1DA42, whose lower 16
- * bits look like the half of a pair themselves. */
+/* Returns whether the input triggers a bug in json-c 0.16. That version decodes an escaped
+ * surrogate pair as U+FFFD if the lower 16 bits of the character look like a surrogate, as in
+ * U+1DA42. */
 static bool json_c_misreads(struct str text)
 {
     for (size_t i = 0; i + 6 <= text.n; i++) {
@@ -63,14 +66,15 @@ static bool json_c_misreads(struct str text)
     return false;
 }
 
-/* What our reader takes, json-c takes as well, and for the same. */
+/* Checks that json-c accepts any input that tocsin's parser accepts, and produces the same
+ * value. */
 static void check_against_json_c(struct str text)
 {
     struct json_tokener *tok;
     struct json_object *ours = NULL, *theirs;
 
     if (json_c_misreads(text) || str_starts(text, STR("\xEF\xBB\xBF")))
-        return; /* nor does it know the mark of files that Windows saves */
+        return; /* json-c also rejects a byte order mark. */
     tok = json_tokener_new_ex(JSON_DEPTH_MAX + 2);
     json_tokener_set_flags(tok, JSON_TOKENER_STRICT);
     if (json_parse(text, (struct json_opt){0}, &ours, NULL) == 0) {
@@ -113,7 +117,7 @@ static void check_same(const struct json_view *v, struct json_object *o)
     }
 }
 
-/* A view has what the objects have, and the same errors. */
+/* Checks that json_view_parse produces the same values and the same errors as json_parse. */
 static void check_view(struct str text)
 {
     struct arena *a CLEARED_ARENA = arena_new(0);

@@ -1,5 +1,5 @@
-/* Texts that decide where a request goes: URLs, networks, no_proxy, and an authorization server's
- * form. */
+/* Fuzzes the parsers that determine where an outgoing request goes. These handle URLs, IP networks,
+ * no_proxy, and the form-encoded response of an authorization server. */
 #include "tests/fuzz/fuzz.h"
 
 #include "common/io/client/proxy_rules.h"

@@ -4,10 +4,11 @@
 #include "common/core/integrations/services/aws_credentials.h"
 #include "common/core/integrations/services/email_message.h"
 
-/* The input is, one after the other, a list of addresses, a header's value, a body, and what
- * Amazon's services and files hold. What comes out stays where it was put, and is what went in. */
+/* Fuzzes email encoding and the AWS parsers. The input is used in turn as an address list, a header
+ * value, a message body, and an AWS response or profile file. Encoded output must not escape from
+ * its field, and must preserve the input. */
 
-/* Fit for <…>, and read again it is itself. */
+/* Checks that a parsed address is safe between angle brackets and parses again to itself. */
 static void check_address(struct arena *a, struct str address)
 {
     const struct str *again = NULL;
@@ -40,8 +41,9 @@ static void check_addresses(struct arena *a, struct str text)
         check_address(a, v[i]);
 }
 
-/* One header: lines of a bounded length in ASCII, all but the first begin with a blank. An address
- * may have other characters. */
+/* Checks that the value is encoded as a single header. Its lines must be of limited length, and
+ * continuation lines must start with white space. Only address headers may contain non-ASCII
+ * characters. */
 static void check_header(struct str value, struct arena *a)
 {
     struct buf b;

@@ -1,8 +1,11 @@
+/* Fuzzes the matcher parser in all three syntax modes. */
 #include "tests/fuzz/fuzz.h"
 
 #include "common/core/model/matcher.h"
 
-static bool unnamed(const struct matchers *m) /* legal, but its rendering is not, as upstream */
+/* Returns whether a matcher has an empty name. As in Alertmanager, such a matcher is valid, but its
+ * canonical form cannot be parsed. */
+static bool unnamed(const struct matchers *m)
 {
     for (size_t i = 0; i < m->n; i++) {
         if (m->v[i].name.n == 0)
@@ -11,7 +14,7 @@ static bool unnamed(const struct matchers *m) /* legal, but its rendering is not
     return false;
 }
 
-/* What was read reads the same again from its canonical text. */
+/* Checks that the canonical form of the matchers parses to the same matchers. */
 static void check_round_trip(const struct matchers *m, enum matcher_mode mode, struct arena *a)
 {
     struct matchers again = {0};

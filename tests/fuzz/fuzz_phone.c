@@ -1,4 +1,4 @@
-/* The same bytes as a phone number and as the reply to a text message. */
+/* Fuzzes the parsers of phone numbers and of replies to text messages, with the same input. */
 #include "tests/fuzz/fuzz.h"
 
 #include "common/core/integrations/phone_number.h"

@@ -1,5 +1,5 @@
-/* A query string, as the API's lists read it; then, of the same bytes, an Accept header and an
- * Origin. */
+/* Fuzzes the query string parsing of the API's list endpoints. The same input is also used as an
+ * Accept header and as an Origin header. */
 #include "tests/fuzz/fuzz.h"
 
 #include "common/core/api/api_list.h"
@@ -19,7 +19,7 @@ static void check_params(struct str query)
             continue;
         memcpy(name, q.v[i].name.p, q.v[i].name.n);
         name[q.v[i].name.n] = '\0';
-        assert(http_param_get(&q, name).p != NULL); /* the last one of that name */
+        assert(http_param_get(&q, name).p != NULL); /* Finds the last parameter with this name. */
         (void)http_param_bool(&q, name, true);
     }
     arena_free(a);
@@ -49,6 +49,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     (void)http_accepts_json(text);
     (void)http_media_type(text);
     (void)http_body_blank(text);
-    assert(!cors_same_origin(text, STR(""), STR_EMPTY)); /* no page is of no host */
+    assert(!cors_same_origin(text, STR(""), STR_EMPTY)); /* No origin matches an empty host. */
     return 0;
 }

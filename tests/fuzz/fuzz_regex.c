@@ -1,3 +1,4 @@
+/* Fuzzes regular expressions, and the code that analyzes a pattern without compiling it. */
 #include "tests/fuzz/fuzz.h"
 
 #include "common/base/text/regex.h"
@@ -6,7 +7,7 @@
 #include "common/core/model/regex_prefixes.h"
 #include "common/core/mute/trigram_filter.h"
 
-/* What is said of a pattern without compiling it. */
+/* Checks that the result of regex_plain agrees with the compiled pattern. */
 static void check_plain(struct str pattern)
 {
     struct buf whole CLEARED = BUF_EMPTY;
@@ -22,8 +23,8 @@ static void check_plain(struct str pattern)
     regex_free(r);
 }
 
-/* What indexes read from a pattern holds of a text that it matches; with any other they only have
- * to end. */
+/* Checks that a matching string contains the literals and trigrams that the indexes extract from
+ * the pattern. For any other string, the functions only have to terminate. */
 static void check_literals(struct str pattern, struct str text, bool matches)
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
@@ -42,7 +43,7 @@ static void check_literals(struct str pattern, struct str text, bool matches)
     triples_needed_clear(&needed);
 }
 
-/* The first line is the pattern, the rest the text. */
+/* The first line of the input is the pattern, and the rest is the string to match. */
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct str rest = fuzz_text(data, size), pattern = STR_EMPTY;

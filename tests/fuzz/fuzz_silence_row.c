@@ -2,7 +2,8 @@
 
 #include "common/core/mute/silence_row.h"
 
-/* What can be read is written so that the same comes back. */
+/* Fuzzes the database row of a silence. A row that parses must survive a write and read round
+ * trip. */
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct str text = fuzz_text(data, size);

@@ -1,5 +1,5 @@
-/* What a mail server says, line by line, up to the dialogue of AUTH; and a mail as it stands on the
- * wire. */
+/* Fuzzes the parser of SMTP server replies, including the AUTH exchange, and the encoding of a
+ * message for DATA. */
 #include "tests/fuzz/fuzz.h"
 
 #include "common/core/engine/engine.h"
@@ -14,7 +14,8 @@ static void check_data(struct str mail)
     buf_init(&b, 0);
     smtp_put_data(mail, &b);
     assert(b.n >= 3 && memcmp(b.p + b.n - 3, ".\r\n", 3) == 0);
-    for (size_t i = 0; i < b.n; i++) { /* line ends of one kind, and one end of it all */
+    for (size_t i = 0; i < b.n; i++) {
+        /* All lines must end in CRLF, and the terminating dot must appear only at the end. */
         assert(b.p[i] != '\r' || (i + 1 < b.n && b.p[i + 1] == '\n'));
         assert(b.p[i] != '\n' || (i > 0 && b.p[i - 1] == '\r'));
         assert(i + 3 == b.n || b.p[i] != '.' || (i > 0 && b.p[i - 1] != '\n') ||

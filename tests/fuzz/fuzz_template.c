@@ -4,7 +4,8 @@
 #include "common/core/template/data.h"
 #include "common/core/template/template.h"
 
-/* The input is a template, rendered over a small notice within tight bounds. */
+/* Fuzzes text templates. The input is parsed as a template and rendered for a small notice, with
+ * tight limits. */
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static const struct label labels[] = {{STR_INIT("alertname"), STR_INIT("A")},

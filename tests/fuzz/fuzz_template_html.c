@@ -1,3 +1,4 @@
+/* Fuzzes HTML templates and their contextual escaping. */
 #include "tests/fuzz/fuzz.h"
 
 #include "common/core/template/html.h"
@@ -29,7 +30,8 @@ static size_t count(struct str s, char ch)
     return n;
 }
 
-/* Whatever a value is, the page around it has the same marks, and is whole. */
+/* Checks that a substituted value cannot add or remove angle brackets, or leave the HTML document
+ * unterminated. */
 static void check_page(struct str page, struct str value)
 {
     struct arena *a = arena_new(0);
@@ -48,7 +50,7 @@ static void check_page(struct str page, struct str value)
     if (render(buf_str(&text), STR("x"), a, &tame) == 0) {
         int rc = render(buf_str(&text), value, a, &wild);
 
-        assert(rc == 0 || wild.n > KIB(60)); /* escaping makes it longer */
+        assert(rc == 0 || wild.n > KIB(60)); /* Escaping may exceed the output limit. */
         if (rc == 0) {
             assert(count(tame, '<') == count(wild, '<'));
             assert(count(tame, '>') == count(wild, '>'));
@@ -60,8 +62,8 @@ static void check_page(struct str page, struct str value)
     arena_free(a);
 }
 
-/* After '{' the rest is a template; else a page in which the byte 1 stands for the value, which
- * follows the page behind a NUL. */
+/* If the input starts with '{', the rest is a template. Otherwise the input is an HTML document, a
+ * NUL and a value. Each byte 1 in the document is a placeholder for the value. */
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct str input = fuzz_text(data, size), page, rest;

@@ -1,9 +1,10 @@
+/* Fuzzes the parsers of timestamps, durations and sizes. */
 #include "tests/fuzz/fuzz.h"
 
 #include "common/base/text/time_text.h"
 #include "common/base/utf8.h"
 
-/* What was read is written and read again as the same. */
+/* Checks that a parsed timestamp survives a write and read round trip. */
 static void check_time(struct str text, struct buf *b)
 {
     struct err err = {0};
@@ -16,7 +17,7 @@ static void check_time(struct str text, struct buf *b)
     buf_reset(b);
     time_add_rfc3339_ms(b, ms);
     assert(b->n == 24 && time_parse(buf_str(b), &again, &err) == 0);
-    /* an offset may lead out of the years 1 to 9999, where writing stops */
+    /* An offset can move the time outside the years 1 to 9999, to which the writer clamps it. */
     if (ms == WALL_ABSENT || (ms > INT64_C(-62135596800000) && ms <= INT64_C(253402300799999)))
         assert(again == ms);
 }

@@ -1,4 +1,4 @@
-/* The text of a web.config.file. */
+/* Fuzzes the parser of the file that --web.config.file names. */
 #include "tests/fuzz/fuzz.h"
 
 #include "common/io/server/web_config_parse.h"
@@ -11,7 +11,7 @@ static void check(const struct web_file *f)
         assert(f->users[i].hash.n == 60 && f->users[i].hash.p[60] == '\0');
     if (f->has_tls)
         assert((f->tls.cert_file != NULL) != (f->tls.cert_pem != NULL));
-    while (rest.n > 0) { /* whole lines, no header within a header */
+    while (rest.n > 0) { /* The headers must be complete lines, with no injected line breaks. */
         size_t end = str_find_char(rest, '\r');
 
         assert(end > 0 && end + 1 < rest.n && rest.p[end + 1] == '\n');
@@ -20,7 +20,8 @@ static void check(const struct web_file *f)
         rest = str_sub(rest, end + 2, rest.n);
     }
     assert(f->rate_interval_us >= 0 && f->rate_burst >= 0);
-    if (f->proxy.user_header != NULL) { /* it names somebody, and not from everywhere */
+    if (f->proxy.user_header != NULL) {
+        /* Proxy authentication needs a header name and a list of trusted sources. */
         assert(f->proxy.user_header[0] != '\0');
         assert(f->proxy.networks_n > 0 || f->proxy.unix_sockets);
     }

@@ -1,3 +1,4 @@
+/* Fuzzes the YAML parser. */
 #include "tests/fuzz/fuzz.h"
 
 #include "common/base/utf8.h"

@@ -1,4 +1,5 @@
-/* Stands in for libFuzzer: runs the target on every file of the folders that are its arguments. */
+/* Replaces libFuzzer's main. Runs the fuzz target on every file in the directories given as
+ * arguments. */
 #include "tests/fuzz/fuzz.h"
 
 #include <dirent.h>
@@ -19,13 +20,15 @@ static int run_file(const char *folder, const char *name)
         return -1;
     }
     rewind(f);
-    data = xmalloc((size_t)size); /* of exactly this size, so that a byte too far is seen */
+    /* Allocate the exact size, so that a sanitizer detects a read past the end. */
+    data = xmalloc((size_t)size);
     if (fread(data, 1, (size_t)size, f) != (size_t)size) {
         perror(path);
         return -1;
     }
     (void)fclose(f);
-    (void)fprintf(stderr, "%s\n", path); /* the last one named is the one that broke it */
+    /* After a crash, the last printed path is the failing input. */
+    (void)fprintf(stderr, "%s\n", path);
     (void)LLVMFuzzerTestOneInput(data, (size_t)size);
     free(data);
     return 0;
@@ -54,5 +57,5 @@ int main(int argc, char **argv)
         free(entries);
     }
     (void)fprintf(stderr, "%d inputs\n", files);
-    return files > 0 ? 0 : 1; /* an empty corpus tests nothing */
+    return files > 0 ? 0 : 1; /* An empty corpus is an error. */
 }

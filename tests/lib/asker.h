@@ -1,6 +1,5 @@
-/* A client on a loop of its own, for tests of what leaves: sends requests and keeps what comes
- * back.
- */
+/* A test client with its own event loop, for testing outgoing requests. It sends requests and
+ * records the results. */
 #pragma once
 
 #include "common/io/client/client.h"
@@ -22,15 +21,17 @@ struct asker {
     struct client *client;
     uint64_t next_id;
     struct asked results[ASKER_RESULTS_MAX];
-    size_t n; /* results so far */
+    size_t n; /* Number of results received so far. */
 };
 
-struct asker *asker_new(const struct client_options *opt /* may be NULL */);
-void asker_free(struct asker *a); /* the servers on its loop must be gone */
+struct asker *asker_new(const struct client_options *opt /* May be NULL. */);
+void asker_free(struct asker *a); /* Frees the client. Free all servers that use its loop first. */
 
-/* r's id and, where it is 0, time-out are filled in. Returns the id. */
+/* Sends a request and returns its id. Assigns the id, and sets a default timeout if the request's
+ * timeout is 0. */
 uint64_t asker_send(struct asker *a, struct client_request r);
-void asker_wait(struct asker *a, size_t n); /* until there are n results */
-/* One request and its result; forgets all results of before. Lent until the next call. */
+void asker_wait(struct asker *a, size_t n); /* Runs the loop until there are n results. */
+/* Discards all earlier results, sends one request and waits for its result. The result is valid
+ * until the next call. */
 const struct asked *asker_ask(struct asker *a, struct client_request r);
 void asker_stats(const struct asker *a, struct client_stats *ret);

@@ -1,5 +1,5 @@
-/* Certificates for tests, odd ones included, made by libcrypto: P-256, signed by a CA of the test's
- * own. What fails ends the program. */
+/* Creates test certificates with libcrypto, including unusual and invalid ones. They use P-256 keys
+ * and are signed by a CA that the test provides. Any failure aborts the program. */
 #pragma once
 
 #include "common/base/base.h"
@@ -12,20 +12,24 @@ struct test_cert {
 };
 
 struct test_cert_options {
-    const char *common_name; /* NULL: "test" */
-    const char *san;         /* as in openssl.cnf: "URI:spiffe://…,DNS:a"; NULL: none */
-    const char *key_usage;   /* as in openssl.cnf; NULL: none */
-    const char *extended;    /* extendedKeyUsage, likewise */
-    bool ca;                 /* basicConstraints CA:TRUE */
-    long serial;             /* 0: 1 */
-    long from_s, until_s;    /* from now; both 0: a day to either side */
+    const char *common_name; /* Defaults to "test". */
+    /* subjectAltName in openssl.cnf syntax, such as "URI:spiffe://…,DNS:a", or NULL. */
+    const char *san;
+    const char *key_usage; /* keyUsage in openssl.cnf syntax, or NULL. */
+    const char *extended;  /* extendedKeyUsage in openssl.cnf syntax, or NULL. */
+    bool ca;               /* Sets basicConstraints to CA:TRUE. */
+    long serial;           /* Defaults to 1. */
+    /* Validity period in seconds from now. If both are 0, it runs from one day ago until one day
+     * from now. */
+    long from_s, until_s;
 };
 
 void test_cert_make(const struct test_cert_options *o,
-                    const struct test_cert *issuer /* NULL: self */, struct test_cert *ret);
+                    const struct test_cert *issuer /* NULL to self-sign. */, struct test_cert *ret);
 void test_cert_clear(struct test_cert *c);
 
-/* PEM files; write by rename, so that inode and time change. */
+/* These functions write PEM files. They replace the file by renaming, so that its inode and
+ * modification time change. */
 void test_cert_write(const char *path, const struct test_cert *c);
 void test_key_write(const char *path, const struct test_cert *c);
 void test_crl_write(const char *path, const struct test_cert *ca, const long *serials,

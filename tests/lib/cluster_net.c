@@ -8,14 +8,16 @@
 
 #include <assert.h>
 
-struct end { /* of a connection: accepted ends are known by connection until they have an id */
+/* One end of a connection. An accepting end is identified by the connection's index until it has an
+ * id. */
+struct end {
     size_t node;
     uint64_t conn_id;
 };
 
 struct conn {
     struct end v[2];
-    bool over[2]; /* that end is no longer told anything */
+    bool over[2]; /* The end is closed and receives no more events. */
 };
 
 struct event {
@@ -23,8 +25,8 @@ struct event {
     int64_t at_ms;
     size_t to;
     struct engine_cluster_input in;
-    size_t conn_id; /* in net->connections */
-    int end;        /* whose; -1: none */
+    size_t conn_id; /* Index in net->conns. */
+    int end;        /* The connection end that receives the event, or -1 if there is none. */
     char *bytes;
     struct gossip_address addresses[CLUSTER_NET_NODES];
 };
@@ -33,9 +35,9 @@ struct node {
     struct cluster_net *net;
     struct driver d;
     bool made, up, paused, cut, left, alone, knows_nobody;
-    uint8_t moves; /* how often it has come back at another address */
+    uint8_t moves; /* Number of times that the node has changed its address. */
     const char *hold;
-    int64_t ahead_ms; /* of its wall clock */
+    int64_t ahead_ms; /* How far the node's wall clock is ahead. */
     char name[8];
 };
 
@@ -44,8 +46,8 @@ struct cluster_net {
     size_t n;
     const char *am, *federation;
     struct now now;
-    TAILQ_HEAD(events, event) events; /* by time, then order */
-    struct events held;               /* packets */
+    TAILQ_HEAD(events, event) events; /* Sorted by time, then by order of insertion. */
+    struct events held;               /* Packets that are held back. */
     size_t held_n;
     bool names_the_ready;
     uint32_t introduced;
@@ -61,7 +63,7 @@ static struct gossip_address address_of_node(const struct cluster_net *net, size
         .n = 4, .bytes = {10, 0, net->v[i].moves, (uint8_t)(i + 1)}, .port = 9094};
 }
 
-/* Of somebody who is none of the nodes. */
+/* Returns an address that belongs to none of the nodes. */
 static struct gossip_address address_of_stranger(void)
 {
     return (struct gossip_address){.n = 4, .bytes = {10, 0, 0, 201}, .port = 9094};
@@ -71,7 +73,8 @@ static size_t node_of(const struct cluster_net *net, const struct gossip_address
 {
     size_t i = (size_t)a->bytes[3] - 1;
 
-    return i < net->n && net->v[i].moves == a->bytes[2] ? i : net->n; /* nobody is there any more */
+    /* net->n means that no node has this address. */
+    return i < net->n && net->v[i].moves == a->bytes[2] ? i : net->n;
 }
 
 /* ---- events ---- */
@@ -192,7 +195,7 @@ static void conn_do(struct cluster_net *net, size_t node, const struct gossip_co
                 op->what == GOSSIP_CONN_DROP ? STR("reset") : STR_EMPTY);
 }
 
-/* ---- what a node says ---- */
+/* ---- node output ---- */
 
 static void on_cluster(struct driver *d, const struct engine_cluster *cluster, void *arg)
 {
@@ -319,7 +322,7 @@ void cluster_net_advance(struct cluster_net *net, int64_t ms)
         while ((e = TAILQ_FIRST(&net->events)) != NULL && e->at_ms <= at) {
             TAILQ_REMOVE(&net->events, e, link);
             if (net->v[e->to].up && net->v[e->to].paused) {
-                event_put(net, e, PAUSED_LOOK_MS); /* it lies in the socket */
+                event_put(net, e, PAUSED_LOOK_MS); /* The message waits in the socket. */
                 continue;
             }
             deliver(net, e);
@@ -412,14 +415,14 @@ void cluster_net_start_all(struct cluster_net *net)
 {
     for (size_t i = 0; i < net->n; i++)
         cluster_net_start(net, i);
-    /* One that finds only itself waits for the others' names, too. */
+    /* A node that finds only itself takes longer, because it waits for other peers to resolve. */
     cluster_net_advance(net, (net->n > 1 ? 12 : 17) * MS_PER_S);
 }
 
 void cluster_net_kill(struct cluster_net *net, size_t i)
 {
     net->v[i].up = false;
-    for (size_t k = 0; k < net->conns.n; k++) { /* its kernel says so */
+    for (size_t k = 0; k < net->conns.n; k++) { /* The kernel resets the node's connections. */
         for (int end = 0; end < 2; end++) {
             struct conn *s = &net->conns.v[k];
 

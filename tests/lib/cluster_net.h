@@ -1,5 +1,5 @@
-/* Several edges, joined by a network in memory, in virtual time: what each says over the cluster
- * reaches the others after a moment. Nodes can be killed and cut off. */
+/* Runs a cluster of edges on an in-memory network in virtual time. Each cluster message is
+ * delivered after a short delay. Tests can kill nodes and partition the network. */
 #pragma once
 
 #include "tests/lib/edge_setup.h"
@@ -10,47 +10,53 @@
 
 struct cluster_net;
 
-/* n edges named e0, e1, …, of that configuration, each knowing all as peers; none is started. */
+/* Creates n edges named e0, e1 and so on, with the Alertmanager configuration `am`. Each edge has
+ * all edges as its peers. The edges are not started. */
 struct cluster_net *cluster_net_new(size_t n, const char *am);
 void cluster_net_free(struct cluster_net *net);
-/* The federation file of those that are started from now on; lent. */
+/* Sets the federation configuration for the edges that are started later. Borrows the string. */
 void cluster_net_federate(struct cluster_net *net, const char *federation);
 
-void cluster_net_start(struct cluster_net *net, size_t i); /* for the first time, or after a kill */
-/* Before its start: it shares no sources of inhibition. */
+/* Starts node i, either for the first time or after it was killed. */
+void cluster_net_start(struct cluster_net *net, size_t i);
+/* Makes node i keep its inhibition source alerts to itself. Call it before starting the node. */
 void cluster_net_inhibit_alone(struct cluster_net *net, size_t i);
-/* Before its start: it has no configured peers, though it is one of theirs. */
+/* Gives node i no configured peers, although the other nodes still list it. Call it before starting
+ * the node. */
 void cluster_net_knows_nobody(struct cluster_net *net, size_t i);
-/* Before its start: it has another address than before, which the peers' names stand for. */
+/* Gives node i a new address, to which the peer names then resolve. Call it before starting the
+ * node. */
 void cluster_net_move(struct cluster_net *net, size_t i);
-/* From now on the peers' names stand for those only whose /-/ready says so. */
+/* Makes the peer names resolve only to nodes whose /-/ready returns 200. */
 void cluster_net_name_the_ready(struct cluster_net *net);
-/* All of them, until they have settled. */
+/* Starts all nodes and runs until the cluster has settled. */
 void cluster_net_start_all(struct cluster_net *net);
 void cluster_net_kill(struct cluster_net *net, size_t i);
-void cluster_net_pause(struct cluster_net *net, size_t i,
-                       bool paused); /* its sockets fill meanwhile */
-void cluster_net_suspend(struct cluster_net *net, size_t i,
-                         int64_t ms); /* its machine; time passes */
-void cluster_net_set_clock(struct cluster_net *net, size_t i,
-                           int64_t ahead_ms);             /* of the others' */
-void cluster_net_stop(struct cluster_net *net, size_t i); /* ENGINE_STOP; it goes on running */
-void cluster_net_cut(struct cluster_net *net, size_t i, bool cut); /* from all others */
-/* Packets and connections' writes of that node with this text in them are held back from now on;
- * NULL: nothing is. What was written to a connection is lost; packets can be let go. */
+/* Pauses or resumes node i. While it is paused, incoming messages queue up in its sockets. */
+void cluster_net_pause(struct cluster_net *net, size_t i, bool paused);
+/* Simulates suspending the machine of node i, and advances time by `ms`. */
+void cluster_net_suspend(struct cluster_net *net, size_t i, int64_t ms);
+/* Sets how far the wall clock of node i is ahead of the other nodes' clocks. */
+void cluster_net_set_clock(struct cluster_net *net, size_t i, int64_t ahead_ms);
+/* Sends ENGINE_STOP to node i, which keeps running. */
+void cluster_net_stop(struct cluster_net *net, size_t i);
+/* Partitions node i from all other nodes, or reconnects it. */
+void cluster_net_cut(struct cluster_net *net, size_t i, bool cut);
+/* Starts holding back the packets and connection writes of node i that contain `text`. Pass NULL to
+ * stop. Held connection writes are lost, but held packets can be released later. */
 void cluster_net_hold(struct cluster_net *net, size_t i, const char *text);
-size_t
-cluster_net_held(const struct cluster_net *net); /* packets and connections' writes, so far */
-void cluster_net_release_held(struct cluster_net *net); /* the packets: they arrive now */
-void cluster_net_forget_held(struct cluster_net *net);  /* the packets: they are lost */
-void cluster_net_swap_held(struct cluster_net *net);    /* the packets: the last one comes first */
+/* Returns the total number of packets and connection writes that were held back. */
+size_t cluster_net_held(const struct cluster_net *net);
+void cluster_net_release_held(struct cluster_net *net); /* Delivers the held packets immediately. */
+void cluster_net_forget_held(struct cluster_net *net);  /* Discards the held packets. */
+void cluster_net_swap_held(struct cluster_net *net); /* Reverses the order of the held packets. */
 bool cluster_net_left(const struct cluster_net *net, size_t i);
 struct driver *cluster_net_node(struct cluster_net *net, size_t i);
 void cluster_net_advance(struct cluster_net *net, int64_t ms);
-/* Sends that left any node, in all. */
+/* Returns the total number of requests that the nodes have sent. */
 size_t cluster_net_sends(const struct cluster_net *net);
-/* Somebody says that to a node: bytes of a datagram's user message, from an address of its own. */
+/* Delivers a gossip user message to node i, in a datagram from an address outside the cluster. */
 void cluster_net_say(struct cluster_net *net, size_t i, struct str user_message);
-/* A node hears that an Alertmanager of that name is there, which answers nobody. It is taken for
- * dead after some seconds unless that is said again. */
+/* Announces to node i an Alertmanager peer with this name that never responds. The node declares
+ * the peer dead after a few seconds unless the announcement is repeated. */
 void cluster_net_introduce(struct cluster_net *net, size_t i, const char *name);

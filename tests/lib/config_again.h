@@ -1,4 +1,5 @@
-/* The configuration in force as text must read back as the same, and show no secret. */
+/* Checks that an active configuration, serialized without its secrets, parses back to the same
+ * configuration. */
 #pragma once
 
 #include "common/core/config/config_text.h"
@@ -6,8 +7,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* Aborts, and says why on stderr. Texts that the mode reads differently once they are canonical are
- * none of this: matchers are compared by the text only. */
+/* Aborts with a message on stderr if the round trip changes the configuration. Matchers are
+ * compared only as strings, so this does not detect a canonical matcher that `mode` interprets
+ * differently. */
 static inline void config_again(const struct am_config *c, enum matcher_mode mode)
 {
     struct arena *a = arena_new(0);
@@ -15,7 +17,7 @@ static inline void config_again(const struct am_config *c, enum matcher_mode mod
     struct config_report report;
     struct am_config *again = NULL;
 
-    config_report_init(&report, STR("again")); /* paths are joined already */
+    config_report_init(&report, STR("again")); /* Paths already include their directory. */
     if (am_config_parse(first, mode, &again, &report) < 0) {
         fprintf(stderr, "it does not read back: %d: %s\n" STR_FMT "\n", report.mistakes.v[0].line,
                 report.mistakes.v[0].text, STR_ARG(first));

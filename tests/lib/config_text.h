@@ -1,8 +1,8 @@
-/* Reports as text, for tests that compare what a loader had to say. */
+/* Formats the diagnostics of a configuration loader as a string that tests can compare. */
 #pragma once
 
 #include "common/base/arena.h"
 #include "common/base/err.h"
 
-/* "line: text\n" for each. */
+/* Returns one "line: message\n" entry per diagnostic. */
 const char *config_text_mistakes(struct arena *a, const struct mistakes *m);

@@ -12,22 +12,25 @@
 
 #define SECTOR 512
 
-/* A file as the process sees it. It outlives its handles, as the page cache does. */
+/* The in-memory contents of a file. Like the page cache, an image outlives the file's handles. */
 struct image {
     struct image *next;
     dev_t dev;
     ino_t ino;
     int fd;
     unsigned char *bytes;
-    bool *dirty; /* per sector */
+    bool *dirty; /* One flag per sector. */
     size_t n, cap;
-    size_t on_disk; /* size of the real file */
-    size_t cut;     /* < on_disk: a truncation waits, the smallest since the last sync */
+    size_t on_disk; /* Size of the real file. */
+    /* Smallest size since the last sync. A truncation is pending if this is less than `on_disk`. */
+    size_t cut;
 };
 
 struct handle {
     sqlite3_file base;
-    sqlite3_file *real; /* locks and shared memory go there; it lies behind this struct */
+    /* The unix VFS file, which handles locks and shared memory. It is allocated directly after this
+     * struct. */
+    sqlite3_file *real;
     struct image *image;
     unsigned generation;
 };
@@ -38,18 +41,18 @@ static struct {
     sqlite3_vfs *unix_vfs;
     struct image *images;
     uint64_t random;
-    unsigned generation; /* of power */
+    unsigned generation; /* Incremented by each crash or reset, which invalidates open handles. */
     bool off;
     bool ignore_sync;
     unsigned writeback;
     enum crash_vfs_fault fault;
-    const char *full_while;  /* path or NULL */
-    const char *stall_while; /* the same */
+    const char *full_while;  /* Path set by crash_vfs_full_while, or NULL. */
+    const char *stall_while; /* Path set by crash_vfs_stall_while, or NULL. */
     uint64_t calls, crash_at;
     void (*instead)(void);
 } disk = {.mutex = PTHREAD_MUTEX_INITIALIZER, .random = 1};
 
-static uint64_t draw(void) /* xorshift64* */
+static uint64_t draw(void) /* The xorshift64* generator. */
 {
     disk.random ^= disk.random >> 12;
     disk.random ^= disk.random << 25;
@@ -113,8 +116,9 @@ static void write_sector(struct image *im, size_t i)
     if (pwrite(im->fd, im->bytes + at, n, (off_t)at) != (ssize_t)n)
         abort();
     im->dirty[i] = false;
+    /* Sectors are only written when no truncation is pending. */
     if (at + n > im->on_disk)
-        im->on_disk = im->cut = at + n; /* no cut is pending when a sector is written */
+        im->on_disk = im->cut = at + n;
 }
 
 static void cut_file(struct image *im, size_t n)
@@ -177,16 +181,17 @@ static void forget_images(void)
     }
 }
 
-/* Some sectors make it: none, all, or each with a chance of its own. */
+/* Performs the crash. For each file, none, all or a random share of the unsynced sectors reach the
+ * disk. */
 static void crash_locked(void)
 {
     for (struct image *im = disk.images; im != NULL; im = im->next) {
-        unsigned chance = (unsigned)(draw() % 5) * 64; /* of 256 */
+        unsigned chance = (unsigned)(draw() % 5) * 64; /* Out of 256. */
 
         if (im->cut < im->on_disk && draw() % 2 == 0)
             cut_file(im, im->cut);
         else if (im->cut < im->on_disk)
-            continue; /* nothing after a cut that did not happen */
+            continue; /* The truncation was lost, so the later writes are lost too. */
         for (size_t i = 0; i < sectors(im->n); i++)
             if (im->dirty[i] && draw() % 256 < chance)
                 write_sector(im, i);
@@ -197,7 +202,8 @@ static void crash_locked(void)
     forget_images();
 }
 
-/* Counts a call; true when the power is off, perhaps since this very call. */
+/* Counts an I/O call and triggers a scheduled crash if it is due. Returns true if the power is
+ * off. */
 static bool tick(const struct handle *h)
 {
     if (disk.off || h->generation != disk.generation)
@@ -289,7 +295,8 @@ static int on_truncate(sqlite3_file *f, sqlite3_int64 size)
     return unlock(SQLITE_OK);
 }
 
-/* Without the lock: other connections go on. */
+/* Blocks while the stall file exists. Does not hold the lock, so that other connections can
+ * continue. */
 static void wait_while_stalled(void)
 {
     const char *path;
@@ -312,7 +319,7 @@ static int on_sync(sqlite3_file *f, int flags)
     if (tick(h))
         return unlock(SQLITE_IOERR_FSYNC);
     if (disk.fault == CRASH_VFS_SYNC_ERROR) {
-        /* The pages count as clean now, though they never got there. */
+        /* Mark the sectors as clean, although they never reached the disk. */
         memset(im->dirty, 0, sectors(im->cap) * sizeof(bool));
         return unlock(SQLITE_IOERR_FSYNC);
     }
@@ -352,7 +359,7 @@ static int on_file_control(sqlite3_file *f, int op, void *arg)
     struct handle *h = handle_of(f);
 
     if (op == SQLITE_FCNTL_SIZE_HINT || op == SQLITE_FCNTL_CHUNK_SIZE)
-        return SQLITE_OK; /* would change the real file */
+        return SQLITE_OK; /* Ignored, because it would change the real file. */
     return h->real->pMethods->xFileControl(h->real, op, arg);
 }
 
@@ -386,7 +393,8 @@ static int on_shm_unmap(sqlite3_file *f, int remove_it)
     return handle_of(f)->real->pMethods->xShmUnmap(handle_of(f)->real, remove_it);
 }
 
-/* Version 2: no memory-mapped reads, they would miss what is held here. */
+/* Uses version 2 to disable memory-mapped reads, which would bypass the unsynced writes in
+ * memory. */
 static const sqlite3_io_methods methods = {
     .iVersion = 2,
     .xClose = on_close,
@@ -415,7 +423,7 @@ static int on_open(sqlite3_vfs *vfs, const char *path, sqlite3_file *f, int flag
     (void)vfs;
     memset(h, 0, sizeof(*h));
     h->real = (sqlite3_file *)(h + 1);
-    if (path == NULL) /* a temporary file has nothing to lose */
+    if (path == NULL) /* Temporary files need no crash simulation. */
         return disk.unix_vfs->xOpen(disk.unix_vfs, path, f, flags, ret_flags);
     lock();
     if (disk.off)

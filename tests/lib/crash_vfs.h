@@ -1,11 +1,13 @@
-/* A SQLite VFS over the unix one whose disk forgets. A write stays in this process' memory until
- * xSync, so that a crash loses what was not synced: by crash_vfs_crash within the process, or by
- * kill -9 of a daemon into which tests/system/libcrashvfs.so was preloaded. Which sectors of the
- * unsynced writes reach the file nevertheless is drawn at random, as a disk would: sectors are torn
- * at 512 bytes and come in any order. Reads see what was written. Files are known by their inode,
- * so renaming one takes its unsynced writes along. Deleting takes effect at once.
+/* A SQLite VFS that simulates power failures, on top of the unix VFS.
  *
- * One per process; safe from every thread. Uses nothing but libc and SQLite. */
+ * Writes stay in process memory until xSync, so a crash loses all unsynced data. A test causes a
+ * crash either by calling crash_vfs_crash or by sending SIGKILL to a daemon that has
+ * tests/system/libcrashvfs.so preloaded. As on a real disk, a random subset of the unsynced
+ * 512-byte sectors still reaches the file, in any order. Reads always return the latest writes.
+ * Files are identified by inode, so unsynced writes follow a renamed file. Deletions take effect
+ * immediately.
+ *
+ * There is one instance per process, and it is thread-safe. It depends only on libc and SQLite. */
 #pragma once
 
 #include <stdbool.h>
@@ -13,34 +15,41 @@
 
 #define CRASH_VFS_NAME "crash"
 
-int crash_vfs_register(bool make_default); /* again: no effect; returns an SQLite code */
+/* Registers the VFS and returns a SQLite result code. Later calls have no effect. */
+int crash_vfs_register(bool make_default);
 
-/* Forgets everything, as a new process with healthy files would, and starts the generator. */
+/* Resets all state, like a new process with healthy files, and seeds the random generator. */
 void crash_vfs_reset(uint64_t seed);
 
-void crash_vfs_ignore_sync(bool on); /* syncs succeed and do nothing: a disk that lies */
-void crash_vfs_writeback(
-    unsigned per_10000); /* chance that a write has some sector written early */
+/* Makes syncs report success without writing anything, like a faulty disk. */
+void crash_vfs_ignore_sync(bool on);
+/* Sets the probability that a write also flushes a random sector before the next sync. */
+void crash_vfs_writeback(unsigned per_10000);
 
-/* The power fails: sectors drawn at random reach the files, the rest is lost; from now on every
- * call and every opening fails until crash_vfs_restart. */
+/* Simulates a power failure. A random subset of the unsynced sectors reaches the files, and the
+ * others are lost. All I/O then fails, including opening files, until crash_vfs_restart. */
 void crash_vfs_crash(void);
-/* The same within the n-th write, truncation or sync from now; n = 0: never. `instead`, when not
- * NULL, is called after the sectors have been drawn (the preloaded library kills the process). */
+/* Schedules a power failure during the n-th write, truncation or sync from now, or cancels it if n
+ * is 0. If `instead` is not NULL, it is called after the surviving sectors have been written. The
+ * preloaded library uses it to kill the process. */
 void crash_vfs_crash_after(uint64_t n, void (*instead)(void));
 bool crash_vfs_crashed(void);
 void crash_vfs_restart(void);
 
 enum crash_vfs_fault {
     CRASH_VFS_HEALTHY,
-    CRASH_VFS_FULL,       /* writes fail as on a full disk */
-    CRASH_VFS_SYNC_ERROR, /* xSync fails, and what it should have written is lost: as Linux does */
-    CRASH_VFS_READ_ERROR, /* reads fail */
+    CRASH_VFS_FULL,       /* Writes fail as on a full disk. */
+    CRASH_VFS_SYNC_ERROR, /* xSync fails and the unsynced data is lost, as on Linux. */
+    CRASH_VFS_READ_ERROR, /* Reads fail. */
 };
-void crash_vfs_set_fault(enum crash_vfs_fault fault); /* until set to another */
-/* Writes fail as on a full disk while this file exists. The path stays the caller's; NULL: never.
- */
+/* Sets the fault, which stays active until the next call. */
+void crash_vfs_set_fault(enum crash_vfs_fault fault);
+/* Makes writes fail as on a full disk while the file `path` exists. Borrows `path`. Pass NULL to
+ * disable this. */
 void crash_vfs_full_while(const char *path);
-void crash_vfs_stall_while(const char *path); /* the same: syncs hang, and succeed after that */
+/* Makes syncs block while the file `path` exists. They succeed after it is removed. Borrows
+ * `path`. */
+void crash_vfs_stall_while(const char *path);
 
-uint64_t crash_vfs_calls(void); /* writes, truncations and syncs since the reset */
+/* Returns the number of writes, truncations and syncs since the last reset. */
+uint64_t crash_vfs_calls(void);

@@ -4,7 +4,7 @@
 
 #include <assert.h>
 
-static struct driver_text text(struct str s) /* bytes, not only characters */
+static struct driver_text text(struct str s) /* The copy may contain NUL bytes. */
 {
     struct driver_text t = {.p = xmalloc(s.n + 1), .n = s.n};
 
@@ -104,7 +104,7 @@ void driver_restart(struct driver *d, struct engine *engine)
     d->wake_mono_ms = TIME_NEVER;
 }
 
-/* ---- the disk ---- */
+/* ---- simulated disk ---- */
 
 static int compare(const struct driver_row *r, uint32_t kind, struct str key)
 {
@@ -144,7 +144,8 @@ static void write_row(struct driver *d, const struct row_op *op)
         (struct driver_row){.kind = op->kind, .key = text(op->key), .value = text(op->value)};
 }
 
-/* As common/io/store/store.c counts. */
+/* Queues a transaction, or rejects it if the queue is full. Computes its size in the same way as
+ * common/io/store/store.c. */
 static void enqueue(struct driver *d, const struct engine_output *o)
 {
     struct driver_txn t = {.txn = o->txn, .bytes = 64, .n = o->rows_n};
@@ -284,7 +285,7 @@ void driver_restore_and_start(struct driver *d)
 {
     struct engine_input in = {.kind = ENGINE_RESTORE};
 
-    for (size_t i = 0; i < d->rows.n; i++) { /* restoring writes nothing */
+    for (size_t i = 0; i < d->rows.n; i++) { /* Restoring writes no rows, so the table is stable. */
         const struct driver_row *r = &d->rows.v[i];
 
         in.row = (struct row_op){.kind = r->kind,
@@ -313,7 +314,7 @@ static void tick(struct driver *d)
 void driver_settle(struct driver *d)
 {
     for (int i = 0; d->wake_mono_ms <= d->now.mono_ms; i++) {
-        assert(i < 10000); /* an engine that always wants to be woken at once */
+        assert(i < 10000); /* Catches an engine that keeps requesting an immediate tick. */
         tick(d);
     }
 }

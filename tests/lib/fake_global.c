@@ -59,7 +59,8 @@ static struct str get_str(struct json_object *o, const char *key)
     return v;
 }
 
-/* What a store that has lost rows says of an alert whose end came later than that. */
+/* Returns whether the row must be ignored, because it comes from an edge that has lost rows and a
+ * newer version has already resolved the alert. */
 static bool is_overruled(const struct fake_register *r, struct json_object *row)
 {
     uint64_t epoch = get_u64(row, "was_epoch"), seq = get_u64(row, "was_seq");
@@ -104,7 +105,7 @@ static void apply_rows(struct fake_global *g, uint64_t epoch, struct json_object
     }
 }
 
-/* Rows and voids cover [from, to] once: they are merged in order of seq. */
+/* Returns whether the rows would raise the number of firing alerts above firing_max. */
 static bool is_beyond(const struct fake_global *g, struct json_object *rows)
 {
     size_t n = 0;
@@ -117,6 +118,7 @@ static bool is_beyond(const struct fake_global *g, struct json_object *rows)
     return n > 0 && fake_global_firing(g) + n > g->firing_max;
 }
 
+/* Asserts that the rows and voids, merged in order of seq, cover [from, to] exactly once. */
 static void check_cover(struct json_object *rows, struct json_object *voids, uint64_t from,
                         uint64_t to)
 {
@@ -144,7 +146,8 @@ static void check_cover(struct json_object *rows, struct json_object *voids, uin
     assert_int_equal(gap, json_object_array_length(voids));
 }
 
-/* The page's lane rules; false is need_base. */
+/* Updates the cursor and the live window by the lane rules in docs/formats/federation.md. Returns
+ * false if the batch must be rejected with need_base. */
 static bool place(struct fake_global *g, bool live, bool start, uint64_t from, uint64_t to)
 {
     if (from <= g->cursor + 1) {
@@ -325,7 +328,7 @@ static int on_digest(struct fake_global *g, struct json_object *o, struct buf *b
     return 200;
 }
 
-/* 0: the poll stays open */
+/* Handles a long poll. Returns the HTTP status, or 0 if the poll stays open. */
 static int on_poll(struct fake_global *g, const char *url, struct buf *b)
 {
     const char *since = strstr(url, "&since="), *epoch = strstr(url, "&epoch=");
@@ -384,7 +387,7 @@ static int answer(struct fake_global *g, const struct driver_send *s, int64_t no
     return status;
 }
 
-/* false: nothing to say yet */
+/* Serves one request. Returns false if the request stays pending. */
 static bool serve_one(struct fake_global *g, struct driver *d, const struct driver_send *s)
 {
     struct engine_delivery del = {
@@ -428,7 +431,7 @@ void fake_globals_serve(struct fake_global *g, size_t n, struct driver *d)
     bool again = true;
 
     for (int rounds = 0; again; rounds++) {
-        assert_true(rounds < 100000); /* an edge that spins */
+        assert_true(rounds < 100000); /* Catches an edge that sends requests in an endless loop. */
         again = false;
         for (size_t i = 0; i < d->sends.n && !again; i++) {
             const struct driver_send *s = &d->sends.v[i];

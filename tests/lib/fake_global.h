@@ -1,6 +1,7 @@
-/* A global node as docs/formats/federation.md describes it, seen from an edge in a driver: it
- * checks that rows and voids cover each batch once, keeps cursor, window and registers, and
- * answers. For tests of the edge; what it believes is open to them. */
+/* A fake global node for tests of an edge in an engine driver. It follows
+ * docs/formats/federation.md. It checks that rows and voids cover each batch exactly once, tracks
+ * the cursor, the live window and the alert registers, and responds to the edge. Tests may read and
+ * change its state directly. */
 #pragma once
 
 #include "tests/lib/engine_driver.h"
@@ -17,11 +18,11 @@ struct fake_register {
 
 enum fake_mood {
     FAKE_WELL,
-    FAKE_UNREACHABLE, /* nothing leaves the edge */
-    FAKE_DEAF,        /* nothing arrives, the edge cannot tell */
-    FAKE_MUTE,        /* all arrives, no answer comes back */
-    FAKE_FULL,        /* 503 not_stored to batches and journals */
-    FAKE_HANGING      /* its disk does: it takes batches in, and answers none */
+    FAKE_UNREACHABLE, /* Requests fail before they are sent. */
+    FAKE_DEAF,        /* Requests are lost, and time out at the edge. */
+    FAKE_MUTE,        /* Requests arrive, but the responses are lost. */
+    FAKE_FULL,        /* Batches and journals get 503 not_stored. */
+    FAKE_HANGING      /* The disk hangs. Batches are applied in memory but get no response. */
 };
 
 struct fake_global {
@@ -29,49 +30,52 @@ struct fake_global {
     enum fake_mood mood;
     char boot[20];
     uint64_t epoch, cursor, window_from, window_to;
-    uint64_t taken;                  /* rows up to here came while it was FAKE_HANGING */
-    uint64_t hanging;                /* requests up to this one were read then */
-    struct fake_register *registers; /* FAKE_REGISTERS_MAX, by arrival */
+    uint64_t taken;                  /* Highest row received in FAKE_HANGING mode. */
+    uint64_t hanging;                /* Highest send id received in FAKE_HANGING mode. */
+    struct fake_register *registers; /* Array of FAKE_REGISTERS_MAX entries, in order of arrival. */
     size_t registers_n;
-    uint64_t fence; /* answers 409 fenced with this epoch to older ones */
+    uint64_t fence; /* Batches with this epoch or an older one get 409 fenced. */
     bool released;
-    int batch_status;        /* not 0: batches get this status and batch_body */
-    const char *batch_body;  /* NULL: empty */
-    const char *refused_row; /* batches with this text get batch_status; NULL: all do */
-    const char *kind;        /* of rows, that it knows beside episodes; NULL: none */
-    size_t batch_rows_max;   /* not 0: batches with more rows get 413 */
-    size_t firing_max;       /* not 0: a batch that would make more fire gets 503 */
-    bool hold_backlog;       /* batches of the backlog lane are lost on their way */
-    bool hold_digests;       /* so are digests */
-    size_t link_bytes_max;   /* not 0: so are longer bodies */
-    const char *streams;     /* JSON of the heartbeat's `streams`; NULL: [] */
-    unsigned edges;          /* the heartbeat's `edges` */
-    /* what it saw */
+    int batch_status;        /* If not 0, batches get this status, with batch_body. */
+    const char *batch_body;  /* NULL for an empty body. */
+    const char *refused_row; /* If set, only batches that contain this string get batch_status. */
+    const char *kind;      /* A row kind that the node supports in addition to episodes, or NULL. */
+    size_t batch_rows_max; /* If not 0, batches with more rows get 413. */
+    /* If not 0, a batch that would exceed this number of firing alerts gets 503. */
+    size_t firing_max;
+    bool hold_backlog;     /* Batches in the backlog lane are lost in transit. */
+    bool hold_digests;     /* Digests are lost in transit. */
+    size_t link_bytes_max; /* If not 0, requests with a longer body are lost in transit. */
+    const char *streams;   /* JSON for `streams` in heartbeat responses, or NULL for []. */
+    unsigned edges;        /* Value of `edges` in heartbeat responses. */
+    /* Statistics on the requests received. */
     size_t batches, live_batches, backlog_batches, need_bases, rows, heartbeats, echoes, digests,
         mismatches;
     size_t rows_of_last;
-    size_t rows_of_kind;       /* that were no episodes */
-    int64_t last_echo_mono_ms; /* the token's */
-    int64_t live_at_ms;        /* when the newest live batch was applied */
-    char holder[64];           /* of the newest heartbeat */
-    int64_t wall_offset_ms;    /* its wall clock minus the monotonic one; 0: it reports no clock */
-    /* directives */
-    char *mirrors; /* JSON array to hand down; owned; NULL: none */
+    size_t rows_of_kind;       /* Number of rows that were not episodes. */
+    int64_t last_echo_mono_ms; /* Time in the most recently echoed token. */
+    int64_t live_at_ms;        /* When the newest live batch was applied. */
+    char holder[64];           /* `holder` in the newest heartbeat. */
+    /* The node's wall clock minus the monotonic clock. If 0, the node reports no clock. */
+    int64_t wall_offset_ms;
+    /* Directives and journals. */
+    char *mirrors; /* Owned JSON array of mirrors to send to the edge, or NULL. */
     uint64_t mirrors_upto, directive_epoch;
-    const char *refused_mirror; /* journals with this text get 400; NULL: none do */
-    uint64_t confirmed;         /* `since` of the newest poll */
-    char *journal;              /* body of the newest journal request; owned */
-    size_t journals;            /* that it has taken */
+    const char *refused_mirror; /* If set, journals that contain this string get 400. */
+    uint64_t confirmed;         /* `since` in the newest poll. */
+    char *journal;              /* Owned copy of the body of the newest accepted journal. */
+    size_t journals;            /* Number of accepted journals. */
 };
 
 void fake_global_init(struct fake_global *g, const char *name);
 void fake_global_clear(struct fake_global *g);
-void fake_global_forget(struct fake_global *g); /* a new disk */
+void fake_global_forget(struct fake_global *g); /* Simulates the loss of the node's database. */
 size_t fake_global_firing(const struct fake_global *g);
-const struct fake_register *fake_global_find(const struct fake_global *g, uint64_t fp); /* NULL */
+/* Returns the register with this fingerprint, or NULL. */
+const struct fake_register *fake_global_find(const struct fake_global *g, uint64_t fp);
 
-/* Answers what is under way to each of the n nodes, and again what the edge then sends, until
- * nothing new is. Long polls without news stay open. */
+/* Responds to the edge's pending requests to the n nodes, and to any follow-up requests, until none
+ * are left. Long polls stay open if there is nothing new to return. */
 void fake_globals_serve(struct fake_global *g, size_t n, struct driver *d);
-/* Lets time pass in small steps, serving after each. */
+/* Advances time by `ms` in small steps, and serves the pending requests after each step. */
 void fake_globals_run(struct fake_global *g, size_t n, struct driver *d, int64_t ms);

@@ -8,9 +8,9 @@
 #define PORT 9094
 
 struct gossip_net_conn {
-    int node[2]; /* dialler, listener */
+    int node[2]; /* The dialing node and the listening node. */
     uint64_t id[2];
-    int64_t last_ms[2]; /* of delivery to that end: connections keep their order */
+    int64_t last_ms[2]; /* Last delivery time at each end, which keeps the data in order. */
     bool over;
 };
 
@@ -19,7 +19,7 @@ struct delivery {
     enum { PACKET, CONNECT, OPENED, BYTES, CLOSED } kind;
     int from, to;
     size_t conn;
-    int end; /* of the conn, to which it goes */
+    int end; /* The end of the connection that receives this delivery. */
     size_t n;
     char data[];
 };
@@ -54,7 +54,7 @@ static bool reach(const struct gossip_net *net, int a, int b)
     return net->v[a].side == net->v[b].side && (net->v[a].cut_to & BIT(b)) == 0;
 }
 
-/* ---- the network ---- */
+/* ---- simulated network ---- */
 
 static struct delivery *post(struct gossip_net *net, int kind, int from, int to, struct str bytes,
                              int64_t at_ms)
@@ -120,7 +120,7 @@ static void conn_op(struct gossip_net *net, int node, const struct gossip_conn_o
         return;
     }
     conn = conn_find(net, node, op->id, &end);
-    assert_true(conn != SIZE_MAX); /* ids are used only while they live */
+    assert_true(conn != SIZE_MAX); /* A node must only use valid connection ids. */
     if (op->what == GOSSIP_CONN_WRITE) {
         post_conn(net, BYTES, conn, !end, op->bytes);
         return;
@@ -175,7 +175,7 @@ static void on_event(struct gossip_net *net, int node, const struct gossip_event
         me->accused++;
         break;
     case GOSSIP_REFUSED:
-        /* Only what the network breaks may be complained of. */
+        /* The only expected error is a timeout caused by the network. */
         if (!net->hopeless)
             assert_str_eq(e->text, "timed out");
         break;
@@ -220,7 +220,7 @@ static void deliver(struct gossip_net *net, struct delivery *d)
     struct gossip_address from = address_of(d->from);
     struct gossip_output out;
 
-    if (to->paused) { /* it will find this when it runs again */
+    if (to->paused) { /* Retry the delivery until the node resumes. */
         heap_set(&net->wire, &d->at, net->now.mono_ms + 100);
         return;
     }
@@ -230,7 +230,7 @@ static void deliver(struct gossip_net *net, struct delivery *d)
         return;
     }
     if (!to->up) {
-        if (d->kind == CONNECT) /* its host answers: nobody listens */
+        if (d->kind == CONNECT) /* The host refuses the connection, because the node is down. */
             post_conn(net, CLOSED, d->conn, 0, STR("refused"));
         free(d);
         return;
@@ -407,7 +407,7 @@ void gossip_net_free(struct gossip_net *net)
     free(net);
 }
 
-/* ---- judges ---- */
+/* ---- checks ---- */
 
 bool gossip_net_sees(const struct gossip_net *net, int a, int b, enum gossip_state state)
 {

@@ -9,7 +9,8 @@
 #define ENDS_WALL_MS (STARTS_WALL_MS + 5 * MS_PER_MIN)
 #define NOW_WALL_MS (STARTS_WALL_MS + 10 * MS_PER_MIN)
 
-/* Alertmanager's kinds are read as from its file, which has none of ours. */
+/* Returns whether the integration exists only in tocsin. The others are loaded as in an
+ * Alertmanager file, without tocsin's extensions. */
 static bool is_own(const char *kind)
 {
     size_t n;
@@ -171,7 +172,7 @@ const struct notice *case_notice(struct integration_case *c, enum case_notice wh
     return n;
 }
 
-/* ---- requests and answers ---- */
+/* ---- requests and responses ---- */
 
 int case_build(struct integration_case *c, const struct notice *n)
 {

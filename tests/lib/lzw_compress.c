@@ -11,7 +11,7 @@ struct packer {
     uint32_t bits;
     unsigned bits_n, width;
     uint32_t high, over;
-    uint16_t (*next)[256]; /* [code][byte]: the code for both; 0 for none */
+    uint16_t (*next)[256]; /* Maps [code][byte] to the code of the extended sequence, or 0. */
 };
 
 static void put(struct packer *p, uint32_t code)
@@ -29,7 +29,8 @@ static void reset(struct packer *p)
     memset(p->next, 0, sizeof(*p->next) * (FULL + 1));
 }
 
-/* Counts the code just written. False when that filled the table, which is then cleared. */
+/* Accounts for the code that was just written. If the table is now full, clears it and returns
+ * false. */
 static bool count(struct packer *p)
 {
     p->high++;

@@ -1,4 +1,5 @@
-/* The way back of core/gossip/lzw.h, as real nodes compress: for tests, since we send plain. */
+/* LZW compression as real Alertmanager peers use it, the inverse of common/core/gossip/wire/lzw.h.
+ * Only tests need it, because tocsin sends uncompressed messages. */
 #pragma once
 
 #include "common/base/buf.h"

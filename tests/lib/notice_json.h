@@ -1,4 +1,5 @@
-/* case_notice's notices as the webhook tells them, and whoever tells them likewise. */
+/* Expected JSON for the notices from case_notice, as the webhook and similar integrations send
+ * it. */
 #pragma once
 
 #define JSON_LABELS(n) \
@@ -25,7 +26,7 @@
     "{\"status\":\"firing\",\"labels\":{\"alertname\":\"Bare\"},\"annotations\":{}," \
     "\"startsAt\":\"2026-01-01T00:00:00Z\",\"endsAt\":\"0001-01-01T00:00:00Z\"," \
     "\"generatorURL\":\"\",\"fingerprint\":\"adc400b8c371a698\"}"
-/* CASE_UNICODE's summary. */
+/* The summary of CASE_UNICODE. */
 #define JSON_ODD "延迟 过高 🔥 e\xcc\x81 \\ufffd \\u003cb\\u003e\\u0026\\\"'"
 
 #define JSON_NOTICE(version, status, alerts, group, labels, annotations, truncated) \

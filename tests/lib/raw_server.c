@@ -69,7 +69,7 @@ static bool answer_by_fn(struct conn *c, const char *head, size_t n)
     return done;
 }
 
-/* Returns false when the connection is gone. */
+/* Responds to one request. Returns false if the connection was closed. */
 static bool answer(struct conn *c, const char *head, size_t n)
 {
     static const char big[KIB(100)];
@@ -197,7 +197,8 @@ void raw_server_hang_up(struct raw_server *s)
 
         if (ssl != NULL)
             (void)SSL_shutdown(ssl);
-        (void)shutdown(bufferevent_getfd(c->bev), SHUT_RDWR); /* libevent closes it later */
+        /* libevent closes the socket only later. */
+        (void)shutdown(bufferevent_getfd(c->bev), SHUT_RDWR);
         conn_free(c);
     }
 }

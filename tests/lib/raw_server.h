@@ -1,8 +1,14 @@
-/* A loopback HTTP server that misbehaves on demand, for tests of clients. What it does is in the
- * path:
- *     /ok /500 /429 (Retry-After: 7) /big (100 KiB) /hang (never answers) /close (closes instead of
- *     answering) /partial (10 bytes of 100, then closes) /head (echoes what it received)
- *     /once (answers, then closes the connection as soon as a second request comes on it) */
+/* A loopback HTTP server that misbehaves on demand, for testing HTTP clients. The request path
+ * selects the behavior:
+ *     /ok       responds with 200
+ *     /500      responds with 500
+ *     /429      responds with 429 and Retry-After: 7
+ *     /big      responds with a body of 100 KiB
+ *     /hang     never responds
+ *     /close    closes the connection instead of responding
+ *     /partial  sends 10 of 100 bytes, then closes the connection
+ *     /head     echoes the request
+ *     /once     responds once, then closes the connection when a second request arrives on it */
 #pragma once
 
 #include "common/base/buf.h"
@@ -12,15 +18,17 @@
 
 struct raw_server;
 
-/* Answers for the server: raw bytes into *reply; none: the connection hangs. False leaves it to the
- * path. */
+/* A custom handler, which appends the raw response to *reply. If it appends nothing and returns
+ * true, the connection hangs. If it returns false, the request path selects the response. */
 typedef bool (*raw_server_fn)(struct str request, struct buf *reply, void *arg);
 
-struct raw_server *raw_server_new(struct event_base *base, SSL_CTX *tls /* NULL: plain */);
+struct raw_server *raw_server_new(struct event_base *base, SSL_CTX *tls /* NULL for plain HTTP. */);
 void raw_server_free(struct raw_server *s);
 void raw_server_answer(struct raw_server *s, raw_server_fn fn, void *arg);
-/* Closes every connection, over TLS with a close_notify, as servers do with idle ones. */
+/* Closes all connections, as a server does with idle ones. TLS connections get a close_notify. */
 void raw_server_hang_up(struct raw_server *s);
 unsigned raw_server_port(const struct raw_server *s);
-unsigned raw_server_connections(const struct raw_server *s); /* accepted so far */
-unsigned raw_server_requests(const struct raw_server *s);    /* received whole so far */
+/* Returns the number of connections accepted so far. */
+unsigned raw_server_connections(const struct raw_server *s);
+/* Returns the number of complete requests received so far. */
+unsigned raw_server_requests(const struct raw_server *s);

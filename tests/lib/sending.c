@@ -82,7 +82,7 @@ const struct notice *notice_of(struct integration_case *c, const char *const *pa
     return n;
 }
 
-/* ---- answers ---- */
+/* ---- responses ---- */
 
 void assert_answer(struct integration_case *c, const struct answer_row *row)
 {
@@ -144,7 +144,7 @@ void assert_usual_refusals(const struct sending *s, const char *before)
         {403, "", VERDICT_GIVE_UP, "authError"},
         {404, "unknown", VERDICT_GIVE_UP, "clientError", NULL, "text/plain"},
         {408, "", VERDICT_RETRY, "clientError"},
-        {413, "", VERDICT_GIVE_UP, "clientError"}, /* nothing can be left out */
+        {413, "", VERDICT_GIVE_UP, "clientError"}, /* The message cannot be shortened. */
         {429, "slow down", VERDICT_RETRY, "rateLimited"},
         {429, "slow down", VERDICT_RETRY, "rateLimited", NULL, NULL, 7, 7000},
         {500, "", VERDICT_RETRY, "serverError"},
@@ -207,11 +207,11 @@ struct str sending_text(const struct integration_case *c, const char *path)
     return ret;
 }
 
-/* ---- hostile texts ---- */
+/* ---- hostile strings ---- */
 
 #define HARMLESS "Harmless"
 
-/* Not arena_fmt: a text may hold a NUL. */
+/* Concatenates strings. arena_fmt is unsuitable, because a string may contain NUL. */
 static struct str joined(struct arena *a, const struct str *v, size_t n)
 {
     struct str ret;
@@ -303,7 +303,8 @@ static struct str hostile(size_t i, struct arena *a)
                       : joined(a, (const struct str[]){second, STR("-"), first}, 3);
 }
 
-/* One alert whose every label and annotation says the text, one of its labels' names as well. */
+/* Returns a notice with one alert that has `text` in its label values, its annotation and the name
+ * of one label. */
 static const struct notice *notice_saying(struct integration_case *c, struct str text)
 {
     struct arena *a = c->arena;
@@ -328,7 +329,7 @@ static const struct notice *notice_saying(struct integration_case *c, struct str
     return n;
 }
 
-/* What said the harmless text is to say the other one. */
+/* Returns a copy of `harmless` in which every occurrence of HARMLESS is replaced with `text`. */
 static struct str with_text(struct str harmless, struct str text, struct arena *a)
 {
     struct str needle = STR(HARMLESS), ret;
@@ -417,7 +418,7 @@ void assert_unbroken(const struct sending *s, struct str (*shown)(struct str tex
         struct str text = hostile(i, c->arena);
 
         if (names_are_keys && str_find_char(text, '\0') < text.n)
-            continue; /* json_parse takes no NUL in a key */
+            continue; /* json_parse rejects NUL in a key. */
         build(c, notice_saying(c, text));
         assert_true(str_eq(c->send.url, harmless.url));
         for (size_t k = 0; k < ENGINE_SEND_HEADERS_MAX && harmless.headers[k].name != NULL; k++)

@@ -1,6 +1,8 @@
-/* What an entry of a receiver sends of a notice, and what it makes of answers: assertions by which
- * the tests of integrations are tables. `kind`, `entry` and `global` are case_new's; a file "f"
- * that the entry may name holds `file`, or can't be read when that is NULL. */
+/* Assertions for table-driven tests of integrations. They check the request that an integration
+ * builds for a notice, and how it classifies responses.
+ *
+ * `kind`, `entry` and `global` are passed to case_new. The integration may refer to a file named
+ * "f", whose contents are `file`. If `file` is NULL, the file is unreadable. */
 #pragma once
 
 #include "tests/lib/integration_case.h"
@@ -10,58 +12,67 @@ struct sending {
     const char *kind, *entry, *global, *file;
 };
 
-/* The case, built; to be freed by case_free. */
+/* Creates a test case and builds its request. Free the result with case_free. */
 struct integration_case *sending_built(const struct sending *s, enum case_notice which);
 
-/* message_group_hash of case_notice's. */
+/* The message_group_hash of the notices from case_notice. */
 #define SENDING_HASH "d4061866bc333de2350285b0452a21f78349e3d63b4f06b6c956f64f95d7be36"
-/* A notice of one alert that has these for labels and annotations, common ones and the group's,
- * too: name, value, name, value …, NULL. */
+/* Returns a notice with one alert. `pairs` is a NULL-terminated list of alternating names and
+ * values. They are used as the alert's labels and annotations, as the common labels and
+ * annotations, and as the group labels. */
 const struct notice *notice_of(struct integration_case *c, const char *const *pairs);
 
-/* As case_request writes it. */
+/* Asserts that the request, as formatted by case_request, equals `want`. */
 void assert_sends(const struct sending *s, enum case_notice which, const char *want);
-/* The body without the newline that ends it. */
+/* Asserts that the request body, without its final newline, equals `want`. */
 void assert_body(const struct sending *s, enum case_notice which, const char *want);
-/* What a text that is "{{ .Nope }}" fails with. */
+/* The error that the template "{{ .Nope }}" produces. */
 #define NOPE \
     "template: :1:3: executing \"\" at <.Nope>: can't evaluate field Nope in type *template.Data"
-/* A request all the same, and the fault of a template, with which `words` end, is told. */
+/* Asserts that a request is built despite a template error, and that the error is recorded as
+ * ignored. `words` must end with the recorded message. */
 void assert_mended(struct integration_case *c, const char *words);
-/* No request but an error. want 0: the same as assert_mended. */
+/* Asserts that building the request fails with the error code `want` and the message `words`. If
+ * `want` is 0, behaves like assert_mended instead. */
 void assert_unbuilt(const struct sending *s, int want, const char *words);
 
 struct answer_row {
     int status;
     const char *body;
     enum verdict verdict;
-    const char *reason; /* NULL when it was sent */
+    const char *reason; /* Expected failure reason, or NULL for success. */
     const char *error;
-    const char *content_type; /* NULL: application/json */
-    int64_t retry_after_s;    /* 0: no such header */
+    const char *content_type; /* Defaults to application/json. */
+    int64_t retry_after_s;    /* 0 omits the Retry-After header. */
     int64_t delay_ms;
 };
 
-/* What the answer to the last request of the case means. */
+/* Asserts how the integration classifies a response to the case's last request. */
 void assert_answer(struct integration_case *c, const struct answer_row *row);
-/* Each the answer to a request of its own. */
+/* Checks each row as the response to a new request. Also asserts that a failure to connect is
+ * retried. */
 void assert_answers(const struct sending *s, const struct answer_row *v, size_t n);
 
-/* What of other answers than 2xx is tried again: 408, 429 and 5xx. `before` stands in front of each
- * error. */
+/* Asserts the default handling of responses other than 2xx, of which only 408, 429 and 5xx are
+ * retried. `before` is the expected prefix of each error message. */
 void assert_usual_refusals(const struct sending *s, const char *before);
-/* The same of a service whose 2xx need not say anything. */
+/* Asserts that any 2xx response counts as success regardless of its body, and then runs
+ * assert_usual_refusals. */
 void assert_usual_answers(const struct sending *s, const char *before);
-/* An entry of this kind with "webhook_url_file: f" alone goes where the file says. */
+/* Asserts that an integration of this kind that only sets "webhook_url_file: f" sends to the URL in
+ * that file. */
 void assert_webhook_url_file(const char *kind);
 
-/* The text at a path of a JSON body: "attachments/0/title". */
+/* Returns the string at a path in the JSON request body, for example "attachments/0/title". */
 struct str sending_text(const struct integration_case *c, const char *path);
 
-/* 500 hostile texts in the place of all labels' and annotations' values, one after the other: the
- * body remains the JSON that it is with a harmless one, and says the text wherever it said that.
- * Texts of the entry see it as .CommonAnnotations.evil. `shown` (NULL: as it is) makes of a text
- * what the service is to get. */
 #define HOSTILE_TEXTS 500
+
+/* Asserts that hostile strings cannot break the request. Uses each of HOSTILE_TEXTS strings in turn
+ * as the value of all labels and annotations. The body must keep the same JSON structure as with a
+ * harmless string, and must contain the hostile string wherever the harmless one appeared.
+ *
+ * The integration's templates can access the string as .CommonAnnotations.evil. If `shown` is not
+ * NULL, it converts the string to the form that the service should receive. */
 void assert_unbroken(const struct sending *s,
                      struct str (*shown)(struct str text, struct arena *a));

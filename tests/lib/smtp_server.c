@@ -106,7 +106,8 @@ static void on_line(struct session *s, const char *line)
     answer(s, line);
 }
 
-/* Says it by hand, for what lies in the old buffers goes with them. */
+/* Handles STARTTLS and returns true if TLS was started. Writes the reply directly to the socket,
+ * because data in the old bufferevent is lost when that is freed. */
 static bool begins_tls(struct session *s, const char *line)
 {
     const char *text = answer_to(s->server, line);

@@ -1,5 +1,5 @@
-/* A mail server on loopback that says what it is told to, for tests of who talks to it. Every
- * command has a usual answer; a test replaces some. */
+/* A scriptable SMTP server on loopback, for testing SMTP clients. Every command has a default
+ * reply, which a test can replace. */
 #pragma once
 
 #include "common/base/buf.h"
@@ -9,20 +9,25 @@
 
 struct smtp_server;
 
-#define SMTP_SERVER_HANG "hang"   /* instead of an answer: none */
-#define SMTP_SERVER_CLOSE "close" /* instead of an answer: the connection is closed */
+#define SMTP_SERVER_HANG "hang"   /* Special reply that makes the server hang. */
+#define SMTP_SERVER_CLOSE "close" /* Special reply that makes the server close the connection. */
 
-/* tls NULL: none. implicit: from the first byte, otherwise by STARTTLS. */
+/* Starts a server. If `tls` is NULL, TLS is disabled. Otherwise TLS starts with the first byte if
+ * `implicit` is set, and after STARTTLS if it is not. */
 struct smtp_server *smtp_server_new(struct event_base *base, SSL_CTX *tls, bool implicit);
 void smtp_server_free(struct smtp_server *s);
-void smtp_server_speak_first(struct smtp_server *s); /* from now on TLS is by STARTTLS */
+/* Switches new connections from implicit TLS to STARTTLS. */
+void smtp_server_speak_first(struct smtp_server *s);
 unsigned smtp_server_port(const struct smtp_server *s);
 
-/* What is answered to lines that begin with `command`: the last one told counts. "" is the
- * greeting,
- * "." the end of DATA; other lines of DATA have none. A constant; lines end with CRLF but the last.
- */
+/* Sets the reply to lines that begin with `command`. The most recently set match takes precedence.
+ * The command "" stands for the greeting, and "." for the end of DATA. Other lines of DATA get no
+ * reply.
+ *
+ * The strings are not copied. Separate the lines of a reply with CRLF, and omit the final CRLF. */
 void smtp_server_answer(struct smtp_server *s, const char *command, const char *answer);
-/* What was said, line by line, without CR. Lines of before TLS are told by "clear: ". */
+/* Returns the lines that clients have sent, without CR. If the server supports TLS, lines sent
+ * before it started have the prefix "clear: ". */
 const struct buf *smtp_server_seen(const struct smtp_server *s);
-unsigned smtp_server_mails(const struct smtp_server *s); /* that ended with a dot */
+/* Returns the number of messages that were terminated with a dot. */
+unsigned smtp_server_mails(const struct smtp_server *s);

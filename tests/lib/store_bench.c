@@ -117,7 +117,7 @@ void store_bench_work(struct store_bench *b)
         (void)store_work(b->store);
         store_stats(b->store, &stats);
     } while (!stats.failing && stats.queue_txns > 0);
-    while (!stats.failing && store_work(b->store)) /* the mark */
+    while (!stats.failing && store_work(b->store)) /* Write the high-water mark. */
         store_stats(b->store, &stats);
     store_dispatch(b->store);
 }

@@ -1,5 +1,6 @@
-/* A store under test with what it reported and what was read from it. Ids of transactions and
- * contents of rows are derived from numbers, so that a test can say what must be there. */
+/* Test fixture for the store module. It records the store's commit reports and the rows loaded from
+ * the database. Tests derive transaction ids and row contents from numbers, so that they can
+ * compute the expected contents. */
 #pragma once
 
 #include "common/io/store/store.h"
@@ -8,33 +9,39 @@
 
 struct store_bench {
     char *folder;
-    struct store_options
-        options;        /* path, callback and manual are set; a test may change the rest */
-    uint64_t any_order; /* for store_load */
+    /* The path, the callback and `manual` are preset. A test may change the other options. */
+    struct store_options options;
+    uint64_t any_order; /* Passed to store_load. */
     struct store *store;
     struct store_opening opening;
-    int result[STORE_BENCH_TXNS]; /* by transaction id: 1 not reported, 0 stored, else the error */
-    uint64_t reported;            /* newest id reported */
-    unsigned recovered, incomplete; /* reports of that kind */
-    uint64_t lost;                  /* summed over them */
+    /* Result by transaction id, which is 1 if not yet reported, 0 if stored, or an error code. */
+    int result[STORE_BENCH_TXNS];
+    uint64_t reported;              /* Newest transaction id that was reported. */
+    unsigned recovered, incomplete; /* Number of reports with each of these flags. */
+    uint64_t lost;                  /* Sum of `lost` over all recovery reports. */
     struct store_bench_row {
         uint32_t kind;
         char *key, *value;
-    } * v; /* loaded; a vec */
+    } * v; /* Vector of the loaded rows. */
     size_t n, cap;
 };
 
-void store_bench_init(struct store_bench *b);  /* makes the folder, opens nothing */
-void store_bench_clear(struct store_bench *b); /* closes, removes the folder */
+/* Creates a temporary directory, but does not open the database. */
+void store_bench_init(struct store_bench *b);
+void store_bench_clear(struct store_bench *b); /* Closes the database and deletes the directory. */
 
-void store_bench_open(struct store_bench *b); /* opens and loads; fails the test when that fails */
+/* Opens the database and loads its rows. Fails the test on error. */
+void store_bench_open(struct store_bench *b);
 int store_bench_try_open(struct store_bench *b, struct err *err);
 int store_bench_close(struct store_bench *b);
-void store_bench_to_schema_1(const struct store_bench *b); /* while it is closed */
+/* Downgrades the database to schema version 1. The database must be closed. */
+void store_bench_to_schema_1(const struct store_bench *b);
 
-/* One row in one transaction; value NULL: removed. Returns what store_put returned. */
+/* Writes one row in one transaction, or deletes the row if `value` is NULL. Returns the result of
+ * store_put. */
 int store_bench_put(struct store_bench *b, uint64_t txn, uint32_t kind, const char *key,
                     const char *value);
-void store_bench_work(struct store_bench *b); /* until there is no more, then dispatches */
-const char *store_bench_value(const struct store_bench *b, uint32_t kind,
-                              const char *key); /* as loaded; NULL when absent */
+/* Runs store_work until no work is left, then dispatches the reports. */
+void store_bench_work(struct store_bench *b);
+/* Returns the value of a loaded row, or NULL if there is no such row. */
+const char *store_bench_value(const struct store_bench *b, uint32_t kind, const char *key);

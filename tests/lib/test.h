@@ -1,5 +1,5 @@
-/* cmocka with the headers that it needs first, and helpers that compare our types and print both.
- */
+/* Includes cmocka and the headers that it requires. Adds string assertions that print both values
+ * on failure. */
 #pragma once
 
 #include <setjmp.h>
@@ -12,7 +12,7 @@
 #include "common/base/str.h"
 
 #define assert_str_eq(got, want) test_assert_str((got), str_from(want), __FILE__, __LINE__)
-/* C strings: whether the part stands in the text. */
+/* Asserts that a C string contains, or does not contain, a substring. */
 #define assert_contains(text, part) test_assert_part((text), (part), true, __FILE__, __LINE__)
 #define assert_lacks(text, part) test_assert_part((text), (part), false, __FILE__, __LINE__)
 

@@ -1,4 +1,4 @@
-/* The thread that writes to PostgreSQL hears of each new configuration. */
+/* Tests that the thread that copies the history to PostgreSQL picks up a new configuration. */
 #include "common/io/sys/clock.h"
 #include "global/io/history_copy.h"
 
@@ -9,7 +9,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#define CUT_MAX 20 /* connections that a new configuration may end before a word */
+/* Limit on the connections that a reconfiguration may abort before they send data. */
+#define CUT_MAX 20
 
 struct world {
     char *folder;
@@ -45,7 +46,7 @@ static void configure(struct world *w, const char *database)
     history_copy_configure(w->copy, &(struct postgres_config){.dsn = str_from(dsn)});
 }
 
-/* Whether the next one that connects asks for this database. It is sent away. */
+/* Accepts the next connection and closes it. Returns whether the client asked for this database. */
 static bool is_asked_for(struct world *w, const char *database)
 {
     int fd = accept(w->listener, NULL, NULL);
@@ -58,11 +59,12 @@ static bool is_asked_for(struct world *w, const char *database)
     return n > 0 && memmem(said, (size_t)n, database, strlen(database)) != NULL;
 }
 
-/* history_copy.c's write is this one (--wrap). */
+/* The linker option --wrap redirects the write calls in history_copy.c to __wrap_write. */
 ssize_t __real_write(int fd, const void *data, size_t n);
 ssize_t __wrap_write(int fd, const void *data, size_t n);
 
-static struct world *late; /* its thread is woken after it has looked by itself */
+/* If set, the next wake-up is delayed until the thread has seen the new configuration by itself. */
+static struct world *late;
 
 ssize_t __wrap_write(int fd, const void *data, size_t n)
 {

@@ -1,4 +1,5 @@
-/* What the history says of a row is right, whatever people call their labels and alerts. */
+/* Tests that history lines are extracted correctly from rows, even if labels and titles look like
+ * JSON or like field names. */
 #include "common/core/model/labels_json.h"
 #include "common/io/sys/clock.h"
 #include "global/core/incident/incident.h"
@@ -22,7 +23,7 @@ struct world {
     struct history_repeats *repeats;
     struct now now;
     struct json_object *answer;
-    struct json_object *texts; /* which labels lend */
+    struct json_object *texts; /* Owns the strings that the labels borrow. */
 };
 
 static void setup(struct world *w)
@@ -58,7 +59,7 @@ static void on_answer(struct str json, const struct err *err, void *arg)
     assert_int_equal(json_parse_object(json, &w->answer, NULL), 0);
 }
 
-/* The newest line. */
+/* Queries the history and returns its newest line. */
 static struct json_object *ask(struct world *w)
 {
     struct history_query q = {
@@ -168,7 +169,7 @@ static void a_mute_is_told_with_its_cause(void **state)
     teardown(&w);
 }
 
-/* Its title is made of labels. */
+/* A title is built from labels, so it can contain any character. */
 static void an_incident_is_told_by_its_title(void **state)
 {
     char team[] = "storage \\", title[] = "DiskFull \"db1\",";

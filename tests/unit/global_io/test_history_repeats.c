@@ -1,4 +1,5 @@
-/* The history has one line for a change that several edges report, and loses no real change. */
+/* Tests that the history has only one line for a change that several edges report, and that it
+ * loses no real change. */
 #include "common/base/text/time_text.h"
 #include "global/io/history_repeats.h"
 
