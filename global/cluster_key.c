@@ -10,7 +10,7 @@
 #define KEY_TEXT_MIN 16 /* Same minimum length as for cluster.secret_file. */
 #define KEY_TEXT_MAX KIB(4)
 
-enum { IN_STORE, BESIDE_CONFIG, PLACES };
+enum { IN_STORAGE_DIR, BESIDE_CONFIG, LOCATIONS };
 
 static struct str read_key(const char *path, struct arena *a)
 {
@@ -22,7 +22,7 @@ static struct str read_key(const char *path, struct arena *a)
     return text.n >= KEY_TEXT_MIN ? text : STR_EMPTY;
 }
 
-static struct str make_key(struct arena *a)
+static struct str generate_key(struct arena *a)
 {
     uint64_t random[KEY_BYTES / sizeof(uint64_t)];
     struct buf b = BUF_EMPTY;
@@ -36,34 +36,34 @@ static struct str make_key(struct arena *a)
 struct str cluster_key(const char *config_file, const char *storage_path, const char *node,
                        struct arena *a)
 {
-    struct str name = arena_fmt(a, "cluster-%s.key", node), key = STR_EMPTY, found[PLACES];
-    const char *paths[PLACES] = {[IN_STORE] =
-                                     arena_fmt(a, "%s/" STR_FMT, storage_path, STR_ARG(name)).p,
-                                 [BESIDE_CONFIG] = daemon_path_beside(a, config_file, name)};
-    size_t kept = 0;
+    struct str name = arena_fmt(a, "cluster-%s.key", node), key = STR_EMPTY, found[LOCATIONS];
+    const char *paths[LOCATIONS] = {[IN_STORAGE_DIR] =
+                                        arena_fmt(a, "%s/" STR_FMT, storage_path, STR_ARG(name)).p,
+                                    [BESIDE_CONFIG] = daemon_path_beside(a, config_file, name)};
+    size_t copies = 0;
     struct err err;
 
-    for (int i = 0; i < PLACES; i++) {
+    for (int i = 0; i < LOCATIONS; i++) {
         found[i] = read_key(paths[i], a);
         key = key.n > 0 ? key : found[i];
     }
     if (key.n == 0)
-        key = make_key(a);
-    for (int i = 0; i < PLACES; i++) {
+        key = generate_key(a);
+    for (int i = 0; i < LOCATIONS; i++) {
         if (str_eq(found[i], key)) {
-            kept++;
+            copies++;
             continue;
         }
-        if ((i != IN_STORE || dir_make(storage_path, 0700, &err) == 0) &&
+        if ((i != IN_STORAGE_DIR || dir_make(storage_path, 0700, &err) == 0) &&
             file_write_atomic(paths[i], arena_fmt(a, STR_FMT "\n", STR_ARG(key)), 0600, &err) == 0)
-            kept++;
+            copies++;
         else if (i == BESIDE_CONFIG)
             log_info(
                 "the key that seals acks is in the store's folder only: keep a copy elsewhere, "
                 "or set cluster.secret_file",
-                KV("path", paths[IN_STORE]), KV("err", (const char *)err.text));
+                KV("path", paths[IN_STORAGE_DIR]), KV("err", (const char *)err.text));
     }
-    if (kept > 0)
+    if (copies > 0)
         return key;
     log_warn("no key can be kept: acks will not come back when the store is lost",
              KV("err", (const char *)err.text));

@@ -9,14 +9,14 @@
 #define INCIDENT_ID_N 24
 #define WHAT_MAX 32
 /* A timeline entry older than this was created elsewhere and reported late. */
-#define MOMENT_MS (5 * MS_PER_S)
+#define LATE_ENTRY_MS (5 * MS_PER_S)
 
-struct row_found {
+struct indexed_row {
     const struct row_op *row;
     UT_hash_handle hh;
 };
 
-struct taking {
+struct recorder_state {
     struct history *history;
     struct history_repeats *repeats;
     const char *node; /* Name of this node. */
@@ -25,7 +25,7 @@ struct taking {
     /* Index at which the search for the next member row starts. Member rows are in the same order
      * as the ledger rows. */
     size_t members_at;
-    struct row_found *incidents, *room;
+    struct indexed_row *incidents, *incident_entries;
     struct arena *scratch;
 };
 
@@ -38,34 +38,34 @@ struct taking {
 #define ANNOTATIONS_END "},\"generator_url\":"
 
 /* Returns the part of the row after the marker, or "" if the marker is not found. */
-static struct str behind(struct str row, const char *mark)
+static struct str after_marker(struct str row, const char *marker)
 {
-    const char *at = memmem(row.p, row.n, mark, strlen(mark));
+    const char *at = memmem(row.p, row.n, marker, strlen(marker));
 
-    return at != NULL ? str_sub(row, (size_t)(at - row.p) + strlen(mark), row.n) : STR_EMPTY;
+    return at != NULL ? str_sub(row, (size_t)(at - row.p) + strlen(marker), row.n) : STR_EMPTY;
 }
 
-static struct str between(struct str row, const char *before, const char *after)
+static struct str between_markers(struct str row, const char *before, const char *after)
 {
-    struct str rest = behind(row, before);
+    struct str rest = after_marker(row, before);
     const char *to = memmem(rest.p, rest.n, after, strlen(after));
 
     return to != NULL ? str_sub(rest, 0, (size_t)(to - rest.p)) : STR_EMPTY;
 }
 
-static int64_t number_of(struct str row, const char *before)
+static int64_t number_field(struct str row, const char *before)
 {
     int64_t n = 0;
 
-    (void)!str_to_i64(between(row, before, ","), &n);
+    (void)!str_to_i64(between_markers(row, before, ","), &n);
     return n;
 }
 
 /* Returns a JSON string as it appears in the row, including its quotes. `before` must end with the
  * opening quote. Returns "" if the string is missing or empty. */
-static struct str text_of(struct str row, const char *before)
+static struct str string_field(struct str row, const char *before)
 {
-    struct str rest = behind(row, before);
+    struct str rest = after_marker(row, before);
     size_t n = 0;
 
     while (n < rest.n && rest.p[n] != '"')
@@ -73,9 +73,9 @@ static struct str text_of(struct str row, const char *before)
     return n > 0 && n < rest.n ? (struct str){rest.p - 1, n + 2} : STR_EMPTY;
 }
 
-static struct str labels_of(struct str row)
+static struct str labels_field(struct str row)
 {
-    struct str inner = between(row, ",\"labels\":{", LABELS_END);
+    struct str inner = between_markers(row, ",\"labels\":{", LABELS_END);
 
     return inner.n > 0 ? (struct str){inner.p - 1, inner.n + 2} : STR("{}");
 }
@@ -84,7 +84,7 @@ static struct str labels_of(struct str row)
 
 /* Returns the member row that was written together with the ledger row, or NULL. The key of a
  * member row is "STREAM FINGERPRINT". */
-static const struct row_op *member_row(struct taking *t, const struct ledger_row *r)
+static const struct row_op *find_member_row(struct recorder_state *t, const struct ledger_row *r)
 {
     char key[128];
     int n = snprintf(key, sizeof(key), STR_FMT " %016lx", STR_ARG(r->stream), r->fp);
@@ -101,7 +101,7 @@ static const struct row_op *member_row(struct taking *t, const struct ledger_row
     return NULL;
 }
 
-static struct json_writer *begin_alert(struct taking *t, const char *what,
+static struct json_writer *begin_alert(struct recorder_state *t, const char *what,
                                        const struct ledger_row *r)
 {
     struct json_writer *w = history_begin(t->history, what, t->now);
@@ -114,12 +114,12 @@ static struct json_writer *begin_alert(struct taking *t, const char *what,
     return w;
 }
 
-static void note_mute(struct taking *t, const struct ledger_row *r, struct str row)
+static void record_mute(struct recorder_state *t, const struct ledger_row *r, struct str row)
 {
     static const char *const kinds[][2] = {{"\"silence:", "silence"},
                                            {"\"inhibited:", "inhibition"},
                                            {"\"muted:", "mute_time_interval"}};
-    struct str cause = text_of(row, ",\"suppressed\":\"");
+    struct str cause = string_field(row, ",\"suppressed\":\"");
     struct json_writer *w;
 
     if (cause.n == 0 || history_is_repeat(t->repeats, r, HISTORY_MUTE, cause, t->now))
@@ -133,22 +133,23 @@ static void note_mute(struct taking *t, const struct ledger_row *r, struct str r
     history_end(t->history);
 }
 
-static void note_turn(struct taking *t, const struct ledger_row *r, struct str row, bool firing)
+static void record_state_change(struct recorder_state *t, const struct ledger_row *r,
+                                struct str row, bool firing)
 {
     struct json_writer *w = begin_alert(t, "alert", r);
-    struct str times = behind(behind(row, LABELS_END), ANNOTATIONS_END);
+    struct str times = after_marker(after_marker(row, LABELS_END), ANNOTATIONS_END);
 
     json_key_object(w, "row");
-    json_put_raw(w, "labels", labels_of(row));
-    JSON_PUT(w, KV("starts_ms", number_of(times, ",\"starts_at_ms\":")),
-             KV("ends_ms", number_of(times, ",\"ends_at_ms\":")), KV("firing", firing));
+    json_put_raw(w, "labels", labels_field(row));
+    JSON_PUT(w, KV("starts_ms", number_field(times, ",\"starts_at_ms\":")),
+             KV("ends_ms", number_field(times, ",\"ends_at_ms\":")), KV("firing", firing));
     if (str_eq_c(r->reason, "timeout"))
         JSON_PUT(w, KV("timeout", true));
     json_close_object(w);
     history_end(t->history);
 }
 
-static void note_alert(struct taking *t, const struct ledger_row *r)
+static void record_alert(struct recorder_state *t, const struct ledger_row *r)
 {
     bool firing = str_eq_c(r->cause, "firing"), mute = str_eq_c(r->cause, "suppressed");
     bool resolved = str_eq_c(r->cause, "resolved"), unmute = str_eq_c(r->cause, "unsuppressed");
@@ -156,15 +157,15 @@ static void note_alert(struct taking *t, const struct ledger_row *r)
 
     if (!firing && !mute && !resolved && !unmute)
         return;
-    row = member_row(t, r);
+    row = find_member_row(t, r);
     if (row == NULL)
         return;
     if ((firing || resolved) &&
         !history_is_repeat(t->repeats, r, HISTORY_STATE,
                            str_eq_c(r->reason, "timeout") ? r->reason : r->cause, t->now))
-        note_turn(t, r, row->value, firing);
+        record_state_change(t, r, row->value, firing);
     if (firing || mute)
-        note_mute(t, r, row->value);
+        record_mute(t, r, row->value);
     if (unmute && !history_is_repeat(t->repeats, r, HISTORY_MUTE, r->cause, t->now)) {
         (void)begin_alert(t, "unmuted", r);
         history_end(t->history);
@@ -173,17 +174,17 @@ static void note_alert(struct taking *t, const struct ledger_row *r)
 
 /* ---- incidents ---- */
 
-static void find_incidents(struct taking *t)
+static void index_incidents(struct recorder_state *t)
 {
     size_t n = 0;
 
     for (size_t i = 0; i < t->o->rows_n; i++)
         n += t->o->rows[i].kind == GLOBAL_ROW_INCIDENT;
-    t->room = xcalloc(n + 1, sizeof(*t->room));
+    t->incident_entries = xcalloc(n + 1, sizeof(*t->incident_entries));
     n = 0;
     for (size_t i = 0; i < t->o->rows_n; i++) {
         const struct row_op *row = &t->o->rows[i];
-        struct row_found *f = &t->room[n];
+        struct indexed_row *f = &t->incident_entries[n];
 
         if (row->kind != GLOBAL_ROW_INCIDENT || row->remove)
             continue;
@@ -195,19 +196,20 @@ static void find_incidents(struct taking *t)
 
 /* Returns the incident's row from the engine output, or "" if it is missing. The engine writes this
  * row whenever it writes a timeline entry for the incident. */
-static struct str incident_row(struct taking *t, struct str id)
+static struct str incident_row(struct recorder_state *t, struct str id)
 {
-    struct row_found *f;
+    struct indexed_row *f;
 
-    if (t->room == NULL)
-        find_incidents(t);
+    if (t->incident_entries == NULL)
+        index_incidents(t);
     HASH_FIND(hh, t->incidents, id.p, id.n, f);
     return f != NULL ? f->row->value : STR_EMPTY;
 }
 
 /* Writes an alert line for a system incident, such as a missing heartbeat. Such an incident has no
  * alert from an edge, but it needs alert lines because the history is searched by labels. */
-static void note_system_alert(struct taking *t, struct str id, struct str what, int64_t at_wall_ms)
+static void record_system_alert(struct recorder_state *t, struct str id, struct str what,
+                                int64_t at_wall_ms)
 {
     bool firing = str_eq_c(what, "opened") || str_eq_c(what, "reopened");
     struct str labels;
@@ -215,7 +217,7 @@ static void note_system_alert(struct taking *t, struct str id, struct str what, 
 
     if (!firing && !str_eq_c(what, "resolved"))
         return;
-    labels = between(incident_row(t, id), ",\"system\":{", "},\"system_summary\":");
+    labels = between_markers(incident_row(t, id), ",\"system\":{", "},\"system_summary\":");
     if (labels.n == 0)
         return;
     labels = (struct str){labels.p - 1, labels.n + 2}; /* Include the braces. */
@@ -226,16 +228,17 @@ static void note_system_alert(struct taking *t, struct str id, struct str what, 
     json_key_object(w, "row");
     json_put_raw(w, "labels", labels);
     JSON_PUT(
-        w, KV("starts_ms", firing ? at_wall_ms : number_of(incident_row(t, id), ",\"opened_ms\":")),
+        w,
+        KV("starts_ms", firing ? at_wall_ms : number_field(incident_row(t, id), ",\"opened_ms\":")),
         KV("ends_ms", firing ? 0 : at_wall_ms), KV("firing", firing));
     json_close_object(w);
     history_end(t->history);
 }
 
-static void add_name(struct taking *t, struct str id, struct json_writer *w)
+static void add_title_and_team(struct recorder_state *t, struct str id, struct json_writer *w)
 {
-    struct str team = text_of(incident_row(t, id), ",\"team\":\"");
-    struct str title = text_of(incident_row(t, id), ",\"title\":\"");
+    struct str team = string_field(incident_row(t, id), ",\"team\":\"");
+    struct str title = string_field(incident_row(t, id), ",\"title\":\"");
 
     if (title.n > 0)
         json_put_raw(w, "title", title);
@@ -244,7 +247,8 @@ static void add_name(struct taking *t, struct str id, struct json_writer *w)
 }
 
 /* Returns the ledger row of the page that was sent to `target` for the incident, or NULL. */
-static const struct ledger_row *page_of(const struct taking *t, struct str id, struct str target)
+static const struct ledger_row *find_page_row(const struct recorder_state *t, struct str id,
+                                              struct str target)
 {
     for (size_t i = 0; i < t->o->ledger_n; i++) {
         const struct ledger_row *r = &t->o->ledger[i];
@@ -296,7 +300,7 @@ static void add_who(struct json_writer *w, struct str what, struct str who,
 
 /* Converts the kind of a timeline entry to a history event name by replacing spaces with
  * underscores. For example, "page refused" becomes page_refused. */
-static void word_of(struct str what, char ret[WHAT_MAX])
+static void event_name(struct str what, char ret[WHAT_MAX])
 {
     size_t n = what.n < WHAT_MAX ? what.n : WHAT_MAX - 1;
 
@@ -305,7 +309,7 @@ static void word_of(struct str what, char ret[WHAT_MAX])
     ret[n] = '\0';
 }
 
-static void note_entry(struct taking *t, const struct row_op *row)
+static void record_timeline_entry(struct recorder_state *t, const struct row_op *row)
 {
     struct str id = str_sub(row->key, 0, INCIDENT_ID_N), at = STR_EMPTY, what = STR_EMPTY;
     struct str who = STR_EMPTY, text = STR_EMPTY, as = STR_EMPTY, node = STR_EMPTY;
@@ -313,7 +317,7 @@ static void note_entry(struct taking *t, const struct row_op *row)
     const struct json_view *o = NULL;
     int64_t at_wall_ms = 0;
     struct json_writer *w;
-    char word[WHAT_MAX];
+    char event[WHAT_MAX];
 
     if (t->scratch == NULL)
         t->scratch = arena_new(0);
@@ -325,12 +329,12 @@ static void note_entry(struct taking *t, const struct row_op *row)
         time_parse(at, &at_wall_ms, NULL) < 0)
         return;
     if (str_eq_c(what, "paged") || str_eq_c(what, "page refused"))
-        page = page_of(t, id, who);
-    note_system_alert(t, id, what, at_wall_ms);
-    word_of(what, word);
-    w = history_begin(t->history, word, t->now);
+        page = find_page_row(t, id, who);
+    record_system_alert(t, id, what, at_wall_ms);
+    event_name(what, event);
+    w = history_begin(t->history, event, t->now);
     json_put_str(w, "incident", id);
-    add_name(t, id, w);
+    add_title_and_team(t, id, w);
     add_who(w, what, who, page);
     if (page != NULL && page->verdict == LEDGER_PAGED)
         text = page->reason;
@@ -338,7 +342,7 @@ static void note_entry(struct taking *t, const struct row_op *row)
         json_put_str(w, "cause", text);
     if (as.n > 0)
         json_put_str(w, "as", as);
-    if (at_wall_ms < t->now.wall_ms - MOMENT_MS)
+    if (at_wall_ms < t->now.wall_ms - LATE_ENTRY_MS)
         json_put_i64(w, "happened_at_ms", at_wall_ms);
     if (page != NULL)
         add_page(page, w);
@@ -347,7 +351,7 @@ static void note_entry(struct taking *t, const struct row_op *row)
 
 /* ---- sites and configuration ---- */
 
-static void note_site(struct taking *t, const struct ledger_row *r)
+static void record_site(struct recorder_state *t, const struct ledger_row *r)
 {
     struct json_writer *w = history_begin(t->history, "site", t->now);
 
@@ -355,7 +359,7 @@ static void note_site(struct taking *t, const struct ledger_row *r)
     history_end(t->history);
 }
 
-static void note_config(struct taking *t, const struct ledger_row *r)
+static void record_config(struct recorder_state *t, const struct ledger_row *r)
 {
     struct json_writer *w = history_begin(t->history, "configuration", t->now);
 
@@ -368,21 +372,21 @@ static void note_config(struct taking *t, const struct ledger_row *r)
 void history_facts_take(struct history *h, struct history_repeats *repeats, const char *node,
                         const struct engine_output *o, struct now now)
 {
-    struct taking t = {.history = h, .repeats = repeats, .node = node, .o = o, .now = now};
+    struct recorder_state t = {.history = h, .repeats = repeats, .node = node, .o = o, .now = now};
 
     for (size_t i = 0; i < o->ledger_n; i++) {
         if (o->ledger[i].verdict == LEDGER_APPLIED)
-            note_alert(&t, &o->ledger[i]);
+            record_alert(&t, &o->ledger[i]);
         else if (o->ledger[i].verdict == LEDGER_SITE)
-            note_site(&t, &o->ledger[i]);
+            record_site(&t, &o->ledger[i]);
         else if (o->ledger[i].verdict == LEDGER_CONFIG)
-            note_config(&t, &o->ledger[i]);
+            record_config(&t, &o->ledger[i]);
     }
     for (size_t i = 0; i < o->rows_n; i++) {
         if (o->rows[i].kind == GLOBAL_ROW_TIMELINE && !o->rows[i].remove)
-            note_entry(&t, &o->rows[i]);
+            record_timeline_entry(&t, &o->rows[i]);
     }
     HASH_CLEAR(hh, t.incidents);
-    free(t.room);
+    free(t.incident_entries);
     arena_free(t.scratch);
 }

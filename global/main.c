@@ -73,8 +73,8 @@ static int load_templates(struct global_config *config, struct config_report *re
 
 /* Test-renders the receivers' templates and adds a warning for each failure. Returns the number of
  * failures. */
-static size_t try_templates(const struct settings *s, const struct global_config *config,
-                            struct str text, struct config_report *report)
+static size_t check_templates(const struct settings *s, const struct global_config *config,
+                              struct str text, struct config_report *report)
 {
     struct template_subject subject = {.receivers = &config->receivers,
                                        .templates = config->templates,
@@ -116,7 +116,7 @@ static int configure(struct daemon *d, bool first, struct engine_input *ret, str
         if (r == 0)
             r = load_templates(config, &report);
         if (r == 0)
-            template_faults = try_templates(s, config, text, &report);
+            template_faults = check_templates(s, config, text, &report);
         daemon_log_report(&report);
         if (r < 0)
             daemon_first_mistake(s->config_file, &report.mistakes, r, err);
@@ -182,7 +182,7 @@ static struct engine *make_engine(struct daemon *d, void *arg)
     return global_new(&o);
 }
 
-static int settle_node(struct settings *s)
+static int read_node_name(struct settings *s)
 {
     struct identity id;
     struct err err;
@@ -263,7 +263,7 @@ int main(int argc, char **argv)
         fprintf(stderr, "tocsin-global: error: --alerts.max must be positive, try --help\n");
         return 1;
     }
-    if (settle_node(&s) < 0)
+    if (read_node_name(&s) < 0)
         return 1;
     if (cluster_settings_check(&s.cluster, &err) < 0 ||
         daemon_settings_check(&s.daemon, &err) < 0) {

@@ -21,13 +21,14 @@
 
 #define LOG_COMPONENT "history"
 /* Interval between checks for new blocks. Blocks are written at the same interval. */
-#define LOOK_MS (2 * MS_PER_S)
-#define AGAIN_MS_MAX (30 * MS_PER_S) /* Maximum delay between retries. */
-#define TEND_MS MS_PER_H             /* Interval for creating and dropping monthly partitions. */
-#define BATCH_BYTES KIB(512)         /* Approximate amount of data per transaction. */
+#define POLL_INTERVAL_MS (2 * MS_PER_S)
+#define RETRY_MS_MAX (30 * MS_PER_S) /* Maximum delay between retries. */
+/* Interval for creating and dropping monthly partitions. */
+#define MAINTENANCE_INTERVAL_MS MS_PER_H
+#define BATCH_BYTES KIB(512) /* Approximate amount of data per transaction. */
 /* Maximum time to wait for the thread at shutdown. libpq may be in a DNS lookup, which cannot be
  * interrupted. */
-#define STOP_S 3
+#define STOP_TIMEOUT_S 3
 #define DIGEST_CHARS 32
 
 struct target { /* Destination settings. Owns its strings. */
@@ -42,7 +43,7 @@ struct history_copy {
     bool started; /* The thread is running. It starts when a database is first configured. */
 
     pthread_mutex_t lock; /* Protects the members in this group. */
-    struct target given;
+    struct target requested;
     bool changed, stopping;
     struct history_copy_stats stats;
 
@@ -52,19 +53,19 @@ struct history_copy {
     struct file_mark dsn_mark;
     struct buf dsn; /* Most recently read connection string, which the connection uses. */
     struct postgres_link *link;
-    struct file_id file; /* Identifies the history file that `next` refers to. */
-    int64_t next;        /* Number of the next block to copy, or 0 if unknown. */
-    bool asked;          /* `next` has been verified against PostgreSQL. */
-    int64_t doubted;     /* Value of `next` that PostgreSQL rejected as a duplicate, or 0. */
+    struct file_id file;    /* Identifies the history file that `next` refers to. */
+    int64_t next;           /* Number of the next block to copy, or 0 if unknown. */
+    bool next_verified;     /* `next` has been verified against PostgreSQL. */
+    int64_t duplicate_next; /* Value of `next` that PostgreSQL rejected as a duplicate, or 0. */
     /* Digest of the newest block known to be in the database, or "". A failover behind a connection
      * pooler can lose it without closing our connection. */
     char newest[DIGEST_CHARS + 1];
-    int64_t tend_mono_ms;
-    int64_t again_ms; /* Current retry delay, or 0 if the last attempt succeeded. */
-    bool told;        /* The success message has been logged. */
+    int64_t maintenance_mono_ms;
+    int64_t retry_ms;    /* Current retry delay, or 0 if the last attempt succeeded. */
+    bool success_logged; /* The success message has been logged. */
     struct load_state state;
     /* Fallback after PostgreSQL rejected data. */
-    enum { MANY_BLOCKS, ONE_BLOCK, ONE_AS_TEXT } care;
+    enum { MANY_BLOCKS, ONE_BLOCK, ONE_AS_TEXT } batch_mode;
     struct buf batch;
 };
 
@@ -91,25 +92,25 @@ static void add_without_nul(struct buf *b, struct str line)
 static bool is_object(struct str line)
 {
     struct json_object *o = NULL;
-    bool good = json_parse_object(line, &o, NULL) == 0 && o != NULL;
+    bool valid = json_parse_object(line, &o, NULL) == 0 && o != NULL;
 
     json_object_put(o);
-    return good;
+    return valid;
 }
 
 /* Appends one history line. If the line is not a JSON object, or `as_text` is set because
  * PostgreSQL rejected it, wraps it as a string in an "unreadable" line. */
 static void add_line(struct json_writer *w, struct str line, int64_t wall_ms, bool as_text)
 {
-    struct buf own CLEARED = BUF_EMPTY;
+    struct buf wrapped CLEARED = BUF_EMPTY;
     struct json_writer text;
 
     if (as_text || !is_object(line)) {
-        json_writer_init(&text, &own);
+        json_writer_init(&text, &wrapped);
         json_open_object(&text);
         JSON_PUT(&text, KV("at_ms", wall_ms), KV("what", "unreadable"), KV("text", line));
         json_close_object(&text);
-        line = buf_str(&own);
+        line = buf_str(&wrapped);
     }
     json_add_raw(w, STR_EMPTY); /* Writes the separating comma. */
     add_without_nul(w->out, line);
@@ -142,7 +143,7 @@ static void add_block(struct history_copy *c, struct json_writer *w,
     json_key_array(w, "lines");
     while (str_split(&rest, '\n', &line)) {
         if (line.n > 0)
-            add_line(w, line, block->to_wall_ms, c->care == ONE_AS_TEXT);
+            add_line(w, line, block->to_wall_ms, c->batch_mode == ONE_AS_TEXT);
     }
     json_close_array(w);
     json_close_object(w);
@@ -163,8 +164,8 @@ static int has_block(struct history_copy *c, const char *name, bool *ret, struct
 }
 
 /* Checks whether PostgreSQL has the first local block whose number is at least `number`. */
-static int has_number(struct history_copy *c, struct history_tail *t, int64_t number, bool *ret,
-                      struct err *err)
+static int has_block_number(struct history_copy *c, struct history_tail *t, int64_t number,
+                            bool *ret, struct err *err)
 {
     struct history_tail_block block;
     char name[DIGEST_CHARS + 1];
@@ -180,10 +181,10 @@ static int has_number(struct history_copy *c, struct history_tail *t, int64_t nu
     return r;
 }
 
-static void forget_place(struct history_copy *c)
+static void reset_position(struct history_copy *c)
 {
     c->next = 0;
-    c->asked = false;
+    c->next_verified = false;
     c->newest[0] = '\0';
 }
 
@@ -191,22 +192,22 @@ static void start_over(struct history_copy *c)
 {
     log_warn("PostgreSQL no longer has the last history that was copied, for example after a "
              "failover; copying it again");
-    forget_place(c);
+    reset_position(c);
 }
 
 static int check_newest(struct history_copy *c, struct err *err)
 {
-    bool there = true;
-    int r = c->newest[0] != '\0' ? has_block(c, c->newest, &there, err) : 0;
+    bool found = true;
+    int r = c->newest[0] != '\0' ? has_block(c, c->newest, &found, err) : 0;
 
-    if (r == 0 && !there)
+    if (r == 0 && !found)
         start_over(c);
     return r;
 }
 
 /* Gets the number of the block that this node copied to PostgreSQL most recently, or 0 if there is
  * none. */
-static int last_there(struct history_copy *c, int64_t *ret, struct err *err)
+static int last_copied_number(struct history_copy *c, int64_t *ret, struct err *err)
 {
     const char *const params[] = {c->node};
     struct buf b CLEARED = BUF_EMPTY;
@@ -222,10 +223,10 @@ static int last_there(struct history_copy *c, int64_t *ret, struct err *err)
 /* Sets `next` when PostgreSQL has none of the remaining local blocks. If the blocks after the last
  * copied one have already been deleted locally, `next` points to the first deleted block, so that
  * the gap is counted. */
-static int find_lost(struct history_copy *c, int64_t first, struct err *err)
+static int resume_after_gap(struct history_copy *c, int64_t first, struct err *err)
 {
     int64_t last;
-    int r = last_there(c, &last, err);
+    int r = last_copied_number(c, &last, err);
 
     if (r < 0)
         return r;
@@ -242,46 +243,47 @@ static int find_lost(struct history_copy *c, int64_t first, struct err *err)
 static int find_next(struct history_copy *c, struct history_tail *t, struct err *err)
 {
     struct history_tail_block first;
-    int64_t last, has, lacks;
-    bool there = false;
+    int64_t last, present, missing;
+    bool found = false;
     int r = history_tail_next(t, 0, &first, err);
 
     if (r <= 0 || (r = history_tail_last(t, &last, err)) < 0)
         return r;
-    has = last;
-    lacks = last + 1;
-    for (int64_t step = 1; has >= first.number; step *= 2) {
-        if ((r = has_number(c, t, has, &there, err)) < 0)
+    present = last;
+    missing = last + 1;
+    for (int64_t step = 1; present >= first.number; step *= 2) {
+        if ((r = has_block_number(c, t, present, &found, err)) < 0)
             return r;
-        if (there)
+        if (found)
             break;
-        lacks = has;
-        has -= step;
+        missing = present;
+        present -= step;
     }
-    has = max_i64(has, first.number - 1);
-    while (lacks - has > 1) {
-        int64_t middle = has + (lacks - has) / 2;
+    present = max_i64(present, first.number - 1);
+    while (missing - present > 1) {
+        int64_t middle = present + (missing - present) / 2;
 
-        if ((r = has_number(c, t, middle, &there, err)) < 0)
+        if ((r = has_block_number(c, t, middle, &found, err)) < 0)
             return r;
-        *(there ? &has : &lacks) = middle;
+        *(found ? &present : &missing) = middle;
     }
-    if (lacks == first.number)
-        r = find_lost(c, first.number, err);
+    if (missing == first.number)
+        r = resume_after_gap(c, first.number, err);
     else
-        c->next = lacks;
-    c->asked = r >= 0;
+        c->next = missing;
+    c->next_verified = r >= 0;
     return r < 0 ? r : 0;
 }
 
 /* ---- copying ---- */
 
-static void count(struct history_copy *c, uint64_t rows, uint64_t missed, int64_t waits_from_ms)
+static void update_stats(struct history_copy *c, uint64_t rows, uint64_t missed,
+                         int64_t oldest_pending_ms)
 {
     pthread_mutex_lock(&c->lock);
     c->stats.rows += rows;
     c->stats.missed_blocks += missed;
-    c->stats.waits_from_wall_ms = waits_from_ms;
+    c->stats.waits_from_wall_ms = oldest_pending_ms;
     pthread_mutex_unlock(&c->lock);
     if (missed > 0)
         log_error("a part of the history was forgotten here before PostgreSQL had it",
@@ -290,8 +292,8 @@ static void count(struct history_copy *c, uint64_t rows, uint64_t missed, int64_
 
 /* Encodes the next blocks into `c->batch` as the JSON parameter of one statement. Returns the
  * number of blocks, or a negative error code. */
-static int gather(struct history_copy *c, struct history_tail *t, int64_t *ret_next,
-                  char ret_newest[DIGEST_CHARS + 1], struct err *err)
+static int build_batch(struct history_copy *c, struct history_tail *t, int64_t *ret_next,
+                       char ret_newest[DIGEST_CHARS + 1], struct err *err)
 {
     int64_t oldest_ms =
         c->config.retention_ms > 0 ? clock_wall_ms() - c->config.retention_ms : INT64_MIN;
@@ -303,14 +305,14 @@ static int gather(struct history_copy *c, struct history_tail *t, int64_t *ret_n
     json_writer_init(&w, &c->batch);
     json_open_array(&w);
     *ret_next = c->next;
-    while ((n == 0 || (c->batch.n < BATCH_BYTES && c->care == MANY_BLOCKS)) &&
+    while ((n == 0 || (c->batch.n < BATCH_BYTES && c->batch_mode == MANY_BLOCKS)) &&
            (r = history_tail_next(t, *ret_next, &block, err)) != 0) {
         if (r < 0)
             return r;
         if (n > 0 && block.number > *ret_next)
             break; /* Blocks were deleted in the meantime. The next call counts them. */
         if (n == 0) {
-            count(c, 0, (uint64_t)(block.number - *ret_next), block.from_wall_ms);
+            update_stats(c, 0, (uint64_t)(block.number - *ret_next), block.from_wall_ms);
             c->next = block.number; /* Prevents a retry from counting the missed blocks again. */
         }
         *ret_next = block.number + 1;
@@ -336,14 +338,14 @@ static int copy_batch(struct history_copy *c, int64_t next, const char *newest, 
                               "OR EXISTS (SELECT FROM tocsin.blocks WHERE digest = $3::uuid)",
                               params, 3, &rows, err);
 
-    if (r == -EEXIST && c->doubted != c->next) {
+    if (r == -EEXIST && c->duplicate_next != c->next) {
         /* An earlier insert succeeded, but its response was lost. */
-        c->doubted = c->next;
-        c->asked = false;
+        c->duplicate_next = c->next;
+        c->next_verified = false;
         return 0;
     }
-    if (r == -EBADMSG && c->care != ONE_AS_TEXT) {
-        if (++c->care == ONE_AS_TEXT)
+    if (r == -EBADMSG && c->batch_mode != ONE_AS_TEXT) {
+        if (++c->batch_mode == ONE_AS_TEXT)
             log_warn("PostgreSQL does not take a part of the history as it is: it becomes text",
                      KV("block", c->next), KV("err", (const char *)err->text));
         return 0;
@@ -356,10 +358,10 @@ static int copy_batch(struct history_copy *c, int64_t next, const char *newest, 
     }
     (void)!str_to_u64(buf_str(&rows), &n);
     memcpy(c->newest, newest, sizeof(c->newest));
-    c->care = MANY_BLOCKS;
-    c->doubted = 0;
+    c->batch_mode = MANY_BLOCKS;
+    c->duplicate_next = 0;
     c->next = next;
-    count(c, n, 0, 0);
+    update_stats(c, n, 0, 0);
     return 0;
 }
 
@@ -372,14 +374,14 @@ static int copy_all(struct history_copy *c, struct history_tail *t, struct err *
     if (r < 0)
         return r;
     if (next < c->next - 1) /* The file was replaced, even if its inode is the same. */
-        forget_place(c);
+        reset_position(c);
     r = check_newest(c, err);
     do {
-        if (r == 0 && !c->asked)
+        if (r == 0 && !c->next_verified)
             r = find_next(c, t, err);
-        if (r < 0 || !c->asked) /* The query failed, or the history is empty. */
+        if (r < 0 || !c->next_verified) /* The query failed, or the history is empty. */
             return r;
-        r = gather(c, t, &next, newest, err);
+        r = build_batch(c, t, &next, newest, err);
         if (r == 0)
             c->next = next;
         if (r <= 0)
@@ -393,7 +395,7 @@ static int copy_all(struct history_copy *c, struct history_tail *t, struct err *
 
 /* Updates the connection string and closes the connection if the string has changed. The DSN file
  * is read whenever it changes, and on every attempt while it is invalid. */
-static int settle_dsn(struct history_copy *c, bool changed, struct err *err)
+static int refresh_dsn(struct history_copy *c, bool changed, struct err *err)
 {
     const char *file = c->target.dsn_file;
     struct buf dsn CLEARED = BUF_EMPTY;
@@ -430,8 +432,8 @@ static int open_link(struct history_copy *c, struct err *err)
     r = postgres_link_open(c->dsn.p, name, c->wake_fd, &c->link, err);
     if (r == 0)
         r = postgres_schema_settle(c->link, err);
-    c->asked = false;
-    c->tend_mono_ms = 0;
+    c->next_verified = false;
+    c->maintenance_mono_ms = 0;
     return r;
 }
 
@@ -456,28 +458,28 @@ static int drop_old_months(struct history_copy *c, struct err *err)
     return 0;
 }
 
-static int tend(struct history_copy *c, struct err *err)
+static int run_maintenance(struct history_copy *c, struct err *err)
 {
     int r;
 
-    if (clock_mono_ms() < c->tend_mono_ms)
+    if (clock_mono_ms() < c->maintenance_mono_ms)
         return 0;
     r = postgres_link_ask(c->link, "SELECT tocsin.tend(NULL)", NULL, 0, NULL, err);
     if (r == 0 && c->config.retention_ms > 0)
         r = drop_old_months(c, err);
     if (r == 0)
-        c->tend_mono_ms = clock_mono_ms() + TEND_MS;
+        c->maintenance_mono_ms = clock_mono_ms() + MAINTENANCE_INTERVAL_MS;
     return r;
 }
 
 /* ---- copy thread ---- */
 
-static int look(struct history_copy *c, bool changed, struct err *err)
+static int run_once(struct history_copy *c, bool changed, struct err *err)
 {
     struct history_tail *t = NULL;
     struct file_id file;
     char path[1024];
-    int r = settle_dsn(c, changed, err);
+    int r = refresh_dsn(c, changed, err);
 
     if (r == 0)
         r = open_link(c, err);
@@ -486,35 +488,35 @@ static int look(struct history_copy *c, bool changed, struct err *err)
     (void)snprintf(path, sizeof(path), "%s/" HISTORY_FILE, c->folder);
     file = file_id(path);
     if (!file_id_eq(file, c->file))
-        forget_place(c);
+        reset_position(c);
     c->file = file;
     r = history_tail_open(c->folder, &t, err);
     if (r == 0 && t != NULL)
         r = copy_all(c, t, err);
     history_tail_close(t);
     /* Maintenance runs last, so that its failure does not prevent copying. */
-    return r < 0 ? r : tend(c, err);
+    return r < 0 ? r : run_maintenance(c, err);
 }
 
-static void note(struct history_copy *c, int r, const struct err *err)
+static void record_result(struct history_copy *c, int r, const struct err *err)
 {
-    struct buf place CLEARED = BUF_EMPTY;
+    struct buf location CLEARED = BUF_EMPTY;
 
     if (r == 0) {
-        if (!c->told) {
-            postgres_link_add_place(c->link, &place);
-            log_info("the history goes to PostgreSQL", KV("database", buf_str(&place)));
+        if (!c->success_logged) {
+            postgres_link_add_place(c->link, &location);
+            log_info("the history goes to PostgreSQL", KV("database", buf_str(&location)));
         }
-        c->told = true;
+        c->success_logged = true;
         load_state_taken(&c->state);
-        c->again_ms = 0;
+        c->retry_ms = 0;
         return;
     }
-    c->told = false;
+    c->success_logged = false;
     if (load_state_failed(&c->state, err->text))
         log_error("the history does not reach PostgreSQL; it is kept here and follows",
                   KV("err", (const char *)err->text));
-    c->again_ms = clamp_i64(2 * c->again_ms, LOOK_MS, AGAIN_MS_MAX);
+    c->retry_ms = clamp_i64(2 * c->retry_ms, POLL_INTERVAL_MS, RETRY_MS_MAX);
     pthread_mutex_lock(&c->lock);
     c->stats.errors++;
     if (c->stats.waits_from_wall_ms == 0)
@@ -530,57 +532,57 @@ static void target_clear(struct target *t)
 }
 
 /* Picks up new settings from the event loop. Returns false if the thread must exit. */
-static bool take_target(struct history_copy *c, bool *ret_changed)
+static bool refresh_target(struct history_copy *c, bool *ret_changed)
 {
     uint64_t wakes;
-    bool goes_on;
+    bool keep_running;
 
     /* Always drain the eventfd first. The change that caused a wake-up was made before the wake-up,
      * so it is visible below. A later change wakes the thread again, which at worst causes one
      * unnecessary wake-up. */
     (void)!read(c->wake_fd, &wakes, sizeof(wakes));
     pthread_mutex_lock(&c->lock);
-    goes_on = !c->stopping;
+    keep_running = !c->stopping;
     *ret_changed = c->changed;
-    if (goes_on && c->changed) {
+    if (keep_running && c->changed) {
         target_clear(&c->target);
         c->target = (struct target){
-            .dsn = c->given.dsn != NULL ? xstrdup(c->given.dsn) : NULL,
-            .dsn_file = c->given.dsn_file != NULL ? xstrdup(c->given.dsn_file) : NULL,
-            .retention_ms = c->given.retention_ms};
+            .dsn = c->requested.dsn != NULL ? xstrdup(c->requested.dsn) : NULL,
+            .dsn_file = c->requested.dsn_file != NULL ? xstrdup(c->requested.dsn_file) : NULL,
+            .retention_ms = c->requested.retention_ms};
         c->changed = false;
         c->config = (struct postgres_config){.dsn = str_from(c->target.dsn),
                                              .dsn_file = str_from(c->target.dsn_file),
                                              .retention_ms = c->target.retention_ms};
-        c->tend_mono_ms = 0;
-        c->told = false;
+        c->maintenance_mono_ms = 0;
+        c->success_logged = false;
     }
     pthread_mutex_unlock(&c->lock);
-    return goes_on;
+    return keep_running;
 }
 
 static void *run(void *arg)
 {
     struct history_copy *c = arg;
     struct pollfd wake = {.fd = c->wake_fd, .events = POLLIN};
-    bool changed, unsettled = false;
+    bool changed, change_pending = false;
 
-    while (take_target(c, &changed)) {
+    while (refresh_target(c, &changed)) {
         struct err err = {0};
         int r;
 
-        unsettled |= changed;
+        change_pending |= changed;
         if (!postgres_wanted(&c->config)) {
             postgres_link_close(c->link);
             c->link = NULL;
             (void)poll(&wake, 1, -1);
             continue;
         }
-        r = look(c, unsettled, &err);
+        r = run_once(c, change_pending, &err);
         if (r != -ECANCELED)
-            note(c, r, &err);
-        unsettled = r < 0 && unsettled;
-        (void)poll(&wake, 1, (int)(r < 0 ? c->again_ms : LOOK_MS));
+            record_result(c, r, &err);
+        change_pending = r < 0 && change_pending;
+        (void)poll(&wake, 1, (int)(r < 0 ? c->retry_ms : POLL_INTERVAL_MS));
     }
     postgres_link_close(c->link);
     c->link = NULL;
@@ -620,17 +622,17 @@ static void start(struct history_copy *c)
 void history_copy_configure(struct history_copy *c, const struct postgres_config *config)
 {
     /* Waking the thread aborts the statement in progress, so skip reloads that change nothing. */
-    if (str_eq(config->dsn, str_from(c->given.dsn)) &&
-        str_eq(config->dsn_file, str_from(c->given.dsn_file)) &&
-        config->retention_ms == c->given.retention_ms)
+    if (str_eq(config->dsn, str_from(c->requested.dsn)) &&
+        str_eq(config->dsn_file, str_from(c->requested.dsn_file)) &&
+        config->retention_ms == c->requested.retention_ms)
         return;
     pthread_mutex_lock(&c->lock);
-    target_clear(&c->given);
+    target_clear(&c->requested);
     if (config->dsn_file.n > 0)
-        c->given.dsn_file = xstrndup(config->dsn_file.p, config->dsn_file.n);
+        c->requested.dsn_file = xstrndup(config->dsn_file.p, config->dsn_file.n);
     if (config->dsn.n > 0)
-        c->given.dsn = xstrndup(config->dsn.p, config->dsn.n);
-    c->given.retention_ms = config->retention_ms;
+        c->requested.dsn = xstrndup(config->dsn.p, config->dsn.n);
+    c->requested.retention_ms = config->retention_ms;
     c->changed = true;
     c->stats.wanted = postgres_wanted(config);
     if (!c->stats.wanted)
@@ -653,10 +655,10 @@ void history_copy_free(struct history_copy *c)
     pthread_mutex_unlock(&c->lock);
     wake(c);
     (void)clock_gettime(CLOCK_REALTIME, &until);
-    until.tv_sec += STOP_S;
+    until.tv_sec += STOP_TIMEOUT_S;
     if (c->started && pthread_timedjoin_np(c->thread, NULL, &until) != 0)
         return; /* The thread still uses `c`. Both are released when the process exits. */
-    target_clear(&c->given);
+    target_clear(&c->requested);
     target_clear(&c->target);
     buf_clear(&c->dsn);
     buf_clear(&c->batch);
@@ -677,7 +679,8 @@ void history_copy_stats_get(struct history_copy *c, struct history_copy_stats *r
     pthread_mutex_unlock(&c->lock);
 }
 
-static void add(struct buf *b, const char *name, const char *type, const char *help, double v)
+static void add_metric(struct buf *b, const char *name, const char *type, const char *help,
+                       double v)
 {
     buf_add_fmt(b, "# HELP %s %s\n# TYPE %s %s\n%s %.15g\n", name, help, name, type, name, v);
 }
@@ -689,18 +692,18 @@ void history_copy_metrics(struct history_copy *c, struct buf *b)
     history_copy_stats_get(c, &s);
     if (!s.wanted)
         return;
-    add(b, "tocsin_history_postgres_rows_total", "counter", "Lines of the history that it took.",
-        (double)s.rows);
-    add(b, "tocsin_history_postgres_errors_total", "counter", "Tries that failed.",
-        (double)s.errors);
-    add(b, "tocsin_history_postgres_retention_errors_total", "counter",
-        "Attempts to drop expired months that failed.", (double)s.retention_errors);
-    add(b, "tocsin_history_postgres_missed_blocks_total", "counter",
-        "Parts of the history that were forgotten here before it had them.",
-        (double)s.missed_blocks);
-    add(b, "tocsin_history_postgres_lag_seconds", "gauge",
-        "How long the oldest line that it lacks has waited; 0: it has all.",
-        s.waits_from_wall_ms == 0
-            ? 0.0
-            : 1e-3 * (double)max_i64(clock_wall_ms() - s.waits_from_wall_ms, 0));
+    add_metric(b, "tocsin_history_postgres_rows_total", "counter",
+               "Lines of the history that it took.", (double)s.rows);
+    add_metric(b, "tocsin_history_postgres_errors_total", "counter", "Tries that failed.",
+               (double)s.errors);
+    add_metric(b, "tocsin_history_postgres_retention_errors_total", "counter",
+               "Attempts to drop expired months that failed.", (double)s.retention_errors);
+    add_metric(b, "tocsin_history_postgres_missed_blocks_total", "counter",
+               "Parts of the history that were forgotten here before it had them.",
+               (double)s.missed_blocks);
+    add_metric(b, "tocsin_history_postgres_lag_seconds", "gauge",
+               "How long the oldest line that it lacks has waited; 0: it has all.",
+               s.waits_from_wall_ms == 0
+                   ? 0.0
+                   : 1e-3 * (double)max_i64(clock_wall_ms() - s.waits_from_wall_ms, 0));
 }

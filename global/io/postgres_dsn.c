@@ -15,13 +15,13 @@ const char *postgres_dsn_value(const PQconninfoOption *all, const char *keyword)
 
 /* Validates a connection string. Discards libpq's error message, because it quotes parts of the
  * string and could reveal the password. */
-static int check(const char *dsn, struct err *err)
+static int validate_dsn(const char *dsn, struct err *err)
 {
-    char *words = NULL;
-    PQconninfoOption *all = PQconninfoParse(dsn, &words);
+    char *message = NULL;
+    PQconninfoOption *all = PQconninfoParse(dsn, &message);
     int r = 0;
 
-    PQfreemem(words);
+    PQfreemem(message);
     if (all == NULL)
         return err_set(err, -EINVAL,
                        "not a connection string: it is \"host=… user=… password='…' dbname=…\", or "
@@ -52,7 +52,7 @@ int postgres_dsn_read(const struct postgres_config *c, struct buf *ret, struct e
     if (dsn.n == 0)
         return err_set(err, -EINVAL, "history.postgres: " STR_FMT " is empty",
                        STR_ARG(c->dsn_file));
-    if (check(ret->p, err) < 0)
+    if (validate_dsn(ret->p, err) < 0)
         return c->dsn_file.n > 0
                    ? err_wrap(err, "history.postgres.dsn_file: " STR_FMT, STR_ARG(c->dsn_file))
                    : err_wrap(err, "history.postgres.dsn");

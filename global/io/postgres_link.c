@@ -15,7 +15,7 @@ struct postgres_link {
 
 /* Sets `err` to a single-line version of the message. libpq's messages can span several lines and
  * end with a newline. */
-static int fail(int code, const char *text, struct err *err)
+static int set_error(int code, const char *text, struct err *err)
 {
     struct buf b CLEARED = BUF_UP_TO(600);
 
@@ -38,25 +38,25 @@ static int await(struct postgres_link *l, short events, int64_t deadline_mono_ms
     if (fds[1].revents != 0)
         return err_set(err, -ECANCELED, "stopping");
     if (n == 0)
-        return fail(-ETIMEDOUT, "no answer in time", err);
+        return set_error(-ETIMEDOUT, "no answer in time", err);
     return 0; /* If poll was interrupted, the caller checks its condition and waits again. */
 }
 
-static int connect_it(struct postgres_link *l, int64_t timeout_ms, struct err *err)
+static int finish_connect(struct postgres_link *l, int64_t timeout_ms, struct err *err)
 {
     int64_t deadline = clock_mono_ms() + timeout_ms;
     PostgresPollingStatusType s = PGRES_POLLING_WRITING;
 
     if (l->conn == NULL || PQstatus(l->conn) == CONNECTION_BAD)
-        return fail(-ENOTCONN, l->conn != NULL ? PQerrorMessage(l->conn) : "no memory", err);
+        return set_error(-ENOTCONN, l->conn != NULL ? PQerrorMessage(l->conn) : "no memory", err);
     while (s != PGRES_POLLING_OK) {
         if (await(l, s == PGRES_POLLING_READING ? POLLIN : POLLOUT, deadline, err) < 0)
             return err->code;
         s = PQconnectPoll(l->conn);
         if (s == PGRES_POLLING_FAILED)
-            return fail(-ENOTCONN, PQerrorMessage(l->conn), err);
+            return set_error(-ENOTCONN, PQerrorMessage(l->conn), err);
     }
-    return PQsetnonblocking(l->conn, 1) == 0 ? 0 : fail(-EIO, PQerrorMessage(l->conn), err);
+    return PQsetnonblocking(l->conn, 1) == 0 ? 0 : set_error(-EIO, PQerrorMessage(l->conn), err);
 }
 
 /* Discards server notices such as "relation already exists", which are only useful in interactive
@@ -97,7 +97,7 @@ static void read_servers(const char *dsn, struct servers *ret)
 
 /* Appends a comma-separated list, rotated left by `by` items. For example, "a,b,c" rotated by one
  * is "b,c,a". */
-static void add_turned(struct buf *b, const char *list, size_t by)
+static void add_rotated(struct buf *b, const char *list, size_t by)
 {
     const char *at = list, *comma;
 
@@ -118,16 +118,16 @@ static int open_from(struct postgres_link *l, const char *dsn, const char *name,
     const char *values[] = {name, dsn, NULL, NULL, NULL, "UTF8", NULL};
 
     if (first > 0) {
-        add_turned(&host, postgres_dsn_value(s->all, "host"), first);
-        add_turned(&hostaddr, postgres_dsn_value(s->all, "hostaddr"), first);
-        add_turned(&port, postgres_dsn_value(s->all, "port"), first);
+        add_rotated(&host, postgres_dsn_value(s->all, "host"), first);
+        add_rotated(&hostaddr, postgres_dsn_value(s->all, "hostaddr"), first);
+        add_rotated(&port, postgres_dsn_value(s->all, "port"), first);
         values[2] = host.p; /* libpq ignores empty values. */
         values[3] = hostaddr.p;
         values[4] = port.p;
     }
     PQfinish(l->conn);
     l->conn = PQconnectStartParams(keys, values, 1);
-    return connect_it(l, s->timeout_ms, err);
+    return finish_connect(l, s->timeout_ms, err);
 }
 
 /* libpq tries the next server if one refuses the connection, but it waits forever for an
@@ -169,7 +169,7 @@ bool postgres_link_is_open(const struct postgres_link *l)
 
 /* Converts a failed result into an error code and message. The message omits the statement and the
  * position in it, because they are internal to tocsin. */
-static int refused(const PGresult *r, struct err *err)
+static int result_error(const PGresult *r, struct err *err)
 {
     const char *state = PQresultErrorField(r, PG_DIAG_SQLSTATE);
     const char *text = PQresultErrorField(r, PG_DIAG_MESSAGE_PRIMARY);
@@ -179,7 +179,7 @@ static int refused(const PGresult *r, struct err *err)
         code = -EEXIST;
     else if (state != NULL && (strncmp(state, "22", 2) == 0 || strncmp(state, "54", 2) == 0))
         code = -EBADMSG;
-    return fail(code, text != NULL ? text : PQresultErrorMessage(r), err);
+    return set_error(code, text != NULL ? text : PQresultErrorMessage(r), err);
 }
 
 static int flush(struct postgres_link *l, int64_t deadline, struct err *err)
@@ -192,12 +192,12 @@ static int flush(struct postgres_link *l, int64_t deadline, struct err *err)
         if (PQconsumeInput(l->conn) == 0)
             break;
     }
-    return left == 0 ? 0 : fail(-ENOTCONN, PQerrorMessage(l->conn), err);
+    return left == 0 ? 0 : set_error(-ENOTCONN, PQerrorMessage(l->conn), err);
 }
 
 /* Reads all results, because the connection accepts no new statement until then. Returns the first
  * error. */
-static int read_answer(struct postgres_link *l, int64_t deadline, struct buf *ret, struct err *err)
+static int read_results(struct postgres_link *l, int64_t deadline, struct buf *ret, struct err *err)
 {
     PGresult *result;
     int r = 0;
@@ -207,7 +207,7 @@ static int read_answer(struct postgres_link *l, int64_t deadline, struct buf *re
             if (await(l, POLLIN, deadline, err) < 0)
                 return err->code;
             if (PQconsumeInput(l->conn) == 0)
-                return fail(-ENOTCONN, PQerrorMessage(l->conn), err);
+                return set_error(-ENOTCONN, PQerrorMessage(l->conn), err);
         }
         result = PQgetResult(l->conn);
         if (result == NULL)
@@ -222,7 +222,7 @@ static int read_answer(struct postgres_link *l, int64_t deadline, struct buf *re
             break;
         default:
             if (r == 0)
-                r = refused(result, err);
+                r = result_error(result, err);
             break;
         }
         PQclear(result);
@@ -236,10 +236,11 @@ int postgres_link_ask(struct postgres_link *l, const char *sql, const char *cons
     int sent = params_n > 0
                    ? PQsendQueryParams(l->conn, sql, (int)params_n, NULL, params, NULL, NULL, 0)
                    : PQsendQuery(l->conn, sql);
-    int r = sent == 1 ? flush(l, deadline, err) : fail(-ENOTCONN, PQerrorMessage(l->conn), err);
+    int r =
+        sent == 1 ? flush(l, deadline, err) : set_error(-ENOTCONN, PQerrorMessage(l->conn), err);
 
     if (r == 0)
-        r = read_answer(l, deadline, ret, err);
+        r = read_results(l, deadline, ret, err);
     if (r < 0 && r != -EEXIST && r != -EBADMSG) {
         PQfinish(l->conn); /* A response may still be pending, or a transaction may be open. */
         l->conn = NULL;

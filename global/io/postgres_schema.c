@@ -10,7 +10,7 @@ __asm__(".section .rodata\n"
         ".previous\n");
 extern const char postgres_schema[];
 
-static int ask_version(struct postgres_link *l, uint64_t *ret, struct err *err)
+static int query_version(struct postgres_link *l, uint64_t *ret, struct err *err)
 {
     struct buf b CLEARED = BUF_EMPTY;
     int r = postgres_link_ask(
@@ -40,14 +40,14 @@ static int set_version(struct postgres_link *l, struct err *err)
     return postgres_link_ask(l, sql.p, NULL, 0, NULL, err);
 }
 
-static int bring_up(struct postgres_link *l, struct err *err)
+static int upgrade_schema(struct postgres_link *l, struct err *err)
 {
     uint64_t version;
     int r = postgres_link_ask(l, "BEGIN; SELECT pg_advisory_xact_lock(hashtext('tocsin'))", NULL, 0,
                               NULL, err);
 
     if (r == 0)
-        r = ask_version(l, &version, err);
+        r = query_version(l, &version, err);
     if (r == 0 && version < VERSION) { /* Another node may have upgraded it in the meantime. */
         r = postgres_link_ask(l, postgres_schema, NULL, 0, NULL, err);
         if (r == 0)
@@ -59,9 +59,9 @@ static int bring_up(struct postgres_link *l, struct err *err)
 int postgres_schema_settle(struct postgres_link *l, struct err *err)
 {
     uint64_t version;
-    int r = ask_version(l, &version, err);
+    int r = query_version(l, &version, err);
 
     if (r == 0 && version < VERSION)
-        r = bring_up(l, err);
+        r = upgrade_schema(l, err);
     return r < 0 ? err_wrap(err, "tables") : 0;
 }

@@ -15,9 +15,9 @@
 #include <sqlite3.h>
 #include <stdio.h>
 
-#define BATCH 64    /* Alerts per POST. */
-#define SOON_MAX 16 /* Number of non-urgent transactions that are committed together. */
-#define FAR "2027-01-01T00:00:00Z"
+#define BATCH 64            /* Alerts per POST. */
+#define DELAYED_TXNS_MAX 16 /* Number of non-urgent transactions that are committed together. */
+#define FAR_FUTURE "2027-01-01T00:00:00Z"
 
 #define CONFIG_WAIT(group_wait) \
     "route: {receiver: hook, group_by: [alertname, namespace], group_wait: " group_wait \
@@ -27,12 +27,12 @@
 struct node {
     struct engine *engine;
     struct store *store;
-    const char *folder;
+    const char *dir;
     struct now now;
     int64_t wake_mono_ms;
     uint64_t requests, last_send; /* `last_send` is the id of the pending notification, or 0. */
     uint64_t stored;              /* The last transaction that was reported as stored. */
-    unsigned soon;                /* Number of non-urgent transactions waiting for a commit. */
+    unsigned delayed_txns;        /* Number of non-urgent transactions waiting for a commit. */
     struct bodies {
         struct body {
             const char *path;
@@ -57,7 +57,7 @@ static void on_stored(const struct store_report *r, void *arg)
 
 static void write_rows(struct node *n)
 {
-    n->soon = 0;
+    n->delayed_txns = 0;
     while (store_work(n->store)) {
         struct engine_input in = {.kind = ENGINE_STORED};
 
@@ -78,7 +78,7 @@ static void step(struct node *n, struct engine_input *in)
     n->wake_mono_ms = out.wake_mono_ms;
     if (out.rows_n > 0 && store_put(n->store, out.txn, out.rows, out.rows_n) < 0)
         abort();
-    written = out.rows_n > 0 && (out.rows_wait_ms == 0 || ++n->soon == SOON_MAX);
+    written = out.rows_n > 0 && (out.rows_wait_ms == 0 || ++n->delayed_txns == DELAYED_TXNS_MAX);
     for (size_t i = 0; i < out.replies_n; i++)
         assert(out.replies[i].status == 200);
     if (out.sends_n > 0)
@@ -113,8 +113,7 @@ static void configure(struct node *n, const char *config)
 
 static void start(struct node *n)
 {
-    struct store_options store = {
-        .path = n->folder, .on_stored = on_stored, .arg = n, .manual = true};
+    struct store_options store = {.path = n->dir, .on_stored = on_stored, .arg = n, .manual = true};
     struct engine_input in = {.kind = ENGINE_START,
                               .start = {.clean = true,
                                         .uuid = "00000000-0000-4000-8000-000000000000",
@@ -163,7 +162,7 @@ static void add_alert(struct buf *b, size_t i)
         "\"team-%zu\"},\"annotations\":{\"description\":\"The workload workload-%07zu has been "
         "restarted more than five times within the last ten minutes.\",\"runbook_url\":"
         "\"https://runbooks.example.org/Alert%zu\",\"summary\":\"Workload restarts\"},"
-        "\"startsAt\":\"2026-01-01T00:00:00Z\",\"endsAt\":\"" FAR "\",\"generatorURL\":"
+        "\"startsAt\":\"2026-01-01T00:00:00Z\",\"endsAt\":\"" FAR_FUTURE "\",\"generatorURL\":"
         "\"http://prometheus.example.org/graph?g0.expr=restarts&g0.tab=%zu\"}",
         i % 50, i % 4, i / 250 % 250, i % 250, i % 80, i, i % 20, i, i % 50, i % 50);
 }
@@ -196,7 +195,7 @@ static void make_silences(struct node *n, size_t from, size_t count)
     for (size_t i = from; i < from + count; i++) {
         buf_add_fmt(&b,
                     "{\"matchers\":[{\"name\":\"instance\",\"value\":\"%s-%zu%s\",\"isRegex\":%s}],"
-                    "\"startsAt\":\"2026-01-01T00:00:00Z\",\"endsAt\":\"" FAR
+                    "\"startsAt\":\"2026-01-01T00:00:00Z\",\"endsAt\":\"" FAR_FUTURE
                     "\",\"createdBy\":\"bench\",\"comment\":\"planned work\"}",
                     i % 2 == 0 ? "host" : "web", i, i % 2 == 0 ? ":9100" : "[.].*",
                     i % 2 == 0 ? "false" : "true");
@@ -233,7 +232,7 @@ static void post_all(struct node *n, bool notified)
     write_rows(n);
 }
 
-static void forget_bodies(struct node *n)
+static void clear_bodies(struct node *n)
 {
     n->bodies.n = 0;
     arena_reset(n->bodies.arena);
@@ -241,18 +240,18 @@ static void forget_bodies(struct node *n)
 
 /* ---- measurement ---- */
 
-#define PIECES 256
+#define ITEMS 256
 
 static const struct load {
     const char *name;
     /* Each alert forms a separate group and is notified before the next alert is posted. */
     bool notified;
-    size_t pieces;
-} loads[] = {{"new", false, PIECES},
-             {"again", false, PIECES},
+    size_t items;
+} loads[] = {{"new", false, ITEMS},
+             {"again", false, ITEMS},
              {"notify", true, 64},
              {"silences", false, 64},
-             {"start", false, 2 * PIECES}};
+             {"start", false, 2 * ITEMS}};
 
 static const char *config_of(const struct load *load)
 {
@@ -264,7 +263,7 @@ static void prepare(struct node *n, const struct load *load)
 {
     configure(n, config_of(load));
     start(n);
-    make_alerts(n, 0, load->notified ? 20 : PIECES, load->notified ? 1 : BATCH);
+    make_alerts(n, 0, load->notified ? 20 : ITEMS, load->notified ? 1 : BATCH);
     post_all(n, load->notified);
     if (str_eq_c(STR("again"), load->name)) {
         /* Warm up with one resend, because the first resend is also stored. */
@@ -273,16 +272,16 @@ static void prepare(struct node *n, const struct load *load)
         post_all(n, false);
         return;
     }
-    forget_bodies(n);
+    clear_bodies(n);
     if (str_eq_c(STR("silences"), load->name)) {
-        make_silences(n, 0, load->pieces);
+        make_silences(n, 0, load->items);
     } else if (str_eq_c(STR("start"), load->name)) {
-        make_silences(n, 0, PIECES);
+        make_silences(n, 0, ITEMS);
         post_all(n, false);
         stop(n);
         configure(n, config_of(load));
     } else {
-        make_alerts(n, 1000, load->pieces, load->notified ? 1 : BATCH);
+        make_alerts(n, 1000, load->items, load->notified ? 1 : BATCH);
     }
 }
 
@@ -297,20 +296,20 @@ __attribute__((noinline)) void counted(struct node *n, const struct load *load)
         post_all(n, load->notified);
 }
 
-static void run(const struct load *load, const char *folder)
+static void run(const struct load *load, const char *dir)
 {
     struct buf path CLEARED = BUF_EMPTY;
     struct node n = {.now = {.mono_ms = 1000000, .wall_ms = INT64_C(1767225600000)},
                      .bodies = {.arena = arena_new(0)}};
 
-    buf_add_fmt(&path, "%s/%s", folder, load->name);
-    n.folder = path.p;
+    buf_add_fmt(&path, "%s/%s", dir, load->name);
+    n.dir = path.p;
     prepare(&n, load);
     counted(&n, load);
     stop(&n);
     VEC_CLEAR(&n.bodies);
     arena_free(n.bodies.arena);
-    printf("%s %zu\n", load->name, load->pieces);
+    printf("%s %zu\n", load->name, load->items);
 }
 
 int main(int argc, char **argv)

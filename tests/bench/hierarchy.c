@@ -17,7 +17,7 @@
 /* The bits of a request id from this one up hold the polling edge's number plus 1. */
 #define POLL_SHIFT 40
 /* A site's first edge has the site's number. Add this offset to get its second edge. */
-#define SECOND 100000
+#define SECOND_EDGE 100000
 #define ROWS_MAX 50    /* Maximum rows per batch. */
 #define WIDE_ALERTS 20 /* Alerts per site in the "wide" workload. */
 #define TERM_MS (10 * MS_PER_S)
@@ -138,7 +138,7 @@ static uint64_t upto_of(struct str body)
     return at != NULL ? strtoull(at + sizeof(name) - 1, NULL, 10) : 0;
 }
 
-static void take_output(struct node *n, const struct engine_output *o)
+static void process_output(struct node *n, const struct engine_output *o)
 {
     for (size_t i = 0; i < o->rows_n; i++)
         disk_write(n, &o->rows[i]);
@@ -172,7 +172,7 @@ static void step(struct node *n, struct engine_input *in)
     if (meter.on && cpu_s() - before > meter.cost.step_s)
         meter.cost.step_s = cpu_s() - before;
     n->wake_mono_ms = o.wake_mono_ms;
-    take_output(n, &o);
+    process_output(n, &o);
     arena_reset(n->arena);
 }
 
@@ -186,7 +186,8 @@ static void request(struct node *n, size_t edge, uint64_t id, const char *method
     r->listener = LISTENER_FEDERATION;
     r->who.kind = PRINCIPAL_PEER;
     r->who.identity.kind = IDENTITY_EDGE;
-    (void)snprintf(r->who.identity.site, sizeof(r->who.identity.site), "site%zu", edge % SECOND);
+    (void)snprintf(r->who.identity.site, sizeof(r->who.identity.site), "site%zu",
+                   edge % SECOND_EDGE);
     (void)snprintf(r->who.identity.group, sizeof(r->who.identity.group), "main");
     (void)snprintf(r->who.identity.node, sizeof(r->who.identity.node), "e%zu", edge);
     r->method = str_from(method);
@@ -228,7 +229,7 @@ static void settle(struct node *n)
     n->events.n = n->events_done = 0;
 }
 
-static void pass(struct node *n, int64_t ms)
+static void advance_time(struct node *n, int64_t ms)
 {
     int64_t end = n->now.mono_ms + ms;
 
@@ -363,15 +364,15 @@ static void stop(struct node *n)
 
 struct alerts {
     size_t n, edge, batch; /* `batch` is the number of rows per batch. */
-    bool together;         /* All alerts belong to one incident. */
-    bool over;             /* Resolve the alerts, which must have been sent as firing before. */
+    bool one_incident;     /* All alerts belong to one incident. */
+    bool resolved;         /* Resolve the alerts, which must have been sent as firing before. */
 };
 
 /* Sends the alerts in batches, and renews the paging duty when necessary. */
 static void send_alerts(struct node *n, const struct alerts *a)
 {
     int64_t granted_mono_ms = 0;
-    size_t before = a->over ? a->n : 0; /* Rows already sent in the stream. */
+    size_t before = a->resolved ? a->n : 0; /* Rows already sent in the stream. */
 
     for (size_t from = 0; from < a->n; from += a->batch) {
         size_t to = from + a->batch < a->n ? from + a->batch : a->n;
@@ -394,12 +395,12 @@ static void send_alerts(struct node *n, const struct alerts *a)
                         "\"starts_at_ms\":%ld,\"ends_at_ms\":%ld,\"first_seen_ms\":%ld,"
                         "\"transitions\":1}",
                         i > from ? "," : "", before + i + 1, i + 1, i + 1,
-                        a->over ? "resolved" : "firing", a->over ? "explicit" : "open",
-                        a->together ? 0 : i, i, n->now.wall_ms, a->over ? n->now.wall_ms : 0,
-                        n->now.wall_ms);
+                        a->resolved ? "resolved" : "firing", a->resolved ? "explicit" : "open",
+                        a->one_incident ? 0 : i, i, n->now.wall_ms,
+                        a->resolved ? n->now.wall_ms : 0, n->now.wall_ms);
         buf_add_fmt(&b, "],\"voids\":[]}");
         post(n, a->edge, "/federation/v1/batches", buf_str(&b));
-        pass(n, 1);
+        advance_time(n, 1);
     }
 }
 
@@ -485,7 +486,7 @@ static void part_both(void *arg)
 {
     struct part *p = arg;
 
-    p->alerts.edge = SECOND;
+    p->alerts.edge = SECOND_EDGE;
     send_alerts(p->node, &p->alerts);
     p->alerts.edge = 0;
     send_alerts(p->node, &p->alerts);
@@ -494,10 +495,10 @@ static void part_both(void *arg)
 static void run_end(size_t size, size_t sites)
 {
     struct part p = {.node = node_new("g1", sites),
-                     .alerts = {.n = size, .batch = ROWS_MAX, .together = true}};
+                     .alerts = {.n = size, .batch = ROWS_MAX, .one_incident = true}};
 
     part_both(&p);
-    p.alerts.over = true;
+    p.alerts.resolved = true;
     meter_run(part_both, &p);
     node_free(p.node, 1);
 }
@@ -509,13 +510,13 @@ static void part_wide(void *arg)
 
     for (p->alerts.edge = 0; p->alerts.edge < p->node->sites; p->alerts.edge++)
         send_alerts(p->node, &p->alerts);
-    pass(p->node, PACE_TELL_MAX_MS);
+    advance_time(p->node, PACE_TELL_MAX_MS);
 }
 
 static void run_wide(size_t size, size_t sites)
 {
     struct part p = {.node = node_new("g1", size / WIDE_ALERTS + 1),
-                     .alerts = {.n = WIDE_ALERTS, .batch = WIDE_ALERTS / 4, .together = true}};
+                     .alerts = {.n = WIDE_ALERTS, .batch = WIDE_ALERTS / 4, .one_incident = true}};
 
     (void)sites;
     meter_run(part_wide, &p);

@@ -73,7 +73,7 @@ void conn_send(struct conn *c, struct str request)
     }
 }
 
-static void more(struct conn *c)
+static void receive_more(struct conn *c)
 {
     ssize_t n;
 
@@ -89,48 +89,48 @@ static void more(struct conn *c)
     c->in.p[c->in.n] = '\0';
 }
 
-static void take(struct conn *c, size_t n)
+static void consume(struct conn *c, size_t n)
 {
     buf_drop_front(&c->in, n);
 }
 
-static void take_body(struct conn *c, size_t n)
+static void read_body(struct conn *c, size_t n)
 {
     while (n > 0) {
         size_t here;
 
         if (c->in.n == 0)
-            more(c);
+            receive_more(c);
         here = n < c->in.n ? n : c->in.n;
         if (c->keep != NULL)
             buf_add(c->keep, c->in.p, here);
-        take(c, here);
+        consume(c, here);
         c->body_n += here;
         n -= here;
     }
 }
 
 /* Returns the first line in the buffer, without CRLF. Does not consume it. */
-static struct str line(struct conn *c)
+static struct str peek_line(struct conn *c)
 {
     const char *end;
 
     while ((end = memmem(c->in.p, c->in.n, "\r\n", 2)) == NULL)
-        more(c);
+        receive_more(c);
     return (struct str){.p = c->in.p, .n = (size_t)(end - c->in.p)};
 }
 
-static void take_chunks(struct conn *c)
+static void read_chunks(struct conn *c)
 {
     for (;;) {
-        struct str size = line(c);
+        struct str size = peek_line(c);
         size_t n = strtoul(size.p, NULL, 16);
 
-        take(c, size.n + 2);
-        take_body(c, n);
-        if (line(c).n != 0)
+        consume(c, size.n + 2);
+        read_body(c, n);
+        if (peek_line(c).n != 0)
             die("a chunk does not end where it says");
-        take(c, 2);
+        consume(c, 2);
         if (n == 0)
             return;
     }
@@ -140,21 +140,21 @@ void conn_answer(struct conn *c)
 {
     size_t length = 0;
     bool chunked = false;
-    struct str l = line(c);
+    struct str l = peek_line(c);
 
     c->status = l.n > 12 ? (int)strtol(l.p + 9, NULL, 10) : 0;
     c->body_n = 0;
-    for (take(c, l.n + 2); (l = line(c)).n > 0; take(c, l.n + 2)) {
+    for (consume(c, l.n + 2); (l = peek_line(c)).n > 0; consume(c, l.n + 2)) {
         if (str_eq_nocase(str_sub(l, 0, 15), STR("content-length:")))
             length = strtoul(l.p + 15, NULL, 10);
         else if (str_eq_nocase(l, STR("transfer-encoding: chunked")))
             chunked = true;
     }
-    take(c, 2);
+    consume(c, 2);
     if (chunked)
-        take_chunks(c);
+        read_chunks(c);
     else
-        take_body(c, length);
+        read_body(c, length);
 }
 
 int listen_on(int port)

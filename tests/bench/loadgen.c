@@ -72,10 +72,10 @@ static void report(int64_t *ns, size_t n, int64_t took_ns, double first_s, size_
            (double)ns[n - 1] / 1000, first_s, bytes, own_cpu_s());
 }
 
-/* Sleeps until item number `pieces` is due at the configured rate. */
-static void keep_pace(const struct settings *s, int64_t from_ns, size_t pieces)
+/* Sleeps until item number `items` is due at the configured rate. */
+static void keep_pace(const struct settings *s, int64_t from_ns, size_t items)
 {
-    int64_t at_ns = s->per_s > 0 ? from_ns + (int64_t)pieces * 1000000000 / s->per_s : 0;
+    int64_t at_ns = s->per_s > 0 ? from_ns + (int64_t)items * 1000000000 / s->per_s : 0;
     struct timespec at = {.tv_sec = at_ns / 1000000000, .tv_nsec = at_ns % 1000000000};
 
     while (s->per_s > 0 && clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &at, NULL) == EINTR)
@@ -389,7 +389,7 @@ static bool sink_read(struct sink *k, nfds_t i, const char *want, bool *ret_clos
 }
 
 /* Waits for input and processes it. Returns true if a request contained `want`. */
-static bool sink_turn(struct sink *k, const char *want)
+static bool sink_poll(struct sink *k, const char *want)
 {
     int ready = poll(k->fds, k->n, NOTICE_WAIT_MS);
     bool found = false;
@@ -415,7 +415,7 @@ static bool sink_turn(struct sink *k, const char *want)
 /* Waits for a webhook that contains `want`, and returns its arrival time. */
 static int64_t sink_wait(struct sink *k, const char *want)
 {
-    while (!sink_turn(k, want))
+    while (!sink_poll(k, want))
         continue;
     return clock_ns();
 }
@@ -495,7 +495,7 @@ static void run_messages(const struct settings *s)
     if (pthread_create(&poster, NULL, ingest_connection, &job) != 0)
         die("no thread");
     while (sink.requests < s->alerts)
-        (void)sink_turn(&sink, "");
+        (void)sink_poll(&sink, "");
     took = clock_ns() - from;
     (void)pthread_join(poster, NULL);
     report(job.ns, job.n, took, (double)(sink.first_ns - from) / 1e9, 0);

@@ -39,13 +39,13 @@ struct first {
 
 /* The notifications received. For alert i, v[2 * i] is the firing notification and v[2 * i + 1] is
  * the resolved one. */
-struct told {
+struct notified {
     struct first *v;
-    size_t n, due;     /* Length of `v`, and number of notifications expected so far. */
-    size_t once, more; /* Numbers of distinct and of duplicate notifications. */
-    size_t strange;    /* Number of notifications for unknown alerts. */
+    size_t n, due;               /* Length of `v`, and number of notifications expected so far. */
+    size_t distinct, duplicates; /* Numbers of distinct and of duplicate notifications. */
+    size_t unexpected;           /* Number of notifications for unknown alerts. */
     size_t by_member[MEMBERS_MAX];
-    int64_t last_news_ns;
+    int64_t last_distinct_ns;
 };
 
 struct client {
@@ -56,14 +56,14 @@ struct client {
 struct sink {
     int epoll, listener;
     struct client *clients; /* Indexed by file descriptor. */
-    struct told told;
+    struct notified notified;
 };
 
 /* ---- recording notifications ---- */
 
 /* Records one webhook request. Member N posts to the path /N. Each group consists of one alert,
  * whose number is in the `instance` label. */
-static void take(struct told *t, const char *request, size_t n)
+static void record_notification(struct notified *t, const char *request, size_t n)
 {
     static const char instance[] = "\"instance\":\"i-", firing[] = "\"status\":\"firing\"";
     const char *at = memmem(request, n, instance, sizeof(instance) - 1);
@@ -75,14 +75,14 @@ static void take(struct told *t, const char *request, size_t n)
     if (member < MEMBERS_MAX)
         t->by_member[member]++;
     if (i >= t->n) {
-        t->strange++;
+        t->unexpected++;
         return;
     }
     if (t->v[i].at_ns == 0) {
-        t->once++;
-        t->last_news_ns = clock_ns();
-        t->v[i] = (struct first){.at_ns = t->last_news_ns, .member = member};
-    } else if (t->more++ < SHOWN_MAX) {
+        t->distinct++;
+        t->last_distinct_ns = clock_ns();
+        t->v[i] = (struct first){.at_ns = t->last_distinct_ns, .member = member};
+    } else if (t->duplicates++ < SHOWN_MAX) {
         fprintf(stderr, "alert %zu, %s: told by %zu, and %.3f s later by %zu\n", i / 2,
                 i % 2 == 0 ? "firing" : "ended", t->v[i].member,
                 (double)(clock_ns() - t->v[i].at_ns) / 1e9, member);
@@ -105,8 +105,8 @@ static void sink_open(struct sink *k, const struct settings *s)
 
     /* If this fails, accept reports an error at the lower limit. */
     (void)setrlimit(RLIMIT_NOFILE, &files);
-    k->told.n = 2 * (size_t)s->alerts * (size_t)s->rounds;
-    k->told.v = xcalloc(k->told.n, sizeof(*k->told.v));
+    k->notified.n = 2 * (size_t)s->alerts * (size_t)s->rounds;
+    k->notified.v = xcalloc(k->notified.n, sizeof(*k->notified.v));
     k->clients = xcalloc(CONNS_MAX, sizeof(*k->clients));
     k->epoll = epoll_create1(EPOLL_CLOEXEC);
     k->listener = listen_on(s->sink_port);
@@ -124,7 +124,7 @@ static void sink_close(struct sink *k)
     (void)close(k->listener);
     (void)close(k->epoll);
     free(k->clients);
-    free(k->told.v);
+    free(k->notified.v);
 }
 
 static void sink_accept(struct sink *k)
@@ -155,14 +155,14 @@ static void sink_read(struct sink *k, struct client *c)
     c->in.n += (size_t)n;
     c->in.p[c->in.n] = '\0';
     while (c->in.n > 0 && request_whole(&c->in, &length)) {
-        take(&k->told, c->in.p, length);
+        record_notification(&k->notified, c->in.p, length);
         if (send(c->fd, ok.p, ok.n, MSG_NOSIGNAL) != (ssize_t)ok.n)
             die("the sink could not answer");
         buf_drop_front(&c->in, length);
     }
 }
 
-static void sink_turn(struct sink *k, int wait_ms)
+static void sink_poll(struct sink *k, int wait_ms)
 {
     struct epoll_event events[EVENTS];
     int n = epoll_wait(k->epoll, events, EVENTS, wait_ms);
@@ -182,7 +182,7 @@ struct poster {
     const struct settings *s;
     int port, first;
     bool resolved;
-    atomic_int *under_way;
+    atomic_int *active_posters;
 };
 
 static int64_t wall_ms(void)
@@ -240,15 +240,15 @@ static void *post(void *arg)
     conn_close(&c);
     buf_clear(&body);
     buf_clear(&request);
-    atomic_fetch_sub(p->under_way, 1);
+    atomic_fetch_sub(p->active_posters, 1);
     return NULL;
 }
 
 /* ---- rounds ---- */
 
-struct figures {
-    double post_s; /* Longest time that a round took to post its alerts. */
-    double told_s; /* Longest time from a round's first POST to its last notification. */
+struct timings {
+    double post_s;     /* Longest time that a round took to post its alerts. */
+    double notified_s; /* Longest time from a round's first POST to its last notification. */
 };
 
 static double seconds(int64_t ns)
@@ -256,7 +256,7 @@ static double seconds(int64_t ns)
     return (double)ns / 1e9;
 }
 
-static void worst(double *ret, double value)
+static void update_max(double *ret, double value)
 {
     *ret = value > *ret ? value : *ret;
 }
@@ -264,44 +264,44 @@ static void worst(double *ret, double value)
 /* Posts a round's alerts as firing or resolved, and receives webhooks until all alerts have been
  * notified. Returns false on timeout. */
 static bool run_round(const struct settings *s, struct sink *k, int round, bool resolved,
-                      struct figures *f)
+                      struct timings *f)
 {
     struct poster posters[MEMBERS_MAX];
-    atomic_int under_way = s->members;
+    atomic_int active_posters = s->members;
     int64_t begin = clock_ns(), posted = 0;
 
-    k->told.due += (size_t)s->alerts;
+    k->notified.due += (size_t)s->alerts;
     for (int i = 0; i < s->members; i++) {
         posters[i] = (struct poster){.s = s,
                                      .port = s->ports[i],
                                      .first = round * s->alerts,
                                      .resolved = resolved,
-                                     .under_way = &under_way};
+                                     .active_posters = &active_posters};
         if (pthread_create(&posters[i].thread, NULL, post, &posters[i]) != 0)
             die("no thread");
     }
-    while (k->told.once < k->told.due || posted == 0) {
-        sink_turn(k, 20);
-        if (posted == 0 && atomic_load(&under_way) == 0)
+    while (k->notified.distinct < k->notified.due || posted == 0) {
+        sink_poll(k, 20);
+        if (posted == 0 && atomic_load(&active_posters) == 0)
             posted = clock_ns();
         if (posted != 0 && clock_ns() - posted > s->give_up_ms * INT64_C(1000000))
             break;
     }
     for (int i = 0; i < s->members; i++)
         (void)pthread_join(posters[i].thread, NULL);
-    worst(&f->post_s, seconds(posted - begin));
-    worst(&f->told_s, seconds(k->told.last_news_ns - begin));
+    update_max(&f->post_s, seconds(posted - begin));
+    update_max(&f->notified_s, seconds(k->notified.last_distinct_ns - begin));
     fprintf(stderr, "round %d, %s: %zu of %zu told, %zu again, %.2f s\n", round + 1,
-            resolved ? "ends" : "firing", k->told.once, k->told.due, k->told.more,
-            seconds(k->told.last_news_ns - begin));
-    return k->told.once >= k->told.due;
+            resolved ? "ends" : "firing", k->notified.distinct, k->notified.due,
+            k->notified.duplicates, seconds(k->notified.last_distinct_ns - begin));
+    return k->notified.distinct >= k->notified.due;
 }
 
-static void report(const struct settings *s, const struct told *t, const struct figures *f)
+static void report(const struct settings *s, const struct notified *t, const struct timings *f)
 {
     printf("{\"due\": %zu, \"told\": %zu, \"repeated\": %zu, \"strange\": %zu, \"post_s\": %.3f, "
            "\"told_s\": %.3f, \"by_member\": [",
-           t->due, t->once, t->more, t->strange, f->post_s, f->told_s);
+           t->due, t->distinct, t->duplicates, t->unexpected, f->post_s, f->notified_s);
     for (int i = 0; i < s->members; i++)
         printf("%s%zu", i == 0 ? "" : ", ", t->by_member[i]);
     printf("]}\n");
@@ -310,7 +310,7 @@ static void report(const struct settings *s, const struct told *t, const struct 
 static void run(const struct settings *s)
 {
     struct sink k = {0};
-    struct figures f = {0};
+    struct timings f = {0};
     bool all = true;
     int64_t end;
 
@@ -321,8 +321,8 @@ static void run(const struct settings *s)
             all = run_round(s, &k, i, true, &f);
     }
     for (end = clock_ns() + s->watch_ms * INT64_C(1000000); clock_ns() < end;)
-        sink_turn(&k, 100);
-    report(s, &k.told, &f);
+        sink_poll(&k, 100);
+    report(s, &k.notified, &f);
     sink_close(&k);
 }
 

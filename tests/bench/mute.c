@@ -76,16 +76,16 @@ static void bench_silences(size_t n, const char *host, const char *suffix, size_
 {
     struct arena *a = arena_new(0);
     struct labels *alerts = alerts_new(alerts_n, "warning", a);
-    double start = seconds(), made, judged;
+    double start = seconds(), made, evaluated;
     struct silence_set *set = silences_new(n, host, suffix, a);
     size_t muted = 0;
 
     made = seconds();
     for (size_t i = 0; i < alerts_n; i++)
         muted += silence_set_mutes(set, alerts[i], NOW);
-    judged = seconds();
+    evaluated = seconds();
     printf("silences %zu (%s%s) alerts %zu: put %.3f s, judge %.3f s, muted %zu, unkeyed %zu\n", n,
-           host, suffix, alerts_n, made - start, judged - made, muted,
+           host, suffix, alerts_n, made - start, evaluated - made, muted,
            silence_set_stats(set, NOW).unkeyed);
     silence_set_free(set);
     arena_free(a);
@@ -109,7 +109,7 @@ static void bench_inhibit(size_t rules_n, size_t sources_n, size_t alerts_n)
     struct inhibit_rule *rules = ARENA_ARRAY(a, struct inhibit_rule, rules_n);
     struct inhibit_verdict v;
     struct inhibit *ih;
-    double start, fed, judged;
+    double start, fed, evaluated;
     size_t muted = 0;
 
     for (size_t i = 0; i < rules_n; i++) {
@@ -131,9 +131,9 @@ static void bench_inhibit(size_t rules_n, size_t sources_n, size_t alerts_n)
     fed = seconds();
     for (size_t i = 0; i < alerts_n; i++)
         muted += inhibit_decide(ih, targets[i], &v);
-    judged = seconds();
+    evaluated = seconds();
     printf("inhibit %zu rules %zu sources alerts %zu: feed %.3f s, judge %.3f s, muted %zu\n",
-           rules_n, sources_n, alerts_n, fed - start, judged - fed, muted);
+           rules_n, sources_n, alerts_n, fed - start, evaluated - fed, muted);
     inhibit_free(ih);
     arena_free(a);
 }

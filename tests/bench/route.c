@@ -17,7 +17,7 @@
 
 static const struct shape {
     const char *name;
-    const char *before, *behind; /* Matcher text before and after the team's number. */
+    const char *before, *after; /* Matcher text before and after the team's number. */
 } shapes[] = {
     {"equality", "team=\"team-", "\""},
     {"alternation", "team=~\"team-", "|other\""},
@@ -44,7 +44,7 @@ static void write_tree(struct buf *b, const struct shape *shape, size_t n)
             buf_add_fmt(b, "  - match_re: {team: team-%zu|t%zu}\n", i, i);
         else
             buf_add_fmt(b, "  - matchers: ['severity=\"page\"', '%s%zu%s']\n", shape->before, i,
-                        shape->behind);
+                        shape->after);
     }
 }
 

@@ -24,14 +24,14 @@
 #define POST_ALERTS 64
 #define US_PER_S INT64_C(1000000)
 #define SETTLE_S 60 /* Time for paging duty to be granted. */
-#define PATIENCE_S 900
-#define CALM 0.05 /* Share of one CPU below which a node counts as idle. */
+#define TIMEOUT_S 900
+#define IDLE_CPU 0.05 /* Share of one CPU below which a node counts as idle. */
 
 struct load {
     int64_t sites, nodes, alerts, incidents, alerts_max;
     bool wide;
     uint8_t *paged; /* Number of pages for each incident. */
-    size_t paged_n, again_n, others_n;
+    size_t paged_n, duplicates_n, others_n;
     int64_t begin_us, first_us, last_us;
 };
 
@@ -44,7 +44,7 @@ static void on_page(struct net *net, struct str body, void *arg)
     if (at == NULL) {
         l->others_n++;
     } else if (l->paged[strtoul(at + sizeof(mark) - 1, NULL, 10)]++ > 0) {
-        l->again_n++;
+        l->duplicates_n++;
     } else {
         l->last_us = net->now_us - l->begin_us;
         if (l->paged_n++ == 0)
@@ -172,7 +172,7 @@ static double run_second(struct net *net)
     return most;
 }
 
-static void tell_node(const char *name, struct net_node *n, double seconds)
+static void report_node(const char *name, struct net_node *n, double seconds)
 {
     size_t before = mallinfo2().uordblks + mallinfo2().hblkhd;
 
@@ -196,12 +196,12 @@ static void storm(struct net *net, struct load *l)
     l->begin_us = net->now_us;
     for (int64_t site = 0; site < l->sites; site++)
         post_site(net, site, l);
-    for (int calm = 0; s < PATIENCE_S && (calm < 5 || l->paged_n < (size_t)l->incidents); s++)
-        calm = run_second(net) < CALM + 2e-4 * (double)l->sites ? calm + 1 : 0;
+    for (int idle_s = 0; s < TIMEOUT_S && (idle_s < 5 || l->paged_n < (size_t)l->incidents); s++)
+        idle_s = run_second(net) < IDLE_CPU + 2e-4 * (double)l->sites ? idle_s + 1 : 0;
     printf("%zu of %ld incidents paged, the first after %.2f s, the last after %.1f s; %zu pages "
            "again, %zu of other things; calm after %ld s\n",
            l->paged_n, l->incidents, (double)l->first_us / 1e6, (double)l->last_us / 1e6,
-           l->again_n, l->others_n, s - 5);
+           l->duplicates_n, l->others_n, s - 5);
     for (size_t i = 0; i < net->globals_n; i++) {
         const struct global *g = (const struct global *)net->nodes[i].engine;
         char name[] = {'g', (char)('1' + i), '\0'};
@@ -210,9 +210,9 @@ static void storm(struct net *net, struct load *l)
             "%-8s %zu alerts, %zu mirrors; refused for want of room: %lu batches, %lu journals\n",
             name, member_count(g), mirror_count(g), refusal_count(g, REFUSED_TOO_MANY_MEMBERS),
             refusal_count(g, REFUSED_TOO_MANY_MIRRORS));
-        tell_node(name, &net->nodes[i], (double)s);
+        report_node(name, &net->nodes[i], (double)s);
     }
-    tell_node("an edge", &net->nodes[net->globals_n], (double)s);
+    report_node("an edge", &net->nodes[net->globals_n], (double)s);
 }
 
 static bool read_load(int argc, char **argv, struct load *l)
@@ -258,5 +258,5 @@ int main(int argc, char **argv)
     storm(&net, &l);
     net_clear(&net);
     free(l.paged);
-    return l.paged_n != (size_t)l.incidents || l.again_n + l.others_n > 0;
+    return l.paged_n != (size_t)l.incidents || l.duplicates_n + l.others_n > 0;
 }

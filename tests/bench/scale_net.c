@@ -7,7 +7,7 @@
 
 #define WALL_START_MS INT64_C(1800000000000)
 /* Flags the ids of requests that the benchmark sends, rather than a node. */
-#define OURS (UINT64_C(1) << 60)
+#define BENCH_REQUEST (UINT64_C(1) << 60)
 
 struct net_event {
     struct heap_node at;
@@ -37,7 +37,7 @@ struct gossip_address net_address(size_t node)
 
 /* ---- events ---- */
 
-static struct str keep(char **to, struct str s)
+static struct str copy_text(char **to, struct str s)
 {
     char *p = *to;
 
@@ -67,7 +67,7 @@ static void deliver(struct net *net, size_t to, int64_t at_us, uint64_t send_id,
         (struct engine_delivery){.send_id = send_id,
                                  .outcome = status > 0 ? SEND_ANSWERED : SEND_AMBIGUOUS,
                                  .status = status,
-                                 .body = keep(&texts, body),
+                                 .body = copy_text(&texts, body),
                                  .retry_after_ms = -1};
 }
 
@@ -78,13 +78,13 @@ static struct engine_request *request(struct net *net, size_t to, int64_t at_us,
     size_t mark = str_find_char(target, '?');
     char *texts = e->texts;
 
-    target = keep(&texts, target);
-    e->in.request = (struct engine_request){.id = OURS | ++net->last_call,
+    target = copy_text(&texts, target);
+    e->in.request = (struct engine_request){.id = BENCH_REQUEST | ++net->last_call,
                                             .method = str_from(method),
                                             .path = str_sub(target, 0, mark),
                                             .query = str_sub(target, mark + 1, target.n),
                                             .content_type = STR("application/json"),
-                                            .body = keep(&texts, body)};
+                                            .body = copy_text(&texts, body)};
     return &e->in.request;
 }
 
@@ -132,8 +132,9 @@ static void call_end(struct net *net, uint64_t id, int64_t at_us, int status, st
 
 /* ---- gossip ---- */
 
-static struct net_event *tell(struct net *net, size_t from, size_t to, enum cluster_event what,
-                              uint64_t stream, struct str bytes)
+static struct net_event *send_cluster_event(struct net *net, size_t from, size_t to,
+                                            enum cluster_event what, uint64_t stream,
+                                            struct str bytes)
 {
     struct net_event *e =
         event_new(net, to, net->nodes[from].busy_us + NET_HOP_US, ENGINE_CLUSTER, bytes.n);
@@ -143,18 +144,18 @@ static struct net_event *tell(struct net *net, size_t from, size_t to, enum clus
     e->in.cluster = (struct engine_cluster_input){.what = what,
                                                   .address = net_address(from),
                                                   .number = what == CLUSTER_ACCEPTED ? stream : 0,
-                                                  .bytes = keep(&texts, bytes)};
+                                                  .bytes = copy_text(&texts, bytes)};
     net->nodes[from].sent_bytes += bytes.n;
     return e;
 }
 
-static void stream_do(struct net *net, size_t from, const struct gossip_conn_op *op)
+static void apply_conn_op(struct net *net, size_t from, const struct gossip_conn_op *op)
 {
     if (op->what == GOSSIP_CONN_OPEN) {
         size_t to = (size_t)op->to.bytes[3] - 1;
 
         *VEC_PUSH(&net->streams) = (struct net_stream){.nodes = {from, to}, .ids = {op->id}};
-        (void)tell(net, from, to, CLUSTER_ACCEPTED, net->streams.n, STR_EMPTY);
+        (void)send_cluster_event(net, from, to, CLUSTER_ACCEPTED, net->streams.n, STR_EMPTY);
         return;
     }
     for (size_t i = net->streams.n; i > 0; i--) {
@@ -163,30 +164,32 @@ static void stream_do(struct net *net, size_t from, const struct gossip_conn_op 
 
         if (s->nodes[end] != from || s->ids[end] != op->id)
             continue;
-        (void)tell(net, from, s->nodes[!end],
-                   op->what == GOSSIP_CONN_WRITE ? CLUSTER_BYTES : CLUSTER_CLOSED, i, op->bytes);
+        (void)send_cluster_event(net, from, s->nodes[!end],
+                                 op->what == GOSSIP_CONN_WRITE ? CLUSTER_BYTES : CLUSTER_CLOSED, i,
+                                 op->bytes);
         return;
     }
 }
 
-static void take_cluster(struct net *net, size_t from, const struct engine_cluster *c)
+static void process_cluster_output(struct net *net, size_t from, const struct engine_cluster *c)
 {
     static struct gossip_address all[9];
 
     for (size_t i = 0; i < c->packets_n; i++)
-        (void)tell(net, from, (size_t)c->packets[i].to.bytes[3] - 1, CLUSTER_PACKET, 0,
-                   c->packets[i].bytes);
+        (void)send_cluster_event(net, from, (size_t)c->packets[i].to.bytes[3] - 1, CLUSTER_PACKET,
+                                 0, c->packets[i].bytes);
     if (c->accepted.number != 0) {
         struct net_stream *s = &net->streams.v[c->accepted.number - 1];
 
         s->ids[1] = c->accepted.conn_id;
-        (void)tell(net, from, s->nodes[0], s->ids[1] != 0 ? CLUSTER_OPENED : CLUSTER_CLOSED,
-                   c->accepted.number, STR_EMPTY);
+        (void)send_cluster_event(net, from, s->nodes[0],
+                                 s->ids[1] != 0 ? CLUSTER_OPENED : CLUSTER_CLOSED,
+                                 c->accepted.number, STR_EMPTY);
     }
     for (size_t i = 0; i < c->conns_n; i++)
-        stream_do(net, from, &c->conns[i]);
+        apply_conn_op(net, from, &c->conns[i]);
     if (c->resolve) {
-        struct net_event *e = tell(net, from, from, CLUSTER_RESOLVED, 0, STR_EMPTY);
+        struct net_event *e = send_cluster_event(net, from, from, CLUSTER_RESOLVED, 0, STR_EMPTY);
 
         for (size_t i = 0; i < net->globals_n; i++)
             all[i] = net_address(i);
@@ -197,7 +200,7 @@ static void take_cluster(struct net *net, size_t from, const struct engine_clust
 
 /* ---- steps ---- */
 
-static void take_output(struct net *net, size_t from, const struct engine_output *o)
+static void process_output(struct net *net, size_t from, const struct engine_output *o)
 {
     struct net_node *n = &net->nodes[from];
 
@@ -223,7 +226,7 @@ static void take_output(struct net *net, size_t from, const struct engine_output
         n->sent_bytes += r->body.n;
         call_end(net, r->request_id, n->busy_us + NET_HOP_US, r->status, r->body);
     }
-    take_cluster(net, from, &o->cluster);
+    process_cluster_output(net, from, &o->cluster);
 }
 
 static double cpu_s(void)
@@ -255,7 +258,7 @@ void net_step(struct net *net, size_t node, struct engine_input *in)
     n->step_s = took_s > n->step_s ? took_s : n->step_s;
     n->busy_us = net->now_us + 1 + (int64_t)(took_s * 1e6);
     n->wake_us = o.wake_mono_ms == TIME_NEVER ? TIME_NEVER : (o.wake_mono_ms - MS_PER_DAY) * 1000;
-    take_output(net, node, &o);
+    process_output(net, node, &o);
     arena_reset(net->arena);
     schedule(net, n);
 }

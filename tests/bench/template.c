@@ -125,27 +125,27 @@ static void parse(const struct template_set *set, const struct message *m, struc
 }
 
 static void bench(const struct template_set *set, const struct message *m, size_t alerts_n,
-                  double lasting)
+                  double duration_s)
 {
     struct arena *a = arena_new(0), *scratch = arena_new(0);
     struct notice n = notice_new(alerts_n, a);
     struct template *parsed[ARRAY_SIZE(m->texts) + 1] = {0};
-    const char *const ways[] = {"parsed", "whole"};
+    const char *const variants[] = {"parsed", "whole"};
 
     parse(set, m, parsed);
-    for (size_t way = 0; way < ARRAY_SIZE(ways); way++) {
+    for (size_t variant = 0; variant < ARRAY_SIZE(variants); variant++) {
         double start = seconds(), took;
         size_t rounds = 0, bytes = 0;
 
         do {
-            bytes =
-                way == 0 ? render_parsed(parsed, &n, scratch) : render_whole(set, m, &n, scratch);
+            bytes = variant == 0 ? render_parsed(parsed, &n, scratch)
+                                 : render_whole(set, m, &n, scratch);
             arena_reset(scratch);
             rounds++;
             took = seconds() - start;
-        } while (took < lasting);
-        printf("%s alerts %zu %s: %.1f us a message, %zu bytes\n", m->name, alerts_n, ways[way],
-               took / (double)rounds * 1e6, bytes);
+        } while (took < duration_s);
+        printf("%s alerts %zu %s: %.1f us a message, %zu bytes\n", m->name, alerts_n,
+               variants[variant], took / (double)rounds * 1e6, bytes);
     }
     for (size_t i = 0; parsed[i] != NULL; i++)
         template_free(parsed[i]);
@@ -172,12 +172,12 @@ int main(int argc, char **argv)
          {"{{ template \"email.default.html\" . }}", "{{ template \"email.default.subject\" . }}"}},
     };
     static const size_t sizes[] = {1, 50, 500};
-    double lasting = argc > 1 ? strtod(argv[1], NULL) : 1;
+    double duration_s = argc > 1 ? strtod(argv[1], NULL) : 1;
     struct template_set *set = template_set_load(NULL, 0, NULL);
 
     for (size_t i = 0; i < ARRAY_SIZE(messages); i++) {
         for (size_t j = 0; j < ARRAY_SIZE(sizes); j++)
-            bench(set, &messages[i], sizes[j], lasting);
+            bench(set, &messages[i], sizes[j], duration_s);
     }
     template_set_free(set);
     return 0;

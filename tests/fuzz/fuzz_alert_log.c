@@ -16,7 +16,7 @@ static void assert_same(uint64_t fp, struct alert_row *again, void *arg)
 }
 
 /* Checks that an alert that was parsed survives a write and read round trip. */
-static void write_again(uint64_t fp, struct alert_row *row, void *arg)
+static void check_round_trip(uint64_t fp, struct alert_row *row, void *arg)
 {
     struct alert_log_block block = {.bytes = BUF_EMPTY};
     struct alert_log_reader reader = {0};
@@ -41,7 +41,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct alert_log_reader reader = {0};
     struct err err = {0};
 
-    if (alert_log_read(&reader, fuzz_text(data, size), write_again, NULL, &err) < 0)
+    if (alert_log_read(&reader, fuzz_text(data, size), check_round_trip, NULL, &err) < 0)
         assert(err.text[0] != '\0');
     alert_log_reader_clear(&reader);
     return 0;

@@ -5,7 +5,7 @@
 #include "common/core/api/api_v2.h"
 
 /* Checks that each accepted alert can be put into the alert table and is retrieved unchanged. */
-static void keep(const struct api_post *post, struct now now, struct arena *a)
+static void check_stored(const struct api_post *post, struct now now, struct arena *a)
 {
     struct alerts *t = alerts_new(1000);
 
@@ -46,7 +46,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         assert(post.received_firing + post.received_resolved >= post.n);
         assert(post.received_firing + post.received_resolved <= post.n + post.invalid);
         assert((post.invalid > 0) == (post.errors.n > 0));
-        keep(&post, now, a);
+        check_stored(&post, now, a);
     } else {
         assert(error.status >= 400 && error.status < 500 && error.message.n > 0);
     }

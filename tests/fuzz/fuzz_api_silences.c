@@ -5,7 +5,7 @@
 
 /* Checks that an accepted silence can be serialized, and that the result parses to the same
  * silence. */
-static void check_again(const struct silence *s, struct now now, struct arena *a)
+static void check_round_trip(const struct silence *s, struct now now, struct arena *a)
 {
     struct engine_request r = {.method = STR("POST"), .content_type = STR("application/json")};
     struct silence named = *s, again;
@@ -41,7 +41,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (api_silence_parse(&r, a, &s, &error) == 0) {
         assert(s.sets_n == 1 && s.sets[0].n > 0);
         if (api_silence_objection(&s, now) == NULL)
-            check_again(&s, now, a);
+            check_round_trip(&s, now, a);
     } else {
         assert(error.status >= 400 && error.status < 500 && error.message.n > 0);
     }

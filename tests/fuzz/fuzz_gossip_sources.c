@@ -4,7 +4,7 @@
 
 #include "edge/core/cluster/inhibit_codec.h"
 
-static void write(struct buf *b, const struct sources_message *m)
+static void write_message(struct buf *b, const struct sources_message *m)
 {
     sources_message_add(b, m);
     for (size_t i = 0; i < m->begun_n; i++)
@@ -28,7 +28,7 @@ static void check_bounds(const struct sources_message *m)
     }
 }
 
-static void check_again(const struct sources_message *m, struct arena *a)
+static void check_round_trip(const struct sources_message *m, struct arena *a)
 {
     struct sources_message again;
     struct buf first, second;
@@ -37,13 +37,13 @@ static void check_again(const struct sources_message *m, struct arena *a)
 
     buf_init(&first, 0);
     buf_init(&second, 0);
-    write(&first, m);
+    write_message(&first, m);
     rc = sources_message_read(buf_str(&first), a, &again, &err);
     assert(rc == 0);
     assert(again.begun_n == m->begun_n);
     for (size_t i = 0; i < m->begun_n; i++)
         assert(labels_eq(again.begun[i], m->begun[i]));
-    write(&second, &again);
+    write_message(&second, &again);
     assert(str_eq(buf_str(&first), buf_str(&second)));
     buf_clear(&first);
     buf_clear(&second);
@@ -59,7 +59,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         assert(err.text[0] != '\0');
     } else {
         check_bounds(&m);
-        check_again(&m, a);
+        check_round_trip(&m, a);
     }
     arena_free(a);
     return 0;

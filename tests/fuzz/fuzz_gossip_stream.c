@@ -19,26 +19,26 @@ static int read_in_pieces(struct str bytes, size_t piece, bool from_dialler, str
 
 static void compare(struct str bytes, size_t piece, bool from_dialler, struct arena *a)
 {
-    struct conn_reader whole, cut;
+    struct conn_reader whole, split;
     struct conn_message m, n;
-    const char *why = NULL, *why_cut = NULL;
+    const char *why = NULL, *why_split = NULL;
     int done = read_in_pieces(bytes, bytes.n, from_dialler, &whole, &why);
 
     /* The results may differ only for an oversized map, which one reader may detect earlier. */
-    assert(read_in_pieces(bytes, piece, from_dialler, &cut, &why_cut) == done ||
+    assert(read_in_pieces(bytes, piece, from_dialler, &split, &why_split) == done ||
            bytes.n > CONN_PIECE_MAX);
     assert(whole.expanded.n <= CONN_EXPANDED_MAX && whole.in.n <= bytes.n);
-    if (done == 1 && cut.stage == CONN_COMPLETE) {
+    if (done == 1 && split.stage == CONN_COMPLETE) {
         int r = conn_reader_message(&whole, a, &m, &why);
 
-        assert(conn_reader_message(&cut, a, &n, &why_cut) == r);
+        assert(conn_reader_message(&split, a, &n, &why_split) == r);
         if (r == 0) {
             assert(m.type == n.type && m.head.nodes == n.head.nodes && str_eq(m.user, n.user));
             assert(m.head.nodes <= CONN_NODES_MAX);
         }
     }
     conn_reader_clear(&whole);
-    conn_reader_clear(&cut);
+    conn_reader_clear(&split);
 }
 
 static void feed(struct str bytes, struct arena *a)

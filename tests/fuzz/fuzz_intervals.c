@@ -21,7 +21,7 @@ static int offset_s(struct str location, int64_t wall_ms, void *arg)
 
 static const struct interval_zones zones = {.offset_s = offset_s};
 
-static void same(struct interval *a, const struct interval *b, uint64_t seed)
+static void check_same_instants(struct interval *a, const struct interval *b, uint64_t seed)
 {
     struct named_interval alone = {.v = a, .n = 1};
     struct rand r;
@@ -36,7 +36,7 @@ static void same(struct interval *a, const struct interval *b, uint64_t seed)
     }
 }
 
-static void again(struct interval *i, struct arena *a, uint64_t seed)
+static void check_round_trip(struct interval *i, struct arena *a, uint64_t seed)
 {
     struct mistakes m;
     struct config_loader l = {.arena = a, .mistakes = &m};
@@ -51,7 +51,7 @@ static void again(struct interval *i, struct arena *a, uint64_t seed)
     assert(node->kind == YAML_LIST && node->n == 1);
     interval_load(&l, node->items[0], &read);
     assert(m.n == 0);
-    same(i, &read, seed);
+    check_same_instants(i, &read, seed);
     buf_clear(&b);
     mistakes_clear(&m);
 }
@@ -69,7 +69,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         intervals_load(&l, root, false, &intervals);
     for (size_t i = 0; m.n == 0 && i < intervals.n; i++) {
         for (size_t k = 0; k < intervals.v[i].n; k++)
-            again(&intervals.v[i].v[k], a, size + i);
+            check_round_trip(&intervals.v[i].v[k], a, size + i);
     }
     mistakes_clear(&m);
     arena_free(a);

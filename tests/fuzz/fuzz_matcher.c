@@ -5,7 +5,7 @@
 
 /* Returns whether a matcher has an empty name. As in Alertmanager, such a matcher is valid, but its
  * canonical form cannot be parsed. */
-static bool unnamed(const struct matchers *m)
+static bool has_unnamed_matcher(const struct matchers *m)
 {
     for (size_t i = 0; i < m->n; i++) {
         if (m->v[i].name.n == 0)
@@ -44,7 +44,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
         good[mode] = matchers_parse(text, (enum matcher_mode)mode, a, &m, &err) == 0;
         assert(good[mode] || (m.n == 0 && err.text[0] != '\0'));
-        if (good[mode] && !unnamed(&m)) {
+        if (good[mode] && !has_unnamed_matcher(&m)) {
             check_round_trip(&m, MATCHER_UTF8, a);
             check_round_trip(&m, MATCHER_FALLBACK, a);
         }

@@ -32,29 +32,29 @@ static size_t count(struct str s, char ch)
 
 /* Checks that a substituted value cannot add or remove angle brackets, or leave the HTML document
  * unterminated. */
-static void check_page(struct str page, struct str value)
+static void check_document(struct str document, struct str value)
 {
     struct arena *a = arena_new(0);
-    struct str tame = STR_EMPTY, wild = STR_EMPTY;
+    struct str harmless = STR_EMPTY, hostile = STR_EMPTY;
     struct html_ctx end = {0};
     struct html_fault fault;
     struct buf text;
 
     buf_init(&text, 0);
-    for (size_t i = 0; i < page.n; i++) {
-        if (page.p[i] == '\1')
+    for (size_t i = 0; i < document.n; i++) {
+        if (document.p[i] == '\1')
             buf_add_str(&text, STR("{{ . }}"));
-        else if (page.p[i] != '{' || i + 1 == page.n || page.p[i + 1] != '{')
-            buf_add_char(&text, page.p[i]);
+        else if (document.p[i] != '{' || i + 1 == document.n || document.p[i + 1] != '{')
+            buf_add_char(&text, document.p[i]);
     }
-    if (render(buf_str(&text), STR("x"), a, &tame) == 0) {
-        int rc = render(buf_str(&text), value, a, &wild);
+    if (render(buf_str(&text), STR("x"), a, &harmless) == 0) {
+        int rc = render(buf_str(&text), value, a, &hostile);
 
-        assert(rc == 0 || wild.n > KIB(60)); /* Escaping may exceed the output limit. */
+        assert(rc == 0 || hostile.n > KIB(60)); /* Escaping may exceed the output limit. */
         if (rc == 0) {
-            assert(count(tame, '<') == count(wild, '<'));
-            assert(count(tame, '>') == count(wild, '>'));
-            rc = html_scan(&end, wild, NULL, &fault);
+            assert(count(harmless, '<') == count(hostile, '<'));
+            assert(count(harmless, '>') == count(hostile, '>'));
+            rc = html_scan(&end, hostile, NULL, &fault);
             assert(rc == 0 && end.state == HTML_TEXT);
         }
     }
@@ -66,7 +66,7 @@ static void check_page(struct str page, struct str value)
  * NUL and a value. Each byte 1 in the document is a placeholder for the value. */
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct str input = fuzz_text(data, size), page, rest;
+    struct str input = fuzz_text(data, size), document, rest;
     struct arena *a = arena_new(0);
     struct str out = STR_EMPTY;
     size_t nul;
@@ -75,9 +75,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         (void)render(str_sub(input, 1, input.n), STR(HOSTILE), a, &out);
     } else {
         nul = str_find_char(input, '\0');
-        page = str_sub(input, 0, nul);
+        document = str_sub(input, 0, nul);
         rest = str_sub(input, nul + 1, input.n);
-        check_page(page, rest.n > 0 ? rest : STR(HOSTILE));
+        check_document(document, rest.n > 0 ? rest : STR(HOSTILE));
     }
     arena_free(a);
     return 0;

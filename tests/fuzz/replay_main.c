@@ -6,14 +6,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-static int run_file(const char *folder, const char *name)
+static int run_file(const char *dir, const char *name)
 {
     char path[4096];
     uint8_t *data;
     FILE *f;
     long size;
 
-    (void)snprintf(path, sizeof(path), "%s/%s", folder, name);
+    (void)snprintf(path, sizeof(path), "%s/%s", dir, name);
     f = fopen(path, "rb");
     if (f == NULL || fseek(f, 0, SEEK_END) != 0 || (size = ftell(f)) < 0) {
         perror(path);

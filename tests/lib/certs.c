@@ -29,7 +29,7 @@ void test_cert_make(const struct test_cert_options *o, const struct test_cert *i
     X509 *cert = X509_new();
     EVP_PKEY *key = EVP_EC_gen("P-256");
     const char *name = o->common_name != NULL ? o->common_name : "test";
-    bool plain = o->from_s == 0 && o->until_s == 0;
+    bool default_validity = o->from_s == 0 && o->until_s == 0;
     X509 *by = issuer != NULL ? issuer->cert : cert;
 
     must(cert != NULL && key != NULL);
@@ -38,8 +38,8 @@ void test_cert_make(const struct test_cert_options *o, const struct test_cert *i
     must(X509_NAME_add_entry_by_txt(X509_get_subject_name(cert), "CN", MBSTRING_UTF8,
                                     (const unsigned char *)name, -1, -1, 0) == 1);
     must(X509_set_issuer_name(cert, X509_get_subject_name(by)) == 1);
-    must(X509_gmtime_adj(X509_getm_notBefore(cert), plain ? -DAY_S : o->from_s) != NULL);
-    must(X509_gmtime_adj(X509_getm_notAfter(cert), plain ? DAY_S : o->until_s) != NULL);
+    must(X509_gmtime_adj(X509_getm_notBefore(cert), default_validity ? -DAY_S : o->from_s) != NULL);
+    must(X509_gmtime_adj(X509_getm_notAfter(cert), default_validity ? DAY_S : o->until_s) != NULL);
     extension_add(cert, by, NID_basic_constraints, o->ca ? "critical,CA:TRUE" : "CA:FALSE");
     if (o->san != NULL)
         extension_add(cert, by, NID_subject_alt_name, o->san);

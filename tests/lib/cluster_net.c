@@ -17,7 +17,7 @@ struct end {
 
 struct conn {
     struct end v[2];
-    bool over[2]; /* The end is closed and receives no more events. */
+    bool closed[2]; /* The end is closed and receives no more events. */
 };
 
 struct event {
@@ -34,7 +34,7 @@ struct event {
 struct node {
     struct cluster_net *net;
     struct driver d;
-    bool made, up, paused, cut, left, alone, knows_nobody;
+    bool created, up, paused, cut, left, alone, no_peers;
     uint8_t moves; /* Number of times that the node has changed its address. */
     const char *hold;
     int64_t ahead_ms; /* How far the node's wall clock is ahead. */
@@ -49,7 +49,7 @@ struct cluster_net {
     TAILQ_HEAD(events, event) events; /* Sorted by time, then by order of insertion. */
     struct events held;               /* Packets that are held back. */
     size_t held_n;
-    bool names_the_ready;
+    bool resolve_ready_only;
     uint32_t introduced;
     struct {
         struct conn *v;
@@ -64,7 +64,7 @@ static struct gossip_address address_of_node(const struct cluster_net *net, size
 }
 
 /* Returns an address that belongs to none of the nodes. */
-static struct gossip_address address_of_stranger(void)
+static struct gossip_address external_address(void)
 {
     return (struct gossip_address){.n = 4, .bytes = {10, 0, 0, 201}, .port = 9094};
 }
@@ -121,7 +121,7 @@ static bool reaches(const struct cluster_net *net, size_t from, size_t to)
     return to < net->n && net->v[to].up && !net->v[to].cut && !net->v[from].cut;
 }
 
-static bool holds(struct cluster_net *net, size_t node, struct str bytes)
+static bool should_hold(struct cluster_net *net, size_t node, struct str bytes)
 {
     const char *text = net->v[node].hold;
     bool found = text != NULL && memmem(bytes.p, bytes.n, text, strlen(text)) != NULL;
@@ -150,7 +150,7 @@ static bool find_end(const struct cluster_net *net, size_t node, uint64_t id, si
         for (int end = 0; end < 2; end++) {
             const struct conn *s = &net->conns.v[i];
 
-            if (s->v[end].node == node && s->v[end].conn_id == id && !s->over[end]) {
+            if (s->v[end].node == node && s->v[end].conn_id == id && !s->closed[end]) {
                 *ret = i;
                 *ret_end = end;
                 return true;
@@ -167,13 +167,13 @@ static void conn_open(struct cluster_net *net, size_t from, const struct gossip_
     *VEC_PUSH(&net->conns) = (struct conn){.v = {{.node = from, .conn_id = op->id}, {.node = to}}};
     if (!reaches(net, from, to)) {
         event_bytes(conn_event(net, i, 0, CLUSTER_CLOSED), STR("refused"));
-        net->conns.v[i].over[1] = true;
+        net->conns.v[i].closed[1] = true;
         return;
     }
     conn_event(net, i, 1, CLUSTER_ACCEPTED)->in.address = address_of_node(net, from);
 }
 
-static void conn_do(struct cluster_net *net, size_t node, const struct gossip_conn_op *op)
+static void apply_conn_op(struct cluster_net *net, size_t node, const struct gossip_conn_op *op)
 {
     size_t i;
     int end;
@@ -185,12 +185,12 @@ static void conn_do(struct cluster_net *net, size_t node, const struct gossip_co
     if (!find_end(net, node, op->id, &i, &end))
         return;
     if (op->what == GOSSIP_CONN_WRITE) {
-        if (!holds(net, node, op->bytes) && !net->conns.v[i].over[1 - end] &&
+        if (!should_hold(net, node, op->bytes) && !net->conns.v[i].closed[1 - end] &&
             reaches(net, node, net->conns.v[i].v[1 - end].node))
             event_bytes(conn_event(net, i, 1 - end, CLUSTER_BYTES), op->bytes);
         return;
     }
-    net->conns.v[i].over[end] = true;
+    net->conns.v[i].closed[end] = true;
     event_bytes(conn_event(net, i, 1 - end, CLUSTER_CLOSED),
                 op->what == GOSSIP_CONN_DROP ? STR("reset") : STR_EMPTY);
 }
@@ -214,7 +214,7 @@ static void on_cluster(struct driver *d, const struct engine_cluster *cluster, v
         e->in.what = CLUSTER_PACKET;
         e->in.address = address_of_node(net, self);
         event_bytes(e, cluster->packets[i].bytes);
-        if (holds(net, self, cluster->packets[i].bytes)) {
+        if (should_hold(net, self, cluster->packets[i].bytes)) {
             TAILQ_REMOVE(&net->events, e, link);
             TAILQ_INSERT_TAIL(&net->held, e, link);
         }
@@ -223,19 +223,19 @@ static void on_cluster(struct driver *d, const struct engine_cluster *cluster, v
         size_t i = (size_t)cluster->accepted.number - 1;
 
         net->conns.v[i].v[1].conn_id = cluster->accepted.conn_id;
-        net->conns.v[i].over[1] = cluster->accepted.conn_id == 0;
+        net->conns.v[i].closed[1] = cluster->accepted.conn_id == 0;
         if (cluster->accepted.conn_id == 0)
             event_bytes(conn_event(net, i, 0, CLUSTER_CLOSED), STR("refused"));
         else
             (void)conn_event(net, i, 0, CLUSTER_OPENED);
     }
     for (size_t i = 0; i < cluster->conns_n; i++)
-        conn_do(net, self, &cluster->conns[i]);
+        apply_conn_op(net, self, &cluster->conns[i]);
     if (cluster->resolve) {
         struct event *e = event_add(net, self, CLUSTER_NET_DELAY_MS);
 
         e->in.what = CLUSTER_RESOLVED;
-        e->in.addresses_n = node->knows_nobody ? 0 : net->n;
+        e->in.addresses_n = node->no_peers ? 0 : net->n;
         for (size_t i = 0; i < net->n; i++)
             e->addresses[i] = address_of_node(net, i);
     }
@@ -265,16 +265,16 @@ static void deliver(struct cluster_net *net, struct event *e)
     if (e->end >= 0) {
         const struct conn *s = &net->conns.v[e->conn_id];
 
-        if (s->over[e->end])
+        if (s->closed[e->end])
             return;
         if (e->in.what == CLUSTER_ACCEPTED)
             e->in.number = e->conn_id + 1;
         e->in.conn_id = s->v[e->end].conn_id;
         if (e->in.what == CLUSTER_CLOSED)
-            net->conns.v[e->conn_id].over[e->end] = true;
+            net->conns.v[e->conn_id].closed[e->end] = true;
     }
     if (e->in.what == CLUSTER_RESOLVED) {
-        if (net->names_the_ready)
+        if (net->resolve_ready_only)
             keep_ready(net, e);
         e->in.addresses = e->addresses;
     }
@@ -284,9 +284,9 @@ static void deliver(struct cluster_net *net, struct event *e)
 
 /* ---- time ---- */
 
-#define PAUSED_LOOK_MS 10
+#define PAUSED_RETRY_MS 10
 
-static bool runs(const struct node *node)
+static bool is_running(const struct node *node)
 {
     return node->up && !node->paused;
 }
@@ -297,7 +297,7 @@ static int64_t next_ms(const struct cluster_net *net)
     int64_t at = first != NULL ? first->at_ms : TIME_NEVER;
 
     for (size_t i = 0; i < net->n; i++)
-        if (runs(&net->v[i]))
+        if (is_running(&net->v[i]))
             at = min_i64(at, net->v[i].d.wake_mono_ms);
     return max_i64(at, net->now.mono_ms);
 }
@@ -322,14 +322,14 @@ void cluster_net_advance(struct cluster_net *net, int64_t ms)
         while ((e = TAILQ_FIRST(&net->events)) != NULL && e->at_ms <= at) {
             TAILQ_REMOVE(&net->events, e, link);
             if (net->v[e->to].up && net->v[e->to].paused) {
-                event_put(net, e, PAUSED_LOOK_MS); /* The message waits in the socket. */
+                event_put(net, e, PAUSED_RETRY_MS); /* The message waits in the socket. */
                 continue;
             }
             deliver(net, e);
             event_free(e);
         }
         for (size_t i = 0; i < net->n; i++)
-            if (runs(&net->v[i]))
+            if (is_running(&net->v[i]))
                 driver_settle(&net->v[i].d);
     }
     set_time(net, end);
@@ -344,7 +344,7 @@ static void set_options(const struct cluster_net *net, size_t i)
     edge_setup_options.cluster =
         (struct cluster_options){.name = str_from(net->v[i].name),
                                  .at = address_of_node(net, i),
-                                 .peers_n = net->v[i].knows_nobody ? 0 : net->n,
+                                 .peers_n = net->v[i].no_peers ? 0 : net->n,
                                  .settle_timeout_ms = MS_PER_MIN};
     edge_setup_options.peer_timeout_ms = CLUSTER_NET_PEER_TIMEOUT_MS;
     edge_setup_options.inhibit_alone = net->v[i].alone;
@@ -379,12 +379,12 @@ void cluster_net_inhibit_alone(struct cluster_net *net, size_t i)
 
 void cluster_net_knows_nobody(struct cluster_net *net, size_t i)
 {
-    net->v[i].knows_nobody = true;
+    net->v[i].no_peers = true;
 }
 
 void cluster_net_name_the_ready(struct cluster_net *net)
 {
-    net->names_the_ready = true;
+    net->resolve_ready_only = true;
 }
 
 void cluster_net_move(struct cluster_net *net, size_t i)
@@ -398,7 +398,7 @@ void cluster_net_start(struct cluster_net *net, size_t i)
     struct edge_options saved = edge_setup_options;
 
     set_options(net, i);
-    if (node->made) {
+    if (node->created) {
         edge_restart(&node->d, net->am, net->federation);
     } else {
         edge_setup_unstarted(&node->d, net->am, net->federation);
@@ -407,7 +407,7 @@ void cluster_net_start(struct cluster_net *net, size_t i)
         node->d.now = net->now;
         driver_restore_and_start(&node->d);
     }
-    node->made = node->up = true;
+    node->created = node->up = true;
     edge_setup_options = saved;
 }
 
@@ -426,10 +426,10 @@ void cluster_net_kill(struct cluster_net *net, size_t i)
         for (int end = 0; end < 2; end++) {
             struct conn *s = &net->conns.v[k];
 
-            if (s->v[end].node != i || s->over[end])
+            if (s->v[end].node != i || s->closed[end])
                 continue;
-            s->over[end] = true;
-            if (!s->over[1 - end])
+            s->closed[end] = true;
+            if (!s->closed[1 - end])
                 event_bytes(conn_event(net, k, 1 - end, CLUSTER_CLOSED), STR("reset"));
         }
     }
@@ -474,15 +474,15 @@ size_t cluster_net_held(const struct cluster_net *net)
 
 void cluster_net_swap_held(struct cluster_net *net)
 {
-    struct events turned;
+    struct events reversed;
     struct event *e;
 
-    TAILQ_INIT(&turned);
+    TAILQ_INIT(&reversed);
     while ((e = TAILQ_FIRST(&net->held)) != NULL) {
         TAILQ_REMOVE(&net->held, e, link);
-        TAILQ_INSERT_HEAD(&turned, e, link);
+        TAILQ_INSERT_HEAD(&reversed, e, link);
     }
-    TAILQ_CONCAT(&net->held, &turned, link);
+    TAILQ_CONCAT(&net->held, &reversed, link);
 }
 
 void cluster_net_forget_held(struct cluster_net *net)
@@ -528,7 +528,7 @@ size_t cluster_net_sends(const struct cluster_net *net)
     return n;
 }
 
-static void say(struct cluster_net *net, size_t i, const struct wire_message *m)
+static void inject_message(struct cluster_net *net, size_t i, const struct wire_message *m)
 {
     struct engine_input in = {.kind = ENGINE_CLUSTER};
     struct buf b;
@@ -536,19 +536,19 @@ static void say(struct cluster_net *net, size_t i, const struct wire_message *m)
     buf_init(&b, 0);
     wire_add(&b, m);
     in.cluster = (struct engine_cluster_input){
-        .what = CLUSTER_PACKET, .address = address_of_stranger(), .bytes = buf_str(&b)};
+        .what = CLUSTER_PACKET, .address = external_address(), .bytes = buf_str(&b)};
     driver_step(&net->v[i].d, &in);
     buf_clear(&b);
 }
 
 void cluster_net_say(struct cluster_net *net, size_t i, struct str user_message)
 {
-    say(net, i, &(struct wire_message){.type = WIRE_USER, .user = user_message});
+    inject_message(net, i, &(struct wire_message){.type = WIRE_USER, .user = user_message});
 }
 
 void cluster_net_introduce(struct cluster_net *net, size_t i, const char *name)
 {
-    struct gossip_address at = address_of_stranger();
+    struct gossip_address at = external_address();
     struct wire_alive alive = {.incarnation = ++net->introduced,
                                .node = str_from(name),
                                .address = {(const char *)at.bytes, at.n},
@@ -556,7 +556,7 @@ void cluster_net_introduce(struct cluster_net *net, size_t i, const char *name)
                                .meta = STR_EMPTY,
                                .versions = STR("\1\5\2\0\0\0")};
 
-    say(net, i, &(struct wire_message){.type = WIRE_ALIVE, .alive = alive});
+    inject_message(net, i, &(struct wire_message){.type = WIRE_ALIVE, .alive = alive});
 }
 
 void cluster_net_free(struct cluster_net *net)
@@ -569,7 +569,7 @@ void cluster_net_free(struct cluster_net *net)
     }
     cluster_net_forget_held(net);
     for (size_t i = 0; i < net->n; i++)
-        if (net->v[i].made)
+        if (net->v[i].created)
             driver_clear(&net->v[i].d);
     VEC_CLEAR(&net->conns);
     free(net);

@@ -23,7 +23,7 @@ struct image {
     size_t n, cap;
     size_t on_disk; /* Size of the real file. */
     /* Smallest size since the last sync. A truncation is pending if this is less than `on_disk`. */
-    size_t cut;
+    size_t truncated_to;
 };
 
 struct handle {
@@ -52,7 +52,7 @@ static struct {
     void (*instead)(void);
 } disk = {.mutex = PTHREAD_MUTEX_INITIALIZER, .random = 1};
 
-static uint64_t draw(void) /* The xorshift64* generator. */
+static uint64_t next_random(void) /* The xorshift64* generator. */
 {
     disk.random ^= disk.random >> 12;
     disk.random ^= disk.random << 25;
@@ -60,7 +60,7 @@ static uint64_t draw(void) /* The xorshift64* generator. */
     return disk.random * UINT64_C(0x2545f4914f6cdd1d);
 }
 
-static void *need(void *p)
+static void *check_alloc(void *p)
 {
     if (p == NULL)
         abort();
@@ -79,15 +79,15 @@ static void grow(struct image *im, size_t n)
     while (cap < n)
         cap *= 2;
     if (cap > im->cap) {
-        im->bytes = need(realloc(im->bytes, cap));
-        im->dirty = need(realloc(im->dirty, sectors(cap) * sizeof(bool)));
+        im->bytes = check_alloc(realloc(im->bytes, cap));
+        im->dirty = check_alloc(realloc(im->dirty, sectors(cap) * sizeof(bool)));
         memset(im->bytes + im->cap, 0, cap - im->cap);
         memset(im->dirty + sectors(im->cap), 0, sectors(cap) - sectors(im->cap));
         im->cap = cap;
     }
 }
 
-static void mark(struct image *im, size_t from, size_t to)
+static void mark_dirty(struct image *im, size_t from, size_t to)
 {
     for (size_t i = from / SECTOR; i < sectors(to); i++)
         im->dirty[i] = true;
@@ -97,13 +97,13 @@ static void set_size(struct image *im, size_t n)
 {
     grow(im, n);
     if (n > im->n) {
-        mark(im, im->n, n);
+        mark_dirty(im, im->n, n);
     } else {
         memset(im->bytes + n, 0, im->n - n);
         for (size_t i = sectors(n); i < sectors(im->n); i++)
             im->dirty[i] = false;
-        if (n < im->cut)
-            im->cut = n;
+        if (n < im->truncated_to)
+            im->truncated_to = n;
     }
     im->n = n;
 }
@@ -118,10 +118,10 @@ static void write_sector(struct image *im, size_t i)
     im->dirty[i] = false;
     /* Sectors are only written when no truncation is pending. */
     if (at + n > im->on_disk)
-        im->on_disk = im->cut = at + n;
+        im->on_disk = im->truncated_to = at + n;
 }
 
-static void cut_file(struct image *im, size_t n)
+static void truncate_file(struct image *im, size_t n)
 {
     if (n >= im->on_disk)
         return;
@@ -132,13 +132,13 @@ static void cut_file(struct image *im, size_t n)
 
 static void write_back(struct image *im)
 {
-    cut_file(im, im->cut);
+    truncate_file(im, im->truncated_to);
     for (size_t i = 0; i < sectors(im->n); i++)
         if (im->dirty[i])
             write_sector(im, i);
     if (im->on_disk < im->n && ftruncate(im->fd, (off_t)im->n) < 0)
         abort();
-    im->on_disk = im->cut = im->n;
+    im->on_disk = im->truncated_to = im->n;
 }
 
 static struct image *find_image(const char *path)
@@ -151,7 +151,7 @@ static struct image *find_image(const char *path)
     for (im = disk.images; im != NULL; im = im->next)
         if (im->dev == st.st_dev && im->ino == st.st_ino)
             return im;
-    im = need(calloc(1, sizeof(*im)));
+    im = check_alloc(calloc(1, sizeof(*im)));
     im->dev = st.st_dev;
     im->ino = st.st_ino;
     im->fd = open(path, O_RDWR | O_CLOEXEC);
@@ -162,13 +162,13 @@ static struct image *find_image(const char *path)
     grow(im, (size_t)st.st_size);
     if (pread(im->fd, im->bytes, (size_t)st.st_size, 0) != st.st_size)
         abort();
-    im->n = im->on_disk = im->cut = (size_t)st.st_size;
+    im->n = im->on_disk = im->truncated_to = (size_t)st.st_size;
     im->next = disk.images;
     disk.images = im;
     return im;
 }
 
-static void forget_images(void)
+static void free_images(void)
 {
     while (disk.images != NULL) {
         struct image *im = disk.images;
@@ -186,25 +186,25 @@ static void forget_images(void)
 static void crash_locked(void)
 {
     for (struct image *im = disk.images; im != NULL; im = im->next) {
-        unsigned chance = (unsigned)(draw() % 5) * 64; /* Out of 256. */
+        unsigned chance = (unsigned)(next_random() % 5) * 64; /* Out of 256. */
 
-        if (im->cut < im->on_disk && draw() % 2 == 0)
-            cut_file(im, im->cut);
-        else if (im->cut < im->on_disk)
+        if (im->truncated_to < im->on_disk && next_random() % 2 == 0)
+            truncate_file(im, im->truncated_to);
+        else if (im->truncated_to < im->on_disk)
             continue; /* The truncation was lost, so the later writes are lost too. */
         for (size_t i = 0; i < sectors(im->n); i++)
-            if (im->dirty[i] && draw() % 256 < chance)
+            if (im->dirty[i] && next_random() % 256 < chance)
                 write_sector(im, i);
     }
     disk.off = true;
     disk.generation++;
     disk.crash_at = 0;
-    forget_images();
+    free_images();
 }
 
 /* Counts an I/O call and triggers a scheduled crash if it is due. Returns true if the power is
  * off. */
-static bool tick(const struct handle *h)
+static bool count_call(const struct handle *h)
 {
     if (disk.off || h->generation != disk.generation)
         return true;
@@ -266,7 +266,7 @@ static int on_write(sqlite3_file *f, const void *p, int n, sqlite3_int64 at)
     size_t end = (size_t)at + (size_t)n;
 
     lock();
-    if (tick(h))
+    if (count_call(h))
         return unlock(SQLITE_IOERR_WRITE);
     if (disk.fault == CRASH_VFS_FULL ||
         (disk.full_while != NULL && access(disk.full_while, F_OK) == 0))
@@ -274,9 +274,9 @@ static int on_write(sqlite3_file *f, const void *p, int n, sqlite3_int64 at)
     if (end > im->n)
         set_size(im, end);
     memcpy(im->bytes + at, p, (size_t)n);
-    mark(im, (size_t)at, end);
-    if (draw() % 10000 < disk.writeback && im->cut >= im->on_disk) {
-        size_t i = (size_t)(draw() % sectors(im->n));
+    mark_dirty(im, (size_t)at, end);
+    if (next_random() % 10000 < disk.writeback && im->truncated_to >= im->on_disk) {
+        size_t i = (size_t)(next_random() % sectors(im->n));
 
         if (im->dirty[i])
             write_sector(im, i);
@@ -289,7 +289,7 @@ static int on_truncate(sqlite3_file *f, sqlite3_int64 size)
     struct handle *h = handle_of(f);
 
     lock();
-    if (tick(h))
+    if (count_call(h))
         return unlock(SQLITE_IOERR_TRUNCATE);
     set_size(h->image, (size_t)size);
     return unlock(SQLITE_OK);
@@ -316,7 +316,7 @@ static int on_sync(sqlite3_file *f, int flags)
     (void)flags;
     wait_while_stalled();
     lock();
-    if (tick(h))
+    if (count_call(h))
         return unlock(SQLITE_IOERR_FSYNC);
     if (disk.fault == CRASH_VFS_SYNC_ERROR) {
         /* Mark the sectors as clean, although they never reached the disk. */
@@ -485,7 +485,7 @@ int crash_vfs_register(bool make_default)
 void crash_vfs_reset(uint64_t seed)
 {
     lock();
-    forget_images();
+    free_images();
     disk.random = seed * 2 + 1;
     disk.off = false;
     disk.generation++;

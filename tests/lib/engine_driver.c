@@ -45,7 +45,7 @@ void driver_init(struct driver *d, struct engine *engine)
                          .next_request = 1};
 }
 
-static void forget_traffic(struct driver *d)
+static void clear_traffic(struct driver *d)
 {
     VEC_EACH (&d->replies, struct driver_reply, r) {
         free(r->body.p);
@@ -84,7 +84,7 @@ static void drop_queue(struct driver *d)
 
 void driver_clear(struct driver *d)
 {
-    forget_traffic(d);
+    clear_traffic(d);
     drop_queue(d);
     VEC_EACH (&d->rows, struct driver_row, r) {
         free(r->key.p);
@@ -97,7 +97,7 @@ void driver_clear(struct driver *d)
 
 void driver_restart(struct driver *d, struct engine *engine)
 {
-    forget_traffic(d);
+    clear_traffic(d);
     drop_queue(d);
     engine_free(d->engine);
     d->engine = engine;
@@ -194,7 +194,7 @@ bool driver_commit(struct driver *d)
 
 /* ---- outputs ---- */
 
-static void keep_reply(struct driver *d, const struct engine_reply *r)
+static void record_reply(struct driver *d, const struct engine_reply *r)
 {
     VEC_EACH (&d->replies, struct driver_reply, known) {
         if (known->request_id == r->request_id) {
@@ -212,7 +212,7 @@ static void keep_reply(struct driver *d, const struct engine_reply *r)
                               .more = r->more};
 }
 
-static void keep_send(struct driver *d, const struct engine_send *s)
+static void record_send(struct driver *d, const struct engine_send *s)
 {
     if (s->cancel) {
         VEC_EACH (&d->sends, struct driver_send, known) {
@@ -232,16 +232,16 @@ static void keep_send(struct driver *d, const struct engine_send *s)
                              .at_mono_ms = d->now.mono_ms};
 }
 
-static void keep(struct driver *d, const struct engine_output *o)
+static void record_output(struct driver *d, const struct engine_output *o)
 {
     if (d->queue_max > 0 && o->rows_n > 0)
         enqueue(d, o);
     for (size_t i = 0; d->queue_max == 0 && i < o->rows_n; i++)
         write_row(d, &o->rows[i]);
     for (size_t i = 0; i < o->replies_n; i++)
-        keep_reply(d, &o->replies[i]);
+        record_reply(d, &o->replies[i]);
     for (size_t i = 0; i < o->sends_n; i++)
-        keep_send(d, &o->sends[i]);
+        record_send(d, &o->sends[i]);
     for (size_t i = 0; i < o->ledger_n; i++)
         *VEC_PUSH(&d->ledger) = (struct driver_ledger){.verdict = o->ledger[i].verdict,
                                                        .fp = o->ledger[i].fp,
@@ -268,7 +268,7 @@ void driver_step(struct driver *d, struct engine_input *in)
 
     in->now = d->now;
     o = engine_step(d->engine, in, d->arena);
-    keep(d, &o);
+    record_output(d, &o);
     txn = o.rows_n > 0 ? o.txn : 0;
     d->txns_soon += o.rows_wait_ms > 0;
     arena_reset(d->arena);

@@ -106,7 +106,7 @@ static void apply_rows(struct fake_global *g, uint64_t epoch, struct json_object
 }
 
 /* Returns whether the rows would raise the number of firing alerts above firing_max. */
-static bool is_beyond(const struct fake_global *g, struct json_object *rows)
+static bool exceeds_firing_max(const struct fake_global *g, struct json_object *rows)
 {
     size_t n = 0;
 
@@ -148,7 +148,8 @@ static void check_cover(struct json_object *rows, struct json_object *voids, uin
 
 /* Updates the cursor and the live window by the lane rules in docs/formats/federation.md. Returns
  * false if the batch must be rejected with need_base. */
-static bool place(struct fake_global *g, bool live, bool start, uint64_t from, uint64_t to)
+static bool advance_position(struct fake_global *g, bool live, bool start, uint64_t from,
+                             uint64_t to)
 {
     if (from <= g->cursor + 1) {
         g->cursor = to > g->cursor ? to : g->cursor;
@@ -201,7 +202,7 @@ static int on_batch(struct fake_global *g, struct json_object *o, int64_t now_ms
         buf_add_str(b, STR("{\"error\":\"too_large\"}"));
         return 413;
     }
-    if (g->firing_max != 0 && is_beyond(g, rows)) {
+    if (g->firing_max != 0 && exceeds_firing_max(g, rows)) {
         buf_add_str(b, STR("{\"error\":\"too_many_members\"}"));
         return 503;
     }
@@ -223,7 +224,7 @@ static int on_batch(struct fake_global *g, struct json_object *o, int64_t now_ms
         apply_rows(g, epoch, rows);
         return 0;
     }
-    if (!place(g, live, start, from, to)) {
+    if (!advance_position(g, live, start, from, to)) {
         g->need_bases++;
         buf_add_str(b, STR("{\"error\":\"need_base\","));
         add_position(g, b);
@@ -291,8 +292,8 @@ static void add_have(const struct fake_global *g, uint64_t bucket, struct buf *b
 
 static int on_digest(struct fake_global *g, struct json_object *o, struct buf *b)
 {
-    uint64_t ours[256] = {0};
-    struct json_object *theirs = NULL;
+    uint64_t expected[256] = {0};
+    struct json_object *received = NULL;
     size_t differ = 0;
 
     g->digests++;
@@ -304,16 +305,16 @@ static int on_digest(struct fake_global *g, struct json_object *o, struct buf *b
         const struct fake_register *r = &g->registers[i];
 
         if (r->firing)
-            ours[r->fp % 256] += hash_mix(r->fp, r->seq);
+            expected[r->fp % 256] += hash_mix(r->fp, r->seq);
     }
-    assert_int_equal(json_get_array(o, "buckets", &theirs, NULL), 0);
-    assert_int_equal(json_object_array_length(theirs), 256);
+    assert_int_equal(json_get_array(o, "buckets", &received, NULL), 0);
+    assert_int_equal(json_object_array_length(received), 256);
     buf_add_str(b, STR("{\"v\":1,\"match\":false,\"have\":{"));
     for (size_t i = 0; i < 256 && differ < 16; i++) {
         uint64_t v;
 
-        assert_true(str_to_hex_u64(json_str(json_object_array_get_idx(theirs, i)), &v));
-        if (v == ours[i])
+        assert_true(str_to_hex_u64(json_str(json_object_array_get_idx(received, i)), &v));
+        if (v == expected[i])
             continue;
         if (differ++ > 0)
             buf_add_char(b, ',');
@@ -351,7 +352,8 @@ static int on_poll(struct fake_global *g, const char *url, struct buf *b)
     return 200;
 }
 
-static int answer(struct fake_global *g, const struct driver_send *s, int64_t now_ms, struct buf *b)
+static int handle_request(struct fake_global *g, const struct driver_send *s, int64_t now_ms,
+                          struct buf *b)
 {
     const char *path = strstr(s->url.p, "/federation/v1/");
     struct json_object *o = NULL;
@@ -408,7 +410,7 @@ static bool serve_one(struct fake_global *g, struct driver *d, const struct driv
     else if (g->mood == FAKE_DEAF || held)
         del.outcome = SEND_AMBIGUOUS;
     else
-        del.status = answer(g, s, d->now.mono_ms, &b);
+        del.status = handle_request(g, s, d->now.mono_ms, &b);
     if (g->mood == FAKE_MUTE)
         del.outcome = SEND_AMBIGUOUS;
     if (g->mood == FAKE_HANGING) {

@@ -11,7 +11,7 @@ struct gossip_net_conn {
     int node[2]; /* The dialing node and the listening node. */
     uint64_t id[2];
     int64_t last_ms[2]; /* Last delivery time at each end, which keeps the data in order. */
-    bool over;
+    bool closed;
 };
 
 struct delivery {
@@ -68,7 +68,7 @@ static struct delivery *post(struct gossip_net *net, int kind, int from, int to,
     return d;
 }
 
-static int64_t arrives(struct gossip_net *net)
+static int64_t arrival_time(struct gossip_net *net)
 {
     return net->now.mono_ms + rand_between(&net->rand, net->latency_min_ms, net->latency_max_ms);
 }
@@ -76,7 +76,7 @@ static int64_t arrives(struct gossip_net *net)
 static void post_conn(struct gossip_net *net, int kind, size_t conn, int end, struct str bytes)
 {
     struct gossip_net_conn *c = &net->conns[conn];
-    int64_t at = max_i64(arrives(net), c->last_ms[end]);
+    int64_t at = max_i64(arrival_time(net), c->last_ms[end]);
     struct delivery *d = post(net, kind, c->node[!end], c->node[end], bytes, at);
 
     c->last_ms[end] = at;
@@ -128,7 +128,7 @@ static void conn_op(struct gossip_net *net, int node, const struct gossip_conn_o
     post_conn(net, CLOSED, conn, !end, op->what == GOSSIP_CONN_DROP ? STR("reset") : STR_EMPTY);
 }
 
-static bool really_alive(const struct gossip_net *net, int i)
+static bool is_running(const struct gossip_net *net, int i)
 {
     return net->v[i].up && !net->v[i].paused;
 }
@@ -149,7 +149,7 @@ static void on_event(struct gossip_net *net, int node, const struct gossip_event
         if (net->first_death_ms == 0)
             net->first_death_ms = net->now.mono_ms;
         net->last_death_ms = net->now.mono_ms;
-        if (e->peer.state == GOSSIP_DEAD && really_alive(net, node_named(e->peer.name)) &&
+        if (e->peer.state == GOSSIP_DEAD && is_running(net, node_named(e->peer.name)) &&
             reach(net, node, node_named(e->peer.name)))
             net->false_deaths++;
         break;
@@ -200,7 +200,7 @@ void gossip_net_carry_out(struct gossip_net *net, int node, const struct gossip_
         if (rand_chance(&net->rand, net->loss_per_10000) || !reach(net, node, to) ||
             net->v[node].deaf_udp || net->v[to].deaf_udp)
             continue;
-        (void)post(net, PACKET, node, to, out->packets[i].bytes, arrives(net));
+        (void)post(net, PACKET, node, to, out->packets[i].bytes, arrival_time(net));
     }
     for (size_t i = 0; i < out->ops_n; i++)
         conn_op(net, node, &out->ops[i]);
@@ -225,7 +225,7 @@ static void deliver(struct gossip_net *net, struct delivery *d)
         return;
     }
     gossip_output_init(&out, net->arena);
-    if (!reach(net, d->from, d->to) || (c != NULL && c->over)) {
+    if (!reach(net, d->from, d->to) || (c != NULL && c->closed)) {
         free(d);
         return;
     }
@@ -255,7 +255,7 @@ static void deliver(struct gossip_net *net, struct delivery *d)
         break;
     case CLOSED:
         gossip_conn_closed(to->g, net->now, c->id[d->end], bytes, &out);
-        c->over = true;
+        c->closed = true;
         break;
     }
     gossip_net_carry_out(net, d->to, &out);
@@ -266,7 +266,7 @@ static int64_t node_next_ms(const struct gossip_net *net, int i)
 {
     const struct gossip_node *v = &net->v[i];
 
-    if (!really_alive(net, i))
+    if (!is_running(net, i))
         return TIME_NEVER;
     return v->discovery == NULL ? gossip_next_ms(v->g)
                                 : min_i64(gossip_next_ms(v->g), discovery_next_ms(v->discovery));
@@ -422,7 +422,7 @@ unsigned gossip_net_strangers(const struct gossip_net *net)
 
     for (int a = 0; a < net->n; a++)
         for (int b = 0; b < net->n; b++)
-            if (really_alive(net, a) && really_alive(net, b) && reach(net, a, b) &&
+            if (is_running(net, a) && is_running(net, b) && reach(net, a, b) &&
                 !gossip_net_sees(net, a, b, GOSSIP_ALIVE))
                 n++;
     return n;
@@ -433,7 +433,7 @@ unsigned gossip_net_believers(const struct gossip_net *net, int i)
     unsigned n = 0;
 
     for (int a = 0; a < net->n; a++)
-        if (a != i && really_alive(net, a) &&
+        if (a != i && is_running(net, a) &&
             (gossip_net_sees(net, a, i, GOSSIP_ALIVE) ||
              gossip_net_sees(net, a, i, GOSSIP_SUSPECT)))
             n++;

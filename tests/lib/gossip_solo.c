@@ -15,7 +15,7 @@ struct gossip_options options(void)
         .name = STR("me"), .address = address_of(1), .meta = STR(GOSSIP_OURS), .seed = 4};
 }
 
-static void say_state(struct buf *b, const struct gossip_peer *peer, void *arg)
+static void write_local_state(struct buf *b, const struct gossip_peer *peer, void *arg)
 {
     (void)arg;
     buf_add_str(b, peer != NULL && peer->ours ? STR("for ours") : STR("for all"));
@@ -27,7 +27,7 @@ struct solo *solo_with(struct gossip_options o)
 
     s->now.mono_ms = T0;
     s->arena = arena_new(0);
-    o.local_state = say_state;
+    o.local_state = write_local_state;
     s->g = gossip_new(&o, s->now);
     gossip_output_init(&s->out, s->arena);
     return s;

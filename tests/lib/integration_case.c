@@ -11,7 +11,7 @@
 
 /* Returns whether the integration exists only in tocsin. The others are loaded as in an
  * Alertmanager file, without tocsin's extensions. */
-static bool is_own(const char *kind)
+static bool is_tocsin_only(const char *kind)
 {
     size_t n;
     const struct integration *const *all = integrations_all(&n);
@@ -30,8 +30,10 @@ static void load(struct integration_case *c, const char *kind, const char *entry
         arena_fmt(c->arena, "global: %s\nreceivers: [{name: team, %s_configs: [%s]}]\n",
                   global != NULL ? global : "{}", kind, entry);
     struct config_report report;
-    struct config_loader l = {
-        .arena = c->arena, .mistakes = &report.mistakes, .own = is_own(kind), .global = &c->global};
+    struct config_loader l = {.arena = c->arena,
+                              .mistakes = &report.mistakes,
+                              .own = is_tocsin_only(kind),
+                              .global = &c->global};
     struct yaml_node *root;
 
     config_report_init(&report, STR("am.yml"));
@@ -209,7 +211,8 @@ struct str case_body(const struct integration_case *c)
     return c->send.body;
 }
 
-static struct judgement judge(struct integration_case *c, const struct engine_delivery *d)
+static struct judgement classify_delivery(struct integration_case *c,
+                                          const struct engine_delivery *d)
 {
     struct engine_send next;
     struct judgement j = integration_judge(c->to->integration, &c->call, d, &next);
@@ -222,16 +225,16 @@ static struct judgement judge(struct integration_case *c, const struct engine_de
 struct judgement case_answer(struct integration_case *c, int status, const char *content_type,
                              const char *body)
 {
-    return judge(c, &(struct engine_delivery){.outcome = SEND_ANSWERED,
-                                              .status = status,
-                                              .content_type = str_from(content_type),
-                                              .body = str_from(body),
-                                              .retry_after_ms = -1});
+    return classify_delivery(c, &(struct engine_delivery){.outcome = SEND_ANSWERED,
+                                                          .status = status,
+                                                          .content_type = str_from(content_type),
+                                                          .body = str_from(body),
+                                                          .retry_after_ms = -1});
 }
 
 struct judgement case_lost(struct integration_case *c)
 {
-    return judge(c, &(struct engine_delivery){.outcome = SEND_NOT_SENT,
-                                              .retry_after_ms = -1,
-                                              .error = STR("connection refused")});
+    return classify_delivery(c, &(struct engine_delivery){.outcome = SEND_NOT_SENT,
+                                                          .retry_after_ms = -1,
+                                                          .error = STR("connection refused")});
 }

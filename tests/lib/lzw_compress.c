@@ -10,7 +10,7 @@ struct packer {
     struct buf *out;
     uint32_t bits;
     unsigned bits_n, width;
-    uint32_t high, over;
+    uint32_t high, width_limit;
     uint16_t (*next)[256]; /* Maps [code][byte] to the code of the extended sequence, or 0. */
 };
 
@@ -25,7 +25,7 @@ static void reset(struct packer *p)
 {
     p->width = 9;
     p->high = END;
-    p->over = 512;
+    p->width_limit = 512;
     memset(p->next, 0, sizeof(*p->next) * (FULL + 1));
 }
 
@@ -34,9 +34,9 @@ static void reset(struct packer *p)
 static bool count(struct packer *p)
 {
     p->high++;
-    if (p->high == p->over) {
+    if (p->high == p->width_limit) {
         p->width++;
-        p->over *= 2;
+        p->width_limit *= 2;
     }
     if (p->high != FULL)
         return true;

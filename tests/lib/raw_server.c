@@ -55,7 +55,7 @@ static bool is_path(const char *head, const char *path)
     return p != NULL && strncmp(p + 1, path, n) == 0 && (p[n + 1] == ' ' || p[n + 1] == '?');
 }
 
-static bool answer_by_fn(struct conn *c, const char *head, size_t n)
+static bool respond_with_handler(struct conn *c, const char *head, size_t n)
 {
     struct buf b;
     bool done;
@@ -70,13 +70,13 @@ static bool answer_by_fn(struct conn *c, const char *head, size_t n)
 }
 
 /* Responds to one request. Returns false if the connection was closed. */
-static bool answer(struct conn *c, const char *head, size_t n)
+static bool respond(struct conn *c, const char *head, size_t n)
 {
     static const char big[KIB(100)];
 
     c->requests++;
     c->server->requests++;
-    if (answer_by_fn(c, head, n))
+    if (respond_with_handler(c, head, n))
         return true;
     if (is_path(head, "/hang"))
         return true;
@@ -125,7 +125,7 @@ static void on_read(struct bufferevent *bev, void *arg)
             return;
         }
         evbuffer_drain(in, n);
-        alive = answer(c, text, n);
+        alive = respond(c, text, n);
         free(text);
         if (!alive)
             return;

@@ -44,24 +44,24 @@ void assert_body(const struct sending *s, enum case_notice which, const char *wa
     case_free(c);
 }
 
-void assert_mended(struct integration_case *c, const char *words)
+void assert_mended(struct integration_case *c, const char *message)
 {
     assert_int_equal(case_build(c, case_notice(c, CASE_FIRING)), 0);
     assert_true(c->call.ignored.n > 0);
-    assert_true(str_ends(str_from(words), c->call.ignored));
+    assert_true(str_ends(str_from(message), c->call.ignored));
 }
 
-void assert_unbuilt(const struct sending *s, int want, const char *words)
+void assert_unbuilt(const struct sending *s, int want, const char *message)
 {
     struct integration_case *c = begin(s);
 
     if (want == 0) {
-        assert_mended(c, words);
+        assert_mended(c, message);
         case_free(c);
         return;
     }
     assert_int_equal(case_build(c, case_notice(c, CASE_FIRING)), want);
-    assert_string_equal(c->err.text, words);
+    assert_string_equal(c->err.text, message);
     case_free(c);
 }
 
@@ -123,8 +123,8 @@ void assert_answers(const struct sending *s, const struct answer_row *v, size_t 
     }
 }
 
-static void assert_usual_refusal(const struct sending *s, const char *before,
-                                 const struct answer_row *usual)
+static void assert_default_error_response(const struct sending *s, const char *before,
+                                          const struct answer_row *usual)
 {
     struct answer_row row = *usual;
     char error[200];
@@ -153,7 +153,7 @@ void assert_usual_refusals(const struct sending *s, const char *before)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-        assert_usual_refusal(s, before, &rows[i]);
+        assert_default_error_response(s, before, &rows[i]);
 }
 
 void assert_usual_answers(const struct sending *s, const char *before)
@@ -305,7 +305,7 @@ static struct str hostile(size_t i, struct arena *a)
 
 /* Returns a notice with one alert that has `text` in its label values, its annotation and the name
  * of one label. */
-static const struct notice *notice_saying(struct integration_case *c, struct str text)
+static const struct notice *notice_with_text(struct integration_case *c, struct str text)
 {
     struct arena *a = c->arena;
     struct notice *n = ARENA_NEW(a, struct notice);
@@ -410,7 +410,7 @@ void assert_unbroken(const struct sending *s, struct str (*shown)(struct str tex
     struct json_object *want, *got;
     bool names_are_keys;
 
-    build(c, notice_saying(c, STR(HARMLESS)));
+    build(c, notice_with_text(c, STR(HARMLESS)));
     harmless = integration_copy_send(&c->send, c->arena);
     names_are_keys = str_contains(harmless.body, STR("\"zz" HARMLESS "\":"));
     want = parsed(harmless.body);
@@ -419,7 +419,7 @@ void assert_unbroken(const struct sending *s, struct str (*shown)(struct str tex
 
         if (names_are_keys && str_find_char(text, '\0') < text.n)
             continue; /* json_parse rejects NUL in a key. */
-        build(c, notice_saying(c, text));
+        build(c, notice_with_text(c, text));
         assert_true(str_eq(c->send.url, harmless.url));
         for (size_t k = 0; k < ENGINE_SEND_HEADERS_MAX && harmless.headers[k].name != NULL; k++)
             assert_true(str_eq(c->send.headers[k].value, harmless.headers[k].value));

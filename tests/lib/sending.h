@@ -30,11 +30,11 @@ void assert_body(const struct sending *s, enum case_notice which, const char *wa
 #define NOPE \
     "template: :1:3: executing \"\" at <.Nope>: can't evaluate field Nope in type *template.Data"
 /* Asserts that a request is built despite a template error, and that the error is recorded as
- * ignored. `words` must end with the recorded message. */
-void assert_mended(struct integration_case *c, const char *words);
-/* Asserts that building the request fails with the error code `want` and the message `words`. If
+ * ignored. `message` must end with the recorded message. */
+void assert_mended(struct integration_case *c, const char *message);
+/* Asserts that building the request fails with the error code `want` and the text `message`. If
  * `want` is 0, behaves like assert_mended instead. */
-void assert_unbuilt(const struct sending *s, int want, const char *words);
+void assert_unbuilt(const struct sending *s, int want, const char *message);
 
 struct answer_row {
     int status;

@@ -46,7 +46,7 @@ static void session_free(struct session *s)
     free(s);
 }
 
-static void use(struct session *s, struct bufferevent *bev)
+static void attach_bufferevent(struct session *s, struct bufferevent *bev)
 {
     assert(bev != NULL);
     s->bev = bev;
@@ -108,7 +108,7 @@ static void on_line(struct session *s, const char *line)
 
 /* Handles STARTTLS and returns true if TLS was started. Writes the reply directly to the socket,
  * because data in the old bufferevent is lost when that is freed. */
-static bool begins_tls(struct session *s, const char *line)
+static bool handle_starttls(struct session *s, const char *line)
 {
     const char *text = answer_to(s->server, line);
     struct bufferevent *old = s->bev;
@@ -120,7 +120,7 @@ static bool begins_tls(struct session *s, const char *line)
     buf_add_fmt(&s->server->seen, "clear: STARTTLS\n");
     if (dprintf(fd, "%s\r\n", text) < 0)
         return false;
-    use(s, tls_on(s, dup(fd)));
+    attach_bufferevent(s, tls_on(s, dup(fd)));
     s->encrypted = true;
     bufferevent_free(old);
     return true;
@@ -133,7 +133,7 @@ static void on_read(struct bufferevent *bev, void *arg)
 
     while (!s->closing && s->bev == bev &&
            (line = evbuffer_readln(bufferevent_get_input(bev), NULL, EVBUFFER_EOL_CRLF)) != NULL) {
-        if (!begins_tls(s, line))
+        if (!handle_starttls(s, line))
             on_line(s, line);
         free(line);
     }
@@ -166,8 +166,9 @@ static void on_accept(struct evconnlistener *listener, evutil_socket_t fd, struc
     s->server = server;
     s->encrypted = server->implicit;
     TAILQ_INSERT_TAIL(&server->sessions, s, link);
-    use(s, server->implicit ? tls_on(s, fd)
-                            : bufferevent_socket_new(server->base, fd, BEV_OPT_CLOSE_ON_FREE));
+    attach_bufferevent(s, server->implicit
+                              ? tls_on(s, fd)
+                              : bufferevent_socket_new(server->base, fd, BEV_OPT_CLOSE_ON_FREE));
     answer(s, "");
 }
 

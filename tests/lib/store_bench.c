@@ -31,7 +31,7 @@ static void on_row(uint32_t kind, struct str key, struct str value, void *arg)
         .kind = kind, .key = xstrndup(key.p, key.n), .value = xstrndup(value.p, value.n)};
 }
 
-static void forget_rows(struct store_bench *b)
+static void free_rows(struct store_bench *b)
 {
     VEC_EACH (b, struct store_bench_row, row) {
         free(row->key);
@@ -51,7 +51,7 @@ int store_bench_try_open(struct store_bench *b, struct err *err)
 {
     int rc;
 
-    forget_rows(b);
+    free_rows(b);
     for (size_t i = 0; i < STORE_BENCH_TXNS; i++)
         b->result[i] = 1;
     b->reported = 0;
@@ -96,7 +96,7 @@ void store_bench_to_schema_1(const struct store_bench *b)
 void store_bench_clear(struct store_bench *b)
 {
     (void)store_bench_close(b);
-    forget_rows(b);
+    free_rows(b);
     folder_remove(b->folder);
 }
 

@@ -12,8 +12,8 @@
 
 /* Reports layers that start more than a year from now. A typo such as 2062 for 2026 leaves the
  * layer empty, so its pages fall to the next step of the policy. */
-static void check_years(const struct schedule *s, int64_t from, struct interval_zones zones,
-                        struct mistakes *ret)
+static void check_distant_starts(const struct schedule *s, int64_t from,
+                                 struct interval_zones zones, struct mistakes *ret)
 {
     for (size_t i = 0; i < s->layers_n; i++) {
         const struct schedule_layer *l = &s->layers[i];
@@ -34,8 +34,8 @@ static void check_years(const struct schedule *s, int64_t from, struct interval_
 }
 
 /* Reports layers that start at a local time that is skipped when daylight saving time begins. */
-static void check_starts(const struct schedule *s, struct interval_zones zones,
-                         struct mistakes *ret)
+static void check_skipped_starts(const struct schedule *s, struct interval_zones zones,
+                                 struct mistakes *ret)
 {
     for (size_t i = 0; i < s->layers_n; i++) {
         const struct schedule_layer *l = &s->layers[i];
@@ -58,7 +58,7 @@ static void check_starts(const struct schedule *s, struct interval_zones zones,
  * typically happens when day and night shifts are written as two 12-hour layers that start at 06:00
  * and 18:00. A layer that starts more than one turn later is an intended replacement and is not
  * reported. */
-static void check_hidden(const struct schedule *s, size_t layer, struct mistakes *ret)
+static void check_shadowed_layer(const struct schedule *s, size_t layer, struct mistakes *ret)
 {
     const struct schedule_layer *l = &s->layers[layer];
 
@@ -79,20 +79,20 @@ static void check_hidden(const struct schedule *s, size_t layer, struct mistakes
 /* Reports users whose turns always fall outside the layer's time intervals. The rotation also
  * advances outside those intervals. For example, if seven users rotate daily in a weekday-only
  * layer, the turns of two of them always fall on the weekend. */
-static void check_turns(const struct schedule *s, const struct schedule_layer *l, int64_t from,
-                        struct interval_zones zones, struct mistakes *ret)
+static void check_never_on_call(const struct schedule *s, const struct schedule_layer *l,
+                                int64_t from, struct interval_zones zones, struct mistakes *ret)
 {
-    struct schedule alone = *s;
+    struct schedule single_layer = *s;
     int64_t end = from + YEAR_MS;
     struct buf never CLEARED = BUF_EMPTY;
     bool *seen = xcalloc(l->people_n, sizeof(*seen));
     size_t left = l->people_n;
 
-    alone.layers = l;
-    alone.layers_n = 1;
+    single_layer.layers = l;
+    single_layer.layers_n = 1;
     while (from < end && left > 0) {
         struct shift shift =
-            schedule_shift(&alone, (struct schedule_overrides){0}, from, end, zones);
+            schedule_shift(&single_layer, (struct schedule_overrides){0}, from, end, zones);
 
         for (size_t i = 0; i < l->people_n; i++) {
             left -= !seen[i] && l->people[i] == shift.person;
@@ -129,8 +129,8 @@ static struct gaps schedule_gaps(const struct schedule *s, int64_t from,
     return ret;
 }
 
-static void tell_gaps(const struct team *t, const struct gaps *gaps, const struct schedule *s,
-                      struct interval_zones zones, struct mistakes *ret)
+static void report_gaps(const struct team *t, const struct gaps *gaps, const struct schedule *s,
+                        struct interval_zones zones, struct mistakes *ret)
 {
     struct arena *a = arena_new(0);
     struct buf b CLEARED = BUF_EMPTY;
@@ -168,14 +168,14 @@ static void check_team(const struct global_config *c, const struct team *t,
     reach_add_policy(&r, t);
     gaps = reach_gaps(&r, c, by_schedule);
     if (gaps.n > 0)
-        tell_gaps(t, &gaps, r.schedules.v[0], zones, ret);
+        report_gaps(t, &gaps, r.schedules.v[0], zones, ret);
     VEC_CLEAR(&gaps);
     reach_clear(&r);
 }
 
 /* Reports a policy whose last step cannot wake anyone. Each policy is checked only once, for the
  * first team that uses it. */
-static void check_end(const struct team *t, bool *checked, struct mistakes *ret)
+static void check_last_step(const struct team *t, bool *checked, struct mistakes *ret)
 {
     const struct policy *p = t->policy;
     struct reach r = {.always = false};
@@ -199,21 +199,21 @@ void coverage_check(const struct global_config *c, int64_t from_wall_ms,
     bool *checked = xcalloc(c->policies_n, sizeof(*checked));
 
     for (size_t i = 0; i < c->schedules_n; i++) {
-        check_years(&c->schedules[i], from_wall_ms, zones, ret);
-        check_starts(&c->schedules[i], zones, ret);
+        check_distant_starts(&c->schedules[i], from_wall_ms, zones, ret);
+        check_skipped_starts(&c->schedules[i], zones, ret);
         for (size_t k = 0; k < c->schedules[i].layers_n; k++) {
             const struct schedule_layer *l = &c->schedules[i].layers[k];
 
-            check_hidden(&c->schedules[i], k, ret);
+            check_shadowed_layer(&c->schedules[i], k, ret);
             if (l->only.n > 0 && l->people_n > 1 &&
                 (int64_t)l->people_n * l->every_ms <= YEAR_MS / 7)
-                check_turns(&c->schedules[i], l, from_wall_ms, zones, ret);
+                check_never_on_call(&c->schedules[i], l, from_wall_ms, zones, ret);
         }
         gaps[i] = schedule_gaps(&c->schedules[i], from_wall_ms, zones);
     }
     for (size_t i = 0; i < c->teams_n; i++) {
         check_team(c, &c->teams[i], gaps, zones, ret);
-        check_end(&c->teams[i], checked, ret);
+        check_last_step(&c->teams[i], checked, ret);
     }
     for (size_t i = 0; i < c->schedules_n; i++)
         VEC_CLEAR(&gaps[i]);

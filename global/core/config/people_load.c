@@ -277,8 +277,8 @@ struct zone_check {
 
 static void check_zone(const struct zone_check *c, struct str zone, int line)
 {
-    struct interval own = {.location = zone, .line = line};
-    struct named_interval named = {.v = &own, .n = 1};
+    struct interval interval = {.location = zone, .line = line};
+    struct named_interval named = {.v = &interval, .n = 1};
 
     if (zone.n > 0)
         intervals_check_locations(c->l, &(struct named_intervals){&named, 1}, c->known, c->arg);

@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 
-static int cmp(const void *pa, const void *pb)
+static int cmp_login(const void *pa, const void *pb)
 {
     const struct team_login *a = pa, *b = pb;
     int c = str_cmp(a->login, b->login);
@@ -53,7 +53,7 @@ void authority_load(struct global_loader *l)
         }
     }
     if (n > 1)
-        qsort(v, n, sizeof(*v), cmp);
+        qsort(v, n, sizeof(*v), cmp_login);
     c->logins = v;
     if (n > 0 && c->root != NULL && c->root->members.n == 0)
         config_warn(&l->base, c->root->line,
@@ -61,7 +61,7 @@ void authority_load(struct global_loader *l)
 }
 
 /* Returns the index of the login's first entry, or the index at which it would be inserted. */
-static size_t find(const struct global_config *c, struct str login)
+static size_t lower_bound(const struct global_config *c, struct str login)
 {
     size_t low = 0, high = c->logins_n;
 
@@ -83,7 +83,7 @@ static bool is_listed(const struct global_config *c, size_t at, struct str login
 
 bool authority_over(const struct global_config *c, struct str login, const struct team *t)
 {
-    size_t first = find(c, login);
+    size_t first = lower_bound(c, login);
 
     if (!is_listed(c, first, login))
         return c->root->members.n == 0;
@@ -99,7 +99,7 @@ bool authority_over(const struct global_config *c, struct str login, const struc
 const bool *authority_teams(const struct global_config *c, struct str login, struct arena *a)
 {
     bool *v = ARENA_ARRAY(a, bool, c->teams_n);
-    size_t first = find(c, login);
+    size_t first = lower_bound(c, login);
 
     v[c->root->index] = c->root->members.n == 0 && !is_listed(c, first, login);
     for (size_t i = first; is_listed(c, i, login); i++)

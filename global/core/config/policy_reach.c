@@ -91,7 +91,7 @@ void reach_clear(struct reach *r)
 /* ---- coverage gaps ---- */
 
 /* Returns the intersection of two lists of gaps, and frees `a`. */
-static struct gaps common(struct gaps a, const struct gaps *b)
+static struct gaps intersect_gaps(struct gaps a, const struct gaps *b)
 {
     struct gaps ret = {0};
 
@@ -119,7 +119,7 @@ struct gaps reach_gaps(const struct reach *r, const struct global_config *c,
         const struct gaps *of = &by_schedule[r->schedules.v[i] - c->schedules];
 
         if (i > 0)
-            ret = common(ret, of);
+            ret = intersect_gaps(ret, of);
         for (size_t k = 0; i == 0 && k < of->n; k++)
             *VEC_PUSH(&ret) = of->v[k];
     }

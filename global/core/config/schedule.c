@@ -6,8 +6,9 @@
 
 /* Returns the person whose turn it is in the layer, or NULL before the first turn. Lowers *until to
  * the time of the next handoff. */
-static const struct person *turn(const struct schedule *s, const struct schedule_layer *l,
-                                 int64_t wall_ms, struct interval_zones zones, int64_t *until)
+static const struct person *person_in_rotation(const struct schedule *s,
+                                               const struct schedule_layer *l, int64_t wall_ms,
+                                               struct interval_zones zones, int64_t *until)
 {
     int64_t local_ms = wall_ms + interval_offset_ms(s->time_zone, wall_ms, zones);
     int64_t turns = (local_ms - l->start_local_ms) / l->every_ms, next;
@@ -33,33 +34,34 @@ static const struct person *layer_at(const struct schedule *s, const struct sche
         if (!named_interval_contains(&l->only, wall_ms, zones))
             return NULL;
     }
-    return turn(s, l, wall_ms, zones, until);
+    return person_in_rotation(s, l, wall_ms, zones, until);
 }
 
 /* ---- overrides ---- */
 
-static const struct person * override(const struct person *who, const struct schedule_override *o)
+static const struct person *apply_override(const struct person *who,
+                                           const struct schedule_override *o)
 {
     if (o->instead_of == NULL || who == o->instead_of)
         return o->person;
     return o->swap && who == o->person ? o->instead_of : who;
 }
 
-static bool holds(const struct schedule_override *o, int64_t wall_ms)
+static bool override_is_active(const struct schedule_override *o, int64_t wall_ms)
 {
     return o->starts_wall_ms <= wall_ms && wall_ms < o->ends_wall_ms;
 }
 
 /* Returns whether the override at index `at` repeats an earlier active swap between the same two
  * people. A user who enters a swap twice does not want to undo it. */
-static bool is_repeated(struct schedule_overrides o, size_t at, int64_t wall_ms)
+static bool is_repeated_swap(struct schedule_overrides o, size_t at, int64_t wall_ms)
 {
     const struct schedule_override *v = &o.v[at];
 
     for (size_t i = 0; v->swap && i < at; i++) {
         const struct schedule_override *w = &o.v[i];
 
-        if (w->swap && holds(w, wall_ms) &&
+        if (w->swap && override_is_active(w, wall_ms) &&
             ((w->person == v->person && w->instead_of == v->instead_of) ||
              (w->person == v->instead_of && w->instead_of == v->person)))
             return true;
@@ -80,8 +82,8 @@ struct shift schedule_at(const struct schedule *s, struct schedule_overrides o, 
 
         if (v->ends_wall_ms <= wall_ms)
             continue;
-        if (holds(v, wall_ms) && !is_repeated(o, i, wall_ms))
-            ret.person = override(ret.person, v);
+        if (override_is_active(v, wall_ms) && !is_repeated_swap(o, i, wall_ms))
+            ret.person = apply_override(ret.person, v);
         ret.until_wall_ms = min_i64(
             ret.until_wall_ms, v->starts_wall_ms > wall_ms ? v->starts_wall_ms : v->ends_wall_ms);
     }

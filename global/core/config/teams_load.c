@@ -106,7 +106,7 @@ static void check_team(struct global_loader *l, struct team *t)
 /* Attaches a team with an invalid parent to root, so that the other teams can still be validated.
  * Checks that depend on the team's real position are skipped, because they would only report
  * follow-on errors. */
-static void misplace(struct global_loader *l, struct team *t)
+static void attach_to_root(struct global_loader *l, struct team *t)
 {
     t->parent = l->c->root;
     l->misplaced[t->index] = true;
@@ -121,14 +121,14 @@ static void link_parent(struct global_loader *l, struct team *t)
     t->parent = global_config_find_team(l->c, parent);
     if (t->parent != NULL)
         return;
-    misplace(l, t);
+    attach_to_root(l, t);
     /* A missing root team is reported only once, by teams_check. */
     if (!str_eq(parent, STR(TEAM_ROOT)))
         config_mistake(&l->base, t->line, "team \"" STR_FMT "\": undefined parent \"" STR_FMT "\"",
                        STR_ARG(str_sub(t->name, 0, 70)), STR_ARG(str_sub(parent, 0, 70)));
 }
 
-static void open_circle(struct global_loader *l, struct team *t)
+static void break_cycle(struct global_loader *l, struct team *t)
 {
     const struct team *up = t->parent;
 
@@ -137,7 +137,7 @@ static void open_circle(struct global_loader *l, struct team *t)
     if (up != t)
         return;
     config_mistake(&l->base, t->line, "team \"" STR_FMT "\" is above itself", STR_ARG(t->name));
-    misplace(l, t);
+    attach_to_root(l, t);
 }
 
 static void set_depth(struct global_loader *l, struct team *t)
@@ -149,7 +149,7 @@ static void set_depth(struct global_loader *l, struct team *t)
         config_mistake(&l->base, t->line,
                        "team \"" STR_FMT "\" is more than %d deep, or those above it form a circle",
                        STR_ARG(t->name), TEAM_DEPTH_MAX);
-        misplace(l, t);
+        attach_to_root(l, t);
         t->depth = 1;
         return;
     }
@@ -179,7 +179,7 @@ static void sort_by_depth(struct global_loader *l)
 
 /* Propagates escalation policies down the team tree. Visits parents first, so that a parent's
  * policy is known before its children inherit it. */
-static void inherit(struct global_loader *l)
+static void inherit_policies(struct global_loader *l)
 {
     for (size_t i = l->c->teams_n; i-- > 0;) {
         struct team *t = &l->teams[l->c->deepest_first[i]->index];
@@ -197,7 +197,7 @@ static void inherit(struct global_loader *l)
 
 /* Returns whether the team or an ancestor defines the role. It does not matter whether the role's
  * holder exists, because an undefined holder is reported separately. */
-static bool role_is_given(const struct team *t, struct str role)
+static bool role_is_defined(const struct team *t, struct str role)
 {
     for (; t != NULL; t = t->parent) {
         for (size_t i = 0; i < t->roles_n; i++) {
@@ -220,7 +220,7 @@ static void check_step(struct global_loader *l, const struct team *t, size_t ste
                            "team root uses escalation policy \"" STR_FMT
                            "\", whose step %zu goes to the parent, but root has none",
                            STR_ARG(t->policy->name), step + 1);
-        if (target->kind == TARGET_ROLE && !role_is_given(t, target->role))
+        if (target->kind == TARGET_ROLE && !role_is_defined(t, target->role))
             config_mistake(&l->base, t->line,
                            "team \"" STR_FMT "\" and those above it have no role \"" STR_FMT
                            "\", which step %zu of its escalation policy \"" STR_FMT "\" pages",
@@ -266,14 +266,14 @@ void teams_check(struct global_loader *l, int line)
     for (size_t i = 0; i < n; i++)
         link_parent(l, &l->teams[i]);
     for (size_t i = 0; i < n; i++)
-        open_circle(l, &l->teams[i]);
+        break_cycle(l, &l->teams[i]);
     if (l->c->root == NULL)
         return;
     for (size_t i = 0; i < n; i++)
         set_depth(l, &l->teams[i]);
     sort_by_depth(l);
     authority_load(l);
-    inherit(l);
+    inherit_policies(l);
     check_policies(l);
     teams_check_ties(l);
 }

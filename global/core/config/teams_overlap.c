@@ -3,8 +3,8 @@
 #include "common/core/model/matcher_disjoint.h"
 #include "global/core/config/sections.h"
 
-static bool apart(const struct team *a, const struct matcher_forms *fa, const struct team *b,
-                  const struct matcher_forms *fb)
+static bool teams_are_disjoint(const struct team *a, const struct matcher_forms *fa,
+                               const struct team *b, const struct matcher_forms *fb)
 {
     for (size_t i = 0; i < a->owns.n; i++) {
         for (size_t k = 0; k < b->owns.n; k++) {
@@ -32,7 +32,7 @@ void teams_check_ties(struct global_loader *l)
         for (size_t k = i + 1; k < n && teams[k]->depth == teams[i]->depth; k++) {
             if (!l->misplaced[teams[i]->index] && !l->misplaced[teams[k]->index] &&
                 teams[i]->owns.n > 0 && teams[k]->owns.n > 0 &&
-                !apart(teams[i], forms[i], teams[k], forms[k]))
+                !teams_are_disjoint(teams[i], forms[i], teams[k], forms[k]))
                 config_mistake(&l->base, teams[k]->line,
                                "tie: teams \"" STR_FMT "\" and \"" STR_FMT
                                "\" are equally deep and both could own an alert; let them differ "

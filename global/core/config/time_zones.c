@@ -4,15 +4,15 @@
 #include "common/base/text/time_text.h"
 #include "common/core/template/gotime.h"
 
-#define ZONE_REACH_MS (26 * MS_PER_H) /* Upper limit on any zone's offset from UTC. */
+#define UTC_OFFSET_MAX_MS (26 * MS_PER_H) /* Upper limit on any zone's offset from UTC. */
 
-/* Assumes that the offset changes at most once within ZONE_REACH_MS on either side. For a repeated
- * local time, the first occurrence uses the offset before the change. For a skipped local time, the
- * result is the instant of the change. */
+/* Assumes that the offset changes at most once within UTC_OFFSET_MAX_MS on either side. For a
+ * repeated local time, the first occurrence uses the offset before the change. For a skipped local
+ * time, the result is the instant of the change. */
 int64_t zone_first_shown(struct str zone, int64_t local_ms, struct interval_zones zones)
 {
-    int64_t before_ms = interval_offset_ms(zone, local_ms - ZONE_REACH_MS, zones);
-    int64_t after_ms = interval_offset_ms(zone, local_ms + ZONE_REACH_MS, zones);
+    int64_t before_ms = interval_offset_ms(zone, local_ms - UTC_OFFSET_MAX_MS, zones);
+    int64_t after_ms = interval_offset_ms(zone, local_ms + UTC_OFFSET_MAX_MS, zones);
     int64_t from = local_ms - after_ms, to = local_ms - before_ms;
 
     if (before_ms == after_ms || interval_offset_ms(zone, to, zones) == before_ms)

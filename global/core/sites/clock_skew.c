@@ -54,14 +54,14 @@ int64_t clocks_corrected_ms(const struct global *g)
 }
 
 /* For each live edge, how far its machine's clock is ahead of this machine's clock. */
-struct witnesses {
+struct clock_offsets {
     int64_t *v;
     size_t n, cap;
 };
 
-static struct witnesses find_witnesses(const struct global *g)
+static struct clock_offsets collect_offsets(const struct global *g)
 {
-    struct witnesses w = {0};
+    struct clock_offsets w = {0};
 
     for (const struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
         if (s->clock_known && stream_live(s))
@@ -70,7 +70,7 @@ static struct witnesses find_witnesses(const struct global *g)
     return w;
 }
 
-static size_t agreeing(const struct witnesses *all, int64_t ahead_ms)
+static size_t count_agreeing(const struct clock_offsets *all, int64_t ahead_ms)
 {
     size_t n = llabs(ahead_ms) < CLOCKS_AGREE_MS; /* Count this machine's clock if it agrees. */
 
@@ -81,13 +81,13 @@ static size_t agreeing(const struct witnesses *all, int64_t ahead_ms)
 
 /* Returns how far the majority time is ahead of this machine's clock, or 0 if the two agree. Sets
  * *ret_most to the number of clocks in the majority. */
-static int64_t time_ahead_ms(const struct witnesses *all, size_t *ret_most)
+static int64_t time_ahead_ms(const struct clock_offsets *all, size_t *ret_most)
 {
-    size_t most = agreeing(all, 0);
+    size_t most = count_agreeing(all, 0);
     int64_t ahead = 0;
 
     VEC_EACH (all, const int64_t, other_ms) {
-        size_t n = agreeing(all, *other_ms);
+        size_t n = count_agreeing(all, *other_ms);
 
         if (n > most) {
             most = n;
@@ -100,8 +100,8 @@ static int64_t time_ahead_ms(const struct witnesses *all, size_t *ret_most)
 
 /* Updates the verdict on one clock and raises on_clock when the clock becomes right or wrong.
  * `site` is "" for this node's clock. */
-static void review(struct global *g, enum clock_verdict *verdict, struct str site, struct str node,
-                   int64_t ahead_ms, struct out *out)
+static void update_verdict(struct global *g, enum clock_verdict *verdict, struct str site,
+                           struct str node, int64_t ahead_ms, struct out *out)
 {
     bool wrong = llabs(ahead_ms) >= WRONG_MS;
 
@@ -119,7 +119,7 @@ static int64_t booted_wall_ms(const struct global *g, int64_t corrected_ms)
     return node_now(g).wall_ms - corrected_ms - node_now(g).mono_ms;
 }
 
-static void put(const struct global *g, int64_t corrected_ms, struct out *out)
+static void store_correction(const struct global *g, int64_t corrected_ms, struct out *out)
 {
     struct buf b CLEARED = BUF_EMPTY;
     struct json_writer w = {.out = &b};
@@ -140,9 +140,9 @@ bool clocks_restore(struct global *g, struct json_object *row)
     return true;
 }
 
-static void compare(struct global *g, struct out *out)
+static void compare_clocks(struct global *g, struct out *out)
 {
-    struct witnesses all = find_witnesses(g);
+    struct clock_offsets all = collect_offsets(g);
     size_t most;
     int64_t ahead = time_ahead_ms(&all, &most);
 
@@ -154,15 +154,15 @@ static void compare(struct global *g, struct out *out)
                 ahead == 0 ? "this machine's clock is right again"
                            : "this machine's clock is wrong: the time is what most others say",
                 KV("ahead_ms", -ahead), KV("agree", most), KV("of", all.n + 1));
-        put(g, ahead, out);
+        store_correction(g, ahead, out);
         node_clocks(g)->corrected_ms = ahead;
     }
-    review(g, &node_clocks(g)->verdict, STR_EMPTY, str_from(node_name(g)),
-           -node_clocks(g)->corrected_ms, out);
+    update_verdict(g, &node_clocks(g)->verdict, STR_EMPTY, str_from(node_name(g)),
+                   -node_clocks(g)->corrected_ms, out);
     for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
         if (s->clock_known && stream_live(s))
-            review(g, &s->clock_verdict, str_from(s->site->name), str_from(s->node),
-                   s->clock_ahead_ms - node_clocks(g)->corrected_ms, out);
+            update_verdict(g, &s->clock_verdict, str_from(s->site->name), str_from(s->node),
+                           s->clock_ahead_ms - node_clocks(g)->corrected_ms, out);
     }
     VEC_CLEAR(&all);
 }
@@ -172,7 +172,7 @@ int64_t clocks_run(struct global *g, struct out *out)
     if (stream_first(g) == NULL)
         return TIME_NEVER;
     if (node_now(g).mono_ms >= node_clocks(g)->compare_mono_ms) {
-        compare(g, out);
+        compare_clocks(g, out);
         node_clocks(g)->compare_mono_ms = node_now(g).mono_ms + COMPARE_MS;
     }
     return node_clocks(g)->compare_mono_ms;

@@ -5,7 +5,7 @@
 
 #include <errno.h>
 
-#define MARK "…"
+#define ELLIPSIS "…"
 #define SITE_LABEL "site"
 
 /* Limits on the total size of a row's labels and of its annotations. */
@@ -14,7 +14,7 @@
 
 /* Returns whether a label must be kept when a row has too many labels. Incidents are usually routed
  * and grouped by these labels. */
-static bool label_matters(struct str name)
+static bool label_is_essential(struct str name)
 {
     return str_eq_c(name, "alertname") || str_eq_c(name, "severity") || str_eq_c(name, "team") ||
            str_eq_c(name, "service");
@@ -22,15 +22,15 @@ static bool label_matters(struct str name)
 
 static struct str cut(struct arena *a, struct str s, size_t max, struct member_row_limits *limits)
 {
-    size_t mark = sizeof(MARK) - 1, n;
+    size_t ellipsis_n = sizeof(ELLIPSIS) - 1, n;
 
     if (s.n <= max)
         return s;
     limits->cut++;
-    n = max > mark ? max - mark : 0;
+    n = max > ellipsis_n ? max - ellipsis_n : 0;
     while (n > 0 && ((unsigned char)s.p[n] & 0xC0) == 0x80)
         n--;
-    return arena_fmt(a, STR_FMT MARK, (int)n, s.p);
+    return arena_fmt(a, STR_FMT ELLIPSIS, (int)n, s.p);
 }
 
 struct text_limits {
@@ -39,27 +39,27 @@ struct text_limits {
 
 /* Sorts the labels and limits them to `n_max` pairs and `bytes_max` bytes. If there are too many,
  * keeps the essential labels and then the first of the others by name. */
-static struct labels bounded(struct arena *a, struct label *v, size_t n, struct text_limits max,
-                             struct member_row_limits *limits)
+static struct labels limit_labels(struct arena *a, struct label *v, size_t n,
+                                  struct text_limits max, struct member_row_limits *limits)
 {
     size_t room = max.bytes_max, others, kept = 0;
 
     n = labels_sort(v, n);
     others = max.n_max;
     for (size_t i = 0; i < n; i++)
-        others -= label_matters(v[i].name) && others > 0;
+        others -= label_is_essential(v[i].name) && others > 0;
     for (size_t i = 0; i < n; i++) {
         struct label l = v[i];
 
-        if (!label_matters(l.name)) {
-            if (others == 0 || room < l.name.n + sizeof(MARK)) {
+        if (!label_is_essential(l.name)) {
+            if (others == 0 || room < l.name.n + sizeof(ELLIPSIS)) {
                 limits->cut++;
                 continue;
             }
             others--;
         }
         l.value = cut(a, l.value, max.value_max, limits);
-        if (l.name.n + l.value.n > room && !label_matters(l.name))
+        if (l.name.n + l.value.n > room && !label_is_essential(l.name))
             l.value = cut(a, l.value, room - l.name.n, limits);
         room -= room < l.name.n + l.value.n ? room : l.name.n + l.value.n;
         v[kept++] = l;
@@ -84,7 +84,7 @@ static int read_labels(const struct json_view *o, const char *key, struct arena 
         v[n++] =
             (struct label){.name = cut(a, it->key, MEMBER_NAME_MAX, limits), .value = it->text};
     }
-    *ret = bounded(a, v, n, max, limits);
+    *ret = limit_labels(a, v, n, max, limits);
     return 0;
 }
 
@@ -92,9 +92,9 @@ static int read_labels(const struct json_view *o, const char *key, struct arena 
 static struct labels with_site(struct arena *a, struct labels l, struct str site,
                                struct member_row_limits *limits)
 {
-    struct str said = labels_get(l, STR(SITE_LABEL));
+    struct str reported = labels_get(l, STR(SITE_LABEL));
 
-    if (said.n > 0 && !str_eq(said, site))
+    if (reported.n > 0 && !str_eq(reported, site))
         limits->site_overwritten++;
     return labels_with(a, l, STR(SITE_LABEL), site);
 }

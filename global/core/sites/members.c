@@ -109,7 +109,7 @@ void member_requeue_ended(struct global *g, struct member *m)
     TAILQ_INSERT_TAIL(&node_members(g)->ended, m, ended_link);
 }
 
-static void file_at(struct global *g, struct member *m, struct stream *s)
+static void add_to_stream(struct global *g, struct member *m, struct stream *s)
 {
     m->key = (struct member_key){.stream = s, .fp = m->fp};
     m->stream = s;
@@ -126,7 +126,7 @@ static struct member *member_make(struct global *g, struct stream *s, uint64_t f
 
     m->fp = fp;
     m->orphan_mono_ms = -1;
-    file_at(g, m, s);
+    add_to_stream(g, m, s);
     return m;
 }
 
@@ -286,7 +286,7 @@ struct str member_site(const struct member *m)
 /* Recomputes holds_open for a firing member. A released member stays released until its own stream
  * is live again, because a restart or silence of another stream carries no information about the
  * alert. */
-static void review(struct global *g, struct member *m, struct out *out)
+static void update_holds_open(struct global *g, struct member *m, struct out *out)
 {
     bool holds;
 
@@ -303,7 +303,7 @@ static void review(struct global *g, struct member *m, struct out *out)
     member_put(m, out);
 }
 
-static void review_stream(struct global *g, struct stream *s, struct out *out)
+static void update_stream_members(struct global *g, struct stream *s, struct out *out)
 {
     struct member *m, *next;
 
@@ -311,7 +311,7 @@ static void review_stream(struct global *g, struct stream *s, struct out *out)
         return;
     TAILQ_FOREACH_SAFE (m, &s->members, stream_link, next) {
         if (m->s.firing)
-            review(g, m, out);
+            update_holds_open(g, m, out);
     }
 }
 
@@ -326,7 +326,7 @@ void members_review_site(struct global *g, struct site *site, struct out *out)
         if (caught_up)
             s->back_mono_ms = 0;
         if (caught_up || !stream_live(s))
-            review_stream(g, s, out);
+            update_stream_members(g, s, out);
     }
 }
 
@@ -377,7 +377,7 @@ void members_on_heard(struct global *g, struct stream *s, bool was_silent, struc
         }
     }
     if (was_silent)
-        review_stream(g, s, out);
+        update_stream_members(g, s, out);
 }
 
 void members_on_silent_stream(struct global *g, struct stream *s, struct out *out)
@@ -390,7 +390,7 @@ void members_on_silent_stream(struct global *g, struct stream *s, struct out *ou
                 member_put(m, out);
         }
     }
-    review_stream(g, s, out);
+    update_stream_members(g, s, out);
 }
 
 /* ---- applying rows ---- */
@@ -400,7 +400,8 @@ static bool newer(const struct member_state *a, const struct member_state *b)
     return a->epoch != b->epoch ? a->epoch > b->epoch : a->seq > b->seq;
 }
 
-static enum member_change judge(const struct member *m, const struct member_state *row, bool known)
+static enum member_change classify_change(const struct member *m, const struct member_state *row,
+                                          bool known)
 {
     const struct member_state *old = &m->s;
 
@@ -432,7 +433,7 @@ static const char *const change_names[] = {
 
 /* Updates the member's entries in the two eviction lists, which hold the resolved members and the
  * resolved members without an incident. */
-static void file_ended(struct global *g, struct member *m)
+static void update_eviction_lists(struct global *g, struct member *m)
 {
     if (m->ended)
         TAILQ_REMOVE(&node_members(g)->ended, m, ended_link);
@@ -449,10 +450,10 @@ static void file_ended(struct global *g, struct member *m)
 }
 
 /* Copies the row into the member. Returns the kind of change. */
-static enum member_change take_row(struct global *g, struct member *m,
-                                   const struct member_state *row, bool known)
+static enum member_change apply_row(struct global *g, struct member *m,
+                                    const struct member_state *row, bool known)
 {
-    enum member_change change = judge(m, row, known);
+    enum member_change change = classify_change(m, row, known);
 
     set_state(m, row);
     set_doubt(m, false);
@@ -466,8 +467,8 @@ static enum member_change take_row(struct global *g, struct member *m,
 
 /* Records a change in the ledger and in the database. Runs after the member has been assigned to
  * its incident. */
-static void note_change(struct global *g, struct member *m, enum member_change change,
-                        struct out *out)
+static void record_change(struct global *g, struct member *m, enum member_change change,
+                          struct out *out)
 {
     if (change == MEMBER_RESOLVED)
         doubt_others(g, m, out);
@@ -483,7 +484,7 @@ static void note_change(struct global *g, struct member *m, enum member_change c
                         .incident = incident_id_of(m),
                         .cause = str_from(change_names[change]),
                         .reason = m->s.reason});
-    file_ended(g, m);
+    update_eviction_lists(g, m);
     member_put(m, out);
 }
 
@@ -502,9 +503,9 @@ bool member_apply(struct global *g, struct stream *s, uint64_t fp, const struct 
     }
     if (!known)
         m = member_make(g, s, fp);
-    change = take_row(g, m, row, known);
+    change = apply_row(g, m, row, known);
     node_events(g)->on_member(g, m, change, out);
-    note_change(g, m, change, out);
+    record_change(g, m, change, out);
     return true;
 }
 
@@ -544,7 +545,7 @@ void member_put(struct member *m, struct out *out)
 }
 
 /* Deletes the member's row and removes the member from its stream and from the table. */
-static void unfile(struct global *g, struct member *m, struct out *out)
+static void remove_from_stream(struct global *g, struct member *m, struct out *out)
 {
     char key[MEMBER_KEY_SIZE];
     struct member_cursor *c;
@@ -568,7 +569,7 @@ void member_forget(struct global *g, struct member *m, struct out *out)
         TAILQ_REMOVE(&node_members(g)->orphans, m, orphan_link);
     if (m->ended)
         TAILQ_REMOVE(&node_members(g)->ended, m, ended_link);
-    unfile(g, m, out);
+    remove_from_stream(g, m, out);
     member_free(m);
 }
 
@@ -577,10 +578,10 @@ void member_move(struct global *g, struct member *m, struct stream *to, struct o
     bool doubted = m->doubted;
 
     assert(m->s.firing && to->site == m->stream->site && member_find(g, to, m->fp) == NULL);
-    unfile(g, m, out);
+    remove_from_stream(g, m, out);
     m->s.epoch = m->joined.epoch = 0;
     m->joined.episode = m->s.episode;
-    file_at(g, m, to);
+    add_to_stream(g, m, to);
     set_doubt(m, doubted);
     member_put(m, out);
 }
@@ -675,6 +676,6 @@ void members_start(struct global *g)
             restore_doubt(g, m);
         }
         /* members_tick skips the members that have rejoined their incident by then. */
-        file_ended(g, m);
+        update_eviction_lists(g, m);
     }
 }

@@ -80,7 +80,7 @@ struct str duty_granter(const struct site *site)
 
 /* Returns when the named global node last responded to an edge, or -1. Stops searching as soon as
  * it finds a time of `enough_mono_ms` or later. */
-static int64_t heard_until(const struct global *g, struct str name, int64_t enough_mono_ms)
+static int64_t find_last_heard(const struct global *g, struct str name, int64_t enough_mono_ms)
 {
     int64_t heard = -1;
 
@@ -96,14 +96,14 @@ static int64_t heard_until(const struct global *g, struct str name, int64_t enou
 
 int64_t peer_heard_mono(const struct global *g, struct str name)
 {
-    return heard_until(g, name, TIME_NEVER);
+    return find_last_heard(g, name, TIME_NEVER);
 }
 
 bool peer_heard_lately(const struct global *g, struct str name)
 {
     int64_t since_mono_ms = max_i64(node_now(g).mono_ms - PEER_ALIVE_MS, 0);
 
-    return heard_until(g, name, since_mono_ms) >= since_mono_ms;
+    return find_last_heard(g, name, since_mono_ms) >= since_mono_ms;
 }
 
 bool duty_came_blind(const struct global *g, const struct site *site, int64_t due_mono_ms,
@@ -128,7 +128,7 @@ size_t duty_count(const struct global *g)
 }
 
 /* Notifies the incident code if this node has gained or lost the site's duty. */
-static void tell(struct global *g, struct site *site, struct out *out)
+static void report_duty_change(struct global *g, struct site *site, struct out *out)
 {
     bool duty = duty_until(g, site) > node_now(g).mono_ms;
 
@@ -164,7 +164,7 @@ bool duty_grant(struct global *g, struct stream *s, struct str node, struct str 
                                          .stream = str_from(s->uuid),
                                          .node = str_from(node_name(g)),
                                          .until_mono_ms = until});
-    tell(g, s->site, out);
+    report_duty_change(g, s->site, out);
     return true;
 }
 
@@ -178,7 +178,7 @@ void duty_tick(struct global *g, struct out *out)
 
         heap_remove(h, n);
         s->duty_until_mono_ms = 0;
-        tell(g, s->site, out);
+        report_duty_change(g, s->site, out);
     }
 }
 
@@ -187,6 +187,6 @@ void duty_release(struct global *g, struct out *out)
     for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
         heap_remove(&node_streams(g)->duty, &s->duty);
         s->duty_until_mono_ms = 0;
-        tell(g, s->site, out);
+        report_duty_change(g, s->site, out);
     }
 }

@@ -3,8 +3,8 @@
 #include "global/core/node/refusals.h"
 #include "global/core/sites/streams.h"
 
-static struct stream *open_named(struct global *g, const struct engine_request *r,
-                                 const struct json_view *body, struct out *out)
+static struct stream *open_named_stream(struct global *g, const struct engine_request *r,
+                                        const struct json_view *body, struct out *out)
 {
     struct str uuid = STR_EMPTY;
     struct err err;
@@ -36,7 +36,7 @@ struct stream *wire_request(struct global *g, const struct engine_request *r, si
         wire_bad_request(g, r, &err, out);
         return NULL;
     }
-    s = open_named(g, r, body, out);
+    s = open_named_stream(g, r, body, out);
     if (s != NULL)
         *ret_body = body;
     return s;

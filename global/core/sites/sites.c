@@ -12,7 +12,7 @@
 /* Interval between updates of a site's row. Its timestamp is only for display, so it may be this
  * old. */
 #define SITE_ROW_EVERY_MS MS_PER_H
-#define AWAY_MS (30 * MS_PER_S) /* Three missed heartbeats count as an outage. */
+#define OUTAGE_MS (30 * MS_PER_S) /* Three missed heartbeats count as an outage. */
 
 bool stream_live(const struct stream *s)
 {
@@ -72,10 +72,10 @@ static void site_changed(struct global *g, struct site *site, bool silent, struc
  * reopen_window has passed. */
 int64_t site_unheard_since(const struct global *g, const struct site *site)
 {
-    bool is_back = site->back_mono_ms > 0 &&
-                   node_now(g).mono_ms - site->back_mono_ms < node_config(g)->reopen_window_ms;
+    bool recently_reconnected = site->back_mono_ms > 0 && node_now(g).mono_ms - site->back_mono_ms <
+                                                              node_config(g)->reopen_window_ms;
 
-    return is_back ? site->away_mono_ms : node_now(g).mono_ms;
+    return recently_reconnected ? site->away_mono_ms : node_now(g).mono_ms;
 }
 
 void site_heard(struct global *g, struct stream *s, struct out *out)
@@ -84,7 +84,7 @@ void site_heard(struct global *g, struct stream *s, struct out *out)
     bool was_silent = s->silent;
 
     if (site->last_heard_mono_ms >= 0 &&
-        node_now(g).mono_ms - site->last_heard_mono_ms >= AWAY_MS) {
+        node_now(g).mono_ms - site->last_heard_mono_ms >= OUTAGE_MS) {
         site->away_mono_ms = site->last_heard_mono_ms;
         site->back_mono_ms = node_now(g).mono_ms;
     }

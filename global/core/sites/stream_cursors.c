@@ -11,7 +11,7 @@ void known_clear(struct known *k)
 }
 
 /* Returns the index of the stream, or the index at which it would be inserted. */
-static size_t place_of(const struct known *k, struct str uuid)
+static size_t lower_bound(const struct known *k, struct str uuid)
 {
     size_t low = 0, high = k->n;
 
@@ -28,12 +28,12 @@ static size_t place_of(const struct known *k, struct str uuid)
 
 static struct known_stream *find(const struct known *k, struct str uuid)
 {
-    size_t at = place_of(k, uuid);
+    size_t at = lower_bound(k, uuid);
 
     return at < k->n && str_eq_c(uuid, k->v[at].uuid) ? &k->v[at] : NULL;
 }
 
-static bool has(const struct known_stream *s, uint64_t epoch, struct known_window rows)
+static bool has_rows(const struct known_stream *s, uint64_t epoch, struct known_window rows)
 {
     if (s->epoch != epoch)
         return s->epoch > epoch; /* A newer epoch repeats the state of the earlier ones. */
@@ -84,14 +84,14 @@ static void add_window(struct known_stream *s, struct known_window w)
 
 /* Returns the stream's entry for the epoch, creating or resetting it if necessary. Returns NULL if
  * a newer epoch is known or if there is no room for the stream. */
-static struct known_stream *in_epoch(struct known *k, struct str uuid, uint64_t epoch)
+static struct known_stream *entry_for_epoch(struct known *k, struct str uuid, uint64_t epoch)
 {
     struct known_stream *s = find(k, uuid);
 
     if (s == NULL && (uuid.n > STREAM_UUID_MAX || k->n >= KNOWN_STREAMS_MAX))
         return NULL;
     if (s == NULL) {
-        size_t at = place_of(k, uuid);
+        size_t at = lower_bound(k, uuid);
 
         (void)VEC_PUSH(k);
         s = &k->v[at];
@@ -107,7 +107,7 @@ static struct known_stream *in_epoch(struct known *k, struct str uuid, uint64_t 
 
 void known_add(struct known *k, struct str uuid, const struct stream_position *at)
 {
-    struct known_stream *s = in_epoch(k, uuid, at->epoch);
+    struct known_stream *s = entry_for_epoch(k, uuid, at->epoch);
 
     if (s == NULL)
         return;
@@ -118,7 +118,7 @@ void known_add(struct known *k, struct str uuid, const struct stream_position *a
 
 void known_add_row(struct known *k, struct str uuid, uint64_t epoch, uint64_t seq)
 {
-    struct known_stream *s = in_epoch(k, uuid, epoch);
+    struct known_stream *s = entry_for_epoch(k, uuid, epoch);
 
     if (s != NULL)
         add_window(s, (struct known_window){seq, seq});
@@ -134,7 +134,7 @@ bool known_is_full(const struct known *k, struct str uuid)
 void known_add_all(struct known *k, const struct known *more)
 {
     VEC_EACH (more, const struct known_stream, m) {
-        struct known_stream *s = in_epoch(k, str_from(m->uuid), m->epoch);
+        struct known_stream *s = entry_for_epoch(k, str_from(m->uuid), m->epoch);
 
         if (s == NULL)
             continue;
@@ -150,23 +150,23 @@ bool known_has(const struct known *k, const char *uuid, uint64_t epoch, uint64_t
 {
     const struct known_stream *s = find(k, str_from(uuid));
 
-    return s != NULL && has(s, epoch, (struct known_window){seq, seq});
+    return s != NULL && has_rows(s, epoch, (struct known_window){seq, seq});
 }
 
-static bool stream_has_all(const struct known_stream *s, const struct known_stream *less)
+static bool stream_has_all(const struct known_stream *s, const struct known_stream *subset)
 {
-    if (s == NULL || !has(s, less->epoch, (struct known_window){1, less->cursor}))
+    if (s == NULL || !has_rows(s, subset->epoch, (struct known_window){1, subset->cursor}))
         return false;
-    VEC_EACH (&less->windows, const struct known_window, w) {
-        if (!has(s, less->epoch, *w))
+    VEC_EACH (&subset->windows, const struct known_window, w) {
+        if (!has_rows(s, subset->epoch, *w))
             return false;
     }
     return true;
 }
 
-bool known_has_all(const struct known *k, const struct known *less)
+bool known_has_all(const struct known *k, const struct known *subset)
 {
-    VEC_EACH (less, const struct known_stream, s) {
+    VEC_EACH (subset, const struct known_stream, s) {
         if (!stream_has_all(find(k, str_from(s->uuid)), s))
             return false;
     }
@@ -214,7 +214,7 @@ void known_read(const struct json_view *o, struct known *k)
     JSON_VIEW_EACH (o, it) {
         uint64_t v[2 + 2 * KNOWN_WINDOWS_MAX];
         size_t n = read_numbers(it, v);
-        struct known_stream *s = n > 0 ? in_epoch(k, it->key, v[0]) : NULL;
+        struct known_stream *s = n > 0 ? entry_for_epoch(k, it->key, v[0]) : NULL;
 
         if (s == NULL)
             continue;

@@ -13,19 +13,19 @@ static bool same_node(const struct stream *a, const struct stream *b)
 
 /* Returns whether the stream belongs to an earlier database of the newcomer. A node has only one
  * database at a time, so such a stream is obsolete even if it was active recently. */
-static bool is_former_life(const struct stream *s, const struct identity *newcomer)
+static bool is_superseded_by(const struct stream *s, const struct identity *newcomer)
 {
     return strcmp(s->site->name, newcomer->site) == 0 && strcmp(s->node, newcomer->node) == 0 &&
            strcmp(s->group, newcomer->group) == 0;
 }
 
-static bool may_go(const struct stream *s, const struct identity *newcomer)
+static bool can_evict(const struct stream *s, const struct identity *newcomer)
 {
-    return (s->silent || is_former_life(s, newcomer)) && s->duty_until_mono_ms == 0 &&
+    return (s->silent || is_superseded_by(s, newcomer)) && s->duty_until_mono_ms == 0 &&
            (s->firing_n == 0 || s->site->streams_n > 1);
 }
 
-static bool goes_before(const struct stream *a, const struct stream *b)
+static bool evicts_before(const struct stream *a, const struct stream *b)
 {
     if (a->silent != b->silent)
         return a->silent;
@@ -35,14 +35,14 @@ static bool goes_before(const struct stream *a, const struct stream *b)
 
 /* Returns the best stream to evict from `site`, or from any site if `site` is NULL. Returns NULL if
  * no stream can be evicted. */
-static struct stream *find_oldest(const struct global *g, const struct site *site,
-                                  const struct identity *newcomer)
+static struct stream *find_eviction_candidate(const struct global *g, const struct site *site,
+                                              const struct identity *newcomer)
 {
     struct stream *oldest = NULL;
 
     for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
-        if ((site == NULL || s->site == site) && may_go(s, newcomer) &&
-            (oldest == NULL || goes_before(s, oldest)))
+        if ((site == NULL || s->site == site) && can_evict(s, newcomer) &&
+            (oldest == NULL || evicts_before(s, oldest)))
             oldest = s;
     }
     return oldest;
@@ -50,7 +50,7 @@ static struct stream *find_oldest(const struct global *g, const struct site *sit
 
 /* Returns another stream's member for the same alert and incident as m, or NULL. Prefers a member
  * that holds the incident open. */
-static const struct member *find_same(const struct global *g, const struct member *m)
+static const struct member *find_same_alert(const struct global *g, const struct member *m)
 {
     const struct member *found = NULL;
     const struct stream *s;
@@ -70,9 +70,9 @@ static const struct member *find_same(const struct global *g, const struct membe
 /* Returns the stream that takes over an alert that only m reports as firing. Prefers a stream that
  * does not know the alert, and then a stream that resolved it before m's stream was last active.
  * Returns NULL if all other streams have resolved the alert since then. */
-static struct stream *find_heir(const struct global *g, const struct member *m)
+static struct stream *find_successor(const struct global *g, const struct member *m)
 {
-    struct stream *s, *heir = NULL;
+    struct stream *s, *successor = NULL;
     int best = 0;
 
     TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
@@ -81,57 +81,57 @@ static struct stream *find_heir(const struct global *g, const struct member *m)
 
         if (s != m->stream && rank > best && (own == NULL || (!own->s.firing && !m->doubted))) {
             best = rank;
-            heir = s;
+            successor = s;
         }
     }
-    return heir;
+    return successor;
 }
 
-static void hand_over(struct global *g, struct member *m, struct out *out)
+static void transfer_member(struct global *g, struct member *m, struct out *out)
 {
-    const struct member *same = find_same(g, m);
-    bool alone = m->holds_open && (same == NULL || !same->holds_open);
-    struct stream *heir = alone ? find_heir(g, m) : NULL;
+    const struct member *same = find_same_alert(g, m);
+    bool only_holder = m->holds_open && (same == NULL || !same->holds_open);
+    struct stream *successor = only_holder ? find_successor(g, m) : NULL;
 
-    if (heir != NULL) {
-        struct member *old = member_find(g, heir, m->fp);
+    if (successor != NULL) {
+        struct member *old = member_find(g, successor, m->fp);
 
         if (old != NULL)
             node_events(g)->drop_member(g, old, out);
-        node_events(g)->on_heir(g, m, heir, 0, m->s.episode);
-        member_move(g, m, heir, out);
+        node_events(g)->on_heir(g, m, successor, 0, m->s.episode);
+        member_move(g, m, successor, out);
         return;
     }
     if (same != NULL)
         node_events(g)->on_heir(g, m, same->stream, same->joined.epoch, same->joined.episode);
     m->holds_open = false;
-    if (alone)
+    if (only_holder)
         node_events(g)->on_member(g, m, MEMBER_RELEASED, out);
     node_events(g)->drop_member(g, m, out);
 }
 
-static void give_up(struct global *g, struct stream *s, struct out *out)
+static void delete_stream(struct global *g, struct stream *s, struct out *out)
 {
     struct member *m, *next;
 
     TAILQ_FOREACH_SAFE (m, &s->members, stream_link, next)
-        hand_over(g, m, out);
+        transfer_member(g, m, out);
     stream_forget(g, s, out);
 }
 
-static void forget(struct global *g, struct stream *s, struct out *out)
+static void evict_stream(struct global *g, struct stream *s, struct out *out)
 {
     OUT_LOG(out, LOG_INFO, "federation", "old stream forgotten to make room",
             KV("site", s->site->name), KV("node", s->node), KV("stream", s->uuid),
             KV("firing", s->firing_n));
     node_streams(g)->forgotten++;
-    give_up(g, s, out);
+    delete_stream(g, s, out);
 }
 
 void streams_forget_all(struct global *g, struct site *site, struct out *out)
 {
     while (!TAILQ_EMPTY(&site->streams))
-        give_up(g, TAILQ_FIRST(&site->streams), out);
+        delete_stream(g, TAILQ_FIRST(&site->streams), out);
 }
 
 bool stream_make_room(struct global *g, const struct identity *newcomer, struct out *out)
@@ -139,18 +139,18 @@ bool stream_make_room(struct global *g, const struct identity *newcomer, struct 
     struct site *site = site_find(g, str_from(newcomer->site));
     bool site_full = site != NULL && site->streams_n >= STREAMS_PER_SITE_MAX;
     bool full = stream_count(g) >= node_context(g)->limits.streams_max;
-    struct stream *s = site_full ? find_oldest(g, site, newcomer) : NULL;
+    struct stream *s = site_full ? find_eviction_candidate(g, site, newcomer) : NULL;
 
     if (site_full && s == NULL && site->streams_n >= STREAMS_LIVE_PER_SITE_MAX)
         return false;
     if (full && s == NULL)
-        s = find_oldest(g, NULL, newcomer);
+        s = find_eviction_candidate(g, NULL, newcomer);
     if (s != NULL)
-        forget(g, s, out);
+        evict_stream(g, s, out);
     return s != NULL || !full;
 }
 
-static bool lives_again(const struct stream *s)
+static bool has_settled_replacement(const struct stream *s)
 {
     const struct stream *other;
 
@@ -166,10 +166,10 @@ void streams_drop_former(struct global *g, struct out *out)
     struct stream *oldest = NULL;
 
     for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
-        if (s->silent && s->members_n > 0 && (oldest == NULL || goes_before(s, oldest)) &&
-            lives_again(s))
+        if (s->silent && s->members_n > 0 && (oldest == NULL || evicts_before(s, oldest)) &&
+            has_settled_replacement(s))
             oldest = s;
     }
     if (oldest != NULL)
-        forget(g, oldest, out);
+        evict_stream(g, oldest, out);
 }

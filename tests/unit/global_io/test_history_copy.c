@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 /* Limit on the connections that a reconfiguration may abort before they send data. */
-#define CUT_MAX 20
+#define ABORTED_MAX 20
 
 struct world {
     char *folder;
@@ -47,16 +47,16 @@ static void configure(struct world *w, const char *database)
 }
 
 /* Accepts the next connection and closes it. Returns whether the client asked for this database. */
-static bool is_asked_for(struct world *w, const char *database)
+static bool next_client_requests(struct world *w, const char *database)
 {
     int fd = accept(w->listener, NULL, NULL);
-    char said[1000];
+    char startup[1000];
     ssize_t n;
 
     assert_true(fd >= 0);
-    n = read(fd, said, sizeof(said));
+    n = read(fd, startup, sizeof(startup));
     (void)close(fd);
-    return n > 0 && memmem(said, (size_t)n, database, strlen(database)) != NULL;
+    return n > 0 && memmem(startup, (size_t)n, database, strlen(database)) != NULL;
 }
 
 /* The linker option --wrap redirects the write calls in history_copy.c to __wrap_write. */
@@ -64,39 +64,39 @@ ssize_t __real_write(int fd, const void *data, size_t n);
 ssize_t __wrap_write(int fd, const void *data, size_t n);
 
 /* If set, the next wake-up is delayed until the thread has seen the new configuration by itself. */
-static struct world *late;
+static struct world *delayed_wake;
 
 ssize_t __wrap_write(int fd, const void *data, size_t n)
 {
-    struct world *w = late;
+    struct world *w = delayed_wake;
 
-    late = NULL;
-    while (w != NULL && !is_asked_for(w, "second"))
+    delayed_wake = NULL;
+    while (w != NULL && !next_client_requests(w, "second"))
         ;
     return __real_write(fd, data, n);
 }
 
-static void a_thread_that_knows_already_is_woken_once(void **state)
+static void late_wakeup_does_not_abort_connections_forever(void **state)
 {
     struct world w;
-    unsigned cut = 0;
+    unsigned aborted = 0;
 
     (void)state;
     setup(&w);
     configure(&w, "first");
-    assert_true(is_asked_for(&w, "first"));
-    late = &w;
+    assert_true(next_client_requests(&w, "first"));
+    delayed_wake = &w;
     configure(&w, "second");
-    assert_null(late);
-    while (!is_asked_for(&w, "second"))
-        assert_true(++cut < CUT_MAX);
+    assert_null(delayed_wake);
+    while (!next_client_requests(&w, "second"))
+        assert_true(++aborted < ABORTED_MAX);
     teardown(&w);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_thread_that_knows_already_is_woken_once),
+        cmocka_unit_test(late_wakeup_does_not_abort_connections_forever),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -60,7 +60,7 @@ static void on_answer(struct str json, const struct err *err, void *arg)
 }
 
 /* Queries the history and returns its newest line. */
-static struct json_object *ask(struct world *w)
+static struct json_object *newest_line(struct world *w)
 {
     struct history_query q = {
         .arena = arena_new(0), .until_wall_ms = INT64_MAX, .limit = 1, .names = 20};
@@ -95,8 +95,8 @@ static struct labels labels_of(struct world *w, const char *json)
     return l;
 }
 
-static void take_member(struct world *w, uint64_t fp, const char *cause,
-                        const struct member_state *s)
+static void record_member(struct world *w, uint64_t fp, const char *cause,
+                          const struct member_state *s)
 {
     struct str key = arena_fmt(w->arena, STREAM " %016lx", fp);
     struct ledger_row fact = {.verdict = LEDGER_APPLIED,
@@ -116,7 +116,7 @@ static void take_member(struct world *w, uint64_t fp, const char *cause,
     buf_clear(&b);
 }
 
-static void labels_may_have_the_names_of_fields(void **state)
+static void labels_named_like_row_fields_are_recorded_correctly(void **state)
 {
     static const char *const labels[] = {
         "{\"alertname\":\"A\",\"annotations\":\"none\",\"site\":\"fra1\"}",
@@ -136,8 +136,8 @@ static void labels_may_have_the_names_of_fields(void **state)
         s.annotations = labels_of(&w, labels[i]);
         s.generator_url = STR("http://prom/?q={a=\"}\"},\"ends_at_ms\":3,");
         s.ends_wall_ms = 5000;
-        take_member(&w, i, "resolved", &s);
-        line = ask(&w);
+        record_member(&w, i, "resolved", &s);
+        line = newest_line(&w);
         assert_field(line, "what", "ended");
         assert_int_equal(json_object_get_int64(json_object_object_get(line, "starts_at_ms")),
                          s.starts_wall_ms);
@@ -151,7 +151,7 @@ static void labels_may_have_the_names_of_fields(void **state)
     teardown(&w);
 }
 
-static void a_mute_is_told_with_its_cause(void **state)
+static void mute_line_includes_the_cause(void **state)
 {
     struct member_state s = {.seq = 1, .episode = 1, .firing = true};
     struct json_object *line;
@@ -161,8 +161,8 @@ static void a_mute_is_told_with_its_cause(void **state)
     setup(&w);
     s.labels = labels_of(&w, "{\"alertname\":\"A\"}");
     s.suppressed = STR("muted:the \"night\",");
-    take_member(&w, 1, "suppressed", &s);
-    line = ask(&w);
+    record_member(&w, 1, "suppressed", &s);
+    line = newest_line(&w);
     assert_field(line, "what", "muted");
     assert_field(line, "by", "mute_time_interval");
     assert_field(line, "cause", "muted:the \"night\",");
@@ -170,7 +170,7 @@ static void a_mute_is_told_with_its_cause(void **state)
 }
 
 /* A title is built from labels, so it can contain any character. */
-static void an_incident_is_told_by_its_title(void **state)
+static void incident_line_includes_title_and_team(void **state)
 {
     char team[] = "storage \\", title[] = "DiskFull \"db1\",";
     struct incident i = {.team_name = team, .title = title};
@@ -192,7 +192,7 @@ static void an_incident_is_told_by_its_title(void **state)
     JSON_PUT(&entry, KV("what", "opened"), KV("node", "g1"));
     rows[1].value = json_end(&entry);
     history_facts_take(w.history, w.repeats, "g1", &o, w.now);
-    line = ask(&w);
+    line = newest_line(&w);
     assert_field(line, "what", "opened");
     assert_field(line, "title", title);
     assert_field(line, "team", team);
@@ -204,9 +204,9 @@ static void an_incident_is_told_by_its_title(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(labels_may_have_the_names_of_fields),
-        cmocka_unit_test(a_mute_is_told_with_its_cause),
-        cmocka_unit_test(an_incident_is_told_by_its_title),
+        cmocka_unit_test(labels_named_like_row_fields_are_recorded_correctly),
+        cmocka_unit_test(mute_line_includes_the_cause),
+        cmocka_unit_test(incident_line_includes_title_and_team),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

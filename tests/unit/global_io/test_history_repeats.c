@@ -5,7 +5,7 @@
 
 #include "tests/lib/test.h"
 
-static void only_another_edges_identical_report_is_a_repeat(void **state)
+static void only_identical_report_from_another_edge_is_a_repeat(void **state)
 {
     static const struct {
         int64_t minute;
@@ -47,7 +47,7 @@ static void only_another_edges_identical_report_is_a_repeat(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_another_edges_identical_report_is_a_repeat),
+        cmocka_unit_test(only_identical_report_from_another_edge_is_a_repeat),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
