@@ -18,13 +18,10 @@
 #include "global/core/health/snitch.h"
 #include "global/core/health/system_incidents.h"
 #include "global/core/incident/ack_coverage.h"
-#include "global/core/incident/actions.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/recovery_buffer.h"
 #include "global/core/incident/throttle.h"
-#include "global/core/incident/timeline_mirror.h"
 #include "global/core/lifecycle/generations.h"
-#include "global/core/lifecycle/incident_mirror.h"
 #include "global/core/lifecycle/incident_rows.h"
 #include "global/core/lifecycle/lifecycle.h"
 #include "global/core/lifecycle/pending_actions.h"
@@ -35,6 +32,7 @@
 #include "global/core/lifecycle/review.h"
 #include "global/core/lifecycle/startup.h"
 #include "global/core/message_kinds.h"
+#include "global/core/mirror_kinds.h"
 #include "global/core/node/limits.h"
 #include "global/core/node/node.h"
 #include "global/core/node/outboxes.h"
@@ -42,22 +40,20 @@
 #include "global/core/node/rows.h"
 #include "global/core/node/state.h"
 #include "global/core/node/table_limits.h"
-#include "global/core/oncall/overrides.h"
 #include "global/core/oncall/reload_notices.h"
 #include "global/core/oncall/user_notices.h"
 #include "global/core/paging/ack_links.h"
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/followups.h"
-#include "global/core/paging/phone_mirror.h"
 #include "global/core/paging/phone_opt_outs.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/shift_changes.h"
 #include "global/core/paging/unreachable_sites.h"
 #include "global/core/replication/cluster.h"
+#include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
 #include "global/core/replication/node_status.h"
 #include "global/core/shutdown.h"
-#include "global/core/silences/silences.h"
 #include "global/core/sites/clock_skew.h"
 #include "global/core/sites/members.h"
 #include "global/core/sites/paging_duty.h"
@@ -175,10 +171,7 @@ static void on_start(struct global *g, const struct engine_start *start, struct 
     streams_start(g);
     members_start(g);
     mirrors_start(g, start, out);
-    global_silences_start(g, out);
-    overrides_start(g, out);
-    phone_news_start(g, out);
-    deeds_start(g);
+    mirror_kinds_start(g, out);
     incident_start(g, out);
     system_incidents_start(g, out);
     uncovered_start(g);
@@ -298,7 +291,7 @@ static int64_t run_decisions(struct global *g, struct out *out)
     int64_t wake;
 
     acts_step(g, out);
-    wake = min_i64(global_silences_step(g, out), overrides_step(g, out));
+    wake = mirror_kinds_step(g, out);
     wake = min_i64(wake, standby_tell(g, out));
     wake = min_i64(wake, owners_step(g, out));
     wake = min_i64(wake, incidents_purge(g, out));
@@ -428,8 +421,6 @@ static const struct global_events events = {
     .on_site_heard = unreachable_on_heard,
     .on_duty_change = incident_on_duty_change,
     .on_clock = incident_on_clock,
-    .on_mirror = incident_on_mirror,
-    .on_mirror_reset = timeline_keep,
     .on_node_gone = incident_on_node_gone,
     .on_silent_node = incident_on_silent_node,
     .on_ack_asked = incident_on_ack_asked,
@@ -454,20 +445,16 @@ static void new_modules(struct global *g, const struct global_options *options)
     g->members = members_new();
     g->clocks = clocks_new();
     g->mirrors = mirrors_new();
+    g->mirror_kind_states = mirror_kind_states_new(g);
     g->cluster = global_cluster_new(&options->cluster);
-    g->peers = global_peers_new();
-    g->overrides = overrides_new();
-    g->silences = global_silences_new();
     g->incidents = incidents_new();
     g->throttle = throttle_new();
     g->recovery_buffer = recovery_buffer_new();
-    g->actions = actions_new();
     g->followups = paged_state_new();
     g->escalate_state = escalate_state_new();
     g->responders = responders_new();
     g->shift_changes = shift_changes_new();
     g->unreachable_sites = unreachable_sites_new();
-    g->phone_news = phone_news_new();
     g->opt_outs = opt_outs_new();
     g->ack_links = ack_links_new();
     g->lifecycle = lifecycle_new();
@@ -516,20 +503,16 @@ static void free_modules(struct global *g)
     lifecycle_free(g);
     ack_links_free(g);
     opt_outs_free(g);
-    phone_news_free(g);
     unreachable_sites_free(g);
     shift_changes_free(g);
     responders_free(g);
     escalate_state_free(g);
     paged_state_free(g);
-    actions_free(g);
     recovery_buffer_free(g);
     throttle_free(g);
     incidents_free(g);
-    global_silences_free(g);
-    overrides_free(g);
-    global_peers_free(g);
     global_cluster_free(g);
+    mirror_kind_states_free(g);
     mirrors_free(g);
     clocks_free(g);
     members_free(g);
@@ -588,6 +571,7 @@ struct engine *global_new(const struct global_options *options)
         g->context.limits.mirrors_max = GLOBAL_MIRRORS_MAX;
     g->context.deferred = deferred_new();
     g->context.events = &events;
+    g->context.mirror_kinds = mirror_kinds;
     new_modules(g, options);
     return &g->engine;
 }

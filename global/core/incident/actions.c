@@ -8,6 +8,7 @@
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/node/node.h"
+#include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
 
 #include <stdio.h>
@@ -17,19 +18,19 @@ struct actions {
     uint64_t counts[DEED_KINDS];
 };
 
-struct actions *actions_new(void)
+static struct actions *state_of(const struct global *g)
+{
+    return mirror_kind_state(g, &action_mirror_kind);
+}
+
+static void *new_state(void)
 {
     return xcalloc(1, sizeof(struct actions));
 }
 
-void actions_free(struct global *g)
-{
-    free(node_actions(g));
-}
-
 uint64_t actions_next_number(struct global *g)
 {
-    return ++node_actions(g)->last_number;
+    return ++state_of(g)->last_number;
 }
 
 static const struct json_field fields[] = {
@@ -86,7 +87,7 @@ const struct deed *deed_find(const struct incident *i, struct str id)
 
 static struct str name_of(const struct incident *i, struct arena *a)
 {
-    return arena_fmt(a, DEEDS_KEY "%s", i->id);
+    return mirror_name(&action_mirror_kind, incident_id(i), a);
 }
 
 /* ---- the list ---- */
@@ -177,7 +178,7 @@ bool deed_do(struct global *g, struct incident *i, struct deed *d, struct out *o
         d->at_wall_ms = max_i64(d->at_wall_ms, i->deeds.v[i->deeds.n - 1].at_wall_ms + 1);
     d->heard_mono_ms = node_now(g).mono_ms;
     (void)insert(i, d);
-    node_actions(g)->counts[kind_of(d)]++;
+    state_of(g)->counts[kind_of(d)]++;
     said = deed_entry(d, out_arena(out));
     timeline_add(g, i, &said, max_i64(d->at_wall_ms, i->timeline.order_ms + 1), out);
     OUT_LOG(out, LOG_INFO, "incident", "somebody has acted", KV("incident", incident_id(i)),
@@ -237,7 +238,7 @@ void deeds_tell(struct global *g, const struct incident *i, struct out *out)
         json_close_object(&w);
         fits = !b.overflow;
         if (fits)
-            mirror_touch(g, name_of(i, out_arena(out)), NULL, 0, buf_str(&b), out);
+            mirror_publish(g, &action_mirror_kind, incident_id(i), buf_str(&b), out);
         buf_clear(&b);
     }
 }
@@ -256,7 +257,7 @@ static bool note_paged(struct incident *i, const struct deed *said)
     return false;
 }
 
-static bool merge(struct global *g, struct incident *i, struct json_object *list, bool shown)
+static bool merge_list(struct global *g, struct incident *i, struct json_object *list, bool shown)
 {
     bool news = false;
 
@@ -286,45 +287,51 @@ static void take(struct global *g, struct incident *i, struct str body, bool sho
     struct json_object *o = NULL, *list = NULL;
 
     if (json_parse_object(body, &o, NULL) == 0 && json_get_array(o, "deeds", &list, NULL) == 0 &&
-        merge(g, i, list, shown) && !shown)
+        merge_list(g, i, list, shown) && !shown)
         incident_changed(g, i);
     json_object_put(o);
 }
 
-/* When its incident was resolved; 0: it is open. */
-static int64_t over_wall_ms(struct str body)
+static int64_t ended_wall_ms(struct str body)
 {
-    struct json_object *o = NULL;
-    struct str state = STR_EMPTY;
-    int64_t at = 0;
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL;
 
-    if (json_parse_object(body, &o, NULL) < 0 ||
-        JSON_GET(o, NULL, INTO("state", &state), INTO("resolved_at_ms", &at)) < 0 ||
-        !str_eq_c(state, "resolved"))
-        at = 0;
-    json_object_put(o);
-    return at;
+    return json_view_parse_object(body, a, &o, NULL) == 0 ? mirror_read_end(o) : 0;
 }
 
-/* Ours comes back when the store had lost it: it is said again, also for an incident that has not
- * come back yet. */
-void deeds_take(struct global *g, struct str origin, struct str name, struct str body,
-                struct out *out)
+/* News marks the incident as changed, and deeds_tell publishes it at the end of the step. */
+static enum merge_result merge(struct global *g, const struct mirror_update *u, struct out *out)
 {
-    struct incident *i = incident_get(g, str_sub(name, strlen(DEEDS_KEY), name.n));
-    struct mirror *m = mirror_find(g, origin, name);
-    bool ours = str_eq_c(origin, node_name(g));
-    int64_t over = over_wall_ms(body);
+    struct incident *i = incident_get(g, u->id);
 
-    if (m != NULL && !m->own)
-        m->over_wall_ms = over;
+    (void)out;
+    mirror_note_end(u, ended_wall_ms(u->body));
     if (i != NULL)
-        take(g, i, body, false);
-    if (i != NULL && ours && node_context(g)->started)
-        incident_changed(g, i);
-    else if (i == NULL && ours && m == NULL && over == 0 && node_context(g)->started)
-        mirror_touch(g, name, NULL, 0, body, out);
+        take(g, i, u->body, u->own && u->replayed);
+    return u->replayed ? MERGE_IGNORED : MERGE_UNCHANGED;
 }
+
+/* If the incident has not come back yet, the body is stored as it is, for deeds_join. */
+static void republish(struct global *g, const struct mirror_update *u, struct out *out)
+{
+    struct incident *i = incident_get(g, u->id);
+
+    if (i != NULL)
+        incident_changed(g, i);
+    else if (u->stored == NULL && ended_wall_ms(u->body) == 0)
+        mirror_publish(g, &action_mirror_kind, u->id, u->body, out);
+}
+
+const struct mirror_kind action_mirror_kind = {
+    .prefix = DEEDS_KEY,
+    .per_incident = true,
+    .new_state = new_state,
+    .free_state = free,
+    .merge = merge,
+    .republish = republish,
+    .has_subject = incident_exists,
+};
 
 void deeds_join(struct global *g, struct incident *i, struct out *out)
 {
@@ -340,51 +347,16 @@ void deeds_join(struct global *g, struct incident *i, struct out *out)
     }
 }
 
-void deeds_start(struct global *g)
-{
-    struct mirror *m;
-
-    for (m = mirror_own_first(g); m != NULL; m = TAILQ_NEXT(m, link)) {
-        struct incident *i =
-            str_starts(m->incident, STR(DEEDS_KEY))
-                ? incident_get(g, str_sub(m->incident, strlen(DEEDS_KEY), m->incident.n))
-                : NULL;
-
-        if (i != NULL)
-            take(g, i, m->body, true);
-    }
-}
-
 void deeds_forget(struct global *g, const struct incident *i, struct out *out)
 {
     if (i->deeds.n > 0)
         mirror_forget(g, name_of(i, out_arena(out)), out);
 }
 
-void deeds_purge(struct global *g, struct out *out)
-{
-    struct mirror *m, *next;
-
-    for (m = mirror_own_first(g); m != NULL; m = next) {
-        next = TAILQ_NEXT(m, link);
-        if (!str_starts(m->incident, STR(DEEDS_KEY)))
-            continue;
-        if (incident_get(g, str_sub(m->incident, strlen(DEEDS_KEY), m->incident.n)) != NULL)
-            m->over_wall_ms = 0;
-        else if (m->over_wall_ms == 0)
-            m->over_wall_ms = node_now(g).wall_ms;
-        else if (node_now(g).wall_ms - m->over_wall_ms > node_config(g)->retention_ms)
-            mirror_drop(g, m, out);
-    }
-}
-
 bool deed_is_kept(const struct global *g, const struct incident *i, struct str id)
 {
-    char name[sizeof(DEEDS_KEY) + INCIDENT_ID_N];
-    const struct mirror *m;
+    const struct mirror *m = mirror_find_own(g, &action_mirror_kind, incident_id(i));
 
-    (void)snprintf(name, sizeof(name), DEEDS_KEY "%s", i->id);
-    m = mirror_find(g, str_from(node_name(g)), str_from(name));
     return deed_find(i, id) != NULL && m != NULL && !m->pending;
 }
 
@@ -395,5 +367,5 @@ void deeds_metrics(const struct global *g, struct metrics *m)
     for (enum deed_kind k = 0; k < DEED_KINDS; k++)
         metrics_u64(m, "tocsin_global_acts_total",
                     &(struct metric_label){"what", str_from(deed_word(k))}, 1,
-                    node_actions(g)->counts[k]);
+                    state_of(g)->counts[k]);
 }

@@ -18,10 +18,10 @@
 #define DEED_TEXT_MAX 1000 /* as at an edge */
 #define DEED_ACK_N 16      /* of an ack's id */
 
-struct actions;
 struct global;
 struct incident;
 struct metrics;
+struct mirror_kind;
 struct out;
 
 enum deed_kind { DEED_NOTE, DEED_ESCALATED, DEED_RESPONDER, DEED_REASSIGNED, DEED_KINDS };
@@ -52,8 +52,8 @@ struct deeds { /* oldest first */
     size_t n, cap;
 };
 
-struct actions *actions_new(void);
-void actions_free(struct global *g);
+extern const struct mirror_kind action_mirror_kind;
+
 /* Returns a number that is unique in this process, for the ID of an action or an
  * acknowledgement. */
 uint64_t actions_next_number(struct global *g);
@@ -75,16 +75,9 @@ const struct deed *deeds_wish(const struct incident *i);
 
 /* The register, once the incident has changed. */
 void deeds_tell(struct global *g, const struct incident *i, struct out *out);
-/* A register of that name, from whatever node. */
-void deeds_take(struct global *g, struct str origin, struct str name, struct str body,
-                struct out *out);
 /* What was told of it before it existed here. */
 void deeds_join(struct global *g, struct incident *i, struct out *out);
-/* After a start: what this node has told itself. Before other nodes' registers. */
-void deeds_start(struct global *g);
 void deeds_forget(struct global *g, const struct incident *i, struct out *out);
-/* Own registers of incidents that have not come back for `retention`. */
-void deeds_purge(struct global *g, struct out *out);
 
 /* The deed is on this node's disk, and told: what another one asks. */
 bool deed_is_kept(const struct global *g, const struct incident *i, struct str id);

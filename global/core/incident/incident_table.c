@@ -58,6 +58,11 @@ struct incident *incident_get(const struct global *g, struct str id)
     return i;
 }
 
+bool incident_exists(const struct global *g, struct str id)
+{
+    return incident_get(g, id) != NULL;
+}
+
 /* By an id that an edge gave it, which the alert's next incident may have as well: the newest. */
 static struct incident *find_known_as(const struct global *g, struct str id)
 {

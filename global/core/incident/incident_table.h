@@ -31,6 +31,7 @@ struct incident *incident_find(const struct global *g,
                                struct str id); /* or an unambiguous prefix of ≥ 6, or the newest of
                                                   another name; NULL */
 struct incident *incident_get(const struct global *g, struct str id); /* exact; NULL */
+bool incident_exists(const struct global *g, struct str id);
 
 struct incident *incident_new(struct global *g, struct dedup *d, uint64_t generation);
 /* Removes the incident from the indexes and the queues. The caller frees it. */

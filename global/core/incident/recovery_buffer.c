@@ -2,8 +2,8 @@
 
 #include "global/core/incident/incident.h"
 #include "global/core/incident/timeline_mirror.h"
-#include "global/core/node/events.h"
 #include "global/core/node/node.h"
+#include "global/core/replication/mirror_kind.h"
 
 #define LAST_MS MS_PER_DAY
 
@@ -77,7 +77,7 @@ static void tell(struct global *g, struct str name, struct out *out)
         return;
     body = arena_str(out_arena(out), str_from(f->body));
     drop(g, f);
-    node_events(g)->on_mirror(g, str_from(node_name(g)), name, body, out);
+    mirror_dispatch(g, str_from(node_name(g)), name, body, out);
 }
 
 void former_tell(struct global *g, const struct incident *i, struct out *out)

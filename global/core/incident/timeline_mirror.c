@@ -11,6 +11,7 @@
 #include "global/core/incident/recovery_buffer.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/node/node.h"
+#include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
 
 #include <assert.h>
@@ -125,7 +126,7 @@ void timeline_tell(struct global *g, struct incident *i, struct out *out)
         buf_clear(&b);
         timeline_make_room(i, out);
     }
-    mirror_touch(g, arena_fmt(out_arena(out), TIMELINE_KEY "%s", i->id), NULL, 0, buf_str(&b), out);
+    mirror_publish(g, &timeline_mirror_kind, incident_id(i), buf_str(&b), out);
     buf_clear(&b);
     t->archived = t->next;
     t->archived_over = i->resolved;
@@ -200,29 +201,31 @@ void timeline_keep(struct global *g, const struct mirror *before, struct str now
         take_missing(g, i, log, before->origin, out);
 }
 
-void timeline_take(struct global *g, struct str origin, struct str name, struct str body,
-                   struct out *out)
+/* The entries of other nodes stay in their mirrors, where timeline_gather reads them. This node's
+ * recovered entries are published by timeline_tell. */
+static enum merge_result merge(struct global *g, const struct mirror_update *u, struct out *out)
 {
-    struct incident *i = incident_get(g, str_sub(name, strlen(TIMELINE_KEY), name.n));
-    struct mirror *m = mirror_find(g, origin, name);
-    bool ours = str_eq_c(origin, node_name(g));
-    const struct json_view *o = NULL;
-    struct str state = STR_EMPTY;
+    struct incident *i = incident_get(g, u->id);
     struct arena *a CLEARED_ARENA = arena_new(0);
-    int64_t over = 0;
+    const struct json_view *o = NULL;
 
-    if (json_view_parse_object(body, a, &o, NULL) < 0)
-        return;
-    if (JSON_GET(o, NULL, INTO("state", &state), INTO("resolved_at_ms", &over)) < 0 ||
-        !str_eq_c(state, "resolved"))
-        over = 0;
-    if (m != NULL && !m->own)
-        m->over_wall_ms = over;
-    if (ours && i != NULL)
+    if (json_view_parse_object(u->body, a, &o, NULL) < 0)
+        return MERGE_IGNORED;
+    mirror_note_end(u, mirror_read_end(o));
+    if (u->own && i != NULL)
         timeline_take_back(g, i, o, out);
-    else if (ours)
-        former_keep(g, name, body, (int64_t)body.n); /* it only grows */
+    else if (u->own)
+        former_keep(g, u->name, u->body, (int64_t)u->body.n); /* it only grows */
+    return MERGE_CHANGED;
 }
+
+const struct mirror_kind timeline_mirror_kind = {
+    .prefix = TIMELINE_KEY,
+    .per_incident = true,
+    .has_rows = true,
+    .merge = merge,
+    .has_subject = incident_exists,
+};
 
 /* ---- all together ---- */
 

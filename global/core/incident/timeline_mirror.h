@@ -9,7 +9,10 @@
 struct global;
 struct incident;
 struct mirror;
+struct mirror_kind;
 struct out;
+
+extern const struct mirror_kind timeline_mirror_kind;
 
 /* One that a node has told of. */
 struct told_entry {
@@ -36,8 +39,6 @@ void timeline_take_back(struct global *g, struct incident *i, const struct json_
 /* Another node has begun anew, with `now` in place of `before`: what is missing there stays here.
  */
 void timeline_keep(struct global *g, const struct mirror *before, struct str now, struct out *out);
-void timeline_take(struct global *g, struct str origin, struct str name, struct str body,
-                   struct out *out);
 /* All that the nodes have told; texts lie in the arena or in i. */
 void timeline_gather(const struct global *g, const struct incident *i, struct arena *a,
                      struct told_entries *ret);

@@ -6,7 +6,6 @@
 #include "global/core/config/config.h"
 #include "global/core/incident/ack_coverage.h"
 #include "global/core/incident/acks.h"
-#include "global/core/incident/actions.h"
 #include "global/core/incident/forced_alerts.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
@@ -21,19 +20,16 @@
 #include "global/core/lifecycle/recovery.h"
 #include "global/core/lifecycle/retention.h"
 #include "global/core/node/node.h"
-#include "global/core/oncall/overrides.h"
 #include "global/core/paging/deliveries.h"
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/pages.h"
-#include "global/core/paging/phone_mirror.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
 #include "global/core/paging/unreachable_sites.h"
 #include "global/core/replication/cluster.h"
+#include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
-#include "global/core/replication/node_status.h"
-#include "global/core/silences/silences.h"
 #include "global/core/sites/members.h"
 #include "global/core/sites/stream_cursors.h"
 #include "global/core/sites/streams.h"
@@ -364,58 +360,34 @@ static bool is_of(const struct incident *said, struct str incident)
     return str_eq_c(incident, id);
 }
 
-void incident_on_mirror(struct global *g, struct str origin, struct str incident, struct str body,
-                        struct out *out)
+/* News marks the incident as changed, and incident_send_mirror publishes it at the end of the step.
+ */
+static enum merge_result merge_mirror(struct global *g, const struct mirror_update *u,
+                                      struct out *out)
 {
-    struct incident *i = incident_get(g, incident), *said;
+    struct incident *i = incident_get(g, u->id), *said;
     struct arena *a CLEARED_ARENA = arena_new(0); /* a step may hear of thousands */
     const struct json_view *o = NULL;
 
-    if (str_eq_c(incident, GLOBAL_PEER_KEY)) {
-        global_peer_take(g, origin, body);
-        return;
-    }
-    if (str_starts(incident, STR(GLOBAL_SILENCE_KEY))) {
-        global_silences_take(g, origin, incident, body, out);
-        return;
-    }
-    if (str_starts(incident, STR(OVERRIDE_KEY))) {
-        overrides_take(g, origin, incident, body, out);
-        return;
-    }
-    if (str_starts(incident, STR(DEEDS_KEY))) {
-        deeds_take(g, origin, incident, body, out);
-        return;
-    }
-    if (str_starts(incident, STR(TIMELINE_KEY))) {
-        timeline_take(g, origin, incident, body, out);
-        return;
-    }
-    if (str_starts(incident, STR(PHONE_KEY))) {
-        phone_news_take(g, origin, body, out);
-        return;
-    }
-    if (node_context(g)->fresh && str_eq_c(origin, node_name(g))) /* there was a store before */
+    if (node_context(g)->fresh && u->own) /* there was a store before */
         node_note_crash(g);
     said = xcalloc(1, sizeof(*said));
-    if (json_view_parse_object(body, a, &o, NULL) < 0 || !incident_read_mirrored(o, said) ||
-        !is_of(said, incident)) {
+    if (json_view_parse_object(u->body, a, &o, NULL) < 0 || !incident_read_mirrored(o, said) ||
+        !is_of(said, u->id)) {
         mirrors_note_bad_body(g);
-    } else if (!is_left_behind(g, i, said, origin)) {
-        struct mirror *m = mirror_find(g, origin, incident);
-        struct dedup *d = note_generation(g, said, origin);
+    } else if (!is_left_behind(g, i, said, u->origin)) {
+        struct dedup *d = note_generation(g, said, u->origin);
         struct incident *last = d->last;
 
-        if (m != NULL)
-            m->over_wall_ms = said->resolved ? said->resolved_wall_ms : 0;
+        mirror_note_end(u, said->resolved ? said->resolved_wall_ms : 0);
         if (i == NULL) {
             incident_follow(g, d, out);
             i = recover_ended(g, d, said, out);
-            if (i == NULL && str_eq_c(origin, node_name(g)))
-                i = incident_get(g, incident); /* it was opened by that */
-            if (i == NULL && str_eq_c(origin, node_name(g))) {
-                recovered_note(g, incident, said, body);
-                former_keep(g, incident, body, last_deed(said));
+            if (i == NULL && u->own)
+                i = incident_get(g, u->id); /* it was opened by that */
+            if (i == NULL && u->own) {
+                recovered_note(g, u->id, said, u->body);
+                former_keep(g, u->id, u->body, last_deed(said));
             }
         }
         if (i == NULL && said->resolved)
@@ -426,17 +398,28 @@ void incident_on_mirror(struct global *g, struct str origin, struct str incident
                 members_review_site(g, site_find(g, str_from(i->firsts.v[0].site->name)), out);
             if (i->forced && last != NULL && last->generation < i->generation)
                 incident_take_forced(g, i, last, out);
-            if (str_eq_c(origin, node_name(g)))
+            if (u->own)
                 timeline_take_back(g, i, o, out);
         }
     }
     incident_free(said);
+    return MERGE_CHANGED;
 }
+
+const struct mirror_kind incident_mirror_kind = {
+    .prefix = "",
+    .per_incident = true,
+    .has_rows = true,
+    .merge = merge_mirror,
+    .on_reset = timeline_keep,
+    .has_subject = incident_exists,
+    .recover = recover_past,
+};
 
 void incident_merge_mirrors(struct global *g, struct incident *i, struct out *out)
 {
     former_tell(g, i, out);
     for (struct mirror *m = mirror_other_of(g, incident_id(i)); m != NULL;
          m = mirror_other_of_next(m))
-        incident_on_mirror(g, m->origin, m->incident, m->body, out);
+        mirror_dispatch(g, m->origin, m->incident, m->body, out);
 }

@@ -8,10 +8,10 @@
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/lifecycle/incident_json.h"
-#include "global/core/lifecycle/incident_mirror.h"
 #include "global/core/lifecycle/retention.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/followups.h"
+#include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
 #include "global/core/sites/members.h"
 #include "global/core/sites/sites.h"
@@ -105,7 +105,7 @@ int64_t recover_past(struct global *g, struct mirror *m, struct out *out)
         if (d->generation < said->generation) {
             i = recover(g, d, said, said->resolved_wall_ms, out);
             i->past = true;
-            incident_on_mirror(g, m->origin, m->incident, m->body, out);
+            mirror_dispatch(g, m->origin, m->incident, m->body, out);
         }
     }
     incident_free(said);
@@ -160,7 +160,7 @@ static bool look(struct global *g, const struct lost_incident *l, struct out *ou
         done = true;
     }
     if (incident_get(g, str_from(l->id)) != NULL) /* who was paged */
-        incident_on_mirror(g, str_from(node_name(g)), str_from(l->id), str_from(l->body), out);
+        mirror_dispatch(g, str_from(node_name(g)), str_from(l->id), str_from(l->body), out);
     incident_free(said);
     return done;
 }

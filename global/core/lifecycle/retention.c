@@ -13,7 +13,6 @@
 #include "global/core/incident/timeline.h"
 #include "global/core/lifecycle/lifecycle.h"
 #include "global/core/lifecycle/lifecycle_internal.h"
-#include "global/core/lifecycle/recovery.h"
 #include "global/core/node/events.h"
 #include "global/core/node/node.h"
 #include "global/core/node/rows.h"
@@ -21,6 +20,7 @@
 #include "global/core/paging/followups.h"
 #include "global/core/paging/pages.h"
 #include "global/core/paging/targets.h"
+#include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
 #include "global/core/sites/members.h"
 #include "global/core/sites/stream_cursors.h"
@@ -112,32 +112,6 @@ void incident_forget(struct global *g, struct incident *i, struct out *out)
 static bool has_firing(const struct incident *i)
 {
     return (i->system != NULL && !i->system->over) || !TAILQ_EMPTY(&i->holding);
-}
-
-/* Other nodes' mirrors of incidents that this one does not have: it has lost them, or forgotten. */
-static void purge_mirrors(struct global *g, struct out *out)
-{
-    struct mirror *m = mirror_other_first(g), *next;
-    int64_t *again_mono_ms = &node_retention(g)->purge_mono_ms;
-    size_t done = 0;
-
-    for (; m != NULL && done < PURGE_AT_ONCE; m = next) {
-        next = mirror_other_next(m);
-        if (m->over_wall_ms == 0 || incident_get(g, m->incident) != NULL)
-            continue;
-        if (node_now(g).wall_ms - m->over_wall_ms > node_config(g)->retention_ms) {
-            mirror_drop(g, m, out);
-            done++;
-        } else if (!m->past && m->incident.n == INCIDENT_ID_N) {
-            int64_t wait_ms = recover_past(g, m, out);
-
-            done += wait_ms == 0;
-            if (wait_ms > 0)
-                *again_mono_ms = min_i64(*again_mono_ms, node_now(g).mono_ms + wait_ms);
-        }
-    }
-    if (done >= PURGE_AT_ONCE)
-        *again_mono_ms = min_i64(*again_mono_ms, node_now(g).mono_ms + MS_PER_S);
 }
 
 /* A full table would refuse what fires now: alerts that are over make room, the oldest first, also
@@ -250,9 +224,8 @@ int64_t incidents_purge(struct global *g, struct out *out)
     if (!forget_incidents(g, node_context(g)->limits.incidents_max, out))
         return t->purge_mono_ms = node_now(g).mono_ms + MS_PER_S;
     t->purge_mono_ms = node_now(g).mono_ms + PURGE_EVERY_MS;
-    purge_mirrors(g, out);
+    incidents_purge_by(g, mirror_kinds_expire(g, out));
     former_purge(g);
-    deeds_purge(g, out);
     dedups_purge(g);
     return t->purge_mono_ms;
 }

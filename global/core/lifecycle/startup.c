@@ -10,7 +10,7 @@
 #include "global/core/node/node.h"
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/followups.h"
-#include "global/core/replication/mirrors.h"
+#include "global/core/replication/mirror_kind.h"
 #include "global/core/sites/members.h"
 
 static void start_members(struct global *g)
@@ -68,8 +68,7 @@ void incident_start(struct global *g, struct out *out)
         if (i->resolved)
             start_end(g, i);
     }
-    for (struct mirror *m = mirror_other_first(g); m != NULL; m = mirror_other_next(m))
-        node_events(g)->on_mirror(g, m->origin, m->incident, m->body, out);
+    mirror_kinds_replay_incidents(g, out);
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         if (i->owner.linked || i->owner.under != node_config(g)->owners)
             owner_link(g, i, out);

@@ -13,7 +13,6 @@ struct incident;
 struct json_object;
 struct json_writer;
 struct member;
-struct mirror;
 struct opt_out;
 struct out;
 struct site;
@@ -65,14 +64,6 @@ struct global_events {
 
     /* ---- from replication/ ---- */
 
-    /* An authenticated new version of a mirror has arrived. The body is valid JSON, but is
-     * otherwise unchecked. incident/recovery_buffer.c raises this event too. */
-    void (*on_mirror)(struct global *g, struct str origin, struct str name, struct str body,
-                      struct out *out);
-    /* The mirror's origin has started a new epoch, and `body` is about to replace the mirror's
-     * body. */
-    void (*on_mirror_reset)(struct global *g, const struct mirror *m, struct str body,
-                            struct out *out);
     /* The result of global_node_gone has changed for some node. */
     void (*on_node_gone)(struct global *g);
     /* A global node has become unreachable for this node and all edges, or is no longer so. */

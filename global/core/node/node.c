@@ -81,24 +81,14 @@ struct mirrors *node_mirrors(const struct global *g)
     return g->mirrors;
 }
 
+struct mirror_kind_states *node_mirror_kind_states(const struct global *g)
+{
+    return g->mirror_kind_states;
+}
+
 struct global_cluster *node_cluster(const struct global *g)
 {
     return g->cluster;
-}
-
-struct global_peers *node_peers(const struct global *g)
-{
-    return g->peers;
-}
-
-struct overrides *node_overrides(const struct global *g)
-{
-    return g->overrides;
-}
-
-struct global_silences *node_silences(const struct global *g)
-{
-    return g->silences;
 }
 
 struct incidents *node_incidents(const struct global *g)
@@ -114,11 +104,6 @@ struct throttle *node_throttle(const struct global *g)
 struct recovery_buffer *node_recovery_buffer(const struct global *g)
 {
     return g->recovery_buffer;
-}
-
-struct actions *node_actions(const struct global *g)
-{
-    return g->actions;
 }
 
 struct paged_state *node_followups(const struct global *g)
@@ -144,11 +129,6 @@ struct shift_changes *node_shift_changes(const struct global *g)
 struct unreachable_sites *node_unreachable_sites(const struct global *g)
 {
     return g->unreachable_sites;
-}
-
-struct phone_news *node_phone_news(const struct global *g)
-{
-    return g->phone_news;
 }
 
 struct opt_outs *node_opt_outs(const struct global *g)

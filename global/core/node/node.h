@@ -8,7 +8,6 @@
 #include "global/core/node/limits.h"
 
 struct ack_links;
-struct actions;
 struct alerts_api;
 struct alerts_view;
 struct aws_environment;
@@ -20,25 +19,23 @@ struct global;
 struct global_cluster;
 struct global_config;
 struct global_events;
-struct global_peers;
-struct global_silences;
 struct incidents;
 struct ingest;
 struct lifecycle;
 struct manies;
 struct members;
+struct mirror_kind;
+struct mirror_kind_states;
 struct mirrors;
 struct monitors;
 struct opt_outs;
 struct outboxes;
-struct overrides;
 struct owners;
 struct paged_state;
 struct pagerduty_acks;
 struct pagerduty_lookups;
 struct pending_writes;
 struct phone_answers;
-struct phone_news;
 struct recovery;
 struct recovery_buffer;
 struct refusals;
@@ -62,6 +59,7 @@ struct node_context {
     struct secret_files *files;   /* NULL before the first ENGINE_FILES */
     struct engine_health health;
     const struct global_events *events;
+    const struct mirror_kind *const *mirror_kinds; /* the table in mirror_kinds.c */
 
     /* Copied from `struct global_options`. */
     char name[IDENTITY_NAME_MAX + 1];
@@ -154,20 +152,13 @@ NODE_STATE struct clocks *node_clocks(const struct global *g);
 
 /* replication/ */
 NODE_STATE struct mirrors *node_mirrors(const struct global *g);
+NODE_STATE struct mirror_kind_states *node_mirror_kind_states(const struct global *g);
 NODE_STATE struct global_cluster *node_cluster(const struct global *g);
-NODE_STATE struct global_peers *node_peers(const struct global *g);
-
-/* oncall/ */
-NODE_STATE struct overrides *node_overrides(const struct global *g);
-
-/* silences/ */
-NODE_STATE struct global_silences *node_silences(const struct global *g);
 
 /* incident/ */
 NODE_STATE struct incidents *node_incidents(const struct global *g);
 NODE_STATE struct throttle *node_throttle(const struct global *g);
 NODE_STATE struct recovery_buffer *node_recovery_buffer(const struct global *g);
-NODE_STATE struct actions *node_actions(const struct global *g);
 
 /* paging/ */
 NODE_STATE struct paged_state *node_followups(const struct global *g);
@@ -175,7 +166,6 @@ NODE_STATE struct escalate_state *node_escalate_state(const struct global *g);
 NODE_STATE struct responders *node_responders(const struct global *g);
 NODE_STATE struct shift_changes *node_shift_changes(const struct global *g);
 NODE_STATE struct unreachable_sites *node_unreachable_sites(const struct global *g);
-NODE_STATE struct phone_news *node_phone_news(const struct global *g);
 NODE_STATE struct opt_outs *node_opt_outs(const struct global *g);
 NODE_STATE struct ack_links *node_ack_links(const struct global *g);
 

@@ -5,7 +5,6 @@
 #include "global/core/node/node.h"
 
 struct ack_links;
-struct actions;
 struct alerts_api;
 struct alerts_view;
 struct clocks;
@@ -13,25 +12,22 @@ struct escalate_state;
 struct federation_counts;
 struct global_cluster;
 struct global_config;
-struct global_peers;
-struct global_silences;
 struct incidents;
 struct ingest;
 struct lifecycle;
 struct manies;
 struct members;
+struct mirror_kind_states;
 struct mirrors;
 struct monitors;
 struct opt_outs;
 struct outboxes;
-struct overrides;
 struct owners;
 struct paged_state;
 struct pagerduty_acks;
 struct pagerduty_lookups;
 struct pending_writes;
 struct phone_answers;
-struct phone_news;
 struct recovery;
 struct recovery_buffer;
 struct refusals;
@@ -75,20 +71,13 @@ struct global {
 
     /* replication/ */
     struct mirrors *mirrors;
+    struct mirror_kind_states *mirror_kind_states;
     struct global_cluster *cluster;
-    struct global_peers *peers;
-
-    /* oncall/ */
-    struct overrides *overrides;
-
-    /* silences/ */
-    struct global_silences *silences;
 
     /* incident/ */
     struct incidents *incidents;
     struct throttle *throttle;
     struct recovery_buffer *recovery_buffer;
-    struct actions *actions;
 
     /* paging/ */
     struct paged_state *followups;
@@ -96,7 +85,6 @@ struct global {
     struct responders *responders;
     struct shift_changes *shift_changes;
     struct unreachable_sites *unreachable_sites;
-    struct phone_news *phone_news;
     struct opt_outs *opt_outs;
     struct ack_links *ack_links;
 

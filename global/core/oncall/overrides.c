@@ -9,6 +9,7 @@
 #include "global/core/config/time_zones.h"
 #include "global/core/node/events.h"
 #include "global/core/node/node.h"
+#include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
 
 #include <stdio.h>
@@ -25,6 +26,11 @@ struct overrides {
     int64_t next_wall_ms; /* when one ends, or is forgotten */
     uint64_t refused;
 };
+
+static struct overrides *state_of(const struct global *g)
+{
+    return mirror_kind_state(g, &override_mirror_kind);
+}
 
 static const struct json_field fields[] = {
     JSON_FIELD(struct override, "id", id),
@@ -44,7 +50,7 @@ static const struct json_field fields[] = {
 
 static struct override *find(const struct global *g, struct str id)
 {
-    VEC_EACH (node_overrides(g), struct override, o) {
+    VEC_EACH (state_of(g), struct override, o) {
         if (str_eq_c(id, o->id))
             return o;
     }
@@ -58,15 +64,10 @@ const struct override *override_find(const struct global *g, struct str id)
 
 struct override_list overrides_all(const struct global *g)
 {
-    return (struct override_list){.v = node_overrides(g)->v, .n = node_overrides(g)->n};
+    return (struct override_list){.v = state_of(g)->v, .n = state_of(g)->n};
 }
 
 /* ---- registers ---- */
-
-static struct str name_of(const struct override *o, struct arena *a)
-{
-    return arena_fmt(a, OVERRIDE_KEY "%s", o->id);
-}
 
 /* Edges keep what is `resolved` no longer than they have to. */
 static void tell(struct global *g, const struct override *o, struct out *out)
@@ -78,7 +79,7 @@ static void tell(struct global *g, const struct override *o, struct out *out)
     JSON_PUT_FIELDS(&w, fields, o);
     if (o->over)
         JSON_PUT(&w, KV("state", "resolved"), KV("resolved_at_ms", o->ends_wall_ms));
-    mirror_touch(g, name_of(o, out_arena(out)), NULL, 0, json_end(&w), out);
+    mirror_publish(g, &override_mirror_kind, str_from(o->id), json_end(&w), out);
     buf_clear(&b);
 }
 
@@ -99,7 +100,7 @@ static int compare(const struct override *a, const struct override *b)
 
 static struct override *insert(struct global *g, const struct override *o)
 {
-    struct overrides *t = node_overrides(g);
+    struct overrides *t = state_of(g);
     size_t at = t->n;
 
     (void)VEC_PUSH(t);
@@ -116,75 +117,68 @@ static bool has_room(const struct global *g)
 {
     size_t n = 0;
 
-    if (node_overrides(g)->n < OVERRIDES_MAX)
+    if (state_of(g)->n < OVERRIDES_MAX)
         return true;
-    VEC_EACH (node_overrides(g), const struct override, o)
+    VEC_EACH (state_of(g), const struct override, o)
         n += o->ends_wall_ms + OVERRIDES_KEPT_MS > node_now(g).wall_ms;
     return n < OVERRIDES_MAX;
 }
 
-/* Ours is said again when it has come back: the store had lost it. */
-void overrides_take(struct global *g, struct str origin, struct str name, struct str body,
-                    struct out *out)
+static enum merge_result merge(struct global *g, const struct mirror_update *u, struct out *out)
 {
     struct override said = {.n = 0}, *o;
-    struct mirror *m = mirror_find(g, origin, name);
-    bool ours = str_eq_c(origin, node_name(g));
 
-    if (!read_override(body, &said) || !str_eq(name_of(&said, out_arena(out)), name)) {
-        node_overrides(g)->refused++;
-        return;
+    (void)out;
+    if (!read_override(u->body, &said) || !str_eq_c(u->id, said.id)) {
+        state_of(g)->refused++;
+        return MERGE_IGNORED;
     }
-    if (m != NULL && !m->own)
-        m->over_wall_ms = said.ends_wall_ms <= node_now(g).wall_ms ? said.ends_wall_ms : 0;
+    mirror_note_end(u, said.ends_wall_ms <= node_now(g).wall_ms ? said.ends_wall_ms : 0);
     if (said.ends_wall_ms + SHOWN_MS <= node_now(g).wall_ms)
-        return;
-    o = find(g, str_from(said.id));
+        return MERGE_IGNORED;
+    o = find(g, u->id);
     if (o == NULL && !has_room(g)) {
-        node_overrides(g)->refused++;
-        return;
+        state_of(g)->refused++;
+        return MERGE_IGNORED;
     }
-    if (m != NULL && !m->own)
-        m->over_wall_ms = 0; /* it goes when the override does, not with old incidents */
+    mirror_note_end(u, 0); /* it goes when the override does, not with old incidents */
     if (o == NULL) {
-        o = insert(g, &said);
+        (void)insert(g, &said);
     } else if (said.cancelled && !o->cancelled) {
         o->cancelled = true;
         node_events(g)->on_overrides_changed(g);
-        ours |= mirror_find(g, str_from(node_name(g)), name) != NULL;
+    } else {
+        return MERGE_UNCHANGED;
     }
-    if (ours && node_context(g)->started)
-        tell(g, o, out);
+    return MERGE_CHANGED;
+}
+
+static void republish(struct global *g, const struct mirror_update *u, struct out *out)
+{
+    tell(g, find(g, u->id), out);
 }
 
 /* ---- life ---- */
 
-void overrides_start(struct global *g, struct out *out)
-{
-    struct mirror *m, *next;
-
-    for (m = mirror_first(g); m != NULL; m = next) {
-        next = mirror_next(m);
-        if (str_starts(m->incident, STR(OVERRIDE_KEY)))
-            overrides_take(g, m->origin, m->incident, m->body, out);
-    }
-}
-
-struct overrides *overrides_new(void)
+static void *new_state(void)
 {
     return xcalloc(1, sizeof(struct overrides));
 }
 
-void overrides_free(struct global *g)
+static void free_state(void *state)
 {
-    VEC_CLEAR(node_overrides(g));
-    free(node_overrides(g));
+    struct overrides *t = state;
+
+    VEC_CLEAR(t);
+    free(t);
 }
 
 static void forget(struct global *g, size_t at, struct out *out)
 {
-    mirror_forget(g, name_of(&node_overrides(g)->v[at], out_arena(out)), out);
-    VEC_REMOVE(node_overrides(g), at);
+    struct str id = str_from(state_of(g)->v[at].id);
+
+    mirror_forget(g, mirror_name(&override_mirror_kind, id, out_arena(out)), out);
+    VEC_REMOVE(state_of(g), at);
 }
 
 static size_t first_to_end(const struct overrides *t)
@@ -198,7 +192,7 @@ static size_t first_to_end(const struct overrides *t)
 
 int64_t overrides_step(struct global *g, struct out *out)
 {
-    struct overrides *t = node_overrides(g);
+    struct overrides *t = state_of(g);
     int64_t now = node_now(g).wall_ms;
 
     while (t->n > OVERRIDES_MAX)
@@ -210,7 +204,7 @@ int64_t overrides_step(struct global *g, struct out *out)
             forget(g, i, out);
         } else if (o->ends_wall_ms <= now && !o->over) {
             o->over = true;
-            if (mirror_find(g, str_from(node_name(g)), name_of(o, out_arena(out))) != NULL)
+            if (mirror_find_own(g, &override_mirror_kind, str_from(o->id)) != NULL)
                 tell(g, o, out);
         }
     }
@@ -223,16 +217,25 @@ int64_t overrides_step(struct global *g, struct out *out)
     return t->next_wall_ms == TIME_NEVER ? TIME_NEVER : node_now(g).mono_ms + t->next_wall_ms - now;
 }
 
+const struct mirror_kind override_mirror_kind = {
+    .prefix = OVERRIDE_KEY,
+    .new_state = new_state,
+    .free_state = free_state,
+    .merge = merge,
+    .republish = republish,
+    .step = overrides_step,
+};
+
 void overrides_metrics(const struct global *g, struct metrics *m)
 {
     int64_t in_force = 0;
 
-    VEC_EACH (node_overrides(g), const struct override, o)
+    VEC_EACH (state_of(g), const struct override, o)
         in_force += !o->cancelled && o->starts_wall_ms <= node_now(g).wall_ms && !o->over;
     metrics_gauge(m, "tocsin_global_overrides", "Overrides of schedules in force.", in_force);
     metrics_counter(m, "tocsin_global_overrides_refused_total",
                     "Overrides of other nodes that were not understood, or found no room.",
-                    node_overrides(g)->refused);
+                    state_of(g)->refused);
 }
 
 /* ---- making ---- */
@@ -253,7 +256,7 @@ static bool says_the_same(const struct override *a, const struct override *b)
 /* Nobody has put another one in its place since. */
 static bool is_last_word(const struct global *g, const struct override *o)
 {
-    for (const struct override *v = o + 1; v < node_overrides(g)->v + node_overrides(g)->n; v++) {
+    for (const struct override *v = o + 1; v < state_of(g)->v + state_of(g)->n; v++) {
         if (!v->cancelled && strcmp(v->schedule, o->schedule) == 0 &&
             v->starts_wall_ms < o->ends_wall_ms && v->ends_wall_ms > o->starts_wall_ms)
             return false;
@@ -263,7 +266,7 @@ static bool is_last_word(const struct global *g, const struct override *o)
 
 const struct override *override_same(const struct global *g, const struct override *o)
 {
-    VEC_EACH (node_overrides(g), const struct override, v) {
+    VEC_EACH (state_of(g), const struct override, v) {
         if (!v->cancelled && says_the_same(v, o) && is_last_word(g, v))
             return v;
     }
@@ -274,7 +277,7 @@ bool override_make(struct global *g, struct override *o, struct out *out)
 {
     uint64_t n = 0, hash;
 
-    VEC_EACH (node_overrides(g), const struct override, v)
+    VEC_EACH (state_of(g), const struct override, v)
         n = v->n > n ? v->n : n;
     if (!has_room(g))
         return false;
@@ -306,10 +309,10 @@ void override_cancel(struct global *g, struct str id, struct out *out)
 struct schedule_overrides overrides_under(const struct global *g, const struct global_config *c,
                                           const struct schedule *s, struct arena *a)
 {
-    struct schedule_override *v = ARENA_ARRAY(a, struct schedule_override, node_overrides(g)->n);
+    struct schedule_override *v = ARENA_ARRAY(a, struct schedule_override, state_of(g)->n);
     size_t n = 0;
 
-    VEC_EACH (node_overrides(g), const struct override, o) {
+    VEC_EACH (state_of(g), const struct override, o) {
         const struct person *person, *instead;
 
         if (o->cancelled || !str_eq_c(s->name, o->schedule))
@@ -354,7 +357,7 @@ static bool is_void(const struct global *g, const struct override *o)
 
 void overrides_log_void(const struct global *g, struct out *out)
 {
-    VEC_EACH (node_overrides(g), const struct override, o) {
+    VEC_EACH (state_of(g), const struct override, o) {
         if (!o->cancelled && !o->over && is_void(g, o))
             OUT_LOG(out, LOG_WARN, COMPONENT, "an override names what the configuration lacks",
                     KV("schedule", o->schedule), KV("user", o->user),

@@ -17,7 +17,7 @@
 
 struct global;
 struct global_config;
-struct overrides;
+struct mirror_kind;
 struct schedule;
 
 struct override { /* as a person has asked for it; names that the configuration may have lost */
@@ -38,13 +38,8 @@ struct override_list {
     size_t n;
 };
 
-struct overrides *overrides_new(void);
-void overrides_free(struct global *g);
+extern const struct mirror_kind override_mirror_kind;
 
-void overrides_start(struct global *g, struct out *out);
-/* A register of that name, from whatever node. */
-void overrides_take(struct global *g, struct str origin, struct str name, struct str body,
-                    struct out *out);
 /* Once a step; the next wake-up, mono. */
 int64_t overrides_step(struct global *g, struct out *out);
 void overrides_metrics(const struct global *g, struct metrics *m);

@@ -6,6 +6,7 @@
 #include "global/core/node/node.h"
 #include "global/core/paging/phone_opt_outs.h"
 #include "global/core/paging/undelivered.h"
+#include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
 
 /* Hashes. A ring of so many as there were; likewise below. */
@@ -22,14 +23,14 @@ struct phone_news {
     size_t lost_n;
 };
 
-struct phone_news *phone_news_new(void)
+static struct phone_news *state_of(const struct global *g)
 {
-    return xcalloc(1, sizeof(struct phone_news));
+    return mirror_kind_state(g, &phone_mirror_kind);
 }
 
-void phone_news_free(struct global *g)
+static void *new_state(void)
 {
-    free(node_phone_news(g));
+    return xcalloc(1, sizeof(struct phone_news));
 }
 
 static const struct json_field fields[] = {
@@ -68,9 +69,9 @@ static uint64_t hash_of(const char *page)
 /* ---- the register ---- */
 
 /* A node's name may be longer than that of a register. */
-static struct str name_of(const struct global *g, struct arena *a)
+static struct str own_id(const struct global *g, struct arena *a)
 {
-    return arena_fmt(a, PHONE_KEY "%016lx", xxh64(node_name(g), strlen(node_name(g)), 0));
+    return arena_fmt(a, "%016lx", xxh64(node_name(g), strlen(node_name(g)), 0));
 }
 
 /* The newest of a ring, oldest first. */
@@ -81,7 +82,7 @@ static size_t first_of(size_t n, size_t max)
 
 static void write_body(struct json_writer *w, const struct global *g, size_t first_lost)
 {
-    const struct phone_news *t = node_phone_news(g);
+    const struct phone_news *t = state_of(g);
 
     json_open_object(w);
     json_key_array(w, "used");
@@ -101,7 +102,7 @@ static void write_body(struct json_writer *w, const struct global *g, size_t fir
 
 void phone_news_publish(struct global *g, struct out *out)
 {
-    const struct phone_news *t = node_phone_news(g);
+    const struct phone_news *t = state_of(g);
     bool fits = false;
 
     for (size_t first = first_of(t->lost_n, PHONE_LOST_MAX); !fits; first++) {
@@ -113,7 +114,7 @@ void phone_news_publish(struct global *g, struct out *out)
         write_body(&w, g, first);
         fits = !b.overflow;
         if (fits)
-            mirror_touch(g, name_of(g, out_arena(out)), NULL, 0, buf_str(&b), out);
+            mirror_publish(g, &phone_mirror_kind, own_id(g, out_arena(out)), buf_str(&b), out);
         buf_clear(&b);
     }
 }
@@ -130,10 +131,8 @@ static void add_lost(struct phone_news *t, const struct undelivered *u)
 
 /* ---- hearing ---- */
 
-static bool take_used(struct phone_news *t, struct json_object *list, bool ours)
+static void take_used(struct phone_news *t, struct json_object *list, bool ours)
 {
-    bool news = false;
-
     JSON_EACH (list, it) {
         uint64_t hash;
 
@@ -142,9 +141,7 @@ static bool take_used(struct phone_news *t, struct json_object *list, bool ours)
             continue;
         if (ours)
             add_used(t, hash);
-        news = true;
     }
-    return news;
 }
 
 static void take_lost(struct global *g, struct json_object *list, bool ours, bool act,
@@ -155,53 +152,49 @@ static void take_lost(struct global *g, struct json_object *list, bool ours, boo
 
         if (!json_object_is_type(it.o, json_type_object) ||
             JSON_GET_FIELDS(it.o, fields, &u, NULL) < 0 ||
-            !note(&node_phone_news(g)->pages, hash_of(u.page)))
+            !note(&state_of(g)->pages, hash_of(u.page)))
             continue;
         if (ours)
-            add_lost(node_phone_news(g), &u);
+            add_lost(state_of(g), &u);
         if (act)
             undelivered_take(g, &u, out);
     }
 }
 
-/* Returns true if this node's own mirror is outdated. */
-static bool take(struct global *g, struct str body, bool ours, bool act, struct out *out)
+static enum merge_result merge(struct global *g, const struct mirror_update *u, struct out *out)
 {
     struct json_object *o = NULL, *used = NULL, *lost = NULL, *opt_outs = NULL;
-    bool news = false;
+    bool valid = json_parse_object(u->body, &o, NULL) == 0 &&
+                 JSON_GET(o, NULL, INTO_ARRAY("used", &used), INTO_ARRAY("lost", &lost),
+                          INTO_ARRAY("opt_outs", &opt_outs)) == 0;
 
-    if (json_parse_object(body, &o, NULL) == 0 &&
-        JSON_GET(o, NULL, INTO_ARRAY("used", &used), INTO_ARRAY("lost", &lost),
-                 INTO_ARRAY("opt_outs", &opt_outs)) == 0) {
-        news = take_used(node_phone_news(g), used, ours) && ours;
-        news |= opt_outs_merge(g, opt_outs);
-        take_lost(g, lost, ours, act, out);
+    if (valid) {
+        bool opt_outs_changed = opt_outs_merge(g, opt_outs);
+
+        take_used(state_of(g), used, u->own);
+        /* The effects of a replayed report are already in the incidents' rows. */
+        take_lost(g, lost, u->own, !u->replayed, out);
+        /* Each node's mirror has a name of its own, but lists the opt-outs of all nodes. */
+        if (opt_outs_changed && !u->own && !u->replayed)
+            phone_news_publish(g, out);
     }
     json_object_put(o);
-    return news;
+    return valid ? MERGE_CHANGED : MERGE_IGNORED;
 }
 
-/* What was known before has been acted upon: it is in the incidents' rows. */
-void phone_news_start(struct global *g, struct out *out)
+static void republish(struct global *g, const struct mirror_update *u, struct out *out)
 {
-    const struct mirror *own = mirror_find(g, str_from(node_name(g)), name_of(g, out_arena(out)));
-
-    if (own != NULL)
-        (void)take(g, own->body, true, false, out);
-    for (const struct mirror *m = mirror_other_first(g); m != NULL; m = mirror_other_next(m)) {
-        if (str_starts(m->incident, STR(PHONE_KEY)))
-            (void)take(g, m->body, false, false, out);
-    }
+    (void)u;
+    phone_news_publish(g, out);
 }
 
-/* Ours comes back when the store had lost it: it is said again. */
-void phone_news_take(struct global *g, struct str origin, struct str body, struct out *out)
-{
-    bool ours = str_eq_c(origin, node_name(g));
-
-    if (take(g, body, ours, true, out) && node_context(g)->started)
-        phone_news_publish(g, out);
-}
+const struct mirror_kind phone_mirror_kind = {
+    .prefix = PHONE_KEY,
+    .new_state = new_state,
+    .free_state = free,
+    .merge = merge,
+    .republish = republish,
+};
 
 /* ---- saying ---- */
 
@@ -210,9 +203,9 @@ enum { SEED_ANSWER = 0, SEED_OTHER_KEY = 2 };
 
 static bool use(struct global *g, uint64_t hash, struct out *out)
 {
-    if (!note(&node_phone_news(g)->answers, hash))
+    if (!note(&state_of(g)->answers, hash))
         return false;
-    add_used(node_phone_news(g), hash);
+    add_used(state_of(g), hash);
     phone_news_publish(g, out);
     return true;
 }
@@ -229,15 +222,15 @@ void phone_note_other_key(struct global *g, struct str sid, struct out *out)
 
 bool phone_key_was_pressed(const struct global *g, struct str sid)
 {
-    return is_known(&node_phone_news(g)->answers, xxh64(sid.p, sid.n, SEED_ANSWER)) ||
-           is_known(&node_phone_news(g)->answers, xxh64(sid.p, sid.n, SEED_OTHER_KEY));
+    return is_known(&state_of(g)->answers, xxh64(sid.p, sid.n, SEED_ANSWER)) ||
+           is_known(&state_of(g)->answers, xxh64(sid.p, sid.n, SEED_OTHER_KEY));
 }
 
 bool phone_lose(struct global *g, const struct undelivered *u, struct out *out)
 {
-    if (!note(&node_phone_news(g)->pages, hash_of(u->page)))
+    if (!note(&state_of(g)->pages, hash_of(u->page)))
         return false;
-    add_lost(node_phone_news(g), u);
+    add_lost(state_of(g), u);
     if (node_config(g)->nodes_n > 1)
         phone_news_publish(g, out);
     undelivered_take(g, u, out);

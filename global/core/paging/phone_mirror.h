@@ -14,15 +14,12 @@
 #define PHONE_LOST_MAX 32
 
 struct global;
+struct mirror_kind;
 struct out;
-struct phone_news;
 struct undelivered;
 
-struct phone_news *phone_news_new(void);
-void phone_news_free(struct global *g);
+extern const struct mirror_kind phone_mirror_kind;
 
-/* Before any register is taken. */
-void phone_news_start(struct global *g, struct out *out);
 /* Stores this node's mirror and sends it to the other nodes. */
 void phone_news_publish(struct global *g, struct out *out);
 /* False: the answer of that call or message has been counted before. */
@@ -32,5 +29,3 @@ void phone_note_other_key(struct global *g, struct str sid, struct out *out);
 bool phone_key_was_pressed(const struct global *g, struct str sid);
 /* The same of what became of a page: all nodes act on it, once. */
 bool phone_lose(struct global *g, const struct undelivered *u, struct out *out);
-/* A register of that name, from whatever node. */
-void phone_news_take(struct global *g, struct str origin, struct str body, struct out *out);

@@ -5,10 +5,10 @@
 #include "common/core/engine/epoch_step.h"
 #include "common/core/metrics/metrics.h"
 #include "global/core/config/config.h"
-#include "global/core/node/events.h"
 #include "global/core/node/node.h"
 #include "global/core/node/rows.h"
 #include "global/core/replication/mirror_codec.h"
+#include "global/core/replication/mirror_kind.h"
 #include "global/core/sites/paging_duty.h"
 #include "global/core/sites/sites.h"
 #include "global/core/sites/streams.h"
@@ -226,6 +226,7 @@ static struct mirror *mirror_make(struct global *g, struct str origin, struct st
     m->key_n = key.n;
     m->origin = (struct str){.p = m->key, .n = origin.n};
     m->incident = (struct str){.p = m->key + origin.n + 1, .n = incident.n};
+    m->kind = mirror_kind_of(g, incident);
     m->own = str_eq_c(origin, node_name(g));
     if (m->own)
         file_own(node_mirrors(g), m);
@@ -601,7 +602,7 @@ void mirrors_start(struct global *g, const struct engine_start *start, struct ou
  * our own register. Not what a node says of itself. */
 static bool may_go(const struct global *g, const struct mirror *m, bool only_over)
 {
-    return m->over_wall_ms != 0 || (!only_over && !str_eq_c(m->incident, "node") &&
+    return m->over_wall_ms != 0 || (!only_over && !m->kind->singleton &&
                                     mirror_find(g, str_from(node_name(g)), m->incident) != NULL);
 }
 
@@ -664,7 +665,7 @@ static enum mirror_verdict receive(struct global *g, const struct mirror_wire *w
         if (w->epoch > node_mirrors(g)->epoch ||
             (w->epoch == node_mirrors(g)->epoch && w->ver > node_mirrors(g)->ver))
             mirrors_new_epoch(g, w->epoch + 1, out);
-        node_events(g)->on_mirror(g, w->origin, w->incident, w->body, out);
+        mirror_dispatch(g, w->origin, w->incident, w->body, out);
         return MIRROR_NEW;
     }
     if (m == NULL && !has_room(g, out))
@@ -673,14 +674,14 @@ static enum mirror_verdict receive(struct global *g, const struct mirror_wire *w
         m = mirror_make(g, w->origin, w->incident);
     unfile_other(node_mirrors(g), m);
     file_other(node_mirrors(g), m);
-    if (m->body.n > 0 && w->epoch > m->epoch)
-        node_events(g)->on_mirror_reset(g, m, w->body, out);
+    if (m->body.n > 0 && w->epoch > m->epoch && m->kind->on_reset != NULL)
+        m->kind->on_reset(g, m, w->body, out);
     m->epoch = w->epoch;
     m->ver = w->ver;
     set_body(m, w->body);
     memcpy(m->mac, w->mac.p, MIRROR_MAC_HEX);
     mirror_put(m, out);
-    node_events(g)->on_mirror(g, m->origin, m->incident, m->body, out);
+    mirror_dispatch(g, m->origin, m->incident, m->body, out);
     return MIRROR_NEW;
 }
 

@@ -18,6 +18,7 @@ struct engine_start;
 struct global;
 struct json_object;
 struct metrics;
+struct mirror_kind;
 struct mirror_links;
 struct mirror_wire;
 struct mirrors;
@@ -42,6 +43,7 @@ struct mirror {
     char *key; /* origin "\n" incident */
     size_t key_n;
     struct str origin, incident; /* lent by key */
+    const struct mirror_kind *kind;
     uint64_t epoch, ver;
     struct str body; /* lent by text */
     char *text;

@@ -6,6 +6,7 @@
 #include "global/core/node/events.h"
 #include "global/core/node/node.h"
 #include "global/core/replication/cluster.h"
+#include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
 #include "global/core/sites/paging_duty.h"
 #include "global/core/sites/sites.h"
@@ -32,22 +33,29 @@ struct global_peers {
     int64_t told_mono_ms, watch_mono_ms;
 };
 
-struct global_peers *global_peers_new(void)
+static struct global_peers *state_of(const struct global *g)
+{
+    return mirror_kind_state(g, &node_status_mirror_kind);
+}
+
+static void *new_state(void)
 {
     return xcalloc(1, sizeof(struct global_peers));
 }
 
-void global_peers_free(struct global *g)
+static void free_state(void *state)
 {
-    VEC_EACH (node_peers(g), struct global_peer, f)
+    struct global_peers *t = state;
+
+    VEC_EACH (t, struct global_peer, f)
         free(f->duty);
-    VEC_CLEAR(node_peers(g));
-    free(node_peers(g));
+    VEC_CLEAR(t);
+    free(t);
 }
 
 static struct global_peer *find(const struct global *g, struct str name)
 {
-    VEC_EACH (node_peers(g), struct global_peer, f) {
+    VEC_EACH (state_of(g), struct global_peer, f) {
         if (str_eq_c(name, f->name))
             return f;
     }
@@ -80,25 +88,35 @@ static void take(struct global_peer *f, struct json_object *o)
     f->look_mono_ms = 0;
 }
 
-void global_peer_take(struct global *g, struct str origin, struct str body)
+/* The status is derived from the running node, so this node's own mirror is never merged. */
+static enum merge_result merge(struct global *g, const struct mirror_update *u, struct out *out)
 {
     struct json_object *o = NULL, *heartbeats = NULL;
-    struct global_peer *f = find(g, origin);
+    struct global_peer *f = find(g, u->origin);
 
-    if (str_eq_c(origin, node_name(g)) || !identity_name_valid(origin) ||
-        json_parse_object(body, &o, NULL) < 0)
-        return;
-    if (f == NULL && node_peers(g)->n < CONFIG_NODES_MAX) {
-        f = VEC_PUSH(node_peers(g));
+    (void)out;
+    if (u->own || !identity_name_valid(u->origin) || json_parse_object(u->body, &o, NULL) < 0)
+        return MERGE_IGNORED;
+    if (f == NULL && state_of(g)->n < CONFIG_NODES_MAX) {
+        f = VEC_PUSH(state_of(g));
         *f = (struct global_peer){.heard_mono_ms = node_now(g).mono_ms};
-        memcpy(f->name, origin.p, origin.n);
+        memcpy(f->name, u->origin.p, u->origin.n);
     }
     if (f != NULL)
         take(f, o);
     if (JSON_GET(o, NULL, INTO_OBJECT("heartbeats", &heartbeats)) == 0)
         node_events(g)->on_job_heartbeats(g, heartbeats);
     json_object_put(o);
+    return MERGE_CHANGED;
 }
+
+const struct mirror_kind node_status_mirror_kind = {
+    .prefix = GLOBAL_PEER_KEY,
+    .singleton = true,
+    .new_state = new_state,
+    .free_state = free_state,
+    .merge = merge,
+};
 
 /* ---- telling ---- */
 
@@ -120,7 +138,7 @@ static void add_body(struct buf *b, struct global *g)
 
 int64_t global_peers_send(struct global *g, struct out *out)
 {
-    struct global_peers *t = node_peers(g);
+    struct global_peers *t = state_of(g);
     struct buf b CLEARED = BUF_UP_TO(MIRROR_BODY_MAX);
 
     if (!t->changed || node_config(g)->nodes_n <= 1)
@@ -130,13 +148,13 @@ int64_t global_peers_send(struct global *g, struct out *out)
     t->changed = false;
     t->told_mono_ms = node_now(g).mono_ms;
     add_body(&b, g);
-    mirror_touch(g, STR(GLOBAL_PEER_KEY), NULL, 0, buf_str(&b), out);
+    mirror_publish(g, &node_status_mirror_kind, STR_EMPTY, buf_str(&b), out);
     return TIME_NEVER;
 }
 
 void global_peers_changed(struct global *g)
 {
-    node_peers(g)->changed = true;
+    state_of(g)->changed = true;
 }
 
 /* ---- silence ---- */
@@ -178,7 +196,7 @@ static void watch(struct global *g, struct global_peer *f, struct out *out)
 
 int64_t global_peers_watch(struct global *g, struct out *out)
 {
-    struct global_peers *t = node_peers(g);
+    struct global_peers *t = state_of(g);
 
     if (t->n == 0)
         return TIME_NEVER;
@@ -195,7 +213,7 @@ int64_t global_peers_watch(struct global *g, struct out *out)
 
 void global_peers_give_time(struct global *g)
 {
-    VEC_EACH (node_peers(g), struct global_peer, f)
+    VEC_EACH (state_of(g), struct global_peer, f)
         f->heard_mono_ms = node_now(g).mono_ms;
 }
 
@@ -218,12 +236,12 @@ const struct global_peer *global_peer_on_duty(const struct global *g, struct str
                                               const struct global_peer *after)
 {
     char word[IDENTITY_NAME_MAX + 3];
-    const struct global_peer *f = after != NULL ? after + 1 : node_peers(g)->v;
+    const struct global_peer *f = after != NULL ? after + 1 : state_of(g)->v;
 
     if (site.n > IDENTITY_NAME_MAX)
         return NULL;
     (void)snprintf(word, sizeof(word), "\n" STR_FMT "\n", STR_ARG(site));
-    for (; f != NULL && f < node_peers(g)->v + node_peers(g)->n; f++) {
+    for (; f != NULL && f < state_of(g)->v + state_of(g)->n; f++) {
         if (strstr(f->duty, word) != NULL && global_peer_alive(g, str_from(f->name)))
             return f;
     }
@@ -252,9 +270,9 @@ static bool has_unshared(const struct global *g, const struct global_peer *f)
 const struct global_peer *global_peer_apart(const struct global *g, const struct global_peer *after)
 {
     struct global_peer *f =
-        after != NULL ? node_peers(g)->v + (after - node_peers(g)->v) + 1 : node_peers(g)->v;
+        after != NULL ? state_of(g)->v + (after - state_of(g)->v) + 1 : state_of(g)->v;
 
-    for (; f != NULL && f < node_peers(g)->v + node_peers(g)->n; f++) {
+    for (; f != NULL && f < state_of(g)->v + state_of(g)->n; f++) {
         if (node_now(g).mono_ms >= f->look_mono_ms) { /* in a storm of incidents not for each */
             f->apart = has_unshared(g, f);
             f->look_mono_ms = node_now(g).mono_ms + MS_PER_S;

@@ -12,13 +12,10 @@
 
 struct global;
 struct global_peer;
-struct global_peers;
+struct mirror_kind;
 
-struct global_peers *global_peers_new(void);
-void global_peers_free(struct global *g);
+extern const struct mirror_kind node_status_mirror_kind;
 
-/* body: JSON, else unchecked. */
-void global_peer_take(struct global *g, struct str origin, struct str body);
 /* Ours, when it has changed; the next wake-up. */
 int64_t global_peers_send(struct global *g, struct out *out);
 /* Has this node's status sent again, because something in it has changed. */

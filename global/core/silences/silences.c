@@ -9,6 +9,7 @@
 #include "global/core/node/events.h"
 #include "global/core/node/node.h"
 #include "global/core/oncall/user_notices.h"
+#include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
 #include "global/core/replication/node_status.h"
 #include "global/core/silences/edge_matchers.h"
@@ -33,7 +34,7 @@ struct silence_names {
 };
 
 struct global_silences {
-    struct silence_set *set; /* NULL until the node has started */
+    struct silence_set *set;
     struct rand rand;
     struct silence_names changed;       /* begun, ended or edited since the last look */
     struct silence_names unstored;      /* made here, and on their way to the disk, oldest first */
@@ -47,6 +48,11 @@ struct global_silences {
         uint64_t refused;
     } count;
 };
+
+static struct global_silences *state_of(const struct global *g)
+{
+    return mirror_kind_state(g, &silence_mirror_kind);
+}
 
 static void add_name(struct silence_names *to, struct str id, uint64_t txn)
 {
@@ -73,17 +79,17 @@ static void on_change(const struct silence *s, void *arg)
 
 struct silence_set *global_silences_set(const struct global *g)
 {
-    return node_silences(g)->set;
+    return state_of(g)->set;
 }
 
 struct rand *global_silences_rand(const struct global *g)
 {
-    return &node_silences(g)->rand;
+    return &state_of(g)->rand;
 }
 
 bool global_silences_whole(const struct global *g, const struct silence *s)
 {
-    return silences_edges_whole(&node_silences(g)->edges, s->id);
+    return silences_edges_whole(&state_of(g)->edges, s->id);
 }
 
 bool global_silence_too_large(const struct silence *s)
@@ -96,11 +102,6 @@ bool global_silence_too_large(const struct silence *s)
 
 /* ---- registers ---- */
 
-static struct str name_of(struct str id, struct arena *a)
-{
-    return arena_fmt(a, GLOBAL_SILENCE_KEY STR_FMT, STR_ARG(id));
-}
-
 /* The silence, and what edges make of it (docs/formats/federation.md). Edges keep what is
  * `resolved` no longer than they have to. */
 static void tell(struct global *g, const struct silence *s, struct out *out)
@@ -110,17 +111,12 @@ static void tell(struct global *g, const struct silence *s, struct out *out)
 
     json_begin(&w, &b);
     silence_row_write(&w, s);
-    silences_edges_write(&node_silences(g)->edges, s->id, &w);
+    silences_edges_write(&state_of(g)->edges, s->id, &w);
     json_put_bool(&w, "scoped", true);
     if (silence_state(s, node_now(g)) == SILENCE_EXPIRED)
         JSON_PUT(&w, KV("state", "resolved"), KV("resolved_at_ms", s->ends_wall_ms));
-    mirror_touch(g, name_of(s->id, out_arena(out)), NULL, 0, json_end(&w), out);
+    mirror_publish(g, &silence_mirror_kind, s->id, json_end(&w), out);
     buf_clear(&b);
-}
-
-static bool has_own(const struct global *g, struct str id, struct arena *a)
-{
-    return mirror_find(g, str_from(node_name(g)), name_of(id, a)) != NULL;
 }
 
 /* Puts another version in the place of the one that is there. */
@@ -130,9 +126,9 @@ static const struct silence *replace(struct global *g, const struct silence *wit
     const struct silence *s;
     struct err err;
 
-    if (silence_set_merge(node_silences(g)->set, with, node_now(g), &err) != SILENCE_MERGED)
+    if (silence_set_merge(state_of(g)->set, with, node_now(g), &err) != SILENCE_MERGED)
         return NULL;
-    s = silence_set_find(node_silences(g)->set, id);
+    s = silence_set_find(state_of(g)->set, id);
     tell(g, s, out);
     return s;
 }
@@ -142,7 +138,7 @@ static const struct silence *replace(struct global *g, const struct silence *wit
  * page is better than a missed one. */
 static void add_team_record(struct global *g, struct str id, struct out *out)
 {
-    const struct silence *s = silence_set_find(node_silences(g)->set, id);
+    const struct silence *s = silence_set_find(state_of(g)->set, id);
     struct arena *a CLEARED_ARENA = arena_new(0);
     struct silence next;
 
@@ -151,7 +147,7 @@ static void add_team_record(struct global *g, struct str id, struct out *out)
         return;
     next = *s;
     silence_record_teams(&next, NULL, node_config(g), a);
-    if (!silences_edges_confirm_teams(&node_silences(g)->edges, node_config(g), s, a) ||
+    if (!silences_edges_confirm_teams(&state_of(g)->edges, node_config(g), s, a) ||
         global_silence_too_large(&next)) {
         next.annotations =
             labels_with(a, s->annotations, STR(SILENCE_TEAMS), STR(SILENCE_TEAMS_NONE));
@@ -162,7 +158,7 @@ static void add_team_record(struct global *g, struct str id, struct out *out)
     if (!silence_has_team_record(&next))
         return;
     next.updated_wall_us++;
-    (void)silences_edges_compile(&node_silences(g)->edges, node_config(g), &next);
+    (void)silences_edges_compile(&state_of(g)->edges, node_config(g), &next);
     (void)replace(g, &next, out);
 }
 
@@ -176,57 +172,42 @@ static bool is_scoped(struct str body, struct arena *a)
            JSON_GET(o, NULL, INTO("scoped", &scoped)) == 0 && scoped;
 }
 
-/* Returns whether the mirror had a newer version of the silence. */
-static bool merge(struct global *g, struct str origin, struct str name, struct str body,
-                  struct out *out)
+static enum merge_result merge(struct global *g, const struct mirror_update *u, struct out *out)
 {
-    struct mirror *m = mirror_find(g, origin, name);
-    /* Our own mirror has come back after a database loss, and must be stored again. */
-    bool recovered = m == NULL && str_eq_c(origin, node_name(g));
+    struct global_silences *t = state_of(g);
     struct silence s;
     struct err err;
 
-    if (silence_row_parse(body, out_arena(out), &s, &err) < 0 || s.id.n != ID_N ||
-        !str_eq(name_of(s.id, out_arena(out)), name)) {
-        node_silences(g)->count.refused++;
-        return false;
+    if (silence_row_parse(u->body, out_arena(out), &s, &err) < 0 || s.id.n != ID_N ||
+        !str_eq(s.id, u->id)) {
+        t->count.refused++;
+        return MERGE_IGNORED;
     }
-    if (m != NULL && !m->own)
-        m->over_wall_ms = silence_state(&s, node_now(g)) == SILENCE_EXPIRED ? s.ends_wall_ms : 0;
-    switch (silence_set_merge(node_silences(g)->set, &s, node_now(g), &err)) {
+    mirror_note_end(u, silence_state(&s, node_now(g)) == SILENCE_EXPIRED ? s.ends_wall_ms : 0);
+    switch (silence_set_merge(t->set, &s, node_now(g), &err)) {
     case SILENCE_MERGED:
-        silences_edges_read(&node_silences(g)->edges, s.id, body);
-        /* Keep our own mirror current, because those of other nodes may be evicted. */
-        if (recovered || has_own(g, s.id, out_arena(out)))
-            tell(g, silence_set_find(node_silences(g)->set, s.id), out);
-        return true;
+        silences_edges_read(&t->edges, s.id, u->body);
+        /* During a replay, `start` adds the team records once all versions have been merged. */
+        if (!u->replayed && !is_scoped(u->body, out_arena(out))) {
+            add_team_record(g, u->id, out);
+            queue_compile(t, u->id); /* an older node may have widened the edges' copies */
+        }
+        return MERGE_CHANGED;
+    case SILENCE_OLD:
+        return MERGE_UNCHANGED;
     case SILENCE_INVALID:
     case SILENCE_FULL:
-        node_silences(g)->count.refused++;
-        break;
-    case SILENCE_OLD:
-        if (recovered)
-            tell(g, silence_set_find(node_silences(g)->set, s.id), out);
+        t->count.refused++;
         break;
     case SILENCE_GONE:
         break;
     }
-    return false;
+    return MERGE_IGNORED;
 }
 
-static struct str id_of(struct str name)
+static void republish(struct global *g, const struct mirror_update *u, struct out *out)
 {
-    return str_sub(name, strlen(GLOBAL_SILENCE_KEY), name.n);
-}
-
-void global_silences_take(struct global *g, struct str origin, struct str name, struct str body,
-                          struct out *out)
-{
-    if (!merge(g, origin, name, body, out) || is_scoped(body, out_arena(out)))
-        return;
-    add_team_record(g, id_of(name), out);
-    queue_compile(node_silences(g),
-                  id_of(name)); /* an older node may have widened the edges' copies */
+    tell(g, silence_set_find(state_of(g)->set, u->id), out);
 }
 
 static void on_gone(const struct silence *s, void *arg)
@@ -244,9 +225,7 @@ size_t global_silences_match(const struct global *g, struct labels l, struct are
 {
     const struct silence *const *v = NULL;
     const struct silence **mine;
-    size_t n = node_silences(g)->set != NULL
-                   ? silence_set_match(node_silences(g)->set, l, node_now(g), a, &v)
-                   : 0;
+    size_t n = silence_set_match(state_of(g)->set, l, node_now(g), a, &v);
     size_t mine_n = 0;
 
     mine = ARENA_ARRAY(a, const struct silence *, n);
@@ -264,7 +243,7 @@ bool global_silences_mute(const struct global *g, struct labels l)
     struct arena *a;
     bool silenced;
 
-    if (node_silences(g)->set == NULL || !silence_set_mutes(node_silences(g)->set, l, node_now(g)))
+    if (!silence_set_mutes(state_of(g)->set, l, node_now(g)))
         return false;
     a = arena_new(0);
     silenced = global_silences_match(g, l, a, &v) > 0;
@@ -289,7 +268,7 @@ static bool matches_any(const struct global_silences *t, struct labels l)
  * when that is less work or the configuration is another one. */
 static void review(struct global *g, struct out *out)
 {
-    struct global_silences *t = node_silences(g);
+    struct global_silences *t = state_of(g);
     bool all = t->changed.n > LOOKS_MAX || t->config != node_config(g);
 
     for (struct member *m = member_first(g); m != NULL; m = member_next(m)) {
@@ -305,7 +284,7 @@ static void review(struct global *g, struct out *out)
 
 const struct silence *global_silences_end(struct global *g, struct str id, struct out *out)
 {
-    const struct silence *s = silence_set_find(node_silences(g)->set, id);
+    const struct silence *s = silence_set_find(state_of(g)->set, id);
     struct silence last;
 
     if (s == NULL || (silence_state(s, node_now(g)) == SILENCE_EXPIRED && !silence_repeats(s)))
@@ -361,11 +340,11 @@ static bool is_forgotten(const struct silence *s)
 /* What is over comes back, or its register says that it is over. */
 static void follow_ends(struct global *g, struct out *out)
 {
-    const struct silence_names *changed = &node_silences(g)->changed;
+    const struct silence_names *changed = &state_of(g)->changed;
 
     for (size_t i = 0, n = changed->n; i < n; i++) { /* more are added on the way */
         struct str id = arena_str(out_arena(out), str_from(changed->v[i].id));
-        const struct silence *s = silence_set_find(node_silences(g)->set, id);
+        const struct silence *s = silence_set_find(state_of(g)->set, id);
         struct silence next;
         size_t firing;
 
@@ -377,9 +356,8 @@ static void follow_ends(struct global *g, struct out *out)
         if (silence_repeats(s)) {
             next = silence_repeat_next(s, &node_context(g)->zones, node_now(g), out_arena(out));
             (void)replace(g, &next, out);
-            queue_compile(node_silences(g),
-                          id); /* the teams may have changed while it was expired */
-        } else if (has_own(g, id, out_arena(out))) {
+            queue_compile(state_of(g), id); /* the teams may have changed while it was expired */
+        } else if (mirror_find_own(g, &silence_mirror_kind, id) != NULL) {
             tell(g, s, out);
         }
     }
@@ -389,11 +367,11 @@ static void follow_ends(struct global *g, struct out *out)
 static void remind(struct global *g, struct out *out)
 {
     static const struct silence_query active = {.states = BIT(SILENCE_ACTIVE)};
-    int64_t next = TIME_NEVER, last = node_silences(g)->reminded_wall_ms;
+    int64_t next = TIME_NEVER, last = state_of(g)->reminded_wall_ms;
     int64_t started_wall_ms =
         node_now(g).wall_ms - (node_now(g).mono_ms - node_context(g)->started_mono_ms);
     const struct silence *const *v;
-    size_t n = silence_set_query(node_silences(g)->set, &active, node_now(g), out_arena(out), &v);
+    size_t n = silence_set_query(state_of(g)->set, &active, node_now(g), out_arena(out), &v);
 
     for (size_t i = 0; i < n; i++) {
         int64_t at = v[i]->ends_wall_ms - MS_PER_DAY;
@@ -410,8 +388,8 @@ static void remind(struct global *g, struct out *out)
         if (is_forgotten(v[i]) && at > started_wall_ms - RESTART_MS) /* else it was told before */
             reminder_add(g, v[i], firing, out);
     }
-    node_silences(g)->reminded_wall_ms = node_now(g).wall_ms;
-    node_silences(g)->remind_wall_ms = next;
+    state_of(g)->reminded_wall_ms = node_now(g).wall_ms;
+    state_of(g)->remind_wall_ms = next;
 }
 
 /* ---- life ---- */
@@ -421,11 +399,11 @@ static void note_missed(struct global *g, struct out *out)
 {
     static const struct silence_query over = {.states = BIT(SILENCE_EXPIRED)};
     const struct silence *const *v;
-    size_t n = silence_set_query(node_silences(g)->set, &over, node_now(g), out_arena(out), &v);
+    size_t n = silence_set_query(state_of(g)->set, &over, node_now(g), out_arena(out), &v);
 
     for (size_t i = 0; i < n; i++) {
         if (silence_repeats(v[i]))
-            add_name(&node_silences(g)->changed, v[i]->id, 0);
+            add_name(&state_of(g)->changed, v[i]->id, 0);
     }
 }
 
@@ -434,7 +412,7 @@ static void add_team_records(struct global *g, struct out *out)
     static const struct silence_query all = {.states = BIT(SILENCE_PENDING) | BIT(SILENCE_ACTIVE) |
                                                        BIT(SILENCE_EXPIRED)};
     const struct silence *const *v;
-    size_t n = silence_set_query(node_silences(g)->set, &all, node_now(g), out_arena(out), &v);
+    size_t n = silence_set_query(state_of(g)->set, &all, node_now(g), out_arena(out), &v);
     struct str *ids = ARENA_ARRAY(out_arena(out), struct str, n);
 
     for (size_t i = 0; i < n; i++) /* a change to the set invalidates v */
@@ -443,22 +421,12 @@ static void add_team_records(struct global *g, struct out *out)
         add_team_record(g, ids[i], out);
 }
 
-void global_silences_start(struct global *g, struct out *out)
+static void start(struct global *g, struct out *out)
 {
-    struct global_silences *t = node_silences(g);
-    struct mirror *m, *next;
+    struct global_silences *t = state_of(g);
 
-    t->set = silence_set_new((struct silence_options){.silences_max = GLOBAL_SILENCES_MAX,
-                                                      .silence_bytes_max = GLOBAL_SILENCE_BYTES_MAX,
-                                                      .retention_ms = GLOBAL_SILENCES_KEPT_MS});
     rand_seed(&t->rand, xxh64(node_context(g)->boot, sizeof(node_context(g)->boot),
                               fnv1a_64(FNV1A_64_BASIS, node_name(g), strlen(node_name(g)))));
-
-    for (m = mirror_first(g); m != NULL; m = next) {
-        next = mirror_next(m);
-        if (str_starts(m->incident, STR(GLOBAL_SILENCE_KEY)))
-            (void)merge(g, m->origin, m->incident, m->body, out);
-    }
     add_team_records(g, out);
     silence_set_watch(t->set, on_change, t);
     for (struct member *a = member_first(g); a != NULL; a = member_next(a))
@@ -468,37 +436,42 @@ void global_silences_start(struct global *g, struct out *out)
     note_missed(g, out);
 }
 
-struct global_silences *global_silences_new(void)
+static void *new_state(void)
 {
-    return xcalloc(1, sizeof(struct global_silences));
+    struct global_silences *t = xcalloc(1, sizeof(*t));
+
+    t->set = silence_set_new((struct silence_options){.silences_max = GLOBAL_SILENCES_MAX,
+                                                      .silence_bytes_max = GLOBAL_SILENCE_BYTES_MAX,
+                                                      .retention_ms = GLOBAL_SILENCES_KEPT_MS});
+    return t;
 }
 
-void global_silences_free(struct global *g)
+static void free_state(void *state)
 {
-    struct global_silences *t = node_silences(g);
+    struct global_silences *t = state;
 
     silence_set_free(t->set);
     VEC_CLEAR(&t->changed);
     VEC_CLEAR(&t->unstored);
     VEC_CLEAR(&t->compile);
     silences_edges_clear(&t->edges);
-    free(node_silences(g));
+    free(t);
 }
 
 void global_silences_changed(struct global *g, const struct silence *s, bool created,
                              struct out *out)
 {
     if (silence_state(s, node_now(g)) != SILENCE_EXPIRED)
-        (void)silences_edges_compile(&node_silences(g)->edges, node_config(g), s);
+        (void)silences_edges_compile(&state_of(g)->edges, node_config(g), s);
     tell(g, s, out);
     if (created)
-        add_name(&node_silences(g)->unstored, s->id, out_txn(out));
+        add_name(&state_of(g)->unstored, s->id, out_txn(out));
 }
 
 /* Whoever was answered 503 does not know the id of what would silence on. */
 static void take_back(struct global *g, struct out *out)
 {
-    struct silence_names *t = &node_silences(g)->unstored;
+    struct silence_names *t = &state_of(g)->unstored;
     size_t done = 0;
 
     while (done < t->n && t->v[done].txn <= deferred_stored_txn(node_context(g)->deferred))
@@ -520,10 +493,10 @@ static void follow_time(struct global *g, struct out *out)
 {
     struct silence_names gone = {0};
 
-    silence_set_tick(node_silences(g)->set, node_now(g), on_gone, &gone);
+    silence_set_tick(state_of(g)->set, node_now(g), on_gone, &gone);
     VEC_EACH (&gone, const struct silence_name, n) {
-        mirror_forget(g, name_of(str_from(n->id), out_arena(out)), out);
-        silences_edges_drop(&node_silences(g)->edges, str_from(n->id));
+        mirror_forget(g, mirror_name(&silence_mirror_kind, str_from(n->id), out_arena(out)), out);
+        silences_edges_drop(&state_of(g)->edges, str_from(n->id));
     }
     VEC_CLEAR(&gone);
 }
@@ -534,7 +507,7 @@ static void follow_time(struct global *g, struct out *out)
 static void begin_compiling(struct global *g, struct out *out)
 {
     static const struct silence_query open = {.states = BIT(SILENCE_PENDING) | BIT(SILENCE_ACTIVE)};
-    struct global_silences *t = node_silences(g);
+    struct global_silences *t = state_of(g);
     const struct silence *const *v;
     size_t n;
 
@@ -556,15 +529,15 @@ static void compile(struct global *g, struct str id, struct out *out)
     struct err err;
 
     add_team_record(g, id, out);
-    s = silence_set_find(node_silences(g)->set, id);
+    s = silence_set_find(state_of(g)->set, id);
     if (s == NULL || silence_state(s, node_now(g)) == SILENCE_EXPIRED ||
-        !silences_edges_compile(&node_silences(g)->edges, node_config(g), s))
+        !silences_edges_compile(&state_of(g)->edges, node_config(g), s))
         return;
     next = *s;
     next.updated_wall_us++;
-    if (silence_set_merge(node_silences(g)->set, &next, node_now(g), &err) != SILENCE_MERGED)
+    if (silence_set_merge(state_of(g)->set, &next, node_now(g), &err) != SILENCE_MERGED)
         return;
-    tell(g, silence_set_find(node_silences(g)->set, id), out);
+    tell(g, silence_set_find(state_of(g)->set, id), out);
     OUT_LOG(out, LOG_INFO, COMPONENT, "teams have changed, and what a silence means at the edges",
             KV("id", id));
 }
@@ -572,7 +545,7 @@ static void compile(struct global *g, struct str id, struct out *out)
 /* False: there are more. */
 static bool compile_some(struct global *g, struct out *out)
 {
-    struct silence_names *t = &node_silences(g)->compile;
+    struct silence_names *t = &state_of(g)->compile;
 
     if (t->n == 0 || !global_peers_agree(g))
         return true;
@@ -584,9 +557,9 @@ static bool compile_some(struct global *g, struct out *out)
     return t->n == 0;
 }
 
-int64_t global_silences_step(struct global *g, struct out *out)
+static int64_t step(struct global *g, struct out *out)
 {
-    struct global_silences *t = node_silences(g);
+    struct global_silences *t = state_of(g);
     int64_t next;
 
     take_back(g, out);
@@ -607,15 +580,25 @@ int64_t global_silences_step(struct global *g, struct out *out)
     return next == TIME_NEVER ? next : node_now(g).mono_ms + max_i64(next - node_now(g).wall_ms, 0);
 }
 
+const struct mirror_kind silence_mirror_kind = {
+    .prefix = GLOBAL_SILENCE_KEY,
+    .new_state = new_state,
+    .free_state = free_state,
+    .merge = merge,
+    .republish = republish,
+    .start = start,
+    .step = step,
+};
+
 void global_silences_metrics(const struct global *g, struct metrics *m)
 {
     const char *name = "tocsin_global_silences";
     struct silence_stats s;
     int64_t silenced = 0;
 
-    if (node_silences(g)->set == NULL)
+    if (!node_context(g)->started)
         return;
-    s = silence_set_stats(node_silences(g)->set, node_now(g));
+    s = silence_set_stats(state_of(g)->set, node_now(g));
     metrics_family(m, name, "gauge", "Silences of the organisation, by state.");
     for (enum silence_state i = SILENCE_PENDING; i <= SILENCE_EXPIRED; i++)
         metrics_u64(m, name, &(struct metric_label){"state", str_from(silence_state_text(i))}, 1,
@@ -626,5 +609,5 @@ void global_silences_metrics(const struct global *g, struct metrics *m)
                   silenced);
     metrics_counter(m, "tocsin_global_silences_refused_total",
                     "Silences of other nodes that were not understood, or found no room.",
-                    node_silences(g)->count.refused);
+                    state_of(g)->count.refused);
 }

@@ -16,19 +16,9 @@
 #define GLOBAL_SILENCES_KEPT_MS (5 * MS_PER_DAY) /* after their end, as Alertmanager does */
 
 struct global;
-struct global_silences;
+struct mirror_kind;
 
-struct global_silences *global_silences_new(void);
-void global_silences_free(struct global *g);
-
-/* ENGINE_START: takes what the registers say, before any incident is looked at. */
-void global_silences_start(struct global *g, struct out *out);
-/* A register of that name, from whatever node. */
-void global_silences_take(struct global *g, struct str origin, struct str name, struct str body,
-                          struct out *out);
-/* Once a step, before any page is decided: follows the time, the configuration and the store. The
- * next wake-up. */
-int64_t global_silences_step(struct global *g, struct out *out);
+extern const struct mirror_kind silence_mirror_kind;
 
 /* The silences in force that match, in the arena. */
 size_t global_silences_match(const struct global *g, struct labels l, struct arena *a,

@@ -1,8 +1,9 @@
 /* Test fixture that runs a global engine with a fake database, in virtual time.
  *
- * By default, the events about members, sites, paging duty and mirrors (node/events.h) are only
- * recorded, so a test sees exactly what sites/ and replication/ report. If FIXTURE_INCIDENTS is
- * defined, all events have their real handlers and world.config_text is the configuration. */
+ * By default, incident mirrors and the events about members, sites and paging duty (node/events.h)
+ * are only recorded, so a test sees exactly what sites/ and replication/ report. If
+ * FIXTURE_INCIDENTS is defined, all of them have their real handlers and world.config_text is the
+ * configuration. */
 #pragma once
 
 #include "common/base/json/json.h"
@@ -10,10 +11,12 @@
 #include "global/core/api/metrics.h"
 #include "global/core/config/config.h"
 #include "global/core/global.h"
+#include "global/core/mirror_kinds.h"
 #include "global/core/node/events.h"
 #include "global/core/node/node.h"
 #include "global/core/node/rows.h"
 #include "global/core/node/state.h"
+#include "global/core/replication/mirror_kind.h"
 #include "global/core/sites/members.h"
 #include "global/core/sites/sites.h"
 #include "tests/lib/test.h"
@@ -128,11 +131,29 @@ static void record_duty_change(struct global *g UNUSED, struct site *site UNUSED
     heard.duty++;
 }
 
-static void record_mirror(struct global *g UNUSED, struct str origin UNUSED, struct str name,
-                          struct str body UNUSED, struct out *out UNUSED)
+static enum merge_result record_mirror(struct global *g UNUSED, const struct mirror_update *u,
+                                       struct out *out UNUSED)
 {
     heard.mirrors++;
-    (void)snprintf(heard.last_mirror, sizeof(heard.last_mirror), STR_FMT, STR_ARG(name));
+    (void)snprintf(heard.last_mirror, sizeof(heard.last_mirror), STR_FMT, STR_ARG(u->name));
+    return MERGE_IGNORED;
+}
+
+/* Replaces the merge rule of incident mirrors, which are the last kind in the table. */
+static inline void record_incident_mirrors(struct global *g)
+{
+    static const struct mirror_kind *table[32];
+    static struct mirror_kind recorded;
+    size_t n = 0;
+
+    for (; mirror_kinds[n] != NULL; n++) {
+        assert_true(n + 1 < ARRAY_SIZE(table));
+        table[n] = mirror_kinds[n];
+    }
+    recorded = *table[n - 1];
+    recorded.merge = record_mirror;
+    table[n - 1] = &recorded;
+    g->context.mirror_kinds = table;
 }
 
 static struct global_events test_events; /* A test may replace more of these callbacks. */
@@ -157,8 +178,8 @@ static inline void record_events(struct global *g)
     test_events.on_member = record_member;
     test_events.on_site = record_site;
     test_events.on_duty_change = record_duty_change;
-    test_events.on_mirror = record_mirror;
     g->context.events = &test_events;
+    record_incident_mirrors(g);
 
     real_ops = g->engine.ops;
     ops = *real_ops;

@@ -1,0 +1,22 @@
+#include "global/core/mirror_kinds.h"
+
+#include "global/core/incident/actions.h"
+#include "global/core/incident/timeline_mirror.h"
+#include "global/core/lifecycle/incident_mirror.h"
+#include "global/core/oncall/overrides.h"
+#include "global/core/paging/phone_mirror.h"
+#include "global/core/replication/node_status.h"
+#include "global/core/silences/silences.h"
+
+/* The kinds are started and stepped in this order. A mirror belongs to the first kind that matches
+ * its name. docs/formats/federation.md specifies the bodies. */
+const struct mirror_kind *const mirror_kinds[] = {
+    &override_mirror_kind,
+    &silence_mirror_kind,
+    &phone_mirror_kind,
+    &node_status_mirror_kind,
+    &action_mirror_kind,
+    &timeline_mirror_kind,
+    &incident_mirror_kind, /* This row must be last, because its empty prefix matches every name. */
+    NULL,
+};
