@@ -21,11 +21,10 @@
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/recovery_buffer.h"
 #include "global/core/incident/throttle.h"
+#include "global/core/lifecycle/confirmation.h"
 #include "global/core/lifecycle/generations.h"
 #include "global/core/lifecycle/incident_rows.h"
 #include "global/core/lifecycle/lifecycle.h"
-#include "global/core/lifecycle/pending_actions.h"
-#include "global/core/lifecycle/pending_writes.h"
 #include "global/core/lifecycle/reassign.h"
 #include "global/core/lifecycle/recovery.h"
 #include "global/core/lifecycle/retention.h"
@@ -36,6 +35,7 @@
 #include "global/core/node/limits.h"
 #include "global/core/node/node.h"
 #include "global/core/node/outboxes.h"
+#include "global/core/node/pending_writes.h"
 #include "global/core/node/refusals.h"
 #include "global/core/node/rows.h"
 #include "global/core/node/state.h"
@@ -236,7 +236,7 @@ static void on_gone(struct global *g, uint64_t request_id)
     ingest_gone(g, request_id);
     mirrors_on_gone(g, request_id);
     alerts_list_gone(g, request_id);
-    acts_gone(g, request_id);
+    pending_writes_gone(g, request_id);
     many_gone(g, request_id);
     overview_members_gone(g, request_id);
 }
@@ -290,7 +290,7 @@ static int64_t run_decisions(struct global *g, struct out *out)
 {
     int64_t wake;
 
-    acts_step(g, out);
+    pending_writes_settle(g, out);
     wake = mirror_kinds_step(g, out);
     wake = min_i64(wake, standby_tell(g, out));
     wake = min_i64(wake, owners_step(g, out));
@@ -316,12 +316,12 @@ static int64_t run_incidents(struct global *g, struct out *out)
     outboxes_run(g, out);
     wake = min_i64(wake, incidents_review_restored(g));
     incidents_flush(g, out); /* what a page's end changed */
-    wake = min_i64(wake, waiting_acks_step(g, out));
-    wake = min_i64(wake, waiting_deeds_step(g, out));
+    wake = min_i64(wake, pending_writes_confirm(g, out));
     wake = min_i64(wake, responders_next_ms(g));
     wake = min_i64(wake, pagerduty_lookups_step(g, out));
     wake = min_i64(wake, pace_next_ms(g));
-    return min_i64(wake, min_i64(outboxes_next_ms(g), incidents_next_due_ms(g)));
+    wake = min_i64(wake, incidents_next_due_ms(g));
+    return min_i64(wake, outboxes_next_ms(g));
 }
 
 /* What others are told of the step: a snitch outside, the other nodes, and those who wait for an
@@ -440,6 +440,7 @@ static void new_modules(struct global *g, const struct global_options *options)
 
     g->table_limits = table_limits_new();
     g->outboxes = outboxes_new(g, global_message_kinds, seed);
+    g->pending_writes = pending_writes_new();
     g->refusals = refusals_new();
     g->streams = streams_new();
     g->members = members_new();
@@ -461,8 +462,6 @@ static void new_modules(struct global *g, const struct global_options *options)
     g->retention = retention_new();
     g->recovery = recovery_new();
     g->owners = owners_new();
-    g->pending_writes = pending_writes_new();
-    g->waiting_deeds = waiting_deeds_new();
     g->standby_timeline = standby_timeline_new();
     g->monitors = global_monitors_new();
     g->snitch = global_snitch_new();
@@ -495,8 +494,6 @@ static void free_modules(struct global *g)
     global_snitch_free(g);
     global_monitors_free(g);
     standby_timeline_free(g);
-    waiting_deeds_free(g);
-    pending_writes_free(g);
     owners_free(g);
     recovery_free(g);
     retention_free(g);
@@ -518,6 +515,7 @@ static void free_modules(struct global *g)
     members_free(g);
     streams_free(g);
     refusals_free(g);
+    pending_writes_free(g);
     outboxes_free(g);
     table_limits_free(g);
 }

@@ -7,8 +7,7 @@
 #include "global/core/config/permissions.h"
 #include "global/core/incident/actions.h"
 #include "global/core/incident/incident.h"
-#include "global/core/lifecycle/pending_actions.h"
-#include "global/core/lifecycle/pending_writes.h"
+#include "global/core/lifecycle/confirmation.h"
 #include "global/core/lifecycle/reassign.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/ack_links.h"
@@ -68,7 +67,7 @@ void deed_post_note(struct global *g, const struct engine_request *r, struct inc
 {
     struct deed d = deed_of(r, DEED_NOTE);
 
-    if (read_comment(g, r, 1, &d, out) && act_may_begin(g, r, out))
+    if (read_comment(g, r, 1, &d, out) && pending_write_may_begin(g, r, out))
         (void)do_and_answer(g, r, i, &d, out);
 }
 
@@ -100,7 +99,8 @@ void deed_post_escalate(struct global *g, const struct engine_request *r, struct
         out_reply_error(out, r->id, 409,
                         "the escalation policy has no more steps; page a user, a schedule or a "
                         "team instead");
-    else if (act_may_begin(g, r, out) && do_and_answer(g, r, i, &d, out) && incident_has_ack(i)) {
+    else if (pending_write_may_begin(g, r, out) && do_and_answer(g, r, i, &d, out) &&
+             incident_has_ack(i)) {
         incident_revoke_acks(g, i, r->who.user, "the next step is due", out);
         if (is_exhausted)
             escalate_restart(g, i, r->who.user);
@@ -153,7 +153,7 @@ void deed_post_responder(struct global *g, const struct engine_request *r, struc
                         "its alerts are silenced, inhibited or muted: nobody is paged");
     else if (!targets_call(g, i, d.whom, str_from(d.name), NULL, false))
         out_reply_error(out, r->id, 409, "%s %s has nobody on call", d.whom, d.name);
-    else if (act_may_begin(g, r, out))
+    else if (pending_write_may_begin(g, r, out))
         (void)do_and_answer(g, r, i, &d, out);
 }
 
@@ -201,7 +201,7 @@ void deed_post_reassign(struct global *g, const struct engine_request *r, struct
         out_reply_error(out, r->id, 400, "an incident is a team's or a user's, not a schedule's");
     else if (i->resolved)
         out_reply_error(out, r->id, 409, "the incident is resolved");
-    else if (may_reassign(g, r, i, &d, out) && act_may_begin(g, r, out)) {
+    else if (may_reassign(g, r, i, &d, out) && pending_write_may_begin(g, r, out)) {
         if (strcmp(d.whom, "user") == 0) {
             responder_prepare(g, i, &d);
             d.acks[0] = '\0'; /* they end, so any ack answers */

@@ -9,8 +9,8 @@
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/lifecycle/acknowledge.h"
+#include "global/core/lifecycle/confirmation.h"
 #include "global/core/lifecycle/force_resolve.h"
-#include "global/core/lifecycle/pending_writes.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/ack_links.h"
 #include "global/core/paging/ack_revoke.h"
@@ -186,7 +186,7 @@ void incident_post_ack(struct global *g, const struct engine_request *r, struct 
         return;
     }
     if (!repeats_ack(g, i, r->who.user) || a->comment.n > 0) {
-        if (!act_may_begin(g, r, out))
+        if (!pending_write_may_begin(g, r, out))
             return;
         incident_take_ack(g, i, r->who.user, link_comment(g, a->comment, out), out);
     }
@@ -215,11 +215,11 @@ void incident_post_unack(struct global *g, const struct engine_request *r, struc
         out_reply_error(out, r->id, 409, "the incident is %s", incident_state(i));
         return;
     }
-    if (!act_may_begin(g, r, out))
+    if (!pending_write_may_begin(g, r, out))
         return;
     incident_revoke_acks(g, i, r->who.user, a->comment.p, out);
     escalate_restart(g, i, r->who.user);
-    act_note(g, i, ACT_UNACK, r->id, out);
+    confirmation_note_unack(g, i, r->id, out);
 }
 
 void incident_post_resolve(struct global *g, const struct engine_request *r, struct incident *i,
@@ -241,10 +241,10 @@ void incident_post_resolve(struct global *g, const struct engine_request *r, str
             return;
         }
     }
-    if (!act_may_begin(g, r, out))
+    if (!pending_write_may_begin(g, r, out))
         return;
     incident_note_known(i, &i->notified_known); /* it is closed for these */
     forced_alerts_note(i);
     incident_force(g, i, r->who.user, a->comment, out);
-    act_note(g, i, ACT_RESOLVE, r->id, out);
+    confirmation_note_resolve(g, i, r->id, out);
 }

@@ -9,8 +9,8 @@
 #include "global/core/config/permissions.h"
 #include "global/core/config/schedule.h"
 #include "global/core/config/time_zones.h"
-#include "global/core/lifecycle/pending_writes.h"
 #include "global/core/node/node.h"
+#include "global/core/node/pending_writes.h"
 #include "global/core/oncall/overrides.h"
 #include "global/core/oncall/shift_notices.h"
 #include "global/core/paging/contact_status.h"
@@ -632,7 +632,7 @@ void override_post(struct global *g, const struct engine_request *r, struct out 
         out_reply_error(out, r->id, 400, "%s", err.text);
         return;
     }
-    if (!act_may_begin(g, r, out))
+    if (!pending_write_may_begin(g, r, out))
         return;
     before = overrides_of(g, s, out_arena(out));
     there = o.n > 0;
@@ -658,7 +658,7 @@ void override_delete(struct global *g, const struct engine_request *r, struct ou
         return;
     }
     s = global_config_find_schedule(node_config(g), str_from(o->schedule));
-    if ((s != NULL && !check_right(g, r, s, out)) || !act_may_begin(g, r, out))
+    if ((s != NULL && !check_right(g, r, s, out)) || !pending_write_may_begin(g, r, out))
         return;
     if (s != NULL)
         before = overrides_of(g, s, out_arena(out));

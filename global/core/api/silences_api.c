@@ -8,8 +8,8 @@
 #include "global/core/config/config.h"
 #include "global/core/config/permissions.h"
 #include "global/core/config/time_zones.h"
-#include "global/core/lifecycle/pending_writes.h"
 #include "global/core/node/node.h"
+#include "global/core/node/pending_writes.h"
 #include "global/core/silences/recurring.h"
 #include "global/core/silences/silence_scope.h"
 #include "global/core/silences/silence_teams.h"
@@ -299,7 +299,7 @@ void global_silences_post(struct global *g, const struct engine_request *r, stru
     bool returns;
     int rc;
 
-    if (!act_may_begin(g, r, out) || !global_silence_read(g, r, &s, out))
+    if (!pending_write_may_begin(g, r, out) || !global_silence_read(g, r, &s, out))
         return;
     returns = plan_return(g, &s, a, &next);
     rc = silence_set_put(global_silences_set(g), &s, node_now(g), global_silences_rand(g), &change,
@@ -329,7 +329,7 @@ void global_silence_delete(struct global *g, const struct engine_request *r, str
 {
     const struct silence *s;
 
-    if (!act_may_begin(g, r, out))
+    if (!pending_write_may_begin(g, r, out))
         return;
     if (silence_set_find(global_silences_set(g), id_of(r)) == NULL) {
         api_reply_empty(out, r, 404);

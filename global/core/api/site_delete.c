@@ -3,8 +3,8 @@
 #include "global/core/config/config.h"
 #include "global/core/config/permissions.h"
 #include "global/core/incident/incident_table.h"
-#include "global/core/lifecycle/pending_writes.h"
 #include "global/core/node/node.h"
+#include "global/core/node/pending_writes.h"
 #include "global/core/replication/mirrors.h"
 #include "global/core/sites/sites.h"
 #include "global/core/sites/stream_eviction.h"
@@ -47,7 +47,7 @@ void site_delete(struct global *g, const struct engine_request *r, struct out *o
                         site->name);
         return;
     }
-    if (!act_may_begin(g, r, out))
+    if (!pending_write_may_begin(g, r, out))
         return;
     OUT_LOG(out, LOG_WARN, "sites", "site retired", KV("site", site->name), KV("by", r->who.user));
     out_reply_json(out, r->id, 200,

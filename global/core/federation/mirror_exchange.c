@@ -4,8 +4,8 @@
 #include "common/base/vec.h"
 #include "common/core/engine/deferred_replies.h"
 #include "global/core/federation/federation_internal.h"
-#include "global/core/lifecycle/pending_writes.h"
 #include "global/core/node/node.h"
+#include "global/core/node/pending_writes.h"
 #include "global/core/node/refusals.h"
 #include "global/core/replication/mirror_codec.h"
 #include "global/core/replication/mirrors.h"
@@ -228,7 +228,7 @@ static void confirm(struct global *g, struct stream *s, uint64_t since, struct o
     if (confirmed <= s->confirmed_ver)
         return;
     s->confirmed_ver = confirmed;
-    incident_on_confirmed(g, out);
+    (void)pending_writes_confirm(g, out);
 }
 
 static bool read_poll(struct str query, struct str *ret_stream, uint64_t *ret_epoch,

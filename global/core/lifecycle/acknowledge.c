@@ -7,8 +7,8 @@
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/timeline.h"
+#include "global/core/lifecycle/confirmation.h"
 #include "global/core/lifecycle/lifecycle_internal.h"
-#include "global/core/lifecycle/pending_writes.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/pages.h"
 #include "global/core/paging/responders.h"
@@ -21,7 +21,7 @@ static void ack_taken(struct global *g, struct incident *i, const struct ack *a,
 
     new_alerts_review(g, i);
     responders_note_answers(g, i);
-    act_note_ack(g, i, id, out);
+    confirmation_note_ack(g, i, id, out);
     node_lifecycle(g)->counts.acks++;
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_ACK,
                                          .incident = incident_id(i),

@@ -56,6 +56,11 @@ struct outboxes *node_outboxes(const struct global *g)
     return g->outboxes;
 }
 
+struct pending_writes *node_pending_writes(const struct global *g)
+{
+    return g->pending_writes;
+}
+
 struct refusals *node_refusals(const struct global *g)
 {
     return g->refusals;
@@ -159,16 +164,6 @@ struct recovery *node_recovery(const struct global *g)
 struct owners *node_owners(const struct global *g)
 {
     return g->owners;
-}
-
-struct pending_writes *node_pending_writes(const struct global *g)
-{
-    return g->pending_writes;
-}
-
-struct waiting_deeds *node_waiting_deeds(const struct global *g)
-{
-    return g->waiting_deeds;
 }
 
 struct standby_timeline *node_standby_timeline(const struct global *g)

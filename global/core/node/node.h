@@ -49,7 +49,6 @@ struct table_limits;
 struct throttle;
 struct uncovered;
 struct unreachable_sites;
-struct waiting_deeds;
 
 /* The part of the node that all modules may read. Only global.c, shutdown.c and node.c write it. */
 struct node_context {
@@ -143,6 +142,7 @@ void node_note_crash(struct global *g);
 /* node/ */
 NODE_STATE struct table_limits *node_table_limits(const struct global *g);
 NODE_STATE struct outboxes *node_outboxes(const struct global *g);
+NODE_STATE struct pending_writes *node_pending_writes(const struct global *g);
 NODE_STATE struct refusals *node_refusals(const struct global *g);
 
 /* sites/ */
@@ -174,8 +174,6 @@ NODE_STATE struct lifecycle *node_lifecycle(const struct global *g);
 NODE_STATE struct retention *node_retention(const struct global *g);
 NODE_STATE struct recovery *node_recovery(const struct global *g);
 NODE_STATE struct owners *node_owners(const struct global *g);
-NODE_STATE struct pending_writes *node_pending_writes(const struct global *g);
-NODE_STATE struct waiting_deeds *node_waiting_deeds(const struct global *g);
 
 /* standby/ */
 NODE_STATE struct standby_timeline *node_standby_timeline(const struct global *g);

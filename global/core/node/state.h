@@ -41,7 +41,6 @@ struct table_limits;
 struct throttle;
 struct uncovered;
 struct unreachable_sites;
-struct waiting_deeds;
 
 struct global {
     struct engine engine;        /* first */
@@ -62,6 +61,7 @@ struct global {
     /* node/ */
     struct table_limits *table_limits;
     struct outboxes *outboxes;
+    struct pending_writes *pending_writes;
     struct refusals *refusals;
 
     /* sites/ */
@@ -93,8 +93,6 @@ struct global {
     struct retention *retention;
     struct recovery *recovery;
     struct owners *owners;
-    struct pending_writes *pending_writes;
-    struct waiting_deeds *waiting_deeds;
 
     /* standby/ */
     struct standby_timeline *standby_timeline;

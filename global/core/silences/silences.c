@@ -3,11 +3,11 @@
 #include "common/base/hash.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
-#include "common/core/engine/deferred_replies.h"
 #include "common/core/mute/silence_row.h"
 #include "global/core/config/config.h"
 #include "global/core/node/events.h"
 #include "global/core/node/node.h"
+#include "global/core/node/pending_writes.h"
 #include "global/core/oncall/user_notices.h"
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
@@ -25,7 +25,6 @@
 
 struct silence_name {
     char id[ID_N + 1];
-    uint64_t txn;
 };
 
 struct silence_names {
@@ -37,7 +36,6 @@ struct global_silences {
     struct silence_set *set;
     struct rand rand;
     struct silence_names changed;       /* begun, ended or edited since the last look */
-    struct silence_names unstored;      /* made here, and on their way to the disk, oldest first */
     const struct global_config *config; /* by which members were looked at; only compared */
     struct silences_edges edges;
     struct silence_names compile; /* still to be compiled for the edges … */
@@ -54,18 +52,18 @@ static struct global_silences *state_of(const struct global *g)
     return mirror_kind_state(g, &silence_mirror_kind);
 }
 
-static void add_name(struct silence_names *to, struct str id, uint64_t txn)
+static void add_name(struct silence_names *to, struct str id)
 {
     struct silence_name *n = VEC_PUSH(to);
 
-    *n = (struct silence_name){.txn = txn};
+    *n = (struct silence_name){0};
     memcpy(n->id, id.p, id.n < ID_N ? id.n : ID_N);
 }
 
 static void queue_compile(struct global_silences *t, struct str id)
 {
     if (t->compile.n < GLOBAL_SILENCES_MAX)
-        add_name(&t->compile, id, 0);
+        add_name(&t->compile, id);
     else
         t->compiled = 0; /* compile all of them instead */
 }
@@ -74,7 +72,7 @@ static void on_change(const struct silence *s, void *arg)
 {
     struct global_silences *t = arg;
 
-    add_name(&t->changed, s->id, 0);
+    add_name(&t->changed, s->id);
 }
 
 struct silence_set *global_silences_set(const struct global *g)
@@ -214,7 +212,7 @@ static void on_gone(const struct silence *s, void *arg)
 {
     struct silence_names *gone = arg;
 
-    add_name(gone, s->id, 0);
+    add_name(gone, s->id);
 }
 
 /* ---- what they silence ---- */
@@ -403,7 +401,7 @@ static void note_missed(struct global *g, struct out *out)
 
     for (size_t i = 0; i < n; i++) {
         if (silence_repeats(v[i]))
-            add_name(&state_of(g)->changed, v[i]->id, 0);
+            add_name(&state_of(g)->changed, v[i]->id);
     }
 }
 
@@ -452,10 +450,34 @@ static void free_state(void *state)
 
     silence_set_free(t->set);
     VEC_CLEAR(&t->changed);
-    VEC_CLEAR(&t->unstored);
     VEC_CLEAR(&t->compile);
     silences_edges_clear(&t->edges);
     free(t);
+}
+
+struct new_silence {
+    struct pending_write write; /* first */
+    char id[ID_N + 1];
+};
+
+/* A client that received 503 does not know the ID, so it could not expire the silence itself. */
+static void undo_create(struct global *g, const struct pending_write *write, struct out *out)
+{
+    struct str id = str_from(((const struct new_silence *)write)->id);
+
+    if (global_silences_end(g, id, out) != NULL)
+        OUT_LOG(out, LOG_WARN, COMPONENT, "silence ended, as the store did not take it",
+                KV("id", id));
+}
+
+static void note_created(struct global *g, struct str id, struct out *out)
+{
+    static const struct pending_write_ops ops = {.undo = undo_create};
+    struct new_silence *w = xcalloc(1, sizeof(*w));
+
+    w->write = (struct pending_write){.ops = &ops, .txn = out_txn(out)};
+    memcpy(w->id, id.p, id.n < ID_N ? id.n : ID_N);
+    pending_write_take(g, &w->write);
 }
 
 void global_silences_changed(struct global *g, const struct silence *s, bool created,
@@ -465,28 +487,7 @@ void global_silences_changed(struct global *g, const struct silence *s, bool cre
         (void)silences_edges_compile(&state_of(g)->edges, node_config(g), s);
     tell(g, s, out);
     if (created)
-        add_name(&state_of(g)->unstored, s->id, out_txn(out));
-}
-
-/* Whoever was answered 503 does not know the id of what would silence on. */
-static void take_back(struct global *g, struct out *out)
-{
-    struct silence_names *t = &state_of(g)->unstored;
-    size_t done = 0;
-
-    while (done < t->n && t->v[done].txn <= deferred_stored_txn(node_context(g)->deferred))
-        done++;
-    t->n -= done;
-    if (t->n > 0)
-        memmove(t->v, t->v + done, t->n * sizeof(*t->v));
-    while (node_context(g)->failing && t->n > 0) {
-        struct str id = str_from(t->v[--t->n].id);
-
-        if (global_silences_end(g, id, out) == NULL)
-            continue;
-        OUT_LOG(out, LOG_WARN, COMPONENT, "silence ended, as the store did not take it",
-                KV("id", id));
-    }
+        note_created(g, s->id, out);
 }
 
 static void follow_time(struct global *g, struct out *out)
@@ -517,7 +518,7 @@ static void begin_compiling(struct global *g, struct out *out)
     t->compile.n = 0;
     n = silence_set_query(t->set, &open, node_now(g), out_arena(out), &v);
     for (size_t i = 0; i < n; i++)
-        add_name(&t->compile, v[i]->id, 0);
+        add_name(&t->compile, v[i]->id);
 }
 
 /* What edges are told of a silence is another thing: a version of its own, which all nodes make
@@ -562,7 +563,6 @@ static int64_t step(struct global *g, struct out *out)
     struct global_silences *t = state_of(g);
     int64_t next;
 
-    take_back(g, out);
     follow_time(g, out);
     begin_compiling(g, out);
     if (t->changed.n > 0 || t->config != node_config(g)) {

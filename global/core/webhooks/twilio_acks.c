@@ -16,7 +16,7 @@
 #include "global/core/incident/timeline_mirror.h"
 #include "global/core/lifecycle/ack_propagation.h"
 #include "global/core/lifecycle/acknowledge.h"
-#include "global/core/lifecycle/pending_writes.h"
+#include "global/core/lifecycle/confirmation.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/contact_status.h"
 #include "global/core/paging/deliveries.h"
@@ -136,31 +136,31 @@ static void end(struct global *g, const struct answer *a, enum phone_result resu
 }
 
 static void say_outcome(struct global *g, uint64_t request_id, bool call, const struct incident *i,
-                        enum ack_outcome outcome, struct out *out)
+                        enum write_outcome outcome, struct out *out)
 {
     const char *more = "";
 
-    if (outcome == ACK_REFUSED)
+    if (outcome == WRITE_NOT_STORED)
         more = " It could not be stored. Try again, or use the web page.";
-    else if (outcome == ACK_IN_TRANSIT && i != NULL && cut_off_reach(g, i) != REACH_ALL)
+    else if (outcome == WRITE_IN_TRANSIT && i != NULL && cut_off_reach(g, i) != REACH_ALL)
         more = " A site has not received this yet, so more pages may follow.";
-    else if (outcome == ACK_IN_TRANSIT)
+    else if (outcome == WRITE_IN_TRANSIT)
         more = " The paging node has not received this yet, so one more page may follow.";
     say(g, request_id, call,
         arena_fmt(out_arena(out), "%s: %s.%s",
-                  outcome == ACK_REFUSED ? "Not acknowledged" : "Acknowledged",
+                  outcome == WRITE_NOT_STORED ? "Not acknowledged" : "Acknowledged",
                   i != NULL ? i->title : "the incident", more),
         out);
 }
 
 static void answer_call(struct global *g, uint64_t request_id, const struct incident *i,
-                        enum ack_outcome outcome, struct out *out)
+                        enum write_outcome outcome, struct out *out)
 {
     say_outcome(g, request_id, true, i, outcome, out);
 }
 
 static void answer_message(struct global *g, uint64_t request_id, const struct incident *i,
-                           enum ack_outcome outcome, struct out *out)
+                           enum write_outcome outcome, struct out *out)
 {
     say_outcome(g, request_id, false, i, outcome, out);
 }
@@ -229,7 +229,7 @@ static void acknowledge(struct global *g, const struct answer *a, struct inciden
             arena_fmt(out_arena(out), "%s: %s has acknowledged it already.", i->title, who), out);
     } else if (node_context(g)->failing) {
         (void)global_txn(g, out); /* whoever asks again may find that the store works */
-        say_outcome(g, a->request_id, a->call, i, ACK_REFUSED, out);
+        say_outcome(g, a->request_id, a->call, i, WRITE_NOT_STORED, out);
     } else {
         node_phone_answers(g)->counts[PHONE_ACKED]++;
         incident_take_ack(g, i, user,

@@ -1,6 +1,6 @@
 /* Tests the HTTP API of a global node: authentication, routing, errors, incident actions and alert
  * listings. */
-#include "global/core/lifecycle/pending_writes.h"
+#include "global/core/lifecycle/confirmation.h"
 #include "global/core/node/refusals.h"
 #include "tests/unit/global/incident_world.h"
 

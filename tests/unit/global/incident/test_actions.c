@@ -1,5 +1,5 @@
 /* Tests notes and manual escalation, and their replication to all nodes. */
-#include "global/core/lifecycle/pending_writes.h"
+#include "global/core/lifecycle/confirmation.h"
 #include "global/core/replication/cluster.h"
 #include "tests/unit/global/cluster_pair.h"
 

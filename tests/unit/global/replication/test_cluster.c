@@ -1,6 +1,6 @@
 /* Tests direct replication between clustered global nodes. Changes reach the other node immediately
  * without an edge, and an ack takes effect on whichever node receives it. */
-#include "global/core/lifecycle/pending_writes.h"
+#include "global/core/lifecycle/confirmation.h"
 #include "global/core/paging/paging_node.h"
 #include "global/core/replication/cluster_internal.h"
 #include "tests/unit/global/cluster_pair.h"
@@ -139,7 +139,7 @@ static void an_unconfirmed_ack_is_kept(void **state)
                   "\"effective\":false,\"node\":\"g1\",\"url\":\"https://g1:9193\"");
     assert_true(incident_acked(newest(&p->v[0])));
     pair_run(p, SOON_MS);
-    assert_int_equal(waiting_acks_count(real(&p->v[0])), 0);
+    assert_int_equal(pending_writes_count(real(&p->v[0])), 0);
     pair_free(p);
 }
 
@@ -337,7 +337,7 @@ static void invalid_messages_are_ignored(void **state)
                                  .ack = STR("none")};
     cluster_message_add(real(&p->v[0]), &b, &w);
     send_gossip(p, 1, buf_str(&b));
-    assert_int_equal(waiting_acks_count(real(&p->v[1])), 0);
+    assert_int_equal(pending_writes_count(real(&p->v[1])), 0);
     buf_clear(&b);
     pair_free(p);
 }

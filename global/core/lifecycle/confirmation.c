@@ -1,0 +1,388 @@
+#include "global/core/lifecycle/confirmation.h"
+
+#include "common/base/json/json.h"
+#include "global/core/config/config.h"
+#include "global/core/incident/acks.h"
+#include "global/core/incident/actions.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/system_alert.h"
+#include "global/core/lifecycle/ack_propagation.h"
+#include "global/core/lifecycle/force_resolve.h"
+#include "global/core/lifecycle/lifecycle_internal.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/ack_revoke.h"
+#include "global/core/paging/paging_node.h"
+#include "global/core/paging/unreachable_sites.h"
+#include "global/core/replication/cluster.h"
+#include "global/core/replication/mirrors.h"
+#include "global/core/sites/paging_duty.h"
+#include "global/core/sites/request_codec.h"
+
+#include <stdio.h>
+
+struct incident_write {
+    struct pending_write write; /* first */
+    char incident[INCIDENT_ID_N + 1];
+    char id[sizeof(((struct ack *)0)->id)]; /* of the acknowledgement or the action, or "" */
+    char asker[IDENTITY_NAME_MAX + 1];      /* the node that waits for this node's confirmation */
+    ack_answer_fn answer;                   /* NULL for a JSON response */
+    bool here;  /* this node paged when it was taken: its duty may be renewed yet */
+    bool asked; /* The other nodes have been asked for a confirmation. */
+    bool holds; /* The paging node has confirmed. */
+};
+
+_Static_assert(sizeof(((struct deed *)0)->id) <= sizeof(((struct ack *)0)->id),
+               "incident_write.id must hold the ID of an action");
+
+static void copy(char *to, size_t size, struct str from)
+{
+    (void)snprintf(to, size, STR_FMT, STR_ARG(from));
+}
+
+static struct incident_write *add(struct global *g, struct pending_write write, struct str incident,
+                                  struct str id)
+{
+    struct incident_write *w = xcalloc(1, sizeof(*w));
+
+    w->write = write;
+    if (write.ops->confirmed != NULL)
+        w->write.until_mono_ms = node_now(g).mono_ms + ACK_WAIT_MS;
+    copy(w->incident, sizeof(w->incident), incident);
+    copy(w->id, sizeof(w->id), id);
+    pending_write_take(g, &w->write);
+    return w;
+}
+
+static struct incident_write *next(const struct global *g, const struct pending_write_ops *ops,
+                                   const struct incident_write *after)
+{
+    return (struct incident_write *)pending_write_next(g, ops, (const struct pending_write *)after);
+}
+
+/* Returns NULL if the incident has been deleted in the meantime. */
+static struct incident *incident_of(const struct global *g, const struct pending_write *write)
+{
+    return incident_get(g, str_from(((const struct incident_write *)write)->incident));
+}
+
+/* ---- responses ---- */
+
+/* 200 {"effective":true}; or 202, with the node that pages. */
+static void answer_json(struct global *g, const struct pending_write *write,
+                        enum write_outcome outcome, struct out *out)
+{
+    const struct incident *i = incident_of(g, write);
+    bool holds = outcome == WRITE_CONFIRMED;
+    const struct config_node *pager = NULL;
+    struct str winner = STR_EMPTY;
+    struct json_writer json;
+    struct buf b;
+
+    if (outcome == WRITE_NOT_STORED) {
+        pending_write_reject(write->request_id, out);
+        return;
+    }
+    wire_open(&json, &b);
+    json_put_bool(&json, "effective", holds);
+    if (!holds && i != NULL && escalate_pager(g, i, &winner) != PAGER_SELF)
+        pager = global_config_find_node(node_config(g), winner);
+    if (pager != NULL) {
+        JSON_PUT(&json, KV("node", pager->name), KV("url", pager->url));
+    }
+    if (!holds && i != NULL)
+        (void)cut_off_write(g, i, false, &json);
+    out_reply_json(out, write->request_id, holds ? 200 : 202, wire_close(&json, &b, out));
+}
+
+/* What was closed by hand is paged on where nobody has heard of it. */
+static void answer_resolve(struct global *g, const struct pending_write *write,
+                           enum write_outcome outcome, struct out *out)
+{
+    const struct incident *i = incident_of(g, write);
+    struct json_writer json;
+    struct buf b;
+    bool cut;
+
+    if (outcome == WRITE_NOT_STORED) {
+        pending_write_reject(write->request_id, out);
+        return;
+    }
+    wire_open(&json, &b);
+    cut = i != NULL && cut_off_write(g, i, true, &json);
+    json_put_bool(&json, "effective", !cut);
+    out_reply_json(out, write->request_id, cut ? 202 : 200, wire_close(&json, &b, out));
+}
+
+static void answer_ack(struct global *g, const struct pending_write *write,
+                       enum write_outcome outcome, struct out *out)
+{
+    const struct incident_write *w = (const struct incident_write *)write;
+
+    node_lifecycle(g)->counts.acks_in_transit += outcome == WRITE_IN_TRANSIT;
+    if (w->answer != NULL)
+        w->answer(g, write->request_id, incident_of(g, write), outcome, out);
+    else
+        answer_json(g, write, outcome, out);
+}
+
+/* ---- changes that wait for their commit ---- */
+
+static void log_undo(const struct incident *i, const char *what, struct out *out)
+{
+    OUT_LOG(out, LOG_WARN, "incident", "taken back, as the store did not take it",
+            KV("incident", incident_id(i)), KV("what", what));
+}
+
+static void undo_ack(struct global *g, const struct pending_write *write, struct out *out)
+{
+    struct incident *i = incident_of(g, write);
+
+    if (i == NULL)
+        return;
+    log_undo(i, "ack", out);
+    incident_drop_ack(g, i, str_from(((const struct incident_write *)write)->id), out);
+}
+
+static void undo_resolve(struct global *g, const struct pending_write *write, struct out *out)
+{
+    struct incident *i = incident_of(g, write);
+
+    if (i == NULL)
+        return;
+    log_undo(i, "resolve", out);
+    incident_unforce(g, i, out);
+}
+
+static const struct pending_write_ops ack_ops = {.undo = undo_ack};
+static const struct pending_write_ops unack_ops = {.answer = answer_json};
+static const struct pending_write_ops resolve_ops = {.undo = undo_resolve,
+                                                     .answer = answer_resolve};
+
+static void note(struct global *g, const struct pending_write_ops *ops, struct incident *i,
+                 struct str id, uint64_t request_id, struct out *out)
+{
+    struct pending_write write = {.ops = ops, .txn = out_txn(out), .request_id = request_id};
+
+    i->row_hash = 0; /* there has to be that transaction */
+    (void)add(g, write, incident_id(i), id);
+}
+
+void confirmation_note_ack(struct global *g, struct incident *i, struct str ack, struct out *out)
+{
+    note(g, &ack_ops, i, ack, 0, out);
+}
+
+void confirmation_note_unack(struct global *g, struct incident *i, uint64_t request_id,
+                             struct out *out)
+{
+    note(g, &unack_ops, i, STR_EMPTY, request_id, out);
+}
+
+void confirmation_note_resolve(struct global *g, struct incident *i, uint64_t request_id,
+                               struct out *out)
+{
+    note(g, &resolve_ops, i, STR_EMPTY, request_id, out);
+}
+
+/* ---- requests that wait for an acknowledgement to be confirmed ---- */
+
+/* There are no others. A node whose configuration names none may meet them all the same. */
+static bool is_alone(const struct global *g, struct str winner)
+{
+    return node_config(g)->nodes_n <= 1 && global_cluster_node_count(g) == 0 &&
+           (winner.n == 0 || str_eq_c(winner, node_name(g)));
+}
+
+/* Has the ack reached whoever could page next? The streams that grant us duty have it; it is no
+ * longer this node's to say so when they grant it to another one meanwhile. That nobody is there to
+ * have it, as just after a start, is no yes: with this node's store it would be gone. */
+static bool mirrored(const struct global *g, const struct incident *i)
+{
+    struct str winner;
+    enum pager who = escalate_pager(g, i, &winner);
+
+    if (i->system != NULL && system_alert_local(i->system))
+        return true; /* no other node knows of it */
+    return mirror_is_elsewhere(g, incident_id(i)) &&
+           (is_alone(g, winner) ||
+            (who == PAGER_SELF && duty_count(g) > 0 && mirror_confirmed(g, incident_id(i)) &&
+             !escalate_is_paged_apart(g, i)));
+}
+
+/* Asks the other nodes for a confirmation, once. Returns false if none of them can be asked. */
+static bool ask(struct global *g, struct incident_write *w)
+{
+    if (!w->asked)
+        w->asked = global_cluster_ask_ack(g, str_from(w->incident), str_from(w->id));
+    return w->asked;
+}
+
+/* Whether there is hope that it will be known to hold, here or where the incident is paged. */
+static bool has_hope(struct global *g, struct incident_write *w, const struct incident *i)
+{
+    struct str winner = STR_EMPTY;
+
+    if (i == NULL || incident_is_unreachable(g, i))
+        return false;
+    if (escalate_pager(g, i, &winner) == PAGER_SELF || is_alone(g, winner))
+        return true; /* an edge may be on its way to us */
+    return ask(g, w) || w->here;
+}
+
+static enum write_outcome ack_confirmed(struct global *g, struct pending_write *write, bool late,
+                                        struct out *out)
+{
+    struct incident_write *w = (struct incident_write *)write;
+    const struct incident *i = incident_of(g, write);
+    enum reach reach = i != NULL ? cut_off_reach(g, i) : REACH_ALL;
+
+    if (w->holds)
+        OUT_LOG(out, LOG_DEBUG, "api", "an ack holds at the node that pages",
+                KV("incident", str_from(w->incident)));
+    if (reach != REACH_WAITING && (w->holds || (i != NULL && mirrored(g, i))))
+        return reach == REACH_ALL ? WRITE_CONFIRMED : WRITE_IN_TRANSIT;
+    return late || !has_hope(g, w, i) ? WRITE_IN_TRANSIT : WRITE_WAITING;
+}
+
+static const struct pending_write_ops ack_request_ops = {.confirmed = ack_confirmed,
+                                                         .answer = answer_ack};
+
+static const struct ack *ack_of(const struct incident *i, struct str user)
+{
+    const struct ack *any = NULL;
+
+    for (size_t n = i->acks.n; n > 0; n--) {
+        const struct ack *a = &i->acks.v[n - 1];
+
+        if (a->revoked)
+            continue;
+        if (str_eq_c(str_sub(user, 0, ACK_USER_MAX), a->user))
+            return a;
+        any = any != NULL ? any : a;
+    }
+    return any; /* there was no room for one more */
+}
+
+/* Returns the transaction that will store the acknowledgement, or 0 if it is already stored. */
+static uint64_t txn_of_ack(const struct global *g, struct str ack)
+{
+    uint64_t txn = 0;
+
+    for (struct incident_write *w = NULL; (w = next(g, &ack_ops, w)) != NULL;) {
+        if (str_eq_c(ack, w->id))
+            txn = w->write.txn;
+    }
+    return txn;
+}
+
+/* The request waits for the transaction of the acknowledgement, even if an earlier request made
+ * it, so both succeed or fail together. */
+void ack_answer_later(struct global *g, uint64_t request_id, const struct incident *i,
+                      struct str user, ack_answer_fn answer)
+{
+    const struct ack *a = ack_of(i, user);
+    struct str id = a != NULL ? str_from(a->id) : STR_EMPTY, winner;
+    struct pending_write write = {
+        .ops = &ack_request_ops, .txn = txn_of_ack(g, id), .request_id = request_id};
+    struct incident_write *w = add(g, write, incident_id(i), id);
+
+    w->answer = answer;
+    w->here = escalate_pager(g, i, &winner) == PAGER_SELF;
+}
+
+/* ---- requests that wait for an action to be confirmed ---- */
+
+/* Nobody else is to hear of it before it counts. */
+static bool is_ours(const struct global *g, const struct incident *i)
+{
+    struct str winner;
+    enum pager who = escalate_pager(g, i, &winner);
+
+    return i->resolved || who == PAGER_SELF || is_alone(g, winner);
+}
+
+/* An action is stored only in its mirror, and a repeated request writes nothing. The entry
+ * therefore waits for the mirror instead of the transaction of its own step. */
+static enum write_outcome action_confirmed(struct global *g, struct pending_write *write, bool late,
+                                           struct out *out)
+{
+    struct incident_write *w = (struct incident_write *)write;
+    const struct incident *i = incident_of(g, write);
+
+    (void)out;
+    if (node_context(g)->failing)
+        return WRITE_NOT_STORED;
+    if (i != NULL && deed_find(i, str_from(w->id)) != NULL && !deed_is_kept(g, i, str_from(w->id)))
+        return WRITE_WAITING;
+    if (i == NULL || w->holds || is_ours(g, i))
+        return WRITE_CONFIRMED;
+    return late || !ask(g, w) ? WRITE_IN_TRANSIT : WRITE_WAITING;
+}
+
+static const struct pending_write_ops action_request_ops = {.confirmed = action_confirmed,
+                                                            .answer = answer_json};
+
+void deed_answer_later(struct global *g, uint64_t request_id, const struct incident *i,
+                       const struct deed *d)
+{
+    struct pending_write write = {.ops = &action_request_ops, .request_id = request_id};
+
+    (void)add(g, write, incident_id(i), str_from(d->id));
+}
+
+/* ---- between nodes ---- */
+
+/* Returns whether this node can confirm an acknowledgement or an action that another node accepted.
+ * The mirror that contains it must be stored. */
+static bool holds_here(const struct global *g, const struct incident_write *w)
+{
+    struct incident *i = incident_of(g, &w->write);
+    const struct ack *a = i != NULL ? ack_find(i, str_from(w->id)) : NULL;
+    const struct mirror *m = mirror_find(g, str_from(node_name(g)), str_from(w->incident));
+
+    if (i != NULL && deed_is_kept(g, i, str_from(w->id)))
+        return true;
+    return a != NULL && !a->revoked && m != NULL && !m->pending && mirrored(g, i);
+}
+
+/* The asking node receives only a positive answer, and otherwise runs into its own deadline. */
+static enum write_outcome question_confirmed(struct global *g, struct pending_write *write,
+                                             bool late, struct out *out)
+{
+    const struct incident_write *w = (struct incident_write *)write;
+
+    (void)out;
+    if (!holds_here(g, w))
+        return late ? WRITE_IN_TRANSIT : WRITE_WAITING;
+    global_cluster_answer_ack(g, str_from(w->asker), str_from(w->incident), str_from(w->id));
+    return WRITE_CONFIRMED;
+}
+
+static const struct pending_write_ops question_ops = {.confirmed = question_confirmed};
+
+void incident_on_ack_asked(struct global *g, struct str node, struct str incident, struct str ack)
+{
+    struct incident_write *w = NULL;
+    size_t asked = 0;
+
+    while ((w = next(g, &question_ops, w)) != NULL)
+        asked++;
+    if (asked >= ACKS_ASKED_MAX || incident.n != INCIDENT_ID_N || ack.n >= sizeof(w->id))
+        return;
+    w = add(g, (struct pending_write){.ops = &question_ops}, incident, ack);
+    copy(w->asker, sizeof(w->asker), node);
+}
+
+static void note_confirmation(struct global *g, const struct pending_write_ops *ops,
+                              struct str incident, struct str id)
+{
+    for (struct incident_write *w = NULL; (w = next(g, ops, w)) != NULL;)
+        w->holds |= w->asked && str_eq_c(incident, w->incident) && str_eq_c(id, w->id);
+}
+
+void incident_on_ack_holds(struct global *g, struct str incident, struct str ack)
+{
+    note_confirmation(g, &ack_request_ops, incident, ack);
+    note_confirmation(g, &action_request_ops, incident, ack);
+}
