@@ -2,8 +2,8 @@
 
 #include "common/core/escalation/reopen.h"
 
-/* A recipient that gets no resolved notification keeps its page for as long as the incident can
- * reopen. */
+/* Returns how long after the incident resolves the page is closed. If the recipient does not accept
+ * resolved notifications, its page stays open for as long as the incident can reopen. */
 static int64_t resolved_delay_ms(const struct followup_state *s)
 {
     if (s->forced)

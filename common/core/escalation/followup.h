@@ -1,20 +1,22 @@
 /* Decides which follow-up is due for a recipient that has been paged: acknowledged, replaced,
  * reassigned, resolved or reopened.
  *
- * This module owns no state. Each tier describes the page and its incident in a struct
- * followup_state, and asks again after every change. At most one follow-up is due at a time, and it
- * depends only on the current state, so a tier never has to queue a message that could become
- * wrong. A closed page (see notice_event_closes) gets no follow-up other than NOTICE_REOPENED. */
+ * Each tier describes the page and its incident in a struct followup_state, and calls followup_next
+ * after every change. At most one follow-up is due at a time, and it depends only on the current
+ * state, so a tier never has to queue a message that could become outdated. A closed page (see
+ * notice_event_closes) gets no follow-up other than NOTICE_REOPENED. */
 #pragma once
 
 #include "common/core/model/notice.h"
 
-/* Each *_mono_ms member is used only if the flag before it is set. A time of 0 makes the follow-up
- * due immediately. */
+/* The state of one page and its incident. Each *_mono_ms member is used only if the flag before it
+ * is set. A time of 0 makes the follow-up due immediately. */
 struct followup_state {
-    enum notice_event last_sent; /* NOTICE_PAGE if the page has had no follow-up yet. */
+    /* The last follow-up that was sent, or NOTICE_PAGE if there was none. */
+    enum notice_event last_sent;
 
-    /* A service keeps this page under its own key, and has received a later page. */
+    /* The page opened an alert in a service such as PagerDuty, and a later page has opened another
+     * alert there. */
     bool replaced;
     /* The incident has a new owner that does not include the recipient. Always false at an edge,
      * because only the global tier knows owners. */
@@ -23,16 +25,16 @@ struct followup_state {
     bool resolved;
     int64_t resolved_mono_ms;
     bool forced;         /* A person resolved the incident, so it cannot reopen. */
-    bool flapping;       /* The incident has reopened after a resolved notification before. */
+    bool flapping;       /* The incident has already reopened once after a resolved notification. */
     bool wants_resolved; /* The recipient accepts resolved notifications. */
     int64_t reopen_window_ms;
 
-    /* The incident is acknowledged, and the acknowledgement concerns this recipient. */
+    /* The incident is acknowledged, and this recipient should be notified of that. */
     bool acknowledged;
     int64_t acknowledged_mono_ms;
 
-    /* The incident is firing again after the resolved notification, and no new page will tell the
-     * recipient. */
+    /* The incident is firing again after the resolved notification, and the recipient will not get
+     * a new page for it. */
     bool reopened;
     int64_t reopened_mono_ms;
 };
@@ -44,7 +46,7 @@ struct followup {
 
 struct followup followup_next(const struct followup_state *s);
 
-/* Returns the value of last_sent after NOTICE_REOPENED has been sent. That notice mentions an
- * acknowledgement, but a service that keeps pages (`has_key`) opens a new alert for it and still
- * needs NOTICE_ACKNOWLEDGED. */
+/* Returns the value of last_sent after NOTICE_REOPENED has been sent. That notice already mentions
+ * any acknowledgement, so most recipients need no separate one. A service such as PagerDuty
+ * (`has_key`) opens a new alert for the notice, so it still needs NOTICE_ACKNOWLEDGED. */
 enum notice_event followup_after_reopened(bool acknowledged, bool has_key);

@@ -8,8 +8,8 @@ int position_cmp(const struct position *a, const struct position *b)
         return a->phase > b->phase ? 1 : -1;
     if (a->round != b->round)
         return a->round > b->round ? 1 : -1;
-    /* Nodes that were partitioned can use the same round, one to page the user who acknowledged and
-     * the other to start the policy. The policy is later. */
+    /* During a network partition, two nodes can use the same round number, one to page the user who
+     * acknowledged and the other to start the policy. Starting the policy counts as later. */
     if (a->to_acker != b->to_acker)
         return a->to_acker ? -1 : 1;
     return a->step > b->step ? 1 : a->step < b->step ? -1 : 0;

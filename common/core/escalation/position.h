@@ -1,9 +1,8 @@
 /* Positions in an escalation policy, and their order.
  *
- * A position is a plain value that identifies the last step taken for an incident. This module owns
- * no state. When two nodes report different positions, the later one wins. Global nodes and edges
- * on standby must use the same order, or they would continue the escalation from different steps.
- */
+ * A position is a plain value that identifies the last step taken for an incident. When two nodes
+ * report different positions, the later one wins. Global nodes and edges on standby must use the
+ * same order, or they would continue the escalation from different steps. */
 #pragma once
 
 #include "common/base/base.h"
@@ -14,7 +13,7 @@ struct position {
     unsigned lap, phase, round;
     int step;             /* -1 if no step has been taken yet. */
     unsigned first_round; /* The first round of this phase in this lap. It does not affect order. */
-    bool to_acker;        /* The user who acknowledged is paged before the policy starts. */
+    bool to_acker; /* This round pages the user who acknowledged, before the policy starts. */
 };
 
 /* Returns -1, 0 or 1 if `a` is earlier than, equal to or later than `b`. */

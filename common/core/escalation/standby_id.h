@@ -1,5 +1,6 @@
 /* Identifiers and timestamps that edges on standby and global nodes exchange. A standby ID
- * identifies the alerts at one site that have the same alertname and service. */
+ * identifies the alerts at one site that have the same alertname and service. A firing ID
+ * identifies one firing of one alert. */
 #pragma once
 
 #include "common/base/now.h"
@@ -12,11 +13,11 @@ void standby_make_id(char ret[STANDBY_ID_N + 1], struct str site, struct str ale
 /* Returns whether the ID consists of 1 to STANDBY_ID_N lowercase letters and digits. */
 bool standby_id_valid(struct str id);
 
-/* Returns an identifier for one firing of an alert. It is derived from the fingerprint and the
- * sender's start time, so it is the same on every edge that received the alert. */
+/* Returns the firing ID of an alert. It is derived from the fingerprint and the sender's start
+ * time, so it is the same on every edge that received the alert. */
 uint64_t standby_name_of(uint64_t fp, int64_t starts_wall_ms);
-/* Like standby_name_of, but includes the site so that the identifier is unique across sites. Used
- * for `forced_alerts` in a mirror. */
+/* Returns a firing ID that includes the site, so that it is unique across sites. Used for
+ * `forced_alerts` in a mirror. */
 uint64_t standby_site_name_of(struct str site, uint64_t fp, int64_t starts_wall_ms);
 
 /* Clamps a timestamp received from another node to a range that is safe for arithmetic. */

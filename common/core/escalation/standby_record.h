@@ -1,10 +1,10 @@
 /* The standby record, which holds the progress that a site's edges have made in escalating one
- * incident, and its JSON encoding. An edge writes the same encoding to its store, to its peers and
- * to the global nodes (docs/formats/federation.md).
+ * incident, and its JSON encoding. An edge writes the same encoding to its database, to its peers
+ * and to the global nodes (docs/formats/federation.md).
  *
- * Records are plain values, and this module owns no state. A record that was read successfully has
- * an ID, a non-negative next_ms, and at least one step, acknowledgement or note. Released versions
- * read and write this encoding, so a missing member is read as zero and an unknown one is ignored.
+ * Records are plain values. A record that was read successfully has an ID, a non-negative next_ms,
+ * and at least one step, acknowledgement or note. Released versions read and write this encoding,
+ * so a missing member is read as zero and an unknown one is ignored.
  *
  * The lists `covered`, `notes` and `pages` are not part of the struct, because each tier has its
  * own limits and merge rules for them. */
@@ -17,7 +17,8 @@
 #define STANDBY_COMMENT_MAX 200
 #define STANDBY_DELAY_MAX_MS (7 * MS_PER_DAY)
 #define STANDBY_TIMEOUT_MAX_MS (3650 * MS_PER_DAY) /* Keeps sums of times from overflowing. */
-/* The edges of a site learn of an alert, or of each other's steps, within this time. */
+/* Time within which all edges of a site are expected to learn of an alert or of each other's steps.
+ * Events that are closer together than this count as simultaneous. */
 #define STANDBY_TOGETHER_MS (3 * MS_PER_S)
 
 struct standby_ack {
@@ -25,25 +26,29 @@ struct standby_ack {
     char by[129], comment[STANDBY_COMMENT_MAX + 1];
     int64_t at_wall_ms;
     int64_t timeout_ms; /* Counted from at_wall_ms. 0 if it never times out. */
-    /* The acknowledgement covers the rows of this stream up to `seq` in `epoch`. */
+    /* Stream position of the edge that accepted the acknowledgement. The acknowledgement covers the
+     * alerts that this stream had reported up to row `seq` in `epoch`. */
     char stream[37];
     uint64_t epoch, seq;
 };
 
 struct standby_record {
     char id[STANDBY_ID_N + 1];
-    uint64_t generation;            /* How often the incident has resolved and started again. */
+    /* Number of times that the escalation has started over as a new incident. */
+    uint64_t generation;
     uint64_t steps;                 /* Number of steps taken, over all rounds. */
     int64_t step_wall_ms;           /* When the last step was taken. */
     int64_t next_ms;                /* Delay between the last step and the next one. */
     char by[IDENTITY_NAME_MAX + 1]; /* The edge that took the last step. */
     bool paged;                     /* A receiver has accepted a page of the last step. */
     struct standby_ack ack;         /* The newest acknowledgement. */
-    /* When an edge last acknowledged all alerts that were firing there, or 0. */
+    /* When a user last acknowledged the incident at an edge, or 0 if never. Alerts that were firing
+     * at that time are covered. */
     int64_t covered_wall_ms;
 };
 
-/* An element of `pages`: a page that an edge has sent, and its final result. */
+/* A page that an edge has sent, and its final result. It is one element of a record's `pages`
+ * list. */
 struct standby_paged {
     char id[17];
     char to[129];              /* Name of the receiver. */
@@ -61,8 +66,9 @@ enum standby_reader {
     STANDBY_READER_GLOBAL,
 };
 
-/* Reads a record. If it contains ages, they replace the sender's timestamps, so that the times in
- * *ret are on the local clock. *ret_title is borrowed from `o`, and ret_title may be NULL. */
+/* Parses a record. If it contains ages such as `step_ago_ms`, they replace the sender's timestamps,
+ * so that the times in *ret are on the local clock. *ret_title is borrowed from `o`, and ret_title
+ * may be NULL. */
 MUST_CHECK int standby_record_read(struct json_object *o, enum standby_reader reader,
                                    struct now now, struct standby_record *ret,
                                    struct str *ret_title, struct err *err);
@@ -70,7 +76,7 @@ MUST_CHECK int standby_record_read(struct json_object *o, enum standby_reader re
 void standby_record_write(struct json_writer *w, const struct standby_record *r, struct str title);
 
 /* How long ago the events in a record happened. A record that is sent to another node includes
- * them, so that the clocks of the nodes need not agree. */
+ * these ages, so that the clocks of the nodes need not agree. */
 struct standby_ages {
     int64_t step_ms, ack_ms, covered_ms;
 };
@@ -90,6 +96,6 @@ struct json_object *standby_record_notes(struct json_object *o);
 int standby_step_cmp(const struct standby_record *a, int64_t a_mono_ms,
                      const struct standby_record *b, int64_t b_mono_ms);
 
-/* Reads an element of `pages`. Returns false if it is malformed or has no ID. */
+/* Parses one element of a record's `pages` list. Returns false if it is malformed or has no ID. */
 bool standby_paged_read(struct json_object *o, struct standby_paged *ret);
 void standby_paged_write(struct json_writer *w, const struct standby_paged *p);

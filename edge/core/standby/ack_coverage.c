@@ -1,7 +1,3 @@
-/* What is acknowledged while a site's edges stand by. An ack that an edge takes covers what fires
- * there at that moment, and one of the global tier the alerts that its node knew. The other edges
- * are told the moment, and the alerts by name. What ends and fires again stays covered while its
- * incident goes on (common/core/escalation/reopen.h). */
 #include "edge/core/standby/ack_coverage.h"
 
 #include "common/base/vec.h"
@@ -23,7 +19,8 @@ int64_t standby_ack_ends_mono(const struct standby_incident *i)
                                                              : TIME_NEVER;
 }
 
-/* The edges see the timeout at slightly different moments. */
+/* A step shortly before the timeout counts as a step after it, because the edges see the timeout at
+ * slightly different moments. */
 bool standby_is_restarting(const struct standby_incident *i)
 {
     return i->ack_timed_out && i->step_mono_ms < standby_ack_ends_mono(i) - STANDBY_TOGETHER_MS;

@@ -1,4 +1,11 @@
-/* Decides which alerts an acknowledgement covers, and when the acknowledgement times out. */
+/* Decides which alerts an acknowledgement covers on standby, and when the acknowledgement times
+ * out.
+ *
+ * An acknowledgement at an edge covers the alerts that are firing there at that moment. An
+ * acknowledgement at the global tier covers the alerts that the global node knew of. The site's
+ * other edges receive both the time and the firing IDs of the covered alerts. An alert that
+ * resolves and fires again stays covered according to the rules in
+ * common/core/escalation/reopen.h. */
 #pragma once
 
 #include "common/base/now.h"
@@ -7,11 +14,17 @@ struct alert;
 struct edge;
 struct standby_incident;
 
+/* Returns whether the incident's acknowledgement covers the alert. since_mono_ms is when this edge
+ * first saw the alert firing. */
 bool standby_covers(struct standby_incident *i, const struct alert *a, int64_t since_mono_ms);
+/* Marks all of the incident's firing alerts as acknowledged. */
 void standby_cover_all(const struct edge *e, struct standby_incident *i, struct now now);
-void standby_uncover(struct standby_incident *i); /* no ack holds any more */
-/* Returns when the record's acknowledgement times out, or TIME_NEVER. Each edge derives the timeout
- * from the record, which stays unchanged, so that a peer's copy cannot make it active again. */
+/* Removes the incident's acknowledgement, so that no alert is covered. */
+void standby_uncover(struct standby_incident *i);
+/* Returns when the incident's acknowledgement times out, or TIME_NEVER. The timeout does not modify
+ * the record. Each edge computes it instead, so that a peer's copy of the record cannot make the
+ * acknowledgement active again. */
 int64_t standby_ack_ends_mono(const struct standby_incident *i);
-/* Returns whether the acknowledgement has timed out and no edge has taken a step since. */
+/* Returns whether the escalation must restart at the first step, because the acknowledgement has
+ * timed out and no edge has taken a step since. */
 bool standby_is_restarting(const struct standby_incident *i);

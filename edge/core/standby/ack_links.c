@@ -1,7 +1,3 @@
-/* The links in the pages of an edge that stands by. They lead to a copy of the web page in a folder
- * of its own, which is open without a login, as "/" may be behind one. There a key shows one
- * incident, and acknowledges it, as at the global tier; it is made of the site's key, so any edge
- * of the site takes it. */
 #include "edge/core/standby/ack_links.h"
 
 #include "common/core/model/ack_link_key.h"
@@ -12,7 +8,8 @@
 
 #define INCIDENTS "/api/v1/incidents/"
 
-/* Who alone reads what the receiver gets; "": nobody says so. */
+/* Returns the user that standby.steps names as the only reader of the receiver, or "" if it names
+ * no user. */
 static struct str reader(const struct standby_config *c, const struct receiver *r)
 {
     for (size_t i = 0; i < c->steps_n; i++) {
@@ -48,7 +45,8 @@ struct str standby_comment(const struct standby *s, struct str comment, size_t m
     return s->by_link && said.n <= max ? said : comment;
 }
 
-/* The incident of a link, which may have got another name since. */
+/* Returns the open incident that a link refers to, or NULL. Both the standby ID and the global ID
+ * match, because the incident may have been given a global ID after the link was sent. */
 static const struct standby_incident *find(const struct standby *s, struct str id)
 {
     const struct standby_incident *i;

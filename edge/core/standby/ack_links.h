@@ -1,4 +1,8 @@
-/* Creates and serves the links in standby pages, which work without logging in. */
+/* Creates and serves the links in standby pages, which work without logging in.
+ *
+ * A link leads to a copy of the web interface under a separate path prefix, because "/" may require
+ * a login. As at the global tier, the key in the link lets its holder view and acknowledge one
+ * incident. The key is derived from the site key, so every edge of the site accepts it. */
 #pragma once
 
 #include "common/base/now.h"
@@ -12,13 +16,16 @@ struct out;
 struct receiver;
 struct standby;
 
-/* To the incident's page, for whoever reads what the receiver gets. */
+/* Returns the URL of the incident for a page to receiver `to`. The URL includes a key if the
+ * receiver belongs to a single user and the edge has a site key. */
 struct str standby_link(const struct edge *e, const struct edge_config *c,
                         const struct receiver *to, struct str incident, struct now now,
                         struct arena *a);
-/* False: the path is none that such a link leads to. */
+/* Handles a request that comes from a link in a page. Returns false if the path is not a link
+ * path. */
 bool standby_link_request(struct edge *e, const struct engine_request *r, struct now now,
                           struct out *out);
-/* What is written with an act, in at most so many bytes: it says so when it was done by link. */
+/* Returns the comment to store with an acknowledgement or note. If the request came through a link,
+ * the comment mentions that, unless it would then exceed `max` bytes. */
 struct str standby_comment(const struct standby *s, struct str comment, size_t max,
                            struct out *out);

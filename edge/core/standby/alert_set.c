@@ -1,5 +1,3 @@
-/* Alerts of which the site's edges tell each other that somebody knows of them. One that was down
- * hears of an alert when its source repeats it, and cannot tell how long it has fired. */
 #include "edge/core/standby/alert_set.h"
 
 #include "common/base/json/json_fields.h"
@@ -7,7 +5,8 @@
 #include "common/core/alerts/alerts.h"
 #include "edge/core/standby/standby_internal.h"
 
-#define NAMES_MAX 200 /* of one incident: others are paged as if nobody knew of them */
+/* Maximum number of alerts per set. Further alerts may be paged as if they were new. */
+#define NAMES_MAX 200
 
 static uint64_t name_of(const struct alert *a)
 {
@@ -44,7 +43,8 @@ bool standby_names_add(struct standby_names *l, const struct alert *a, struct no
     return add(l, name_of(a), false, now.mono_ms);
 }
 
-/* Its source may say the same beginning when it fires anew: a name is that of one episode. */
+/* A sender may reuse the start time when an alert fires again, which gives the same firing ID. Each
+ * entry is therefore bound to the first firing that matches it, and does not match later ones. */
 bool standby_names_have(struct standby_names *l, const struct alert *a, int64_t since_mono_ms)
 {
     struct standby_name *n = l->n > 0 ? find(l, name_of(a), false) : NULL;

@@ -1,5 +1,3 @@
-/* /api/v1/incidents, as at the global tier: what the site's edges escalate while they stand by, and
- * acknowledgements of it. */
 #include "edge/core/standby/api.h"
 
 #include "common/base/json/json_fields.h"
@@ -29,7 +27,8 @@
 #define PREFIX_MIN 6
 #define MEMBERS_SHOWN_MAX 100
 
-/* By its whole id, or a beginning that no other one has. */
+/* Returns the open incident whose ID starts with `id`, or NULL if there is no match, the prefix is
+ * ambiguous, or it is shorter than PREFIX_MIN. */
 static struct standby_incident *find(const struct standby *s, struct str id)
 {
     struct standby_incident *i, *found = NULL;
@@ -46,9 +45,10 @@ static struct standby_incident *find(const struct standby *s, struct str id)
     return found;
 }
 
-/* ---- while it does not stand by ---- */
+/* ---- responses while the edge is not on standby ---- */
 
-/* It will, unless a global node answers before: a time. TIME_NEVER: nobody can say when. */
+/* Returns when standby will begin unless a global node responds first, or TIME_NEVER if that cannot
+ * be predicted. */
 static int64_t begins_mono(const struct edge *e, const struct standby *s, struct now now)
 {
     int64_t begins_ms = standby_begins_mono(e, s);
@@ -88,8 +88,9 @@ static void write_idle(const struct edge *e, const struct standby *s, struct now
         json_put_time(w, "begins_at", now.wall_ms + begins_ms - now.mono_ms);
 }
 
-/* There is none of that id. Soon there may be: whoever was paged by a node that is cut off now
- * should ask again. */
+/* Responds to a request for an unknown incident, normally with 404. If standby is about to begin,
+ * responds with 503 and Retry-After, because a user who was paged by a global node that has become
+ * unreachable may find the incident here soon. */
 static void reply_none(const struct edge *e, const struct standby *s,
                        const struct engine_request *r, struct now now, struct out *out)
 {
@@ -116,7 +117,7 @@ static void reply_none(const struct edge *e, const struct standby *s,
     out_reply(out, &reply);
 }
 
-/* ---- reading ---- */
+/* ---- listing and showing incidents ---- */
 
 static bool has_ack(const struct standby_incident *i)
 {
@@ -142,7 +143,7 @@ static struct str team_of(const struct edge *e, const struct standby_incident *i
     return team;
 }
 
-/* Writes why nobody is paged, if all of the incident's alerts are suppressed. */
+/* Writes the reason why no page is sent, if all of the incident's alerts are suppressed. */
 static void write_suppressed(struct edge *e, const struct standby_incident *i, struct now now,
                              struct json_writer *w)
 {
@@ -339,7 +340,7 @@ static void show(struct edge *e, const struct standby *s, const struct standby_i
     reply(r, &w, &b, out);
 }
 
-/* ---- acting ---- */
+/* ---- acknowledgements and notes ---- */
 
 static bool read_comment(const struct engine_request *r, size_t min, size_t max, struct str *ret,
                          struct out *out)
@@ -393,7 +394,8 @@ static void take_ack(struct edge *e, struct standby *s, struct standby_incident 
     r->ack.seq = spool_high(spool);
     s->count.acks++;
     i->unsuppressed = 0;
-    s->reviewed_high = 0; /* it covers what fires */
+    /* Force a review, because the acknowledgement covers the firing alerts. */
+    s->reviewed_high = 0;
     s->review_mono_ms = now.mono_ms;
     standby_drop_pages(e, s, i, out);
     standby_changed(s, i, out);
@@ -401,7 +403,9 @@ static void take_ack(struct edge *e, struct standby *s, struct standby_incident 
             KV("user", user));
 }
 
-/* Who acts is what the edge has authenticated; a page in a browser may not do so for its user. */
+/* Returns whether the request may change an incident, and responds with 403 if not. The user must
+ * be authenticated by the edge. Cross-origin requests are checked so that another website cannot
+ * act on behalf of a logged-in user. */
 static bool may_act(const struct edge *e, const struct engine_request *r, struct out *out)
 {
     if (cors_refuses(r->method, r->origin, r->host, edge_options(e)->external_url,
@@ -420,7 +424,7 @@ static const struct verb {
     const char *name;
     void (*take)(struct edge *e, struct standby *s, struct standby_incident *i, struct str user,
                  struct str comment, struct now now, struct out *out);
-    size_t min, max; /* bytes of the comment */
+    size_t min, max; /* Allowed length of the comment, in bytes. */
 } verbs[] = {
     {"/ack", take_ack, 0, STANDBY_COMMENT_MAX},
     {"/note", take_note, 1, sizeof(((struct standby_note *)0)->text) - 1},
@@ -440,7 +444,8 @@ static void act(struct edge *e, struct standby *s, struct standby_incident *i,
                 struct out *out)
 {
     struct str comment;
-    bool everywhere; /* else the other edges cannot tell that it is true */
+    /* False if the edge has peers but no site key, so the peers will not trust the change. */
+    bool everywhere;
 
     if (!may_act(e, r, out) || !read_comment(r, verb->min, verb->max, &comment, out))
         return;

@@ -1,4 +1,5 @@
-/* The /api/v1/incidents endpoints, which list and acknowledge standby incidents. */
+/* The edge's /api/v1/incidents endpoints, which list standby incidents and accept acknowledgements
+ * and notes. They are a subset of the global tier's API. */
 #pragma once
 
 #include "common/base/now.h"
@@ -8,6 +9,6 @@ struct engine_request;
 struct out;
 struct standby;
 
-/* False: the path is none of its own. */
+/* Handles a request for /api/v1/incidents or a path below it. Returns false for any other path. */
 bool standby_request(struct edge *e, struct standby *s, const struct engine_request *r,
                      struct now now, struct out *out);

@@ -1,6 +1,3 @@
-/* What a global node had paged before the cut, and when its next step would be due. An edge that
- * was restarted since may know nothing of that, and would page at once: the others tell it. That
- * holds up alerts by name, and none for longer than the step's delay. */
 #include "edge/core/standby/deferred_alerts.h"
 
 #include "common/base/json/json_fields.h"
@@ -11,7 +8,7 @@
 #include <stdlib.h>
 
 #define TELL_TIMES 2
-#define TELL_MAX 500 /* incidents in one message */
+#define TELL_MAX 500 /* Maximum number of incidents per message. */
 
 static bool set_until(struct standby_incident *i, int64_t until_mono_ms)
 {
@@ -41,7 +38,7 @@ int64_t standby_held_mono(struct standby_incident *i, const struct alert *a, int
                                                           : STANDBY_LONG_AGO;
 }
 
-/* ---- what the edges tell each other ---- */
+/* ---- replication between edges ---- */
 
 size_t standby_write_held(struct standby *s, struct now now, struct json_writer *w)
 {
@@ -85,7 +82,8 @@ static void take(struct standby *s, struct json_object *o, struct now now)
     news = set_until(i, now.mono_ms + clamp_i64(for_ms, 0, STANDBY_DELAY_MAX_MS));
     if (standby_names_take(&i->held, o, "alerts", now) || news)
         s->reviewed_high = 0;
-    i->held_told = TELL_TIMES; /* whoever knows it tells all */
+    /* Do not forward the deferral, because its sender sends it to all peers. */
+    i->held_told = TELL_TIMES;
 }
 
 void standby_take_held(struct standby *s, struct json_object *list, struct now now)

@@ -1,5 +1,9 @@
 /* Defers standby pages for alerts that a global node had already paged for, until that node's next
- * step would have been due. */
+ * step would have been due.
+ *
+ * An edge that restarted during the network partition may not know of the global node's pages and
+ * would page immediately, so the edges send each other their deferrals. A deferral applies only to
+ * the alerts that it lists, and lasts no longer than the step's delay. */
 #pragma once
 
 #include "common/base/now.h"
@@ -10,10 +14,14 @@ struct json_writer;
 struct standby;
 struct standby_incident;
 
+/* Defers pages for the alert until due_mono_ms, and queues the deferral to be sent to the peers. */
 void standby_hold(struct standby *s, struct standby_incident *i, const struct alert *a,
                   int64_t due_mono_ms, struct now now);
-/* The alert is not to be paged before; STANDBY_LONG_AGO. */
+/* Returns the time until which pages for the alert are deferred, or STANDBY_LONG_AGO if they are
+ * not deferred. */
 int64_t standby_held_mono(struct standby_incident *i, const struct alert *a, int64_t since_mono_ms);
-/* `"held":[…]`; returns how many. */
+/* Writes the deferrals that still have to be sent to peers as the array `held`. Returns their
+ * number, or one more than the limit per message if some did not fit. */
 size_t standby_write_held(struct standby *s, struct now now, struct json_writer *w);
+/* Merges the `held` array of a peer's message. */
 void standby_take_held(struct standby *s, struct json_object *list, struct now now);

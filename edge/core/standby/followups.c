@@ -11,7 +11,8 @@
 #include "edge/core/standby/outbox_host.h"
 #include "edge/core/standby/standby_internal.h"
 
-#define PAGES_MAX 10000 /* beyond, the one that was paged first hears no more */
+/* Maximum number of tracked pages. Beyond it, the oldest page gets no more follow-ups. */
+#define PAGES_MAX 10000
 
 static const struct json_field fields[] = {
     JSON_FIELD(struct told_row, "id", id),
@@ -45,7 +46,7 @@ struct standby_told *standby_told_new(struct edge *e, struct rand *rand)
     return t;
 }
 
-/* ---- who has been paged ---- */
+/* ---- tracked pages ---- */
 
 void told_drop(struct standby_told *t, struct told_page *p, struct out *out)
 {
@@ -202,7 +203,8 @@ void standby_told_add(struct edge *e, struct standby_told *t, const struct stand
             continue;
         if (page->call->left_open)
             row.open_until_wall_ms = p->r.open_until_wall_ms;
-        told_drop(t, p, out); /* one message will do for both pages */
+        /* The new page takes over, because one follow-up serves both pages. */
+        told_drop(t, p, out);
     }
     if (t->n >= PAGES_MAX) {
         t->count.forgotten++;

@@ -1,11 +1,15 @@
-/* Whom this edge has paged while it stood by, and what they hear next, once each: that somebody has
- * acknowledged, at an edge or, after the cut, at a global node; that another page takes the place
- * of theirs, in services that keep each page; that it is resolved; that it is firing again after
- * that (common/core/escalation/reopen.h). This continues after the partition, because no global
- * node knows these receivers.
+/* Sends follow-ups to the receivers that this edge has paged on standby. A receiver is notified
+ * once of each of these events:
  *
- * The edge that has paged a receiver last tells it. A row of the store remembers each of them, and
- * that a message was begun. */
+ * - The incident was acknowledged, at an edge or, after reconnecting, at a global node.
+ * - A later page replaced the page, in a service that tracks each page, such as PagerDuty.
+ * - The incident was resolved.
+ * - The incident is firing again after that (common/core/escalation/reopen.h).
+ *
+ * Follow-ups continue after the network partition has ended, because the global nodes do not know
+ * these receivers. The edge that paged a receiver last is responsible for its follow-ups. This
+ * module owns one database row per tracked page, which also records that sending a follow-up has
+ * started. */
 #pragma once
 
 #include "common/base/now.h"
@@ -27,21 +31,25 @@ struct standby_told;
 struct standby_told *standby_told_new(struct edge *e, struct rand *rand);
 void standby_told_free(struct standby_told *t);
 bool standby_told_restore(struct standby_told *t, const struct row_op *row, struct now now);
-/* Fills in `key`, `address` and `repeats_open` if the service is still escalating an earlier page
- * of this incident (see global/core/paging/open_service_pages.h). */
+/* Makes a new page continue an earlier page of the incident, if the service is still escalating
+ * that page. In that case, fills in `key`, `address` and `repeats_open` in *ret (see
+ * global/core/paging/open_service_pages.h). */
 void standby_told_continue(const struct standby_told *t, const struct standby_incident *i,
                            const struct receiver *r, const struct receiver_integration *to,
                            struct now now, struct notice_page *ret, struct arena *a);
-/* A receiver's entry has accepted the page, or may have received it. */
+/* Starts tracking a page that an integration has accepted or may have received. */
 void standby_told_add(struct edge *e, struct standby_told *t, const struct standby_incident *i,
                       const struct receiver *r, const struct attempt *page, struct now now,
                       struct out *out);
-/* Another edge has paged the receivers of the incident's last step. */
+/* Stops tracking this edge's pages to the receivers of the incident's last step, if another edge
+ * has paged them for that step and so sends their follow-ups. Pages that opened an alert in a
+ * service stay tracked, because only this edge can close them. */
 void standby_told_yield(struct edge *e, struct standby_told *t, const struct standby_incident *i,
                         struct out *out);
-/* Returns the next wake-up (mono). */
+/* Checks which follow-ups are due and sends them. Returns the monotonic time at which to call it
+ * again. */
 int64_t standby_told_run(struct edge *e, struct standby_told *t, struct now now, struct out *out);
-/* False: the send was none of ours. */
+/* Handles the result of a request. Returns false if the request was not a follow-up. */
 bool standby_told_delivered(struct standby_told *t, const struct engine_delivery *d, struct now now,
                             struct out *out);
 void standby_told_metrics(const struct standby_told *t, struct metrics *m);

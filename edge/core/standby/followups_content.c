@@ -1,4 +1,4 @@
-/* What a message to those who were paged says. */
+/* Builds the content of a follow-up to a standby page. */
 #include "common/core/alerts/alerts.h"
 #include "edge/core/node/node.h"
 #include "edge/core/standby/followups_internal.h"
@@ -27,7 +27,9 @@ static size_t notice_alerts(const struct edge *e, const struct told_page *p, str
             v[k].ends_wall_ms = p->r.forced_wall_ms;
         v[k].resolved = true;
     }
-    if (n == 0) { /* they have been swept, or have ended before the others */
+    if (n == 0) {
+        /* None of the page's alerts can be listed, because they have been garbage collected or
+         * resolved before the rest of the incident. Use a placeholder with the incident's title. */
         struct label *name = ARENA_NEW(a, struct label);
 
         *name = (struct label){STR("alertname"), arena_str(a, str_from(p->r.title))};

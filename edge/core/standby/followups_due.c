@@ -1,5 +1,5 @@
-/* What has come of the incidents that this edge paged for, and what those who were paged are to
- * hear of it. */
+/* Periodically checks the state of the incidents that this edge has paged for, and decides which
+ * follow-up each tracked page needs. */
 #include "common/base/json/json_fields.h"
 #include "common/core/alerts/alerts.h"
 #include "common/core/escalation/followup.h"
@@ -13,7 +13,9 @@
 #include "edge/core/uplink/uplink.h"
 
 #define LOOK_MS (5 * MS_PER_S)
-#define LOOKED_PER_MS 100 /* alerts: a look at many is followed by a longer pause */
+#define LOOKED_PER_MS \
+    100 /* The pause between scans grows by 1 ms for this many alerts scanned. \
+         */
 
 struct look {
     struct edge *e;
@@ -53,7 +55,8 @@ static void look_at_refused(const struct alert *a, int64_t since_mono_ms UNUSED,
     note_firing(arg, a, false);
 }
 
-/* `names` identifies alerts as global/core/incident/forced_alerts.c does. */
+/* Returns whether the alert is in `ids`, the `forced_alerts` array of a mirror (see
+ * global/core/incident/forced_alerts.c). */
 static bool is_named(const struct look *l, const struct alert *a, struct json_object *names)
 {
     struct str site = edge_config(l->e)->federation->site;
@@ -67,7 +70,7 @@ static bool is_named(const struct look *l, const struct alert *a, struct json_ob
     return false;
 }
 
-/* Whether the page has firing alerts, and all of them are among `names`. */
+/* Returns whether the page has firing alerts and all of them are listed in `ids`. */
 static bool fires_only(const struct look *l, const struct told_page *p, struct json_object *names)
 {
     bool any = false;
@@ -84,7 +87,8 @@ static bool fires_only(const struct look *l, const struct told_page *p, struct j
     return any;
 }
 
-/* A forced resolve closes the pages that were sent before it, although their alerts are firing. */
+/* Applies a forced resolve found in a mirror. It closes the pages that were sent before it, even
+ * though their alerts are still firing. */
 static void look_at_forced(struct look *l, struct str body, int64_t taken_mono_ms)
 {
     struct json_object *o = NULL, *names = NULL;
@@ -105,7 +109,8 @@ static void look_at_forced(struct look *l, struct str body, int64_t taken_mono_m
     json_object_put(o);
 }
 
-/* Where the incident stands at the global tier, after the cut. */
+/* Reads forced resolves and acknowledgements from a mirror. This is how the edge learns what users
+ * did at the global tier after the site reconnected. */
 static void look_at_mirror(struct str incident UNUSED, struct str body, int64_t taken_mono_ms,
                            void *arg)
 {
@@ -151,7 +156,7 @@ static void look_at_standby(const struct standby *s, struct told_incident *i)
     const struct standby_incident *from = standby_find(s, str_from(i->id));
 
     if (s->on && from != NULL && from->unsuppressed > 0 && !from->covers)
-        i->acked_mono_ms = STANDBY_LONG_AGO; /* the acknowledgement has ended */
+        i->acked_mono_ms = STANDBY_LONG_AGO; /* The acknowledgement has expired or been revoked. */
     if (from == NULL || from->r.ack.id[0] == '\0' || !from->covers ||
         from->ack_mono_ms < i->acked_mono_ms)
         return;
@@ -212,7 +217,7 @@ bool told_can_reopen(const struct standby_told *t, const struct told_page *p, st
     return reopen_goes_on(p->resolved_mono_ms, t->reopen_ms, now);
 }
 
-/* ---- firing again after the resolved notification ---- */
+/* ---- incidents that fire again after the resolved notification ---- */
 
 static bool is_in_current_step(const struct edge *e, const struct standby_incident *i,
                                const struct told_page *p)
@@ -227,7 +232,8 @@ static bool is_in_current_step(const struct edge *e, const struct standby_incide
     return false;
 }
 
-/* The incident if the site is escalating it and `p` is a recipient of its current step. */
+/* Returns the page's standby incident if the site is escalating it and the current step includes
+ * the page's receiver. Otherwise returns NULL. */
 static struct standby_incident *escalating_to(const struct look *l, const struct told_page *p)
 {
     struct standby_incident *i = standby_find(l->s, str_from(p->of->id));
@@ -244,7 +250,9 @@ static bool believes_resolved(const struct told_page *p)
            p->r.forced_wall_ms == 0;
 }
 
-/* A step that was taken after the resolve has paged its recipients already. */
+/* Pages the current step again for an incident that is firing after its resolved notification. Does
+ * nothing if a step was taken after the incident resolved, because that step has already paged its
+ * receivers. */
 static void page_again(struct look *l, const struct told_page *p)
 {
     struct standby_incident *i = escalating_to(l, p);
@@ -258,8 +266,9 @@ static void page_again(struct look *l, const struct told_page *p)
     standby_page_again(l->e, l->s, i, l->now, l->out);
 }
 
-/* The notice is for recipients that get no page. standby_review decides who is paged, and may see
- * the alert a second later than we do. */
+/* Returns whether the receiver needs NOTICE_REOPENED, which goes only to receivers that will not be
+ * paged again. standby_review decides who is paged and may see the alert a second later than this
+ * scan, so the result is false until the review has seen it. */
 static bool needs_reopened_notice(const struct look *l, const struct told_page *p)
 {
     const struct standby_incident *i = standby_find(l->s, str_from(p->of->id));
@@ -268,7 +277,7 @@ static bool needs_reopened_notice(const struct look *l, const struct told_page *
            escalating_to(l, p) == NULL;
 }
 
-/* ---- the next message ---- */
+/* ---- choosing the next follow-up ---- */
 
 static bool wants_resolved(const struct look *l, const struct told_page *p)
 {
@@ -277,7 +286,9 @@ static bool wants_resolved(const struct look *l, const struct told_page *p)
     return to != NULL && notice_is_wanted(to, NOTICE_RESOLVED);
 }
 
-/* The edge looks for changes periodically, so only the resolved notification has a due time. */
+/* Returns the follow-up that the page needs next, or NOTICE_PAGE if it needs none. Only the
+ * resolved notification has a due time. The others are sent as soon as a periodic scan finds the
+ * change. */
 static enum notice_event owed(const struct look *l, const struct told_page *p,
                               int64_t *ret_due_mono_ms)
 {
@@ -299,16 +310,18 @@ static enum notice_event owed(const struct look *l, const struct told_page *p,
     return next.event;
 }
 
-/* A message that the next change has made wrong does not leave. If it got no response it may have
- * arrived, so a service may have closed or opened its alert. */
+/* Schedules the page's next follow-up, and cancels a pending one that has become outdated. A
+ * resolved or reopened notification that got no response is treated as sent, because it may have
+ * arrived and closed or opened the alert in the service. */
 static void review(struct look *l, struct told_page *p)
 {
     struct standby_told *t = l->t;
     int64_t due_ms;
     enum notice_event event = owed(l, p, &due_ms);
 
+    /* Nothing has changed, or a request is in flight and its response is needed first. */
     if (outbox_is_in_flight(&p->outgoing) || (event == p->event && due_ms == p->due_mono_ms))
-        return; /* its answer decides */
+        return;
     if (attempt_may_have_arrived(&p->outgoing.attempt) &&
         (p->event == NOTICE_REOPENED || (p->event == NOTICE_RESOLVED && p->of->fires))) {
         told_note_sent(p, l->out);
@@ -328,7 +341,8 @@ static void review(struct look *l, struct told_page *p)
         outbox_schedule(&t->outbox, &p->outgoing, max_i64(due_ms, l->now.mono_ms));
 }
 
-/* After reopen_window, alerts that fire again are a new incident. */
+/* Returns whether the page needs no more follow-ups, because its resolved notification is done and
+ * it cannot reopen. Alerts that fire again after reopen_window are a new incident. */
 static bool is_finished(const struct look *l, const struct told_page *p)
 {
     return p->r.heard == NOTICE_RESOLVED && p->event == NOTICE_PAGE &&

@@ -1,4 +1,4 @@
-/* What the files standby_told*.c share. */
+/* Types and functions shared by the followups*.c files. */
 #pragma once
 
 #include "common/core/escalation/reopen.h"
@@ -14,50 +14,63 @@ struct arena;
 struct edge;
 struct out;
 
-#define TOLD_ALERTS_MAX 10 /* that a message names */
+#define TOLD_ALERTS_MAX 10 /* Maximum number of alerts listed in a follow-up. */
 #define TOLD_KEY_N 32
 
+/* The part of a tracked page that is stored in the database. */
 struct told_row {
     char id[17];
     char incident[STANDBY_ID_N + 1];
-    char as[STANDBY_ID_N + 1]; /* the incident's id in the page's text */
+    char as[STANDBY_ID_N + 1]; /* The incident ID that the page showed. */
     char title[201];
-    char to[129];             /* receiver */
-    char entry[41];           /* which integration of it: "webhook[0]" */
-    char key[TOLD_KEY_N + 1]; /* of a page that is kept there; "" */
+    char to[129];   /* Name of the receiver. */
+    char entry[41]; /* The receiver's integration, for example "webhook[0]". */
+    /* Key of the alert that the page opened in a service such as PagerDuty, or "" if there is
+     * none. */
+    char key[TOLD_KEY_N + 1];
     int64_t at_wall_ms, opened_wall_ms;
     uint64_t step, generation;
-    unsigned heard, begun;    /* enum notice_event */
-    int64_t resolved_wall_ms; /* the resolve that NOTICE_RESOLVED reported, or is reporting */
-    char address[PAGE_ADDRESS_MAX + 1]; /* page_address.h */
-    int64_t open_until_wall_ms;         /* plain repeats leave the page alone until then */
-    unsigned reopens;                   /* how often NOTICE_REOPENED was sent */
-    bool flapping;          /* the incident has reopened after its resolved notification */
-    int64_t forced_wall_ms; /* when a person resolved the incident at the global tier; 0: never */
+    /* The last follow-up that was completed, and the one whose sending has started. Each is an enum
+     * notice_event, with NOTICE_PAGE for none. */
+    unsigned heard, begun;
+    /* When the incident resolved, for the latest NOTICE_RESOLVED that was scheduled or sent. */
+    int64_t resolved_wall_ms;
+    /* Where in the service the page was sent (see page_address.h). */
+    char address[PAGE_ADDRESS_MAX + 1];
+    /* Until this time, a repeated page continues the open alert in the service instead of opening a
+     * new one. */
+    int64_t open_until_wall_ms;
+    unsigned reopens; /* Number of times that NOTICE_REOPENED was sent. */
+    bool flapping;    /* The incident has reopened after its resolved notification. */
+    /* When a user force-resolved the incident at the global tier, or 0 if that has not happened. */
+    int64_t forced_wall_ms;
 };
 
+/* The state of an incident that has tracked pages, as of the last scan. */
 struct told_incident {
     char id[STANDBY_ID_N + 1];
     bool fires;
-    bool unsuppressed; /* at least one firing alert is not silenced or inhibited */
-    bool flapping;     /* as in told_row */
-    int64_t
-        over_mono_ms; /* since when nothing fires, as far as we have looked; 0: something does */
+    bool unsuppressed; /* At least one firing alert is not suppressed. */
+    bool flapping;     /* The incident has reopened after its resolved notification. */
+    /* When a scan first found no firing alerts, or 0 while any alert is firing. */
+    int64_t over_mono_ms;
     int64_t acked_mono_ms;
     char by[129], comment[STANDBY_COMMENT_MAX + 1];
-    TAILQ_HEAD(, told_page) pages; /* oldest first */
+    TAILQ_HEAD(, told_page) pages; /* Tracked pages of this incident, oldest first. */
     UT_hash_handle hh;
 };
 
+/* A page that was sent to one integration and may still need follow-ups. */
 struct told_page {
     struct told_row r;
     struct told_incident *of;
     uint64_t alerts[TOLD_ALERTS_MAX];
     size_t alerts_n;
     int64_t at_mono_ms;
-    int64_t resolved_mono_ms; /* r.resolved_wall_ms on this process's clock */
-    bool paged_again;         /* the current step was paged again after NOTICE_RESOLVED */
-    enum notice_event event;  /* due or under way; NOTICE_PAGE: nothing */
+    int64_t resolved_mono_ms; /* r.resolved_wall_ms on the monotonic clock. */
+    bool paged_again;         /* The current step was paged again after NOTICE_RESOLVED. */
+    /* The follow-up that is scheduled or being sent, or NOTICE_PAGE if there is none. */
+    enum notice_event event;
     int64_t due_mono_ms;
     struct outbox_message outgoing;
     TAILQ_ENTRY(told_page) link, age;
@@ -65,11 +78,11 @@ struct told_page {
 
 struct standby_told {
     struct told_incident *by_id;
-    TAILQ_HEAD(, told_page) pages; /* oldest first */
+    TAILQ_HEAD(, told_page) pages; /* All tracked pages, oldest first. */
     size_t n;
     int64_t look_mono_ms, mirrors_mono_ms;
-    int64_t reopen_ms; /* standby's, at the last look */
-    uint64_t high;     /* of the spool, at the last look */
+    int64_t reopen_ms; /* The reopen window, copied from struct standby at the last scan. */
+    uint64_t high;     /* The spool's highest sequence number at the last scan. */
     struct outbox outbox;
     struct rand *rand;
     struct {
@@ -77,36 +90,41 @@ struct standby_told {
     } count;
 };
 
-/* ---- standby_told.c ---- */
+/* ---- followups.c ---- */
 
-/* Its page needs to hear no more. out NULL: the engine ends, and the row stays. */
+/* Stops tracking the page, deletes its database row and frees it. `out` is NULL at shutdown, in
+ * which case the row is kept. */
 void told_drop(struct standby_told *t, struct told_page *p, struct out *out);
 void told_put(const struct told_page *p, struct out *out);
-/* Records that the recipient has received p->event, or may have. */
+/* Records that the receiver has received the follow-up p->event, or may have received it. */
 void told_note_sent(struct told_page *p, struct out *out);
-bool told_is_same(const struct told_page *p,
-                  const struct told_row *r); /* one message does for both */
+/* Returns whether both pages went to the same integration of the same receiver. */
+bool told_is_same(const struct told_page *p, const struct told_row *r);
 
-/* ---- standby_told_owed.c ---- */
+/* ---- followups_due.c ---- */
 
-bool told_is_acked(const struct told_page *p); /* since that page */
-/* Whether the resolve that `p` was notified of is still within reopen_window. */
+/* Returns whether the incident was acknowledged after this page was sent. */
+bool told_is_acked(const struct told_page *p);
+/* Returns whether less than reopen_window has passed since the resolution that the page's receiver
+ * was notified of. */
 bool told_can_reopen(const struct standby_told *t, const struct told_page *p, struct now now);
 
-/* Has anybody acknowledged, does anything still fire? Sets what each is to hear, and when. */
+/* Checks which tracked incidents are acknowledged or still firing, and schedules the next follow-up
+ * for each page. */
 void told_look(struct edge *e, struct standby *s, struct standby_told *t, struct now now,
                struct out *out);
 
-/* ---- standby_told_send.c ---- */
+/* ---- followups_send.c ---- */
 
 extern const struct outbox_kind standby_followup_kind;
 
-/* The integration that got the page, or NULL if the configuration does not have it. */
+/* Returns the integration that received the page, or NULL if the current configuration does not
+ * have it. */
 const struct receiver_integration *told_find_entry(const struct edge *e, const struct told_page *p,
                                                    struct arena *a);
 
-/* ---- standby_told_notice.c ---- */
+/* ---- followups_content.c ---- */
 
-/* What p is told, in the arena. */
+/* Builds the notice for the follow-up p->event, allocated in the arena. */
 const struct notice *told_notice(const struct edge *e, const struct told_page *p, struct now now,
                                  struct arena *a);

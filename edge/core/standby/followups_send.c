@@ -1,17 +1,18 @@
-/* Messages to those who were paged: the sends, until somebody takes them or they are given up. */
+/* Sends follow-ups to standby pages, and retries each one until it is accepted, is rejected
+ * permanently, or expires. */
 #include "edge/core/node/node.h"
 #include "edge/core/standby/followups_internal.h"
 #include "edge/core/standby/pages.h"
 
 #define COMPONENT "standby"
-#define LAST_MS MS_PER_H /* then a message that nobody takes is given up */
+#define LAST_MS MS_PER_H /* How long a follow-up is retried before the edge gives up. */
 
 static struct told_page *page_of(struct outbox_message *m)
 {
     return CONTAINER_OF(m, struct told_page, outgoing);
 }
 
-/* There is no more to be done about this, whatever came of it. */
+/* Completes the page's current follow-up, whether it was delivered, failed or was skipped. */
 static void done(struct standby_told *t, struct told_page *p, struct out *out)
 {
     if (p->event == NOTICE_REPLACED) {
@@ -86,7 +87,9 @@ static const struct notice *build(void *e, struct outbox_message *m, struct now 
     struct told_page *p = page_of(m);
     const struct notice *notice = told_notice(e, p, now, m->call.arena);
 
-    if (p->r.begun != p->event) { /* After a restart, the message is a possible duplicate. */
+    if (p->r.begun != p->event) {
+        /* Record that sending has started, so that a resend after a restart is marked as a possible
+         * duplicate. */
         p->r.begun = p->event;
         told_put(p, out);
     }
@@ -110,7 +113,8 @@ int64_t standby_told_run(struct edge *e, struct standby_told *t, struct now now,
     if (now.mono_ms >= t->look_mono_ms)
         told_look(e, s, t, now, out);
     outbox_run(&t->outbox, now, out);
-    if (s->on && s->pages.n > 0) { /* told_look may have added pages since their outbox ran. */
+    if (s->on && s->pages.n > 0) {
+        /* The scan may have queued standby pages after their outbox ran in this step. */
         outbox_run(&s->pages, now, out);
         wake = outbox_next_ms(&s->pages);
     }

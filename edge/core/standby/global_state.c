@@ -1,6 +1,3 @@
-/* What the global nodes have done about the site's incidents, by the mirrors that the edge carries
- * (docs/formats/federation.md): whether people have acknowledged them, and when the next step is
- * due. Read once, when the edge begins to stand by: from then on no mirror comes. */
 #include "edge/core/standby/global_state.h"
 
 #include "common/base/json/json_fields.h"
@@ -17,44 +14,58 @@
 #include "edge/core/uplink/uplink.h"
 
 struct known_ack {
-    struct standby_known_ack ack; /* its id is "" when somebody has closed the incident */
-    int64_t at_mono_ms;           /* ack.at_wall_ms by our clock */
-    bool of_alerts;               /* it covers those that its node knew, else everything */
-    struct json_object *streams;  /* … up to where in each stream; lent by `objects` */
-    unsigned lap;                 /* in which it was given */
+    struct standby_known_ack ack; /* ack.id is "" if this entry represents a forced resolve. */
+    int64_t at_mono_ms;           /* ack.at_wall_ms on the local monotonic clock. */
+    /* If true, the acknowledgement covers only the alerts that its global node knew of. Otherwise
+     * it covers the whole incident. */
+    bool of_alerts;
+    /* For each stream, the rows that the global node had received when it accepted the
+     * acknowledgement. Borrowed from the snapshot's `objects`. */
+    struct json_object *streams;
+    unsigned lap; /* The lap in which the incident was acknowledged. */
     struct known_ack *next;
 };
 
 struct known_incident {
-    struct str id, team;  /* team: lent by `objects`; "": nobody has said */
-    uint64_t owner;       /* how often that had changed: the greater one holds */
-    struct position at;   /* the latest that any node has reported */
-    int64_t step_mono_ms; /* when that was taken */
-    bool sure;            /* … as the node says that has taken it */
-    int64_t due_mono_ms;  /* when the next one is, or was; TIME_NEVER: there is none */
+    /* `team` is borrowed from the snapshot's `objects`, and is "" if no node has reported it. */
+    struct str id, team;
+    /* Number of times that the team has changed. The mirror with the higher count wins. */
+    uint64_t owner;
+    struct position at;   /* The latest position that any node has reported. */
+    int64_t step_mono_ms; /* When the step at that position was taken. */
+    /* step_mono_ms comes from the node that took the step, so it does not depend on wall clocks. */
+    bool sure;
+    /* When the next step is due, which may be in the past, or TIME_NEVER if no step follows. */
+    int64_t due_mono_ms;
     bool forced;
-    int64_t ack_timeout_ms; /* 0 if the policy has none, -1 if no node has reported it */
+    /* The policy's ack_timeout. 0 if it has none, and -1 if no node has reported it. */
+    int64_t ack_timeout_ms;
     struct known_ack *acks;
-    struct json_object *revoked[EDGE_MIRRORS_NODES_MAX]; /* lists of ids; lent */
+    /* IDs of revoked acknowledgements, as one borrowed JSON array per mirror. */
+    struct json_object *revoked[EDGE_MIRRORS_NODES_MAX];
     size_t revoked_n;
     UT_hash_handle hh;
 };
 
-struct known_key { /* a standby incident with alerts in that one; there may be more */
+/* Maps a standby ID to a global incident that has such alerts. Further incidents with the same
+ * standby ID are chained through `next`. */
+struct known_key {
     char id[STANDBY_ID_N + 1];
     struct known_incident *of;
     struct known_key *next;
     UT_hash_handle hh;
 };
 
-struct known_alert { /* by the newest word of any node */
+/* Maps an alert to its global incident, according to the most recently received mirror that lists
+ * the alert. */
+struct known_alert {
     uint64_t fp;
     struct known_incident *of;
     int64_t told_mono_ms;
     UT_hash_handle hh;
 };
 
-struct known_forced { /* an alert that a person has resolved by force */
+struct known_forced { /* An alert that a user has force-resolved. */
     uint64_t name;
     UT_hash_handle hh;
 };
@@ -69,9 +80,10 @@ struct standby_known {
         struct json_object **v;
         size_t n, cap;
     } objects;
-    bool untold; /* an older global node does not say which alerts an incident has */
+    /* Some mirror came from an older global node, which does not list an incident's standby IDs. */
+    bool untold;
     struct now now;
-    int64_t ahead_ms; /* the global nodes' clock, of that */
+    int64_t ahead_ms; /* How far the global nodes' wall clock is ahead of now.wall_ms. */
 };
 
 void standby_known_free(struct standby_known *k)
@@ -89,7 +101,7 @@ void standby_known_free(struct standby_known *k)
     free(k);
 }
 
-/* ---- reading ---- */
+/* ---- building the snapshot ---- */
 
 static struct known_incident *incident_of(struct standby_known *k, struct str id)
 {
@@ -163,8 +175,9 @@ static void add_ack(struct standby_known *k, struct known_incident *i, struct js
     i->acks = a;
 }
 
-/* Others than the node that has taken the step know its time by clocks only. It was not later than
- * they told of it. */
+/* Estimates the monotonic time of a step from its wall time, for a mirror from a node that did not
+ * take the step itself. The result is never later than the time at which the mirror was
+ * received. */
 static int64_t step_mono(const struct standby_known *k, int64_t step_wall_ms, int64_t taken_mono_ms)
 {
     int64_t age_ms = k->now.wall_ms - (step_wall_ms - k->ahead_ms);
@@ -211,7 +224,8 @@ static void add_forced(struct standby_known *k, struct json_object *o)
     }
 }
 
-/* Every other kind of mirror has a "kind/" prefix, except for the status of a global node. */
+/* Returns whether the key belongs to the mirror of an incident. All other mirror keys have a
+ * "kind/" prefix, except for "node", which is the status of a global node. */
 static bool is_incident_key(struct str key)
 {
     return !str_contains(key, STR("/")) && !str_eq_c(key, "node");
@@ -240,7 +254,9 @@ static void on_mirror(struct str incident, struct str body, int64_t taken_mono_m
         i->team = team;
         i->owner = owner;
     }
-    if (forced) { /* somebody has closed it although it fires */
+    if (forced) {
+        /* A forced resolve stops pages for alerts that are still firing, so it is treated as an
+         * acknowledgement. */
         add_ack(k, i, o);
         add_forced(k, o);
         i->forced = true;
@@ -262,7 +278,8 @@ static void on_mirror(struct str incident, struct str body, int64_t taken_mono_m
     }
 }
 
-/* By how much the clock of the node that has paged is ahead of the time that we go by. */
+/* Returns how far the wall clock of the global node that last had paging duty is ahead of this
+ * edge's corrected wall clock, or 0 if that is unknown. */
 static int64_t ahead_ms(const struct edge *e, struct now now)
 {
     struct uplink_clock clocks[UPLINK_GLOBALS_MAX];
@@ -287,8 +304,8 @@ static bool is_revoked(const struct known_incident *i, struct str ack)
     return false;
 }
 
-/* As at the global tier, all acknowledgements of an incident time out with the newest one. An
- * incident that was resolved by force stays resolved. */
+/* Computes when each acknowledgement of the incident times out. As at the global tier, they all
+ * time out together with the newest one. A forced resolve never times out. */
 static void set_ack_ends(struct known_incident *i)
 {
     int64_t newest_ms = STANDBY_LONG_AGO;
@@ -315,9 +332,10 @@ struct standby_known *standby_known_new(const struct edge *e, struct now now)
     return k;
 }
 
-/* ---- questions ---- */
+/* ---- queries ---- */
 
-/* position: [epoch, cursor, from, to, …] */
+/* Returns whether a stream position belongs to `epoch`. A position is the JSON array [epoch,
+ * cursor, from, to, ...], where each from-to pair is a range of rows received beyond the cursor. */
 static bool is_of_epoch(struct json_object *position, uint64_t epoch)
 {
     return position != NULL && json_object_array_length(position) >= 2 &&
@@ -340,8 +358,10 @@ static bool has_row(struct json_object *position, uint64_t seq)
     return false;
 }
 
-/* Of a stream that the ack does not name the time decides: the site's other edges have told the
- * alert. So it does in another epoch, where the rows have other numbers. */
+/* Returns whether the acknowledgement covers the alert in `row`, normally by comparing row numbers.
+ * Times are compared instead if the acknowledgement does not list this edge's stream, because only
+ * other edges had reported the alert, or if it lists another epoch, in which the rows are numbered
+ * differently. */
 static bool covers(const struct known_ack *a, const struct spool *spool,
                    const struct spool_row *row)
 {
@@ -370,8 +390,8 @@ static const struct known_ack *ack_of(const struct known_incident *i, const stru
     return longest;
 }
 
-/* Somebody had acknowledged the incident when the alert began, and nobody was paged since: the
- * global nodes gather such alerts for a while before they page. */
+/* Returns whether the alert is new to an acknowledged incident and the global tier has not paged
+ * for it yet. Global nodes collect such alerts for a while before they page. */
 static bool is_new_to(const struct known_incident *i, const struct spool_row *row)
 {
     bool acked = false;
@@ -421,7 +441,8 @@ uint64_t standby_known_position(const struct standby_known *k, const char *id)
         const struct known_incident *i = key->of;
         const unsigned at[] = {i->at.lap, i->at.phase, i->at.round, (unsigned)i->at.step};
 
-        if (i->at.step >= 0) /* in whatever order they are */
+        /* Add the hashes, so that the order of the incidents does not matter. */
+        if (i->at.step >= 0)
             position += fnv1a_64(fnv1a_64(FNV1A_64_BASIS, i->id.p, i->id.n), at, sizeof(at));
     }
     return position;
@@ -447,8 +468,9 @@ bool standby_known_revoked(const struct standby_known *k, const char *id, struct
     return false;
 }
 
-/* NULL: no node has said it. Then it may be any that goes by that name, and only what covers it in
- * all of them counts. */
+/* Returns the global incident that lists the alert, or NULL if no mirror lists it. The alert may
+ * then belong to any incident with its standby ID, and counts as acknowledged only if all of them
+ * cover it. */
 static const struct known_incident *incident_with(const struct standby_known *k, uint64_t fp)
 {
     const struct known_alert *a;
@@ -457,8 +479,8 @@ static const struct known_incident *incident_with(const struct standby_known *k,
     return a != NULL ? a->of : NULL;
 }
 
-/* The name counts only while no later incident has the alert, because a sender may reuse startsAt.
- */
+/* The forced resolve applies only while no later incident lists the alert, because a sender may
+ * reuse startsAt and so produce the same firing ID. */
 bool standby_known_is_forced(const struct standby_known *k, struct str site, const struct alert *a)
 {
     const struct known_incident *i = incident_with(k, a->fp);
@@ -479,7 +501,8 @@ void standby_known_due(const struct standby_known *k, const char *id, const stru
     int64_t due_ms = TIME_NEVER;
     bool paged = false, open = false;
 
-    if (key == NULL && k->untold) /* the node is too old to say of whom somebody was notified */
+    /* An older global node does not report which alerts it has paged for, so do not page. */
+    if (key == NULL && k->untold)
         *ret_mono_ms = TIME_NEVER;
     for (; key != NULL; key = key->next) {
         const struct known_ack *a;

@@ -1,5 +1,10 @@
-/* A snapshot of the global tier's escalation progress and acknowledgements. It is built from the
- * cached mirrors when standby begins. */
+/* A snapshot of the global tier's view of the site's incidents, which includes their
+ * acknowledgements and when their next steps are due. It is built from the cached mirrors
+ * (docs/formats/federation.md) when standby begins. It is never updated, because no mirrors arrive
+ * during standby.
+ *
+ * Queries take a standby ID in `id`. Several global incidents can have alerts with the same standby
+ * ID. Returned strings and pointers are borrowed from the snapshot. */
 #pragma once
 
 #include "common/base/now.h"
@@ -14,31 +19,39 @@ struct standby_known;
 struct standby_known_ack {
     struct str id, by, comment;
     int64_t at_wall_ms;
-    int64_t ends_mono_ms; /* when it times out, or TIME_NEVER */
+    int64_t ends_mono_ms; /* When the acknowledgement times out, or TIME_NEVER. */
 };
 
 struct standby_known *standby_known_new(const struct edge *e, struct now now);
 void standby_known_free(struct standby_known *k);
-/* When the alert, which global nodes have, is to be paged next, or was, by what they have said;
- * TIME_NEVER: it is acknowledged, or nobody can tell. What they have not said stays as it is. All
- * is lent. */
+/* Looks up an alert that the global nodes have received. An output is left unchanged if the
+ * snapshot has no information for it.
+ *
+ * *ret_mono_ms is when the global tier would page next for the alert, which may be in the past. It
+ * is TIME_NEVER if the alert is acknowledged, no step follows, or the global node is too old to
+ * report it. *ret_ack is the acknowledgement that covers the alert. *ret_incident is the ID of the
+ * global incident in which the alert is unacknowledged. Both are borrowed from the snapshot. */
 void standby_known_due(const struct standby_known *k, const char *id, const struct spool *spool,
                        const struct spool_row *row, struct now now, int64_t *ret_mono_ms,
                        const struct standby_known_ack **ret_ack, struct str *ret_incident);
-/* Returns whether a person has resolved this firing by force. It identifies the alert by name,
- * which still works after the edge was restored from a backup. */
+/* Returns whether a user has force-resolved this firing of the alert. The lookup uses the firing
+ * ID, so it still works after the edge was restored from a backup. */
 bool standby_known_is_forced(const struct standby_known *k, struct str site, const struct alert *a);
-/* The same of an alert that has ended and fires again, which they have not heard of. False:
- * somebody has acknowledged, or nobody was paged. */
+/* Postpones *ret_mono_ms until the global tier's next step, for an alert that resolved and fired
+ * again without the global nodes knowing. Returns false and changes nothing if a matching incident
+ * has an acknowledgement or has not been paged, or if no step follows. */
 bool standby_known_goes_on(const struct standby_known *k, const char *id, int64_t *ret_mono_ms);
-/* Returns the shortest ack_timeout among the policies of the incidents with this name: 0 if they
- * have none, and -1 if no global node has reported it. */
+/* Returns the shortest ack_timeout among the policies of the global incidents with this standby ID.
+ * Returns 0 if they have none, and -1 if no global node has reported it. */
 int64_t standby_known_ack_timeout_ms(const struct standby_known *k, const char *id);
-/* Whose the alerts are, by the global nodes' word; "": they have not said. Lent. */
+/* Returns the team that owns the global incidents with this standby ID, or "" if it is unknown or
+ * they have different owners. The string is borrowed from the snapshot. */
 struct str standby_known_team(const struct standby_known *k, const char *id);
-/* Another one after each step that a global node has taken for what is called so here. */
+/* Returns a hash of the escalation positions of the global incidents with this standby ID. It
+ * changes whenever a global node takes a step for one of them. */
 uint64_t standby_known_position(const struct standby_known *k, const char *id);
-/* When they took the last one; STANDBY_LONG_AGO. */
+/* Returns when a global node last took a step for an incident with this standby ID, or
+ * STANDBY_LONG_AGO if none has. */
 int64_t standby_known_stepped_mono(const struct standby_known *k, const char *id);
-/* They have taken the ack back. */
+/* Returns whether the global tier has revoked the acknowledgement whose ID is `ack`. */
 bool standby_known_revoked(const struct standby_known *k, const char *id, struct str ack);

@@ -1,6 +1,3 @@
-/* What the site's edges tell each other of the steps that they take while they stand by:
- * docs/formats/gossip.md. Records are registers, so the order in which they come does not matter,
- * and to say one twice does no harm: a packet may be lost, so each is. */
 #include "edge/core/standby/gossip.h"
 
 #include "common/base/json/json_fields.h"
@@ -22,7 +19,7 @@
 
 #define TELL_TIMES 2
 #define TELL_AGAIN_MS MS_PER_S
-#define TELL_MAX 500 /* records in one message */
+#define TELL_MAX 500 /* Maximum number of records per message. */
 
 static const struct federation_config *federation(const struct edge *e)
 {
@@ -38,7 +35,7 @@ static void tell_all(struct standby *s)
     s->untold = true;
 }
 
-/* Somebody has joined: it knows nothing. */
+/* Queues all records to be sent again when a peer joins, because the new peer has none of them. */
 static void note_peers(const struct edge *e, struct standby *s)
 {
     size_t peers_n = edge_cluster_ours(e);
@@ -84,11 +81,13 @@ int64_t standby_gossip_send(struct edge *e, struct standby *s, struct now now)
     struct edge_duty *d = uplink_duty(edge_uplink(e));
     bool asks, pause = d->asks_pause;
 
-    d->asks_pause = false; /* unheard it is no worse than unasked */
+    /* A pause request is not retried, because losing it is no worse than not sending it. */
+    d->asks_pause = false;
     if (!gossip_parts_can_send(e))
         return TIME_NEVER;
     note_peers(e, s);
-    /* Whoever was down for a moment has missed something, and nobody else has noticed. */
+    /* Ask the peers for their records. If this edge was down only briefly, it has missed messages
+     * without the peers noticing. */
     asks = s->asked < TELL_TIMES && s->peers_n > 1;
     if (!s->untold && !pause && now.mono_ms < s->tell_mono_ms && !(asks && s->asked == 0))
         return s->tell_mono_ms;
@@ -108,8 +107,9 @@ int64_t standby_gossip_send(struct edge *e, struct standby *s, struct now now)
     return s->untold ? now.mono_ms : s->tell_mono_ms;
 }
 
-/* sealed: by the site's key. Without one the edges page in turns as well, but nobody's word keeps a
- * person from being paged. */
+/* Merges a record from a peer. `is_signed` is true if the message was signed with the site key.
+ * Only the steps of an unsigned record are accepted, so that edges without a key still take turns
+ * paging, but a forged acknowledgement cannot stop the pages. */
 static void take_record(struct edge *e, struct standby *s, struct json_object *o, bool sealed,
                         struct now now, struct out *out)
 {
@@ -122,8 +122,8 @@ static void take_record(struct edge *e, struct standby *s, struct json_object *o
         s->count.records_bad++;
         return;
     }
-    /* An edge that is not on standby yet still repeats an acknowledgement from the last partition,
-     * even if the global tier has ended it since. */
+    /* Ignore an acknowledgement that the global tier has revoked. A peer that is not on standby yet
+     * may still send it from the previous network partition. */
     ended = s->known != NULL && standby_known_revoked(s->known, r.id, str_from(r.ack.id));
     if (!sealed)
         json_object_object_del(o, "notes");
@@ -146,7 +146,9 @@ static void take_record(struct edge *e, struct standby *s, struct json_object *o
         standby_put(i, out);
 }
 
-/* Somebody who repeats it for ever delays each step, and prevents none. */
+/* Pauses escalation because a peer is about to grant paging duty. There is a minimum gap between
+ * pauses, so an attacker who keeps replaying the request can delay steps but cannot prevent
+ * them. */
 static void take_pause(struct standby *s, struct now now)
 {
     if (now.mono_ms >= s->paused_until_mono_ms + STANDBY_PAUSES_MS)

@@ -1,4 +1,6 @@
-/* Replicates standby records between the edges of a site. */
+/* Replicates standby records and deferrals between the edges of a site (docs/formats/gossip.md).
+ * Merging a record is idempotent and does not depend on the order of arrival. Each record is sent
+ * twice, because a packet may be lost. */
 #pragma once
 
 #include "common/base/now.h"
@@ -8,7 +10,8 @@ struct out;
 struct received_part;
 struct standby;
 
-/* What has changed. Returns when to come again (mono). */
+/* Sends changed records and deferrals to the peers. Returns the monotonic time at which to call it
+ * again. */
 int64_t standby_gossip_send(struct edge *e, struct standby *s, struct now now);
-/* The receive function of the standby row in the table of gossip parts. */
+/* Handles a standby message from a peer. Registered in the table of gossip parts. */
 int standby_gossip_receive(struct edge *e, const struct received_part *in, struct out *out);

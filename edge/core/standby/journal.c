@@ -1,5 +1,3 @@
-/* What the site's edges did while they stood by goes up before a global node is granted the duty:
- * it then pages nobody too soon. */
 #include "edge/core/standby/journal.h"
 
 #include "common/base/json/json.h"
@@ -9,8 +7,10 @@
 #include "edge/core/standby/standby_internal.h"
 #include "edge/core/uplink/uplink.h"
 
-#define JOURNAL_MAX 500      /* records in one request */
-#define JOURNAL_BYTES MIB(1) /* and so much text: a node takes 4 MiB, with one record more */
+#define JOURNAL_MAX 500 /* Maximum number of records per request. */
+/* Size at which no more records are added to a request. The last record may exceed it, which is
+ * safe because a global node accepts 4 MiB. */
+#define JOURNAL_BYTES MIB(1)
 
 static bool lacks_record(const struct standby_incident *i, size_t node)
 {
@@ -29,14 +29,16 @@ static bool is_lacked(size_t node, void *arg)
     return false;
 }
 
-/* Writes `"standby":[…]`, or nothing if the node has every record. */
+/* Writes the records that the global node lacks as the array `standby`. Writes nothing if the node
+ * has every record. */
 static void write_journal(size_t node, struct now now, struct json_writer *w, void *arg)
 {
     struct standby *s = arg;
     struct standby_incident *i;
     size_t n = 0, begun = w->out->n;
 
-    if (!is_lacked(node, s)) /* released nodes know of no such thing */
+    /* Omit an empty array, because older global nodes do not know this key. */
+    if (!is_lacked(node, s))
         return;
     json_key_array(w, "standby");
     TAILQ_FOREACH (i, &s->incidents, link) {

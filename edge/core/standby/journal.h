@@ -1,4 +1,5 @@
-/* Hands standby records over to the global nodes before one of them gets the paging duty back. */
+/* Uploads standby records to the global nodes in the uplink's journal. A node receives the records
+ * before it is granted paging duty, so that it does not page too soon after the edges. */
 #pragma once
 
 #include "edge/core/uplink/uplink.h"

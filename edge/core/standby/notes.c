@@ -1,5 +1,3 @@
-/* What people note of an incident at an edge that stands by. A note never changes: of two lists of
- * an incident both count. */
 #include "edge/core/standby/notes.h"
 
 #include "common/base/json/json_fields.h"
@@ -13,7 +11,8 @@ static const struct json_field fields[] = {
     JSON_FIELD(struct standby_note, "text", text),
 };
 
-/* Of too many the oldest goes. False: it is there already, or older than all. */
+/* Inserts a note in time order, and drops the oldest note if the list is full. Returns false if the
+ * note is already present, or if the list is full and the note is older than all others. */
 static bool add(struct standby_incident *i, const struct standby_note *note)
 {
     size_t at = i->notes.n;
@@ -41,7 +40,7 @@ void standby_add_note(struct standby *s, struct standby_incident *i, struct str 
 {
     struct standby_note note = {.at_wall_ms = now.wall_ms};
 
-    if (i->notes.n > 0) /* whatever the clocks were */
+    if (i->notes.n > 0) /* Keep the new note last, even if the clocks of the edges disagree. */
         note.at_wall_ms = max_i64(note.at_wall_ms, i->notes.v[i->notes.n - 1].at_wall_ms);
     (void)snprintf(note.id, sizeof(note.id), "%016lx", rand_u64(&s->rand));
     (void)snprintf(note.by, sizeof(note.by), STR_FMT, STR_ARG(by));

@@ -1,4 +1,5 @@
-/* Notes that people add to a standby incident. */
+/* Notes that users add to a standby incident. A note never changes, so two lists of notes are
+ * merged by taking their union. Only the newest STANDBY_NOTES_MAX notes are kept. */
 #pragma once
 
 #include "common/base/now.h"
@@ -9,7 +10,7 @@ struct json_writer;
 struct standby;
 struct standby_incident;
 
-#define STANDBY_NOTES_MAX 20 /* per incident */
+#define STANDBY_NOTES_MAX 20 /* Maximum number of notes per incident. */
 
 struct standby_note {
     char id[17];
@@ -20,5 +21,5 @@ struct standby_note {
 void standby_add_note(struct standby *s, struct standby_incident *i, struct str by, struct str text,
                       struct now now);
 void standby_write_notes(struct json_writer *w, const struct standby_incident *i);
-/* Those of a record. False: all are known. */
+/* Merges the notes of a JSON record into the incident. Returns whether any were added. */
 bool standby_take_notes(struct standby_incident *i, struct json_object *record);

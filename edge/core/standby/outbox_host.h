@@ -1,4 +1,4 @@
-/* Connects an outbox to the edge. In the callbacks of a kind of message, `engine` is the struct
+/* Connects an outbox to the edge. In the callbacks of a struct outbox_kind, `engine` is the struct
  * edge, and a message's `config` is a struct edge_config. */
 #pragma once
 

@@ -1,6 +1,3 @@
-/* Whom this edge has paged of an incident, and when: for whoever looks a page up, at this edge and
- * later at the global nodes. The other edges are not told: they page by the record alone, which is
- * to fit into one packet. */
 #include "edge/core/standby/page_log.h"
 
 #include "common/base/vec.h"
@@ -9,7 +6,8 @@
 
 static void add(struct standby_incident *i, const struct standby_paged *p)
 {
-    if (i->paged.n >= STANDBY_PAGED_MAX) /* how it began, and how it stands */
+    /* Drop an entry from the middle, to keep the earliest and the latest pages. */
+    if (i->paged.n >= STANDBY_PAGED_MAX)
         VEC_REMOVE(&i->paged, STANDBY_PAGED_MAX / 2);
     *VEC_PUSH(&i->paged) = *p;
 }

@@ -1,4 +1,6 @@
-/* The log of pages that this edge has sent for a standby incident. */
+/* The log of pages that this edge has sent for a standby incident. Users see it in the incident's
+ * timeline, at this edge and later at the global nodes. The log is not sent to peers, because they
+ * do not need it for paging and a record should fit in one packet. */
 #pragma once
 
 #include "common/core/escalation/standby_record.h"
@@ -8,11 +10,11 @@ struct json_object;
 struct standby;
 struct standby_incident;
 
-#define STANDBY_PAGED_MAX 40 /* pages of an incident that are remembered */
+#define STANDBY_PAGED_MAX 40 /* Maximum number of logged pages per incident. */
 
-/* Records a page that a receiver has accepted, like standby_note_page. If it has opened an alert in
- * a service, its id is the start of the alert's key, so that the global tier can match the
- * service's webhooks. */
+/* Logs a page that a receiver has accepted. If the page opened an alert in a service such as
+ * PagerDuty, the entry's ID is the beginning of that alert's key, so that the global tier can match
+ * the service's webhooks to the page. */
 void standby_note_accepted(struct standby *s, struct standby_incident *i, struct str to,
                            const struct attempt *page, struct now now);
 

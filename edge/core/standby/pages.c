@@ -1,6 +1,3 @@
-/* Pages of an edge that stands by: one for each integration of the receivers of the incident's last
- * step. Each waits for that step to be stored, and is then sent until it is accepted or refused for
- * good, the next step is taken, or nothing fires any more. */
 #include "edge/core/standby/pages.h"
 
 #include "common/base/vec.h"
@@ -16,13 +13,15 @@
 #include "edge/core/standby/standby_internal.h"
 
 #define COMPONENT "standby"
-#define ALERTS_MAX 30 /* in one message; the rest is counted */
+/* Maximum number of alerts listed in a page. Further alerts are only counted. */
+#define ALERTS_MAX 30
 
 struct standby_page {
     struct standby_incident *incident;
-    const struct receiver *receiver; /* Belongs to outgoing.config. */
-    struct now left;                 /* when it was last sent */
-    int64_t again_wall_ms; /* when the step was paged again after a reopen; 0: it was not */
+    const struct receiver *receiver; /* Borrowed from outgoing.config. */
+    struct now left;                 /* When the page was last sent. */
+    /* When the step was paged again because the incident reopened, or 0 for a normal page. */
+    int64_t again_wall_ms;
     struct outbox_message outgoing;
     TAILQ_ENTRY(standby_page) link;
 };
@@ -39,7 +38,8 @@ static void free_page(struct standby *s, struct standby_page *p, struct out *out
     free(p);
 }
 
-/* Whoever may have got it hears how it goes on. */
+/* Cancels and frees a page. If the page may already have been delivered, its receiver still gets
+ * follow-ups. */
 static void call_off(struct edge *e, struct standby *s, struct standby_page *p, struct out *out)
 {
     if (out != NULL && attempt_may_have_arrived(&p->outgoing.attempt))
@@ -94,7 +94,8 @@ void standby_page_all(struct edge *e, struct standby *s, struct standby_incident
         for (size_t n = 0; n < step->notify[k]->n; n++)
             make_page(e, s, i, step->notify[k], n, now, out);
     }
-    i->refused = TAILQ_EMPTY(&i->pages); /* receivers without an integration */
+    /* A step whose receivers have no integrations counts as rejected. */
+    i->refused = TAILQ_EMPTY(&i->pages);
 }
 
 void standby_page_again(struct edge *e, struct standby *s, struct standby_incident *i,
@@ -109,7 +110,7 @@ void standby_page_again(struct edge *e, struct standby *s, struct standby_incide
     }
 }
 
-/* ---- what it says ---- */
+/* ---- page content ---- */
 
 static size_t notice_alerts(const struct edge *e, const struct standby_incident *i, struct arena *a,
                             struct notice_alert *v, size_t *ret_left_out)
@@ -135,7 +136,8 @@ static size_t notice_alerts(const struct edge *e, const struct standby_incident 
     return n;
 }
 
-/* When the first of its alerts began. */
+/* Returns the start time of the incident's earliest firing alert, or the time of the last step if
+ * no alert is firing. */
 static int64_t opened_wall_ms(const struct edge *e, const struct standby_incident *i)
 {
     int64_t first = INT64_MAX;
@@ -184,7 +186,8 @@ static struct notice_page *notice_page(const struct edge *e, const struct standb
     return ret;
 }
 
-/* Whose it is, and how bad: what the global nodes have said, else what the alerts say. */
+/* Sets the page's team and severity. The team comes from the global tier if it is known there, and
+ * otherwise from the alerts' common labels. The severity comes from the common labels. */
 static void add_owner(const struct standby *s, const struct standby_incident *i,
                       struct labels common, struct notice_page *page, struct arena *a)
 {
@@ -228,8 +231,9 @@ static const struct notice *notice_of(const struct edge *e, const struct standby
 
 /* ---- sending ---- */
 
-/* The step's delay is for people to answer: after a restart, or another edge's failure, it begins
- * when the first of them has got a page. */
+/* Handles a page that a receiver has accepted. The step's delay is meant to give people time to
+ * respond, so if the step's first page is accepted late, for example after a restart or a takeover
+ * from another edge, the delay starts again from that moment. */
 static void accepted(struct edge *e, struct standby *s, struct standby_page *p, struct now now,
                      struct out *out)
 {
@@ -262,7 +266,8 @@ static void refused(struct standby *s, struct standby_page *p, struct now now, s
     standby_put(i, out);
     free_page(s, p, out);
     i->refused = TAILQ_EMPTY(&i->pages) && !i->r.paged;
-    s->due_mono_ms = now.mono_ms; /* the next step need not wait for an answer */
+    /* Recompute the due times, because the next step comes sooner if all pages were rejected. */
+    s->due_mono_ms = now.mono_ms;
 }
 
 static void on_finished(void *e, struct outbox_message *m, enum attempt_state result,
@@ -274,7 +279,7 @@ static void on_finished(void *e, struct outbox_message *m, enum attempt_state re
         refused(edge_standby(e), page_of(m), now, out);
 }
 
-/* Once standby has ended, a global node is responsible for the page. */
+/* Cancels the retry if standby has ended, because a global node is then responsible for paging. */
 static void on_retrying(void *e, struct outbox_message *m, struct out *out)
 {
     if (!edge_standby(e)->on)

@@ -1,4 +1,6 @@
-/* Sends standby pages and retries them. */
+/* Sends the pages of a standby step, one to each integration of each receiver in the step. A page
+ * waits until the step has been stored. It is then retried until it is accepted or permanently
+ * rejected, the next step is taken, or no alert needs a page any more. */
 #pragma once
 
 #include "common/core/notify/outbox.h"
@@ -10,18 +12,21 @@ struct standby_incident;
 
 extern const struct outbox_kind standby_page_kind;
 
-/* Pages the incident's current step again, because it reopened after the resolved notification. */
+/* Sends the pages of the current step again, because the incident reopened after its resolved
+ * notification. */
 void standby_page_again(struct edge *e, struct standby *s, struct standby_incident *i,
                         struct now now, struct out *out);
 
-/* One for each integration of each receiver that the incident's last step names. */
+/* Queues one page for each integration of each receiver in the incident's last step. */
 void standby_page_all(struct edge *e, struct standby *s, struct standby_incident *i, struct now now,
                       struct out *out);
-/* out NULL: the engine ends. */
+/* Cancels all pending pages of the incident. `out` is NULL at shutdown and while restoring from the
+ * database. */
 void standby_drop_pages(struct edge *e, struct standby *s, struct standby_incident *i,
                         struct out *out);
-/* Those that have not left yet. */
+/* Cancels the incident's pending pages, except those with a request in flight. */
 void standby_drop_unsent(struct edge *e, struct standby *s, struct standby_incident *i,
                          struct out *out);
-/* A page is on its way, and the global nodes are to be told whether it has arrived. */
+/* Returns whether a page is in flight whose result the global nodes should learn before they get
+ * paging duty. Returns false once standby has been inactive for STANDBY_HAND_OVER_MS. */
 bool standby_is_sending(const struct standby *s, struct now now);

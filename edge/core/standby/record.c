@@ -1,4 +1,3 @@
-/* What an edge has done for an incident while it stood by, as text. */
 #include "edge/core/standby/record.h"
 
 #include "edge/core/node/rows.h"
@@ -60,14 +59,15 @@ void standby_changed(struct standby *s, struct standby_incident *i, struct out *
     s->untold = true;
 }
 
-/* When that was by our clock: not in the future, whatever the store says. */
+/* Converts a wall time to monotonic time. The result is never in the future, even if the stored
+ * time is. */
 static int64_t mono_of(int64_t wall_ms, struct now now)
 {
     return now.mono_ms - max_i64(now.wall_ms - wall_ms, 0);
 }
 
 /* Returns whether both records describe the same step. Their generations can differ, because
- * take_step keeps the higher one. */
+ * adopt_step keeps the higher one. */
 static bool is_same_step(const struct standby_record *r, int64_t step_ms,
                          const struct standby_incident *i)
 {
@@ -82,7 +82,8 @@ static bool is_later(const struct standby_record *r, int64_t step_ms,
            standby_step_cmp(r, step_ms, &than->r, than->step_mono_ms) > 0;
 }
 
-/* The page of a step that we know of has been accepted. */
+/* Returns whether `r` brings the news that a page of the incident's current step has been
+ * accepted. */
 static bool is_paged_now(const struct standby_record *r, int64_t step_ms,
                          const struct standby_incident *i)
 {
@@ -97,7 +98,8 @@ static bool is_newer_ack(const struct standby_record *r, const struct standby_in
            mono_of(r->ack.at_wall_ms, now) > i->ack_mono_ms;
 }
 
-/* Word of the same ack is never quite as old as the ack. */
+/* Returns whether `r` covers alerts up to a later time than the local record does. The margin is
+ * needed because network delay makes a copy of the same acknowledgement look slightly newer. */
 static bool covers_more(const struct standby_record *r, const struct standby_incident *i,
                         struct now now)
 {
@@ -120,7 +122,8 @@ static void take_step(struct standby_incident *i, const struct standby_record *r
     i->heard_mono_ms = now.mono_ms;
     i->cause = "";
     i->refused = false;
-    i->told = UINT_MAX; /* whoever has taken the step tells all */
+    /* Do not forward the record, because the edge that took the step sends it to all peers. */
+    i->told = UINT_MAX;
 }
 
 bool standby_merge(struct edge *e, struct standby *s, const struct standby_record *r,
@@ -132,9 +135,10 @@ bool standby_merge(struct edge *e, struct standby *s, const struct standby_recor
 
     if (i == NULL)
         i = standby_make(s, str_from(r->id), title);
-    if (strcmp(i->r.id, r->id) != 0) /* too many: it has joined the others */
+    /* There are too many incidents, so standby_add_incident returned the overflow incident. */
+    if (strcmp(i->r.id, r->id) != 0)
         return false;
-    if (!standby_is_kept(i)) { /* nothing but its name */
+    if (!standby_is_kept(i)) { /* The incident has no steps, acknowledgement or notes yet. */
         i->r.generation = r->generation > i->r.generation ? r->generation : i->r.generation;
         memcpy(i->r.by, r->by, sizeof(i->r.by));
     }
@@ -144,7 +148,7 @@ bool standby_merge(struct edge *e, struct standby *s, const struct standby_recor
     covers = covers_more(r, i, now);
     if (!later && !paged && !acked && !covers)
         return false;
-    s->reviewed_high = 0; /* an ack covers what fires */
+    s->reviewed_high = 0; /* Force a review, because an acknowledgement may cover firing alerts. */
     standby_drop_pages(e, s, i, out);
     if (later)
         take_step(i, r, step_ms, now);
@@ -182,7 +186,7 @@ bool standby_restore_record(struct edge *e, struct standby *s, const struct row_
     if (ok) {
         (void)standby_merge(e, s, &r, title, now, NULL);
         i = standby_find(s, row->key);
-        if (i != NULL) { /* else it has joined the others: there were too many */
+        if (i != NULL) { /* The incident does not exist if there were too many incidents. */
             i->restored = true;
             i->position = STANDBY_POSITION_UNKNOWN;
             (void)standby_take_notes(i, o);

@@ -1,5 +1,6 @@
-/* Stores, sends and merges the records of this edge's standby incidents. The record and its
- * encoding are defined in common/core/escalation/standby_record.h. */
+/* Stores, serializes and merges the records of this edge's standby incidents. The record and its
+ * encoding are defined in common/core/escalation/standby_record.h. The step, the acknowledgement
+ * and the covered alerts of two records are merged independently. */
 #pragma once
 
 #include "common/core/escalation/standby_record.h"
@@ -10,17 +11,21 @@ struct row_op;
 struct standby;
 struct standby_incident;
 
-/* A row of the store; before the start. False: it cannot be read. */
+/* Restores a database row of kind EDGE_ROW_STANDBY, before standby_start is called. Returns false
+ * if the row cannot be parsed. */
 bool standby_restore_record(struct edge *e, struct standby *s, const struct row_op *row,
                             struct now now);
 
-/* For others: the text of the store, and how long ago it was. Read, its times are by our clock.
- * paged: with the pages, for global nodes. */
+/* Writes the incident's record for another node. It includes the age of each event, so that the
+ * reader can convert the times to its own clock. `with_pages` adds the page log, which only global
+ * nodes need. */
 void standby_write(struct json_writer *w, const struct standby_incident *i, bool paged,
                    struct now now);
+/* Writes the incident's record to the database, and marks it for upload to all global nodes. */
 void standby_put(struct standby_incident *i, struct out *out);
-/* Of this edge's doing: stored, and told to the others. */
+/* Stores the record after a change made by this edge, and queues it to be sent to the peers. */
 void standby_changed(struct standby *s, struct standby_incident *i, struct out *out);
-/* What another edge, or the store, says. False: it is no news. */
+/* Merges a record from a peer or from the database, creating the incident if necessary. Returns
+ * false if the record contains nothing new. */
 bool standby_merge(struct edge *e, struct standby *s, const struct standby_record *r,
                    struct str title, struct now now, struct out *out);

@@ -1,4 +1,3 @@
-/* What fires at the site, and which of it an edge that stands by is to page. */
 #include "edge/core/standby/select_alerts.h"
 
 #include "common/base/vec.h"
@@ -20,16 +19,19 @@
 #include "edge/core/uplink/status.h"
 #include "edge/core/uplink/uplink.h"
 
-#define REVIEWED_PER_MS 100 /* alerts: a look at many is followed by a longer pause */
-#define REFUSED_WEIGHT 10   /* one without a row costs as much as so many others */
+/* The pause between reviews grows by 1 ms for this many alerts reviewed. */
+#define REVIEWED_PER_MS 100
+/* Cost of reviewing an alert without a spool row, relative to an alert with one. */
+#define REFUSED_WEIGHT 10
 
-struct found { /* an alert that is to be paged at some time, or has been acknowledged */
+struct found { /* A firing alert that either needs a page at some point or has been acknowledged. */
     const struct alert *alert;
-    int64_t since_mono_ms; /* when this edge heard of it */
-    int64_t due_mono_ms;   /* may have passed */
+    int64_t since_mono_ms; /* When this edge first saw the alert firing. */
+    int64_t due_mono_ms;   /* When a page for the alert is due. May be in the past. */
     bool suppressed;
-    bool paged;                          /* a global node has done so */
-    const struct standby_known_ack *ack; /* a global node's; NULL */
+    bool paged; /* A global node has already paged for the alert. */
+    /* The global tier's acknowledgement that covers the alert, or NULL. */
+    const struct standby_known_ack *ack;
 };
 
 struct review {
@@ -39,10 +41,10 @@ struct review {
     struct out *out;
     size_t n;
     struct {
-        struct again { /* acknowledged when it fired before */
+        struct again { /* An alert that is firing again after an earlier firing was acknowledged. */
             struct standby_incident *incident;
             struct found f;
-            int64_t ends_mono_ms; /* the ack */
+            int64_t ends_mono_ms; /* When that acknowledgement expires. */
         } * v;
         size_t n, cap;
     } again;
@@ -54,8 +56,10 @@ static void make_id(const struct review *v, const struct alert *a, char ret[STAN
                     alert_label(a, STR("service")));
 }
 
-/* The others are told by name what is acknowledged. One that was restarted lacks what people have
- * done since at the global tier; and whoever took the ack may not have heard of the alert yet. */
+/* Returns whether an acknowledgement from either tier covers the alert, and if so adds the alert to
+ * i->covered, which is sent to the peers. They need that list because a restarted edge may lack
+ * recent acknowledgements from the global tier, and because the edge that accepted an
+ * acknowledgement may not have received the alert yet. */
 static bool is_covered(const struct review *v, struct standby_incident *i, const struct found *f)
 {
     bool covered = standby_covers(i, f->alert, f->since_mono_ms);
@@ -71,8 +75,10 @@ static bool is_covered(const struct review *v, struct standby_incident *i, const
     return true;
 }
 
-/* What was known of an alert by its name holds although it has ended since. After a restart, and
- * when a global node had the duty meanwhile, nobody here knows for how long it had. */
+/* Returns whether the incident is still open or can reopen. If so, an acknowledgement or deferral
+ * of an alert's earlier firing also applies to its current firing. Returns false after a restart or
+ * after a global node has had paging duty, because the edge then does not know for how long the
+ * alert was resolved. */
 static bool goes_on(const struct review *v, const struct standby_incident *i)
 {
     return !i->restored && !i->resumed &&
@@ -86,7 +92,8 @@ static int64_t held_mono(const struct review *v, struct standby_incident *i, con
                : standby_held_mono(i, f->alert, f->since_mono_ms);
 }
 
-/* Nobody has acknowledged it. */
+/* Counts an unacknowledged alert toward the incident's next page, unless the alert is
+ * suppressed. */
 static void add_due(const struct review *v, struct standby_incident *i, const struct found *f)
 {
     int64_t due_ms = max_i64(f->due_mono_ms, v->now.mono_ms);
@@ -114,7 +121,8 @@ static struct standby_incident *add(struct review *v, const char *id, const stru
 
     if (i == NULL)
         i = standby_make(s, str_from(id), title);
-    if (!str_eq_c(title, i->title) && strcmp(i->r.id, id) == 0) { /* else there are too many */
+    if (!str_eq_c(title, i->title) && strcmp(i->r.id, id) == 0) {
+        /* The overflow incident has a different ID and keeps its title. */
         free(i->title);
         i->title = xstrndup(title.p, title.n);
     }
@@ -129,7 +137,8 @@ static struct standby_incident *add(struct review *v, const char *id, const stru
     return i;
 }
 
-/* When the acks end that were given before the incident was over. */
+/* Returns when acknowledgements from before the incident reopened expire. Returns TIME_NEVER if the
+ * incident has not reopened or an acknowledged firing is still active. */
 static int64_t acks_end_mono(const struct review *v, const struct standby_incident *i)
 {
     int64_t again_ms = i->over_mono_ms != 0 ? v->now.mono_ms : i->again_mono_ms;
@@ -138,7 +147,9 @@ static int64_t acks_end_mono(const struct review *v, const struct standby_incide
                                       : reopen_ack_ends_mono(again_ms, v->s->reopen_ms);
 }
 
-/* Now all that fires is known, so also whether an ack is for any of it as it fires now. */
+/* Decides for each alert that fired again whether its earlier acknowledgement still applies. This
+ * runs after all alerts have been collected, because the result depends on whether any acknowledged
+ * firing of the incident is still active. */
 static void follow_acks(struct review *v)
 {
     VEC_EACH (&v->again, struct again, a)
@@ -155,7 +166,8 @@ static void follow_acks(struct review *v)
     VEC_CLEAR(&v->again);
 }
 
-/* It has ended since the cut and fires again, before that would make another incident of it. */
+/* Returns whether the alert resolved during the network partition and fired again soon enough to
+ * continue the same global incident. */
 static bool fires_again(const struct review *v, const struct spool_row *row)
 {
     int64_t heard_ms = v->s->lapsed_mono_ms - edge_config(v->e)->federation->lease_ms;
@@ -163,7 +175,8 @@ static bool fires_again(const struct review *v, const struct spool_row *row)
     return row->again && row->first_seen_mono_ms - heard_ms < v->s->reopen_ms;
 }
 
-/* Each alert is due when the global tier would page it next; what no global node has, at once. */
+/* Reviews one firing alert from the spool. Its page is due when the global tier would page next, or
+ * immediately if no global node has received the alert. */
 static void look_at(const struct spool_row *row, void *arg)
 {
     struct review *v = arg;
@@ -212,7 +225,8 @@ static void look_at_refused(const struct alert *a, int64_t since_mono_ms, void *
     (void)add(v, id, &f);
 }
 
-/* Another edge may have paged what fires now before we heard of it. */
+/* A step after by_mono_ms is kept, because another edge may have paged for the current alerts
+ * before this edge received them. */
 void standby_begin_anew(struct standby_incident *i, int64_t by_mono_ms)
 {
     i->anew_mono_ms = by_mono_ms;
@@ -225,8 +239,10 @@ void standby_begin_anew(struct standby_incident *i, int64_t by_mono_ms)
     i->since_mono_ms = 0;
 }
 
-/* What fires now is another incident, of the same name. What was done before it began is none of
- * its own: an edge that has not heard of the end may have gone on with the former one until now. */
+/* Treats the firing alerts as a new incident with the same standby ID. Steps and acknowledgements
+ * from before the oldest of these alerts began are discarded. The cutoff is not the time of the
+ * resolution, because a peer that missed the resolution may have kept escalating the previous
+ * incident. */
 static void begin_next(struct standby_incident *i)
 {
     int64_t by_mono_ms = i->oldest_mono_ms - STANDBY_TOGETHER_MS;
@@ -234,15 +250,20 @@ static void begin_next(struct standby_incident *i)
     standby_begin_anew(i, by_mono_ms);
     standby_names_forget_again(&i->held);
     i->again_mono_ms = 0;
-    if (!i->known) /* who answers an old page has not read of this */
+    /* Forget the global ID, so that a response to an old page cannot acknowledge the new
+     * incident. */
+    if (!i->known)
         i->known_as[0] = '\0';
-    /* Another edge's acknowledgement can name an alert before this edge has received it. */
+    /* Keep an older acknowledgement if it covers a firing alert, because a peer's acknowledgement
+     * can list an alert before this edge has received it. */
     if (i->ack_mono_ms <= by_mono_ms && !i->covers)
         standby_uncover(i);
 }
 
-/* A global node had the duty for a while, and the last step was ours all the same: it counts for
- * what fires since then, and an ack for what it covers. */
+/* Resumes an incident from an earlier standby period, after a global node had paging duty in
+ * between. If an acknowledgement covers a firing alert, the incident continues unchanged. Otherwise
+ * the edges' last step counts only if the oldest current alert was already firing when it was
+ * taken. */
 static void resume(struct standby_incident *i)
 {
     i->resumed = false;
@@ -250,7 +271,8 @@ static void resume(struct standby_incident *i)
         begin_next(i);
 }
 
-/* The alerts that it covers are told by name. */
+/* Copies the global tier's acknowledgement into the record, unless the record has an active one.
+ * The alerts that it covers are identified only by the firing IDs in i->covered. */
 static void take_global_ack(const struct edge *e, struct standby_incident *i, struct now now)
 {
     const struct standby_known_ack *from = i->global_ack;
@@ -260,7 +282,8 @@ static void take_global_ack(const struct edge *e, struct standby_incident *i, st
         *to = (struct standby_ack){0};
         i->ack_timed_out = false;
         to->at_wall_ms = from->at_wall_ms;
-        to->epoch = spool_epoch(uplink_spool(edge_uplink(e))); /* and none of its rows */
+        /* `seq` stays 0, so no alert is covered by row number. */
+        to->epoch = spool_epoch(uplink_spool(edge_uplink(e)));
         i->ack_mono_ms = now.mono_ms - max_i64(now.wall_ms - from->at_wall_ms, 0);
         if (from->ends_mono_ms != TIME_NEVER)
             to->timeout_ms = from->ends_mono_ms - i->ack_mono_ms;
@@ -274,7 +297,8 @@ static void take_global_ack(const struct edge *e, struct standby_incident *i, st
         (void)snprintf(i->r.by, sizeof(i->r.by), STR_FMT, STR_ARG(edge_options(e)->node));
 }
 
-/* What had ended before a restart may have done so long ago: nobody knows. */
+/* Returns the reopen window for the incident. It is 0 for a restored incident whose alerts were not
+ * sent again soon after the restart, because that incident may have resolved long ago. */
 static int64_t reopen_ms(const struct edge *e, const struct standby *s,
                          const struct standby_incident *i, struct now now)
 {
@@ -288,7 +312,9 @@ static void follow(struct edge *e, struct standby *s, struct standby_incident *i
 {
     if (i->unsuppressed == 0)
         standby_drop_pages(e, s, i, out);
-    if (i->unsuppressed == 0 && i->firing.n > 0) /* else it may go on, with its step */
+    /* Keep the due time if no alert is firing, because the incident may reopen and continue from
+     * its last step. */
+    if (i->unsuppressed == 0 && i->firing.n > 0)
         i->since_mono_ms = 0;
     if (i->firing.n == 0) {
         if (i->over_mono_ms == 0)
@@ -333,7 +359,8 @@ void standby_review(struct edge *e, struct standby *s, struct now now, struct ou
     follow_acks(&v);
     TAILQ_FOREACH (i, &s->incidents, link)
         follow(e, s, i, now, out);
-    /* The end of what was refused changes no row. */
+    /* An alert that the spool rejected adds no row when it resolves, so keep reviewing for as long
+     * as there are such alerts. */
     s->reviewed_high = s->refused == NULL ? spool_high(uplink_spool(edge_uplink(e))) : 0;
     s->review_mono_ms = now.mono_ms + STANDBY_REVIEW_MS + (int64_t)(v.n / REVIEWED_PER_MS);
     s->due_mono_ms = now.mono_ms;

@@ -1,4 +1,5 @@
-/* Groups the firing alerts into standby incidents and decides which of them need a page. */
+/* Groups the firing alerts into standby incidents and decides which of them need a page, and when.
+ * One pass over all firing alerts is called a review. */
 #pragma once
 
 #include "common/base/now.h"
@@ -8,6 +9,8 @@ struct out;
 struct standby;
 struct standby_incident;
 
+/* Rebuilds each incident's list of firing alerts, and updates its coverage and due time. */
 void standby_review(struct edge *e, struct standby *s, struct now now, struct out *out);
-/* What was done by that time counts no more. */
+/* Starts a new generation of the incident, in which steps taken up to by_mono_ms do not count.
+ * Keeps the current generation if its last step is later than that. */
 void standby_begin_anew(struct standby_incident *i, int64_t by_mono_ms);

@@ -1,7 +1,3 @@
-/* What the site's edges need from the global nodes while none of these answers, so it is kept in
- * the store. The site's key: global nodes make it of their own and give it to the site's edges
- * alone, which sign with it what they tell each other while they stand by: else whoever reaches the
- * cluster's port could acknowledge. And their reopen_window (common/core/escalation/reopen.h). */
 #include "edge/core/standby/site_key.h"
 
 #include "common/base/ascii.h"
@@ -9,7 +5,7 @@
 #include "edge/core/node/rows.h"
 #include "edge/core/standby/standby_internal.h"
 
-#define ROW_KEY "site-key" /* no incident's */
+#define ROW_KEY "site-key" /* The hyphen keeps these row keys distinct from standby IDs. */
 #define ROW_WINDOW "reopen-window"
 #define WINDOW_MAX_MS (30 * MS_PER_DAY)
 

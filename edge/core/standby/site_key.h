@@ -1,5 +1,9 @@
-/* The site key, which signs standby messages and links. Global nodes send it together with
- * reopen_window, and the edge stores both. */
+/* The site key and reopen_window (common/core/escalation/reopen.h). The global nodes send both, and
+ * the edge stores them because it needs them when no global node is reachable.
+ *
+ * The global nodes derive the site key from their shared secret and give it only to the edges of
+ * that site. The edges sign their standby messages and links with it. Without a signature, anyone
+ * who can reach the cluster port could forge an acknowledgement. */
 #pragma once
 
 #include "common/base/str.h"
@@ -9,10 +13,13 @@ struct out;
 struct row_op;
 struct standby;
 
-#define STANDBY_SEAL_N 64 /* hexadecimal digits */
+#define STANDBY_SEAL_N 64 /* Length of a signature and of the site key, in hexadecimal digits. */
 
-/* An answer to a poll for directives may have it, and reopen_window. */
+/* Stores the site key and reopen_window from a response to a directives poll, if they are present
+ * and have changed. */
 void standby_take_key(struct standby *s, const struct json_view *answer, struct out *out);
-bool standby_restore_key(struct standby *s, const struct row_op *row); /* false: it is neither */
+/* Restores the site key or reopen_window from a database row. Returns false if the row holds
+ * neither. */
+bool standby_restore_key(struct standby *s, const struct row_op *row);
 void standby_seal(const struct standby *s, struct str text, char ret[STANDBY_SEAL_N + 1]);
 bool standby_seal_holds(const struct standby *s, struct str text, struct str seal);

@@ -1,5 +1,3 @@
-/* Alerts that a full spool has refused: they are to go up, but there is no row of them to find them
- * by. Noted while the edge stands by, and forgotten when they end, or when the spool has them. */
 #include "edge/core/standby/spool_overflow.h"
 
 #include "edge/core/alerts/alarm_kinds.h"
@@ -9,7 +7,7 @@
 
 struct standby_refused {
     uint64_t fp;
-    int64_t since_mono_ms; /* it fires */
+    int64_t since_mono_ms; /* When the alert began firing. */
     UT_hash_handle hh;
 };
 

@@ -1,4 +1,6 @@
-/* Tracks alerts that a full spool has rejected, so that standby can still page for them. */
+/* Tracks firing alerts that a full spool has rejected, so that standby can still page for them.
+ * Standby finds all other alerts through their spool rows. An alert is tracked only during standby,
+ * and only until it resolves or the spool accepts it. */
 #pragma once
 
 #include "common/base/now.h"
@@ -7,11 +9,14 @@ struct alert;
 struct edge;
 struct standby;
 
-/* It fires, is to be forwarded, and has no row. */
+/* Starts tracking a firing alert that should be forwarded but has no spool row. Does nothing unless
+ * the edge is on standby. */
 void standby_note_refused(const struct edge *e, struct standby *s, const struct alert *a,
                           struct now now);
-void standby_find_refused(const struct edge *e, struct standby *s, struct now now); /* all such */
-/* Those that are so still; the others are forgotten. */
+/* Searches all alerts for those that the spool has rejected, and starts tracking them. */
+void standby_find_refused(const struct edge *e, struct standby *s, struct now now);
+/* Calls `fn` for each tracked alert that is still firing and still has no spool row. Stops tracking
+ * the other alerts. */
 void standby_each_refused(const struct edge *e, struct standby *s,
                           void (*fn)(const struct alert *a, int64_t since_mono_ms, void *arg),
                           void *arg);

@@ -20,7 +20,9 @@
 #include "edge/core/uplink/uplink.h"
 
 #define COMPONENT "standby"
-#define REST "more" /* the incident of those that are too many to have one each */
+/* ID of the overflow incident, which collects all further alerts once there are
+ * STANDBY_INCIDENTS_MAX incidents. */
+#define REST "more"
 
 struct standby *standby_new(struct edge *e)
 {
@@ -99,7 +101,7 @@ void standby_free(struct edge *e, struct standby *s)
     free(s);
 }
 
-/* ---- steps ---- */
+/* ---- escalation steps ---- */
 
 static const struct standby_step *last_step(const struct edge *e, const struct standby_incident *i)
 {
@@ -113,8 +115,9 @@ static bool is_own(const struct edge *e, const struct standby_incident *i)
     return str_eq_c(edge_options(e)->node, i->r.by);
 }
 
-/* When the pages of the last step are to leave from here, though they were another edge's, or ours
- * before a restart. TIME_NEVER: they have left, or are about to. */
+/* Returns when this edge should resend the pages of the last step, because another edge did not get
+ * them accepted or this edge restarted before sending them. Returns TIME_NEVER if there is no step,
+ * or its pages were accepted, were rejected or are already queued here. */
 static int64_t owed_mono(const struct edge *e, const struct standby_incident *i)
 {
     if (i->r.steps == 0 || i->r.paged || i->refused || !TAILQ_EMPTY(&i->pages))
@@ -126,31 +129,36 @@ int64_t standby_next_mono(const struct edge *e, const struct standby_incident *i
 {
     int64_t delay_ms;
 
-    /* What fires after an ack does not wait for the last step's sake. */
+    /* Do not wait for the last step's delay if there is no such step, the acknowledgement has timed
+     * out, or a new alert has fired after the acknowledgement. */
     if (i->r.steps == 0 || edge_config(e)->federation->standby.steps_n == 0 ||
         standby_is_restarting(i) ||
         (i->r.ack.id[0] != '\0' && !i->ack_timed_out && i->since_mono_ms > i->step_mono_ms))
         return i->since_mono_ms;
     delay_ms = last_step(e, i)->delay_ms;
     delay_ms = i->refused ? min_i64(delay_ms, STANDBY_REFUSED_MS) : delay_ms;
-    /* A global node may have paged since: nothing of it is due before. */
+    /* A global node may have paged since the last standby step, so also wait until that node's next
+     * step would be due. */
     return max_i64(i->step_mono_ms + delay_ms, i->unsuppressed > 0 ? i->due_mono_ms : 0);
 }
 
-/* Why a new step may say what somebody was told already. */
+/* Returns the reason why the pages of a new step may be duplicates, or "" if there is none. */
 static const char *cause_of(const struct edge *e, const struct standby *s,
                             const struct standby_incident *i)
 {
-    /* One that is not heard may have granted a global node, or page itself. So may one that a
-     * global node knew of, while we are in no cluster. */
+    /* An edge that is missing from the cluster may have granted paging duty to a global node, or
+     * may be paging too. The same applies if this edge has no peers but a global node has reported
+     * another edge at the site. */
     if (edge_peers_missing(e) > 0 ||
         (edge_cluster_ours(e) <= 1 && uplink_duty(edge_uplink(e))->lowest.node[0] != '\0'))
         return "dc_split";
-    /* So may a node have done that was cut off, until its term ended. */
+    /* An unreachable global node may have sent this page before its term expired. */
     return i->was_due && i->step_mono_ms < s->begun_mono_ms ? "takeover" : "";
 }
 
-/* The row is on disk before the page leaves: a restart knows of it. */
+/* Takes the incident's next step, or sends the pages of its current step again if `resend` is set.
+ * The record is stored before the pages are sent, so that the step is still known after a
+ * restart. */
 static void take(struct edge *e, struct standby *s, struct standby_incident *i, bool again,
                  struct now now, struct out *out)
 {
@@ -163,7 +171,8 @@ static void take(struct edge *e, struct standby *s, struct standby_incident *i, 
     } else {
         size_t steps_n = edge_config(e)->federation->standby.steps_n;
 
-        if (standby_is_restarting(i)) /* Skip the rest of the round. */
+        /* Skip the rest of the round, so that the escalation restarts at the first step. */
+        if (standby_is_restarting(i))
             i->r.steps += (steps_n - i->r.steps % steps_n) % steps_n;
         i->cause = cause_of(e, s, i);
         i->r.steps++;
@@ -179,7 +188,8 @@ static void take(struct edge *e, struct standby *s, struct standby_incident *i, 
     standby_page_all(e, s, i, now, out);
 }
 
-/* When the first edge may page: an ack that we lack is on its way from the others. */
+/* Returns the earliest time at which to page after standby has begun. An edge with peers waits
+ * briefly, because they may send it an acknowledgement that it lacks. */
 static int64_t listened_mono(const struct edge *e, const struct standby *s)
 {
     return s->begun_mono_ms + (edge_cluster_ours(e) > 1 ? STANDBY_LISTEN_MS : 0);
@@ -192,7 +202,8 @@ static int64_t run_incident(struct edge *e, struct standby *s, struct standby_in
 
     if (i->unsuppressed == 0)
         return TIME_NEVER;
-    /* Those who come before us page first, also what was due before anybody might. */
+    /* Add turn_ms so that edges earlier in the order page first, even for a step that was already
+     * overdue when standby began. */
     next_ms = max_i64(standby_next_mono(e, i), listened_mono(e, s)) + turn_ms;
     if (next_ms <= now.mono_ms) {
         take(e, s, i, false, now, out);
@@ -222,7 +233,7 @@ static void run_steps(struct edge *e, struct standby *s, struct now now, struct 
         s->due_mono_ms = min_i64(s->due_mono_ms, run_incident(e, s, i, now, out));
 }
 
-/* ---- when ---- */
+/* ---- entering and leaving standby ---- */
 
 static void note_answers(const struct edge *e, struct standby *s, struct now now)
 {
@@ -234,8 +245,9 @@ static void note_answers(const struct edge *e, struct standby *s, struct now now
     s->turned_mono_ms = now.mono_ms;
 }
 
-/* A node that answers gets the duty within seconds: then it pages, and nobody else. Should it not
- * get it, somebody has to page all the same. */
+/* A global node that responds normally gets paging duty within seconds and then pages alone, so the
+ * edges wait longer in that case. They still enter standby eventually, because the node may fail to
+ * get the duty. */
 int64_t standby_begins_mono(const struct edge *e, const struct standby *s)
 {
     int64_t lapses_ms = edge_duty_lapses_ms(uplink_duty(edge_uplink(e)));
@@ -245,8 +257,9 @@ int64_t standby_begins_mono(const struct edge *e, const struct standby *s)
                : max_i64(lapses_ms, s->turned_mono_ms + STANDBY_SILENCE_MS);
 }
 
-/* Meanwhile a global node has had the duty. If it has taken a step, ours are no measure any more.
- * An ack stands until it is taken back. */
+/* Updates an incident from an earlier standby period with what the global tier has done since. If a
+ * global node has taken a step, the edges' earlier steps are discarded. An acknowledgement stays
+ * unless the global tier has revoked it. */
 static void take_up(const struct standby *s, struct standby_incident *i, int64_t former_ms)
 {
     int64_t stepped_ms = standby_known_stepped_mono(s->known, i->r.id);
@@ -256,11 +269,13 @@ static void take_up(const struct standby *s, struct standby_incident *i, int64_t
     if (i->position != STANDBY_POSITION_UNKNOWN) {
         if (standby_known_position(s->known, i->r.id) != i->position)
             standby_begin_anew(i, former_ms);
-    } else if (i->r.steps > 0 && stepped_ms > i->step_mono_ms) { /* there was a restart */
+    } else if (i->r.steps > 0 &&
+               stepped_ms > i->step_mono_ms) { /* The saved position was lost in a restart, so
+                                                  compare the times of the steps. */
         standby_begin_anew(i, stepped_ms);
     }
     i->resumed = s->handed_mono_ms != 0 && standby_is_kept(i);
-    if (i->receipts != 0) /* the global nodes have them */
+    if (i->receipts != 0) /* A global node has received the page log, so it can be cleared. */
         i->paged.n = 0;
 }
 
@@ -278,8 +293,10 @@ static void begin(struct edge *e, struct standby *s, struct now now, struct out 
     s->reviewed_high = 0;
     s->acks_end_mono_ms = TIME_NEVER;
     s->count.begun++;
-    /* Other edges may have ended a little after the last term began, and have begun again before
-     * this one does. In between some node had the duty for a whole term. */
+    /* Steps before this time belong to the previous standby period. Peers may have left standby
+     * slightly after the last term began, and may have entered it again before this edge. A global
+     * node had paging duty for a whole term in between, so the middle of that term separates the
+     * two periods. */
     former_ms = max_i64(d->begun_ms + edge_duty_term_ms(d->lease_ms) / 2, d->sure_ms);
     TAILQ_FOREACH (i, &s->incidents, link) {
         if (i->position == STANDBY_POSITION_UNKNOWN ||
@@ -292,7 +309,8 @@ static void begin(struct edge *e, struct standby *s, struct now now, struct out 
             KV("site", edge_config(e)->federation->site));
 }
 
-/* No page leaves any more. Those on their way may still arrive, and the journal says so. */
+/* Leaves standby and cancels all unsent pages. Pages in flight may still be delivered, and the
+ * journal reports their results to the global nodes. */
 static void end(struct edge *e, struct standby *s, struct now now, struct out *out)
 {
     struct standby_incident *i;
@@ -310,7 +328,9 @@ static void end(struct edge *e, struct standby *s, struct now now, struct out *o
             KV("incidents", (uint64_t)HASH_COUNT(s->by_id)));
 }
 
-/* While none escalates here. What was done is kept for global nodes that start anew. */
+/* Runs while the edge is not on standby. Keeps the incidents for STANDBY_RETENTION_MS after a
+ * global node has regained paging duty, so that a global node that restarts can be sent their
+ * records again. Returns the next wake-up time. */
 static int64_t rest(struct edge *e, struct standby *s, struct now now, struct out *out)
 {
     if (TAILQ_EMPTY(&s->incidents))
@@ -319,7 +339,7 @@ static int64_t rest(struct edge *e, struct standby *s, struct now now, struct ou
         edge_duty_lapses_ms(uplink_duty(edge_uplink(e))) > now.mono_ms)
         s->handed_mono_ms = now.mono_ms;
     if (s->handed_mono_ms == 0)
-        return TIME_NEVER; /* the uplink wakes us */
+        return TIME_NEVER; /* The uplink triggers the next run when paging duty is granted. */
     if (now.mono_ms < s->handed_mono_ms + STANDBY_KEPT_MS)
         return s->handed_mono_ms + STANDBY_KEPT_MS;
     drop_all(e, s, out);
@@ -342,7 +362,7 @@ void standby_restore(struct edge *e, struct standby *s, const struct row_op *row
 
 void standby_start(struct standby *s, uint64_t seed, struct now now)
 {
-    if (s->started) /* A reload must not restart the wait for the global nodes. */
+    if (s->started) /* A configuration reload must not restart the wait for the global nodes. */
         return;
     s->started = true;
     rand_seed(&s->rand, seed);
@@ -368,7 +388,8 @@ static int64_t escalate(struct edge *e, struct standby *s, struct now now, struc
             end(e, s, now, out);
     }
     if (!on) {
-        wake = begins_ms > now.mono_ms ? begins_ms : TIME_NEVER; /* the cluster wakes us */
+        /* If standby is overdue, the cluster triggers the next run when it becomes ready. */
+        wake = begins_ms > now.mono_ms ? begins_ms : TIME_NEVER;
         if (standby_is_sending(s, now))
             wake = min_i64(wake, s->ended_mono_ms + STANDBY_HAND_OVER_MS);
         wake = min_i64(wake, rest(e, s, now, out));
@@ -402,7 +423,7 @@ bool standby_delivered(struct standby *s, const struct engine_delivery *d, struc
     return outbox_delivered(&s->pages, d, now, out) || standby_told_delivered(s->told, d, now, out);
 }
 
-/* ---- the rest ---- */
+/* ---- metrics and state digest ---- */
 
 void standby_metrics(const struct standby *s, struct metrics *m)
 {

@@ -1,4 +1,5 @@
-/* The state of standby and of its incidents. Only the files in this directory include it. */
+/* The state of standby and of its incidents. Only the files in this directory and their tests
+ * include this header. */
 #pragma once
 
 #include "common/core/model/link_rate_limit.h"
@@ -16,22 +17,38 @@ struct standby_known;
 struct standby_refused;
 struct standby_told;
 
-#define STANDBY_INCIDENTS_MAX 20000         /* beyond, alerts join one incident */
-#define STANDBY_SILENCE_MS (10 * MS_PER_S)  /* no global node has answered for so long */
-#define STANDBY_PATIENCE_MS (60 * MS_PER_S) /* for one that answers to get the duty */
-#define STANDBY_GRANT_MS (15 * MS_PER_S)    /* … after the last term: edges take turns to grant */
-#define STANDBY_OWED_MS (10 * MS_PER_S)     /* another edge has so long to have its page accepted */
-#define STANDBY_REFUSED_MS (30 * MS_PER_S)  /* when all have refused, the next step is due */
-#define STANDBY_PAUSE_MS (3 * MS_PER_S)     /* for another edge that is about to grant the duty */
-#define STANDBY_PAUSES_MS (10 * MS_PER_S)   /* … and no other pause for so long */
-#define STANDBY_LISTEN_MS (2 * MS_PER_S)    /* to the others, before the first step */
-#define STANDBY_REVIEW_MS MS_PER_S          /* between two looks at all that fires */
-#define STANDBY_REPEATED_MS (2 * MS_PER_MIN) /* Prometheus repeats what fires within */
-#define STANDBY_REOPEN_MS (5 * MS_PER_MIN)   /* reopen_window, while no global node has told it */
-#define STANDBY_KEPT_MS MS_PER_H             /* records, once a global node has the duty */
-#define STANDBY_HAND_OVER_MS (8 * MS_PER_S)  /* a page on its way holds up a grant no longer */
+/* Maximum number of incidents. Further alerts share one overflow incident. */
+#define STANDBY_INCIDENTS_MAX 20000
+/* Standby begins only after no global node has responded for this long. */
+#define STANDBY_SILENCE_MS (10 * MS_PER_S)
+/* How long a global node that has begun to respond has to get paging duty before the edges enter
+ * standby anyway. */
+#define STANDBY_PATIENCE_MS (60 * MS_PER_S)
+/* If a global node responds, standby begins no sooner than this after the last term expired. The
+ * edges need this time because they take turns to grant paging duty. */
+#define STANDBY_GRANT_MS (15 * MS_PER_S)
+/* How long another edge has to get its page accepted before this edge sends the page. */
+#define STANDBY_OWED_MS (10 * MS_PER_S)
+/* Maximum delay before the next step if all pages of a step were rejected. */
+#define STANDBY_REFUSED_MS (30 * MS_PER_S)
+/* How long escalation pauses when a peer is about to grant paging duty. */
+#define STANDBY_PAUSE_MS (3 * MS_PER_S)
+/* Minimum time between the end of one pause and the start of the next. */
+#define STANDBY_PAUSES_MS (10 * MS_PER_S)
+/* How long the edge waits for records from its peers before it takes the first step. */
+#define STANDBY_LISTEN_MS (2 * MS_PER_S)
+#define STANDBY_REVIEW_MS MS_PER_S /* Minimum time between two reviews of all firing alerts. */
+/* Prometheus resends every firing alert within this time. */
+#define STANDBY_REPEATED_MS (2 * MS_PER_MIN)
+/* The reopen_window that applies until a global node has sent its value. */
+#define STANDBY_REOPEN_MS (5 * MS_PER_MIN)
+/* How long records are kept after a global node has regained paging duty. */
+#define STANDBY_KEPT_MS MS_PER_H
+/* Longest time that a page in flight can delay the grant of paging duty. */
+#define STANDBY_HAND_OVER_MS (8 * MS_PER_S)
 #define STANDBY_POSITION_UNKNOWN UINT64_MAX
-#define STANDBY_LONG_AGO (INT64_MIN / 2) /* mono: nothing was done yet */
+/* A monotonic time earlier than any real one, used for events that have not happened. */
+#define STANDBY_LONG_AGO (INT64_MIN / 2)
 
 struct standby_incident {
     struct standby_record r;
@@ -39,46 +56,68 @@ struct standby_incident {
     struct {
         uint64_t *v;
         size_t n, cap;
-    } firing; /* alerts, as of the last review */
+    } firing; /* Fingerprints of the firing alerts, as of the last review. */
+    /* Number of firing alerts that are neither suppressed nor acknowledged. */
     size_t unsuppressed;
-    int64_t oldest_mono_ms; /* when the first of them began */
-    bool covers;            /* an ack does, one of them at least */
-    bool was_due;           /* some of them, while a global node may have had the duty */
-    bool covers_more;       /* … than the others know, as of the last review */
-    const struct standby_known_ack *global_ack; /* that tier's, for some of it; NULL */
-    bool resumed;                               /* not reviewed since a global node had the duty */
-    uint64_t position;   /* where the global nodes were with it before that, if this life knows */
-    int64_t ack_mono_ms; /* when r.ack was given */
-    bool ack_timed_out;  /* As of the last review, r.ack covers nothing. */
-    int64_t covered_mono_ms;      /* r.covered_wall_ms by this clock, or STANDBY_LONG_AGO */
-    struct standby_names covered; /* somebody has acknowledged these, whenever they were heard */
-    struct standby_names held;    /* of these a global node has paged */
-    int64_t held_until_mono_ms;   /* … and is to take its next step then */
-    unsigned held_told;           /* times that the other edges have been sent that */
-    int64_t anew_mono_ms;         /* what was done by then is of a former generation */
-    int64_t due_mono_ms;   /* when a global node would take its next step; the past: at once */
-    int64_t since_mono_ms; /* that it is due here; 0: there is nothing unsuppressed */
-    char known_as[STANDBY_ID_N + 1]; /* the global nodes' name for it; "" when it has none */
-    bool known;                      /* … of what fires, as of the last review */
-    int64_t over_mono_ms;            /* since when nothing fires; 0: something does */
-    int64_t again_mono_ms;           /* … and does again, after all acks; 0: it was not over */
-    bool restored;                   /* … and nothing has, in this life */
-    int64_t step_mono_ms;            /* r.step_wall_ms by our clock */
-    int64_t heard_mono_ms;           /* when we learned of that step */
-    const char *cause;               /* why its pages may be repetitions; "" */
-    bool refused;                    /* all whom the step names have refused for good */
-    unsigned told;                   /* times that the other edges have been sent this record */
-    unsigned receipts;               /* BIT(node): that global node has this record */
-    unsigned under_way;              /* BIT(node): it is in a journal on its way there */
-    uint64_t txn;                    /* of its row */
+    int64_t oldest_mono_ms; /* When this edge first saw the oldest of the firing alerts. */
+    bool covers;            /* An acknowledgement covers at least one firing alert. */
+    /* A page for some alert was due while a global node may still have had paging duty. */
+    bool was_due;
+    /* The last review added acknowledged alerts that the peers have not been sent yet. */
+    bool covers_more;
+    /* An acknowledgement from the global tier that the last review newly applied to an alert, or
+     * NULL. */
+    const struct standby_known_ack *global_ack;
+    /* The incident is from an earlier standby period, and no review has found it firing since a
+     * global node had paging duty. */
+    bool resumed;
+    /* The result of standby_global_position_hash when standby last ended, or
+     * STANDBY_POSITION_UNKNOWN after a restart. */
+    uint64_t position;
+    int64_t ack_mono_ms; /* Time of the acknowledgement in r.ack, on the monotonic clock. */
+    bool ack_timed_out;  /* r.ack had timed out at the last review, so it covers no alerts. */
+    /* r.covered_wall_ms on the monotonic clock, or STANDBY_LONG_AGO if it is not set. */
+    int64_t covered_mono_ms;
+    /* Alerts that are acknowledged, regardless of when this edge received them. */
+    struct standby_names covered;
+    struct standby_names held; /* Alerts that a global node had already paged for. */
+    /* When the global node's next step for the deferred alerts would be due. */
+    int64_t held_until_mono_ms;
+    unsigned held_told;   /* Number of times that the deferral has been sent to the peers. */
+    int64_t anew_mono_ms; /* Steps taken up to this time belong to an earlier generation. */
+    /* Earliest time at which an alert needs a page, taking the global tier's next step into
+     * account. A time in the past means immediately. */
+    int64_t due_mono_ms;
+    /* Earliest value of due_mono_ms since the incident began to need a page, or 0 if it needs
+     * none. */
+    int64_t since_mono_ms;
+    /* The incident's ID at the global tier, or "" if it has none. */
+    char known_as[STANDBY_ID_N + 1];
+    bool known; /* The last review found a global incident for one of the firing alerts. */
+    int64_t over_mono_ms; /* When the last alert resolved, or 0 while any alert is firing. */
+    /* When the incident reopened, or 0 if it has not reopened since the latest acknowledgement. */
+    int64_t again_mono_ms;
+    /* The incident was restored from the database, and none of its alerts has fired since. */
+    bool restored;
+    int64_t step_mono_ms;  /* r.step_wall_ms on the monotonic clock. */
+    int64_t heard_mono_ms; /* When this edge took the last step or learned of it. */
+    /* Why the pages of the last step may be duplicates, or "" if there is no reason. */
+    const char *cause;
+    bool refused;  /* All pages of the last step were permanently rejected. */
+    unsigned told; /* Number of times that this version of the record has been sent to the peers. */
+    /* Bit mask of the global nodes that have confirmed this version of the record. */
+    unsigned receipts;
+    /* Bit mask of the global nodes to which a journal with this record is in flight. */
+    unsigned under_way;
+    uint64_t txn; /* The database transaction that last wrote the record. */
     struct {
         struct standby_note *v;
         size_t n, cap;
-    } notes; /* oldest first */
+    } notes; /* Notes from users, oldest first. */
     struct {
         struct standby_paged *v;
         size_t n, cap;
-    } paged; /* the same */
+    } paged; /* Log of the pages that this edge has sent, oldest first. */
     TAILQ_HEAD(, standby_page) pages;
     TAILQ_ENTRY(standby_incident) link;
     UT_hash_handle hh;
@@ -86,30 +125,39 @@ struct standby_incident {
 
 struct standby {
     bool started, on;
-    bool by_link; /* the request that is being answered has the key of a page's link */
-    char key[STANDBY_SEAL_N + 1];    /* the site's; "": no global node has given one */
-    int64_t reopen_ms;               /* what fires again within is the same incident */
-    bool answered;                   /* some global node is there to be granted the duty */
-    int64_t turned_mono_ms;          /* since when that holds */
-    int64_t begun_mono_ms;           /* … `on` */
-    int64_t paused_until_mono_ms;    /* no step before: another edge is about to grant the duty */
-    int64_t ended_mono_ms;           /* when it was `on` last */
-    int64_t lapsed_mono_ms;          /* when the last term had ended by then */
-    int64_t handed_mono_ms;          /* a global node has had the duty since; 0: none */
-    struct standby_known *known;     /* while `on` */
-    struct standby_refused *refused; /* … alerts for which the spool has no room */
-    struct standby_told *told;       /* standby_told.h */
+    bool by_link; /* The request being handled was authorized by the key in a page's link. */
+    char key[STANDBY_SEAL_N + 1]; /* The site key, or "" if no global node has sent one. */
+    int64_t reopen_ms;      /* An alert that fires again within this time reopens its incident. */
+    bool answered;          /* A global node is responding and could be granted paging duty. */
+    int64_t turned_mono_ms; /* When `global_responds` last changed. */
+    int64_t begun_mono_ms;  /* When standby last began. */
+    /* No step is taken before this time, because a peer is about to grant paging duty. */
+    int64_t paused_until_mono_ms;
+    int64_t ended_mono_ms;  /* When standby last ended. */
+    int64_t lapsed_mono_ms; /* When the last term of paging duty expired before standby began. */
+    /* When a global node regained paging duty after standby, or 0 if none has yet. */
+    int64_t handed_mono_ms;
+    /* Snapshot of the global tier's state, or NULL if the edge is not on standby. */
+    struct standby_known *known;
+    /* Hash table of the firing alerts that the full spool has rejected. Empty unless the edge is on
+     * standby. */
+    struct standby_refused *refused;
+    struct standby_told *told;
     struct standby_incident *by_id;
-    TAILQ_HEAD(, standby_incident) incidents; /* oldest first */
-    uint64_t reviewed_high;                   /* of the spool; 0: everything is to be looked at */
-    int64_t review_mono_ms;                   /* not before */
-    int64_t acks_end_mono_ms;                 /* … and then at the latest */
-    int64_t due_mono_ms;                      /* when the next step of any incident is */
-    bool untold;                              /* the other edges are to be sent some record */
-    unsigned asked; /* times that they were asked for theirs, since the start, or since `on` */
-    int64_t tell_mono_ms;         /* … and once more then */
-    size_t peers_n;               /* of them, this one included */
-    struct link_tries link_tries; /* rate limit for links with a wrong key */
+    TAILQ_HEAD(, standby_incident) incidents; /* All incidents, oldest first. */
+    /* The spool's highest sequence number at the last review. Set it to 0 to force a review. */
+    uint64_t reviewed_high;
+    int64_t review_mono_ms;   /* Earliest time for the next review. */
+    int64_t acks_end_mono_ms; /* When the next acknowledgement expires, which forces a review. */
+    int64_t due_mono_ms;      /* When the next step of any incident is due. */
+    bool untold;              /* Some record or deferral is waiting to be sent to the peers. */
+    /* Number of times that the peers were asked for their records since startup or since standby
+     * last began. */
+    unsigned asked;
+    int64_t tell_mono_ms; /* When to send the latest gossip message a second time. */
+    /* Number of edges in the cluster, including this one, when it was last checked. */
+    size_t peers_n;
+    struct link_tries link_tries; /* Rate limit for links with an invalid key. */
     struct outbox pages;
     struct rand rand;
     struct {
@@ -118,24 +166,29 @@ struct standby {
     } count;
 };
 
-/* What people call it: by its name at the global nodes, if it has one. */
+/* Returns the incident ID that users see. This is the global tier's ID if the incident has one, and
+ * otherwise the standby ID. */
 static inline const char *standby_called(const struct standby_incident *i)
 {
     return i->known_as[0] != '\0' ? i->known_as : i->r.id;
 }
 
-/* Something was done about it: there is a row. */
+/* Returns whether the incident has a step, an acknowledgement or a note, and therefore a database
+ * row. */
 static inline bool standby_is_kept(const struct standby_incident *i)
 {
     return i->r.steps > 0 || i->r.ack.id[0] != '\0' || i->notes.n > 0;
 }
 
-struct standby_incident *standby_find(const struct standby *s, struct str id); /* NULL */
+/* Returns the incident with this standby ID, or NULL if there is none. */
+struct standby_incident *standby_find(const struct standby *s, struct str id);
 
+/* Creates an incident. If there are too many incidents, returns the overflow incident instead. */
 struct standby_incident *standby_make(struct standby *s, struct str id, struct str title);
 
-/* When it will begin, if nothing changes until then. */
+/* Returns when standby will begin if nothing changes until then. */
 int64_t standby_begins_mono(const struct edge *e, const struct standby *s);
 
-/* When its next step is due here, without the wait for edges that come first. */
+/* Returns when the incident's next step is due, not counting the wait for edges whose turn comes
+ * first. */
 int64_t standby_next_mono(const struct edge *e, const struct standby_incident *i);

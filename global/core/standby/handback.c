@@ -19,13 +19,17 @@
 #include "global/core/standby/journal.h"
 #include "global/core/standby/journal_timeline.h"
 
-#define CLOCKS_MS MS_PER_MIN       /* an edge's may be so far off before clocks.c translates */
-#define TOGETHER_MS (5 * MS_PER_S) /* what an edge brings after a cut */
+/* Clock error that an edge can have before its timestamps are corrected. */
+#define CLOCKS_MS MS_PER_MIN
+/* Tolerance for events that count as simultaneous, such as the arrival of an edge's journal and of
+ * its rows after a network partition. */
+#define TOGETHER_MS (5 * MS_PER_S)
 #define NOTE_ID_N 16
 #define IDS_MAX \
-    200 /* of an incident; alerts beyond are paged by an edge as if nobody knew of them */
+    200 /* Maximum number of standby IDs, and of fingerprints, in one hint. An edge may page for \
+           further alerts as if no global node had seen them. */
 
-/* ---- alerts by name ---- */
+/* ---- hints for the edges ---- */
 
 struct names {
     struct str site, alertname, service;
@@ -46,14 +50,16 @@ static bool same(const struct names *a, const struct names *b)
 
 static bool is_new(const struct names *v, size_t n, const struct names *x)
 {
-    for (size_t i = n; i > 0; i--) { /* thousands of alerts have few names */
+    for (size_t i = n; i > 0; i--) {
+        /* A linear search is enough, because even thousands of alerts have few distinct keys. */
         if (same(&v[i - 1], x))
             return false;
     }
     return true;
 }
 
-/* Other incidents may go by the same names. */
+/* Writes the fingerprints of the incident's alerts that are firing at the edge of stream `s`. The
+ * edge needs them because several incidents can share one standby ID. */
 static void write_alerts(const struct global *g, const struct incident *i, const struct stream *s,
                          struct json_writer *w)
 {
@@ -70,7 +76,7 @@ static void write_alerts(const struct global *g, const struct incident *i, const
     json_close_array(w);
 }
 
-/* What its alerts are called there, and how long after the present step the next one is due. */
+/* Writes the incident's escalation timing and the standby IDs of its alerts at `site`. */
 static void write_fields(const struct global *g, const struct incident *i, const struct site *site,
                          struct json_writer *w)
 {
@@ -80,7 +86,8 @@ static void write_fields(const struct global *g, const struct incident *i, const
 
     json_put_i64(w, "next_ms", next.exists ? next.delay_ms : -1);
     json_put_i64(w, "ack_timeout_ms", escalate_policy(g, i, i->at.phase)->ack_timeout_ms);
-    if (i->at.step >= 0 && i->claim >= CLAIM_TAKEN_OVER) /* we took it, and need no wall clock */
+    /* This node took the step, so it knows the step's age without using wall clocks. */
+    if (i->at.step >= 0 && i->claim >= CLAIM_TAKEN_OVER)
         json_put_i64(w, "step_ago_ms", node_now(g).mono_ms - i->step_mono_ms);
     json_key_array(w, "standby");
     for (const struct member *m = holding_at(i, site); m != NULL; m = holding_next(m)) {
@@ -114,7 +121,7 @@ void incident_write_hint(const struct global *g, const struct stream *s, struct 
     buf_clear(&b);
 }
 
-/* ---- what the edges did ---- */
+/* ---- steps, acknowledgements and notes from the edges ---- */
 
 static const struct standby_done *find_done(const struct site *site, const struct names *x)
 {
@@ -137,8 +144,10 @@ struct standby_done *standby_done_of(const struct member *m)
     return standby_done_find(m->stream->site, id);
 }
 
-/* Their page spoke of an earlier incident: this episode was not among the rows that came with the
- * journal, did not go on with one that was, and is not a row that came late either. */
+/* Returns whether the alert began firing after the edges' last step, so that their page was about
+ * an earlier incident. This is the case if the alert joined the incident with its current episode,
+ * that episode arrived here well after the journal, and the edge first saw it after the step. The
+ * last condition excludes rows that were only delayed. */
 static bool fires_since(const struct member *m, const struct standby_done *d)
 {
     bool joined = m->joined.epoch == m->s.epoch && m->joined.episode == m->s.episode;
@@ -147,7 +156,8 @@ static bool fires_since(const struct member *m, const struct standby_done *d)
            m->s.first_seen_wall_ms > d->r.step_wall_ms;
 }
 
-/* What has joined the others since waits with them. */
+/* An alert that began firing after the edges' last step does not affect the result, so it waits
+ * together with the incident's other alerts. */
 int64_t standby_until_mono(const struct global *g, const struct incident *i)
 {
     const struct standby_done *d = NULL;
@@ -155,8 +165,9 @@ int64_t standby_until_mono(const struct global *g, const struct incident *i)
     struct names last = {0};
     const struct member *m;
 
-    /* Standby pages the site's own receivers, which are no substitute for the owning team. The
-     * next step of an acknowledged incident is the team's first page for new alerts. */
+    /* The first page to the owning team never waits, because standby pages only the site's local
+     * receivers. For an acknowledged incident, the next step is the team's first page for new
+     * alerts, so it does not wait either. */
     if (i->at.step < 0 || incident_acked(i) || escalate_is_restarting(i) ||
         escalate_is_requested(i))
         return 0;
@@ -168,15 +179,18 @@ int64_t standby_until_mono(const struct global *g, const struct incident *i)
         if (!same(&x, &last))
             d = find_done(m->stream->site, &x);
         last = x;
+        /* The edges have not paged for this alert since the global tier's last step. */
         if (d == NULL || !d->r.paged || d->step_mono_ms <= i->step_mono_ms)
-            return 0; /* somebody else's alert, or the last word is ours */
+            return 0;
         if (!fires_since(m, d))
             until = min_i64(until, d->step_mono_ms + d->r.next_ms);
     }
     return until != TIME_NEVER ? until : 0;
 }
 
-/* What it covers is what the edge that took it had told. NULL: there is no room. */
+/* Adds an acknowledgement from an edge to the incident. It covers the alerts that this edge had
+ * reported when it accepted the acknowledgement. Returns NULL if the incident has no room for
+ * another acknowledgement. */
 static struct ack *take_ack(struct global *g, struct incident *i, const struct standby_done *d,
                             struct out *out)
 {
@@ -207,7 +221,8 @@ static struct ack *take_ack(struct global *g, struct incident *i, const struct s
     return a;
 }
 
-/* The same alerts of the site's other edges, too. False: that is no news. */
+/* Makes the standby acknowledgement cover member `m`, which may come from another edge of the site.
+ * Adds the acknowledgement to the incident first if necessary. Returns false if nothing changed. */
 static bool cover(struct global *g, struct incident *i, const struct member *m,
                   const struct standby_done *d, struct out *out)
 {
@@ -226,8 +241,10 @@ static bool cover(struct global *g, struct incident *i, const struct member *m,
     return true;
 }
 
-/* That was while this alert fired, not in an earlier incident of the same name. Of what we had
- * heard of by then we know it whatever has been done to our clock since. */
+/* Returns whether the alert is firing and had already begun at `wall_ms`. If not, an event at that
+ * time belongs to an earlier incident with the same standby ID. For an alert that this node had
+ * received by then, the monotonic clock decides, so later changes of the wall clock do not
+ * matter. */
 static bool fired_at(const struct global *g, const struct member *m, int64_t wall_ms)
 {
     int64_t ago_ms = node_now(g).wall_ms - wall_ms;
@@ -236,9 +253,12 @@ static bool fired_at(const struct global *g, const struct member *m, int64_t wal
     return member_holds_open(g, m) && (heard || m->s.first_seen_wall_ms <= wall_ms + CLOCKS_MS);
 }
 
-/* … before the ack of the site's edges? It names the alerts that it is for. Without that the edge
- * that took it says so by its own rows, and of the others' rows time decides. What this node has of
- * the acking edge says nothing of theirs: it may be an earlier firing of the same alert. */
+/* Returns whether the alert was firing when the incident was acknowledged on standby.
+ *
+ * Rows of the acknowledging edge are covered up to the sequence number in the acknowledgement. For
+ * other rows, the report's list of covered alerts decides. Without that list, rows of other edges
+ * are compared by time. They cannot be matched against the acknowledging edge's row, because this
+ * node's copy of that row may describe an earlier firing of the alert. */
 static bool fired_before_ack(const struct global *g, const struct member *m,
                              const struct standby_done *d)
 {
@@ -253,8 +273,9 @@ static bool fired_before_ack(const struct global *g, const struct member *m,
     return !own && fired_at(g, m, d->r.ack.at_wall_ms);
 }
 
-/* After a long cut an edge's last word may be of an earlier firing of the alert, which has ended.
- */
+/* Returns whether another edge of the site reports a newer firing of the same alert. After a long
+ * network partition, an edge's last report can describe an earlier firing that has since
+ * resolved. */
 static bool is_outdated(const struct global *g, const struct member *m)
 {
     const struct stream *s;
@@ -295,8 +316,9 @@ void standby_tell_notes(struct global *g, struct incident *i, const struct membe
     json_object_put(list);
 }
 
-/* Another node can open the next generation before this one has received the end of the alert. The
- * edge's acknowledgement then belongs to the previous generation, which already has it. */
+/* Returns whether the edge's acknowledgement may belong to the previous generation of the incident,
+ * which already has it. This happens when another global node opens the next generation before this
+ * node has received the row that resolves the alert. */
 static bool may_be_for_previous(const struct global *g, const struct incident *i,
                                 const struct member *m, const struct standby_done *d)
 {
@@ -357,7 +379,8 @@ bool standby_holds(struct global *g, struct incident *i, struct out *out)
 {
     int64_t until;
 
-    if (acknowledge(g, i, out)) /* the alerts came after the journal */
+    /* The acknowledgement was not applied earlier if the alerts arrived after the journal. */
+    if (acknowledge(g, i, out))
         return true;
     until = standby_until_mono(g, i);
     if (until <= node_now(g).mono_ms)
@@ -386,7 +409,7 @@ bool standby_may_have_paged(const struct global *g, const struct incident *i)
     return false;
 }
 
-/* ---- a site that is silent ---- */
+/* ---- unreachable sites ---- */
 
 #define OPEN_NAMED_MAX 5
 

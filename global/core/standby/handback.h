@@ -1,8 +1,10 @@
-/* Edges that escalate because they reach no global node (edge/core/standby/standby.h): what they
- * have to know of an incident beforehand, and what they did for it meanwhile.
+/* The global node's side of standby (edge/core/standby/standby.h). Before a network partition, this
+ * module gives the edges the data that they need to continue an incident's escalation. Afterwards,
+ * it applies their steps, acknowledgements and notes to the incidents here.
  *
- * A site's edges bring that back before they grant the duty (docs/formats/federation.md,
- * "Journal"). It is kept in memory only: to a node that starts anew they bring it again. */
+ * The edges upload their standby records in a journal before they grant paging duty (see POST
+ * /federation/v1/journal in docs/formats/federation.md). The records are kept in memory only,
+ * because the edges upload them again when a global node restarts. */
 #pragma once
 
 #include "common/base/json/json.h"
@@ -19,29 +21,35 @@ struct site;
 struct standby_done;
 struct stream;
 
-struct standby_done *standby_done_of(const struct member *m); /* NULL if there is none */
+/* Returns the standby report for the member's site, alertname and service, or NULL if there is
+ * none. */
+struct standby_done *standby_done_of(const struct member *m);
 
-/* What people noted at the edges joins the timeline; m: for what fired by then, NULL: whenever. */
+/* Adds the notes that users wrote at the edges to the incident's timeline, skipping duplicates. If
+ * `m` is not NULL, adds only the notes that were written while that alert was firing. */
 void standby_tell_notes(struct global *g, struct incident *i, const struct member *m,
                         const struct standby_done *d, struct out *out);
 
-/* The incidents that the site had open when it was heard last: its edges go on with them alone. ""
- * for none. */
+/* Returns the titles and states of the site's open incidents as a short list for display, or "" if
+ * there are none. While the site is unreachable, its edges escalate these incidents themselves. */
 struct str standby_open_at(const struct global *g, const struct site *site, struct arena *a);
 
-/* What people acknowledged at the site's edges, as a journal has brought it, holds here. */
+/* Applies the acknowledgements and notes that the edges reported in their journals to the open
+ * incidents. Does nothing if `site` has reported no standby records. */
 void standby_acknowledge(struct global *g, const struct site *site, struct out *out);
-/* When the edges' own next step would be due, if they have paged every alert of the incident that
- * is to be paged since its last step here; no step comes before. 0: it is not so, or the step must
- * not wait, because it is the first one for the owning team or a person has requested it. */
+/* Returns when the edges' next standby step would be due, which is the earliest time for the next
+ * step here. This applies only if the edges have paged for every unsuppressed alert of the incident
+ * since the global tier's last step. Otherwise returns 0. Also returns 0 if the step must not wait,
+ * because it is the first one for the owning team or a user has requested it. */
 int64_t standby_until_mono(const struct global *g, const struct incident *i);
-/* A step is due. True: not yet, as the edges have paged or acknowledged the incident meanwhile; it
- * comes back when it is. */
+/* Returns true if a step that is due must not be taken yet, because the incident was paged or
+ * acknowledged on standby. The incident is then rescheduled as needed. */
 bool standby_holds(struct global *g, struct incident *i, struct out *out);
-/* An edge has sent a page that may have arrived: nobody could tell before the duty came here. */
+/* Returns whether an edge has recently sent a page for the incident whose result was still unknown
+ * when paging duty was handed back. Such a page may have been delivered. */
 bool standby_may_have_paged(const struct global *g, const struct incident *i);
 
-/* What the stream's edge needs besides the incident's mirror to go on with it alone:
- * `"hint":"{…}"`. */
+/* Writes the `hint` member that accompanies an incident's mirror. It contains the extra data that
+ * the edge of stream `s` needs to continue the escalation on standby. */
 void incident_write_hint(const struct global *g, const struct stream *s, struct str incident,
                          struct json_writer *w);

@@ -1,4 +1,3 @@
-/* What a site's edges did while they reached no global node, as they bring it. */
 #include "global/core/standby/journal.h"
 
 #include "common/base/vec.h"
@@ -13,10 +12,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define DONE_MAX 20000          /* records of a site */
-#define NOTES_BYTES_MAX KIB(64) /* of a record */
-#define NEXT_MAX_MS MS_PER_H    /* so long a step at the edge holds up one here at most */
-#define COVERED_MAX 1000        /* alerts of a record; its edges name fewer */
+#define DONE_MAX 20000          /* Maximum number of reports per site. */
+#define NOTES_BYTES_MAX KIB(64) /* Maximum size of the notes in one report. */
+/* Longest time that a standby step can delay the global tier's next step. */
+#define NEXT_MAX_MS MS_PER_H
+#define COVERED_MAX 1000 /* Maximum number of covered alerts per report. Edges send fewer. */
 
 static int read_done(struct json_object *o, struct now now, struct standby_done *ret,
                      struct err *err)
@@ -25,14 +25,15 @@ static int read_done(struct json_object *o, struct now now, struct standby_done 
     if (standby_record_read(o, STANDBY_READER_GLOBAL, now, &ret->r, NULL, err) < 0)
         return -EINVAL;
     ret->r.next_ms = min_i64(ret->r.next_ms, NEXT_MAX_MS);
-    /* Both wall clocks may be wrong. */
+    /* Use monotonic times from here on, because the wall clock of either node may be wrong. */
     ret->taken_mono_ms = now.mono_ms;
     ret->step_mono_ms = now.mono_ms - clamp_i64(now.wall_ms - ret->r.step_wall_ms, 0, NEXT_MAX_MS);
     ret->ack_mono_ms = now.mono_ms - max_i64(now.wall_ms - ret->r.ack.at_wall_ms, 0);
     return 0;
 }
 
-/* Of two records of the same step, the one whose page was accepted is later. */
+/* Returns whether `a` has a later step than `b`. If both have the same step, the report whose page
+ * was accepted counts as later. */
 static bool is_later(const struct standby_done *a, const struct standby_done *b)
 {
     int order = standby_step_cmp(&a->r, a->step_mono_ms, &b->r, b->step_mono_ms);
@@ -40,7 +41,8 @@ static bool is_later(const struct standby_done *a, const struct standby_done *b)
     return order > 0 || (order == 0 && a->r.steps > 0 && a->r.paged && !b->r.paged);
 }
 
-/* One edge may know of a later step, and another one of a later acknowledgement. */
+/* Merges the step and the acknowledgement separately, because one edge may know of a later step and
+ * another edge of a later acknowledgement. */
 static void merge(struct standby_done *d, const struct standby_done *done)
 {
     if (is_later(done, d)) {
@@ -59,7 +61,8 @@ static void merge(struct standby_done *d, const struct standby_done *done)
     }
 }
 
-/* Of two lists the longer one has what the other has: edges share them. */
+/* Keeps the longer of the stored and the received list of notes. The edges replicate their notes to
+ * each other, so the longer list is assumed to include the shorter one. */
 static void keep_notes(struct standby_done *d, struct json_object *o)
 {
     struct json_object *list = standby_record_notes(o);
@@ -110,7 +113,8 @@ static void take(struct site *site, const struct standby_done *done, struct json
         keep_covered(d, o);
         return;
     }
-    if (HASH_COUNT(site->standby) >= DONE_MAX) /* too many: steps may be repeated */
+    /* At the limit, discard all reports of the site, even though steps may then be repeated. */
+    if (HASH_COUNT(site->standby) >= DONE_MAX)
         standby_forget(site);
     d = xmalloc(sizeof(*d));
     *d = *done;

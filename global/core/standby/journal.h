@@ -1,4 +1,6 @@
-/* The records of what a site's edges did on standby, as their journals report it. */
+/* Parses and keeps the standby records that a site's edges upload in their journals. Records with
+ * the same standby ID are merged into one report, which holds the latest step and the latest
+ * acknowledgement. The reports belong to the site (site->standby) and are kept in memory only. */
 #pragma once
 
 #include "common/base/map.h"
@@ -11,40 +13,46 @@ struct member;
 struct site;
 struct stream;
 
-/* A page that one of them sent. */
+/* A page that an edge sent on standby. */
 struct standby_told {
     struct standby_paged page;
     char edge[IDENTITY_NAME_MAX + 1];
-    bool told; /* it is in a timeline */
+    bool told; /* The page has been added to an incident's timeline. */
 };
 
-/* The last step that they took for what fires under one alertname and service. */
+/* The merged standby records of a site's edges for one alertname and service. */
 struct standby_done {
     struct standby_record r;
-    int64_t step_mono_ms;  /* by our clock */
-    int64_t taken_mono_ms; /* when a journal brought it */
-    int64_t ack_mono_ms;   /* r.ack.at_wall_ms on the local clock */
+    int64_t step_mono_ms;  /* Time of the last step, on the local clock. */
+    int64_t taken_mono_ms; /* When the journal with that step arrived. */
+    int64_t ack_mono_ms;   /* Time of the acknowledgement, on the local clock. */
     struct {
         uint64_t *v;
         size_t n, cap;
-    } covered;   /* alerts that the ack is for, by standby_name_of; none: it does not say */
-    char *notes; /* a JSON array of what people noted there; NULL: nothing */
+    } covered; /* Firing IDs of the acknowledged alerts. Empty if the edges did not list them. */
+    /* The notes that users wrote at the edges, as a JSON array, or NULL if there are none. */
+    char *notes;
     struct {
         struct standby_told *v;
         size_t n, cap;
     } pages;
-    struct member *member; /* standby_tell's own */
+    /* Temporary value for standby_tell. The matching alert, whose incident gets the pages. */
+    struct member *member;
     UT_hash_handle hh;
 };
 
-/* The `standby` of a journal; NULL: there is none. -EINVAL: nothing of it was taken. */
+/* Merges the `standby` array of a journal into the reports of the stream's site. `list` is NULL if
+ * the journal has no such array. Returns -EINVAL and merges nothing if any record is invalid. */
 MUST_CHECK int standby_take_journal(struct global *g, const struct stream *s,
                                     struct json_object *list, struct err *err);
-void standby_forget(struct site *site);                                          /* all of it */
-struct standby_done *standby_done_find(const struct site *site, const char *id); /* NULL */
+void standby_forget(struct site *site); /* Frees all standby reports of the site. */
+/* Returns the site's report for a standby ID, or NULL if there is none. */
+struct standby_done *standby_done_find(const struct site *site, const char *id);
 
-bool standby_done_covers(const struct standby_done *d, const struct member *m); /* by its name */
+/* Returns whether the report lists the member's firing ID as acknowledged. */
+bool standby_done_covers(const struct standby_done *d, const struct member *m);
 
-/* For the site's edges while they stand by: `"reopen_window_ms":…`, and `"site_key":…`, by which
- * they know each other's messages. */
+/* Writes the settings that the site's edges need on standby. These are `reopen_window_ms` and, if a
+ * shared secret is configured, the `site_key` with which the edges sign their messages to each
+ * other. */
 void standby_write_key(const struct global *g, const struct site *site, struct json_writer *w);

@@ -1,5 +1,3 @@
-/* The pages of a site's edges, as their journals bring them (standby_told.c tells them to people).
- */
 #include "global/core/standby/journal_pages.h"
 
 #include "common/base/vec.h"
@@ -10,10 +8,13 @@
 
 #include <stdio.h>
 
-#define PAGES_MAX 200 /* of a record: all edges of the site together */
+#define PAGES_MAX \
+    200 /* Maximum number of pages per report, from all edges of the site together. \
+         */
 #define ID_N 16
 #define SETTLE_MS \
-    (5 * MS_PER_S) /* the rows of what was paged come with the journal, in any order */
+    (5 * MS_PER_S) /* Delay before pages are added to a timeline. The rows of the paged alerts are \
+                      uploaded at about the same time as the journal and may arrive after it. */
 
 static bool has(const struct standby_done *d, const char *id)
 {

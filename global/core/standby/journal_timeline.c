@@ -1,8 +1,3 @@
-/* Whom a site's edges paged while they reached no global node: it joins the incident's timeline, so
- * that people find what they were paged for, by the id in the page, too. An alert that was over
- * before the site came back has no incident here: then one is made, and resolved.
- *
- * The rows of what happened come with the journal, in any order: a moment later all are there. */
 #include "global/core/standby/journal_timeline.h"
 
 #include "common/base/vec.h"
@@ -17,7 +12,7 @@
 #include "global/core/standby/journal.h"
 
 struct standby_timeline {
-    int64_t tell_mono_ms; /* no site has an earlier tell_mono_ms */
+    int64_t tell_mono_ms; /* No site's pages are due before this time. */
 };
 
 struct standby_timeline *standby_timeline_new(void)
@@ -30,8 +25,8 @@ void standby_timeline_free(struct global *g)
     free(node_standby_timeline(g));
 }
 
-/* After a restart the edges bring once more what is there already, perhaps in the incident before.
- */
+/* The previous generation is checked too, because the edges upload their records again after a
+ * restart, and the entry may have been added before the current generation opened. */
 bool standby_is_told(const struct global *g, const struct incident *i, struct str id)
 {
     char before[INCIDENT_ID_N + 1];
@@ -57,7 +52,8 @@ static void call(struct incident *i, const char *id)
     *VEC_PUSH(&i->known_as) = xstrdup(id);
 }
 
-/* An incident that was paged or acknowledged on standby began before this node learned of it. */
+/* Moves the incident's opening time back if a standby page or acknowledgement precedes it. Such an
+ * incident began before this node learned of it. */
 static void backdate(struct global *g, struct incident *i, int64_t event_wall_ms)
 {
     const struct member *m;
@@ -92,7 +88,8 @@ static void tell(struct global *g, struct incident *i, struct standby_told *p, s
     incident_changed(g, i);
 }
 
-/* The newest incident of such an alert. */
+/* Returns whether `m` is a better match for a standby report than `than`. A member that has an
+ * incident is preferred, and then the member that began firing last. */
 static bool is_better(const struct member *m, const struct member *than)
 {
     if (than == NULL || (m->incident != NULL) != (than->incident != NULL))
@@ -114,8 +111,9 @@ void standby_tell_ack(struct global *g, struct incident *i, const struct standby
                                               .key = str_from(d->r.ack.id)});
 }
 
-/* What is open takes notes and acks by what fires (standby.c). This is over: they are for people
- * who ask what happened. */
+/* Adds the notes and the acknowledgement of a standby report to a resolved incident's timeline, as
+ * history only. Open incidents get them in handback.c, which matches them against the firing
+ * alerts. */
 static void tell_acts(struct global *g, struct incident *i, const struct standby_done *d,
                       struct out *out)
 {

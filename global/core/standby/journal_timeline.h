@@ -1,4 +1,10 @@
-/* Adds the pages, notes and acknowledgements of edges on standby to the timelines of incidents. */
+/* Adds the pages, notes and acknowledgements of edges on standby to the timelines of incidents, so
+ * that users can look up what they were paged for, also by the incident ID shown in the page. If an
+ * alert resolved before the site reconnected, it has no incident here, so a resolved incident is
+ * created for it.
+ *
+ * Pages are added after a short delay, because the rows of their alerts may arrive after the
+ * journal. */
 #pragma once
 
 #include "common/base/str.h"
@@ -13,13 +19,15 @@ struct standby_timeline;
 struct standby_timeline *standby_timeline_new(void);
 void standby_timeline_free(struct global *g);
 
-/* Those that are due go into the timelines. Returns the next wake-up (mono). */
+/* Adds the reported pages of each site whose delay has passed to the timelines. Returns the
+ * monotonic time at which to call it again. */
 int64_t standby_tell(struct global *g, struct out *out);
-/* Has standby_tell process the site's pages at this time. */
+/* Schedules the site's reported pages to be added to the timelines at the given time. */
 void standby_tell_at(struct global *g, struct site *site, int64_t at_mono_ms);
 
-/* The ack that an edge has taken, for the timeline. */
+/* Adds the acknowledgement in a standby report to the incident's timeline. */
 void standby_tell_ack(struct global *g, struct incident *i, const struct standby_done *d,
                       struct out *out);
-/* Is it in the timeline of the incident, or of the one before? */
+/* Returns whether the entry `id` is in the timeline of the incident or of its previous
+ * generation. */
 bool standby_is_told(const struct global *g, const struct incident *i, struct str id);
