@@ -7,9 +7,9 @@
 #include "edge/core/standby/record.h"
 #include "edge/core/standby/standby_internal.h"
 
-bool standby_covers(struct standby_incident *i, const struct alert *a, int64_t since_mono_ms)
+bool standby_ack_covers(struct standby_incident *i, const struct alert *a, int64_t since_mono_ms)
 {
-    return !i->ack_timed_out && (standby_names_have(&i->covered, a, since_mono_ms) ||
+    return !i->ack_timed_out && (standby_alert_set_has(&i->covered, a, since_mono_ms) ||
                                  since_mono_ms <= i->covered_mono_ms);
 }
 
@@ -26,26 +26,26 @@ bool standby_is_restarting(const struct standby_incident *i)
     return i->ack_timed_out && i->step_mono_ms < standby_ack_ends_mono(i) - STANDBY_TOGETHER_MS;
 }
 
-void standby_cover_all(const struct edge *e, struct standby_incident *i, struct now now)
+void standby_ack_cover_all(const struct edge *e, struct standby_incident *i, struct now now)
 {
     i->r.covered_wall_ms = now.wall_ms;
     i->covered_mono_ms = now.mono_ms;
-    i->since_mono_ms = i->again_mono_ms = 0;
+    i->due_since_mono_ms = i->reopened_mono_ms = 0;
     i->covered.n = 0;
     VEC_EACH (&i->firing, uint64_t, fp) {
         const struct alert *a = alerts_find(edge_alerts(e), *fp);
 
         if (a != NULL)
-            (void)standby_names_add(&i->covered, a, now);
+            (void)standby_alert_set_add(&i->covered, a, now);
     }
 }
 
-void standby_uncover(struct standby_incident *i)
+void standby_ack_clear(struct standby_incident *i)
 {
     i->r.ack = (struct standby_ack){0};
     i->r.covered_wall_ms = 0;
     i->ack_timed_out = false;
     i->ack_mono_ms = i->covered_mono_ms = STANDBY_LONG_AGO;
-    i->again_mono_ms = 0;
+    i->reopened_mono_ms = 0;
     i->covered.n = 0;
 }

@@ -16,11 +16,11 @@ struct standby_incident;
 
 /* Returns whether the incident's acknowledgement covers the alert. since_mono_ms is when this edge
  * first saw the alert firing. */
-bool standby_covers(struct standby_incident *i, const struct alert *a, int64_t since_mono_ms);
+bool standby_ack_covers(struct standby_incident *i, const struct alert *a, int64_t since_mono_ms);
 /* Marks all of the incident's firing alerts as acknowledged. */
-void standby_cover_all(const struct edge *e, struct standby_incident *i, struct now now);
+void standby_ack_cover_all(const struct edge *e, struct standby_incident *i, struct now now);
 /* Removes the incident's acknowledgement, so that no alert is covered. */
-void standby_uncover(struct standby_incident *i);
+void standby_ack_clear(struct standby_incident *i);
 /* Returns when the incident's acknowledgement times out, or TIME_NEVER. The timeout does not modify
  * the record. Each edge computes it instead, so that a peer's copy of the record cannot make the
  * acknowledgement active again. */

@@ -10,7 +10,7 @@
 
 /* Returns the user that standby.steps names as the only reader of the receiver, or "" if it names
  * no user. */
-static struct str reader(const struct standby_config *c, const struct receiver *r)
+static struct str receiver_user(const struct standby_config *c, const struct receiver *r)
 {
     for (size_t i = 0; i < c->steps_n; i++) {
         const struct standby_step *step = &c->steps[i];
@@ -23,14 +23,14 @@ static struct str reader(const struct standby_config *c, const struct receiver *
     return STR_EMPTY;
 }
 
-struct str standby_link(const struct edge *e, const struct edge_config *c,
-                        const struct receiver *to, struct str incident, struct now now,
-                        struct arena *a)
+struct str standby_link_url(const struct edge *e, const struct edge_config *c,
+                            const struct receiver *to, struct str incident, struct now now,
+                            struct arena *a)
 {
     const struct federation_config *f = c->federation;
     struct str base = f->web_url.n > 0 ? f->web_url : edge_options(e)->external_url;
-    struct str key =
-        act_link_key(a, str_from(edge_standby(e)->key), incident, reader(&f->standby, to), now);
+    struct str key = act_link_key(a, str_from(edge_standby(e)->key), incident,
+                                  receiver_user(&f->standby, to), now);
 
     if (key.n == 0)
         return arena_fmt(a, STR_FMT "/#/incidents/" STR_FMT, STR_ARG(base), STR_ARG(incident));
@@ -38,60 +38,62 @@ struct str standby_link(const struct edge *e, const struct edge_config *c,
                      STR_ARG(base), STR_ARG(incident), STR_ARG(key));
 }
 
-struct str standby_comment(const struct standby *s, struct str comment, size_t max, struct out *out)
+struct str standby_link_comment(const struct standby *s, struct str comment, size_t max,
+                                struct out *out)
 {
-    struct str said = act_link_comment(out_arena(out), comment);
+    struct str annotated = act_link_comment(out_arena(out), comment);
 
-    return s->by_link && said.n <= max ? said : comment;
+    return s->by_link && annotated.n <= max ? annotated : comment;
 }
 
 /* Returns the open incident that a link refers to, or NULL. Both the standby ID and the global ID
  * match, because the incident may have been given a global ID after the link was sent. */
-static const struct standby_incident *find(const struct standby *s, struct str id)
+static const struct standby_incident *find_linked_incident(const struct standby *s, struct str id)
 {
     const struct standby_incident *i;
 
     TAILQ_FOREACH (i, &s->incidents, link) {
-        if (i->over_mono_ms == 0 && (str_eq_c(id, i->r.id) || str_eq_c(id, i->known_as)))
+        if (i->resolved_mono_ms == 0 && (str_eq_c(id, i->r.id) || str_eq_c(id, i->global_id)))
             return i;
     }
     return NULL;
 }
 
-static void refuse(struct standby *s, const struct engine_request *r, int status, const char *why,
+static void reject(struct standby *s, const struct engine_request *r, int status, const char *why,
                    struct out *out)
 {
-    s->count.links_refused += status == 403 || status == 429;
+    s->count.links_rejected += status == 403 || status == 429;
     out_reply_error(out, r->id, status, "%s", why);
 }
 
-static void act(struct edge *e, struct standby *s, const struct engine_request *r, struct str path,
-                struct now now, struct out *out)
+static void handle_incident_request(struct edge *e, struct standby *s,
+                                    const struct engine_request *r, struct str path, struct now now,
+                                    struct out *out)
 {
     struct str rest = str_sub(path, sizeof(INCIDENTS) - 1, path.n), user = STR_EMPTY;
     struct str id = str_sub(rest, 0, str_find_char(rest, '/'));
     struct str key = str_sub(r->query, sizeof(ACT_LINK_QUERY) - 1, r->query.n);
     struct engine_request by_link = *r;
     const struct standby_incident *i;
-    enum act_link is;
+    enum act_link status;
 
     if (link_tries_wait_ms(&s->link_tries, r->from, key, now) > 0) {
-        refuse(s, r, 429, ACT_LINK_SAYS_WAIT, out);
+        reject(s, r, 429, ACT_LINK_SAYS_WAIT, out);
         return;
     }
-    is = act_link_check(out_arena(out), str_from(s->key), id, key, now, &user);
-    link_tries_note(&s->link_tries, r->from, key, is != ACT_LINK_WRONG, now);
-    i = is == ACT_LINK_HOLDS ? find(s, id) : NULL;
-    if (!str_starts(r->query, STR(ACT_LINK_QUERY)) || is == ACT_LINK_WRONG) {
-        refuse(s, r, 403, ACT_LINK_SAYS_WRONG, out);
-    } else if (is == ACT_LINK_OVER) {
-        refuse(s, r, 403, ACT_LINK_SAYS_OVER, out);
+    status = act_link_check(out_arena(out), str_from(s->key), id, key, now, &user);
+    link_tries_note(&s->link_tries, r->from, key, status != ACT_LINK_WRONG, now);
+    i = status == ACT_LINK_HOLDS ? find_linked_incident(s, id) : NULL;
+    if (!str_starts(r->query, STR(ACT_LINK_QUERY)) || status == ACT_LINK_WRONG) {
+        reject(s, r, 403, ACT_LINK_SAYS_WRONG, out);
+    } else if (status == ACT_LINK_OVER) {
+        reject(s, r, 403, ACT_LINK_SAYS_OVER, out);
     } else if (i == NULL) {
-        refuse(s, r, 404, "nothing of this fires here any more", out);
+        reject(s, r, 404, "nothing of this fires here any more", out);
     } else {
         by_link.who = (struct principal){.kind = PRINCIPAL_USER, .user = user};
         by_link.path = arena_fmt(out_arena(out), INCIDENTS "%s" STR_FMT,
-                                 i->known_as[0] != '\0' ? i->known_as : i->r.id,
+                                 i->global_id[0] != '\0' ? i->global_id : i->r.id,
                                  STR_ARG(str_sub(rest, id.n, rest.n)));
         s->by_link = true;
         (void)standby_request(e, s, &by_link, now, out);
@@ -110,7 +112,7 @@ bool standby_link_request(struct edge *e, const struct engine_request *r, struct
     if (page != NULL && str_eq_c(r->method, "GET"))
         web_asset_reply(page, r, out);
     else if (act_link_path(path, STR(INCIDENTS)))
-        act(e, edge_standby(e), r, path, now, out);
+        handle_incident_request(e, edge_standby(e), r, path, now, out);
     else
         return false;
     return true;

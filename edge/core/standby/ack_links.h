@@ -18,14 +18,14 @@ struct standby;
 
 /* Returns the URL of the incident for a page to receiver `to`. The URL includes a key if the
  * receiver belongs to a single user and the edge has a site key. */
-struct str standby_link(const struct edge *e, const struct edge_config *c,
-                        const struct receiver *to, struct str incident, struct now now,
-                        struct arena *a);
+struct str standby_link_url(const struct edge *e, const struct edge_config *c,
+                            const struct receiver *to, struct str incident, struct now now,
+                            struct arena *a);
 /* Handles a request that comes from a link in a page. Returns false if the path is not a link
  * path. */
 bool standby_link_request(struct edge *e, const struct engine_request *r, struct now now,
                           struct out *out);
 /* Returns the comment to store with an acknowledgement or note. If the request came through a link,
  * the comment mentions that, unless it would then exceed `max` bytes. */
-struct str standby_comment(const struct standby *s, struct str comment, size_t max,
-                           struct out *out);
+struct str standby_link_comment(const struct standby *s, struct str comment, size_t max,
+                                struct out *out);

@@ -6,99 +6,102 @@
 #include "edge/core/standby/standby_internal.h"
 
 /* Maximum number of alerts per set. Further alerts may be paged as if they were new. */
-#define NAMES_MAX 200
+#define ALERT_SET_MAX 200
 
-static uint64_t name_of(const struct alert *a)
+static uint64_t firing_id_of(const struct alert *a)
 {
     return standby_name_of(a->fp, a->starts_wall_ms);
 }
 
-static struct standby_name *find(const struct standby_names *l, uint64_t name, bool alert)
+static struct standby_alert_entry *find(const struct standby_alert_set *l, uint64_t id,
+                                        bool any_firing)
 {
-    VEC_EACH (l, struct standby_name, n) {
-        if (n->name == name && n->alert == alert)
+    VEC_EACH (l, struct standby_alert_entry, n) {
+        if (n->id == id && n->any_firing == any_firing)
             return n;
     }
     return NULL;
 }
 
-static bool add(struct standby_names *l, uint64_t name, bool alert, int64_t heard_mono_ms)
+static bool add(struct standby_alert_set *l, uint64_t id, bool any_firing, int64_t added_mono_ms)
 {
     size_t same = 0;
 
-    VEC_EACH (l, struct standby_name, n)
-        same += n->alert == alert;
-    if (same >= NAMES_MAX || find(l, name, alert) != NULL)
+    VEC_EACH (l, struct standby_alert_entry, n)
+        same += n->any_firing == any_firing;
+    if (same >= ALERT_SET_MAX || find(l, id, any_firing) != NULL)
         return false;
-    *VEC_PUSH(l) = (struct standby_name){.name = name,
-                                         .alert = alert,
-                                         .heard_mono_ms = heard_mono_ms,
-                                         .since_mono_ms = STANDBY_LONG_AGO};
+    *VEC_PUSH(l) = (struct standby_alert_entry){.id = id,
+                                                .any_firing = any_firing,
+                                                .added_mono_ms = added_mono_ms,
+                                                .since_mono_ms = STANDBY_LONG_AGO};
     return true;
 }
 
-bool standby_names_add(struct standby_names *l, const struct alert *a, struct now now)
+bool standby_alert_set_add(struct standby_alert_set *l, const struct alert *a, struct now now)
 {
     (void)add(l, a->fp, true, now.mono_ms);
-    return add(l, name_of(a), false, now.mono_ms);
+    return add(l, firing_id_of(a), false, now.mono_ms);
 }
 
 /* A sender may reuse the start time when an alert fires again, which gives the same firing ID. Each
  * entry is therefore bound to the first firing that matches it, and does not match later ones. */
-bool standby_names_have(struct standby_names *l, const struct alert *a, int64_t since_mono_ms)
+bool standby_alert_set_has(struct standby_alert_set *l, const struct alert *a,
+                           int64_t since_mono_ms)
 {
-    struct standby_name *n = l->n > 0 ? find(l, name_of(a), false) : NULL;
+    struct standby_alert_entry *n = l->n > 0 ? find(l, firing_id_of(a), false) : NULL;
 
     if (n == NULL)
         return false;
     if (n->since_mono_ms == STANDBY_LONG_AGO &&
-        since_mono_ms <= n->heard_mono_ms + STANDBY_REPEATED_MS)
+        since_mono_ms <= n->added_mono_ms + STANDBY_ALERT_RESEND_MS)
         n->since_mono_ms = since_mono_ms;
     if (n->since_mono_ms != since_mono_ms)
         return false;
-    (void)add(l, a->fp, true, n->heard_mono_ms);
+    (void)add(l, a->fp, true, n->added_mono_ms);
     return true;
 }
 
-bool standby_names_have_again(const struct standby_names *l, const struct alert *a)
+bool standby_alert_set_has_any_firing(const struct standby_alert_set *l, const struct alert *a)
 {
     return find(l, a->fp, true) != NULL;
 }
 
-void standby_names_forget_again(struct standby_names *l)
+void standby_alert_set_drop_any_firing(struct standby_alert_set *l)
 {
     size_t n = 0;
 
-    VEC_EACH (l, struct standby_name, it) {
-        if (!it->alert)
+    VEC_EACH (l, struct standby_alert_entry, it) {
+        if (!it->any_firing)
             l->v[n++] = *it;
     }
     l->n = n;
 }
 
-void standby_names_write(struct json_writer *w, const char *key, const struct standby_names *l)
+void standby_alert_set_write(struct json_writer *w, const char *key,
+                             const struct standby_alert_set *l)
 {
     json_key_array(w, key);
-    VEC_EACH (l, struct standby_name, n) {
-        if (!n->alert)
-            json_add_hex(w, n->name);
+    VEC_EACH (l, struct standby_alert_entry, n) {
+        if (!n->any_firing)
+            json_add_hex(w, n->id);
     }
     json_close_array(w);
 }
 
-bool standby_names_take(struct standby_names *l, struct json_object *o, const char *key,
-                        struct now now)
+bool standby_alert_set_merge(struct standby_alert_set *l, struct json_object *o, const char *key,
+                             struct now now)
 {
     struct json_object *list = NULL;
-    bool news = false;
+    bool changed = false;
 
     if (json_get_array(o, key, &list, NULL) < 0)
         return false;
     JSON_EACH (list, it) {
-        uint64_t name;
+        uint64_t id;
 
-        if (json_object_is_type(it.o, json_type_string) && str_to_hex_u64(json_str(it.o), &name))
-            news |= add(l, name, false, now.mono_ms);
+        if (json_object_is_type(it.o, json_type_string) && str_to_hex_u64(json_str(it.o), &id))
+            changed |= add(l, id, false, now.mono_ms);
     }
-    return news;
+    return changed;
 }

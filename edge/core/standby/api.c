@@ -29,14 +29,14 @@
 
 /* Returns the open incident whose ID starts with `id`, or NULL if there is no match, the prefix is
  * ambiguous, or it is shorter than PREFIX_MIN. */
-static struct standby_incident *find(const struct standby *s, struct str id)
+static struct standby_incident *find_by_prefix(const struct standby *s, struct str id)
 {
     struct standby_incident *i, *found = NULL;
 
     if (id.n < PREFIX_MIN)
         return NULL;
     TAILQ_FOREACH (i, &s->incidents, link) {
-        if (i->over_mono_ms != 0 || !str_starts(str_from(standby_called(i)), id))
+        if (i->resolved_mono_ms != 0 || !str_starts(str_from(standby_display_id(i)), id))
             continue;
         if (found != NULL)
             return NULL;
@@ -49,11 +49,11 @@ static struct standby_incident *find(const struct standby *s, struct str id)
 
 /* Returns when standby will begin unless a global node responds first, or TIME_NEVER if that cannot
  * be predicted. */
-static int64_t begins_mono(const struct edge *e, const struct standby *s, struct now now)
+static int64_t expected_start_mono(const struct edge *e, const struct standby *s, struct now now)
 {
     int64_t begins_ms = standby_begins_mono(e, s);
 
-    return s->answered || edge_config(e)->federation->standby.steps_n == 0 ||
+    return s->global_responds || edge_config(e)->federation->standby.steps_n == 0 ||
                    begins_ms <= now.mono_ms
                ? TIME_NEVER
                : begins_ms;
@@ -62,11 +62,11 @@ static int64_t begins_mono(const struct edge *e, const struct standby *s, struct
 static struct str idle_reason(const struct edge *e, const struct standby *s, struct now now,
                               struct arena *a)
 {
-    int64_t begins_ms = begins_mono(e, s, now);
+    int64_t begins_ms = expected_start_mono(e, s, now);
 
     if (edge_config(e)->federation->standby.steps_n == 0)
         return STR("this edge escalates nothing: it has no standby.steps");
-    if (s->answered)
+    if (s->global_responds)
         return STR("this site is paged by a global node: ask that one");
     if (begins_ms == TIME_NEVER)
         return STR("no global node answers; this edge escalates once it has looked for the others");
@@ -79,7 +79,7 @@ static struct str idle_reason(const struct edge *e, const struct standby *s, str
 static void write_idle(const struct edge *e, const struct standby *s, struct now now,
                        struct arena *a, struct json_writer *w)
 {
-    int64_t begins_ms = begins_mono(e, s, now);
+    int64_t begins_ms = expected_start_mono(e, s, now);
 
     if (s->on)
         return;
@@ -91,10 +91,10 @@ static void write_idle(const struct edge *e, const struct standby *s, struct now
 /* Responds to a request for an unknown incident, normally with 404. If standby is about to begin,
  * responds with 503 and Retry-After, because a user who was paged by a global node that has become
  * unreachable may find the incident here soon. */
-static void reply_none(const struct edge *e, const struct standby *s,
-                       const struct engine_request *r, struct now now, struct out *out)
+static void reply_not_found(const struct edge *e, const struct standby *s,
+                            const struct engine_request *r, struct now now, struct out *out)
 {
-    int64_t begins_ms = s->on ? TIME_NEVER : begins_mono(e, s, now);
+    int64_t begins_ms = s->on ? TIME_NEVER : expected_start_mono(e, s, now);
     struct arena *a = out_arena(out);
     struct engine_reply reply = {
         .request_id = r->id, .status = 503, .content_type = "application/json"};
@@ -152,7 +152,7 @@ static void write_suppressed(struct edge *e, const struct standby_incident *i, s
     struct arena *a CLEARED_ARENA = arena_new(0);
     struct str cause;
 
-    if (first == NULL || i->unsuppressed > 0 || i->covers)
+    if (first == NULL || i->unsuppressed > 0 || i->has_covered_alert)
         return;
     cause = edge_suppress_cause(e, first, STR_EMPTY, now, a);
     if (cause.n > 0)
@@ -174,7 +174,7 @@ static void write_incident(struct edge *e, const struct standby_incident *i, str
             opened_wall_ms = min_i64(opened_wall_ms, a->starts_wall_ms);
     }
     json_open_object(w);
-    JSON_PUT(w, KV("id", standby_called(i)), KV("state", state_of(i)), KV("title", i->title),
+    JSON_PUT(w, KV("id", standby_display_id(i)), KV("state", state_of(i)), KV("title", i->title),
              KV("severity", STR("critical")), KV("team", team_of(e, i)),
              KV("generation", i->r.generation));
     json_key_array(w, "affected_sites");
@@ -211,8 +211,8 @@ static bool passes_filters(const struct edge *e, const struct standby_incident *
            (site.n == 0 || str_eq(site, edge_config(e)->federation->site));
 }
 
-static void list(struct edge *e, const struct standby *s, const struct engine_request *r,
-                 struct now now, struct out *out)
+static void list_incidents(struct edge *e, const struct standby *s, const struct engine_request *r,
+                           struct now now, struct out *out)
 {
     struct http_params q = http_query_parse(r->query, out_arena(out));
     const struct standby_incident *i;
@@ -224,7 +224,7 @@ static void list(struct edge *e, const struct standby *s, const struct engine_re
     JSON_PUT(&w, KV("v", 1), kv_bool("standby", s->on));
     json_key_array(&w, "incidents");
     TAILQ_FOREACH (i, &s->incidents, link) {
-        if (!s->on || i->over_mono_ms != 0 || !passes_filters(e, i, &q))
+        if (!s->on || i->resolved_mono_ms != 0 || !passes_filters(e, i, &q))
             continue;
         write_incident(e, i, now, &w);
         matching++;
@@ -322,8 +322,8 @@ static void write_timeline(struct json_writer *w, const struct standby_incident 
     VEC_CLEAR(&t);
 }
 
-static void show(struct edge *e, const struct standby *s, const struct standby_incident *i,
-                 const struct engine_request *r, struct now now, struct out *out)
+static void show_incident(struct edge *e, const struct standby *s, const struct standby_incident *i,
+                          const struct engine_request *r, struct now now, struct out *out)
 {
     struct json_writer w;
     struct buf b;
@@ -360,18 +360,18 @@ static bool read_comment(const struct engine_request *r, size_t min, size_t max,
     return ok;
 }
 
-static void take_note(struct edge *e, struct standby *s, struct standby_incident *i,
-                      struct str user, struct str text, struct now now, struct out *out)
+static void apply_note(struct edge *e, struct standby *s, struct standby_incident *i,
+                       struct str user, struct str text, struct now now, struct out *out)
 {
-    if (!standby_is_kept(i))
+    if (!standby_has_record(i))
         (void)snprintf(i->r.by, sizeof(i->r.by), STR_FMT, STR_ARG(edge_options(e)->node));
     standby_add_note(s, i, user, text, now);
     s->count.notes++;
-    standby_changed(s, i, out);
+    standby_incident_changed(s, i, out);
 }
 
-static void take_ack(struct edge *e, struct standby *s, struct standby_incident *i, struct str user,
-                     struct str comment, struct now now, struct out *out)
+static void apply_ack(struct edge *e, struct standby *s, struct standby_incident *i,
+                      struct str user, struct str comment, struct now now, struct out *out)
 {
     const struct spool *spool = uplink_spool(edge_uplink(e));
     struct standby_record *r = &i->r;
@@ -384,12 +384,12 @@ static void take_ack(struct edge *e, struct standby *s, struct standby_incident 
     if (r->steps == 0)
         (void)snprintf(r->by, sizeof(r->by), STR_FMT, STR_ARG(edge_options(e)->node));
     r->ack.at_wall_ms = now.wall_ms;
-    r->ack.timeout_ms = standby_known_ack_timeout_ms(s->known, r->id);
+    r->ack.timeout_ms = standby_global_ack_timeout_ms(s->global_state, r->id);
     if (r->ack.timeout_ms < 0)
         r->ack.timeout_ms = edge_config(e)->federation->standby.ack_timeout_ms;
     i->ack_mono_ms = now.mono_ms;
     i->ack_timed_out = false;
-    standby_cover_all(e, i, now);
+    standby_ack_cover_all(e, i, now);
     r->ack.epoch = spool_epoch(spool);
     r->ack.seq = spool_high(spool);
     s->count.acks++;
@@ -398,15 +398,15 @@ static void take_ack(struct edge *e, struct standby *s, struct standby_incident 
     s->reviewed_high = 0;
     s->review_mono_ms = now.mono_ms;
     standby_drop_pages(e, s, i, out);
-    standby_changed(s, i, out);
-    OUT_LOG(out, LOG_INFO, "standby", "acknowledged", KV("incident", standby_called(i)),
+    standby_incident_changed(s, i, out);
+    OUT_LOG(out, LOG_INFO, "standby", "acknowledged", KV("incident", standby_display_id(i)),
             KV("user", user));
 }
 
 /* Returns whether the request may change an incident, and responds with 403 if not. The user must
  * be authenticated by the edge. Cross-origin requests are checked so that another website cannot
  * act on behalf of a logged-in user. */
-static bool may_act(const struct edge *e, const struct engine_request *r, struct out *out)
+static bool authorize_action(const struct edge *e, const struct engine_request *r, struct out *out)
 {
     if (cors_refuses(r->method, r->origin, r->host, edge_options(e)->external_url,
                      edge_options(e)->cors_allow_writes || r->origin_allowed)) {
@@ -422,12 +422,12 @@ static bool may_act(const struct edge *e, const struct engine_request *r, struct
 
 static const struct verb {
     const char *name;
-    void (*take)(struct edge *e, struct standby *s, struct standby_incident *i, struct str user,
-                 struct str comment, struct now now, struct out *out);
+    void (*apply)(struct edge *e, struct standby *s, struct standby_incident *i, struct str user,
+                  struct str comment, struct now now, struct out *out);
     size_t min, max; /* Allowed length of the comment, in bytes. */
 } verbs[] = {
-    {"/ack", take_ack, 0, STANDBY_COMMENT_MAX},
-    {"/note", take_note, 1, sizeof(((struct standby_note *)0)->text) - 1},
+    {"/ack", apply_ack, 0, STANDBY_COMMENT_MAX},
+    {"/note", apply_note, 1, sizeof(((struct standby_note *)0)->text) - 1},
 };
 
 static const struct verb *find_verb(const struct engine_request *r, struct str name)
@@ -439,15 +439,15 @@ static const struct verb *find_verb(const struct engine_request *r, struct str n
     return NULL;
 }
 
-static void act(struct edge *e, struct standby *s, struct standby_incident *i,
-                const struct verb *verb, const struct engine_request *r, struct now now,
-                struct out *out)
+static void handle_action(struct edge *e, struct standby *s, struct standby_incident *i,
+                          const struct verb *verb, const struct engine_request *r, struct now now,
+                          struct out *out)
 {
     struct str comment;
     /* False if the edge has peers but no site key, so the peers will not trust the change. */
-    bool everywhere;
+    bool effective;
 
-    if (!may_act(e, r, out) || !read_comment(r, verb->min, verb->max, &comment, out))
+    if (!authorize_action(e, r, out) || !read_comment(r, verb->min, verb->max, &comment, out))
         return;
     if (!s->on) {
         out_reply_error(out, r->id, 409, "this site is paged by a global node: ask that one");
@@ -457,13 +457,13 @@ static void act(struct edge *e, struct standby *s, struct standby_incident *i,
         out_reply_error(out, r->id, 503, "not_stored");
         return;
     }
-    verb->take(e, s, i, r->who.user, standby_comment(s, comment, verb->max, out), now, out);
-    everywhere = s->key[0] != '\0' || edge_cluster_ours(e) <= 1;
+    verb->apply(e, s, i, r->who.user, standby_link_comment(s, comment, verb->max, out), now, out);
+    effective = s->key[0] != '\0' || edge_cluster_ours(e) <= 1;
     deferred_reply(edge_deferred_replies(e), out, i->txn,
                    &(struct engine_reply){.request_id = r->id,
-                                          .status = everywhere ? 200 : 202,
+                                          .status = effective ? 200 : 202,
                                           .content_type = "application/json",
-                                          .body = everywhere
+                                          .body = effective
                                                       ? STR("{\"v\":1,\"effective\":true}")
                                                       : STR("{\"v\":1,\"effective\":false}")});
 }
@@ -473,30 +473,30 @@ bool standby_request(struct edge *e, struct standby *s, const struct engine_requ
 {
     struct str rest = str_sub(r->path, sizeof(PATH) - 1, r->path.n), verb;
     bool get = str_eq_c(r->method, "GET");
-    const struct verb *act_on;
+    const struct verb *action;
     struct standby_incident *i;
     size_t slash;
 
     if (!str_starts(r->path, STR(PATH)) || (rest.n > 0 && rest.p[0] != '/'))
         return false;
     if (rest.n == 0 && get) {
-        list(e, s, r, now, out);
+        list_incidents(e, s, r, now, out);
         return true;
     }
     rest = str_sub(rest, 1, rest.n);
     slash = str_find_char(rest, '/');
     verb = str_sub(rest, slash, rest.n);
-    i = find(s, str_sub(rest, 0, slash));
-    act_on = find_verb(r, verb);
-    if (verb.n == 0 ? !get : act_on == NULL)
+    i = find_by_prefix(s, str_sub(rest, 0, slash));
+    action = find_verb(r, verb);
+    if (verb.n == 0 ? !get : action == NULL)
         out_reply_error(out, r->id, 405,
                         "an edge takes acknowledgements and notes, by the incident's id: all else "
                         "needs a global node");
     else if (i == NULL)
-        reply_none(e, s, r, now, out);
+        reply_not_found(e, s, r, now, out);
     else if (get)
-        show(e, s, i, r, now, out);
+        show_incident(e, s, i, r, now, out);
     else
-        act(e, s, i, act_on, r, now, out);
+        handle_action(e, s, i, action, r, now, out);
     return true;
 }

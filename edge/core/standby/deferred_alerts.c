@@ -7,67 +7,69 @@
 
 #include <stdlib.h>
 
-#define TELL_TIMES 2
-#define TELL_MAX 500 /* Maximum number of incidents per message. */
+#define SEND_TIMES 2
+#define DEFERRALS_PER_MESSAGE_MAX 500 /* Maximum number of incidents per message. */
 
 static bool set_until(struct standby_incident *i, int64_t until_mono_ms)
 {
-    if (llabs(until_mono_ms - i->held_until_mono_ms) <= STANDBY_TOGETHER_MS)
+    if (llabs(until_mono_ms - i->deferred_until_mono_ms) <= STANDBY_TOGETHER_MS)
         return false;
-    i->held_until_mono_ms = until_mono_ms;
+    i->deferred_until_mono_ms = until_mono_ms;
     return true;
 }
 
-void standby_hold(struct standby *s, struct standby_incident *i, const struct alert *a,
-                  int64_t due_mono_ms, struct now now)
+void standby_defer(struct standby *s, struct standby_incident *i, const struct alert *a,
+                   int64_t due_mono_ms, struct now now)
 {
-    bool news;
+    bool changed;
 
     if (due_mono_ms <= now.mono_ms)
         return;
-    news = set_until(i, min_i64(due_mono_ms, now.mono_ms + STANDBY_DELAY_MAX_MS));
-    if (!standby_names_add(&i->held, a, now) && !news)
+    changed = set_until(i, min_i64(due_mono_ms, now.mono_ms + STANDBY_DELAY_MAX_MS));
+    if (!standby_alert_set_add(&i->deferred, a, now) && !changed)
         return;
-    i->held_told = 0;
-    s->untold = true;
+    i->deferral_sends = 0;
+    s->gossip_pending = true;
 }
 
-int64_t standby_held_mono(struct standby_incident *i, const struct alert *a, int64_t since_mono_ms)
+int64_t standby_deferred_until_mono(struct standby_incident *i, const struct alert *a,
+                                    int64_t since_mono_ms)
 {
-    return standby_names_have(&i->held, a, since_mono_ms) ? i->held_until_mono_ms
-                                                          : STANDBY_LONG_AGO;
+    return standby_alert_set_has(&i->deferred, a, since_mono_ms) ? i->deferred_until_mono_ms
+                                                                 : STANDBY_LONG_AGO;
 }
 
 /* ---- replication between edges ---- */
 
-size_t standby_write_held(struct standby *s, struct now now, struct json_writer *w)
+size_t standby_write_deferrals(struct standby *s, struct now now, struct json_writer *w)
 {
     struct standby_incident *i;
     size_t n = 0;
 
     json_key_array(w, "held");
     TAILQ_FOREACH (i, &s->incidents, link) {
-        if (i->held.n == 0 || i->held_told >= TELL_TIMES || i->held_until_mono_ms <= now.mono_ms)
+        if (i->deferred.n == 0 || i->deferral_sends >= SEND_TIMES ||
+            i->deferred_until_mono_ms <= now.mono_ms)
             continue;
-        if (n++ == TELL_MAX)
+        if (n++ == DEFERRALS_PER_MESSAGE_MAX)
             break;
-        i->held_told++;
+        i->deferral_sends++;
         json_open_object(w);
         JSON_PUT(w, KV("incident", (const char *)i->r.id), KV("title", i->title),
-                 KV("for_ms", i->held_until_mono_ms - now.mono_ms));
-        standby_names_write(w, "alerts", &i->held);
+                 KV("for_ms", i->deferred_until_mono_ms - now.mono_ms));
+        standby_alert_set_write(w, "alerts", &i->deferred);
         json_close_object(w);
     }
     json_close_array(w);
     return n;
 }
 
-static void take(struct standby *s, struct json_object *o, struct now now)
+static void merge_deferral(struct standby *s, struct json_object *o, struct now now)
 {
     struct str id = STR_EMPTY, title = STR_EMPTY;
     struct standby_incident *i;
     int64_t for_ms = 0;
-    bool news;
+    bool changed;
 
     if (!json_object_is_type(o, json_type_object) ||
         JSON_GET(o, NULL, INTO("incident", &id), INTO("title", &title), INTO("for_ms", &for_ms)) <
@@ -78,16 +80,16 @@ static void take(struct standby *s, struct json_object *o, struct now now)
     }
     i = standby_find(s, id);
     if (i == NULL)
-        i = standby_make(s, id, title);
-    news = set_until(i, now.mono_ms + clamp_i64(for_ms, 0, STANDBY_DELAY_MAX_MS));
-    if (standby_names_take(&i->held, o, "alerts", now) || news)
+        i = standby_add_incident(s, id, title);
+    changed = set_until(i, now.mono_ms + clamp_i64(for_ms, 0, STANDBY_DELAY_MAX_MS));
+    if (standby_alert_set_merge(&i->deferred, o, "alerts", now) || changed)
         s->reviewed_high = 0;
     /* Do not forward the deferral, because its sender sends it to all peers. */
-    i->held_told = TELL_TIMES;
+    i->deferral_sends = SEND_TIMES;
 }
 
-void standby_take_held(struct standby *s, struct json_object *list, struct now now)
+void standby_merge_deferrals(struct standby *s, struct json_object *list, struct now now)
 {
     JSON_EACH (list, it)
-        take(s, it.o, now);
+        merge_deferral(s, it.o, now);
 }

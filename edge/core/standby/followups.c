@@ -15,30 +15,30 @@
 #define PAGES_MAX 10000
 
 static const struct json_field fields[] = {
-    JSON_FIELD(struct told_row, "id", id),
-    JSON_FIELD(struct told_row, "incident", incident),
-    JSON_FIELD(struct told_row, "as", as),
-    JSON_FIELD(struct told_row, "title", title),
-    JSON_FIELD(struct told_row, "to", to),
-    JSON_FIELD(struct told_row, "entry", entry),
-    JSON_FIELD(struct told_row, "key", key, .optional = true),
-    JSON_FIELD(struct told_row, "at_ms", at_wall_ms),
-    JSON_FIELD(struct told_row, "opened_at_ms", opened_wall_ms),
-    JSON_FIELD(struct told_row, "step", step),
-    JSON_FIELD(struct told_row, "generation", generation),
-    JSON_FIELD(struct told_row, "heard", heard, .optional = true),
-    JSON_FIELD(struct told_row, "begun", begun, .optional = true),
-    JSON_FIELD(struct told_row, "resolved_at_ms", resolved_wall_ms, .optional = true),
-    JSON_FIELD(struct told_row, "address", address, .optional = true),
-    JSON_FIELD(struct told_row, "open_until_ms", open_until_wall_ms, .optional = true),
-    JSON_FIELD(struct told_row, "reopens", reopens, .optional = true),
-    JSON_FIELD(struct told_row, "flapping", flapping, .optional = true),
-    JSON_FIELD(struct told_row, "forced_at_ms", forced_wall_ms, .optional = true),
+    JSON_FIELD(struct tracked_page_row, "id", id),
+    JSON_FIELD(struct tracked_page_row, "incident", incident),
+    JSON_FIELD(struct tracked_page_row, "as", shown_id),
+    JSON_FIELD(struct tracked_page_row, "title", title),
+    JSON_FIELD(struct tracked_page_row, "to", receiver),
+    JSON_FIELD(struct tracked_page_row, "entry", integration),
+    JSON_FIELD(struct tracked_page_row, "key", key, .optional = true),
+    JSON_FIELD(struct tracked_page_row, "at_ms", at_wall_ms),
+    JSON_FIELD(struct tracked_page_row, "opened_at_ms", opened_wall_ms),
+    JSON_FIELD(struct tracked_page_row, "step", step),
+    JSON_FIELD(struct tracked_page_row, "generation", generation),
+    JSON_FIELD(struct tracked_page_row, "heard", last_sent, .optional = true),
+    JSON_FIELD(struct tracked_page_row, "begun", sending, .optional = true),
+    JSON_FIELD(struct tracked_page_row, "resolved_at_ms", resolved_wall_ms, .optional = true),
+    JSON_FIELD(struct tracked_page_row, "address", address, .optional = true),
+    JSON_FIELD(struct tracked_page_row, "open_until_ms", open_until_wall_ms, .optional = true),
+    JSON_FIELD(struct tracked_page_row, "reopens", reopens, .optional = true),
+    JSON_FIELD(struct tracked_page_row, "flapping", flapping, .optional = true),
+    JSON_FIELD(struct tracked_page_row, "forced_at_ms", forced_wall_ms, .optional = true),
 };
 
-struct standby_told *standby_told_new(struct edge *e, struct rand *rand)
+struct standby_followups *standby_followups_new(struct edge *e, struct rand *rand)
 {
-    struct standby_told *t = xcalloc(1, sizeof(*t));
+    struct standby_followups *t = xcalloc(1, sizeof(*t));
 
     t->rand = rand;
     TAILQ_INIT(&t->pages);
@@ -48,9 +48,9 @@ struct standby_told *standby_told_new(struct edge *e, struct rand *rand)
 
 /* ---- tracked pages ---- */
 
-void told_drop(struct standby_told *t, struct told_page *p, struct out *out)
+void tracked_page_drop(struct standby_followups *t, struct tracked_page *p, struct out *out)
 {
-    struct told_incident *i = p->of;
+    struct tracked_incident *i = p->incident;
 
     outbox_remove(&t->outbox, &p->outgoing, out);
     if (out != NULL)
@@ -65,17 +65,17 @@ void told_drop(struct standby_told *t, struct told_page *p, struct out *out)
     free(p);
 }
 
-void standby_told_free(struct standby_told *t)
+void standby_followups_free(struct standby_followups *t)
 {
-    struct told_page *p;
+    struct tracked_page *p;
 
     while ((p = TAILQ_FIRST(&t->pages)) != NULL)
-        told_drop(t, p, NULL);
+        tracked_page_drop(t, p, NULL);
     outbox_clear(&t->outbox);
     free(t);
 }
 
-void told_put(const struct told_page *p, struct out *out)
+void tracked_page_store(const struct tracked_page *p, struct out *out)
 {
     struct json_writer w;
     struct buf b;
@@ -90,28 +90,29 @@ void told_put(const struct told_page *p, struct out *out)
     buf_clear(&b);
 }
 
-void told_note_sent(struct told_page *p, struct out *out)
+void tracked_page_mark_sent(struct tracked_page *p, struct out *out)
 {
     if (p->event == NOTICE_REOPENED) {
-        p->r.heard = followup_after_reopened(told_is_acked(p), p->r.key[0] != '\0');
-        p->r.flapping = p->of->flapping = true;
+        p->r.last_sent = followup_after_reopened(tracked_page_is_acked(p), p->r.key[0] != '\0');
+        p->r.flapping = p->incident->flapping = true;
         p->r.reopens++;
         if (p->r.key[0] != '\0' && p->outgoing.attempt.to != NULL)
             p->r.open_until_wall_ms =
                 p->outgoing.attempt.env->now.wall_ms + p->outgoing.attempt.to->retrigger_ms;
     } else {
-        p->r.heard = p->event;
+        p->r.last_sent = p->event;
     }
     p->event = NOTICE_PAGE;
-    p->r.begun = NOTICE_PAGE;
+    p->r.sending = NOTICE_PAGE;
     p->paged_again = false;
-    told_put(p, out);
+    tracked_page_store(p, out);
 }
 
-static struct told_page *add(struct standby_told *t, const struct told_row *r, int64_t at_mono_ms)
+static struct tracked_page *add_page(struct standby_followups *t, const struct tracked_page_row *r,
+                                     int64_t at_mono_ms)
 {
-    struct told_page *p = xcalloc(1, sizeof(*p));
-    struct told_incident *i;
+    struct tracked_page *p = xcalloc(1, sizeof(*p));
+    struct tracked_incident *i;
 
     HASH_FIND_STR(t->by_id, r->incident, i);
     if (i == NULL) {
@@ -122,122 +123,125 @@ static struct told_page *add(struct standby_told *t, const struct told_row *r, i
         HASH_ADD_STR(t->by_id, id, i);
     }
     p->r = *r;
-    p->of = i;
+    p->incident = i;
     i->flapping |= r->flapping;
     p->at_mono_ms = at_mono_ms;
-    outbox_add(&t->outbox, &p->outgoing, str_from(p->r.as));
+    outbox_add(&t->outbox, &p->outgoing, str_from(p->r.shown_id));
     p->outgoing.attempt.repeats = true;
     TAILQ_INSERT_TAIL(&i->pages, p, link);
     TAILQ_INSERT_TAIL(&t->pages, p, age);
     t->n++;
-    t->high = t->look_mono_ms = 0;
+    t->high = t->scan_mono_ms = 0;
     return p;
 }
 
-bool told_is_same(const struct told_page *p, const struct told_row *r)
+bool tracked_page_same_target(const struct tracked_page *p, const struct tracked_page_row *r)
 {
-    return strcmp(p->r.to, r->to) == 0 && strcmp(p->r.entry, r->entry) == 0;
+    return strcmp(p->r.receiver, r->receiver) == 0 && strcmp(p->r.integration, r->integration) == 0;
 }
 
-static bool is_open(const struct told_page *p, const struct standby_incident *i,
-                    const struct receiver_integration *to, struct now now)
+static bool is_open_in_service(const struct tracked_page *p, const struct standby_incident *i,
+                               const struct receiver_integration *to, struct now now)
 {
-    return p->r.heard == NOTICE_PAGE && p->event == NOTICE_PAGE &&
-           p->r.generation == i->r.generation && !told_is_acked(p) &&
+    return p->r.last_sent == NOTICE_PAGE && p->event == NOTICE_PAGE &&
+           p->r.generation == i->r.generation && !tracked_page_is_acked(p) &&
            i->ack_mono_ms <= p->at_mono_ms && p->r.open_until_wall_ms > now.wall_ms &&
            p->r.open_until_wall_ms <= now.wall_ms + to->retrigger_ms;
 }
 
-void standby_told_continue(const struct standby_told *t, const struct standby_incident *i,
-                           const struct receiver *r, const struct receiver_integration *to,
-                           struct now now, struct notice_page *ret, struct arena *a)
+void standby_followups_continue_page(const struct standby_followups *t,
+                                     const struct standby_incident *i, const struct receiver *r,
+                                     const struct receiver_integration *to, struct now now,
+                                     struct notice_page *ret, struct arena *a)
 {
-    struct str entry = arena_fmt(a, "%s[%zu]", to->integration->name, to->index);
-    const struct told_page *p, *last = NULL;
-    struct told_incident *of;
+    struct str integration = arena_fmt(a, "%s[%zu]", to->integration->name, to->index);
+    const struct tracked_page *p, *last = NULL;
+    struct tracked_incident *incident;
 
-    HASH_FIND_STR(t->by_id, i->r.id, of);
-    if (of == NULL)
+    HASH_FIND_STR(t->by_id, i->r.id, incident);
+    if (incident == NULL)
         return;
-    TAILQ_FOREACH (p, &of->pages, link) {
-        if (str_eq_c(r->name, p->r.to) && str_eq_c(entry, p->r.entry))
+    TAILQ_FOREACH (p, &incident->pages, link) {
+        if (str_eq_c(r->name, p->r.receiver) && str_eq_c(integration, p->r.integration))
             last = p;
     }
-    if (last == NULL || !is_open(last, i, to, now))
+    if (last == NULL || !is_open_in_service(last, i, to, now))
         return;
     ret->repeats_open = true;
     ret->key = arena_str(a, str_from(last->r.key));
     ret->address = arena_str(a, str_from(last->r.address));
 }
 
-void standby_told_add(struct edge *e, struct standby_told *t, const struct standby_incident *i,
-                      const struct receiver *r, const struct attempt *page, struct now now,
-                      struct out *out)
+void standby_followups_track(struct edge *e, struct standby_followups *t,
+                             const struct standby_incident *i, const struct receiver *r,
+                             const struct attempt *page, struct now now, struct out *out)
 {
     const struct receiver_integration *to = page->to;
     int64_t open_ms = attempt_open_ms(page);
-    struct told_row row = {.at_wall_ms = now.wall_ms,
-                           .opened_wall_ms = now.wall_ms,
-                           .step = i->r.steps,
-                           .generation = i->r.generation};
-    struct told_incident *of;
-    struct told_page *p, *next;
+    struct tracked_page_row row = {.at_wall_ms = now.wall_ms,
+                                   .opened_wall_ms = now.wall_ms,
+                                   .step = i->r.steps,
+                                   .generation = i->r.generation};
+    struct tracked_incident *incident;
+    struct tracked_page *p, *next;
 
     (void)snprintf(row.id, sizeof(row.id), "%016lx", rand_u64(t->rand));
     (void)snprintf(row.incident, sizeof(row.incident), "%s", i->r.id);
-    (void)snprintf(row.as, sizeof(row.as), "%s", standby_called(i));
+    (void)snprintf(row.shown_id, sizeof(row.shown_id), "%s", standby_display_id(i));
     (void)snprintf(row.title, sizeof(row.title), STR_FMT,
                    STR_ARG(str_sub(str_from(i->title), 0, sizeof(row.title) - 1)));
-    (void)snprintf(row.to, sizeof(row.to), STR_FMT, STR_ARG(r->name));
-    (void)snprintf(row.entry, sizeof(row.entry), "%s[%zu]", to->integration->name, to->index);
+    (void)snprintf(row.receiver, sizeof(row.receiver), STR_FMT, STR_ARG(r->name));
+    (void)snprintf(row.integration, sizeof(row.integration), "%s[%zu]", to->integration->name,
+                   to->index);
     if (to->integration->keeps_pages)
         (void)snprintf(row.key, sizeof(row.key), STR_FMT, STR_ARG(message_key(page->call)));
     (void)snprintf(row.address, sizeof(row.address), STR_FMT, STR_ARG(page->call->address));
     row.open_until_wall_ms = open_ms > 0 ? now.wall_ms + open_ms : 0;
-    HASH_FIND_STR(t->by_id, row.incident, of);
-    row.flapping = of != NULL && of->flapping;
-    for (p = of != NULL ? TAILQ_FIRST(&of->pages) : NULL; p != NULL; p = next) {
+    HASH_FIND_STR(t->by_id, row.incident, incident);
+    row.flapping = incident != NULL && incident->flapping;
+    for (p = incident != NULL ? TAILQ_FIRST(&incident->pages) : NULL; p != NULL; p = next) {
         next = TAILQ_NEXT(p, link);
-        row.flapping |= p->r.heard == NOTICE_RESOLVED && told_can_reopen(t, p, now);
-        if (!told_is_same(p, &row) || strcmp(p->r.key, row.key) != 0)
+        row.flapping |= p->r.last_sent == NOTICE_RESOLVED && tracked_page_can_reopen(t, p, now);
+        if (!tracked_page_same_target(p, &row) || strcmp(p->r.key, row.key) != 0)
             continue;
         if (page->call->left_open)
             row.open_until_wall_ms = p->r.open_until_wall_ms;
         /* The new page takes over, because one follow-up serves both pages. */
-        told_drop(t, p, out);
+        tracked_page_drop(t, p, out);
     }
     if (t->n >= PAGES_MAX) {
         t->count.forgotten++;
-        told_drop(t, TAILQ_FIRST(&t->pages), out);
+        tracked_page_drop(t, TAILQ_FIRST(&t->pages), out);
     }
-    p = add(t, &row, now.mono_ms);
+    p = add_page(t, &row, now.mono_ms);
     VEC_EACH (&i->firing, uint64_t, fp) {
         const struct alert *a = alerts_find(edge_alerts(e), *fp);
 
         if (a != NULL)
             p->r.opened_wall_ms = min_i64(p->r.opened_wall_ms, a->starts_wall_ms);
-        if (a != NULL && p->alerts_n < TOLD_ALERTS_MAX)
+        if (a != NULL && p->alerts_n < FOLLOWUP_ALERTS_MAX)
             p->alerts[p->alerts_n++] = *fp;
     }
-    told_put(p, out);
+    tracked_page_store(p, out);
 }
 
-bool standby_told_restore(struct standby_told *t, const struct row_op *row, struct now now)
+bool standby_followups_restore(struct standby_followups *t, const struct row_op *row,
+                               struct now now)
 {
     struct json_object *o = NULL, *alerts = NULL;
-    struct told_row r = {0};
-    struct told_page *p;
+    struct tracked_page_row r = {0};
+    struct tracked_page *p;
     bool ok = json_parse_object(row->value, &o, NULL) == 0 &&
               JSON_GET_FIELDS(o, fields, &r, NULL) == 0 && str_eq_c(row->key, r.id) &&
               r.incident[0] != '\0' &&
-              (r.heard <= NOTICE_ACKNOWLEDGED || r.heard == NOTICE_RESOLVED) &&
+              (r.last_sent <= NOTICE_ACKNOWLEDGED || r.last_sent == NOTICE_RESOLVED) &&
               json_get_array(o, "alerts", &alerts, NULL) == 0;
 
     if (ok) {
-        p = add(t, &r, now.mono_ms - max_i64(now.wall_ms - r.at_wall_ms, 0));
+        p = add_page(t, &r, now.mono_ms - max_i64(now.wall_ms - r.at_wall_ms, 0));
         p->resolved_mono_ms = now.mono_ms - max_i64(now.wall_ms - r.resolved_wall_ms, 0);
         JSON_EACH (alerts, it) {
-            if (p->alerts_n < TOLD_ALERTS_MAX && json_object_is_type(it.o, json_type_string) &&
+            if (p->alerts_n < FOLLOWUP_ALERTS_MAX && json_object_is_type(it.o, json_type_string) &&
                 str_to_hex_u64(json_str(it.o), &p->alerts[p->alerts_n]))
                 p->alerts_n++;
         }
@@ -246,31 +250,31 @@ bool standby_told_restore(struct standby_told *t, const struct row_op *row, stru
     return ok;
 }
 
-void standby_told_yield(struct edge *e, struct standby_told *t, const struct standby_incident *i,
-                        struct out *out)
+void standby_followups_yield(struct edge *e, struct standby_followups *t,
+                             const struct standby_incident *i, struct out *out)
 {
     const struct standby_config *c = &edge_config(e)->federation->standby;
-    struct told_incident *of;
-    struct told_page *p, *next;
+    struct tracked_incident *incident;
+    struct tracked_page *p, *next;
 
-    HASH_FIND_STR(t->by_id, i->r.id, of);
-    if (of == NULL || c->steps_n == 0 || i->r.steps == 0 ||
+    HASH_FIND_STR(t->by_id, i->r.id, incident);
+    if (incident == NULL || c->steps_n == 0 || i->r.steps == 0 ||
         str_eq_c(edge_options(e)->node, i->r.by))
         return;
-    for (p = TAILQ_FIRST(&of->pages); p != NULL; p = next) {
+    for (p = TAILQ_FIRST(&incident->pages); p != NULL; p = next) {
         const struct standby_step *step = &c->steps[(i->r.steps - 1) % c->steps_n];
 
         next = TAILQ_NEXT(p, link);
         for (size_t n = 0; n < step->notify_n; n++) {
-            if (p->r.key[0] == '\0' && str_eq_c(step->notify[n]->name, p->r.to)) {
-                told_drop(t, p, out);
+            if (p->r.key[0] == '\0' && str_eq_c(step->notify[n]->name, p->r.receiver)) {
+                tracked_page_drop(t, p, out);
                 break;
             }
         }
     }
 }
 
-void standby_told_metrics(const struct standby_told *t, struct metrics *m)
+void standby_followups_metrics(const struct standby_followups *t, struct metrics *m)
 {
     metrics_family(m, "tocsin_standby_told_total", "counter",
                    "Messages that those whom this edge has paged have got since, by what has "
@@ -278,7 +282,7 @@ void standby_told_metrics(const struct standby_told *t, struct metrics *m)
     for (enum notice_event e = NOTICE_ACKNOWLEDGED; e <= NOTICE_REOPENED; e++)
         metrics_u64(m, "tocsin_standby_told_total",
                     &(struct metric_label){"event", str_from(notice_event_name(e))}, 1,
-                    t->count.told[e]);
+                    t->count.sent[e]);
     metrics_counter(m, "tocsin_standby_not_told_total",
                     "Such messages that were refused, or that nobody took within an hour.",
                     t->outbox.counts.given_up);

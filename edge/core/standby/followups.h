@@ -26,30 +26,33 @@ struct receiver;
 struct receiver_integration;
 struct row_op;
 struct standby_incident;
-struct standby_told;
+struct standby_followups;
 
-struct standby_told *standby_told_new(struct edge *e, struct rand *rand);
-void standby_told_free(struct standby_told *t);
-bool standby_told_restore(struct standby_told *t, const struct row_op *row, struct now now);
+struct standby_followups *standby_followups_new(struct edge *e, struct rand *rand);
+void standby_followups_free(struct standby_followups *t);
+bool standby_followups_restore(struct standby_followups *t, const struct row_op *row,
+                               struct now now);
 /* Makes a new page continue an earlier page of the incident, if the service is still escalating
  * that page. In that case, fills in `key`, `address` and `repeats_open` in *ret (see
  * global/core/paging/open_service_pages.h). */
-void standby_told_continue(const struct standby_told *t, const struct standby_incident *i,
-                           const struct receiver *r, const struct receiver_integration *to,
-                           struct now now, struct notice_page *ret, struct arena *a);
+void standby_followups_continue_page(const struct standby_followups *t,
+                                     const struct standby_incident *i, const struct receiver *r,
+                                     const struct receiver_integration *to, struct now now,
+                                     struct notice_page *ret, struct arena *a);
 /* Starts tracking a page that an integration has accepted or may have received. */
-void standby_told_add(struct edge *e, struct standby_told *t, const struct standby_incident *i,
-                      const struct receiver *r, const struct attempt *page, struct now now,
-                      struct out *out);
+void standby_followups_track(struct edge *e, struct standby_followups *t,
+                             const struct standby_incident *i, const struct receiver *r,
+                             const struct attempt *page, struct now now, struct out *out);
 /* Stops tracking this edge's pages to the receivers of the incident's last step, if another edge
  * has paged them for that step and so sends their follow-ups. Pages that opened an alert in a
  * service stay tracked, because only this edge can close them. */
-void standby_told_yield(struct edge *e, struct standby_told *t, const struct standby_incident *i,
-                        struct out *out);
+void standby_followups_yield(struct edge *e, struct standby_followups *t,
+                             const struct standby_incident *i, struct out *out);
 /* Checks which follow-ups are due and sends them. Returns the monotonic time at which to call it
  * again. */
-int64_t standby_told_run(struct edge *e, struct standby_told *t, struct now now, struct out *out);
+int64_t standby_followups_run(struct edge *e, struct standby_followups *t, struct now now,
+                              struct out *out);
 /* Handles the result of a request. Returns false if the request was not a follow-up. */
-bool standby_told_delivered(struct standby_told *t, const struct engine_delivery *d, struct now now,
-                            struct out *out);
-void standby_told_metrics(const struct standby_told *t, struct metrics *m);
+bool standby_followups_delivered(struct standby_followups *t, const struct engine_delivery *d,
+                                 struct now now, struct out *out);
+void standby_followups_metrics(const struct standby_followups *t, struct metrics *m);

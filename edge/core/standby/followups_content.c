@@ -3,7 +3,7 @@
 #include "edge/core/node/node.h"
 #include "edge/core/standby/followups_internal.h"
 
-static size_t notice_alerts(const struct edge *e, const struct told_page *p, struct arena *a,
+static size_t notice_alerts(const struct edge *e, const struct tracked_page *p, struct arena *a,
                             struct notice_alert *v)
 {
     size_t n = 0;
@@ -41,19 +41,20 @@ static size_t notice_alerts(const struct edge *e, const struct told_page *p, str
     return n;
 }
 
-static int64_t ended_wall_ms(const struct told_page *p, struct now now)
+static int64_t ended_wall_ms(const struct tracked_page *p, struct now now)
 {
     if (p->r.forced_wall_ms != 0)
         return p->r.forced_wall_ms;
-    return now.wall_ms - (now.mono_ms - p->of->over_mono_ms);
+    return now.wall_ms - (now.mono_ms - p->incident->resolved_mono_ms);
 }
 
-static struct notice_page *notice_page(const struct told_page *p, struct now now, struct arena *a)
+static struct notice_page *notice_page(const struct tracked_page *p, struct now now,
+                                       struct arena *a)
 {
     struct notice_page *ret = ARENA_NEW(a, struct notice_page);
-    const struct told_incident *i = p->of;
+    const struct tracked_incident *i = p->incident;
     struct str *site = ARENA_NEW(a, struct str);
-    struct str id = arena_str(a, str_from(p->r.as));
+    struct str id = arena_str(a, str_from(p->r.shown_id));
     struct str text =
         arena_fmt(a, STR_FMT "|%s|%u%.0u", STR_ARG(id), p->r.id, p->event, p->r.reopens);
     char *hex = arena_alloc_raw(a, 2 * SHA256_BYTES + 1);
@@ -67,14 +68,15 @@ static struct notice_page *notice_page(const struct told_page *p, struct now now
         .title = arena_str(a, str_from(p->r.title)),
         .opened_wall_ms = p->r.opened_wall_ms,
         .ended_wall_ms = p->event == NOTICE_RESOLVED ? ended_wall_ms(p, now) : 0,
-        .by = acked || (reopened && told_is_acked(p)) ? arena_str(a, str_from(i->by)) : STR_EMPTY,
+        .by = acked || (reopened && tracked_page_is_acked(p)) ? arena_str(a, str_from(i->by))
+                                                              : STR_EMPTY,
         .comment = acked ? arena_str(a, str_from(i->comment)) : STR_EMPTY,
         .generation = p->r.generation,
         .affected_sites = site,
         .affected_sites_n = 1,
-        .target = arena_str(a, str_from(p->r.to)),
+        .target = arena_str(a, str_from(p->r.receiver)),
         .reason = str_from(reopened ? REASON_FIRING_AGAIN : notice_event_name(p->event)),
-        .dedup_key = {hex, TOLD_KEY_N},
+        .dedup_key = {hex, FOLLOWUP_KEY_N},
         .key = arena_str(a, str_from(p->r.key)),
         .address = arena_str(a, str_from(p->r.address)),
         .possible_duplicate = str_from(p->outgoing.duplicate_cause),
@@ -82,10 +84,10 @@ static struct notice_page *notice_page(const struct told_page *p, struct now now
     return ret;
 }
 
-const struct notice *told_notice(const struct edge *e, const struct told_page *p, struct now now,
-                                 struct arena *a)
+const struct notice *tracked_page_notice(const struct edge *e, const struct tracked_page *p,
+                                         struct now now, struct arena *a)
 {
-    struct notice_alert *v = ARENA_ARRAY(a, struct notice_alert, TOLD_ALERTS_MAX);
+    struct notice_alert *v = ARENA_ARRAY(a, struct notice_alert, FOLLOWUP_ALERTS_MAX);
     struct notice *n = ARENA_NEW(a, struct notice);
     struct label *group = ARENA_NEW(a, struct label);
     struct notice_page *page = notice_page(p, now, a);

@@ -12,75 +12,76 @@
 #include "edge/core/standby/standby_internal.h"
 #include "edge/core/uplink/uplink.h"
 
-#define LOOK_MS (5 * MS_PER_S)
-#define LOOKED_PER_MS \
+#define SCAN_MS (5 * MS_PER_S)
+#define SCANNED_PER_MS \
     100 /* The pause between scans grows by 1 ms for this many alerts scanned. \
          */
 
-struct look {
+struct scan {
     struct edge *e;
     struct standby *s;
-    struct standby_told *t;
+    struct standby_followups *t;
     struct now now;
     struct out *out;
     size_t n;
 };
 
-static void note_firing(struct look *l, const struct alert *a, bool suppressed)
+static void note_firing(struct scan *scan, const struct alert *a, bool suppressed)
 {
-    struct told_incident *i;
+    struct tracked_incident *i;
     char id[STANDBY_ID_N + 1];
 
-    l->n++;
+    scan->n++;
     if (a == NULL || !a->firing)
         return;
-    standby_make_id(id, edge_config(l->e)->federation->site, alert_label(a, STR("alertname")),
+    standby_make_id(id, edge_config(scan->e)->federation->site, alert_label(a, STR("alertname")),
                     alert_label(a, STR("service")));
-    HASH_FIND_STR(l->t->by_id, id, i);
+    HASH_FIND_STR(scan->t->by_id, id, i);
     if (i != NULL) {
-        i->fires = true;
+        i->firing = true;
         i->unsuppressed |= !suppressed;
     }
 }
 
-static void look_at_row(const struct spool_row *row, void *arg)
+static void scan_spool_row(const struct spool_row *row, void *arg)
 {
-    struct look *l = arg;
+    struct scan *scan = arg;
 
-    note_firing(l, alerts_find(edge_alerts(l->e), row->fp), row->suppressed.n > 0);
+    note_firing(scan, alerts_find(edge_alerts(scan->e), row->fp), row->suppressed.n > 0);
 }
 
-static void look_at_refused(const struct alert *a, int64_t since_mono_ms UNUSED, void *arg)
+static void scan_overflow_alert(const struct alert *a, int64_t since_mono_ms UNUSED, void *arg)
 {
     note_firing(arg, a, false);
 }
 
 /* Returns whether the alert is in `ids`, the `forced_alerts` array of a mirror (see
  * global/core/incident/forced_alerts.c). */
-static bool is_named(const struct look *l, const struct alert *a, struct json_object *names)
+static bool is_listed(const struct scan *scan, const struct alert *a, struct json_object *ids)
 {
-    struct str site = edge_config(l->e)->federation->site;
-    uint64_t own = standby_site_name_of(site, a->fp, a->starts_wall_ms), name;
+    struct str site = edge_config(scan->e)->federation->site;
+    uint64_t own = standby_site_name_of(site, a->fp, a->starts_wall_ms), id;
 
-    JSON_EACH (names, it) {
-        if (json_object_is_type(it.o, json_type_string) && str_to_hex_u64(json_str(it.o), &name) &&
-            name == own)
+    JSON_EACH (ids, it) {
+        if (json_object_is_type(it.o, json_type_string) && str_to_hex_u64(json_str(it.o), &id) &&
+            id == own)
             return true;
     }
     return false;
 }
 
 /* Returns whether the page has firing alerts and all of them are listed in `ids`. */
-static bool fires_only(const struct look *l, const struct told_page *p, struct json_object *names)
+static bool all_firing_are_listed(const struct scan *scan, const struct tracked_page *p,
+                                  struct json_object *ids)
 {
     bool any = false;
 
     for (size_t n = 0; n < p->alerts_n; n++) {
-        const struct alert *a = alerts_find(edge_alerts(l->e), p->alerts[n]);
+        const struct alert *a = alerts_find(edge_alerts(scan->e), p->alerts[n]);
 
         if (a == NULL || !a->firing)
             continue;
-        if (!is_named(l, a, names))
+        if (!is_listed(scan, a, ids))
             return false;
         any = true;
     }
@@ -89,37 +90,39 @@ static bool fires_only(const struct look *l, const struct told_page *p, struct j
 
 /* Applies a forced resolve found in a mirror. It closes the pages that were sent before it, even
  * though their alerts are still firing. */
-static void look_at_forced(struct look *l, struct str body, int64_t taken_mono_ms)
+static void scan_forced_resolve(struct scan *scan, struct str body, int64_t received_mono_ms)
 {
-    struct json_object *o = NULL, *names = NULL;
-    struct told_page *p;
+    struct json_object *o = NULL, *ids = NULL;
+    struct tracked_page *p;
     int64_t at_ms = 0;
 
     if (!str_contains(body, STR("\"forced_alerts\"")) || json_parse_object(body, &o, NULL) < 0)
         return;
-    if (JSON_GET(o, NULL, INTO_ARRAY("forced_alerts", &names), INTO("resolved_at_ms", &at_ms)) < 0)
-        names = NULL;
-    at_ms = min_i64(l->now.mono_ms - (l->now.wall_ms - standby_time(at_ms)), taken_mono_ms);
-    TAILQ_FOREACH (p, &l->t->pages, age) {
-        if (p->r.forced_wall_ms != 0 || at_ms <= p->at_mono_ms || !fires_only(l, p, names))
+    if (JSON_GET(o, NULL, INTO_ARRAY("forced_alerts", &ids), INTO("resolved_at_ms", &at_ms)) < 0)
+        ids = NULL;
+    at_ms =
+        min_i64(scan->now.mono_ms - (scan->now.wall_ms - standby_time(at_ms)), received_mono_ms);
+    TAILQ_FOREACH (p, &scan->t->pages, age) {
+        if (p->r.forced_wall_ms != 0 || at_ms <= p->at_mono_ms ||
+            !all_firing_are_listed(scan, p, ids))
             continue;
-        p->r.forced_wall_ms = l->now.wall_ms - (l->now.mono_ms - at_ms);
-        told_put(p, l->out);
+        p->r.forced_wall_ms = scan->now.wall_ms - (scan->now.mono_ms - at_ms);
+        tracked_page_store(p, scan->out);
     }
     json_object_put(o);
 }
 
 /* Reads forced resolves and acknowledgements from a mirror. This is how the edge learns what users
  * did at the global tier after the site reconnected. */
-static void look_at_mirror(struct str incident UNUSED, struct str body, int64_t taken_mono_ms,
-                           void *arg)
+static void scan_mirror(struct str incident UNUSED, struct str body, int64_t received_mono_ms,
+                        void *arg)
 {
-    struct look *l = arg;
+    struct scan *scan = arg;
     struct json_object *o = NULL, *keys = NULL, *acks = NULL;
     struct str state = STR_EMPTY;
-    struct told_incident *i;
+    struct tracked_incident *i;
 
-    look_at_forced(l, body, taken_mono_ms);
+    scan_forced_resolve(scan, body, received_mono_ms);
     if (memmem(body.p, body.n, "\"acknowledged\"", 14) == NULL ||
         json_parse_object(body, &o, NULL) < 0)
         return;
@@ -130,7 +133,7 @@ static void look_at_mirror(struct str incident UNUSED, struct str body, int64_t 
     JSON_EACH (keys, key) {
         struct str id = json_object_is_type(key.o, json_type_string) ? json_str(key.o) : STR_EMPTY;
 
-        HASH_FIND(hh, l->t->by_id, id.p, id.n, i);
+        HASH_FIND(hh, scan->t->by_id, id.p, id.n, i);
         if (i == NULL)
             continue;
         JSON_EACH (acks, ack) {
@@ -140,7 +143,8 @@ static void look_at_mirror(struct str incident UNUSED, struct str body, int64_t 
             if (JSON_GET(ack.o, NULL, INTO("user", &by), INTO("comment", &comment),
                          INTO("at_ms", &at_ms)) < 0)
                 continue;
-            at_ms = min_i64(l->now.mono_ms - (l->now.wall_ms - standby_time(at_ms)), taken_mono_ms);
+            at_ms = min_i64(scan->now.mono_ms - (scan->now.wall_ms - standby_time(at_ms)),
+                            received_mono_ms);
             if (at_ms < i->acked_mono_ms)
                 continue;
             i->acked_mono_ms = at_ms;
@@ -151,13 +155,13 @@ static void look_at_mirror(struct str incident UNUSED, struct str body, int64_t 
     json_object_put(o);
 }
 
-static void look_at_standby(const struct standby *s, struct told_incident *i)
+static void scan_standby_ack(const struct standby *s, struct tracked_incident *i)
 {
     const struct standby_incident *from = standby_find(s, str_from(i->id));
 
-    if (s->on && from != NULL && from->unsuppressed > 0 && !from->covers)
+    if (s->on && from != NULL && from->unsuppressed > 0 && !from->has_covered_alert)
         i->acked_mono_ms = STANDBY_LONG_AGO; /* The acknowledgement has expired or been revoked. */
-    if (from == NULL || from->r.ack.id[0] == '\0' || !from->covers ||
+    if (from == NULL || from->r.ack.id[0] == '\0' || !from->has_covered_alert ||
         from->ack_mono_ms < i->acked_mono_ms)
         return;
     i->acked_mono_ms = from->ack_mono_ms;
@@ -165,7 +169,7 @@ static void look_at_standby(const struct standby *s, struct told_incident *i)
     (void)snprintf(i->comment, sizeof(i->comment), "%s", from->r.ack.comment);
 }
 
-static bool fires_still(const struct edge *e, const struct told_page *p)
+static bool has_firing_alert(const struct edge *e, const struct tracked_page *p)
 {
     for (size_t n = 0; n < p->alerts_n; n++) {
         const struct alert *a = alerts_find(edge_alerts(e), p->alerts[n]);
@@ -176,43 +180,44 @@ static bool fires_still(const struct edge *e, const struct told_page *p)
     return false;
 }
 
-static void look_at_firing(struct edge *e, struct standby *s, struct look *l)
+static void scan_firing_alerts(struct edge *e, struct standby *s, struct scan *scan)
 {
-    struct standby_told *t = l->t;
-    struct told_page *p;
+    struct standby_followups *t = scan->t;
+    struct tracked_page *p;
 
-    for (struct told_incident *i = t->by_id; i != NULL; i = i->hh.next)
-        i->fires = i->unsuppressed = false;
-    spool_each_firing(uplink_spool(edge_uplink(e)), look_at_row, l);
-    standby_each_refused(e, s, look_at_refused, l);
+    for (struct tracked_incident *i = t->by_id; i != NULL; i = i->hh.next)
+        i->firing = i->unsuppressed = false;
+    spool_each_firing(uplink_spool(edge_uplink(e)), scan_spool_row, scan);
+    standby_overflow_each(e, s, scan_overflow_alert, scan);
     TAILQ_FOREACH (p, &t->pages, age)
-        p->of->fires |= fires_still(e, p);
-    for (struct told_incident *i = t->by_id; i != NULL; i = i->hh.next) {
-        if (i->fires)
-            i->over_mono_ms = 0;
-        else if (i->over_mono_ms == 0)
-            i->over_mono_ms = l->now.mono_ms;
+        p->incident->firing |= has_firing_alert(e, p);
+    for (struct tracked_incident *i = t->by_id; i != NULL; i = i->hh.next) {
+        if (i->firing)
+            i->resolved_mono_ms = 0;
+        else if (i->resolved_mono_ms == 0)
+            i->resolved_mono_ms = scan->now.mono_ms;
     }
     t->high = spool_high(uplink_spool(edge_uplink(e)));
 }
 
-static bool is_replaced(const struct told_page *p)
+static bool is_replaced(const struct tracked_page *p)
 {
-    const struct told_page *later = p;
+    const struct tracked_page *later = p;
 
     while (p->r.key[0] != '\0' && (later = TAILQ_NEXT(later, link)) != NULL) {
-        if (told_is_same(later, &p->r))
+        if (tracked_page_same_target(later, &p->r))
             return true;
     }
     return false;
 }
 
-bool told_is_acked(const struct told_page *p)
+bool tracked_page_is_acked(const struct tracked_page *p)
 {
-    return p->of->acked_mono_ms > p->at_mono_ms;
+    return p->incident->acked_mono_ms > p->at_mono_ms;
 }
 
-bool told_can_reopen(const struct standby_told *t, const struct told_page *p, struct now now)
+bool tracked_page_can_reopen(const struct standby_followups *t, const struct tracked_page *p,
+                             struct now now)
 {
     return reopen_goes_on(p->resolved_mono_ms, t->reopen_ms, now);
 }
@@ -220,13 +225,13 @@ bool told_can_reopen(const struct standby_told *t, const struct told_page *p, st
 /* ---- incidents that fire again after the resolved notification ---- */
 
 static bool is_in_current_step(const struct edge *e, const struct standby_incident *i,
-                               const struct told_page *p)
+                               const struct tracked_page *p)
 {
     const struct standby_config *c = &edge_config(e)->federation->standby;
     const struct standby_step *step = &c->steps[(i->r.steps - 1) % c->steps_n];
 
     for (size_t n = 0; n < step->notify_n; n++) {
-        if (str_eq_c(step->notify[n]->name, p->r.to))
+        if (str_eq_c(step->notify[n]->name, p->r.receiver))
             return true;
     }
     return false;
@@ -234,54 +239,55 @@ static bool is_in_current_step(const struct edge *e, const struct standby_incide
 
 /* Returns the page's standby incident if the site is escalating it and the current step includes
  * the page's receiver. Otherwise returns NULL. */
-static struct standby_incident *escalating_to(const struct look *l, const struct told_page *p)
+static struct standby_incident *escalating_to(const struct scan *scan, const struct tracked_page *p)
 {
-    struct standby_incident *i = standby_find(l->s, str_from(p->of->id));
+    struct standby_incident *i = standby_find(scan->s, str_from(p->incident->id));
 
-    if (!l->s->on || i == NULL || i->unsuppressed == 0 || i->r.steps == 0 ||
-        edge_config(l->e)->federation->standby.steps_n == 0)
+    if (!scan->s->on || i == NULL || i->unsuppressed == 0 || i->r.steps == 0 ||
+        edge_config(scan->e)->federation->standby.steps_n == 0)
         return NULL;
-    return is_in_current_step(l->e, i, p) ? i : NULL;
+    return is_in_current_step(scan->e, i, p) ? i : NULL;
 }
 
-static bool believes_resolved(const struct told_page *p)
+static bool is_firing_after_resolved(const struct tracked_page *p)
 {
-    return p->r.heard == NOTICE_RESOLVED && p->of->unsuppressed && !is_replaced(p) &&
+    return p->r.last_sent == NOTICE_RESOLVED && p->incident->unsuppressed && !is_replaced(p) &&
            p->r.forced_wall_ms == 0;
 }
 
 /* Pages the current step again for an incident that is firing after its resolved notification. Does
  * nothing if a step was taken after the incident resolved, because that step has already paged its
  * receivers. */
-static void page_again(struct look *l, const struct told_page *p)
+static void page_again(struct scan *scan, const struct tracked_page *p)
 {
-    struct standby_incident *i = escalating_to(l, p);
-    struct told_page *other;
+    struct standby_incident *i = escalating_to(scan, p);
+    struct tracked_page *other;
 
     if (i == NULL || p->paged_again || !TAILQ_EMPTY(&i->pages) ||
         i->step_mono_ms > p->resolved_mono_ms)
         return;
-    TAILQ_FOREACH (other, &p->of->pages, link)
+    TAILQ_FOREACH (other, &p->incident->pages, link)
         other->paged_again = true;
-    standby_page_again(l->e, l->s, i, l->now, l->out);
+    standby_page_again(scan->e, scan->s, i, scan->now, scan->out);
 }
 
 /* Returns whether the receiver needs NOTICE_REOPENED, which goes only to receivers that will not be
  * paged again. standby_review decides who is paged and may see the alert a second later than this
  * scan, so the result is false until the review has seen it. */
-static bool needs_reopened_notice(const struct look *l, const struct told_page *p)
+static bool needs_reopened_notice(const struct scan *scan, const struct tracked_page *p)
 {
-    const struct standby_incident *i = standby_find(l->s, str_from(p->of->id));
+    const struct standby_incident *i = standby_find(scan->s, str_from(p->incident->id));
 
-    return believes_resolved(p) && !(l->s->on && i != NULL && i->over_mono_ms != 0) &&
-           escalating_to(l, p) == NULL;
+    return is_firing_after_resolved(p) && !(scan->s->on && i != NULL && i->resolved_mono_ms != 0) &&
+           escalating_to(scan, p) == NULL;
 }
 
 /* ---- choosing the next follow-up ---- */
 
-static bool wants_resolved(const struct look *l, const struct told_page *p)
+static bool wants_resolved(const struct scan *scan, const struct tracked_page *p)
 {
-    const struct receiver_integration *to = told_find_entry(l->e, p, out_arena(l->out));
+    const struct receiver_integration *to =
+        tracked_page_integration(scan->e, p, out_arena(scan->out));
 
     return to != NULL && notice_is_wanted(to, NOTICE_RESOLVED);
 }
@@ -289,22 +295,22 @@ static bool wants_resolved(const struct look *l, const struct told_page *p)
 /* Returns the follow-up that the page needs next, or NOTICE_PAGE if it needs none. Only the
  * resolved notification has a due time. The others are sent as soon as a periodic scan finds the
  * change. */
-static enum notice_event owed(const struct look *l, const struct told_page *p,
-                              int64_t *ret_due_mono_ms)
+static enum notice_event next_followup(const struct scan *scan, const struct tracked_page *p,
+                                       int64_t *ret_due_mono_ms)
 {
-    const struct told_incident *i = p->of;
+    const struct tracked_incident *i = p->incident;
     bool forced = p->r.forced_wall_ms != 0;
-    struct followup next = followup_next(
-        &(struct followup_state){.last_sent = p->r.heard,
-                                 .replaced = is_replaced(p),
-                                 .resolved = forced || i->over_mono_ms != 0,
-                                 .resolved_mono_ms = forced ? 0 : i->over_mono_ms,
-                                 .forced = forced,
-                                 .flapping = i->flapping,
-                                 .wants_resolved = i->over_mono_ms != 0 && wants_resolved(l, p),
-                                 .reopen_window_ms = l->t->reopen_ms,
-                                 .acknowledged = told_is_acked(p),
-                                 .reopened = needs_reopened_notice(l, p)});
+    struct followup next = followup_next(&(struct followup_state){
+        .last_sent = p->r.last_sent,
+        .replaced = is_replaced(p),
+        .resolved = forced || i->resolved_mono_ms != 0,
+        .resolved_mono_ms = forced ? 0 : i->resolved_mono_ms,
+        .forced = forced,
+        .flapping = i->flapping,
+        .wants_resolved = i->resolved_mono_ms != 0 && wants_resolved(scan, p),
+        .reopen_window_ms = scan->t->reopen_ms,
+        .acknowledged = tracked_page_is_acked(p),
+        .reopened = needs_reopened_notice(scan, p)});
 
     *ret_due_mono_ms = next.due_mono_ms;
     return next.event;
@@ -313,63 +319,64 @@ static enum notice_event owed(const struct look *l, const struct told_page *p,
 /* Schedules the page's next follow-up, and cancels a pending one that has become outdated. A
  * resolved or reopened notification that got no response is treated as sent, because it may have
  * arrived and closed or opened the alert in the service. */
-static void review(struct look *l, struct told_page *p)
+static void update_followup(struct scan *scan, struct tracked_page *p)
 {
-    struct standby_told *t = l->t;
+    struct standby_followups *t = scan->t;
     int64_t due_ms;
-    enum notice_event event = owed(l, p, &due_ms);
+    enum notice_event event = next_followup(scan, p, &due_ms);
 
     /* Nothing has changed, or a request is in flight and its response is needed first. */
     if (outbox_is_in_flight(&p->outgoing) || (event == p->event && due_ms == p->due_mono_ms))
         return;
     if (attempt_may_have_arrived(&p->outgoing.attempt) &&
-        (p->event == NOTICE_REOPENED || (p->event == NOTICE_RESOLVED && p->of->fires))) {
-        told_note_sent(p, l->out);
-        event = owed(l, p, &due_ms);
+        (p->event == NOTICE_REOPENED || (p->event == NOTICE_RESOLVED && p->incident->firing))) {
+        tracked_page_mark_sent(p, scan->out);
+        event = next_followup(scan, p, &due_ms);
     }
-    outbox_cancel(&t->outbox, &p->outgoing, l->out);
+    outbox_cancel(&t->outbox, &p->outgoing, scan->out);
     p->outgoing.attempt.unsure = false;
     p->event = event;
     p->due_mono_ms = due_ms;
     p->outgoing.first_try_mono_ms = TIME_NEVER;
-    p->outgoing.duplicate_cause = p->r.begun == event ? "restart" : "";
+    p->outgoing.duplicate_cause = p->r.sending == event ? "restart" : "";
     if (event == NOTICE_RESOLVED) {
-        p->resolved_mono_ms = p->of->over_mono_ms;
-        p->r.resolved_wall_ms = l->now.wall_ms - (l->now.mono_ms - p->resolved_mono_ms);
+        p->resolved_mono_ms = p->incident->resolved_mono_ms;
+        p->r.resolved_wall_ms = scan->now.wall_ms - (scan->now.mono_ms - p->resolved_mono_ms);
     }
     if (event != NOTICE_PAGE)
-        outbox_schedule(&t->outbox, &p->outgoing, max_i64(due_ms, l->now.mono_ms));
+        outbox_schedule(&t->outbox, &p->outgoing, max_i64(due_ms, scan->now.mono_ms));
 }
 
 /* Returns whether the page needs no more follow-ups, because its resolved notification is done and
  * it cannot reopen. Alerts that fire again after reopen_window are a new incident. */
-static bool is_finished(const struct look *l, const struct told_page *p)
+static bool is_finished(const struct scan *scan, const struct tracked_page *p)
 {
-    return p->r.heard == NOTICE_RESOLVED && p->event == NOTICE_PAGE &&
-           (is_replaced(p) || p->r.forced_wall_ms != 0 || !told_can_reopen(l->t, p, l->now));
+    return p->r.last_sent == NOTICE_RESOLVED && p->event == NOTICE_PAGE &&
+           (is_replaced(p) || p->r.forced_wall_ms != 0 ||
+            !tracked_page_can_reopen(scan->t, p, scan->now));
 }
 
-void told_look(struct edge *e, struct standby *s, struct standby_told *t, struct now now,
-               struct out *out)
+void standby_followups_scan(struct edge *e, struct standby *s, struct standby_followups *t,
+                            struct now now, struct out *out)
 {
-    struct look l = {.e = e, .s = s, .t = t, .now = now, .out = out};
-    struct told_page *p, *next;
+    struct scan scan = {.e = e, .s = s, .t = t, .now = now, .out = out};
+    struct tracked_page *p, *next;
 
-    if (t->high != spool_high(uplink_spool(edge_uplink(e))) || s->refused != NULL)
-        look_at_firing(e, s, &l);
-    uplink_each_mirror(edge_uplink(e), t->mirrors_mono_ms, look_at_mirror, &l);
+    if (t->high != spool_high(uplink_spool(edge_uplink(e))) || s->overflow != NULL)
+        scan_firing_alerts(e, s, &scan);
+    uplink_each_mirror(edge_uplink(e), t->mirrors_mono_ms, scan_mirror, &scan);
     t->mirrors_mono_ms = now.mono_ms;
     t->reopen_ms = s->reopen_ms;
-    for (struct told_incident *i = t->by_id; i != NULL; i = i->hh.next)
-        look_at_standby(s, i);
+    for (struct tracked_incident *i = t->by_id; i != NULL; i = i->hh.next)
+        scan_standby_ack(s, i);
     TAILQ_FOREACH_SAFE (p, &t->pages, age, next) {
-        if (is_finished(&l, p)) {
-            told_drop(t, p, out);
+        if (is_finished(&scan, p)) {
+            tracked_page_drop(t, p, out);
             continue;
         }
-        review(&l, p);
-        if (believes_resolved(p))
-            page_again(&l, p);
+        update_followup(&scan, p);
+        if (is_firing_after_resolved(p))
+            page_again(&scan, p);
     }
-    t->look_mono_ms = now.mono_ms + LOOK_MS + (int64_t)(l.n / LOOKED_PER_MS);
+    t->scan_mono_ms = now.mono_ms + SCAN_MS + (int64_t)(scan.n / SCANNED_PER_MS);
 }

@@ -14,25 +14,25 @@ struct arena;
 struct edge;
 struct out;
 
-#define TOLD_ALERTS_MAX 10 /* Maximum number of alerts listed in a follow-up. */
-#define TOLD_KEY_N 32
+#define FOLLOWUP_ALERTS_MAX 10 /* Maximum number of alerts listed in a follow-up. */
+#define FOLLOWUP_KEY_N 32
 
 /* The part of a tracked page that is stored in the database. */
-struct told_row {
+struct tracked_page_row {
     char id[17];
     char incident[STANDBY_ID_N + 1];
-    char as[STANDBY_ID_N + 1]; /* The incident ID that the page showed. */
+    char shown_id[STANDBY_ID_N + 1]; /* The incident ID that the page showed. */
     char title[201];
-    char to[129];   /* Name of the receiver. */
-    char entry[41]; /* The receiver's integration, for example "webhook[0]". */
+    char receiver[129];   /* Name of the receiver. */
+    char integration[41]; /* The receiver's integration, for example "webhook[0]". */
     /* Key of the alert that the page opened in a service such as PagerDuty, or "" if there is
      * none. */
-    char key[TOLD_KEY_N + 1];
+    char key[FOLLOWUP_KEY_N + 1];
     int64_t at_wall_ms, opened_wall_ms;
     uint64_t step, generation;
     /* The last follow-up that was completed, and the one whose sending has started. Each is an enum
      * notice_event, with NOTICE_PAGE for none. */
-    unsigned heard, begun;
+    unsigned last_sent, sending;
     /* When the incident resolved, for the latest NOTICE_RESOLVED that was scheduled or sent. */
     int64_t resolved_wall_ms;
     /* Where in the service the page was sent (see page_address.h). */
@@ -47,24 +47,24 @@ struct told_row {
 };
 
 /* The state of an incident that has tracked pages, as of the last scan. */
-struct told_incident {
+struct tracked_incident {
     char id[STANDBY_ID_N + 1];
-    bool fires;
+    bool firing;
     bool unsuppressed; /* At least one firing alert is not suppressed. */
     bool flapping;     /* The incident has reopened after its resolved notification. */
     /* When a scan first found no firing alerts, or 0 while any alert is firing. */
-    int64_t over_mono_ms;
+    int64_t resolved_mono_ms;
     int64_t acked_mono_ms;
     char by[129], comment[STANDBY_COMMENT_MAX + 1];
-    TAILQ_HEAD(, told_page) pages; /* Tracked pages of this incident, oldest first. */
+    TAILQ_HEAD(, tracked_page) pages; /* Tracked pages of this incident, oldest first. */
     UT_hash_handle hh;
 };
 
 /* A page that was sent to one integration and may still need follow-ups. */
-struct told_page {
-    struct told_row r;
-    struct told_incident *of;
-    uint64_t alerts[TOLD_ALERTS_MAX];
+struct tracked_page {
+    struct tracked_page_row r;
+    struct tracked_incident *incident;
+    uint64_t alerts[FOLLOWUP_ALERTS_MAX];
     size_t alerts_n;
     int64_t at_mono_ms;
     int64_t resolved_mono_ms; /* r.resolved_wall_ms on the monotonic clock. */
@@ -73,20 +73,20 @@ struct told_page {
     enum notice_event event;
     int64_t due_mono_ms;
     struct outbox_message outgoing;
-    TAILQ_ENTRY(told_page) link, age;
+    TAILQ_ENTRY(tracked_page) link, age;
 };
 
-struct standby_told {
-    struct told_incident *by_id;
-    TAILQ_HEAD(, told_page) pages; /* All tracked pages, oldest first. */
+struct standby_followups {
+    struct tracked_incident *by_id;
+    TAILQ_HEAD(, tracked_page) pages; /* All tracked pages, oldest first. */
     size_t n;
-    int64_t look_mono_ms, mirrors_mono_ms;
+    int64_t scan_mono_ms, mirrors_mono_ms;
     int64_t reopen_ms; /* The reopen window, copied from struct standby at the last scan. */
     uint64_t high;     /* The spool's highest sequence number at the last scan. */
     struct outbox outbox;
     struct rand *rand;
     struct {
-        uint64_t told[NOTICE_REOPENED + 1], forgotten;
+        uint64_t sent[NOTICE_REOPENED + 1], forgotten;
     } count;
 };
 
@@ -94,25 +94,26 @@ struct standby_told {
 
 /* Stops tracking the page, deletes its database row and frees it. `out` is NULL at shutdown, in
  * which case the row is kept. */
-void told_drop(struct standby_told *t, struct told_page *p, struct out *out);
-void told_put(const struct told_page *p, struct out *out);
+void tracked_page_drop(struct standby_followups *t, struct tracked_page *p, struct out *out);
+void tracked_page_store(const struct tracked_page *p, struct out *out);
 /* Records that the receiver has received the follow-up p->event, or may have received it. */
-void told_note_sent(struct told_page *p, struct out *out);
+void tracked_page_mark_sent(struct tracked_page *p, struct out *out);
 /* Returns whether both pages went to the same integration of the same receiver. */
-bool told_is_same(const struct told_page *p, const struct told_row *r);
+bool tracked_page_same_target(const struct tracked_page *p, const struct tracked_page_row *r);
 
 /* ---- followups_due.c ---- */
 
 /* Returns whether the incident was acknowledged after this page was sent. */
-bool told_is_acked(const struct told_page *p);
+bool tracked_page_is_acked(const struct tracked_page *p);
 /* Returns whether less than reopen_window has passed since the resolution that the page's receiver
  * was notified of. */
-bool told_can_reopen(const struct standby_told *t, const struct told_page *p, struct now now);
+bool tracked_page_can_reopen(const struct standby_followups *t, const struct tracked_page *p,
+                             struct now now);
 
 /* Checks which tracked incidents are acknowledged or still firing, and schedules the next follow-up
  * for each page. */
-void told_look(struct edge *e, struct standby *s, struct standby_told *t, struct now now,
-               struct out *out);
+void standby_followups_scan(struct edge *e, struct standby *s, struct standby_followups *t,
+                            struct now now, struct out *out);
 
 /* ---- followups_send.c ---- */
 
@@ -120,11 +121,11 @@ extern const struct outbox_kind standby_followup_kind;
 
 /* Returns the integration that received the page, or NULL if the current configuration does not
  * have it. */
-const struct receiver_integration *told_find_entry(const struct edge *e, const struct told_page *p,
-                                                   struct arena *a);
+const struct receiver_integration *
+tracked_page_integration(const struct edge *e, const struct tracked_page *p, struct arena *a);
 
 /* ---- followups_content.c ---- */
 
 /* Builds the notice for the follow-up p->event, allocated in the arena. */
-const struct notice *told_notice(const struct edge *e, const struct told_page *p, struct now now,
-                                 struct arena *a);
+const struct notice *tracked_page_notice(const struct edge *e, const struct tracked_page *p,
+                                         struct now now, struct arena *a);

@@ -5,50 +5,50 @@
 #include "edge/core/standby/pages.h"
 
 #define COMPONENT "standby"
-#define LAST_MS MS_PER_H /* How long a follow-up is retried before the edge gives up. */
+#define RETRY_PERIOD_MS MS_PER_H /* How long a follow-up is retried before the edge gives up. */
 
-static struct told_page *page_of(struct outbox_message *m)
+static struct tracked_page *page_of(struct outbox_message *m)
 {
-    return CONTAINER_OF(m, struct told_page, outgoing);
+    return CONTAINER_OF(m, struct tracked_page, outgoing);
 }
 
 /* Completes the page's current follow-up, whether it was delivered, failed or was skipped. */
-static void done(struct standby_told *t, struct told_page *p, struct out *out)
+static void complete_followup(struct standby_followups *t, struct tracked_page *p, struct out *out)
 {
     if (p->event == NOTICE_REPLACED) {
-        told_drop(t, p, out);
+        tracked_page_drop(t, p, out);
         return;
     }
-    told_note_sent(p, out);
-    t->look_mono_ms = 0;
+    tracked_page_mark_sent(p, out);
+    t->scan_mono_ms = 0;
 }
 
 static bool is_expired(void *e UNUSED, const struct outbox_message *m, struct now now)
 {
-    return now.mono_ms - m->first_try_mono_ms > LAST_MS;
+    return now.mono_ms - m->first_try_mono_ms > RETRY_PERIOD_MS;
 }
 
 static void on_finished(void *e, struct outbox_message *m, enum attempt_state result,
                         struct now now, struct out *out)
 {
-    struct standby_told *t = edge_standby(e)->told;
-    struct told_page *p = page_of(m);
+    struct standby_followups *t = edge_standby(e)->followups;
+    struct tracked_page *p = page_of(m);
 
     if (result == ATTEMPT_ACCEPTED) {
-        t->count.told[p->event]++;
+        t->count.sent[p->event]++;
         OUT_LOG(out, LOG_INFO, COMPONENT, "those who were paged have been told",
-                KV("incident", (const char *)p->r.as), KV("target", (const char *)p->r.to),
-                KV("what", notice_event_name(p->event)),
+                KV("incident", (const char *)p->r.shown_id),
+                KV("target", (const char *)p->r.receiver), KV("what", notice_event_name(p->event)),
                 KV("possible_duplicate", m->duplicate_cause));
     } else {
         attempt_say_lost(&t->outbox.attempts, &m->attempt,
                          "message to those who were paged given up", now, out);
     }
-    done(t, p, out);
+    complete_followup(t, p, out);
 }
 
-const struct receiver_integration *told_find_entry(const struct edge *e, const struct told_page *p,
-                                                   struct arena *a)
+const struct receiver_integration *
+tracked_page_integration(const struct edge *e, const struct tracked_page *p, struct arena *a)
 {
     const struct standby_config *c = &edge_config(e)->federation->standby;
 
@@ -56,9 +56,9 @@ const struct receiver_integration *told_find_entry(const struct edge *e, const s
         for (size_t k = 0; k < c->steps[n].notify_n; k++) {
             const struct receiver *r = c->steps[n].notify[k];
 
-            for (size_t x = 0; str_eq_c(r->name, p->r.to) && x < r->n; x++) {
+            for (size_t x = 0; str_eq_c(r->name, p->r.receiver) && x < r->n; x++) {
                 if (str_eq_c(arena_fmt(a, "%s[%zu]", r->v[x].integration->name, r->v[x].index),
-                             p->r.entry))
+                             p->r.integration))
                     return &r->v[x];
             }
         }
@@ -68,30 +68,30 @@ const struct receiver_integration *told_find_entry(const struct edge *e, const s
 
 static int64_t prepare(void *e, struct outbox_message *m, struct now now, struct out *out)
 {
-    struct standby_told *t = edge_standby(e)->told;
-    struct told_page *p = page_of(m);
-    const struct receiver_integration *to = told_find_entry(e, p, out_arena(out));
+    struct standby_followups *t = edge_standby(e)->followups;
+    struct tracked_page *p = page_of(m);
+    const struct receiver_integration *to = tracked_page_integration(e, p, out_arena(out));
 
     if (to == NULL || !notice_is_wanted(to, p->event)) {
         outbox_cancel(&t->outbox, m, out);
-        done(t, p, out);
+        complete_followup(t, p, out);
         return TIME_NEVER;
     }
-    outbox_bind(&t->outbox, m, edge_config(e), str_from(p->r.to), to, out_arena(out));
+    outbox_bind(&t->outbox, m, edge_config(e), str_from(p->r.receiver), to, out_arena(out));
     return now.mono_ms;
 }
 
 static const struct notice *build(void *e, struct outbox_message *m, struct now now,
                                   struct out *out)
 {
-    struct told_page *p = page_of(m);
-    const struct notice *notice = told_notice(e, p, now, m->call.arena);
+    struct tracked_page *p = page_of(m);
+    const struct notice *notice = tracked_page_notice(e, p, now, m->call.arena);
 
-    if (p->r.begun != p->event) {
+    if (p->r.sending != p->event) {
         /* Record that sending has started, so that a resend after a restart is marked as a possible
          * duplicate. */
-        p->r.begun = p->event;
-        told_put(p, out);
+        p->r.sending = p->event;
+        tracked_page_store(p, out);
     }
     return notice;
 }
@@ -103,27 +103,28 @@ const struct outbox_kind standby_followup_kind = {.component = COMPONENT,
                                                   .is_expired = is_expired,
                                                   .finished = on_finished};
 
-int64_t standby_told_run(struct edge *e, struct standby_told *t, struct now now, struct out *out)
+int64_t standby_followups_run(struct edge *e, struct standby_followups *t, struct now now,
+                              struct out *out)
 {
     struct standby *s = edge_standby(e);
     int64_t wake = TIME_NEVER;
 
     if (t->n == 0)
         return TIME_NEVER;
-    if (now.mono_ms >= t->look_mono_ms)
-        told_look(e, s, t, now, out);
+    if (now.mono_ms >= t->scan_mono_ms)
+        standby_followups_scan(e, s, t, now, out);
     outbox_run(&t->outbox, now, out);
     if (s->on && s->pages.n > 0) {
         /* The scan may have queued standby pages after their outbox ran in this step. */
         outbox_run(&s->pages, now, out);
         wake = outbox_next_ms(&s->pages);
     }
-    wake = min_i64(wake, t->n > 0 ? t->look_mono_ms : TIME_NEVER);
+    wake = min_i64(wake, t->n > 0 ? t->scan_mono_ms : TIME_NEVER);
     return min_i64(wake, outbox_next_ms(&t->outbox));
 }
 
-bool standby_told_delivered(struct standby_told *t, const struct engine_delivery *d, struct now now,
-                            struct out *out)
+bool standby_followups_delivered(struct standby_followups *t, const struct engine_delivery *d,
+                                 struct now now, struct out *out)
 {
     return outbox_delivered(&t->outbox, d, now, out);
 }

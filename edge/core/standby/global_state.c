@@ -13,20 +13,20 @@
 #include "edge/core/uplink/paging_duty.h"
 #include "edge/core/uplink/uplink.h"
 
-struct known_ack {
-    struct standby_known_ack ack; /* ack.id is "" if this entry represents a forced resolve. */
-    int64_t at_mono_ms;           /* ack.at_wall_ms on the local monotonic clock. */
+struct snapshot_ack {
+    struct standby_global_ack ack; /* ack.id is "" if this entry represents a forced resolve. */
+    int64_t at_mono_ms;            /* ack.at_wall_ms on the local monotonic clock. */
     /* If true, the acknowledgement covers only the alerts that its global node knew of. Otherwise
      * it covers the whole incident. */
-    bool of_alerts;
+    bool bounded;
     /* For each stream, the rows that the global node had received when it accepted the
      * acknowledgement. Borrowed from the snapshot's `objects`. */
     struct json_object *streams;
     unsigned lap; /* The lap in which the incident was acknowledged. */
-    struct known_ack *next;
+    struct snapshot_ack *next;
 };
 
-struct known_incident {
+struct snapshot_incident {
     /* `team` is borrowed from the snapshot's `objects`, and is "" if no node has reported it. */
     struct str id, team;
     /* Number of times that the team has changed. The mirror with the higher count wins. */
@@ -34,13 +34,13 @@ struct known_incident {
     struct position at;   /* The latest position that any node has reported. */
     int64_t step_mono_ms; /* When the step at that position was taken. */
     /* step_mono_ms comes from the node that took the step, so it does not depend on wall clocks. */
-    bool sure;
+    bool exact_step_time;
     /* When the next step is due, which may be in the past, or TIME_NEVER if no step follows. */
     int64_t due_mono_ms;
     bool forced;
     /* The policy's ack_timeout. 0 if it has none, and -1 if no node has reported it. */
     int64_t ack_timeout_ms;
-    struct known_ack *acks;
+    struct snapshot_ack *acks;
     /* IDs of revoked acknowledgements, as one borrowed JSON array per mirror. */
     struct json_object *revoked[EDGE_MIRRORS_NODES_MAX];
     size_t revoked_n;
@@ -49,44 +49,44 @@ struct known_incident {
 
 /* Maps a standby ID to a global incident that has such alerts. Further incidents with the same
  * standby ID are chained through `next`. */
-struct known_key {
+struct snapshot_key {
     char id[STANDBY_ID_N + 1];
-    struct known_incident *of;
-    struct known_key *next;
+    struct snapshot_incident *incident;
+    struct snapshot_key *next;
     UT_hash_handle hh;
 };
 
 /* Maps an alert to its global incident, according to the most recently received mirror that lists
  * the alert. */
-struct known_alert {
+struct snapshot_alert {
     uint64_t fp;
-    struct known_incident *of;
-    int64_t told_mono_ms;
+    struct snapshot_incident *incident;
+    int64_t received_mono_ms;
     UT_hash_handle hh;
 };
 
-struct known_forced { /* An alert that a user has force-resolved. */
-    uint64_t name;
+struct snapshot_forced { /* An alert that a user has force-resolved. */
+    uint64_t firing_id;
     UT_hash_handle hh;
 };
 
-struct standby_known {
-    struct known_forced *forced;
+struct standby_global_state {
+    struct snapshot_forced *forced;
     struct arena *a;
-    struct known_incident *incidents;
-    struct known_key *keys;
-    struct known_alert *alerts;
+    struct snapshot_incident *incidents;
+    struct snapshot_key *keys;
+    struct snapshot_alert *alerts;
     struct {
         struct json_object **v;
         size_t n, cap;
     } objects;
     /* Some mirror came from an older global node, which does not list an incident's standby IDs. */
-    bool untold;
+    bool has_legacy_mirror;
     struct now now;
     int64_t ahead_ms; /* How far the global nodes' wall clock is ahead of now.wall_ms. */
 };
 
-void standby_known_free(struct standby_known *k)
+void standby_global_state_free(struct standby_global_state *k)
 {
     if (k == NULL)
         return;
@@ -103,14 +103,14 @@ void standby_known_free(struct standby_known *k)
 
 /* ---- building the snapshot ---- */
 
-static struct known_incident *incident_of(struct standby_known *k, struct str id)
+static struct snapshot_incident *get_or_add_incident(struct standby_global_state *k, struct str id)
 {
-    struct known_incident *i;
+    struct snapshot_incident *i;
 
     HASH_FIND(hh, k->incidents, id.p, id.n, i);
     if (i != NULL)
         return i;
-    i = ARENA_NEW(k->a, struct known_incident);
+    i = ARENA_NEW(k->a, struct snapshot_incident);
     i->id = arena_str(k->a, id);
     i->at.step = -1;
     i->ack_timeout_ms = -1;
@@ -119,20 +119,20 @@ static struct known_incident *incident_of(struct standby_known *k, struct str id
     return i;
 }
 
-static void add_key(struct standby_known *k, struct str id, struct known_incident *i)
+static void add_key(struct standby_global_state *k, struct str id, struct snapshot_incident *i)
 {
-    struct known_key *key, *first;
+    struct snapshot_key *key, *first;
 
     if (id.n != STANDBY_ID_N)
         return;
     HASH_FIND(hh, k->keys, id.p, id.n, first);
     for (key = first; key != NULL; key = key->next) {
-        if (key->of == i)
+        if (key->incident == i)
             return;
     }
-    key = ARENA_NEW(k->a, struct known_key);
+    key = ARENA_NEW(k->a, struct snapshot_key);
     memcpy(key->id, id.p, id.n);
-    key->of = i;
+    key->incident = i;
     if (first != NULL) {
         key->next = first->next;
         first->next = key;
@@ -141,26 +141,27 @@ static void add_key(struct standby_known *k, struct str id, struct known_inciden
     }
 }
 
-static void add_alert(struct standby_known *k, uint64_t fp, struct known_incident *i,
-                      int64_t told_mono_ms)
+static void add_alert(struct standby_global_state *k, uint64_t fp, struct snapshot_incident *i,
+                      int64_t received_mono_ms)
 {
-    struct known_alert *a;
+    struct snapshot_alert *a;
 
     HASH_FIND(hh, k->alerts, &fp, sizeof(fp), a);
     if (a == NULL) {
-        a = ARENA_NEW(k->a, struct known_alert);
+        a = ARENA_NEW(k->a, struct snapshot_alert);
         a->fp = fp;
         HASH_ADD(hh, k->alerts, fp, sizeof(a->fp), a);
-    } else if (told_mono_ms <= a->told_mono_ms) {
+    } else if (received_mono_ms <= a->received_mono_ms) {
         return;
     }
-    a->of = i;
-    a->told_mono_ms = told_mono_ms;
+    a->incident = i;
+    a->received_mono_ms = received_mono_ms;
 }
 
-static void add_ack(struct standby_known *k, struct known_incident *i, struct json_object *o)
+static void add_ack(struct standby_global_state *k, struct snapshot_incident *i,
+                    struct json_object *o)
 {
-    struct known_ack *a = ARENA_NEW(k->a, struct known_ack);
+    struct snapshot_ack *a = ARENA_NEW(k->a, struct snapshot_ack);
 
     a->ack.id = a->ack.by = a->ack.comment = STR_EMPTY;
     if (!json_object_is_type(o, json_type_object) ||
@@ -168,7 +169,7 @@ static void add_ack(struct standby_known *k, struct known_incident *i, struct js
                  INTO("comment", &a->ack.comment), INTO("at_ms", &a->ack.at_wall_ms),
                  INTO("lap", &a->lap), INTO_OBJECT("known", &a->streams)) < 0)
         return;
-    a->of_alerts = a->streams != NULL;
+    a->bounded = a->streams != NULL;
     a->at_mono_ms = k->now.mono_ms -
                     max_i64(k->now.wall_ms - (standby_time(a->ack.at_wall_ms) - k->ahead_ms), 0);
     a->next = i->acks;
@@ -178,15 +179,16 @@ static void add_ack(struct standby_known *k, struct known_incident *i, struct js
 /* Estimates the monotonic time of a step from its wall time, for a mirror from a node that did not
  * take the step itself. The result is never later than the time at which the mirror was
  * received. */
-static int64_t step_mono(const struct standby_known *k, int64_t step_wall_ms, int64_t taken_mono_ms)
+static int64_t step_mono(const struct standby_global_state *k, int64_t step_wall_ms,
+                         int64_t received_mono_ms)
 {
     int64_t age_ms = k->now.wall_ms - (step_wall_ms - k->ahead_ms);
 
-    return min_i64(k->now.mono_ms - clamp_i64(age_ms, 0, STANDBY_DELAY_MAX_MS), taken_mono_ms);
+    return min_i64(k->now.mono_ms - clamp_i64(age_ms, 0, STANDBY_DELAY_MAX_MS), received_mono_ms);
 }
 
-static void add_position(const struct standby_known *k, struct known_incident *i,
-                         struct json_object *o, int64_t taken_mono_ms)
+static void add_position(const struct standby_global_state *k, struct snapshot_incident *i,
+                         struct json_object *o, int64_t received_mono_ms)
 {
     int64_t step_wall_ms = 0, step_ago_ms = -1, delay_ms = -1, ack_timeout_ms = -1;
     struct position at = {.step = -1};
@@ -198,29 +200,31 @@ static void add_position(const struct standby_known *k, struct known_incident *i
                  INTO("ack_timeout_ms", &ack_timeout_ms)) < 0)
         return;
     order = position_cmp(&at, &i->at);
-    if (order < 0 || (order == 0 && i->sure && step_ago_ms < 0))
+    if (order < 0 || (order == 0 && i->exact_step_time && step_ago_ms < 0))
         return;
     i->at = at;
     if (ack_timeout_ms >= 0)
         i->ack_timeout_ms = min_i64(ack_timeout_ms, STANDBY_TIMEOUT_MAX_MS);
-    i->sure = step_ago_ms >= 0;
-    i->step_mono_ms = i->sure ? taken_mono_ms - clamp_i64(step_ago_ms, 0, STANDBY_DELAY_MAX_MS)
-                              : step_mono(k, standby_time(step_wall_ms), taken_mono_ms);
+    i->exact_step_time = step_ago_ms >= 0;
+    i->step_mono_ms = i->exact_step_time
+                          ? received_mono_ms - clamp_i64(step_ago_ms, 0, STANDBY_DELAY_MAX_MS)
+                          : step_mono(k, standby_time(step_wall_ms), received_mono_ms);
     i->due_mono_ms =
         delay_ms < 0 ? TIME_NEVER : i->step_mono_ms + min_i64(delay_ms, STANDBY_DELAY_MAX_MS);
 }
 
-static void add_forced(struct standby_known *k, struct json_object *o)
+static void add_forced(struct standby_global_state *k, struct json_object *o)
 {
     struct json_object *list = NULL;
 
     if (json_get_array(o, "forced_alerts", &list, NULL) < 0)
         return;
     JSON_EACH (list, it) {
-        struct known_forced *f = ARENA_NEW(k->a, struct known_forced);
+        struct snapshot_forced *f = ARENA_NEW(k->a, struct snapshot_forced);
 
-        if (json_object_is_type(it.o, json_type_string) && str_to_hex_u64(json_str(it.o), &f->name))
-            HASH_ADD(hh, k->forced, name, sizeof(f->name), f);
+        if (json_object_is_type(it.o, json_type_string) &&
+            str_to_hex_u64(json_str(it.o), &f->firing_id))
+            HASH_ADD(hh, k->forced, firing_id, sizeof(f->firing_id), f);
     }
 }
 
@@ -231,12 +235,12 @@ static bool is_incident_key(struct str key)
     return !str_contains(key, STR("/")) && !str_eq_c(key, "node");
 }
 
-static void on_mirror(struct str incident, struct str body, int64_t taken_mono_ms, void *arg)
+static void on_mirror(struct str incident, struct str body, int64_t received_mono_ms, void *arg)
 {
-    struct standby_known *k = arg;
+    struct standby_global_state *k = arg;
     struct json_object *o = NULL, *acks = NULL, *revoked = NULL, *keys = NULL, *alerts = NULL;
     struct str state = STR_EMPTY, team = STR_EMPTY;
-    struct known_incident *i;
+    struct snapshot_incident *i;
     uint64_t owner = 0;
     bool forced = false;
 
@@ -248,8 +252,8 @@ static void on_mirror(struct str incident, struct str body, int64_t taken_mono_m
                  INTO_ARRAY("standby", &keys), INTO_ARRAY("alerts", &alerts)) < 0 ||
         json_get_bool(o, "forced", &forced, NULL) < 0 || (str_eq_c(state, "resolved") && !forced))
         return;
-    k->untold |= keys == NULL;
-    i = incident_of(k, incident);
+    k->has_legacy_mirror |= keys == NULL;
+    i = get_or_add_incident(k, incident);
     if (i->team.n == 0 || owner > i->owner) {
         i->team = team;
         i->owner = owner;
@@ -261,7 +265,7 @@ static void on_mirror(struct str incident, struct str body, int64_t taken_mono_m
         add_forced(k, o);
         i->forced = true;
     }
-    add_position(k, i, o, taken_mono_ms);
+    add_position(k, i, o, received_mono_ms);
     JSON_EACH (acks, it)
         add_ack(k, i, it.o);
     if (revoked != NULL && i->revoked_n < ARRAY_SIZE(i->revoked))
@@ -274,7 +278,7 @@ static void on_mirror(struct str incident, struct str body, int64_t taken_mono_m
         uint64_t fp;
 
         if (json_object_is_type(it.o, json_type_string) && str_to_hex_u64(json_str(it.o), &fp))
-            add_alert(k, fp, i, taken_mono_ms);
+            add_alert(k, fp, i, received_mono_ms);
     }
 }
 
@@ -293,7 +297,7 @@ static int64_t ahead_ms(const struct edge *e, struct now now)
     return 0;
 }
 
-static bool is_revoked(const struct known_incident *i, struct str ack)
+static bool is_revoked(const struct snapshot_incident *i, struct str ack)
 {
     for (size_t n = 0; n < i->revoked_n; n++) {
         JSON_EACH (i->revoked[n], it) {
@@ -306,28 +310,28 @@ static bool is_revoked(const struct known_incident *i, struct str ack)
 
 /* Computes when each acknowledgement of the incident times out. As at the global tier, they all
  * time out together with the newest one. A forced resolve never times out. */
-static void set_ack_ends(struct known_incident *i)
+static void set_ack_ends(struct snapshot_incident *i)
 {
     int64_t newest_ms = STANDBY_LONG_AGO;
 
-    for (const struct known_ack *a = i->acks; a != NULL; a = a->next) {
+    for (const struct snapshot_ack *a = i->acks; a != NULL; a = a->next) {
         if (!is_revoked(i, a->ack.id))
             newest_ms = max_i64(newest_ms, a->at_mono_ms);
     }
-    for (struct known_ack *a = i->acks; a != NULL; a = a->next)
+    for (struct snapshot_ack *a = i->acks; a != NULL; a = a->next)
         a->ack.ends_mono_ms =
             i->ack_timeout_ms > 0 && a->ack.id.n > 0 ? newest_ms + i->ack_timeout_ms : TIME_NEVER;
 }
 
-struct standby_known *standby_known_new(const struct edge *e, struct now now)
+struct standby_global_state *standby_global_state_new(const struct edge *e, struct now now)
 {
-    struct standby_known *k = xcalloc(1, sizeof(*k));
+    struct standby_global_state *k = xcalloc(1, sizeof(*k));
 
     k->now = now;
     k->ahead_ms = ahead_ms(e, now);
     k->a = arena_new(0);
     uplink_each_mirror(edge_uplink(e), INT64_MIN, on_mirror, k);
-    for (struct known_incident *i = k->incidents; i != NULL; i = i->hh.next)
+    for (struct snapshot_incident *i = k->incidents; i != NULL; i = i->hh.next)
         set_ack_ends(i);
     return k;
 }
@@ -362,13 +366,13 @@ static bool has_row(struct json_object *position, uint64_t seq)
  * Times are compared instead if the acknowledgement does not list this edge's stream, because only
  * other edges had reported the alert, or if it lists another epoch, in which the rows are numbered
  * differently. */
-static bool covers(const struct known_ack *a, const struct spool *spool,
+static bool covers(const struct snapshot_ack *a, const struct spool *spool,
                    const struct spool_row *row)
 {
     struct json_object *position = NULL;
     char stream[SPOOL_STREAM_CHARS + 1];
 
-    if (!a->of_alerts)
+    if (!a->bounded)
         return true;
     (void)snprintf(stream, sizeof(stream), STR_FMT, STR_ARG(spool_stream(spool)));
     if (json_get_array(a->streams, stream, &position, NULL) == 0 &&
@@ -377,12 +381,13 @@ static bool covers(const struct known_ack *a, const struct spool *spool,
     return row->first_seen_mono_ms <= a->at_mono_ms;
 }
 
-static const struct known_ack *ack_of(const struct known_incident *i, const struct spool *spool,
-                                      const struct spool_row *row)
+static const struct snapshot_ack *find_covering_ack(const struct snapshot_incident *i,
+                                                    const struct spool *spool,
+                                                    const struct spool_row *row)
 {
-    const struct known_ack *longest = NULL;
+    const struct snapshot_ack *longest = NULL;
 
-    for (const struct known_ack *a = i->acks; a != NULL; a = a->next) {
+    for (const struct snapshot_ack *a = i->acks; a != NULL; a = a->next) {
         if (!is_revoked(i, a->ack.id) && covers(a, spool, row) &&
             (longest == NULL || a->ack.ends_mono_ms > longest->ack.ends_mono_ms))
             longest = a;
@@ -392,40 +397,40 @@ static const struct known_ack *ack_of(const struct known_incident *i, const stru
 
 /* Returns whether the alert is new to an acknowledged incident and the global tier has not paged
  * for it yet. Global nodes collect such alerts for a while before they page. */
-static bool is_new_to(const struct known_incident *i, const struct spool_row *row)
+static bool is_unpaged_new_alert(const struct snapshot_incident *i, const struct spool_row *row)
 {
     bool acked = false;
 
-    for (const struct known_ack *a = i->acks; a != NULL; a = a->next)
+    for (const struct snapshot_ack *a = i->acks; a != NULL; a = a->next)
         acked |= a->lap >= i->at.lap && !is_revoked(i, a->ack.id);
     return acked && i->step_mono_ms < row->first_seen_mono_ms;
 }
 
-static struct known_key *keys_of(const struct standby_known *k, const char *id)
+static struct snapshot_key *keys_of(const struct standby_global_state *k, const char *id)
 {
-    struct known_key *key;
+    struct snapshot_key *key;
 
     HASH_FIND(hh, k->keys, id, strlen(id), key);
     return key;
 }
 
-struct str standby_known_team(const struct standby_known *k, const char *id)
+struct str standby_global_team(const struct standby_global_state *k, const char *id)
 {
-    const struct known_key *first = keys_of(k, id);
+    const struct snapshot_key *first = keys_of(k, id);
 
-    for (const struct known_key *key = first; key != NULL; key = key->next) {
-        if (!str_eq(key->of->team, first->of->team))
+    for (const struct snapshot_key *key = first; key != NULL; key = key->next) {
+        if (!str_eq(key->incident->team, first->incident->team))
             return STR_EMPTY;
     }
-    return first != NULL ? first->of->team : STR_EMPTY;
+    return first != NULL ? first->incident->team : STR_EMPTY;
 }
 
-int64_t standby_known_ack_timeout_ms(const struct standby_known *k, const char *id)
+int64_t standby_global_ack_timeout_ms(const struct standby_global_state *k, const char *id)
 {
     int64_t shortest_ms = -1;
 
-    for (const struct known_key *key = keys_of(k, id); key != NULL; key = key->next) {
-        int64_t ms = key->of->ack_timeout_ms;
+    for (const struct snapshot_key *key = keys_of(k, id); key != NULL; key = key->next) {
+        int64_t ms = key->incident->ack_timeout_ms;
 
         shortest_ms =
             ms > 0 && shortest_ms > 0 ? min_i64(ms, shortest_ms) : max_i64(ms, shortest_ms);
@@ -433,12 +438,12 @@ int64_t standby_known_ack_timeout_ms(const struct standby_known *k, const char *
     return shortest_ms;
 }
 
-uint64_t standby_known_position(const struct standby_known *k, const char *id)
+uint64_t standby_global_position_hash(const struct standby_global_state *k, const char *id)
 {
     uint64_t position = 0;
 
-    for (const struct known_key *key = keys_of(k, id); key != NULL; key = key->next) {
-        const struct known_incident *i = key->of;
+    for (const struct snapshot_key *key = keys_of(k, id); key != NULL; key = key->next) {
+        const struct snapshot_incident *i = key->incident;
         const unsigned at[] = {i->at.lap, i->at.phase, i->at.round, (unsigned)i->at.step};
 
         /* Add the hashes, so that the order of the incidents does not matter. */
@@ -448,21 +453,22 @@ uint64_t standby_known_position(const struct standby_known *k, const char *id)
     return position;
 }
 
-int64_t standby_known_stepped_mono(const struct standby_known *k, const char *id)
+int64_t standby_global_last_step_mono(const struct standby_global_state *k, const char *id)
 {
     int64_t last_ms = STANDBY_LONG_AGO;
 
-    for (const struct known_key *key = keys_of(k, id); key != NULL; key = key->next) {
-        if (key->of->at.step >= 0)
-            last_ms = max_i64(last_ms, key->of->step_mono_ms);
+    for (const struct snapshot_key *key = keys_of(k, id); key != NULL; key = key->next) {
+        if (key->incident->at.step >= 0)
+            last_ms = max_i64(last_ms, key->incident->step_mono_ms);
     }
     return last_ms;
 }
 
-bool standby_known_revoked(const struct standby_known *k, const char *id, struct str ack)
+bool standby_global_ack_is_revoked(const struct standby_global_state *k, const char *id,
+                                   struct str ack)
 {
-    for (const struct known_key *key = keys_of(k, id); key != NULL; key = key->next) {
-        if (is_revoked(key->of, ack))
+    for (const struct snapshot_key *key = keys_of(k, id); key != NULL; key = key->next) {
+        if (is_revoked(key->incident, ack))
             return true;
     }
     return false;
@@ -471,58 +477,62 @@ bool standby_known_revoked(const struct standby_known *k, const char *id, struct
 /* Returns the global incident that lists the alert, or NULL if no mirror lists it. The alert may
  * then belong to any incident with its standby ID, and counts as acknowledged only if all of them
  * cover it. */
-static const struct known_incident *incident_with(const struct standby_known *k, uint64_t fp)
+static const struct snapshot_incident *incident_of_alert(const struct standby_global_state *k,
+                                                         uint64_t fp)
 {
-    const struct known_alert *a;
+    const struct snapshot_alert *a;
 
     HASH_FIND(hh, k->alerts, &fp, sizeof(fp), a);
-    return a != NULL ? a->of : NULL;
+    return a != NULL ? a->incident : NULL;
 }
 
 /* The forced resolve applies only while no later incident lists the alert, because a sender may
  * reuse startsAt and so produce the same firing ID. */
-bool standby_known_is_forced(const struct standby_known *k, struct str site, const struct alert *a)
+bool standby_global_is_forced(const struct standby_global_state *k, struct str site,
+                              const struct alert *a)
 {
-    const struct known_incident *i = incident_with(k, a->fp);
-    uint64_t name = standby_site_name_of(site, a->fp, a->starts_wall_ms);
-    const struct known_forced *f;
+    const struct snapshot_incident *i = incident_of_alert(k, a->fp);
+    uint64_t firing_id = standby_site_name_of(site, a->fp, a->starts_wall_ms);
+    const struct snapshot_forced *f;
 
-    HASH_FIND(hh, k->forced, &name, sizeof(name), f);
+    HASH_FIND(hh, k->forced, &firing_id, sizeof(firing_id), f);
     return f != NULL && (i == NULL || i->forced);
 }
 
-void standby_known_due(const struct standby_known *k, const char *id, const struct spool *spool,
-                       const struct spool_row *row, struct now now, int64_t *ret_mono_ms,
-                       const struct standby_known_ack **ret_ack, struct str *ret_incident)
+void standby_global_alert_due(const struct standby_global_state *k, const char *id,
+                              const struct spool *spool, const struct spool_row *row,
+                              struct now now, int64_t *ret_mono_ms,
+                              const struct standby_global_ack **ret_ack, struct str *ret_incident)
 {
-    const struct known_key *key = keys_of(k, id);
-    const struct known_incident *only = incident_with(k, row->fp);
-    const struct known_ack *ack = NULL;
+    const struct snapshot_key *key = keys_of(k, id);
+    const struct snapshot_incident *only = incident_of_alert(k, row->fp);
+    const struct snapshot_ack *ack = NULL;
     int64_t due_ms = TIME_NEVER;
     bool paged = false, open = false;
 
     /* An older global node does not report which alerts it has paged for, so do not page. */
-    if (key == NULL && k->untold)
+    if (key == NULL && k->has_legacy_mirror)
         *ret_mono_ms = TIME_NEVER;
     for (; key != NULL; key = key->next) {
-        const struct known_ack *a;
+        const struct snapshot_ack *a;
 
-        if (only != NULL && key->of != only)
+        if (only != NULL && key->incident != only)
             continue;
-        a = ack_of(key->of, spool, row);
+        a = find_covering_ack(key->incident, spool, row);
         if (a != NULL && a->ack.ends_mono_ms > now.mono_ms) {
             ack = a;
             continue;
         }
         open = true;
-        *ret_incident = key->of->id;
+        *ret_incident = key->incident->id;
         if (a != NULL) {
             paged = true;
             due_ms = min_i64(due_ms, a->ack.ends_mono_ms);
-        } else if (key->of->at.step >= 0) {
+        } else if (key->incident->at.step >= 0) {
             paged = true;
-            due_ms = min_i64(due_ms, is_new_to(key->of, row) ? row->first_seen_mono_ms
-                                                             : key->of->due_mono_ms);
+            due_ms = min_i64(due_ms, is_unpaged_new_alert(key->incident, row)
+                                         ? row->first_seen_mono_ms
+                                         : key->incident->due_mono_ms);
         }
     }
     if (ack != NULL && !open) {
@@ -533,14 +543,15 @@ void standby_known_due(const struct standby_known *k, const char *id, const stru
     }
 }
 
-bool standby_known_goes_on(const struct standby_known *k, const char *id, int64_t *ret_mono_ms)
+bool standby_global_refired_due(const struct standby_global_state *k, const char *id,
+                                int64_t *ret_mono_ms)
 {
     int64_t due_ms = TIME_NEVER;
 
-    for (const struct known_key *key = keys_of(k, id); key != NULL; key = key->next) {
-        if (key->of->acks != NULL || key->of->at.step < 0)
+    for (const struct snapshot_key *key = keys_of(k, id); key != NULL; key = key->next) {
+        if (key->incident->acks != NULL || key->incident->at.step < 0)
             return false;
-        due_ms = min_i64(due_ms, key->of->due_mono_ms);
+        due_ms = min_i64(due_ms, key->incident->due_mono_ms);
     }
     if (due_ms == TIME_NEVER)
         return false;

@@ -14,16 +14,16 @@ struct alert;
 struct edge;
 struct spool;
 struct spool_row;
-struct standby_known;
+struct standby_global_state;
 
-struct standby_known_ack {
+struct standby_global_ack {
     struct str id, by, comment;
     int64_t at_wall_ms;
     int64_t ends_mono_ms; /* When the acknowledgement times out, or TIME_NEVER. */
 };
 
-struct standby_known *standby_known_new(const struct edge *e, struct now now);
-void standby_known_free(struct standby_known *k);
+struct standby_global_state *standby_global_state_new(const struct edge *e, struct now now);
+void standby_global_state_free(struct standby_global_state *k);
 /* Looks up an alert that the global nodes have received. An output is left unchanged if the
  * snapshot has no information for it.
  *
@@ -31,27 +31,31 @@ void standby_known_free(struct standby_known *k);
  * is TIME_NEVER if the alert is acknowledged, no step follows, or the global node is too old to
  * report it. *ret_ack is the acknowledgement that covers the alert. *ret_incident is the ID of the
  * global incident in which the alert is unacknowledged. Both are borrowed from the snapshot. */
-void standby_known_due(const struct standby_known *k, const char *id, const struct spool *spool,
-                       const struct spool_row *row, struct now now, int64_t *ret_mono_ms,
-                       const struct standby_known_ack **ret_ack, struct str *ret_incident);
+void standby_global_alert_due(const struct standby_global_state *k, const char *id,
+                              const struct spool *spool, const struct spool_row *row,
+                              struct now now, int64_t *ret_mono_ms,
+                              const struct standby_global_ack **ret_ack, struct str *ret_incident);
 /* Returns whether a user has force-resolved this firing of the alert. The lookup uses the firing
  * ID, so it still works after the edge was restored from a backup. */
-bool standby_known_is_forced(const struct standby_known *k, struct str site, const struct alert *a);
+bool standby_global_is_forced(const struct standby_global_state *k, struct str site,
+                              const struct alert *a);
 /* Postpones *ret_mono_ms until the global tier's next step, for an alert that resolved and fired
  * again without the global nodes knowing. Returns false and changes nothing if a matching incident
  * has an acknowledgement or has not been paged, or if no step follows. */
-bool standby_known_goes_on(const struct standby_known *k, const char *id, int64_t *ret_mono_ms);
+bool standby_global_refired_due(const struct standby_global_state *k, const char *id,
+                                int64_t *ret_mono_ms);
 /* Returns the shortest ack_timeout among the policies of the global incidents with this standby ID.
  * Returns 0 if they have none, and -1 if no global node has reported it. */
-int64_t standby_known_ack_timeout_ms(const struct standby_known *k, const char *id);
+int64_t standby_global_ack_timeout_ms(const struct standby_global_state *k, const char *id);
 /* Returns the team that owns the global incidents with this standby ID, or "" if it is unknown or
  * they have different owners. The string is borrowed from the snapshot. */
-struct str standby_known_team(const struct standby_known *k, const char *id);
+struct str standby_global_team(const struct standby_global_state *k, const char *id);
 /* Returns a hash of the escalation positions of the global incidents with this standby ID. It
  * changes whenever a global node takes a step for one of them. */
-uint64_t standby_known_position(const struct standby_known *k, const char *id);
+uint64_t standby_global_position_hash(const struct standby_global_state *k, const char *id);
 /* Returns when a global node last took a step for an incident with this standby ID, or
  * STANDBY_LONG_AGO if none has. */
-int64_t standby_known_stepped_mono(const struct standby_known *k, const char *id);
+int64_t standby_global_last_step_mono(const struct standby_global_state *k, const char *id);
 /* Returns whether the global tier has revoked the acknowledgement whose ID is `ack`. */
-bool standby_known_revoked(const struct standby_known *k, const char *id, struct str ack);
+bool standby_global_ack_is_revoked(const struct standby_global_state *k, const char *id,
+                                   struct str ack);

@@ -14,7 +14,7 @@
 
 static bool lacks_record(const struct standby_incident *i, size_t node)
 {
-    return standby_is_kept(i) && (i->receipts & BIT(node)) == 0;
+    return standby_has_record(i) && (i->receipts & BIT(node)) == 0;
 }
 
 static bool is_lacked(size_t node, void *arg)
@@ -35,7 +35,7 @@ static void write_journal(size_t node, struct now now, struct json_writer *w, vo
 {
     struct standby *s = arg;
     struct standby_incident *i;
-    size_t n = 0, begun = w->out->n;
+    size_t n = 0, start = w->out->n;
 
     /* Omit an empty array, because older global nodes do not know this key. */
     if (!is_lacked(node, s))
@@ -44,10 +44,10 @@ static void write_journal(size_t node, struct now now, struct json_writer *w, vo
     TAILQ_FOREACH (i, &s->incidents, link) {
         if (!lacks_record(i, node))
             continue;
-        if (n++ == JOURNAL_MAX || w->out->n > begun + JOURNAL_BYTES)
+        if (n++ == JOURNAL_MAX || w->out->n > start + JOURNAL_BYTES)
             break;
-        standby_write(w, i, true, now);
-        i->under_way |= BIT(node);
+        standby_write_incident(w, i, true, now);
+        i->in_flight |= BIT(node);
     }
     json_close_array(w);
 }
@@ -59,8 +59,8 @@ static void on_journal_done(size_t node, bool ok, void *arg)
 
     TAILQ_FOREACH (i, &s->incidents, link) {
         if (ok)
-            i->receipts |= i->under_way & BIT(node);
-        i->under_way &= ~BIT(node);
+            i->receipts |= i->in_flight & BIT(node);
+        i->in_flight &= ~BIT(node);
     }
 }
 
@@ -71,7 +71,7 @@ static void on_receipts_lost(unsigned nodes, void *arg)
 
     TAILQ_FOREACH (i, &s->incidents, link) {
         i->receipts &= ~nodes;
-        i->under_way &= ~nodes;
+        i->in_flight &= ~nodes;
     }
 }
 
@@ -80,9 +80,9 @@ static bool is_sending(struct now now, void *arg)
     return standby_is_sending(arg, now);
 }
 
-static void on_directives(const struct json_view *answer, struct out *out, void *arg)
+static void on_directives(const struct json_view *response, struct out *out, void *arg)
 {
-    standby_take_key(arg, answer, out);
+    standby_update_key(arg, response, out);
 }
 
 struct uplink_standby_hooks standby_uplink_hooks(struct standby *s)

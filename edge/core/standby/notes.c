@@ -61,10 +61,10 @@ void standby_write_notes(struct json_writer *w, const struct standby_incident *i
     json_close_array(w);
 }
 
-bool standby_take_notes(struct standby_incident *i, struct json_object *record)
+bool standby_merge_notes(struct standby_incident *i, struct json_object *record)
 {
     struct json_object *list = NULL;
-    bool news = false;
+    bool changed = false;
 
     if (json_get_array(record, "notes", &list, NULL) < 0)
         return false;
@@ -74,8 +74,8 @@ bool standby_take_notes(struct standby_incident *i, struct json_object *record)
         if (json_object_is_type(it.o, json_type_object) &&
             JSON_GET_FIELDS(it.o, fields, &note, NULL) == 0 && note.id[0] != '\0') {
             note.at_wall_ms = standby_time(note.at_wall_ms);
-            news |= add(i, &note);
+            changed |= add(i, &note);
         }
     }
-    return news;
+    return changed;
 }

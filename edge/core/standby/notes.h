@@ -22,4 +22,4 @@ void standby_add_note(struct standby *s, struct standby_incident *i, struct str 
                       struct now now);
 void standby_write_notes(struct json_writer *w, const struct standby_incident *i);
 /* Merges the notes of a JSON record into the incident. Returns whether any were added. */
-bool standby_take_notes(struct standby_incident *i, struct json_object *record);
+bool standby_merge_notes(struct standby_incident *i, struct json_object *record);

@@ -19,9 +19,9 @@
 struct standby_page {
     struct standby_incident *incident;
     const struct receiver *receiver; /* Borrowed from outgoing.config. */
-    struct now left;                 /* When the page was last sent. */
+    struct now sent_at;              /* When the page was last sent. */
     /* When the step was paged again because the incident reopened, or 0 for a normal page. */
-    int64_t again_wall_ms;
+    int64_t repaged_wall_ms;
     struct outbox_message outgoing;
     TAILQ_ENTRY(standby_page) link;
 };
@@ -40,10 +40,11 @@ static void free_page(struct standby *s, struct standby_page *p, struct out *out
 
 /* Cancels and frees a page. If the page may already have been delivered, its receiver still gets
  * follow-ups. */
-static void call_off(struct edge *e, struct standby *s, struct standby_page *p, struct out *out)
+static void cancel_page(struct edge *e, struct standby *s, struct standby_page *p, struct out *out)
 {
     if (out != NULL && attempt_may_have_arrived(&p->outgoing.attempt))
-        standby_told_add(e, s->told, p->incident, p->receiver, &p->outgoing.attempt, p->left, out);
+        standby_followups_track(e, s->followups, p->incident, p->receiver, &p->outgoing.attempt,
+                                p->sent_at, out);
     free_page(s, p, out);
 }
 
@@ -53,7 +54,7 @@ void standby_drop_pages(struct edge *e, struct standby *s, struct standby_incide
     struct standby_page *p;
 
     while ((p = TAILQ_FIRST(&i->pages)) != NULL)
-        call_off(e, s, p, out);
+        cancel_page(e, s, p, out);
 }
 
 void standby_drop_unsent(struct edge *e, struct standby *s, struct standby_incident *i,
@@ -63,7 +64,7 @@ void standby_drop_unsent(struct edge *e, struct standby *s, struct standby_incid
 
     TAILQ_FOREACH_SAFE (p, &i->pages, link, next) {
         if (!outbox_is_in_flight(&p->outgoing))
-            call_off(e, s, p, out);
+            cancel_page(e, s, p, out);
     }
 }
 
@@ -77,7 +78,7 @@ static void make_page(struct edge *e, struct standby *s, struct standby_incident
     outbox_add(&s->pages, &p->outgoing, str_from(i->r.id));
     outbox_bind(&s->pages, &p->outgoing, edge_config(e), r->name, &r->v[integration],
                 out_arena(out));
-    p->outgoing.duplicate_cause = i->cause;
+    p->outgoing.duplicate_cause = i->duplicate_cause;
     p->outgoing.attempt.repeats = i->r.steps > 1;
     TAILQ_INSERT_TAIL(&i->pages, p, link);
     outbox_schedule(&s->pages, &p->outgoing,
@@ -95,7 +96,7 @@ void standby_page_all(struct edge *e, struct standby *s, struct standby_incident
             make_page(e, s, i, step->notify[k], n, now, out);
     }
     /* A step whose receivers have no integrations counts as rejected. */
-    i->refused = TAILQ_EMPTY(&i->pages);
+    i->all_rejected = TAILQ_EMPTY(&i->pages);
 }
 
 void standby_page_again(struct edge *e, struct standby *s, struct standby_incident *i,
@@ -105,7 +106,7 @@ void standby_page_again(struct edge *e, struct standby *s, struct standby_incide
 
     standby_page_all(e, s, i, now, out);
     TAILQ_FOREACH (p, &i->pages, link) {
-        p->again_wall_ms = now.wall_ms;
+        p->repaged_wall_ms = now.wall_ms;
         p->outgoing.duplicate_cause = "";
     }
 }
@@ -159,19 +160,19 @@ static struct notice_page *notice_page(const struct edge *e, const struct standb
     size_t steps_n = config->federation->standby.steps_n;
     struct notice_page *ret = ARENA_NEW(a, struct notice_page);
     struct str *site = ARENA_NEW(a, struct str);
-    struct str id = arena_str(a, str_from(standby_called(p->incident)));
+    struct str id = arena_str(a, str_from(standby_display_id(p->incident)));
     struct str text = arena_fmt(a, STR_FMT "|%lu|%lu|%s", STR_ARG(id), r->generation, r->steps,
                                 p->outgoing.attempt.entry.p);
     char *key = arena_alloc_raw(a, 2 * SHA256_BYTES + 1);
 
-    if (p->again_wall_ms != 0)
-        text = arena_fmt(a, STR_FMT "|%ld", STR_ARG(text), p->again_wall_ms);
+    if (p->repaged_wall_ms != 0)
+        text = arena_fmt(a, STR_FMT "|%ld", STR_ARG(text), p->repaged_wall_ms);
     *site = arena_str(a, edge_config(e)->federation->site);
     sha256_hex(text.p, text.n, key);
     *ret = (struct notice_page){
         .incident = id,
         .title = arena_str(a, str_from(p->incident->title)),
-        .url = standby_link(e, config, p->receiver, id, now, a),
+        .url = standby_link_url(e, config, p->receiver, id, now, a),
         .opened_wall_ms = opened_wall_ms(e, p->incident),
         .generation = r->generation,
         .affected_sites = site,
@@ -179,7 +180,7 @@ static struct notice_page *notice_page(const struct edge *e, const struct standb
         .round = (unsigned)((r->steps - 1) / steps_n),
         .step = (unsigned)((r->steps - 1) % steps_n),
         .target = p->receiver->name,
-        .reason = str_from(p->again_wall_ms != 0 ? REASON_FIRING_AGAIN : "standby"),
+        .reason = str_from(p->repaged_wall_ms != 0 ? REASON_FIRING_AGAIN : "standby"),
         .dedup_key = {key, 32},
         .possible_duplicate = str_from(p->outgoing.duplicate_cause),
         .severity = STR("critical")};
@@ -188,13 +189,13 @@ static struct notice_page *notice_page(const struct edge *e, const struct standb
 
 /* Sets the page's team and severity. The team comes from the global tier if it is known there, and
  * otherwise from the alerts' common labels. The severity comes from the common labels. */
-static void add_owner(const struct standby *s, const struct standby_incident *i,
-                      struct labels common, struct notice_page *page, struct arena *a)
+static void set_team_and_severity(const struct standby *s, const struct standby_incident *i,
+                                  struct labels common, struct notice_page *page, struct arena *a)
 {
     struct str severity = labels_get(common, STR("severity"));
 
-    if (s->known != NULL)
-        page->team = arena_str(a, standby_known_team(s->known, i->r.id));
+    if (s->global_state != NULL)
+        page->team = arena_str(a, standby_global_team(s->global_state, i->r.id));
     if (page->team.n == 0)
         page->team = labels_get(common, STR("team"));
     if (severity.n > 0)
@@ -223,9 +224,10 @@ static const struct notice *notice_of(const struct edge *e, const struct standby
                                                          : arena_str(a, str_from(i->title))};
     n->common_labels = notice_common_labels(v, n->alerts_n, a);
     n->common_annotations = notice_common_annotations(v, n->alerts_n, a);
-    add_owner(s, i, n->common_labels, page, a);
-    if (p->again_wall_ms == 0)
-        standby_told_continue(s->told, i, p->receiver, p->outgoing.attempt.to, now, page, a);
+    set_team_and_severity(s, i, n->common_labels, page, a);
+    if (p->repaged_wall_ms == 0)
+        standby_followups_continue_page(s->followups, i, p->receiver, p->outgoing.attempt.to, now,
+                                        page, a);
     return n;
 }
 
@@ -234,19 +236,19 @@ static const struct notice *notice_of(const struct edge *e, const struct standby
 /* Handles a page that a receiver has accepted. The step's delay is meant to give people time to
  * respond, so if the step's first page is accepted late, for example after a restart or a takeover
  * from another edge, the delay starts again from that moment. */
-static void accepted(struct edge *e, struct standby *s, struct standby_page *p, struct now now,
-                     struct out *out)
+static void on_accepted(struct edge *e, struct standby *s, struct standby_page *p, struct now now,
+                        struct out *out)
 {
     struct standby_incident *i = p->incident;
 
     OUT_LOG(out, LOG_INFO, COMPONENT, "paged", KV("incident", (const char *)i->r.id),
             KV("target", p->receiver->name), KV("step", i->r.steps),
             KV("possible_duplicate", p->outgoing.duplicate_cause));
-    standby_note_accepted(s, i, p->receiver->name, &p->outgoing.attempt, now);
-    standby_told_add(e, s->told, i, p->receiver, &p->outgoing.attempt, now, out);
+    standby_page_log_add_accepted(s, i, p->receiver->name, &p->outgoing.attempt, now);
+    standby_followups_track(e, s->followups, i, p->receiver, &p->outgoing.attempt, now, out);
     free_page(s, p, out);
     if (i->r.paged) {
-        standby_put(i, out);
+        standby_store_incident(i, out);
         return;
     }
     i->r.paged = true;
@@ -254,18 +256,18 @@ static void accepted(struct edge *e, struct standby *s, struct standby_page *p, 
         i->r.step_wall_ms = now.wall_ms;
         i->step_mono_ms = now.mono_ms;
     }
-    standby_changed(s, i, out);
+    standby_incident_changed(s, i, out);
 }
 
-static void refused(struct standby *s, struct standby_page *p, struct now now, struct out *out)
+static void on_rejected(struct standby *s, struct standby_page *p, struct now now, struct out *out)
 {
     struct standby_incident *i = p->incident;
 
     attempt_say_lost(&s->pages.attempts, &p->outgoing.attempt, "page given up", now, out);
-    standby_note_page(s, i, p->receiver->name, true, now);
-    standby_put(i, out);
+    standby_page_log_add(s, i, p->receiver->name, true, now);
+    standby_store_incident(i, out);
     free_page(s, p, out);
-    i->refused = TAILQ_EMPTY(&i->pages) && !i->r.paged;
+    i->all_rejected = TAILQ_EMPTY(&i->pages) && !i->r.paged;
     /* Recompute the due times, because the next step comes sooner if all pages were rejected. */
     s->due_mono_ms = now.mono_ms;
 }
@@ -274,22 +276,22 @@ static void on_finished(void *e, struct outbox_message *m, enum attempt_state re
                         struct now now, struct out *out)
 {
     if (result == ATTEMPT_ACCEPTED)
-        accepted(e, edge_standby(e), page_of(m), now, out);
+        on_accepted(e, edge_standby(e), page_of(m), now, out);
     else
-        refused(edge_standby(e), page_of(m), now, out);
+        on_rejected(edge_standby(e), page_of(m), now, out);
 }
 
 /* Cancels the retry if standby has ended, because a global node is then responsible for paging. */
 static void on_retrying(void *e, struct outbox_message *m, struct out *out)
 {
     if (!edge_standby(e)->on)
-        call_off(e, edge_standby(e), page_of(m), out);
+        cancel_page(e, edge_standby(e), page_of(m), out);
 }
 
 static const struct notice *build(void *e, struct outbox_message *m, struct now now,
                                   struct out *out UNUSED)
 {
-    page_of(m)->left = now;
+    page_of(m)->sent_at = now;
     return notice_of(e, edge_standby(e), page_of(m), now, m->call.arena);
 }
 

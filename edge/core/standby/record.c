@@ -16,17 +16,17 @@ static void write_record(struct json_writer *w, const struct standby_incident *i
 {
     standby_record_write(w, &i->r, str_from(i->title));
     if (i->covered.n > 0)
-        standby_names_write(w, "covered", &i->covered);
+        standby_alert_set_write(w, "covered", &i->covered);
     standby_write_notes(w, i);
 }
 
-void standby_write(struct json_writer *w, const struct standby_incident *i, bool paged,
-                   struct now now)
+void standby_write_incident(struct json_writer *w, const struct standby_incident *i,
+                            bool with_pages, struct now now)
 {
     json_open_object(w);
     write_record(w, i);
-    if (paged)
-        standby_write_paged(w, i);
+    if (with_pages)
+        standby_page_log_write(w, i);
     standby_record_write_ages(
         w, &i->r,
         (struct standby_ages){.step_ms = now.mono_ms - i->step_mono_ms,
@@ -35,7 +35,7 @@ void standby_write(struct json_writer *w, const struct standby_incident *i, bool
     json_close_object(w);
 }
 
-void standby_put(struct standby_incident *i, struct out *out)
+void standby_store_incident(struct standby_incident *i, struct out *out)
 {
     struct json_writer w;
     struct buf b;
@@ -44,19 +44,19 @@ void standby_put(struct standby_incident *i, struct out *out)
     json_writer_init(&w, &b);
     json_open_object(&w);
     write_record(&w, i);
-    standby_write_paged(&w, i);
+    standby_page_log_write(&w, i);
     json_close_object(&w);
     out_put(out, EDGE_ROW_STANDBY, str_from(i->r.id), buf_str(&b));
     i->txn = out_txn(out);
-    i->receipts = i->under_way = 0;
+    i->receipts = i->in_flight = 0;
     buf_clear(&b);
 }
 
-void standby_changed(struct standby *s, struct standby_incident *i, struct out *out)
+void standby_incident_changed(struct standby *s, struct standby_incident *i, struct out *out)
 {
-    standby_put(i, out);
-    i->told = 0;
-    s->untold = true;
+    standby_store_incident(i, out);
+    i->record_sends = 0;
+    s->gossip_pending = true;
 }
 
 /* Converts a wall time to monotonic time. The result is never in the future, even if the stored
@@ -78,14 +78,14 @@ static bool is_same_step(const struct standby_record *r, int64_t step_ms,
 static bool is_later(const struct standby_record *r, int64_t step_ms,
                      const struct standby_incident *than)
 {
-    return step_ms > than->anew_mono_ms && !is_same_step(r, step_ms, than) &&
+    return step_ms > than->cutoff_mono_ms && !is_same_step(r, step_ms, than) &&
            standby_step_cmp(r, step_ms, &than->r, than->step_mono_ms) > 0;
 }
 
-/* Returns whether `r` brings the news that a page of the incident's current step has been
+/* Returns whether `r` newly reports that a page of the incident's current step has been
  * accepted. */
-static bool is_paged_now(const struct standby_record *r, int64_t step_ms,
-                         const struct standby_incident *i)
+static bool is_newly_accepted(const struct standby_record *r, int64_t step_ms,
+                              const struct standby_incident *i)
 {
     return r->paged && !i->r.paged && r->steps == i->r.steps &&
            llabs(step_ms - i->step_mono_ms) <= STANDBY_TOGETHER_MS;
@@ -107,8 +107,8 @@ static bool covers_more(const struct standby_record *r, const struct standby_inc
            mono_of(r->covered_wall_ms, now) > i->covered_mono_ms + STANDBY_TOGETHER_MS;
 }
 
-static void take_step(struct standby_incident *i, const struct standby_record *r, int64_t step_ms,
-                      struct now now)
+static void adopt_step(struct standby_incident *i, const struct standby_record *r, int64_t step_ms,
+                       struct now now)
 {
     const struct standby_record was = i->r;
 
@@ -119,11 +119,11 @@ static void take_step(struct standby_incident *i, const struct standby_record *r
     i->r.ack = was.ack;
     i->r.covered_wall_ms = was.covered_wall_ms;
     i->step_mono_ms = step_ms;
-    i->heard_mono_ms = now.mono_ms;
-    i->cause = "";
-    i->refused = false;
+    i->step_seen_mono_ms = now.mono_ms;
+    i->duplicate_cause = "";
+    i->all_rejected = false;
     /* Do not forward the record, because the edge that took the step sends it to all peers. */
-    i->told = UINT_MAX;
+    i->record_sends = UINT_MAX;
 }
 
 bool standby_merge(struct edge *e, struct standby *s, const struct standby_record *r,
@@ -134,16 +134,16 @@ bool standby_merge(struct edge *e, struct standby *s, const struct standby_recor
     bool later, paged, acked, covers;
 
     if (i == NULL)
-        i = standby_make(s, str_from(r->id), title);
+        i = standby_add_incident(s, str_from(r->id), title);
     /* There are too many incidents, so standby_add_incident returned the overflow incident. */
     if (strcmp(i->r.id, r->id) != 0)
         return false;
-    if (!standby_is_kept(i)) { /* The incident has no steps, acknowledgement or notes yet. */
+    if (!standby_has_record(i)) { /* The incident has no steps, acknowledgement or notes yet. */
         i->r.generation = r->generation > i->r.generation ? r->generation : i->r.generation;
         memcpy(i->r.by, r->by, sizeof(i->r.by));
     }
     later = is_later(r, step_ms, i);
-    paged = !later && is_paged_now(r, step_ms, i);
+    paged = !later && is_newly_accepted(r, step_ms, i);
     acked = is_newer_ack(r, i, now);
     covers = covers_more(r, i, now);
     if (!later && !paged && !acked && !covers)
@@ -151,12 +151,12 @@ bool standby_merge(struct edge *e, struct standby *s, const struct standby_recor
     s->reviewed_high = 0; /* Force a review, because an acknowledgement may cover firing alerts. */
     standby_drop_pages(e, s, i, out);
     if (later)
-        take_step(i, r, step_ms, now);
+        adopt_step(i, r, step_ms, now);
     i->r.paged |= paged;
     if (i->r.paged && (later || paged) && out != NULL)
-        standby_told_yield(e, s->told, i, out);
+        standby_followups_yield(e, s->followups, i, out);
     if (acked) {
-        i->again_mono_ms = 0;
+        i->reopened_mono_ms = 0;
         i->r.ack = r->ack;
         i->ack_mono_ms = mono_of(r->ack.at_wall_ms, now);
         i->ack_timed_out = false;
@@ -188,10 +188,10 @@ bool standby_restore_record(struct edge *e, struct standby *s, const struct row_
         i = standby_find(s, row->key);
         if (i != NULL) { /* The incident does not exist if there were too many incidents. */
             i->restored = true;
-            i->position = STANDBY_POSITION_UNKNOWN;
-            (void)standby_take_notes(i, o);
-            (void)standby_names_take(&i->covered, o, "covered", now);
-            standby_restore_paged(i, o);
+            i->global_position = STANDBY_POSITION_UNKNOWN;
+            (void)standby_merge_notes(i, o);
+            (void)standby_alert_set_merge(&i->covered, o, "covered", now);
+            standby_page_log_restore(i, o);
         }
     } else {
         s->count.records_bad++;

@@ -11,6 +11,6 @@ struct standby_incident;
 
 /* Rebuilds each incident's list of firing alerts, and updates its coverage and due time. */
 void standby_review(struct edge *e, struct standby *s, struct now now, struct out *out);
-/* Starts a new generation of the incident, in which steps taken up to by_mono_ms do not count.
+/* Starts a new generation of the incident, in which steps taken up to cutoff_mono_ms do not count.
  * Keeps the current generation if its last step is later than that. */
-void standby_begin_anew(struct standby_incident *i, int64_t by_mono_ms);
+void standby_begin_generation(struct standby_incident *i, int64_t cutoff_mono_ms);

@@ -15,26 +15,28 @@ static bool is_key(struct str s)
         if (strchr("0123456789abcdef", s.p[n]) == NULL || s.p[n] == '\0')
             return false;
     }
-    return s.n == STANDBY_SEAL_N;
+    return s.n == STANDBY_SIGNATURE_N;
 }
 
-static void take_window(struct standby *s, const struct json_view *answer, struct out *out)
+static void update_reopen_window(struct standby *s, const struct json_view *response,
+                                 struct out *out)
 {
     int64_t ms = -1;
 
-    if (JSON_GET(answer, NULL, INTO("reopen_window_ms", &ms)) < 0 || ms < 0 || ms > WINDOW_MAX_MS ||
-        ms == s->reopen_ms)
+    if (JSON_GET(response, NULL, INTO("reopen_window_ms", &ms)) < 0 || ms < 0 ||
+        ms > WINDOW_MAX_MS || ms == s->reopen_ms)
         return;
     s->reopen_ms = ms;
     out_put(out, EDGE_ROW_STANDBY, STR(ROW_WINDOW), arena_fmt(out_arena(out), "%ld", ms));
 }
 
-void standby_take_key(struct standby *s, const struct json_view *answer, struct out *out)
+void standby_update_key(struct standby *s, const struct json_view *response, struct out *out)
 {
     struct str key = STR_EMPTY;
 
-    take_window(s, answer, out);
-    if (JSON_GET(answer, NULL, INTO("site_key", &key)) < 0 || !is_key(key) || str_eq_c(key, s->key))
+    update_reopen_window(s, response, out);
+    if (JSON_GET(response, NULL, INTO("site_key", &key)) < 0 || !is_key(key) ||
+        str_eq_c(key, s->key))
         return;
     memcpy(s->key, key.p, key.n);
     out_put(out, EDGE_ROW_STANDBY, STR(ROW_KEY), arena_str(out_arena(out), key));
@@ -60,7 +62,7 @@ bool standby_restore_key(struct standby *s, const struct row_op *row)
     return true;
 }
 
-void standby_seal(const struct standby *s, struct str text, char ret[STANDBY_SEAL_N + 1])
+void standby_sign(const struct standby *s, struct str text, char ret[STANDBY_SIGNATURE_N + 1])
 {
     uint8_t mac[SHA256_BYTES];
 
@@ -68,12 +70,12 @@ void standby_seal(const struct standby *s, struct str text, char ret[STANDBY_SEA
     hex_text(mac, sizeof(mac), ret);
 }
 
-bool standby_seal_holds(const struct standby *s, struct str text, struct str seal)
+bool standby_signature_is_valid(const struct standby *s, struct str text, struct str signature)
 {
-    char want[STANDBY_SEAL_N + 1];
+    char want[STANDBY_SIGNATURE_N + 1];
 
-    if (s->key[0] == '\0' || seal.n != STANDBY_SEAL_N)
+    if (s->key[0] == '\0' || signature.n != STANDBY_SIGNATURE_N)
         return false;
-    standby_seal(s, text, want);
-    return bytes_eq_const_time(want, seal.p, STANDBY_SEAL_N);
+    standby_sign(s, text, want);
+    return bytes_eq_const_time(want, signature.p, STANDBY_SIGNATURE_N);
 }

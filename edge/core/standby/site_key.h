@@ -13,13 +13,14 @@ struct out;
 struct row_op;
 struct standby;
 
-#define STANDBY_SEAL_N 64 /* Length of a signature and of the site key, in hexadecimal digits. */
+#define STANDBY_SIGNATURE_N \
+    64 /* Length of a signature and of the site key, in hexadecimal digits. */
 
 /* Stores the site key and reopen_window from a response to a directives poll, if they are present
  * and have changed. */
-void standby_take_key(struct standby *s, const struct json_view *answer, struct out *out);
+void standby_update_key(struct standby *s, const struct json_view *response, struct out *out);
 /* Restores the site key or reopen_window from a database row. Returns false if the row holds
  * neither. */
 bool standby_restore_key(struct standby *s, const struct row_op *row);
-void standby_seal(const struct standby *s, struct str text, char ret[STANDBY_SEAL_N + 1]);
-bool standby_seal_holds(const struct standby *s, struct str text, struct str seal);
+void standby_sign(const struct standby *s, struct str text, char ret[STANDBY_SIGNATURE_N + 1]);
+bool standby_signature_is_valid(const struct standby *s, struct str text, struct str signature);

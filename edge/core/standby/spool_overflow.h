@@ -14,10 +14,10 @@ struct standby;
 void standby_note_refused(const struct edge *e, struct standby *s, const struct alert *a,
                           struct now now);
 /* Searches all alerts for those that the spool has rejected, and starts tracking them. */
-void standby_find_refused(const struct edge *e, struct standby *s, struct now now);
+void standby_overflow_find_all(const struct edge *e, struct standby *s, struct now now);
 /* Calls `fn` for each tracked alert that is still firing and still has no spool row. Stops tracking
  * the other alerts. */
-void standby_each_refused(const struct edge *e, struct standby *s,
-                          void (*fn)(const struct alert *a, int64_t since_mono_ms, void *arg),
-                          void *arg);
-void standby_forget_refused(struct standby *s);
+void standby_overflow_each(const struct edge *e, struct standby *s,
+                           void (*fn)(const struct alert *a, int64_t since_mono_ms, void *arg),
+                           void *arg);
+void standby_overflow_clear(struct standby *s);

@@ -22,7 +22,7 @@
 #define COMPONENT "standby"
 /* ID of the overflow incident, which collects all further alerts once there are
  * STANDBY_INCIDENTS_MAX incidents. */
-#define REST "more"
+#define OVERFLOW_ID "more"
 
 struct standby *standby_new(struct edge *e)
 {
@@ -31,7 +31,7 @@ struct standby *standby_new(struct edge *e)
     s->reopen_ms = STANDBY_REOPEN_MS;
     TAILQ_INIT(&s->incidents);
     outbox_init(&s->pages, &standby_page_kind, &edge_outbox_host, e, &s->rand);
-    s->told = standby_told_new(e, &s->rand);
+    s->followups = standby_followups_new(e, &s->rand);
     return s;
 }
 
@@ -45,37 +45,38 @@ struct standby_incident *standby_find(const struct standby *s, struct str id)
     return i;
 }
 
-struct standby_incident *standby_make(struct standby *s, struct str id, struct str title)
+struct standby_incident *standby_add_incident(struct standby *s, struct str id, struct str title)
 {
     struct standby_incident *i;
 
-    if (HASH_COUNT(s->by_id) >= STANDBY_INCIDENTS_MAX && !str_eq_c(id, REST)) {
-        i = standby_find(s, STR(REST));
-        return i != NULL ? i : standby_make(s, STR(REST), STR("more alerts"));
+    if (HASH_COUNT(s->by_id) >= STANDBY_INCIDENTS_MAX && !str_eq_c(id, OVERFLOW_ID)) {
+        i = standby_find(s, STR(OVERFLOW_ID));
+        return i != NULL ? i : standby_add_incident(s, STR(OVERFLOW_ID), STR("more alerts"));
     }
     i = xcalloc(1, sizeof(*i));
     memcpy(i->r.id, id.p, id.n);
     i->title = xstrndup(title.p, title.n);
-    i->cause = "";
+    i->duplicate_cause = "";
     i->due_mono_ms = TIME_NEVER;
-    i->ack_mono_ms = i->covered_mono_ms = i->anew_mono_ms = STANDBY_LONG_AGO;
+    i->ack_mono_ms = i->covered_mono_ms = i->cutoff_mono_ms = STANDBY_LONG_AGO;
     TAILQ_INIT(&i->pages);
     TAILQ_INSERT_TAIL(&s->incidents, i, link);
     HASH_ADD(hh, s->by_id, r.id, id.n, i);
     return i;
 }
 
-static void drop(struct edge *e, struct standby *s, struct standby_incident *i, struct out *out)
+static void drop_incident(struct edge *e, struct standby *s, struct standby_incident *i,
+                          struct out *out)
 {
     standby_drop_pages(e, s, i, out);
-    if (out != NULL && standby_is_kept(i))
+    if (out != NULL && standby_has_record(i))
         out_delete(out, EDGE_ROW_STANDBY, str_from(i->r.id));
     HASH_DELETE(hh, s->by_id, i);
     TAILQ_REMOVE(&s->incidents, i, link);
     VEC_CLEAR(&i->firing);
     VEC_CLEAR(&i->notes);
     VEC_CLEAR(&i->covered);
-    VEC_CLEAR(&i->held);
+    VEC_CLEAR(&i->deferred);
     VEC_CLEAR(&i->paged);
     free(i->title);
     free(i);
@@ -86,7 +87,7 @@ static void drop_all(struct edge *e, struct standby *s, struct out *out)
     struct standby_incident *i;
 
     while ((i = TAILQ_FIRST(&s->incidents)) != NULL)
-        drop(e, s, i, out);
+        drop_incident(e, s, i, out);
 }
 
 void standby_free(struct edge *e, struct standby *s)
@@ -94,9 +95,9 @@ void standby_free(struct edge *e, struct standby *s)
     if (s == NULL)
         return;
     drop_all(e, s, NULL);
-    standby_told_free(s->told);
-    standby_known_free(s->known);
-    standby_forget_refused(s);
+    standby_followups_free(s->followups);
+    standby_global_state_free(s->global_state);
+    standby_overflow_clear(s);
     outbox_clear(&s->pages);
     free(s);
 }
@@ -110,7 +111,7 @@ static const struct standby_step *last_step(const struct edge *e, const struct s
     return &c->steps[(i->r.steps - 1) % c->steps_n];
 }
 
-static bool is_own(const struct edge *e, const struct standby_incident *i)
+static bool is_own_step(const struct edge *e, const struct standby_incident *i)
 {
     return str_eq_c(edge_options(e)->node, i->r.by);
 }
@@ -118,11 +119,11 @@ static bool is_own(const struct edge *e, const struct standby_incident *i)
 /* Returns when this edge should resend the pages of the last step, because another edge did not get
  * them accepted or this edge restarted before sending them. Returns TIME_NEVER if there is no step,
  * or its pages were accepted, were rejected or are already queued here. */
-static int64_t owed_mono(const struct edge *e, const struct standby_incident *i)
+static int64_t resend_mono(const struct edge *e, const struct standby_incident *i)
 {
-    if (i->r.steps == 0 || i->r.paged || i->refused || !TAILQ_EMPTY(&i->pages))
+    if (i->r.steps == 0 || i->r.paged || i->all_rejected || !TAILQ_EMPTY(&i->pages))
         return TIME_NEVER;
-    return is_own(e, i) ? i->heard_mono_ms : i->heard_mono_ms + STANDBY_OWED_MS;
+    return is_own_step(e, i) ? i->step_seen_mono_ms : i->step_seen_mono_ms + STANDBY_TAKEOVER_MS;
 }
 
 int64_t standby_next_mono(const struct edge *e, const struct standby_incident *i)
@@ -133,18 +134,18 @@ int64_t standby_next_mono(const struct edge *e, const struct standby_incident *i
      * out, or a new alert has fired after the acknowledgement. */
     if (i->r.steps == 0 || edge_config(e)->federation->standby.steps_n == 0 ||
         standby_is_restarting(i) ||
-        (i->r.ack.id[0] != '\0' && !i->ack_timed_out && i->since_mono_ms > i->step_mono_ms))
-        return i->since_mono_ms;
+        (i->r.ack.id[0] != '\0' && !i->ack_timed_out && i->due_since_mono_ms > i->step_mono_ms))
+        return i->due_since_mono_ms;
     delay_ms = last_step(e, i)->delay_ms;
-    delay_ms = i->refused ? min_i64(delay_ms, STANDBY_REFUSED_MS) : delay_ms;
+    delay_ms = i->all_rejected ? min_i64(delay_ms, STANDBY_REJECTED_DELAY_MS) : delay_ms;
     /* A global node may have paged since the last standby step, so also wait until that node's next
      * step would be due. */
     return max_i64(i->step_mono_ms + delay_ms, i->unsuppressed > 0 ? i->due_mono_ms : 0);
 }
 
 /* Returns the reason why the pages of a new step may be duplicates, or "" if there is none. */
-static const char *cause_of(const struct edge *e, const struct standby *s,
-                            const struct standby_incident *i)
+static const char *duplicate_cause_of(const struct edge *e, const struct standby *s,
+                                      const struct standby_incident *i)
 {
     /* An edge that is missing from the cluster may have granted paging duty to a global node, or
      * may be paging too. The same applies if this edge has no peers but a global node has reported
@@ -153,44 +154,44 @@ static const char *cause_of(const struct edge *e, const struct standby *s,
         (edge_cluster_ours(e) <= 1 && uplink_duty(edge_uplink(e))->lowest.node[0] != '\0'))
         return "dc_split";
     /* An unreachable global node may have sent this page before its term expired. */
-    return i->was_due && i->step_mono_ms < s->begun_mono_ms ? "takeover" : "";
+    return i->due_before_lapse && i->step_mono_ms < s->begun_mono_ms ? "takeover" : "";
 }
 
 /* Takes the incident's next step, or sends the pages of its current step again if `resend` is set.
  * The record is stored before the pages are sent, so that the step is still known after a
  * restart. */
-static void take(struct edge *e, struct standby *s, struct standby_incident *i, bool again,
-                 struct now now, struct out *out)
+static void take_step(struct edge *e, struct standby *s, struct standby_incident *i, bool resend,
+                      struct now now, struct out *out)
 {
-    bool others = !is_own(e, i);
+    bool is_takeover = !is_own_step(e, i);
 
     standby_drop_pages(e, s, i, out);
-    if (again) {
-        i->cause = others ? "takeover" : "restart";
-        s->count.takeovers += others;
+    if (resend) {
+        i->duplicate_cause = is_takeover ? "takeover" : "restart";
+        s->count.takeovers += is_takeover;
     } else {
         size_t steps_n = edge_config(e)->federation->standby.steps_n;
 
         /* Skip the rest of the round, so that the escalation restarts at the first step. */
         if (standby_is_restarting(i))
             i->r.steps += (steps_n - i->r.steps % steps_n) % steps_n;
-        i->cause = cause_of(e, s, i);
+        i->duplicate_cause = duplicate_cause_of(e, s, i);
         i->r.steps++;
         i->r.step_wall_ms = now.wall_ms;
         i->r.next_ms = last_step(e, i)->delay_ms;
         i->step_mono_ms = now.mono_ms;
         s->count.steps++;
     }
-    i->heard_mono_ms = now.mono_ms;
-    i->r.paged = i->refused = false;
+    i->step_seen_mono_ms = now.mono_ms;
+    i->r.paged = i->all_rejected = false;
     (void)snprintf(i->r.by, sizeof(i->r.by), STR_FMT, STR_ARG(edge_options(e)->node));
-    standby_changed(s, i, out);
+    standby_incident_changed(s, i, out);
     standby_page_all(e, s, i, now, out);
 }
 
 /* Returns the earliest time at which to page after standby has begun. An edge with peers waits
  * briefly, because they may send it an acknowledgement that it lacks. */
-static int64_t listened_mono(const struct edge *e, const struct standby *s)
+static int64_t listen_end_mono(const struct edge *e, const struct standby *s)
 {
     return s->begun_mono_ms + (edge_cluster_ours(e) > 1 ? STANDBY_LISTEN_MS : 0);
 }
@@ -198,33 +199,33 @@ static int64_t listened_mono(const struct edge *e, const struct standby *s)
 static int64_t run_incident(struct edge *e, struct standby *s, struct standby_incident *i,
                             struct now now, struct out *out)
 {
-    int64_t turn_ms = uplink_duty(edge_uplink(e))->turn_ms, owed_ms = owed_mono(e, i), next_ms;
+    int64_t turn_ms = uplink_duty(edge_uplink(e))->turn_ms, resend_ms = resend_mono(e, i), next_ms;
 
     if (i->unsuppressed == 0)
         return TIME_NEVER;
     /* Add turn_ms so that edges earlier in the order page first, even for a step that was already
      * overdue when standby began. */
-    next_ms = max_i64(standby_next_mono(e, i), listened_mono(e, s)) + turn_ms;
+    next_ms = max_i64(standby_next_mono(e, i), listen_end_mono(e, s)) + turn_ms;
     if (next_ms <= now.mono_ms) {
-        take(e, s, i, false, now, out);
+        take_step(e, s, i, false, now, out);
         return standby_next_mono(e, i) + turn_ms;
     }
-    if (owed_ms == TIME_NEVER)
+    if (resend_ms == TIME_NEVER)
         return next_ms;
-    if (!is_own(e, i))
-        owed_ms += turn_ms;
-    if (owed_ms <= now.mono_ms) {
-        take(e, s, i, true, now, out);
+    if (!is_own_step(e, i))
+        resend_ms += turn_ms;
+    if (resend_ms <= now.mono_ms) {
+        take_step(e, s, i, true, now, out);
         return next_ms;
     }
-    return min_i64(owed_ms, next_ms);
+    return min_i64(resend_ms, next_ms);
 }
 
 static void run_steps(struct edge *e, struct standby *s, struct now now, struct out *out)
 {
     struct standby_incident *i;
 
-    s->due_mono_ms = max_i64(s->due_mono_ms, listened_mono(e, s));
+    s->due_mono_ms = max_i64(s->due_mono_ms, listen_end_mono(e, s));
     s->due_mono_ms = max_i64(s->due_mono_ms, s->paused_until_mono_ms);
     if (now.mono_ms < s->due_mono_ms)
         return;
@@ -235,14 +236,14 @@ static void run_steps(struct edge *e, struct standby *s, struct now now, struct 
 
 /* ---- entering and leaving standby ---- */
 
-static void note_answers(const struct edge *e, struct standby *s, struct now now)
+static void update_global_responds(const struct edge *e, struct standby *s, struct now now)
 {
-    bool answered = edge_duty_is_answered(uplink_duty(edge_uplink(e)));
+    bool responds = edge_duty_is_answered(uplink_duty(edge_uplink(e)));
 
-    if (answered == s->answered)
+    if (responds == s->global_responds)
         return;
-    s->answered = answered;
-    s->turned_mono_ms = now.mono_ms;
+    s->global_responds = responds;
+    s->responds_changed_mono_ms = now.mono_ms;
 }
 
 /* A global node that responds normally gets paging duty within seconds and then pages alone, so the
@@ -252,44 +253,46 @@ int64_t standby_begins_mono(const struct edge *e, const struct standby *s)
 {
     int64_t lapses_ms = edge_duty_lapses_ms(uplink_duty(edge_uplink(e)));
 
-    return s->answered
-               ? max_i64(lapses_ms + STANDBY_GRANT_MS, s->turned_mono_ms + STANDBY_PATIENCE_MS)
-               : max_i64(lapses_ms, s->turned_mono_ms + STANDBY_SILENCE_MS);
+    return s->global_responds
+               ? max_i64(lapses_ms + STANDBY_GRANT_WAIT_MS,
+                         s->responds_changed_mono_ms + STANDBY_DUTY_WAIT_MS)
+               : max_i64(lapses_ms, s->responds_changed_mono_ms + STANDBY_NO_RESPONSE_MS);
 }
 
 /* Updates an incident from an earlier standby period with what the global tier has done since. If a
  * global node has taken a step, the edges' earlier steps are discarded. An acknowledgement stays
  * unless the global tier has revoked it. */
-static void take_up(const struct standby *s, struct standby_incident *i, int64_t former_ms)
+static void apply_global_progress(const struct standby *s, struct standby_incident *i,
+                                  int64_t cutoff_ms)
 {
-    int64_t stepped_ms = standby_known_stepped_mono(s->known, i->r.id);
+    int64_t stepped_ms = standby_global_last_step_mono(s->global_state, i->r.id);
 
-    if (standby_known_revoked(s->known, i->r.id, str_from(i->r.ack.id)))
-        standby_uncover(i);
-    if (i->position != STANDBY_POSITION_UNKNOWN) {
-        if (standby_known_position(s->known, i->r.id) != i->position)
-            standby_begin_anew(i, former_ms);
+    if (standby_global_ack_is_revoked(s->global_state, i->r.id, str_from(i->r.ack.id)))
+        standby_ack_clear(i);
+    if (i->global_position != STANDBY_POSITION_UNKNOWN) {
+        if (standby_global_position_hash(s->global_state, i->r.id) != i->global_position)
+            standby_begin_generation(i, cutoff_ms);
     } else if (i->r.steps > 0 &&
                stepped_ms > i->step_mono_ms) { /* The saved position was lost in a restart, so
                                                   compare the times of the steps. */
-        standby_begin_anew(i, stepped_ms);
+        standby_begin_generation(i, stepped_ms);
     }
-    i->resumed = s->handed_mono_ms != 0 && standby_is_kept(i);
+    i->resumed = s->handback_mono_ms != 0 && standby_has_record(i);
     if (i->receipts != 0) /* A global node has received the page log, so it can be cleared. */
         i->paged.n = 0;
 }
 
-static void begin(struct edge *e, struct standby *s, struct now now, struct out *out)
+static void enter_standby(struct edge *e, struct standby *s, struct now now, struct out *out)
 {
     const struct edge_duty *d = uplink_duty(edge_uplink(e));
     struct standby_incident *i;
-    int64_t former_ms;
+    int64_t cutoff_ms;
 
-    s->known = standby_known_new(e, now);
+    s->global_state = standby_global_state_new(e, now);
     s->begun_mono_ms = now.mono_ms;
-    s->asked = 0;
+    s->sync_requests = 0;
     s->lapsed_mono_ms = edge_duty_lapses_ms(d);
-    standby_find_refused(e, s, now);
+    standby_overflow_find_all(e, s, now);
     s->reviewed_high = 0;
     s->acks_end_mono_ms = TIME_NEVER;
     s->count.begun++;
@@ -297,13 +300,13 @@ static void begin(struct edge *e, struct standby *s, struct now now, struct out 
      * slightly after the last term began, and may have entered it again before this edge. A global
      * node had paging duty for a whole term in between, so the middle of that term separates the
      * two periods. */
-    former_ms = max_i64(d->begun_ms + edge_duty_term_ms(d->lease_ms) / 2, d->sure_ms);
+    cutoff_ms = max_i64(d->begun_ms + edge_duty_term_ms(d->lease_ms) / 2, d->sure_ms);
     TAILQ_FOREACH (i, &s->incidents, link) {
-        if (i->position == STANDBY_POSITION_UNKNOWN ||
-            (s->handed_mono_ms != 0 && (i->r.steps == 0 || i->step_mono_ms < former_ms)))
-            take_up(s, i, former_ms);
+        if (i->global_position == STANDBY_POSITION_UNKNOWN ||
+            (s->handback_mono_ms != 0 && (i->r.steps == 0 || i->step_mono_ms < cutoff_ms)))
+            apply_global_progress(s, i, cutoff_ms);
     }
-    s->handed_mono_ms = 0;
+    s->handback_mono_ms = 0;
     OUT_LOG(out, LOG_WARN, COMPONENT,
             "no global node can page for this site: its edges escalate by standby.steps",
             KV("site", edge_config(e)->federation->site));
@@ -311,18 +314,18 @@ static void begin(struct edge *e, struct standby *s, struct now now, struct out 
 
 /* Leaves standby and cancels all unsent pages. Pages in flight may still be delivered, and the
  * journal reports their results to the global nodes. */
-static void end(struct edge *e, struct standby *s, struct now now, struct out *out)
+static void leave_standby(struct edge *e, struct standby *s, struct now now, struct out *out)
 {
     struct standby_incident *i;
 
     s->ended_mono_ms = now.mono_ms;
     TAILQ_FOREACH (i, &s->incidents, link) {
         standby_drop_unsent(e, s, i, out);
-        i->position = standby_known_position(s->known, i->r.id);
+        i->global_position = standby_global_position_hash(s->global_state, i->r.id);
     }
-    standby_known_free(s->known);
-    s->known = NULL;
-    standby_forget_refused(s);
+    standby_global_state_free(s->global_state);
+    s->global_state = NULL;
+    standby_overflow_clear(s);
     OUT_LOG(out, LOG_INFO, COMPONENT, "the edges of this site no longer escalate",
             KV("site", edge_config(e)->federation->site),
             KV("incidents", (uint64_t)HASH_COUNT(s->by_id)));
@@ -331,17 +334,17 @@ static void end(struct edge *e, struct standby *s, struct now now, struct out *o
 /* Runs while the edge is not on standby. Keeps the incidents for STANDBY_RETENTION_MS after a
  * global node has regained paging duty, so that a global node that restarts can be sent their
  * records again. Returns the next wake-up time. */
-static int64_t rest(struct edge *e, struct standby *s, struct now now, struct out *out)
+static int64_t run_inactive(struct edge *e, struct standby *s, struct now now, struct out *out)
 {
     if (TAILQ_EMPTY(&s->incidents))
         return TIME_NEVER;
-    if (s->handed_mono_ms == 0 && s->answered &&
+    if (s->handback_mono_ms == 0 && s->global_responds &&
         edge_duty_lapses_ms(uplink_duty(edge_uplink(e))) > now.mono_ms)
-        s->handed_mono_ms = now.mono_ms;
-    if (s->handed_mono_ms == 0)
+        s->handback_mono_ms = now.mono_ms;
+    if (s->handback_mono_ms == 0)
         return TIME_NEVER; /* The uplink triggers the next run when paging duty is granted. */
-    if (now.mono_ms < s->handed_mono_ms + STANDBY_KEPT_MS)
-        return s->handed_mono_ms + STANDBY_KEPT_MS;
+    if (now.mono_ms < s->handback_mono_ms + STANDBY_RETENTION_MS)
+        return s->handback_mono_ms + STANDBY_RETENTION_MS;
     drop_all(e, s, out);
     return TIME_NEVER;
 }
@@ -355,7 +358,7 @@ void standby_update_duty(struct edge *e, const struct standby *s)
 void standby_restore(struct edge *e, struct standby *s, const struct row_op *row, struct now now)
 {
     if (row->kind == EDGE_ROW_TOLD)
-        (void)standby_told_restore(s->told, row, now);
+        (void)standby_followups_restore(s->followups, row, now);
     else
         (void)standby_restore_record(e, s, row, now);
 }
@@ -366,7 +369,7 @@ void standby_start(struct standby *s, uint64_t seed, struct now now)
         return;
     s->started = true;
     rand_seed(&s->rand, seed);
-    s->turned_mono_ms = now.mono_ms;
+    s->responds_changed_mono_ms = now.mono_ms;
 }
 
 static int64_t escalate(struct edge *e, struct standby *s, struct now now, struct out *out)
@@ -376,23 +379,23 @@ static int64_t escalate(struct edge *e, struct standby *s, struct now now, struc
 
     if (edge_config(e)->federation->standby.steps_n == 0 && !s->on && TAILQ_EMPTY(&s->incidents))
         return TIME_NEVER;
-    note_answers(e, s, now);
+    update_global_responds(e, s, now);
     begins_ms = standby_begins_mono(e, s);
     on = now.mono_ms >= begins_ms && edge_cluster_ready(e) &&
          edge_config(e)->federation->standby.steps_n > 0;
     if (on != s->on) {
         s->on = on;
         if (on)
-            begin(e, s, now, out);
+            enter_standby(e, s, now, out);
         else
-            end(e, s, now, out);
+            leave_standby(e, s, now, out);
     }
     if (!on) {
         /* If standby is overdue, the cluster triggers the next run when it becomes ready. */
         wake = begins_ms > now.mono_ms ? begins_ms : TIME_NEVER;
         if (standby_is_sending(s, now))
             wake = min_i64(wake, s->ended_mono_ms + STANDBY_HAND_OVER_MS);
-        wake = min_i64(wake, rest(e, s, now, out));
+        wake = min_i64(wake, run_inactive(e, s, now, out));
         return min_i64(wake, standby_gossip_send(e, s, now));
     }
     wake = TIME_NEVER;
@@ -414,13 +417,14 @@ int64_t standby_run(struct edge *e, struct standby *s, struct now now, struct ou
 {
     int64_t wake = escalate(e, s, now, out);
 
-    return min_i64(wake, standby_told_run(e, s->told, now, out));
+    return min_i64(wake, standby_followups_run(e, s->followups, now, out));
 }
 
 bool standby_delivered(struct standby *s, const struct engine_delivery *d, struct now now,
                        struct out *out)
 {
-    return outbox_delivered(&s->pages, d, now, out) || standby_told_delivered(s->told, d, now, out);
+    return outbox_delivered(&s->pages, d, now, out) ||
+           standby_followups_delivered(s->followups, d, now, out);
 }
 
 /* ---- metrics and state digest ---- */
@@ -439,7 +443,7 @@ void standby_metrics(const struct standby *s, struct metrics *m)
                     "Messages of edges that the site's key has not signed, ignored.",
                     s->count.forged);
     metrics_counter(m, "tocsin_standby_links_refused_total",
-                    "Requests by links in pages whose key does not hold.", s->count.links_refused);
+                    "Requests by links in pages whose key does not hold.", s->count.links_rejected);
     metrics_counter(m, "tocsin_standby_begun_total", "Times that this has begun.", s->count.begun);
     metrics_counter(m, "tocsin_standby_steps_total", "Steps that this edge has taken.",
                     s->count.steps);
@@ -449,7 +453,7 @@ void standby_metrics(const struct standby *s, struct metrics *m)
                     s->pages.counts.accepted);
     metrics_counter(m, "tocsin_standby_pages_refused_total",
                     "Pages that a receiver has refused for good.", s->pages.counts.given_up);
-    standby_told_metrics(s->told, m);
+    standby_followups_metrics(s->followups, m);
 }
 
 uint64_t standby_digest(const struct standby *s)

@@ -13,37 +13,37 @@
 #include "edge/core/standby/site_key.h"
 
 struct edge;
-struct standby_known;
-struct standby_refused;
-struct standby_told;
+struct standby_global_state;
+struct standby_overflow;
+struct standby_followups;
 
 /* Maximum number of incidents. Further alerts share one overflow incident. */
 #define STANDBY_INCIDENTS_MAX 20000
 /* Standby begins only after no global node has responded for this long. */
-#define STANDBY_SILENCE_MS (10 * MS_PER_S)
+#define STANDBY_NO_RESPONSE_MS (10 * MS_PER_S)
 /* How long a global node that has begun to respond has to get paging duty before the edges enter
  * standby anyway. */
-#define STANDBY_PATIENCE_MS (60 * MS_PER_S)
+#define STANDBY_DUTY_WAIT_MS (60 * MS_PER_S)
 /* If a global node responds, standby begins no sooner than this after the last term expired. The
  * edges need this time because they take turns to grant paging duty. */
-#define STANDBY_GRANT_MS (15 * MS_PER_S)
+#define STANDBY_GRANT_WAIT_MS (15 * MS_PER_S)
 /* How long another edge has to get its page accepted before this edge sends the page. */
-#define STANDBY_OWED_MS (10 * MS_PER_S)
+#define STANDBY_TAKEOVER_MS (10 * MS_PER_S)
 /* Maximum delay before the next step if all pages of a step were rejected. */
-#define STANDBY_REFUSED_MS (30 * MS_PER_S)
+#define STANDBY_REJECTED_DELAY_MS (30 * MS_PER_S)
 /* How long escalation pauses when a peer is about to grant paging duty. */
 #define STANDBY_PAUSE_MS (3 * MS_PER_S)
 /* Minimum time between the end of one pause and the start of the next. */
-#define STANDBY_PAUSES_MS (10 * MS_PER_S)
+#define STANDBY_PAUSE_GAP_MS (10 * MS_PER_S)
 /* How long the edge waits for records from its peers before it takes the first step. */
 #define STANDBY_LISTEN_MS (2 * MS_PER_S)
 #define STANDBY_REVIEW_MS MS_PER_S /* Minimum time between two reviews of all firing alerts. */
 /* Prometheus resends every firing alert within this time. */
-#define STANDBY_REPEATED_MS (2 * MS_PER_MIN)
+#define STANDBY_ALERT_RESEND_MS (2 * MS_PER_MIN)
 /* The reopen_window that applies until a global node has sent its value. */
 #define STANDBY_REOPEN_MS (5 * MS_PER_MIN)
 /* How long records are kept after a global node has regained paging duty. */
-#define STANDBY_KEPT_MS MS_PER_H
+#define STANDBY_RETENTION_MS MS_PER_H
 /* Longest time that a page in flight can delay the grant of paging duty. */
 #define STANDBY_HAND_OVER_MS (8 * MS_PER_S)
 #define STANDBY_POSITION_UNKNOWN UINT64_MAX
@@ -60,55 +60,57 @@ struct standby_incident {
     /* Number of firing alerts that are neither suppressed nor acknowledged. */
     size_t unsuppressed;
     int64_t oldest_mono_ms; /* When this edge first saw the oldest of the firing alerts. */
-    bool covers;            /* An acknowledgement covers at least one firing alert. */
+    bool has_covered_alert; /* An acknowledgement covers at least one firing alert. */
     /* A page for some alert was due while a global node may still have had paging duty. */
-    bool was_due;
+    bool due_before_lapse;
     /* The last review added acknowledged alerts that the peers have not been sent yet. */
-    bool covers_more;
+    bool coverage_grew;
     /* An acknowledgement from the global tier that the last review newly applied to an alert, or
      * NULL. */
-    const struct standby_known_ack *global_ack;
+    const struct standby_global_ack *global_ack;
     /* The incident is from an earlier standby period, and no review has found it firing since a
      * global node had paging duty. */
     bool resumed;
     /* The result of standby_global_position_hash when standby last ended, or
      * STANDBY_POSITION_UNKNOWN after a restart. */
-    uint64_t position;
+    uint64_t global_position;
     int64_t ack_mono_ms; /* Time of the acknowledgement in r.ack, on the monotonic clock. */
     bool ack_timed_out;  /* r.ack had timed out at the last review, so it covers no alerts. */
     /* r.covered_wall_ms on the monotonic clock, or STANDBY_LONG_AGO if it is not set. */
     int64_t covered_mono_ms;
     /* Alerts that are acknowledged, regardless of when this edge received them. */
-    struct standby_names covered;
-    struct standby_names held; /* Alerts that a global node had already paged for. */
+    struct standby_alert_set covered;
+    struct standby_alert_set deferred; /* Alerts that a global node had already paged for. */
     /* When the global node's next step for the deferred alerts would be due. */
-    int64_t held_until_mono_ms;
-    unsigned held_told;   /* Number of times that the deferral has been sent to the peers. */
-    int64_t anew_mono_ms; /* Steps taken up to this time belong to an earlier generation. */
+    int64_t deferred_until_mono_ms;
+    unsigned deferral_sends; /* Number of times that the deferral has been sent to the peers. */
+    int64_t cutoff_mono_ms;  /* Steps taken up to this time belong to an earlier generation. */
     /* Earliest time at which an alert needs a page, taking the global tier's next step into
      * account. A time in the past means immediately. */
     int64_t due_mono_ms;
     /* Earliest value of due_mono_ms since the incident began to need a page, or 0 if it needs
      * none. */
-    int64_t since_mono_ms;
+    int64_t due_since_mono_ms;
     /* The incident's ID at the global tier, or "" if it has none. */
-    char known_as[STANDBY_ID_N + 1];
-    bool known; /* The last review found a global incident for one of the firing alerts. */
-    int64_t over_mono_ms; /* When the last alert resolved, or 0 while any alert is firing. */
+    char global_id[STANDBY_ID_N + 1];
+    /* The last review found a global incident for one of the firing alerts. */
+    bool has_global_incident;
+    int64_t resolved_mono_ms; /* When the last alert resolved, or 0 while any alert is firing. */
     /* When the incident reopened, or 0 if it has not reopened since the latest acknowledgement. */
-    int64_t again_mono_ms;
+    int64_t reopened_mono_ms;
     /* The incident was restored from the database, and none of its alerts has fired since. */
     bool restored;
-    int64_t step_mono_ms;  /* r.step_wall_ms on the monotonic clock. */
-    int64_t heard_mono_ms; /* When this edge took the last step or learned of it. */
+    int64_t step_mono_ms;      /* r.step_wall_ms on the monotonic clock. */
+    int64_t step_seen_mono_ms; /* When this edge took the last step or learned of it. */
     /* Why the pages of the last step may be duplicates, or "" if there is no reason. */
-    const char *cause;
-    bool refused;  /* All pages of the last step were permanently rejected. */
-    unsigned told; /* Number of times that this version of the record has been sent to the peers. */
+    const char *duplicate_cause;
+    bool all_rejected; /* All pages of the last step were permanently rejected. */
+    /* Number of times that this version of the record has been sent to the peers. */
+    unsigned record_sends;
     /* Bit mask of the global nodes that have confirmed this version of the record. */
     unsigned receipts;
     /* Bit mask of the global nodes to which a journal with this record is in flight. */
-    unsigned under_way;
+    unsigned in_flight;
     uint64_t txn; /* The database transaction that last wrote the record. */
     struct {
         struct standby_note *v;
@@ -126,23 +128,23 @@ struct standby_incident {
 struct standby {
     bool started, on;
     bool by_link; /* The request being handled was authorized by the key in a page's link. */
-    char key[STANDBY_SEAL_N + 1]; /* The site key, or "" if no global node has sent one. */
-    int64_t reopen_ms;      /* An alert that fires again within this time reopens its incident. */
-    bool answered;          /* A global node is responding and could be granted paging duty. */
-    int64_t turned_mono_ms; /* When `global_responds` last changed. */
-    int64_t begun_mono_ms;  /* When standby last began. */
+    char key[STANDBY_SIGNATURE_N + 1]; /* The site key, or "" if no global node has sent one. */
+    int64_t reopen_ms;    /* An alert that fires again within this time reopens its incident. */
+    bool global_responds; /* A global node is responding and could be granted paging duty. */
+    int64_t responds_changed_mono_ms; /* When `global_responds` last changed. */
+    int64_t begun_mono_ms;            /* When standby last began. */
     /* No step is taken before this time, because a peer is about to grant paging duty. */
     int64_t paused_until_mono_ms;
     int64_t ended_mono_ms;  /* When standby last ended. */
     int64_t lapsed_mono_ms; /* When the last term of paging duty expired before standby began. */
     /* When a global node regained paging duty after standby, or 0 if none has yet. */
-    int64_t handed_mono_ms;
+    int64_t handback_mono_ms;
     /* Snapshot of the global tier's state, or NULL if the edge is not on standby. */
-    struct standby_known *known;
+    struct standby_global_state *global_state;
     /* Hash table of the firing alerts that the full spool has rejected. Empty unless the edge is on
      * standby. */
-    struct standby_refused *refused;
-    struct standby_told *told;
+    struct standby_overflow *overflow;
+    struct standby_followups *followups;
     struct standby_incident *by_id;
     TAILQ_HEAD(, standby_incident) incidents; /* All incidents, oldest first. */
     /* The spool's highest sequence number at the last review. Set it to 0 to force a review. */
@@ -150,11 +152,11 @@ struct standby {
     int64_t review_mono_ms;   /* Earliest time for the next review. */
     int64_t acks_end_mono_ms; /* When the next acknowledgement expires, which forces a review. */
     int64_t due_mono_ms;      /* When the next step of any incident is due. */
-    bool untold;              /* Some record or deferral is waiting to be sent to the peers. */
+    bool gossip_pending;      /* Some record or deferral is waiting to be sent to the peers. */
     /* Number of times that the peers were asked for their records since startup or since standby
      * last began. */
-    unsigned asked;
-    int64_t tell_mono_ms; /* When to send the latest gossip message a second time. */
+    unsigned sync_requests;
+    int64_t resend_mono_ms; /* When to send the latest gossip message a second time. */
     /* Number of edges in the cluster, including this one, when it was last checked. */
     size_t peers_n;
     struct link_tries link_tries; /* Rate limit for links with an invalid key. */
@@ -162,20 +164,20 @@ struct standby {
     struct rand rand;
     struct {
         uint64_t acks, notes, begun, steps, takeovers, records_bad, forged;
-        uint64_t links_refused;
+        uint64_t links_rejected;
     } count;
 };
 
 /* Returns the incident ID that users see. This is the global tier's ID if the incident has one, and
  * otherwise the standby ID. */
-static inline const char *standby_called(const struct standby_incident *i)
+static inline const char *standby_display_id(const struct standby_incident *i)
 {
-    return i->known_as[0] != '\0' ? i->known_as : i->r.id;
+    return i->global_id[0] != '\0' ? i->global_id : i->r.id;
 }
 
 /* Returns whether the incident has a step, an acknowledgement or a note, and therefore a database
  * row. */
-static inline bool standby_is_kept(const struct standby_incident *i)
+static inline bool standby_has_record(const struct standby_incident *i)
 {
     return i->r.steps > 0 || i->r.ack.id[0] != '\0' || i->notes.n > 0;
 }
@@ -184,7 +186,7 @@ static inline bool standby_is_kept(const struct standby_incident *i)
 struct standby_incident *standby_find(const struct standby *s, struct str id);
 
 /* Creates an incident. If there are too many incidents, returns the overflow incident instead. */
-struct standby_incident *standby_make(struct standby *s, struct str id, struct str title);
+struct standby_incident *standby_add_incident(struct standby *s, struct str id, struct str title);
 
 /* Returns when standby will begin if nothing changes until then. */
 int64_t standby_begins_mono(const struct edge *e, const struct standby *s);

@@ -20,39 +20,39 @@
 #include "global/core/standby/journal_timeline.h"
 
 /* Clock error that an edge can have before its timestamps are corrected. */
-#define CLOCKS_MS MS_PER_MIN
+#define CLOCK_ERROR_MS MS_PER_MIN
 /* Tolerance for events that count as simultaneous, such as the arrival of an edge's journal and of
  * its rows after a network partition. */
-#define TOGETHER_MS (5 * MS_PER_S)
+#define TOLERANCE_MS (5 * MS_PER_S)
 #define NOTE_ID_N 16
-#define IDS_MAX \
+#define HINT_IDS_MAX \
     200 /* Maximum number of standby IDs, and of fingerprints, in one hint. An edge may page for \
            further alerts as if no global node had seen them. */
 
 /* ---- hints for the edges ---- */
 
-struct names {
+struct standby_key {
     struct str site, alertname, service;
 };
 
-static struct names names_of(const struct member *m)
+static struct standby_key key_of(const struct member *m)
 {
-    return (struct names){.site = str_from(m->stream->site->name),
-                          .alertname = labels_get(m->s.labels, STR("alertname")),
-                          .service = labels_get(m->s.labels, STR("service"))};
+    return (struct standby_key){.site = str_from(m->stream->site->name),
+                                .alertname = labels_get(m->s.labels, STR("alertname")),
+                                .service = labels_get(m->s.labels, STR("service"))};
 }
 
-static bool same(const struct names *a, const struct names *b)
+static bool same_key(const struct standby_key *a, const struct standby_key *b)
 {
     return str_eq(a->site, b->site) && str_eq(a->alertname, b->alertname) &&
            str_eq(a->service, b->service);
 }
 
-static bool is_new(const struct names *v, size_t n, const struct names *x)
+static bool is_new_key(const struct standby_key *v, size_t n, const struct standby_key *x)
 {
     for (size_t i = n; i > 0; i--) {
         /* A linear search is enough, because even thousands of alerts have few distinct keys. */
-        if (same(&v[i - 1], x))
+        if (same_key(&v[i - 1], x))
             return false;
     }
     return true;
@@ -69,7 +69,7 @@ static void write_alerts(const struct global *g, const struct incident *i, const
     for (const struct member *m = holding_at(i, s->site); m != NULL; m = holding_next(m)) {
         if (m->stream != s || !member_holds_open(g, m))
             continue;
-        if (n++ == IDS_MAX)
+        if (n++ == HINT_IDS_MAX)
             break;
         json_add_hex(w, m->fp);
     }
@@ -77,11 +77,11 @@ static void write_alerts(const struct global *g, const struct incident *i, const
 }
 
 /* Writes the incident's escalation timing and the standby IDs of its alerts at `site`. */
-static void write_fields(const struct global *g, const struct incident *i, const struct site *site,
-                         struct json_writer *w)
+static void write_hint_fields(const struct global *g, const struct incident *i,
+                              const struct site *site, struct json_writer *w)
 {
     struct next_step next = escalate_after(g, i);
-    struct names seen[IDS_MAX];
+    struct standby_key seen[HINT_IDS_MAX];
     size_t n = 0;
 
     json_put_i64(w, "next_ms", next.exists ? next.delay_ms : -1);
@@ -91,12 +91,12 @@ static void write_fields(const struct global *g, const struct incident *i, const
         json_put_i64(w, "step_ago_ms", node_now(g).mono_ms - i->step_mono_ms);
     json_key_array(w, "standby");
     for (const struct member *m = holding_at(i, site); m != NULL; m = holding_next(m)) {
-        struct names x = names_of(m);
+        struct standby_key x = key_of(m);
         char id[STANDBY_ID_N + 1];
 
-        if (n == IDS_MAX)
+        if (n == HINT_IDS_MAX)
             break;
-        if (!member_holds_open(g, m) || !is_new(seen, n, &x))
+        if (!member_holds_open(g, m) || !is_new_key(seen, n, &x))
             continue;
         seen[n++] = x;
         standby_make_id(id, x.site, x.alertname, x.service);
@@ -115,7 +115,7 @@ void incident_write_hint(const struct global *g, const struct stream *s, struct 
     if (i == NULL)
         return;
     json_begin(&fields, &b);
-    write_fields(g, i, s->site, &fields);
+    write_hint_fields(g, i, s->site, &fields);
     write_alerts(g, i, s, &fields);
     json_put_str(w, "hint", json_end(&fields));
     buf_clear(&b);
@@ -123,36 +123,36 @@ void incident_write_hint(const struct global *g, const struct stream *s, struct 
 
 /* ---- steps, acknowledgements and notes from the edges ---- */
 
-static const struct standby_done *find_done(const struct site *site, const struct names *x)
+static const struct standby_done *find_report(const struct site *site, const struct standby_key *x)
 {
     char id[STANDBY_ID_N + 1];
 
     if (site->standby == NULL)
         return NULL;
     standby_make_id(id, x->site, x->alertname, x->service);
-    return standby_done_find(site, id);
+    return standby_report_find(site, id);
 }
 
-struct standby_done *standby_done_of(const struct member *m)
+struct standby_done *standby_report_of(const struct member *m)
 {
-    struct names x = names_of(m);
+    struct standby_key x = key_of(m);
     char id[STANDBY_ID_N + 1];
 
     if (m->stream->site->standby == NULL)
         return NULL;
     standby_make_id(id, x.site, x.alertname, x.service);
-    return standby_done_find(m->stream->site, id);
+    return standby_report_find(m->stream->site, id);
 }
 
 /* Returns whether the alert began firing after the edges' last step, so that their page was about
  * an earlier incident. This is the case if the alert joined the incident with its current episode,
  * that episode arrived here well after the journal, and the edge first saw it after the step. The
  * last condition excludes rows that were only delayed. */
-static bool fires_since(const struct member *m, const struct standby_done *d)
+static bool fired_after_step(const struct member *m, const struct standby_done *d)
 {
     bool joined = m->joined.epoch == m->s.epoch && m->joined.episode == m->s.episode;
 
-    return joined && m->opened_mono_ms > d->taken_mono_ms + TOGETHER_MS &&
+    return joined && m->opened_mono_ms > d->received_mono_ms + TOLERANCE_MS &&
            m->s.first_seen_wall_ms > d->r.step_wall_ms;
 }
 
@@ -162,7 +162,7 @@ int64_t standby_until_mono(const struct global *g, const struct incident *i)
 {
     const struct standby_done *d = NULL;
     int64_t until = TIME_NEVER;
-    struct names last = {0};
+    struct standby_key last = {0};
     const struct member *m;
 
     /* The first page to the owning team never waits, because standby pages only the site's local
@@ -172,17 +172,17 @@ int64_t standby_until_mono(const struct global *g, const struct incident *i)
         escalate_is_requested(i))
         return 0;
     TAILQ_FOREACH (m, &i->members, incident_link) {
-        struct names x = names_of(m);
+        struct standby_key x = key_of(m);
 
         if (!member_holds_open(g, m) || m->s.suppressed.n > 0)
             continue;
-        if (!same(&x, &last))
-            d = find_done(m->stream->site, &x);
+        if (!same_key(&x, &last))
+            d = find_report(m->stream->site, &x);
         last = x;
         /* The edges have not paged for this alert since the global tier's last step. */
         if (d == NULL || !d->r.paged || d->step_mono_ms <= i->step_mono_ms)
             return 0;
-        if (!fires_since(m, d))
+        if (!fired_after_step(m, d))
             until = min_i64(until, d->step_mono_ms + d->r.next_ms);
     }
     return until != TIME_NEVER ? until : 0;
@@ -191,8 +191,8 @@ int64_t standby_until_mono(const struct global *g, const struct incident *i)
 /* Adds an acknowledgement from an edge to the incident. It covers the alerts that this edge had
  * reported when it accepted the acknowledgement. Returns NULL if the incident has no room for
  * another acknowledgement. */
-static struct ack *take_ack(struct global *g, struct incident *i, const struct standby_done *d,
-                            struct out *out)
+static struct ack *add_standby_ack(struct global *g, struct incident *i,
+                                   const struct standby_done *d, struct out *out)
 {
     struct str id = str_from(d->r.ack.id), by = str_from(d->r.ack.by);
     struct stream_position at = {.epoch = d->r.ack.epoch, .cursor = d->r.ack.seq};
@@ -210,7 +210,7 @@ static struct ack *take_ack(struct global *g, struct incident *i, const struct s
                                          .what = id,
                                          .target = by,
                                          .cause = STR("edge")});
-    standby_tell_ack(g, i, d, out);
+    standby_timeline_add_ack(g, i, d, out);
     if (d->r.ack.timeout_ms > 0 && node_now(g).mono_ms - d->ack_mono_ms >= d->r.ack.timeout_ms) {
         a->revoked = true;
         incident_add_entry_once(g, i, out, "unacknowledged", STR("ack_timeout"),
@@ -223,20 +223,20 @@ static struct ack *take_ack(struct global *g, struct incident *i, const struct s
 
 /* Makes the standby acknowledgement cover member `m`, which may come from another edge of the site.
  * Adds the acknowledgement to the incident first if necessary. Returns false if nothing changed. */
-static bool cover(struct global *g, struct incident *i, const struct member *m,
-                  const struct standby_done *d, struct out *out)
+static bool cover_member(struct global *g, struct incident *i, const struct member *m,
+                         const struct standby_done *d, struct out *out)
 {
     struct str uuid = str_from(m->stream->uuid);
     struct ack *a = ack_find(i, str_from(d->r.ack.id));
-    bool news = a == NULL;
+    bool changed = a == NULL;
 
     if (a == NULL)
-        a = take_ack(g, i, d, out);
+        a = add_standby_ack(g, i, d, out);
     if (a == NULL)
         return false;
     if (a->revoked || !a->bounded || known_is_full(&a->known, uuid) ||
         known_has(&a->known, m->stream->uuid, m->joined.epoch, m->joined.episode))
-        return news;
+        return changed;
     known_add_row(&a->known, uuid, m->joined.epoch, m->joined.episode);
     return true;
 }
@@ -245,12 +245,13 @@ static bool cover(struct global *g, struct incident *i, const struct member *m,
  * time belongs to an earlier incident with the same standby ID. For an alert that this node had
  * received by then, the monotonic clock decides, so later changes of the wall clock do not
  * matter. */
-static bool fired_at(const struct global *g, const struct member *m, int64_t wall_ms)
+static bool was_firing_at(const struct global *g, const struct member *m, int64_t wall_ms)
 {
     int64_t ago_ms = node_now(g).wall_ms - wall_ms;
-    bool heard = m->opened_mono_ms > 0 && m->opened_mono_ms <= node_now(g).mono_ms - ago_ms;
+    bool received = m->opened_mono_ms > 0 && m->opened_mono_ms <= node_now(g).mono_ms - ago_ms;
 
-    return member_holds_open(g, m) && (heard || m->s.first_seen_wall_ms <= wall_ms + CLOCKS_MS);
+    return member_holds_open(g, m) &&
+           (received || m->s.first_seen_wall_ms <= wall_ms + CLOCK_ERROR_MS);
 }
 
 /* Returns whether the alert was firing when the incident was acknowledged on standby.
@@ -269,8 +270,8 @@ static bool fired_before_ack(const struct global *g, const struct member *m,
     if (own && m->s.episode <= d->r.ack.seq)
         return true;
     if (d->covered.n > 0)
-        return standby_done_covers(d, m);
-    return !own && fired_at(g, m, d->r.ack.at_wall_ms);
+        return standby_report_covers(d, m);
+    return !own && was_firing_at(g, m, d->r.ack.at_wall_ms);
 }
 
 /* Returns whether another edge of the site reports a newer firing of the same alert. After a long
@@ -284,14 +285,14 @@ static bool is_outdated(const struct global *g, const struct member *m)
         const struct member *same = s != m->stream ? member_find(g, s, m->fp) : NULL;
 
         if (same != NULL && same->incident == m->incident && member_holds_open(g, same) &&
-            same->s.starts_wall_ms > m->s.starts_wall_ms + TOGETHER_MS)
+            same->s.starts_wall_ms > m->s.starts_wall_ms + TOLERANCE_MS)
             return true;
     }
     return false;
 }
 
-void standby_tell_notes(struct global *g, struct incident *i, const struct member *m,
-                        const struct standby_done *d, struct out *out)
+void standby_timeline_add_notes(struct global *g, struct incident *i, const struct member *m,
+                                const struct standby_done *d, struct out *out)
 {
     struct json_object *list = NULL;
 
@@ -304,8 +305,8 @@ void standby_tell_notes(struct global *g, struct incident *i, const struct membe
         if (json_object_is_type(it.o, json_type_object) &&
             JSON_GET(it.o, NULL, INTO("id", &id), INTO("by", &by), INTO("text", &text),
                      INTO("at_ms", &at_wall_ms)) == 0 &&
-            id.n == NOTE_ID_N && (m == NULL || fired_at(g, m, standby_time(at_wall_ms))) &&
-            !standby_is_told(g, i, id))
+            id.n == NOTE_ID_N && (m == NULL || was_firing_at(g, m, standby_time(at_wall_ms))) &&
+            !standby_timeline_has(g, i, id))
             incident_add_entry_of(g, i, out,
                                   &(struct new_entry){.at_wall_ms = at_wall_ms,
                                                       .what = str_from(deed_word(DEED_NOTE)),
@@ -332,31 +333,31 @@ static bool may_be_for_previous(const struct global *g, const struct incident *i
     return previous != NULL && ack_find(previous, str_from(d->r.ack.id)) != NULL;
 }
 
-static bool take_acks(struct global *g, struct incident *i, struct out *out)
+static bool apply_reports(struct global *g, struct incident *i, struct out *out)
 {
     const struct standby_done *d = NULL;
-    struct names last = {0};
+    struct standby_key last = {0};
     const struct member *m;
-    bool taken = false;
+    bool changed = false;
 
     TAILQ_FOREACH (m, &i->members, incident_link) {
-        struct names x = names_of(m);
+        struct standby_key x = key_of(m);
 
-        if (!same(&x, &last))
-            d = find_done(m->stream->site, &x);
+        if (!same_key(&x, &last))
+            d = find_report(m->stream->site, &x);
         last = x;
         if (d == NULL)
             continue;
-        standby_tell_notes(g, i, m, d, out);
-        taken |= fired_before_ack(g, m, d) && !is_outdated(g, m) &&
-                 !may_be_for_previous(g, i, m, d) && cover(g, i, m, d, out);
+        standby_timeline_add_notes(g, i, m, d, out);
+        changed |= fired_before_ack(g, m, d) && !is_outdated(g, m) &&
+                   !may_be_for_previous(g, i, m, d) && cover_member(g, i, m, d, out);
     }
-    return taken;
+    return changed;
 }
 
 static bool acknowledge(struct global *g, struct incident *i, struct out *out)
 {
-    if (!take_acks(g, i, out))
+    if (!apply_reports(g, i, out))
         return false;
     new_alerts_review(g, i);
     if (incident_acked(i))
@@ -392,14 +393,14 @@ bool standby_holds(struct global *g, struct incident *i, struct out *out)
 bool standby_may_have_paged(const struct global *g, const struct incident *i)
 {
     const struct standby_done *d = NULL;
-    struct names last = {0};
+    struct standby_key last = {0};
     const struct member *m;
 
     TAILQ_FOREACH (m, &i->members, incident_link) {
-        struct names x = names_of(m);
+        struct standby_key x = key_of(m);
 
-        if (!same(&x, &last))
-            d = find_done(m->stream->site, &x);
+        if (!same_key(&x, &last))
+            d = find_report(m->stream->site, &x);
         last = x;
         if (d != NULL && d->r.steps > 0 && !d->r.paged && member_holds_open(g, m) &&
             (i->at.step < 0 || d->step_mono_ms > i->step_mono_ms) &&
@@ -411,7 +412,7 @@ bool standby_may_have_paged(const struct global *g, const struct incident *i)
 
 /* ---- unreachable sites ---- */
 
-#define OPEN_NAMED_MAX 5
+#define OPEN_LISTED_MAX 5
 
 struct str standby_open_at(const struct global *g, const struct site *site, struct arena *a)
 {
@@ -425,11 +426,11 @@ struct str standby_open_at(const struct global *g, const struct site *site, stru
             of_site |= strcmp(*name, site->name) == 0;
         if (i->resolved || i->system != NULL || !of_site)
             continue;
-        if (n++ < OPEN_NAMED_MAX)
+        if (n++ < OPEN_LISTED_MAX)
             text = arena_fmt(a, STR_FMT "%s%s (%s)", STR_ARG(text), n > 1 ? ", " : "", i->title,
                              incident_state(i));
     }
-    if (n > OPEN_NAMED_MAX)
-        text = arena_fmt(a, STR_FMT " and %zu more", STR_ARG(text), n - OPEN_NAMED_MAX);
+    if (n > OPEN_LISTED_MAX)
+        text = arena_fmt(a, STR_FMT " and %zu more", STR_ARG(text), n - OPEN_LISTED_MAX);
     return text;
 }

@@ -23,12 +23,12 @@ struct stream;
 
 /* Returns the standby report for the member's site, alertname and service, or NULL if there is
  * none. */
-struct standby_done *standby_done_of(const struct member *m);
+struct standby_done *standby_report_of(const struct member *m);
 
 /* Adds the notes that users wrote at the edges to the incident's timeline, skipping duplicates. If
  * `m` is not NULL, adds only the notes that were written while that alert was firing. */
-void standby_tell_notes(struct global *g, struct incident *i, const struct member *m,
-                        const struct standby_done *d, struct out *out);
+void standby_timeline_add_notes(struct global *g, struct incident *i, const struct member *m,
+                                const struct standby_done *d, struct out *out);
 
 /* Returns the titles and states of the site's open incidents as a short list for display, or "" if
  * there are none. While the site is unreachable, its edges escalate these incidents themselves. */

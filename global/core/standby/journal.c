@@ -12,21 +12,21 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define DONE_MAX 20000          /* Maximum number of reports per site. */
+#define REPORTS_MAX 20000       /* Maximum number of reports per site. */
 #define NOTES_BYTES_MAX KIB(64) /* Maximum size of the notes in one report. */
 /* Longest time that a standby step can delay the global tier's next step. */
 #define NEXT_MAX_MS MS_PER_H
 #define COVERED_MAX 1000 /* Maximum number of covered alerts per report. Edges send fewer. */
 
-static int read_done(struct json_object *o, struct now now, struct standby_done *ret,
-                     struct err *err)
+static int read_report(struct json_object *o, struct now now, struct standby_done *ret,
+                       struct err *err)
 {
     *ret = (struct standby_done){0};
     if (standby_record_read(o, STANDBY_READER_GLOBAL, now, &ret->r, NULL, err) < 0)
         return -EINVAL;
     ret->r.next_ms = min_i64(ret->r.next_ms, NEXT_MAX_MS);
     /* Use monotonic times from here on, because the wall clock of either node may be wrong. */
-    ret->taken_mono_ms = now.mono_ms;
+    ret->received_mono_ms = now.mono_ms;
     ret->step_mono_ms = now.mono_ms - clamp_i64(now.wall_ms - ret->r.step_wall_ms, 0, NEXT_MAX_MS);
     ret->ack_mono_ms = now.mono_ms - max_i64(now.wall_ms - ret->r.ack.at_wall_ms, 0);
     return 0;
@@ -43,21 +43,21 @@ static bool is_later(const struct standby_done *a, const struct standby_done *b)
 
 /* Merges the step and the acknowledgement separately, because one edge may know of a later step and
  * another edge of a later acknowledgement. */
-static void merge(struct standby_done *d, const struct standby_done *done)
+static void merge(struct standby_done *d, const struct standby_done *report)
 {
-    if (is_later(done, d)) {
-        d->r.generation = done->r.generation;
-        d->r.steps = done->r.steps;
-        d->r.step_wall_ms = done->r.step_wall_ms;
-        d->r.next_ms = done->r.next_ms;
-        d->r.paged = done->r.paged;
-        d->step_mono_ms = done->step_mono_ms;
-        d->taken_mono_ms = done->taken_mono_ms;
+    if (is_later(report, d)) {
+        d->r.generation = report->r.generation;
+        d->r.steps = report->r.steps;
+        d->r.step_wall_ms = report->r.step_wall_ms;
+        d->r.next_ms = report->r.next_ms;
+        d->r.paged = report->r.paged;
+        d->step_mono_ms = report->step_mono_ms;
+        d->received_mono_ms = report->received_mono_ms;
     }
-    if (done->r.ack.id[0] != '\0' &&
-        (d->r.ack.id[0] == '\0' || done->ack_mono_ms > d->ack_mono_ms)) {
-        d->r.ack = done->r.ack;
-        d->ack_mono_ms = done->ack_mono_ms;
+    if (report->r.ack.id[0] != '\0' &&
+        (d->r.ack.id[0] == '\0' || report->ack_mono_ms > d->ack_mono_ms)) {
+        d->r.ack = report->r.ack;
+        d->ack_mono_ms = report->ack_mono_ms;
     }
 }
 
@@ -75,10 +75,10 @@ static void keep_notes(struct standby_done *d, struct json_object *o)
     d->notes = xstrdup(text);
 }
 
-static bool is_covered(const struct standby_done *d, uint64_t name)
+static bool is_covered(const struct standby_done *d, uint64_t firing_id)
 {
     VEC_EACH (&d->covered, uint64_t, v) {
-        if (*v == name)
+        if (*v == firing_id)
             return true;
     }
     return false;
@@ -87,37 +87,38 @@ static bool is_covered(const struct standby_done *d, uint64_t name)
 static void keep_covered(struct standby_done *d, struct json_object *o)
 {
     struct json_object *list = NULL;
-    uint64_t name;
+    uint64_t firing_id;
 
     (void)!json_get_array(o, "covered", &list, NULL);
     JSON_EACH (list, it) {
-        if (json_object_is_type(it.o, json_type_string) && str_to_hex_u64(json_str(it.o), &name) &&
-            d->covered.n < COVERED_MAX && !is_covered(d, name))
-            *VEC_PUSH(&d->covered) = name;
+        if (json_object_is_type(it.o, json_type_string) &&
+            str_to_hex_u64(json_str(it.o), &firing_id) && d->covered.n < COVERED_MAX &&
+            !is_covered(d, firing_id))
+            *VEC_PUSH(&d->covered) = firing_id;
     }
 }
 
-bool standby_done_covers(const struct standby_done *d, const struct member *m)
+bool standby_report_covers(const struct standby_done *d, const struct member *m)
 {
     return is_covered(d, standby_name_of(m->fp, m->s.starts_wall_ms));
 }
 
-static void take(struct site *site, const struct standby_done *done, struct json_object *o)
+static void add_report(struct site *site, const struct standby_done *report, struct json_object *o)
 {
     struct standby_done *d;
 
-    HASH_FIND(hh, site->standby, done->r.id, strlen(done->r.id), d);
+    HASH_FIND(hh, site->standby, report->r.id, strlen(report->r.id), d);
     if (d != NULL) {
-        merge(d, done);
+        merge(d, report);
         keep_notes(d, o);
         keep_covered(d, o);
         return;
     }
     /* At the limit, discard all reports of the site, even though steps may then be repeated. */
-    if (HASH_COUNT(site->standby) >= DONE_MAX)
+    if (HASH_COUNT(site->standby) >= REPORTS_MAX)
         standby_forget(site);
     d = xmalloc(sizeof(*d));
-    *d = *done;
+    *d = *report;
     keep_notes(d, o);
     keep_covered(d, o);
     HASH_ADD_KEYPTR(hh, site->standby, d->r.id, strlen(d->r.id), d);
@@ -126,16 +127,16 @@ static void take(struct site *site, const struct standby_done *done, struct json
 int standby_take_journal(struct global *g, const struct stream *s, struct json_object *list,
                          struct err *err)
 {
-    struct standby_done done;
+    struct standby_done report;
 
     JSON_EACH (list, it) {
-        if (read_done(it.o, node_now(g), &done, err) < 0)
+        if (read_report(it.o, node_now(g), &report, err) < 0)
             return -EINVAL;
     }
     JSON_EACH (list, it) {
-        if (read_done(it.o, node_now(g), &done, NULL) < 0)
+        if (read_report(it.o, node_now(g), &report, NULL) < 0)
             continue;
-        take(s->site, &done, it.o);
+        add_report(s->site, &report, it.o);
         standby_keep_pages(g, s, it.o);
     }
     return 0;
@@ -154,7 +155,7 @@ void standby_forget(struct site *site)
     }
 }
 
-struct standby_done *standby_done_find(const struct site *site, const char *id)
+struct standby_done *standby_report_find(const struct site *site, const char *id)
 {
     struct standby_done *d;
 

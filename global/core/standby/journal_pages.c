@@ -16,9 +16,9 @@
     (5 * MS_PER_S) /* Delay before pages are added to a timeline. The rows of the paged alerts are \
                       uploaded at about the same time as the journal and may arrive after it. */
 
-static bool has(const struct standby_done *d, const char *id)
+static bool has_page(const struct standby_done *d, const char *id)
 {
-    VEC_EACH (&d->pages, const struct standby_told, p) {
+    VEC_EACH (&d->pages, const struct standby_reported_page, p) {
         if (strcmp(p->page.id, id) == 0)
             return true;
     }
@@ -34,16 +34,16 @@ void standby_keep_pages(struct global *g, const struct stream *s, struct json_ob
     if (json_get_array(record, "pages", &list, NULL) < 0 || list == NULL ||
         json_get_str(record, "incident", &id, NULL) < 0)
         return;
-    d = standby_done_find(s->site, id.p);
+    d = standby_report_find(s->site, id.p);
     JSON_EACH (list, it) {
-        struct standby_told p = {0};
+        struct standby_reported_page p = {0};
 
         if (d == NULL || d->pages.n >= PAGES_MAX || !standby_paged_read(it.o, &p.page) ||
-            strlen(p.page.id) != ID_N || has(d, p.page.id))
+            strlen(p.page.id) != ID_N || has_page(d, p.page.id))
             continue;
         p.page.at_wall_ms = standby_time(p.page.at_wall_ms);
         (void)snprintf(p.edge, sizeof(p.edge), "%s", s->node);
         *VEC_PUSH(&d->pages) = p;
-        standby_tell_at(g, s->site, node_now(g).mono_ms + SETTLE_MS);
+        standby_timeline_schedule(g, s->site, node_now(g).mono_ms + SETTLE_MS);
     }
 }

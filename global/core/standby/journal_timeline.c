@@ -12,7 +12,7 @@
 #include "global/core/standby/journal.h"
 
 struct standby_timeline {
-    int64_t tell_mono_ms; /* No site's pages are due before this time. */
+    int64_t next_mono_ms; /* No site's pages are due before this time. */
 };
 
 struct standby_timeline *standby_timeline_new(void)
@@ -27,7 +27,7 @@ void standby_timeline_free(struct global *g)
 
 /* The previous generation is checked too, because the edges upload their records again after a
  * restart, and the entry may have been added before the current generation opened. */
-bool standby_is_told(const struct global *g, const struct incident *i, struct str id)
+bool standby_timeline_has(const struct global *g, const struct incident *i, struct str id)
 {
     char before[INCIDENT_ID_N + 1];
     const struct incident *old;
@@ -41,7 +41,7 @@ bool standby_is_told(const struct global *g, const struct incident *i, struct st
     return old != NULL && timeline_has(old, id);
 }
 
-static void call(struct incident *i, const char *id)
+static void add_alias(struct incident *i, const char *id)
 {
     if (strcmp(i->id, id) == 0 || i->known_as.n >= INCIDENT_NAMES_MAX)
         return;
@@ -68,14 +68,15 @@ static void backdate(struct global *g, struct incident *i, int64_t event_wall_ms
     incident_changed(g, i);
 }
 
-static void tell(struct global *g, struct incident *i, struct standby_told *p, struct out *out)
+static void add_page_entry(struct global *g, struct incident *i, struct standby_reported_page *p,
+                           struct out *out)
 {
-    p->told = true;
+    p->in_timeline = true;
     backdate(g, i, p->page.at_wall_ms);
-    if (standby_is_told(g, i, str_from(p->page.id)))
+    if (standby_timeline_has(g, i, str_from(p->page.id)))
         return;
     if (p->page.as[0] != '\0')
-        call(i, p->page.as);
+        add_alias(i, p->page.as);
     incident_add_entry_of(
         g, i, out,
         &(struct new_entry){
@@ -90,15 +91,15 @@ static void tell(struct global *g, struct incident *i, struct standby_told *p, s
 
 /* Returns whether `m` is a better match for a standby report than `than`. A member that has an
  * incident is preferred, and then the member that began firing last. */
-static bool is_better(const struct member *m, const struct member *than)
+static bool is_better_match(const struct member *m, const struct member *than)
 {
     if (than == NULL || (m->incident != NULL) != (than->incident != NULL))
         return than == NULL || m->incident != NULL;
     return m->s.first_seen_wall_ms > than->s.first_seen_wall_ms;
 }
 
-void standby_tell_ack(struct global *g, struct incident *i, const struct standby_done *d,
-                      struct out *out)
+void standby_timeline_add_ack(struct global *g, struct incident *i, const struct standby_done *d,
+                              struct out *out)
 {
     backdate(g, i, d->r.ack.at_wall_ms);
     incident_add_entry_of(g, i, out,
@@ -114,36 +115,36 @@ void standby_tell_ack(struct global *g, struct incident *i, const struct standby
 /* Adds the notes and the acknowledgement of a standby report to a resolved incident's timeline, as
  * history only. Open incidents get them in handback.c, which matches them against the firing
  * alerts. */
-static void tell_acts(struct global *g, struct incident *i, const struct standby_done *d,
-                      struct out *out)
+static void add_notes_and_ack(struct global *g, struct incident *i, const struct standby_done *d,
+                              struct out *out)
 {
-    standby_tell_notes(g, i, NULL, d, out);
-    if (d->r.ack.id[0] != '\0' && !standby_is_told(g, i, str_from(d->r.ack.id)))
-        standby_tell_ack(g, i, d, out);
+    standby_timeline_add_notes(g, i, NULL, d, out);
+    if (d->r.ack.id[0] != '\0' && !standby_timeline_has(g, i, str_from(d->r.ack.id)))
+        standby_timeline_add_ack(g, i, d, out);
 }
 
-static void tell_pages(struct global *g, struct standby_done *d, struct out *out)
+static void add_report_pages(struct global *g, struct standby_done *d, struct out *out)
 {
     struct incident *last = NULL;
     struct member *m = d->member;
 
-    VEC_EACH (&d->pages, struct standby_told, p) {
+    VEC_EACH (&d->pages, struct standby_reported_page, p) {
         struct incident *i = incident_get(g, str_from(p->page.as));
 
-        if (i == NULL && !p->told && m != NULL)
+        if (i == NULL && !p->in_timeline && m != NULL)
             i = m->incident != NULL ? m->incident : incident_of_past(g, m, out);
-        if (i != NULL && !p->told)
-            tell(g, i, p, out);
+        if (i != NULL && !p->in_timeline)
+            add_page_entry(g, i, p, out);
         last = i != NULL ? i : last;
     }
     if (last == NULL && m != NULL)
         last = m->incident;
     if (last != NULL && last->resolved)
-        tell_acts(g, last, d, out);
+        add_notes_and_ack(g, last, d, out);
     d->member = NULL;
 }
 
-static void tell_site(struct global *g, struct site *site, struct out *out)
+static void add_site_pages(struct global *g, struct site *site, struct out *out)
 {
     struct standby_done *d, *next;
     struct stream *s;
@@ -151,21 +152,21 @@ static void tell_site(struct global *g, struct site *site, struct out *out)
 
     TAILQ_FOREACH (s, &site->streams, site_link) {
         TAILQ_FOREACH (m, &s->members, stream_link) {
-            d = standby_done_of(m);
-            if (d != NULL && is_better(m, d->member))
+            d = standby_report_of(m);
+            if (d != NULL && is_better_match(m, d->member))
                 d->member = m;
         }
     }
     HASH_ITER (hh, site->standby, d, next)
-        tell_pages(g, d, out);
+        add_report_pages(g, d, out);
 }
 
 int64_t standby_tell(struct global *g, struct out *out)
 {
     int64_t wake = TIME_NEVER;
 
-    if (node_now(g).mono_ms < node_standby_timeline(g)->tell_mono_ms)
-        return node_standby_timeline(g)->tell_mono_ms;
+    if (node_now(g).mono_ms < node_standby_timeline(g)->next_mono_ms)
+        return node_standby_timeline(g)->next_mono_ms;
     for (struct site *site = site_first(g); site != NULL; site = site_next(site)) {
         if (site->tell_mono_ms == 0)
             continue;
@@ -174,13 +175,13 @@ int64_t standby_tell(struct global *g, struct out *out)
             continue;
         }
         site->tell_mono_ms = 0;
-        tell_site(g, site, out);
+        add_site_pages(g, site, out);
     }
-    return node_standby_timeline(g)->tell_mono_ms = wake;
+    return node_standby_timeline(g)->next_mono_ms = wake;
 }
 
-void standby_tell_at(struct global *g, struct site *site, int64_t at_mono_ms)
+void standby_timeline_schedule(struct global *g, struct site *site, int64_t at_mono_ms)
 {
     site->tell_mono_ms = at_mono_ms;
-    node_standby_timeline(g)->tell_mono_ms = 0;
+    node_standby_timeline(g)->next_mono_ms = 0;
 }

@@ -23,11 +23,11 @@ void standby_timeline_free(struct global *g);
  * monotonic time at which to call it again. */
 int64_t standby_tell(struct global *g, struct out *out);
 /* Schedules the site's reported pages to be added to the timelines at the given time. */
-void standby_tell_at(struct global *g, struct site *site, int64_t at_mono_ms);
+void standby_timeline_schedule(struct global *g, struct site *site, int64_t at_mono_ms);
 
 /* Adds the acknowledgement in a standby report to the incident's timeline. */
-void standby_tell_ack(struct global *g, struct incident *i, const struct standby_done *d,
-                      struct out *out);
+void standby_timeline_add_ack(struct global *g, struct incident *i, const struct standby_done *d,
+                              struct out *out);
 /* Returns whether the entry `id` is in the timeline of the incident or of its previous
  * generation. */
-bool standby_is_told(const struct global *g, const struct incident *i, struct str id);
+bool standby_timeline_has(const struct global *g, const struct incident *i, struct str id);
