@@ -141,19 +141,6 @@ static bool merge_acks(struct global *g, struct incident *i, const struct incide
     return changed;
 }
 
-static int compare(const struct position *a, const struct position *b)
-{
-    if (a->lap != b->lap)
-        return a->lap > b->lap ? 1 : -1;
-    if (a->phase != b->phase)
-        return a->phase > b->phase ? 1 : -1;
-    if (a->round != b->round)
-        return a->round > b->round ? 1 : -1;
-    if (a->to_acker != b->to_acker) /* claimed apart: the policy has begun */
-        return a->to_acker ? -1 : 1;
-    return a->step > b->step ? 1 : a->step < b->step ? -1 : 0;
-}
-
 /* With `responders_only`, the other node is at an earlier position. The pages of added responders
  * belong to no position, and that node may be the only one that has them. */
 static bool merge_marks(struct incident *i, const struct incident *said, bool responders_only)
@@ -212,7 +199,7 @@ static bool merge_position(struct global *g, struct incident *i, const struct in
     if (said->owner.n < i->owner.n || (said->owner.n > 0 && said->owner.n == i->owner.n &&
                                        strcmp(said->team_name, i->team_name) != 0))
         return false; /* of an owner before this one, or of whom it was given to at the same time */
-    order = compare(&said->at, &i->at);
+    order = position_cmp(&said->at, &i->at);
     if (said->at.step < 0)
         return false;
     if (order < 0)
