@@ -134,7 +134,7 @@ static int check_restart_only(struct settings *s, const struct federation_config
  * with the first configuration, when logging is available. */
 static int open_cluster(struct daemon *d, struct settings *s, struct err *err)
 {
-    if (cluster_self_settle(&s->cluster, &s->self, err) < 0)
+    if (cluster_self_init(&s->cluster, &s->self, err) < 0)
         return err->code;
     return daemon_open_cluster(d, &s->cluster, &s->self, err);
 }
@@ -142,7 +142,7 @@ static int open_cluster(struct daemon *d, struct settings *s, struct err *err)
 static int load_templates(struct edge_config *config, struct config_report *report)
 {
     struct template_set *set;
-    int r = template_files_load(config->am->templates, &set, &report->mistakes);
+    int r = template_files_load(config->am->templates, &set, &report->errors);
 
     if (r == 0)
         edge_config_set_templates(config, set);
@@ -155,15 +155,15 @@ static size_t check_templates(const struct edge_config *config, const struct rec
                               const struct route *routes, struct str text, struct zoneinfo *zones,
                               struct config_report *report)
 {
-    struct template_subject s = {.receivers = of,
-                                 .routes = routes,
-                                 .templates = config->templates,
-                                 .zones = {.at = zoneinfo_at, .arg = zones},
-                                 .now = clock_now(),
-                                 .text = text,
-                                 .texts_max = TEMPLATE_TEXTS_AT_RELOAD};
+    struct template_check_input s = {.receivers = of,
+                                     .routes = routes,
+                                     .templates = config->templates,
+                                     .zones = {.at = zoneinfo_at, .arg = zones},
+                                     .now = clock_now(),
+                                     .text = text,
+                                     .texts_max = TEMPLATE_TEXTS_AT_RELOAD};
 
-    return template_faults_find(&s, &report->warnings);
+    return template_check_config(&s, &report->warnings);
 }
 
 /* Loads the file given by --heartbeats.config, if that option is set. */
@@ -182,7 +182,7 @@ static int load_heartbeats_file(struct edge_config *config, const struct setting
     r = edge_config_add_watch(config, text, s->matchers, &report);
     daemon_log_report(&report);
     if (r < 0)
-        daemon_first_mistake(s->heartbeats_file, &report.mistakes, r, err);
+        daemon_first_error(s->heartbeats_file, &report.errors, r, err);
     config_report_clear(&report);
     return r;
 }
@@ -258,8 +258,8 @@ static int configure(struct daemon *d, bool first, struct engine_input *ret, str
         daemon_log_report(&am);
         daemon_log_report(&federation);
         if (r < 0)
-            daemon_first_mistake(am.mistakes.n > 0 ? s->config_file : s->federation_file,
-                                 am.mistakes.n > 0 ? &am.mistakes : &federation.mistakes, r, err);
+            daemon_first_error(am.errors.n > 0 ? s->config_file : s->federation_file,
+                               am.errors.n > 0 ? &am.errors : &federation.errors, r, err);
         config_report_clear(&am);
         config_report_clear(&federation);
     }
@@ -278,7 +278,7 @@ static int configure(struct daemon *d, bool first, struct engine_input *ret, str
         configure_events(d, s, config);
         aws_env_read(s->aws, &config->all);
         daemon_set_template_faults(d, template_faults);
-        zoneinfo_take(s->zones, zones);
+        zoneinfo_replace(s->zones, zones);
     } else {
         edge_config_unref(config);
         zoneinfo_free(zones);
@@ -301,7 +301,7 @@ static struct engine *make_engine(struct daemon *d, void *arg)
                              .store_queue_bytes = STORE_QUEUE_BYTES_DEFAULT,
                              .cluster = cluster_settings_options(&s->cluster, &s->self),
                              .peer_timeout_ms = max_i64(s->cluster.peer_timeout_ms, 0),
-                             .inhibit_alone = !s->share_inhibitions,
+                             .no_shared_inhibition = !s->share_inhibitions,
                              .cors_allow_writes = s->daemon.cors_allow_writes,
                              .start_delay_ms = max_i64(s->start_delay_ms, 0),
                              .alertname_limit = s->alertname_limit,
@@ -509,7 +509,7 @@ int main(int argc, char **argv)
                                            .make_engine = make_engine,
                                            .receivers = receivers,
                                            .before_start = before_start,
-                                           .puts_refused_again = true};
+                                           .rewrites_rejected_rows = true};
     enum options_result parsed = options_parse(&options, argc, argv);
     int status;
 

@@ -369,8 +369,8 @@ static void record_config(struct recorder_state *t, const struct ledger_row *r)
 
 /* Writes the alert lines before the incident lines, because the alerts cause the incident
  * events. */
-void history_facts_take(struct history *h, struct history_repeats *repeats, const char *node,
-                        const struct engine_output *o, struct now now)
+void history_facts_record(struct history *h, struct history_repeats *repeats, const char *node,
+                          const struct engine_output *o, struct now now)
 {
     struct recorder_state t = {.history = h, .repeats = repeats, .node = node, .o = o, .now = now};
 

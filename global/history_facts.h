@@ -7,5 +7,5 @@
 #include "common/io/history/history.h"
 #include "global/io/history_repeats.h"
 
-void history_facts_take(struct history *h, struct history_repeats *repeats, const char *node,
-                        const struct engine_output *o, struct now now);
+void history_facts_record(struct history *h, struct history_repeats *repeats, const char *node,
+                          const struct engine_output *o, struct now now);

@@ -64,7 +64,7 @@ static int check_node(const struct settings *s, const struct global_config *conf
 static int load_templates(struct global_config *config, struct config_report *report)
 {
     struct template_set *set;
-    int r = template_files_load(config->template_files, &set, &report->mistakes);
+    int r = template_files_load(config->template_files, &set, &report->errors);
 
     if (r == 0)
         global_config_set_templates(config, set);
@@ -76,14 +76,14 @@ static int load_templates(struct global_config *config, struct config_report *re
 static size_t check_templates(const struct settings *s, const struct global_config *config,
                               struct str text, struct config_report *report)
 {
-    struct template_subject subject = {.receivers = &config->receivers,
-                                       .templates = config->templates,
-                                       .zones = {.at = zoneinfo_at, .arg = s->zones},
-                                       .now = clock_now(),
-                                       .text = text,
-                                       .texts_max = TEMPLATE_TEXTS_AT_RELOAD};
+    struct template_check_input subject = {.receivers = &config->receivers,
+                                           .templates = config->templates,
+                                           .zones = {.at = zoneinfo_at, .arg = s->zones},
+                                           .now = clock_now(),
+                                           .text = text,
+                                           .texts_max = TEMPLATE_TEXTS_AT_RELOAD};
 
-    return template_faults_find(&subject, &report->warnings);
+    return template_check_config(&subject, &report->warnings);
 }
 
 /* Opens the gossip cluster of the global nodes, which is separate from the clusters of the
@@ -92,7 +92,7 @@ static int open_cluster(struct daemon *d, struct settings *s, struct err *err)
 {
     if (s->cluster.peer_name[0] == '\0')
         s->cluster.peer_name = s->node;
-    if (cluster_self_settle(&s->cluster, &s->self, err) < 0)
+    if (cluster_self_init(&s->cluster, &s->self, err) < 0)
         return err->code;
     return daemon_open_cluster(d, &s->cluster, &s->self, err);
 }
@@ -119,7 +119,7 @@ static int configure(struct daemon *d, bool first, struct engine_input *ret, str
             template_faults = check_templates(s, config, text, &report);
         daemon_log_report(&report);
         if (r < 0)
-            daemon_first_mistake(s->config_file, &report.mistakes, r, err);
+            daemon_first_error(s->config_file, &report.errors, r, err);
         config_report_clear(&report);
     }
     if (r == 0)
@@ -162,7 +162,7 @@ static void history_lines(struct history *h, const struct engine_output *o, stru
 {
     const struct settings *s = arg;
 
-    history_facts_take(h, s->repeats, s->node, o, now);
+    history_facts_record(h, s->repeats, s->node, o, now);
 }
 
 static struct engine *make_engine(struct daemon *d, void *arg)
@@ -252,7 +252,7 @@ int main(int argc, char **argv)
                                      .receivers = receivers,
                                      .metrics = metrics,
                                      .history_lines = history_lines,
-                                     .wants_credentials = true};
+                                     .requires_login = true};
     int r;
     enum options_result parsed = options_parse(&options, argc, argv);
     struct err err;
@@ -280,7 +280,7 @@ int main(int argc, char **argv)
     s.zones = zoneinfo_new(NULL);
     s.aws = aws_env_new();
     s.copy = history_copy_new(&(struct history_copy_options){
-        .folder = s.daemon.storage_path, .node = s.node, .config_file = s.config_file});
+        .directory = s.daemon.storage_path, .node = s.node, .config_file = s.config_file});
     s.repeats = history_repeats_new();
     r = daemon_run(&s.daemon, &program);
     zoneinfo_free(s.zones);

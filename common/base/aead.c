@@ -32,7 +32,7 @@ static bool run_siv(bool encrypt, struct str secret, struct str purpose, struct 
     return ok;
 }
 
-bool seal_text(struct buf *b, struct str secret, struct str purpose, struct str text)
+bool aead_encrypt(struct buf *b, struct str secret, struct str purpose, struct str text)
 {
     uint8_t *bytes = xmalloc(TAG_BYTES + text.n);
     bool ok = run_siv(true, secret, purpose, text, bytes, bytes + TAG_BYTES);
@@ -43,7 +43,7 @@ bool seal_text(struct buf *b, struct str secret, struct str purpose, struct str 
     return ok;
 }
 
-bool unseal_text(struct buf *b, struct str secret, struct str purpose, struct str sealed)
+bool aead_decrypt(struct buf *b, struct str secret, struct str purpose, struct str sealed)
 {
     struct buf bytes CLEARED = BUF_EMPTY;
     struct str encrypted;

@@ -8,8 +8,8 @@
 /* Encrypts `text` and appends the result to b in base64. `secret` may have any length. Each
  * `purpose` derives a different key from it. Returns false if the text is empty or OpenSSL does not
  * provide AES-SIV. */
-MUST_CHECK bool seal_text(struct buf *b, struct str secret, struct str purpose, struct str text);
+MUST_CHECK bool aead_encrypt(struct buf *b, struct str secret, struct str purpose, struct str text);
 /* Decrypts `sealed` and appends the plaintext to b. Returns false if `sealed` is damaged or was
  * encrypted with a different secret or purpose. */
-MUST_CHECK bool unseal_text(struct buf *b, struct str secret, struct str purpose,
-                            struct str sealed);
+MUST_CHECK bool aead_decrypt(struct buf *b, struct str secret, struct str purpose,
+                             struct str sealed);

@@ -78,24 +78,24 @@ int(err_wrap)(struct err *err, const char *fmt, ...)
     return err->code;
 }
 
-void mistakes_init(struct mistakes *m)
+void error_list_init(struct error_list *m)
 {
-    *m = (struct mistakes){0};
+    *m = (struct error_list){0};
 }
 
-void mistakes_clear(struct mistakes *m)
+void error_list_clear(struct error_list *m)
 {
     VEC_CLEAR(m);
     m->left_out = 0;
     m->notes = 0;
 }
 
-void mistakes_add(struct mistakes *m, int line, const char *fmt, ...)
+void error_list_add(struct error_list *m, int line, const char *fmt, ...)
 {
-    struct mistake *mistake;
+    struct error_entry *mistake;
     va_list ap;
 
-    if (m->n - m->notes >= MISTAKES_MAX) {
+    if (m->n - m->notes >= ERROR_LIST_MAX) {
         m->left_out++;
         return;
     }
@@ -107,12 +107,12 @@ void mistakes_add(struct mistakes *m, int line, const char *fmt, ...)
     va_end(ap);
 }
 
-void mistakes_add_note(struct mistakes *m, int line, const char *fmt, ...)
+void error_list_add_note(struct error_list *m, int line, const char *fmt, ...)
 {
-    struct mistake *note;
+    struct error_entry *note;
     va_list ap;
 
-    if (m->notes >= MISTAKES_MAX)
+    if (m->notes >= ERROR_LIST_MAX)
         return;
     m->notes++;
     note = VEC_PUSH(m);

@@ -33,22 +33,22 @@ static inline int err_assume_negative(int code)
 
 /* A list of the errors found in one file, with line numbers, so that the user can fix them all in
  * one pass. */
-struct mistakes {
-    struct mistake {
+struct error_list {
+    struct error_entry {
         int line;  /* 1-based, or 0 if no line applies. */
         bool note; /* True for advice about valid input. Notes are stored in a list of warnings. */
         char text[480];
     } * v;
     size_t n, cap;
-    size_t left_out; /* Number of errors dropped because of MISTAKES_MAX. */
+    size_t left_out; /* Number of errors dropped because of ERROR_LIST_MAX. */
     size_t notes;    /* Number of entries in v that are notes. */
 };
 
-#define MISTAKES_MAX 100
+#define ERROR_LIST_MAX 100
 
-void mistakes_init(struct mistakes *m);
-void mistakes_clear(struct mistakes *m);
-void mistakes_add(struct mistakes *m, int line, const char *fmt, ...) PRINTF_LIKE(3, 4);
+void error_list_init(struct error_list *m);
+void error_list_clear(struct error_list *m);
+void error_list_add(struct error_list *m, int line, const char *fmt, ...) PRINTF_LIKE(3, 4);
 /* Adds a note: advice that only `check-config --pedantic` treats as a failure. Notes have their own
  * limit, so they never displace a warning. Notes beyond that limit are dropped. */
-void mistakes_add_note(struct mistakes *m, int line, const char *fmt, ...) PRINTF_LIKE(3, 4);
+void error_list_add_note(struct error_list *m, int line, const char *fmt, ...) PRINTF_LIKE(3, 4);

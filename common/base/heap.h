@@ -29,7 +29,7 @@ struct heap_node *heap_first(const struct heap *h);
 int64_t heap_next_ms(const struct heap *h);
 
 /* Prefetches the node that the next insertion will be compared with first. */
-static inline void heap_expect(const struct heap *h)
+static inline void heap_prefetch(const struct heap *h)
 {
     if (h->n > 0)
         __builtin_prefetch(h->v[(h->n - 1) / 2]);

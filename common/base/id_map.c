@@ -47,7 +47,7 @@ void id_map_add(struct id_map *t, uint64_t id, uint64_t value)
     t->n++;
 }
 
-void id_map_expect(const struct id_map *t, uint64_t id)
+void id_map_prefetch(const struct id_map *t, uint64_t id)
 {
     if (t->cap > 0)
         __builtin_prefetch(&t->v[home_slot(t, id)]);

@@ -24,7 +24,7 @@ uint64_t id_map_find(const struct id_map *t, uint64_t id);
 /* Removes the entry with this ID and value, if there is one. */
 void id_map_drop(struct id_map *t, uint64_t id, uint64_t value);
 /* Prefetches the ID's slot to avoid a cache miss in an upcoming lookup. */
-void id_map_expect(const struct id_map *t, uint64_t id);
+void id_map_prefetch(const struct id_map *t, uint64_t id);
 
 /* Returns the next slot for the ID after `last`, or the first slot if `last` is NULL. Returns NULL
  * if there are no more. The pointer is valid until the table changes. */

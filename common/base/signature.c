@@ -7,7 +7,7 @@ static EVP_PKEY *key_from_seed(const uint8_t seed[SIGN_SEED_BYTES])
     return EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, NULL, seed, SIGN_SEED_BYTES);
 }
 
-bool sign_text(const uint8_t seed[SIGN_SEED_BYTES], struct str text, uint8_t ret[SIGN_BYTES])
+bool signature_create(const uint8_t seed[SIGN_SEED_BYTES], struct str text, uint8_t ret[SIGN_BYTES])
 {
     EVP_PKEY *key = key_from_seed(seed);
     EVP_MD_CTX *ctx = EVP_MD_CTX_new();
@@ -20,7 +20,7 @@ bool sign_text(const uint8_t seed[SIGN_SEED_BYTES], struct str text, uint8_t ret
     return ok;
 }
 
-bool sign_holds(const uint8_t seed[SIGN_SEED_BYTES], struct str text, struct str signature)
+bool signature_verify(const uint8_t seed[SIGN_SEED_BYTES], struct str text, struct str signature)
 {
     EVP_PKEY *key = key_from_seed(seed);
     EVP_MD_CTX *ctx = EVP_MD_CTX_new();

@@ -7,8 +7,8 @@
 #define SIGN_BYTES 64
 
 /* Signs the text. Returns false if OpenSSL does not provide Ed25519. */
-MUST_CHECK bool sign_text(const uint8_t seed[SIGN_SEED_BYTES], struct str text,
-                          uint8_t ret[SIGN_BYTES]);
+MUST_CHECK bool signature_create(const uint8_t seed[SIGN_SEED_BYTES], struct str text,
+                                 uint8_t ret[SIGN_BYTES]);
 /* Returns true if `signature` is a valid signature of the text under this key. */
-MUST_CHECK bool sign_holds(const uint8_t seed[SIGN_SEED_BYTES], struct str text,
-                           struct str signature);
+MUST_CHECK bool signature_verify(const uint8_t seed[SIGN_SEED_BYTES], struct str text,
+                                 struct str signature);

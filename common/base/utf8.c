@@ -304,7 +304,7 @@ void utf8_encode(struct buf *b, uint32_t rune)
     buf_add(b, bytes, n);
 }
 
-size_t utf8_cut(struct str s, size_t max_bytes)
+size_t utf8_truncated_length(struct str s, size_t max_bytes)
 {
     const uint8_t *p = (const uint8_t *)s.p;
 

@@ -13,7 +13,7 @@ size_t utf8_decode(struct str s, uint32_t *ret_rune);
 void utf8_encode(struct buf *b, uint32_t rune);
 /* Returns the greatest length, up to max_bytes, at which s can be truncated without splitting a
  * rune. */
-size_t utf8_cut(struct str s, size_t max_bytes);
+size_t utf8_truncated_length(struct str s, size_t max_bytes);
 /* Appends s, replacing each invalid byte with U+FFFD. */
 void utf8_add_repaired(struct buf *b, struct str s);
 

@@ -44,19 +44,19 @@ static const uint64_t duration_le[REQUEST_DURATION_BUCKETS] = {
 static const uint64_t size_le[REQUEST_SIZE_BUCKETS] = {100,     1000,     10000,    100000,
                                                        1000000, 10000000, 100000000};
 
-void exchanges_init(struct exchanges *x, int64_t reads_max)
+void active_requests_init(struct active_requests *x, int64_t reads_max)
 {
     int64_t processors = sysconf(_SC_NPROCESSORS_ONLN);
 
-    *x = (struct exchanges){0};
+    *x = (struct active_requests){0};
     x->reads_max =
         (unsigned)clamp_i64(reads_max > 0 ? reads_max : max_i64(processors, 8), 1, 1000000);
 }
 
-void exchanges_clear(struct exchanges *x)
+void active_requests_clear(struct active_requests *x)
 {
     while (x->by_id != NULL)
-        exchange_forget(x, x->by_id);
+        active_request_forget(x, x->by_id);
     VEC_CLEAR(&x->durations);
     VEC_CLEAR(&x->sizes);
 }
@@ -84,26 +84,26 @@ static unsigned method_index(struct str method)
     return i;
 }
 
-struct exchange *exchange_follow(struct exchanges *x, uint64_t id)
+struct active_request *active_request_track(struct active_requests *x, uint64_t id)
 {
-    struct exchange *e = xcalloc(1, sizeof(*e));
+    struct active_request *e = xcalloc(1, sizeof(*e));
 
     e->id = id;
     HASH_ADD(hh, x->by_id, id, sizeof(e->id), e);
     return e;
 }
 
-struct exchange *exchange_begin(struct exchanges *x, uint64_t id, struct str method,
-                                struct str path)
+struct active_request *active_request_begin(struct active_requests *x, uint64_t id,
+                                            struct str method, struct str path)
 {
     bool get = str_eq_c(method, "GET");
-    struct exchange *e;
+    struct active_request *e;
 
     if (get && x->reads >= x->reads_max) {
-        x->reads_refused++;
+        x->reads_rejected++;
         return NULL;
     }
-    e = exchange_follow(x, id);
+    e = active_request_track(x, id);
     e->web = true;
     e->get = get;
     e->handler = handler_index(path);
@@ -114,21 +114,21 @@ struct exchange *exchange_begin(struct exchanges *x, uint64_t id, struct str met
     return e;
 }
 
-struct exchange *exchange_find(const struct exchanges *x, uint64_t id)
+struct active_request *active_request_find(const struct active_requests *x, uint64_t id)
 {
-    struct exchange *e;
+    struct active_request *e;
 
     HASH_FIND(hh, x->by_id, &id, sizeof(id), e);
     return e;
 }
 
-void exchange_answered(struct exchange *e, int status)
+void active_request_set_status(struct active_request *e, int status)
 {
     e->status = status;
 }
 
 static struct request_series *find_or_add_series(struct request_series_vec *v,
-                                                 const struct exchange *e, int status)
+                                                 const struct active_request *e, int status)
 {
     for (size_t i = 0; i < v->n; i++) {
         if (v->v[i].handler == e->handler && v->v[i].method == e->method &&
@@ -152,7 +152,7 @@ static void observe(struct request_series *s, const uint64_t *le, size_t n, uint
     s->sum += value;
 }
 
-void exchange_end(struct exchanges *x, struct exchange *e)
+void active_request_end(struct active_requests *x, struct active_request *e)
 {
     if (e->web) {
         observe(find_or_add_series(&x->durations, e, e->status), duration_le,
@@ -160,10 +160,10 @@ void exchange_end(struct exchanges *x, struct exchange *e)
         if (!str_starts(str_from(handlers[e->handler].path), STR("/api/v2/")))
             observe(find_or_add_series(&x->sizes, e, 0), size_le, ARRAY_SIZE(size_le), e->bytes);
     }
-    exchange_forget(x, e);
+    active_request_forget(x, e);
 }
 
-void exchange_forget(struct exchanges *x, struct exchange *e)
+void active_request_forget(struct active_requests *x, struct active_request *e)
 {
     if (e == NULL)
         return;
@@ -173,7 +173,7 @@ void exchange_forget(struct exchanges *x, struct exchange *e)
     free(e);
 }
 
-const char *exchange_page_meant(struct str path)
+const char *canonical_request_path(struct str path)
 {
     struct str want = path;
 
@@ -229,7 +229,7 @@ static void add_one(struct buf *b, const char *name, const char *type, const cha
                 value);
 }
 
-void exchanges_metrics(const struct exchanges *x, struct buf *b)
+void active_requests_metrics(const struct active_requests *x, struct buf *b)
 {
     add_histogram(b, "alertmanager_http_request_duration_seconds",
                   "Histogram of latencies for HTTP requests.", &x->durations, duration_le,
@@ -242,7 +242,7 @@ void exchanges_metrics(const struct exchanges *x, struct buf *b)
     add_one(b, "alertmanager_http_concurrency_limit_exceeded_total", "counter", "{method=\"get\"}",
             "Total number of times an HTTP request failed because the concurrency limit was "
             "reached.",
-            x->reads_refused);
+            x->reads_rejected);
     add_one(b, "tocsin_http_timed_out_total", "counter", "",
             "Requests ended because they took longer than --web.timeout.", x->timed_out);
     add_one(b, "tocsin_http_cross_origin_refused_total", "counter", "",

@@ -10,7 +10,7 @@
 #define REQUEST_DURATION_BUCKETS 11
 #define REQUEST_SIZE_BUCKETS 7
 
-struct exchange {
+struct active_request {
     UT_hash_handle hh; /* Keyed by id. Iterates in order of arrival. */
     uint64_t id;
     unsigned handler, method; /* Indexes into the `handlers` and `methods` tables. */
@@ -34,36 +34,36 @@ struct request_series_vec {
     size_t n, cap;
 };
 
-struct exchanges {
-    struct exchange *by_id;
+struct active_requests {
+    struct active_request *by_id;
     unsigned reads, reads_max; /* Current and maximum number of concurrent GET requests. */
-    uint64_t reads_refused, timed_out, cross_origin;
+    uint64_t reads_rejected, timed_out, cross_origin;
     struct request_series_vec durations, sizes;
 };
 
 /* Initializes the table. If reads_max is 0 or negative, the GET limit is the number of processors,
  * but at least 8. */
-void exchanges_init(struct exchanges *x, int64_t reads_max);
-void exchanges_clear(struct exchanges *x);
+void active_requests_init(struct active_requests *x, int64_t reads_max);
+void active_requests_clear(struct active_requests *x);
 
 /* Starts tracking a web request. `path` is relative to the route prefix. Returns NULL for a GET
  * that exceeds the concurrency limit. */
-struct exchange *exchange_begin(struct exchanges *x, uint64_t id, struct str method,
-                                struct str path);
+struct active_request *active_request_begin(struct active_requests *x, uint64_t id,
+                                            struct str method, struct str path);
 /* Starts tracking a request from a listener other than the web listener, without limits or
  * metrics. */
-struct exchange *exchange_follow(struct exchanges *x, uint64_t id);
+struct active_request *active_request_track(struct active_requests *x, uint64_t id);
 /* Returns the request with this ID, or NULL if there is none. */
-struct exchange *exchange_find(const struct exchanges *x, uint64_t id);
-void exchange_answered(struct exchange *e, int status);
+struct active_request *active_request_find(const struct active_requests *x, uint64_t id);
+void active_request_set_status(struct active_request *e, int status);
 /* Records the metrics for a completed response and frees e. */
-void exchange_end(struct exchanges *x, struct exchange *e);
+void active_request_end(struct active_requests *x, struct active_request *e);
 /* Frees e without recording metrics, because the client disconnected early. e may be NULL. */
-void exchange_forget(struct exchanges *x, struct exchange *e);
+void active_request_forget(struct active_requests *x, struct active_request *e);
 
 /* Returns the canonical form of a path that has an extra or missing trailing slash or the wrong
  * case, such as "/-/Ready/" or "/api/v2". Returns NULL if the path is unknown or already
  * canonical. */
-const char *exchange_page_meant(struct str path);
+const char *canonical_request_path(struct str path);
 
-void exchanges_metrics(const struct exchanges *x, struct buf *b);
+void active_requests_metrics(const struct active_requests *x, struct buf *b);

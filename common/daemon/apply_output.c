@@ -60,7 +60,7 @@ static void send_one(struct daemon *d, const struct engine_send *s)
         return;
     }
     r.headers_n = client_headers_of(s, headers);
-    if (s->way == SEND_UPLINK) {
+    if (s->kind == SEND_UPLINK) {
         r.tls = d->uplink_tls;
         r.peer =
             arena_fmt(d->arena, "spiffe://%s/global/" STR_FMT, d->trust_domain, STR_ARG(s->peer));
@@ -72,7 +72,7 @@ static void send_one(struct daemon *d, const struct engine_send *s)
         r.response_bytes_max = RECEIVER_RESPONSE_BYTES_MAX;
     }
     if (client_send(d->client, &r, &err) == 0) {
-        if (s->way == SEND_RECEIVER)
+        if (s->kind == SEND_RECEIVER)
             sending_add(d, s->id);
         return;
     }
@@ -101,17 +101,17 @@ static void put_rows(struct daemon *d, const struct engine_output *o)
  * the notification. */
 void daemon_apply_output(struct daemon *d, const struct engine_output *o)
 {
-    d->stays = o->stays;
+    d->stays = o->keep_http;
     if (o->rows_wait_ms == 0)
         put_rows(d, o);
     for (size_t i = 0; i < o->sends_n; i++)
         send_one(d, &o->sends[i]);
     if (o->sends_n > 0 && o->replies_n > 0)
-        client_hurry(d->client);
+        client_flush(d->client);
     if (o->rows_wait_ms > 0)
         put_rows(d, o);
     if (d->transport != NULL)
-        cluster_carry_out(d, &o->cluster);
+        cluster_apply_output(d, &o->cluster);
     for (size_t i = 0; i < o->replies_n; i++)
         daemon_reply(d, &o->replies[i]);
     log_out_all(o->logs, o->logs_n);
@@ -134,7 +134,7 @@ void daemon_on_delivered(const struct client_result *r, void *arg)
     struct pending_input *p;
 
     if (d->settings->accept_web_pages)
-        in.delivery.elsewhere = false;
+        in.delivery.redirected_to_other_page = false;
     sending_remove(d, r->id);
     if (!d->stepping) {
         daemon_step(d, &in);
@@ -173,7 +173,7 @@ static void on_store_failing(struct daemon *d, const struct store_stats *stats)
  * stops, and the edges resend their data after it restarts. */
 static bool must_stop(const struct daemon *d, const struct store_report *report)
 {
-    return (report->incomplete || report->lost > 0) && !d->program->puts_refused_again;
+    return (report->incomplete || report->lost > 0) && !d->program->rewrites_rejected_rows;
 }
 
 void daemon_on_stored(const struct store_report *report, void *arg)

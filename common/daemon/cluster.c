@@ -27,15 +27,15 @@ static void on_resolved(const struct gossip_address *v, size_t n, void *arg)
 
 static int load_tls(struct daemon *d, const char *file, struct transport_tls **ret, struct err *err)
 {
-    struct mistakes m;
+    struct error_list m;
     int r;
 
     if (file[0] == '\0')
         return 0;
-    mistakes_init(&m);
+    error_list_init(&m);
     r = transport_tls_new(d->loop, file, ret, &m, err);
     daemon_log_errors(file, &m);
-    mistakes_clear(&m);
+    error_list_clear(&m);
     if (r < 0)
         return err_wrap(err, "--cluster.tls-config");
     transport_tls_set_revocations(*ret, d->revocations);
@@ -48,7 +48,7 @@ int daemon_open_cluster(struct daemon *d, const struct cluster_settings *c,
     struct transport_options transport = cluster_transport_options(c, self);
     struct resolver_options resolver = {.names = c->peers.v,
                                         .names_n = c->peers.n,
-                                        .patience_ms = c->peers_resolve_timeout_ms,
+                                        .retry_period_ms = c->peers_resolve_timeout_ms,
                                         .on_resolved = on_resolved,
                                         .arg = d};
 
@@ -68,7 +68,7 @@ int daemon_open_cluster(struct daemon *d, const struct cluster_settings *c,
     return 0;
 }
 
-void cluster_carry_out(struct daemon *d, const struct engine_cluster *cluster)
+void cluster_apply_output(struct daemon *d, const struct engine_cluster *cluster)
 {
     transport_carry_out(d->transport, cluster);
     if (cluster->resolve)

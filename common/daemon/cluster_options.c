@@ -212,7 +212,7 @@ static void warn_if_unencrypted(const struct cluster_settings *c, const struct c
                  KV("address", self->address));
 }
 
-int cluster_self_settle(const struct cluster_settings *c, struct cluster_self *ret, struct err *err)
+int cluster_self_init(const struct cluster_settings *c, struct cluster_self *ret, struct err *err)
 {
     struct cluster_self self = {.sockets = {.tcp = -1, .udp = -1}};
     bool udp = c->tls_config[0] == '\0';

@@ -84,5 +84,5 @@ MUST_CHECK int cluster_settings_check(const struct cluster_settings *c, struct e
 
 /* Determines this node's name and address and binds the sockets. Port 0 selects a free port. On
  * failure, no sockets are left open. */
-MUST_CHECK int cluster_self_settle(const struct cluster_settings *c, struct cluster_self *ret,
-                                   struct err *err);
+MUST_CHECK int cluster_self_init(const struct cluster_settings *c, struct cluster_self *ret,
+                                 struct err *err);

@@ -23,11 +23,11 @@ static void format_location(char ret[LOCATION_MAX], const char *file, int line)
 }
 
 static void log_each(enum log_level level, const char *text, const char *file,
-                     const struct mistakes *m)
+                     const struct error_list *m)
 {
     char location[LOCATION_MAX];
 
-    VEC_EACH (m, struct mistake, it) {
+    VEC_EACH (m, struct error_entry, it) {
         format_location(location, file, it->line);
         LOG_OUT(it->note ? LOG_INFO : level, it->note ? "configuration note" : text,
                 KV("at", (const char *)location), KV("err", (const char *)it->text));
@@ -36,7 +36,7 @@ static void log_each(enum log_level level, const char *text, const char *file,
         LOG_OUT(level, text, KV("at", file), KV("more", m->left_out));
 }
 
-void daemon_log_errors(const char *file, const struct mistakes *m)
+void daemon_log_errors(const char *file, const struct error_list *m)
 {
     log_each(LOG_ERROR, "configuration mistake", file, m);
 }
@@ -46,11 +46,11 @@ void daemon_log_report(const struct config_report *r)
     char file[256];
 
     (void)snprintf(file, sizeof(file), STR_FMT, STR_ARG(r->name));
-    log_each(LOG_ERROR, "configuration mistake", file, &r->mistakes);
+    log_each(LOG_ERROR, "configuration mistake", file, &r->errors);
     log_each(LOG_WARN, "configuration warning", file, &r->warnings);
 }
 
-void daemon_first_mistake(const char *file, const struct mistakes *m, int r, struct err *err)
+void daemon_first_error(const char *file, const struct error_list *m, int r, struct err *err)
 {
     char location[LOCATION_MAX];
 

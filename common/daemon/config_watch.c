@@ -6,12 +6,12 @@ static bool poll_files(struct config_watch *f)
     bool changed = false;
 
     for (size_t i = 0; i < CONFIG_FILES_MAX; i++) {
-        struct file_mark mark;
+        struct file_stamp mark;
 
         if (f->paths[i] == NULL || f->paths[i][0] == '\0')
             continue;
-        file_mark_take(f->paths[i], &mark);
-        changed |= !file_mark_eq(&mark, &f->marks[i]);
+        file_stamp_read(f->paths[i], &mark);
+        changed |= !file_stamp_eq(&mark, &f->marks[i]);
         f->marks[i] = mark;
     }
     return changed;

@@ -15,7 +15,7 @@ struct config_watch {
     loop_fn on_change;
     void *arg;
     const char *paths[CONFIG_FILES_MAX]; /* Borrowed. Unused entries are NULL or "". */
-    struct file_mark marks[CONFIG_FILES_MAX];
+    struct file_stamp marks[CONFIG_FILES_MAX];
 };
 
 /* Starts polling. *f must be zeroed except for `paths`. on_change must call config_watch_snapshot.

@@ -74,7 +74,7 @@ static bool drop_queued_request(struct daemon *d, uint64_t request_id)
         return false;
     TAILQ_REMOVE(&d->pending, p, link);
     daemon_pending_free(p);
-    exchange_forget(&d->exchanges, exchange_find(&d->exchanges, request_id));
+    active_request_forget(&d->exchanges, active_request_find(&d->exchanges, request_id));
     return true;
 }
 
@@ -91,7 +91,7 @@ void daemon_step(struct daemon *d, struct engine_input *in)
     if (d->tearing_down)
         return;
     if (d->stepping) {
-        if (in->kind != ENGINE_GONE || !drop_queued_request(d, in->request_id))
+        if (in->kind != ENGINE_CLIENT_GONE || !drop_queued_request(d, in->request_id))
             queue_copy(d, in);
         return;
     }
@@ -105,8 +105,9 @@ void daemon_step(struct daemon *d, struct engine_input *in)
         daemon_apply_output(d, &o);
         arena_reset(d->arena);
         /* Forget the request only after the step, which may still reply to it. */
-        if (in->kind == ENGINE_GONE)
-            exchange_forget(&d->exchanges, exchange_find(&d->exchanges, in->request_id));
+        if (in->kind == ENGINE_CLIENT_GONE)
+            active_request_forget(&d->exchanges,
+                                  active_request_find(&d->exchanges, in->request_id));
         if (p != NULL) {
             if (in->kind == ENGINE_FILES)
                 in->files = NULL; /* The engine has taken ownership. */
@@ -214,11 +215,11 @@ static int reload_files(struct daemon *d, struct err *err)
     struct err other = {0};
 
     if (d->program->configure(d, false, &in, err, d->program->arg) < 0) {
-        (void)load_state_failed(&d->config_load, err->text);
+        (void)reload_status_record_failure(&d->config_load, err->text);
         log_error("reload failed, the running configuration stays", KV("err", err->text));
         return err->code;
     }
-    load_state_taken(&d->config_load);
+    reload_status_record_success(&d->config_load);
     d->config_taken_wall_ms = loop_now(d->loop).wall_ms;
     reload_tls_and_web(d, &other);
     pass_config_to_engine(d, &in);
@@ -308,7 +309,7 @@ static int open_store(struct daemon *d, struct err *err)
     struct store_options options = {.path = d->settings->storage_path,
                                     .on_stored = daemon_on_stored,
                                     .wake = post_wake_store,
-                                    .on_held = on_store_locked,
+                                    .on_busy_wait = on_store_locked,
                                     .arg = d};
 
     if (store_open(&d->store, &options, &d->opening, err) < 0)
@@ -419,7 +420,7 @@ static int listen_web(struct daemon *d, struct err *err)
     if (d->cluster_self != NULL)
         (void)snprintf(d->cluster_self->web, sizeof(d->cluster_self->web), "http%s:%u%s",
                        web_config_tls(d->web) != NULL ? "s" : "", port, d->prefix);
-    if (d->program->wants_credentials && !web_config_authenticates(d->web))
+    if (d->program->requires_login && !web_config_authenticates(d->web))
         log_warn("nobody can acknowledge or ask anything here: --web.config.file names no users");
     return 0;
 }
@@ -432,7 +433,7 @@ static int listen_federation(struct daemon *d, struct err *err)
                                       .on_drain = daemon_on_drain,
                                       .arg = d,
                                       .body_bytes_max = MIB(4),
-                                      .impatient = true};
+                                      .drop_stale_handshakes = true};
     int listener;
 
     if (o.address == NULL || o.address[0] == '\0')
@@ -449,16 +450,16 @@ static int listen_federation(struct daemon *d, struct err *err)
 
 static int load_web_config(struct daemon *d, struct err *err)
 {
-    struct mistakes mistakes;
+    struct error_list mistakes;
     int r;
 
-    mistakes_init(&mistakes);
+    error_list_init(&mistakes);
     r = web_config_new(d->loop, d->settings->web_config_file, &d->web, &mistakes, err);
     daemon_log_errors(d->settings->web_config_file, &mistakes);
-    mistakes_clear(&mistakes);
+    error_list_clear(&mistakes);
     if (r < 0)
         return err_wrap(err, "--web.config.file");
-    web_config_set_anonymous_rejected(d->web, d->program->wants_credentials);
+    web_config_set_anonymous_rejected(d->web, d->program->requires_login);
     if (web_config_tls(d->web) != NULL)
         tls_server_set_revocations(web_config_tls(d->web), d->revocations);
     return 0;
@@ -506,7 +507,7 @@ static int open_io(struct daemon *d, struct err *err)
 
 static void open_history(struct daemon *d)
 {
-    const struct history_options options = {.folder = d->settings->storage_path,
+    const struct history_options options = {.directory = d->settings->storage_path,
                                             .retention_ms = d->settings->history_retention_ms,
                                             .bytes_max = d->settings->history_bytes_max};
 
@@ -621,7 +622,7 @@ static void tear_down(struct daemon *d)
     tls_server_free(d->federation_tls);
     tls_client_free(d->uplink_tls);
     revocations_free(d->revocations);
-    exchanges_clear(&d->exchanges);
+    active_requests_clear(&d->exchanges);
     sending_clear(d);
     arena_free(d->arena);
     loop_free(d->loop);
@@ -691,7 +692,7 @@ int daemon_run(const struct daemon_settings *settings, const struct daemon_progr
     d.watchdog_ms = service_watchdog_ms();
     loop_timer_init(&d.watchdog, d.loop, on_watchdog, &d);
     loop_timer_init(&d.web_timeout, d.loop, daemon_on_web_timeout, &d);
-    exchanges_init(&d.exchanges, settings->get_concurrency);
+    active_requests_init(&d.exchanges, settings->get_concurrency);
     log_info("starting", KV("program", program->name), KV("version", TOCSIN_VERSION));
     (void)loop_enter(d.loop);
     /* Install the signal handlers first, so that a signal during startup is handled by the event
@@ -725,7 +726,7 @@ bool daemon_store_regressed(const struct daemon *d)
     return d->opening.regressed;
 }
 
-void daemon_give(struct daemon *d, struct engine_input *in)
+void daemon_step_and_wait(struct daemon *d, struct engine_input *in)
 {
     struct store_stats stats;
 

@@ -125,7 +125,7 @@ struct daemon_program {
     const struct receivers *(*receivers)(const struct engine_input *config);
 
     /* Optional. Called after the database rows are loaded and before ENGINE_START. It can pass
-     * further inputs to the engine with daemon_give. */
+     * further inputs to the engine with daemon_step_and_wait. */
     void (*before_start)(struct daemon *d, struct engine *e, void *arg);
 
     /* Optional. Appends metrics to /metrics in addition to the engine's. */
@@ -137,12 +137,12 @@ struct daemon_program {
                           void *arg);
 
     /* True if the engine rewrites rows that the database has rejected. */
-    bool puts_refused_again;
+    bool rewrites_rejected_rows;
 
     /* If true, a user login is required, except for public paths such as /-/healthy and /-/ready.
      * The engine rejects unauthenticated requests, so the daemon also passes it unauthenticated
      * requests for /-/reload. */
-    bool wants_credentials;
+    bool requires_login;
     const char *federation_address; /* Empty to disable the federation listener. */
     struct tls_server_options federation_tls;
 };
@@ -166,10 +166,10 @@ MUST_CHECK int daemon_open_cluster(struct daemon *d, const struct cluster_settin
                                    struct cluster_self *self, struct err *err);
 /* Passes an input to the engine, and waits up to DAEMON_STOP_MS for the resulting rows to reach the
  * disk. */
-void daemon_give(struct daemon *d, struct engine_input *in);
+void daemon_step_and_wait(struct daemon *d, struct engine_input *in);
 /* Sets the TLS client for the uplink and takes ownership of it. */
 void daemon_set_uplink_tls(struct daemon *d, struct tls_client *tls, const char *trust_domain);
-void daemon_log_errors(const char *file, const struct mistakes *m);
+void daemon_log_errors(const char *file, const struct error_list *m);
 /* Reads a configuration file into the arena. Returns a negative errno on failure. */
 MUST_CHECK int daemon_read_file(const char *path, struct arena *a, struct str *ret,
                                 struct err *err);
@@ -183,7 +183,7 @@ void daemon_set_template_faults(struct daemon *d, size_t n);
 void daemon_log_report(const struct config_report *r);
 /* Sets *err to the first error in m and the number of further errors, for the response to a reload
  * request. */
-void daemon_first_mistake(const char *file, const struct mistakes *m, int r, struct err *err);
+void daemon_first_error(const char *file, const struct error_list *m, int r, struct err *err);
 /* Reads the single identity in a certificate file. The daemon uses it at startup to determine which
  * node it is. */
 MUST_CHECK int daemon_read_identity(const char *cert_file, const char *trust_domain,

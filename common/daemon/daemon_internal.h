@@ -56,7 +56,7 @@ struct daemon {
     struct arena *arena; /* Holds the output of the current step. */
     bool stepping;       /* True while applying an output or processing queued inputs. */
     TAILQ_HEAD(, pending_input) pending;
-    struct exchanges exchanges;
+    struct active_requests exchanges;
     struct sending *sending;     /* Requests to receivers, which shutdown waits for. */
     struct transport *transport; /* NULL if clustering is disabled. */
     struct resolver *resolver;
@@ -79,7 +79,7 @@ struct daemon {
     uint64_t ledger[LEDGER_VERDICTS];
     uint64_t steps;
     size_t template_faults;
-    struct load_state config_load; /* Load status of the main configuration files. */
+    struct reload_status config_load; /* Load status of the main configuration files. */
     int64_t config_taken_wall_ms;
     int64_t start_wall_ms;
 };
@@ -101,7 +101,7 @@ void sending_clear(struct daemon *d);
 
 /* ---- cluster.c ---- */
 /* Applies the cluster part of an output. Clustering must be enabled. */
-void cluster_carry_out(struct daemon *d, const struct engine_cluster *cluster);
+void cluster_apply_output(struct daemon *d, const struct engine_cluster *cluster);
 /* Returns true once this node has left the cluster, or if clustering is disabled. Shutdown waits
  * for this. */
 bool cluster_has_left(const struct daemon *d);
@@ -116,7 +116,8 @@ void daemon_on_web_timeout(void *arg);
 void daemon_guard_init(struct daemon *d);
 void daemon_reply(struct daemon *d, const struct engine_reply *reply);
 /* Sends a complete response without involving the engine. */
-void daemon_reply_direct(struct daemon *d, struct exchange *e, const struct http_reply *reply);
+void daemon_reply_direct(struct daemon *d, struct active_request *e,
+                         const struct http_reply *reply);
 
 /* ---- web_health.c ---- */
 void web_health_init(struct daemon *d);

@@ -220,7 +220,7 @@ static void record_verdict(struct history_feed *n, const struct ledger_row *r,
     struct json_writer *w;
 
     switch (r->verdict) {
-    case LEDGER_TURNED:
+    case LEDGER_FIRING_CHANGED:
         json_put_raw(begin_alert(n, "alert", r->fp, now), "row", r->what);
         history_end(n->history);
         break;
@@ -230,10 +230,10 @@ static void record_verdict(struct history_feed *n, const struct ledger_row *r,
     case LEDGER_NOTIFY_FAILED:
         record_notification(n, "not_notified", r, now);
         break;
-    case LEDGER_LEFT:
+    case LEDGER_SENT_BY_PEER:
         record_notification(n, "notified_by_another", r, now);
         break;
-    case LEDGER_UNSAID:
+    case LEDGER_NOT_NOTIFIED:
         record_notification(n, "no_notification", r, now);
         break;
     case LEDGER_SUPPRESSED:
@@ -242,10 +242,10 @@ static void record_verdict(struct history_feed *n, const struct ledger_row *r,
     case LEDGER_RECEIPTED:
         record_forwarded(n, r, now);
         break;
-    case LEDGER_NOT_TAKEN:
+    case LEDGER_ROW_REJECTED:
         record_not_forwarded(n, r, now);
         break;
-    case LEDGER_REFUSED:
+    case LEDGER_REJECTED:
         record_rejected(n, r, now);
         break;
     case LEDGER_SILENCE:
@@ -255,7 +255,7 @@ static void record_verdict(struct history_feed *n, const struct ledger_row *r,
         (void)snprintf(n->config, sizeof(n->config), STR_FMT, STR_ARG(r->what));
         record_config(n, str_eq_c(r->cause, "start") ? "start" : "reload", now);
         break;
-    case LEDGER_HOLDER:
+    case LEDGER_DUTY_HOLDER:
         w = history_begin(n->history, "duty", now);
         json_put_str(w, "to", r->node);
         history_end(n->history);
@@ -295,7 +295,7 @@ struct pending_query {
 static void on_query_result(struct str json, const struct err *err, void *arg)
 {
     struct pending_query *q = arg;
-    struct exchange *e = exchange_find(&q->daemon->exchanges, q->request_id);
+    struct active_request *e = active_request_find(&q->daemon->exchanges, q->request_id);
     struct http_reply reply = {
         .status = 200, .content_type = STR("application/json"), .body = json};
     struct json_writer w;
@@ -325,7 +325,7 @@ static int read_time(const struct http_params *params, const char *name, int64_t
 
 /* Parses a history position of the form block.line, such as "57.12". */
 static int read_position(const struct http_params *params, const char *name,
-                         struct history_place *ret, struct err *err)
+                         struct history_position *ret, struct err *err)
 {
     struct str text = http_param_get(params, name);
     size_t dot = str_find_char(text, '.');
@@ -336,7 +336,7 @@ static int read_position(const struct http_params *params, const char *name,
     if (!str_to_u64(str_sub(text, 0, dot), &block) || block > INT64_MAX ||
         !str_to_u64(str_sub(text, dot + 1, text.n), &line))
         return err_set(err, -EINVAL, "%s is no place that an answer has named", name);
-    *ret = (struct history_place){(int64_t)block, line};
+    *ret = (struct history_position){(int64_t)block, line};
     return 0;
 }
 
@@ -358,8 +358,8 @@ static int read_query(struct str text, struct history_query *q, struct err *err)
 
     for (size_t i = 0; i < params.n; i++) {
         if (str_eq_c(params.v[i].name, "filter") &&
-            matchers_parse_typed(params.v[i].value, MATCHER_FALLBACK, q->arena, &q->matchers, err) <
-                0)
+            matchers_parse_filter(params.v[i].value, MATCHER_FALLBACK, q->arena, &q->matchers,
+                                  err) < 0)
             return err_wrap(err, "filter");
     }
     q->until_wall_ms = INT64_MAX;
@@ -377,7 +377,7 @@ static int read_query(struct str text, struct history_query *q, struct err *err)
     return read_number(&params, "names", HISTORY_NAMES_MAX, &q->names, err);
 }
 
-static void reply_error(struct daemon *d, struct exchange *e, int status, const char *message)
+static void reply_error(struct daemon *d, struct active_request *e, int status, const char *message)
 {
     struct json_writer w;
     struct buf b;
@@ -391,7 +391,8 @@ static void reply_error(struct daemon *d, struct exchange *e, int status, const 
     buf_clear(&b);
 }
 
-void history_feed_request(struct daemon *d, const struct http_request *req, struct exchange *e)
+void history_feed_request(struct daemon *d, const struct http_request *req,
+                          struct active_request *e)
 {
     struct history_query query = {.arena = arena_new(0)};
     struct pending_query *q;
@@ -409,7 +410,7 @@ void history_feed_request(struct daemon *d, const struct http_request *req, stru
     }
     q = xcalloc(1, sizeof(*q));
     *q = (struct pending_query){d, req->id};
-    if (history_ask(d->history->history, &query, on_query_result, q) < 0) {
+    if (history_submit_query(d->history->history, &query, on_query_result, q) < 0) {
         history_query_free(&query);
         free(q);
         reply_error(d, e, 503, "too many ask at once, try again");

@@ -8,7 +8,7 @@
 #define HISTORY_PATH "/api/tocsin/v1/history"
 
 struct daemon;
-struct exchange;
+struct active_request;
 struct http_request;
 struct history_feed;
 
@@ -19,4 +19,5 @@ void history_feed_record(struct history_feed *n, const struct engine_output *o, 
 /* Returns the underlying history, so that the caller can write other entries. */
 struct history *history_feed_history(struct history_feed *n);
 void history_feed_metrics(const struct history_feed *n, struct buf *b);
-void history_feed_request(struct daemon *d, const struct http_request *req, struct exchange *e);
+void history_feed_request(struct daemon *d, const struct http_request *req,
+                          struct active_request *e);

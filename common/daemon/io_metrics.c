@@ -89,7 +89,7 @@ static void add_store(struct daemon *d, struct buf *b)
     add_metric(b, "tocsin_store_errors_total", "counter",
                "Commits, openings and checkpoints that failed.", (double)s.errors);
     add_metric(b, "tocsin_store_refused_total", "counter",
-               "Transactions that found the queue full.", (double)s.refused);
+               "Transactions that found the queue full.", (double)s.rejected);
     add_metric(b, "tocsin_store_mark_errors_total", "counter",
                "High-water marks that were not written.", (double)s.hwm_errors);
     add_metric(b, "tocsin_store_set_aside_total", "counter", "Databases set aside as damaged.",
@@ -118,7 +118,7 @@ static void add_http(struct daemon *d, struct buf *b)
     } refused[] = {{"total_cap", s->refused_total_cap},     {"ip_cap", s->refused_ip_cap},
                    {"body_memory", s->refused_body_memory}, {"revoked", s->refused_revoked},
                    {"handshake", s->handshake_failures},    {"bad_request", s->bad_requests},
-                   {"unauthorized", s->unauthorized},       {"crowded", s->refused_crowded}},
+                   {"unauthorized", s->unauthorized},       {"crowded", s->dropped_stale}},
       timeouts[] = {{"handshake", s->timeouts_handshake},
                     {"head", s->timeouts_head},
                     {"body", s->timeouts_body},
@@ -170,7 +170,7 @@ static void add_client(struct daemon *d, struct buf *b)
                (double)s.redirects);
     add_metric(b, "tocsin_client_refused_destinations_total", "counter",
                "Requests to receivers whose address is not in the networks allowed.",
-               (double)s.refused_destinations);
+               (double)s.rejected_destinations);
     add_metric_header(b, "tocsin_client_tokens_total", "counter",
                       "OAuth 2.0 tokens asked for, by outcome.");
     buf_add_fmt(b, "tocsin_client_tokens_total{outcome=\"ok\"} %lu\n", s.tokens);
@@ -264,7 +264,7 @@ static void add_cluster(struct daemon *d, struct buf *b)
     add_metric(b, "tocsin_gossip_packets_dropped_total", "counter",
                "Datagrams of ours that found no room or no way.", (double)s.packets_dropped);
     add_metric(b, "tocsin_gossip_connections_refused_total", "counter",
-               "Connections of others that were too many.", (double)s.refused);
+               "Connections of others that were too many.", (double)s.rejected);
     add_metric(b, "tocsin_gossip_dials_failed_total", "counter",
                "Connections to others that could not be opened.", (double)s.dials_failed);
     add_metric(b, "tocsin_gossip_lookup_failures_total", "counter",
@@ -291,7 +291,7 @@ void io_metrics_add(struct daemon *d, struct buf *b)
     add_metric(b, "tocsin_config_template_faults", "gauge",
                "Templates of the configuration that fail, and doubts about their files.",
                (double)d->template_faults);
-    exchanges_metrics(&d->exchanges, b);
+    active_requests_metrics(&d->exchanges, b);
     if (d->history != NULL)
         history_feed_metrics(d->history, b);
     if (d->program->metrics != NULL)

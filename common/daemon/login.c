@@ -39,7 +39,8 @@ struct principal login_principal(const struct daemon *d, const struct http_reque
     if (req->user.n > 0)
         return (struct principal){.kind = PRINCIPAL_USER, .user = req->user};
     /* A proxy's certificate identifies the proxy, not the user behind it. */
-    if (req->peer.cert != NULL && req->peer.cert->verified && !web_proxy_sent(proxy, req))
+    if (req->peer.cert != NULL && req->peer.cert->verified &&
+        !web_proxy_is_trusted_peer(proxy, req))
         return cert_principal(d, req->peer.cert);
     return (struct principal){.kind = PRINCIPAL_NONE};
 }

@@ -7,7 +7,7 @@
 struct row {
     const char *name;
     bool independent; /* True if these files do not affect whether a reload counts as successful. */
-    struct load_state load;
+    struct reload_status load;
 };
 
 #define ROWS_MAX 5
@@ -47,7 +47,7 @@ bool reload_status_ok(const struct daemon *d)
     bool good = true;
 
     for (size_t i = 0; i < n; i++)
-        good = good && (rows[i].independent || !load_state_fails(&rows[i].load));
+        good = good && (rows[i].independent || !reload_status_is_failing(&rows[i].load));
     return good;
 }
 
@@ -63,7 +63,7 @@ void reload_status_metrics(const struct daemon *d, struct buf *b)
                 name, name);
     for (size_t i = 0; i < n; i++)
         buf_add_fmt(b, "%s{files=\"%s\"} %d\n", name, rows[i].name,
-                    load_state_fails(&rows[i].load));
+                    reload_status_is_failing(&rows[i].load));
 }
 
 void reload_status_json(const struct daemon *d, struct buf *b)
@@ -75,11 +75,11 @@ void reload_status_json(const struct daemon *d, struct buf *b)
     json_open_object(&w);
     json_key_array(&w, "files");
     for (size_t i = 0; i < n; i++) {
-        const struct load_state *s = &rows[i].load;
+        const struct reload_status *s = &rows[i].load;
 
         json_open_object(&w);
-        JSON_PUT(&w, KV("name", rows[i].name), kv_bool("in_force", !load_state_fails(s)));
-        if (load_state_fails(s)) {
+        JSON_PUT(&w, KV("name", rows[i].name), kv_bool("in_force", !reload_status_is_failing(s)));
+        if (reload_status_is_failing(s)) {
             JSON_PUT(&w, KV_TIME("failing_since", s->failing_wall_ms), KV("reason", s->reason));
         }
         json_close_object(&w);

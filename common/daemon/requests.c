@@ -19,20 +19,20 @@ static struct str method_for(const struct http_request *req, struct str path)
 }
 
 /* Returns the path relative to the root that links in pages point to, which is / on a global node
- * and ACT_LINK_FOLDER on an edge. Returns "" if the path is outside that root. */
+ * and ACK_LINK_PATH_PREFIX on an edge. Returns "" if the path is outside that root. */
 static struct str strip_link_root(const struct daemon *d, struct str path)
 {
-    size_t root_length = d->program->wants_credentials ? 0 : sizeof(ACT_LINK_FOLDER) - 1;
+    size_t root_length = d->program->requires_login ? 0 : sizeof(ACK_LINK_PATH_PREFIX) - 1;
 
-    return str_starts(path, str_sub(STR(ACT_LINK_FOLDER), 0, root_length))
+    return str_starts(path, str_sub(STR(ACK_LINK_PATH_PREFIX), 0, root_length))
                ? str_sub(path, root_length, path.n)
                : STR_EMPTY;
 }
 
 static bool has_link_key(const struct daemon *d, const struct http_request *req, struct str path)
 {
-    return http_request_header(req, ACT_LINK_HEADER).n > 0 &&
-           act_link_path(strip_link_root(d, path), STR("/api/v1/incidents/"));
+    return http_request_header(req, ACK_LINK_HEADER).n > 0 &&
+           ack_link_allows_path(strip_link_root(d, path), STR("/api/v1/incidents/"));
 }
 
 /* Returns the query to pass to the engine. If the request has a page link's key in a header, the
@@ -42,7 +42,7 @@ static struct str query_for(const struct daemon *d, const struct http_request *r
 {
     if (!has_link_key(d, req, path))
         return req->query;
-    buf_add_fmt(b, ACT_LINK_QUERY STR_FMT, STR_ARG(http_request_header(req, ACT_LINK_HEADER)));
+    buf_add_fmt(b, ACK_LINK_QUERY STR_FMT, STR_ARG(http_request_header(req, ACK_LINK_HEADER)));
     return buf_str(b);
 }
 
@@ -83,18 +83,18 @@ static void pass_to_engine(struct daemon *d, const struct http_request *req,
 
 /* ---- Requests that the daemon handles without the engine ---- */
 
-void daemon_reply_direct(struct daemon *d, struct exchange *e, const struct http_reply *reply)
+void daemon_reply_direct(struct daemon *d, struct active_request *e, const struct http_reply *reply)
 {
     uint64_t id = e->id;
 
-    exchange_answered(e, reply->status);
+    active_request_set_status(e, reply->status);
     e->bytes = reply->body.n;
     /* End the request first, because replying may start the connection's next request. */
-    exchange_end(&d->exchanges, e);
+    active_request_end(&d->exchanges, e);
     http_reply(d->http, id, reply);
 }
 
-static void reply_text(struct daemon *d, struct exchange *e, int status, struct str text)
+static void reply_text(struct daemon *d, struct active_request *e, int status, struct str text)
 {
     daemon_reply_direct(d, e,
                         &(struct http_reply){.status = status,
@@ -102,7 +102,7 @@ static void reply_text(struct daemon *d, struct exchange *e, int status, struct 
                                              .body = text});
 }
 
-static void redirect(struct daemon *d, struct exchange *e, int status, struct str to,
+static void redirect(struct daemon *d, struct active_request *e, int status, struct str to,
                      struct str query)
 {
     struct buf location CLEARED = BUF_EMPTY;
@@ -116,7 +116,7 @@ static void redirect(struct daemon *d, struct exchange *e, int status, struct st
                         &(struct http_reply){.status = status, .headers = &header, .headers_n = 1});
 }
 
-static void reload(struct daemon *d, const struct http_request *req, struct exchange *e)
+static void reload(struct daemon *d, const struct http_request *req, struct active_request *e)
 {
     static const struct http_header allow = {STR_INIT("Allow"), STR_INIT("POST")};
     struct err err;
@@ -139,7 +139,7 @@ static void reload(struct daemon *d, const struct http_request *req, struct exch
     reply_text(d, e, 500, buf_str(&b));
 }
 
-static void reply_json(struct daemon *d, struct exchange *e, const struct buf *b)
+static void reply_json(struct daemon *d, struct active_request *e, const struct buf *b)
 {
     static const struct http_header no_store = {STR_INIT("Cache-Control"), STR_INIT("no-store")};
 
@@ -151,7 +151,7 @@ static void reply_json(struct daemon *d, struct exchange *e, const struct buf *b
                                              .body = buf_str(b)});
 }
 
-static void reply_logout(struct daemon *d, const struct http_request *req, struct exchange *e)
+static void reply_logout(struct daemon *d, const struct http_request *req, struct active_request *e)
 {
     static const struct http_header basic = {STR_INIT("WWW-Authenticate"), STR_INIT("Basic")};
     struct buf b CLEARED = BUF_EMPTY;
@@ -180,8 +180,8 @@ static bool is_view_path(struct str path)
     return found;
 }
 
-static void redirect_to_view(struct daemon *d, const struct http_request *req, struct exchange *e,
-                             struct str path)
+static void redirect_to_view(struct daemon *d, const struct http_request *req,
+                             struct active_request *e, struct str path)
 {
     struct buf location CLEARED = BUF_EMPTY;
     struct http_header header = {.name = STR("Location")};
@@ -195,7 +195,7 @@ static void redirect_to_view(struct daemon *d, const struct http_request *req, s
 
 /* A proxy that serves the web interface without a login still protects /login. The interface sends
  * the browser there to start the proxy's login, and this redirect brings it back. */
-static void redirect_after_login(struct daemon *d, struct exchange *e)
+static void redirect_after_login(struct daemon *d, struct active_request *e)
 {
     static const struct http_header back = {STR_INIT("Location"), STR_INIT("./")};
 
@@ -208,13 +208,13 @@ static void redirect_after_login(struct daemon *d, struct exchange *e)
 static bool is_history_path(const struct daemon *d, struct str path)
 {
     return str_eq_c(path, HISTORY_PATH) ||
-           (d->program->wants_credentials && str_eq_c(path, "/api/v1/history"));
+           (d->program->requires_login && str_eq_c(path, "/api/v1/history"));
 }
 
 /* Handles the request if it is for one of the daemon's endpoints. Returns false if the engine must
  * handle it. */
 static bool handle_daemon_endpoint(struct daemon *d, const struct http_request *req,
-                                   struct exchange *e, struct str path, bool authorized)
+                                   struct active_request *e, struct str path, bool authorized)
 {
     struct buf b CLEARED = BUF_EMPTY;
 
@@ -256,13 +256,13 @@ static void reject_over_get_limit(struct daemon *d, const struct http_request *r
 }
 
 static void reject_cross_origin(struct daemon *d, const struct http_request *req,
-                                struct exchange *e)
+                                struct active_request *e)
 {
     struct http_reply reply;
     struct buf b CLEARED = BUF_EMPTY;
 
     d->exchanges.cross_origin++;
-    reply = http_error(req, 403, STR(CORS_REFUSED), &b);
+    reply = http_error(req, 403, STR(CORS_REJECTED), &b);
     daemon_reply_direct(d, e, &reply);
 }
 
@@ -279,7 +279,7 @@ static struct str strip_route_prefix(const struct daemon *d, struct str path)
 
 static void set_timeout(struct daemon *d)
 {
-    const struct exchange *oldest = d->exchanges.by_id;
+    const struct active_request *oldest = d->exchanges.by_id;
 
     while (oldest != NULL && !oldest->web)
         oldest = oldest->hh.next;
@@ -291,11 +291,11 @@ void daemon_on_web_request(const struct http_request *req, void *arg)
 {
     struct daemon *d = arg;
     struct str path = strip_route_prefix(d, req->path);
-    struct exchange *e = exchange_begin(&d->exchanges, req->id, req->method, path);
+    struct active_request *e = active_request_begin(&d->exchanges, req->id, req->method, path);
     bool get = str_eq_c(req->method, "GET") || str_eq_c(req->method, "HEAD");
-    const char *canonical = exchange_page_meant(path);
+    const char *canonical = canonical_request_path(path);
     struct principal who = login_principal(d, req);
-    bool authorized = !d->program->wants_credentials || who.kind == PRINCIPAL_USER;
+    bool authorized = !d->program->requires_login || who.kind == PRINCIPAL_USER;
 
     ANALYZER_ASSUME(req->path.p != NULL);
     if (e == NULL) {
@@ -303,7 +303,7 @@ void daemon_on_web_request(const struct http_request *req, void *arg)
         return;
     }
     web_health_admitted(d, req, path);
-    if (cors_refuses(req->method, http_request_header(req, "origin"),
+    if (cors_rejects(req->method, http_request_header(req, "origin"),
                      http_request_header(req, "host"), str_from(d->external_url),
                      d->settings->cors_allow_writes || origin_allowed(d, req)))
         reject_cross_origin(d, req, e);
@@ -327,21 +327,21 @@ void daemon_on_web_timeout(void *arg)
 {
     struct daemon *d = arg;
     int64_t cutoff_ms = loop_now(d->loop).mono_ms - d->settings->web_timeout_ms;
-    struct exchange *e, *next;
+    struct active_request *e, *next;
     struct buf text CLEARED = BUF_EMPTY;
 
     buf_add_str(&text, STR("Exceeded configured timeout of "));
     go_duration_string(&text, d->settings->web_timeout_ms * 1000000);
     buf_add_str(&text, STR(".\n"));
     HASH_ITER (hh, d->exchanges.by_id, e, next) {
-        struct engine_input gone = {.kind = ENGINE_GONE, .request_id = e->id};
+        struct engine_input gone = {.kind = ENGINE_CLIENT_GONE, .request_id = e->id};
 
         if (!e->web || e->started_ms > cutoff_ms)
             continue;
         d->exchanges.timed_out++;
         if (e->streaming) {
             http_abort(d->http, e->id);
-            exchange_forget(&d->exchanges, e);
+            active_request_forget(&d->exchanges, e);
         } else {
             reply_text(d, e, 503, buf_str(&text));
         }
@@ -361,7 +361,7 @@ void daemon_on_federation_request(const struct http_request *req, void *arg)
         who.kind = PRINCIPAL_PEER;
         who.identity = req->peer.cert->identity;
     }
-    (void)exchange_follow(&d->exchanges, req->id);
+    (void)active_request_track(&d->exchanges, req->id);
     pass_to_engine(d, req, LISTENER_FEDERATION, who, req->path);
 }
 
@@ -376,23 +376,24 @@ void daemon_on_drain(struct http_server *server, uint64_t id, void *arg)
 void daemon_on_gone(struct http_server *server, uint64_t id, void *arg)
 {
     struct daemon *d = arg;
-    struct engine_input in = {.kind = ENGINE_GONE, .request_id = id};
+    struct engine_input in = {.kind = ENGINE_CLIENT_GONE, .request_id = id};
 
     (void)server;
     daemon_step(d, &in);
 }
 
-static void reply_slice(struct daemon *d, struct exchange *e, const struct engine_reply *reply)
+static void reply_slice(struct daemon *d, struct active_request *e,
+                        const struct engine_reply *reply)
 {
     e->bytes += reply->body.n;
     if (!reply->more)
-        exchange_end(&d->exchanges, e);
+        active_request_end(&d->exchanges, e);
     http_reply_part(d->http, reply->request_id, reply->body, reply->more);
 }
 
 void daemon_reply(struct daemon *d, const struct engine_reply *reply)
 {
-    struct exchange *e = exchange_find(&d->exchanges, reply->request_id);
+    struct active_request *e = active_request_find(&d->exchanges, reply->request_id);
     struct http_header headers[ENGINE_REPLY_HEADERS_MAX];
     struct http_reply r = {.status = reply->status,
                            .content_type = str_from(reply->content_type),
@@ -417,11 +418,11 @@ void daemon_reply(struct daemon *d, const struct engine_reply *reply)
             recorder_metrics(d->events, &with_io);
         r.body = buf_str(&with_io);
     }
-    exchange_answered(e, reply->status);
+    active_request_set_status(e, reply->status);
     e->bytes = r.body.n;
     e->streaming = reply->more;
     if (!reply->more)
-        exchange_end(&d->exchanges, e);
+        active_request_end(&d->exchanges, e);
     http_reply(d->http, reply->request_id, &r);
 }
 
@@ -448,7 +449,7 @@ static bool is_public(const struct daemon *d, const struct http_request *req, st
 
     for (size_t i = 0; i < ARRAY_SIZE(paths); i++)
         listed |= str_eq_c(path, paths[i]);
-    return (listed && d->program->wants_credentials) ||
+    return (listed && d->program->requires_login) ||
            web_asset_find(strip_link_root(d, path)) != NULL ||
            (has_link_key(d, req, path) && !has_login(d, req)) || str_eq_c(path, LOGOUT_PATH);
 }
@@ -477,12 +478,14 @@ static void guard_gone(struct http_server *server, uint64_t id, void *arg)
     struct daemon *d = arg;
     const struct http_guard *inner = web_config_guard(d->web);
 
-    if (inner->gone != NULL)
-        inner->gone(server, id, inner->arg);
+    if (inner->on_client_gone != NULL)
+        inner->on_client_gone(server, id, inner->arg);
 }
 
 void daemon_guard_init(struct daemon *d)
 {
-    d->guard = (struct http_guard){
-        .authenticate = authenticate, .headers = guard_headers, .gone = guard_gone, .arg = d};
+    d->guard = (struct http_guard){.authenticate = authenticate,
+                                   .headers = guard_headers,
+                                   .on_client_gone = guard_gone,
+                                   .arg = d};
 }

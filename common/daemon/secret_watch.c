@@ -16,7 +16,7 @@
 struct watched {
     UT_hash_handle hh; /* Entry in secret_watch.by_path. */
     char *path;
-    struct file_mark mark;
+    struct file_stamp mark;
     struct buf content;
     char error[200]; /* Empty if the file was read successfully. */
 };
@@ -29,7 +29,7 @@ struct secret_watch {
     struct watched *by_path;
     struct watched *next; /* Next file to check, or NULL to start a new polling round. */
     size_t failed;
-    struct load_state load;
+    struct reload_status load;
     bool changed; /* True if a file has changed in the current polling round. */
 };
 
@@ -84,9 +84,9 @@ static void update_load_status(struct secret_watch *w)
     while (f != NULL && f->error[0] == '\0')
         f = f->hh.next;
     if (f != NULL)
-        (void)load_state_failed(&w->load, f->error);
+        (void)reload_status_record_failure(&w->load, f->error);
     else
-        load_state_taken(&w->load);
+        reload_status_record_success(&w->load);
 }
 
 static void log_readability_change(struct secret_watch *w, const struct watched *f,
@@ -107,12 +107,12 @@ static void log_readability_change(struct secret_watch *w, const struct watched 
 static bool check_file(struct secret_watch *w, struct watched *f)
 {
     bool failed_before = f->error[0] != '\0', changed;
-    struct file_mark mark;
+    struct file_stamp mark;
     struct err err = {0};
     struct buf content_read = BUF_UP_TO(SECRET_FILE_BYTES_MAX + 1);
 
-    file_mark_take(f->path, &mark);
-    if (!failed_before && file_mark_eq(&mark, &f->mark))
+    file_stamp_read(f->path, &mark);
+    if (!failed_before && file_stamp_eq(&mark, &f->mark))
         return false;
     f->mark = mark;
     if (file_read_regular(f->path, SECRET_FILE_BYTES_MAX, &content_read, &err) == 0)

@@ -28,7 +28,7 @@ struct secret_files *secret_watch_set(struct secret_watch *w, const struct recei
 
 struct secret_watch_stats {
     size_t files, failed; /* Number of watched files, and how many of them cannot be read. */
-    struct load_state load;
+    struct reload_status load;
 };
 
 void secret_watch_stats_get(const struct secret_watch *w, struct secret_watch_stats *ret);

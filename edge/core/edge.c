@@ -75,11 +75,12 @@ static uint64_t settings_of(const struct group *group, void *arg)
 static void retry_with_new_settings(struct edge *e, struct group *group, struct now now)
 {
     struct turns *turns = edge_cluster_turns(e);
-    bool has_peers = turns != NULL && turns_announced(turns);
+    bool has_peers = turns != NULL && turns_has_tocsin_peers(turns);
 
     if (has_peers)
-        turns_mended(turns, turns_group(group_key(group), group_route(group)->receiver->name));
-    group_hasten(e->groups, group, has_peers ? TURNS_SPREAD_MS / 2 : 0, now);
+        turns_clear_failure(turns,
+                            turns_group(group_key(group), group_route(group)->receiver->name));
+    group_reschedule(e->groups, group, has_peers ? TURNS_SPREAD_MS / 2 : 0, now);
 }
 
 static void on_flushed(struct flush *f, bool success, struct now now, void *arg)
@@ -127,7 +128,7 @@ static struct notifier_fallback config_fallback(void *config, const struct recei
 
 static void on_spool_full(struct edge *e, const struct alert *a, struct now now)
 {
-    standby_note_refused(e, e->standby, a, now);
+    standby_overflow_add(e, e->standby, a, now);
 }
 
 static const struct alert_hooks alert_hooks = {
@@ -184,7 +185,7 @@ static void apply_config(struct edge *e, struct edge_config *config, struct now 
         edge_regroup(e, now, out);
     edge_monitors_config(e, now, out);
     notifier_set_config(e->notifier, config, now);
-    groups_hasten(e->groups, settings_of, e, now);
+    groups_retry_failed(e->groups, settings_of, e, now);
     api_v2_set_templates(e->api, config->templates, e->options.template_zones);
     api_v2_set_interval_zones(e->api, e->options.zones);
     if (e->started)
@@ -220,7 +221,7 @@ static void restore_row(struct edge *e, const struct row_op *row, struct now now
         r = edge_mute_restore(e, row->key, row->value, now, &err);
     else if (row->kind == EDGE_ROW_GROUP)
         r = groups_restore(e->groups, row->key, row->value, &err);
-    else if (row->kind == EDGE_ROW_STANDBY || row->kind == EDGE_ROW_TOLD)
+    else if (row->kind == EDGE_ROW_STANDBY || row->kind == EDGE_ROW_FOLLOWUP)
         standby_restore(e, e->standby, row, now);
     else if (row->kind >= EDGE_ROW_NODE)
         uplink_restore(e->uplink, row, now); /* The uplink ignores kinds that it does not know. */
@@ -253,7 +254,7 @@ static void start(struct edge *e, const struct engine_start *s, struct now now, 
     edge_mute_tick(e, now, out);
     edge_regroup(e, now, out);
     groups_restored(e->groups);
-    groups_hasten(e->groups, settings_of, e, now);
+    groups_retry_failed(e->groups, settings_of, e, now);
     begin_grace_period(e, now);
     forward_start(e, s, now, out);
     if (edge_is_federated(e))
@@ -485,7 +486,7 @@ static int64_t edge_step(struct engine *engine, const struct engine_input *input
         if (!api_v2_more(e->api, in.request_id, in.now, out))
             edge_silences_more(e, in.request_id, in.now, out);
         break;
-    case ENGINE_GONE:
+    case ENGINE_CLIENT_GONE:
         api_v2_gone(e->api, in.request_id);
         edge_silences_gone(e, in.request_id);
         edge_overview_gone(e, in.request_id);

@@ -25,7 +25,7 @@ static void submit_file(struct daemon *d, enum import_file file, struct str cont
                                              .at = at,
                                              .last = at + n == content.n}};
 
-        daemon_give(d, &in);
+        daemon_step_and_wait(d, &in);
         at += n;
     } while (at < content.n);
 }

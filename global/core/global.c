@@ -292,7 +292,7 @@ static int64_t run_decisions(struct global *g, struct out *out)
 
     pending_writes_settle(g, out);
     wake = mirror_kinds_step(g, out);
-    wake = min_i64(wake, standby_tell(g, out));
+    wake = min_i64(wake, standby_timeline_run(g, out));
     wake = min_i64(wake, owners_step(g, out));
     wake = min_i64(wake, incidents_purge(g, out));
     wake = min_i64(wake, recovered_step(g, out));
@@ -369,7 +369,7 @@ static int64_t step(struct engine *e, const struct engine_input *in, struct out 
     case ENGINE_MORE:
         alerts_list_more(g, in->request_id, out);
         break;
-    case ENGINE_GONE:
+    case ENGINE_CLIENT_GONE:
         on_gone(g, in->request_id);
         break;
     case ENGINE_STORED:
@@ -430,7 +430,7 @@ static const struct global_events events = {
     .on_overrides_changed = on_schedules_changed,
     .on_silences_changed = incident_on_silences_changed,
     .on_opt_out = incident_on_opt_out,
-    .standby_holds = standby_holds,
+    .standby_delays_step = standby_delays_step,
     .standby_may_have_paged = standby_may_have_paged,
 };
 
@@ -481,7 +481,7 @@ static void free_modules(struct global *g)
 {
     incident_free_all(g);
     for (struct site *s = site_first(g); s != NULL; s = site_next(s))
-        standby_forget(s);
+        standby_reports_clear(s);
     alerts_view_free(g);
     alerts_api_free(g);
     manies_free(g);

@@ -51,7 +51,7 @@ static bool must_stay(struct global *g)
 int64_t hand_over(struct global *g, struct out *out)
 {
     if (must_stay(g)) {
-        out_stay(out);
+        out_keep_http(out);
         return g->send_until_mono_ms == 0 && !g->context.answers_over
                    ? answers_until(g)
                    : g->context.now.mono_ms + LOOK_AGAIN_MS;

@@ -50,7 +50,7 @@ struct history_copy {
     /* Only the copy thread accesses the remaining members. */
     struct target target;
     struct postgres_config config; /* The settings of `target`, with borrowed strings. */
-    struct file_mark dsn_mark;
+    struct file_stamp dsn_mark;
     struct buf dsn; /* Most recently read connection string, which the connection uses. */
     struct postgres_link *link;
     struct file_id file;    /* Identifies the history file that `next` refers to. */
@@ -63,7 +63,7 @@ struct history_copy {
     int64_t maintenance_mono_ms;
     int64_t retry_ms;    /* Current retry delay, or 0 if the last attempt succeeded. */
     bool success_logged; /* The success message has been logged. */
-    struct load_state state;
+    struct reload_status state;
     /* Fallback after PostgreSQL rejected data. */
     enum { MANY_BLOCKS, ONE_BLOCK, ONE_AS_TEXT } batch_mode;
     struct buf batch;
@@ -157,8 +157,8 @@ static int has_block(struct history_copy *c, const char *name, bool *ret, struct
     struct buf b CLEARED = BUF_EMPTY;
     int r;
 
-    r = postgres_link_ask(c->link, "SELECT 1 FROM tocsin.blocks WHERE digest = $1::uuid", params, 1,
-                          &b, err);
+    r = postgres_link_query(c->link, "SELECT 1 FROM tocsin.blocks WHERE digest = $1::uuid", params,
+                            1, &b, err);
     *ret = b.n > 0;
     return r;
 }
@@ -211,7 +211,7 @@ static int last_copied_number(struct history_copy *c, int64_t *ret, struct err *
 {
     const char *const params[] = {c->node};
     struct buf b CLEARED = BUF_EMPTY;
-    int r = postgres_link_ask(
+    int r = postgres_link_query(
         c->link, "SELECT number FROM tocsin.blocks WHERE node = $1 ORDER BY id DESC LIMIT 1",
         params, 1, &b, err);
 
@@ -283,7 +283,7 @@ static void update_stats(struct history_copy *c, uint64_t rows, uint64_t missed,
     pthread_mutex_lock(&c->lock);
     c->stats.rows += rows;
     c->stats.missed_blocks += missed;
-    c->stats.waits_from_wall_ms = oldest_pending_ms;
+    c->stats.oldest_pending_wall_ms = oldest_pending_ms;
     pthread_mutex_unlock(&c->lock);
     if (missed > 0)
         log_error("a part of the history was forgotten here before PostgreSQL had it",
@@ -333,10 +333,10 @@ static int copy_batch(struct history_copy *c, int64_t next, const char *newest, 
     const char *const params[] = {c->node, c->batch.p, c->newest[0] != '\0' ? c->newest : NULL};
     struct buf rows CLEARED = BUF_EMPTY;
     uint64_t n = 0;
-    int r = postgres_link_ask(c->link,
-                              "SELECT tocsin.take($1, $2::jsonb) WHERE $3::uuid IS NULL "
-                              "OR EXISTS (SELECT FROM tocsin.blocks WHERE digest = $3::uuid)",
-                              params, 3, &rows, err);
+    int r = postgres_link_query(c->link,
+                                "SELECT tocsin.take($1, $2::jsonb) WHERE $3::uuid IS NULL "
+                                "OR EXISTS (SELECT FROM tocsin.blocks WHERE digest = $3::uuid)",
+                                params, 3, &rows, err);
 
     if (r == -EEXIST && c->duplicate_next != c->next) {
         /* An earlier insert succeeded, but its response was lost. */
@@ -399,17 +399,17 @@ static int refresh_dsn(struct history_copy *c, bool changed, struct err *err)
 {
     const char *file = c->target.dsn_file;
     struct buf dsn CLEARED = BUF_EMPTY;
-    struct file_mark mark;
+    struct file_stamp mark;
 
-    file_mark_take(file != NULL ? file : c->config_file, &mark);
-    if (!changed && c->dsn.n > 0 && (file == NULL || file_mark_eq(&mark, &c->dsn_mark)))
+    file_stamp_read(file != NULL ? file : c->config_file, &mark);
+    if (!changed && c->dsn.n > 0 && (file == NULL || file_stamp_eq(&mark, &c->dsn_mark)))
         return 0;
     if (postgres_dsn_read(&c->config, &dsn, err) < 0)
         return err->code;
     c->dsn_mark = mark;
     if (str_eq(buf_str(&dsn), buf_str(&c->dsn)))
         return 0;
-    if (postgres_dsn_is_public(&c->config, buf_str(&dsn), c->config_file))
+    if (postgres_dsn_is_world_readable(&c->config, buf_str(&dsn), c->config_file))
         log_warn("everybody on this machine can read the password for PostgreSQL",
                  KV("file", (const char *)(file != NULL ? file : c->config_file)));
     buf_reset(&c->dsn);
@@ -431,7 +431,7 @@ static int open_link(struct history_copy *c, struct err *err)
     (void)snprintf(name, sizeof(name), "tocsin-global %.60s", c->node);
     r = postgres_link_open(c->dsn.p, name, c->wake_fd, &c->link, err);
     if (r == 0)
-        r = postgres_schema_settle(c->link, err);
+        r = postgres_schema_ensure(c->link, err);
     c->next_verified = false;
     c->maintenance_mono_ms = 0;
     return r;
@@ -446,8 +446,8 @@ static int drop_old_months(struct history_copy *c, struct err *err)
 
     (void)snprintf(keep, sizeof(keep), "%lld seconds",
                    (long long)(c->config.retention_ms / MS_PER_S));
-    r = postgres_link_ask(c->link, "SELECT tocsin.drop_old_months($1::interval)", params, 1,
-                          &failures, err);
+    r = postgres_link_query(c->link, "SELECT tocsin.drop_old_months($1::interval)", params, 1,
+                            &failures, err);
     if (r < 0 || failures.n == 0)
         return r;
     log_warn("cannot drop expired history in PostgreSQL; retrying in an hour",
@@ -464,7 +464,7 @@ static int run_maintenance(struct history_copy *c, struct err *err)
 
     if (clock_mono_ms() < c->maintenance_mono_ms)
         return 0;
-    r = postgres_link_ask(c->link, "SELECT tocsin.tend(NULL)", NULL, 0, NULL, err);
+    r = postgres_link_query(c->link, "SELECT tocsin.tend(NULL)", NULL, 0, NULL, err);
     if (r == 0 && c->config.retention_ms > 0)
         r = drop_old_months(c, err);
     if (r == 0)
@@ -504,23 +504,23 @@ static void record_result(struct history_copy *c, int r, const struct err *err)
 
     if (r == 0) {
         if (!c->success_logged) {
-            postgres_link_add_place(c->link, &location);
+            postgres_link_add_location(c->link, &location);
             log_info("the history goes to PostgreSQL", KV("database", buf_str(&location)));
         }
         c->success_logged = true;
-        load_state_taken(&c->state);
+        reload_status_record_success(&c->state);
         c->retry_ms = 0;
         return;
     }
     c->success_logged = false;
-    if (load_state_failed(&c->state, err->text))
+    if (reload_status_record_failure(&c->state, err->text))
         log_error("the history does not reach PostgreSQL; it is kept here and follows",
                   KV("err", (const char *)err->text));
     c->retry_ms = clamp_i64(2 * c->retry_ms, POLL_INTERVAL_MS, RETRY_MS_MAX);
     pthread_mutex_lock(&c->lock);
     c->stats.errors++;
-    if (c->stats.waits_from_wall_ms == 0)
-        c->stats.waits_from_wall_ms = clock_wall_ms();
+    if (c->stats.oldest_pending_wall_ms == 0)
+        c->stats.oldest_pending_wall_ms = clock_wall_ms();
     pthread_mutex_unlock(&c->lock);
 }
 
@@ -572,7 +572,7 @@ static void *run(void *arg)
         int r;
 
         change_pending |= changed;
-        if (!postgres_wanted(&c->config)) {
+        if (!postgres_is_configured(&c->config)) {
             postgres_link_close(c->link);
             c->link = NULL;
             (void)poll(&wake, 1, -1);
@@ -595,7 +595,7 @@ struct history_copy *history_copy_new(const struct history_copy_options *o)
 {
     struct history_copy *c = xcalloc(1, sizeof(*c));
 
-    c->folder = xstrdup(o->folder);
+    c->folder = xstrdup(o->directory);
     c->node = xstrdup(o->node);
     c->config_file = xstrdup(o->config_file);
     c->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
@@ -634,13 +634,13 @@ void history_copy_configure(struct history_copy *c, const struct postgres_config
         c->requested.dsn = xstrndup(config->dsn.p, config->dsn.n);
     c->requested.retention_ms = config->retention_ms;
     c->changed = true;
-    c->stats.wanted = postgres_wanted(config);
-    if (!c->stats.wanted)
-        c->stats.waits_from_wall_ms = 0;
+    c->stats.enabled = postgres_is_configured(config);
+    if (!c->stats.enabled)
+        c->stats.oldest_pending_wall_ms = 0;
     pthread_mutex_unlock(&c->lock);
     if (c->started)
         wake(c);
-    else if (postgres_wanted(config))
+    else if (postgres_is_configured(config))
         start(c);
 }
 
@@ -690,7 +690,7 @@ void history_copy_metrics(struct history_copy *c, struct buf *b)
     struct history_copy_stats s;
 
     history_copy_stats_get(c, &s);
-    if (!s.wanted)
+    if (!s.enabled)
         return;
     add_metric(b, "tocsin_history_postgres_rows_total", "counter",
                "Lines of the history that it took.", (double)s.rows);
@@ -703,7 +703,7 @@ void history_copy_metrics(struct history_copy *c, struct buf *b)
                (double)s.missed_blocks);
     add_metric(b, "tocsin_history_postgres_lag_seconds", "gauge",
                "How long the oldest line that it lacks has waited; 0: it has all.",
-               s.waits_from_wall_ms == 0
+               s.oldest_pending_wall_ms == 0
                    ? 0.0
-                   : 1e-3 * (double)max_i64(clock_wall_ms() - s.waits_from_wall_ms, 0));
+                   : 1e-3 * (double)max_i64(clock_wall_ms() - s.oldest_pending_wall_ms, 0));
 }

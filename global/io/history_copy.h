@@ -13,7 +13,7 @@
 struct history_copy;
 
 struct history_copy_options { /* history_copy_new copies the strings. */
-    const char *folder;       /* Directory that contains history.db. */
+    const char *directory;    /* Directory that contains history.db. */
     const char *node;         /* Name of the node that writes the history. */
     const char *config_file;  /* Path of the configuration file that sets `dsn`. */
 };
@@ -28,10 +28,11 @@ void history_copy_free(struct history_copy *c);
 void history_copy_configure(struct history_copy *c, const struct postgres_config *config);
 
 struct history_copy_stats {
-    bool wanted;
+    bool enabled;
     uint64_t rows, errors, retention_errors;
-    uint64_t missed_blocks;     /* Blocks deleted locally before they were copied. */
-    int64_t waits_from_wall_ms; /* Time of the oldest line not yet copied, or 0 if there is none. */
+    uint64_t missed_blocks; /* Blocks deleted locally before they were copied. */
+    int64_t
+        oldest_pending_wall_ms; /* Time of the oldest line not yet copied, or 0 if there is none. */
 };
 void history_copy_stats_get(struct history_copy *c, struct history_copy_stats *ret);
 void history_copy_metrics(struct history_copy *c, struct buf *b);

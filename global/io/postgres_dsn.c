@@ -59,8 +59,8 @@ int postgres_dsn_read(const struct postgres_config *c, struct buf *ret, struct e
     return 0;
 }
 
-bool postgres_dsn_is_public(const struct postgres_config *c, struct str dsn,
-                            const char *config_file)
+bool postgres_dsn_is_world_readable(const struct postgres_config *c, struct str dsn,
+                                    const char *config_file)
 {
     char *text = xstrndup(dsn.p, dsn.n), *file = xstrndup(c->dsn_file.p, c->dsn_file.n);
     PQconninfoOption *all = PQconninfoParse(text, NULL);

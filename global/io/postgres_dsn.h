@@ -18,5 +18,5 @@ MUST_CHECK int postgres_dsn_read(const struct postgres_config *c, struct buf *re
 
 /* Returns whether the connection string contains a password and is stored in a world-readable file.
  * That file is `dsn_file` if it is set, and otherwise `config_file`. */
-bool postgres_dsn_is_public(const struct postgres_config *c, struct str dsn,
-                            const char *config_file);
+bool postgres_dsn_is_world_readable(const struct postgres_config *c, struct str dsn,
+                                    const char *config_file);

@@ -89,7 +89,7 @@ static void read_servers(const char *dsn, struct servers *ret)
     ret->n = count_items(postgres_dsn_value(ret->all, "host"));
     if (ret->n == 1)
         ret->n = count_items(postgres_dsn_value(ret->all, "hostaddr"));
-    ret->timeout_ms = POSTGRES_CONNECT_MS;
+    ret->timeout_ms = POSTGRES_CONNECT_TIMEOUT_MS;
     if (str_to_u64(str_from(postgres_dsn_value(ret->all, "connect_timeout")), &timeout_s) &&
         timeout_s > 0 && timeout_s <= CONNECT_S_MAX)
         ret->timeout_ms = (int64_t)timeout_s * MS_PER_S;
@@ -229,10 +229,10 @@ static int read_results(struct postgres_link *l, int64_t deadline, struct buf *r
     }
 }
 
-int postgres_link_ask(struct postgres_link *l, const char *sql, const char *const *params,
-                      size_t params_n, struct buf *ret, struct err *err)
+int postgres_link_query(struct postgres_link *l, const char *sql, const char *const *params,
+                        size_t params_n, struct buf *ret, struct err *err)
 {
-    int64_t deadline = clock_mono_ms() + POSTGRES_ANSWER_MS;
+    int64_t deadline = clock_mono_ms() + POSTGRES_QUERY_TIMEOUT_MS;
     int sent = params_n > 0
                    ? PQsendQueryParams(l->conn, sql, (int)params_n, NULL, params, NULL, NULL, 0)
                    : PQsendQuery(l->conn, sql);
@@ -248,7 +248,7 @@ int postgres_link_ask(struct postgres_link *l, const char *sql, const char *cons
     return r;
 }
 
-void postgres_link_add_place(const struct postgres_link *l, struct buf *b)
+void postgres_link_add_location(const struct postgres_link *l, struct buf *b)
 {
     buf_add_fmt(b, "%s %s", PQhost(l->conn), PQdb(l->conn));
 }

@@ -6,8 +6,9 @@
 #include "common/base/buf.h"
 #include "common/base/err.h"
 
-#define POSTGRES_CONNECT_MS (10 * MS_PER_S) /* Per server. connect_timeout overrides it. */
-#define POSTGRES_ANSWER_MS (60 * MS_PER_S)
+#define POSTGRES_CONNECT_TIMEOUT_MS (10 * MS_PER_S) /* Per server. connect_timeout overrides it. \
+                                                     */
+#define POSTGRES_QUERY_TIMEOUT_MS (60 * MS_PER_S)
 
 struct postgres_link;
 
@@ -24,8 +25,8 @@ bool postgres_link_is_open(const struct postgres_link *l);
  * Returns -EEXIST for a unique violation, -EBADMSG if PostgreSQL rejects the data, and -ECANCELED
  * if `stop_fd` became readable. If the connection broke, it is unknown whether the statement was
  * executed. */
-MUST_CHECK int postgres_link_ask(struct postgres_link *l, const char *sql,
-                                 const char *const *params, size_t params_n, struct buf *ret,
-                                 struct err *err);
+MUST_CHECK int postgres_link_query(struct postgres_link *l, const char *sql,
+                                   const char *const *params, size_t params_n, struct buf *ret,
+                                   struct err *err);
 /* Appends the host and the database name, for example "db.example.org tocsin". */
-void postgres_link_add_place(const struct postgres_link *l, struct buf *b);
+void postgres_link_add_location(const struct postgres_link *l, struct buf *b);

@@ -13,7 +13,7 @@ extern const char postgres_schema[];
 static int query_version(struct postgres_link *l, uint64_t *ret, struct err *err)
 {
     struct buf b CLEARED = BUF_EMPTY;
-    int r = postgres_link_ask(
+    int r = postgres_link_query(
         l,
         "SELECT coalesce(substring(obj_description(to_regclass('tocsin.blocks'), 'pg_class') "
         "FROM 'version ([0-9]+)')::int, 0)",
@@ -37,26 +37,26 @@ static int set_version(struct postgres_link *l, struct err *err)
                 "DO $$ BEGIN COMMENT ON SCHEMA tocsin IS 'tocsin''s history, version %d';"
                 "EXCEPTION WHEN insufficient_privilege THEN NULL; END $$",
                 VERSION, VERSION);
-    return postgres_link_ask(l, sql.p, NULL, 0, NULL, err);
+    return postgres_link_query(l, sql.p, NULL, 0, NULL, err);
 }
 
 static int upgrade_schema(struct postgres_link *l, struct err *err)
 {
     uint64_t version;
-    int r = postgres_link_ask(l, "BEGIN; SELECT pg_advisory_xact_lock(hashtext('tocsin'))", NULL, 0,
-                              NULL, err);
+    int r = postgres_link_query(l, "BEGIN; SELECT pg_advisory_xact_lock(hashtext('tocsin'))", NULL,
+                                0, NULL, err);
 
     if (r == 0)
         r = query_version(l, &version, err);
     if (r == 0 && version < VERSION) { /* Another node may have upgraded it in the meantime. */
-        r = postgres_link_ask(l, postgres_schema, NULL, 0, NULL, err);
+        r = postgres_link_query(l, postgres_schema, NULL, 0, NULL, err);
         if (r == 0)
             r = set_version(l, err);
     }
-    return r == 0 ? postgres_link_ask(l, "COMMIT", NULL, 0, NULL, err) : r;
+    return r == 0 ? postgres_link_query(l, "COMMIT", NULL, 0, NULL, err) : r;
 }
 
-int postgres_schema_settle(struct postgres_link *l, struct err *err)
+int postgres_schema_ensure(struct postgres_link *l, struct err *err)
 {
     uint64_t version;
     int r = query_version(l, &version, err);

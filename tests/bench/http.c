@@ -136,7 +136,7 @@ static void read_chunks(struct conn *c)
     }
 }
 
-void conn_answer(struct conn *c)
+void conn_read_response(struct conn *c)
 {
     size_t length = 0;
     bool chunked = false;
@@ -168,7 +168,7 @@ int listen_on(int port)
     return fd;
 }
 
-bool request_whole(const struct buf *b, size_t *ret_n)
+bool request_is_complete(const struct buf *b, size_t *ret_n)
 {
     const char *end = memmem(b->p, b->n, "\r\n\r\n", 4), *length;
     size_t head;

@@ -19,10 +19,10 @@ int64_t clock_ns(void); /* Reads the monotonic clock. */
 void conn_open(struct conn *c, const char *host, int port);
 void conn_close(struct conn *c);
 void conn_send(struct conn *c, struct str request);
-void conn_answer(struct conn *c); /* Reads one complete response. */
+void conn_read_response(struct conn *c); /* Reads one complete response. */
 
 int listen_on(int port); /* Listens on loopback and returns the socket. */
 
 /* Returns whether `b` starts with a complete request, and its length in *ret_n. The request must
  * have a Content-Length header. */
-bool request_whole(const struct buf *b, size_t *ret_n);
+bool request_is_complete(const struct buf *b, size_t *ret_n);

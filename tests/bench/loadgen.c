@@ -222,7 +222,7 @@ static void *ingest_connection(void *arg)
         keep_pace(job->s, job->from_ns, i * (size_t)job->s->batch);
         from = clock_ns();
         conn_send(&c, buf_str(&job->requests[i]));
-        conn_answer(&c);
+        conn_read_response(&c);
         job->ns[i] = clock_ns() - from;
         if (c.status != 200)
             die("a POST was answered %d", c.status);
@@ -315,7 +315,7 @@ static void run_get(const struct settings *s)
         int64_t begin = clock_ns();
 
         conn_send(&c, buf_str(&request));
-        conn_answer(&c);
+        conn_read_response(&c);
         ns[i] = clock_ns() - begin;
         if (c.status != 200)
             die("GET %s was answered %d", s->path, c.status);
@@ -377,7 +377,7 @@ static bool sink_read(struct sink *k, nfds_t i, const char *want, bool *ret_clos
         return false;
     b->n += (size_t)n;
     b->p[b->n] = '\0';
-    while (b->n > 0 && request_whole(b, &length)) {
+    while (b->n > 0 && request_is_complete(b, &length)) {
         if (k->requests++ == 0)
             k->first_ns = clock_ns();
         seen = seen || memmem(b->p, length, want, strlen(want)) != NULL;
@@ -468,7 +468,7 @@ static void run_notify(const struct settings *s)
         begin = clock_ns();
         conn_send(&c, buf_str(&request));
         ns[i] = sink_wait(&sink, name) - begin;
-        conn_answer(&c);
+        conn_read_response(&c);
         if (c.status != 200)
             die("POST /api/v2/alerts was answered %d", c.status);
     }
@@ -555,7 +555,7 @@ static void run_least(const struct settings *s)
     client.fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
     while ((n = recv(client.fd, buf_room(&client.in, KIB(64)), KIB(64), 0)) > 0) {
         buf_filled(&client.in, client.in.p + client.in.n + n);
-        if (!request_whole(&client.in, &length))
+        if (!request_is_complete(&client.in, &length))
             continue;
         if (file >= 0)
             store_page(file, 0);
@@ -565,7 +565,7 @@ static void run_least(const struct settings *s)
             conn_send(&sink, buf_str(&client.in));
         conn_send(&client, STR("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"));
         if (sink.fd >= 0)
-            conn_answer(&sink);
+            conn_read_response(&sink);
         buf_reset(&client.in);
     }
     if (sink.fd >= 0)

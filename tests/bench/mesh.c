@@ -154,7 +154,7 @@ static void sink_read(struct sink *k, struct client *c)
     }
     c->in.n += (size_t)n;
     c->in.p[c->in.n] = '\0';
-    while (c->in.n > 0 && request_whole(&c->in, &length)) {
+    while (c->in.n > 0 && request_is_complete(&c->in, &length)) {
         record_notification(&k->notified, c->in.p, length);
         if (send(c->fd, ok.p, ok.n, MSG_NOSIGNAL) != (ssize_t)ok.n)
             die("the sink could not answer");
@@ -233,7 +233,7 @@ static void *post(void *arg)
                     body.n);
         buf_add_str(&request, buf_str(&body));
         conn_send(&c, buf_str(&request));
-        conn_answer(&c);
+        conn_read_response(&c);
         if (c.status != 200)
             die("a POST to port %d was answered %d", p->port, c.status);
     }

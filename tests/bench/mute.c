@@ -107,7 +107,7 @@ static void bench_inhibit(size_t rules_n, size_t sources_n, size_t alerts_n)
     struct labels *targets = alerts_new(alerts_n, "warning", a);
     struct labels *sources = alerts_new(sources_n, "critical", a);
     struct inhibit_rule *rules = ARENA_ARRAY(a, struct inhibit_rule, rules_n);
-    struct inhibit_verdict v;
+    struct inhibit_result v;
     struct inhibit *ih;
     double start, fed, evaluated;
     size_t muted = 0;
@@ -127,7 +127,7 @@ static void bench_inhibit(size_t rules_n, size_t sources_n, size_t alerts_n)
     start = seconds();
     ih = inhibit_new(rules, rules_n);
     for (size_t i = 0; i < sources_n; i++)
-        (void)inhibit_put(ih, INHIBIT_OWN, labels_fingerprint(sources[i]), sources[i]);
+        (void)inhibit_put(ih, INHIBIT_ORIGIN_LOCAL, labels_fingerprint(sources[i]), sources[i]);
     fed = seconds();
     for (size_t i = 0; i < alerts_n; i++)
         muted += inhibit_decide(ih, targets[i], &v);

@@ -99,7 +99,7 @@ static void bench(const struct shape *shape, size_t siblings, size_t alerts_n)
     config_report_init(&report, STR("bench.yml"));
     start = seconds();
     if (am_config_parse(buf_str(&yaml), MATCHER_FALLBACK, &c, &report) < 0) {
-        (void)fprintf(stderr, "%s\n", report.mistakes.v[0].text);
+        (void)fprintf(stderr, "%s\n", report.errors.v[0].text);
         exit(1);
     }
     loaded = seconds() - start;

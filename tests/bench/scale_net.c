@@ -124,7 +124,7 @@ static void call_end(struct net *net, uint64_t id, int64_t at_us, int status, st
     deliver(net, c->from, at_us, c->send_id, status, body);
     if (status == 0) {
         net->nodes[c->to].timeouts++;
-        event_new(net, c->to, at_us + NET_HOP_US, ENGINE_GONE, 0)->in.request_id = id;
+        event_new(net, c->to, at_us + NET_HOP_US, ENGINE_CLIENT_GONE, 0)->in.request_id = id;
     }
     HASH_DEL(net->calls, c);
     free(c);
@@ -215,7 +215,7 @@ static void process_output(struct net *net, size_t from, const struct engine_out
         n->sent_bytes += s->body.n;
         if (s->cancel)
             continue;
-        if (s->way == SEND_UPLINK) {
+        if (s->kind == SEND_UPLINK) {
             call_begin(net, from, s);
             continue;
         }

@@ -48,13 +48,13 @@ static bool check_config(const char *path, struct str text, enum matcher_mode mo
 
     bool valid = am_config_parse(text, mode, &c, &report) == 0;
 
-    assert(valid == (report.mistakes.n == 0));
+    assert(valid == (report.errors.n == 0));
     if (valid)
-        config_again(c, mode);
+        config_assert_round_trip(c, mode);
     if (print_result) {
         (void)printf("%s %s", path, valid ? "valid\n" : "invalid:");
-        for (size_t i = 0; i < report.mistakes.n; i++)
-            (void)printf("%s%s", i > 0 ? " | " : " ", report.mistakes.v[i].text);
+        for (size_t i = 0; i < report.errors.n; i++)
+            (void)printf("%s%s", i > 0 ? " | " : " ", report.errors.v[i].text);
         if (!valid)
             (void)printf("\n");
         if (valid && with_text)

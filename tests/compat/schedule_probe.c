@@ -27,7 +27,7 @@ static struct global_config *read_config(const char *path, struct zoneinfo *zone
     if (file_read(path, YAML_BYTES_MAX, &text, NULL) < 0 ||
         global_config_parse(buf_str(&text), MATCHER_FALLBACK, &c, &report) < 0 ||
         global_config_check_zones(c, &report, zoneinfo_known, zones) < 0) {
-        config_report_add_mistakes(&errors, &report);
+        config_report_add_errors(&errors, &report);
         (void)fwrite(errors.p, 1, errors.n, stderr);
         exit(2);
     }

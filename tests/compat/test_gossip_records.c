@@ -137,7 +137,7 @@ static void check_entry(const struct pb_field *f)
 
 static void check_part(const struct part *p)
 {
-    struct pb_fault fault = {0};
+    struct pb_error fault = {0};
     struct pb_reader r = pb_reader(p->data, 0, &fault);
     struct pb_field f;
 

@@ -40,7 +40,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     (void)api_silence_id_valid(r.body);
     if (api_silence_parse(&r, a, &s, &error) == 0) {
         assert(s.sets_n == 1 && s.sets[0].n > 0);
-        if (api_silence_objection(&s, now) == NULL)
+        if (api_silence_validate(&s, now) == NULL)
             check_round_trip(&s, now, a);
     } else {
         assert(error.status >= 400 && error.status < 500 && error.message.n > 0);

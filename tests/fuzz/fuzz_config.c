@@ -8,10 +8,10 @@
 
 static void check(const struct config_report *r, int rc, bool all)
 {
-    assert(all ? (rc == 0) == (r->mistakes.n == 0) : rc < 0 || r->mistakes.n == 0);
-    for (size_t i = 0; i < r->mistakes.n; i++) {
-        assert(r->mistakes.v[i].text[0] != '\0' && r->mistakes.v[i].line >= 0);
-        assert(i == 0 || r->mistakes.v[i - 1].line <= r->mistakes.v[i].line);
+    assert(all ? (rc == 0) == (r->errors.n == 0) : rc < 0 || r->errors.n == 0);
+    for (size_t i = 0; i < r->errors.n; i++) {
+        assert(r->errors.v[i].text[0] != '\0' && r->errors.v[i].line >= 0);
+        assert(i == 0 || r->errors.v[i - 1].line <= r->errors.v[i].line);
     }
 }
 
@@ -37,9 +37,9 @@ static void check_edge(struct str text)
 
     check(&am, rc, !both);
     check(&federation, rc, false);
-    assert((rc == 0) == (am.mistakes.n + federation.mistakes.n == 0));
+    assert((rc == 0) == (am.errors.n + federation.errors.n == 0));
     if (rc == 0)
-        config_again(c->am, MATCHER_FALLBACK);
+        config_assert_round_trip(c->am, MATCHER_FALLBACK);
     edge_config_unref(c);
     config_report_clear(&am);
     config_report_clear(&federation);

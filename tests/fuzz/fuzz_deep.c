@@ -31,7 +31,7 @@ static void check_value(struct integration_call *c, const struct yaml_node *valu
     message_init(&m, c);
     buf_init(&b, MIB(1));
     json_writer_init(&w, &b);
-    r = message_deep(&m, value, MESSAGE_KEYS_RENDERED, &w, &err);
+    r = message_render_nested(&m, value, MESSAGE_KEYS_RENDERED, &w, &err);
     assert(r <= 0 && (r == 0) == (err.text[0] == '\0'));
     if (r == 0 && !b.overflow)
         check_json(&b);
@@ -50,17 +50,17 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct arena *a = arena_new(0);
     struct integration_call call = {.notice = &notice, .env = &env, .arena = a};
     struct yaml_node *value = NULL;
-    struct mistakes m;
+    struct error_list m;
 
     if (templates == NULL)
         templates = template_set_new();
     env.templates = templates;
     check_value(&call, &text);
-    mistakes_init(&m);
+    error_list_init(&m);
     label.value = STR("[1, {a: y}]");
     if (yaml_parse(input, a, &value, &m) == 0)
         check_value(&call, value);
-    mistakes_clear(&m);
+    error_list_clear(&m);
     arena_free(a);
     return 0;
 }

@@ -61,7 +61,7 @@ static void check_entry(struct str record, struct arena *a)
 
 static void check_run(struct str run, bool silences, struct arena *a)
 {
-    struct pb_fault fault = {0};
+    struct pb_error fault = {0};
     struct pb_reader r = pb_reader(run, 0, &fault);
     struct pb_field f;
 

@@ -32,19 +32,19 @@ static void check_same_instants(struct interval *a, const struct interval *b, ui
         bool holds = interval_contains(a, at, zones);
 
         assert(interval_contains(b, at, zones) == holds);
-        assert(!holds || (interval_possible(a) && !named_interval_is_over(&alone, at)));
+        assert(!holds || (interval_possible(a) && !named_interval_has_ended(&alone, at)));
     }
 }
 
 static void check_round_trip(struct interval *i, struct arena *a, uint64_t seed)
 {
-    struct mistakes m;
-    struct config_loader l = {.arena = a, .mistakes = &m};
+    struct error_list m;
+    struct config_loader l = {.arena = a, .errors = &m};
     struct yaml_node *node;
     struct interval read = {0};
     struct buf b;
 
-    mistakes_init(&m);
+    error_list_init(&m);
     buf_init(&b, 0);
     interval_add_yaml(&b, i, 0);
     assert(yaml_parse(buf_str(&b), a, &node, &m) == 0);
@@ -53,25 +53,25 @@ static void check_round_trip(struct interval *i, struct arena *a, uint64_t seed)
     assert(m.n == 0);
     check_same_instants(i, &read, seed);
     buf_clear(&b);
-    mistakes_clear(&m);
+    error_list_clear(&m);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct arena *a = arena_new(0);
-    struct mistakes m;
-    struct config_loader l = {.arena = a, .mistakes = &m};
+    struct error_list m;
+    struct config_loader l = {.arena = a, .errors = &m};
     struct named_intervals intervals = {0};
     struct yaml_node *root;
 
-    mistakes_init(&m);
+    error_list_init(&m);
     if (yaml_parse(fuzz_text(data, size), a, &root, &m) == 0)
         intervals_load(&l, root, false, &intervals);
     for (size_t i = 0; m.n == 0 && i < intervals.n; i++) {
         for (size_t k = 0; k < intervals.v[i].n; k++)
             check_round_trip(&intervals.v[i].v[k], a, size + i);
     }
-    mistakes_clear(&m);
+    error_list_clear(&m);
     arena_free(a);
     return 0;
 }

@@ -35,14 +35,14 @@ static void check_networks(struct str text)
     if (networks_parse(&n, text, NULL) == 0) {
         for (size_t i = 0; i < n.n; i++)
             assert(n.v[i].bits <= (n.v[i].base.v4 ? 32 : 128) &&
-                   network_has(&n.v[i], &n.v[i].base));
+                   network_contains(&n.v[i], &n.v[i].base));
     }
     if (ip_from_text(&ip, text)) {
         struct network all = {.base = ip, .bits = ip.v4 ? 32 : 128};
         char again[IP_TEXT_BYTES];
         struct ip same;
 
-        assert(network_has(&all, &ip));
+        assert(network_contains(&all, &ip));
         assert(ip_from_text(&same, str_from(ip_text(&ip, again))));
         assert(same.v4 == ip.v4 && memcmp(same.bytes, ip.bytes, 16) == 0);
     }

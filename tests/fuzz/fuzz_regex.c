@@ -7,7 +7,7 @@
 #include "common/core/model/regex_prefixes.h"
 #include "common/core/mute/trigram_filter.h"
 
-/* Checks that the result of regex_plain agrees with the compiled pattern. */
+/* Checks that the result of regex_is_simple agrees with the compiled pattern. */
 static void check_plain(struct str pattern)
 {
     struct buf whole CLEARED = BUF_EMPTY;
@@ -15,7 +15,7 @@ static void check_plain(struct str pattern)
     struct err err = {0};
     bool empty;
 
-    if (!regex_plain(pattern, &empty))
+    if (!regex_is_simple(pattern, &empty))
         return;
     buf_add_fmt(&whole, "^(?:" STR_FMT ")$", STR_ARG(pattern));
     assert(regex_new_search(buf_str(&whole), &r, &err) == 0);
@@ -28,10 +28,10 @@ static void check_plain(struct str pattern)
 static void check_literals(struct str pattern, struct str text, bool matches)
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
-    struct triples_needed needed = triples_needed_by(pattern, a);
+    struct trigrams_needed needed = trigrams_needed_by(pattern, a);
     struct literal literals[LITERALS_MAX];
     struct str runs[LITERALS_MAX];
-    size_t n = literals_of(pattern, a, literals), runs_n = literals_within(pattern, a, runs);
+    size_t n = literals_of(pattern, a, literals), runs_n = literals_any_substring(pattern, a, runs);
     bool begins = n == 0, within = runs_n == 0;
 
     for (size_t i = 0; i < n; i++)
@@ -39,8 +39,8 @@ static void check_literals(struct str pattern, struct str text, bool matches)
             literals[i].exact ? str_eq(text, literals[i].text) : str_starts(text, literals[i].text);
     for (size_t i = 0; i < runs_n; i++)
         within |= str_contains(text, runs[i]);
-    assert(!matches || (begins && within && triples_may_match(&needed, triples_of(text))));
-    triples_needed_clear(&needed);
+    assert(!matches || (begins && within && trigrams_may_match(&needed, trigrams_of(text))));
+    trigrams_needed_clear(&needed);
 }
 
 /* The first line of the input is the pattern, and the rest is the string to match. */

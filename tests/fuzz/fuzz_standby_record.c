@@ -43,9 +43,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     if (json_get_array(o, "pages", &pages, NULL) == 0) {
         JSON_EACH (pages, it) {
-            struct standby_paged p;
+            struct standby_sent_page p;
 
-            assert(!standby_paged_read(it.o, &p) || p.id[0] != '\0');
+            assert(!standby_sent_page_read(it.o, &p) || p.id[0] != '\0');
         }
     }
     json_object_put(o);

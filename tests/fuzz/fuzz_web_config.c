@@ -33,16 +33,16 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct arena *a = arena_new(0);
     struct web_file file;
-    struct mistakes m;
+    struct error_list m;
 
-    mistakes_init(&m);
+    error_list_init(&m);
     if (web_file_parse(fuzz_text(data, size), STR("/etc"), a, &file, &m) == 0) {
         assert(m.n == 0);
         check(&file);
     } else {
         assert(m.n > 0);
     }
-    mistakes_clear(&m);
+    error_list_clear(&m);
     arena_free(a);
     return 0;
 }

@@ -26,9 +26,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct arena *a = arena_new(0);
     struct yaml_node *root = NULL;
-    struct mistakes m;
+    struct error_list m;
 
-    mistakes_init(&m);
+    error_list_init(&m);
     if (yaml_parse(fuzz_text(data, size), a, &root, &m) == 0) {
         assert(m.n == 0 && check_node(root, 0) <= YAML_NODES_MAX);
     } else {
@@ -36,7 +36,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         for (size_t i = 0; i < m.n; i++)
             assert(m.v[i].line >= 0 && m.v[i].text[0] != '\0' && utf8_valid(str_from(m.v[i].text)));
     }
-    mistakes_clear(&m);
+    error_list_clear(&m);
     arena_free(a);
     return 0;
 }

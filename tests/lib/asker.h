@@ -5,10 +5,10 @@
 #include "common/io/client/client.h"
 #include "common/io/sys/loop.h"
 
-#define ASKER_PATIENCE_MS 30000
-#define ASKER_RESULTS_MAX 64
+#define TEST_CLIENT_TIMEOUT_MS 30000
+#define TEST_CLIENT_RESULTS_MAX 64
 
-struct asked {
+struct test_client_result {
     uint64_t id;
     enum client_outcome outcome;
     bool timed_out, elsewhere;
@@ -16,22 +16,25 @@ struct asked {
     char body[4096], error[256];
 };
 
-struct asker {
+struct test_client {
     struct loop *loop;
     struct client *client;
     uint64_t next_id;
-    struct asked results[ASKER_RESULTS_MAX];
+    struct test_client_result results[TEST_CLIENT_RESULTS_MAX];
     size_t n; /* Number of results received so far. */
 };
 
-struct asker *asker_new(const struct client_options *opt /* May be NULL. */);
-void asker_free(struct asker *a); /* Frees the client. Free all servers that use its loop first. */
+struct test_client *test_client_new(const struct client_options *opt /* May be NULL. */);
+void test_client_free(
+    struct test_client *a); /* Frees the client. Free all servers that use its loop first. */
 
 /* Sends a request and returns its id. Assigns the id, and sets a default timeout if the request's
  * timeout is 0. */
-uint64_t asker_send(struct asker *a, struct client_request r);
-void asker_wait(struct asker *a, size_t n); /* Runs the loop until there are n results. */
+uint64_t test_client_send(struct test_client *a, struct client_request r);
+void test_client_wait(struct test_client *a,
+                      size_t n); /* Runs the loop until there are n results. */
 /* Discards all earlier results, sends one request and waits for its result. The result is valid
  * until the next call. */
-const struct asked *asker_ask(struct asker *a, struct client_request r);
-void asker_stats(const struct asker *a, struct client_stats *ret);
+const struct test_client_result *test_client_request(struct test_client *a,
+                                                     struct client_request r);
+void test_client_stats(const struct test_client *a, struct client_stats *ret);

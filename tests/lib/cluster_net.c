@@ -249,7 +249,7 @@ static void keep_ready(struct cluster_net *net, struct event *e)
     for (size_t i = 0; i < e->in.addresses_n; i++) {
         struct node *node = &net->v[i];
 
-        if (node->up && edge_ask(&node->d, "GET", "/-/ready", "", "")->status == 200)
+        if (node->up && edge_call_api(&node->d, "GET", "/-/ready", "", "")->status == 200)
             e->addresses[n++] = e->addresses[i];
     }
     e->in.addresses_n = n;
@@ -347,7 +347,7 @@ static void set_options(const struct cluster_net *net, size_t i)
                                  .peers_n = net->v[i].no_peers ? 0 : net->n,
                                  .settle_timeout_ms = MS_PER_MIN};
     edge_setup_options.peer_timeout_ms = CLUSTER_NET_PEER_TIMEOUT_MS;
-    edge_setup_options.inhibit_alone = net->v[i].alone;
+    edge_setup_options.no_shared_inhibition = net->v[i].alone;
 }
 
 struct cluster_net *cluster_net_new(size_t n, const char *am)
@@ -372,17 +372,17 @@ void cluster_net_federate(struct cluster_net *net, const char *federation)
     net->federation = federation;
 }
 
-void cluster_net_inhibit_alone(struct cluster_net *net, size_t i)
+void cluster_net_disable_inhibit_sharing(struct cluster_net *net, size_t i)
 {
     net->v[i].alone = true;
 }
 
-void cluster_net_knows_nobody(struct cluster_net *net, size_t i)
+void cluster_net_set_no_peers(struct cluster_net *net, size_t i)
 {
     net->v[i].no_peers = true;
 }
 
-void cluster_net_name_the_ready(struct cluster_net *net)
+void cluster_net_resolve_ready_only(struct cluster_net *net)
 {
     net->resolve_ready_only = true;
 }
@@ -472,7 +472,7 @@ size_t cluster_net_held(const struct cluster_net *net)
     return net->held_n;
 }
 
-void cluster_net_swap_held(struct cluster_net *net)
+void cluster_net_reverse_held(struct cluster_net *net)
 {
     struct events reversed;
     struct event *e;
@@ -485,7 +485,7 @@ void cluster_net_swap_held(struct cluster_net *net)
     TAILQ_CONCAT(&net->held, &reversed, link);
 }
 
-void cluster_net_forget_held(struct cluster_net *net)
+void cluster_net_drop_held(struct cluster_net *net)
 {
     struct event *e;
 
@@ -495,18 +495,18 @@ void cluster_net_forget_held(struct cluster_net *net)
     }
 }
 
-void cluster_net_cut(struct cluster_net *net, size_t i, bool cut)
+void cluster_net_partition(struct cluster_net *net, size_t i, bool cut)
 {
     net->v[i].cut = cut;
 }
 
 void cluster_net_suspend(struct cluster_net *net, size_t i, int64_t ms)
 {
-    cluster_net_cut(net, i, true);
+    cluster_net_partition(net, i, true);
     cluster_net_pause(net, i, true);
     cluster_net_advance(net, ms);
     cluster_net_pause(net, i, false);
-    cluster_net_cut(net, i, false);
+    cluster_net_partition(net, i, false);
 }
 
 bool cluster_net_left(const struct cluster_net *net, size_t i)
@@ -541,7 +541,7 @@ static void inject_message(struct cluster_net *net, size_t i, const struct wire_
     buf_clear(&b);
 }
 
-void cluster_net_say(struct cluster_net *net, size_t i, struct str user_message)
+void cluster_net_inject_message(struct cluster_net *net, size_t i, struct str user_message)
 {
     inject_message(net, i, &(struct wire_message){.type = WIRE_USER, .user = user_message});
 }
@@ -567,7 +567,7 @@ void cluster_net_free(struct cluster_net *net)
         TAILQ_REMOVE(&net->events, e, link);
         event_free(e);
     }
-    cluster_net_forget_held(net);
+    cluster_net_drop_held(net);
     for (size_t i = 0; i < net->n; i++)
         if (net->v[i].created)
             driver_clear(&net->v[i].d);

@@ -10,7 +10,7 @@
 /* Aborts with a message on stderr if the round trip changes the configuration. Matchers are
  * compared only as strings, so this does not detect a canonical matcher that `mode` interprets
  * differently. */
-static inline void config_again(const struct am_config *c, enum matcher_mode mode)
+static inline void config_assert_round_trip(const struct am_config *c, enum matcher_mode mode)
 {
     struct arena *a = arena_new(0);
     struct str first = config_text(c, a), second;
@@ -19,8 +19,8 @@ static inline void config_again(const struct am_config *c, enum matcher_mode mod
 
     config_report_init(&report, STR("again")); /* Paths already include their directory. */
     if (am_config_parse(first, mode, &again, &report) < 0) {
-        fprintf(stderr, "it does not read back: %d: %s\n" STR_FMT "\n", report.mistakes.v[0].line,
-                report.mistakes.v[0].text, STR_ARG(first));
+        fprintf(stderr, "it does not read back: %d: %s\n" STR_FMT "\n", report.errors.v[0].line,
+                report.errors.v[0].text, STR_ARG(first));
         abort();
     }
     second = config_text(again, a);

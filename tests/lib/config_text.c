@@ -2,7 +2,7 @@
 
 #include "common/base/buf.h"
 
-const char *config_text_mistakes(struct arena *a, const struct mistakes *m)
+const char *config_errors_text(struct arena *a, const struct error_list *m)
 {
     struct buf b;
 

@@ -5,4 +5,4 @@
 #include "common/base/err.h"
 
 /* Returns one "line: message\n" entry per diagnostic. */
-const char *config_text_mistakes(struct arena *a, const struct mistakes *m);
+const char *config_errors_text(struct arena *a, const struct error_list *m);

@@ -18,8 +18,8 @@ static struct edge_config *parse(const char *am, const char *federation, enum ma
                           federation != NULL ? &fed_report : NULL);
     if (r < 0) {
         buf_init(&text, 0);
-        config_report_add_mistakes(&text, &am_report);
-        config_report_add_mistakes(&text, &fed_report);
+        config_report_add_errors(&text, &am_report);
+        config_report_add_errors(&text, &fed_report);
         print_error("%s", text.p);
         buf_clear(&text);
     }
@@ -94,8 +94,8 @@ int edge_post(struct driver *d, const char *body)
     return driver_reply(d, id)->status;
 }
 
-const struct driver_reply *edge_ask(struct driver *d, const char *method, const char *path,
-                                    const char *query, const char *body)
+const struct driver_reply *edge_call_api(struct driver *d, const char *method, const char *path,
+                                         const char *query, const char *body)
 {
     uint64_t id = driver_request(d, method, path, query, body);
 

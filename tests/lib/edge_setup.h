@@ -24,8 +24,8 @@ void edge_reconfigure(struct driver *d, const char *am, const char *federation);
 int edge_post(struct driver *d, const char *body);
 /* Sends a request and returns the complete response, which is valid until the next request. Fails
  * the test if the edge does not respond immediately. */
-const struct driver_reply *edge_ask(struct driver *d, const char *method, const char *path,
-                                    const char *query, const char *body);
+const struct driver_reply *edge_call_api(struct driver *d, const char *method, const char *path,
+                                         const char *query, const char *body);
 
 /* Returns the number of distinct alerts stored in individual rows or in the alert log. */
 size_t edge_stored_alerts(const struct driver *d);

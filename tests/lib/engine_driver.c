@@ -154,9 +154,9 @@ static void enqueue(struct driver *d, const struct engine_output *o)
         t.bytes +=
             sizeof(struct row_op) + o->rows[i].key.n + (o->rows[i].remove ? 0 : o->rows[i].value.n);
     if (d->queue_bytes + t.bytes > d->queue_max) {
-        d->refused++;
-        d->refused_txn = o->txn;
-        d->owes_recovered = true;
+        d->rejected++;
+        d->rejected_txn = o->txn;
+        d->recovery_pending = true;
         return;
     }
     t.v = xcalloc(t.n, sizeof(*t.v));
@@ -174,7 +174,7 @@ static void enqueue(struct driver *d, const struct engine_output *o)
 bool driver_commit(struct driver *d)
 {
     uint64_t txn = d->queue.n > 0 ? d->queue.v[d->queue.n - 1].txn : 0;
-    bool recovered = d->owes_recovered;
+    bool recovered = d->recovery_pending;
 
     VEC_EACH (&d->queue, struct driver_txn, t) {
         for (size_t i = 0; i < t->n; i++)
@@ -184,7 +184,7 @@ bool driver_commit(struct driver *d)
                                           .remove = t->v[i].value.p == NULL});
     }
     drop_queue(d);
-    d->owes_recovered = false;
+    d->recovery_pending = false;
     if (txn != 0)
         d->stored_txn = txn;
     if (txn != 0 || recovered)
@@ -223,7 +223,7 @@ static void record_send(struct driver *d, const struct engine_send *s)
     }
     *VEC_PUSH(&d->sends) =
         (struct driver_send){.id = s->id,
-                             .way = s->way,
+                             .way = s->kind,
                              .url = text(s->url),
                              .body = text(s->body),
                              .peer = text(s->peer),
@@ -270,12 +270,12 @@ void driver_step(struct driver *d, struct engine_input *in)
     o = engine_step(d->engine, in, d->arena);
     record_output(d, &o);
     txn = o.rows_n > 0 ? o.txn : 0;
-    d->txns_soon += o.rows_wait_ms > 0;
+    d->txns_delayable += o.rows_wait_ms > 0;
     arena_reset(d->arena);
     if (txn == 0)
         return;
     d->txn = txn;
-    if (d->refused_txn == txn)
+    if (d->rejected_txn == txn)
         driver_stored(d, txn, STORE_FULL);
     else if (!d->manual_store && d->queue_max == 0)
         driver_stored(d, txn, STORE_OK);

@@ -19,7 +19,7 @@ struct driver_reply {
 
 struct driver_send {
     uint64_t id;
-    enum send_way way;
+    enum send_kind way;
     struct driver_text url, body, peer;
     struct driver_text headers;
     int64_t timeout_ms;
@@ -63,21 +63,21 @@ struct driver {
     /* Receives each engine event, which is valid only during the call. May be NULL. */
     void (*on_event)(const struct engine_event *event, void *arg);
     void *event_arg;
-    bool crashed;       /* The next start reports an unclean shutdown. */
-    bool regressed;     /* The next start reports that the database has lost rows. */
-    const char *boot;   /* Boot id for the next start, or NULL for a fixed default. */
-    bool manual_store;  /* The test sends ENGINE_STORED itself. */
-    uint64_t txn;       /* The engine's most recent transaction. */
-    unsigned txns_soon; /* Number of transactions whose commit was allowed to be delayed. */
+    bool crashed;            /* The next start reports an unclean shutdown. */
+    bool regressed;          /* The next start reports that the database has lost rows. */
+    const char *boot;        /* Boot id for the next start, or NULL for a fixed default. */
+    bool manual_store;       /* The test sends ENGINE_STORED itself. */
+    uint64_t txn;            /* The engine's most recent transaction. */
+    unsigned txns_delayable; /* Number of transactions whose commit was allowed to be delayed. */
     /* If not 0, simulates a slow database that commits only in driver_commit. Transactions are
      * rejected if the queue would exceed this many bytes. */
     size_t queue_max;
-    size_t queue_bytes, queue_peak, refused;
-    uint64_t refused_txn; /* The most recently rejected transaction. */
-    uint64_t stored_txn;  /* The last transaction that was reported as stored. */
+    size_t queue_bytes, queue_peak, rejected;
+    uint64_t rejected_txn; /* The most recently rejected transaction. */
+    uint64_t stored_txn;   /* The last transaction that was reported as stored. */
     /* A transaction was rejected, so the next commit reports recovery even if the queue is
      * empty. */
-    bool owes_recovered;
+    bool recovery_pending;
     struct {
         struct driver_txn *v;
         size_t n, cap;

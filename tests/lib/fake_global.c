@@ -19,7 +19,7 @@ void fake_global_clear(struct fake_global *g)
     free(g->journal);
 }
 
-void fake_global_forget(struct fake_global *g)
+void fake_global_lose_database(struct fake_global *g)
 {
     g->epoch = g->cursor = g->window_from = g->window_to = g->taken = 0;
     g->registers_n = 0;
@@ -192,8 +192,8 @@ static int on_batch(struct fake_global *g, struct json_object *o, int64_t now_ms
     check_cover(rows, voids, from, to);
     g->batches++;
     if (g->batch_status != 0 &&
-        (g->refused_row == NULL ||
-         strstr(json_object_to_json_string_ext(rows, JSON_C_TO_STRING_PLAIN), g->refused_row) !=
+        (g->rejected_row == NULL ||
+         strstr(json_object_to_json_string_ext(rows, JSON_C_TO_STRING_PLAIN), g->rejected_row) !=
              NULL)) {
         buf_add_str(b, str_from(g->batch_body != NULL ? g->batch_body : ""));
         return g->batch_status;
@@ -206,7 +206,7 @@ static int on_batch(struct fake_global *g, struct json_object *o, int64_t now_ms
         buf_add_str(b, STR("{\"error\":\"too_many_members\"}"));
         return 503;
     }
-    if (g->mood == FAKE_FULL) {
+    if (g->mode == FAKE_FULL) {
         buf_add_str(b, STR("{\"error\":\"not_stored\"}"));
         return 503;
     }
@@ -219,7 +219,7 @@ static int on_batch(struct fake_global *g, struct json_object *o, int64_t now_ms
         g->epoch = epoch;
         g->cursor = g->window_from = g->window_to = g->taken = 0;
     }
-    if (g->mood == FAKE_HANGING) {
+    if (g->mode == FAKE_HANGING) {
         g->taken = to > g->taken ? to : g->taken;
         apply_rows(g, epoch, rows);
         return 0;
@@ -371,11 +371,11 @@ static int handle_request(struct fake_global *g, const struct driver_send *s, in
         status = on_heartbeat(g, o, now_ms, b);
     if (strcmp(path, "digests") == 0)
         status = on_digest(g, o, b);
-    if (strcmp(path, "journal") == 0 && g->mood == FAKE_FULL) {
+    if (strcmp(path, "journal") == 0 && g->mode == FAKE_FULL) {
         buf_add_str(b, STR("{\"error\":\"not_stored\"}"));
         status = 503;
-    } else if (strcmp(path, "journal") == 0 && g->refused_mirror != NULL &&
-               strstr(s->body.p, g->refused_mirror) != NULL) {
+    } else if (strcmp(path, "journal") == 0 && g->rejected_mirror != NULL &&
+               strstr(s->body.p, g->rejected_mirror) != NULL) {
         buf_add_str(b, STR("{\"error\":\"bad_request\"}"));
         status = 400;
     } else if (strcmp(path, "journal") == 0) {
@@ -400,20 +400,20 @@ static bool serve_one(struct fake_global *g, struct driver *d, const struct driv
                 (g->hold_digests && strstr(s->body.p, "\"buckets\":") != NULL) ||
                 (g->link_bytes_max != 0 && s->body.n > g->link_bytes_max);
 
-    if ((g->mood == FAKE_MUTE || g->mood == FAKE_DEAF || held) && !late)
+    if ((g->mode == FAKE_DROPS_RESPONSES || g->mode == FAKE_DROPS_REQUESTS || held) && !late)
         return false;
-    if (g->mood == FAKE_HANGING && s->id <= g->hanging && !late)
+    if (g->mode == FAKE_HANGING && s->id <= g->hanging && !late)
         return false;
     buf_init(&b, 0);
-    if (g->mood == FAKE_UNREACHABLE)
+    if (g->mode == FAKE_UNREACHABLE)
         del.outcome = SEND_NOT_SENT;
-    else if (g->mood == FAKE_DEAF || held)
+    else if (g->mode == FAKE_DROPS_REQUESTS || held)
         del.outcome = SEND_AMBIGUOUS;
     else
         del.status = handle_request(g, s, d->now.mono_ms, &b);
-    if (g->mood == FAKE_MUTE)
+    if (g->mode == FAKE_DROPS_RESPONSES)
         del.outcome = SEND_AMBIGUOUS;
-    if (g->mood == FAKE_HANGING) {
+    if (g->mode == FAKE_HANGING) {
         g->hanging = s->id > g->hanging ? s->id : g->hanging;
         if (del.status == 0 && late)
             del.outcome = SEND_AMBIGUOUS;

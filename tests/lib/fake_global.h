@@ -16,18 +16,18 @@ struct fake_register {
     int64_t first_seen_ms;
 };
 
-enum fake_mood {
-    FAKE_WELL,
-    FAKE_UNREACHABLE, /* Requests fail before they are sent. */
-    FAKE_DEAF,        /* Requests are lost, and time out at the edge. */
-    FAKE_MUTE,        /* Requests arrive, but the responses are lost. */
-    FAKE_FULL,        /* Batches and journals get 503 not_stored. */
-    FAKE_HANGING      /* The disk hangs. Batches are applied in memory but get no response. */
+enum fake_mode {
+    FAKE_HEALTHY,
+    FAKE_UNREACHABLE,     /* Requests fail before they are sent. */
+    FAKE_DROPS_REQUESTS,  /* Requests are lost, and time out at the edge. */
+    FAKE_DROPS_RESPONSES, /* Requests arrive, but the responses are lost. */
+    FAKE_FULL,            /* Batches and journals get 503 not_stored. */
+    FAKE_HANGING          /* The disk hangs. Batches are applied in memory but get no response. */
 };
 
 struct fake_global {
     const char *name;
-    enum fake_mood mood;
+    enum fake_mode mode;
     char boot[20];
     uint64_t epoch, cursor, window_from, window_to;
     uint64_t taken;                  /* Highest row received in FAKE_HANGING mode. */
@@ -36,9 +36,9 @@ struct fake_global {
     size_t registers_n;
     uint64_t fence; /* Batches with this epoch or an older one get 409 fenced. */
     bool released;
-    int batch_status;        /* If not 0, batches get this status, with batch_body. */
-    const char *batch_body;  /* NULL for an empty body. */
-    const char *refused_row; /* If set, only batches that contain this string get batch_status. */
+    int batch_status;         /* If not 0, batches get this status, with batch_body. */
+    const char *batch_body;   /* NULL for an empty body. */
+    const char *rejected_row; /* If set, only batches that contain this string get batch_status. */
     const char *kind;      /* A row kind that the node supports in addition to episodes, or NULL. */
     size_t batch_rows_max; /* If not 0, batches with more rows get 413. */
     /* If not 0, a batch that would exceed this number of firing alerts gets 503. */
@@ -61,15 +61,16 @@ struct fake_global {
     /* Directives and journals. */
     char *mirrors; /* Owned JSON array of mirrors to send to the edge, or NULL. */
     uint64_t mirrors_upto, directive_epoch;
-    const char *refused_mirror; /* If set, journals that contain this string get 400. */
-    uint64_t confirmed;         /* `since` in the newest poll. */
-    char *journal;              /* Owned copy of the body of the newest accepted journal. */
-    size_t journals;            /* Number of accepted journals. */
+    const char *rejected_mirror; /* If set, journals that contain this string get 400. */
+    uint64_t confirmed;          /* `since` in the newest poll. */
+    char *journal;               /* Owned copy of the body of the newest accepted journal. */
+    size_t journals;             /* Number of accepted journals. */
 };
 
 void fake_global_init(struct fake_global *g, const char *name);
 void fake_global_clear(struct fake_global *g);
-void fake_global_forget(struct fake_global *g); /* Simulates the loss of the node's database. */
+void fake_global_lose_database(
+    struct fake_global *g); /* Simulates the loss of the node's database. */
 size_t fake_global_firing(const struct fake_global *g);
 /* Returns the register with this fingerprint, or NULL. */
 const struct fake_register *fake_global_find(const struct fake_global *g, uint64_t fp);

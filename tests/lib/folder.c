@@ -3,7 +3,7 @@
 #include <ftw.h>
 #include <unistd.h>
 
-char *folder_file(const char *folder, const char *name)
+char *temp_dir_file(const char *folder, const char *name)
 {
     size_t n = strlen(folder) + strlen(name) + 2;
     char *path = xmalloc(n);
@@ -12,10 +12,10 @@ char *folder_file(const char *folder, const char *name)
     return path;
 }
 
-char *folder_new(void)
+char *temp_dir_new(void)
 {
     const char *tmp = getenv("TMPDIR");
-    char *path = folder_file(tmp != NULL ? tmp : "/tmp", "tocsin-test-XXXXXX");
+    char *path = temp_dir_file(tmp != NULL ? tmp : "/tmp", "tocsin-test-XXXXXX");
 
     if (mkdtemp(path) == NULL)
         abort();
@@ -28,7 +28,7 @@ static int remove_one(const char *path, const struct stat *st UNUSED, int type U
     return remove(path);
 }
 
-void folder_remove(char *folder)
+void temp_dir_remove(char *folder)
 {
     if (nftw(folder, remove_one, 16, FTW_DEPTH | FTW_PHYS) < 0)
         abort();

@@ -3,8 +3,8 @@
 
 #include "common/base/base.h"
 
-/* Creates a directory under TMPDIR or /tmp and returns its path, which folder_remove frees. */
-char *folder_new(void);
-void folder_remove(char *folder); /* Deletes the directory recursively and frees the path. */
+/* Creates a directory under TMPDIR or /tmp and returns its path, which temp_dir_remove frees. */
+char *temp_dir_new(void);
+void temp_dir_remove(char *folder); /* Deletes the directory recursively and frees the path. */
 /* Returns the path of a file in the directory. The caller frees it. */
-char *folder_file(const char *folder, const char *name);
+char *temp_dir_file(const char *folder, const char *name);

@@ -51,7 +51,7 @@ static int node_named(struct str name)
 
 static bool reach(const struct gossip_net *net, int a, int b)
 {
-    return net->v[a].side == net->v[b].side && (net->v[a].cut_to & BIT(b)) == 0;
+    return net->v[a].side == net->v[b].side && (net->v[a].blocked_to & BIT(b)) == 0;
 }
 
 /* ---- simulated network ---- */
@@ -174,9 +174,9 @@ static void on_event(struct gossip_net *net, int node, const struct gossip_event
     case GOSSIP_ACCUSED:
         me->accused++;
         break;
-    case GOSSIP_REFUSED:
+    case GOSSIP_REJECTED:
         /* The only expected error is a timeout caused by the network. */
-        if (!net->hopeless)
+        if (!net->allow_any_error)
             assert_str_eq(e->text, "timed out");
         break;
     case GOSSIP_JOINED:
@@ -184,13 +184,13 @@ static void on_event(struct gossip_net *net, int node, const struct gossip_event
     case GOSSIP_UPDATED:
     case GOSSIP_CONFLICT:
     case GOSSIP_JOIN_OK:
-    case GOSSIP_JOIN_UNSEEN:
-    case GOSSIP_STOOD_STILL:
+    case GOSSIP_JOIN_NAME_CONFLICT:
+    case GOSSIP_PROCESS_PAUSED:
         break;
     }
 }
 
-void gossip_net_carry_out(struct gossip_net *net, int node, const struct gossip_output *out)
+void gossip_net_apply_output(struct gossip_net *net, int node, const struct gossip_output *out)
 {
     for (size_t i = 0; i < out->packets_n; i++) {
         int to = node_at(net, &out->packets[i].to);
@@ -198,7 +198,7 @@ void gossip_net_carry_out(struct gossip_net *net, int node, const struct gossip_
         net->packets++;
         assert_true(to >= 0 && out->packets[i].bytes.n <= 1500);
         if (rand_chance(&net->rand, net->loss_per_10000) || !reach(net, node, to) ||
-            net->v[node].deaf_udp || net->v[to].deaf_udp)
+            net->v[node].drop_udp || net->v[to].drop_udp)
             continue;
         (void)post(net, PACKET, node, to, out->packets[i].bytes, arrival_time(net));
     }
@@ -258,7 +258,7 @@ static void deliver(struct gossip_net *net, struct delivery *d)
         c->closed = true;
         break;
     }
-    gossip_net_carry_out(net, d->to, &out);
+    gossip_net_apply_output(net, d->to, &out);
     free(d);
 }
 
@@ -291,7 +291,7 @@ static void tick(struct gossip_net *net, int i)
     if (net->v[i].discovery != NULL &&
         discovery_tick(net->v[i].discovery, net->now, net->v[i].g, &out))
         discovery_resolved(net->v[i].discovery, net->now, net->v[i].g, &first, 1, &out);
-    gossip_net_carry_out(net, i, &out);
+    gossip_net_apply_output(net, i, &out);
 }
 
 static void run_until(struct gossip_net *net, int64_t until_ms)
@@ -332,7 +332,7 @@ void gossip_net_start(struct gossip_net *net, int i, const struct gossip_timing 
 {
     struct gossip_options o = {.name = str_from(gossip_net_name(i)),
                                .address = address_of(i),
-                               .meta = STR(GOSSIP_OURS),
+                               .meta = STR(GOSSIP_TOCSIN_META),
                                .seed = rand_u64(&net->rand),
                                .no_awareness = no_awareness,
                                .per_source_max = 64,
@@ -354,7 +354,7 @@ void gossip_net_join(struct gossip_net *net, int i, int to)
 
     gossip_output_init(&out, net->arena);
     gossip_join(net->v[i].g, net->now, &a, &out);
-    gossip_net_carry_out(net, i, &out);
+    gossip_net_apply_output(net, i, &out);
 }
 
 struct gossip_net *gossip_net_new(uint64_t seed, int n, const struct gossip_timing *timing,
@@ -416,7 +416,7 @@ bool gossip_net_sees(const struct gossip_net *net, int a, int b, enum gossip_sta
     return m != NULL && m->state == state;
 }
 
-unsigned gossip_net_strangers(const struct gossip_net *net)
+unsigned gossip_net_unaware_pairs(const struct gossip_net *net)
 {
     unsigned n = 0;
 
@@ -428,7 +428,7 @@ unsigned gossip_net_strangers(const struct gossip_net *net)
     return n;
 }
 
-unsigned gossip_net_believers(const struct gossip_net *net, int i)
+unsigned gossip_net_count_seeing(const struct gossip_net *net, int i)
 {
     unsigned n = 0;
 

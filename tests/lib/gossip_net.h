@@ -17,10 +17,10 @@ struct gossip_node {
     struct discovery *discovery; /* NULL if the test joins the nodes manually. */
     bool up, paused;
     unsigned side; /* Nodes on different sides cannot reach each other. */
-    bool deaf_udp; /* All datagrams to and from the node are lost. */
+    bool drop_udp; /* All datagrams to and from the node are lost. */
     /* Bitmask of the nodes that this node's messages do not reach. The reverse direction still
      * works. */
-    uint32_t cut_to;
+    uint32_t blocked_to;
     /* State that the node shares through local_state. States are merged by bitwise OR. */
     uint64_t state;
     unsigned messages;      /* Number of user messages received, including duplicates. */
@@ -39,7 +39,8 @@ struct gossip_net {
     struct gossip_net_conn *conns;
     size_t conns_n, conns_cap;
     struct arena *arena;
-    bool hopeless; /* Disables the check that GOSSIP_REFUSED events are only caused by timeouts. */
+    bool allow_any_error; /* Disables the check that GOSSIP_REJECTED events are only caused by
+                             timeouts. */
     /* Statistics for tests to check. */
     unsigned suspected, false_deaths, deaths, refuted, packets;
     int64_t first_death_ms, last_death_ms;
@@ -60,13 +61,13 @@ void gossip_net_join(struct gossip_net *net, int i, int to);
 void gossip_net_kill(struct gossip_net *net, int i);
 void gossip_net_run(struct gossip_net *net, int64_t for_ms);
 /* Processes the output of a gossip function that the test called directly on the node. */
-void gossip_net_carry_out(struct gossip_net *net, int node, const struct gossip_output *out);
+void gossip_net_apply_output(struct gossip_net *net, int node, const struct gossip_output *out);
 
 /* Returns the name of node i, which is valid until the next call. */
 const char *gossip_net_name(int i);
 bool gossip_net_sees(const struct gossip_net *net, int a, int b, enum gossip_state state);
 /* Returns the number of ordered pairs of live, connected nodes in which one does not see the other
  * as alive. */
-unsigned gossip_net_strangers(const struct gossip_net *net);
+unsigned gossip_net_unaware_pairs(const struct gossip_net *net);
 /* Returns the number of live nodes that see node i as alive or suspect. */
-unsigned gossip_net_believers(const struct gossip_net *net, int i);
+unsigned gossip_net_count_seeing(const struct gossip_net *net, int i);

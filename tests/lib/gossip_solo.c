@@ -12,13 +12,13 @@ struct gossip_address address_of(uint8_t last)
 struct gossip_options options(void)
 {
     return (struct gossip_options){
-        .name = STR("me"), .address = address_of(1), .meta = STR(GOSSIP_OURS), .seed = 4};
+        .name = STR("me"), .address = address_of(1), .meta = STR(GOSSIP_TOCSIN_META), .seed = 4};
 }
 
 static void write_local_state(struct buf *b, const struct gossip_peer *peer, void *arg)
 {
     (void)arg;
-    buf_add_str(b, peer != NULL && peer->ours ? STR("for ours") : STR("for all"));
+    buf_add_str(b, peer != NULL && peer->is_tocsin ? STR("for ours") : STR("for all"));
 }
 
 struct solo *solo_with(struct gossip_options o)
@@ -55,7 +55,7 @@ static struct str name(struct solo *s, int i)
     return arena_fmt(s->arena, "n%d", i);
 }
 
-void hear_packet(struct solo *s, uint8_t from, const struct wire_message *m)
+void solo_receive_packet(struct solo *s, uint8_t from, const struct wire_message *m)
 {
     struct gossip_address a = address_of(from);
     struct buf b;
@@ -66,8 +66,8 @@ void hear_packet(struct solo *s, uint8_t from, const struct wire_message *m)
     buf_clear(&b);
 }
 
-void hear_alive_at(struct solo *s, struct str who, uint32_t incarnation, struct gossip_address a,
-                   struct str meta)
+void solo_receive_alive_at(struct solo *s, struct str who, uint32_t incarnation,
+                           struct gossip_address a, struct str meta)
 {
     struct wire_message m = {
         .type = WIRE_ALIVE,
@@ -78,28 +78,28 @@ void hear_alive_at(struct solo *s, struct str who, uint32_t incarnation, struct 
                   .meta = meta,
                   .versions = {.p = (const char *)solo_versions, .n = sizeof(solo_versions)}}};
 
-    hear_packet(s, 200, &m);
+    solo_receive_packet(s, 200, &m);
 }
 
-void hear_alive(struct solo *s, int i, uint32_t incarnation)
+void solo_receive_alive(struct solo *s, int i, uint32_t incarnation)
 {
-    hear_alive_at(s, name(s, i), incarnation, address_of((uint8_t)i), STR_EMPTY);
+    solo_receive_alive_at(s, name(s, i), incarnation, address_of((uint8_t)i), STR_EMPTY);
 }
 
-void hear(struct solo *s, enum wire_type type, struct str who, uint32_t incarnation,
-          const char *from)
+void solo_receive_accusation(struct solo *s, enum wire_type type, struct str who,
+                             uint32_t incarnation, const char *from)
 {
     struct wire_message m = {
         .type = type,
         .accusation = {.incarnation = incarnation, .node = who, .from = str_from(from)}};
 
-    hear_packet(s, 200, &m);
+    solo_receive_packet(s, 200, &m);
 }
 
 void with_peers(struct solo *s, int n)
 {
     for (int i = 2; i < 2 + n; i++)
-        hear_alive(s, i, 1);
+        solo_receive_alive(s, i, 1);
     forget(s);
 }
 
@@ -160,7 +160,7 @@ size_t count_sent(struct solo *s, enum wire_type type)
     return n;
 }
 
-void run_answering(struct solo *s, int64_t at_ms)
+void solo_run_acking_probes(struct solo *s, int64_t at_ms)
 {
     while (gossip_next_ms(s->g) <= at_ms) {
         size_t n;
@@ -174,7 +174,7 @@ void run_answering(struct solo *s, int64_t at_ms)
             struct wire_message ack = {.type = WIRE_ACK};
 
             ack.ack.seq = sent(s, WIRE_PING, i, &to).ping.seq;
-            hear_packet(s, to.bytes[3], &ack);
+            solo_receive_packet(s, to.bytes[3], &ack);
         }
     }
     s->now.mono_ms = at_ms;

@@ -29,18 +29,19 @@ void forget(struct solo *s); /* Discards the output recorded so far. */
 
 /* ---- input to the node ---- */
 
-void hear_packet(struct solo *s, uint8_t from, const struct wire_message *m);
+void solo_receive_packet(struct solo *s, uint8_t from, const struct wire_message *m);
 /* Delivers an alive message for the peer n<i> at address_of(i). */
-void hear_alive(struct solo *s, int i, uint32_t incarnation);
-void hear_alive_at(struct solo *s, struct str who, uint32_t incarnation, struct gossip_address a,
-                   struct str meta);
-void hear(struct solo *s, enum wire_type type, struct str who, uint32_t incarnation,
-          const char *from); /* Delivers a suspect or dead message about the peer `who`. */
+void solo_receive_alive(struct solo *s, int i, uint32_t incarnation);
+void solo_receive_alive_at(struct solo *s, struct str who, uint32_t incarnation,
+                           struct gossip_address a, struct str meta);
+void solo_receive_accusation(
+    struct solo *s, enum wire_type type, struct str who, uint32_t incarnation,
+    const char *from); /* Delivers a suspect or dead message about the peer `who`. */
 /* Adds n live peers, named n2 to n<n + 1>, and discards the output. */
 void with_peers(struct solo *s, int n);
 void run_to(struct solo *s, int64_t at_ms);
 /* Runs until `at_ms`, acknowledges every probe, and discards the output. */
-void run_answering(struct solo *s, int64_t at_ms);
+void solo_run_acking_probes(struct solo *s, int64_t at_ms);
 
 /* ---- output of the node ---- */
 

@@ -18,7 +18,7 @@ static bool is_tocsin_only(const char *kind)
 
     for (size_t i = 0; i < n; i++) {
         if (strcmp(all[i]->name, kind) == 0)
-            return all[i]->own;
+            return all[i]->is_extension;
     }
     return false;
 }
@@ -31,8 +31,8 @@ static void load(struct integration_case *c, const char *kind, const char *entry
                   global != NULL ? global : "{}", kind, entry);
     struct config_report report;
     struct config_loader l = {.arena = c->arena,
-                              .mistakes = &report.mistakes,
-                              .own = is_tocsin_only(kind),
+                              .errors = &report.errors,
+                              .tocsin_format = is_tocsin_only(kind),
                               .global = &c->global};
     struct yaml_node *root;
 
@@ -41,8 +41,8 @@ static void load(struct integration_case *c, const char *kind, const char *entry
         am_global_load(&l, yaml_find(root, "global"), &c->global);
         receivers_load(&l, yaml_find(root, "receivers"), &c->receivers);
     }
-    if (report.mistakes.n > 0)
-        fail_msg("%s", report.mistakes.v[0].text);
+    if (report.errors.n > 0)
+        fail_msg("%s", report.errors.v[0].text);
     config_report_clear(&report);
 }
 
@@ -179,10 +179,10 @@ const struct notice *case_notice(struct integration_case *c, enum case_notice wh
 int case_build(struct integration_case *c, const struct notice *n)
 {
     struct arena *a = c->call.arena;
-    struct labels kept = c->call.kept;
+    struct labels kept = c->call.receiver_data;
 
     c->call = (struct integration_call){
-        .config = c->to->config, .notice = n, .env = &c->env, .arena = a, .kept = kept};
+        .config = c->to->config, .notice = n, .env = &c->env, .arena = a, .receiver_data = kept};
     c->err = (struct err){0};
     return integration_build(c->to->integration, &c->call, &c->send, &c->err);
 }
@@ -211,19 +211,20 @@ struct str case_body(const struct integration_case *c)
     return c->send.body;
 }
 
-static struct judgement classify_delivery(struct integration_case *c,
-                                          const struct engine_delivery *d)
+static struct integration_result classify_delivery(struct integration_case *c,
+                                                   const struct engine_delivery *d)
 {
     struct engine_send next;
-    struct judgement j = integration_judge(c->to->integration, &c->call, d, &next);
+    struct integration_result j =
+        integration_handle_response(c->to->integration, &c->call, d, &next);
 
     if (j.verdict == VERDICT_NEXT)
         c->send = next;
     return j;
 }
 
-struct judgement case_answer(struct integration_case *c, int status, const char *content_type,
-                             const char *body)
+struct integration_result case_answer(struct integration_case *c, int status,
+                                      const char *content_type, const char *body)
 {
     return classify_delivery(c, &(struct engine_delivery){.outcome = SEND_ANSWERED,
                                                           .status = status,
@@ -232,7 +233,7 @@ struct judgement case_answer(struct integration_case *c, int status, const char 
                                                           .retry_after_ms = -1});
 }
 
-struct judgement case_lost(struct integration_case *c)
+struct integration_result case_connect_failure(struct integration_case *c)
 {
     return classify_delivery(c, &(struct engine_delivery){.outcome = SEND_NOT_SENT,
                                                           .retry_after_ms = -1,

@@ -51,6 +51,7 @@ const char *case_request(struct integration_case *c);
 struct str case_body(const struct integration_case *c);
 /* Classifies a response to the last request. The response has no Retry-After header. For
  * VERDICT_NEXT, the follow-up request is stored in c->send. */
-struct judgement case_answer(struct integration_case *c, int status, const char *content_type,
-                             const char *body);
-struct judgement case_lost(struct integration_case *c); /* Classifies a failure to connect. */
+struct integration_result case_answer(struct integration_case *c, int status,
+                                      const char *content_type, const char *body);
+struct integration_result
+case_connect_failure(struct integration_case *c); /* Classifies a failure to connect. */

@@ -27,7 +27,7 @@
     "\"startsAt\":\"2026-01-01T00:00:00Z\",\"endsAt\":\"0001-01-01T00:00:00Z\"," \
     "\"generatorURL\":\"\",\"fingerprint\":\"adc400b8c371a698\"}"
 /* The summary of CASE_UNICODE. */
-#define JSON_ODD "延迟 过高 🔥 e\xcc\x81 \\ufffd \\u003cb\\u003e\\u0026\\\"'"
+#define JSON_UNICODE_SUMMARY "延迟 过高 🔥 e\xcc\x81 \\ufffd \\u003cb\\u003e\\u0026\\\"'"
 
 #define JSON_NOTICE(version, status, alerts, group, labels, annotations, truncated) \
     "{\"receiver\":\"team\",\"status\":\"" status "\",\"alerts\":[" alerts "]," \

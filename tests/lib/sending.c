@@ -44,19 +44,19 @@ void assert_body(const struct sending *s, enum case_notice which, const char *wa
     case_free(c);
 }
 
-void assert_mended(struct integration_case *c, const char *message)
+void assert_template_error_ignored(struct integration_case *c, const char *message)
 {
     assert_int_equal(case_build(c, case_notice(c, CASE_FIRING)), 0);
-    assert_true(c->call.ignored.n > 0);
-    assert_true(str_ends(str_from(message), c->call.ignored));
+    assert_true(c->call.ignored_error.n > 0);
+    assert_true(str_ends(str_from(message), c->call.ignored_error));
 }
 
-void assert_unbuilt(const struct sending *s, int want, const char *message)
+void assert_request_not_built(const struct sending *s, int want, const char *message)
 {
     struct integration_case *c = begin(s);
 
     if (want == 0) {
-        assert_mended(c, message);
+        assert_template_error_ignored(c, message);
         case_free(c);
         return;
     }
@@ -84,7 +84,7 @@ const struct notice *notice_of(struct integration_case *c, const char *const *pa
 
 /* ---- responses ---- */
 
-void assert_answer(struct integration_case *c, const struct answer_row *row)
+void assert_response(struct integration_case *c, const struct response_row *row)
 {
     const char *type = row->content_type != NULL ? row->content_type : "application/json";
     struct engine_delivery d = {.outcome = SEND_ANSWERED,
@@ -94,7 +94,8 @@ void assert_answer(struct integration_case *c, const struct answer_row *row)
                                 .retry_after_ms =
                                     row->retry_after_s > 0 ? row->retry_after_s * MS_PER_S : -1};
     struct engine_send next;
-    struct judgement j = integration_judge(c->to->integration, &c->call, &d, &next);
+    struct integration_result j =
+        integration_handle_response(c->to->integration, &c->call, &d, &next);
 
     if (j.verdict != row->verdict)
         print_error("%d %s: verdict %d " STR_FMT "\n", row->status, row->body, (int)j.verdict,
@@ -107,10 +108,10 @@ void assert_answer(struct integration_case *c, const struct answer_row *row)
         c->send = next;
 }
 
-void assert_answers(const struct sending *s, const struct answer_row *v, size_t n)
+void assert_responses(const struct sending *s, const struct response_row *v, size_t n)
 {
     struct integration_case *c = sending_built(s, CASE_FIRING);
-    struct judgement lost = case_lost(c);
+    struct integration_result lost = case_connect_failure(c);
 
     assert_int_equal(lost.verdict, VERDICT_RETRY);
     assert_string_equal(lost.reason, "other");
@@ -118,26 +119,26 @@ void assert_answers(const struct sending *s, const struct answer_row *v, size_t 
     case_free(c);
     for (size_t i = 0; i < n; i++) {
         c = sending_built(s, CASE_FIRING);
-        assert_answer(c, &v[i]);
+        assert_response(c, &v[i]);
         case_free(c);
     }
 }
 
 static void assert_default_error_response(const struct sending *s, const char *before,
-                                          const struct answer_row *usual)
+                                          const struct response_row *usual)
 {
-    struct answer_row row = *usual;
+    struct response_row row = *usual;
     char error[200];
 
     (void)snprintf(error, sizeof(error), "%sunexpected status code %d%s%s", before, row.status,
                    row.body[0] != '\0' ? ": " : "", row.body);
     row.error = error;
-    assert_answers(s, &row, 1);
+    assert_responses(s, &row, 1);
 }
 
-void assert_usual_refusals(const struct sending *s, const char *before)
+void assert_default_error_responses(const struct sending *s, const char *before)
 {
-    static const struct answer_row rows[] = {
+    static const struct response_row rows[] = {
         {301, "", VERDICT_GIVE_UP, "other"},
         {400, "{\"what\":\"is wrong\"}", VERDICT_GIVE_UP, "clientError"},
         {401, "no", VERDICT_GIVE_UP, "authError"},
@@ -156,13 +157,13 @@ void assert_usual_refusals(const struct sending *s, const char *before)
         assert_default_error_response(s, before, &rows[i]);
 }
 
-void assert_usual_answers(const struct sending *s, const char *before)
+void assert_default_responses(const struct sending *s, const char *before)
 {
-    static const struct answer_row sent[] = {
+    static const struct response_row sent[] = {
         {200, "", VERDICT_SENT}, {202, "", VERDICT_SENT}, {299, "anything", VERDICT_SENT}};
 
-    assert_answers(s, sent, ARRAY_SIZE(sent));
-    assert_usual_refusals(s, before);
+    assert_responses(s, sent, ARRAY_SIZE(sent));
+    assert_default_error_responses(s, before);
 }
 
 void assert_webhook_url_file(const char *kind)
@@ -173,7 +174,8 @@ void assert_webhook_url_file(const char *kind)
 
     assert_str_eq(c->send.url, "https://from.example/file");
     case_free(c);
-    assert_unbuilt(&unread, -ENOENT, "read webhook_url_file: could not read f: no such file");
+    assert_request_not_built(&unread, -ENOENT,
+                             "read webhook_url_file: could not read f: no such file");
 }
 
 /* ---- bodies ---- */
@@ -403,7 +405,8 @@ static struct str repaired(struct str text, struct arena *a)
     return ret;
 }
 
-void assert_unbroken(const struct sending *s, struct str (*shown)(struct str text, struct arena *a))
+void assert_hostile_strings_escaped(const struct sending *s,
+                                    struct str (*shown)(struct str text, struct arena *a))
 {
     struct integration_case *c = begin(s);
     struct engine_send harmless;

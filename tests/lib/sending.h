@@ -27,16 +27,16 @@ void assert_sends(const struct sending *s, enum case_notice which, const char *w
 /* Asserts that the request body, without its final newline, equals `want`. */
 void assert_body(const struct sending *s, enum case_notice which, const char *want);
 /* The error that the template "{{ .Nope }}" produces. */
-#define NOPE \
+#define NOPE_TEMPLATE_ERROR \
     "template: :1:3: executing \"\" at <.Nope>: can't evaluate field Nope in type *template.Data"
 /* Asserts that a request is built despite a template error, and that the error is recorded as
  * ignored. `message` must end with the recorded message. */
-void assert_mended(struct integration_case *c, const char *message);
+void assert_template_error_ignored(struct integration_case *c, const char *message);
 /* Asserts that building the request fails with the error code `want` and the text `message`. If
- * `want` is 0, behaves like assert_mended instead. */
-void assert_unbuilt(const struct sending *s, int want, const char *message);
+ * `want` is 0, behaves like assert_template_error_ignored instead. */
+void assert_request_not_built(const struct sending *s, int want, const char *message);
 
-struct answer_row {
+struct response_row {
     int status;
     const char *body;
     enum verdict verdict;
@@ -48,17 +48,17 @@ struct answer_row {
 };
 
 /* Asserts how the integration classifies a response to the case's last request. */
-void assert_answer(struct integration_case *c, const struct answer_row *row);
+void assert_response(struct integration_case *c, const struct response_row *row);
 /* Checks each row as the response to a new request. Also asserts that a failure to connect is
  * retried. */
-void assert_answers(const struct sending *s, const struct answer_row *v, size_t n);
+void assert_responses(const struct sending *s, const struct response_row *v, size_t n);
 
 /* Asserts the default handling of responses other than 2xx, of which only 408, 429 and 5xx are
  * retried. `before` is the expected prefix of each error message. */
-void assert_usual_refusals(const struct sending *s, const char *before);
+void assert_default_error_responses(const struct sending *s, const char *before);
 /* Asserts that any 2xx response counts as success regardless of its body, and then runs
- * assert_usual_refusals. */
-void assert_usual_answers(const struct sending *s, const char *before);
+ * assert_default_error_responses. */
+void assert_default_responses(const struct sending *s, const char *before);
 /* Asserts that an integration of this kind that only sets "webhook_url_file: f" sends to the URL in
  * that file. */
 void assert_webhook_url_file(const char *kind);
@@ -74,5 +74,5 @@ struct str sending_text(const struct integration_case *c, const char *path);
  *
  * The integration's templates can access the string as .CommonAnnotations.evil. If `shown` is not
  * NULL, it converts the string to the form that the service should receive. */
-void assert_unbroken(const struct sending *s,
-                     struct str (*shown)(struct str text, struct arena *a));
+void assert_hostile_strings_escaped(const struct sending *s,
+                                    struct str (*shown)(struct str text, struct arena *a));

@@ -215,7 +215,7 @@ void smtp_server_free(struct smtp_server *s)
     free(s);
 }
 
-void smtp_server_speak_first(struct smtp_server *s)
+void smtp_server_use_starttls(struct smtp_server *s)
 {
     s->implicit = false;
 }

@@ -17,7 +17,7 @@ struct smtp_server;
 struct smtp_server *smtp_server_new(struct event_base *base, SSL_CTX *tls, bool implicit);
 void smtp_server_free(struct smtp_server *s);
 /* Switches new connections from implicit TLS to STARTTLS. */
-void smtp_server_speak_first(struct smtp_server *s);
+void smtp_server_use_starttls(struct smtp_server *s);
 unsigned smtp_server_port(const struct smtp_server *s);
 
 /* Sets the reply to lines that begin with `command`. The most recently set match takes precedence.

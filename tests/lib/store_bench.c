@@ -42,9 +42,9 @@ static void free_rows(struct store_bench *b)
 
 void store_bench_init(struct store_bench *b)
 {
-    *b = (struct store_bench){.folder = folder_new()};
-    b->options =
-        (struct store_options){.path = b->folder, .on_stored = on_stored, .arg = b, .manual = true};
+    *b = (struct store_bench){.directory = temp_dir_new()};
+    b->options = (struct store_options){
+        .path = b->directory, .on_stored = on_stored, .arg = b, .manual = true};
 }
 
 int store_bench_try_open(struct store_bench *b, struct err *err)
@@ -81,7 +81,7 @@ int store_bench_close(struct store_bench *b)
 
 void store_bench_to_schema_1(const struct store_bench *b)
 {
-    char *path = folder_file(b->folder, "tocsin.db");
+    char *path = temp_dir_file(b->directory, "tocsin.db");
     struct store_db db = {.file = path, .vfs = b->options.vfs};
     struct err err = {0};
 
@@ -97,7 +97,7 @@ void store_bench_clear(struct store_bench *b)
 {
     (void)store_bench_close(b);
     free_rows(b);
-    folder_remove(b->folder);
+    temp_dir_remove(b->directory);
 }
 
 int store_bench_put(struct store_bench *b, uint64_t txn, uint32_t kind, const char *key,

@@ -8,7 +8,7 @@
 #define STORE_BENCH_TXNS 4096
 
 struct store_bench {
-    char *folder;
+    char *directory;
     /* The path, the callback and `manual` are preset. A test may change the other options. */
     struct store_options options;
     uint64_t any_order; /* Passed to store_load. */

@@ -169,7 +169,7 @@ static void on_minute(struct sim *s, struct sim_event *e)
     (void)e;
     for (int i = 0; i < s->sites_n; i++)
         work_post(s, i);
-    sim_file(s, s->now + MS_PER_MIN, on_minute);
+    sim_schedule(s, s->now + MS_PER_MIN, on_minute);
 }
 
 /* ---- Expectations ---- */
@@ -255,7 +255,7 @@ static void read_line(struct scenario *sc, char *text, int line)
         word = strtok_r(text + 3, " ", &save);
         if (word == NULL || save == NULL || *save == '\0')
             die(sc, line, "at T DEED");
-        action = sim_file(sc->s, parse_time(sc, line, word), on_action);
+        action = sim_schedule(sc->s, parse_time(sc, line, word), on_action);
         action->text = xstrdup(save);
         return;
     }
@@ -304,7 +304,7 @@ int main(int argc, char **argv)
     for (int line = 1; fgets(text, sizeof(text), f) != NULL; line++)
         read_line(&sc, text, line);
     (void)fclose(f);
-    sim_file(sc.s, START_MS, on_minute);
+    sim_schedule(sc.s, START_MS, on_minute);
     sim_run_until(sc.s, sc.end);
     VEC_EACH (&sc.expects, struct expectation, e) {
         check_expectation(&sc, e);

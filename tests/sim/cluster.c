@@ -134,7 +134,7 @@ static void record_loss(struct sim *s, int to)
 static void transmit(struct sim *s, int from, int to, struct str bytes)
 {
     int64_t ms = delay(s, from, to);
-    struct sim_event *e = sim_file(s, s->now + ms, on_packet);
+    struct sim_event *e = sim_schedule(s, s->now + ms, on_packet);
 
     if (ms > LATENCY_MAX_MS)
         record_loss(s, to);
@@ -258,7 +258,7 @@ static void queue_item(struct sim *s, struct sim_conn *t, int end, int64_t at,
     e->last_at = max_i64(e->last_at, at);
     *i = (struct item){.what = what, .bytes = copy(bytes), .n = bytes.n};
     TAILQ_INSERT_TAIL(&e->items, i, link);
-    ev = sim_file(s, e->last_at, on_item);
+    ev = sim_schedule(s, e->last_at, on_item);
     ev->node = e->node;
     ev->life = e->life;
     ev->a = t->number;

@@ -128,7 +128,7 @@ static void fail(const struct config_report *r)
     struct buf b;
 
     buf_init(&b, 0);
-    config_report_add_mistakes(&b, r);
+    config_report_add_errors(&b, r);
     fprintf(stderr, "%s", b.p);
     abort();
 }

@@ -375,7 +375,7 @@ bool fault_begin(struct sim *s, const struct sim_fault *f, int64_t until)
         .from = s->now, .to = until, .kind = f->kind, .node = f->node, .other = f->other};
     copy = xmalloc(sizeof(*copy));
     *copy = *f;
-    sim_file(s, until, on_end)->text = (char *)copy;
+    sim_schedule(s, until, on_end)->text = (char *)copy;
     return true;
 }
 
@@ -404,7 +404,7 @@ static void schedule_cluster_faults(struct sim *s, enum mark_kind first, int64_t
     struct rand *r = &s->rand.cluster;
 
     for (int64_t n = rand_chance(r, 2000) ? 0 : rand_between(r, 3, 12); n > 0; n--) {
-        struct sim_event *e = sim_file(s, rand_between(r, from, to - 30 * MS_PER_S), on_begin);
+        struct sim_event *e = sim_schedule(s, rand_between(r, from, to - 30 * MS_PER_S), on_begin);
 
         e->a = first + rand_below(r, 3);
         e->b = (uint64_t)to;
@@ -426,7 +426,7 @@ void faults_start(struct sim *s, int64_t from, int64_t to)
         }
     }
     for (int64_t i = 0; i < n; i++) {
-        struct sim_event *e = sim_file(s, rand_between(r, from, to - 30 * MS_PER_S), on_begin);
+        struct sim_event *e = sim_schedule(s, rand_between(r, from, to - 30 * MS_PER_S), on_begin);
 
         e->a = kinds[rand_below(r, kinds_n)];
         e->b = (uint64_t)to;
@@ -437,12 +437,13 @@ void faults_start(struct sim *s, int64_t from, int64_t to)
 
         if (!rand_chance(r, 3500))
             continue;
-        e = sim_file(s, rand_between(r, from, to - 30 * MS_PER_S), on_begin);
+        e = sim_schedule(s, rand_between(r, from, to - 30 * MS_PER_S), on_begin);
         e->a = (uint64_t)k;
         e->b = (uint64_t)to;
     }
     if (s->o.seed % 8 == 5) {
-        struct sim_event *e = sim_file(s, rand_between(r, from, to - 30 * MS_PER_MIN), on_begin);
+        struct sim_event *e =
+            sim_schedule(s, rand_between(r, from, to - 30 * MS_PER_MIN), on_begin);
 
         e->a = MARK_FAULT_OUTAGE;
         e->b = (uint64_t)to;
@@ -451,7 +452,7 @@ void faults_start(struct sim *s, int64_t from, int64_t to)
         schedule_cluster_faults(s, MARK_FAULT_EDGES_CUT, from, to);
     if (cluster_of_globals(s))
         schedule_cluster_faults(s, MARK_FAULT_GLOBALS_CUT, from, to);
-    sim_file(s, to, on_heal);
+    sim_schedule(s, to, on_heal);
 }
 
 void faults_heal(struct sim *s)

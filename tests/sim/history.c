@@ -108,7 +108,7 @@ static void ledger_marks(struct sim *s, const struct ledger_row *r)
     if (r->verdict == LEDGER_ACCEPTED &&
         (str_eq_c(r->cause, "refresh") || str_eq_c(r->cause, "anti_entropy")))
         history_mark(s, MARK_DIGEST_REPAIR);
-    if (r->verdict == LEDGER_REFUSED) {
+    if (r->verdict == LEDGER_REJECTED) {
         if (str_eq_c(r->cause, "foreign_stream"))
             history_mark(s, MARK_FOREIGN_REFUSED);
         if (str_eq_c(r->cause, "need_base"))

@@ -111,7 +111,7 @@ static void deliver(struct sim *s, struct sim_call *c, enum send_outcome outcome
 static void on_gone(struct sim *s, struct sim_event *e)
 {
     struct sim_call *c = find_call(s, e->a);
-    struct engine_input in = {.kind = ENGINE_GONE, .request_id = e->a};
+    struct engine_input in = {.kind = ENGINE_CLIENT_GONE, .request_id = e->a};
 
     if (c == NULL || !c->arrived)
         return;
@@ -152,7 +152,7 @@ static void on_end(struct sim *s, struct sim_event *e)
 
 static void end_at(struct sim *s, struct sim_call *c, int64_t at, enum send_outcome outcome)
 {
-    struct sim_event *e = sim_file(s, at, on_end);
+    struct sim_event *e = sim_schedule(s, at, on_end);
 
     e->node = c->from; /* If the client is paused, the event waits until it resumes. */
     e->a = c->id;
@@ -187,7 +187,7 @@ static void on_arrive(struct sim *s, struct sim_event *e)
 
 static void arrive_at(struct sim *s, struct sim_call *c, int64_t at)
 {
-    struct sim_event *e = sim_file(s, at, on_arrive);
+    struct sim_event *e = sim_schedule(s, at, on_arrive);
 
     c->in_transit = true;
     e->node = c->to;

@@ -131,7 +131,7 @@ static void execute_output(struct sim *s, struct sim_node *n, const struct engin
 
         if (send->cancel)
             net_cancel(s, n, send->id);
-        else if (send->way == SEND_UPLINK)
+        else if (send->kind == SEND_UPLINK)
             net_send(s, n, send);
         else
             receiver_send(s, n, send);

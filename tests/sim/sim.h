@@ -215,7 +215,7 @@ struct sim {
 struct sim *sim_new(const struct sim_options *o);
 void sim_free(struct sim *s);
 void sim_run_until(struct sim *s, int64_t t);
-struct sim_event *sim_file(struct sim *s, int64_t at, sim_event_fn fn);
+struct sim_event *sim_schedule(struct sim *s, int64_t at, sim_event_fn fn);
 struct sim_event *sim_schedule_for(struct sim *s, int64_t at, sim_event_fn fn, struct sim_node *n);
 void sim_trace(struct sim *s, const char *fmt, ...) PRINTF_LIKE(2, 3);
 void sim_mix(struct sim *s, uint64_t v); /* Mixes a value into the run's digest. */

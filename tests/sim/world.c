@@ -30,7 +30,7 @@ void sim_trace(struct sim *s, const char *fmt, ...)
     putchar('\n');
 }
 
-struct sim_event *sim_file(struct sim *s, int64_t at, sim_event_fn fn)
+struct sim_event *sim_schedule(struct sim *s, int64_t at, sim_event_fn fn)
 {
     struct sim_event *e = xcalloc(1, sizeof(*e));
 
@@ -42,7 +42,7 @@ struct sim_event *sim_file(struct sim *s, int64_t at, sim_event_fn fn)
 
 struct sim_event *sim_schedule_for(struct sim *s, int64_t at, sim_event_fn fn, struct sim_node *n)
 {
-    struct sim_event *e = sim_file(s, at, fn);
+    struct sim_event *e = sim_schedule(s, at, fn);
 
     e->node = n->index;
     e->life = n->life;

@@ -25,7 +25,7 @@ int main(int argc, char **argv)
     (void)signal(SIGPIPE, SIG_IGN);
     config.retention_ms = (int64_t)retention_s * MS_PER_S;
     copy = history_copy_new(
-        &(struct history_copy_options){.folder = argv[1], .node = argv[2], .config_file = ""});
+        &(struct history_copy_options){.directory = argv[1], .node = argv[2], .config_file = ""});
     history_copy_configure(copy, &config);
     while (read(STDIN_FILENO, &c, 1) == 1) {
         buf_reset(&b);

@@ -111,7 +111,7 @@ static void on_scrape(struct sim *s, struct sim_event *e)
     }
     for (int i = 0; i < s->sites_n; i++)
         work_post(s, i);
-    sim_file(s, s->now + MS_PER_MIN, on_scrape);
+    sim_schedule(s, s->now + MS_PER_MIN, on_scrape);
 }
 
 /* Fires an alert and schedules its next occurrence. The alert resolves within 8 minutes, before the
@@ -122,7 +122,8 @@ static void on_alert(struct sim *s, struct sim_event *e)
 
     if (!a->firing)
         work_fire(s, a, rand_between(&s->rand.work, MS_PER_MIN, 8 * MS_PER_MIN));
-    sim_file(s, s->now + rand_between(&s->rand.work, MS_PER_H, 12 * MS_PER_H), on_alert)->a = e->a;
+    sim_schedule(s, s->now + rand_between(&s->rand.work, MS_PER_H, 12 * MS_PER_H), on_alert)->a =
+        e->a;
 }
 
 static void on_restart(struct sim *s, struct sim_event *e)
@@ -133,7 +134,7 @@ static void on_restart(struct sim *s, struct sim_event *e)
 static void on_upgrade(struct sim *s, struct sim_event *e)
 {
     node_stop(s, &s->nodes[e->a]);
-    sim_file(s, s->now + DOWN_MS, on_restart)->a = e->a;
+    sim_schedule(s, s->now + DOWN_MS, on_restart)->a = e->a;
 }
 
 int main(int argc, char **argv)
@@ -159,12 +160,12 @@ int main(int argc, char **argv)
         }
     }
     for (size_t i = 0; i < s->alerts.n; i++)
-        sim_file(s, START_MS + rand_between(&s->rand.work, 0, MS_PER_H), on_alert)->a = i;
+        sim_schedule(s, START_MS + rand_between(&s->rand.work, 0, MS_PER_H), on_alert)->a = i;
     end = START_MS + hours * MS_PER_H;
     for (int i = 0; i < s->nodes_n; i++)
-        sim_file(s, START_MS + (i + 1) * hours * MS_PER_H / (s->nodes_n + 1), on_upgrade)->a =
+        sim_schedule(s, START_MS + (i + 1) * hours * MS_PER_H / (s->nodes_n + 1), on_upgrade)->a =
             (uint64_t)i;
-    sim_file(s, START_MS, on_scrape);
+    sim_schedule(s, START_MS, on_scrape);
     sim_run_until(s, end);
     HASH_ITER (hh, week.all, v, next) {
         printf("%s\t%s\n", v->name, v->values.p);

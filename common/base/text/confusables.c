@@ -14,7 +14,7 @@ static const struct {
     {0x2018, "a typographic quote (U+2018)"},    {0x2019, "a typographic quote (U+2019)"},
 };
 
-const char *odd_char_name(struct str s)
+const char *confusable_name(struct str s)
 {
     while (s.n > 0) {
         uint32_t rune;

@@ -6,4 +6,4 @@
 
 /* Returns the name and code point of the first confusable character in s, or NULL if there is
  * none. */
-const char *odd_char_name(struct str s);
+const char *confusable_name(struct str s);

@@ -251,7 +251,7 @@ static int compile(struct str pattern, bool anchored, struct regex **ret, struct
     struct translation t;
     bool empty;
 
-    if (anchored && regex_plain(pattern, &empty)) {
+    if (anchored && regex_is_simple(pattern, &empty)) {
         *ret = regex_new_lazy(pattern, empty);
         return 0;
     }

@@ -110,7 +110,7 @@ static bool read_alternatives(struct parser *r, int nesting, bool *ret_empty)
     return true;
 }
 
-bool regex_plain(struct str pattern, bool *ret_empty)
+bool regex_is_simple(struct str pattern, bool *ret_empty)
 {
     const char *p = pattern.n > 0 ? pattern.p : "";
     struct parser r = {.p = p, .end = p + pattern.n};

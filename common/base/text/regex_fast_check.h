@@ -13,4 +13,4 @@
 
 /* Returns true if the pattern is simple, and then sets *ret_empty to whether ^(?:pattern)$ matches
  * the empty string. */
-bool regex_plain(struct str pattern, bool *ret_empty);
+bool regex_is_simple(struct str pattern, bool *ret_empty);

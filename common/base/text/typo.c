@@ -4,7 +4,7 @@
 
 #define LETTERS_MIN 4
 
-bool word_is_near(struct str a, struct str b)
+bool word_is_typo(struct str a, struct str b)
 {
     size_t begin = 0, end = 0, shorter = a.n < b.n ? a.n : b.n;
 

@@ -55,14 +55,14 @@ struct frame {
 
 enum mode {
     MODE_GO,       /* Used by yaml_parse. */
-    MODE_STANDARD, /* Used by yaml_parse_own. */
+    MODE_STANDARD, /* Used by yaml_parse_standard. */
     MODE_LOOSE     /* Used by yaml_parse_loose. */
 };
 
 struct loader {
     struct arena *arena;
     struct arena *scratch; /* Holds map entries and anchors until parsing ends. */
-    struct mistakes *mistakes;
+    struct error_list *mistakes;
     enum mode mode;
     size_t depth_max, nodes_max;
     struct frame stack[YAML_DEPTH_MAX];
@@ -83,8 +83,8 @@ static struct yaml_node *node_new(struct loader *l, enum yaml_kind kind, int lin
     struct yaml_node *node;
 
     if (l->nodes >= l->nodes_max) {
-        mistakes_add(l->mistakes, line, "more than %zu values, aliases counted in full",
-                     l->nodes_max);
+        error_list_add(l->mistakes, line, "more than %zu values, aliases counted in full",
+                       l->nodes_max);
         return NULL;
     }
     l->nodes++;
@@ -170,14 +170,14 @@ static struct yaml_node *alias_resolve(struct loader *l, struct str name, int li
     struct yaml_node *node;
 
     if (anchor == NULL || anchor->open) {
-        mistakes_add(l->mistakes, line,
-                     anchor == NULL ? "unknown anchor \"" STR_FMT "\""
-                                    : "anchor \"" STR_FMT "\" contains itself",
-                     STR_ARG(str_sub(name, 0, 128)));
+        error_list_add(l->mistakes, line,
+                       anchor == NULL ? "unknown anchor \"" STR_FMT "\""
+                                      : "anchor \"" STR_FMT "\" contains itself",
+                       STR_ARG(str_sub(name, 0, 128)));
         return node_new(l, YAML_NULL, line);
     }
     if (l->depth + height(anchor->node) > l->depth_max) {
-        mistakes_add(l->mistakes, line, "nested deeper than %zu by aliases", l->depth_max);
+        error_list_add(l->mistakes, line, "nested deeper than %zu by aliases", l->depth_max);
         return NULL;
     }
     node = node_copy(l, anchor->node);
@@ -222,8 +222,8 @@ static void pair_set(struct loader *l, struct frame *f, struct pair pair)
         pair_replace(l, f, entry->index, pair);
         entry->merged = false;
     } else {
-        mistakes_add(l->mistakes, pair.line, "key \"" STR_FMT "\" already set in map, on line %d",
-                     STR_ARG(str_sub(pair.key, 0, 128)), f->pairs.v[entry->index].line);
+        error_list_add(l->mistakes, pair.line, "key \"" STR_FMT "\" already set in map, on line %d",
+                       STR_ARG(str_sub(pair.key, 0, 128)), f->pairs.v[entry->index].line);
     }
 }
 
@@ -235,7 +235,7 @@ static void merge_map(struct loader *l, struct frame *f, const struct yaml_node 
         struct pair pair = {.key = source->keys[i],
                             .value = source->items[i],
                             .line = source->key_lines[i],
-                            .text = source->key_texts[i]};
+                            .text = source->key_is_string[i]};
         struct entry *entry = entry_find(f, pair.key);
 
         if (entry == NULL)
@@ -253,7 +253,8 @@ static void merge(struct loader *l, struct frame *f, const struct yaml_node *sou
     for (size_t i = 0; source->kind == YAML_LIST && i < source->n; i++)
         good = good && source->items[i]->kind == YAML_MAP;
     if (!good)
-        mistakes_add(l->mistakes, line, "map merge requires a map or a list of maps as the value");
+        error_list_add(l->mistakes, line,
+                       "map merge requires a map or a list of maps as the value");
     else if (source->kind == YAML_MAP)
         merge_map(l, f, source);
     else
@@ -280,7 +281,7 @@ static void attach_node(struct loader *l, struct yaml_node *node)
     }
     if (f->key == NULL) {
         if (node->kind == YAML_LIST || node->kind == YAML_MAP)
-            mistakes_add(l->mistakes, node->line, "a key must be a scalar");
+            error_list_add(l->mistakes, node->line, "a key must be a scalar");
         f->key = node;
         return;
     }
@@ -311,9 +312,9 @@ static bool is_null(struct str text)
 static void decode_binary(struct loader *l, struct yaml_node *node)
 {
     if (!yaml_decode_binary(node->text, l->arena, &node->text))
-        mistakes_add(l->mistakes, node->line, "!!binary value contains invalid base64 data");
+        error_list_add(l->mistakes, node->line, "!!binary value contains invalid base64 data");
     else if (l->mode != MODE_LOOSE && !utf8_valid(node->text))
-        mistakes_add(l->mistakes, node->line, "a !!binary value must be UTF-8 text");
+        error_list_add(l->mistakes, node->line, "a !!binary value must be UTF-8 text");
     node->kind = YAML_SCALAR;
     node->quoted = true;
     node->tag = NULL;
@@ -326,10 +327,10 @@ static void check_loose_scalar(struct loader *l, struct yaml_node *node, bool pl
     struct yaml_value resolved;
 
     if (!yaml_resolve(node, &resolved))
-        mistakes_add(l->mistakes, node->line, "a value contradicts its tag %s", node->tag);
+        error_list_add(l->mistakes, node->line, "a value contradicts its tag %s", node->tag);
     if (plain && l->depth > 0 && l->stack[l->depth - 1].flow &&
         str_find_char(node->text, '?') < node->text.n)
-        mistakes_add(l->mistakes, node->line, "a \"?\" in a flow collection starts a key");
+        error_list_add(l->mistakes, node->line, "a \"?\" in a flow collection starts a key");
 }
 
 static bool on_scalar(struct loader *l, const yaml_event_t *e, int line)
@@ -360,7 +361,7 @@ static bool on_start(struct loader *l, enum yaml_kind kind, const yaml_char_t *a
     struct yaml_node *node;
 
     if (l->depth == l->depth_max) {
-        mistakes_add(l->mistakes, line, "nested deeper than %zu", l->depth_max);
+        error_list_add(l->mistakes, line, "nested deeper than %zu", l->depth_max);
         return false;
     }
     node = node_new(l, kind, line);
@@ -387,14 +388,14 @@ static void set_pairs(struct loader *l, struct yaml_node *node, const struct pai
     if (node->kind == YAML_MAP) {
         node->keys = ARENA_ARRAY(l->arena, struct str, n);
         node->key_lines = ARENA_ARRAY(l->arena, int, n);
-        node->key_texts = ARENA_ARRAY(l->arena, bool, n);
+        node->key_is_string = ARENA_ARRAY(l->arena, bool, n);
     }
     for (size_t i = 0; i < n; i++) {
         node->items[i] = pairs->v[i].value;
         if (node->kind == YAML_MAP) {
             node->keys[i] = pairs->v[i].key;
             node->key_lines[i] = pairs->v[i].line;
-            node->key_texts[i] = pairs->v[i].text;
+            node->key_is_string[i] = pairs->v[i].text;
         }
     }
 }
@@ -494,8 +495,8 @@ static size_t indent_of(struct str line)
  * applies. */
 static const char *previous_line_hint(struct str above, struct str line)
 {
-    if (odd_char_name(above) != NULL)
-        return odd_char_name(above);
+    if (confusable_name(above) != NULL)
+        return confusable_name(above);
     if (lacks_space(above))
         return "a colon without a space behind it";
     return indent_of(line) > indent_of(above) ? "a value, though this key is indented deeper"
@@ -513,10 +514,10 @@ static const char *syntax_hint(const yaml_parser_t *p, struct str text, int *ret
 
     for (size_t i = 0; i <= p->problem_mark.column && rest.n > 0; i++)
         rest = str_sub(rest, utf8_decode(rest, &rune), rest.n);
-    if (odd_char_name(before) != NULL)
-        return odd_char_name(before);
-    if (odd_char_name(line) != NULL)
-        return odd_char_name(line);
+    if (confusable_name(before) != NULL)
+        return confusable_name(before);
+    if (confusable_name(line) != NULL)
+        return confusable_name(line);
     if (p->error == YAML_SCANNER_ERROR && rune == '\t')
         return "a tab: YAML is indented by spaces only";
     if (p->error == YAML_SCANNER_ERROR && (rune == '@' || rune == '`' || rune == '%'))
@@ -547,10 +548,10 @@ static void add_syntax_error(struct loader *l, const yaml_parser_t *p, struct st
     else
         (void)snprintf(hint_prefix, sizeof(hint_prefix), ": there is, in line %d, ", at);
     if (p->context != NULL)
-        mistakes_add(l->mistakes, line, "%s %s (line %d)%s%s", problem, p->context,
-                     (int)p->context_mark.line + 1, hint_prefix, hint);
+        error_list_add(l->mistakes, line, "%s %s (line %d)%s%s", problem, p->context,
+                       (int)p->context_mark.line + 1, hint_prefix, hint);
     else
-        mistakes_add(l->mistakes, line, "%s%s%s", problem, hint_prefix, hint);
+        error_list_add(l->mistakes, line, "%s%s%s", problem, hint_prefix, hint);
 }
 
 /* Input is passed to libyaml in chunks of the size that Go's library reads. Invalid bytes after the
@@ -623,23 +624,24 @@ static void run_parser(struct loader *l, struct str text)
 }
 
 /* Checks the limits on size and %TAG directives before the text is passed to libyaml. */
-static bool check_input_limits(struct str text, struct mistakes *m)
+static bool check_input_limits(struct str text, struct error_list *m)
 {
     size_t directives = 0;
 
     if (text.n > YAML_BYTES_MAX) {
-        mistakes_add(m, 0, "the file has %zu bytes; at most %zu are read", text.n, YAML_BYTES_MAX);
+        error_list_add(m, 0, "the file has %zu bytes; at most %zu are read", text.n,
+                       YAML_BYTES_MAX);
         return false;
     }
     for (struct str rest = text, line; str_split(&rest, '\n', &line);)
         directives += str_starts(line, STR("%TAG"));
     if (directives > DIRECTIVES_MAX)
-        mistakes_add(m, 0, "more than %d %%TAG directives", DIRECTIVES_MAX);
+        error_list_add(m, 0, "more than %d %%TAG directives", DIRECTIVES_MAX);
     return directives <= DIRECTIVES_MAX;
 }
 
 static int parse(struct str text, enum mode mode, size_t depth_max, struct arena *a,
-                 struct yaml_node **ret, struct mistakes *m)
+                 struct yaml_node **ret, struct error_list *m)
 {
     struct loader *l;
     int before, found;
@@ -669,36 +671,37 @@ static int parse(struct str text, enum mode mode, size_t depth_max, struct arena
 }
 
 static int parse_file(struct str text, enum mode mode, struct arena *a, struct yaml_node **ret,
-                      struct mistakes *m)
+                      struct error_list *m)
 {
     struct err err;
     int line;
 
     if (text_file_decode(text, a, &text, &line, &err) < 0) {
-        mistakes_add(m, line, "%s", err.text);
+        error_list_add(m, line, "%s", err.text);
         return -EINVAL;
     }
     return parse(yaml_unescape_quotes(text, a), mode, YAML_DEPTH_MAX, a, ret, m);
 }
 
-int yaml_parse(struct str text, struct arena *a, struct yaml_node **ret, struct mistakes *m)
+int yaml_parse(struct str text, struct arena *a, struct yaml_node **ret, struct error_list *m)
 {
     return parse_file(text, MODE_GO, a, ret, m);
 }
 
-int yaml_parse_own(struct str text, struct arena *a, struct yaml_node **ret, struct mistakes *m)
+int yaml_parse_standard(struct str text, struct arena *a, struct yaml_node **ret,
+                        struct error_list *m)
 {
     return parse_file(text, MODE_STANDARD, a, ret, m);
 }
 
 int yaml_parse_loose(struct str text, size_t depth_max, struct arena *a, struct yaml_node **ret)
 {
-    struct mistakes m;
+    struct error_list m;
     int r;
 
-    mistakes_init(&m);
+    error_list_init(&m);
     r = parse(text, MODE_LOOSE, depth_max, a, ret, &m);
-    mistakes_clear(&m);
+    error_list_clear(&m);
     return r;
 }
 

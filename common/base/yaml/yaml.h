@@ -39,7 +39,7 @@ struct yaml_node {
     int *key_lines;
     /* For each key of a YAML_MAP, true if it is a string rather than a number, bool or null. If the
      * array is NULL, all keys are strings. */
-    bool *key_texts;
+    bool *key_is_string;
     size_t n;
     /* In the root node, the line where a second document begins, or 0 if there is none. */
     int next_line;
@@ -51,11 +51,11 @@ struct yaml_node {
 /* Parses YAML into a tree in the arena, with yaml.v2's rules for merge keys. Adds all errors to m,
  * and returns -EINVAL if there are any. An empty document gives a YAML_NULL. */
 MUST_CHECK int yaml_parse(struct str text, struct arena *a, struct yaml_node **ret,
-                          struct mistakes *m);
+                          struct error_list *m);
 /* Works like yaml_parse, but merge keys follow the YAML specification. Use it for files that only
  * tocsin reads. */
-MUST_CHECK int yaml_parse_own(struct str text, struct arena *a, struct yaml_node **ret,
-                              struct mistakes *m);
+MUST_CHECK int yaml_parse_standard(struct str text, struct arena *a, struct yaml_node **ret,
+                                   struct error_list *m);
 
 /* Parses the output of a template, as Go's decoder does in non-strict mode. The last of several
  * duplicate keys wins. Entries whose key is not a string are dropped, because JSON cannot represent

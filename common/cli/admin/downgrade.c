@@ -75,7 +75,7 @@ static int rewrite(struct store_db *db, const struct conversion *u, struct err *
 static int downgrade_store(const char *file, struct err *err)
 {
     struct conversion u = {.stored = {.on_alert = add_row, .arg = &u}};
-    struct store_db db = {.file = file, .patience_ms = 1000, .stays_keyed = true};
+    struct store_db db = {.file = file, .busy_timeout_ms = 1000, .conversion_attempted = true};
     struct backup_manifest m;
     int rc = backup_examine(file, &m, err);
 

@@ -33,7 +33,7 @@ static void add_silence(struct export *x, struct str value)
 
     if (silence_row_parse(value, a, &s, &err) < 0) {
         cli_warn("a silence cannot be read: %s", err.text);
-    } else if (s.expires_wall_ms > x->now.wall_ms && !edge_record_for_all(&s)) {
+    } else if (s.expires_wall_ms > x->now.wall_ms && !edge_record_is_portable(&s)) {
         cli_warn("silence " STR_FMT " (\"" STR_FMT
                  "\") is left out: Alertmanager knows no alternatives in one silence",
                  STR_ARG(s.id), STR_ARG(s.comment));

@@ -50,10 +50,10 @@ static int get_time(const struct cli_args *a, const char *option, int64_t *ret, 
 
 /* Computes the validity period from --not-before and --not-after. By default it starts slightly in
  * the past and ends in --days days. */
-static int get_validity(const struct cli_args *a, int64_t days, struct pki_term *ret,
+static int get_validity(const struct cli_args *a, int64_t days, struct pki_validity *ret,
                         struct err *err)
 {
-    struct pki_term term = {.from_wall_ms = wall_ms() - PKI_BACKDATE_MS};
+    struct pki_validity term = {.from_wall_ms = wall_ms() - PKI_BACKDATE_MS};
     int64_t length_ms = 0;
     int rc = get_days(a, "days", days, &length_ms, err);
 
@@ -87,7 +87,7 @@ static int get_crl_until(const struct cli_args *a, int64_t *ret, struct err *err
 static int run_init(const struct cli_args *a)
 {
     const char *domain = cli_get(a, "trust-domain");
-    struct pki_term term;
+    struct pki_validity term;
     int64_t crl_until = 0;
     struct err err;
 

@@ -173,7 +173,7 @@ static void push_marked(struct renewal *r)
 
 static void renew_one(struct renewal *r, const struct pki_entry *old)
 {
-    struct pki_term term = {r->now_ms - PKI_BACKDATE_MS, r->now_ms + r->term_ms};
+    struct pki_validity term = {r->now_ms - PKI_BACKDATE_MS, r->now_ms + r->term_ms};
     struct buf name CLEARED = BUF_EMPTY, old_until CLEARED = BUF_EMPTY, until CLEARED = BUF_EMPTY;
     struct pki_entry new;
     struct err err;

@@ -78,7 +78,7 @@ static const char *flag(const struct files *f, const char *name, const char *fil
 static int make_certificate(const struct files *f, struct err *err)
 {
     int64_t now_ms = clock_wall_ms();
-    struct pki_term term = {now_ms - PKI_BACKDATE_MS, now_ms + MS_PER_DAY};
+    struct pki_validity term = {now_ms - PKI_BACKDATE_MS, now_ms + MS_PER_DAY};
     struct pki_request r = {.identity = {.kind = IDENTITY_GLOBAL, .node = NODE},
                             .term = {term.from_wall_ms, now_ms + MS_PER_H},
                             .out_prefix = path_in(f, "node")};

@@ -23,7 +23,7 @@ static void make_query(const struct cli_args *a, struct am *am, struct buf *path
 {
     static const char *const states[] = {"active", "inhibited", "silenced", "unprocessed"};
     size_t n = a->args_n;
-    const char *const *filters = args_plain(a->args, &n, am->mode, am->arena);
+    const char *const *filters = args_expand_matchers(a->args, &n, am->mode, am->arena);
     bool any = false;
 
     for (size_t i = 0; i < ARRAY_SIZE(states); i++)
@@ -178,7 +178,7 @@ static int make_alert(const struct cli_args *a, const struct am *am, struct buf 
                       struct labels *ret, struct err *err)
 {
     size_t n = a->args_n;
-    const char *const *args = args_plain(a->args, &n, am->mode, am->arena);
+    const char *const *args = args_expand_matchers(a->args, &n, am->mode, am->arena);
     struct labels labels, annotations;
     struct json_writer w = {.out = body};
 
@@ -204,7 +204,7 @@ static void warn_about_suspicious_labels(struct labels l)
 {
     struct buf b CLEARED = BUF_EMPTY;
 
-    label_hints_odd(&b, l);
+    label_hints_add_suspicious(&b, l);
     label_hints_warn(&b);
 }
 

@@ -94,7 +94,7 @@ static int run_query(const struct cli_args *a)
 
     if (parse_filter(a, &query_filter, &err) < 0 || am_start(a, &am, &err) < 0)
         return cli_fail("%s", err.text);
-    filters = args_plain(a->args, &n, am.mode, am.arena);
+    filters = args_expand_matchers(a->args, &n, am.mode, am.arena);
     buf_add_str(&path, STR("/silences"));
     for (size_t i = 0; i < n; i++) {
         /* Let the server parse the filters, because its matcher mode may differ from the

@@ -10,7 +10,7 @@ static void warn_about_ambiguous_syntax(const struct matcher *m)
     struct buf parsed CLEARED = BUF_EMPTY, suggestion CLEARED = BUF_EMPTY;
 
     matcher_add_text(&parsed, m);
-    if (matcher_add_meant(&suggestion, m) && !str_eq(buf_str(&parsed), buf_str(&suggestion)))
+    if (matcher_add_suggestion(&suggestion, m) && !str_eq(buf_str(&parsed), buf_str(&suggestion)))
         cli_warn("%s was taken as it stands; if that is not what you mean, write %s", parsed.p,
                  suggestion.p);
     else
@@ -45,7 +45,7 @@ void silences_warn(const struct matchers *m)
         buf_reset(&b);
         if (m->v[i].note != MATCHER_FINE)
             warn_about_ambiguous_syntax(&m->v[i]);
-        else if (matcher_add_doubt(&b, &m->v[i]))
+        else if (matcher_add_warning(&b, &m->v[i]))
             cli_warn("%s", b.p);
     }
 }

@@ -160,8 +160,10 @@ static void print_table(const struct capacity_load *l, const struct capacity_nee
     table_add(&t, STR("CPU, of a core"));
     add_cpu(&t, n->edge.cpu);
     add_cpu(&t, n->global.cpu);
-    add_row(&t, "between the tiers, an hour", n->way_hour * l->globals, n->way_hour * edges);
-    add_row(&t, "  at once after the cut", n->way_after * l->globals, n->way_after * edges);
+    add_row(&t, "between the tiers, an hour", n->link_bytes_hour * l->globals,
+            n->link_bytes_hour * edges);
+    add_row(&t, "  at once after the cut", n->link_bytes_after_cut * l->globals,
+            n->link_bytes_after_cut * edges);
     table_print(&t, stdout);
     table_clear(&t);
 }
@@ -237,8 +239,8 @@ static void print_json(const struct capacity_load *l, const struct capacity_need
     put_node(&w, "edge", &n->edge);
     put_node(&w, "global", &n->global);
     json_key_object(&w, "link"); /* Traffic between one edge and one global node. */
-    put_bytes(&w, "bytes_hour", n->way_hour);
-    put_bytes(&w, "bytes_after_cut", n->way_after);
+    put_bytes(&w, "bytes_hour", n->link_bytes_hour);
+    put_bytes(&w, "bytes_after_cut", n->link_bytes_after_cut);
     json_close_object(&w);
     put_bytes(&w, "spool_bytes", n->spool);
     json_put_u64(&w, "global_alerts_max", (uint64_t)n->members_max);

@@ -69,11 +69,11 @@ struct capacity_needs {
         double history_hour;           /* Growth of the history in bytes per hour. */
         double cpu;                    /* Fraction of one CPU core. */
     } edge, global;
-    double messages_hour; /* Notifications per hour sent to one site's receivers. */
-    double way_hour;      /* Bytes per hour between one edge and one global node. */
-    double spool_rows;    /* Rows in an edge's spool at the end of the network partition. */
+    double messages_hour;   /* Notifications per hour sent to one site's receivers. */
+    double link_bytes_hour; /* Bytes per hour between one edge and one global node. */
+    double spool_rows;      /* Rows in an edge's spool at the end of the network partition. */
     /* Size of the spool in bytes, and bytes sent to each global node after the partition. */
-    double spool, way_after;
+    double spool, link_bytes_after_cut;
     /* Number of alerts that a global node would store over the full retention period. */
     double members;
     double members_max; /* Required --alerts.max on global nodes, but at least the default. */

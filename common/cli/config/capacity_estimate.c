@@ -154,10 +154,10 @@ void capacity_estimate(const struct capacity_load *l, const struct capacity_cost
     n.global.history_hour = global_work(l, &c->global_history, reports, reports * each);
     set_history_size(&n.global, l->retention_h);
 
-    n.way_hour = HOUR_S * c->way.second + batches_per_hour(reports) * c->way.batch +
-                 reports * (c->way.report + l->text_bytes * c->way.text) +
-                 link_incident_bytes(l, &c->way, reports * each);
-    n.way_after = waited * (c->way.waited + l->text_bytes * c->way.text) +
-                  link_incident_bytes(l, &c->way, waited * each);
+    n.link_bytes_hour = HOUR_S * c->way.second + batches_per_hour(reports) * c->way.batch +
+                        reports * (c->way.report + l->text_bytes * c->way.text) +
+                        link_incident_bytes(l, &c->way, reports * each);
+    n.link_bytes_after_cut = waited * (c->way.waited + l->text_bytes * c->way.text) +
+                             link_incident_bytes(l, &c->way, waited * each);
     *ret = n;
 }

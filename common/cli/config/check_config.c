@@ -28,7 +28,7 @@
 /* Errors always fail the check. --strict adds warnings, and --pedantic adds warnings and notes. */
 enum strictness { CHECK_LENIENT, CHECK_STRICT, CHECK_PEDANTIC };
 
-static bool passes(const struct mistakes *warnings, enum strictness strict)
+static bool passes(const struct error_list *warnings, enum strictness strict)
 {
     return strict == CHECK_LENIENT ||
            warnings->n == (strict == CHECK_PEDANTIC ? 0 : warnings->notes);
@@ -39,7 +39,7 @@ static void print_reports(const struct config_report *r)
 {
     struct buf b CLEARED = BUF_EMPTY;
 
-    config_report_add_mistakes(&b, r);
+    config_report_add_errors(&b, r);
     (void)fwrite(b.p, 1, b.n, stdout);
     buf_reset(&b);
     config_report_add_warnings(&b, r);
@@ -63,10 +63,10 @@ static bool read_text(const char *path, struct buf *ret)
 static bool print_result(const char *path, const struct config_report *r, struct str text,
                          enum config_kind_of kind, enum strictness strict)
 {
-    const char *other = r->mistakes.n > 0 ? config_kind_other(text, kind) : NULL;
+    const char *other = r->errors.n > 0 ? config_kind_other(text, kind) : NULL;
 
     /* amtool prints its only error directly after "FAILED: ", so our first error goes there too. */
-    (void)printf("Checking '%s'  %s", path, r->mistakes.n > 0 ? "FAILED: " : "SUCCESS\n");
+    (void)printf("Checking '%s'  %s", path, r->errors.n > 0 ? "FAILED: " : "SUCCESS\n");
     print_reports(r);
     if (other != NULL)
         (void)printf("%s: by its keys it is %s\n", path, other);
@@ -78,34 +78,34 @@ static bool print_result(const char *path, const struct config_report *r, struct
 static struct template_set *print_templates(struct str_list patterns)
 {
     struct template_set *set = NULL;
-    struct mistakes m;
+    struct error_list m;
     int rc;
 
-    mistakes_init(&m);
+    error_list_init(&m);
     rc = template_files_load(patterns, &set, &m);
     (void)printf(" - %zu templates\n", patterns.n);
     if (patterns.n > 0 && rc == 0)
         (void)printf("  SUCCESS\n");
-    VEC_EACH (&m, struct mistake, it)
+    VEC_EACH (&m, struct error_entry, it)
         (void)printf("  FAILED: %s\n", it->text);
-    mistakes_clear(&m);
+    error_list_clear(&m);
     return set;
 }
 
 /* Prints findings that are valid but probably unintended, and clears `found`. Returns false if they
  * fail the check at this strictness. */
-static bool print_warnings(const char *path, struct mistakes *found, enum strictness strict)
+static bool print_warnings(const char *path, struct error_list *found, enum strictness strict)
 {
     bool good = passes(found, strict);
 
-    VEC_EACH (found, struct mistake, it)
+    VEC_EACH (found, struct error_entry, it)
         (void)printf("%s:%d: %s%s\n", path, it->line, it->text,
                      it->note ? " (note)"
                      : strict ? ""
                               : " (warning)");
     if (found->left_out > 0)
         (void)printf("%s: and %zu more\n", path, found->left_out);
-    mistakes_clear(found);
+    error_list_clear(found);
     return good;
 }
 
@@ -113,29 +113,29 @@ static bool print_lints(const char *path, const struct am_config *c, bool federa
                         enum strictness strict)
 {
     struct lint_options options = {.wall_ms = clock_wall_ms(), .receivers_elsewhere = federated};
-    struct mistakes found;
+    struct error_list found;
 
-    mistakes_init(&found);
+    error_list_init(&found);
     config_lint(c, options, &found);
     return print_warnings(path, &found, strict);
 }
 
 /* Parses the template files and test-renders every templated field. The caller fills in `s` except
  * for the templates, the time zones and the current time. */
-static bool check_templates(const char *path, struct str_list patterns, struct template_subject s,
-                            enum strictness strict)
+static bool check_templates(const char *path, struct str_list patterns,
+                            struct template_check_input s, enum strictness strict)
 {
     struct template_set *set = print_templates(patterns);
     struct zoneinfo *zones = zoneinfo_new(NULL);
-    struct mistakes found;
+    struct error_list found;
     bool good = set != NULL;
 
-    mistakes_init(&found);
+    error_list_init(&found);
     s.templates = set;
     s.zones = (struct template_zones){.at = zoneinfo_at, .arg = zones};
     s.now = clock_now();
     if (set != NULL)
-        (void)template_faults_find(&s, &found);
+        (void)template_check_config(&s, &found);
     good = print_warnings(path, &found, strict) && good;
     zoneinfo_free(zones);
     template_set_free(set);
@@ -145,7 +145,7 @@ static bool check_templates(const char *path, struct str_list patterns, struct t
 static bool print_found(const char *path, const struct am_config *c, struct str text,
                         enum strictness strict)
 {
-    struct template_subject s = {.receivers = &c->receivers, .routes = c->root, .text = text};
+    struct template_check_input s = {.receivers = &c->receivers, .routes = c->root, .text = text};
 
     (void)printf("Found:\n - global config\n - route\n - %zu inhibit rules\n - %zu receivers\n",
                  c->inhibit_rules_n, c->receivers.n);
@@ -193,9 +193,9 @@ static bool check_standby_logins(const char *path, const struct federation_confi
 static bool print_receiver_lints(const char *path, const struct receivers *all,
                                  enum strictness strict)
 {
-    struct mistakes found;
+    struct error_list found;
 
-    mistakes_init(&found);
+    error_list_init(&found);
     for (size_t i = 0; i < all->n; i++)
         lint_receiver(&all->v[i], &found);
     return print_warnings(path, &found, strict);
@@ -206,7 +206,7 @@ static bool check_own_receivers(const char *path, const struct edge_config *c, s
                                 enum strictness strict)
 {
     const struct receivers *own = &c->federation->receivers;
-    struct template_subject s = {.receivers = own, .text = text};
+    struct template_check_input s = {.receivers = own, .text = text};
 
     if (own->n == 0)
         return true;
@@ -291,7 +291,7 @@ static bool check_edge(const char *path, const struct edge_check *check)
         good =
             print_result(federation_path, &federation, text, CONFIG_OF_FEDERATION, check->strict) &&
             good;
-        if (federation.mistakes.n == 0 && c != NULL) {
+        if (federation.errors.n == 0 && c != NULL) {
             if (!print_peers(federation_path, c->federation, check->cluster_address))
                 good = good && !check->strict;
             good = check_standby_logins(federation_path, c->federation, check->logins,
@@ -323,9 +323,9 @@ static bool check_edge(const char *path, const struct edge_check *check)
 static bool print_coverage(const char *path, const struct global_config *c, struct zoneinfo *zones,
                            enum strictness strict)
 {
-    struct mistakes found;
+    struct error_list found;
 
-    mistakes_init(&found);
+    error_list_init(&found);
     coverage_check(c, clock_wall_ms(),
                    (struct interval_zones){.offset_s = zoneinfo_offset_s, .arg = zones}, &found);
     return print_warnings(path, &found, strict);
@@ -334,7 +334,7 @@ static bool print_coverage(const char *path, const struct global_config *c, stru
 /* Adds a missing-contact finding with the template position removed from the message. The result
  * looks like 'receiver "mail": email[0]: to: user ann has no contact email'. */
 static void add_missing_contact(const struct person *p, const char *text, const char *missing,
-                                struct mistakes *ret)
+                                struct error_list *ret)
 {
     const char *where = strstr(text, ": template: ");
     const char *user = missing;
@@ -342,43 +342,44 @@ static void add_missing_contact(const struct person *p, const char *text, const 
     while (user > text && strncmp(user, ": user ", strlen(": user ")) != 0)
         user--;
     if (where != NULL && where < user)
-        mistakes_add(ret, p->line, "%.*s%s", (int)(where - text), text, user);
+        error_list_add(ret, p->line, "%.*s%s", (int)(where - text), text, user);
     else
-        mistakes_add(ret, p->line, "%s", text);
+        error_list_add(ret, p->line, "%s", text);
 }
 
 /* Finds contacts that the user's receivers need but the user does not have. Other template errors
  * affect every user and have already been reported. */
-static void find_missing_contacts(const struct person *p, struct template_subject s,
-                                  struct mistakes *ret)
+static void find_missing_contacts(const struct person *p, struct template_check_input s,
+                                  struct error_list *ret)
 {
     struct receiver own[USER_RULES_MAX];
     struct receivers receivers = {.v = own, .n = p->rules_n};
-    struct mistakes found;
+    struct error_list found;
 
     for (size_t i = 0; i < p->rules_n; i++)
         own[i] = *p->rules[i].receiver;
     s.receivers = &receivers;
     s.user = &p->user;
-    mistakes_init(&found);
-    (void)template_faults_find(&s, &found);
-    VEC_EACH (&found, struct mistake, it) {
+    error_list_init(&found);
+    (void)template_check_config(&s, &found);
+    VEC_EACH (&found, struct error_entry, it) {
         const char *missing = strstr(it->text, " has no contact ");
 
         if (missing != NULL)
             add_missing_contact(p, it->text, missing, ret);
     }
-    mistakes_clear(&found);
+    error_list_clear(&found);
 }
 
 static bool print_contacts(const char *path, const struct global_config *c, struct zoneinfo *zones,
                            enum strictness strict)
 {
-    struct template_subject s = {.zones = {.at = zoneinfo_at, .arg = zones}, .now = clock_now()};
+    struct template_check_input s = {.zones = {.at = zoneinfo_at, .arg = zones},
+                                     .now = clock_now()};
     struct template_set *set = NULL;
-    struct mistakes missing;
+    struct error_list missing;
 
-    mistakes_init(&missing);
+    error_list_init(&missing);
     if (template_files_load(c->template_files, &set, &missing) == 0) {
         s.templates = set;
         for (size_t i = 0; i < c->users_n; i++) {
@@ -393,14 +394,14 @@ static bool print_contacts(const char *path, const struct global_config *c, stru
 static bool print_postgres(const char *path, const struct postgres_config *c,
                            enum strictness strict)
 {
-    struct mistakes warnings;
+    struct error_list warnings;
     struct err err = {0};
     bool good;
 
-    if (!postgres_wanted(c))
+    if (!postgres_is_configured(c))
         return true;
     (void)printf(" - a history in PostgreSQL\n");
-    mistakes_init(&warnings);
+    error_list_init(&warnings);
     good = check_postgres(c, path, &warnings, &err);
     if (!good)
         (void)printf("%s:%d: %s\n", path, c->line, err.text);
@@ -425,7 +426,7 @@ static bool check_global(const char *path, enum matcher_mode mode, enum strictne
 
     warnings_ok = print_result(path, &report, buf_str(&text), CONFIG_OF_GLOBAL, strict);
     if (good) {
-        struct template_subject s = {.receivers = &c->receivers, .text = buf_str(&text)};
+        struct template_check_input s = {.receivers = &c->receivers, .text = buf_str(&text)};
 
         (void)printf("Found:\n - %zu teams\n - %zu escalation policies\n - %zu rules\n"
                      " - %zu receivers\n",
@@ -471,10 +472,10 @@ static bool check_listener(const char *path, enum config_kind_of kind, struct ed
         check_cluster_tls(path, buf_str(&text), &report);
     else if (check_web(path, buf_str(&text), &report))
         check->logins = LOGINS_SOME;
-    else if (report.mistakes.n == 0 && check->logins == LOGINS_UNKNOWN)
+    else if (report.errors.n == 0 && check->logins == LOGINS_UNKNOWN)
         check->logins = LOGINS_NONE;
     good = print_result(path, &report, buf_str(&text), kind, check->strict);
-    good = good && report.mistakes.n == 0;
+    good = good && report.errors.n == 0;
     (void)printf("\n");
     config_report_clear(&report);
     buf_clear(&text);

@@ -12,17 +12,17 @@ struct check {
     const struct person *person;
     struct str receiver;
     struct arena *arena;
-    struct mistakes *ret;
+    struct error_list *ret;
 };
 
 static void add(const struct check *c, const struct label *contact, const char *why)
 {
-    mistakes_add(c->ret, c->person->line,
-                 "user " STR_FMT ": " STR_FMT " \"" STR_FMT "\" %s: receiver \"" STR_FMT
-                 "\" pages nobody by it",
-                 STR_ARG(c->person->user.name), STR_ARG(contact->name),
-                 STR_ARG(str_sub(contact->value, 0, 60)), why,
-                 STR_ARG(str_sub(c->receiver, 0, 100)));
+    error_list_add(c->ret, c->person->line,
+                   "user " STR_FMT ": " STR_FMT " \"" STR_FMT "\" %s: receiver \"" STR_FMT
+                   "\" pages nobody by it",
+                   STR_ARG(c->person->user.name), STR_ARG(contact->name),
+                   STR_ARG(str_sub(contact->value, 0, 60)), why,
+                   STR_ARG(str_sub(c->receiver, 0, 100)));
 }
 
 static void check_phone(const struct check *c, const struct twilio_config *config)
@@ -52,7 +52,7 @@ static void check_address(const struct check *c, const struct email_config *conf
     }
 }
 
-void check_contacts(const struct person *p, struct mistakes *ret)
+void check_contacts(const struct person *p, struct error_list *ret)
 {
     struct arena *a = arena_new(0);
 

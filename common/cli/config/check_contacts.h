@@ -5,4 +5,4 @@
 #include "common/base/err.h"
 #include "global/core/config/config.h"
 
-void check_contacts(const struct person *p, struct mistakes *ret);
+void check_contacts(const struct person *p, struct error_list *ret);

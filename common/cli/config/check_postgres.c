@@ -3,7 +3,7 @@
 #include "global/io/postgres_dsn.h"
 
 bool check_postgres(const struct postgres_config *c, const char *config_file,
-                    struct mistakes *warnings, struct err *err)
+                    struct error_list *warnings, struct err *err)
 {
     struct buf dsn CLEARED = BUF_EMPTY;
 
@@ -11,12 +11,13 @@ bool check_postgres(const struct postgres_config *c, const char *config_file,
         if (err->code == -EINVAL)
             return false;
         /* Only a warning, because the DSN file may exist only on the node. */
-        mistakes_add(warnings, c->line, "%s", err->text);
-    } else if (postgres_dsn_is_public(c, buf_str(&dsn), config_file)) {
-        mistakes_add(warnings, c->line,
-                     "the password for PostgreSQL stands in a file that everybody on this machine "
-                     "can read%s",
-                     c->dsn_file.n > 0 ? "" : ": put it into a dsn_file");
+        error_list_add(warnings, c->line, "%s", err->text);
+    } else if (postgres_dsn_is_world_readable(c, buf_str(&dsn), config_file)) {
+        error_list_add(
+            warnings, c->line,
+            "the password for PostgreSQL stands in a file that everybody on this machine "
+            "can read%s",
+            c->dsn_file.n > 0 ? "" : ": put it into a dsn_file");
     }
     return true;
 }

@@ -7,4 +7,4 @@
 /* Returns false and sets *err if the settings cannot result in a connection. Adds warnings to
  * *doubts. */
 MUST_CHECK bool check_postgres(const struct postgres_config *c, const char *config_file,
-                               struct mistakes *warnings, struct err *err);
+                               struct error_list *warnings, struct err *err);

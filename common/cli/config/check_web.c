@@ -17,8 +17,8 @@ static void check_certificates(const struct tls_server_options *o, struct config
     struct err err;
 
     if (tls_server_new(NULL, o, &tls, &err) < 0)
-        mistakes_add_note(&report->warnings, 1,
-                          "a node on this machine could not load the certificates: %s", err.text);
+        error_list_add_note(&report->warnings, 1,
+                            "a node on this machine could not load the certificates: %s", err.text);
     tls_server_free(tls);
 }
 
@@ -28,8 +28,8 @@ bool check_web(const char *path, struct str text, struct config_report *report)
     struct web_file file;
     bool logins = false;
 
-    if (web_config_check(text, &logins, &report->mistakes) == 0 &&
-        web_file_parse(text, directory_of(path), a, &file, &report->mistakes) == 0 && file.has_tls)
+    if (web_config_check(text, &logins, &report->errors) == 0 &&
+        web_file_parse(text, directory_of(path), a, &file, &report->errors) == 0 && file.has_tls)
         check_certificates(&file.tls, report);
     arena_free(a);
     return logins;
@@ -40,7 +40,7 @@ void check_cluster_tls(const char *path, struct str text, struct config_report *
     struct arena *a = arena_new(0);
     struct tls_server_options server = {0};
 
-    if (transport_tls_parse(text, directory_of(path), a, &server, &report->mistakes) == 0)
+    if (transport_tls_parse(text, directory_of(path), a, &server, &report->errors) == 0)
         check_certificates(&server, report);
     arena_free(a);
 }

@@ -37,16 +37,16 @@ enum config_kind_of config_kind_detect(struct str text, enum config_kind_of expe
     struct arena *a = arena_new(4096);
     struct yaml_node *root = NULL;
     enum config_kind_of best = expected;
-    struct mistakes m;
+    struct error_list m;
 
-    mistakes_init(&m);
-    if (yaml_parse_own(text, a, &root, &m) == 0) {
+    error_list_init(&m);
+    if (yaml_parse_standard(text, a, &root, &m) == 0) {
         for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
             if (count_known(kinds[i].section, root) > count_known(kinds[best].section, root))
                 best = (enum config_kind_of)i;
         }
     }
-    mistakes_clear(&m);
+    error_list_clear(&m);
     arena_free(a);
     return best;
 }

@@ -22,14 +22,14 @@ struct search {
 static void compare_name(struct search *s, struct str name)
 {
     s->name_known = s->name_known || str_eq(name, s->l->name);
-    if (s->name.n == 0 && word_is_near(name, s->l->name))
+    if (s->name.n == 0 && word_is_typo(name, s->l->name))
         s->name = name;
 }
 
 static void compare_value(struct search *s, struct str value)
 {
     s->value_known = s->value_known || str_eq(value, s->l->value);
-    if (s->value.n == 0 && word_is_near(value, s->l->value))
+    if (s->value.n == 0 && word_is_typo(value, s->l->value))
         s->value = value;
 }
 
@@ -91,9 +91,9 @@ static bool has_spaces_or_quotes(struct str s)
 static void add_suspicious_label(struct buf *b, const struct label *l)
 {
     const char *problem =
-        odd_char_name(l->name) != NULL ? odd_char_name(l->name) : odd_char_name(l->value);
+        confusable_name(l->name) != NULL ? confusable_name(l->name) : confusable_name(l->value);
 
-    if (problem == NULL && label_name_is_odd(l->name))
+    if (problem == NULL && label_name_is_suspicious(l->name))
         problem = "white space or signs in its name";
     else if (problem == NULL && has_spaces_or_quotes(l->value))
         problem = "white space or quotes around its value";
@@ -119,13 +119,13 @@ static void add_typo_hint(struct buf *b, const struct am_config *c, struct label
     arena_free(s.arena);
 }
 
-void label_hints_odd(struct buf *b, struct labels l)
+void label_hints_add_suspicious(struct buf *b, struct labels l)
 {
     for (size_t i = 0; i < l.n; i++)
         add_suspicious_label(b, &l.v[i]);
 }
 
-void label_hints_near(struct buf *b, const struct am_config *c, struct labels l)
+void label_hints_add_typos(struct buf *b, const struct am_config *c, struct labels l)
 {
     for (size_t i = 0; i < l.n; i++)
         add_typo_hint(b, c, l, &l.v[i]);
@@ -138,7 +138,7 @@ static void add_alertname_hint(struct buf *b, struct labels l)
     struct str name = labels_get(l, STR("alertname"));
     struct buf suggestion CLEARED = BUF_EMPTY;
 
-    if (matchers_add_meant(&suggestion, name))
+    if (matchers_add_suggestion(&suggestion, name))
         buf_add_fmt(b, "\"" STR_FMT "\" was taken for the alertname: is '%s' meant?\n",
                     STR_ARG(name), suggestion.p);
 }
@@ -166,7 +166,7 @@ int label_hints_connect(const struct cli_args *a, struct am *am, struct labels l
         c = routes_of_status(status.json, am->mode);
     }
     if (c != NULL)
-        label_hints_near(&b, c, l);
+        label_hints_add_typos(&b, c, l);
     label_hints_warn(&b);
     am_config_free(c);
     cli_response_clear(&status);
@@ -181,7 +181,8 @@ static bool add_syntax_hint(struct buf *b, const struct matcher *m)
     bool other;
 
     matcher_add_text(&parsed, m);
-    other = matcher_add_meant(&suggestion, m) && !str_eq(buf_str(&parsed), buf_str(&suggestion));
+    other =
+        matcher_add_suggestion(&suggestion, m) && !str_eq(buf_str(&parsed), buf_str(&suggestion));
     if (other)
         buf_add_fmt(b, "%s was asked for; is %s meant?", parsed.p, suggestion.p);
     return other;
@@ -197,7 +198,7 @@ void label_hints_filters(const struct am *am, const char *const *filters, size_t
         buf_reset(&b);
         if (matcher_parse(str_from(filters[i]), am->mode, am->arena, &m, NULL) < 0)
             continue;
-        if (m.note == MATCHER_FINE ? matcher_add_doubt(&b, &m) : add_syntax_hint(&b, &m))
+        if (m.note == MATCHER_FINE ? matcher_add_warning(&b, &m) : add_syntax_hint(&b, &m))
             cli_warn("%s", b.p);
         matcher_clear(&m);
     }

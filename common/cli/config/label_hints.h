@@ -6,11 +6,11 @@
 #include "common/core/config/am_config.h"
 #include "common/core/model/labels.h"
 
-/* These functions append one warning line per finding. label_hints_odd looks for invisible
- * characters, stray white space and quotes. label_hints_near looks for near misses of the
- * configuration's labels. */
-void label_hints_odd(struct buf *b, struct labels l);
-void label_hints_near(struct buf *b, const struct am_config *c, struct labels l);
+/* These functions append one warning line per finding. label_hints_add_suspicious looks for
+ * invisible characters, stray white space and quotes. label_hints_add_typos looks for near misses
+ * of the configuration's labels. */
+void label_hints_add_suspicious(struct buf *b, struct labels l);
+void label_hints_add_typos(struct buf *b, const struct am_config *c, struct labels l);
 
 /* Connects like am_connect and warns if the alertname looks like a mistyped label. With
  * --version-check, the status response also contains the server's configuration, so this also warns

@@ -8,9 +8,9 @@
 
 static int report_error(struct config_report *report, int rc, struct err *err)
 {
-    if (rc < 0 && report->mistakes.n > 0)
-        err_set(err, rc, STR_FMT ":%d: %s", STR_ARG(report->name), report->mistakes.v[0].line,
-                report->mistakes.v[0].text);
+    if (rc < 0 && report->errors.n > 0)
+        err_set(err, rc, STR_FMT ":%d: %s", STR_ARG(report->name), report->errors.v[0].line,
+                report->errors.v[0].text);
     config_report_clear(report);
     return rc;
 }
@@ -33,7 +33,7 @@ static int load_edge(struct receiver_selection *s, const char *path, const char 
                                MATCHER_FALLBACK, &s->edge, &am,
                                federation_path != NULL ? &federation : NULL);
         if (rc == 0)
-            rc = template_files_load(s->edge->am->templates, &set, &am.mistakes);
+            rc = template_files_load(s->edge->am->templates, &set, &am.errors);
         if (rc == 0)
             edge_config_set_templates(s->edge, set);
         rc = report_error(&federation, report_error(&am, rc, err), err);
@@ -53,7 +53,7 @@ static int load_global(struct receiver_selection *s, const char *path, struct er
     config_report_init(&report, str_from(path));
     rc = global_config_parse(buf_str(&s->text), MATCHER_FALLBACK, &s->global, &report);
     if (rc == 0)
-        rc = template_files_load(s->global->template_files, &set, &report.mistakes);
+        rc = template_files_load(s->global->template_files, &set, &report.errors);
     if (rc == 0) {
         global_config_set_templates(s->global, set);
         s->templates = s->global->templates;

@@ -201,7 +201,8 @@ static void print_request(const struct engine_send *s, const struct redact *r, s
                  body.n > 0 && body.p[body.n - 1] != '\n' ? "\n" : "");
 }
 
-static bool print_verdict(const struct judgement *j, const struct redact *r, struct arena *a)
+static bool print_verdict(const struct integration_result *j, const struct redact *r,
+                          struct arena *a)
 {
     struct str error = redact_text(r, j->error, a);
     struct buf clean CLEARED = BUF_EMPTY;
@@ -234,7 +235,7 @@ static bool test_integration(const struct receiver_integration *to, struct integ
                              const struct cli_args *a)
 {
     struct redact *r = redact_new(to, call->env->files, call->arena);
-    struct judgement j = {.verdict = VERDICT_NEXT};
+    struct integration_result j = {.verdict = VERDICT_NEXT};
     struct engine_send s;
     struct err err = {0};
     int rc = integration_build(to->integration, call, &s, &err);
@@ -252,7 +253,7 @@ static bool test_integration(const struct receiver_integration *to, struct integ
         (void)printf("=> there is nothing to be sent\n\n");
         return true;
     }
-    templates_ok = !print_template_error(call->ignored, r, call->arena);
+    templates_ok = !print_template_error(call->ignored_error, r, call->arena);
     for (int i = 0; j.verdict == VERDICT_NEXT && i < REQUESTS_MAX; i++) {
         struct engine_delivery d;
 
@@ -262,7 +263,7 @@ static bool test_integration(const struct receiver_integration *to, struct integ
             return templates_ok;
         }
         receiver_send(&s, call->arena, &d);
-        j = integration_judge(to->integration, call, &d, &s);
+        j = integration_handle_response(to->integration, call, &d, &s);
     }
     return print_verdict(&j, r, call->arena) && templates_ok;
 }
@@ -272,18 +273,18 @@ static bool test_integration(const struct receiver_integration *to, struct integ
 static void print_template_warnings(const struct receiver_selection *s,
                                     const struct receivers *only, struct zoneinfo *zones)
 {
-    struct template_subject subject = {.receivers = only,
-                                       .templates = s->templates,
-                                       .zones = {.at = zoneinfo_at, .arg = zones},
-                                       .now = clock_now(),
-                                       .text = buf_str(&s->text)};
-    struct mistakes found;
+    struct template_check_input subject = {.receivers = only,
+                                           .templates = s->templates,
+                                           .zones = {.at = zoneinfo_at, .arg = zones},
+                                           .now = clock_now(),
+                                           .text = buf_str(&s->text)};
+    struct error_list found;
 
-    mistakes_init(&found);
-    (void)template_faults_find(&subject, &found);
-    VEC_EACH (&found, struct mistake, it)
+    error_list_init(&found);
+    (void)template_check_config(&subject, &found);
+    VEC_EACH (&found, struct error_entry, it)
         (void)printf("# %s:%d: %s (warning)\n", s->path, it->line, it->text);
-    mistakes_clear(&found);
+    error_list_clear(&found);
 }
 
 static bool test_integrations(const struct cli_args *a, const struct receiver_selection *s,

@@ -31,8 +31,8 @@ static struct labels load_labels(struct config_loader *l, const struct yaml_node
     v = ARENA_ARRAY(l->arena, struct label, n->n);
     for (size_t i = 0; i < n->n; i++) {
         if (!label_name_valid_utf8(n->keys[i]))
-            config_mistake(l, n->key_lines[i], "invalid label name \"" STR_FMT "\"",
-                           STR_ARG(n->keys[i]));
+            config_error(l, n->key_lines[i], "invalid label name \"" STR_FMT "\"",
+                         STR_ARG(n->keys[i]));
         v[i] = (struct label){.name = arena_str(l->arena, n->keys[i]),
                               .value = config_str(l, n->items[i], "a label")};
     }
@@ -51,9 +51,9 @@ static void parse_time(struct config_loader *l, const struct yaml_node *n, void 
 
     c->at_text = config_str(l, n, "time");
     if (c->at_text.n == 0)
-        config_mistake(l, n->line, "time is empty");
+        config_error(l, n->line, "time is empty");
     else if (time_arg_utc(c->at_text, &c->at_wall_ms, &err) < 0)
-        config_mistake(l, n->line, "%s", err.text);
+        config_error(l, n->line, "%s", err.text);
 }
 
 static void parse_group(struct config_loader *l, const struct yaml_node *n, void *ret)
@@ -94,7 +94,7 @@ static struct route_case *load(struct config_loader *l, const struct yaml_node *
     if (root->kind != YAML_NULL && !config_is_list(l, root, "a file of cases"))
         return NULL;
     if (root->n == 0 || root->n > ROUTE_CASES_MAX) {
-        config_mistake(l, root->line, root->n == 0 ? "there are no cases" : "too many cases");
+        config_error(l, root->line, root->n == 0 ? "there are no cases" : "too many cases");
         return NULL;
     }
     v = ARENA_ARRAY(l->arena, struct route_case, root->n);
@@ -103,9 +103,9 @@ static struct route_case *load(struct config_loader *l, const struct yaml_node *
         v[i].line = root->items[i]->line;
         config_load(l, root->items[i], &section, &v[i]);
         if (v[i].group.given && v[i].groups.given)
-            config_mistake(l, v[i].line, "group and groups exclude each other");
+            config_error(l, v[i].line, "group and groups exclude each other");
         if (v[i].groups.given && v[i].groups.n != v[i].receivers.n)
-            config_mistake(l, v[i].line, "groups needs one for each of the receivers");
+            config_error(l, v[i].line, "groups needs one for each of the receivers");
     }
     *ret_n = root->n;
     return v;
@@ -241,7 +241,7 @@ static int fail(const struct config_report *report, struct err *err)
 {
     struct buf b CLEARED = BUF_EMPTY;
 
-    config_report_add_mistakes(&b, report);
+    config_report_add_errors(&b, report);
     while (b.n > 0 && b.p[b.n - 1] == '\n')
         b.n--;
     return err_set(err, -EINVAL, STR_FMT, STR_ARG(buf_str(&b)));
@@ -270,7 +270,7 @@ int route_tests_run(const struct route_tests *t, struct str text, const struct a
 {
     struct arena *arena = arena_new(0);
     struct config_report report;
-    struct config_loader l = {.arena = arena, .mistakes = &report.mistakes};
+    struct config_loader l = {.arena = arena, .errors = &report.errors};
     struct route_case *cases = NULL;
     struct yaml_node *root;
     size_t n = 0;
@@ -280,7 +280,7 @@ int route_tests_run(const struct route_tests *t, struct str text, const struct a
     if (config_report_parse(&report, text, true, arena, &root) == 0)
         cases = load(&l, root, &n);
     config_report_sort(&report);
-    rc = report.mistakes.n > 0 ? -EINVAL : 0;
+    rc = report.errors.n > 0 ? -EINVAL : 0;
     if (rc == 0) {
         report.name = STR("the configuration");
         rc = am_config_check_locations(c, &report, t->known, t->zones.arg);

@@ -21,7 +21,7 @@ static int parse(struct str text, const char *name, enum matcher_mode mode, stru
     if (rc < 0) {
         struct buf b CLEARED = BUF_EMPTY;
 
-        config_report_add_mistakes(&b, &report);
+        config_report_add_errors(&b, &report);
         while (b.n > 0 && b.p[b.n - 1] == '\n')
             b.n--;
         rc = err_set(err, rc, STR_FMT, STR_ARG(buf_str(&b)));
@@ -98,7 +98,7 @@ static void add_route(struct buf *b, const struct route *r, bool show_continue, 
         buf_add_str(b, STR("default-route"));
     else
         matchers_add_text(b, &r->matchers);
-    if (r->go_on && show_continue)
+    if (r->continue_matching && show_continue)
         buf_add_str(b, STR("  continue: true"));
     if (show_receiver) {
         buf_add_str(b, STR("  receiver: "));
@@ -117,7 +117,7 @@ static bool route_matches(const struct route *r, const struct labels *labels)
 static size_t next_child(const struct route *r, const struct labels *labels, size_t from)
 {
     if (labels != NULL && from > 0 && route_matches(r->children[from - 1], labels) &&
-        !r->children[from - 1]->go_on)
+        !r->children[from - 1]->continue_matching)
         return r->children_n;
     for (size_t i = from; i < r->children_n; i++)
         if (route_matches(r->children[i], labels))

@@ -56,10 +56,10 @@ static int render(const struct cli_args *a, enum template_mode mode, const struc
 static void warn_about_files(const struct template_set *s)
 {
     size_t n;
-    const struct template_doubt *v = template_set_doubts(s, &n);
+    const struct template_warning *v = template_set_warnings(s, &n);
 
     for (size_t i = 0; i < n; i++) {
-        if (v[i].kind == TEMPLATE_FILE_ODD)
+        if (v[i].kind == TEMPLATE_FILE_SUSPICIOUS)
             cli_warn(STR_FMT, STR_ARG(v[i].text));
     }
 }
@@ -68,17 +68,17 @@ static int load(const struct cli_args *a, struct template_set **ret, struct err 
 {
     struct str patterns[TEMPLATE_FILES_MAX];
     const char *pattern;
-    struct mistakes m;
+    struct error_list m;
     size_t n = 0, at = 0;
     int rc;
 
     while (n < ARRAY_SIZE(patterns) && (pattern = cli_next(a, "template.glob", &at)) != NULL)
         patterns[n++] = str_from(pattern);
-    mistakes_init(&m);
+    error_list_init(&m);
     rc = template_files_load((struct str_list){.v = patterns, .n = n}, ret, &m);
     if (rc < 0)
         err_set(err, rc, "%s", m.v[0].text);
-    mistakes_clear(&m);
+    error_list_clear(&m);
     if (rc == 0)
         warn_about_files(*ret);
     return rc;

@@ -321,7 +321,7 @@ static int run(const struct cli_args *a)
         return cli_fail("%s", err.text);
     s.arena = am.arena;
     q.filters_n = a->args_n;
-    q.filters = args_plain(a->args, &q.filters_n, am.mode, am.arena);
+    q.filters = args_expand_matchers(a->args, &q.filters_n, am.mode, am.arena);
     rc = history_time("at", cli_get(a, "at"), &q.until_wall_ms, &err);
     q.since_wall_ms = q.until_wall_ms - SINCE_MS;
     if (rc == 0)

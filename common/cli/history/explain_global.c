@@ -85,7 +85,7 @@ static bool add_original(const struct explain_context *s, struct str copy_id, st
 
 void explain_silence_end(const struct explain_context *s, struct str id, struct buf *hint)
 {
-    if (!silence_is_plain_id(id))
+    if (!silence_is_copy_id(id))
         buf_add_fmt(hint, "tocsinctl silence expire " STR_FMT " ends that", STR_ARG(id));
     else if (!add_original(s, id, hint))
         buf_add_str(hint, STR("this is the edge's copy of a global silence; find the original with "

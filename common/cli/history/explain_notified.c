@@ -298,7 +298,7 @@ static void add_typo_hint(const struct explain_context *s, const struct firing *
 
     if (s->history_sources->config == NULL)
         return;
-    label_hints_near(&hints, s->history_sources->config, f->labels);
+    label_hints_add_typos(&hints, s->history_sources->config, f->labels);
     if (hints.n > 0)
         buf_add_fmt(b, "; " STR_FMT,
                     STR_ARG(str_sub(buf_str(&hints), 0, str_find_char(buf_str(&hints), '\n'))));

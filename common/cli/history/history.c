@@ -87,7 +87,7 @@ static int parse_request(const struct cli_args *a, const struct am *am, struct h
     uint64_t limit = 0;
 
     q->filters_n = a->args_n;
-    q->filters = args_plain(a->args, &q->filters_n, am->mode, am->arena);
+    q->filters = args_expand_matchers(a->args, &q->filters_n, am->mode, am->arena);
     if (!str_to_u64(str_from(cli_get(a, "limit")), &limit) || limit == 0 || limit > 1000)
         return err_set(err, -EINVAL, "--limit is a number from 1 to 1000");
     q->limit = (unsigned)limit;

@@ -218,7 +218,7 @@ static int collect_events(const struct cli_args *a, struct am *am, struct histor
     int rc;
 
     *ret = (struct history_events){.arena = am->arena, .labels = json_object_new_object()};
-    filter.filters = args_plain(a->args, &filter.filters_n, am->mode, am->arena);
+    filter.filters = args_expand_matchers(a->args, &filter.filters_n, am->mode, am->arena);
     if (history_time("since", cli_get(a, "since"), &filter.since_wall_ms, err) < 0)
         return err->code;
     rc = history_sources_find(a, am, &w, err);

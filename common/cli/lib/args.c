@@ -88,7 +88,7 @@ static const char *find_similar_option(const struct cli_args *a, const char *tex
         const struct cli_option_set *set = &a->command->sets[s];
 
         for (size_t i = 0; i < set->n; i++) {
-            if (word_is_near(name, str_from(set->options[i].name)))
+            if (word_is_typo(name, str_from(set->options[i].name)))
                 return set->options[i].name;
         }
     }

@@ -206,7 +206,7 @@ static struct str find_similar_command(const struct line *l)
                 continue;
             word = str_sub(name, begin, name.n);
             word = str_sub(word, 0, str_find_char(word, ' '));
-            if (word_is_near(word, str_from(l->word)))
+            if (word_is_typo(word, str_from(l->word)))
                 return str_sub(name, 0, begin + word.n);
         }
     }

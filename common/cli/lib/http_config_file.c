@@ -178,19 +178,19 @@ static int load(const char *path, struct str text, struct arena *a, struct http_
     struct config_report report;
     struct config_loader l = {
         .arena = a,
-        .mistakes = &report.mistakes,
-        .folder = str_sub(str_from(path), 0, slash != NULL ? (size_t)(slash - path) + 1 : 0)};
+        .errors = &report.errors,
+        .directory = str_sub(str_from(path), 0, slash != NULL ? (size_t)(slash - path) + 1 : 0)};
     struct yaml_node *root;
     struct buf b;
     int rc = 0;
 
     config_report_init(&report, str_from(path));
-    if (yaml_parse(text, a, &root, &report.mistakes) == 0)
+    if (yaml_parse(text, a, &root, &report.errors) == 0)
         config_load(&l, root, &http_config_section, ret);
     config_report_sort(&report);
-    if (report.mistakes.n > 0) {
+    if (report.errors.n > 0) {
         buf_init(&b, 0);
-        config_report_add_mistakes(&b, &report);
+        config_report_add_errors(&b, &report);
         rc = err_set(err, -EINVAL, STR_FMT, STR_ARG(str_trim(buf_str(&b))));
         buf_clear(&b);
     }

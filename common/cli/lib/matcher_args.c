@@ -97,8 +97,8 @@ const char **args_split_matchers(const char *const *args, size_t *n, enum matche
     return ret;
 }
 
-const char *const *args_plain(const char *const *args, size_t *n, enum matcher_mode mode,
-                              struct arena *a)
+const char *const *args_expand_matchers(const char *const *args, size_t *n, enum matcher_mode mode,
+                                        struct arena *a)
 {
     const char **ret = args_split_matchers(args, n, mode, a);
 
@@ -116,7 +116,7 @@ static int parse_one(const char *text, enum matcher_mode mode, struct arena *a, 
 
     if (matcher_parse(str_from(text), mode, a, ret, &why) == 0)
         return 0;
-    if (matchers_add_meant(&suggestion, str_from(text)))
+    if (matchers_add_suggestion(&suggestion, str_from(text)))
         err_set(err, -EINVAL, "%s; write '%s'", why.text, suggestion.p);
     else
         err_set(err, -EINVAL, "%s", why.text);
@@ -126,7 +126,7 @@ static int parse_one(const char *text, enum matcher_mode mode, struct arena *a, 
 int args_matchers(const char *const *args, size_t n, enum matcher_mode mode, struct arena *a,
                   struct matchers *ret, struct err *err)
 {
-    const char *const *expanded = args_plain(args, &n, mode, a);
+    const char *const *expanded = args_expand_matchers(args, &n, mode, a);
 
     for (size_t i = 0; i < n; i++) {
         struct matcher m;

@@ -15,8 +15,8 @@ const char **args_split_matchers(const char *const *args, size_t *n, enum matche
                                  struct arena *a);
 /* Splits the arguments like args_split_matchers, then expands a bare alert name in the first one
  * with args_shorthand. */
-const char *const *args_plain(const char *const *args, size_t *n, enum matcher_mode mode,
-                              struct arena *a);
+const char *const *args_expand_matchers(const char *const *args, size_t *n, enum matcher_mode mode,
+                                        struct arena *a);
 
 /* Parses all arguments as matchers. The first argument may be a bare alert name. */
 MUST_CHECK int args_matchers(const char *const *args, size_t n, enum matcher_mode mode,

@@ -41,17 +41,17 @@ static int check(const struct yaml_node *map, const char *path, struct err *err)
 
 static int read_file(struct arena *arena, const char *path, struct yaml_node **ret, struct err *err)
 {
-    struct mistakes m;
+    struct error_list m;
     struct buf text CLEARED = BUF_EMPTY;
     int rc;
 
-    mistakes_init(&m);
+    error_list_init(&m);
     rc = file_read(path, SETTINGS_BYTES_MAX, &text, err);
-    if (rc == 0 && yaml_parse_own(arena_str(arena, buf_str(&text)), arena, ret, &m) < 0)
+    if (rc == 0 && yaml_parse_standard(arena_str(arena, buf_str(&text)), arena, ret, &m) < 0)
         rc = err_set(err, -EINVAL, "%s:%d: %s", path, m.v[0].line, m.v[0].text);
     else if (rc == 0)
         rc = check(*ret, path, err);
-    mistakes_clear(&m);
+    error_list_clear(&m);
     return rc == -ENOENT || rc == -ENOTDIR ? 0 : rc;
 }
 

@@ -168,18 +168,18 @@ static int64_t nearest_time_of_day(const struct time_context *c, struct go_time 
     int64_t today_ms = from_ms + interval_offset_ms(zone, from_ms, zones);
     int64_t local_ms = today_ms - today_ms % MS_PER_DAY + civil.hour * MS_PER_H +
                        civil.minute * MS_PER_MIN + civil.second * MS_PER_S;
-    int64_t ms = zone_first_shown(zone, local_ms, zones);
+    int64_t ms = zone_instant_of_local(zone, local_ms, zones);
 
     if (c->past == (ms <= from_ms))
         return ms;
-    return zone_first_shown(zone, local_ms + (c->past ? -MS_PER_DAY : MS_PER_DAY), zones);
+    return zone_instant_of_local(zone, local_ms + (c->past ? -MS_PER_DAY : MS_PER_DAY), zones);
 }
 
 static struct go_time place_in_zone(const struct time_context *c, const struct parsed_time *p)
 {
     struct interval_zones zones = {.offset_s = offset_s, .arg = zoneinfo_new(NULL)};
     struct str zone = str_from(c->zone != NULL ? c->zone : "Local");
-    int64_t ms = p->form == FORM_DATE ? zone_first_shown(zone, wall_ms_of(p->t), zones)
+    int64_t ms = p->form == FORM_DATE ? zone_instant_of_local(zone, wall_ms_of(p->t), zones)
                                       : nearest_time_of_day(c, p->t, zone, zones);
     struct go_time t = go_time_from_ms(ms);
 

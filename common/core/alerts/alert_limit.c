@@ -94,7 +94,7 @@ bool alert_limit_admits(const struct alert_limit *l, struct str alertname)
     return a == NULL || a->firing < l->max;
 }
 
-uint64_t alert_limit_refuse(struct alert_limit *l, struct str alertname)
+uint64_t alert_limit_reject(struct alert_limit *l, struct str alertname)
 {
     struct alertname *a = find_or_add(l, alertname);
 

@@ -8,7 +8,7 @@ struct alert_limit;
 struct metrics;
 
 /* Creates the limit. If max ≤ 0, there is no limit and NULL is returned, which every function
- * except alert_limit_refuse accepts. If by_name is set, the metric of rejected alerts has an
+ * except alert_limit_reject accepts. If by_name is set, the metric of rejected alerts has an
  * alertname label. */
 struct alert_limit *alert_limit_new(int64_t max, bool by_name);
 void alert_limit_free(struct alert_limit *l);
@@ -18,5 +18,5 @@ void alert_limit_count(struct alert_limit *l, struct str alertname, bool fires);
 bool alert_limit_admits(const struct alert_limit *l, struct str alertname);
 /* Counts a rejected alert. Returns the number of rejections for this alertname, including this
  * one. */
-uint64_t alert_limit_refuse(struct alert_limit *l, struct str alertname);
+uint64_t alert_limit_reject(struct alert_limit *l, struct str alertname);
 void alert_limit_metrics(const struct alert_limit *l, struct metrics *m);

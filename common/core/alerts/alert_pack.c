@@ -17,7 +17,7 @@ static bool same_names(struct labels a, struct labels b)
     return true;
 }
 
-bool alert_strings_same_names(const struct alert_words *a, const struct alert_words *b)
+bool alert_strings_same_names(const struct alert_strings *a, const struct alert_strings *b)
 {
     return same_names(a->labels, b->labels) && same_names(a->annotations, b->annotations);
 }
@@ -128,8 +128,8 @@ void alert_packer_clear(struct alert_packer *p)
 /* The buffer starts with the length of the numbers section, followed by the numbers. The literal
  * text is first written to the last part of the buffer, and is then copied to directly after the
  * numbers. */
-struct alert_packed alert_pack(struct alert_packer *packer, const struct alert_words *pattern,
-                               const struct alert_words *words)
+struct alert_packed alert_pack(struct alert_packer *packer, const struct alert_strings *pattern,
+                               const struct alert_strings *words)
 {
     size_t fields = words->labels.n + words->annotations.n + 1, half = words->generator_url.n;
     size_t numbers_n, labels_n, annotations_n, texts_n;
@@ -243,8 +243,8 @@ bool alert_unpack_equals(struct alert_unpacker *u, struct str pattern, struct st
     return true;
 }
 
-bool alert_unpack(const struct alert_words *pattern, struct str packed, struct arena *a,
-                  struct alert_words *ret)
+bool alert_unpack(const struct alert_strings *pattern, struct str packed, struct arena *a,
+                  struct alert_strings *ret)
 {
     size_t labels_n = pattern->labels.n, n = labels_n + pattern->annotations.n;
     struct label *v = arena_alloc_raw(a, n * sizeof(*v));
@@ -258,9 +258,10 @@ bool alert_unpack(const struct alert_words *pattern, struct str packed, struct a
 
         v[i] = (struct label){from->name, alert_unpack_text(&u, from->value, a)};
     }
-    *ret = (struct alert_words){.labels = {.v = v, .n = labels_n},
-                                .annotations = {.v = v + labels_n, .n = n - labels_n},
-                                .generator_url = alert_unpack_text(&u, pattern->generator_url, a)};
+    *ret =
+        (struct alert_strings){.labels = {.v = v, .n = labels_n},
+                               .annotations = {.v = v + labels_n, .n = n - labels_n},
+                               .generator_url = alert_unpack_text(&u, pattern->generator_url, a)};
     return !u.numbers.broken && !u.texts.broken && bytes_left(&u.numbers) == 0 &&
            bytes_left(&u.texts) == 0;
 }

@@ -12,12 +12,12 @@
 #include "common/base/bytes.h"
 #include "common/core/model/labels.h"
 
-struct alert_words {
+struct alert_strings {
     struct labels labels, annotations;
     struct str generator_url;
 };
 
-bool alert_strings_same_names(const struct alert_words *a, const struct alert_words *b);
+bool alert_strings_same_names(const struct alert_strings *a, const struct alert_strings *b);
 
 /* ---- packing ---- */
 
@@ -32,8 +32,8 @@ struct alert_packed {
     struct str label_bytes, annotation_bytes;
 };
 
-struct alert_packed alert_pack(struct alert_packer *p, const struct alert_words *pattern,
-                               const struct alert_words *words);
+struct alert_packed alert_pack(struct alert_packer *p, const struct alert_strings *pattern,
+                               const struct alert_strings *words);
 void alert_packer_clear(struct alert_packer *p);
 
 /* ---- unpacking ----
@@ -72,5 +72,5 @@ bool alert_unpack_equals(struct alert_unpacker *u, struct str pattern, struct st
 
 /* Unpacks all fields from untrusted bytes. Returns false if they are not a valid encoding for this
  * pattern. The result points into the arena, the pattern and the packed bytes. */
-MUST_CHECK bool alert_unpack(const struct alert_words *pattern, struct str packed, struct arena *a,
-                             struct alert_words *ret);
+MUST_CHECK bool alert_unpack(const struct alert_strings *pattern, struct str packed,
+                             struct arena *a, struct alert_strings *ret);

@@ -49,7 +49,7 @@ static void add_quoted(struct buf *b, struct str s)
     json_add_str(&w, s);
 }
 
-static struct alert_form *form_new(const struct alert_words *words)
+static struct alert_form *form_new(const struct alert_strings *words)
 {
     size_t n = words->labels.n + words->annotations.n, room = PATTERN_BYTES_MAX;
     size_t head = sizeof(struct alert_form) + n * sizeof(struct label);
@@ -96,7 +96,7 @@ static uint64_t names_hash(struct labels l, uint64_t h)
 }
 
 static struct alert_form *form_find(const struct alert_texts *t, uint64_t id,
-                                    const struct alert_words *words)
+                                    const struct alert_strings *words)
 {
     for (struct id_slot *s = NULL; id != 0 && (s = id_map_next(&t->forms, id, s)) != NULL;) {
         struct alert_form *f = id_slot_pointer(s);
@@ -110,7 +110,7 @@ static struct alert_form *form_find(const struct alert_texts *t, uint64_t id,
 /* Finds or creates a form that has the same names and probably belongs to the same rule. It first
  * looks up generatorURL, where Prometheus identifies the rule. It then tries alertname, because
  * other senders put a per-alert URL there, or none. */
-static struct alert_form *form_for(struct alert_texts *t, const struct alert_words *words)
+static struct alert_form *form_for(struct alert_texts *t, const struct alert_strings *words)
 {
     struct str url = words->generator_url, name;
     struct alert_form *f = t->last;
@@ -163,7 +163,7 @@ static size_t text_bytes(size_t packed_n)
     return n > sizeof(struct alert_text) ? n : sizeof(struct alert_text);
 }
 
-struct alert_text *alert_text_new(struct alert_texts *t, const struct alert_words *words)
+struct alert_text *alert_text_new(struct alert_texts *t, const struct alert_strings *words)
 {
     struct alert_form *f = t->last = form_for(t, words);
     struct alert_packed p = alert_pack(&t->packer, &f->pattern, words);
@@ -191,9 +191,9 @@ void alert_text_free(struct alert_texts *t, struct alert_text *text)
 }
 
 enum alert_likeness alert_text_compare(const struct alert_text *text,
-                                       const struct alert_words *words)
+                                       const struct alert_strings *words)
 {
-    const struct alert_words *pattern = &text->form->pattern;
+    const struct alert_strings *pattern = &text->form->pattern;
     struct alert_unpacker u = alert_unpacker(alert_text_packed(text));
 
     if (pattern->labels.n != words->labels.n)
@@ -206,22 +206,22 @@ enum alert_likeness alert_text_compare(const struct alert_text *text,
             return ALERT_OTHER_LABELS;
     }
     if (pattern->annotations.n != words->annotations.n)
-        return ALERT_OTHER_WORDS;
+        return ALERT_OTHER_STRINGS;
     for (size_t i = 0; i < words->annotations.n; i++) {
         const struct label *stored = &pattern->annotations.v[i], *given = &words->annotations.v[i];
 
         if (!bytes_eq_str(stored->name, given->name) ||
             !alert_unpack_equals(&u, stored->value, given->value))
-            return ALERT_OTHER_WORDS;
+            return ALERT_OTHER_STRINGS;
     }
     return alert_unpack_equals(&u, pattern->generator_url, words->generator_url)
-               ? ALERT_SAME_WORDS
-               : ALERT_OTHER_WORDS;
+               ? ALERT_SAME_STRINGS
+               : ALERT_OTHER_STRINGS;
 }
 
-struct alert_words alert_text_words(const struct alert_text *text, struct arena *arena)
+struct alert_strings alert_text_strings(const struct alert_text *text, struct arena *arena)
 {
-    struct alert_words words;
+    struct alert_strings words;
     bool valid = alert_unpack(&text->form->pattern, alert_text_packed(text), arena, &words);
 
     assert(valid);

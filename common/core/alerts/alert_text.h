@@ -7,7 +7,8 @@
 #include "common/core/alerts/alert_pack.h"
 
 struct alert_form {
-    struct alert_words pattern; /* strings of the form's first alert, with long values truncated */
+    struct alert_strings
+        pattern; /* strings of the form's first alert, with long values truncated */
     /* the pattern's generatorURL as a JSON string; "" if it needs no escaping */
     struct str url_json;
     size_t label_bytes, annotation_bytes; /* total size of the pattern's names and values */
@@ -38,7 +39,7 @@ struct alert_texts {
 /* Frees the container. All texts must already have been freed. */
 void alert_texts_clear(struct alert_texts *t);
 
-struct alert_text *alert_text_new(struct alert_texts *t, const struct alert_words *words);
+struct alert_text *alert_text_new(struct alert_texts *t, const struct alert_strings *words);
 /* Frees a text. `text` may be NULL. */
 void alert_text_free(struct alert_texts *t, struct alert_text *text);
 
@@ -47,14 +48,14 @@ static inline struct str alert_text_packed(const struct alert_text *text)
     return (struct str){.p = text->packed, .n = text->n};
 }
 
-enum alert_likeness { ALERT_OTHER_LABELS, ALERT_OTHER_WORDS, ALERT_SAME_WORDS };
+enum alert_likeness { ALERT_OTHER_LABELS, ALERT_OTHER_STRINGS, ALERT_SAME_STRINGS };
 
 enum alert_likeness alert_text_compare(const struct alert_text *text,
-                                       const struct alert_words *words);
+                                       const struct alert_strings *words);
 
 /* Unpacks the text. Arrays are allocated in the arena. Strings are either in the arena or borrowed
  * from `text`. */
-struct alert_words alert_text_words(const struct alert_text *text, struct arena *arena);
+struct alert_strings alert_text_strings(const struct alert_text *text, struct arena *arena);
 struct labels alert_text_labels(const struct alert_text *text, struct arena *arena);
 /* Returns the label's value, or "" if there is no such label. */
 struct str alert_text_label(const struct alert_text *text, struct str name);

@@ -34,28 +34,28 @@ struct labels alert_labels(const struct alert *a, struct arena *arena)
     return alert_text_labels(a->text, arena);
 }
 
-struct alert_words alert_words(const struct alert *a, struct arena *arena)
+struct alert_strings alert_strings(const struct alert *a, struct arena *arena)
 {
-    return alert_text_words(a->text, arena);
+    return alert_text_strings(a->text, arena);
 }
 
-struct alert_words alert_words_copy(const struct alert *a, struct arena *arena)
+struct alert_strings alert_strings_copy(const struct alert *a, struct arena *arena)
 {
-    struct alert_words words = alert_words(a, arena);
+    struct alert_strings words = alert_strings(a, arena);
 
-    return (struct alert_words){.labels = labels_copy(arena, words.labels),
-                                .annotations = labels_copy(arena, words.annotations),
-                                .generator_url = arena_str(arena, words.generator_url)};
+    return (struct alert_strings){.labels = labels_copy(arena, words.labels),
+                                  .annotations = labels_copy(arena, words.annotations),
+                                  .generator_url = arena_str(arena, words.generator_url)};
 }
 
 struct labels alert_annotations(const struct alert *a, struct arena *arena)
 {
-    return alert_words(a, arena).annotations;
+    return alert_strings(a, arena).annotations;
 }
 
 struct str alert_generator_url(const struct alert *a, struct arena *arena)
 {
-    return alert_words(a, arena).generator_url;
+    return alert_strings(a, arena).generator_url;
 }
 
 struct str alert_label(const struct alert *a, struct str name)
@@ -173,7 +173,7 @@ struct alert *alerts_find(const struct alerts *t, uint64_t fp)
 
 /* Each loop depends on memory that the previous loop prefetched. Separate loops let the cache
  * misses of all alerts overlap. */
-void alerts_expect(const struct alerts *t, const struct alert_input *v, size_t n)
+void alerts_prefetch(const struct alerts *t, const struct alert_input *v, size_t n)
 {
     for (size_t i = 0; i < n; i++)
         __builtin_prefetch(&t->bucket[v[i].fp >> t->shift]);
@@ -274,7 +274,7 @@ void alerts_remove(struct alerts *t, struct alert *a)
     alert_free(t, a);
 }
 
-static void set_text(struct alerts *t, struct alert *a, const struct alert_words *words)
+static void set_text(struct alerts *t, struct alert *a, const struct alert_strings *words)
 {
     struct alert_text *old = a->text;
 
@@ -318,7 +318,7 @@ static void set_firing(struct alerts *t, struct alert *a, bool firing, int64_t u
         return;
     t->changes++;
     a->firing = firing;
-    a->turned_mono_ms = now.mono_ms;
+    a->changed_state_mono_ms = now.mono_ms;
     alert_limit_count(t->limit, alert_label(a, STR("alertname")), firing);
     if (firing)
         t->firing++;
@@ -333,9 +333,10 @@ int alerts_put(struct alerts *t, const struct alert_input *in, struct now now, s
     struct alert *a = alerts_find(t, fp);
     int64_t starts = in->starts_wall_ms, ends = in->ends_wall_ms, until;
     struct alert_reading reading;
-    const struct alert_words words = {in->labels, in->annotations, in->generator_url};
+    const struct alert_strings words = {in->labels, in->annotations, in->generator_url};
     bool known = a != NULL, was_firing;
-    enum alert_likeness likeness = known ? alert_text_compare(a->text, &words) : ALERT_OTHER_WORDS;
+    enum alert_likeness likeness =
+        known ? alert_text_compare(a->text, &words) : ALERT_OTHER_STRINGS;
 
     assert(in->starts_wall_ms != WALL_ABSENT && in->starts_wall_ms <= in->ends_wall_ms);
     if (likeness == ALERT_OTHER_LABELS) {
@@ -358,7 +359,7 @@ int alerts_put(struct alerts *t, const struct alert_input *in, struct now now, s
     if (known)
         merge(a, in, reading.left_ms <= 0, now, &starts, &ends);
     was_firing = a->firing;
-    if (likeness != ALERT_SAME_WORDS)
+    if (likeness != ALERT_SAME_STRINGS)
         set_text(t, a, &words);
     if (!known) /* labels never change, so only a new alert needs indexing */
         indexed_labels_update(t->lookup, a, true);
@@ -376,7 +377,7 @@ int alerts_put(struct alerts *t, const struct alert_input *in, struct now now, s
     a->timeout = in->timeout;
     a->version++;
     if (!known)
-        a->turned_mono_ms = now.mono_ms;
+        a->changed_state_mono_ms = now.mono_ms;
     until = now.mono_ms + reading.left_ms;
     /* merge kept the later endsAt, so keep its deadline too */
     if (was_firing && ends != in->ends_wall_ms)
@@ -419,7 +420,7 @@ void alerts_grant_grace(struct alerts *t, struct alert *a, int64_t valid_ms, str
     a->grace_ms = (uint32_t)max_i64(grace_ms - left_ms, 0);
 }
 
-void alerts_give_up(struct alerts *t, struct alert *a, struct now now)
+void alerts_expire_now(struct alerts *t, struct alert *a, struct now now)
 {
     assert(a->firing);
     alert_blocks_set_end(&t->blocks, a, now.mono_ms);

@@ -48,8 +48,8 @@ struct alert {
     struct alert_text *text;    /* owned by the alert */
     struct group_alert *groups; /* group memberships in route order, maintained by groups.c */
     int64_t starts_wall_ms;
-    /* Value of alert_muting.looked when the overview last cached the muting state. */
-    uint32_t looked;
+    /* Value of alert_muting.generation when the overview last cached the muting state. */
+    uint32_t muting_generation;
     uint8_t severity; /* severity rank + 1, cached by the overview; 0 if not computed yet */
     bool silenced : 1, inhibited : 1; /* muting state cached by the overview */
     bool firing;                      /* the state last reported by alerts_put or alerts_expire */
@@ -66,7 +66,7 @@ struct alert {
     bool own_row : 1;
     bool logged : 1; /* set by the edge if the alert log has a record of it, possibly outdated */
     bool text_logged : 1; /* set by the edge if the alert log has the alert's current strings */
-    bool late : 1;     /* set by the edge if the alert's row or log record has yet to be written */
+    bool dirty : 1;    /* set by the edge if the alert's row or log record has yet to be written */
     bool repeated : 1; /* set by the edge if the sender has moved endsAt during this firing */
     /* Set by the edge if endsAt passed while the edge could not receive posts from the sender. */
     bool overdue : 1;
@@ -76,7 +76,7 @@ struct alert {
     int64_t updated_wall_ms; /* when the last post was received */
     /* Expiry time, or TIME_NEVER if the alert is not firing. Set it with alert_blocks_set_end. */
     int64_t until_mono_ms;
-    int64_t turned_mono_ms;                  /* when the alert last started firing or resolved */
+    int64_t changed_state_mono_ms;           /* when the alert last started firing or resolved */
     struct alert_track tracks[ALERT_TRACKS]; /* most recent first */
     /* how long the alert keeps firing after until_mono_ms (alerts_grant_grace) */
     uint32_t grace_ms;
@@ -138,7 +138,7 @@ MUST_CHECK int alerts_put(struct alerts *t, const struct alert_input *in, struct
 
 /* Prefetches the memory that will be read when these alerts are put or looked up. Call it before
  * processing a batch. */
-void alerts_expect(const struct alerts *t, const struct alert_input *v, size_t n);
+void alerts_prefetch(const struct alerts *t, const struct alert_input *v, size_t n);
 
 /* Restores an alert after a restart, either as firing for another left_ms or as resolved. The alert
  * must not be in the table yet. Returns the same errors as alerts_put. */
@@ -156,7 +156,7 @@ void alerts_grant_grace(struct alerts *t, struct alert *a, int64_t valid_ms, str
 
 /* Makes a firing alert expire immediately, because other peers know that it has resolved.
  * alerts_expire returns it next. */
-void alerts_give_up(struct alerts *t, struct alert *a, struct now now);
+void alerts_expire_now(struct alerts *t, struct alert *a, struct now now);
 
 /* Handles a forward step of the wall clock. If the clock was behind, endsAt values that are near or
  * past looked far away. A sender that repeats an alert always posts a near endsAt, so such an alert
@@ -211,9 +211,9 @@ struct alerts_stats alerts_stats(const struct alerts *t);
 /* These functions unpack an alert's strings. The results are either allocated in the arena or
  * borrowed from the alert until it next changes. */
 struct labels alert_labels(const struct alert *a, struct arena *arena);
-struct alert_words alert_words(const struct alert *a, struct arena *arena);
-/* Like alert_words, but copies all strings into the arena. */
-struct alert_words alert_words_copy(const struct alert *a, struct arena *arena);
+struct alert_strings alert_strings(const struct alert *a, struct arena *arena);
+/* Like alert_strings, but copies all strings into the arena. */
+struct alert_strings alert_strings_copy(const struct alert *a, struct arena *arena);
 struct labels alert_annotations(const struct alert *a, struct arena *arena);
 struct str alert_generator_url(const struct alert *a, struct arena *arena);
 /* Returns the label's value, or "" if there is no such label. Does not allocate. */

@@ -8,7 +8,7 @@
 #define SCAN_DONE 1 /* value of the scan cursor once all alerts have been indexed */
 
 struct name {
-    char text[ALERT_LOOKUP_NAME_MAX];
+    char text[INDEXED_LABEL_NAME_MAX];
     size_t n;
     uint64_t hash;
     size_t alerts_n; /* number of alerts indexed under this name */
@@ -18,7 +18,7 @@ struct name {
 struct indexed_labels {
     const struct alert_blocks *blocks;
     struct alert_index *index;
-    struct name names[ALERT_LOOKUP_NAMES_MAX]; /* names[0] is alertname */
+    struct name names[INDEXED_LABELS_MAX]; /* names[0] is alertname */
     /* Number of names, and how many at the start of the array are completely indexed. */
     size_t names_n, complete_n;
 };
@@ -85,7 +85,7 @@ static void index_slice(struct indexed_labels *l)
     struct name *name = &l->names[l->complete_n];
     struct alert *v[BATCH_SIZE];
 
-    for (size_t done = 0; done < ALERT_LOOKUP_SLICE && name->place != SCAN_DONE;
+    for (size_t done = 0; done < INDEXED_LABELS_SLICE && name->place != SCAN_DONE;
          done += BATCH_SIZE) {
         size_t n = alert_blocks_next(l->blocks, &name->place, v, BATCH_SIZE);
 
@@ -125,9 +125,9 @@ bool indexed_labels_find(struct indexed_labels *l, struct str name, struct str v
     if (i < l->names_n)
         return i < l->complete_n &&
                alert_index_find(l->index, pair_hash(&l->names[i], value), ret, ret_n);
-    if (l->names_n == ALERT_LOOKUP_NAMES_MAX)
+    if (l->names_n == INDEXED_LABELS_MAX)
         evict_unused(l);
-    if (l->names_n < ALERT_LOOKUP_NAMES_MAX && name.n <= ALERT_LOOKUP_NAME_MAX)
+    if (l->names_n < INDEXED_LABELS_MAX && name.n <= INDEXED_LABEL_NAME_MAX)
         (void)name_add(l, name);
     return false;
 }

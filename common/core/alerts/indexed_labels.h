@@ -7,11 +7,11 @@
 #include "common/core/alerts/alert_blocks.h"
 #include "common/core/alerts/alert_index.h"
 
-#define ALERT_LOOKUP_NAMES_MAX \
-    32                            /* limit on indexed names; names that no alert has are evicted \
-                                   */
-#define ALERT_LOOKUP_NAME_MAX 128 /* longest name that is indexed, in bytes */
-#define ALERT_LOOKUP_SLICE 4096   /* alerts indexed under a new name per call */
+#define INDEXED_LABELS_MAX \
+    32                             /* limit on indexed names; names that no alert has are evicted \
+                                    */
+#define INDEXED_LABEL_NAME_MAX 128 /* longest name that is indexed, in bytes */
+#define INDEXED_LABELS_SLICE 4096  /* alerts indexed under a new name per call */
 
 struct indexed_labels;
 

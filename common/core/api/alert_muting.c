@@ -38,7 +38,7 @@ static bool invalidate_affected(const struct alerts *alerts, const struct inhibi
         struct alert *a = alerts_find(alerts, v[i]);
 
         if (a != NULL)
-            a->looked = 0;
+            a->muting_generation = 0;
     }
     arena_free(scratch);
     return known;
@@ -48,8 +48,8 @@ void alert_muting_renew(struct alert_muting *m, const struct alerts *alerts,
                         const struct inhibit *inhibit, uint64_t version)
 {
     uint64_t changes = inhibit_changes(inhibit);
-    bool known =
-        m->looked != 0 && m->version == version && changes - m->inhibitions <= INHIBIT_REMEMBERED;
+    bool known = m->generation != 0 && m->version == version &&
+                 changes - m->inhibitions <= INHIBIT_CHANGES_KEPT;
 
     for (uint64_t n = m->inhibitions; known && n < changes; n++)
         known = invalidate_affected(alerts, inhibit, n);
@@ -57,6 +57,6 @@ void alert_muting_renew(struct alert_muting *m, const struct alerts *alerts,
     m->inhibitions = changes;
     if (known)
         return;
-    m->looked++;
-    m->looked += m->looked == 0;
+    m->generation++;
+    m->generation += m->generation == 0;
 }

@@ -10,7 +10,8 @@
 struct alert_muting {
     uint64_t version; /* version of everything that mutes alerts, except the inhibiting alerts */
     uint64_t inhibitions; /* last seen value of inhibit_changes */
-    uint32_t looked;      /* an alert's cache is valid if alert.looked equals this; never 0 */
+    uint32_t
+        generation; /* an alert's cache is valid if alert.muting_generation equals this; never 0 */
 };
 
 /* Invalidates outdated cache entries. Call it before reading the cache whenever something may have

@@ -37,7 +37,7 @@ static size_t truncation_length(struct labels l, size_t room)
 
 static struct str truncate_value(struct str value, size_t bytes, bool identity, struct arena *a)
 {
-    struct str head = str_sub(value, 0, utf8_cut(value, bytes - MARK_BYTES));
+    struct str head = str_sub(value, 0, utf8_truncated_length(value, bytes - MARK_BYTES));
 
     if (identity)
         return arena_fmt(a, STR_FMT "… (%zu bytes, %016lx)", STR_ARG(head), value.n,

@@ -24,10 +24,10 @@ static struct labels labels_of(struct sorted *s)
 static int compare(const void *x, const void *y)
 {
     struct sorted *a = *(struct sorted *const *)x, *b = *(struct sorted *const *)y;
-    int c = labels_cmp_first(a->job, b->job);
+    int c = labels_cmp_empty_last(a->job, b->job);
 
     if (c == 0)
-        c = labels_cmp_first(a->instance, b->instance);
+        c = labels_cmp_empty_last(a->instance, b->instance);
     if (c == 0)
         c = labels_cmp(labels_of(a), labels_of(b));
     return c != 0 ? c : a->alert->fp < b->alert->fp ? -1 : 1;
@@ -270,7 +270,7 @@ static void prefetch_first_alerts(const struct group *group)
 static bool fill(struct api_v2 *api, struct api_listing *l, struct now now, struct buf *b)
 {
     const struct group *group = l->inside ? groups_at(api->groups, &l->place) : NULL;
-    const struct group *next = groups_behind(api->groups, l->placed ? &l->place : NULL);
+    const struct group *next = groups_after(api->groups, l->placed ? &l->place : NULL);
     size_t cost = 0;
 
     while (b->n < API_SLICE_BYTES && cost < API_SLICE_COST_MAX) {

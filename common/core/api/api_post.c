@@ -404,14 +404,14 @@ static void fingerprint_all(struct alert_input *v, size_t n)
 {
     size_t i = 0;
 
-    for (; n - i >= LABELS_AT_ONCE; i += LABELS_AT_ONCE) {
-        struct labels l[LABELS_AT_ONCE];
-        uint64_t fps[LABELS_AT_ONCE];
+    for (; n - i >= LABELS_BATCH_SIZE; i += LABELS_BATCH_SIZE) {
+        struct labels l[LABELS_BATCH_SIZE];
+        uint64_t fps[LABELS_BATCH_SIZE];
 
-        for (size_t k = 0; k < LABELS_AT_ONCE; k++)
+        for (size_t k = 0; k < LABELS_BATCH_SIZE; k++)
             l[k] = v[i + k].labels;
         labels_fingerprints(l, fps);
-        for (size_t k = 0; k < LABELS_AT_ONCE; k++)
+        for (size_t k = 0; k < LABELS_BATCH_SIZE; k++)
             v[i + k].fp = fps[k];
     }
     for (; i < n; i++)
@@ -468,7 +468,7 @@ int api_post_parse(const struct engine_request *r, const struct api_post_rules *
     if (result == 0) {
         check_schema(&reader, reader.posted.v, reader.posted.n);
         apply_rules(reader.posted.v, reader.posted.n, rules, now, a, ret);
-        ret->refused = *ret_error;
+        ret->error = *ret_error;
     }
     json_reader_clear(&reader.json);
     VEC_CLEAR(&reader.labels);

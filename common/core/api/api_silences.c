@@ -221,7 +221,7 @@ static struct silence to_silence(const struct posted *p, struct arena *a)
                             .created_by = p->created_by,
                             .comment = p->comment,
                             .annotations = p->annotations,
-                            .unread = STR_EMPTY};
+                            .preserved_fields = STR_EMPTY};
 }
 
 static int check_request(struct reader *r, const struct engine_request *q)
@@ -271,7 +271,7 @@ static bool has_unbalanced_regex(const struct silence *s)
     return false;
 }
 
-const char *api_silence_objection(const struct silence *s, struct now now)
+const char *api_silence_validate(const struct silence *s, struct now now)
 {
     if (s->starts_wall_ms >= s->ends_wall_ms)
         return "Failed to create silence: start time must be before end time";
@@ -282,7 +282,7 @@ const char *api_silence_objection(const struct silence *s, struct now now)
     return NULL;
 }
 
-int api_silence_refusal_status(int rc)
+int api_silence_error_status(int rc)
 {
     return rc == -ENOENT ? 404 : 400;
 }

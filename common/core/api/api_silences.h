@@ -14,9 +14,9 @@ MUST_CHECK int api_silence_parse(const struct engine_request *r, struct arena *a
 
 /* Runs the handler's checks, which come before those of the silence set. Returns an error message
  * to send with api_reply_string and status 400, or NULL if the silence is valid. */
-const char *api_silence_objection(const struct silence *s, struct now now);
+const char *api_silence_validate(const struct silence *s, struct now now);
 /* Returns the HTTP status, 404 or 400, for an error from silence_set_put or silence_set_expire. */
-int api_silence_refusal_status(int rc);
+int api_silence_error_status(int rc);
 
 /* Returns the response body {"silenceID":…}. It includes `warning` for the silence's author unless
  * that is empty. */

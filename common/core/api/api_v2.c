@@ -28,7 +28,7 @@ int api_check_media(const struct engine_request *r, struct arena *a, struct api_
     return -EINVAL;
 }
 
-bool api_media_fine(const struct engine_request *r, struct out *out)
+bool api_require_json(const struct engine_request *r, struct out *out)
 {
     struct api_error e;
 
@@ -169,7 +169,7 @@ static void write_uplinks(struct json_writer *w, const struct api_status *s)
     json_key_array(w, "globalNodes");
     for (size_t i = 0; i < s->uplinks_n; i++) {
         JSON_OBJECT(w, KV("name", s->uplinks[i].name), KV("url", s->uplinks[i].url),
-                    KV("answers", s->uplinks[i].answers), KV("error", s->uplinks[i].error));
+                    KV("answers", s->uplinks[i].reachable), KV("error", s->uplinks[i].error));
     }
     json_close_array(w);
 }
@@ -249,7 +249,7 @@ int api_params_matchers(const struct http_params *q, const char *name, enum matc
 
         if (!str_eq_c(q->v[i].name, name))
             continue;
-        r = matchers_parse_typed(q->v[i].value, mode, a, &m, err);
+        r = matchers_parse_filter(q->v[i].value, mode, a, &m, err);
         if (r < 0) {
             matchers_clear(&m);
             return r;

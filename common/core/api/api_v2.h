@@ -25,9 +25,9 @@ struct api_post {
     struct alert_input *v;
     size_t n;
     size_t received_firing, received_resolved, invalid;
-    size_t cut;               /* number of alerts that were truncated */
-    struct str errors;        /* validation errors, separated by newlines; "" if there are none */
-    struct api_error refused; /* the error response if some alerts failed decoding or the schema */
+    size_t cut;             /* number of alerts that were truncated */
+    struct str errors;      /* validation errors, separated by newlines; "" if there are none */
+    struct api_error error; /* the error response if some alerts failed decoding or the schema */
 };
 
 struct api_post_rules {
@@ -50,7 +50,7 @@ MUST_CHECK int api_post_parse(const struct engine_request *r, const struct api_p
 MUST_CHECK int api_check_media(const struct engine_request *r, struct arena *a,
                                struct api_error *ret_error);
 /* Runs api_check_media. On failure, sends the error response and returns false. */
-bool api_media_fine(const struct engine_request *r, struct out *out);
+bool api_require_json(const struct engine_request *r, struct out *out);
 
 /* ---- responses ---- */
 
@@ -103,8 +103,8 @@ void api_v2_get_alerts(struct api_v2 *api, const struct engine_request *r, enum 
                        struct now now, struct out *out);
 void api_v2_get_groups(struct api_v2 *api, const struct engine_request *r, enum matcher_mode mode,
                        struct now now, struct out *out);
-/* These two functions handle ENGINE_MORE and ENGINE_GONE. api_v2_more returns false if the request
- * is not one of these listings. */
+/* These two functions handle ENGINE_MORE and ENGINE_CLIENT_GONE. api_v2_more returns false if the
+ * request is not one of these listings. */
 bool api_v2_more(struct api_v2 *api, uint64_t request_id, struct now now, struct out *out);
 void api_v2_gone(struct api_v2 *api, uint64_t request_id);
 
@@ -117,7 +117,7 @@ struct api_peer {
 
 struct api_uplink { /* The state of a global node as seen from an edge. */
     struct str name, url;
-    bool answers;
+    bool reachable;
     struct str error; /* "" if no error is known */
 };
 

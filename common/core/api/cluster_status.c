@@ -1,10 +1,10 @@
 #include "common/core/api/cluster_status.h"
 
 /* Returns the URL of a peer's API, or "". The scheme, port and path come from the peer's metadata
- * after GOSSIP_OURS, and the host comes from its gossip address. */
+ * after GOSSIP_TOCSIN_META, and the host comes from its gossip address. */
 static struct str url_of(const struct gossip_peer *p, struct str address, struct arena *a)
 {
-    struct str web = str_sub(p->meta, sizeof(GOSSIP_OURS), p->meta.n);
+    struct str web = str_sub(p->meta, sizeof(GOSSIP_TOCSIN_META), p->meta.n);
     struct str scheme = str_sub(web, 0, str_find_char(web, ':'));
     struct str rest = str_sub(web, scheme.n + 1, web.n);
     struct str port = str_sub(rest, 0, str_find_char(rest, '/'));
@@ -12,7 +12,7 @@ static struct str url_of(const struct gossip_peer *p, struct str address, struct
 
     while (address.n > 0 && address.p[--address.n] != ':') {
     }
-    if (!p->ours || (!str_eq_c(scheme, "http") && !str_eq_c(scheme, "https")) ||
+    if (!p->is_tocsin || (!str_eq_c(scheme, "http") && !str_eq_c(scheme, "https")) ||
         !str_to_u64(port, &n) || n == 0 || n > UINT16_MAX)
         return STR_EMPTY;
     return arena_fmt(a, STR_FMT "://" STR_FMT ":" STR_FMT, STR_ARG(scheme), STR_ARG(address),

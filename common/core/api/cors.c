@@ -54,7 +54,7 @@ static bool is_read_only(struct str method)
     return str_eq_c(method, "GET") || str_eq_c(method, "HEAD") || str_eq_c(method, "OPTIONS");
 }
 
-bool cors_refuses(struct str method, struct str origin, struct str host, struct str external_url,
+bool cors_rejects(struct str method, struct str origin, struct str host, struct str external_url,
                   bool allow_writes)
 {
     return !allow_writes && origin.n > 0 && !is_read_only(method) &&
@@ -74,7 +74,7 @@ static bool method_allowed(const struct engine_request *r, struct str external_u
     if (str_eq_c(r->cors_method, "GET") || str_eq_c(r->cors_method, "HEAD"))
         return true;
     return str_eq_c(r->cors_method, "POST") &&
-           !cors_refuses(r->cors_method, r->origin, r->host, external_url,
+           !cors_rejects(r->cors_method, r->origin, r->host, external_url,
                          allow_writes || r->origin_allowed);
 }
 

@@ -21,11 +21,11 @@ bool cors_origin_allowed(const struct regex *origins, struct str origin);
  * that the request was sent to, or those of the external URL. */
 bool cors_same_origin(struct str origin, struct str host, struct str external_url);
 
-/* Returns true if the request must be rejected with status 403 and the message CORS_REFUSED. */
-bool cors_refuses(struct str method, struct str origin, struct str host, struct str external_url,
+/* Returns true if the request must be rejected with status 403 and the message CORS_REJECTED. */
+bool cors_rejects(struct str method, struct str origin, struct str host, struct str external_url,
                   bool allow_writes);
 
-#define CORS_REFUSED \
+#define CORS_REJECTED \
     "cross-origin requests may not change anything; allow this origin with --web.cors.origin or " \
     "all with --web.cors.allow-writes, or behind a proxy set --web.external-url\n"
 

@@ -2,8 +2,8 @@
 
 #include "common/base/hash.h"
 
-struct str poll_tag(const struct engine_request *r, struct str boot, uint64_t version,
-                    struct now now, struct arena *a)
+struct str etag_make(const struct engine_request *r, struct str boot, uint64_t version,
+                     struct now now, struct arena *a)
 {
     uint64_t h = hash_mix(version, (uint64_t)(now.mono_ms / ETAG_MAX_AGE_MS));
 
@@ -12,7 +12,7 @@ struct str poll_tag(const struct engine_request *r, struct str boot, uint64_t ve
                      xxh64(r->who.user.p, r->who.user.n, h));
 }
 
-bool poll_answered(const struct engine_request *r, struct str tag, struct out *out)
+bool etag_reply_not_modified(const struct engine_request *r, struct str tag, struct out *out)
 {
     if (!str_eq(r->if_none_match, tag))
         return false;
@@ -23,7 +23,7 @@ bool poll_answered(const struct engine_request *r, struct str tag, struct out *o
     return true;
 }
 
-void poll_mark(const struct engine_request *r, struct str tag, struct out *out)
+void etag_add_header(const struct engine_request *r, struct str tag, struct out *out)
 {
     const struct engine_reply *v;
     size_t n = out_take_replies(out, r->id, &v);

@@ -11,9 +11,9 @@
 
 /* Returns the ETag, allocated in the arena. `version` must change whenever the response may have
  * changed. */
-struct str poll_tag(const struct engine_request *r, struct str boot, uint64_t version,
-                    struct now now, struct arena *a);
+struct str etag_make(const struct engine_request *r, struct str boot, uint64_t version,
+                     struct now now, struct arena *a);
 /* Sends a 304 response and returns true if the request's If-None-Match equals `tag`. */
-bool poll_answered(const struct engine_request *r, struct str tag, struct out *out);
+bool etag_reply_not_modified(const struct engine_request *r, struct str tag, struct out *out);
 /* Adds the ETag header to the request's response in this step, if its status is 200. */
-void poll_mark(const struct engine_request *r, struct str tag, struct out *out);
+void etag_add_header(const struct engine_request *r, struct str tag, struct out *out);

@@ -25,7 +25,7 @@ static bool resembles(struct str key, const struct restricting_field *f, bool al
     struct str synonyms = str_from(f->synonyms), synonym;
 
     key = normalize(key, key_bytes);
-    if (str_eq(key, name) || (allow_typo && word_is_near(key, name)))
+    if (str_eq(key, name) || (allow_typo && word_is_typo(key, name)))
         return true;
     while (str_split(&synonyms, ' ', &synonym)) {
         if (str_eq(key, normalize(synonym, name_bytes)))

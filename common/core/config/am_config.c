@@ -75,7 +75,7 @@ static void load(struct config_loader *l, const struct yaml_node *root, struct a
     if (root->kind != YAML_MAP && root->kind != YAML_NULL)
         return;
     if (route == NULL || route->kind == YAML_NULL) {
-        config_mistake(l, 0, root->n == 0 ? "no route provided in config" : "no routes provided");
+        config_error(l, 0, root->n == 0 ? "no route provided in config" : "no routes provided");
         return;
     }
     c->tree = route_load(l, route, &c->receivers, &c->intervals, &c->routes_n);
@@ -88,10 +88,10 @@ int am_config_parse(struct str text, enum matcher_mode mode, struct am_config **
     struct arena *arena = arena_new(0), *tree = arena_new(0);
     struct am_config *c = ARENA_NEW(arena, struct am_config);
     struct config_loader l = {.arena = arena,
-                              .mistakes = &report->mistakes,
+                              .errors = &report->errors,
                               .warnings = &report->warnings,
                               .mode = mode,
-                              .folder = config_report_folder(report),
+                              .directory = config_report_directory(report),
                               .global = &c->global};
     struct yaml_node *root;
     int line;
@@ -104,7 +104,7 @@ int am_config_parse(struct str text, enum matcher_mode mode, struct am_config **
         load(&l, root, c);
     arena_free(tree);
     config_report_sort(report);
-    if (report->mistakes.n > 0) {
+    if (report->errors.n > 0) {
         am_config_free(c);
         return -EINVAL;
     }
@@ -115,11 +115,11 @@ int am_config_parse(struct str text, enum matcher_mode mode, struct am_config **
 int am_config_check_locations(const struct am_config *c, struct config_report *report,
                               bool (*known)(struct str location, void *arg), void *arg)
 {
-    struct config_loader l = {.mistakes = &report->mistakes, .warnings = &report->warnings};
+    struct config_loader l = {.errors = &report->errors, .warnings = &report->warnings};
 
     intervals_check_locations(&l, &c->intervals, known, arg);
     config_report_sort(report);
-    return report->mistakes.n > 0 ? -EINVAL : 0;
+    return report->errors.n > 0 ? -EINVAL : 0;
 }
 
 void am_config_free(struct am_config *c)

@@ -72,7 +72,7 @@ static void write_route(struct buf *b, unsigned indent, const struct route *r)
     write_matchers(b, indent, &w->matchers);
     write_list(b, indent, "mute_time_intervals", w->mute_time_intervals);
     write_list(b, indent, "active_time_intervals", w->active_time_intervals);
-    write_bool(b, indent, "continue", r->go_on);
+    write_bool(b, indent, "continue", r->continue_matching);
     if (r->children_n > 0)
         write_key(b, indent, "routes"), buf_add_char(b, '\n');
     for (size_t i = 0; i < r->children_n; i++) {

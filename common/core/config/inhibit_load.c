@@ -9,8 +9,8 @@ static void parse_equal(struct config_loader *l, const struct yaml_node *n, void
     *list = config_str_list(l, n, "equal");
     for (size_t i = 0; i < list->n; i++) {
         if (!config_label_name_valid(l, list->v[i]))
-            config_mistake(l, n->items[i]->line, "invalid label name \"" STR_FMT "\" in equal list",
-                           STR_ARG(str_sub(list->v[i], 0, 128)));
+            config_error(l, n->items[i]->line, "invalid label name \"" STR_FMT "\" in equal list",
+                         STR_ARG(str_sub(list->v[i], 0, 128)));
     }
 }
 
@@ -46,7 +46,7 @@ void inhibit_load(struct config_loader *l, const struct yaml_node *node, struct 
     if (!config_is_list(l, node, "inhibit_rules"))
         return;
     if (node->n > INHIBIT_RULES_MAX) {
-        config_mistake(l, node->line, "more than %d inhibit_rules", INHIBIT_RULES_MAX);
+        config_error(l, node->line, "more than %d inhibit_rules", INHIBIT_RULES_MAX);
         return;
     }
     v = ARENA_ARRAY(l->arena, struct inhibit_rule, node->n);

@@ -15,17 +15,17 @@
 
 /* ---- matchers ---- */
 
-static void lint_contradiction(const struct matchers *m, int line, struct mistakes *ret)
+static void lint_contradiction(const struct matchers *m, int line, struct error_list *ret)
 {
     struct arena *a = arena_new(0);
     struct str text = matchers_contradiction(m, a);
 
     if (text.n > 0)
-        mistakes_add(ret, line, STR_FMT "; for one of several write =~\"a|b\"", SHOWN_LONG(text));
+        error_list_add(ret, line, STR_FMT "; for one of several write =~\"a|b\"", SHOWN_LONG(text));
     arena_free(a);
 }
 
-static void lint_matchers(const struct matchers *m, int line, struct mistakes *ret)
+static void lint_matchers(const struct matchers *m, int line, struct error_list *ret)
 {
     struct buf b CLEARED = BUF_EMPTY;
 
@@ -34,34 +34,34 @@ static void lint_matchers(const struct matchers *m, int line, struct mistakes *r
 
     for (size_t i = 0; i < m->n; i++) {
         buf_reset(&b);
-        if (matcher_add_doubt(&b, &m->v[i]))
-            mistakes_add(ret, line, STR_FMT, STR_ARG(buf_str(&b)));
+        if (matcher_add_warning(&b, &m->v[i]))
+            error_list_add(ret, line, STR_FMT, STR_ARG(buf_str(&b)));
     }
 }
 
 /* ---- label names ---- */
 
 static bool lint_names(const struct str *v, size_t n, const char *what, int line,
-                       struct mistakes *ret)
+                       struct error_list *ret)
 {
     struct buf suggestion CLEARED = BUF_EMPTY;
     bool odd = false;
 
     for (size_t i = 0; i < n; i++) {
-        if (!label_name_is_odd(v[i]))
+        if (!label_name_is_suspicious(v[i]))
             continue;
         odd = true;
         buf_reset(&suggestion);
         if (str_eq(v[i], STR("*")) && strcmp(what, "group_by") == 0)
             buf_add_str(&suggestion, STR("'...'"));
-        if (suggestion.n > 0 || label_name_add_meant(&suggestion, v[i]))
-            mistakes_add(ret, line,
-                         "%s: \"" STR_FMT "\" is the name of one label, which hardly any alert "
-                         "has; write [" STR_FMT "]",
-                         what, SHOWN(v[i]), STR_ARG(buf_str(&suggestion)));
+        if (suggestion.n > 0 || label_name_add_suggestion(&suggestion, v[i]))
+            error_list_add(ret, line,
+                           "%s: \"" STR_FMT "\" is the name of one label, which hardly any alert "
+                           "has; write [" STR_FMT "]",
+                           what, SHOWN(v[i]), STR_ARG(buf_str(&suggestion)));
         else
-            mistakes_add_note(ret, line, "%s: hardly any alert has a label named \"" STR_FMT "\"",
-                              what, SHOWN(v[i]));
+            error_list_add_note(ret, line, "%s: hardly any alert has a label named \"" STR_FMT "\"",
+                                what, SHOWN(v[i]));
     }
     return !odd;
 }
@@ -95,7 +95,7 @@ static bool has_effective_equal(const struct inhibit_rule *r)
     return effective;
 }
 
-static void lint_inhibitions(const struct am_config *c, struct mistakes *ret)
+static void lint_inhibitions(const struct am_config *c, struct error_list *ret)
 {
     for (size_t i = 0; i < c->inhibit.n; i++) {
         const struct inhibit_rule *r = &c->inhibit.v[i];
@@ -105,17 +105,18 @@ static void lint_inhibitions(const struct am_config *c, struct mistakes *ret)
         if (!lint_names(r->equal, r->equal_n, "equal", c->inhibit.lines[i], ret) || r->never ||
             r->equal_n == 0 || has_effective_equal(r))
             continue;
-        mistakes_add(ret, c->inhibit.lines[i],
-                     "two alerts that have none of the labels in equal agree in all of them: such "
-                     "a source inhibits every such target; add " STR_FMT
-                     "!=\"\" to the matchers of one side",
-                     SHOWN(r->equal[0]));
+        error_list_add(
+            ret, c->inhibit.lines[i],
+            "two alerts that have none of the labels in equal agree in all of them: such "
+            "a source inhibits every such target; add " STR_FMT
+            "!=\"\" to the matchers of one side",
+            SHOWN(r->equal[0]));
     }
 }
 
 /* ---- durations ---- */
 
-static void lint_repeat(const struct route *r, struct mistakes *ret)
+static void lint_repeat(const struct route *r, struct error_list *ret)
 {
     const struct route *p = r->parent;
     int64_t every = r->group_interval_ms, wanted = r->repeat_interval_ms, times;
@@ -131,7 +132,7 @@ static void lint_repeat(const struct route *r, struct mistakes *ret)
     duration_add(&text, every);
     buf_add_str(&text, STR(", so it is repeated after "));
     duration_add(&text, every <= INT64_MAX / times ? every * times : INT64_MAX);
-    mistakes_add(ret, r->line, STR_FMT, STR_ARG(buf_str(&text)));
+    error_list_add(ret, r->line, STR_FMT, STR_ARG(buf_str(&text)));
 }
 
 /* ---- sibling routes ---- */
@@ -236,7 +237,7 @@ static void index_sibling(struct siblings *s, const struct route *r)
 
 /* Reports each child that is unreachable because an earlier sibling matches all its alerts, and
  * sets shadowed[i] for that child. */
-static void lint_shadows(const struct route *parent, bool *shadowed, struct mistakes *ret)
+static void lint_shadows(const struct route *parent, bool *shadowed, struct error_list *ret)
 {
     struct siblings s = {.arena = arena_new(0)};
     struct entry *e, *next;
@@ -254,12 +255,12 @@ static void lint_shadows(const struct route *parent, bool *shadowed, struct mist
 
         shadowed[i] = by != NULL;
         if (by != NULL)
-            mistakes_add(
+            error_list_add(
                 ret, r->line,
                 "the route on line %d takes everything that this one would match, and does "
                 "not continue",
                 by->line);
-        if (!r->go_on)
+        if (!r->continue_matching)
             index_sibling(&s, r);
     }
     HASH_ITER (hh, s.entries, e, next) {
@@ -283,7 +284,7 @@ static int cmp_key(const void *a, const void *b)
                : ((*x)->child_index > (*y)->child_index) - ((*x)->child_index < (*y)->child_index);
 }
 
-static void lint_keys(const struct route *parent, struct mistakes *ret)
+static void lint_keys(const struct route *parent, struct error_list *ret)
 {
     const struct route **v = xcalloc(parent->children_n + 1, sizeof(const struct route *));
 
@@ -297,10 +298,10 @@ static void lint_keys(const struct route *parent, struct mistakes *ret)
         /* Equal keys only collide for the same receiver, because the notification log also keys on
          * the receiver. */
         if (v[i - 1]->receiver == v[i]->receiver)
-            mistakes_add(ret, v[i]->line,
-                         "it has the same matchers and receiver as the route on line %d, so that "
-                         "their groups have the same keys",
-                         v[i - 1]->line);
+            error_list_add(ret, v[i]->line,
+                           "it has the same matchers and receiver as the route on line %d, so that "
+                           "their groups have the same keys",
+                           v[i - 1]->line);
     }
     free(v);
 }
@@ -310,19 +311,19 @@ static void lint_keys(const struct route *parent, struct mistakes *ret)
 /* Lints each receiver and reports unreachable receivers, unless `elsewhere` indicates that another
  * file may use them. */
 static void lint_receivers(const struct am_config *c, const bool *reached, bool elsewhere,
-                           struct mistakes *ret)
+                           struct error_list *ret)
 {
     for (size_t i = 0; i < c->receivers.n; i++) {
         const struct receiver *r = &c->receivers.v[i];
 
         lint_receiver(r, ret);
         if (!reached[i] && !elsewhere)
-            mistakes_add(ret, r->line, "no alert gets to the receiver \"" STR_FMT "\"",
-                         SHOWN(r->name));
+            error_list_add(ret, r->line, "no alert gets to the receiver \"" STR_FMT "\"",
+                           SHOWN(r->name));
     }
 }
 
-static void lint_intervals(const struct am_config *c, struct mistakes *ret)
+static void lint_intervals(const struct am_config *c, struct error_list *ret)
 {
     for (size_t i = 0; i < c->intervals.n; i++) {
         const struct named_interval *named = &c->intervals.v[i];
@@ -331,23 +332,24 @@ static void lint_intervals(const struct am_config *c, struct mistakes *ret)
         for (size_t k = 0; k < named->n; k++)
             possible = possible || interval_possible(&named->v[k]);
         if (!possible)
-            mistakes_add(ret, named->line,
-                         "the time interval \"" STR_FMT "\" never holds: routes active in it only "
-                         "are always muted",
-                         SHOWN(named->name));
+            error_list_add(ret, named->line,
+                           "the time interval \"" STR_FMT
+                           "\" never holds: routes active in it only "
+                           "are always muted",
+                           SHOWN(named->name));
     }
 }
 
-static void lint_active(const struct route *r, int64_t wall_ms, struct mistakes *ret)
+static void lint_active(const struct route *r, int64_t wall_ms, struct error_list *ret)
 {
     const struct interval_use *use = &r->intervals;
     bool ended = use->active_n > 0;
 
     for (size_t i = 0; i < use->active_n && ended; i++)
-        ended = named_interval_is_over(use->active[i], wall_ms);
+        ended = named_interval_has_ended(use->active[i], wall_ms);
     if (ended)
-        mistakes_add(ret, r->line,
-                     "the years of all its active_time_intervals are over: it is always muted");
+        error_list_add(ret, r->line,
+                       "the years of all its active_time_intervals are over: it is always muted");
 }
 
 /* ---- whole configuration ---- */
@@ -355,7 +357,7 @@ static void lint_active(const struct route *r, int64_t wall_ms, struct mistakes 
 /* Lints a route and its descendants. `reached` is true if alerts can reach the route. The recursion
  * is limited by ROUTE_DEPTH_MAX. */
 static void lint_route(const struct route *r, bool reached, int64_t wall_ms, bool *receivers,
-                       struct mistakes *ret)
+                       struct error_list *ret)
 {
     bool *shadowed = xcalloc(r->children_n + 1, sizeof(*shadowed));
 
@@ -372,7 +374,7 @@ static void lint_route(const struct route *r, bool reached, int64_t wall_ms, boo
     free(shadowed);
 }
 
-void config_lint(const struct am_config *c, struct lint_options options, struct mistakes *ret)
+void config_lint(const struct am_config *c, struct lint_options options, struct error_list *ret)
 {
     /* receivers[i] is true if alerts can reach receiver i. */
     bool *receivers = xcalloc(c->receivers.n + 1, sizeof(*receivers));
@@ -383,6 +385,6 @@ void config_lint(const struct am_config *c, struct lint_options options, struct 
     lint_receivers(c, receivers, options.receivers_elsewhere, ret);
     lint_intervals(c, ret);
     free(receivers);
-    report.mistakes = *ret; /* A shallow copy is enough because the list is sorted in place. */
+    report.errors = *ret; /* A shallow copy is enough because the list is sorted in place. */
     config_report_sort(&report);
 }

@@ -16,4 +16,4 @@ struct lint_options {
 };
 
 /* Appends the findings to *ret and sorts it by line number. */
-void config_lint(const struct am_config *c, struct lint_options options, struct mistakes *ret);
+void config_lint(const struct am_config *c, struct lint_options options, struct error_list *ret);

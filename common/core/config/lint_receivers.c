@@ -49,7 +49,7 @@ static bool url_matches(struct str url, const char *host, const char *path)
 }
 
 static void lint_webhook(const struct receiver *r, const struct receiver_integration *i,
-                         struct mistakes *ret)
+                         struct error_list *ret)
 {
     const struct str *url = find_setting(i, "url");
     const struct yaml_node *const *payload = find_setting(i, "payload");
@@ -59,12 +59,12 @@ static void lint_webhook(const struct receiver *r, const struct receiver_integra
     for (size_t k = 0; k < ARRAY_SIZE(services); k++) {
         if (!url_matches(*url, services[k].host, services[k].path))
             continue;
-        mistakes_add(ret, r->line,
-                     "receiver \"" STR_FMT "\": webhook[%zu]: %s does not read what webhooks are "
-                     "sent and refuses it: %s%s",
-                     SHOWN(r->name), i->index, services[k].host,
-                     services[k].use != NULL ? "use " : "give it a payload",
-                     services[k].use != NULL ? services[k].use : "");
+        error_list_add(ret, r->line,
+                       "receiver \"" STR_FMT "\": webhook[%zu]: %s does not read what webhooks are "
+                       "sent and refuses it: %s%s",
+                       SHOWN(r->name), i->index, services[k].host,
+                       services[k].use != NULL ? "use " : "give it a payload",
+                       services[k].use != NULL ? services[k].use : "");
         return;
     }
 }
@@ -78,7 +78,7 @@ static bool is_placeholder(struct str s)
 }
 
 static void lint_secrets(const struct receiver *r, const struct receiver_integration *i,
-                         struct mistakes *ret)
+                         struct error_list *ret)
 {
     for (size_t k = 0; k < i->integration->section.fields_n; k++) {
         const struct config_field *f = &i->integration->section.fields[k];
@@ -88,17 +88,17 @@ static void lint_secrets(const struct receiver *r, const struct receiver_integra
             continue;
         memcpy(&value, (const char *)i->config + f->offset, sizeof(value));
         if (is_placeholder(value))
-            mistakes_add(ret, r->line,
-                         "receiver \"" STR_FMT "\": %s[%zu]: %s is a variable that nobody has "
-                         "replaced: it is sent as it stands",
-                         SHOWN(r->name), i->integration->name, i->index, f->name);
+            error_list_add(ret, r->line,
+                           "receiver \"" STR_FMT "\": %s[%zu]: %s is a variable that nobody has "
+                           "replaced: it is sent as it stands",
+                           SHOWN(r->name), i->integration->name, i->index, f->name);
     }
 }
 
 /* Checks a Twilio integration's phone number. A templated number is skipped because it depends on
  * the user, and is checked with the user's contacts instead. */
 static void lint_phone(const struct receiver *r, const struct receiver_integration *i,
-                       struct mistakes *ret)
+                       struct error_list *ret)
 {
     const struct str *to = find_setting(i, "to");
     struct arena *a;
@@ -109,21 +109,21 @@ static void lint_phone(const struct receiver *r, const struct receiver_integrati
     a = arena_new(0);
     error = phone_number_error(*to, a);
     if (error != NULL)
-        mistakes_add(ret, r->line, "receiver \"" STR_FMT "\": twilio[%zu]: to \"" STR_FMT "\" %s",
-                     SHOWN(r->name), i->index, SHOWN(*to), error);
+        error_list_add(ret, r->line, "receiver \"" STR_FMT "\": twilio[%zu]: to \"" STR_FMT "\" %s",
+                       SHOWN(r->name), i->index, SHOWN(*to), error);
     arena_free(a);
 }
 
-void lint_receiver(const struct receiver *r, struct mistakes *ret)
+void lint_receiver(const struct receiver *r, struct error_list *ret)
 {
     for (size_t i = 0; i < r->n; i++) {
         lint_webhook(r, &r->v[i], ret);
         lint_secrets(r, &r->v[i], ret);
         lint_phone(r, &r->v[i], ret);
         if (is_type(&r->v[i], "msteams") && r->v[i].index == 0)
-            mistakes_add(ret, r->line,
-                         "receiver \"" STR_FMT "\" has msteams_configs: Microsoft has ended the "
-                         "connectors that they post to, use msteamsv2_configs",
-                         SHOWN(r->name));
+            error_list_add(ret, r->line,
+                           "receiver \"" STR_FMT "\" has msteams_configs: Microsoft has ended the "
+                           "connectors that they post to, use msteamsv2_configs",
+                           SHOWN(r->name));
     }
 }

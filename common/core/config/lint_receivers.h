@@ -5,4 +5,4 @@
 #include "common/core/receivers/receivers.h"
 
 /* Appends the findings to *ret, using the receiver's line number. */
-void lint_receiver(const struct receiver *r, struct mistakes *ret);
+void lint_receiver(const struct receiver *r, struct error_list *ret);

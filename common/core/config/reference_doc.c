@@ -111,7 +111,7 @@ static void add_nested_keys(struct page *p, const struct config_section *s, cons
         const struct config_field *f = &s->fields[i];
         char below[128];
 
-        if (f->kind == CONFIG_NOT_YET)
+        if (f->kind == CONFIG_UNSUPPORTED)
             continue;
         buf_add_fmt(p->b, "| `%s%s` | ", path, f->name);
         if (f->kind == CONFIG_DURATION)
@@ -142,7 +142,7 @@ static void add_receivers(struct page *p)
     for (size_t i = 0; i < n; i++)
         buf_add_fmt(p->b, "| `%s` | list of [%s](#%s) | | %s|\n", kinds[i]->section.name,
                     kinds[i]->name, kinds[i]->section.name,
-                    kinds[i]->own ? "Not in Alertmanager's file. " : "");
+                    kinds[i]->is_extension ? "Not in Alertmanager's file. " : "");
     buf_add_char(p->b, '\n');
     for (size_t i = 0; i < n; i++) {
         buf_add_fmt(p->b, "## %s\n\n", kinds[i]->section.name);

@@ -106,7 +106,7 @@ static struct tv sample_data(const struct sample *s, const struct user *user, st
 /* ---- checking one template ---- */
 
 struct checker {
-    const struct template_subject *subject;
+    const struct template_check_input *subject;
     struct arena *arena;
     struct tv data[ARRAY_SIZE(samples)];
     struct seen {
@@ -118,7 +118,7 @@ struct checker {
     bool too_many;
     /* YAML tree of subject->text, parsed when a line number is first needed. */
     struct yaml_node *root;
-    struct mistakes *ret;
+    struct error_list *ret;
 
     /* The receiver and integration being checked. */
     const struct receiver *receiver;
@@ -217,12 +217,12 @@ static const struct yaml_node *list_item(const struct yaml_node *list, size_t i)
 /* Returns the configuration file's YAML tree, or an empty node if the file cannot be parsed. */
 static const struct yaml_node *config_tree(struct checker *f)
 {
-    struct mistakes ignored;
+    struct error_list ignored;
 
-    mistakes_init(&ignored);
-    if (f->root == NULL && yaml_parse_own(f->subject->text, f->arena, &f->root, &ignored) < 0)
+    error_list_init(&ignored);
+    if (f->root == NULL && yaml_parse_standard(f->subject->text, f->arena, &f->root, &ignored) < 0)
         f->root = ARENA_NEW(f->arena, struct yaml_node);
-    mistakes_clear(&ignored);
+    error_list_clear(&ignored);
     return f->root;
 }
 
@@ -264,10 +264,10 @@ static void check_string(const struct config_field *field, struct str text, void
         return;
     error = find_error_cached(f, text, mode_of(f, field), f->entry->send_resolved);
     if (error.n > 0)
-        mistakes_add(f->ret, line_of(f, field->name),
-                     "receiver \"" STR_FMT "\": %s[%zu]: %s" STR_FMT,
-                     STR_ARG(str_sub(f->receiver->name, 0, 120)), f->entry->integration->name,
-                     f->entry->index, field->name, STR_ARG(error));
+        error_list_add(f->ret, line_of(f, field->name),
+                       "receiver \"" STR_FMT "\": %s[%zu]: %s" STR_FMT,
+                       STR_ARG(str_sub(f->receiver->name, 0, 120)), f->entry->integration->name,
+                       f->entry->index, field->name, STR_ARG(error));
 }
 
 /* Checks every key and scalar in a YAML value. The recursion is limited by YAML_DEPTH_MAX. */
@@ -320,8 +320,8 @@ static void check_route(struct checker *f, const struct route *r)
         if (str_contains(it->value, STR("{{")) && f->exhausted < EXHAUSTED_MAX)
             error = find_error(f, it->value, TEMPLATE_TEXT, true, r->labels);
         if (error.n > 0)
-            mistakes_add(f->ret, r->line, "the route's label " STR_FMT STR_FMT,
-                         STR_ARG(str_sub(it->name, 0, 120)), STR_ARG(error));
+            error_list_add(f->ret, r->line, "the route's label " STR_FMT STR_FMT,
+                           STR_ARG(str_sub(it->name, 0, 120)), STR_ARG(error));
     }
     for (size_t i = 0; i < r->children_n; i++)
         check_route(f, r->children[i]);
@@ -332,19 +332,19 @@ static void check_route(struct checker *f, const struct route *r)
 static void add_file_notes(struct checker *f, bool has_errors)
 {
     size_t n;
-    const struct template_doubt *v = template_set_doubts(f->subject->templates, &n);
+    const struct template_warning *v = template_set_warnings(f->subject->templates, &n);
 
     for (size_t i = 0; i < n; i++) {
         const struct yaml_node *at;
 
-        if (v[i].kind == TEMPLATE_PATTERN_IDLE && !has_errors)
+        if (v[i].kind == TEMPLATE_PATTERN_UNMATCHED && !has_errors)
             continue;
         at = list_item(yaml_find(config_tree(f), "templates"), v[i].pattern);
-        mistakes_add_note(f->ret, at != NULL ? at->line : 0, STR_FMT, STR_ARG(v[i].text));
+        error_list_add_note(f->ret, at != NULL ? at->line : 0, STR_FMT, STR_ARG(v[i].text));
     }
 }
 
-size_t template_faults_find(const struct template_subject *s, struct mistakes *ret)
+size_t template_check_config(const struct template_check_input *s, struct error_list *ret)
 {
     struct checker f = {.subject = s, .arena = arena_new(0), .ret = ret};
     struct config_report report = {0};
@@ -359,11 +359,12 @@ size_t template_faults_find(const struct template_subject *s, struct mistakes *r
     add_file_notes(&f, ret->n + ret->left_out > before);
     n = ret->n + ret->left_out - before;
     if (f.too_many)
-        mistakes_add(ret, 0, "only the first %zu templates have been tried: check-config tries all",
-                     s->texts_max);
+        error_list_add(ret, 0,
+                       "only the first %zu templates have been tried: check-config tries all",
+                       s->texts_max);
     HASH_CLEAR(hh, f.seen);
     arena_free(f.arena);
-    report.mistakes = *ret; /* A shallow copy is enough because the list is sorted in place. */
+    report.errors = *ret; /* A shallow copy is enough because the list is sorted in place. */
     config_report_sort(&report);
     return n;
 }

@@ -7,7 +7,7 @@
 #include "common/core/route/route.h"
 #include "common/core/template/template.h"
 
-struct template_subject {
+struct template_check_input {
     const struct receivers *receivers;
     const struct route *routes; /* Root route, or NULL if there are no routes. */
     const struct template_set *templates;
@@ -27,4 +27,4 @@ struct template_subject {
 
 /* Appends each failing template and any notes about template files to *ret, sorted by line, and
  * returns their number. Failures that depend on a label's value are not reported. */
-size_t template_faults_find(const struct template_subject *s, struct mistakes *ret);
+size_t template_check_config(const struct template_check_input *s, struct error_list *ret);

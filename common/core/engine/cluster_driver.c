@@ -14,7 +14,7 @@ static void log_peer(const struct gossip_event *ev, enum log_level level, const 
 {
     OUT_LOG(out, level, "cluster", msg, KV("peer", ev->peer.name),
             KV("address", gossip_address_text(&ev->address, out_arena(out))),
-            KV("state", gossip_state_text(ev->peer.state)), KV("tocsin", (bool)ev->peer.ours));
+            KV("state", gossip_state_text(ev->peer.state)), KV("tocsin", (bool)ev->peer.is_tocsin));
 }
 
 static void log_address(const struct gossip_event *ev, enum log_level level, const char *msg,
@@ -28,7 +28,7 @@ static void log_address(const struct gossip_event *ev, enum log_level level, con
  * of several consecutive failures is a warning. */
 static void on_join(struct cluster *m, const struct gossip_event *ev, struct out *out)
 {
-    if (ev->kind == GOSSIP_JOIN_UNSEEN) {
+    if (ev->kind == GOSSIP_JOIN_NAME_CONFLICT) {
         log_address(ev, LOG_WARN, "a peer knows our name at another address, will join it again",
                     out);
         return;
@@ -89,7 +89,7 @@ static void on_event(struct cluster *m, const struct gossip_event *ev, struct ou
                 KV("claim", ev->text));
         break;
     case GOSSIP_JOIN_OK:
-    case GOSSIP_JOIN_UNSEEN:
+    case GOSSIP_JOIN_NAME_CONFLICT:
     case GOSSIP_JOIN_FAILED:
         on_join(m, ev, out);
         break;
@@ -99,13 +99,13 @@ static void on_event(struct cluster *m, const struct gossip_event *ev, struct ou
     case GOSSIP_LEFT_DONE:
         m->left = true;
         break;
-    case GOSSIP_STOOD_STILL:
+    case GOSSIP_PROCESS_PAUSED:
         m->settled_logged = discovery_ready(m->discovery);
         break;
     case GOSSIP_ONLY_TCP:
         on_only_tcp(m, ev, out);
         break;
-    case GOSSIP_REFUSED:
+    case GOSSIP_REJECTED:
         log_address(ev, LOG_WARN, "something from a peer was not taken", out);
         break;
     case GOSSIP_MESSAGE:
@@ -206,10 +206,11 @@ bool cluster_send_all(struct cluster *m, struct str key, struct str data)
     bool sent;
 
     part_add(&part, key, data);
-    sent = part.n <= GOSSIP_ALONE_MAX && gossip_send_all(m->gossip, buf_str(&part), &m->out);
+    sent =
+        part.n <= GOSSIP_SINGLE_PACKET_MAX && gossip_send_all(m->gossip, buf_str(&part), &m->out);
     if (!sent)
-        sent =
-            gossip_broadcast(m->gossip, m->now, GOSSIP_TO_OURS, STR_EMPTY, buf_str(&part), &m->out);
+        sent = gossip_broadcast(m->gossip, m->now, GOSSIP_TO_TOCSIN, STR_EMPTY, buf_str(&part),
+                                &m->out);
     return sent;
 }
 
@@ -228,9 +229,9 @@ bool cluster_settled(const struct cluster *m)
     return m->gossip == NULL || discovery_ready(m->discovery);
 }
 
-bool cluster_found_nobody(const struct cluster *m)
+bool cluster_found_no_peers(const struct cluster *m)
 {
-    return m->gossip != NULL && discovery_found_nobody(m->discovery);
+    return m->gossip != NULL && discovery_found_no_peers(m->discovery);
 }
 
 void cluster_metrics(const struct cluster *m, struct metrics *metrics, struct arena *a)
@@ -263,8 +264,8 @@ static struct discovery_options discovery_options_from(const struct cluster_opti
         .reconnect_timeout_ms = o->reconnect_timeout_ms,
         .settle_interval_ms = 10 * o->timing.gossip_interval_ms,
         .settle_timeout_ms = o->settle_timeout_ms <= 0 ? -1 : o->settle_timeout_ms,
-        .asks = o->peers_n > 0,
-        .alone = o->peers_n == 0 && o->expected <= 1 && !o->had_others};
+        .has_configured_peers = o->peers_n > 0,
+        .skip_initial_settle = o->peers_n == 0 && o->expected <= 1 && !o->had_peers};
 }
 
 bool cluster_start(struct cluster *m, const struct cluster_options *options, struct now now,
@@ -273,7 +274,7 @@ bool cluster_start(struct cluster *m, const struct cluster_options *options, str
     struct str web = options->web;
     struct gossip_options o = {.name = options->name,
                                .address = options->at,
-                               .meta = arena_fmt(out_arena(out), GOSSIP_OURS "%s" STR_FMT,
+                               .meta = arena_fmt(out_arena(out), GOSSIP_TOCSIN_META "%s" STR_FMT,
                                                  web.n > 0 ? " " : "", STR_ARG(web)),
                                .label = options->label,
                                .seed = hash_mix(options->seed, SEED_SALT),

@@ -39,7 +39,7 @@ struct cluster_options { /* An interval of 0 selects the default from gossip.h o
     size_t expected; /* Expected number of tocsin nodes including this one, or 0 for any number. */
     /* True if the node had peers in its previous run. They may reconnect to it even if it has no
      * peers configured. */
-    bool had_others;
+    bool had_peers;
     uint64_t seed; /* The engine's random seed, from which gossip's seed is derived. */
     void (*local_state)(struct buf *b, const struct gossip_peer *peer, void *arg);
     void *arg;
@@ -77,5 +77,5 @@ bool cluster_send(struct cluster *m, struct str peer, struct str key, struct str
 bool cluster_settled(const struct cluster *m);
 /* Returns true if the configured peer names have only resolved to this node so far. Returns false
  * if clustering is disabled. */
-bool cluster_found_nobody(const struct cluster *m);
+bool cluster_found_no_peers(const struct cluster *m);
 void cluster_metrics(const struct cluster *m, struct metrics *metrics, struct arena *a);

@@ -12,7 +12,7 @@
 enum ledger_verdict {
     /* ---- Edge verdicts ---- */
     /* An alert started or stopped firing. Sets fp and `what` (labels and times as JSON). */
-    LEDGER_TURNED,
+    LEDGER_FIRING_CHANGED,
     /* A state change of a forwarded alert was accepted. Sets fp, stream, epoch, seq and cause
      * (open, resolve …). */
     LEDGER_ACCEPTED,
@@ -27,14 +27,14 @@ enum ledger_verdict {
     /* External input was rejected. Sets cause, site and stream. When an edge rejects an alert, it
      * sets cause, target (the sender), fp and `what` (the labels as JSON). The last two are empty
      * if a request with several unidentified alerts was rejected. */
-    LEDGER_REFUSED,
-    LEDGER_NOT_TAKEN, /* A global node rejected a spool row. Sets node, fp, seq and cause. */
+    LEDGER_REJECTED,
+    LEDGER_ROW_REJECTED, /* A global node rejected a spool row. Sets node, fp, seq and cause. */
     /* The edge granted paging duty by sending an echo to `node`. until_mono_ms is the latest time
      * at which this edge considers the grant expired. */
     LEDGER_GRANT_SENT,
     /* Records which global node holds paging duty, as far as the site's edges know. Sets site and
      * node, which is empty if no node holds it. */
-    LEDGER_HOLDER,
+    LEDGER_DUTY_HOLDER,
     /* A configuration became active. Sets `what` (its hash) and cause (start, reload). */
     LEDGER_CONFIG,
     /* A silence changed. Sets `what` (its ID), cause (made, changed, expired) and target (the user,
@@ -47,10 +47,10 @@ enum ledger_verdict {
     LEDGER_NOTIFY_FAILED,
     /* A notification was skipped because another edge has already sent it. Sets target (the
      * receiver), `what` (the group key) and fps. */
-    LEDGER_LEFT,
+    LEDGER_SENT_BY_PEER,
     /* No firing notification is needed for these alerts. Sets target, `what` (the group key), fps
-     * and cause (UNSAID_ENDED or UNSAID_KNOWN). */
-    LEDGER_UNSAID,
+     * and cause (NOT_NOTIFIED_RESOLVED or NOT_NOTIFIED_ALREADY_SENT). */
+    LEDGER_NOT_NOTIFIED,
     /* An alert was suppressed during a flush. Sets fp, `what` (the group key), target (the
      * receiver), reason (inhibition, silence …), cause (silence:<id> …) and ver, which changes each
      * time the alert starts or stops firing. */
@@ -90,10 +90,10 @@ enum ledger_verdict {
     LEDGER_VERDICTS
 };
 
-#define UNSAID_ENDED "ended" /* The alert resolved before its group was due. */
+#define NOT_NOTIFIED_RESOLVED "ended" /* The alert resolved before its group was due. */
 /* The receiver was already notified of the alert, and has not been notified of a resolution
  * since. */
-#define UNSAID_KNOWN "known"
+#define NOT_NOTIFIED_ALREADY_SENT "known"
 
 struct ledger_row {
     enum ledger_verdict verdict;

@@ -12,7 +12,7 @@ struct out {
     struct arena *arena;
     struct engine_output o;
     uint64_t row_bytes;
-    size_t soon_n; /* Number of rows added with out_put_soon. */
+    size_t soon_n; /* Number of rows added with out_put_delayed. */
     size_t replies_cap, sends_cap, rows_cap, logs_cap, ledger_cap, events_cap;
 };
 
@@ -149,13 +149,13 @@ void out_put(struct out *out, uint32_t kind, struct str key, struct str value)
     out->row_bytes += sizeof(struct row_op) + key.n + value.n;
 }
 
-void out_put_soon(struct out *out, uint32_t kind, struct str key, struct str value)
+void out_put_delayed(struct out *out, uint32_t kind, struct str key, struct str value)
 {
     out_put(out, kind, key, value);
     out->soon_n++;
 }
 
-void out_let_rows_wait(struct out *out, int64_t ms)
+void out_delay_rows(struct out *out, int64_t ms)
 {
     out->o.rows_wait_ms = ms;
 }
@@ -216,9 +216,9 @@ void out_add_event(struct out *out, const char *type, bool v2, struct str json)
         (struct engine_event){.type = type, .v2 = v2, .json = arena_str(out->arena, json)};
 }
 
-void out_stay(struct out *out)
+void out_keep_http(struct out *out)
 {
-    out->o.stays = true;
+    out->o.keep_http = true;
 }
 
 void out_cluster(struct out *out, const struct engine_cluster *cluster)

@@ -37,14 +37,14 @@ enum engine_input_kind {
     /* Records from the Alertmanager that an edge replaces. They arrive after the database rows and
      * before ENGINE_START. */
     ENGINE_IMPORT,
-    ENGINE_START,     /* All rows are loaded, so normal operation begins. */
-    ENGINE_CONFIG,    /* A new configuration. The first one arrives before ENGINE_RESTORE. */
-    ENGINE_TICK,      /* The wake-up timer fired, possibly earlier than requested. */
-    ENGINE_REQUEST,   /* An authenticated HTTP request. */
-    ENGINE_MORE,      /* The client is ready for the next slice of a reply that had `more` set. */
-    ENGINE_GONE,      /* The client disconnected before its reply was complete. */
-    ENGINE_STORED,    /* The result of a database transaction. */
-    ENGINE_DELIVERED, /* The result of a send. */
+    ENGINE_START,       /* All rows are loaded, so normal operation begins. */
+    ENGINE_CONFIG,      /* A new configuration. The first one arrives before ENGINE_RESTORE. */
+    ENGINE_TICK,        /* The wake-up timer fired, possibly earlier than requested. */
+    ENGINE_REQUEST,     /* An authenticated HTTP request. */
+    ENGINE_MORE,        /* The client is ready for the next slice of a reply that had `more` set. */
+    ENGINE_CLIENT_GONE, /* The client disconnected before its reply was complete. */
+    ENGINE_STORED,      /* The result of a database transaction. */
+    ENGINE_DELIVERED,   /* The result of a send. */
     /* Contents of the secret files that receivers reference, at startup and after each change. */
     ENGINE_FILES,
     /* Certificate and disk status of this node, every minute and after each change. */
@@ -116,7 +116,8 @@ struct engine_delivery {
     /* Response status, even if the response was incomplete (SEND_AMBIGUOUS). 0 if no status was
      * received. */
     int status;
-    bool elsewhere; /* True if the response came from a different web page after a redirect. */
+    bool redirected_to_other_page; /* True if the response came from a different web page after a
+                                      redirect. */
     struct str body;
     struct str content_type; /* Content-Type of the response, or empty if it has none. */
     int64_t retry_after_ms;  /* -1 if the response had no Retry-After header. */
@@ -189,7 +190,7 @@ struct engine_input {
         struct engine_import import;   /* For ENGINE_IMPORT. */
         struct engine_start start;     /* For ENGINE_START. */
         struct engine_request request; /* For ENGINE_REQUEST. */
-        uint64_t request_id;           /* For ENGINE_MORE and ENGINE_GONE. */
+        uint64_t request_id;           /* For ENGINE_MORE and ENGINE_CLIENT_GONE. */
         struct {                       /* For ENGINE_STORED. */
             uint64_t txn;              /* Also covers earlier transactions not yet reported. */
             enum store_result result;
@@ -226,7 +227,7 @@ struct engine_reply {
 };
 
 /* The type of connection that a send uses. */
-enum send_way {
+enum send_kind {
     SEND_RECEIVER, /* To a receiver of notifications or pages. */
     /* To a global node over mutual TLS. Its certificate must contain the name in `peer`. */
     SEND_UPLINK
@@ -256,7 +257,7 @@ struct engine_mail {
 
 struct engine_send {
     uint64_t id;
-    enum send_way way;
+    enum send_kind kind;
     struct str peer; /* Name of the global node, for SEND_UPLINK. */
     /* Queue name. Sends in the same queue may delay each other, but never delay other queues. */
     struct str queue;
@@ -319,7 +320,7 @@ struct engine_output {
     size_t events_n;
     struct engine_cluster cluster;
     /* After ENGINE_STOP, true if HTTP must stay up because the engine still has data to deliver. */
-    bool stays;
+    bool keep_http;
     /* Latest time for the next ENGINE_TICK, or TIME_NEVER if none is needed. */
     int64_t wake_mono_ms;
 };
@@ -375,7 +376,7 @@ uint64_t out_send(struct out *out, const struct engine_send *send);
 /* Reserves a send ID, so that the caller can record it before adding the send. */
 uint64_t out_next_send_id(struct out *out);
 
-#define ENGINE_ROW_DELAY_MS 50 /* How long rows added with out_put_soon may be delayed. */
+#define ENGINE_ROW_DELAY_MS 50 /* How long rows added with out_put_delayed may be delayed. */
 /* Bytes of overhead that each transaction takes in the store's queue. Each row operation adds
  * sizeof(struct row_op). */
 #define ENGINE_TXN_BYTES 64
@@ -386,10 +387,10 @@ void out_put(struct out *out, uint32_t kind, struct str key, struct str value);
 void out_delete(struct out *out, uint32_t kind, struct str key);
 /* Works like out_put, for a row that no reply or send waits for. A transaction that contains only
  * such rows may be delayed by ENGINE_ROW_DELAY_MS. */
-void out_put_soon(struct out *out, uint32_t kind, struct str key, struct str value);
+void out_put_delayed(struct out *out, uint32_t kind, struct str key, struct str value);
 /* Allows the store to delay this step's whole transaction by `ms`, which should be less than
  * ENGINE_ROW_DELAY_MS. */
-void out_let_rows_wait(struct out *out, int64_t ms);
+void out_delay_rows(struct out *out, int64_t ms);
 /* Returns the transaction number that this step's rows have, or will have if any are added. */
 uint64_t out_txn(const struct out *out);
 bool out_has_rows(const struct out *out);
@@ -407,7 +408,7 @@ void out_log(struct out *out, enum log_level level, const char *component, const
 void out_ledger(struct out *out, const struct ledger_row *row);
 void out_add_event(struct out *out, const char *type, bool v2,
                    struct str json); /* Adds an event and copies `json`. */
-/* Sets engine_output.stays, to keep HTTP running during shutdown. */
-void out_stay(struct out *out);
+/* Sets engine_output.keep_http, to keep HTTP running during shutdown. */
+void out_keep_http(struct out *out);
 /* Sets the cluster output. All of its data is borrowed. */
 void out_cluster(struct out *out, const struct engine_cluster *cluster);

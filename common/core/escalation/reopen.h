@@ -26,7 +26,7 @@ static inline int64_t reopen_resolved_delay_ms(bool flapping, int64_t window_ms)
     return flapping || window_ms < RESOLVED_DELAY_MS ? window_ms : RESOLVED_DELAY_MS;
 }
 
-static inline bool reopen_goes_on(int64_t resolved_mono_ms, int64_t window_ms, struct now now)
+static inline bool reopen_within_window(int64_t resolved_mono_ms, int64_t window_ms, struct now now)
 {
     return now.mono_ms - resolved_mono_ms < window_ms;
 }

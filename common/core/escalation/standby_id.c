@@ -23,7 +23,7 @@ void standby_make_id(char ret[STANDBY_ID_N + 1], struct str site, struct str ale
     ret[STANDBY_ID_N] = '\0';
 }
 
-uint64_t standby_name_of(uint64_t fp, int64_t starts_wall_ms)
+uint64_t standby_firing_id(uint64_t fp, int64_t starts_wall_ms)
 {
     char text[64];
     int n = snprintf(text, sizeof(text), "%016lx %ld", fp, starts_wall_ms);
@@ -31,9 +31,9 @@ uint64_t standby_name_of(uint64_t fp, int64_t starts_wall_ms)
     return fnv1a_64(FNV1A_64_BASIS, text, (size_t)n);
 }
 
-uint64_t standby_site_name_of(struct str site, uint64_t fp, int64_t starts_wall_ms)
+uint64_t standby_site_firing_id(struct str site, uint64_t fp, int64_t starts_wall_ms)
 {
-    return fnv1a_64(standby_name_of(fp, starts_wall_ms), site.p, site.n);
+    return fnv1a_64(standby_firing_id(fp, starts_wall_ms), site.p, site.n);
 }
 
 bool standby_id_valid(struct str id)

@@ -15,13 +15,13 @@ bool standby_id_valid(struct str id);
 
 /* Returns the firing ID of an alert. It is derived from the fingerprint and the sender's start
  * time, so it is the same on every edge that received the alert. */
-uint64_t standby_name_of(uint64_t fp, int64_t starts_wall_ms);
+uint64_t standby_firing_id(uint64_t fp, int64_t starts_wall_ms);
 /* Returns a firing ID that includes the site, so that it is unique across sites. Used for
  * `forced_alerts` in a mirror. */
-uint64_t standby_site_name_of(struct str site, uint64_t fp, int64_t starts_wall_ms);
+uint64_t standby_site_firing_id(struct str site, uint64_t fp, int64_t starts_wall_ms);
 
 /* Clamps a timestamp received from another node to a range that is safe for arithmetic. */
-static inline int64_t standby_time(int64_t wall_ms)
+static inline int64_t standby_clamp_time(int64_t wall_ms)
 {
     return clamp_i64(wall_ms, 0, INT64_C(253402300799999)); /* End of the year 9999. */
 }

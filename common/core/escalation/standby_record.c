@@ -27,12 +27,12 @@ static const struct json_field fields[] = {
 };
 
 static const struct json_field paged_fields[] = {
-    JSON_FIELD(struct standby_paged, "id", id),
-    JSON_FIELD(struct standby_paged, "to", to),
-    JSON_FIELD(struct standby_paged, "as", as),
-    JSON_FIELD(struct standby_paged, "at_ms", at_wall_ms),
-    JSON_FIELD(struct standby_paged, "step", step),
-    JSON_FIELD(struct standby_paged, "refused", refused, .optional = true),
+    JSON_FIELD(struct standby_sent_page, "id", id),
+    JSON_FIELD(struct standby_sent_page, "to", receiver),
+    JSON_FIELD(struct standby_sent_page, "as", shown_id),
+    JSON_FIELD(struct standby_sent_page, "at_ms", at_wall_ms),
+    JSON_FIELD(struct standby_sent_page, "step", step),
+    JSON_FIELD(struct standby_sent_page, "refused", rejected, .optional = true),
 };
 
 /* Reads an age in milliseconds from the member `key` and converts it to local wall time in
@@ -45,7 +45,7 @@ static int read_age(struct json_object *o, const char *key, struct now now, int6
 
     if (r == 0 && ago_ms >= 0)
         *wall_ms = now.wall_ms - ago_ms;
-    *wall_ms = standby_time(*wall_ms);
+    *wall_ms = standby_clamp_time(*wall_ms);
     return r;
 }
 
@@ -123,7 +123,7 @@ int standby_step_cmp(const struct standby_record *a, int64_t a_mono_ms,
                      const struct standby_record *b, int64_t b_mono_ms)
 {
     if (a->steps > 0 && b->steps > 0) {
-        if (llabs(a_mono_ms - b_mono_ms) > STANDBY_TOGETHER_MS)
+        if (llabs(a_mono_ms - b_mono_ms) > STANDBY_PROPAGATION_MS)
             return a_mono_ms > b_mono_ms ? 1 : -1;
         if (a->generation != b->generation)
             return a->generation > b->generation ? 1 : -1;
@@ -131,9 +131,9 @@ int standby_step_cmp(const struct standby_record *a, int64_t a_mono_ms,
     return a->steps > b->steps ? 1 : a->steps < b->steps ? -1 : 0;
 }
 
-bool standby_paged_read(struct json_object *o, struct standby_paged *ret)
+bool standby_sent_page_read(struct json_object *o, struct standby_sent_page *ret)
 {
-    struct standby_paged p = {0};
+    struct standby_sent_page p = {0};
 
     if (!json_object_is_type(o, json_type_object) ||
         JSON_GET_FIELDS(o, paged_fields, &p, NULL) < 0 || p.id[0] == '\0')
@@ -142,7 +142,7 @@ bool standby_paged_read(struct json_object *o, struct standby_paged *ret)
     return true;
 }
 
-void standby_paged_write(struct json_writer *w, const struct standby_paged *p)
+void standby_sent_page_write(struct json_writer *w, const struct standby_sent_page *p)
 {
     json_open_object(w);
     JSON_PUT_FIELDS(w, paged_fields, p);

@@ -19,7 +19,7 @@
 #define STANDBY_TIMEOUT_MAX_MS (3650 * MS_PER_DAY) /* Keeps sums of times from overflowing. */
 /* Time within which all edges of a site are expected to learn of an alert or of each other's steps.
  * Events that are closer together than this count as simultaneous. */
-#define STANDBY_TOGETHER_MS (3 * MS_PER_S)
+#define STANDBY_PROPAGATION_MS (3 * MS_PER_S)
 
 struct standby_ack {
     char id[33]; /* "" if there is no acknowledgement. */
@@ -49,13 +49,13 @@ struct standby_record {
 
 /* A page that an edge has sent, and its final result. It is one element of a record's `pages`
  * list. */
-struct standby_paged {
+struct standby_sent_page {
     char id[17];
-    char to[129];              /* Name of the receiver. */
-    char as[STANDBY_ID_N + 1]; /* The incident ID that the page showed. */
+    char receiver[129];              /* Name of the receiver. */
+    char shown_id[STANDBY_ID_N + 1]; /* The incident ID that the page showed. */
     int64_t at_wall_ms;
     uint64_t step;
-    bool refused;
+    bool rejected;
 };
 
 enum standby_reader {
@@ -91,11 +91,12 @@ struct json_object *standby_record_notes(struct json_object *o);
 /* Returns -1, 0 or 1 if the last step of `a` is earlier than, the same as or later than that of
  * `b`. The times of the two steps are given on the local clock. Edges that were partitioned or down
  * number generations and steps independently, so the numbers decide only between steps that were
- * taken within STANDBY_TOGETHER_MS. A record without steps is earlier than any record with steps.
+ * taken within STANDBY_PROPAGATION_MS. A record without steps is earlier than any record with
+ * steps.
  */
 int standby_step_cmp(const struct standby_record *a, int64_t a_mono_ms,
                      const struct standby_record *b, int64_t b_mono_ms);
 
 /* Parses one element of a record's `pages` list. Returns false if it is malformed or has no ID. */
-bool standby_paged_read(struct json_object *o, struct standby_paged *ret);
-void standby_paged_write(struct json_writer *w, const struct standby_paged *p);
+bool standby_sent_page_read(struct json_object *o, struct standby_sent_page *ret);
+void standby_sent_page_write(struct json_writer *w, const struct standby_sent_page *p);

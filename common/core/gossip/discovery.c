@@ -61,7 +61,7 @@ struct discovery *discovery_new(struct discovery_options options, struct now now
     set_default(&options.settle_interval_ms, 2 * MS_PER_S);
     set_default(&options.settle_timeout_ms, MS_PER_MIN);
     p->options = options;
-    p->ready = options.settle_timeout_ms < 0 || options.alone;
+    p->ready = options.settle_timeout_ms < 0 || options.skip_initial_settle;
     p->began_ms = now.mono_ms;
     p->refresh_ms = now.mono_ms;
     p->reconnect_ms = now.mono_ms + options.reconnect_interval_ms;
@@ -103,7 +103,7 @@ static struct failed *failed_put(struct discovery *p, struct now now,
             if (p->failed.v[i].since_ms < p->failed.v[oldest].since_ms)
                 oldest = i;
         VEC_REMOVE(&p->failed, oldest);
-        p->stats.forgotten++;
+        p->stats.evicted++;
     }
     f = VEC_PUSH(&p->failed);
     *f = (struct failed){.address = *a, .since_ms = now.mono_ms};
@@ -283,10 +283,10 @@ void discovery_event(struct discovery *p, struct now now, const struct gossip_ev
     case GOSSIP_UPDATED:
         p->stats.updated++;
         break;
-    case GOSSIP_STOOD_STILL:
+    case GOSSIP_PROCESS_PAUSED:
         settle_again(p, now);
         break;
-    case GOSSIP_JOIN_UNSEEN:
+    case GOSSIP_JOIN_NAME_CONFLICT:
         on_join_unseen(p, now, &e->address);
         break;
     case GOSSIP_JOIN_OK:
@@ -311,7 +311,8 @@ void discovery_expect(struct discovery *p, size_t ours)
  * addresses. */
 static bool initial_sync_done(const struct discovery *p, const struct gossip *g)
 {
-    if (!p->options.asks || (p->exchanged && (p->resettling || gossip_present(g) > 1)))
+    if (!p->options.has_configured_peers ||
+        (p->exchanged && (p->resettling || gossip_present(g) > 1)))
         return true;
     for (size_t i = 0; i < p->failed.n; i++)
         if (p->failed.v[i].joining && p->failed.v[i].configured)
@@ -322,7 +323,7 @@ static bool initial_sync_done(const struct discovery *p, const struct gossip *g)
 static void settle(struct discovery *p, struct now now, const struct gossip *g)
 {
     size_t n = gossip_present(g);
-    bool all = p->resettling || gossip_present_ours(g) >= p->expected;
+    bool all = p->resettling || gossip_present_tocsin(g) >= p->expected;
 
     if ((p->stable_checks >= SETTLED_AFTER && initial_sync_done(p, g)) ||
         now.mono_ms - p->began_ms >= p->options.settle_timeout_ms) {
@@ -367,9 +368,9 @@ bool discovery_ready(const struct discovery *p)
     return p->ready;
 }
 
-bool discovery_found_nobody(const struct discovery *p)
+bool discovery_found_no_peers(const struct discovery *p)
 {
-    return p->options.asks && p->resolved && !p->found;
+    return p->options.has_configured_peers && p->resolved && !p->found;
 }
 
 struct discovery_stats discovery_stats(const struct discovery *p)

@@ -23,9 +23,9 @@ struct discovery_options {         /* Fields that are 0 get Alertmanager's defau
     int64_t settle_timeout_ms;
     /* True if peers are configured. Settling then also waits until one of them has answered, all
      * joins have failed, or their names have resolved only to this node for refresh_interval_ms. */
-    bool asks;
+    bool has_configured_peers;
     /* If true, skip settling at startup. The node still settles again after a process pause. */
-    bool alone;
+    bool skip_initial_settle;
 };
 
 struct discovery *discovery_new(struct discovery_options options, struct now now);
@@ -52,7 +52,7 @@ void discovery_expect(struct discovery *p, size_t ours);
 
 /* Returns whether the cluster has settled. That happens when the peer count is the same in four
  * consecutive checks with all expected nodes present, or when the settle timeout expires. The
- * result stays true until the process is paused (GOSSIP_STOOD_STILL).
+ * result stays true until the process is paused (GOSSIP_PROCESS_PAUSED).
  *
  * Do not send notifications before the cluster has settled, because a peer may have sent them or be
  * about to. */
@@ -60,7 +60,7 @@ bool discovery_ready(const struct discovery *p);
 
 /* Returns whether the configured peer names have so far resolved to no address except this node's.
  * If DNS lists only nodes that report ready, some node has to report ready first. */
-bool discovery_found_nobody(const struct discovery *p);
+bool discovery_found_no_peers(const struct discovery *p);
 
 struct discovery_stats {
     size_t failed;                  /* Number of addresses being retried. */
@@ -68,6 +68,6 @@ struct discovery_stats {
     uint64_t reconnections, reconnections_failed;
     uint64_t refreshes, refreshes_failed; /* Successful and failed joins of configured peers. */
     /* Addresses dropped after reconnect_timeout_ms, and addresses evicted from a full list. */
-    uint64_t given_up, forgotten;
+    uint64_t given_up, evicted;
 };
 struct discovery_stats discovery_stats(const struct discovery *p);

@@ -126,7 +126,7 @@ void peer_set_meta(struct peer *m, struct str meta)
         memcpy(copy, meta.p, meta.n);
     copy[meta.n] = '\0';
     m->m.meta = (struct str){.p = copy, .n = meta.n};
-    m->m.ours = str_starts(m->m.meta, STR(GOSSIP_OURS));
+    m->m.is_tocsin = str_starts(m->m.meta, STR(GOSSIP_TOCSIN_META));
     free(old);
 }
 
@@ -233,10 +233,10 @@ void health_change(struct gossip *g, int by)
 
 /* ---- rejected input ---- */
 
-const char *gossip_refusal_text(enum gossip_refusal r)
+const char *gossip_reject_reason_text(enum gossip_reject_reason r)
 {
-    static const char *const texts[GOSSIP_REFUSALS] = {
-        [GOSSIP_BAD_FORM] = "malformed",
+    static const char *const texts[GOSSIP_REJECT_REASONS] = {
+        [GOSSIP_MALFORMED] = "malformed",
         [GOSSIP_BAD_VERSIONS] = "bad protocol versions",
         [GOSSIP_BAD_NODE] = "a name or address that cannot be",
         [GOSSIP_FOREIGN_LABEL] = "label of another cluster",
@@ -252,19 +252,19 @@ const char *gossip_refusal_text(enum gossip_refusal r)
 
 /* Counts rejected input and reports it as an event. The events are rate-limited because a bad
  * sender usually sends a lot. */
-void reject_input(struct gossip *g, struct now now, enum gossip_refusal why,
+void reject_input(struct gossip *g, struct now now, enum gossip_reject_reason why,
                   const struct gossip_address *from, const char *text, struct gossip_output *out)
 {
     struct gossip_event *e;
 
-    g->stats.refused[why]++;
+    g->stats.rejected[why]++;
     if (now.mono_ms < g->refusal_logged_ms)
         return;
     g->refusal_logged_ms = now.mono_ms + REFUSAL_LOG_MS;
-    e = out_event(out, GOSSIP_REFUSED, NULL);
+    e = out_event(out, GOSSIP_REJECTED, NULL);
     if (from != NULL)
         e->address = *from;
-    e->text = str_from(text != NULL ? text : gossip_refusal_text(why));
+    e->text = str_from(text != NULL ? text : gossip_reject_reason_text(why));
 }
 
 /* ---- options ---- */
@@ -537,7 +537,7 @@ static void compensate_for_pause(struct gossip *g, struct now now, struct gossip
     if (heap_has(&g->probe.end.node))
         timer_set(g, &g->probe.end, g->probe.end.node.at_ms + late_ms);
     if (late_ms >= pause_threshold_ms(&g->timing) && g->present > 1) {
-        (void)out_event(out, GOSSIP_STOOD_STILL, g->self);
+        (void)out_event(out, GOSSIP_PROCESS_PAUSED, g->self);
         exchange_with_another(g, now, NULL, out);
     }
 }
@@ -593,7 +593,7 @@ static void handle_message(struct gossip *g, struct now now, const struct gossip
         e->bytes = arena_str(out->arena, m->user);
         break;
     default:
-        reject_input(g, now, GOSSIP_BAD_FORM, from, "a message out of place", out);
+        reject_input(g, now, GOSSIP_MALFORMED, from, "a message out of place", out);
     }
 }
 
@@ -605,16 +605,16 @@ void gossip_packet(struct gossip *g, struct now now, const struct gossip_address
 
     count(&g->stats.packets_in, bytes.n);
     if (packet_read(bytes, g->options.label, out->arena, &p, &why) < 0) {
-        reject_input(g, now, p.foreign ? GOSSIP_FOREIGN_LABEL : GOSSIP_BAD_FORM, from, why, out);
+        reject_input(g, now, p.foreign ? GOSSIP_FOREIGN_LABEL : GOSSIP_MALFORMED, from, why, out);
         return;
     }
     if (p.truncated)
-        reject_input(g, now, GOSSIP_BAD_FORM, from, "a compound that is cut off", out);
+        reject_input(g, now, GOSSIP_MALFORMED, from, "a compound that is cut off", out);
     for (size_t i = 0; i < p.n; i++) {
         struct wire_message m;
 
         if (wire_read(p.v[i], &m, &why) < 0)
-            reject_input(g, now, GOSSIP_BAD_FORM, from, why, out);
+            reject_input(g, now, GOSSIP_MALFORMED, from, why, out);
         else
             handle_message(g, now, from, &m, out);
     }
@@ -677,12 +677,12 @@ size_t gossip_present(const struct gossip *g)
     return g->present;
 }
 
-size_t gossip_present_ours(const struct gossip *g)
+size_t gossip_present_tocsin(const struct gossip *g)
 {
     size_t n = 0;
 
     for (size_t i = 0; i < g->n; i++)
-        n += is_present(g->list[i]) && g->list[i]->m.ours;
+        n += is_present(g->list[i]) && g->list[i]->m.is_tocsin;
     return n;
 }
 

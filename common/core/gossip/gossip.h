@@ -23,7 +23,7 @@ struct gossip;
 
 /* Metadata prefix that identifies a tocsin node. Only these nodes receive tocsin-specific
  * messages. */
-#define GOSSIP_OURS "tocsin/1"
+#define GOSSIP_TOCSIN_META "tocsin/1"
 #define GOSSIP_VERSIONS 6
 
 struct gossip_address {
@@ -47,7 +47,7 @@ struct gossip_peer {
     int64_t since_mono_ms; /* When the peer entered its current state. */
     uint8_t versions[GOSSIP_VERSIONS];
     bool self;
-    bool ours; /* True if the peer runs tocsin. */
+    bool is_tocsin; /* True if the peer runs tocsin. */
 };
 
 /* Protocol timing. Fields that are 0 get the defaults, which are memberlist's LAN profile and
@@ -78,7 +78,7 @@ struct gossip_options {
      * characters. */
     struct str name;
     struct gossip_address address; /* Address advertised to peers. */
-    struct str meta;  /* Node metadata, at most 512 bytes. A tocsin node uses GOSSIP_OURS. */
+    struct str meta;  /* Node metadata, at most 512 bytes. A tocsin node uses GOSSIP_TOCSIN_META. */
     struct str label; /* Cluster label, at most 255 bytes. May be empty. */
     uint64_t seed;    /* Random seed. Must be unpredictable except in tests. */
     struct gossip_timing timing;
@@ -113,7 +113,7 @@ struct gossip_packet {
 
 /* Operations that the caller must perform on a connection. The gossip module assigns each
  * connection an ID when it requests or accepts the connection. */
-enum gossip_conn_do {
+enum gossip_conn_action {
     GOSSIP_CONN_OPEN,  /* Connect to `to`, then call gossip_conn_opened or gossip_conn_closed. */
     GOSSIP_CONN_WRITE, /* Write `bytes`. */
     GOSSIP_CONN_CLOSE, /* Flush pending writes and close. The ID becomes invalid. */
@@ -122,7 +122,7 @@ enum gossip_conn_do {
 };
 
 struct gossip_conn_op {
-    enum gossip_conn_do what;
+    enum gossip_conn_action what;
     uint64_t id;
     struct gossip_address to;
     struct str bytes;
@@ -142,7 +142,7 @@ enum gossip_event_kind {
     GOSSIP_JOIN_OK, /* gossip_join exchanged state with `address`. */
     /* gossip_join exchanged state with `address`, but that peer has this node's name at another
      * address, so it has not accepted this node. */
-    GOSSIP_JOIN_UNSEEN,
+    GOSSIP_JOIN_NAME_CONFLICT,
     GOSSIP_JOIN_FAILED, /* gossip_join to `address` failed. `text` gives the reason. */
     /* The message in `bytes` could not be delivered to `peer` over a connection. `text` gives the
      * reason. */
@@ -150,9 +150,9 @@ enum gossip_event_kind {
     GOSSIP_LEFT_DONE, /* This node has finished announcing that it is leaving. */
     GOSSIP_ONLY_TCP,  /* A peer answers probes over TCP but not over UDP. */
     /* This process was paused for so long that peers may have declared it dead. */
-    GOSSIP_STOOD_STILL,
+    GOSSIP_PROCESS_PAUSED,
     /* Input from `address` was rejected for the reason in `text`. This event is rate-limited. */
-    GOSSIP_REFUSED
+    GOSSIP_REJECTED
 };
 
 struct gossip_event {
@@ -196,7 +196,7 @@ void gossip_conn_closed(struct gossip *g, struct now now, uint64_t id, struct st
                         struct gossip_output *out);
 
 /* Starts a state exchange with the node at `to`. The result is reported as GOSSIP_JOIN_OK,
- * GOSSIP_JOIN_UNSEEN or GOSSIP_JOIN_FAILED. */
+ * GOSSIP_JOIN_NAME_CONFLICT or GOSSIP_JOIN_FAILED. */
 void gossip_join(struct gossip *g, struct now now, const struct gossip_address *to,
                  struct gossip_output *out);
 /* Starts a state exchange with a peer without waiting for the periodic one. Returns false if the
@@ -204,7 +204,7 @@ void gossip_join(struct gossip *g, struct now now, const struct gossip_address *
 bool gossip_exchange(struct gossip *g, struct now now, struct str peer, struct gossip_output *out);
 void gossip_leave(struct gossip *g, struct now now, struct gossip_output *out);
 
-enum gossip_scope { GOSSIP_TO_ALL, GOSSIP_TO_OURS };
+enum gossip_scope { GOSSIP_TO_ALL, GOSSIP_TO_TOCSIN };
 
 /* Broadcasts a message to all peers or only to tocsin peers. It replaces any queued message with
  * the same name in the same scope (see broadcasts.h). A message that is too long for a packet is
@@ -213,7 +213,7 @@ enum gossip_scope { GOSSIP_TO_ALL, GOSSIP_TO_OURS };
 bool gossip_broadcast(struct gossip *g, struct now now, enum gossip_scope scope, struct str name,
                       struct str bytes, struct gossip_output *out);
 /* Immediately sends one packet with the message to each present tocsin peer. Delivery is not
- * guaranteed. The message must not exceed GOSSIP_ALONE_MAX bytes. If there are more than
+ * guaranteed. The message must not exceed GOSSIP_SINGLE_PACKET_MAX bytes. If there are more than
  * GOSSIP_SEND_ALL_MAX such peers, sends to that many and returns false. */
 bool gossip_send_all(struct gossip *g, struct str bytes, struct gossip_output *out);
 #define GOSSIP_SEND_ALL_MAX 64
@@ -222,8 +222,8 @@ bool gossip_send_all(struct gossip *g, struct str bytes, struct gossip_output *o
 bool gossip_send(struct gossip *g, struct now now, struct str peer, struct str bytes,
                  struct gossip_output *out);
 
-#define GOSSIP_PACKED_MAX 700 /* Longest broadcast that is sent in packets. */
-#define GOSSIP_ALONE_MAX 1300 /* Longest message that fits in a dedicated packet. */
+#define GOSSIP_PACKED_MAX 700         /* Longest broadcast that is sent in packets. */
+#define GOSSIP_SINGLE_PACKET_MAX 1300 /* Longest message that fits in a dedicated packet. */
 /* Longest message that can be sent over a connection. */
 #define GOSSIP_MESSAGE_MAX (MIB(4) + KIB(1))
 
@@ -239,7 +239,7 @@ size_t gossip_peers(const struct gossip *g, bool all, struct arena *a,
 /* Returns the number of alive or suspect nodes, including this one. */
 size_t gossip_present(const struct gossip *g);
 /* Returns the number of alive or suspect nodes that run tocsin. */
-size_t gossip_present_ours(const struct gossip *g);
+size_t gossip_present_tocsin(const struct gossip *g);
 /* Returns the number of present peers whose names sort before this node's. */
 size_t gossip_position(const struct gossip *g);
 /* Returns Lifeguard's local health score. 0 is healthy, and higher is worse. */
@@ -248,19 +248,19 @@ unsigned gossip_health(const struct gossip *g);
  * not yet been written to every peer's connection. */
 bool gossip_is_sending(const struct gossip *g);
 
-enum gossip_refusal { /* Reasons for rejecting input. */
-                      GOSSIP_BAD_FORM,
-                      GOSSIP_BAD_VERSIONS,
-                      GOSSIP_BAD_NODE, /* Invalid node name, address or port. */
-                      GOSSIP_FOREIGN_LABEL,
-                      GOSSIP_FAR_INCARNATION,
-                      GOSSIP_TOO_MANY_PEERS,
-                      GOSSIP_TOO_MANY_CONNS,
-                      GOSSIP_NOT_A_PEER, /* Asked to probe an unknown node. */
-                      GOSSIP_TIMED_OUT,
-                      GOSSIP_REFUSALS
+enum gossip_reject_reason { /* Reasons for rejecting input. */
+                            GOSSIP_MALFORMED,
+                            GOSSIP_BAD_VERSIONS,
+                            GOSSIP_BAD_NODE, /* Invalid node name, address or port. */
+                            GOSSIP_FOREIGN_LABEL,
+                            GOSSIP_FAR_INCARNATION,
+                            GOSSIP_TOO_MANY_PEERS,
+                            GOSSIP_TOO_MANY_CONNS,
+                            GOSSIP_NOT_A_PEER, /* Asked to probe an unknown node. */
+                            GOSSIP_TIMED_OUT,
+                            GOSSIP_REJECT_REASONS
 };
-const char *gossip_refusal_text(enum gossip_refusal r);
+const char *gossip_reject_reason_text(enum gossip_reject_reason r);
 
 struct gossip_count {
     uint64_t n, bytes;
@@ -272,13 +272,14 @@ struct gossip_stats {
     struct gossip_count states_in, states_out; /* Full application states. */
     /* Application messages. Every retransmission is counted. */
     struct gossip_count updates_in, updates_out;
-    uint64_t refused[GOSSIP_REFUSALS];
+    uint64_t rejected[GOSSIP_REJECT_REASONS];
     uint64_t probes, probes_failed, indirect_probes, tcp_probes_ok;
     /* `refutations` counts only refutations by this node. */
     uint64_t suspicions, deaths, refutations;
     uint64_t conflicts; /* Node name conflicts. */
     uint64_t broadcasts_dropped, oversize, oversize_dropped;
-    uint64_t untold; /* Messages that could not be delivered over a connection, counted per peer. */
+    uint64_t
+        undelivered; /* Messages that could not be delivered over a connection, counted per peer. */
     size_t broadcasts_waiting, oversize_waiting; /* Application broadcasts currently queued. */
     size_t by_state[4];
 };

@@ -107,10 +107,10 @@ static void add_tocsin_metrics(struct metrics *m, const struct gossip *g, const 
                     s.by_state[i]);
     metrics_family(m, "tocsin_gossip_refused_total", "counter",
                    "What others sent and was not taken, by reason.");
-    for (enum gossip_refusal i = 0; i < GOSSIP_REFUSALS; i++)
+    for (enum gossip_reject_reason i = 0; i < GOSSIP_REJECT_REASONS; i++)
         metrics_u64(m, "tocsin_gossip_refused_total",
-                    &(struct metric_label){"reason", str_from(gossip_refusal_text(i))}, 1,
-                    s.refused[i]);
+                    &(struct metric_label){"reason", str_from(gossip_reject_reason_text(i))}, 1,
+                    s.rejected[i]);
     metrics_counter(m, "tocsin_gossip_packets_received_total", "Datagrams.", s.packets_in.n);
     metrics_counter(m, "tocsin_gossip_packets_received_bytes_total", "Their bytes.",
                     s.packets_in.bytes);
@@ -130,10 +130,10 @@ static void add_tocsin_metrics(struct metrics *m, const struct gossip *g, const 
     metrics_counter(m, "tocsin_gossip_refutations_total",
                     "Times that this node was called suspect or dead and was not.", s.refutations);
     metrics_counter(m, "tocsin_gossip_untold_total",
-                    "Messages over streams that did not reach a peer.", s.untold);
+                    "Messages over streams that did not reach a peer.", s.undelivered);
     metrics_counter(m, "tocsin_gossip_peers_given_up_total",
                     "Peers not tried any more, for time or room.",
-                    discovery_stats(p).given_up + discovery_stats(p).forgotten);
+                    discovery_stats(p).given_up + discovery_stats(p).evicted);
 }
 
 void gossip_metrics(struct metrics *m, const struct gossip *g, const struct discovery *p,

@@ -48,7 +48,7 @@ struct gossip_event *out_event(struct gossip_output *out, enum gossip_event_kind
     return e;
 }
 
-struct gossip_conn_op *out_op(struct gossip_output *out, enum gossip_conn_do what, uint64_t id)
+struct gossip_conn_op *out_op(struct gossip_output *out, enum gossip_conn_action what, uint64_t id)
 {
     struct gossip_conn_op *op;
 
@@ -156,8 +156,8 @@ static void fill_piggyback(struct gossip *g, const struct peer *to, struct packe
     fill_membership(g, f, 1, a);
     membership_n = f->n;
     fill_user(g, f, GOSSIP_TO_ALL, 0, a);
-    if (to != NULL && to->m.ours)
-        fill_user(g, f, GOSSIP_TO_OURS, 0, a);
+    if (to != NULL && to->m.is_tocsin)
+        fill_user(g, f, GOSSIP_TO_TOCSIN, 0, a);
     count_updates(g, f->parts + membership_n, f->n - membership_n);
 }
 
@@ -205,15 +205,15 @@ void send_gossip(struct gossip *g, struct peer *const *to, size_t n, struct goss
     if (n == 0) /* With no recipients, leave the queued messages unsent. */
         return;
     for (size_t i = 0; i < n; i++)
-        ours += to[i]->m.ours;
+        ours += to[i]->m.is_tocsin;
     fill_membership(g, &f, n, out->arena);
     membership_n = f.n;
     fill_user(g, &f, GOSSIP_TO_ALL, n, out->arena);
     for_all = f.n;
     if (ours > 0)
-        fill_user(g, &f, GOSSIP_TO_OURS, ours, out->arena);
+        fill_user(g, &f, GOSSIP_TO_TOCSIN, ours, out->arena);
     for (size_t i = 0; i < n; i++) {
-        size_t parts_n = to[i]->m.ours ? f.n : for_all;
+        size_t parts_n = to[i]->m.is_tocsin ? f.n : for_all;
 
         if (parts_n == 0)
             continue;

@@ -178,13 +178,13 @@ void peers_reap(struct gossip *g, struct now now);
 size_t peers_pick(struct gossip *g, size_t n, struct peer **ret,
                   bool (*want)(const struct peer *m, const void *arg), const void *arg);
 void health_change(struct gossip *g, int by);
-void reject_input(struct gossip *g, struct now now, enum gossip_refusal why,
+void reject_input(struct gossip *g, struct now now, enum gossip_reject_reason why,
                   const struct gossip_address *from, const char *text, struct gossip_output *out);
 
 /* Defined in gossip_send.c. */
 struct gossip_event *out_event(struct gossip_output *out, enum gossip_event_kind kind,
                                const struct peer *m);
-struct gossip_conn_op *out_op(struct gossip_output *out, enum gossip_conn_do what, uint64_t id);
+struct gossip_conn_op *out_op(struct gossip_output *out, enum gossip_conn_action what, uint64_t id);
 struct str wire_text(struct arena *a, const struct wire_message *m);
 void broadcast_state(struct gossip *g, const struct wire_message *m, struct str about);
 void broadcast_self(struct gossip *g);

@@ -377,7 +377,7 @@ static void merge_record(struct gossip *g, struct now now, const struct wire_rec
         peer_suspect(g, now, &d, out);
         break;
     default:
-        reject_input(g, now, GOSSIP_BAD_FORM, NULL, "a node record in no known state", out);
+        reject_input(g, now, GOSSIP_MALFORMED, NULL, "a node record in no known state", out);
     }
 }
 

@@ -4,7 +4,7 @@
 
 size_t import_piece(struct str rest, size_t bytes_max)
 {
-    struct pb_fault fault = {0};
+    struct pb_error fault = {0};
     struct pb_reader r = pb_reader(rest, 0, &fault);
     struct pb_field f;
     size_t whole = 0;
@@ -21,7 +21,7 @@ size_t import_piece(struct str rest, size_t bytes_max)
 static enum import_step next_record(struct import *im, struct str *ret, size_t *ret_at,
                                     struct err *err)
 {
-    struct pb_fault fault = {0};
+    struct pb_error fault = {0};
     struct pb_reader r =
         pb_reader(str_sub(im->records, im->at, im->records.n), im->base + im->at, &fault);
     struct pb_field f;

@@ -81,7 +81,7 @@ void gossip_conns_clear(struct gossip *g)
     }
 }
 
-static void conn_finish(struct gossip *g, struct conn *s, enum gossip_conn_do how,
+static void conn_finish(struct gossip *g, struct conn *s, enum gossip_conn_action how,
                         struct gossip_output *out)
 {
     (void)out_op(out, how, s->id);
@@ -152,7 +152,7 @@ static void write_state(struct gossip *g, struct now now, const struct conn *s, 
         g->options.local_state(&state, peer != NULL ? &peer->m : NULL, g->options.arg);
     if (state.overflow) { /* A truncated state would be useless, so send none. */
         buf_reset(&state);
-        reject_input(g, now, GOSSIP_BAD_FORM, &s->address, "our own state is too long to be sent",
+        reject_input(g, now, GOSSIP_MALFORMED, &s->address, "our own state is too long to be sent",
                      out);
     }
     head.user_state = (uint32_t)state.n;
@@ -199,7 +199,7 @@ static void report_failure(struct gossip *g, const struct conn *s, struct str wh
     if (s->purpose == CONN_SEND) {
         e = out_event(out, GOSSIP_UNDELIVERED, peer_find(g, str_from(s->peer)));
         e->bytes = arena_str(out->arena, (struct str){.p = m->data, .n = m->n});
-        g->stats.untold++;
+        g->stats.undelivered++;
     } else if (s->purpose == CONN_JOIN) {
         e = out_event(out, GOSSIP_JOIN_FAILED, NULL);
     } else {
@@ -261,7 +261,7 @@ static void abort_on_error(struct gossip *g, struct now now, struct conn *s, con
     struct wire_message err = {.type = WIRE_ERR, .err = {.text = str_from(why)}};
     bool send_error = s->purpose == CONN_ACCEPTED && !s->reader.head_read && !s->reader.foreign;
 
-    reject_input(g, now, s->reader.foreign ? GOSSIP_FOREIGN_LABEL : GOSSIP_BAD_FORM, &s->address,
+    reject_input(g, now, s->reader.foreign ? GOSSIP_FOREIGN_LABEL : GOSSIP_MALFORMED, &s->address,
                  why, out);
     report_failure(g, s, str_from(why), out);
     if (send_error)
@@ -309,7 +309,8 @@ static void merge(struct gossip *g, struct now now, struct conn *s, const struct
         e->bytes = arena_str(out->arena, m->user);
     }
     if (s->purpose == CONN_JOIN)
-        out_event(out, lists_self_at_other_address(g, m) ? GOSSIP_JOIN_UNSEEN : GOSSIP_JOIN_OK,
+        out_event(out,
+                  lists_self_at_other_address(g, m) ? GOSSIP_JOIN_NAME_CONFLICT : GOSSIP_JOIN_OK,
                   NULL)
             ->address = s->address;
 }
@@ -341,7 +342,7 @@ static void handle_request(struct gossip *g, struct now now, struct conn *s,
         write_message(g, s, &ack, out);
         break;
     default:
-        reject_input(g, now, GOSSIP_BAD_FORM, &s->address, "an answer that nobody asked for", out);
+        reject_input(g, now, GOSSIP_MALFORMED, &s->address, "an answer that nobody asked for", out);
     }
 }
 
@@ -353,7 +354,7 @@ static void handle_reply(struct gossip *g, struct now now, struct conn *s,
     } else if (m->type == WIRE_ACK && s->purpose == CONN_PROBE) {
         probe_tcp_ack(g, m->small.ack.seq);
     } else {
-        reject_input(g, now, GOSSIP_BAD_FORM, &s->address, "another answer than asked for", out);
+        reject_input(g, now, GOSSIP_MALFORMED, &s->address, "another answer than asked for", out);
         report_failure(g, s, m->type == WIRE_ERR ? m->small.err.text : STR("another answer"), out);
     }
 }
@@ -438,7 +439,7 @@ uint64_t gossip_accept(struct gossip *g, struct now now, const struct gossip_add
             memcmp(s->address.bytes, from->bytes, from->n) == 0)
             same++;
     if (g->accepted >= g->options.conns_max || same >= g->options.per_source_max) {
-        g->stats.refused[GOSSIP_TOO_MANY_CONNS]++;
+        g->stats.rejected[GOSSIP_TOO_MANY_CONNS]++;
         return 0;
     }
     return conn_new(g, CONN_ACCEPTED, from, now.mono_ms + g->timing.tcp_timeout_ms)->id;
@@ -527,7 +528,7 @@ void oversize_next(struct gossip *g, struct now now, struct gossip_output *out)
         for (size_t i = 0; i < g->n; i++) {
             const struct peer *to = g->list[i];
 
-            if (!is_present(to) || to == g->self || (m->ours_only && !to->m.ours))
+            if (!is_present(to) || to == g->self || (m->ours_only && !to->m.is_tocsin))
                 continue;
             m->unwritten++;
             send_to(g, now, to, m, out)->send.is_pending_write = true;
@@ -548,7 +549,7 @@ static bool oversize_put(struct gossip *g, struct now now, enum gossip_scope sco
         return false;
     }
     m = shared_new(bytes);
-    m->ours_only = scope == GOSSIP_TO_OURS;
+    m->ours_only = scope == GOSSIP_TO_TOCSIN;
     TAILQ_INSERT_TAIL(&g->oversize, m, link);
     g->oversize_n++;
     oversize_next(g, now, out);
@@ -575,11 +576,11 @@ bool gossip_send_all(struct gossip *g, struct str bytes, struct gossip_output *o
     struct wire_message m = {.type = WIRE_USER, .user = bytes};
     size_t sent_n = 0;
 
-    assert(bytes.n > 0 && bytes.n <= GOSSIP_ALONE_MAX);
+    assert(bytes.n > 0 && bytes.n <= GOSSIP_SINGLE_PACKET_MAX);
     for (size_t i = 0; i < g->n; i++) {
         const struct peer *to = g->list[i];
 
-        if (!is_present(to) || to == g->self || !to->m.ours)
+        if (!is_present(to) || to == g->self || !to->m.is_tocsin)
             continue;
         if (++sent_n > GOSSIP_SEND_ALL_MAX)
             return false;

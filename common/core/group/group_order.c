@@ -45,7 +45,7 @@ static bool before(const struct skip_node *n, const void *place)
     return place_cmp(group_of_node(n), p->labels, p->receiver, p->serial) < 0;
 }
 
-const struct group *groups_behind(const struct groups *g, const struct group_place *place)
+const struct group *groups_after(const struct groups *g, const struct group_place *place)
 {
     return group_of_node(skip_find(&g->sorted, at_or_before, place));
 }

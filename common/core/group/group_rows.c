@@ -72,7 +72,7 @@ static void put_row(struct group *group, uint32_t kind, struct now now, struct o
              KV("delay_ms", group->delay_ms), KV("route", groups_route_hash(group->route)));
     if (group->refused_by != 0)
         JSON_PUT(&w, KV("refused_by", group->refused_by));
-    out_put_soon(out, kind, row_key(id, key), json_end(&w));
+    out_put_delayed(out, kind, row_key(id, key), json_end(&w));
     buf_clear(&b);
     group->stored = true;
 }

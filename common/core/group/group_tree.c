@@ -112,7 +112,7 @@ static void reschedule(struct groups *g, struct group *group, const struct route
     int64_t longer_ms = new_route->group_interval_ms - group->route->group_interval_ms;
 
     if (!group->due)
-        group_hasten(g, group, max_i64(group->timer.at_ms + longer_ms - now.mono_ms, 0), now);
+        group_reschedule(g, group, max_i64(group->timer.at_ms + longer_ms - now.mono_ms, 0), now);
 }
 
 void groups_retarget(struct groups *g, const struct route *root, struct now now,

@@ -115,9 +115,9 @@ static void member_add(const struct groups *g, struct group *group, struct alert
     *m = (struct group_alert){.alert = a, .group = group};
     /* the sender is repeating a resolved alert, which needs no ledger verdict */
     if (!a->firing)
-        m->told = UINT32_MAX;
+        m->verdict_bits = UINT32_MAX;
     else if (!g->started)
-        m->told = GROUP_ALERT_FROM_STORE;
+        m->verdict_bits = GROUP_ALERT_FROM_STORE;
     m->next = *tail;
     *tail = m;
     TAILQ_INSERT_TAIL(&group->alerts, m, link);
@@ -346,7 +346,7 @@ static void begin_flush(struct group *group, struct now at, struct now now, stru
         v[n].labels = alert_labels(m->alert, scratch);
         v[n++].item = (struct flush_item){.group_alert = m,
                                           .version = m->alert->version,
-                                          .since_mono_ms = m->alert->turned_mono_ms,
+                                          .since_mono_ms = m->alert->changed_state_mono_ms,
                                           .resolved = !m->alert->firing};
     }
     if (n > 1)
@@ -408,11 +408,12 @@ void groups_flushed(struct groups *g, struct flush *f, bool success, struct now 
     for (size_t i = 0; success && i < f->n; i++) {
         struct group_alert *m = f->v[i].group_alert;
 
-        if (m != NULL && f->v[i].resolved && !f->v[i].owed && m->alert->version == f->v[i].version)
+        if (m != NULL && f->v[i].resolved && !f->v[i].resolved_pending &&
+            m->alert->version == f->v[i].version)
             groups_alert_remove(g, m);
     }
     group->refused_by = success ? 0 : f->refused_by;
-    group->resumed = f->resumed && f->unrepeated;
+    group->resumed = f->resumed && f->skip_repeat;
     free(f->v);
     *f = (struct flush){0};
     if (group->n == 0) {
@@ -424,7 +425,7 @@ void groups_flushed(struct groups *g, struct flush *f, bool success, struct now 
     group_touch(g, group);
 }
 
-void group_hasten(struct groups *g, struct group *group, int64_t delay_ms, struct now now)
+void group_reschedule(struct groups *g, struct group *group, int64_t delay_ms, struct now now)
 {
     group->due = false;
     arm(g, group, delay_ms, now);
@@ -433,18 +434,18 @@ void group_hasten(struct groups *g, struct group *group, int64_t delay_ms, struc
     group_touch(g, group);
 }
 
-void group_hasten_within(struct groups *g, struct group *group, int64_t delay_ms, struct now now)
+void group_flush_within(struct groups *g, struct group *group, int64_t delay_ms, struct now now)
 {
     if (!group->flushing && group->timer.at_ms > now.mono_ms + delay_ms)
-        group_hasten(g, group, delay_ms, now);
+        group_reschedule(g, group, delay_ms, now);
 }
 
-void groups_hasten(struct groups *g, groups_settings settings, void *arg, struct now now)
+void groups_retry_failed(struct groups *g, groups_settings settings, void *arg, struct now now)
 {
     for (struct group *group = TAILQ_FIRST(&g->all); group != NULL;
          group = TAILQ_NEXT(group, link)) {
         if (!group->flushing && group->refused_by != 0 && group->refused_by != settings(group, arg))
-            group_hasten(g, group, 0, now);
+            group_reschedule(g, group, 0, now);
     }
 }
 
@@ -455,7 +456,7 @@ void groups_mark(struct groups *g, const struct flush *f)
 
         m->mark = f->v[i].muted ? GROUP_ALERT_SUPPRESSED : GROUP_ALERT_ACTIVE;
         if (f->v[i].muted)
-            m->told |= GROUP_ALERT_WAS_MUTED;
+            m->verdict_bits |= GROUP_ALERT_WAS_MUTED;
         count_alert(g, m->alert);
     }
 }
@@ -533,7 +534,7 @@ size_t groups_count(const struct groups *g)
     return g->n;
 }
 
-uint64_t groups_refused(const struct groups *g)
+uint64_t groups_rejected(const struct groups *g)
 {
     return g->refused;
 }

@@ -30,7 +30,7 @@ struct group_alert {
     TAILQ_ENTRY(group_alert) link;
     /* Used by the notifier. Has one bit for each integration for which the ledger has a verdict on
      * this firing. */
-    uint32_t told;
+    uint32_t verdict_bits;
     uint8_t mark;    /* an enum group_alert_mark, set by the last flush */
     uint8_t counted; /* index in the group's `states` (mark + 1), or 0 if not counted */
     /* Set by the edge if the alert was notified as firing before the edge was down, and its sender
@@ -48,7 +48,7 @@ struct flush_item {
     bool muted; /* do not send the alert; set by the muting stage before notifying */
     /* Set by the muting stage if the alert is muted and resolved, and must stay in the group until
      * its resolved notification can be sent. */
-    bool owed;
+    bool resolved_pending;
 };
 
 /* A snapshot of a group's alerts, sorted by labels_cmp_alert. It is stored in the group and is
@@ -59,8 +59,8 @@ struct flush {
     struct now at; /* when the timer fired; all time checks for this flush use this time */
     /* start of the flush plus group_interval, or plus 10 s if that is more */
     int64_t deadline_mono_ms;
-    bool resumed;    /* the flush was due before a restart, so it may already have been sent */
-    bool unrepeated; /* do not send a repeat yet; set by the edge before notifying */
+    bool resumed;     /* the flush was due before a restart, so it may already have been sent */
+    bool skip_repeat; /* do not send a repeat yet; set by the edge before notifying */
     struct flush_item *v;
     size_t n;
     uint64_t refused_by; /* hash of the receiver settings with which a notification failed, or 0 */
@@ -127,18 +127,19 @@ void groups_flushed(struct groups *g, struct flush *f, bool success, struct now 
 typedef uint64_t (*groups_settings)(const struct group *group, void *arg);
 /* Makes a group due immediately if its last flush failed and its receiver settings have changed
  * since. Call it after a reload. */
-void groups_hasten(struct groups *g, groups_settings settings, void *arg, struct now now);
+void groups_retry_failed(struct groups *g, groups_settings settings, void *arg, struct now now);
 /* Reschedules the group's next flush to delay_ms from now, whether that is earlier or later than
  * before. It may also be called before groups_flushed. */
-void group_hasten(struct groups *g, struct group *group, int64_t delay_ms, struct now now);
+void group_reschedule(struct groups *g, struct group *group, int64_t delay_ms, struct now now);
 /* Moves the group's next flush forward to delay_ms from now. Does nothing if the group is due
  * earlier or has an active flush. */
-void group_hasten_within(struct groups *g, struct group *group, int64_t delay_ms, struct now now);
+void group_flush_within(struct groups *g, struct group *group, int64_t delay_ms, struct now now);
 
 /* groups_mark records which alerts of a flush were muted, for groups_alert_states and the notifier.
  * Call it after muting. */
-#define GROUP_ALERT_WAS_MUTED BIT(31) /* flag in group_alert.told: muted during this firing */
-/* flag in group_alert.told: firing since before the restart */
+#define GROUP_ALERT_WAS_MUTED \
+    BIT(31) /* flag in group_alert.verdict_bits: muted during this firing */
+/* flag in group_alert.verdict_bits: firing since before the restart */
 #define GROUP_ALERT_FROM_STORE BIT(30)
 void groups_mark(struct groups *g, const struct flush *f);
 /* Stores a copy of the names of the time intervals that muted the group's last flush. The list is
@@ -191,7 +192,7 @@ struct group_place {
 
 /* Returns the first group after `place`, or NULL if there is none. If `place` is NULL, returns the
  * first of all groups. */
-const struct group *groups_behind(const struct groups *g, const struct group_place *place);
+const struct group *groups_after(const struct groups *g, const struct group_place *place);
 /* Returns the group at `place`, or NULL if it has been deleted. */
 const struct group *groups_at(const struct groups *g, const struct group_place *place);
 /* Returns the next group in API order, or NULL at the end. */
@@ -206,5 +207,5 @@ size_t group_size(const struct group *group);
 
 size_t groups_count(const struct groups *g);
 /* Returns how many groups could not be created because the limit was reached. */
-uint64_t groups_refused(const struct groups *g);
+uint64_t groups_rejected(const struct groups *g);
 uint64_t groups_digest(const struct groups *g);

@@ -95,7 +95,7 @@ size_t html_text_size(struct str html)
     return ret;
 }
 
-struct str html_text_cut(struct str html, size_t max, struct arena *a)
+struct str html_text_truncate(struct str html, size_t max, struct arena *a)
 {
     struct str open[OPEN_TAGS_MAX];
     size_t open_n = 0, visible = 1;

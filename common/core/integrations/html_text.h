@@ -9,4 +9,4 @@
 size_t html_text_size(struct str html);
 /* Truncates the HTML to at most `max` visible UTF-16 code units, including the "…" that is
  * appended, and closes all open tags. */
-struct str html_text_cut(struct str html, size_t max, struct arena *a);
+struct str html_text_truncate(struct str html, size_t max, struct arena *a);

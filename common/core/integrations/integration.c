@@ -33,9 +33,9 @@ const struct service *service_find(const char *name)
     return ret != NULL ? ret : &unknown;
 }
 
-struct str service_word(const struct integration_call *c, const char *name, struct str rendered)
+struct str service_value(const struct integration_call *c, const char *name, struct str rendered)
 {
-    const struct service_word *w = c->service->words;
+    const struct service_value *w = c->service->words;
 
     for (; w != NULL && w->name != NULL; w++) {
         if (strcmp(w->name, name) == 0 &&
@@ -81,12 +81,12 @@ static int build_part(const struct integration *in, struct integration_call *c, 
     if (p.alerts_n < c->whole->alerts_n || p.text_max > 0)
         c->notice = notice_abridged(c->whole, p.alerts_n, p.text_max, c->arena);
     c->text_max = p.text_max;
-    c->cut = p.text_max > 0;
-    c->ignored = STR_EMPTY;
+    c->truncated = p.text_max > 0;
+    c->ignored_error = STR_EMPTY;
     c->counted = false;
     r = in->build(c, ret, err);
     c->notice = c->whole;
-    c->left_out = c->whole->alerts_n - p.alerts_n;
+    c->omitted_alerts = c->whole->alerts_n - p.alerts_n;
     c->body_bytes = ret->body.n;
     if (r == 0 && c->service->body_bytes_max > 0 && ret->body.n > c->service->body_bytes_max)
         r = err_set(err, -E2BIG, "the message is larger than %zu bytes",
@@ -185,11 +185,11 @@ static void truncate_to_fit_more_alerts(const struct integration *in, struct int
     struct engine_send s;
     struct err err;
 
-    if (c->whole->alerts_n - c->left_out >= FEW_ALERTS || c->text_max > 0 ||
+    if (c->whole->alerts_n - c->omitted_alerts >= FEW_ALERTS || c->text_max > 0 ||
         c->body_bytes > HUMAN_BODY_BYTES_MAX || !has_longer_annotation(c->whole, LONG_TEXT))
         return;
     if (build_largest(in, c, (struct part){c->whole->alerts_n, LONG_TEXT}, &s, &err) == 0 &&
-        c->left_out < before.left_out)
+        c->omitted_alerts < before.omitted_alerts)
         *ret = s;
     else
         *c = before;
@@ -210,18 +210,18 @@ static int build_with_fallbacks(const struct integration *in, struct integration
         *err = other;
     else if (fallback_rc < 0)
         return r; /* Keep the first error, because the failed template is the root cause. */
-    c->ignored = c->fault;
+    c->ignored_error = c->template_error;
     return fallback_rc;
 }
 
 static int build_notice(const struct integration *in, struct integration_call *c,
                         struct engine_send *ret, struct err *err)
 {
-    struct part p = {.alerts_n = c->notice->alerts_n - c->left_out, .text_max = c->text_max};
+    struct part p = {.alerts_n = c->notice->alerts_n - c->omitted_alerts, .text_max = c->text_max};
     int r;
 
     c->integration = in;
-    c->fault = c->address_error = c->address = STR_EMPTY;
+    c->template_error = c->address_error = c->address = STR_EMPTY;
     c->escalates_ms = in->keeps_pages ? TIME_NEVER : 0;
     c->use_fallbacks = c->to_former_key = false;
     c->service = service_find(in->name);
@@ -229,14 +229,14 @@ static int build_notice(const struct integration *in, struct integration_call *c
     c->oversized_list_bytes = 0;
     c->list_never_shrinks = false;
     r = build_largest(in, c, p, ret, err);
-    if (c->fault.n > 0)
+    if (c->template_error.n > 0)
         r = build_with_fallbacks(in, c, p, r, ret, err);
-    else if (r == 0 && c->left_out > 0)
+    else if (r == 0 && c->omitted_alerts > 0)
         truncate_to_fit_more_alerts(in, c, ret);
     if (r >= 0 && c->address_error.n > 0)
         r = err_set(err, -ENXIO, STR_FMT, STR_ARG(c->address_error));
     if (r != 0)
-        c->left_out = 0;
+        c->omitted_alerts = 0;
     if (r == 0)
         add_user_agent(c, ret);
     return r;
@@ -251,13 +251,13 @@ int integration_build(const struct integration *in, struct integration_call *c,
     struct notice_page *new_page;
     struct notice *notice;
 
-    c->left_open = page != NULL && page->repeats_open;
-    if (!c->left_open || r < 0 || str_eq(c->address, page->address))
+    c->continues_open_page = page != NULL && page->repeats_open;
+    if (!c->continues_open_page || r < 0 || str_eq(c->address, page->address))
         return r;
     new_page = ARENA_NEW(c->arena, struct notice_page);
     *new_page = *page;
     new_page->key = new_page->address = STR_EMPTY;
-    new_page->repeats_open = c->left_open = false;
+    new_page->repeats_open = c->continues_open_page = false;
     notice = ARENA_NEW(c->arena, struct notice);
     *notice = *c->notice;
     notice->page = new_page;
@@ -269,10 +269,10 @@ int integration_build(const struct integration *in, struct integration_call *c,
 
 /* Default meanings of HTTP status codes, used if no rule of the service matches (RFC 9110 §15.5,
  * RFC 6585 §4). */
-static const struct service_answer default_rules[] = {
-    {.status = 408, .meaning = SERVICE_PASSING},
+static const struct service_error_rule default_rules[] = {
+    {.status = 408, .meaning = SERVICE_TEMPORARY},
     {.status = 413, .meaning = SERVICE_TOO_LARGE},
-    {.status = 429, .meaning = SERVICE_PASSING},
+    {.status = 429, .meaning = SERVICE_TEMPORARY},
 };
 
 static bool is_number_char(struct str s, size_t at)
@@ -295,7 +295,7 @@ static bool body_contains(struct str body, struct str words)
     return false;
 }
 
-static bool rule_matches(const struct service_answer *a, const struct engine_delivery *d)
+static bool rule_matches(const struct service_error_rule *a, const struct engine_delivery *d)
 {
     return (a->status == 0 || a->status == d->status) &&
            (a->words == NULL || body_contains(d->body, str_from(a->words)));
@@ -303,16 +303,16 @@ static bool rule_matches(const struct service_answer *a, const struct engine_del
 
 enum service_meaning service_meaning(const struct service *s, const struct engine_delivery *d)
 {
-    for (size_t i = 0; i < ARRAY_SIZE(s->answers) && s->answers[i].meaning != SERVICE_AS_JUDGED;
-         i++) {
-        if (rule_matches(&s->answers[i], d))
-            return s->answers[i].meaning;
+    for (size_t i = 0;
+         i < ARRAY_SIZE(s->error_rules) && s->error_rules[i].meaning != SERVICE_NO_RULE; i++) {
+        if (rule_matches(&s->error_rules[i], d))
+            return s->error_rules[i].meaning;
     }
     for (size_t i = 0; i < ARRAY_SIZE(default_rules); i++) {
         if (rule_matches(&default_rules[i], d))
             return default_rules[i].meaning;
     }
-    return SERVICE_AS_JUDGED;
+    return SERVICE_NO_RULE;
 }
 
 static bool number_in_json(const struct engine_delivery *d, struct str path, double *ret)
@@ -322,7 +322,7 @@ static bool number_in_json(const struct engine_delivery *d, struct str path, dou
     struct str key;
     bool found;
 
-    if (!message_answer(d, true, &o))
+    if (!message_parse_response(d, true, &o))
         return false;
     for (at = o; at != NULL && str_split(&path, '/', &key);) {
         (void)snprintf(name, sizeof(name), STR_FMT, STR_ARG(key));
@@ -372,7 +372,7 @@ int64_t service_wait_ms(const struct service *s, const struct engine_delivery *d
 static bool build_smaller_request(const struct integration *in, struct integration_call *c,
                                   struct engine_send *next)
 {
-    struct part p = {.alerts_n = c->whole->alerts_n - c->left_out, .text_max = c->text_max};
+    struct part p = {.alerts_n = c->whole->alerts_n - c->omitted_alerts, .text_max = c->text_max};
     size_t rejected_bytes = c->body_bytes;
     struct err err = {0};
 
@@ -395,26 +395,28 @@ static int64_t add_jitter(const struct integration_call *c, int64_t delay_ms)
 
 /* Applies the service's error rules to the result `j` of a rejected request, and returns the
  * adjusted result. */
-static struct judgement apply_error_rules(const struct integration *in, struct integration_call *c,
-                                          const struct engine_delivery *d, struct judgement j,
-                                          struct engine_send *next)
+static struct integration_result apply_error_rules(const struct integration *in,
+                                                   struct integration_call *c,
+                                                   const struct engine_delivery *d,
+                                                   struct integration_result j,
+                                                   struct engine_send *next)
 {
     switch (service_meaning(c->service, d)) {
     case SERVICE_TOO_LARGE:
         if (build_smaller_request(in, c, next))
-            return (struct judgement){.verdict = VERDICT_NEXT};
+            return (struct integration_result){.verdict = VERDICT_NEXT};
         j.verdict = VERDICT_GIVE_UP;
         break;
-    case SERVICE_PASSING:
+    case SERVICE_TEMPORARY:
         j.verdict = VERDICT_RETRY;
         /* The handler blamed the message, but the service had a temporary failure. */
         if (d->status / 100 == 2)
             j.reason = "serverError";
         break;
-    case SERVICE_FINAL:
+    case SERVICE_PERMANENT:
         j.verdict = VERDICT_GIVE_UP;
         break;
-    case SERVICE_AS_JUDGED:
+    case SERVICE_NO_RULE:
         break;
     }
     if (j.verdict == VERDICT_RETRY)
@@ -438,27 +440,29 @@ static bool is_web_page(const struct engine_delivery *d)
     return false;
 }
 
-static struct judgement classify_delivery(const struct integration *in, struct integration_call *c,
-                                          const struct engine_delivery *d, struct engine_send *next)
+static struct integration_result classify_delivery(const struct integration *in,
+                                                   struct integration_call *c,
+                                                   const struct engine_delivery *d,
+                                                   struct engine_send *next)
 {
     bool is_final = in->is_final_unanswered != NULL && in->is_final_unanswered(c);
     bool incomplete_2xx = d->outcome == SEND_AMBIGUOUS && d->status / 100 == 2;
-    struct judgement unanswered = {.verdict = is_final ? VERDICT_GIVE_UP : VERDICT_RETRY,
-                                   .delay_ms = add_jitter(c, c->service->wait.least_ms),
-                                   .reason = "other",
-                                   .error = d->error};
-    struct judgement j;
+    struct integration_result unanswered = {.verdict = is_final ? VERDICT_GIVE_UP : VERDICT_RETRY,
+                                            .delay_ms = add_jitter(c, c->service->wait.least_ms),
+                                            .reason = "other",
+                                            .error = d->error};
+    struct integration_result j;
 
     *next = (struct engine_send){0};
     /* For a 413, the status is enough even if the response is incomplete, because the server may
      * stop reading and close the connection. */
     if (d->outcome != SEND_ANSWERED && !incomplete_2xx && d->status != 413)
         return unanswered;
-    if (d->elsewhere && d->status / 100 == 2 && is_web_page(d))
-        return message_refused(c->arena, VERDICT_GIVE_UP, message_reason(401),
+    if (d->redirected_to_other_page && d->status / 100 == 2 && is_web_page(d))
+        return message_failure(c->arena, VERDICT_GIVE_UP, message_reason(401),
                                "redirected to a web page, perhaps to log in, which does not take "
                                "the message");
-    j = in->judge(c, d, next);
+    j = in->handle_response(c, d, next);
     if (incomplete_2xx && j.verdict != VERDICT_SENT && j.verdict != VERDICT_NEXT)
         return unanswered; /* The incomplete body was not enough to confirm success. */
     if (j.verdict == VERDICT_RETRY || j.verdict == VERDICT_GIVE_UP)
@@ -470,13 +474,15 @@ static struct judgement classify_delivery(const struct integration *in, struct i
     return j;
 }
 
-struct judgement integration_judge(const struct integration *in, struct integration_call *c,
-                                   const struct engine_delivery *d, struct engine_send *next)
+struct integration_result integration_handle_response(const struct integration *in,
+                                                      struct integration_call *c,
+                                                      const struct engine_delivery *d,
+                                                      struct engine_send *next)
 {
-    struct judgement j = classify_delivery(in, c, d, next);
+    struct integration_result j = classify_delivery(in, c, d, next);
 
     j.error = secrets_redact(in, c, j.error);
-    j.partly = secrets_redact(in, c, j.partly);
+    j.partial_failure = secrets_redact(in, c, j.partial_failure);
     return j;
 }
 

@@ -51,26 +51,26 @@ struct integration_call {
     /* Data that persists between notifications for a group, like Alertmanager's receiver_data. It
      * starts as the data saved by the previous notification, or empty for the first notification of
      * an incident. Its final value is saved once this notification has been sent. */
-    struct labels kept;
+    struct labels receiver_data;
     /* Service-specific state that `build` leaves for the response handler, such as the position in
      * a sequence of requests. NULL at the start of an attempt. */
     void *flow;
-    bool cut; /* True if a string was truncated to fit the service's limit. */
+    bool truncated; /* True if a string was truncated to fit the service's limit. */
     /* Number of alerts that did not fit in the message. The next attempt for the same notice starts
      * without them. */
-    size_t left_out;
-    struct str ignored; /* A template error that did not stop the message from being built. */
+    size_t omitted_alerts;
+    struct str ignored_error; /* A template error that did not stop the message from being built. */
     /* The next four members are set by `build` if the notice is a page or a follow-up. */
     struct str address; /* The page's destination (see page_address.h). */
     /* True if this follow-up goes to a service key that has been removed from the configuration. */
     bool to_former_key;
     /* True if this repeat continues the open page, as notice_page.repeats_open requested. */
-    bool left_open;
+    bool continues_open_page;
     /* How long the service keeps escalating by itself, or 0 if it does not escalate. */
     int64_t escalates_ms;
     /* The remaining members are internal state of integration_build. */
     const struct integration *integration;
-    struct str fault; /* Error from the first template that failed. */
+    struct str template_error; /* Error from the first template that failed. */
     /* Error from a destination template that uses a contact the user does not have. If set, the
      * message is not sent. */
     struct str address_error;
@@ -93,7 +93,7 @@ struct integration_call {
 
 enum verdict { VERDICT_SENT, VERDICT_RETRY, VERDICT_GIVE_UP, VERDICT_NEXT };
 
-struct judgement {
+struct integration_result {
     enum verdict verdict;
     int64_t delay_ms; /* For VERDICT_RETRY, the minimum delay. If 0, the normal backoff applies. */
     /* For VERDICT_RETRY and VERDICT_GIVE_UP, Alertmanager's failure reason, such as clientError,
@@ -104,9 +104,9 @@ struct judgement {
     struct str error;
     /* For VERDICT_SENT, a log message about any part that the service rejected, such as some of the
      * recipients. */
-    struct str partly;
+    struct str partial_failure;
     /* For VERDICT_SENT, a log message about a setting that is out of date and should be changed. */
-    struct str outdated;
+    struct str config_warning;
 };
 
 struct integration {
@@ -115,7 +115,7 @@ struct integration {
      * example, webhook_configs). */
     struct config_section section;
     /* True for tocsin extensions, which are not allowed in Alertmanager's configuration files. */
-    bool own;
+    bool is_extension;
     /* True if a program processes the alerts individually, so every alert must be delivered, in
      * several messages if necessary. Otherwise a single message is sent that states how many alerts
      * were omitted. */
@@ -133,7 +133,7 @@ struct integration {
     int (*complete)(void *config, const struct am_global *global, struct arena *a, struct err *err);
     /* Called for each earlier integration of the same type in the same receiver, with that
      * integration's settings in `other`. May be NULL. */
-    void (*meet)(void *config, const void *other);
+    void (*note_sibling)(void *config, const void *other);
     /* Builds the first request of an attempt into *ret, allocating from the call's arena. The
      * caller sets the request's id, way and lane.
      *
@@ -147,8 +147,9 @@ struct integration {
      *
      * *next starts zeroed. With VERDICT_NEXT, the handler stores the next request in it. With
      * VERDICT_SENT, it may store an email for the recipients that were temporarily rejected. */
-    struct judgement (*judge)(struct integration_call *c, const struct engine_delivery *d,
-                              struct engine_send *next);
+    struct integration_result (*handle_response)(struct integration_call *c,
+                                                 const struct engine_delivery *d,
+                                                 struct engine_send *next);
     /* Returns true if the last request must not be retried when it gets no response. If this
      * callback is NULL, such requests are always retried. */
     bool (*is_final_unanswered)(const struct integration_call *c);
@@ -160,8 +161,10 @@ MUST_CHECK int integration_build(const struct integration *in, struct integratio
                                  struct engine_send *ret, struct err *err);
 /* Returns the result of a request, whatever its outcome, and calls the integration's response
  * handler if there was a response. Any further request is stored in *next. */
-struct judgement integration_judge(const struct integration *in, struct integration_call *c,
-                                   const struct engine_delivery *d, struct engine_send *next);
+struct integration_result integration_handle_response(const struct integration *in,
+                                                      struct integration_call *c,
+                                                      const struct engine_delivery *d,
+                                                      struct engine_send *next);
 /* Copies a request from the call's arena into `a`, so that it can be part of an engine step's
  * output. */
 struct engine_send integration_copy_send(const struct engine_send *s, struct arena *a);
@@ -178,5 +181,5 @@ struct engine_send integration_copy_send(const struct engine_send *s, struct are
            "How long repeats of an escalation policy leave an open page alone, so that the " \
            "service's own escalation can run. With 0s, every repeat is a new page. Not allowed " \
            "in alertmanager.yml.", \
-           .fallback = "1h", .max = 7 * MS_PER_DAY, .recent = true, .own = true)
+           .fallback = "1h", .max = 7 * MS_PER_DAY, .omit_default = true, .tocsin_only = true)
 #define TEMPLATE_CALL(name) "{{ template \"" name "\" . }}"

@@ -82,7 +82,7 @@ static struct str render_with_error(const struct message *m, enum template_mode 
 
     buf_add_str(&b, before);
     buf_add_fmt(&b, "%s{{ \"A template of this receiver fails: \" }}{{ ", open);
-    go_quote(&b, m->call->fault);
+    go_quote(&b, m->call->template_error);
     buf_add_fmt(&b, " }}%s", close);
     (void)!execute(m, mode, data, buf_str(&b), &ret, &ignored);
     return ret;
@@ -134,8 +134,8 @@ static struct str render(struct message *m, enum template_mode mode, struct tv d
     if (r == 0 && c->use_fallbacks && text.n > 0 && find_field(c, text) != NULL &&
         is_main_text(c, find_field(c, text)))
         return render_with_error(m, mode, data, text);
-    if (r < 0 && r != -E2BIG && c->fault.n == 0)
-        c->fault = arena_str(c->arena, str_from(err.text));
+    if (r < 0 && r != -E2BIG && c->template_error.n == 0)
+        c->template_error = arena_str(c->arena, str_from(err.text));
     if (m->replaced)
         return fallback_text(m, mode, data, text, ret);
     m->failed = r;
@@ -149,7 +149,7 @@ struct str message_text(struct message *m, struct str text)
     return render(m, TEMPLATE_TEXT, m->data, text);
 }
 
-struct str message_headline(struct message *m, struct str text)
+struct str message_text_all_alerts(struct message *m, struct str text)
 {
     const struct integration_call *c = m->call;
     struct str ret;
@@ -197,15 +197,15 @@ int message_check(const struct message *m, struct err *err)
 void message_ignore(const struct message *m)
 {
     if (m->failed < 0)
-        m->call->ignored = arena_str(m->call->arena, str_from(m->err.text));
+        m->call->ignored_error = arena_str(m->call->arena, str_from(m->err.text));
 }
 
 struct str message_runes(struct message *m, struct str text, size_t n)
 {
     bool cut;
-    struct str ret = cut_runes(text, n, m->call->arena, &cut);
+    struct str ret = truncate_runes(text, n, m->call->arena, &cut);
 
-    m->call->cut = m->call->cut || cut;
+    m->call->truncated = m->call->truncated || cut;
     return ret;
 }
 
@@ -338,7 +338,7 @@ void message_put_data(struct json_writer *w, const struct notice *n, size_t aler
     json_close_object(w);
 }
 
-struct notice message_cut_alerts(const struct notice *n, int64_t max_alerts, struct arena *a)
+struct notice message_limit_alerts(const struct notice *n, int64_t max_alerts, struct arena *a)
 {
     struct notice cut = *n;
 
@@ -412,7 +412,7 @@ void message_add_header(struct engine_send *s, const char *name, struct str valu
 
 /* ---- per-integration cache ---- */
 
-void message_remember(const struct integration_call *c, struct str text, int64_t ms)
+void message_cache_set(const struct integration_call *c, struct str text, int64_t ms)
 {
     struct integration_memory *m = c->env->memory;
 
@@ -423,7 +423,7 @@ void message_remember(const struct integration_call *c, struct str text, int64_t
     m->until_mono_ms = c->env->now.mono_ms + ms;
 }
 
-struct str message_remembered(const struct integration_call *c)
+struct str message_cache_get(const struct integration_call *c)
 {
     const struct integration_memory *m = c->env->memory;
 

@@ -22,8 +22,8 @@ struct message {
     struct err err;
     int failed;    /* Code of the first error, or 0. */
     bool replaced; /* True if the last template failed and was replaced with fallback text. */
-    /* If true, message_deep writes strings and keys as strings instead of interpreting them as
-     * YAML. */
+    /* If true, message_render_nested writes strings and keys as strings instead of interpreting
+     * them as YAML. */
     bool literal;
 };
 
@@ -31,7 +31,7 @@ void message_init(struct message *m, struct integration_call *c);
 struct str message_text(struct message *m, struct str text);
 struct str message_html(struct message *m, struct str text);
 /* Renders `text` with the data of all alerts, even if the message lists only some of them. */
-struct str message_headline(struct message *m, struct str text);
+struct str message_text_all_alerts(struct message *m, struct str text);
 /* Returns `s` without leading and trailing Unicode white space. The result points into `s`. */
 struct str message_trim(struct str s);
 /* Returns the code of the first rendering error and sets *err, or returns 0 if there was none. */
@@ -49,8 +49,9 @@ void message_render(struct message *m, void *config, const size_t *offsets, size
  * output is then parsed as YAML. With MESSAGE_KEYS_LITERAL, the top-level keys are not rendered.
  * The first error stops the function, sets *err and leaves the JSON incomplete. */
 enum message_keys { MESSAGE_KEYS_RENDERED, MESSAGE_KEYS_LITERAL };
-MUST_CHECK int message_deep(struct message *m, const struct yaml_node *value,
-                            enum message_keys keys, struct json_writer *w, struct err *err);
+MUST_CHECK int message_render_nested(struct message *m, const struct yaml_node *value,
+                                     enum message_keys keys, struct json_writer *w,
+                                     struct err *err);
 
 /* Returns the SHA-256 hash of the group key in lowercase hex. */
 struct str message_group_hash(const struct integration_call *c);
@@ -71,7 +72,7 @@ void message_put_data(struct json_writer *w, const struct notice *n, size_t aler
 /* Returns a copy of the notice with at most `max_alerts` alerts, or with all alerts if `max_alerts`
  * is 0 or negative. The status and the common labels and annotations are recomputed from the
  * remaining alerts. */
-struct notice message_cut_alerts(const struct notice *n, int64_t max_alerts, struct arena *a);
+struct notice message_limit_alerts(const struct notice *n, int64_t max_alerts, struct arena *a);
 
 /* Writes a string member, unless the value is empty. */
 void message_put_nonempty(struct json_writer *w, const char *key, struct str v);
@@ -102,29 +103,31 @@ void message_add_header(struct engine_send *s, const char *name, struct str valu
  * status listed in `retry` is retried, no sooner than Retry-After allows. Any other status is a
  * permanent failure. `retry` is a zero-terminated list or NULL. `details` may be empty, and is
  * appended to the status in the error message. */
-struct judgement message_judge(const struct integration_call *c, const struct engine_delivery *d,
-                               const int *retry, struct str details);
+struct integration_result message_classify_response(const struct integration_call *c,
+                                                    const struct engine_delivery *d,
+                                                    const int *retry, struct str details);
 /* Returns `j` with `words` prepended to its error message. If there is no error message, `j` is
  * returned unchanged. */
-struct judgement message_wrap(struct judgement j, struct arena *a, struct str words);
+struct integration_result message_wrap(struct integration_result j, struct arena *a,
+                                       struct str words);
 /* Parses the response body as a JSON object, which the caller releases with json_object_put. A JSON
  * null yields NULL. Returns false if the body is anything else, or if `whole` is set and data
  * follows the object. */
-MUST_CHECK bool message_answer(const struct engine_delivery *d, bool whole,
-                               struct json_object **ret);
+MUST_CHECK bool message_parse_response(const struct engine_delivery *d, bool whole,
+                                       struct json_object **ret);
 /* Gets the string member `key`, borrowed from `o`. The result is empty if the member is missing or
  * null, or if `o` is NULL. Returns false if the member has another type. */
-MUST_CHECK bool message_answer_text(struct json_object *o, const char *key, struct str *ret);
+MUST_CHECK bool message_response_string(struct json_object *o, const char *key, struct str *ret);
 /* Gets the member `key`, an array of strings, and joins its items with `between`. Returns false if
  * the member has another type. */
-MUST_CHECK bool message_answer_texts(struct json_object *o, const char *key, const char *between,
-                                     struct arena *a, struct str *ret);
+MUST_CHECK bool message_response_strings(struct json_object *o, const char *key,
+                                         const char *between, struct arena *a, struct str *ret);
 /* Returns the failure reason label for an HTTP status, such as "authError" for 401. */
 const char *message_reason(int status);
 /* Returns a failure result with the verdict `v` (retry or give up) and a formatted error
  * message. */
-struct judgement message_refused(struct arena *a, enum verdict v, const char *reason,
-                                 const char *fmt, ...) PRINTF_LIKE(4, 5);
+struct integration_result message_failure(struct arena *a, enum verdict v, const char *reason,
+                                          const char *fmt, ...) PRINTF_LIKE(4, 5);
 
 /* Describes a member to extract from a JSON response. As in Go's decoder, keys are case-insensitive
  * and null is treated as missing. The key may be a path to a nested member, such as
@@ -138,10 +141,10 @@ struct message_member {
 };
 /* Extracts the `n` members described by `v` from a response body. Returns -EINVAL and sets *err if
  * the body is not a JSON object or a member has the wrong type. */
-MUST_CHECK int message_read_answer(const struct integration_call *c, struct str body,
-                                   const struct message_member *v, size_t n, struct err *err);
+MUST_CHECK int message_read_response(const struct integration_call *c, struct str body,
+                                     const struct message_member *v, size_t n, struct err *err);
 
 /* Caches `text` for this integration for `ms` milliseconds. An empty string clears the cache. */
-void message_remember(const struct integration_call *c, struct str text, int64_t ms);
+void message_cache_set(const struct integration_call *c, struct str text, int64_t ms);
 /* Returns an empty string if nothing is cached or the cached value has expired. */
-struct str message_remembered(const struct integration_call *c);
+struct str message_cache_get(const struct integration_call *c);

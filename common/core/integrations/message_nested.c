@@ -1,4 +1,5 @@
-/* Implements message_deep (see message.h), which renders a nested configuration value as JSON. */
+/* Implements message_render_nested (see message.h), which renders a nested configuration value as
+ * JSON. */
 #include "common/core/integrations/message.h"
 
 #include "common/base/yaml/yaml_value.h"
@@ -154,7 +155,8 @@ static int collect(struct nested_writer *d, const struct yaml_node *n, enum mess
         int r = 0;
 
         if (keys == MESSAGE_KEYS_RENDERED) {
-            if (n->key_texts != NULL && !n->key_texts[i] && !(d->m != NULL && d->m->literal))
+            if (n->key_is_string != NULL && !n->key_is_string[i] &&
+                !(d->m != NULL && d->m->literal))
                 continue;
             r = render(d, n->keys[i], &key);
         }
@@ -202,8 +204,8 @@ static int put_value(struct nested_writer *d, const struct yaml_node *n, enum me
     return n->kind == YAML_LIST ? put_list(d, n) : put_map(d, n, keys);
 }
 
-int message_deep(struct message *m, const struct yaml_node *value, enum message_keys keys,
-                 struct json_writer *w, struct err *err)
+int message_render_nested(struct message *m, const struct yaml_node *value, enum message_keys keys,
+                          struct json_writer *w, struct err *err)
 {
     struct nested_writer d = {.m = m, .w = w, .err = err};
 

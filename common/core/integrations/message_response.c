@@ -22,14 +22,14 @@ static int parse(struct str body, bool whole, struct json_object **ret, struct e
     return 0;
 }
 
-bool message_answer(const struct engine_delivery *d, bool whole, struct json_object **ret)
+bool message_parse_response(const struct engine_delivery *d, bool whole, struct json_object **ret)
 {
     struct err err;
 
     return parse(d->body, whole, ret, &err) == 0;
 }
 
-bool message_answer_text(struct json_object *o, const char *key, struct str *ret)
+bool message_response_string(struct json_object *o, const char *key, struct str *ret)
 {
     struct json_object *v = o != NULL ? json_find_nocase(o, key) : NULL;
 
@@ -39,8 +39,8 @@ bool message_answer_text(struct json_object *o, const char *key, struct str *ret
     return true;
 }
 
-bool message_answer_texts(struct json_object *o, const char *key, const char *between,
-                          struct arena *a, struct str *ret)
+bool message_response_strings(struct json_object *o, const char *key, const char *between,
+                              struct arena *a, struct str *ret)
 {
     struct json_object *v = o != NULL ? json_find_nocase(o, key) : NULL;
     bool good = v == NULL || json_object_is_type(v, json_type_array);
@@ -90,8 +90,8 @@ static int read_member(struct json_object *o, const struct message_member *m, st
     return 0;
 }
 
-int message_read_answer(const struct integration_call *c, struct str body,
-                        const struct message_member *v, size_t n, struct err *err)
+int message_read_response(const struct integration_call *c, struct str body,
+                          const struct message_member *v, size_t n, struct err *err)
 {
     struct json_object *o = NULL;
     int r = parse(body, true, &o, err);
@@ -128,13 +128,14 @@ static bool is_listed_status(const int *v, int status)
     return false;
 }
 
-struct judgement message_judge(const struct integration_call *c, const struct engine_delivery *d,
-                               const int *retry, struct str details)
+struct integration_result message_classify_response(const struct integration_call *c,
+                                                    const struct engine_delivery *d,
+                                                    const int *retry, struct str details)
 {
-    struct judgement j = {.verdict = VERDICT_GIVE_UP, .reason = message_reason(d->status)};
+    struct integration_result j = {.verdict = VERDICT_GIVE_UP, .reason = message_reason(d->status)};
 
     if (d->status >= 200 && d->status < 300)
-        return (struct judgement){.verdict = VERDICT_SENT};
+        return (struct integration_result){.verdict = VERDICT_SENT};
     if (d->status / 100 == 5 || is_listed_status(retry, d->status)) {
         j.verdict = VERDICT_RETRY;
         j.delay_ms = max_i64(d->retry_after_ms, 0);
@@ -144,10 +145,10 @@ struct judgement message_judge(const struct integration_call *c, const struct en
     return j;
 }
 
-struct judgement message_refused(struct arena *a, enum verdict v, const char *reason,
-                                 const char *fmt, ...)
+struct integration_result message_failure(struct arena *a, enum verdict v, const char *reason,
+                                          const char *fmt, ...)
 {
-    struct judgement j = {.verdict = v, .reason = reason};
+    struct integration_result j = {.verdict = v, .reason = reason};
     char text[1024];
     va_list ap;
 
@@ -158,7 +159,8 @@ struct judgement message_refused(struct arena *a, enum verdict v, const char *re
     return j;
 }
 
-struct judgement message_wrap(struct judgement j, struct arena *a, struct str words)
+struct integration_result message_wrap(struct integration_result j, struct arena *a,
+                                       struct str words)
 {
     if (j.error.n > 0)
         j.error = arena_fmt(a, STR_FMT STR_FMT, STR_ARG(words), STR_ARG(j.error));

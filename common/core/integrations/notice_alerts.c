@@ -57,7 +57,7 @@ static struct labels truncate_values(struct labels l, size_t max, struct arena *
     struct label *v = ARENA_ARRAY(a, struct label, l.n);
 
     for (size_t i = 0; i < l.n; i++)
-        v[i] = (struct label){l.v[i].name, cut_bytes(l.v[i].value, max, a, NULL)};
+        v[i] = (struct label){l.v[i].name, truncate_bytes(l.v[i].value, max, a, NULL)};
     return (struct labels){.v = v, .n = l.n};
 }
 

@@ -35,12 +35,12 @@ struct service_limit {
     bool lists;
 };
 
-enum service_meaning { SERVICE_AS_JUDGED, SERVICE_PASSING, SERVICE_FINAL, SERVICE_TOO_LARGE };
+enum service_meaning { SERVICE_NO_RULE, SERVICE_TEMPORARY, SERVICE_PERMANENT, SERVICE_TOO_LARGE };
 
 /* A rule that classifies a response which the integration did not treat as a success. The first
  * matching rule applies. If none matches, 408 and 429 are temporary errors and 413 means that the
  * message is too large. */
-struct service_answer {
+struct service_error_rule {
     int status;        /* 0 matches any status. */
     const char *words; /* Substring of the response body. NULL matches any body. */
     enum service_meaning meaning;
@@ -58,7 +58,7 @@ struct service_wait {
 };
 
 /* Maps a rendered value to one of the fixed values that the service accepts for a field. */
-struct service_word {
+struct service_value {
     const char *name; /* Name of the setting. */
     /* Rendered value, compared case-insensitively. NULL matches any value, so it must be the last
      * mapping for its setting. */
@@ -71,9 +71,9 @@ struct service {
     const char *documents[6];
     struct service_limit texts[8];
     size_t body_bytes_max; /* Maximum size of a request body, or 0 if no limit is known. */
-    struct service_answer answers[16];
+    struct service_error_rule error_rules[16];
     struct service_wait wait;
-    const struct service_word *words; /* Terminated by an entry whose name is NULL. */
+    const struct service_value *words; /* Terminated by an entry whose name is NULL. */
 };
 
 /* Each table is terminated by an entry whose name is NULL. */
@@ -97,7 +97,7 @@ struct str service_fit(struct message *m, const char *name, struct str text);
 bool service_needs_fewer_alerts(struct integration_call *c, struct str text);
 /* Maps a rendered value of the setting `name` to a value that the service accepts. Returns the
  * value unchanged if no mapping matches. */
-struct str service_word(const struct integration_call *c, const char *name, struct str rendered);
+struct str service_value(const struct integration_call *c, const char *name, struct str rendered);
 
 /* These two functions classify an error response and return the minimum delay before a retry. */
 enum service_meaning service_meaning(const struct service *s, const struct engine_delivery *d);

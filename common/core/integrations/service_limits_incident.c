@@ -6,7 +6,7 @@
  * accepts. An unknown name maps to a level that still gets attention, because a notification that
  * is too loud is safer than one that is too quiet. */
 
-static const struct service_word opsgenie_words[] = {
+static const struct service_value opsgenie_words[] = {
     {"priority", "P1", "P1"},
     {"priority", "P2", "P2"},
     {"priority", "P3", "P3"},
@@ -36,7 +36,7 @@ static const struct service_word opsgenie_words[] = {
     {NULL},
 };
 
-static const struct service_word pagerduty_words[] = {
+static const struct service_value pagerduty_words[] = {
     {"severity", "critical", "critical"},
     {"severity", "error", "error"},
     {"severity", "warning", "warning"},
@@ -55,7 +55,7 @@ static const struct service_word pagerduty_words[] = {
     {NULL},
 };
 
-static const struct service_word pushover_words[] = {
+static const struct service_value pushover_words[] = {
     {"priority", "-2", "-2"},
     {"priority", "-1", "-1"},
     {"priority", "0", "0"},
@@ -81,10 +81,10 @@ const struct service services_incident[] = {
                    "https://www.rfc-editor.org/rfc/rfc3463#section-3"},
      /* These are SMTP codes. 552 is also used for a full mailbox (5.2.2), so that rule comes
       * first. */
-     .answers = {{0, "5.2.2", SERVICE_PASSING},
-                 {0, "5.2.3", SERVICE_TOO_LARGE},
-                 {0, "5.3.4", SERVICE_TOO_LARGE},
-                 {552, NULL, SERVICE_TOO_LARGE}}},
+     .error_rules = {{0, "5.2.2", SERVICE_TEMPORARY},
+                     {0, "5.2.3", SERVICE_TOO_LARGE},
+                     {0, "5.3.4", SERVICE_TOO_LARGE},
+                     {552, NULL, SERVICE_TOO_LARGE}}},
 
     {.name = "incidentio", .body_bytes_max = 524288}, /* The same limit as in Alertmanager. */
 
@@ -97,8 +97,8 @@ const struct service services_incident[] = {
      .texts = {{"summary", 255, SERVICE_UTF16},
                {"description", 32767, SERVICE_UTF16, .lists = true},
                {"label", 255, SERVICE_UTF16}},
-     .answers = {{400, "exceeds the allowed limit", SERVICE_TOO_LARGE},
-                 {400, "CONTENT_LIMIT_EXCEEDED", SERVICE_TOO_LARGE}}},
+     .error_rules = {{400, "exceeds the allowed limit", SERVICE_TOO_LARGE},
+                     {400, "CONTENT_LIMIT_EXCEEDED", SERVICE_TOO_LARGE}}},
 
     {.name = "opsgenie",
      .documents = {"https://docs.opsgenie.com/docs/alerts-and-alert-fields",
@@ -130,7 +130,7 @@ const struct service services_incident[] = {
                {"url_title", 100, SERVICE_RUNES}},
      /* A 429 with a JSON error means that the monthly message quota is used up. A 429 without JSON
       * comes from a proxy in front of the API and is retried. */
-     .answers = {{429, "\"errors\"", SERVICE_FINAL}},
+     .error_rules = {{429, "\"errors\"", SERVICE_PERMANENT}},
      .wait = {.least_ms = 5 * MS_PER_S},
      .words = pushover_words},
 
@@ -140,7 +140,7 @@ const struct service services_incident[] = {
                    "MessageAttributeValue/"},
      .texts = {{"subject", 99, SERVICE_RUNES}, {"message", .lists = true}},
      /* A topic may have a lower limit. */
-     .answers = {{400, "Message too long", SERVICE_TOO_LARGE}}},
+     .error_rules = {{400, "Message too long", SERVICE_TOO_LARGE}}},
 
     /* Twilio may count a character outside GSM-7 as more than one. The TwiML for a call is limited
      * to 4,000 characters, and escaping can turn one character of speech into five. */
@@ -153,12 +153,12 @@ const struct service services_incident[] = {
      .texts = {{"text", 1600, SERVICE_UTF16},
                {"text before its last line", 1600 - 450, SERVICE_UTF16},
                {"speech", 600, SERVICE_RUNES}},
-     .answers = {{0, "21617", SERVICE_TOO_LARGE},
-                 {0, "21658", SERVICE_TOO_LARGE},
-                 {0, "32018", SERVICE_TOO_LARGE},
-                 {0, "10004", SERVICE_PASSING},   /* Too many concurrent calls. */
-                 {0, "21611", SERVICE_PASSING},   /* The number's message queue is full. */
-                 {0, "22005", SERVICE_PASSING}}}, /* The account's call queue is full. */
+     .error_rules = {{0, "21617", SERVICE_TOO_LARGE},
+                     {0, "21658", SERVICE_TOO_LARGE},
+                     {0, "32018", SERVICE_TOO_LARGE},
+                     {0, "10004", SERVICE_TEMPORARY},   /* Too many concurrent calls. */
+                     {0, "21611", SERVICE_TEMPORARY},   /* The number's message queue is full. */
+                     {0, "22005", SERVICE_TEMPORARY}}}, /* The account's call queue is full. */
 
     {.name = "victorops",
      .documents = {"https://help.splunk.com/en/splunk-enterprise/alert-and-respond/splunk-on-call/"

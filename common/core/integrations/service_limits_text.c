@@ -99,22 +99,22 @@ static struct str cut_utf16(struct str s, size_t max, struct arena *a)
             break;
         n++;
     }
-    return cut_runes(s, n + 1, a, NULL);
+    return truncate_runes(s, n + 1, a, NULL);
 }
 
 static struct str cut(struct str s, size_t max, enum service_unit unit, struct arena *a)
 {
     switch (unit) {
     case SERVICE_RUNES:
-        return cut_runes(s, max, a, NULL);
+        return truncate_runes(s, max, a, NULL);
     case SERVICE_UTF16:
         return cut_utf16(s, max, a);
     case SERVICE_HTML:
-        return html_text_cut(s, max, a);
+        return html_text_truncate(s, max, a);
     case SERVICE_BYTES:
         break;
     }
-    return cut_bytes(repair_utf8(s, a), max, a, NULL);
+    return truncate_bytes(repair_utf8(s, a), max, a, NULL);
 }
 
 /* Returns the "… and N more alerts" suffix for a field. The suffix is empty if the field does not
@@ -183,7 +183,7 @@ struct str service_fit(struct message *m, const char *name, struct str text)
         m->failed = err_set(&m->err, -E2BIG, "%s is longer than %zu", name, max);
         return text;
     }
-    c->cut = true;
+    c->truncated = true;
     return concat(cut(text, max - suffix_size, l->unit, c->arena), end, c->arena);
 }
 
@@ -191,5 +191,6 @@ struct str service_text(struct message *m, const char *name, struct str text)
 {
     const struct service_limit *l = find_limit(m->call->service, name);
 
-    return service_fit(m, name, l->lists ? message_text(m, text) : message_headline(m, text));
+    return service_fit(m, name,
+                       l->lists ? message_text(m, text) : message_text_all_alerts(m, text));
 }

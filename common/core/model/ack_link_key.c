@@ -22,19 +22,19 @@ static struct str signed_text(struct arena *a, struct str incident, struct str u
                      STR_ARG(user), hours);
 }
 
-struct str act_link_key(struct arena *a, struct str secret, struct str incident, struct str user,
+struct str ack_link_key(struct arena *a, struct str secret, struct str incident, struct str user,
                         struct now now)
 {
-    int64_t expiry_hour = (now.wall_ms + ACT_LINK_LASTS_MS) / MS_PER_H + 1;
+    int64_t expiry_hour = (now.wall_ms + ACK_LINK_LIFETIME_MS) / MS_PER_H + 1;
     uint8_t seed[SIGN_SEED_BYTES], signature[SIGN_BYTES];
     struct buf bytes CLEARED = BUF_EMPTY;
     struct buf b = BUF_EMPTY;
 
-    if (secret.n == 0 || user.n == 0 || user.n > ACT_LINK_NAME_MAX || expiry_hour <= 0 ||
+    if (secret.n == 0 || user.n == 0 || user.n > ACK_LINK_NAME_MAX || expiry_hour <= 0 ||
         expiry_hour > UINT32_MAX)
         return STR_EMPTY;
     derive_seed(secret, seed);
-    if (!sign_text(seed, signed_text(a, incident, user, (uint32_t)expiry_hour), signature))
+    if (!signature_create(seed, signed_text(a, incident, user, (uint32_t)expiry_hour), signature))
         return STR_EMPTY;
     for (int shift = 24; shift >= 0; shift -= 8)
         buf_add_char(&bytes, (char)(expiry_hour >> shift));
@@ -54,27 +54,27 @@ static uint32_t read_hours(struct str bytes)
     return hours;
 }
 
-enum act_link act_link_check(struct arena *a, struct str secret, struct str incident,
-                             struct str key, struct now now, struct str *ret_user)
+enum ack_link_status ack_link_check(struct arena *a, struct str secret, struct str incident,
+                                    struct str key, struct now now, struct str *ret_user)
 {
     uint8_t seed[SIGN_SEED_BYTES];
     struct str bytes, user, signature;
     uint32_t hours;
 
-    if (secret.n == 0 || key.n > (size_t)2 * (HOURS_BYTES + ACT_LINK_NAME_MAX + SIGN_BYTES) ||
+    if (secret.n == 0 || key.n > (size_t)2 * (HOURS_BYTES + ACK_LINK_NAME_MAX + SIGN_BYTES) ||
         base62_read(key, a, &bytes, NULL) < 0 || bytes.n <= HOURS_BYTES + SIGN_BYTES)
-        return ACT_LINK_WRONG;
+        return ACK_LINK_INVALID;
     hours = read_hours(bytes);
     user = str_sub(bytes, HOURS_BYTES, bytes.n - SIGN_BYTES);
     signature = str_sub(bytes, bytes.n - SIGN_BYTES, bytes.n);
     derive_seed(secret, seed);
-    if (!sign_holds(seed, signed_text(a, incident, user, hours), signature))
-        return ACT_LINK_WRONG;
+    if (!signature_verify(seed, signed_text(a, incident, user, hours), signature))
+        return ACK_LINK_INVALID;
     *ret_user = user;
-    return now.wall_ms < hours * MS_PER_H ? ACT_LINK_HOLDS : ACT_LINK_OVER;
+    return now.wall_ms < hours * MS_PER_H ? ACK_LINK_VALID : ACK_LINK_EXPIRED;
 }
 
-bool act_link_path(struct str path, struct str prefix)
+bool ack_link_allows_path(struct str path, struct str prefix)
 {
     static const char *const actions[] = {"", "/ack", "/note", "/escalate"};
     struct str rest = str_sub(path, prefix.n, path.n);
@@ -92,7 +92,7 @@ bool act_link_path(struct str path, struct str prefix)
     return false;
 }
 
-struct str act_link_comment(struct arena *a, struct str comment)
+struct str ack_link_comment(struct arena *a, struct str comment)
 {
     return comment.n > 0 ? arena_fmt(a, STR_FMT " (by link)", STR_ARG(comment)) : STR("by link");
 }

@@ -10,42 +10,42 @@
 #include "common/base/now.h"
 
 /* Request header that carries the key. A header is used because URLs end up in logs. */
-#define ACT_LINK_HEADER "Tocsin-Key"
+#define ACK_LINK_HEADER "Tocsin-Key"
 /* The daemon copies the key into engine_request.query, after this prefix. */
-#define ACT_LINK_QUERY "key="
+#define ACK_LINK_QUERY "key="
 /* URL path prefix under which an edge serves acknowledgement links without a login. */
-#define ACT_LINK_FOLDER "/act"
+#define ACK_LINK_PATH_PREFIX "/act"
 /* Minimum lifetime of a key. The expiry time is rounded up to the next full hour. */
-#define ACT_LINK_LASTS_MS MS_PER_DAY
-#define ACT_LINK_NAME_MAX 63
+#define ACK_LINK_LIFETIME_MS MS_PER_DAY
+#define ACK_LINK_NAME_MAX 63
 
 /* Returns the key for `user` and `incident`. Returns "" if there is no secret or the user name is
  * empty or too long, in which case the link has no key. */
-struct str act_link_key(struct arena *a, struct str secret, struct str incident, struct str user,
+struct str ack_link_key(struct arena *a, struct str secret, struct str incident, struct str user,
                         struct now now);
 
-enum act_link {
-    ACT_LINK_HOLDS,
-    ACT_LINK_WRONG, /* Signed with another secret, issued for another incident, or truncated. */
-    ACT_LINK_OVER
+enum ack_link_status {
+    ACK_LINK_VALID,
+    ACK_LINK_INVALID, /* Signed with another secret, issued for another incident, or truncated. */
+    ACK_LINK_EXPIRED
 };
 
-/* Verifies a key. Unless the result is ACT_LINK_WRONG, sets *ret_user to the user name in the key,
- * allocated in the arena. */
-enum act_link act_link_check(struct arena *a, struct str secret, struct str incident,
-                             struct str key, struct now now, struct str *ret_user);
+/* Verifies a key. Unless the result is ACK_LINK_INVALID, sets *ret_user to the user name in the
+ * key, allocated in the arena. */
+enum ack_link_status ack_link_check(struct arena *a, struct str secret, struct str incident,
+                                    struct str key, struct now now, struct str *ret_user);
 
 /* Error messages shown to the person who opened the link. */
-#define ACT_LINK_SAYS_WRONG \
+#define ACK_LINK_ERROR_INVALID \
     "this link is not for this incident, or a part of it is missing: open it from the page once " \
     "more, or log in"
-#define ACT_LINK_SAYS_WAIT \
+#define ACK_LINK_ERROR_RATE_LIMITED \
     "too many wrong links have been tried from your address: try again in a minute, or log in"
-#define ACT_LINK_SAYS_OVER "this link has expired: open that of a newer page, or log in"
+#define ACK_LINK_ERROR_EXPIRED "this link has expired: open that of a newer page, or log in"
 
 /* Returns `comment` with a note that the action was taken through a link. */
-struct str act_link_comment(struct arena *a, struct str comment);
+struct str ack_link_comment(struct arena *a, struct str comment);
 
 /* Returns whether a link key may be used for `path`. The path must be the given prefix followed by
  * an incident ID and, optionally, /ack, /note or /escalate. */
-bool act_link_path(struct str path, struct str prefix);
+bool ack_link_allows_path(struct str path, struct str prefix);

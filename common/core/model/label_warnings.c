@@ -15,17 +15,17 @@ static bool has_one_of(struct str s, const char *chars)
     return false;
 }
 
-bool label_name_is_odd(struct str name)
+bool label_name_is_suspicious(struct str name)
 {
     return has_one_of(name, SEPARATOR_CHARS WRAPPER_CHARS SYNTAX_CHARS) ||
-           odd_char_name(name) != NULL;
+           confusable_name(name) != NULL;
 }
 
-bool label_name_add_meant(struct buf *b, struct str name)
+bool label_name_add_suggestion(struct buf *b, struct str name)
 {
     bool any = false;
 
-    if (has_one_of(name, SYNTAX_CHARS) || odd_char_name(name) != NULL)
+    if (has_one_of(name, SYNTAX_CHARS) || confusable_name(name) != NULL)
         return false;
     for (size_t i = 0, end; i < name.n; i = end + 1) {
         for (end = i; end < name.n && strchr(SEPARATOR_CHARS WRAPPER_CHARS, name.p[end]) == NULL;)

@@ -4,7 +4,7 @@
 
 #include "common/base/buf.h"
 
-bool label_name_is_odd(struct str name);
+bool label_name_is_suspicious(struct str name);
 /* Appends the label names that the author probably intended, separated by commas. Returns false and
  * appends nothing if there is no clear suggestion. */
-bool label_name_add_meant(struct buf *b, struct str name);
+bool label_name_add_suggestion(struct buf *b, struct str name);

@@ -48,7 +48,7 @@ int labels_cmp(struct labels a, struct labels b)
     return 0;
 }
 
-int labels_cmp_first(struct str a, struct str b)
+int labels_cmp_empty_last(struct str a, struct str b)
 {
     if ((a.n == 0) != (b.n == 0))
         return a.n != 0 ? -1 : 1;
@@ -57,10 +57,10 @@ int labels_cmp_first(struct str a, struct str b)
 
 int labels_cmp_alert(struct labels a, struct labels b)
 {
-    int c = labels_cmp_first(labels_get(a, STR("job")), labels_get(b, STR("job")));
+    int c = labels_cmp_empty_last(labels_get(a, STR("job")), labels_get(b, STR("job")));
 
     if (c == 0)
-        c = labels_cmp_first(labels_get(a, STR("instance")), labels_get(b, STR("instance")));
+        c = labels_cmp_empty_last(labels_get(a, STR("instance")), labels_get(b, STR("instance")));
     return c != 0 ? c : labels_cmp(a, b);
 }
 
@@ -170,12 +170,12 @@ static void flatten(char *to, struct labels l)
         to = flat_add(flat_add(to, it->name, (char)SEPARATOR), it->value, (char)SEPARATOR);
 }
 
-void labels_fingerprints(const struct labels l[LABELS_AT_ONCE], uint64_t ret[LABELS_AT_ONCE])
+void labels_fingerprints(const struct labels l[LABELS_BATCH_SIZE], uint64_t ret[LABELS_BATCH_SIZE])
 {
-    char flat[LABELS_AT_ONCE][1024];
-    struct str texts[LABELS_AT_ONCE];
+    char flat[LABELS_BATCH_SIZE][1024];
+    struct str texts[LABELS_BATCH_SIZE];
 
-    for (size_t i = 0; i < LABELS_AT_ONCE; i++) {
+    for (size_t i = 0; i < LABELS_BATCH_SIZE; i++) {
         size_t n = flat_bytes(l[i]);
 
         texts[i] = (struct str){.p = flat[i], .n = n <= sizeof(flat[i]) ? n : 0};
@@ -183,7 +183,7 @@ void labels_fingerprints(const struct labels l[LABELS_AT_ONCE], uint64_t ret[LAB
             flatten(flat[i], l[i]);
     }
     fnv1a_64_of_four(texts, ret);
-    for (size_t i = 0; i < LABELS_AT_ONCE; i++) {
+    for (size_t i = 0; i < LABELS_BATCH_SIZE; i++) {
         if (texts[i].n == 0)
             ret[i] = labels_fingerprint(l[i]);
     }

@@ -30,7 +30,7 @@ bool labels_eq(struct labels a, struct labels b);
 int labels_cmp(struct labels a, struct labels b);
 int labels_cmp_alert(struct labels a, struct labels b);
 /* Compares two `job` or two `instance` values as labels_cmp_alert does. "" sorts last. */
-int labels_cmp_first(struct str a, struct str b);
+int labels_cmp_empty_last(struct str a, struct str b);
 
 /* Sorts the labels in place, removes those with empty values and returns the new count. If a name
  * occurs more than once, the last occurrence wins. */
@@ -42,8 +42,8 @@ size_t labels_sort_all(struct label *v, size_t n); /* Like labels_sort, but keep
 uint64_t labels_fingerprint(struct labels l);
 /* labels_fingerprints hashes this many label sets in one call, about twice as fast as calling
  * labels_fingerprint on each. */
-#define LABELS_AT_ONCE 4
-void labels_fingerprints(const struct labels l[LABELS_AT_ONCE], uint64_t ret[LABELS_AT_ONCE]);
+#define LABELS_BATCH_SIZE 4
+void labels_fingerprints(const struct labels l[LABELS_BATCH_SIZE], uint64_t ret[LABELS_BATCH_SIZE]);
 /* Returns the alert hash used in the notification log, which is xxHash64 over the same bytes as
  * labels_fingerprint. */
 uint64_t labels_xxh64(struct labels l);

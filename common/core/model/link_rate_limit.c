@@ -7,7 +7,7 @@ static uint64_t hash_of(struct str s)
     return xxh64(s.p, s.n, 0);
 }
 
-static size_t find_address(const struct link_tries *t, uint64_t hash)
+static size_t find_address(const struct link_rate_limit *t, uint64_t hash)
 {
     size_t i = 0;
 
@@ -16,7 +16,7 @@ static size_t find_address(const struct link_tries *t, uint64_t hash)
     return i;
 }
 
-static bool was_verified(const struct link_tries *t, uint64_t hash)
+static bool was_verified(const struct link_rate_limit *t, uint64_t hash)
 {
     for (size_t i = 0; i < LINK_VERIFIED_MAX && i < t->verified_n; i++) {
         if (t->verified[i] == hash)
@@ -25,19 +25,19 @@ static bool was_verified(const struct link_tries *t, uint64_t hash)
     return false;
 }
 
-int64_t link_tries_wait_ms(const struct link_tries *t, struct str from, struct str key,
-                           struct now now)
+int64_t link_rate_limit_wait_ms(const struct link_rate_limit *t, struct str from, struct str key,
+                                struct now now)
 {
     size_t i = find_address(t, hash_of(from));
 
-    if (i == LINK_ADDRESSES_MAX || i == t->addresses_n || t->v[i].n < LINK_TRIES_MAX ||
+    if (i == LINK_ADDRESSES_MAX || i == t->addresses_n || t->v[i].n < LINK_FAILURES_MAX ||
         was_verified(t, hash_of(key)))
         return 0;
     return max_i64(0, t->v[i].since_mono_ms + MS_PER_MIN - now.mono_ms);
 }
 
-void link_tries_note(struct link_tries *t, struct str from, struct str key, bool valid,
-                     struct now now)
+void link_rate_limit_record(struct link_rate_limit *t, struct str from, struct str key, bool valid,
+                            struct now now)
 {
     uint64_t hash = valid ? hash_of(key) : hash_of(from);
     size_t i = find_address(t, hash);

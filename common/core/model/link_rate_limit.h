@@ -9,12 +9,12 @@
 
 #include <stdbool.h>
 
-#define LINK_TRIES_MAX 100 /* Invalid keys allowed per address per minute. */
+#define LINK_FAILURES_MAX 100 /* Invalid keys allowed per address per minute. */
 /* Addresses tracked. When the table is full, the oldest entry is evicted. */
 #define LINK_ADDRESSES_MAX 1024
 #define LINK_VERIFIED_MAX 256
 
-struct link_tries { /* Must be zero-initialized. */
+struct link_rate_limit { /* Must be zero-initialized. */
     struct link_address {
         uint64_t hash;
         int64_t since_mono_ms;
@@ -26,7 +26,7 @@ struct link_tries { /* Must be zero-initialized. */
 };
 
 /* Returns 0 if the key may be verified now, or else how long the client must wait. */
-int64_t link_tries_wait_ms(const struct link_tries *t, struct str from, struct str key,
-                           struct now now);
-void link_tries_note(struct link_tries *t, struct str from, struct str key, bool valid,
-                     struct now now);
+int64_t link_rate_limit_wait_ms(const struct link_rate_limit *t, struct str from, struct str key,
+                                struct now now);
+void link_rate_limit_record(struct link_rate_limit *t, struct str from, struct str key, bool valid,
+                            struct now now);

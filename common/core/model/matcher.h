@@ -45,8 +45,8 @@ MUST_CHECK int matchers_parse(struct str text, enum matcher_mode mode, struct ar
                               struct matchers *ret, struct err *err);
 /* Parses a filter typed by a user, which is either one matcher or several in braces. Appends the
  * matchers to *ret. */
-MUST_CHECK int matchers_parse_typed(struct str text, enum matcher_mode mode, struct arena *a,
-                                    struct matchers *ret, struct err *err);
+MUST_CHECK int matchers_parse_filter(struct str text, enum matcher_mode mode, struct arena *a,
+                                     struct matchers *ret, struct err *err);
 /* Parses exactly one matcher, as used in command-line arguments. */
 MUST_CHECK int matcher_parse(struct str text, enum matcher_mode mode, struct arena *a,
                              struct matcher *ret, struct err *err);

@@ -130,8 +130,8 @@ int matcher_parse(struct str text, enum matcher_mode mode, struct arena *a, stru
     return parse_one_fallback(text, a, ret, err);
 }
 
-int matchers_parse_typed(struct str text, enum matcher_mode mode, struct arena *a,
-                         struct matchers *ret, struct err *err)
+int matchers_parse_filter(struct str text, enum matcher_mode mode, struct arena *a,
+                          struct matchers *ret, struct err *err)
 {
     struct str trimmed = str_trim(text);
     struct matcher one;

@@ -319,7 +319,7 @@ static struct str colon_to_equals(struct str text, struct arena *a)
                      STR_ARG(str_trim(str_sub(text, colon + 1, text.n))));
 }
 
-bool matchers_add_meant(struct buf *b, struct str text)
+bool matchers_add_suggestion(struct buf *b, struct str text)
 {
     struct reader r = {.arena = arena_new(0)};
     bool found;
@@ -335,7 +335,7 @@ bool matchers_add_meant(struct buf *b, struct str text)
 
 /* A quoted value is always treated as one value. If only the classic parser accepted the matcher,
  * its unquoted value may really contain more matchers, so it is parsed again. */
-bool matcher_add_meant(struct buf *b, const struct matcher *m)
+bool matcher_add_suggestion(struct buf *b, const struct matcher *m)
 {
     struct suggestion one = {.op = m->op, .name = m->name, .value = m->value};
     struct arena *a = arena_new(0);
@@ -345,7 +345,7 @@ bool matcher_add_meant(struct buf *b, const struct matcher *m)
         struct str text = arena_fmt(a, STR_FMT "%s" STR_FMT, STR_ARG(m->name),
                                     matcher_op_text(m->op), STR_ARG(m->value));
 
-        found = matchers_add_meant(b, text);
+        found = matchers_add_suggestion(b, text);
     } else {
         normalize(&one, a);
         found = add_suggestion(b, &one, 1, a);

@@ -8,8 +8,8 @@
 
 /* These functions append the suggested matchers, separated by commas. They return false and append
  * nothing if there is no clear suggestion. */
-bool matchers_add_meant(struct buf *b, struct str text);        /* Takes the unparsed input. */
-bool matcher_add_meant(struct buf *b, const struct matcher *m); /* Takes a parsed matcher. */
+bool matchers_add_suggestion(struct buf *b, struct str text);        /* Takes the unparsed input. */
+bool matcher_add_suggestion(struct buf *b, const struct matcher *m); /* Takes a parsed matcher. */
 
 /* These functions return whether the value of an = or != matcher looks like a quoted string, or
  * like a glob or regex. */

@@ -20,18 +20,18 @@ static bool warn_about_literal(struct buf *b, const struct matcher *m)
         buf_add_str(b, STR(" has quotes in the value itself"));
     else
         buf_add_str(b, STR(" compares with this very text"));
-    if (matcher_add_meant(&suggestion, m))
+    if (matcher_add_suggestion(&suggestion, m))
         buf_add_fmt(b, "; %swrite " STR_FMT, matcher_is_quoted_twice(m) ? "" : "for an expression ",
                     STR_ARG(buf_str(&suggestion)));
     return true;
 }
 
-bool matcher_add_doubt(struct buf *b, const struct matcher *m)
+bool matcher_add_warning(struct buf *b, const struct matcher *m)
 {
-    const char *odd = odd_char_name(m->name);
+    const char *odd = confusable_name(m->name);
 
     if (odd == NULL)
-        odd = odd_char_name(m->value);
+        odd = confusable_name(m->value);
     if (odd != NULL) {
         add_matcher(b, m, m->op, m->value);
         buf_add_fmt(b, " has %s in it: type it anew", odd);

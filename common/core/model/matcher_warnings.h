@@ -6,4 +6,4 @@
 
 /* Appends a description of the matcher's problem and a suggested fix. Returns false if there is no
  * problem. */
-bool matcher_add_doubt(struct buf *b, const struct matcher *m);
+bool matcher_add_warning(struct buf *b, const struct matcher *m);

@@ -75,7 +75,7 @@ struct notice {
     /* Distinguishes this notification from those that other routes or integrations send with the
      * same group key. It is set only until the group's first notification has been sent, and only
      * for integrations with has_shared_keys. Otherwise it is "". */
-    struct str apart;
+    struct str key_suffix;
     struct labels group_labels, common_labels, common_annotations;
     const struct notice_alert *alerts;
     size_t alerts_n;

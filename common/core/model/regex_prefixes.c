@@ -222,7 +222,7 @@ struct runs {
 
 static void end_run(struct runs *r)
 {
-    if (r->collect_all && r->run.n >= LITERAL_RUN_MIN && r->n < LITERALS_MAX)
+    if (r->collect_all && r->run.n >= LITERAL_SUBSTRING_MIN && r->n < LITERALS_MAX)
         r->v[r->n++] = arena_str(r->arena, buf_str(&r->run));
     else if (r->run.n > r->best.n)
         r->best = arena_str(r->arena, buf_str(&r->run));
@@ -320,7 +320,7 @@ static bool read_all_runs(struct runs *r, struct str p, int nesting)
         } else {
             r->best = STR_EMPTY;
             read_runs(r, alt);
-            if (r->best.n < LITERAL_RUN_MIN || r->n == LITERALS_MAX)
+            if (r->best.n < LITERAL_SUBSTRING_MIN || r->n == LITERALS_MAX)
                 return false;
             r->v[r->n++] = r->best;
         }
@@ -330,7 +330,7 @@ static bool read_all_runs(struct runs *r, struct str p, int nesting)
     }
 }
 
-size_t literals_within(struct str pattern, struct arena *a, struct str ret[LITERALS_MAX])
+size_t literals_any_substring(struct str pattern, struct arena *a, struct str ret[LITERALS_MAX])
 {
     struct runs r = {.arena = a, .v = ret};
     bool known;
@@ -341,7 +341,8 @@ size_t literals_within(struct str pattern, struct arena *a, struct str ret[LITER
     return known ? r.n : 0;
 }
 
-size_t literals_needed(struct str pattern, struct arena *a, struct str ret[LITERALS_MAX])
+size_t literals_required_substrings(struct str pattern, struct arena *a,
+                                    struct str ret[LITERALS_MAX])
 {
     struct runs r = {.arena = a, .v = ret, .collect_all = true};
 
@@ -411,7 +412,7 @@ static bool add_expansions(struct expansions *w, const struct str part[3], int g
         if (groups > 0 && find_group(expansion, inner)) {
             if (!add_expansions(w, inner, groups - 1))
                 return false;
-        } else if (w->n == LITERAL_WAYS_MAX) {
+        } else if (w->n == LITERAL_EXPANSIONS_MAX) {
             return false;
         } else {
             w->v[w->n++] = expansion;
@@ -420,8 +421,8 @@ static bool add_expansions(struct expansions *w, const struct str part[3], int g
     return true;
 }
 
-size_t literals_ways(struct str pattern, struct arena *a, struct str ret[LITERAL_WAYS_MAX],
-                     bool *ret_any_case)
+size_t literals_expand_alternations(struct str pattern, struct arena *a,
+                                    struct str ret[LITERAL_EXPANSIONS_MAX], bool *ret_any_case)
 {
     bool any_case = str_starts(pattern, STR("(?i)"));
     struct str part[3] = {STR_EMPTY, str_sub(pattern, any_case ? 4 : 0, pattern.n), STR_EMPTY};

@@ -11,8 +11,8 @@
 #include "common/base/arena.h"
 
 #define LITERALS_MAX 256
-#define LITERAL_RUN_MIN 2
-#define LITERAL_WAYS_MAX 16
+#define LITERAL_SUBSTRING_MIN 2
+#define LITERAL_EXPANSIONS_MAX 16
 
 struct literal {
     struct str text; /* Never empty. Allocated in the arena. */
@@ -26,17 +26,18 @@ size_t literals_of(struct str pattern, struct arena *a, struct literal ret[LITER
 
 /* Finds literal substrings such that every match contains at least one of them, for example "-db"
  * and "web" for `.*-db|.*web.*`. Each alternative contributes its longest substring, which must
- * have at least LITERAL_RUN_MIN bytes. Returns the number of substrings, or 0 if the pattern cannot
- * be analyzed. */
-size_t literals_within(struct str pattern, struct arena *a, struct str ret[LITERALS_MAX]);
+ * have at least LITERAL_SUBSTRING_MIN bytes. Returns the number of substrings, or 0 if the pattern
+ * cannot be analyzed. */
+size_t literals_any_substring(struct str pattern, struct arena *a, struct str ret[LITERALS_MAX]);
 /* Finds literal substrings that must all occur in every match, for example "web-" and ".example"
  * for `.*web-\d+[.]example`. Returns their number. */
-size_t literals_needed(struct str pattern, struct arena *a, struct str ret[LITERALS_MAX]);
-/* Expands the pattern's alternations into separate patterns to pass to literals_needed. For
- * example, `.*(web|db)-1` expands to two patterns. Every match contains all required substrings of
- * at least one expansion.
+size_t literals_required_substrings(struct str pattern, struct arena *a,
+                                    struct str ret[LITERALS_MAX]);
+/* Expands the pattern's alternations into separate patterns to pass to
+ * literals_required_substrings. For example, `.*(web|db)-1` expands to two patterns. Every match
+ * contains all required substrings of at least one expansion.
  *
  * A leading (?i) is stripped and reported in *ret_any_case. Returns the number of expansions, or 0
  * if the pattern cannot be analyzed. */
-size_t literals_ways(struct str pattern, struct arena *a, struct str ret[LITERAL_WAYS_MAX],
-                     bool *ret_any_case);
+size_t literals_expand_alternations(struct str pattern, struct arena *a,
+                                    struct str ret[LITERAL_EXPANSIONS_MAX], bool *ret_any_case);

@@ -72,7 +72,7 @@ void monitors_config(struct monitors *m, const struct monitor_rules *rules, stru
     }
     m->changed = m->n > 0;
     m->run_mono_ms = now.mono_ms;
-    m->say_mono_ms = rules->n > 0 ? now.mono_ms : TIME_NEVER;
+    m->report_mono_ms = rules->n > 0 ? now.mono_ms : TIME_NEVER;
 }
 
 /* ---- persistence ---- */
@@ -112,11 +112,11 @@ int monitors_restore(struct monitors *m, struct str key, struct str value, struc
     ago_ms = max_i64(now.wall_ms - row.since_ms, 0);
     monitor->since_wall_ms = monitor->stored_wall_ms = min_i64(row.since_ms, now.wall_ms);
     monitor->since_mono_ms = now.mono_ms - ago_ms;
-    monitor->heard = row.heard;
+    monitor->received = row.heard;
     monitor->missing = monitor->stored_missing = row.missing;
     if (monitor->rule == NULL)
         return 0;
-    if (monitor->heard && ago_ms > 0 && ago_ms < monitor->every_ms)
+    if (monitor->received && ago_ms > 0 && ago_ms < monitor->every_ms)
         monitor->own_mono_ms = monitor->since_mono_ms;
     monitor->due_mono_ms = monitor->since_mono_ms + monitor->every_ms;
     return 0;
@@ -132,13 +132,13 @@ static bool is_row_stale(const struct monitor *m)
 
 static void put_row(struct monitor *m, uint32_t kind, struct out *out)
 {
-    const struct monitor_row row = {m->since_wall_ms, m->heard, m->missing};
+    const struct monitor_row row = {m->since_wall_ms, m->received, m->missing};
     struct json_writer w;
     struct buf b;
 
     json_begin(&w, &b);
     JSON_PUT_FIELDS(&w, row_fields, &row);
-    out_put_soon(out, kind, str_from(m->name), json_end(&w));
+    out_put_delayed(out, kind, str_from(m->name), json_end(&w));
     buf_clear(&b);
     m->stored_wall_ms = m->since_wall_ms;
     m->stored_missing = m->missing;
@@ -161,7 +161,7 @@ void monitors_put_rows(struct monitors *m, uint32_t row_kind, struct out *out)
 
 /* ---- heartbeats and deadlines ---- */
 
-void monitors_give_time(struct monitors *m, struct now now)
+void monitors_grant_grace(struct monitors *m, struct now now)
 {
     for (size_t i = 0; i < m->n; i++) {
         struct monitor *monitor = &m->v[i];
@@ -171,16 +171,17 @@ void monitors_give_time(struct monitors *m, struct now now)
     }
 }
 
-void monitors_heard_ago(struct monitors *m, struct monitor *monitor, int64_t ago_ms, struct now now)
+void monitors_record_peer_heartbeat(struct monitors *m, struct monitor *monitor, int64_t ago_ms,
+                                    struct now now)
 {
     int64_t at_ms = now.mono_ms - ago_ms;
 
     if (monitor->rule == NULL || ago_ms >= monitor->every_ms ||
-        (monitor->heard && at_ms <= monitor->since_mono_ms))
+        (monitor->received && at_ms <= monitor->since_mono_ms))
         return;
-    if (!monitor->heard)
+    if (!monitor->received)
         monitor->stored_wall_ms = 0;
-    monitor->heard = true;
+    monitor->received = true;
     monitor->since_mono_ms = at_ms;
     monitor->since_wall_ms = now.wall_ms - ago_ms;
     monitor->due_mono_ms = max_i64(monitor->due_mono_ms, at_ms + monitor->every_ms);
@@ -189,12 +190,12 @@ void monitors_heard_ago(struct monitors *m, struct monitor *monitor, int64_t ago
         m->run_mono_ms = now.mono_ms;
 }
 
-void monitors_heard(struct monitors *m, struct monitor *monitor, struct now now)
+void monitors_record_heartbeat(struct monitors *m, struct monitor *monitor, struct now now)
 {
-    monitors_heard_ago(m, monitor, 0, now);
+    monitors_record_peer_heartbeat(m, monitor, 0, now);
     monitor->own_mono_ms = now.mono_ms;
     if (monitor->missing) /* report the recovery to the other nodes immediately */
-        m->say_mono_ms = now.mono_ms;
+        m->report_mono_ms = now.mono_ms;
 }
 
 int64_t monitors_run(struct monitors *m, struct now now)
@@ -221,22 +222,22 @@ enum { MONITOR_NAME = 1, MONITOR_AGO = 2 };
 
 static void schedule_report(struct monitors *m, struct now now)
 {
-    m->say_mono_ms = TIME_NEVER;
+    m->report_mono_ms = TIME_NEVER;
     for (size_t i = 0; i < m->n; i++) {
         const struct monitor *monitor = &m->v[i];
         int64_t pause_ms = monitor->rule != NULL ? monitor->every_ms / REPORTS_PER_INTERVAL
                                                  : REPORT_INTERVAL_MAX_MS;
 
-        m->say_mono_ms =
-            min_i64(m->say_mono_ms, now.mono_ms + min_i64(pause_ms, REPORT_INTERVAL_MAX_MS));
+        m->report_mono_ms =
+            min_i64(m->report_mono_ms, now.mono_ms + min_i64(pause_ms, REPORT_INTERVAL_MAX_MS));
     }
 }
 
-bool monitors_say(struct monitors *m, struct str site, struct now now, struct buf *b)
+bool monitors_encode_report(struct monitors *m, struct str site, struct now now, struct buf *b)
 {
     bool any = false;
 
-    if (now.mono_ms < m->say_mono_ms)
+    if (now.mono_ms < m->report_mono_ms)
         return false;
     pb_put_bytes(b, REPORT_SITE, site);
     for (size_t i = 0; i < m->n; i++) {
@@ -274,10 +275,10 @@ static void read_report(struct pb_reader r, struct report *ret)
     }
 }
 
-int monitors_take(struct monitors *m, struct str site, struct str data, struct now now,
-                  struct err *err)
+int monitors_merge_report(struct monitors *m, struct str site, struct str data, struct now now,
+                          struct err *err)
 {
-    struct pb_fault fault = {0};
+    struct pb_error fault = {0};
     struct pb_reader r = pb_reader(data, 0, &fault);
     struct str sender_site = STR_EMPTY;
     struct pb_field f;
@@ -294,7 +295,7 @@ int monitors_take(struct monitors *m, struct str site, struct str data, struct n
         monitor =
             fault.why == NULL && str_eq(site, sender_site) ? monitors_find(m, report.name) : NULL;
         if (monitor != NULL && report.ago_ms < (uint64_t)monitor->every_ms)
-            monitors_heard_ago(m, monitor, (int64_t)report.ago_ms, now);
+            monitors_record_peer_heartbeat(m, monitor, (int64_t)report.ago_ms, now);
     }
     return pb_result(&fault, "message about heartbeats", err);
 }
@@ -303,7 +304,7 @@ int monitors_take(struct monitors *m, struct str site, struct str data, struct n
 
 const char *monitor_state(const struct monitor *m)
 {
-    return m->missing ? "missing" : m->heard ? "ok" : "waiting";
+    return m->missing ? "missing" : m->received ? "ok" : "waiting";
 }
 
 void monitors_add_json(const struct monitors *m, struct json_writer *w)
@@ -321,7 +322,7 @@ void monitors_add_json(const struct monitors *m, struct json_writer *w)
         json_put_str(w, "name", str_from(monitor->name));
         json_put_str(w, "state", str_from(monitor_state(monitor)));
         json_put_str(w, "every", buf_str(&every));
-        if (monitor->heard)
+        if (monitor->received)
             json_put_time(w, "last", monitor->since_wall_ms);
         json_close_object(w);
         buf_clear(&every);
@@ -342,7 +343,7 @@ void monitors_metrics(const struct monitors *m, struct metrics *metrics)
                     m->v[i].missing);
     metrics_family(metrics, last, "gauge", "When it was last heard of.");
     for (size_t i = 0; i < m->n; i++) {
-        if (m->v[i].heard)
+        if (m->v[i].received)
             metrics_milli(metrics, last, &(struct metric_label){"name", str_from(m->v[i].name)}, 1,
                           m->v[i].since_wall_ms);
     }

@@ -32,20 +32,20 @@ struct monitor {
     int64_t own_mono_ms;
     int64_t due_mono_ms; /* when the monitor becomes missing */
     int64_t stored_wall_ms;
-    bool heard;   /* at least one heartbeat has been received */
-    bool missing; /* result of the last monitors_run */
+    bool received; /* at least one heartbeat has been received */
+    bool missing;  /* result of the last monitors_run */
     bool stored_missing;
     bool raised; /* the missing-heartbeat alert is firing; maintained by the caller */
     /* The last local heartbeat time that was reported to other nodes. Maintained by the caller. */
-    int64_t said_mono_ms;
+    int64_t reported_mono_ms;
 };
 
 struct monitors { /* Initialize it with zeros. */
     struct monitor *v;
     size_t n, cap;
-    int64_t run_mono_ms; /* next time at which a monitor may become missing */
-    int64_t say_mono_ms; /* when to send the next report to the other nodes */
-    bool changed;        /* there are rows to write */
+    int64_t run_mono_ms;    /* next time at which a monitor may become missing */
+    int64_t report_mono_ms; /* when to send the next report to the other nodes */
+    bool changed;           /* there are rows to write */
 };
 
 void monitors_clear(struct monitors *m);
@@ -57,15 +57,15 @@ MUST_CHECK int monitors_restore(struct monitors *m, struct str key, struct str v
                                 struct now now, struct err *err);
 /* Starts the grace period of all monitors that are not missing. Call it after restoring the rows
  * and after the process was suspended. */
-void monitors_give_time(struct monitors *m, struct now now);
+void monitors_grant_grace(struct monitors *m, struct now now);
 
 /* Returns the monitor with this name, or NULL. */
 struct monitor *monitors_find(const struct monitors *m, struct str name);
 /* Records a heartbeat that this node has received. */
-void monitors_heard(struct monitors *m, struct monitor *monitor, struct now now);
+void monitors_record_heartbeat(struct monitors *m, struct monitor *monitor, struct now now);
 /* Records a heartbeat that another node received ago_ms ago. */
-void monitors_heard_ago(struct monitors *m, struct monitor *monitor, int64_t ago_ms,
-                        struct now now);
+void monitors_record_peer_heartbeat(struct monitors *m, struct monitor *monitor, int64_t ago_ms,
+                                    struct now now);
 
 /* Updates which monitors are missing. Returns the monotonic time at which to call it again. */
 int64_t monitors_run(struct monitors *m, struct now now);
@@ -76,10 +76,10 @@ void monitors_put_rows(struct monitors *m, uint32_t row_kind, struct out *out);
 
 /* Encodes a report of the heartbeats that this node has received. Returns false if there is nothing
  * to send now. m->say_mono_ms is the time of the next report. `site` may be empty. */
-bool monitors_say(struct monitors *m, struct str site, struct now now, struct buf *b);
+bool monitors_encode_report(struct monitors *m, struct str site, struct now now, struct buf *b);
 /* Merges a report from another node. Reports from other sites are ignored. */
-MUST_CHECK int monitors_take(struct monitors *m, struct str site, struct str data, struct now now,
-                             struct err *err);
+MUST_CHECK int monitors_merge_report(struct monitors *m, struct str site, struct str data,
+                                     struct now now, struct err *err);
 
 /* Writes an array of {"name":…,"state":"waiting|ok|missing","every":…,"last":…}. "last" is omitted
  * until a heartbeat has been received. */

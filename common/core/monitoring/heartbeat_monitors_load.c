@@ -51,14 +51,14 @@ static void check_labels(struct config_loader *l, int line, struct labels labels
 
     LABELS_EACH (&labels, it) {
         if (!config_label_name_valid(l, it->name))
-            config_mistake(l, line, "invalid label name \"" STR_FMT "\"",
-                           STR_ARG(str_sub(it->name, 0, 100)));
+            config_error(l, line, "invalid label name \"" STR_FMT "\"",
+                         STR_ARG(str_sub(it->name, 0, 100)));
         for (size_t i = 0; i < ARRAY_SIZE(reserved); i++) {
             if (str_eq_c(it->name, reserved[i]))
-                config_mistake(l, line,
-                               "labels of a heartbeat must not have %s: " MONITOR_ALERTNAME
-                               " has one of its own",
-                               reserved[i]);
+                config_error(l, line,
+                             "labels of a heartbeat must not have %s: " MONITOR_ALERTNAME
+                             " has one of its own",
+                             reserved[i]);
         }
     }
 }
@@ -68,13 +68,13 @@ static void check_rule(struct config_loader *l, int line, const struct monitor_r
     const struct monitor_rule *r = &all->v[i];
 
     if (r->name.n > 0 && !name_valid(r->name))
-        config_mistake(l, line,
-                       "heartbeat \"" STR_FMT "\" must be 1 to 63 of a-z, A-Z, 0-9, '.', '_' and "
-                       "'-', and begin with a letter or digit",
-                       STR_ARG(str_sub(r->name, 0, 70)));
+        config_error(l, line,
+                     "heartbeat \"" STR_FMT "\" must be 1 to 63 of a-z, A-Z, 0-9, '.', '_' and "
+                     "'-', and begin with a letter or digit",
+                     STR_ARG(str_sub(r->name, 0, 70)));
     for (size_t k = 0; k < i && r->name.n > 0; k++) {
         if (str_eq(all->v[k].name, r->name))
-            config_mistake(l, line, "heartbeat \"" STR_FMT "\" is not unique", STR_ARG(r->name));
+            config_error(l, line, "heartbeat \"" STR_FMT "\" is not unique", STR_ARG(r->name));
     }
     check_labels(l, line, r->labels);
     if (r->name.n > 0 && r->matchers.n > 0 && r->every_ms < EVERY_MS_SAFE)
@@ -90,18 +90,18 @@ static void parse(struct config_loader *l, const struct yaml_node *n,
     if (!config_is_list(l, n, "heartbeats"))
         return;
     if (n->n > MONITORS_MAX) {
-        config_mistake(l, n->line, "heartbeats: more than %d", MONITORS_MAX);
+        config_error(l, n->line, "heartbeats: more than %d", MONITORS_MAX);
         return;
     }
     rules->v = ARENA_ARRAY(l->arena, struct monitor_rule, n->n);
     for (size_t i = 0; i < n->n; i++) {
-        size_t before = l->mistakes->n;
+        size_t before = l->errors->n;
 
         config_load(l, n->items[i], section, &rules->v[i]);
         rules->n = i + 1;
-        if (section == &monitor_section && rules->v[i].matchers.n == 0 && l->mistakes->n == before)
-            config_mistake(l, n->items[i]->line,
-                           "matchers of a heartbeat must not be empty: any alert would do");
+        if (section == &monitor_section && rules->v[i].matchers.n == 0 && l->errors->n == before)
+            config_error(l, n->items[i]->line,
+                         "matchers of a heartbeat must not be empty: any alert would do");
         check_rule(l, n->items[i]->line, rules, i);
     }
 }

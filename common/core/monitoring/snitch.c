@@ -49,7 +49,7 @@ int64_t snitch_run(struct snitch *s, const struct snitch_config *c, const struct
         return now.mono_ms + c->every_ms;
     }
     s->send_id = out_send(
-        out, &(struct engine_send){.way = SEND_RECEIVER,
+        out, &(struct engine_send){.kind = SEND_RECEIVER,
                                    .queue = STR("snitch"),
                                    .method = "GET",
                                    .url = c->url,

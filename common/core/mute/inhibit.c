@@ -58,7 +58,7 @@ struct inhibit {
     size_t sources, others;
     uint64_t changes;
     /* Ring buffer of the keys of recently changed slots, indexed by change number. */
-    struct buf changed[INHIBIT_REMEMBERED];
+    struct buf changed[INHIBIT_CHANGES_KEPT];
 };
 
 struct inhibit *inhibit_new(const struct inhibit_rule *rules, size_t n)
@@ -70,7 +70,7 @@ struct inhibit *inhibit_new(const struct inhibit_rule *rules, size_t n)
     ih->by_source = match_index_new();
     ih->by_target = match_index_new();
     buf_init(&ih->key, 0);
-    for (size_t i = 0; i < INHIBIT_REMEMBERED; i++)
+    for (size_t i = 0; i < INHIBIT_CHANGES_KEPT; i++)
         buf_init(&ih->changed[i], 0);
     for (size_t i = 0; i < n; i++) {
         struct rule *r = &ih->rules[i];
@@ -141,7 +141,7 @@ static struct source_list *list_of(const struct source *src)
 
 static void record_change_if_empty(struct inhibit *ih, const struct source *src)
 {
-    struct buf *b = &ih->changed[ih->changes % INHIBIT_REMEMBERED];
+    struct buf *b = &ih->changed[ih->changes % INHIBIT_CHANGES_KEPT];
 
     if (!TAILQ_EMPTY(list_of(src)))
         return;
@@ -184,7 +184,7 @@ static void source_add(struct inhibit *ih, struct rule *r, struct source_alert *
 
     src->slot = slot_get(ih, r, l);
     src->fp = a->key.fp;
-    src->own = a->key.origin == INHIBIT_OWN;
+    src->own = a->key.origin == INHIBIT_ORIGIN_LOCAL;
     src->order = ih->next_order++;
     src->two_sided = matchers_match(&r->config->target, l);
     src->next = a->sources;
@@ -199,7 +199,7 @@ static void source_add(struct inhibit *ih, struct rule *r, struct source_alert *
 static bool has_capacity(const struct inhibit *ih, uint64_t origin, size_t more)
 {
     return ih->sources + more <= INHIBIT_SOURCES_MAX &&
-           (origin == INHIBIT_OWN || ih->others + more <= INHIBIT_OTHERS_MAX);
+           (origin == INHIBIT_ORIGIN_LOCAL || ih->others + more <= INHIBIT_REMOTE_SOURCES_MAX);
 }
 
 bool inhibit_put(struct inhibit *ih, uint64_t origin, uint64_t fp, struct labels l)
@@ -286,7 +286,7 @@ void inhibit_free(struct inhibit *ih)
     match_index_free(ih->by_target);
     VEC_CLEAR(&ih->hits);
     buf_clear(&ih->key);
-    for (size_t i = 0; i < INHIBIT_REMEMBERED; i++)
+    for (size_t i = 0; i < INHIBIT_CHANGES_KEPT; i++)
         buf_clear(&ih->changed[i]);
     free(ih->rules);
     free(ih);
@@ -320,7 +320,7 @@ static const struct source *muted_by(struct inhibit *ih, const struct rule *r, s
     return matchers_match(&r->config->source, l) ? TAILQ_FIRST(&s->one_sided) : oldest(s);
 }
 
-bool inhibit_decide(struct inhibit *ih, struct labels l, struct inhibit_verdict *ret)
+bool inhibit_decide(struct inhibit *ih, struct labels l, struct inhibit_result *ret)
 {
     if (ih->sources == 0)
         return false;
@@ -330,7 +330,7 @@ bool inhibit_decide(struct inhibit *ih, struct labels l, struct inhibit_verdict 
         const struct source *src = muted_by(ih, r, l);
 
         if (src != NULL) {
-            *ret = (struct inhibit_verdict){.source_fp = src->fp, .rule = (size_t)(r - ih->rules)};
+            *ret = (struct inhibit_result){.source_fp = src->fp, .rule = (size_t)(r - ih->rules)};
             return true;
         }
     }
@@ -345,12 +345,12 @@ uint64_t inhibit_changes(const struct inhibit *ih)
 bool inhibit_changed(const struct inhibit *ih, uint64_t n, struct arena *a, struct labels *ret)
 {
     /* The key has the format written by slot_key. */
-    const char *key = ih->changed[n % INHIBIT_REMEMBERED].p;
+    const char *key = ih->changed[n % INHIBIT_CHANGES_KEPT].p;
     const struct inhibit_rule *rule;
     struct label *v;
     uint64_t rule_index;
 
-    if (n >= ih->changes || ih->changes - n > INHIBIT_REMEMBERED)
+    if (n >= ih->changes || ih->changes - n > INHIBIT_CHANGES_KEPT)
         return false;
     memcpy(&rule_index, key, sizeof(rule_index));
     key += sizeof(rule_index);
@@ -371,9 +371,9 @@ struct inhibit_stats inhibit_stats(const struct inhibit *ih)
 {
     return (struct inhibit_stats){.alerts = HASH_CNT(hh, ih->alerts),
                                   .sources = ih->sources,
-                                  .others = ih->others,
+                                  .remote_sources = ih->others,
                                   .unkeyed = match_index_stats(ih->by_target).unkeyed,
-                                  .refused = ih->refused};
+                                  .rejected = ih->refused};
 }
 
 uint64_t inhibit_digest(const struct inhibit *ih)

@@ -24,9 +24,10 @@
 /* Maximum number of (alert, rule) pairs. Sources beyond the limit inhibit nothing. */
 #define INHIBIT_SOURCES_MAX 4000000
 /* Maximum number of (alert, rule) pairs that originate from other nodes. */
-#define INHIBIT_OTHERS_MAX 1000000
-#define INHIBIT_REMEMBERED 64 /* Number of recent changes kept for inhibit_changed. */
-#define INHIBIT_OWN 0         /* Origin of this node's alerts. Other nodes use any other number. */
+#define INHIBIT_REMOTE_SOURCES_MAX 1000000
+#define INHIBIT_CHANGES_KEPT 64 /* Number of recent changes kept for inhibit_changed. */
+#define INHIBIT_ORIGIN_LOCAL 0  /* Origin of this node's alerts. Other nodes use any other number. \
+                                 */
 
 struct inhibit_rule {
     struct str name;                /* May be empty. */
@@ -60,7 +61,7 @@ void inhibit_each(const struct inhibit *ih,
 void inhibit_each_rule(const struct inhibit *ih, uint64_t origin, uint64_t fp,
                        void (*on_rule)(const struct inhibit_rule *rule, void *arg), void *arg);
 
-struct inhibit_verdict {
+struct inhibit_result {
     uint64_t source_fp;
     size_t rule; /* Index into the array of rules. */
 };
@@ -68,22 +69,23 @@ struct inhibit_verdict {
 /* Returns whether an alert with these labels is inhibited. The alert need not be firing. If it is
  * inhibited, sets *ret to the first applicable rule and that rule's oldest applicable source.
  * Otherwise *ret is unchanged. */
-bool inhibit_decide(struct inhibit *ih, struct labels l, struct inhibit_verdict *ret);
+bool inhibit_decide(struct inhibit *ih, struct labels l, struct inhibit_result *ret);
 
 /* Returns the number of changes so far that may have inhibited or uninhibited any alert. */
 uint64_t inhibit_changes(const struct inhibit *ih);
 /* Sets *ret to the label values of the alerts affected by change number n, counting from 0. An
  * empty value stands for a missing label. The result is allocated in the arena. Returns false if
- * the change is not among the last INHIBIT_REMEMBERED. */
+ * the change is not among the last INHIBIT_CHANGES_KEPT. */
 bool inhibit_changed(const struct inhibit *ih, uint64_t n, struct arena *a, struct labels *ret);
 
 struct inhibit_stats {
-    size_t alerts;  /* Alerts that are a source of at least one rule. */
-    size_t sources; /* Number of (alert, rule) pairs. */
-    size_t others;  /* Number of (alert, rule) pairs that originate from other nodes. */
+    size_t alerts;         /* Alerts that are a source of at least one rule. */
+    size_t sources;        /* Number of (alert, rule) pairs. */
+    size_t remote_sources; /* Number of (alert, rule) pairs that originate from other nodes. */
     /* Rules whose target matchers cannot be indexed and are checked for every alert. */
     size_t unkeyed;
-    uint64_t refused; /* Alerts rejected because of INHIBIT_SOURCES_MAX or INHIBIT_OTHERS_MAX. */
+    uint64_t rejected; /* Alerts rejected because of INHIBIT_SOURCES_MAX or
+                          INHIBIT_REMOTE_SOURCES_MAX. */
 };
 struct inhibit_stats inhibit_stats(const struct inhibit *ih);
 /* Returns a hash of the current sources that does not depend on the order they were added in. */

@@ -250,7 +250,7 @@ static bool years_have_passed(const struct interval_field *years, int64_t year)
     return years->n > 0;
 }
 
-bool named_interval_is_over(const struct named_interval *i, int64_t wall_ms)
+bool named_interval_has_ended(const struct named_interval *i, int64_t wall_ms)
 {
     /* Use yesterday's year, because time zones west of UTC may still be on the previous day. */
     int64_t year = civil_at(wall_ms - MS_PER_DAY, 0).year;

@@ -112,7 +112,7 @@ bool interval_mutes(const struct interval_use *use, int64_t wall_ms, struct inte
  * doubt. */
 bool interval_possible(const struct interval *i);
 /* Returns whether every entry is limited to years that have already ended in all time zones. */
-bool named_interval_is_over(const struct named_interval *i, int64_t wall_ms);
+bool named_interval_has_ended(const struct named_interval *i, int64_t wall_ms);
 
 /* ---- formatting ---- */
 

@@ -26,10 +26,10 @@ static bool read_number(struct field_parser *r, struct str s, int64_t *ret)
         return true;
     }
     if (r->id == INTERVAL_MONTHS)
-        config_mistake(r->l, r->line, STR_FMT " is not a valid month", SHOWN(s));
+        config_error(r->l, r->line, STR_FMT " is not a valid month", SHOWN(s));
     else
-        config_mistake(r->l, r->line, "strconv.Atoi: parsing \"" STR_FMT "\": %s", SHOWN(s),
-                       valid ? "value out of range" : "invalid syntax");
+        config_error(r->l, r->line, "strconv.Atoi: parsing \"" STR_FMT "\": %s", SHOWN(s),
+                     valid ? "value out of range" : "invalid syntax");
     return false;
 }
 
@@ -49,7 +49,7 @@ static bool read_endpoint(struct field_parser *r, struct str s, int64_t *ret)
     if (r->id == INTERVAL_WEEKDAYS) {
         if (read_word(interval_weekdays, ARRAY_SIZE(interval_weekdays), s, ret))
             return true;
-        config_mistake(r->l, r->line, STR_FMT " is not a valid weekday, such as monday", SHOWN(s));
+        config_error(r->l, r->line, STR_FMT " is not a valid weekday, such as monday", SHOWN(s));
         return false;
     }
     if (r->id == INTERVAL_MONTHS &&
@@ -66,8 +66,8 @@ static bool check_day(struct field_parser *r, int64_t day)
 {
     if (day != 0 && day >= -31 && day <= 31)
         return true;
-    config_mistake(r->l, r->line, "%lld is not a valid day of the month: out of range",
-                   (long long)day);
+    config_error(r->l, r->line, "%lld is not a valid day of the month: out of range",
+                 (long long)day);
     return false;
 }
 
@@ -81,12 +81,12 @@ static bool check_days(struct field_parser *r, struct interval_range v)
     if (!check_day(r, v.begin) || !check_day(r, v.end))
         return false;
     if (v.begin < 0 && v.end > 0) {
-        config_mistake(r->l, r->line, "end day must be negative if start day is negative");
+        config_error(r->l, r->line, "end day must be negative if start day is negative");
         return false;
     }
     if (begin > end)
-        config_mistake(r->l, r->line, "end day %lld is always before start day %lld",
-                       (long long)v.end, (long long)v.begin);
+        config_error(r->l, r->line, "end day %lld is always before start day %lld",
+                     (long long)v.end, (long long)v.begin);
     return begin <= end;
 }
 
@@ -105,11 +105,11 @@ static bool check_range(struct field_parser *r, struct interval_range v)
     if (v.begin <= v.end || r->id == INTERVAL_WEEKDAYS)
         return true;
     if (r->id == INTERVAL_MONTHS)
-        config_mistake(r->l, r->line, "end month %s is before start month %s", month_word(v.end),
-                       month_word(v.begin));
+        config_error(r->l, r->line, "end month %s is before start month %s", month_word(v.end),
+                     month_word(v.begin));
     else
-        config_mistake(r->l, r->line, "end year %lld is before start year %lld", (long long)v.end,
-                       (long long)v.begin);
+        config_error(r->l, r->line, "end year %lld is before start year %lld", (long long)v.end,
+                     (long long)v.begin);
     return false;
 }
 
@@ -121,7 +121,7 @@ static bool read_range(struct field_parser *r, struct str text, struct interval_
     struct interval_range v;
 
     if (str_find_char(end, ':') < end.n) {
-        config_mistake(r->l, r->line, "couldn't parse range " STR_FMT ", invalid format", SHOWN(s));
+        config_error(r->l, r->line, "couldn't parse range " STR_FMT ", invalid format", SHOWN(s));
         return false;
     }
     if (!read_endpoint(r, begin, &v.begin))
@@ -149,10 +149,10 @@ static bool read_minute(struct field_parser *r, struct str s, int64_t *ret)
     int64_t m = shape ? (s.p[3] - '0') * 10 + (s.p[4] - '0') : 99;
 
     if ((h > 23 || m > 59) && !(h == 24 && m == 0)) {
-        config_mistake(r->l, r->line,
-                       "couldn't parse timestamp " STR_FMT
-                       ", invalid format: it is HH:MM, up to 24:00",
-                       SHOWN(s));
+        config_error(r->l, r->line,
+                     "couldn't parse timestamp " STR_FMT
+                     ", invalid format: it is HH:MM, up to 24:00",
+                     SHOWN(s));
         return false;
     }
     *ret = h * 60 + m;
@@ -176,15 +176,15 @@ static bool read_times(struct field_parser *r, const struct yaml_node *node,
         return false;
     config_load(r->l, node, &times_section, &t);
     if (t.start.n == 0 || t.end.n == 0) {
-        config_mistake(r->l, r->line, "both start and end times must be provided");
+        config_error(r->l, r->line, "both start and end times must be provided");
         return false;
     }
     if (!read_minute(r, t.start, &v.begin) || !read_minute(r, t.end, &v.end))
         return false;
     if (v.begin >= v.end) {
-        config_mistake(r->l, r->line,
-                       "start time cannot be equal or greater than end time: a night is two, one "
-                       "until 24:00 and one from 00:00");
+        config_error(r->l, r->line,
+                     "start time cannot be equal or greater than end time: a night is two, one "
+                     "until 24:00 and one from 00:00");
         return false;
     }
     *ret = v;
@@ -206,7 +206,7 @@ static void load_item(struct field_parser *r, const struct yaml_node *item,
     else if (r->id == INTERVAL_TIMES)
         f->n += read_times(r, item, v);
     else if (item->kind != YAML_SCALAR)
-        config_mistake(r->l, item->line, "%s: a text is wanted", interval_field_names[r->id]);
+        config_error(r->l, item->line, "%s: a text is wanted", interval_field_names[r->id]);
     else
         f->n += read_range(r, item->text, v);
 }
@@ -220,7 +220,7 @@ static void load_field(struct config_loader *l, const struct yaml_node *node, vo
     if (!config_is_list(l, node, l->field->name))
         return;
     if (node->n > INTERVALS_MAX) {
-        config_mistake(l, node->line, "%s: more than %d", l->field->name, INTERVALS_MAX);
+        config_error(l, node->line, "%s: more than %d", l->field->name, INTERVALS_MAX);
         return;
     }
     f->present = true;
@@ -260,7 +260,7 @@ void interval_entries_load(struct config_loader *l, const struct yaml_node *node
     if (!config_is_list(l, node, "time_intervals"))
         return;
     if (node->n > INTERVALS_MAX) {
-        config_mistake(l, node->line, "time_intervals: more than %d", INTERVALS_MAX);
+        config_error(l, node->line, "time_intervals: more than %d", INTERVALS_MAX);
         return;
     }
     named->v = ARENA_ARRAY(l->arena, struct interval, node->n);
@@ -289,9 +289,9 @@ static void load_named(struct config_loader *l, const struct yaml_node *node, bo
 
     config_load(l, node, &section, &named);
     if (named.name.n == 0)
-        config_mistake(l, node->line, "missing name in %s", what);
+        config_error(l, node->line, "missing name in %s", what);
     else if (intervals_find(list, named.name) != NULL)
-        config_mistake(l, node->line, "%s \"" STR_FMT "\" is not unique", what, SHOWN(named.name));
+        config_error(l, node->line, "%s \"" STR_FMT "\" is not unique", what, SHOWN(named.name));
     else
         list->v[list->n++] = named;
 }
@@ -305,7 +305,7 @@ void intervals_load(struct config_loader *l, const struct yaml_node *node, bool 
     if (!config_is_list(l, node, what))
         return;
     if (node->n > INTERVALS_MAX) {
-        config_mistake(l, node->line, "%s: more than %d", what, INTERVALS_MAX);
+        config_error(l, node->line, "%s: more than %d", what, INTERVALS_MAX);
         return;
     }
     v = ARENA_ARRAY(l->arena, struct named_interval, ret->n + node->n);
@@ -353,12 +353,12 @@ static void report_unknown_location(struct config_loader *l, const struct interv
         buf_add_str(&suggestion, str_from(regions[i / 2]));
         add_respelled(&suggestion, v->location, i % 2 == 1);
         if (!str_eq_c(buf_str(&suggestion), "Local") && known(buf_str(&suggestion), arg)) {
-            config_mistake(l, v->line, "unknown time zone " STR_FMT "; did you mean %s?",
-                           SHOWN(v->location), suggestion.p);
+            config_error(l, v->line, "unknown time zone " STR_FMT "; did you mean %s?",
+                         SHOWN(v->location), suggestion.p);
             return;
         }
     }
-    config_mistake(l, v->line, "unknown time zone " STR_FMT, SHOWN(v->location));
+    config_error(l, v->line, "unknown time zone " STR_FMT, SHOWN(v->location));
 }
 
 void intervals_check_locations(struct config_loader *l, const struct named_intervals *intervals,
@@ -372,7 +372,7 @@ void intervals_check_locations(struct config_loader *l, const struct named_inter
             if (s.n == 0 || str_eq_c(s, "UTC") || str_eq_c(s, "Local"))
                 continue;
             if (!is_valid_location_name(s))
-                config_mistake(l, v->line, "time: invalid location name");
+                config_error(l, v->line, "time: invalid location name");
             else if (!known(s, arg))
                 report_unknown_location(l, v, known, arg);
         }

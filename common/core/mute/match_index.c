@@ -28,7 +28,7 @@ struct unkeyed {
     struct match_entry *entry;
     struct str name; /* Label that `needed` applies to. Borrowed from the entry. */
     /* Trigrams that the label's value must contain for the entry to match. */
-    struct triples_needed needed;
+    struct trigrams_needed needed;
 };
 
 struct match_index {
@@ -198,12 +198,12 @@ static struct unkeyed unkeyed_of(struct match_entry *e, struct arena *scratch)
 
         if (m->op != MATCH_RE || m->name.n == 0)
             continue;
-        u.needed = triples_needed_by(m->value, scratch);
-        if (triples_needed_least(&u.needed) > triples_needed_least(&best.needed)) {
-            triples_needed_clear(&best.needed);
+        u.needed = trigrams_needed_by(m->value, scratch);
+        if (trigrams_needed_min_bits(&u.needed) > trigrams_needed_min_bits(&best.needed)) {
+            trigrams_needed_clear(&best.needed);
             best = u;
         } else {
-            triples_needed_clear(&u.needed);
+            trigrams_needed_clear(&u.needed);
         }
     }
     return best;
@@ -242,7 +242,7 @@ static void remove_unkeyed(struct match_index *ix, const struct match_entry *e)
 
     while (ix->unkeyed.v[i].entry != e)
         i++;
-    triples_needed_clear(&ix->unkeyed.v[i].needed);
+    trigrams_needed_clear(&ix->unkeyed.v[i].needed);
     ix->unkeyed.v[i] = ix->unkeyed.v[--ix->unkeyed.n];
 }
 
@@ -321,14 +321,14 @@ static int by_order(const void *pa, const void *pb)
 static void try_unkeyed(const struct match_index *ix, const struct search *s)
 {
     struct str name = STR_EMPTY;
-    struct triples has = {{0}};
+    struct trigrams has = {{0}};
 
     VEC_EACH (&ix->unkeyed, const struct unkeyed, u) {
         if (u->name.n > 0 && !str_eq(u->name, name)) {
             name = u->name;
-            has = triples_of(labels_get(s->labels, name));
+            has = trigrams_of(labels_get(s->labels, name));
         }
-        if (triples_may_match(&u->needed, has))
+        if (trigrams_may_match(&u->needed, has))
             try_all(s, &u->entry, 1);
     }
 }

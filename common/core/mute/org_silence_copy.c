@@ -2,7 +2,7 @@
 
 #include "common/base/hash.h"
 
-void silence_plain_id(struct str silence, const struct matchers *set, char ret[37])
+void silence_copy_id(struct str silence, const struct matchers *set, char ret[37])
 {
     char hex[2 * SHA256_BYTES + 1];
     struct buf b;
@@ -17,13 +17,13 @@ void silence_plain_id(struct str silence, const struct matchers *set, char ret[3
                    hex + 18);
 }
 
-bool silence_is_plain_id(struct str id)
+bool silence_is_copy_id(struct str id)
 {
     return id.n == 36 && id.p[14] == '8';
 }
 
-int silence_plain_at(const struct matchers *set, struct str site, struct arena *a,
-                     struct matchers *ret, bool *ret_any, struct err *err)
+int silence_matchers_for_site(const struct matchers *set, struct str site, struct arena *a,
+                              struct matchers *ret, bool *ret_any, struct err *err)
 {
     struct label here = {.name = STR_INIT(SILENCE_SITE_LABEL), .value = site};
     struct matchers left = {0};

@@ -8,10 +8,10 @@
 
 /* Derives the UUID of an edge's copy from the global silence's ID and the matcher set, so that all
  * edges use the same ID. */
-void silence_plain_id(struct str silence, const struct matchers *set, char ret[37]);
+void silence_copy_id(struct str silence, const struct matchers *set, char ret[37]);
 /* Returns whether the ID belongs to a copy of a global silence. Copies have version 8 UUIDs,
  * whereas other silences have random version 4 UUIDs. */
-bool silence_is_plain_id(struct str id);
+bool silence_is_copy_id(struct str id);
 
 /* Adapts a matcher set for the edges of `site`, where alerts have no `site` label. Matchers on
  * `site` are evaluated here and removed, and *ret_any is set to false if one of them does not
@@ -19,5 +19,6 @@ bool silence_is_plain_id(struct str id);
  * Alertmanager accepts the set.
  *
  * The caller must clear *ret. Returns -EINVAL if a regex does not compile. */
-MUST_CHECK int silence_plain_at(const struct matchers *set, struct str site, struct arena *a,
-                                struct matchers *ret, bool *ret_any, struct err *err);
+MUST_CHECK int silence_matchers_for_site(const struct matchers *set, struct str site,
+                                         struct arena *a, struct matchers *ret, bool *ret_any,
+                                         struct err *err);

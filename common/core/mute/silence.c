@@ -354,10 +354,10 @@ static bool stored_version_wins(const struct silence *old, const struct silence 
            (old->updated_wall_us == s->updated_wall_us && silence_hash(old) >= silence_hash(s));
 }
 
-void silence_set_expect(const struct silence_set *set, struct str id)
+void silence_set_prefetch(const struct silence_set *set, struct str id)
 {
-    id_map_expect(&set->by_id, id_hash(id));
-    heap_expect(&set->wakes);
+    id_map_prefetch(&set->by_id, id_hash(id));
+    heap_prefetch(&set->wakes);
 }
 
 enum silence_merge silence_set_merge(struct silence_set *set, const struct silence *in,

@@ -41,7 +41,7 @@ struct silence {
     struct str created_by, comment;
     struct labels annotations;
     /* Encoded fields from a peer that this node preserves but does not interpret. */
-    struct str unread;
+    struct str preserved_fields;
 };
 
 /* Returns SILENCE_PENDING before the start time, SILENCE_ACTIVE in [start, end), and
@@ -116,7 +116,7 @@ enum silence_merge silence_set_merge(struct silence_set *set, const struct silen
 
 /* Prefetches the memory that merging this ID will access. This is only an optimization for loading
  * thousands of silences, in which the prefetch overlaps with parsing the row. */
-void silence_set_expect(const struct silence_set *set, struct str id);
+void silence_set_prefetch(const struct silence_set *set, struct str id);
 
 /* Advances the set to the current time and deletes silences whose retention period has passed.
  * on_gone is called for each of them before it is deleted.

@@ -128,7 +128,7 @@ int silence_copy_checked(const struct silence *in, bool classic_names, struct ar
     s.created_by = arena_str(a, in->created_by);
     s.comment = arena_str(a, in->comment);
     s.annotations = labels_copy(a, in->annotations);
-    s.unread = arena_str(a, in->unread);
+    s.preserved_fields = arena_str(a, in->preserved_fields);
     *ret = s;
     return 0;
 }
@@ -210,7 +210,7 @@ size_t silence_wire_bytes(const struct silence *s)
 {
     size_t n = text_bytes(s->id) + time_ms_bytes(s->starts_wall_ms) +
                time_ms_bytes(s->ends_wall_ms) + time_bytes(s->updated_wall_us) +
-               text_bytes(s->created_by) + text_bytes(s->comment) + s->unread.n;
+               text_bytes(s->created_by) + text_bytes(s->comment) + s->preserved_fields.n;
 
     for (size_t i = 0; i < s->sets_n; i++)
         n += field_bytes(set_bytes(&s->sets[i]));
@@ -241,6 +241,6 @@ uint64_t silence_hash(const struct silence *s)
     }
     h = hash_mix(hash_mix(h, (uint64_t)s->starts_wall_ms), (uint64_t)s->ends_wall_ms);
     h = hash_mix(h, (uint64_t)s->updated_wall_us);
-    h = hash_text(hash_text(hash_text(h, s->created_by), s->comment), s->unread);
+    h = hash_text(hash_text(hash_text(h, s->created_by), s->comment), s->preserved_fields);
     return hash_mix(h, labels_fingerprint(s->annotations));
 }

@@ -24,7 +24,7 @@ static size_t structs_bytes(const struct silence *s)
 size_t silence_pack_bytes(const struct silence *s)
 {
     size_t n = structs_bytes(s) + text_bytes(s->id) + text_bytes(s->created_by) +
-               text_bytes(s->comment) + text_bytes(s->unread);
+               text_bytes(s->comment) + text_bytes(s->preserved_fields);
 
     for (size_t i = 0; i < s->sets_n; i++) {
         for (size_t k = 0; k < s->sets[i].n; k++)
@@ -88,6 +88,6 @@ struct silence silence_pack(struct silence *from, char *buffer)
     put_text(&r, &s.id);
     put_text(&r, &s.created_by);
     put_text(&r, &s.comment);
-    put_text(&r, &s.unread);
+    put_text(&r, &s.preserved_fields);
     return s;
 }

@@ -56,8 +56,8 @@ void silence_row_write(struct json_writer *w, const struct silence *s)
     silence_sets_write(w, "sets", s->sets, s->sets_n);
     JSON_PUT_FIELDS(w, fields, s);
     labels_put_json(w, "annotations", s->annotations);
-    if (s->unread.n > 0)
-        write_hex(w, "unread", s->unread);
+    if (s->preserved_fields.n > 0)
+        write_hex(w, "unread", s->preserved_fields);
 }
 
 void silence_row_add(struct buf *b, const struct silence *s)
@@ -192,7 +192,7 @@ static void read_member(struct json_reader *r, struct str key, struct arena *a, 
     else if (str_eq_c(key, "annotations"))
         read_annotations(r, a, &s->annotations);
     else if (str_eq_c(key, "unread"))
-        read_unread(r, a, &s->unread);
+        read_unread(r, a, &s->preserved_fields);
     else
         good = read_field(r, key, a, s);
     if (!good && r->fault == NULL)
@@ -262,7 +262,7 @@ int silence_row_parse(struct str value, struct arena *a, struct silence *ret, st
                         .expires_wall_ms = WALL_ABSENT,
                         .created_by = STR_EMPTY,
                         .comment = STR_EMPTY,
-                        .unread = STR_EMPTY};
+                        .preserved_fields = STR_EMPTY};
     int64_t version = 0;
     struct json_reader r;
     struct str key;

@@ -7,14 +7,14 @@
 #define NOT_ASCII 0x808080
 #define LOWER_CASE 0x202020
 
-static void set_bit(struct triples *t, uint8_t bit)
+static void set_bit(struct trigrams *t, uint8_t bit)
 {
     t->bits[bit / 64] |= UINT64_C(1) << bit % 64;
 }
 
 /* Adds the trigrams of `s`. If ascii_only is set, skips trigrams with non-ASCII bytes, because the
  * filter can only ignore case for ASCII letters. */
-static void add(struct triples *t, struct str s, bool ascii_only)
+static void add(struct trigrams *t, struct str s, bool ascii_only)
 {
     const unsigned char *p = (const unsigned char *)s.p;
 
@@ -29,27 +29,28 @@ static void add(struct triples *t, struct str s, bool ascii_only)
     }
 }
 
-struct triples triples_of(struct str text)
+struct trigrams trigrams_of(struct str text)
 {
-    struct triples t = {{0}};
+    struct trigrams t = {{0}};
 
     /* The long s (U+017F) and the Kelvin sign (U+212A) match "s" and "k" case-insensitively, so a
      * string that contains them always passes the filter. */
     if (str_contains(text, STR("\u017f")) || str_contains(text, STR("\u212a")))
-        return (struct triples){{UINT64_MAX, UINT64_MAX, UINT64_MAX, UINT64_MAX}};
+        return (struct trigrams){{UINT64_MAX, UINT64_MAX, UINT64_MAX, UINT64_MAX}};
     add(&t, text, false);
     return t;
 }
 
-struct triples_needed triples_needed_by(struct str pattern, struct arena *scratch)
+struct trigrams_needed trigrams_needed_by(struct str pattern, struct arena *scratch)
 {
-    struct str ways[LITERAL_WAYS_MAX], runs[LITERALS_MAX];
+    struct str ways[LITERAL_EXPANSIONS_MAX], runs[LITERALS_MAX];
     bool any_case;
-    struct triples_needed t = {.n = literals_ways(pattern, scratch, ways, &any_case)};
+    struct trigrams_needed t = {
+        .n = literals_expand_alternations(pattern, scratch, ways, &any_case)};
 
     t.v = t.n > 0 ? xcalloc(t.n, sizeof(*t.v)) : NULL;
     for (size_t i = 0; i < t.n; i++) {
-        size_t n = literals_needed(ways[i], scratch, runs);
+        size_t n = literals_required_substrings(ways[i], scratch, runs);
 
         for (size_t k = 0; k < n; k++)
             add(&t.v[i], runs[k], any_case);
@@ -57,13 +58,13 @@ struct triples_needed triples_needed_by(struct str pattern, struct arena *scratc
     return t;
 }
 
-void triples_needed_clear(struct triples_needed *t)
+void trigrams_needed_clear(struct trigrams_needed *t)
 {
     free(t->v);
-    *t = (struct triples_needed){.v = NULL};
+    *t = (struct trigrams_needed){.v = NULL};
 }
 
-int triples_needed_least(const struct triples_needed *t)
+int trigrams_needed_min_bits(const struct trigrams_needed *t)
 {
     int least = 0;
 

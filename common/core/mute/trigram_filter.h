@@ -5,26 +5,26 @@
 
 #include "common/base/arena.h"
 
-struct triples { /* Bloom filter that sets two bits for each trigram, ignoring case. */
+struct trigrams { /* Bloom filter that sets two bits for each trigram, ignoring case. */
     uint64_t bits[4];
 };
 
 /* The trigrams that a regex requires. A string can match only if it has all trigrams of at least
  * one element of v. A zeroed struct requires nothing. */
-struct triples_needed {
-    struct triples *v; /* Owned array with one filter per alternative of the regex. */
+struct trigrams_needed {
+    struct trigrams *v; /* Owned array with one filter per alternative of the regex. */
     size_t n;
 };
 
-struct triples triples_of(struct str text);
+struct trigrams trigrams_of(struct str text);
 
-struct triples_needed triples_needed_by(struct str pattern, struct arena *scratch);
-void triples_needed_clear(struct triples_needed *t);
+struct trigrams_needed trigrams_needed_by(struct str pattern, struct arena *scratch);
+void trigrams_needed_clear(struct trigrams_needed *t);
 /* Returns the smallest number of bits that any alternative requires. A higher number means that the
  * filter rules out more strings. */
-int triples_needed_least(const struct triples_needed *t);
+int trigrams_needed_min_bits(const struct trigrams_needed *t);
 
-static inline bool triples_may_match(const struct triples_needed *t, struct triples has)
+static inline bool trigrams_may_match(const struct trigrams_needed *t, struct trigrams has)
 {
     for (size_t i = 0; i < t->n; i++) {
         uint64_t missing = 0;

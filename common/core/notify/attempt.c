@@ -15,7 +15,7 @@ void attempts_init(struct attempts *m, const char *component, const char *about_
 {
     *m = (struct attempts){.component = component, .about_key = about_key, .rand = rand};
     slots_init(&m->slots);
-    m->mail_retry = mail_again_new(component);
+    m->mail_retry = mail_retry_new(component);
 }
 
 void attempts_clear(struct attempts *m)
@@ -23,7 +23,7 @@ void attempts_clear(struct attempts *m)
     assert(m->by_send == NULL);
     slots_clear(&m->slots);
     outages_clear(&m->outages);
-    mail_again_free(m->mail_retry);
+    mail_retry_free(m->mail_retry);
 }
 
 /* ---- logging ---- */
@@ -60,9 +60,9 @@ static void log_attempt(struct attempts *m, const struct attempt *a, enum log_le
 
 static void log_failure(struct attempts *m, struct attempt *a, struct now now, struct out *out)
 {
-    if (strcmp(a->said_error, a->error) == 0)
+    if (strcmp(a->logged_error, a->error) == 0)
         return; /* do not log the same error twice in a row */
-    memcpy(a->said_error, a->error, sizeof(a->said_error));
+    memcpy(a->logged_error, a->error, sizeof(a->logged_error));
     log_attempt(m, a, LOG_WARN, "Notify attempt failed, will retry later", now, out);
 }
 
@@ -77,7 +77,7 @@ struct str attempt_describe_failure(const struct attempt *a, struct now now, str
                      (long long)s);
 }
 
-void attempt_say_lost(struct attempts *m, struct attempt *a, const char *msg, struct now now,
+void attempt_log_lost(struct attempts *m, struct attempt *a, const char *msg, struct now now,
                       struct out *out)
 {
     log_attempt(m, a, LOG_ERROR, msg, now, out);
@@ -85,23 +85,24 @@ void attempt_say_lost(struct attempts *m, struct attempt *a, const char *msg, st
 
 /* Logs warnings about a message that was accepted in a degraded form, for example truncated. */
 static void log_degraded(const struct attempts *m, const struct attempt *a,
-                         const struct judgement *j, struct out *out)
+                         const struct integration_result *j, struct out *out)
 {
     const struct integration_call *c = a->call;
 
-    if (c->left_out > 0)
+    if (c->omitted_alerts > 0)
         OUT_LOG(out, LOG_WARN, m->component, "message too large, sent with fewer alerts",
                 KV("integration", a->entry), KV(m->about_key, a->about),
-                KV("left_out", c->left_out));
-    if (c->cut)
+                KV("left_out", c->omitted_alerts));
+    if (c->truncated)
         OUT_LOG(out, LOG_WARN, m->component, "message cut to the service's limit",
                 KV("integration", a->entry), KV(m->about_key, a->about));
-    if (c->ignored.n > 0)
+    if (c->ignored_error.n > 0)
         OUT_LOG(out, LOG_WARN, m->component, "a template fails, message sent without it",
-                KV("integration", a->entry), KV(m->about_key, a->about), KV("err", c->ignored));
-    if (j->outdated.n > 0)
+                KV("integration", a->entry), KV(m->about_key, a->about),
+                KV("err", c->ignored_error));
+    if (j->config_warning.n > 0)
         OUT_LOG(out, LOG_WARN, m->component, "a receiver's settings are out of date",
-                KV("integration", a->entry), KV("what", j->outdated));
+                KV("integration", a->entry), KV("what", j->config_warning));
 }
 
 /* ---- email retries for deferred recipients ---- */
@@ -114,24 +115,24 @@ static struct str mail_retry_key(struct str about, struct str entry, struct out 
 void attempts_cancel_mail_retry(struct attempts *m, struct str about, struct str entry,
                                 struct out *out)
 {
-    mail_again_drop(m->mail_retry, mail_retry_key(about, entry, out), out);
+    mail_retry_cancel(m->mail_retry, mail_retry_key(about, entry, out), out);
 }
 
-struct str attempts_forget_late(struct attempts *m, struct str about, struct out *out)
+struct str attempts_cancel_any_mail_retry(struct attempts *m, struct str about, struct out *out)
 {
     return mail_retry_cancel_by_prefix(m->mail_retry, mail_retry_key(about, STR_EMPTY, out), out);
 }
 
 void attempts_tick(struct attempts *m, struct now now, struct out *out)
 {
-    mail_again_tick(m->mail_retry, now, out);
+    mail_retry_tick(m->mail_retry, now, out);
 }
 
 /* ---- sending and retrying ---- */
 
 bool attempt_may_have_arrived(const struct attempt *a)
 {
-    return a->send_id != 0 || a->unsure;
+    return a->send_id != 0 || a->maybe_delivered;
 }
 
 /* On a service that deduplicates by key, a repeat with the same key opens the page if the first
@@ -149,13 +150,13 @@ bool attempt_waits(const struct attempt *a)
     return a->slot.entry != NULL && a->slot.state == SLOT_WAITING;
 }
 
-bool attempt_ask(struct attempts *m, struct attempt *a, struct now now)
+bool attempt_request_slot(struct attempts *m, struct attempt *a, struct now now)
 {
     if (a->slot.entry != NULL)
         return !attempt_waits(a);
     a->began_mono_ms = now.mono_ms;
-    return slot_take(&m->slots, &a->slot, slots_entry(&m->slots, a->entry),
-                     a->repeats ? SLOT_REPEAT : SLOT_NEW, now);
+    return slot_acquire(&m->slots, &a->slot, slots_entry(&m->slots, a->entry),
+                        a->repeats ? SLOT_REPEAT : SLOT_NEW, now);
 }
 
 struct attempt *attempts_next(struct attempts *m, struct now now)
@@ -167,7 +168,7 @@ struct attempt *attempts_next(struct attempts *m, struct now now)
 
 int64_t attempts_next_ms(const struct attempts *m)
 {
-    return min_i64(slots_next_ms(&m->slots), mail_again_next_ms(m->mail_retry));
+    return min_i64(slots_next_ms(&m->slots), mail_retry_next_ms(m->mail_retry));
 }
 
 void attempts_metrics(const struct attempts *m, struct metrics *to)
@@ -214,7 +215,7 @@ static void send_request(struct attempts *m, struct attempt *a, const struct eng
 {
     struct engine_send s = integration_copy_send(built, out_arena(out));
 
-    s.way = SEND_RECEIVER;
+    s.kind = SEND_RECEIVER;
     s.queue = arena_str(out_arena(out), a->entry);
     if (s.mail != NULL)
         s.mail = with_longer_timeout(s.mail, a->tries, out_arena(out));
@@ -238,10 +239,10 @@ static enum attempt_state handle_failure(struct attempts *m, struct attempt *a, 
 {
     struct entry *e = a->slot.entry;
 
-    slot_leave(&m->slots, &a->slot);
+    slot_release(&m->slots, &a->slot);
     entry_failed(&m->slots, e);
     outages_failed(&m->outages, a->entry, a->error, now);
-    a->again_mono_ms = retry_at_ms(m->rand, a->tries, a->began_mono_ms, now.mono_ms, delay_ms);
+    a->retry_mono_ms = retry_at_ms(m->rand, a->tries, a->began_mono_ms, now.mono_ms, delay_ms);
     log_failure(m, a, now, out);
     return ATTEMPT_FAILED;
 }
@@ -250,7 +251,7 @@ static enum attempt_state handle_accepted(struct attempts *m, struct attempt *a)
 {
     struct entry *e = a->slot.entry;
 
-    slot_leave(&m->slots, &a->slot);
+    slot_release(&m->slots, &a->slot);
     entry_accepted(&m->slots, e);
     outages_recovered(&m->outages, a->entry);
     return ATTEMPT_ACCEPTED;
@@ -258,9 +259,9 @@ static enum attempt_state handle_accepted(struct attempts *m, struct attempt *a)
 
 static enum attempt_state handle_rejected(struct attempts *m, struct attempt *a, struct now now)
 {
-    slot_leave(&m->slots, &a->slot);
+    slot_release(&m->slots, &a->slot);
     outages_failed(&m->outages, a->entry, a->error, now);
-    return ATTEMPT_REFUSED;
+    return ATTEMPT_REJECTED;
 }
 
 /* Returns how many alerts to omit so that the message has no more than fit last time. This is
@@ -274,7 +275,8 @@ static size_t alerts_to_omit(const struct attempt *a)
 
 static void remember_alerts_fit(struct attempt *a)
 {
-    a->alerts_fit = a->call->left_out > 0 ? a->call->notice->alerts_n - a->call->left_out : 0;
+    a->alerts_fit =
+        a->call->omitted_alerts > 0 ? a->call->notice->alerts_n - a->call->omitted_alerts : 0;
 }
 
 enum attempt_state attempt_begin(struct attempts *m, struct attempt *a, struct now now,
@@ -293,12 +295,12 @@ enum attempt_state attempt_begin(struct attempts *m, struct attempt *a, struct n
     a->env->files = m->files;
     a->env->memory = &a->slot.entry->m;
     a->call->flow = NULL;
-    a->call->left_out = alerts_to_omit(a);
+    a->call->omitted_alerts = alerts_to_omit(a);
     r = integration_build(a->to->integration, a->call, &s, &err);
     if (r == 0) {
         remember_alerts_fit(a);
         send_request(m, a, &s, now, out);
-        return ATTEMPT_UNDER_WAY;
+        return ATTEMPT_IN_FLIGHT;
     }
     if (r > 0) /* the integration has nothing to send */
         return handle_accepted(m, a);
@@ -316,31 +318,31 @@ enum attempt_state attempts_delivered(struct attempts *m, const struct engine_de
                                       struct attempt **ret, struct now now, struct out *out)
 {
     struct engine_send next;
-    struct judgement j;
+    struct integration_result j;
     struct attempt *a;
 
     HASH_FIND(hh, m->by_send, &d->send_id, sizeof(d->send_id), a);
     if (a == NULL) {
-        (void)mail_again_delivered(m->mail_retry, d, now, out);
+        (void)mail_retry_delivered(m->mail_retry, d, now, out);
         return ATTEMPT_UNKNOWN;
     }
     *ret = a;
     clear_in_flight(m, a);
     a->env->files = m->files; /* the files used to build the request may have been freed */
-    j = integration_judge(a->to->integration, a->call, d, &next);
+    j = integration_handle_response(a->to->integration, a->call, d, &next);
     remember_alerts_fit(a);
     if (j.verdict == VERDICT_NEXT) {
         send_request(m, a, &next, now, out);
-        return ATTEMPT_UNDER_WAY;
+        return ATTEMPT_IN_FLIGHT;
     }
     if (j.verdict == VERDICT_SENT) {
         log_degraded(m, a, &j, out);
-        mail_again_sent(m->mail_retry, mail_retry_key(a->about, a->entry, out), a->entry, &j, &next,
+        mail_retry_sent(m->mail_retry, mail_retry_key(a->about, a->entry, out), a->entry, &j, &next,
                         now, out);
         return handle_accepted(m, a);
     }
     a->unanswered = d->outcome == SEND_AMBIGUOUS;
-    a->unsure |= a->unanswered;
+    a->maybe_delivered |= a->unanswered;
     set_error(a, j.reason, j.error);
     if (j.verdict == VERDICT_RETRY || (a->must_arrive && d->outcome != SEND_ANSWERED))
         return handle_failure(m, a, j.delay_ms, now, out);
@@ -356,6 +358,6 @@ bool attempt_stop(struct attempts *m, struct attempt *a, struct out *out)
             out_send(out, &(struct engine_send){.id = a->send_id, .cancel = true});
         clear_in_flight(m, a);
     }
-    slot_leave(&m->slots, &a->slot);
+    slot_release(&m->slots, &a->slot);
     return in_flight;
 }

@@ -24,7 +24,7 @@
 #include "common/core/notify/send_slots.h"
 #include "common/core/receivers/receivers.h"
 
-struct mail_again;
+struct mail_retries;
 struct metrics;
 
 struct attempts { /* Shared by all attempts of one engine. Their owners may read any member. */
@@ -32,7 +32,7 @@ struct attempts { /* Shared by all attempts of one engine. Their owners may read
     const char *about_key; /* log field name for attempt.about; a string constant */
     struct slots slots;
     struct outages outages;
-    struct mail_again *mail_retry;
+    struct mail_retries *mail_retry;
     struct attempt *by_send;
     struct rand *rand;                /* borrowed */
     const struct secret_files *files; /* borrowed; the owner replaces it when the files change */
@@ -58,26 +58,26 @@ struct attempt {
     /* Results of the tries so far. */
     unsigned tries;        /* number of tries, including those whose request could not be built */
     int64_t began_mono_ms; /* when the last try was sent, or started to wait for a slot */
-    int64_t again_mono_ms; /* when to retry after ATTEMPT_FAILED */
+    int64_t retry_mono_ms; /* when to retry after ATTEMPT_FAILED */
     const char *failure;   /* Alertmanager's name for the last failure; NULL if no try has failed */
     bool unanswered;       /* the last try got no response, so it may have been delivered */
-    bool unsure;           /* at least one try got no response, so it may have been delivered */
+    bool maybe_delivered;  /* at least one try got no response, so it may have been delivered */
     char error[200];
 
     /* Private to attempt.c. */
     uint64_t send_id; /* 0 if no request is in flight */
     struct slot slot;
-    size_t alerts_fit;    /* number of alerts that fit into the last message; 0 if all did */
-    char said_error[200]; /* the last error that was logged */
-    UT_hash_handle hh;    /* in attempts.by_send */
+    size_t alerts_fit;      /* number of alerts that fit into the last message; 0 if all did */
+    char logged_error[200]; /* the last error that was logged */
+    UT_hash_handle hh;      /* in attempts.by_send */
 };
 
 enum attempt_state {
     ATTEMPT_UNKNOWN,   /* the delivery result does not belong to any attempt */
-    ATTEMPT_UNDER_WAY, /* in flight; the response is passed to attempts_delivered */
+    ATTEMPT_IN_FLIGHT, /* in flight; the response is passed to attempts_delivered */
     ATTEMPT_ACCEPTED,
-    ATTEMPT_FAILED, /* failed, and should be retried */
-    ATTEMPT_REFUSED /* failed permanently */
+    ATTEMPT_FAILED,  /* failed, and should be retried */
+    ATTEMPT_REJECTED /* failed permanently */
 };
 
 void attempts_init(struct attempts *m, const char *component, const char *about_key,
@@ -88,7 +88,7 @@ void attempts_clear(struct attempts *m);
 /* Requests a send slot. Returns true if the attempt has one, and the caller must then call
  * attempt_begin. Otherwise the attempt is queued, and attempts_next returns it later unless it is
  * stopped first. */
-bool attempt_ask(struct attempts *m, struct attempt *a, struct now now);
+bool attempt_request_slot(struct attempts *m, struct attempt *a, struct now now);
 /* Returns a queued attempt that has been given a slot, or NULL. The caller must pass it to
  * attempt_begin or attempt_stop. */
 struct attempt *attempts_next(struct attempts *m, struct now now);
@@ -119,11 +119,11 @@ void attempts_cancel_mail_retry(struct attempts *m, struct str about, struct str
                                 struct out *out);
 /* Cancels one pending email retry about the subject `about`, for any integration. Returns the name
  * of that integration, or "" if no retry is left. */
-struct str attempts_forget_late(struct attempts *m, struct str about, struct out *out);
+struct str attempts_cancel_any_mail_retry(struct attempts *m, struct str about, struct out *out);
 
 /* Returns a description, for the log, of why the message has not been accepted yet. This is the
  * last error or, if there is none, how long the attempt has been waiting. */
 struct str attempt_describe_failure(const struct attempt *a, struct now now, struct arena *arena);
 /* Logs that the message has been given up without being delivered. */
-void attempt_say_lost(struct attempts *m, struct attempt *a, const char *msg, struct now now,
+void attempt_log_lost(struct attempts *m, struct attempt *a, const char *msg, struct now now,
                       struct out *out);

@@ -23,7 +23,7 @@ struct deferred_mail {
     int64_t since_mono_ms, delay_ms;
 };
 
-struct mail_again {
+struct mail_retries {
     const char *component;
     struct deferred_mail *all;
     struct deferred_mail *in_flight;
@@ -32,23 +32,23 @@ struct mail_again {
     uint64_t partly_rejected;
 };
 
-struct mail_again *mail_again_new(const char *component)
+struct mail_retries *mail_retry_new(const char *component)
 {
-    struct mail_again *m = xcalloc(1, sizeof(*m));
+    struct mail_retries *m = xcalloc(1, sizeof(*m));
 
     m->component = component;
     heap_init(&m->waiting);
     return m;
 }
 
-static void clear_in_flight(struct mail_again *m, struct deferred_mail *l)
+static void clear_in_flight(struct mail_retries *m, struct deferred_mail *l)
 {
     if (l->send.id != 0)
         HASH_DELETE(sent, m->in_flight, l);
     l->send.id = 0;
 }
 
-static void deferred_mail_free(struct mail_again *m, struct deferred_mail *l)
+static void deferred_mail_free(struct mail_retries *m, struct deferred_mail *l)
 {
     clear_in_flight(m, l);
     HASH_DELETE(hh, m->all, l);
@@ -58,7 +58,7 @@ static void deferred_mail_free(struct mail_again *m, struct deferred_mail *l)
     free(l);
 }
 
-void mail_again_free(struct mail_again *m)
+void mail_retry_free(struct mail_retries *m)
 {
     if (m == NULL)
         return;
@@ -102,14 +102,14 @@ static struct engine_send copy_send(const struct engine_send *s, struct str entr
     return ret;
 }
 
-static void enqueue(struct mail_again *m, struct str about, struct str entry_name,
+static void enqueue(struct mail_retries *m, struct str about, struct str entry_name,
                     const struct engine_send *rest, struct now now)
 {
     struct deferred_mail *l = xcalloc(1, sizeof(*l));
 
     l->arena = arena_new(0);
     l->send = copy_send(rest, entry_name, l->arena);
-    l->send.way = SEND_RECEIVER;
+    l->send.kind = SEND_RECEIVER;
     l->about = arena_str(l->arena, about);
     l->since_mono_ms = now.mono_ms;
     l->delay_ms = FIRST_DELAY_MS;
@@ -118,7 +118,7 @@ static void enqueue(struct mail_again *m, struct str about, struct str entry_nam
     heap_set(&m->waiting, &l->next, now.mono_ms + l->delay_ms);
 }
 
-static void log_rejected(struct mail_again *m, struct str entry_name, struct str recipients,
+static void log_rejected(struct mail_retries *m, struct str entry_name, struct str recipients,
                          struct out *out)
 {
     m->partly_rejected++;
@@ -136,13 +136,13 @@ static struct str format_recipients(const struct engine_mail *mail, struct arena
     return ret;
 }
 
-void mail_again_sent(struct mail_again *m, struct str about, struct str entry_name,
-                     const struct judgement *j, const struct engine_send *rest, struct now now,
-                     struct out *out)
+void mail_retry_sent(struct mail_retries *m, struct str about, struct str entry_name,
+                     const struct integration_result *j, const struct engine_send *rest,
+                     struct now now, struct out *out)
 {
-    mail_again_drop(m, about, out);
-    if (j->partly.n > 0)
-        log_rejected(m, entry_name, j->partly, out);
+    mail_retry_cancel(m, about, out);
+    if (j->partial_failure.n > 0)
+        log_rejected(m, entry_name, j->partial_failure, out);
     if (rest->mail == NULL)
         return;
     if (m->bytes + rest->body.n > BYTES_MAX) {
@@ -155,14 +155,14 @@ void mail_again_sent(struct mail_again *m, struct str about, struct str entry_na
     enqueue(m, about, entry_name, rest, now);
 }
 
-static void drop(struct mail_again *m, struct deferred_mail *l, struct out *out)
+static void drop(struct mail_retries *m, struct deferred_mail *l, struct out *out)
 {
     if (l->send.id != 0)
         out_send(out, &(struct engine_send){.id = l->send.id, .cancel = true});
     deferred_mail_free(m, l);
 }
 
-void mail_again_drop(struct mail_again *m, struct str about, struct out *out)
+void mail_retry_cancel(struct mail_retries *m, struct str about, struct out *out)
 {
     struct deferred_mail *l;
 
@@ -171,7 +171,7 @@ void mail_again_drop(struct mail_again *m, struct str about, struct out *out)
         drop(m, l, out);
 }
 
-struct str mail_retry_cancel_by_prefix(struct mail_again *m, struct str about_start,
+struct str mail_retry_cancel_by_prefix(struct mail_retries *m, struct str about_start,
                                        struct out *out)
 {
     struct deferred_mail *l = m->all;
@@ -188,7 +188,7 @@ struct str mail_retry_cancel_by_prefix(struct mail_again *m, struct str about_st
 
 /* ---- resending ---- */
 
-void mail_again_tick(struct mail_again *m, struct now now, struct out *out)
+void mail_retry_tick(struct mail_retries *m, struct now now, struct out *out)
 {
     struct heap_node *first;
 
@@ -202,31 +202,32 @@ void mail_again_tick(struct mail_again *m, struct now now, struct out *out)
     }
 }
 
-int64_t mail_again_next_ms(const struct mail_again *m)
+int64_t mail_retry_next_ms(const struct mail_retries *m)
 {
     return heap_next_ms(&m->waiting);
 }
 
 /* Returns the mail settings with the recipients that still need a retry, or NULL if none do. */
-static const struct engine_mail *remaining_recipients(struct mail_again *m, struct deferred_mail *l,
+static const struct engine_mail *remaining_recipients(struct mail_retries *m,
+                                                      struct deferred_mail *l,
                                                       const struct engine_delivery *d,
                                                       struct out *out)
 {
-    struct email_answer answer;
+    struct email_reply answer;
     struct str rejected;
 
     if (d->outcome != SEND_ANSWERED)
         return l->send.mail;
-    answer = email_answer_read(d, l->send.mail->to_n, l->arena);
-    rejected = email_refused(l->send.mail, &answer, out_arena(out));
+    answer = email_reply_read(d, l->send.mail->to_n, l->arena);
+    rejected = email_rejected_recipients(l->send.mail, &answer, out_arena(out));
     if (rejected.n > 0)
         log_rejected(m, l->send.queue, rejected, out);
     if (d->status / 100 != 2 && answer.refused_n < l->send.mail->to_n)
         return l->send.mail;
-    return email_put_off(l->send.mail, &answer, l->arena);
+    return email_deferred_recipients(l->send.mail, &answer, l->arena);
 }
 
-bool mail_again_delivered(struct mail_again *m, const struct engine_delivery *d, struct now now,
+bool mail_retry_delivered(struct mail_retries *m, const struct engine_delivery *d, struct now now,
                           struct out *out)
 {
     struct deferred_mail *l;
@@ -247,7 +248,7 @@ bool mail_again_delivered(struct mail_again *m, const struct engine_delivery *d,
     return true;
 }
 
-void mail_retry_metrics(const struct mail_again *m, struct metrics *to)
+void mail_retry_metrics(const struct mail_retries *m, struct metrics *to)
 {
     metrics_gauge(to, "tocsin_mails_put_off",
                   "Mails that are sent again to those recipients who were refused for now.",

@@ -11,30 +11,30 @@
 
 #define MAIL_STEP_MAX_MS (5 * MS_PER_MIN) /* longest wait for an SMTP reply (RFC 5321 §4.5.3.2) */
 
-struct mail_again;
+struct mail_retries;
 struct metrics;
 
 /* Creates the retry queue. `component` is used in log records and must be a string constant. */
-struct mail_again *mail_again_new(const char *component);
-void mail_again_free(struct mail_again *m);
+struct mail_retries *mail_retry_new(const char *component);
+void mail_retry_free(struct mail_retries *m);
 
 /* Records that a service accepted a notification, and schedules a retry if recipients were
- * deferred. `j` and `rest` are the results of integration_judge. `about` identifies the subject and
- * the integration. Rejected recipients are logged and counted for all integration types, not only
- * email. */
-void mail_again_sent(struct mail_again *m, struct str about, struct str entry_name,
-                     const struct judgement *j, const struct engine_send *rest, struct now now,
-                     struct out *out);
+ * deferred. `j` and `rest` are the results of integration_handle_response. `about` identifies the
+ * subject and the integration. Rejected recipients are logged and counted for all integration
+ * types, not only email. */
+void mail_retry_sent(struct mail_retries *m, struct str about, struct str entry_name,
+                     const struct integration_result *j, const struct engine_send *rest,
+                     struct now now, struct out *out);
 /* Cancels the pending retry with the key `about`, if there is one. */
-void mail_again_drop(struct mail_again *m, struct str about, struct out *out);
+void mail_retry_cancel(struct mail_retries *m, struct str about, struct out *out);
 /* Cancels one pending retry whose key starts with about_start. Returns the name of its integration,
  * or "" if there is no such retry. */
-struct str mail_retry_cancel_by_prefix(struct mail_again *m, struct str about_start,
+struct str mail_retry_cancel_by_prefix(struct mail_retries *m, struct str about_start,
                                        struct out *out);
 
 /* Handles the result of a request. Returns true if the request was an email retry. */
-bool mail_again_delivered(struct mail_again *m, const struct engine_delivery *d, struct now now,
+bool mail_retry_delivered(struct mail_retries *m, const struct engine_delivery *d, struct now now,
                           struct out *out);
-void mail_again_tick(struct mail_again *m, struct now now, struct out *out);
-int64_t mail_again_next_ms(const struct mail_again *m);
-void mail_retry_metrics(const struct mail_again *m, struct metrics *to);
+void mail_retry_tick(struct mail_retries *m, struct now now, struct out *out);
+int64_t mail_retry_next_ms(const struct mail_retries *m);
+void mail_retry_metrics(const struct mail_retries *m, struct metrics *to);

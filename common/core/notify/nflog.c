@@ -350,8 +350,8 @@ static void add_left_out(struct nflog *l, struct stored_entry *e, const uint64_t
     l->bytes += (entry->left_out_n - before) * sizeof(*v);
 }
 
-void nflog_may_fire(struct nflog *l, struct str key, const uint64_t *firing, size_t n,
-                    struct now now)
+void nflog_record_unconfirmed(struct nflog *l, struct str key, const uint64_t *firing, size_t n,
+                              struct now now)
 {
     struct stored_entry *e = find(l, key);
 
@@ -631,7 +631,7 @@ enum nflog_merge nflog_merge(struct nflog *l, struct str key, const struct nflog
     struct stored_entry *e = find(l, key);
 
     if (lifetime <= age)
-        return NFLOG_GONE;
+        return NFLOG_EXPIRED;
     if (e != NULL && e->entry.at_wall_ms >= at)
         return NFLOG_OLD;
     if (bytes > (e != NULL ? e->bytes : 0) && l->bytes + bytes > l->bytes_max)
@@ -657,7 +657,7 @@ static int restore_pending_resolved(struct nflog *l, struct json_object *o, stru
         return err_set(err, -EINVAL, "no key");
     for (size_t i = 0; i < n; i++)
         pending_resolved_restore(l->owed, key, owed[i]);
-    nflog_may_fire(l, key, owed, n, now);
+    nflog_record_unconfirmed(l, key, owed, n, now);
     return 0;
 }
 

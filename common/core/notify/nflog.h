@@ -11,9 +11,9 @@
 #include "common/core/engine/engine.h"
 #include "common/core/model/labels.h"
 
-struct nflog_entry {       /* Callers borrow an entry until the log next changes. */
-    int64_t at_wall_ms;    /* 0 if no notification has been confirmed yet (nflog_may_fire) */
-    int64_t at_mono_ms;    /* may be negative after a restart */
+struct nflog_entry {    /* Callers borrow an entry until the log next changes. */
+    int64_t at_wall_ms; /* 0 if no notification has been confirmed yet (nflog_record_unconfirmed) */
+    int64_t at_mono_ms; /* may be negative after a restart */
     int64_t known_mono_ms; /* when this version of the entry was added to the local log */
     int64_t expires_mono_ms;
     const uint64_t *firing, *resolved; /* alert hashes, sorted */
@@ -28,8 +28,8 @@ struct nflog_entry {       /* Callers borrow an entry until the log next changes
     size_t waived_n;
     /* Sorted hashes of alerts that still need a resolved notification although they are not in
      * `firing`. Either an earlier entry listed them as firing and later entries omitted them,
-     * because the sender did not know them or was a peer that had muted them, or nflog_may_fire
-     * added them. */
+     * because the sender did not know them or was a peer that had muted them, or
+     * nflog_record_unconfirmed added them. */
     const uint64_t *left_out;
     size_t left_out_n;
     struct labels kept; /* state saved by the integration (Alertmanager's receiver_data) */
@@ -122,8 +122,8 @@ void nflog_waive(struct nflog *l, struct str key, const uint64_t *alerts, size_t
 /* Records that a firing notification for these alerts got no response and may have been delivered.
  * The alerts still count as not notified, but they get a resolved notification in any case.
  * `firing` must be sorted. */
-void nflog_may_fire(struct nflog *l, struct str key, const uint64_t *firing, size_t n,
-                    struct now now);
+void nflog_record_unconfirmed(struct nflog *l, struct str key, const uint64_t *firing, size_t n,
+                              struct now now);
 
 /* Call this when an alert's resolution is about to be committed. If a firing notification for the
  * alert is in flight (in_flight) or the entry's row is dirty, a crash would lose the fact that a
@@ -136,10 +136,10 @@ void nflog_persist_pending_resolved(struct nflog *l, struct str key, uint64_t al
 void nflog_not_sent(struct nflog *l, struct str key, struct out *out);
 
 enum nflog_merge {
-    NFLOG_MERGED, /* the entry is new or newer than the local one, and was stored */
-    NFLOG_OLD,    /* the log already has this entry or a newer one */
-    NFLOG_GONE,   /* the entry has expired */
-    NFLOG_FULL    /* rejected because the log has reached bytes_max */
+    NFLOG_MERGED,  /* the entry is new or newer than the local one, and was stored */
+    NFLOG_OLD,     /* the log already has this entry or a newer one */
+    NFLOG_EXPIRED, /* the entry has expired */
+    NFLOG_FULL     /* rejected because the log has reached bytes_max */
 };
 
 /* Merges an entry from another node's log. The entry with the later timestamp wins. It keeps its

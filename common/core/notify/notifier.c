@@ -76,7 +76,7 @@ struct entry *notification_integration_state(struct notifier *n, const struct no
 
 void job_announce(struct notifier *n, const struct job *j, enum turn_event event)
 {
-    if (n->options.turns != NULL && turns_announced(n->options.turns))
+    if (n->options.turns != NULL && turns_has_tocsin_peers(n->options.turns))
         n->options.announce(j->turn_group, event, n->options.arg);
 }
 
@@ -172,7 +172,7 @@ static bool needs_distinct_key(const struct notifier *n, const struct notificati
 
     return t->to->integration->has_shared_keys && is_first_notification(t, entry) &&
            (t->to->index > 0 || route_repeats_key(group_route(t->job->flush->group))) &&
-           (turns == NULL || !turns_shared(turns));
+           (turns == NULL || !turns_has_alertmanager(turns));
 }
 
 /* Builds the notice and the attempt that will deliver it. `entry` is the notification log entry, or
@@ -193,7 +193,7 @@ static void build_notice_and_attempt(struct notifier *n, struct notification *t,
                                 .external_url = n->options.external_url,
                                 .reason = str_from(notify_reason_text(t->reason))};
     if (needs_distinct_key(n, t, entry))
-        t->notice.apart = t->entry_name;
+        t->notice.key_suffix = t->entry_name;
     t->notice.order = dedup_order(&t->notice, entry, t->to->integration->is_itemized, a);
     t->notice.common_labels = notice_common_labels(t->notice.alerts, t->notice.alerts_n, a);
     t->notice.common_annotations =
@@ -233,9 +233,10 @@ void notification_log(struct notifier *n, const struct notification *t, struct n
                               .resolved_n = c->resolved_n,
                               .muted = c->muted_hashes,
                               .muted_n = n->options.keep_muted_resolved ? 0 : c->muted_n,
-                              .kept = t->call.kept};
+                              .kept = t->call.receiver_data};
 
-    if (t->call.left_out > 0 && t->to->integration->is_itemized && dedup_leave_out(n, t, &sent))
+    if (t->call.omitted_alerts > 0 && t->to->integration->is_itemized &&
+        dedup_leave_out(n, t, &sent))
         t->job->failed = true; /* keeps the resolved alerts in the group for the next flush */
     nflog_set(n->log, t->log_key, &sent, 2 * group_route(t->job->flush->group)->repeat_interval_ms,
               now, out);
@@ -259,7 +260,7 @@ static void notification_start(struct notifier *n, struct notification *t, struc
     if (!t->to->send_resolved && t->content->firing_n == 0) {
         /* The integration does not want resolved notifications. Update the log anyway, so that the
          * alert is notified if it fires again. */
-        t->call.kept = t->kept;
+        t->call.receiver_data = t->kept;
         attempts_cancel_mail_retry(&n->attempts, group_key(t->job->flush->group), t->entry_name,
                                    out);
         notification_log(n, t, now, out);
@@ -292,9 +293,9 @@ void job_notify_fallback(struct notifier *n, struct job *j, struct now now, stru
 
 static struct turn turn_of(const struct notifier *n, const struct job *j, struct now now)
 {
-    struct turn_asked query = {.group = j->turn_group,
+    struct turn_query query = {.group = j->turn_group,
                                .due_mono_ms = j->flushed_mono_ms,
-                               .said_mono_ms = j->said_mono_ms,
+                               .announced_mono_ms = j->announced_mono_ms,
                                .asked_mono_ms = j->asked_mono_ms};
 
     return turns_of(n->options.turns, &query, now);
@@ -326,7 +327,7 @@ static bool waits_for_others(struct notifier *n, struct job *j, struct now now, 
     /* Shortly before its turn, this node asks the Alertmanagers whether they have already sent the
      * notification. It also announces that it is about to start, so that two edges whose waits end
      * together do not both send. Either action may delay the turn. */
-    if (min_i64(turn.say_mono_ms, turn.ask_mono_ms) <= now.mono_ms) {
+    if (min_i64(turn.announce_mono_ms, turn.ask_mono_ms) <= now.mono_ms) {
         if (turn.ask_mono_ms <= now.mono_ms) {
             j->asked_mono_ms = now.mono_ms;
             /* Alertmanagers gossip a log entry only a few times, to random peers. During a burst,
@@ -334,15 +335,16 @@ static bool waits_for_others(struct notifier *n, struct job *j, struct now now, 
             if (!is_sent(n, j))
                 n->options.ask(n->options.arg);
         }
-        if (turn.say_mono_ms <= now.mono_ms) {
-            j->said_mono_ms = now.mono_ms;
+        if (turn.announce_mono_ms <= now.mono_ms) {
+            j->announced_mono_ms = now.mono_ms;
             j->announced_early = true;
             job_announce(n, j, TURN_BEGUN);
         }
         turn = turn_of(n, j, now);
     }
     if (turn.at_mono_ms > now.mono_ms) {
-        job_wait_until(n, j, min_i64(turn.at_mono_ms, min_i64(turn.say_mono_ms, turn.ask_mono_ms)));
+        job_wait_until(n, j,
+                       min_i64(turn.at_mono_ms, min_i64(turn.announce_mono_ms, turn.ask_mono_ms)));
         return true;
     }
     if (heap_has(&j->wait)) {
@@ -445,7 +447,7 @@ void notifier_sent_by_peer(struct notifier *n, struct str group_key, struct str 
         skipped_add_ledger_rows(j, i, job_entry(n, j, j->receiver, i), true, now, out);
         content_add_ledger_row(
             &all,
-            &(struct ledger_row){.verdict = LEDGER_LEFT,
+            &(struct ledger_row){.verdict = LEDGER_SENT_BY_PEER,
                                  .target = notifier_entry_name(j->receiver, i, out_arena(out)),
                                  .what = group_key},
             out);
@@ -475,7 +477,8 @@ static void persist_resolved_if_dirty(struct notifier *n, const struct group *gr
     }
 }
 
-void notifier_alert_ended(struct notifier *n, const struct alert *a, void *config, struct out *out)
+void notifier_alert_resolved(struct notifier *n, const struct alert *a, void *config,
+                             struct out *out)
 {
     uint64_t hash;
 

@@ -102,7 +102,8 @@ bool notifier_delivered(struct notifier *n, const struct engine_delivery *d, str
 /* Call this when an alert has resolved, in the step that persists the change, so that its resolved
  * notifications survive a crash. `config` is the configuration that the routes of its groups belong
  * to. */
-void notifier_alert_ended(struct notifier *n, const struct alert *a, void *config, struct out *out);
+void notifier_alert_resolved(struct notifier *n, const struct alert *a, void *config,
+                             struct out *out);
 /* Call this when a resolved alert fires again, before its groups are updated. Adds a ledger row for
  * each integration that was never notified of the previous firing. */
 void notifier_alert_refired(const struct alert *a, struct out *out);
@@ -118,8 +119,8 @@ void notifier_sent_by_peer(struct notifier *n, struct str group_key, struct str 
 size_t notifier_sending(const struct notifier *n); /* Returns the number of requests in flight. */
 void notifier_tick(struct notifier *n, struct now now, struct out *out);
 int64_t notifier_next_ms(const struct notifier *n);
-/* Returns true if all integrations appear to be down, as defined by slots_reach_nobody. */
-bool notifier_reaches_nobody(const struct notifier *n);
+/* Returns true if all integrations appear to be down, as defined by slots_all_down. */
+bool notifier_all_receivers_down(const struct notifier *n);
 
 /* notifier_count_receivers adds the receiver's name as a label to the notification metrics. The
  * used receivers get separate series, up to NOTIFIER_NAMED_MAX pairs of receiver and integration

@@ -183,7 +183,7 @@ static void fail(struct notifier *n, struct notification *t, bool gives_up, cons
                                     ? SETTINGS_GONE
                                     : n->options.config_settings(t->job->config, t->job->receiver);
     add_ledger_row(t, LEDGER_NOTIFY_FAILED, failure_reasons[reason], out);
-    attempt_say_lost(&n->attempts, &t->attempt, msg, now, out);
+    attempt_log_lost(&n->attempts, &t->attempt, msg, now, out);
     /* The fallback is notified within this job, so start it before notification_finish, which may
      * free the job. */
     note_failure(n, t, gives_up, now, out);
@@ -196,7 +196,7 @@ static void fail(struct notifier *n, struct notification *t, bool gives_up, cons
 static void schedule_retry(struct notifier *n, struct notification *t, struct now now,
                            struct out *out)
 {
-    int64_t at = t->job->outdated ? now.mono_ms : t->attempt.again_mono_ms;
+    int64_t at = t->job->outdated ? now.mono_ms : t->attempt.retry_mono_ms;
 
     t->lost_response |= t->attempt.unanswered;
     note_failure(n, t, false, now, out);
@@ -235,7 +235,7 @@ static void on_wait_timer(struct notifier *n, struct notification *t, struct now
 static void handle_attempt_state(struct notifier *n, struct notification *t,
                                  enum attempt_state state, struct now now, struct out *out)
 {
-    if (state == ATTEMPT_UNDER_WAY) {
+    if (state == ATTEMPT_IN_FLIGHT) {
         set_wait_timer(n, t, now);
         return;
     }
@@ -262,7 +262,7 @@ static bool finish_if_unnecessary(struct notifier *n, struct notification *t, st
         return false;
     if (entry->known_mono_ms >= t->job->begun_mono_ms) {
         n->sent_by_others++;
-        add_ledger_row(t, LEDGER_LEFT, "", out);
+        add_ledger_row(t, LEDGER_SENT_BY_PEER, "", out);
         OUT_LOG(out, LOG_DEBUG, "notify", "told by another member meanwhile",
                 KV("integration", t->entry_name), KV("attempts", t->attempt.tries));
     }
@@ -285,7 +285,7 @@ static bool yield_to_peer(struct notifier *n, struct notification *t, struct now
         return false;
     at = turns_busy(n->options.turns, t->job->turn_group, now)
              ? now.mono_ms + PEER_RECHECK_MS
-             : turns_again_ms(n->options.turns, t->job->turn_group);
+             : turns_retry_at_ms(n->options.turns, t->job->turn_group);
     if (at <= now.mono_ms)
         return false;
     heap_set(&n->timers, &t->timer, min_i64(at, t->job->flush->deadline_mono_ms));
@@ -313,16 +313,16 @@ void notification_attempt(struct notifier *n, struct notification *t, struct now
         if (t->job->trying_n++ == 0)
             job_announce(n, t->job, TURN_BEGUN);
     }
-    if (!attempt_ask(&n->attempts, &t->attempt, now)) {
+    if (!attempt_request_slot(&n->attempts, &t->attempt, now)) {
         set_wait_timer(n, t, now);
         return;
     }
     arena_reset(t->call.arena);
-    t->call.kept = t->kept;
+    t->call.receiver_data = t->kept;
     t->attempt.deadline_mono_ms = t->job->flush->deadline_mono_ms;
     state = attempt_begin(&n->attempts, &t->attempt, now, out);
     /* As in Alertmanager, a try counts as one request even if it consists of several. */
-    if (state == ATTEMPT_UNDER_WAY)
+    if (state == ATTEMPT_IN_FLIGHT)
         notification_counters(n, t)->requests++;
     handle_attempt_state(n, t, state, now, out);
 }
@@ -350,7 +350,7 @@ static void count_finished_try(struct notifier *n, const struct notification *t,
     c->latency[i]++;
     c->latency_sum_ms += ms;
     c->requests_failed += !accepted;
-    c->cut += accepted && (t->call.cut || t->call.left_out > 0);
+    c->cut += accepted && (t->call.truncated || t->call.omitted_alerts > 0);
 }
 
 static void note_unanswered(struct notifier *n, const struct notification *t, struct now now)
@@ -358,7 +358,7 @@ static void note_unanswered(struct notifier *n, const struct notification *t, st
     size_t firing_n;
     const uint64_t *firing = dedup_sent_firing(t, &firing_n);
 
-    nflog_may_fire(n->log, t->log_key, firing, firing_n, now);
+    nflog_record_unconfirmed(n->log, t->log_key, firing, firing_n, now);
 }
 
 bool notifier_delivered(struct notifier *n, const struct engine_delivery *d, struct now now,
@@ -371,7 +371,7 @@ bool notifier_delivered(struct notifier *n, const struct engine_delivery *d, str
     if (state == ATTEMPT_UNKNOWN)
         return false;
     t = CONTAINER_OF(a, struct notification, attempt);
-    if (state != ATTEMPT_UNDER_WAY)
+    if (state != ATTEMPT_IN_FLIGHT)
         count_finished_try(n, t, state == ATTEMPT_ACCEPTED, now);
     if (a->unanswered)
         note_unanswered(n, t, now);

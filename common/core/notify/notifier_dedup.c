@@ -50,7 +50,7 @@ static void content_finish(struct content *c)
 static struct notice_alert notice_of(const struct flush_item *item, struct arena *a)
 {
     const struct alert *alert = item->group_alert->alert;
-    struct alert_words words = alert_words_copy(alert, a);
+    struct alert_strings words = alert_strings_copy(alert, a);
 
     return (struct notice_alert){.labels = words.labels,
                                  .annotations = words.annotations,
@@ -231,7 +231,7 @@ static enum notify_reason reason_of(const struct job *j, const struct receiver_i
         return NOTIFY_NONE;
     return nflog_decide(
         entry, c->firing_hashes, c->firing_n, c->resolved_hashes, c->resolved_n, to->send_resolved,
-        f->unrepeated ? TIME_NEVER : group_route(f->group)->repeat_interval_ms, f->at);
+        f->skip_repeat ? TIME_NEVER : group_route(f->group)->repeat_interval_ms, f->at);
 }
 
 bool dedup_is_sent(const struct notifier *n, struct job *j, const struct receiver_integration *to,
@@ -249,14 +249,14 @@ static void announce_resolved(struct notifier *n, const struct job *j, const str
 {
     size_t announced = 0;
 
-    if (n->options.turns == NULL || !turns_announced(n->options.turns))
+    if (n->options.turns == NULL || !turns_has_tocsin_peers(n->options.turns))
         return;
     for (size_t i = 0; i < c->resolved_n && announced < RESOLVED_ANNOUNCEMENTS_MAX; i++) {
         uint64_t hash = c->resolved_hashes[i];
 
         if (entry != NULL && (nflog_names_firing(entry, hash) || nflog_names_resolved(entry, hash)))
             continue;
-        n->options.announce(turn_alert(j, hash), TURN_OVER, n->options.arg);
+        n->options.announce(turn_alert(j, hash), TURN_ALERT_RESOLVED, n->options.arg);
         announced++;
     }
 }
@@ -361,7 +361,7 @@ const size_t *dedup_order(const struct notice *notice, const struct nflog_entry 
 /* Returns one flag per alert of the notice, which is true if the alert was in the last message. */
 static const bool *included_alerts(const struct notification *t)
 {
-    return notice_chosen(&t->notice, t->notice.alerts_n - t->call.left_out, t->job->arena);
+    return notice_chosen(&t->notice, t->notice.alerts_n - t->call.omitted_alerts, t->job->arena);
 }
 
 const uint64_t *dedup_sent_firing(const struct notification *t, size_t *ret_n)
@@ -371,7 +371,7 @@ const uint64_t *dedup_sent_firing(const struct notification *t, size_t *ret_n)
     uint64_t *ret;
 
     *ret_n = t->content->firing_n;
-    if (t->call.left_out == 0 || !t->to->integration->is_itemized)
+    if (t->call.omitted_alerts == 0 || !t->to->integration->is_itemized)
         return t->content->firing_hashes;
     included = included_alerts(t);
     ret = ARENA_ARRAY(t->job->arena, uint64_t, notice->alerts_n);

@@ -1,7 +1,7 @@
 /* Reports whether the notifier can reach any receiver. */
 #include "common/core/notify/notifier_internal.h"
 
-bool notifier_reaches_nobody(const struct notifier *n)
+bool notifier_all_receivers_down(const struct notifier *n)
 {
-    return slots_reach_nobody(&n->attempts.slots);
+    return slots_all_down(&n->attempts.slots);
 }

@@ -75,8 +75,8 @@ struct job {
     struct heap_node wait; /* timer for the wait until this node's turn */
     UT_hash_handle hh;     /* keyed by turn_group while the job is waiting */
     uint64_t turn_group;
-    enum turn_cause cause; /* why it is this node's turn */
-    int64_t said_mono_ms;  /* when the start was announced in advance; 0 if it was not */
+    enum turn_cause cause;     /* why it is this node's turn */
+    int64_t announced_mono_ms; /* when the start was announced in advance; 0 if it was not */
     bool announced_early;  /* the start was announced in advance, and no attempt has followed yet */
     int64_t asked_mono_ms; /* when Alertmanager peers were asked what they have sent; 0 if never */
     unsigned trying_n;     /* number of integrations waiting for a slot or a response */

@@ -29,7 +29,7 @@ static void add_ledger_row(const struct group *group, const struct receiver *r, 
                            enum ledger_verdict verdict, const char *cause,
                            const struct skipped_alerts *u, struct out *out)
 {
-    bool is_resolved = strcmp(cause, UNSAID_ENDED) == 0;
+    bool is_resolved = strcmp(cause, NOT_NOTIFIED_RESOLVED) == 0;
 
     if (u->n > 0)
         out_ledger(
@@ -70,9 +70,10 @@ void skipped_add_ledger_rows(const struct job *j, size_t integration,
     static const struct {
         enum ledger_verdict verdict;
         const char *cause;
-    } verdicts[SKIP_KINDS] = {[SKIP_SENT_BY_PEER] = {LEDGER_LEFT, ""},
-                              [SKIP_ALREADY_NOTIFIED] = {LEDGER_UNSAID, UNSAID_KNOWN},
-                              [SKIP_RESOLVED] = {LEDGER_UNSAID, UNSAID_ENDED}};
+    } verdicts[SKIP_KINDS] = {
+        [SKIP_SENT_BY_PEER] = {LEDGER_SENT_BY_PEER, ""},
+        [SKIP_ALREADY_NOTIFIED] = {LEDGER_NOT_NOTIFIED, NOT_NOTIFIED_ALREADY_SENT},
+        [SKIP_RESOLVED] = {LEDGER_NOT_NOTIFIED, NOT_NOTIFIED_RESOLVED}};
     struct skipped_alerts kinds[SKIP_KINDS] = {0};
     const struct flush *f = j->flush;
     uint32_t bit = verdict_bit(integration);
@@ -84,12 +85,12 @@ void skipped_add_ledger_rows(const struct job *j, size_t integration,
 
         /* An alert whose state has changed since the flush gets its verdict from the next flush or
          * from the notification that follows. */
-        if (m == NULL || f->v[i].muted || (m->told & bit) != 0 ||
+        if (m == NULL || f->v[i].muted || (m->verdict_bits & bit) != 0 ||
             m->alert->firing == f->v[i].resolved)
             continue;
-        m->told |= bit;
+        m->verdict_bits |= bit;
         /* the ledger has already recorded the muting, or will record the notification */
-        if (f->v[i].resolved ? (m->told & GROUP_ALERT_WAS_MUTED) != 0
+        if (f->v[i].resolved ? (m->verdict_bits & GROUP_ALERT_WAS_MUTED) != 0
                              : will_notify || entry == NULL)
             continue;
         if (f->v[i].resolved)
@@ -97,7 +98,7 @@ void skipped_add_ledger_rows(const struct job *j, size_t integration,
         else
             kind = entry->known_mono_ms > f->v[i].since_mono_ms ? SKIP_SENT_BY_PEER
                                                                 : SKIP_ALREADY_NOTIFIED;
-        if (kind == SKIP_ALREADY_NOTIFIED && (m->told & GROUP_ALERT_FROM_STORE) != 0)
+        if (kind == SKIP_ALREADY_NOTIFIED && (m->verdict_bits & GROUP_ALERT_FROM_STORE) != 0)
             continue; /* the verdict was recorded before the restart */
         if (kinds[kind].fps == NULL)
             kinds[kind].fps = ARENA_ARRAY(a, uint64_t, f->n);
@@ -115,10 +116,11 @@ void notifier_alert_refired(const struct alert *a, struct out *out)
         struct skipped_alerts one = {.fps = ARENA_NEW(out_arena(out), uint64_t), .n = 1};
 
         one.fps[0] = a->fp;
-        for (size_t i = 0; i < r->n && (m->told & GROUP_ALERT_WAS_MUTED) == 0; i++) {
-            if ((m->told & verdict_bit(i)) == 0)
-                add_ledger_row(m->group, r, i, LEDGER_UNSAID, UNSAID_ENDED, &one, out);
+        for (size_t i = 0; i < r->n && (m->verdict_bits & GROUP_ALERT_WAS_MUTED) == 0; i++) {
+            if ((m->verdict_bits & verdict_bit(i)) == 0)
+                add_ledger_row(m->group, r, i, LEDGER_NOT_NOTIFIED, NOT_NOTIFIED_RESOLVED, &one,
+                               out);
         }
-        m->told = 0;
+        m->verdict_bits = 0;
     }
 }

@@ -108,14 +108,14 @@ struct outbox_message *outbox_next_in_flight(const struct outbox *o, const struc
 
 static bool should_retry(const struct outbox *o, const struct outbox_message *m, struct now now)
 {
-    return m->attempt.again_mono_ms < m->attempt.deadline_mono_ms &&
+    return m->attempt.retry_mono_ms < m->attempt.deadline_mono_ms &&
            (o->kind->is_expired == NULL || !o->kind->is_expired(o->engine, m, now));
 }
 
 static void handle_result(struct outbox *o, struct outbox_message *m, enum attempt_state state,
                           struct now now, struct out *out)
 {
-    if (state == ATTEMPT_UNDER_WAY)
+    if (state == ATTEMPT_IN_FLIGHT)
         return;
     if (state == ATTEMPT_FAILED && should_retry(o, m, now)) {
         o->counts.retried++;
@@ -123,7 +123,7 @@ static void handle_result(struct outbox *o, struct outbox_message *m, enum attem
             m->duplicate_cause = "ambiguous_send";
             o->counts.possible_duplicates++;
         }
-        outbox_schedule(o, m, m->attempt.again_mono_ms);
+        outbox_schedule(o, m, m->attempt.retry_mono_ms);
         if (o->kind->retrying != NULL)
             o->kind->retrying(o->engine, m, out);
         return;
@@ -149,7 +149,7 @@ static void send_message(struct outbox *o, struct outbox_message *m, struct now 
     m->call.config = m->attempt.to->config;
     m->call.notice = o->kind->build(o->engine, m, now, out);
     state = attempt_begin(&o->attempts, &m->attempt, now, out);
-    if (state == ATTEMPT_UNDER_WAY || state == ATTEMPT_ACCEPTED) {
+    if (state == ATTEMPT_IN_FLIGHT || state == ATTEMPT_ACCEPTED) {
         o->counts.sent++;
         o->counts.possible_duplicates += m->attempt.tries == 1 && m->duplicate_cause[0] != '\0';
         if (o->kind->sent != NULL)
@@ -167,7 +167,7 @@ static void try_to_send(struct outbox *o, struct outbox_message *m, struct now n
     if (at > now.mono_ms) {
         (void)attempt_stop(&o->attempts, &m->attempt, out); /* Releases the slot, if it has one. */
         outbox_schedule(o, m, at);
-    } else if (attempt_ask(&o->attempts, &m->attempt, now)) {
+    } else if (attempt_request_slot(&o->attempts, &m->attempt, now)) {
         send_message(o, m, now, out);
     }
 }

@@ -68,8 +68,8 @@ struct outbox_kind {
     bool (*is_expired)(void *engine, const struct outbox_message *m, struct now now);
     /* Reports that a retry has been scheduled. The callback may remove the message. */
     void (*retrying)(void *engine, struct outbox_message *m, struct out *out);
-    /* Reports the final result: ATTEMPT_ACCEPTED, ATTEMPT_REFUSED, or ATTEMPT_FAILED if the message
-     * has expired. The callback removes the message or schedules it again. */
+    /* Reports the final result: ATTEMPT_ACCEPTED, ATTEMPT_REJECTED, or ATTEMPT_FAILED if the
+     * message has expired. The callback removes the message or schedules it again. */
     void (*finished)(void *engine, struct outbox_message *m, enum attempt_state result,
                      struct now now, struct out *out);
     /* Removes and frees a message that is left when the outbox is cleared. */

@@ -147,9 +147,9 @@ static struct place place_of(const struct turn_peer *m, const struct turn_peer *
 {
     struct place p = {.id = id_of(m->name), .m = *m};
 
-    for (size_t i = 0; i < n && !m->ours; i++)
+    for (size_t i = 0; i < n && !m->is_tocsin; i++)
         p.tocsin_peers_before +=
-            all[i].ours && is_present(&all[i]) && str_cmp(all[i].name, m->name) < 0;
+            all[i].is_tocsin && is_present(&all[i]) && str_cmp(all[i].name, m->name) < 0;
     p.m.name = STR_EMPTY;
     return p;
 }
@@ -159,7 +159,8 @@ static bool differs(const struct place *a, size_t a_n, const struct place *b, si
     if (a_n != b_n)
         return true;
     for (size_t i = 0; i < a_n; i++)
-        if (a[i].id != b[i].id || a[i].m.state != b[i].m.state || a[i].m.ours != b[i].m.ours)
+        if (a[i].id != b[i].id || a[i].m.state != b[i].m.state ||
+            a[i].m.is_tocsin != b[i].m.is_tocsin)
             return true;
     return false;
 }
@@ -172,7 +173,7 @@ static void set_ahead(struct turns *t, struct now now)
     for (size_t i = 0; i < t->places.n; i++) {
         const struct place *p = &t->places.v[i];
 
-        t->ahead += !p->m.ours && is_live(p) && p->tocsin_peers_before == 0;
+        t->ahead += !p->m.is_tocsin && is_live(p) && p->tocsin_peers_before == 0;
     }
     if (t->ahead < before)
         t->moved_mono_ms = now.mono_ms;
@@ -217,23 +218,23 @@ int64_t turns_next_ms(const struct turns *t)
     return t->next_mono_ms;
 }
 
-bool turns_announced(const struct turns *t)
+bool turns_has_tocsin_peers(const struct turns *t)
 {
     for (size_t i = 0; i < t->places.n; i++)
-        if (t->places.v[i].m.ours && is_live(&t->places.v[i]))
+        if (t->places.v[i].m.is_tocsin && is_live(&t->places.v[i]))
             return true;
     return false;
 }
 
-bool turns_behind(const struct turns *t)
+bool turns_behind_alertmanager(const struct turns *t)
 {
     return t->ahead > 0;
 }
 
-bool turns_shared(const struct turns *t)
+bool turns_has_alertmanager(const struct turns *t)
 {
     for (size_t i = 0; i < t->places.n; i++) {
-        if (!t->places.v[i].m.ours && is_live(&t->places.v[i]))
+        if (!t->places.v[i].m.is_tocsin && is_live(&t->places.v[i]))
             return true;
     }
     return false;
@@ -253,7 +254,7 @@ static void forget_old(struct turns *t, struct now now)
 
     while ((h = TAILQ_FIRST(&t->order)) != NULL &&
            (h->at_mono_ms + 2 * announcement_ttl_ms(t) <= now.mono_ms ||
-            HASH_COUNT(t->announcements) >= TURNS_HEARD_MAX))
+            HASH_COUNT(t->announcements) >= TURNS_ANNOUNCEMENTS_MAX))
         forget(t, h);
 }
 
@@ -285,12 +286,12 @@ static const struct place *find_live_tocsin_peer(const struct turns *t, uint64_t
 {
     for (size_t i = 0; i < t->places.n; i++)
         if (t->places.v[i].id == peer)
-            return is_live(&t->places.v[i]) && t->places.v[i].m.ours ? &t->places.v[i] : NULL;
+            return is_live(&t->places.v[i]) && t->places.v[i].m.is_tocsin ? &t->places.v[i] : NULL;
     return NULL;
 }
 
-bool turns_heard(struct turns *t, struct str peer, uint64_t seq, uint64_t group,
-                 enum turn_event event, struct now now)
+bool turns_receive(struct turns *t, struct str peer, uint64_t seq, uint64_t group,
+                   enum turn_event event, struct now now)
 {
     uint64_t id = id_of(peer);
     struct announcement *h;
@@ -319,13 +320,13 @@ bool turns_peer_saw_resolved(const struct turns *t, uint64_t alert, int64_t sinc
     for (size_t i = 0; i < t->places.n; i++) {
         const struct announcement *h = find(t, alert, t->places.v[i].id);
 
-        if (h != NULL && h->event == TURN_OVER && h->at_mono_ms > since_mono_ms)
+        if (h != NULL && h->event == TURN_ALERT_RESOLVED && h->at_mono_ms > since_mono_ms)
             return true;
     }
     return false;
 }
 
-bool turns_spoken_of(const struct turns *t, uint64_t group, struct now now)
+bool turns_recently_announced(const struct turns *t, uint64_t group, struct now now)
 {
     for (size_t i = 0; i < t->places.n; i++) {
         const struct announcement *h = find(t, group, t->places.v[i].id);
@@ -346,7 +347,7 @@ void turns_failed(struct turns *t, uint64_t group, struct now now)
     h->at_mono_ms = now.mono_ms;
 }
 
-void turns_mended(struct turns *t, uint64_t group)
+void turns_clear_failure(struct turns *t, uint64_t group)
 {
     struct announcement *own = find(t, group, t->self);
 
@@ -400,23 +401,25 @@ struct turn_estimate { /* The combined effect of the other tocsin peers on this 
 };
 
 /* Returns true if this node has announced its start and the announcement is still valid. */
-static bool has_announced_start(const struct turns *t, const struct turn_asked *query,
+static bool has_announced_start(const struct turns *t, const struct turn_query *query,
                                 struct now now)
 {
-    return query->said_mono_ms > 0 && query->said_mono_ms + announcement_ttl_ms(t) > now.mono_ms;
+    return query->announced_mono_ms > 0 &&
+           query->announced_mono_ms + announcement_ttl_ms(t) > now.mono_ms;
 }
 
 /* Returns true if the peer yields to this node. If two peers announce their start at the same time,
  * the one that is ahead goes first. */
-static bool peer_yields(const struct turns *t, const struct turn_asked *query,
+static bool peer_yields(const struct turns *t, const struct turn_query *query,
                         const struct announcement *h, bool before, struct now now)
 {
-    return !before && has_announced_start(t, query, now) && h->at_mono_ms >= query->said_mono_ms;
+    return !before && has_announced_start(t, query, now) &&
+           h->at_mono_ms >= query->announced_mono_ms;
 }
 
 /* Adds the effect of one other tocsin peer to `r`. The peer may be irrelevant, let this node go
  * first, or make it wait. The cause is recorded for the metric of possible duplicates. */
-static void account_for_peer(struct turns *t, const struct place *p, const struct turn_asked *query,
+static void account_for_peer(struct turns *t, const struct place *p, const struct turn_query *query,
                              struct now now, struct turn_estimate *r)
 {
     int64_t due_mono_ms = query->due_mono_ms;
@@ -458,7 +461,7 @@ static void account_for_peer(struct turns *t, const struct place *p, const struc
 
 static bool is_alertmanager_ahead(const struct place *p, unsigned place)
 {
-    return !p->m.ours && p->tocsin_peers_before <= place;
+    return !p->m.is_tocsin && p->tocsin_peers_before <= place;
 }
 
 /* Returns true if the Alertmanager has returned under a new name, as it does after each restart. It
@@ -497,12 +500,12 @@ static int64_t alertmanagers_ahead(const struct turns *t, unsigned place, int64_
     return live > 0 ? live + gone : 0;
 }
 
-int64_t turns_again_ms(struct turns *t, uint64_t group)
+int64_t turns_retry_at_ms(struct turns *t, uint64_t group)
 {
     const struct announcement *own = find(t, group, t->self);
     int64_t last_mono_ms, before = 0;
 
-    if (own == NULL || !turns_announced(t))
+    if (own == NULL || !turns_has_tocsin_peers(t))
         return 0;
     last_mono_ms = own->at_mono_ms;
     for (size_t i = 0; i < t->places.n; i++) {
@@ -532,14 +535,14 @@ static int64_t schedule_before_turn(const struct turns *t, bool done, int64_t do
     return TIME_NEVER;
 }
 
-struct turn turns_of(struct turns *t, const struct turn_asked *query, struct now now)
+struct turn turns_of(struct turns *t, const struct turn_query *query, struct now now)
 {
     struct turn_estimate r = {.turn = {.at_mono_ms = query->due_mono_ms, .cause = TURN_OURS},
                               .sent_mono_ms = t->moved_mono_ms};
     int64_t others;
 
     for (size_t i = 0; i < t->places.n; i++)
-        if (t->places.v[i].m.ours)
+        if (t->places.v[i].m.is_tocsin)
             account_for_peer(t, &t->places.v[i], query, now, &r);
     others = alertmanagers_ahead(t, r.timeouts, query->due_mono_ms, &r.turn);
     /* Each silent peer adds one timeout. For tocsin peers, the wait starts at the last
@@ -556,14 +559,14 @@ struct turn turns_of(struct turns *t, const struct turn_asked *query, struct now
     /* If this node has failed, let the other edges try first, because they may be able to reach the
      * receiver. */
     if (has_failed(find(t, query->group, t->self), query->due_mono_ms - t->timeout_ms))
-        r.turn.at_mono_ms = max_i64(r.turn.at_mono_ms, turns_again_ms(t, query->group));
-    r.turn.ask_mono_ms = r.turn.say_mono_ms = TIME_NEVER;
+        r.turn.at_mono_ms = max_i64(r.turn.at_mono_ms, turns_retry_at_ms(t, query->group));
+    r.turn.ask_mono_ms = r.turn.announce_mono_ms = TIME_NEVER;
     if (others > 0)
         r.turn.ask_mono_ms =
             schedule_before_turn(t, query->asked_mono_ms > 0, query->asked_mono_ms, &r.turn);
     if (r.timeouts > 0)
-        r.turn.say_mono_ms = schedule_before_turn(t, has_announced_start(t, query, now),
-                                                  query->said_mono_ms, &r.turn);
+        r.turn.announce_mono_ms = schedule_before_turn(t, has_announced_start(t, query, now),
+                                                       query->announced_mono_ms, &r.turn);
     return r.turn;
 }
 
@@ -577,7 +580,7 @@ bool turns_busy(struct turns *t, uint64_t group, struct now now)
     for (size_t i = 0; i < t->places.n; i++) {
         const struct place *p = &t->places.v[i];
 
-        if (p->m.state == TURN_PEER_ALIVE && p->m.ours &&
+        if (p->m.state == TURN_PEER_ALIVE && p->m.is_tocsin &&
             is_begun(find(t, group, p->id), now.mono_ms - announcement_ttl_ms(t)))
             return true;
     }

@@ -37,8 +37,9 @@ struct turns;
 #define TURNS_HOLD_MS (2 * MS_PER_S) /* time that a suspected peer gets to refute the suspicion */
 #define TURNS_SPREAD_MS MS_PER_S     /* time for a peer's message to reach all other peers */
 #define TURNS_STAGGER_MS 250         /* offset between peers that wait for the same event */
-#define TURNS_HEARD_MAX 65536 /* limit on stored announcements; the oldest is evicted first */
-#define TURNS_LOST_MAX 64     /* limit on remembered dead peers */
+#define TURNS_ANNOUNCEMENTS_MAX \
+    65536                 /* limit on stored announcements; the oldest is evicted first */
+#define TURNS_LOST_MAX 64 /* limit on remembered dead peers */
 #define TURNS_LOST_MS (6 * MS_PER_H)
 
 /* The reason why a notification may be a duplicate. Most values describe a peer whose turn came
@@ -58,33 +59,34 @@ enum turn_cause {
 const char *turn_cause_text(enum turn_cause cause); /* Returns the cause as a metric label value. */
 
 struct turn {
-    int64_t at_mono_ms;    /* when this node's turn comes, based on current information */
-    int64_t say_mono_ms;   /* when to announce the start in advance; TIME_NEVER if not needed */
-    enum turn_cause cause; /* valid once the turn has come */
+    int64_t at_mono_ms;       /* when this node's turn comes, based on current information */
+    int64_t announce_mono_ms; /* when to announce the start in advance; TIME_NEVER if not needed */
+    enum turn_cause cause;    /* valid once the turn has come */
     /* When to ask the Alertmanagers ahead of this node what they have sent, because their gossip
      * may not have arrived. TIME_NEVER if there is no need to ask. */
     int64_t ask_mono_ms;
 };
 
-struct turn_asked {
+struct turn_query {
     uint64_t group;
     int64_t due_mono_ms;
-    int64_t said_mono_ms;  /* when this node last announced its start in advance; 0 if never */
-    int64_t asked_mono_ms; /* when this node asked the Alertmanagers; 0 if never */
+    int64_t announced_mono_ms; /* when this node last announced its start in advance; 0 if never */
+    int64_t asked_mono_ms;     /* when this node asked the Alertmanagers; 0 if never */
 };
 
 struct turn_peer {
     struct str name;
     uint64_t address; /* opaque value that is equal for equal network addresses */
     bool self;
-    bool ours; /* the peer runs tocsin, not Alertmanager */
+    bool is_tocsin; /* the peer runs tocsin, not Alertmanager */
     enum { TURN_PEER_ALIVE, TURN_PEER_SUSPECT, TURN_PEER_DEAD, TURN_PEER_LEFT } state;
     int64_t since_mono_ms; /* when the peer entered this state */
 };
 
-/* The types of announcement. TURN_OVER reports that an alert of a group resolved before the peer
- * had to send it. The other types report the state of a peer's attempt to notify a group. */
-enum turn_event { TURN_BEGUN, TURN_HAS_FAILED, TURN_DONE, TURN_OVER, TURN_EVENTS };
+/* The types of announcement. TURN_ALERT_RESOLVED reports that an alert of a group resolved before
+ * the peer had to send it. The other types report the state of a peer's attempt to notify a group.
+ */
+enum turn_event { TURN_BEGUN, TURN_HAS_FAILED, TURN_DONE, TURN_ALERT_RESOLVED, TURN_EVENTS };
 
 struct turns *turns_new(int64_t peer_timeout_ms);
 void turns_free(struct turns *t);
@@ -102,32 +104,32 @@ uint64_t turns_weight(struct str peer, uint64_t group);
 bool turns_peers(struct turns *t, const struct turn_peer *peers, size_t n, struct now now);
 int64_t turns_next_ms(const struct turns *t);
 /* Returns true if another live tocsin peer would receive announcements. */
-bool turns_announced(const struct turns *t);
+bool turns_has_tocsin_peers(const struct turns *t);
 /* Returns true if a live Alertmanager is ahead of all tocsin peers. */
-bool turns_behind(const struct turns *t);
+bool turns_behind_alertmanager(const struct turns *t);
 /* Returns true if the cluster has any live Alertmanager. */
-bool turns_shared(const struct turns *t);
+bool turns_has_alertmanager(const struct turns *t);
 
 /* Records an announcement from a peer. `seq` increases with each message of that peer. Returns
  * false and ignores the announcement if it is not newer than the stored one, or if no live tocsin
  * peer has this name. */
-bool turns_heard(struct turns *t, struct str peer, uint64_t seq, uint64_t group,
-                 enum turn_event event, struct now now);
+bool turns_receive(struct turns *t, struct str peer, uint64_t seq, uint64_t group,
+                   enum turn_event event, struct now now);
 
 /* Returns true if another peer has announced after since_mono_ms that the alert is resolved. */
 bool turns_peer_saw_resolved(const struct turns *t, uint64_t alert, int64_t since_mono_ms);
 /* Returns true if another peer has recently made an announcement about the group. */
-bool turns_spoken_of(const struct turns *t, uint64_t group, struct now now);
+bool turns_recently_announced(const struct turns *t, uint64_t group, struct now now);
 /* Records that this node's attempt has failed and that the failure has been announced. */
 void turns_failed(struct turns *t, uint64_t group, struct now now);
 /* Forgets this node's last failure for the group, because its cause has been fixed. */
-void turns_mended(struct turns *t, uint64_t group);
+void turns_clear_failure(struct turns *t, uint64_t group);
 /* Returns the earliest time at which this node may retry after a failure, or 0 if it may retry at
  * any time. */
-int64_t turns_again_ms(struct turns *t, uint64_t group);
+int64_t turns_retry_at_ms(struct turns *t, uint64_t group);
 
 /* Returns when this node may notify a group that was due at query->due_mono_ms. */
-struct turn turns_of(struct turns *t, const struct turn_asked *query, struct now now);
+struct turn turns_of(struct turns *t, const struct turn_query *query, struct now now);
 /* Returns how long other peers wait after this node has announced that it has started. */
 int64_t turns_claim_ms(const struct turns *t);
 /* Returns true if another live peer is known to be notifying the group at the moment. */

@@ -104,13 +104,13 @@ static void acquire(struct slots *p, struct slot *x)
     x->entry->taken++;
     x->entry->tried_mono_ms = p->now_mono_ms;
     p->taken++;
-    heap_set(&p->slow_timer, &x->slow_timer, p->now_mono_ms + SLOTS_PATIENCE_MS);
+    heap_set(&p->slow_timer, &x->slow_timer, p->now_mono_ms + SLOTS_SLOW_MS);
 }
 
 static void mark_slow(struct slots *p, struct slot *x)
 {
     if (p->slow >= SLOTS_ALL / 2) {
-        heap_set(&p->slow_timer, &x->slow_timer, p->now_mono_ms + SLOTS_PATIENCE_MS);
+        heap_set(&p->slow_timer, &x->slow_timer, p->now_mono_ms + SLOTS_SLOW_MS);
         return;
     }
     heap_remove(&p->slow_timer, &x->slow_timer);
@@ -131,8 +131,8 @@ static void run_timers(struct slots *p, struct now now)
         update_readiness(p, CONTAINER_OF(n, struct entry, probe));
 }
 
-bool slot_take(struct slots *p, struct slot *x, struct entry *e, enum slot_rank rank,
-               struct now now)
+bool slot_acquire(struct slots *p, struct slot *x, struct entry *e, enum slot_rank rank,
+                  struct now now)
 {
     assert(x->entry == NULL);
     run_timers(p, now);
@@ -173,7 +173,7 @@ struct slot *slots_next(struct slots *p, struct now now)
     return x;
 }
 
-void slot_leave(struct slots *p, struct slot *x)
+void slot_release(struct slots *p, struct slot *x)
 {
     struct entry *e = x->entry;
 
@@ -215,7 +215,7 @@ void entry_failed(struct slots *p, struct entry *e)
     update_readiness(p, e);
 }
 
-bool slots_reach_nobody(const struct slots *p)
+bool slots_all_down(const struct slots *p)
 {
     bool down = false;
 

@@ -8,7 +8,7 @@
  * behind new messages, because otherwise a slow receiver could be kept busy with repeats and never
  * get the new ones.
  *
- * A request without a response after SLOTS_PATIENCE_MS stops counting against its integration's
+ * A request without a response after SLOTS_SLOW_MS stops counting against its integration's
  * limit, because only one of several servers behind a name may be hanging. Such slow requests may
  * use up to half of all slots. An integration that fails repeatedly is limited to one request per
  * second until it accepts one. */
@@ -24,7 +24,7 @@
  * there. */
 #define SLOTS_EACH 8
 #define SLOTS_ALL 1024
-#define SLOTS_PATIENCE_MS (10 * MS_PER_S)
+#define SLOTS_SLOW_MS (10 * MS_PER_S)
 
 #define SLOTS_FAILURES SLOTS_EACH /* consecutive failures after which an integration is down */
 #define SLOTS_PROBE_MS MS_PER_S
@@ -79,7 +79,7 @@ struct slots {
     TAILQ_HEAD(, entry) ready; /* integrations with a waiting sender and a free slot */
     struct heap slow_timer, probes;
     size_t taken, slow, awaited;
-    int64_t now_mono_ms; /* time of the last slot_take or slots_next call */
+    int64_t now_mono_ms; /* time of the last slot_acquire or slots_next call */
 };
 
 void slots_init(struct slots *p);
@@ -92,17 +92,17 @@ void slots_forget(struct slots *p);
 
 /* Acquires a slot. Returns false if none is free, in which case `x` is queued until slots_next
  * returns it. */
-bool slot_take(struct slots *p, struct slot *x, struct entry *e, enum slot_rank rank,
-               struct now now);
+bool slot_acquire(struct slots *p, struct slot *x, struct entry *e, enum slot_rank rank,
+                  struct now now);
 /* Gives a slot to the next waiting sender and returns that sender, or returns NULL if none can get
  * a slot. */
 struct slot *slots_next(struct slots *p, struct now now);
 /* Returns the next time at which a timer may make a slot available. */
 int64_t slots_next_ms(const struct slots *p);
 /* Releases the slot or leaves the queue. It is safe to call in any state. */
-void slot_leave(struct slots *p, struct slot *x);
+void slot_release(struct slots *p, struct slot *x);
 
 void entry_accepted(struct slots *p, struct entry *e);
 void entry_failed(struct slots *p, struct entry *e);
 /* Returns true if at least one integration is down and no integration accepted its last message. */
-bool slots_reach_nobody(const struct slots *p);
+bool slots_all_down(const struct slots *p);

@@ -11,7 +11,7 @@
 
 static size_t error_count(const struct config_loader *l)
 {
-    return l->mistakes->n + l->mistakes->left_out;
+    return l->errors->n + l->errors->left_out;
 }
 
 /* Returns whether the integration is notified when a page is acknowledged. Without a
@@ -42,7 +42,7 @@ static bool sends_resolved(const struct config_loader *l, const struct yaml_node
 {
     const struct config_field *f = config_find_field(&kind->section, "send_resolved");
 
-    return (l->own && !kind->own && yaml_find(node, f->name) == NULL) ||
+    return (l->tocsin_format && !kind->is_extension && yaml_find(node, f->name) == NULL) ||
            *(const bool *)((const char *)config + f->offset);
 }
 
@@ -56,15 +56,15 @@ static void load_integration(struct config_loader *l, const struct yaml_node *no
     struct err err = {0};
     size_t before = error_count(l);
 
-    l->whose = kind->name;
+    l->error_prefix = kind->name;
     config_load(l, node, &kind->section, config);
     config_inherit(&kind->section, config, &am_global_section, l->global);
     if (error_count(l) == before && kind->complete != NULL &&
         kind->complete(config, l->global, l->arena, &err) < 0)
-        config_mistake(l, node->line, "%s: %s", kind->name, err.text);
+        config_error(l, node->line, "%s: %s", kind->name, err.text);
     for (const struct receiver_integration *other = ret - n; other < ret; other++) {
-        if (other->integration == kind && kind->meet != NULL)
-            kind->meet(config, other->config);
+        if (other->integration == kind && kind->note_sibling != NULL)
+            kind->note_sibling(config, other->config);
     }
     ret->integration = kind;
     ret->config = config;
@@ -91,7 +91,7 @@ static void load_integrations(struct config_loader *l, const struct yaml_node *n
             continue;
         for (size_t i = 0; i < list->n; i++) {
             if (list->items[i]->kind == YAML_NULL) {
-                config_mistake(l, list->items[i]->line, "missing %s config", kinds[k]->name);
+                config_error(l, list->items[i]->line, "missing %s config", kinds[k]->name);
                 continue;
             }
             assert(r->n < total);
@@ -138,10 +138,10 @@ static void load_labels(struct config_loader *l, const struct yaml_node *node, s
         if (!str_eq(it->name, STR("name")))
             v[n++] = *it;
         else if (!str_eq(it->value, r->name))
-            config_mistake(l, node->line,
-                           "receiver label \"name\" must match receiver name \"" STR_FMT
-                           "\", got \"" STR_FMT "\"",
-                           STR_ARG(str_sub(r->name, 0, 120)), STR_ARG(str_sub(it->value, 0, 120)));
+            config_error(l, node->line,
+                         "receiver label \"name\" must match receiver name \"" STR_FMT
+                         "\", got \"" STR_FMT "\"",
+                         STR_ARG(str_sub(r->name, 0, 120)), STR_ARG(str_sub(it->value, 0, 120)));
     }
     v[n++] = (struct label){.name = STR("name"), .value = r->name};
     r->labels = (struct labels){.v = v, .n = labels_sort_all(v, n)};
@@ -156,7 +156,7 @@ static bool is_known_key(const struct config_loader *l, struct str key)
         return true;
     for (size_t i = 0; i < n; i++) {
         if (str_eq_c(key, kinds[i]->section.name))
-            return l->own || !kinds[i]->own;
+            return l->tocsin_format || !kinds[i]->is_extension;
     }
     return false;
 }
@@ -172,12 +172,12 @@ static void check_keys(struct config_loader *l, const struct yaml_node *node)
             continue;
         buf_init(&b, 0);
         for (size_t i = 0; i < kinds_n; i++) {
-            if (l->own || !kinds[i]->own)
+            if (l->tocsin_format || !kinds[i]->is_extension)
                 buf_add_fmt(&b, ", %s", kinds[i]->section.name);
         }
-        config_mistake(l, node->key_lines[k],
-                       "field " STR_FMT " not found in receiver; it may have: name, labels" STR_FMT,
-                       STR_ARG(str_sub(node->keys[k], 0, 60)), STR_ARG(buf_str(&b)));
+        config_error(l, node->key_lines[k],
+                     "field " STR_FMT " not found in receiver; it may have: name, labels" STR_FMT,
+                     STR_ARG(str_sub(node->keys[k], 0, 60)), STR_ARG(buf_str(&b)));
         buf_clear(&b);
     }
 }
@@ -203,9 +203,9 @@ static const struct receiver *const *sort_names(struct config_loader *l, const s
         qsort(sorted, n, sizeof(*sorted), cmp_name); /* NOLINT(bugprone-sizeof-expression) */
     for (size_t i = 1; i < n; i++) {
         if (sorted[i]->name.n > 0 && str_eq(sorted[i - 1]->name, sorted[i]->name))
-            config_mistake(l, sorted[i]->line,
-                           "notification config name \"" STR_FMT "\" is not unique",
-                           STR_ARG(str_sub(sorted[i]->name, 0, 200)));
+            config_error(l, sorted[i]->line,
+                         "notification config name \"" STR_FMT "\" is not unique",
+                         STR_ARG(str_sub(sorted[i]->name, 0, 200)));
     }
     return sorted;
 }
@@ -218,7 +218,7 @@ static void load_receiver(struct config_loader *l, const struct yaml_node *node,
         return;
     r->name = config_str(l, yaml_find(node, "name"), "name");
     if (r->name.n == 0)
-        config_mistake(l, node->line, "missing name in receiver");
+        config_error(l, node->line, "missing name in receiver");
     if (node->kind != YAML_MAP)
         return;
     check_keys(l, node);
@@ -236,7 +236,7 @@ void receivers_load(struct config_loader *l, const struct yaml_node *node, struc
     if (!config_is_list(l, node, "receivers"))
         return;
     if (node->n > RECEIVERS_MAX) {
-        config_mistake(l, node->line, "more than %d receivers", RECEIVERS_MAX);
+        config_error(l, node->line, "more than %d receivers", RECEIVERS_MAX);
         return;
     }
 

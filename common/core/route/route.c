@@ -8,7 +8,7 @@ static void clear_subtree(const struct route *r)
     struct matchers m = r->matchers;
 
     /* Clear the index first because it borrows the children's matchers. */
-    route_index_clear(r->finder);
+    route_index_clear(r->child_lookup);
     matchers_clear(&m);
     for (size_t i = 0; i < r->children_n; i++)
         clear_subtree(r->children[i]);
@@ -46,7 +46,7 @@ static bool match(const struct route *r, struct labels labels, struct match_list
 /* Matches one child route. Returns true if its remaining siblings must be skipped. */
 static bool match_child(const struct route *child, struct labels labels, struct match_list *f)
 {
-    return match(child, labels, f) && !child->go_on;
+    return match(child, labels, f) && !child->continue_matching;
 }
 
 static void match_children(const struct route *r, struct labels labels, struct match_list *f)
@@ -54,14 +54,14 @@ static void match_children(const struct route *r, struct labels labels, struct m
     struct route_walk w;
     size_t i;
 
-    if (r->finder == NULL) {
+    if (r->child_lookup == NULL) {
         for (i = 0; i < r->children_n; i++) {
             if (match_child(r->children[i], labels, f))
                 return;
         }
         return;
     }
-    route_walk_begin(&w, r->finder, labels, f->arena);
+    route_walk_begin(&w, r->child_lookup, labels, f->arena);
     while ((i = route_walk_next(&w)) != ROUTE_WALK_END) {
         if (match_child(r->children[i], labels, f))
             return;

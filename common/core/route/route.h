@@ -24,7 +24,7 @@ struct route_written {
     struct str_list group_by;
     struct matchers_block matchers; /* Loading moves matchers.all to the struct route. */
     struct str_list mute_time_intervals, active_time_intervals;
-    bool go_on;
+    bool continue_matching;
     int64_t group_wait_ms, group_interval_ms, repeat_interval_ms;
     struct labels labels;
     /* True if the key is present in the block and is not null. */
@@ -45,12 +45,12 @@ struct route {
     struct interval_use intervals; /* Not inherited from the parent. */
     /* This route's labels merged over its ancestors'. Values are templates and may be empty. */
     struct labels labels;
-    bool go_on; /* The `continue` setting. */
+    bool continue_matching; /* The `continue` setting. */
     const struct route *parent;
     const struct route *const *children; /* In file order. */
     size_t children_n;
     /* Index over the children, or NULL if there are few enough to scan linearly. */
-    struct route_index *finder;
+    struct route_index *child_lookup;
     size_t child_index; /* Position in parent->children. */
     size_t index;       /* Position in a depth-first walk of the whole tree. The root is 0. */
     struct str key; /* For example {}/{a="b"}. Siblings with equal matchers have the same key. */

@@ -101,7 +101,7 @@ static void propose_substring_keys(struct index_keys *f, uint32_t child, const s
                                    struct arena *scratch)
 {
     struct str runs[LITERALS_MAX];
-    size_t n = literals_within(m->value, scratch, runs);
+    size_t n = literals_any_substring(m->value, scratch, runs);
 
     for (size_t i = 0; i < n; i++) {
         size_t bytes = runs[i].n < SUBSTRING_BYTES_MAX ? runs[i].n : SUBSTRING_BYTES_MAX;

@@ -23,7 +23,7 @@ static const struct config_field fields[] = {
     MATCHERS_KEYS(, matchers, "All must hold."),
     KEY(mute_time_intervals, STR_LIST, "Names of intervals during which nothing is sent."),
     KEY(active_time_intervals, STR_LIST, "Names of intervals outside of which nothing is sent."),
-    KEY_AT(continue, go_on, BOOL, "Look at the following siblings too."),
+    KEY_AT(continue, continue_matching, BOOL, "Look at the following siblings too."),
     KEY_WHOLE(routes, IGNORED, "Children, in order."),
     /* `routes` is loaded by load_children. */
     KEY_AT(group_wait, group_wait_ms, DURATION,
@@ -33,7 +33,7 @@ static const struct config_field fields[] = {
     KEY_AT(repeat_interval, repeat_interval_ms, DURATION,
            "Between messages about an unchanged group; default 4h; inherited."),
     KEY(labels, CUSTOM, "Labels of the route, values are templates; inherited, own ones win.",
-        .joined = true, .parse = parse_labels),
+        .merges_keys = true, .parse = parse_labels),
 };
 
 const struct config_section route_section = {"route", KEYS(fields)};
@@ -48,8 +48,8 @@ static void parse_labels(struct config_loader *l, const struct yaml_node *n, voi
     v = ARENA_ARRAY(l->arena, struct label, n->n);
     for (size_t i = 0; i < n->n; i++) {
         if (!config_label_name_valid(l, n->keys[i]))
-            config_mistake(l, n->key_lines[i], "invalid label name \"" STR_FMT "\" in route labels",
-                           STR_ARG(str_sub(n->keys[i], 0, 128)));
+            config_error(l, n->key_lines[i], "invalid label name \"" STR_FMT "\" in route labels",
+                         STR_ARG(str_sub(n->keys[i], 0, 128)));
         v[i] = (struct label){.name = arena_str(l->arena, n->keys[i]),
                               .value = config_str(l, n->items[i], "labels")};
     }
@@ -80,20 +80,20 @@ static void set_group_by(struct config_loader *l, int line, struct str_list list
         if (str_eq(list.v[i], STR("...")))
             all = true;
         else if (!config_label_name_valid(l, list.v[i]))
-            config_mistake(l, line, "invalid label name \"" STR_FMT "\" in group_by list",
-                           STR_ARG(str_sub(list.v[i], 0, 128)));
+            config_error(l, line, "invalid label name \"" STR_FMT "\" in group_by list",
+                         STR_ARG(str_sub(list.v[i], 0, 128)));
         else
             v[n++] = list.v[i];
     }
     if (all && n > 0)
-        config_mistake(l, line,
-                       "cannot have wildcard group_by (`...`) and other labels at the same time");
+        config_error(l, line,
+                     "cannot have wildcard group_by (`...`) and other labels at the same time");
     if (n > 1)
         qsort(v, n, sizeof(*v), cmp_str);
     for (size_t i = 1; i < n; i++) {
         if (str_eq(v[i - 1], v[i]))
-            config_mistake(l, line, "duplicated label \"" STR_FMT "\" in group_by",
-                           STR_ARG(str_sub(v[i], 0, 128)));
+            config_error(l, line, "duplicated label \"" STR_FMT "\" in group_by",
+                         STR_ARG(str_sub(v[i], 0, 128)));
     }
     r->group_by = v;
     r->group_by_n = n;
@@ -128,7 +128,7 @@ static bool set_interval(struct config_loader *l, const struct yaml_node *node, 
     if (n == NULL)
         return false;
     if (written_ms == 0)
-        config_mistake(l, n->line, "%s cannot be zero", name);
+        config_error(l, n->line, "%s cannot be zero", name);
     *to = written_ms;
     return true;
 }
@@ -152,16 +152,15 @@ static void report_undefined_receiver(struct route_loader *rl, int line, struct 
     const struct receivers *all = rl->receivers;
     size_t near = 0;
 
-    while (near < all->n && !word_is_near(all->v[near].name, name))
+    while (near < all->n && !word_is_typo(all->v[near].name, name))
         near++;
     if (near < all->n)
-        config_mistake(rl->l, line,
-                       "undefined receiver \"" STR_FMT "\" used in route; is \"" STR_FMT
-                       "\" meant?",
-                       STR_ARG(str_sub(name, 0, 200)), STR_ARG(str_sub(all->v[near].name, 0, 200)));
+        config_error(rl->l, line,
+                     "undefined receiver \"" STR_FMT "\" used in route; is \"" STR_FMT "\" meant?",
+                     STR_ARG(str_sub(name, 0, 200)), STR_ARG(str_sub(all->v[near].name, 0, 200)));
     else
-        config_mistake(rl->l, line, "undefined receiver \"" STR_FMT "\" used in route",
-                       STR_ARG(str_sub(name, 0, 200)));
+        config_error(rl->l, line, "undefined receiver \"" STR_FMT "\" used in route",
+                     STR_ARG(str_sub(name, 0, 200)));
 }
 
 static void set_receiver(struct route_loader *rl, const struct yaml_node *node,
@@ -172,7 +171,7 @@ static void set_receiver(struct route_loader *rl, const struct yaml_node *node,
         if (r->receiver == NULL)
             report_undefined_receiver(rl, yaml_find(node, "receiver")->line, w->receiver);
     } else if (r->parent == NULL) {
-        config_mistake(rl->l, r->line, "root route must specify a default receiver");
+        config_error(rl->l, r->line, "root route must specify a default receiver");
     }
 }
 
@@ -185,9 +184,9 @@ find_intervals(struct route_loader *rl, const struct yaml_node *list, struct str
     for (size_t i = 0; i < names.n; i++) {
         v[i] = intervals_find(rl->intervals, names.v[i]);
         if (v[i] == NULL)
-            config_mistake(rl->l, list->items[i]->line,
-                           "undefined time interval \"" STR_FMT "\" used in route",
-                           STR_ARG(str_sub(names.v[i], 0, 200)));
+            config_error(rl->l, list->items[i]->line,
+                         "undefined time interval \"" STR_FMT "\" used in route",
+                         STR_ARG(str_sub(names.v[i], 0, 200)));
     }
     return v;
 }
@@ -196,9 +195,9 @@ static void set_intervals(struct route_loader *rl, const struct yaml_node *node,
                           const struct route_written *w, struct route *r)
 {
     if (r->parent == NULL && w->mute_time_intervals.n > 0)
-        config_mistake(rl->l, r->line, "root route must not have any mute time intervals");
+        config_error(rl->l, r->line, "root route must not have any mute time intervals");
     if (r->parent == NULL && w->active_time_intervals.n > 0)
-        config_mistake(rl->l, r->line, "root route must not have any active time intervals");
+        config_error(rl->l, r->line, "root route must not have any active time intervals");
     if (r->parent == NULL)
         return;
     r->intervals = (struct interval_use){
@@ -226,16 +225,16 @@ static void apply_settings(struct route_loader *rl, const struct yaml_node *node
         set_interval(rl->l, node, "group_interval", w->group_interval_ms, &r->group_interval_ms);
     w->has_repeat_interval =
         set_interval(rl->l, node, "repeat_interval", w->repeat_interval_ms, &r->repeat_interval_ms);
-    r->go_on = w->go_on;
+    r->continue_matching = w->continue_matching;
     r->labels = merge_labels(rl->l->arena, r->labels, w->labels);
     r->matchers = w->matchers.all;
     w->matchers.all = (struct matchers){0};
     matchers_sort(&r->matchers);
     set_intervals(rl, node, w, r);
     if (r->parent == NULL && r->matchers.n > 0)
-        config_mistake(rl->l, r->line, "root route must not have any matchers");
-    if (r->parent == NULL && r->go_on)
-        config_mistake(rl->l, r->line, "cannot have continue in root route");
+        config_error(rl->l, r->line, "root route must not have any matchers");
+    if (r->parent == NULL && r->continue_matching)
+        config_error(rl->l, r->line, "cannot have continue in root route");
 }
 
 static void set_key_and_id(struct arena *a, struct route *r)
@@ -261,7 +260,7 @@ static void load_children(struct route_loader *rl, const struct yaml_node *list,
     if (!config_is_list(rl->l, list, "routes"))
         return;
     if (depth >= ROUTE_DEPTH_MAX) {
-        config_mistake(rl->l, list->line, "routes are nested deeper than %d", ROUTE_DEPTH_MAX);
+        config_error(rl->l, list->line, "routes are nested deeper than %d", ROUTE_DEPTH_MAX);
         return;
     }
 
@@ -270,14 +269,14 @@ static void load_children(struct route_loader *rl, const struct yaml_node *list,
     r->children = v;
     for (size_t i = 0; i < list->n && rl->routes_n < ROUTES_MAX; i++) {
         if (list->items[i]->kind == YAML_NULL)
-            config_mistake(rl->l, list->items[i]->line, "missing route");
+            config_error(rl->l, list->items[i]->line, "missing route");
         else
             v[r->children_n] = load(rl, list->items[i], r, r->children_n, depth + 1);
         if (v[r->children_n] != NULL)
             r->children_n++;
     }
     if (r->children_n >= ROUTE_INDEX_CHILDREN_MIN)
-        r->finder = route_index_new(v, r->children_n, rl->l->arena);
+        r->child_lookup = route_index_new(v, r->children_n, rl->l->arena);
 }
 
 /* Loads a route and its descendants. Returns NULL if the node is not a map. */
@@ -311,7 +310,7 @@ struct route *route_load(struct config_loader *l, const struct yaml_node *node,
     struct route *root = load(&rl, node, NULL, 0, 0);
 
     if (rl.routes_n >= ROUTES_MAX)
-        config_mistake(l, node->line, "more than %d routes", ROUTES_MAX - 1);
+        config_error(l, node->line, "more than %d routes", ROUTES_MAX - 1);
     *ret_n = rl.routes_n;
     return root;
 }

@@ -3,11 +3,11 @@
 void config_report_init(struct config_report *r, struct str name)
 {
     r->name = name;
-    mistakes_init(&r->mistakes);
-    mistakes_init(&r->warnings);
+    error_list_init(&r->errors);
+    error_list_init(&r->warnings);
 }
 
-struct str config_report_folder(const struct config_report *r)
+struct str config_report_directory(const struct config_report *r)
 {
     size_t n = r->name.n;
 
@@ -18,15 +18,15 @@ struct str config_report_folder(const struct config_report *r)
 
 void config_report_clear(struct config_report *r)
 {
-    mistakes_clear(&r->mistakes);
-    mistakes_clear(&r->warnings);
+    error_list_clear(&r->errors);
+    error_list_clear(&r->warnings);
 }
 
-/* Insertion sort is fast enough for at most MISTAKES_MAX messages. */
-static void sort_by_line(struct mistakes *m)
+/* Insertion sort is fast enough for at most ERROR_LIST_MAX messages. */
+static void sort_by_line(struct error_list *m)
 {
     for (size_t i = 1; i < m->n; i++) {
-        struct mistake moved = m->v[i];
+        struct error_entry moved = m->v[i];
         size_t j = i;
 
         for (; j > 0 && m->v[j - 1].line > moved.line; j--)
@@ -37,11 +37,11 @@ static void sort_by_line(struct mistakes *m)
 
 void config_report_sort(struct config_report *r)
 {
-    sort_by_line(&r->mistakes);
+    sort_by_line(&r->errors);
     sort_by_line(&r->warnings);
 }
 
-static void add_messages(struct buf *b, struct str name, const struct mistakes *m,
+static void add_messages(struct buf *b, struct str name, const struct error_list *m,
                          const char *suffix)
 {
     for (size_t i = 0; i < m->n; i++) {
@@ -56,9 +56,9 @@ static void add_messages(struct buf *b, struct str name, const struct mistakes *
     }
 }
 
-void config_report_add_mistakes(struct buf *b, const struct config_report *r)
+void config_report_add_errors(struct buf *b, const struct config_report *r)
 {
-    add_messages(b, r->name, &r->mistakes, "");
+    add_messages(b, r->name, &r->errors, "");
 }
 
 void config_report_add_warnings(struct buf *b, const struct config_report *r)
@@ -70,10 +70,10 @@ int config_report_parse(struct config_report *r, struct str text, bool own, stru
                         struct yaml_node **ret)
 {
     int rc =
-        own ? yaml_parse_own(text, a, ret, &r->mistakes) : yaml_parse(text, a, ret, &r->mistakes);
+        own ? yaml_parse_standard(text, a, ret, &r->errors) : yaml_parse(text, a, ret, &r->errors);
 
     if (rc == 0 && (*ret)->next_line > 0)
-        mistakes_add(&r->warnings, (*ret)->next_line,
-                     "a second document begins here: nothing from here on is read");
+        error_list_add(&r->warnings, (*ret)->next_line,
+                       "a second document begins here: nothing from here on is read");
     return rc;
 }

@@ -8,14 +8,14 @@
 
 struct config_report {
     struct str name; /* File path as shown in messages. Borrowed. */
-    struct mistakes mistakes;
-    struct mistakes warnings; /* Also contains notes. */
+    struct error_list errors;
+    struct error_list warnings; /* Also contains notes. */
 };
 
 void config_report_init(struct config_report *r, struct str name);
 /* Returns the file's directory with a trailing slash, or "" if the path has none. Relative paths in
  * the file are resolved against this directory. */
-struct str config_report_folder(const struct config_report *r);
+struct str config_report_directory(const struct config_report *r);
 void config_report_clear(struct config_report *r);
 /* Parses the file's text into a YAML tree. `own` is true for tocsin's file formats and false for
  * Alertmanager's. See common/base/yaml/yaml.h. */
@@ -26,5 +26,5 @@ void config_report_sort(struct config_report *r); /* Sorts by line number. The s
 /* These functions append one "name:line: text" line per message, omitting ":line" if there is no
  * line number. If messages were dropped, a final line gives their count. Warnings end in "
  * (warning)" and notes in " (note)". */
-void config_report_add_mistakes(struct buf *b, const struct config_report *r);
+void config_report_add_errors(struct buf *b, const struct config_report *r);
 void config_report_add_warnings(struct buf *b, const struct config_report *r);

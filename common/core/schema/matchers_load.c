@@ -13,7 +13,7 @@ static void report_syntax_mismatch(struct config_loader *l, const struct yaml_no
     if (m->note == MATCHER_FINE)
         return;
     matcher_add_text(&parsed, m);
-    if (m->note == MATCHER_INCOMPATIBLE && matcher_add_meant(&suggestion, m)) {
+    if (m->note == MATCHER_INCOMPATIBLE && matcher_add_suggestion(&suggestion, m)) {
         (str_eq(buf_str(&suggestion), buf_str(&parsed)) ? config_note : config_warn)(
             l, n->line, "only the classic syntax reads this matcher; better write " STR_FMT,
             STR_ARG(buf_str(&suggestion)));
@@ -32,10 +32,10 @@ static void report_invalid_matcher(struct config_loader *l, const struct yaml_no
 {
     struct buf b CLEARED = BUF_EMPTY;
 
-    if (matchers_add_meant(&b, text))
-        config_mistake(l, n->line, "%s: %s; write " STR_FMT, what, err->text, STR_ARG(buf_str(&b)));
+    if (matchers_add_suggestion(&b, text))
+        config_error(l, n->line, "%s: %s; write " STR_FMT, what, err->text, STR_ARG(buf_str(&b)));
     else
-        config_mistake(l, n->line, "%s: %s", what, err->text);
+        config_error(l, n->line, "%s: %s", what, err->text);
 }
 
 /* Reports an error and returns false if the list item is a YAML map such as "- severity: critical".
@@ -49,10 +49,10 @@ static bool check_not_map(struct config_loader *l, const struct yaml_node *n, co
         return true;
     m.name = n->keys[0];
     m.value = n->items[0]->text;
-    if (!matcher_add_meant(&b, &m))
+    if (!matcher_add_suggestion(&b, &m))
         matcher_add_text(&b, &m);
-    config_mistake(l, n->line, "%s are texts, not maps: write '" STR_FMT "'", what,
-                   STR_ARG(buf_str(&b)));
+    config_error(l, n->line, "%s are texts, not maps: write '" STR_FMT "'", what,
+                 STR_ARG(buf_str(&b)));
     return false;
 }
 
@@ -96,10 +96,9 @@ static void add_deprecated(struct config_loader *l, int line, enum matcher_op op
     struct err err = {0};
 
     if (!label_name_valid_classic(name))
-        config_mistake(l, line, "invalid label name \"" STR_FMT "\"",
-                       STR_ARG(str_sub(name, 0, 128)));
+        config_error(l, line, "invalid label name \"" STR_FMT "\"", STR_ARG(str_sub(name, 0, 128)));
     else if (matcher_make(op, name, value, l->arena, &m, &err) < 0)
-        config_mistake(l, line, "%s", err.text);
+        config_error(l, line, "%s", err.text);
     else
         matchers_add(ret, m, l->arena);
 }
@@ -130,8 +129,8 @@ void matchers_parse_match_re(struct config_loader *l, const struct yaml_node *n,
     b->match_re = config_pairs(l, n, "match_re");
     for (size_t i = 0; i < n->n; i++) {
         if (n->items[i]->kind == YAML_NULL)
-            config_mistake(l, n->key_lines[i], "invalid regexp value for \"" STR_FMT "\"",
-                           STR_ARG(str_sub(n->keys[i], 0, 128)));
+            config_error(l, n->key_lines[i], "invalid regexp value for \"" STR_FMT "\"",
+                         STR_ARG(str_sub(n->keys[i], 0, 128)));
         /* regex_new anchors the pattern anyway, but Alertmanager's route keys include these
          * anchors. */
         else

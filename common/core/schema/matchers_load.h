@@ -36,13 +36,13 @@ void matchers_write_match_re(struct buf *b, unsigned indent, const void *block);
 /* Expands to the three schema fields for a struct matchers_block. */
 #define MATCHERS_KEYS(prefix, member, what) \
     KEY_AT(prefix##match, member, CUSTOM, "Old form of " #prefix "matchers: equality.", \
-           .joined = true, .parse = matchers_parse_match, .shown = matchers_shown_match, \
+           .merges_keys = true, .parse = matchers_parse_match, .shown = matchers_shown_match, \
            .write = matchers_write_match), \
         KEY_AT(prefix##match_re, member, CUSTOM, \
-               "Old form of " #prefix "matchers: regular expressions.", .joined = true, \
+               "Old form of " #prefix "matchers: regular expressions.", .merges_keys = true, \
                .parse = matchers_parse_match_re, .shown = matchers_shown_match_re, \
                .write = matchers_write_match_re), \
-        KEY_AT(prefix##matchers, member, CUSTOM, what, .joined = true, \
+        KEY_AT(prefix##matchers, member, CUSTOM, what, .merges_keys = true, \
                .parse = matchers_parse_list, .shown = matchers_shown_list, \
                .write = matchers_write_list)
 

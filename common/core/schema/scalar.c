@@ -11,7 +11,7 @@
 
 static struct str truncate_for_error(struct str s)
 {
-    return str_sub(s, 0, utf8_cut(s, SHOWN_BYTES_MAX));
+    return str_sub(s, 0, utf8_truncated_length(s, SHOWN_BYTES_MAX));
 }
 
 /* ---- numbers ---- */
@@ -79,7 +79,7 @@ bool scalar_to_float(struct str s, double *ret)
     return n > 0 && float_parse((struct str){.p = digits, .n = n}, ret);
 }
 
-bool scalar_to_whole(struct str s, int64_t *ret)
+bool scalar_to_integer(struct str s, int64_t *ret)
 {
     double v;
 

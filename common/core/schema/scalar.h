@@ -12,7 +12,7 @@ MUST_CHECK bool scalar_to_i64(struct str s, int64_t *ret);
 MUST_CHECK bool scalar_to_float(struct str s, double *ret);
 /* Parses an integer, or a float that is then truncated toward zero. Fails if the value does not fit
  * in an int64_t. */
-MUST_CHECK bool scalar_to_whole(struct str s, int64_t *ret);
+MUST_CHECK bool scalar_to_integer(struct str s, int64_t *ret);
 
 /* Checks that `url` is an absolute HTTP or HTTPS URL that Go's net/url accepts. It needs a host, a
  * numeric port if any, and valid percent escapes. Control characters and spaces in the host are

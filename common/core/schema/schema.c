@@ -81,9 +81,9 @@ static struct yaml_node *copy_tree(struct arena *a, const struct yaml_node *n)
     c->tag = n->tag != NULL ? arena_str(a, str_from(n->tag)).p : NULL;
     c->key_lines = NULL;
     c->replaced = NULL;
-    if (n->key_texts != NULL) {
-        c->key_texts = ARENA_ARRAY(a, bool, n->n);
-        memcpy(c->key_texts, n->key_texts, n->n * sizeof(bool));
+    if (n->key_is_string != NULL) {
+        c->key_is_string = ARENA_ARRAY(a, bool, n->n);
+        memcpy(c->key_is_string, n->key_is_string, n->n * sizeof(bool));
     }
     for (size_t i = 0; i < n->n; i++) {
         c->items[i] = copy_tree(a, n->items[i]);
@@ -101,11 +101,11 @@ static bool check_list_length(struct config_loader *l, const struct config_field
     if (n->n >= min && n->n <= max)
         return true;
     if (f->max == 0)
-        config_mistake(l, n->line, "%s must not be empty", f->name);
+        config_error(l, n->line, "%s must not be empty", f->name);
     else if (min > 0)
-        config_mistake(l, n->line, "%s must have %zu to %zu entries", f->name, min, max);
+        config_error(l, n->line, "%s must have %zu to %zu entries", f->name, min, max);
     else
-        config_mistake(l, n->line, "more than %zu %s", max, f->name);
+        config_error(l, n->line, "more than %zu %s", max, f->name);
     return false;
 }
 
@@ -119,7 +119,7 @@ static void set_sections(struct config_loader *l, const struct config_field *f,
     v = arena_alloc_array(l->arena, n->n, f->section->size);
     for (size_t i = 0; i < n->n; i++) {
         if (n->items[i]->kind == YAML_NULL && !f->null_items)
-            config_mistake(l, n->items[i]->line, "missing %s", f->section->name);
+            config_error(l, n->items[i]->line, "missing %s", f->section->name);
         else
             config_load(l, n->items[i], f->section, v + i * f->section->size);
     }
@@ -218,14 +218,14 @@ static void set_field(struct config_loader *l, const struct config_field *f,
                       const struct yaml_node *n, void *ret)
 {
     void *to = (char *)ret + f->offset;
-    struct str folder = l->folder;
+    struct str folder = l->directory;
 
     if (f->kind == CONFIG_IGNORED)
         return;
-    if (f->kind == CONFIG_NOT_YET) {
+    if (f->kind == CONFIG_UNSUPPORTED) {
         /* An empty value enables nothing, so it is allowed. */
         if (n->kind == YAML_SCALAR || n->n > 0)
-            config_mistake(l, n->line, "%s is not supported yet", f->name);
+            config_error(l, n->line, "%s is not supported yet", f->name);
         return;
     }
     if (f->kind == CONFIG_NODE) {
@@ -248,10 +248,10 @@ static void set_field(struct config_loader *l, const struct config_field *f,
         return;
     }
     if (f->as_written)
-        l->folder = STR_EMPTY;
+        l->directory = STR_EMPTY;
     if (!set_collection(l, f, n, to))
         config_set_value(l, f, n, to);
-    l->folder = folder;
+    l->directory = folder;
 }
 
 static void set_fallbacks(struct config_loader *l, const struct config_section *s, void *ret);
@@ -291,25 +291,25 @@ static void set_fallbacks(struct config_loader *l, const struct config_section *
 
 static bool is_allowed_key(const struct config_loader *l, const struct config_field *f)
 {
-    return l->own || !f->own;
+    return l->tocsin_format || !f->tocsin_only;
 }
 
 static void report_unknown_key(struct config_loader *l, int line, struct str key,
                                const struct config_section *s)
 {
-    const char *odd = odd_char_name(key) != NULL ? odd_char_name(key) : "";
+    const char *odd = confusable_name(key) != NULL ? confusable_name(key) : "";
     struct buf b CLEARED = BUF_EMPTY;
 
     for (size_t i = 0; i < s->fields_n && b.n == 0; i++) {
-        if (is_allowed_key(l, &s->fields[i]) && word_is_near(key, str_from(s->fields[i].name)))
+        if (is_allowed_key(l, &s->fields[i]) && word_is_typo(key, str_from(s->fields[i].name)))
             buf_add_fmt(&b, "is %s meant?", s->fields[i].name);
     }
     for (size_t i = 0, near = b.n; i < s->fields_n && near == 0; i++)
         if (is_allowed_key(l, &s->fields[i]))
             buf_add_fmt(&b, "%s%s", i > 0 ? ", " : "it may have: ", s->fields[i].name);
-    config_mistake(l, line, "field " STR_FMT "%s%s not found in %s; " STR_FMT,
-                   STR_ARG(config_shown(key)), odd[0] != '\0' ? " with " : "", odd, s->name,
-                   STR_ARG(buf_str(&b)));
+    config_error(l, line, "field " STR_FMT "%s%s not found in %s; " STR_FMT,
+                 STR_ARG(config_truncate_for_error(key)), odd[0] != '\0' ? " with " : "", odd,
+                 s->name, STR_ARG(buf_str(&b)));
 }
 
 static void load_keys(struct config_loader *l, const struct yaml_node *node,
@@ -324,12 +324,12 @@ static void load_keys(struct config_loader *l, const struct yaml_node *node,
         const struct config_field *f = &s->fields[i];
         const struct yaml_node *value = is_map ? yaml_find(node, f->name) : NULL;
 
-        if (value != NULL && (f->joined || f->kind == CONFIG_MAP))
-            value = config_joined(l, node, f->name, value);
+        if (value != NULL && (f->merges_keys || f->kind == CONFIG_MAP))
+            value = config_apply_merge_keys(l, node, f->name, value);
         if (value != NULL && !(value->kind == YAML_NULL && f->required))
             set_field(l, f, value, ret);
         else if (f->required)
-            config_mistake(l, node->line, "missing %s in %s", f->name, s->name);
+            config_error(l, node->line, "missing %s in %s", f->name, s->name);
     }
     for (size_t k = 0; is_map && k < node->n; k++) {
         size_t i = 0;
@@ -344,7 +344,7 @@ static void load_keys(struct config_loader *l, const struct yaml_node *node,
 
 static size_t error_count(const struct config_loader *l)
 {
-    return l->mistakes->n + l->mistakes->left_out;
+    return l->errors->n + l->errors->left_out;
 }
 
 static int check_pairs(const struct config_section *s, const void *config, struct err *err)
@@ -353,13 +353,15 @@ static int check_pairs(const struct config_section *s, const void *config, struc
 
     for (size_t i = 1; i < s->fields_n; i++) {
         const struct config_field *a = &s->fields[i - 1], *b = &s->fields[i];
-        bool has_a = (b->apart || b->either) && !config_is_unset(a, at + a->offset);
-        bool has_b = (b->apart || b->either) && !config_is_unset(b, at + b->offset);
+        bool has_a = (b->excludes_previous || b->required_or_previous) &&
+                     !config_is_unset(a, at + a->offset);
+        bool has_b = (b->excludes_previous || b->required_or_previous) &&
+                     !config_is_unset(b, at + b->offset);
 
-        if (b->apart && has_a && has_b)
+        if (b->excludes_previous && has_a && has_b)
             return err_set(err, -EINVAL, "at most one of %s & %s must be configured", a->name,
                            b->name);
-        if (b->either && !has_a && !has_b)
+        if (b->required_or_previous && !has_a && !has_b)
             return err_set(err, -EINVAL, "one of %s or %s must be configured", a->name, b->name);
     }
     return 0;
@@ -368,12 +370,12 @@ static int check_pairs(const struct config_section *s, const void *config, struc
 void config_load(struct config_loader *l, const struct yaml_node *node,
                  const struct config_section *section, void *ret)
 {
-    const char *whose = l->whose;
+    const char *whose = l->error_prefix;
     struct err err = {0};
     size_t before = error_count(l);
     int r;
 
-    l->whose = NULL; /* Do not prefix errors from nested blocks. */
+    l->error_prefix = NULL; /* Do not prefix errors from nested blocks. */
     load_keys(l, node, section, ret);
     if (section->line > 0 && node != NULL)
         *(int *)((char *)ret + section->line) = node->line;
@@ -383,8 +385,8 @@ void config_load(struct config_loader *l, const struct yaml_node *node,
     if (r == 0 && section->check != NULL)
         r = section->check(ret, l->arena, &err);
     if (r < 0)
-        config_mistake(l, node != NULL ? node->line : 0, "%s%s%s", whose != NULL ? whose : "",
-                       whose != NULL ? ": " : "", err.text);
+        config_error(l, node != NULL ? node->line : 0, "%s%s%s", whose != NULL ? whose : "",
+                     whose != NULL ? ": " : "", err.text);
 }
 
 /* ---- unset fields and inheritance ---- */

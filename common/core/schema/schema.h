@@ -65,7 +65,7 @@ enum config_kind {
     CONFIG_CUSTOM,
     CONFIG_IGNORED, /* Accepted but not loaded, because other code reads the key later. */
     /* Known but unsupported key. It is rejected so that it is never silently ignored. */
-    CONFIG_NOT_YET
+    CONFIG_UNSUPPORTED
 };
 
 enum config_maybe { CONFIG_UNSET, CONFIG_NO, CONFIG_YES };
@@ -121,19 +121,20 @@ struct config_field {
     const char *global_with;
     bool always; /* Write the field to YAML output even if it is zero. */
     /* Older tools do not know this key, so write it only if it differs from its default. */
-    bool recent;
-    bool own; /* The key is a tocsin extension and is rejected as unknown in Alertmanager's file. */
+    bool omit_default;
+    bool tocsin_only; /* The key is a tocsin extension and is rejected as unknown in Alertmanager's
+                         file. */
     /* For CONFIG_SECTIONS, treat a null item as an empty block instead of an error. */
     bool null_items;
     /* Do not resolve paths in the nested block against the configuration file's directory. */
     bool as_written;
-    bool apart;           /* This field and the previous field are mutually exclusive. */
-    bool either;          /* At least one of this field and the previous field must be set. */
-    const char *words[3]; /* Allowed values for CONFIG_WORD. */
-    const char *type;     /* Type name of a CONFIG_CUSTOM field in the reference document. */
+    bool excludes_previous;    /* This field and the previous field are mutually exclusive. */
+    bool required_or_previous; /* At least one of this field and the previous field must be set. */
+    const char *words[3];      /* Allowed values for CONFIG_WORD. */
+    const char *type;          /* Type name of a CONFIG_CUSTOM field in the reference document. */
     /* For CONFIG_CUSTOM, combine the key's value with values merged in by "<<", as CONFIG_MAP
      * does. */
-    bool joined;
+    bool merges_keys;
     /* For CONFIG_CUSTOM, `shown` returns whether the field appears in YAML output, and `write`
      * writes the value after "name:". If they are NULL, the field is never written. */
     bool (*shown)(const void *value);
@@ -163,7 +164,7 @@ struct config_field {
 /* Defines the key `member`_file, which reads the value from a file instead. It must directly follow
  * the field for `member`. */
 #define KEY_FILE(member, ...) \
-    KEY(member##_file, FILE, "The same from a file.", .apart = true, __VA_ARGS__)
+    KEY(member##_file, FILE, "The same from a file.", .excludes_previous = true, __VA_ARGS__)
 /* Shorthand kinds for a CONFIG_STR field that contains a text or HTML template. */
 #define CONFIG_TEMPLATE CONFIG_STR, .rendering = CONFIG_AS_TEXT
 #define CONFIG_HTML CONFIG_STR, .rendering = CONFIG_AS_HTML
@@ -184,14 +185,15 @@ struct config_section {
 
 struct config_loader {
     struct arena *arena;
-    struct mistakes *mistakes;
-    struct mistakes *warnings; /* NULL to discard warnings. */
-    enum matcher_mode mode;    /* Selects the matcher syntax and which label names are valid. */
-    bool own; /* True for tocsin's file formats, which may use keys that Alertmanager lacks. */
-    struct str folder; /* Base directory for CONFIG_PATH, with a trailing slash, or "". */
+    struct error_list *errors;
+    struct error_list *warnings; /* NULL to discard warnings. */
+    enum matcher_mode mode;      /* Selects the matcher syntax and which label names are valid. */
+    bool tocsin_format;   /* True for tocsin's file formats, which may use keys that Alertmanager
+                             lacks. */
+    struct str directory; /* Base directory for CONFIG_PATH, with a trailing slash, or "". */
     const struct am_global *global; /* Defaults that receivers inherit. May be NULL. */
     /* Prefix, such as "slack", for validation errors from the next config_load. May be NULL. */
-    const char *whose;
+    const char *error_prefix;
     const struct config_field *field; /* Field that the current custom parser was called for. */
 };
 
@@ -236,7 +238,7 @@ bool config_u64(struct config_loader *l, const struct yaml_node *n, const char *
 bool config_bool(struct config_loader *l, const struct yaml_node *n, const char *what);
 struct str config_path(struct config_loader *l, struct str written);
 
-void config_mistake(struct config_loader *l, int line, const char *fmt, ...) PRINTF_LIKE(3, 4);
+void config_error(struct config_loader *l, int line, const char *fmt, ...) PRINTF_LIKE(3, 4);
 void config_warn(struct config_loader *l, int line, const char *fmt, ...) PRINTF_LIKE(3, 4);
 /* Reports advice that does not affect --strict. Use config_warn only if the file produces a wrong
  * result, because a new warning makes `check-config --strict` fail for files that previously

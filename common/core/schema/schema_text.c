@@ -369,7 +369,7 @@ static bool is_shown(const struct config_field *f)
     case CONFIG_NODE:
     case CONFIG_PART:
     case CONFIG_IGNORED:
-    case CONFIG_NOT_YET:
+    case CONFIG_UNSUPPORTED:
         return false;
     default:
         return f->kind != CONFIG_CUSTOM || f->write != NULL;
@@ -412,7 +412,7 @@ void config_write(struct buf *b, unsigned indent, const struct config_section *s
              default_cleared = unset && has_default(f) && !f->always;
 
         if (!is_shown(f) || (unset && !default_cleared && !f->always) ||
-            (f->recent && is_default(f, value)))
+            (f->omit_default && is_default(f, value)))
             continue;
         config_write_indent(b, indent);
         buf_add_fmt(b, "%s:", f->name);

@@ -14,20 +14,20 @@
 #define NS_PER_MS INT64_C(1000000)
 #define SHOWN_BYTES_MAX 60 /* Maximum length of a value quoted in an error message. */
 
-void config_mistake(struct config_loader *l, int line, const char *fmt, ...)
+void config_error(struct config_loader *l, int line, const char *fmt, ...)
 {
-    char text[sizeof(((struct mistake *)0)->text)];
+    char text[sizeof(((struct error_entry *)0)->text)];
     va_list ap;
 
     va_start(ap, fmt);
     (void)vsnprintf(text, sizeof(text), fmt, ap);
     va_end(ap);
-    mistakes_add(l->mistakes, line, "%s", text);
+    error_list_add(l->errors, line, "%s", text);
 }
 
 void config_warn(struct config_loader *l, int line, const char *fmt, ...)
 {
-    char text[sizeof(((struct mistake *)0)->text)];
+    char text[sizeof(((struct error_entry *)0)->text)];
     va_list ap;
 
     if (l->warnings == NULL)
@@ -35,12 +35,12 @@ void config_warn(struct config_loader *l, int line, const char *fmt, ...)
     va_start(ap, fmt);
     (void)vsnprintf(text, sizeof(text), fmt, ap);
     va_end(ap);
-    mistakes_add(l->warnings, line, "%s", text);
+    error_list_add(l->warnings, line, "%s", text);
 }
 
 void config_note(struct config_loader *l, int line, const char *fmt, ...)
 {
-    char text[sizeof(((struct mistake *)0)->text)];
+    char text[sizeof(((struct error_entry *)0)->text)];
     va_list ap;
 
     if (l->warnings == NULL)
@@ -48,7 +48,7 @@ void config_note(struct config_loader *l, int line, const char *fmt, ...)
     va_start(ap, fmt);
     (void)vsnprintf(text, sizeof(text), fmt, ap);
     va_end(ap);
-    mistakes_add_note(l->warnings, line, "%s", text);
+    error_list_add_note(l->warnings, line, "%s", text);
 }
 
 static const char *kind_text(const struct yaml_node *n)
@@ -70,7 +70,7 @@ static const char *kind_text(const struct yaml_node *n)
  * after a key's colon makes YAML read the whole line as a scalar. */
 static const char *lookalike_name(const struct yaml_node *n)
 {
-    const char *odd = n->kind == YAML_SCALAR ? odd_char_name(n->text) : NULL;
+    const char *odd = n->kind == YAML_SCALAR ? confusable_name(n->text) : NULL;
 
     return odd != NULL ? odd : "";
 }
@@ -85,9 +85,9 @@ static bool is_null(const struct yaml_node *n)
     return n == NULL || n->kind == YAML_NULL;
 }
 
-struct str config_shown(struct str s)
+struct str config_truncate_for_error(struct str s)
 {
-    return str_sub(s, 0, utf8_cut(s, SHOWN_BYTES_MAX));
+    return str_sub(s, 0, utf8_truncated_length(s, SHOWN_BYTES_MAX));
 }
 
 bool config_is_list(struct config_loader *l, const struct yaml_node *n, const char *what)
@@ -95,8 +95,8 @@ bool config_is_list(struct config_loader *l, const struct yaml_node *n, const ch
     if (is_null(n))
         return false;
     if (n->kind != YAML_LIST)
-        config_mistake(l, n->line, "%s must be a list, not %s%s%s", what, kind_text(n),
-                       with_prefix(lookalike_name(n)), lookalike_name(n));
+        config_error(l, n->line, "%s must be a list, not %s%s%s", what, kind_text(n),
+                     with_prefix(lookalike_name(n)), lookalike_name(n));
     return n->kind == YAML_LIST;
 }
 
@@ -105,15 +105,15 @@ bool config_is_map(struct config_loader *l, const struct yaml_node *n, const cha
     if (is_null(n))
         return false;
     if (n->kind != YAML_MAP)
-        config_mistake(l, n->line, "%s must be a map, not %s%s%s", what, kind_text(n),
-                       with_prefix(lookalike_name(n)), lookalike_name(n));
+        config_error(l, n->line, "%s must be a map, not %s%s%s", what, kind_text(n),
+                     with_prefix(lookalike_name(n)), lookalike_name(n));
     return n->kind == YAML_MAP;
 }
 
 static bool is_scalar(struct config_loader *l, const struct yaml_node *n, const char *what)
 {
     if (n->kind != YAML_SCALAR)
-        config_mistake(l, n->line, "%s must be a single value, not %s", what, kind_text(n));
+        config_error(l, n->line, "%s must be a single value, not %s", what, kind_text(n));
     return n->kind == YAML_SCALAR;
 }
 
@@ -161,9 +161,9 @@ struct labels config_pairs(struct config_loader *l, const struct yaml_node *n, c
 
 struct str config_path(struct config_loader *l, struct str written)
 {
-    if (written.n == 0 || written.p[0] == '/' || l->folder.n == 0)
+    if (written.n == 0 || written.p[0] == '/' || l->directory.n == 0)
         return arena_str(l->arena, written);
-    return arena_fmt(l->arena, STR_FMT STR_FMT, STR_ARG(l->folder), STR_ARG(written));
+    return arena_fmt(l->arena, STR_FMT STR_FMT, STR_ARG(l->directory), STR_ARG(written));
 }
 
 bool config_bool(struct config_loader *l, const struct yaml_node *n, const char *what)
@@ -171,8 +171,8 @@ bool config_bool(struct config_loader *l, const struct yaml_node *n, const char 
     if (is_null(n) || !is_scalar(l, n, what))
         return false;
     if (!yaml_is_bool(n))
-        config_mistake(l, n->line, "%s must be true or false, not \"" STR_FMT "\"", what,
-                       STR_ARG(config_shown(n->text)));
+        config_error(l, n->line, "%s must be true or false, not \"" STR_FMT "\"", what,
+                     STR_ARG(config_truncate_for_error(n->text)));
     return yaml_is_true(n);
 }
 
@@ -182,9 +182,9 @@ bool config_u64(struct config_loader *l, const struct yaml_node *n, const char *
 
     if (is_null(n) || !is_scalar(l, n, what))
         return false;
-    if (n->quoted || !scalar_to_whole(n->text, &v) || v < 0) {
-        config_mistake(l, n->line, "%s must be a whole number, not \"" STR_FMT "\"", what,
-                       STR_ARG(config_shown(n->text)));
+    if (n->quoted || !scalar_to_integer(n->text, &v) || v < 0) {
+        config_error(l, n->line, "%s must be a whole number, not \"" STR_FMT "\"", what,
+                     STR_ARG(config_truncate_for_error(n->text)));
         return false;
     }
     *ret = (uint64_t)v;
@@ -221,7 +221,7 @@ static bool in_bounds(struct config_loader *l, const struct config_field *f, int
     } else {
         buf_add_fmt(&b, "%s must not be negative", f->name);
     }
-    config_mistake(l, line, STR_FMT, STR_ARG(buf_str(&b)));
+    config_error(l, line, STR_FMT, STR_ARG(buf_str(&b)));
     return false;
 }
 
@@ -243,7 +243,7 @@ static int parse_go_duration(struct config_loader *l, const struct config_field 
 {
     int64_t v;
 
-    if (f->kind == CONFIG_GO_DURATION && !n->quoted && scalar_to_whole(n->text, &v)) {
+    if (f->kind == CONFIG_GO_DURATION && !n->quoted && scalar_to_integer(n->text, &v)) {
         *ret = v > 0 && v < NS_PER_MS ? v * MS_PER_S : v / NS_PER_MS;
         if (v > 0 && v < NS_PER_MS)
             config_note(l, n->line, "%s: %lld has no unit and is taken for seconds", f->name,
@@ -270,16 +270,16 @@ static void set_number(struct config_loader *l, const struct config_field *f,
         rc = parse_go_duration(l, f, n, &v, &err);
     else if (f->kind == CONFIG_SIZE)
         rc = size_parse(n->text, &size, &err);
-    else if (n->quoted || !scalar_to_whole(n->text, &v))
+    else if (n->quoted || !scalar_to_integer(n->text, &v))
         rc = err_set(&err, -EINVAL, "must be a whole number, not \"" STR_FMT "\"",
-                     STR_ARG(config_shown(n->text)));
+                     STR_ARG(config_truncate_for_error(n->text)));
     if (f->kind == CONFIG_SIZE && rc == 0) {
         if (size > INT64_MAX)
             rc = err_set(&err, -ERANGE, "size is out of range");
         v = (int64_t)size;
     }
     if (rc < 0)
-        config_mistake(l, n->line, "%s: %s", f->name, err.text);
+        config_error(l, n->line, "%s: %s", f->name, err.text);
     else if (in_bounds(l, f, n->line, v))
         memcpy(to, &v, sizeof(v)); /* The member is an int64_t or a uint64_t. */
 }
@@ -296,7 +296,7 @@ static void set_word(struct config_loader *l, const struct config_field *f,
         buf_add_fmt(&b, "%s%s", i > 0 ? " or " : "", f->words[i]);
     }
     if (i == ARRAY_SIZE(f->words) || f->words[i] == NULL)
-        config_mistake(l, n->line, "%s must be " STR_FMT, f->name, STR_ARG(buf_str(&b)));
+        config_error(l, n->line, "%s must be " STR_FMT, f->name, STR_ARG(buf_str(&b)));
     else if (f->size == sizeof(bool))
         *(bool *)to = i > 0;
     else
@@ -314,8 +314,8 @@ static void set_float(struct config_loader *l, const struct config_field *f,
     else if (!n->quoted && scalar_to_float(n->text, &v))
         *to = v;
     else
-        config_mistake(l, n->line, "%s must be a number, not \"" STR_FMT "\"", f->name,
-                       STR_ARG(config_shown(n->text)));
+        config_error(l, n->line, "%s must be a number, not \"" STR_FMT "\"", f->name,
+                     STR_ARG(config_truncate_for_error(n->text)));
 }
 
 /* Returns true, with a warning, if a secret URL is the placeholder <secret>. The placeholder is
@@ -340,8 +340,8 @@ static void set_url(struct config_loader *l, const struct config_field *f,
     if (f->kind == CONFIG_TEMPLATE_URL && str_contains(n->text, STR("{{")))
         return; /* The URL is a template, which the integration parses later. */
     if (config_check_url(n->text, &err) < 0)
-        config_mistake(l, n->line, "%s: %s%s", f->name,
-                       f->kind == CONFIG_TEMPLATE_URL ? "invalid URL: " : "", err.text);
+        config_error(l, n->line, "%s: %s%s", f->name,
+                     f->kind == CONFIG_TEMPLATE_URL ? "invalid URL: " : "", err.text);
 }
 
 static void set_checked(struct config_loader *l, const struct config_field *f,
@@ -351,7 +351,7 @@ static void set_checked(struct config_loader *l, const struct config_field *f,
     struct err err = {0};
 
     if (n->text.n > 0 && check(n->text, &err) < 0)
-        config_mistake(l, n->line, "%s: %s", f->name, err.text);
+        config_error(l, n->line, "%s: %s", f->name, err.text);
     *to = arena_str(l->arena, n->text);
 }
 

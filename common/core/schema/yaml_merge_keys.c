@@ -5,9 +5,9 @@ static void add_items(struct config_loader *l, struct yaml_node *to, const struc
     for (size_t i = 0; i < from->n; i++) {
         if (to->kind == YAML_MAP) {
             if (yaml_find(to, from->keys[i].p) != NULL) {
-                config_mistake(l, from->key_lines[i],
-                               "key \"" STR_FMT "\" already set in map, by a merge",
-                               STR_ARG(str_sub(from->keys[i], 0, 128)));
+                config_error(l, from->key_lines[i],
+                             "key \"" STR_FMT "\" already set in map, by a merge",
+                             STR_ARG(str_sub(from->keys[i], 0, 128)));
                 continue;
             }
             to->keys[to->n] = from->keys[i];
@@ -17,8 +17,9 @@ static void add_items(struct config_loader *l, struct yaml_node *to, const struc
     }
 }
 
-const struct yaml_node *config_joined(struct config_loader *l, const struct yaml_node *map,
-                                      const char *key, const struct yaml_node *value)
+const struct yaml_node *config_apply_merge_keys(struct config_loader *l,
+                                                const struct yaml_node *map, const char *key,
+                                                const struct yaml_node *value)
 {
     const struct yaml_node *older = map->replaced;
     size_t first = 0, n = value->n;

@@ -7,5 +7,6 @@
 /* Returns `value` combined with the values of the same type that "<<" merged in for `key`. `value`
  * is the result of yaml_find for that key. A null discards the values before it. A key that occurs
  * in two of the combined maps is reported as an error. */
-const struct yaml_node *config_joined(struct config_loader *l, const struct yaml_node *map,
-                                      const char *key, const struct yaml_node *value);
+const struct yaml_node *config_apply_merge_keys(struct config_loader *l,
+                                                const struct yaml_node *map, const char *key,
+                                                const struct yaml_node *value);

@@ -27,7 +27,7 @@ int(exec_fail)(struct exec *x, const struct node *at, const char *fmt, ...)
     va_start(ap, fmt);
     (void)vsnprintf(text, sizeof(text), fmt, ap);
     va_end(ap);
-    tree_place(source, at != NULL ? at->pos : 0, &line, &column);
+    tree_position(source, at != NULL ? at->pos : 0, &line, &column);
     return err_set(x->err, -EINVAL,
                    "template: " STR_FMT ":%zu:%zu: executing \"" STR_FMT "\" at <" STR_FMT
                    "%s>: %s",

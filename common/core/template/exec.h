@@ -13,7 +13,7 @@ struct template_set {
     } trees;
     uint64_t hash; /* Hash of the names and contents of all added files. */
     struct {
-        struct template_doubt *v;
+        struct template_warning *v;
         size_t n, cap;
     } doubts;
 };

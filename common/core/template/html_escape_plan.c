@@ -57,7 +57,7 @@ static int fail(struct planner *p, size_t pos, const char *fmt, ...)
     va_start(ap, fmt);
     (void)vsnprintf(text, sizeof(text), fmt, ap);
     va_end(ap);
-    tree_place(p->tree->source, pos, &line, &column);
+    tree_position(p->tree->source, pos, &line, &column);
     return err_set(p->err, -EINVAL, "html/template:" STR_FMT ":%zu:%zu: %s", STR_ARG(p->tree->file),
                    line, column, text);
 }

@@ -32,7 +32,7 @@ struct parser {
 static int parse_list(struct parser *p, struct node_list **ret, struct node **ret_end);
 static int parse_pipe(struct parser *p, const char *context, enum tok_kind end, struct node **ret);
 
-void tree_place(struct str source, size_t pos, size_t *ret_line, size_t *ret_column)
+void tree_position(struct str source, size_t pos, size_t *ret_line, size_t *ret_column)
 {
     size_t line = 1, start = 0;
 
@@ -57,7 +57,7 @@ static int fail(struct parser *p, size_t pos, const char *fmt, ...)
     va_start(ap, fmt);
     (void)vsnprintf(text, sizeof(text), fmt, ap);
     va_end(ap);
-    tree_place(p->source, pos, &line, &column);
+    tree_position(p->source, pos, &line, &column);
     return err_set(p->err, -EINVAL, "template: " STR_FMT ":%zu:%zu: %s", STR_ARG(p->file), line,
                    column, text);
 }
@@ -120,7 +120,8 @@ static struct str tok_text(struct parser *p, const struct tok *t)
         return STR("EOF");
     if (t->kind > TOK_KEYWORD || t->kind == TOK_NIL)
         return arena_fmt(p->arena, "<" STR_FMT ">", STR_ARG(t->text));
-    go_quote(&b, str_sub(t->text, 0, t->text.n > 10 ? utf8_cut(t->text, 10) : t->text.n));
+    go_quote(&b,
+             str_sub(t->text, 0, t->text.n > 10 ? utf8_truncated_length(t->text, 10) : t->text.n));
     if (t->text.n > 10)
         buf_add_str(&b, STR("..."));
     return buf_take(&b, p->arena);
@@ -131,8 +132,8 @@ static int unexpected(struct parser *p, const struct tok *t, const char *context
     if (t->kind == TOK_ERROR) {
         size_t from, now, column;
 
-        tree_place(p->source, t->pos, &now, &column);
-        tree_place(p->source, p->action_pos, &from, &column);
+        tree_position(p->source, t->pos, &now, &column);
+        tree_position(p->source, p->action_pos, &from, &column);
         if (p->in_action && from != now)
             return fail(p, t->pos, STR_FMT "%s started at " STR_FMT ":%zu", STR_ARG(t->text),
                         str_ends(t->text, STR(" action")) ? "" : " in action", STR_ARG(p->file),

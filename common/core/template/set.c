@@ -44,15 +44,15 @@ void template_set_free(struct template_set *s)
     free(s);
 }
 
-void template_set_add_doubt(struct template_set *s, const struct template_doubt *d)
+void template_set_add_warning(struct template_set *s, const struct template_warning *d)
 {
-    struct template_doubt *copy = VEC_PUSH(&s->doubts);
+    struct template_warning *copy = VEC_PUSH(&s->doubts);
 
     *copy = *d;
     copy->text = arena_str(s->arena, d->text);
 }
 
-const struct template_doubt *template_set_doubts(const struct template_set *s, size_t *ret_n)
+const struct template_warning *template_set_warnings(const struct template_set *s, size_t *ret_n)
 {
     *ret_n = s->doubts.n;
     return s->doubts.v;
@@ -114,20 +114,20 @@ static struct str base_name(struct str path)
 }
 
 struct template_set *template_set_load(const struct template_file *files, size_t n,
-                                       struct mistakes *m)
+                                       struct error_list *m)
 {
     struct template_set *s = template_set_new();
     bool good = n <= TEMPLATE_FILES_MAX;
 
     template_set_add_defaults(s);
     if (!good)
-        mistakes_add(m, 0, "%zu template files are more than %d", n, TEMPLATE_FILES_MAX);
+        error_list_add(m, 0, "%zu template files are more than %d", n, TEMPLATE_FILES_MAX);
     for (size_t i = 0; i < n && i < TEMPLATE_FILES_MAX; i++) {
         struct err err = {0};
 
         if (template_set_add(s, base_name(files[i].name), files[i].text, &err) == 0)
             continue;
-        mistakes_add(m, 0, STR_FMT ": %s", STR_ARG(files[i].name), err.text);
+        error_list_add(m, 0, STR_FMT ": %s", STR_ARG(files[i].name), err.text);
         good = false;
     }
     if (good)

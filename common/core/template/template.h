@@ -57,24 +57,24 @@ struct template_file {
 /* Creates a set from the default templates and the given files, in order. If any file cannot be
  * parsed, adds each error with its position to `m` and returns NULL. */
 struct template_set *template_set_load(const struct template_file *files, size_t n,
-                                       struct mistakes *m);
+                                       struct error_list *m);
 
 /* A warning about a set's files. It indicates a likely configuration error, but the set is still
  * usable. */
-struct template_doubt {
+struct template_warning {
     enum {
-        TEMPLATE_FILE_ODD,      /* The file is empty or uses a legacy encoding. */
-        TEMPLATE_PATTERN_WRONG, /* The pattern can never match a file. */
+        TEMPLATE_FILE_SUSPICIOUS, /* The file is empty or uses a legacy encoding. */
+        TEMPLATE_PATTERN_INVALID, /* The pattern can never match a file. */
         /* The pattern matches no file yet. This is reported when a template is missing. */
-        TEMPLATE_PATTERN_IDLE
+        TEMPLATE_PATTERN_UNMATCHED
     } kind;
     size_t pattern; /* Index of the pattern in the configuration's `templates` list. */
     struct str text;
 };
 
 /* Adds a copy of the warning to the set. */
-void template_set_add_doubt(struct template_set *s, const struct template_doubt *d);
-const struct template_doubt *template_set_doubts(const struct template_set *s, size_t *ret_n);
+void template_set_add_warning(struct template_set *s, const struct template_warning *d);
+const struct template_warning *template_set_warnings(const struct template_set *s, size_t *ret_n);
 
 /* The following functions build a set one file at a time, as an alternative to
  * template_set_load. */

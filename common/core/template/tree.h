@@ -95,4 +95,4 @@ MUST_CHECK int tree_parse(struct tree **ret, struct str file, struct str text, b
                           struct arena *a, struct err *err);
 
 /* Converts a byte offset into a line number, counted from 1, and a byte column, counted from 0. */
-void tree_place(struct str source, size_t pos, size_t *ret_line, size_t *ret_column);
+void tree_position(struct str source, size_t pos, size_t *ret_line, size_t *ret_column);

@@ -30,7 +30,7 @@ static struct str copy_with_suffix(struct str s, bool repair, const char *tail, 
     return buf_take(&b, a);
 }
 
-struct str cut_runes(struct str s, size_t n, struct arena *a, bool *ret_cut)
+struct str truncate_runes(struct str s, size_t n, struct arena *a, bool *ret_cut)
 {
     bool cut = runes_end(s, n)<s.n, marked = n> 3;
 
@@ -42,7 +42,7 @@ struct str cut_runes(struct str s, size_t n, struct arena *a, bool *ret_cut)
     return copy_with_suffix(s, true, marked ? ELLIPSIS : "", a);
 }
 
-struct str cut_bytes(struct str s, size_t n, struct arena *a, bool *ret_cut)
+struct str truncate_bytes(struct str s, size_t n, struct arena *a, bool *ret_cut)
 {
     bool cut = s.n > n;
 
@@ -52,5 +52,6 @@ struct str cut_bytes(struct str s, size_t n, struct arena *a, bool *ret_cut)
         return s;
     if (n < ELLIPSIS_BYTES)
         return str_sub(STR(".."), 0, n);
-    return copy_with_suffix(str_sub(s, 0, utf8_cut(s, n - ELLIPSIS_BYTES)), false, ELLIPSIS, a);
+    return copy_with_suffix(str_sub(s, 0, utf8_truncated_length(s, n - ELLIPSIS_BYTES)), false,
+                            ELLIPSIS, a);
 }

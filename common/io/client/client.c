@@ -145,7 +145,7 @@ struct client_pool *client_pool_for(struct client *c, const struct request_queue
         .destinations = c->opt.destinations,
         .user_agent = c->user_agent,
         .idle_max = c->opt.in_flight_max,
-        .patience_ms = c->opt.patience_ms,
+        .patience_ms = c->opt.slow_after_ms,
         .on_end = client_on_transfer_end,
         .on_idle = on_idle,
         .arg = c,
@@ -199,7 +199,7 @@ static void begin_in_flight(struct client *c, struct call *call)
     call->queue->in_flight++;
     c->stats.in_flight++;
     call->state = CALL_IN_FLIGHT;
-    heap_set(&c->deadlines, &call->deadline, now_ms + c->opt.patience_ms);
+    heap_set(&c->deadlines, &call->deadline, now_ms + c->opt.slow_after_ms);
 }
 
 /* Removes a call from the in-flight counts. The caller must then call client_queue_update. */
@@ -217,7 +217,7 @@ static void end_in_flight(struct client *c, struct call *call)
 static void mark_slow(struct client *c, struct call *call)
 {
     if (c->slow >= c->opt.in_flight_max / 2) {
-        heap_set(&c->deadlines, &call->deadline, loop_now(c->loop).mono_ms + c->opt.patience_ms);
+        heap_set(&c->deadlines, &call->deadline, loop_now(c->loop).mono_ms + c->opt.slow_after_ms);
         return;
     }
     heap_remove(&c->deadlines, &call->deadline);
@@ -332,7 +332,7 @@ static void on_timer(void *arg)
 
 /* ---- Sending ---- */
 
-void client_hurry(struct client *c)
+void client_flush(struct client *c)
 {
     struct pool_entry *e = c->delivering == 0 ? TAILQ_FIRST(&c->pools) : NULL;
 
@@ -428,7 +428,7 @@ int client_send(struct client *c, const struct client_request *r, struct err *er
         goto out;
     l = queue_for_request(c, &escaped, &origin);
     if (is_full(c, l, client_call_bytes(&escaped))) {
-        c->stats.refused_full++;
+        c->stats.rejected_full++;
         rc = err_set(err, -ENOSPC, "the queue is full: %zu requests of %zu bytes wait",
                      c->stats.queued, c->stats.queued_bytes);
         client_queue_update(c, l); /* Free the queue if it was created only for this request. */
@@ -511,8 +511,8 @@ int client_new(struct loop *loop, const struct client_options *opt, struct clien
         c->opt = *opt;
     if (c->opt.queue_connections == 0)
         c->opt.queue_connections = QUEUE_CONNECTIONS_DEFAULT;
-    if (c->opt.patience_ms == 0)
-        c->opt.patience_ms = PATIENCE_DEFAULT_MS;
+    if (c->opt.slow_after_ms == 0)
+        c->opt.slow_after_ms = PATIENCE_DEFAULT_MS;
     if (c->opt.in_flight_max == 0)
         c->opt.in_flight_max = IN_FLIGHT_DEFAULT;
     if (c->opt.queue_max == 0)

@@ -14,10 +14,10 @@
  * Each combination of queue name, scheme, host, port and profile has its own FIFO queue with at
  * most `queue_connections` requests in flight, so a hung receiver does not delay the others. Use
  * queue names to separate receivers that share a host. A request that has no response after
- * `patience_ms` stops counting toward that limit, because only one of several servers behind a host
- * name may be hung. At most half of `in_flight_max` requests get this exemption. `in_flight_max`
- * and `queue_max` apply to all queues together, and the queues share the free capacity
- * round-robin. */
+ * `slow_after_ms` stops counting toward that limit, because only one of several servers behind a
+ * host name may be hung. At most half of `in_flight_max` requests get this exemption.
+ * `in_flight_max` and `queue_max` apply to all queues together, and the queues share the free
+ * capacity round-robin. */
 #pragma once
 
 #include "common/base/err.h"
@@ -105,7 +105,7 @@ struct client_result { /* Valid only during the on_done callback. */
     int status; /* 0 if no status line was received. */
     /* True if this response comes from a different resource after a redirect. The same path on
      * another host counts as the same resource. */
-    bool elsewhere;
+    bool other_resource;
     /* Complete only with CLIENT_OK. Otherwise it holds whatever arrived before the size limit or
      * the error. */
     struct str body;
@@ -126,7 +126,7 @@ struct client_options {
     size_t queue_connections; /* Maximum requests in flight per queue. 0 means 8. */
     /* Time after which a request counts as slow, and timeout for a receiver's stalled response
      * body. 0 means 10 s. */
-    int64_t patience_ms;
+    int64_t slow_after_ms;
     size_t in_flight_max; /* Maximum requests in flight in total. 0 means 1024. */
     size_t queue_max; /* Maximum queued requests, not counting those in flight. 0 means 16,384. */
     /* Maximum total size of queued requests. 0 means 256 MiB. A single queue may use at most half
@@ -139,13 +139,13 @@ struct client_options {
 struct client_stats {
     size_t in_flight, queued;
     size_t queued_bytes;
-    uint64_t accepted;     /* Requests accepted by client_send. */
-    uint64_t refused_full; /* Requests rejected because a queue limit was reached. */
+    uint64_t accepted;      /* Requests accepted by client_send. */
+    uint64_t rejected_full; /* Requests rejected because a queue limit was reached. */
     uint64_t cancelled;
     uint64_t done[CLIENT_OUTCOMES];
     uint64_t connections; /* Connections opened, for computing the reuse ratio. */
     uint64_t redirects;   /* Redirects followed. */
-    uint64_t refused_destinations;
+    uint64_t rejected_destinations;
     /* Successful and failed OAuth 2.0 token fetches. Not included in `accepted` and `done`. */
     uint64_t tokens, tokens_failed;
 };
@@ -167,6 +167,6 @@ bool client_cancel(struct client *c, uint64_t id);
 
 /* Sends a newly started request immediately if a connection is open, instead of waiting for the
  * next loop iteration. May call on_done. */
-void client_hurry(struct client *c);
+void client_flush(struct client *c);
 
 void client_stats_get(const struct client *c, struct client_stats *ret);

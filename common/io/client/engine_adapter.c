@@ -23,7 +23,7 @@ struct engine_delivery client_delivery_of(const struct client_result *r)
                    : r->outcome == CLIENT_SENT_UNKNOWN ? SEND_AMBIGUOUS
                                                        : SEND_NOT_SENT,
         .status = r->status,
-        .elsewhere = r->elsewhere,
+        .redirected_to_other_page = r->other_resource,
         .body = r->body,
         .content_type = r->content_type,
         .retry_after_ms = r->retry_after_ms > 0 ? r->retry_after_ms : -1,

@@ -19,8 +19,8 @@ struct oauth2 {
     struct client_transport *transport;
     enum auth_style auth_style;
     bool fetching;
-    struct file_mark mark; /* State of the secret file when the token was fetched. */
-    struct buf token;      /* Token with its type prefix, or empty if there is none. */
+    struct file_stamp mark; /* State of the secret file when the token was fetched. */
+    struct buf token;       /* Token with its type prefix, or empty if there is none. */
     int64_t until_mono_ms;
 };
 
@@ -65,12 +65,12 @@ static const char *secret_path(const struct oauth2 *o)
 
 bool oauth2_token(struct oauth2 *o, int64_t now_mono_ms, struct str *ret)
 {
-    struct file_mark mark;
+    struct file_stamp mark;
 
     if (o->token.n == 0 || now_mono_ms >= o->until_mono_ms)
         return false;
-    file_mark_take(secret_path(o), &mark);
-    if (!file_mark_eq(&mark, &o->mark)) {
+    file_stamp_read(secret_path(o), &mark);
+    if (!file_stamp_eq(&mark, &o->mark)) {
         oauth2_discard(o);
         return false;
     }
@@ -176,7 +176,7 @@ int oauth2_build_request(struct oauth2 *o, int64_t now_wall_ms, struct arena *a,
     if (all_scopes.n > 0)
         form_set(&f, STR("scope"), all_scopes);
     /* Record the stamp before reading the file, so that any later change is detected. */
-    file_mark_take(secret_path(o), &o->mark);
+    file_stamp_read(secret_path(o), &o->mark);
     if (o->jwt)
         r = add_jwt_assertion(o, &f, now_wall_ms, a, err);
     if (r == 0)

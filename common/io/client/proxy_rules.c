@@ -170,7 +170,7 @@ static bool rule_matches(struct str rule, struct str host, const struct ip *ip, 
     if (str_eq_c(rule, "*"))
         return true;
     if (network_parse(&network, rule))
-        return ip != NULL && network_has(&network, ip);
+        return ip != NULL && network_contains(&network, ip);
     if (!strip_port(&rule, &rule_port) || (rule_port != 0 && rule_port != port))
         return false;
     if (ip_from_text(&rule_ip, rule))

@@ -56,10 +56,9 @@ int receivers_check_clients(const struct receivers *r, const bool *used,
 
             if (c == NULL || check(&all, c, &err) == 0)
                 continue;
-            mistakes_add(&report->mistakes, r->v[i].line,
-                         "receiver \"" STR_FMT "\": %s[%zu]: http_config: %s",
-                         STR_ARG(str_sub(r->v[i].name, 0, 120)), in->integration->name, in->index,
-                         err.text);
+            error_list_add(
+                &report->errors, r->v[i].line, "receiver \"" STR_FMT "\": %s[%zu]: http_config: %s",
+                STR_ARG(str_sub(r->v[i].name, 0, 120)), in->integration->name, in->index, err.text);
             ok = false;
         }
     }

@@ -39,7 +39,7 @@ static int set_proxy(struct client *c, const struct call *call, struct client_ca
         return r;
     r = check_literal(c, spec->url, err);
     if (r < 0) {
-        c->stats.refused_destinations++;
+        c->stats.rejected_destinations++;
         *ret_outcome = CLIENT_CONNECT;
     }
     return r;
@@ -374,7 +374,7 @@ void client_on_transfer_end(void *call_arg, struct client_transfer *t, struct cl
         return;
     }
     if (client_transfer_denied(t) && r->outcome == CLIENT_CONNECT)
-        c->stats.refused_destinations++;
+        c->stats.rejected_destinations++;
     if (call->mail != NULL) {
         on_mail_connected(c, call, t, r);
         return;
@@ -390,7 +390,7 @@ void client_on_transfer_end(void *call_arg, struct client_transfer *t, struct cl
     if (p != NULL && r->status == 401 && client_profile_oauth2(p) != NULL)
         oauth2_discard(client_profile_oauth2(p)); /* The token may have been revoked. */
     r->outcome = after_redirect(call, r->outcome);
-    r->elsewhere = reached_other_resource(call);
+    r->other_resource = reached_other_resource(call);
     client_end_call(c, call, r);
     arena_free(a);
 }

@@ -36,7 +36,7 @@ struct client_transport {
     bool http2;
     int min, max;             /* TLS version limits, or 0 if not configured. */
     const char *files[FILES]; /* NULL for each file that is not configured. */
-    struct file_mark stamps[FILES];
+    struct file_stamp stamps[FILES];
     /* NULL if the files have not been loaded yet or the last load failed. */
     struct credentials *credentials;
     uint64_t generation;
@@ -284,12 +284,12 @@ static bool update_stamps(struct client_transport *t)
     bool changed = false;
 
     for (size_t i = 0; i < FILES; i++) {
-        struct file_mark mark;
+        struct file_stamp mark;
 
         if (t->files[i] == NULL)
             continue;
-        file_mark_take(t->files[i], &mark);
-        if (!file_mark_eq(&mark, &t->stamps[i]))
+        file_stamp_read(t->files[i], &mark);
+        if (!file_stamp_eq(&mark, &t->stamps[i]))
             changed = true;
         t->stamps[i] = mark;
     }

@@ -134,7 +134,7 @@ static void on_done(void *arg)
     }
     r->running = NULL;
     log_failures(r, l);
-    if (l->n == 0 && loop_now(r->loop).mono_ms - r->first_mono_ms < r->o.patience_ms)
+    if (l->n == 0 && loop_now(r->loop).mono_ms - r->first_mono_ms < r->o.retry_period_ms)
         loop_timer_set(&r->retry, loop_now(r->loop).mono_ms + RESOLVER_RETRY_MS);
     r->o.on_resolved(l->v, l->n, r->o.arg);
     lookup_free(l);

@@ -16,7 +16,7 @@ struct resolver_options {
     size_t names_n;
     /* For this long after the first lookup, a lookup that finds no address is retried after
      * RESOLVER_RETRY_MS. */
-    int64_t patience_ms;
+    int64_t retry_period_ms;
     /* Called on the event loop with the deduplicated addresses of all names. `n` is 0 if no address
      * was found. */
     void (*on_resolved)(const struct gossip_address *v, size_t n, void *arg);

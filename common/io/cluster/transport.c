@@ -485,7 +485,7 @@ static void accepted(struct transport *t, int fd, const struct sockaddr_storage 
     struct conn *c;
 
     if (!has_free_slot(t, &address)) {
-        t->stats.refused++;
+        t->stats.rejected++;
         socket_reset_at_close(fd);
         close(fd);
         return;
@@ -494,7 +494,7 @@ static void accepted(struct transport *t, int fd, const struct sockaddr_storage 
     socket_enable_keepalive(fd);
     c = conn_new(t, incoming_bev(t, fd), true);
     if (c == NULL) {
-        t->stats.refused++;
+        t->stats.rejected++;
         return;
     }
     t->stats.accepted++;
@@ -551,7 +551,7 @@ static struct conn *dial(struct transport *t, const struct gossip_address *to, i
     struct bufferevent *bev;
     struct err err;
 
-    t->stats.dialled++;
+    t->stats.dialed++;
     *ret_error = n == 0 ? EAFNOSUPPORT : EMFILE;
     if (n == 0 || t->stats.outgoing >= TRANSPORT_OUTGOING_MAX)
         return NULL;
@@ -697,7 +697,7 @@ static void apply_accept_decision(struct transport *t, uint64_t number, uint64_t
     if (c == NULL)
         return;
     if (conn_id == 0) {
-        t->stats.refused++;
+        t->stats.rejected++;
         conn_drop(c);
         return;
     }
@@ -853,7 +853,7 @@ bool transport_has_tls(const struct transport *t)
     return t->o.tls != NULL;
 }
 
-struct load_state transport_tls_state(const struct transport *t)
+struct reload_status transport_tls_state(const struct transport *t)
 {
     return transport_tls_load_state(t->o.tls);
 }

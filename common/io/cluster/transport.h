@@ -14,7 +14,7 @@
 
 struct loop;
 struct transport;
-struct load_state;
+struct reload_status;
 struct transport_tls;
 
 #define TRANSPORT_INCOMING_MAX 256  /* Maximum number of incoming connections. */
@@ -68,8 +68,8 @@ struct transport_stats {
     /* Datagrams dropped because the queue was full or the address was unreachable. */
     uint64_t packets_dropped;
     /* Incoming connections that were accepted, and that were rejected because of a limit. */
-    uint64_t accepted, refused;
-    uint64_t dialled, dials_failed;
+    uint64_t accepted, rejected;
+    uint64_t dialed, dials_failed;
     size_t incoming, outgoing; /* Connections that are currently open. */
     /* The byte counters cover only datagrams. */
     uint64_t tls_streams_out, tls_streams_in, tls_bytes_out, tls_bytes_in;
@@ -79,4 +79,4 @@ struct transport_stats {
 struct transport_stats transport_stats(const struct transport *t);
 bool transport_has_tls(const struct transport *t);
 /* Returns the load state of the TLS certificate. Requires TLS to be enabled. */
-struct load_state transport_tls_state(const struct transport *t);
+struct reload_status transport_tls_state(const struct transport *t);

@@ -48,9 +48,9 @@ static void join(struct arena *a, struct str base_dir, struct str *file)
 
 static int parse(struct str text, struct str base_dir, struct arena *a,
                  struct tls_server_options *ret_server, struct tls_config *ret_client,
-                 struct mistakes *m)
+                 struct error_list *m)
 {
-    struct config_loader l = {.arena = a, .mistakes = m};
+    struct config_loader l = {.arena = a, .errors = m};
     struct raw raw = {0};
     struct yaml_node *top;
     size_t before = m->n;
@@ -60,11 +60,11 @@ static int parse(struct str text, struct str base_dir, struct arena *a,
         return r;
     config_load(&l, top, &transport_tls_section, &raw);
     if (raw.server == NULL || raw.server->kind != YAML_MAP)
-        mistakes_add(m, top->line, "tls_server_config is missing");
+        error_list_add(m, top->line, "tls_server_config is missing");
     else
         web_file_tls_load(raw.server, base_dir, a, ret_server, m);
     if (raw.client != NULL && raw.client->kind != YAML_MAP)
-        mistakes_add(m, raw.client->line, "tls_client_config must be a map");
+        error_list_add(m, raw.client->line, "tls_client_config must be a map");
     else if (raw.client != NULL)
         config_load(&l, raw.client, &tls_config_section, ret_client);
     join(a, base_dir, &ret_client->ca_file);
@@ -74,7 +74,7 @@ static int parse(struct str text, struct str base_dir, struct arena *a,
 }
 
 int transport_tls_parse(struct str text, struct str base_dir, struct arena *a,
-                        struct tls_server_options *ret, struct mistakes *m)
+                        struct tls_server_options *ret, struct error_list *m)
 {
     struct tls_config client = {0};
 
@@ -89,7 +89,7 @@ static struct str directory_of(const char *file)
 }
 
 int transport_tls_new(struct loop *loop, const char *file, struct transport_tls **ret,
-                      struct mistakes *m, struct err *err)
+                      struct error_list *m, struct err *err)
 {
     struct transport_tls *t = xcalloc(1, sizeof(*t));
     struct arena *a = arena_new(0);
@@ -133,7 +133,7 @@ void transport_tls_set_revocations(struct transport_tls *t, const struct revocat
     tls_server_set_revocations(t->server, r);
 }
 
-struct load_state transport_tls_load_state(const struct transport_tls *t)
+struct reload_status transport_tls_load_state(const struct transport_tls *t)
 {
     struct tls_server_info info;
 

@@ -23,16 +23,16 @@ struct tls_server_options;
 /* The file's top-level keys and a parser that reads no other files, both used by check-config. */
 extern const struct config_section transport_tls_section;
 MUST_CHECK int transport_tls_parse(struct str text, struct str base_dir, struct arena *a,
-                                   struct tls_server_options *ret, struct mistakes *m);
+                                   struct tls_server_options *ret, struct error_list *m);
 
 /* Loads the configuration file and the certificates. All errors in the file are added to *m. */
 MUST_CHECK int transport_tls_new(struct loop *loop, const char *file, struct transport_tls **ret,
-                                 struct mistakes *m, struct err *err);
+                                 struct error_list *m, struct err *err);
 void transport_tls_free(struct transport_tls *t); /* Accepts NULL. */
 /* Rejects the peers on this list in both directions. The list must outlive t. */
 void transport_tls_set_revocations(struct transport_tls *t, const struct revocations *r);
 /* Returns whether the server certificate in use is up to date with its files. */
-struct load_state transport_tls_load_state(const struct transport_tls *t);
+struct reload_status transport_tls_load_state(const struct transport_tls *t);
 
 /* These two functions wrap `fd` in a TLS bufferevent, as server or as client. They take ownership
  * of `fd` and close it if they fail and return NULL. */

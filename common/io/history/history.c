@@ -41,7 +41,7 @@ struct history {
     int64_t from_wall_ms, to_wall_ms;
     size_t lines;
     struct loop_timer due;
-    struct load_state state;
+    struct reload_status state;
     unsigned pending_queries;
     struct {
         uint64_t lines, dropped;
@@ -129,14 +129,14 @@ static void done(void *arg)
         log_error("the history was damaged and set aside; a new one begins",
                   KV("folder", (const char *)h->directory));
     if (j->err.code == 0) {
-        if (load_state_fails(&h->state))
+        if (reload_status_is_failing(&h->state))
             log_info("history is written again");
-        load_state_taken(&h->state);
+        reload_status_record_success(&h->state);
         h->count.lines += j->block.lines;
         h->count.bytes = j->bytes;
         h->count.oldest_wall_ms = j->oldest_wall_ms;
     } else {
-        if (load_state_failed(&h->state, j->err.text))
+        if (reload_status_record_failure(&h->state, j->err.text))
             log_error("no history is written; alerts and pages go on",
                       KV("err", (const char *)j->err.text));
         h->count.dropped += j->block.lines;
@@ -219,7 +219,7 @@ struct history *history_new(struct loop *loop, const struct history_options *o)
     struct history *h = xcalloc(1, sizeof(*h));
 
     h->loop = loop;
-    h->directory = xstrdup(o->folder);
+    h->directory = xstrdup(o->directory);
     h->retention_ms = o->retention_ms;
     h->bytes_max = o->bytes_max;
     buf_init(&h->block, 0);
@@ -295,7 +295,8 @@ static void begin_reading(void *arg)
     }
 }
 
-int history_ask(struct history *h, struct history_query *q, history_answer answer, void *arg)
+int history_submit_query(struct history *h, struct history_query *q, history_answer answer,
+                         void *arg)
 {
     struct read_job *j;
 

@@ -24,7 +24,7 @@
 struct history;
 
 struct history_options {
-    const char *folder; /* Data directory. The string is copied. */
+    const char *directory; /* Data directory. The string is copied. */
     int64_t retention_ms;
     uint64_t bytes_max;
 };
@@ -41,7 +41,7 @@ void history_end(struct history *h);
 
 /* The position of a line, written as "57.12" (block and line). Unlike a time, it is unaffected by
  * clock changes. {0, 0} comes before all lines. */
-struct history_place {
+struct history_position {
     int64_t block;
     uint64_t line;
 };
@@ -54,22 +54,22 @@ struct history_query {
     struct str id; /* If not empty, selects only lines that mention this silence or incident ID. */
     int64_t since_wall_ms, until_wall_ms;
     /* Exclusive limits. A `before` of {0, 0} means no upper limit. */
-    struct history_place after, before;
+    struct history_position after, before;
     size_t limit;
     size_t names; /* Maximum number of alerts listed per line. The others are only counted. */
 };
 
-/* history_ask runs a query in the background and calls `answer` on the event loop, with either an
- * error or a JSON object like this:
+/* history_submit_query runs a query in the background and calls `answer` on the event loop, with
+ * either an error or a JSON object like this:
  *
  *     {"lines":[…],"alerts":{…},"newest":"57.12","more":true,"next":"40.3"}
  *
  * "lines" is sorted newest first. "newest" is the position of the newest line, whether or not it
- * matches, and "next" is the position of the last line returned. history_ask takes ownership of the
- * query, unless it returns -EAGAIN because too many queries are pending. */
+ * matches, and "next" is the position of the last line returned. history_submit_query takes
+ * ownership of the query, unless it returns -EAGAIN because too many queries are pending. */
 typedef void (*history_answer)(struct str json, const struct err *err, void *arg);
-MUST_CHECK int history_ask(struct history *h, struct history_query *q, history_answer answer,
-                           void *arg);
+MUST_CHECK int history_submit_query(struct history *h, struct history_query *q,
+                                    history_answer answer, void *arg);
 /* Frees the fields of the query, but not `q` itself. */
 void history_query_free(struct history_query *q);
 

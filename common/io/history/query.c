@@ -37,8 +37,8 @@ struct query_state {
     struct str needle;
     struct json_writer w;
     size_t lines;
-    struct history_place newest;      /* Position of the newest line, whether or not it matches. */
-    struct history_place first, last; /* Positions of the first and last line of the result. */
+    struct history_position newest; /* Position of the newest line, whether or not it matches. */
+    struct history_position first, last; /* Positions of the first and last line of the result. */
     bool more;
 };
 
@@ -309,7 +309,7 @@ static bool silence_applies(struct query_state *r, struct json_object *o)
     return found;
 }
 
-static void emit_line(struct query_state *r, struct str line, struct history_place at)
+static void emit_line(struct query_state *r, struct str line, struct history_position at)
 {
     struct json_object *o = NULL, *fp = NULL;
     int64_t at_ms = 0;
@@ -363,7 +363,7 @@ static bool may_be_relevant(const struct query_state *r, struct str line)
     return false;
 }
 
-static bool is_before(struct history_place a, struct history_place b)
+static bool is_before(struct history_position a, struct history_position b)
 {
     return a.block < b.block || (a.block == b.block && a.line < b.line);
 }
@@ -380,9 +380,9 @@ static bool emit_block(const struct history_block *b, void *arg)
     while (next_line(&rest, &line))
         *VEC_PUSH(&lines) = line;
     if (r->newest.block == 0)
-        r->newest = (struct history_place){b->n, lines.n};
+        r->newest = (struct history_position){b->n, lines.n};
     for (; lines.n > 0 && !r->more; lines.n--) {
-        struct history_place at = {b->n, lines.n};
+        struct history_position at = {b->n, lines.n};
 
         if (r->q->before.block != 0 && !is_before(at, r->q->before))
             continue;
@@ -395,7 +395,7 @@ static bool emit_block(const struct history_block *b, void *arg)
     return !r->more;
 }
 
-static void put_position(struct json_writer *w, const char *key, struct history_place at)
+static void put_position(struct json_writer *w, const char *key, struct history_position at)
 {
     char text[48];
 

@@ -33,7 +33,7 @@ struct recorder_file {
     struct err err;
     bool closing; /* Whether to close the file after the current write. */
     bool ending;
-    struct load_state state;
+    struct reload_status state;
 };
 
 /* ---- Worker thread ---- */
@@ -112,16 +112,16 @@ static void note_result(struct recorder_file *f)
     if (f->writing.tally.n == 0)
         return;
     if (f->err.code < 0) {
-        if (load_state_failed(&f->state, f->err.text))
+        if (reload_status_record_failure(&f->state, f->err.text))
             log_error("events are not written; notifications go on",
                       KV("output", (const char *)f->count->name),
                       KV("err", (const char *)f->err.text));
         add_tally(&f->count->failed, &f->writing.tally);
         return;
     }
-    if (load_state_fails(&f->state))
+    if (reload_status_is_failing(&f->state))
         log_info("events are written again", KV("output", (const char *)f->count->name));
-    load_state_taken(&f->state);
+    reload_status_record_success(&f->state);
     add_tally(&f->count->written, &f->writing.tally);
 }
 

@@ -42,7 +42,7 @@ struct recorder_webhook {
     size_t waiting_n, waiting_bytes;
     bool flushing;
     struct loop_timer due; /* Timer for sending a batch that is not full. */
-    struct load_state state;
+    struct reload_status state;
     size_t senders_n;
     struct sender senders[];
 };
@@ -130,7 +130,7 @@ static void fail(struct sender *s, const char *why)
     int64_t wait = or_default(h->config->retry_backoff_ms, BACKOFF_MS);
 
     s->id = 0;
-    if (load_state_failed(&h->state, why))
+    if (reload_status_record_failure(&h->state, why))
         log_warn("a webhook does not take events; notifications go on",
                  KV("output", (const char *)h->count->name), KV("err", why));
     if (s->tries >= or_default(h->config->max_retries, TRIES)) {
@@ -155,9 +155,9 @@ bool recorder_webhook_delivered(struct recorder_webhook *h, const struct client_
         return false;
     s->id = 0;
     if (r->outcome == CLIENT_OK && r->status / 100 == 2) {
-        if (load_state_fails(&h->state))
+        if (reload_status_is_failing(&h->state))
             log_info("a webhook takes events again", KV("output", (const char *)h->count->name));
-        load_state_taken(&h->state);
+        reload_status_record_success(&h->state);
         finish(s, &h->count->written);
     } else {
         (void)snprintf(status, sizeof(status), "HTTP status %d", r->status);

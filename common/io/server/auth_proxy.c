@@ -41,19 +41,19 @@ static void networks_load(struct config_loader *l, int line, const struct str_li
     struct network *v = ARENA_ARRAY(l->arena, struct network, list->n);
 
     if (list->n == 0 || list->n > NETWORKS_MAX)
-        mistakes_add(l->mistakes, line, "auth_proxy: networks wants 1 to %d entries", NETWORKS_MAX);
+        error_list_add(l->errors, line, "auth_proxy: networks wants 1 to %d entries", NETWORKS_MAX);
     for (size_t i = 0; i < list->n && i < NETWORKS_MAX; i++) {
         if (str_eq_c(list->v[i], "unix")) {
             ret->unix_sockets = true;
         } else if (!network_parse(&v[ret->networks_n], list->v[i])) {
-            mistakes_add(l->mistakes, line,
-                         "auth_proxy: \"" STR_FMT "\" is no network such as 10.0.0.0/8, nor unix",
-                         STR_ARG(str_sub(list->v[i], 0, 60)));
+            error_list_add(l->errors, line,
+                           "auth_proxy: \"" STR_FMT "\" is no network such as 10.0.0.0/8, nor unix",
+                           STR_ARG(str_sub(list->v[i], 0, 60)));
         } else if (v[ret->networks_n].bits == 0) {
-            mistakes_add(l->mistakes, line,
-                         "auth_proxy: with \"" STR_FMT "\" everybody could be anybody: name the "
-                         "proxy's own addresses",
-                         STR_ARG(list->v[i]));
+            error_list_add(l->errors, line,
+                           "auth_proxy: with \"" STR_FMT "\" everybody could be anybody: name the "
+                           "proxy's own addresses",
+                           STR_ARG(list->v[i]));
         } else {
             ret->networks_n++;
         }
@@ -79,17 +79,18 @@ void web_proxy_load(struct config_loader *l, const struct yaml_node *n, struct w
     networks_load(l, n->line, &raw.networks, ret);
     if (raw.user_header.n > HEADER_BYTES_MAX || !ascii_is_token(raw.user_header) ||
         str_eq_nocase(raw.user_header, STR("Authorization")))
-        mistakes_add(l->mistakes, n->line,
-                     "auth_proxy: user_header is no name of a header such as X-Forwarded-User");
+        error_list_add(l->errors, n->line,
+                       "auth_proxy: user_header is no name of a header such as X-Forwarded-User");
     if (raw.logout_url.n > 0 && !is_valid_logout_url(raw.logout_url))
-        mistakes_add(l->mistakes, n->line,
-                     "auth_proxy: logout_url is neither a path such as /oauth2/sign_out nor a URL "
-                     "with http or https");
+        error_list_add(
+            l->errors, n->line,
+            "auth_proxy: logout_url is neither a path such as /oauth2/sign_out nor a URL "
+            "with http or https");
     ret->user_header = arena_str(l->arena, raw.user_header).p;
     ret->logout_url = arena_str(l->arena, raw.logout_url);
 }
 
-bool web_proxy_sent(const struct web_proxy *p, const struct http_request *req)
+bool web_proxy_is_trusted_peer(const struct web_proxy *p, const struct http_request *req)
 {
     struct ip ip;
 
@@ -100,7 +101,7 @@ bool web_proxy_sent(const struct web_proxy *p, const struct http_request *req)
     if (!ip_from_text(&ip, req->peer.address))
         return false;
     for (size_t i = 0; i < p->networks_n; i++) {
-        if (network_has(&p->networks[i], &ip))
+        if (network_contains(&p->networks[i], &ip))
             return true;
     }
     return false;
@@ -133,8 +134,8 @@ enum web_proxy_user web_proxy_user(const struct web_proxy *p, const struct http_
     }
     /* Some proxies send an empty header instead of omitting it. */
     if (found == 0 || (found == 1 && name.n == 0))
-        return WEB_PROXY_NOBODY;
-    if (!web_proxy_sent(p, req))
+        return WEB_PROXY_NO_USER;
+    if (!web_proxy_is_trusted_peer(p, req))
         return WEB_PROXY_IGNORED;
     *ret_why = found > 1 ? "there are several such headers" : user_name_error(name);
     if (*ret_why != NULL)

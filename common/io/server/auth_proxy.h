@@ -28,10 +28,10 @@ struct yaml_node;
 void web_proxy_load(struct config_loader *l, const struct yaml_node *n, struct web_proxy *ret);
 
 /* Returns true if the request came from a trusted proxy. */
-bool web_proxy_sent(const struct web_proxy *p, const struct http_request *req);
+bool web_proxy_is_trusted_peer(const struct web_proxy *p, const struct http_request *req);
 
 enum web_proxy_user {
-    WEB_PROXY_NOBODY,  /* The header is missing or empty. */
+    WEB_PROXY_NO_USER, /* The header is missing or empty. */
     WEB_PROXY_IGNORED, /* The header is set, but the client is not a trusted proxy. */
     WEB_PROXY_NAMED,
     WEB_PROXY_BAD, /* The proxy sent an invalid header. *ret_why has the reason. */

@@ -126,8 +126,8 @@ void conn_close(struct conn *c)
     bufferevent_setcb(c->bev, NULL, NULL, NULL, NULL);
     if (notify) {
         c->server->stats.clients_gone++;
-        if (in_guard && l->o.guard->gone != NULL)
-            l->o.guard->gone(c->server, id, l->o.guard->arg);
+        if (in_guard && l->o.guard->on_client_gone != NULL)
+            l->o.guard->on_client_gone(c->server, id, l->o.guard->arg);
         else if (!in_guard && l->o.on_close != NULL)
             l->o.on_close(c->server, id, l->o.arg);
     }
@@ -370,12 +370,12 @@ static void on_written(struct bufferevent *bev UNUSED, void *arg)
  * client learns of the failure from a TLS alert. */
 static void reject_client(struct conn *c, const char *reason)
 {
-    struct tls_shown shown;
+    struct tls_presented_cert shown;
     uint64_t suppressed;
 
     c->server->stats.handshake_failures++;
     if (log_every(&c->server->log_handshake, now_ms(c), MS_PER_S, &suppressed)) {
-        if (tls_server_shown(bufferevent_openssl_get_ssl(c->bev), &shown))
+        if (tls_server_presented_cert(bufferevent_openssl_get_ssl(c->bev), &shown))
             log_warn("client certificate refused", KV("remote", (const char *)c->address),
                      KV("reason", shown.why != NULL ? shown.why : reason),
                      KV("subject", (const char *)shown.subject),

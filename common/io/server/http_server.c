@@ -261,7 +261,7 @@ static void on_accept_resume(void *arg)
 static void drop_stale(struct http_server *s, int fd)
 {
     close(fd);
-    s->stats.refused_crowded++;
+    s->stats.dropped_stale++;
     log_rejection(s, "more handshakes wait than can be made in time");
 }
 
@@ -275,7 +275,8 @@ static void on_accept(evutil_socket_t listener_fd, short what UNUSED, void *arg)
     bool overloaded;
 
     loop_enter(l->server->loop);
-    overloaded = l->o.impatient && listening_queue_length(l->fd) > OVERLOAD_QUEUE_LENGTH;
+    overloaded =
+        l->o.drop_stale_handshakes && listening_queue_length(l->fd) > OVERLOAD_QUEUE_LENGTH;
     for (int i = 0; i < ACCEPTS_PER_EVENT; i++) {
         struct sockaddr_storage from = {0};
         socklen_t n = sizeof(from);

@@ -55,7 +55,8 @@ typedef void (*http_on_id)(struct http_server *server, uint64_t id, void *arg);
 struct http_guard {
     void (*authenticate)(const struct http_request *req, void *arg);
     struct str (*headers)(void *arg);
-    http_on_id gone; /* Called if the client disconnects during authentication. May be NULL. */
+    http_on_id
+        on_client_gone; /* Called if the client disconnects during authentication. May be NULL. */
     void *arg;
 };
 
@@ -74,7 +75,7 @@ struct http_listener_options {
     size_t body_bytes_max; /* 0 means HTTP_BODY_BYTES_DEFAULT. */
     /* Set if clients abandon a handshake after handshake_ms and retry. Under overload, the server
      * then drops connections that have waited too long. */
-    bool impatient;
+    bool drop_stale_handshakes;
 };
 
 /* A zero member selects its default. Timeouts apply to a whole phase, not to each read. */
@@ -112,7 +113,7 @@ struct http_server_stats {
     uint64_t accept_pauses;
     uint64_t handshake_failures;
     /* TLS connections dropped after waiting too long in a busy accept queue. */
-    uint64_t refused_crowded;
+    uint64_t dropped_stale;
     uint64_t requests;
     uint64_t bad_requests; /* Requests that were malformed or exceeded a size limit. */
     uint64_t unauthorized; /* Requests rejected by a guard, for example with 401 or 429. */

@@ -47,7 +47,7 @@ struct web_config {
     char *path;
     struct str base_dir;
     struct loop_timer poll;
-    struct file_mark seen;
+    struct file_stamp seen;
     struct arena *arena; /* Memory for `file`. */
     struct web_file file;
     bool anonymous_rejected;
@@ -68,15 +68,15 @@ struct web_config {
 /* ---- Loading the file ---- */
 
 static int file_load(struct web_config *w, struct arena *a, struct web_file *ret,
-                     struct mistakes *m, struct err *err)
+                     struct error_list *m, struct err *err)
 {
     struct buf text CLEARED = BUF_EMPTY;
     int r;
 
-    file_mark_take(w->path, &w->seen);
+    file_stamp_read(w->path, &w->seen);
     r = file_read(w->path, FILE_BYTES_MAX, &text, err);
     if (r < 0)
-        mistakes_add(m, 0, "%s", err != NULL ? err->text : "cannot be read");
+        error_list_add(m, 0, "%s", err != NULL ? err->text : "cannot be read");
     else
         r = web_file_parse(buf_str(&text), w->base_dir, a, ret, m);
     if (r < 0 && m->n > 0)
@@ -177,19 +177,19 @@ static void record_reload(struct web_config *w, const struct err *failure)
 {
     if (failure != NULL) {
         w->stats.reloads_failed++;
-        if (load_state_failed(&w->stats.load, failure->text))
+        if (reload_status_record_failure(&w->stats.load, failure->text))
             log_error("web configuration not reloaded, the one before stays",
                       KV("reason", failure->text));
     } else {
-        if (load_state_fails(&w->stats.load))
+        if (reload_status_is_failing(&w->stats.load))
             log_info("web configuration reloaded", KV("file", (const char *)w->path));
-        load_state_taken(&w->stats.load);
+        reload_status_record_success(&w->stats.load);
     }
 }
 
 int web_config_reload(struct web_config *w, struct err *err)
 {
-    struct mistakes m;
+    struct error_list m;
     struct web_file file;
     struct arena *a;
     struct err e = {0};
@@ -198,10 +198,10 @@ int web_config_reload(struct web_config *w, struct err *err)
     if (w->path == NULL)
         return 0;
     a = arena_new(0);
-    mistakes_init(&m);
+    error_list_init(&m);
     w->stats.reloads++;
     r = file_load(w, a, &file, &m, &e);
-    mistakes_clear(&m);
+    error_list_clear(&m);
     if (r == 0)
         r = apply(w, &file, &a, &e);
     arena_free(a);
@@ -216,11 +216,11 @@ int web_config_reload(struct web_config *w, struct err *err)
 static void on_poll(void *arg)
 {
     struct web_config *w = arg;
-    struct file_mark mark;
+    struct file_stamp mark;
     struct err err;
 
-    file_mark_take(w->path, &mark);
-    if (!file_mark_eq(&mark, &w->seen) || clock_mono_ms() >= w->tls_retry_mono_ms)
+    file_stamp_read(w->path, &mark);
+    if (!file_stamp_eq(&mark, &w->seen) || clock_mono_ms() >= w->tls_retry_mono_ms)
         (void)!web_config_reload(w, &err); /* Any error has already been logged. */
     loop_timer_set(&w->poll, loop_now(w->loop).mono_ms + TLS_SERVER_POLL_MS);
 }
@@ -252,7 +252,7 @@ static void admit_or_reject(struct web_config *w, const struct http_request *req
         http_admit(req->server, req->id, user);
         return;
     }
-    w->stats.refused++;
+    w->stats.rejected++;
     reply_error(w, req, 401, "Unauthorized\n");
 }
 
@@ -452,7 +452,7 @@ static bool handle_proxy_header(struct web_config *w, const struct http_request 
         log_proxy_problem(w, req, "a user's name in a header was ignored",
                           "the address is not in auth_proxy.networks");
         return false;
-    case WEB_PROXY_NOBODY:
+    case WEB_PROXY_NO_USER:
         break;
     }
     return false;
@@ -500,7 +500,7 @@ static struct str on_headers(void *arg)
 
 /* ---- Lifecycle ---- */
 
-static int web_config_start(struct web_config *w, struct mistakes *m, struct err *err)
+static int web_config_start(struct web_config *w, struct error_list *m, struct err *err)
 {
     int r = worker_pool_new(w->loop, THREADS, WEB_CONFIG_QUEUE_MAX, &w->workers);
 
@@ -517,7 +517,7 @@ static int web_config_start(struct web_config *w, struct mistakes *m, struct err
 }
 
 int web_config_new(struct loop *loop, const char *path, struct web_config **ret,
-                   struct mistakes *mistakes, struct err *err)
+                   struct error_list *mistakes, struct err *err)
 {
     struct web_config *w = xcalloc(1, sizeof(*w));
     const char *slash = path != NULL ? strrchr(path, '/') : NULL;
@@ -528,8 +528,10 @@ int web_config_new(struct loop *loop, const char *path, struct web_config **ret,
     if (w->path != NULL)
         w->base_dir = slash == NULL ? STR(".") : (struct str){w->path, (size_t)(slash - path)};
     w->arena = arena_new(0);
-    w->guard = (struct http_guard){
-        .authenticate = on_authenticate, .headers = on_headers, .gone = on_client_gone, .arg = w};
+    w->guard = (struct http_guard){.authenticate = on_authenticate,
+                                   .headers = on_headers,
+                                   .on_client_gone = on_client_gone,
+                                   .arg = w};
     w->tls_retry_mono_ms = TIME_NEVER;
     TAILQ_INIT(&w->logins);
     loop_timer_init(&w->poll, loop, on_poll, w);
@@ -597,7 +599,7 @@ void web_config_stats_get(const struct web_config *w, struct web_config_stats *r
     struct tls_server_info tls;
 
     *ret = w->stats;
-    if (w->tls == NULL || load_state_fails(&ret->load))
+    if (w->tls == NULL || reload_status_is_failing(&ret->load))
         return;
     tls_server_info_get(w->tls, &tls);
     ret->load = tls.load;
@@ -608,7 +610,7 @@ bool web_config_has_file(const struct web_config *w)
     return w->path != NULL;
 }
 
-int web_config_check(struct str text, bool *ret_authenticates, struct mistakes *mistakes)
+int web_config_check(struct str text, bool *ret_authenticates, struct error_list *mistakes)
 {
     struct arena *a = arena_new(0);
     struct web_file file;

@@ -111,7 +111,7 @@ static void name_lookup(const struct parser *p, const char *what, struct str tex
         *ret = table[i].value;
         return;
     }
-    mistakes_add(p->l.mistakes, p->line, "%s \"" STR_FMT "\" is unknown", what, STR_ARG(text));
+    error_list_add(p->l.errors, p->line, "%s \"" STR_FMT "\" is unknown", what, STR_ARG(text));
 }
 
 static const char *text_or_null(const struct parser *p, struct str s)
@@ -134,8 +134,8 @@ static const char *ciphers_text(const struct parser *p, const struct str_list *n
         const char *name = OPENSSL_cipher_name(arena_str(p->l.arena, names->v[i]).p);
 
         if (name == NULL || strcmp(name, "(NONE)") == 0) {
-            mistakes_add(p->l.mistakes, p->line, "cipher suite \"" STR_FMT "\" is unknown",
-                         STR_ARG(names->v[i]));
+            error_list_add(p->l.errors, p->line, "cipher suite \"" STR_FMT "\" is unknown",
+                           STR_ARG(names->v[i]));
             continue;
         }
         /* Skip TLS 1.3 cipher suites, which are not configurable, as in Go. */
@@ -162,8 +162,8 @@ static const char *curves_text(const struct parser *p, const struct str_list *na
         while (k < ARRAY_SIZE(curves) && !str_eq_c(names->v[i], curves[k].go))
             k++;
         if (k == ARRAY_SIZE(curves))
-            mistakes_add(p->l.mistakes, p->line, "curve \"" STR_FMT "\" is unknown",
-                         STR_ARG(names->v[i]));
+            error_list_add(p->l.errors, p->line, "curve \"" STR_FMT "\" is unknown",
+                           STR_ARG(names->v[i]));
         else
             text = arena_fmt(p->l.arena, STR_FMT "%s%s", STR_ARG(text), text.n > 0 ? ":" : "",
                              curves[k].openssl);
@@ -175,9 +175,9 @@ static void one_of(const struct parser *p, const char *name, struct str text, st
                    bool required)
 {
     if (text.n > 0 && file.n > 0)
-        mistakes_add(p->l.mistakes, p->line, "only one of %s and %s_file can be given", name, name);
+        error_list_add(p->l.errors, p->line, "only one of %s and %s_file can be given", name, name);
     else if (required && text.n + file.n == 0)
-        mistakes_add(p->l.mistakes, p->line, "missing one of %s or %s_file", name, name);
+        error_list_add(p->l.errors, p->line, "missing one of %s or %s_file", name, name);
 }
 
 static void tls_check(const struct parser *p, const struct raw_tls *raw, enum tls_client_auth auth)
@@ -190,11 +190,11 @@ static void tls_check(const struct parser *p, const struct raw_tls *raw, enum tl
     one_of(p, "key", raw->key, raw->key_file, true);
     one_of(p, "client_ca", raw->client_ca, raw->client_ca_file, verifies);
     if (has_ca && auth == TLS_NO_CLIENT_CERT)
-        mistakes_add(p->l.mistakes, p->line,
-                     "client_ca has no effect without a client_auth_type that asks for it");
+        error_list_add(p->l.errors, p->line,
+                       "client_ca has no effect without a client_auth_type that asks for it");
     if (raw->allowed_sans.n > 0 && !verifies)
-        mistakes_add(p->l.mistakes, p->line,
-                     "client_allowed_sans needs a client_auth_type that verifies");
+        error_list_add(p->l.errors, p->line,
+                       "client_allowed_sans needs a client_auth_type that verifies");
 }
 
 static bool is_absent(const struct yaml_node *n)
@@ -231,9 +231,9 @@ static void tls_load(struct parser *p, const struct yaml_node *n, struct tls_ser
 }
 
 void web_file_tls_load(const struct yaml_node *node, struct str base_dir, struct arena *a,
-                       struct tls_server_options *ret, struct mistakes *m)
+                       struct tls_server_options *ret, struct error_list *m)
 {
-    struct parser p = {.l = {.arena = a, .mistakes = m}, .base_dir = base_dir};
+    struct parser p = {.l = {.arena = a, .errors = m}, .base_dir = base_dir};
 
     tls_load(&p, node, ret);
 }
@@ -276,16 +276,16 @@ static void headers_load(struct parser *p, const struct yaml_node *n, struct web
     if (is_absent(n))
         return;
     if (n->kind != YAML_MAP) {
-        mistakes_add(p->l.mistakes, n->line, "headers must be a map");
+        error_list_add(p->l.errors, n->line, "headers must be a map");
         return;
     }
     for (size_t i = 0; i < n->n; i++) {
         struct str value = n->items[i]->kind == YAML_SCALAR ? n->items[i]->text : STR_EMPTY;
 
         if (!header_allowed(n->keys[i], value) || !is_one_line(value))
-            mistakes_add(p->l.mistakes, n->key_lines[i],
-                         "HTTP header \"" STR_FMT "\" with value \"" STR_FMT "\" is not allowed",
-                         STR_ARG(n->keys[i]), STR_ARG(value));
+            error_list_add(p->l.errors, n->key_lines[i],
+                           "HTTP header \"" STR_FMT "\" with value \"" STR_FMT "\" is not allowed",
+                           STR_ARG(n->keys[i]), STR_ARG(value));
         else if (value.n > 0)
             buf_add_fmt(&b, STR_FMT ": " STR_FMT "\r\n", STR_ARG(n->keys[i]), STR_ARG(value));
     }
@@ -306,8 +306,8 @@ static void users_load(struct parser *p, const struct yaml_node *n, struct web_f
     if (is_absent(n))
         return;
     if (n->kind != YAML_MAP || n->n > USERS_MAX) {
-        mistakes_add(p->l.mistakes, n->line, "basic_auth_users must be a map of at most %d users",
-                     USERS_MAX);
+        error_list_add(p->l.errors, n->line, "basic_auth_users must be a map of at most %d users",
+                       USERS_MAX);
         return;
     }
     users = ARENA_ARRAY(p->l.arena, struct web_user, n->n);
@@ -318,17 +318,17 @@ static void users_load(struct parser *p, const struct yaml_node *n, struct web_f
         users[i].hash = arena_str(p->l.arena, hash);
         /* Never print the hash, because it may be a plaintext password entered by mistake. */
         if (!is_bcrypt(users[i].hash.p))
-            mistakes_add(p->l.mistakes, n->key_lines[i], "user \"" STR_FMT "\": not a bcrypt hash",
-                         STR_ARG(n->keys[i]));
+            error_list_add(p->l.errors, n->key_lines[i], "user \"" STR_FMT "\": not a bcrypt hash",
+                           STR_ARG(n->keys[i]));
     }
     file->users = users;
     file->users_n = n->n;
 }
 
 int web_file_parse(struct str text, struct str base_dir, struct arena *a, struct web_file *ret,
-                   struct mistakes *m)
+                   struct error_list *m)
 {
-    struct parser p = {.l = {.arena = a, .mistakes = m}, .base_dir = base_dir};
+    struct parser p = {.l = {.arena = a, .errors = m}, .base_dir = base_dir};
     struct web_file file = {0};
     struct raw_http http = {0};
     struct raw_rate rate = {0};

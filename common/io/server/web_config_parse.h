@@ -30,9 +30,9 @@ struct yaml_node;
 /* Parses only a tls_server_config section, for other files that contain one. `node` must be a
  * map. */
 void web_file_tls_load(const struct yaml_node *node, struct str base_dir, struct arena *a,
-                       struct tls_server_options *ret, struct mistakes *m);
+                       struct tls_server_options *ret, struct error_list *m);
 
 /* Parses a whole file. Relative paths are resolved against base_dir. If there are errors, adds them
  * to m and returns -EINVAL. */
 MUST_CHECK int web_file_parse(struct str text, struct str base_dir, struct arena *a,
-                              struct web_file *ret, struct mistakes *m);
+                              struct web_file *ret, struct error_list *m);

@@ -211,7 +211,7 @@ int store_examine(const char *file, struct store_contents *ret,
                   void (*on_row)(const struct store_db_row *row, void *arg), void *arg,
                   struct err *err)
 {
-    struct store_db db = {.file = file, .patience_ms = 1000};
+    struct store_db db = {.file = file, .busy_timeout_ms = 1000};
     struct store_contents contents = {0};
     struct examination x = {.contents = &contents, .on_row = on_row, .arg = arg};
     char wal[STORE_PATH_MAX + 8];
@@ -224,7 +224,7 @@ int store_examine(const char *file, struct store_contents *ret,
         return rc;
     memcpy(contents.id, db.id, sizeof(contents.id));
     contents.seq = db.seq;
-    if (db.made)
+    if (db.created)
         rc = err_set(err, -EBADMSG, "%s is empty", file);
     if (rc == 0)
         rc = store_db_check(&db, INT32_MAX, err);

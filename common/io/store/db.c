@@ -173,10 +173,10 @@ static int on_busy(void *arg, int times)
 {
     struct store_db *d = arg;
 
-    if (times >= d->patience_ms / BUSY_MS)
+    if (times >= d->busy_timeout_ms / BUSY_MS)
         return 0;
-    if (times == 0 && d->on_held != NULL)
-        d->on_held(d->arg);
+    if (times == 0 && d->on_busy_wait != NULL)
+        d->on_busy_wait(d->arg);
     usleep(BUSY_MS * 1000);
     return 1;
 }
@@ -309,7 +309,7 @@ static int create_schema(struct store_db *d, struct err *err)
         rc = set_meta(d, "seq", seq, sizeof(seq), err);
     if (rc == 0)
         rc = store_db_run(d, "COMMIT", err);
-    d->made = rc == 0;
+    d->created = rc == 0;
     d->version = STORE_SCHEMA;
     return rc;
 }
@@ -389,13 +389,14 @@ int store_db_open(struct store_db *d, struct err *err)
         return rc;
     d->seq = 0;
     d->wal_pages = 0;
-    d->made = false;
+    d->created = false;
     d->hash_seed = entropy_seed();
     create_file(d);
     rc = sqlite3_open_v2(
         d->file, &d->handle,
         SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_PRIVATECACHE,
-        !d->synchronous_off && store_gather_begin(&d->gather, d->vfs) ? d->gather.name : d->vfs);
+        !d->synchronous_off && store_coalescer_register(&d->gather, d->vfs) ? d->gather.name
+                                                                            : d->vfs);
     rc = rc == SQLITE_OK ? read_or_create_schema(d, err) : store_db_fail(d, rc, "open", err);
     if (rc < 0)
         store_db_close(d);
@@ -413,7 +414,7 @@ void store_db_close(struct store_db *d)
     }
     sqlite3_close(d->handle);
     d->handle = NULL;
-    store_gather_end(&d->gather);
+    store_coalescer_unregister(&d->gather);
     store_db_clear_rowid_map(d);
 }
 
@@ -464,7 +465,7 @@ int store_db_begin(struct store_db *d, struct err *err)
 {
     int rc = store_db_upgrade(d, err);
 
-    if (rc == 0 && !d->placed)
+    if (rc == 0 && !d->rowids_loaded)
         rc = store_db_scan(d, UINT64_MAX, NULL, NULL, err);
     return rc < 0 ? rc : store_db_step(d, d->begin, "begin", err);
 }

@@ -19,28 +19,28 @@ struct store_db {
     const char *file; /* Path of the database, borrowed. */
     const char *vfs;  /* Borrowed VFS name, or NULL for SQLite's default. */
     bool synchronous_off;
-    int patience_ms; /* How long to wait if another program is reading the database. */
+    int busy_timeout_ms; /* How long to wait if another program is reading the database. */
     /* Called once per open if another program is blocking the database. May be NULL. */
-    void (*on_held)(void *arg);
+    void (*on_busy_wait)(void *arg);
     void *arg;
     /* True after an attempt to convert the `keyed` table. Kept across reopens, so that a failed
      * conversion is not retried. */
-    bool stays_keyed;
+    bool conversion_attempted;
 
     /* NULL if closed. The members below are valid only while the connection is open. */
     sqlite3 *handle;
-    struct store_gather gather;
+    struct store_coalescer gather;
     sqlite3_stmt *insert, *update, *remove, *set_meta, *begin, *commit;
     uint8_t id[STORE_ID_BYTES]; /* Random ID, generated when the database was created. */
     uint64_t seq;               /* Sequence number of the last committed operation. */
     int wal_pages;              /* Number of WAL pages not yet checkpointed. */
-    bool made;                  /* True if this open created the database. */
+    bool created;               /* True if this open created the database. */
     int64_t version;            /* Schema version. */
     bool keyed;                 /* True if the rows table has the indexed layout of schema 1. */
-    bool placed;                /* True if `places` contains all rows. */
+    bool rowids_loaded;         /* True if `rowids` contains all rows. */
     /* Maps store_row_hash values to rowids. This replaces an on-disk index, which would cost each
      * commit one page write per key. */
-    struct id_map places;
+    struct id_map rowids;
     /* Random seed for store_row_hash, so that clients cannot choose colliding keys. */
     uint64_t hash_seed;
     int64_t last_number; /* Highest counter value used in any rowid. */
@@ -74,7 +74,7 @@ struct store_db_row {
     uint32_t kind;
     struct str key, value;
     uint64_t seq;
-    int64_t place; /* SQLite rowid, always positive. */
+    int64_t rowid; /* SQLite rowid, always positive. */
     bool good;     /* True if the column types and the CRC are correct. */
 };
 

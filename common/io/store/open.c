@@ -77,11 +77,11 @@ static int open_database(struct store *s, const struct hwm_mark *mark, bool foun
     bool same;
 
     if (rc == 0) {
-        opening->fresh = s->db.made;
+        opening->fresh = s->db.created;
         same = found && memcmp(mark->store_id, s->db.id, STORE_ID_BYTES) == 0;
         opening->clean = same && mark->clean && mark->seq == s->db.seq;
         opening->regressed =
-            found ? s->db.seq < mark->seq || (!same && !s->db.made) : s->db.seq > 0;
+            found ? s->db.seq < mark->seq || (!same && !s->db.created) : s->db.seq > 0;
         if (!opening->clean && !opening->fresh)
             rc = store_db_check(&s->db, STORE_CHECK_LIMIT_MS, err);
         if (rc == 0 && found && !same && s->db.seq == 0)
@@ -125,9 +125,9 @@ int store_open(struct store **ret, const struct store_options *options,
     if (s->db.handle != NULL)
         store_write_mark(s, false);     /* The mark stays unclean until store_close. */
     (void)store_check_files(s, &local); /* The first call only records the file IDs. */
-    s->db.patience_ms = STORE_BUSY_TIMEOUT_MS;
+    s->db.busy_timeout_ms = STORE_BUSY_TIMEOUT_MS;
     /* The callback is only for startup and must not run on the writer thread. */
-    s->db.on_held = NULL;
+    s->db.on_busy_wait = NULL;
     store_measure(s);
     *ret = s;
     *ret_opening = opening;
@@ -175,7 +175,7 @@ static void load_row(const struct store_db_row *row, void *arg)
     uint64_t hash = store_row_hash(l->seed, row->kind, row->key);
 
     if (!row->good) {
-        *VEC_PUSH(&l->bad) = row->place;
+        *VEC_PUSH(&l->bad) = row->rowid;
         l->opening->bad_rows++;
         l->opening->regressed = true;
         return;

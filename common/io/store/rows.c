@@ -40,8 +40,8 @@ static int64_t shelf_of(uint32_t kind)
 
 void store_db_clear_rowid_map(struct store_db *d)
 {
-    id_map_clear(&d->places);
-    d->placed = false;
+    id_map_clear(&d->rowids);
+    d->rowids_loaded = false;
     d->last_number = 0;
 }
 
@@ -97,11 +97,11 @@ int store_db_apply(struct store_db *d, const struct row_op *op, uint64_t seq, st
     int64_t rowid;
     int rc;
 
-    while ((p = id_map_next(&d->places, hash, p)) != NULL) {
+    while ((p = id_map_next(&d->rowids, hash, p)) != NULL) {
         rc = write_at(d, op->remove ? d->remove : d->update, (int64_t)p->value, op, seq, err);
         if (rc == 0 && sqlite3_changes(d->handle) > 0) {
             if (op->remove)
-                id_map_remove(&d->places, p);
+                id_map_remove(&d->rowids, p);
             return 0;
         }
         if (rc < 0 || (rc = check_row_exists(d, (int64_t)p->value, err)) < 0)
@@ -112,7 +112,7 @@ int store_db_apply(struct store_db *d, const struct row_op *op, uint64_t seq, st
     rowid = ++d->last_number + (d->keyed ? 0 : shelf_of(op->kind) << STORE_NUMBER_BITS);
     rc = write_at(d, d->insert, rowid, op, seq, err);
     if (rc == 0)
-        id_map_add(&d->places, hash, rowid);
+        id_map_add(&d->rowids, hash, rowid);
     return rc;
 }
 
@@ -134,7 +134,7 @@ static struct store_db_row read_row(sqlite3_stmt *stmt)
     sqlite3_int64 kind = sqlite3_column_int64(stmt, 0);
     struct store_db_row row = {.kind = (uint32_t)kind,
                                .seq = (uint64_t)sqlite3_column_int64(stmt, 2),
-                               .place = sqlite3_column_int64(stmt, 5),
+                               .rowid = sqlite3_column_int64(stmt, 5),
                                .good = kind >= 0 && kind <= UINT32_MAX};
 
     row.key = blob_of(sqlite3_column_value(stmt, 1), &row.good);
@@ -218,7 +218,7 @@ static bool deliver_deferred(struct scan *s)
     store_rows_sort(s->deferred.v, s->deferred.n);
     rc = sqlite3_prepare_v2(s->d->handle, SELECT_ROWS "WHERE rowid = ?1", -1, &stmt, NULL);
     for (size_t i = 0; i < s->deferred.n && rc == SQLITE_OK; i++) {
-        sqlite3_bind_int64(stmt, 1, s->deferred.v[i].place);
+        sqlite3_bind_int64(stmt, 1, s->deferred.v[i].rowid);
         rc = sqlite3_step(stmt);
         if (rc == SQLITE_ROW) {
             struct store_db_row row = read_row(stmt);
@@ -240,8 +240,8 @@ static bool deliver_deferred(struct scan *s)
  * rowid, and a wrong rowid would make the next update miss the row. */
 static bool has_valid_rowid(const struct scan *s, const struct store_db_row *row)
 {
-    return s->d->keyed || (row->place > s->last_place &&
-                           (!row->good || row->place >> STORE_NUMBER_BITS == shelf_of(row->kind)));
+    return s->d->keyed || (row->rowid > s->last_place &&
+                           (!row->good || row->rowid >> STORE_NUMBER_BITS == shelf_of(row->kind)));
 }
 
 static bool scan_row(const struct store_db_row *row, void *arg)
@@ -249,25 +249,25 @@ static bool scan_row(const struct store_db_row *row, void *arg)
     struct scan *s = arg;
     struct store_db *d = s->d;
 
-    if (!has_valid_rowid(s, row) || row->place <= 0) {
+    if (!has_valid_rowid(s, row) || row->rowid <= 0) {
         s->rc = misplaced_row_error(d, s->err);
         return false;
     }
-    if (row->place >> STORE_NUMBER_BITS != s->last_place >> STORE_NUMBER_BITS &&
+    if (row->rowid >> STORE_NUMBER_BITS != s->last_place >> STORE_NUMBER_BITS &&
         !deliver_deferred(s))
         return false;
-    s->last_place = row->place;
-    d->last_number = max_i64(d->last_number, row->place & NUMBER_MASK);
+    s->last_place = row->rowid;
+    d->last_number = max_i64(d->last_number, row->rowid & NUMBER_MASK);
     /* Index corrupt rows too. If one cannot be moved to bad_rows, the next write of its key
      * overwrites it. */
-    id_map_add(&d->places, store_row_hash(d->hash_seed, row->kind, row->key), row->place);
+    id_map_add(&d->rowids, store_row_hash(d->hash_seed, row->kind, row->key), row->rowid);
     if (s->on_row == NULL)
         return true;
     if (d->keyed || !row->good || row_kinds_have(s->any_order, row->kind))
         s->on_row(row, s->arg);
     else
         *VEC_PUSH(&s->deferred) = (struct store_db_row){
-            .kind = row->kind, .key = arena_str(s->deferred.keys, row->key), .place = row->place};
+            .kind = row->kind, .key = arena_str(s->deferred.keys, row->key), .rowid = row->rowid};
     return true;
 }
 
@@ -286,6 +286,6 @@ int store_db_scan(struct store_db *d, uint64_t any_order,
         (void)deliver_deferred(&s);
     VEC_CLEAR(&s.deferred);
     arena_free(s.deferred.keys);
-    d->placed = rc == 0 && s.rc == 0;
+    d->rowids_loaded = rc == 0 && s.rc == 0;
     return rc < 0 ? rc : s.rc;
 }

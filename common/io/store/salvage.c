@@ -95,7 +95,7 @@ static bool on_forward_row(const struct store_db_row *row, void *arg)
 {
     struct passes *p = arg;
 
-    p->last = row->place;
+    p->last = row->rowid;
     return pass_row(row, p);
 }
 

@@ -71,7 +71,7 @@ static void copy_ops(struct txn *t, const struct row_op *ops, size_t n)
 static int reject_oversized(struct store *s)
 {
     store_lock(s);
-    s->stats.refused++;
+    s->stats.rejected++;
     store_unlock(s);
     return -EMSGSIZE;
 }
@@ -92,7 +92,7 @@ int store_put_within(struct store *s, uint64_t txn, const struct row_op *ops, si
     store_lock(s);
     assert(txn > s->put_id);
     if (bytes > s->queue_bytes_max || s->queue_bytes > s->queue_bytes_max - bytes) {
-        s->stats.refused++;
+        s->stats.rejected++;
         s->lost++;
         s->recovered_report_due = true;
         s->recovery_target_id = s->put_id;
@@ -285,8 +285,8 @@ struct store *store_new(const struct store_options *options)
     s->db = (struct store_db){.file = s->file,
                               .vfs = s->vfs,
                               .synchronous_off = options->synchronous_off,
-                              .patience_ms = STORE_START_BUSY_TIMEOUT_MS,
-                              .on_held = options->on_held,
+                              .busy_timeout_ms = STORE_START_BUSY_TIMEOUT_MS,
+                              .on_busy_wait = options->on_busy_wait,
                               .arg = options->arg};
     TAILQ_INIT(&s->queue);
     pthread_mutex_init(&s->mutex, NULL);

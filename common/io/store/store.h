@@ -56,7 +56,7 @@ struct store;
 #define STORE_SCHEMA 2 /* Schema version, stored in SQLite's user_version. */
 #define STORE_BATCH_TXNS 256
 #define STORE_BATCH_BYTES MIB(1)
-#define STORE_SOON_MS 50
+#define STORE_BATCH_DELAY_MS 50
 #define STORE_QUEUE_BYTES_DEFAULT MIB(64)
 #define STORE_PATH_MAX 1024
 /* The modification time of this file is the time of the last backup. */
@@ -88,7 +88,7 @@ struct store_options {
     void (*wake)(void *arg);
     /* Called when store_open starts to wait, for up to 30 s, for another program that is reading
      * the database, such as a backup. May be NULL. */
-    void (*on_held)(void *arg);
+    void (*on_busy_wait)(void *arg);
     void *arg; /* Passed to all callbacks. */
 
     /* The remaining options are for tests. */
@@ -177,7 +177,7 @@ struct store_stats {
     uint64_t txns, ops; /* Transactions and operations in successful commits. */
     uint64_t errors;    /* Number of failed commits, opens and checkpoints. */
     /* Transactions rejected because the queue was full or an operation was too large. */
-    uint64_t refused;
+    uint64_t rejected;
     uint64_t hwm_errors;    /* Number of failed high-water mark writes. */
     uint64_t set_aside;     /* Damaged databases set aside since the process started. */
     uint64_t commit_us_sum; /* Total duration of the successful commits, in microseconds. */

@@ -47,9 +47,9 @@ int store_db_upgrade(struct store_db *d, struct err *err)
     char sql[40];
     int rc = 0;
 
-    if (d->keyed && !d->stays_keyed) {
+    if (d->keyed && !d->conversion_attempted) {
         /* Try only once, so that a failing conversion does not block every commit. */
-        d->stays_keyed = true;
+        d->conversion_attempted = true;
         if (has_disk_space(d))
             rc = convert_rows_table(d, err);
     }

@@ -135,7 +135,7 @@ static int on_open(sqlite3_vfs *vfs, const char *name, sqlite3_file *file, int f
                                                .xFileControl = on_control,
                                                .xSectorSize = on_sector,
                                                .xDeviceCharacteristics = on_characteristics};
-    sqlite3_vfs *other = ((struct store_gather *)vfs)->below;
+    sqlite3_vfs *other = ((struct store_coalescer *)vfs)->below;
     struct file *f = (struct file *)file;
     int rc;
 
@@ -146,7 +146,7 @@ static int on_open(sqlite3_vfs *vfs, const char *name, sqlite3_file *file, int f
     return rc;
 }
 
-bool store_gather_begin(struct store_gather *g, const char *below)
+bool store_coalescer_register(struct store_coalescer *g, const char *below)
 {
     g->below = sqlite3_vfs_find(below);
     if (g->below == NULL)
@@ -159,7 +159,7 @@ bool store_gather_begin(struct store_gather *g, const char *below)
     return sqlite3_vfs_register(&g->vfs, 0) == SQLITE_OK;
 }
 
-void store_gather_end(struct store_gather *g)
+void store_coalescer_unregister(struct store_coalescer *g)
 {
     if (g->below != NULL)
         (void)sqlite3_vfs_unregister(&g->vfs);

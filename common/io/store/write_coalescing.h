@@ -12,14 +12,14 @@
 
 #include <sqlite3.h>
 
-struct store_gather { /* Must not be moved in memory while it is registered with SQLite. */
-    sqlite3_vfs vfs;  /* Open connections with vfs.zName to use this VFS. */
+struct store_coalescer { /* Must not be moved in memory while it is registered with SQLite. */
+    sqlite3_vfs vfs;     /* Open connections with vfs.zName to use this VFS. */
     sqlite3_vfs *below;
     char name[32];
 };
 
 /* Registers the VFS as a wrapper around the VFS named `below`, or around the default VFS if that is
  * NULL. Returns false if no such VFS exists. */
-bool store_gather_begin(struct store_gather *g, const char *below);
+bool store_coalescer_register(struct store_coalescer *g, const char *below);
 /* Unregisters the VFS, if it was registered. Close its connection first. */
-void store_gather_end(struct store_gather *g);
+void store_coalescer_unregister(struct store_coalescer *g);

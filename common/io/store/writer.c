@@ -217,7 +217,7 @@ static void batch_done(struct store *s, size_t txns, uint64_t ops, int64_t us)
     }
     s->busy_since_ms = 0;
     /* Set the deadline for transactions that were queued during the commit. */
-    s->batch_deadline_ms = clock_mono_ms() + min_i64(s->wait_ms, STORE_SOON_MS);
+    s->batch_deadline_ms = clock_mono_ms() + min_i64(s->wait_ms, STORE_BATCH_DELAY_MS);
     s->durable_id = last_id;
     s->stats.commits++;
     s->stats.txns += txns;

@@ -2,11 +2,11 @@
 
 #include <sys/stat.h>
 
-void file_mark_take(const char *path, struct file_mark *ret)
+void file_stamp_read(const char *path, struct file_stamp *ret)
 {
     struct stat st;
 
-    *ret = (struct file_mark){0};
+    *ret = (struct file_stamp){0};
     if (path == NULL || stat(path, &st) < 0)
         return;
     ret->device = st.st_dev;
@@ -15,7 +15,7 @@ void file_mark_take(const char *path, struct file_mark *ret)
     ret->modified = st.st_mtim;
 }
 
-bool file_mark_eq(const struct file_mark *a, const struct file_mark *b)
+bool file_stamp_eq(const struct file_stamp *a, const struct file_stamp *b)
 {
     return a->device == b->device && a->inode == b->inode && a->size == b->size &&
            a->modified.tv_sec == b->modified.tv_sec && a->modified.tv_nsec == b->modified.tv_nsec;

@@ -8,7 +8,7 @@
 #include <sys/types.h>
 #include <time.h>
 
-struct file_mark { /* All zero if the file does not exist. */
+struct file_stamp { /* All zero if the file does not exist. */
     dev_t device;
     ino_t inode;
     off_t size;
@@ -16,5 +16,5 @@ struct file_mark { /* All zero if the file does not exist. */
 };
 
 /* Reads the file's stamp, following symbolic links. A NULL path is treated as a missing file. */
-void file_mark_take(const char *path, struct file_mark *ret);
-bool file_mark_eq(const struct file_mark *a, const struct file_mark *b);
+void file_stamp_read(const char *path, struct file_stamp *ret);
+bool file_stamp_eq(const struct file_stamp *a, const struct file_stamp *b);

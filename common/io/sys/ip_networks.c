@@ -123,7 +123,7 @@ bool network_parse(struct network *ret, struct str text)
     return true;
 }
 
-bool network_has(const struct network *n, const struct ip *ip)
+bool network_contains(const struct network *n, const struct ip *ip)
 {
     unsigned whole = n->bits / 8, rest = n->bits % 8;
 
@@ -158,7 +158,7 @@ void networks_clear(struct networks *n)
 bool networks_contain(const struct networks *n, const struct ip *ip)
 {
     VEC_EACH (n, struct network, it) {
-        if (network_has(it, ip))
+        if (network_contains(it, ip))
             return true;
     }
     return false;

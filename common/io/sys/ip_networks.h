@@ -38,7 +38,7 @@ struct networks {
 
 /* Accepts a CIDR block or a single address. */
 bool network_parse(struct network *ret, struct str text);
-bool network_has(const struct network *n, const struct ip *ip);
+bool network_contains(const struct network *n, const struct ip *ip);
 /* Parses comma-separated CIDR blocks and appends them to *ret. A zeroed *ret is an empty list. */
 MUST_CHECK int networks_parse(struct networks *ret, struct str list, struct err *err);
 void networks_clear(struct networks *n);

@@ -5,17 +5,17 @@
 
 #include "common/base/err.h"
 
-struct load_state {          /* All zero if the last load succeeded. */
+struct reload_status {       /* All zero if the last load succeeded. */
     int64_t failing_wall_ms; /* Time of the first failure since the last success, or 0. */
     char reason[480];        /* Error message of the last attempt. */
 };
 
 /* Records a failed load. Returns true if the previous load succeeded or failed for a different
  * reason. */
-bool load_state_failed(struct load_state *s, const char *reason);
-void load_state_taken(struct load_state *s);
+bool reload_status_record_failure(struct reload_status *s, const char *reason);
+void reload_status_record_success(struct reload_status *s);
 
-static inline bool load_state_fails(const struct load_state *s)
+static inline bool reload_status_is_failing(const struct reload_status *s)
 {
     return s->failing_wall_ms != 0;
 }

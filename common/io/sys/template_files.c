@@ -12,7 +12,7 @@ struct template_files {
     struct template_file *v;
     size_t n, cap;
     struct {
-        struct template_doubt *v;
+        struct template_warning *v;
         size_t n, cap;
     } warnings;
     size_t pattern; /* Index of the pattern being expanded. */
@@ -21,7 +21,7 @@ struct template_files {
 static void add_warning(struct template_files *f, int kind, struct str text)
 {
     *VEC_PUSH(&f->warnings) =
-        (struct template_doubt){.kind = kind, .pattern = f->pattern, .text = text};
+        (struct template_warning){.kind = kind, .pattern = f->pattern, .text = text};
 }
 
 /* Returns the file's content as UTF-8. Content in an unsupported encoding is returned unchanged, as
@@ -34,20 +34,22 @@ static struct str decode(struct template_files *f, struct arena *a, const char *
     int line;
 
     if (text_file_decode(bytes, a, &text, &line, &err) < 0)
-        add_warning(f, TEMPLATE_FILE_ODD, arena_fmt(a, "template %s:%d: %s", path, line, err.text));
+        add_warning(f, TEMPLATE_FILE_SUSPICIOUS,
+                    arena_fmt(a, "template %s:%d: %s", path, line, err.text));
     else if (str_trim(text).n == 0)
-        add_warning(f, TEMPLATE_FILE_ODD, arena_fmt(a, "template %s: the file is empty", path));
+        add_warning(f, TEMPLATE_FILE_SUSPICIOUS,
+                    arena_fmt(a, "template %s: the file is empty", path));
     return arena_str(a, text);
 }
 
 static void add_file(struct template_files *f, struct arena *a, const char *path,
-                     struct mistakes *m)
+                     struct error_list *m)
 {
     struct err err;
     struct buf text CLEARED = BUF_EMPTY;
 
     if (file_read(path, TEMPLATE_TEXT_BYTES_MAX, &text, &err) < 0)
-        mistakes_add(m, 0, "template %s: %s", path, err.text);
+        error_list_add(m, 0, "template %s: %s", path, err.text);
     else
         *VEC_PUSH(f) = (struct template_file){.name = arena_str(a, str_from(path)),
                                               .text = decode(f, a, path, buf_str(&text))};
@@ -75,25 +77,26 @@ static bool may_have_files(const char *pattern, struct arena *a)
 }
 
 static void add_pattern(struct template_files *f, struct arena *a, const char *pattern,
-                        struct mistakes *m)
+                        struct error_list *m)
 {
     glob_t names = {0};
     int rc = glob(pattern, GLOB_PERIOD, NULL, &names);
     size_t before = f->n + m->n + m->left_out;
 
     if (rc != 0 && rc != GLOB_NOMATCH)
-        mistakes_add(m, 0, "templates: %s cannot be expanded", pattern);
+        error_list_add(m, 0, "templates: %s cannot be expanded", pattern);
     for (size_t i = 0; rc == 0 && i < names.gl_pathc && f->n <= TEMPLATE_FILES_MAX; i++) {
         if (!is_dot_or_dotdot(names.gl_pathv[i]))
             add_file(f, a, names.gl_pathv[i], m);
     }
     globfree(&names);
     if (f->n + m->n + m->left_out == before)
-        add_warning(f, may_have_files(pattern, a) ? TEMPLATE_PATTERN_IDLE : TEMPLATE_PATTERN_WRONG,
-                    arena_fmt(a, "templates: no file matches %s", pattern));
+        add_warning(
+            f, may_have_files(pattern, a) ? TEMPLATE_PATTERN_UNMATCHED : TEMPLATE_PATTERN_INVALID,
+            arena_fmt(a, "templates: no file matches %s", pattern));
 }
 
-int template_files_load(struct str_list patterns, struct template_set **ret, struct mistakes *m)
+int template_files_load(struct str_list patterns, struct template_set **ret, struct error_list *m)
 {
     struct arena *a = arena_new(0);
     size_t before = m->n + m->left_out;
@@ -109,8 +112,8 @@ int template_files_load(struct str_list patterns, struct template_set **ret, str
         template_set_free(set);
         set = NULL;
     } else {
-        VEC_EACH (&f.warnings, const struct template_doubt, it)
-            template_set_add_doubt(set, it);
+        VEC_EACH (&f.warnings, const struct template_warning, it)
+            template_set_add_warning(set, it);
     }
     VEC_CLEAR(&f.warnings);
     VEC_CLEAR(&f);

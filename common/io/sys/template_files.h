@@ -9,4 +9,4 @@
  * As in Alertmanager, a pattern without matches, an empty file and a file in a legacy encoding are
  * not errors. They are recorded as warnings in the template set. */
 MUST_CHECK int template_files_load(struct str_list patterns, struct template_set **ret,
-                                   struct mistakes *m);
+                                   struct error_list *m);

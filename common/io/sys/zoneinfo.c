@@ -55,7 +55,7 @@ void zoneinfo_free(struct zoneinfo *z)
     free(z);
 }
 
-void zoneinfo_take(struct zoneinfo *z, struct zoneinfo *from)
+void zoneinfo_replace(struct zoneinfo *z, struct zoneinfo *from)
 {
     struct zoneinfo old = *z;
 

@@ -17,7 +17,7 @@ struct zoneinfo *zoneinfo_new(const char *dir);
 void zoneinfo_free(struct zoneinfo *z);
 /* Replaces the content of z with that of `from`, and frees `from`. A reload uses this to activate a
  * new time zone database after validating it. */
-void zoneinfo_take(struct zoneinfo *z, struct zoneinfo *from);
+void zoneinfo_replace(struct zoneinfo *z, struct zoneinfo *from);
 
 /* Callbacks for am_config_check_locations and struct interval_zones, where arg is the zoneinfo. The
  * locations "" and "UTC" mean UTC. As in Go, "Local" uses $TZ if it is set, otherwise

@@ -199,8 +199,8 @@ static int ca_open(const char *dir, struct pki_ca *ret, struct err *err)
 static int crl_write(const char *dir, const struct pki_index *x, int64_t now_wall_ms,
                      int64_t until_wall_ms, struct err *err)
 {
-    struct pki_term term = {.from_wall_ms = now_wall_ms - PKI_BACKDATE_MS,
-                            .until_wall_ms = until_wall_ms};
+    struct pki_validity term = {.from_wall_ms = now_wall_ms - PKI_BACKDATE_MS,
+                                .until_wall_ms = until_wall_ms};
     char *path = path_in(dir, "ca.crl");
     struct pki_ca ca;
     struct buf pem CLEARED = BUF_EMPTY;
@@ -237,7 +237,7 @@ int pki_crl(const char *dir, int64_t now_wall_ms, int64_t crl_until_wall_ms, str
 }
 
 /* Creates the CA. The key is written first, because a CA certificate is useless without its key. */
-static int ca_write(const char *dir, struct str trust_domain, const struct pki_term *term,
+static int ca_write(const char *dir, struct str trust_domain, const struct pki_validity *term,
                     struct err *err)
 {
     struct buf cert CLEARED = BUF_EMPTY, key CLEARED = BUF_EMPTY;
@@ -251,7 +251,7 @@ static int ca_write(const char *dir, struct str trust_domain, const struct pki_t
     return rc;
 }
 
-int pki_init(const char *dir, struct str trust_domain, const struct pki_term *term,
+int pki_init(const char *dir, struct str trust_domain, const struct pki_validity *term,
              int64_t crl_until_wall_ms, int64_t now_wall_ms, bool force, struct err *err)
 {
     struct pki_index empty = {0};
@@ -289,7 +289,7 @@ int pki_init(const char *dir, struct str trust_domain, const struct pki_term *te
 
 /* ---- Issuing certificates ---- */
 
-static int check_validity(const struct pki_ca *ca, const struct pki_term *term, struct err *err)
+static int check_validity(const struct pki_ca *ca, const struct pki_validity *term, struct err *err)
 {
     time_t from = (time_t)(term->from_wall_ms / MS_PER_S);
     time_t until = (time_t)(term->until_wall_ms / MS_PER_S);
@@ -368,7 +368,7 @@ int pki_issue(const char *dir, const struct pki_request *r, struct pki_entry *re
     return rc;
 }
 
-int pki_renew(const char *dir, const struct pki_entry *old, const struct pki_term *term,
+int pki_renew(const char *dir, const struct pki_entry *old, const struct pki_validity *term,
               struct pki_entry *ret, struct err *err)
 {
     struct str file = str_from(old->file);

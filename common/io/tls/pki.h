@@ -16,7 +16,7 @@
 /* Certificates and CRLs are backdated by this much to allow for slow clocks. */
 #define PKI_BACKDATE_MS MS_PER_H
 
-struct pki_term { /* Validity period, in wall clock time. */
+struct pki_validity { /* Validity period, in wall clock time. */
     int64_t from_wall_ms, until_wall_ms;
 };
 
@@ -26,7 +26,7 @@ struct pki_request {
     size_t dns_n;
     const char *const *ip;
     size_t ip_n;
-    struct pki_term term; /* Must be within the CA's validity period. */
+    struct pki_validity term; /* Must be within the CA's validity period. */
     /* The output is written to PREFIX.pem and PREFIX.key. If NULL, the files get default names in
      * the CA directory. */
     const char *out_prefix;
@@ -38,7 +38,7 @@ struct pki_entry {                   /* One row of the index. */
     char serial[PKI_SERIAL_HEX + 1]; /* Lowercase hexadecimal. */
     bool revoked;
     struct identity identity;
-    struct pki_term term;
+    struct pki_validity term;
     int64_t revoked_wall_ms; /* Zero if the certificate is not revoked. */
     char *file;              /* Path of the certificate file. */
 };
@@ -52,7 +52,7 @@ struct pki_index {
 /* Creates the directory, the CA, the index and an empty CRL that is valid until crl_until_wall_ms.
  * Returns -EEXIST if a CA already exists, unless `force` is set. Replacing a CA invalidates all of
  * its certificates. */
-MUST_CHECK int pki_init(const char *dir, struct str trust_domain, const struct pki_term *term,
+MUST_CHECK int pki_init(const char *dir, struct str trust_domain, const struct pki_validity *term,
                         int64_t crl_until_wall_ms, int64_t now_wall_ms, bool force,
                         struct err *err);
 
@@ -79,8 +79,8 @@ MUST_CHECK int pki_crl(const char *dir, int64_t now_wall_ms, int64_t crl_until_w
 int64_t pki_crl_until(const char *file);
 
 /* Reissues a certificate with a new key and the same names, overwriting the old files. */
-MUST_CHECK int pki_renew(const char *dir, const struct pki_entry *old, const struct pki_term *term,
-                         struct pki_entry *ret, struct err *err);
+MUST_CHECK int pki_renew(const char *dir, const struct pki_entry *old,
+                         const struct pki_validity *term, struct pki_entry *ret, struct err *err);
 
 /* Returns true if `what` matches the certificate. Accepts the same forms as pki_revoke. */
 bool pki_is_named(const struct pki_entry *e, struct str what, const char *trust_domain);

@@ -104,7 +104,7 @@ static ASN1_TIME *make_time(int64_t wall_ms)
     return ASN1_TIME_adj(NULL, (time_t)(wall_ms / MS_PER_S), 0, 0);
 }
 
-static bool set_validity(X509 *x, const struct pki_term *term)
+static bool set_validity(X509 *x, const struct pki_validity *term)
 {
     ASN1_TIME *from = make_time(term->from_wall_ms), *until = make_time(term->until_wall_ms);
     bool ok = from != NULL && until != NULL && X509_set1_notBefore(x, from) == 1 &&
@@ -166,7 +166,7 @@ static bool put_pem(struct buf *ret, X509 *cert, EVP_PKEY *key, X509_CRL *crl)
     return ok;
 }
 
-int pki_ca_make(struct str trust_domain, const struct pki_term *term, struct buf *ret_cert,
+int pki_ca_make(struct str trust_domain, const struct pki_validity *term, struct buf *ret_cert,
                 struct buf *ret_key, struct err *err)
 {
     EVP_PKEY *key = EVP_EC_gen("P-256");
@@ -306,7 +306,7 @@ static bool add_issuer_key(X509_CRL *crl, const struct pki_ca *ca)
 }
 
 int pki_crl_make(const struct pki_ca *ca, const struct pki_index *x, int64_t number,
-                 const struct pki_term *term, struct buf *ret, struct err *err)
+                 const struct pki_validity *term, struct buf *ret, struct err *err)
 {
     ASN1_TIME *from = make_time(term->from_wall_ms), *until = make_time(term->until_wall_ms);
     X509_CRL *crl = X509_CRL_new();

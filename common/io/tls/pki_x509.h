@@ -23,14 +23,14 @@ MUST_CHECK int pki_serial_new(char ret[PKI_SERIAL_HEX + 1], struct err *err);
 
 /* pki_ca_make and pki_leaf_make append a new certificate and its key to the buffers. The caller
  * must wipe ret_key after use. */
-MUST_CHECK int pki_ca_make(struct str trust_domain, const struct pki_term *term,
+MUST_CHECK int pki_ca_make(struct str trust_domain, const struct pki_validity *term,
                            struct buf *ret_cert, struct buf *ret_key, struct err *err);
 MUST_CHECK int pki_leaf_make(const struct pki_ca *ca, const char *serial, const char *uri,
                              const struct pki_request *r, struct buf *ret_cert, struct buf *ret_key,
                              struct err *err);
 /* Builds a CRL from the revoked entries of x. `number` must increase with each CRL. */
 MUST_CHECK int pki_crl_make(const struct pki_ca *ca, const struct pki_index *x, int64_t number,
-                            const struct pki_term *term, struct buf *ret, struct err *err);
+                            const struct pki_validity *term, struct buf *ret, struct err *err);
 
 /* Returns the CRL number of a CRL file, or 0 if the file is unreadable or has no number. */
 int64_t pki_crl_number(const char *file);

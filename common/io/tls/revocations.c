@@ -13,8 +13,8 @@ struct revocations {
     struct loop *loop;
     struct loop_timer poll;
     char *path;
-    struct file_mark seen;
-    struct load_state load;
+    struct file_stamp seen;
+    struct reload_status load;
     STACK_OF(X509_CRL) * lists;
 };
 
@@ -22,7 +22,7 @@ static int load(struct revocations *r, struct err *err)
 {
     STACK_OF(X509_CRL) * lists;
 
-    file_mark_take(r->path, &r->seen);
+    file_stamp_read(r->path, &r->seen);
     if (tls_crls_read(r->path, &lists, err) < 0)
         return err->code;
     sk_X509_CRL_pop_free(r->lists, X509_CRL_free);
@@ -37,8 +37,8 @@ void revocations_reload(struct revocations *r)
     if (r->path == NULL)
         return;
     if (load(r, &err) == 0)
-        load_state_taken(&r->load);
-    else if (load_state_failed(&r->load, err.text))
+        reload_status_record_success(&r->load);
+    else if (reload_status_record_failure(&r->load, err.text))
         log_error("cannot reload the revocation list; the previous list stays active",
                   KV("reason", (const char *)err.text));
 }
@@ -46,11 +46,11 @@ void revocations_reload(struct revocations *r)
 static void on_poll(void *arg)
 {
     struct revocations *r = arg;
-    struct file_mark mark;
+    struct file_stamp mark;
 
-    file_mark_take(r->path, &mark);
+    file_stamp_read(r->path, &mark);
     /* A failed load is retried, because fixing the file's permissions does not change its stamp. */
-    if (!file_mark_eq(&mark, &r->seen) || load_state_fails(&r->load))
+    if (!file_stamp_eq(&mark, &r->seen) || reload_status_is_failing(&r->load))
         revocations_reload(r);
     loop_timer_set(&r->poll, loop_now(r->loop).mono_ms + TLS_SERVER_POLL_MS);
 }

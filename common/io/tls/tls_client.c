@@ -38,10 +38,10 @@ struct tls_client {
     char *trust_domain;
     char *files[FILES]; /* files[FILE_CRL] may be NULL. */
     /* State of the files at the last load attempt, successful or not. */
-    struct file_mark stamps[FILES];
+    struct file_stamp stamps[FILES];
     struct credentials *active;
     uint64_t generation, reloads, reloads_failed;
-    struct load_state load;
+    struct reload_status load;
     bool result_changed; /* True if the last reload succeeded or failed with a new error. */
     /* Time to retry a failed reload, or TIME_NEVER if the last one succeeded. */
     int64_t retry_mono_ms;
@@ -247,10 +247,10 @@ static bool update_stamps(struct tls_client *t)
     bool changed = false;
 
     for (size_t i = 0; i < FILES; i++) {
-        struct file_mark stamp;
+        struct file_stamp stamp;
 
-        file_mark_take(t->files[i], &stamp);
-        changed |= !file_mark_eq(&stamp, &t->stamps[i]);
+        file_stamp_read(t->files[i], &stamp);
+        changed |= !file_stamp_eq(&stamp, &t->stamps[i]);
         t->stamps[i] = stamp;
     }
     return changed;
@@ -265,12 +265,12 @@ static int reload(struct tls_client *t, int64_t mono_ms, struct err *err)
     if (rc < 0) {
         if (err != NULL)
             *err = e;
-        t->result_changed = load_state_failed(&t->load, e.text);
+        t->result_changed = reload_status_record_failure(&t->load, e.text);
         t->reloads_failed++;
         t->retry_mono_ms = mono_ms + TLS_CLIENT_RETRY_MS;
         return rc;
     }
-    load_state_taken(&t->load);
+    reload_status_record_success(&t->load);
     t->result_changed = true;
     t->retry_mono_ms = TIME_NEVER;
     credentials_free(t->active);

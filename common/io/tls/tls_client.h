@@ -46,7 +46,7 @@ struct tls_client_info {       /* Times are wall clock times, or TIME_NEVER if n
     int64_t ca_ends_wall_ms;   /* Earliest expiry in ca_file. */
     int64_t crl_ends_wall_ms;  /* Earliest nextUpdate in crl_file. */
     uint64_t reloads, reloads_failed;
-    struct load_state load;
+    struct reload_status load;
     /* Identity in the client certificate. It determines the site that this node may report for. */
     struct identity identity;
 };

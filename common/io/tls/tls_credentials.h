@@ -21,8 +21,8 @@ void tls_credentials_clear(struct tls_credentials *set);
 /* Reads all CRLs in a PEM file. Fails if the file contains no CRL. The caller owns the stack. */
 MUST_CHECK int tls_crls_read(const char *file, STACK_OF(X509_CRL) * *ret, struct err *err);
 
-/* Saves the certificate that failed verification for tls_server_shown, because OpenSSL discards it.
- * Call this from the verify callback. */
+/* Saves the certificate that failed verification for tls_server_presented_cert, because OpenSSL
+ * discards it. Call this from the verify callback. */
 void tls_save_rejected_cert(X509_STORE_CTX *ctx);
 
 int64_t asn1_wall_ms(const ASN1_TIME *t); /* Returns TIME_NEVER if t is NULL or invalid. */

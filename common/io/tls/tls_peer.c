@@ -243,7 +243,7 @@ static void read_first_uri(char *ret, size_t ret_n, X509 *cert)
     GENERAL_NAMES_free(names);
 }
 
-bool tls_server_shown(const SSL *ssl, struct tls_shown *ret)
+bool tls_server_presented_cert(const SSL *ssl, struct tls_presented_cert *ret)
 {
     long verify_result = SSL_get_verify_result(ssl);
     X509 *cert = SSL_get_ex_data(ssl, rejected_cert_index());
@@ -252,7 +252,7 @@ bool tls_server_shown(const SSL *ssl, struct tls_shown *ret)
         cert = SSL_get0_peer_certificate(ssl);
     if (cert == NULL)
         return false;
-    *ret = (struct tls_shown){
+    *ret = (struct tls_presented_cert){
         .why = verify_result != X509_V_OK ? X509_verify_cert_error_string(verify_result) : NULL};
     read_first_uri(ret->subject, sizeof(ret->subject), cert);
     if (ret->subject[0] == '\0')

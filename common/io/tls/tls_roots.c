@@ -219,9 +219,9 @@ static void add_directory(const char *path, void *arg)
 
 static void append_stamp(const char *path, void *key)
 {
-    struct file_mark m;
+    struct file_stamp m;
 
-    file_mark_take(path, &m);
+    file_stamp_read(path, &m);
     buf_add_fmt(key, "%s:%ju:%ju:%jd:%jd:%ld:", path, (uintmax_t)m.device, (uintmax_t)m.inode,
                 (intmax_t)m.size, (intmax_t)m.modified.tv_sec, m.modified.tv_nsec);
 }

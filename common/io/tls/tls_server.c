@@ -16,22 +16,22 @@
 
 struct tls_watch {
     struct loop_timer timer;
-    struct file_mark seen[FILES]; /* State of the files just before the last load attempt. */
-    int64_t failed_mono_ms;       /* Time of the last failed reload. */
+    struct file_stamp seen[FILES]; /* State of the files just before the last load attempt. */
+    int64_t failed_mono_ms;        /* Time of the last failed reload. */
 };
 
-static void stamps_read(const struct tls_server *t, struct file_mark ret[FILES])
+static void stamps_read(const struct tls_server *t, struct file_stamp ret[FILES])
 {
     const char *const names[FILES] = {t->o.cert_file, t->o.key_file, t->o.ca_file, t->o.crl_file};
 
     for (size_t i = 0; i < FILES; i++)
-        file_mark_take(names[i], &ret[i]);
+        file_stamp_read(names[i], &ret[i]);
 }
 
-static bool stamps_eq(const struct file_mark a[FILES], const struct file_mark b[FILES])
+static bool stamps_eq(const struct file_stamp a[FILES], const struct file_stamp b[FILES])
 {
     for (size_t i = 0; i < FILES; i++)
-        if (!file_mark_eq(&a[i], &b[i]))
+        if (!file_stamp_eq(&a[i], &b[i]))
             return false;
     return true;
 }
@@ -64,7 +64,7 @@ static void reload_failed(struct tls_server *t, const struct err *err)
 {
     t->info.reloads_failed++;
     t->watch->failed_mono_ms = clock_mono_ms();
-    if (load_state_failed(&t->info.load, err->text))
+    if (reload_status_record_failure(&t->info.load, err->text))
         log_error("certificates not reloaded, the old ones stay",
                   KV("reason", (const char *)err->text));
 }
@@ -84,7 +84,7 @@ int tls_server_reload(struct tls_server *t, struct err *err)
             *err = e;
         return r;
     }
-    load_state_taken(&t->info.load);
+    reload_status_record_success(&t->info.load);
     credentials_activate(t, &set);
     log_info("certificates reloaded", KV("ends_ms", t->info.cert_ends_wall_ms),
              KV("generation", t->info.generation));
@@ -93,12 +93,13 @@ int tls_server_reload(struct tls_server *t, struct err *err)
 
 int tls_server_poll(struct tls_server *t, struct err *err)
 {
-    struct file_mark stamps[FILES];
+    struct file_stamp stamps[FILES];
     int r;
 
     stamps_read(t, stamps);
     if (stamps_eq(stamps, t->watch->seen) &&
-        (!load_state_fails(&t->info.load) || clock_mono_ms() < t->watch->failed_mono_ms + RETRY_MS))
+        (!reload_status_is_failing(&t->info.load) ||
+         clock_mono_ms() < t->watch->failed_mono_ms + RETRY_MS))
         return 0;
     r = tls_server_reload(t, err);
     return r < 0 ? r : 1;
@@ -194,7 +195,7 @@ int tls_server_change(struct tls_server *t, const struct tls_server_options *opt
     t->o = o;
     options_clear(&old);
     stamps_read(t, t->watch->seen);
-    load_state_taken(&t->info.load);
+    reload_status_record_success(&t->info.load);
     credentials_activate(t, &set);
     return 0;
 }

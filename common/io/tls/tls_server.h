@@ -67,7 +67,7 @@ struct tls_server_info { /* Times are wall clock times, or TIME_NEVER if not app
     int64_t ca_ends_wall_ms;  /* Earliest expiry of the client CAs. */
     int64_t crl_ends_wall_ms; /* Earliest nextUpdate of the CRLs. */
     uint64_t reloads, reloads_failed;
-    struct load_state load;
+    struct reload_status load;
     enum tls_client_auth client_auth; /* Currently active setting. */
 };
 
@@ -96,7 +96,7 @@ void tls_server_info_get(const struct tls_server *t, struct tls_server_info *ret
 
 /* Details of the certificate that a client presented, for logging. Available even if the handshake
  * failed. */
-struct tls_shown {
+struct tls_presented_cert {
     char subject[256]; /* First URI SAN, or the subject name if there is no URI SAN. */
     char issuer[256];
     char serial[48]; /* Lowercase hexadecimal. */
@@ -104,7 +104,7 @@ struct tls_shown {
     const char *why;
 };
 /* Fills *ret. Returns false if the client presented no certificate or it is not available. */
-bool tls_server_shown(const SSL *ssl, struct tls_shown *ret);
+bool tls_server_presented_cert(const SSL *ssl, struct tls_presented_cert *ret);
 
 /* A client's certificate, kept for the lifetime of its connection. */
 struct tls_peer {

@@ -138,7 +138,7 @@ struct block {
     struct bytes_reader in;
     struct arena *arena;
     struct {
-        struct alert_words *v;
+        struct alert_strings *v;
         size_t n, cap;
     } forms;
     struct {
@@ -168,7 +168,7 @@ static struct labels read_pairs(struct block *b)
 
 static void read_form(struct block *b)
 {
-    struct alert_words *form = VEC_PUSH(&b->forms);
+    struct alert_strings *form = VEC_PUSH(&b->forms);
 
     form->labels = read_pairs(b);
     form->annotations = read_pairs(b);
@@ -209,11 +209,11 @@ static void read_record(struct block *b)
         *VEC_PUSH(&b->records) = r;
 }
 
-static bool report_alert(const struct alert_words *form, const struct record *record,
+static bool report_alert(const struct alert_strings *form, const struct record *record,
                          struct alert_log_state s, struct arena *a, alert_log_on_alert on_alert,
                          void *arg)
 {
-    struct alert_words words;
+    struct alert_strings words;
 
     if (!alert_unpack(form, record->packed, a, &words))
         return false;

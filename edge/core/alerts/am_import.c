@@ -88,7 +88,7 @@ enum import_result edge_import_entry(struct edge *e, const struct nflog_record *
 {
     static const enum import_result results[] = {[NFLOG_MERGED] = IMPORT_MERGED,
                                                  [NFLOG_OLD] = IMPORT_KNOWN,
-                                                 [NFLOG_GONE] = IMPORT_EXPIRED,
+                                                 [NFLOG_EXPIRED] = IMPORT_EXPIRED,
                                                  [NFLOG_FULL] = IMPORT_INVALID};
     struct nflog_sent sent = {.at_wall_ms = r->at_wall_ms,
                               .expires_wall_ms = r->expires_wall_ms,
@@ -98,7 +98,7 @@ enum import_result edge_import_entry(struct edge *e, const struct nflog_record *
                               .resolved = r->resolved,
                               .resolved_n = r->resolved_n,
                               .kept = r->kept,
-                              .unread = r->unread};
+                              .unread = r->preserved_fields};
     enum nflog_merge merged;
     struct buf key CLEARED = BUF_EMPTY;
 

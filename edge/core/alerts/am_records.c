@@ -12,7 +12,7 @@ void edge_record_add_silence(struct buf *b, const struct silence *s)
     pb_close(b, opened);
 }
 
-bool edge_record_for_all(const struct silence *s)
+bool edge_record_is_portable(const struct silence *s)
 {
     return s->sets_n == 1;
 }
@@ -37,7 +37,7 @@ void edge_record_add_entry(struct buf *b, struct str key, const struct nflog_ent
                               .resolved = entry->resolved,
                               .resolved_n = entry->resolved_n,
                               .kept = entry->kept,
-                              .unread = entry->unread};
+                              .preserved_fields = entry->unread};
     opened = pb_open(b, 0);
     nflog_record_add(b, &r);
     pb_close(b, opened);

@@ -10,7 +10,7 @@ void edge_record_add_silence(struct buf *b, const struct silence *s);
 /* Returns whether every Alertmanager version can handle the silence, which requires that it has a
  * single matcher set. Versions before 0.32 support only one set. Versions 0.32 to 0.34 store a
  * silence with several sets, but then fail to list any silences. */
-bool edge_record_for_all(const struct silence *s);
+bool edge_record_is_portable(const struct silence *s);
 
 /* Appends a notification log entry to `b`. Appends nothing if `key` is not in Alertmanager's
  * format. */

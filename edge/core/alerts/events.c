@@ -380,7 +380,7 @@ void edge_events_alert(struct edge *e, const struct alert *a, enum alert_change 
         emit_grouped(e, m->group, &now, "alert_grouped", "alertGrouped");
 }
 
-static void emit_inhibited(struct edge *e, const struct alert *a, const struct inhibit_verdict *by)
+static void emit_inhibited(struct edge *e, const struct alert *a, const struct inhibit_result *by)
 {
     struct arena *scratch = out_arena(edge_events_state(e)->out);
     struct event ev = {0};
@@ -429,7 +429,7 @@ void edge_events_muted(struct edge *e, const struct flush *f)
     inhibited = ARENA_ARRAY(scratch, bool, f->n);
     for (size_t i = 0; i < f->n; i++) {
         const struct alert *a = f->v[i].group_alert->alert;
-        struct inhibit_verdict v;
+        struct inhibit_result v;
 
         inhibited[i] =
             f->v[i].muted && inhibit_decide(edge_inhibit(e), alert_labels(a, scratch), &v);
@@ -518,7 +518,8 @@ static bool leaves_group(const struct flush_item *item)
 {
     const struct group_alert *m = item->group_alert;
 
-    return m != NULL && item->resolved && !item->owed && m->alert->version == item->version;
+    return m != NULL && item->resolved && !item->resolved_pending &&
+           m->alert->version == item->version;
 }
 
 void edge_events_flushed(struct edge *e, const struct flush *f)

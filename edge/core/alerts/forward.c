@@ -63,7 +63,7 @@ static int64_t ended_wall_ms(struct edge *e, const struct alert *a, struct now n
 static uint64_t append(struct edge *e, const struct alert *a, const char *reason,
                        struct str suppressed, struct now now, struct out *out)
 {
-    struct alert_words words = alert_words(a, out_arena(out));
+    struct alert_strings words = alert_strings(a, out_arena(out));
     struct spool_change c = {.fp = a->fp,
                              .firing = a->firing,
                              .reason = reason,
@@ -224,7 +224,7 @@ bool forward_end_overruled(struct edge *e, struct now now)
 
         if (a == NULL || !a->firing)
             continue;
-        alerts_give_up(edge_alerts(e), a, now);
+        alerts_expire_now(edge_alerts(e), a, now);
         any = true;
     }
     return any;

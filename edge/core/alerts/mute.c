@@ -145,9 +145,9 @@ void edge_mute_alert(struct edge *e, const struct alert *a, struct arena *scratc
     if (edge_config(e)->am->inhibit_rules_n == 0)
         return;
     if (!a->firing || a->lapsed) {
-        if (drop_source(e, INHIBIT_OWN, a->fp, alert_labels(a, scratch), scratch))
+        if (drop_source(e, INHIBIT_ORIGIN_LOCAL, a->fp, alert_labels(a, scratch), scratch))
             edge_alert_hooks(e)->on_source_ended(e, a->fp);
-    } else if (put_source(e, INHIBIT_OWN, a->fp, alert_labels(a, scratch), scratch)) {
+    } else if (put_source(e, INHIBIT_ORIGIN_LOCAL, a->fp, alert_labels(a, scratch), scratch)) {
         edge_alert_hooks(e)->on_source_begun(e, a, scratch);
     }
 }
@@ -178,7 +178,7 @@ int edge_mute_restore(struct edge *e, struct str key, struct str value, struct n
     struct silence s;
     int r;
 
-    silence_set_expect(mute->silences, key);
+    silence_set_prefetch(mute->silences, key);
     r = silence_row_parse(value, scratch, &s, err);
     if (r == 0 && !str_eq(s.id, key))
         r = err_set(err, -EINVAL, "the key is not the silence's id");
@@ -326,15 +326,15 @@ static void suppress(struct edge *e, struct flush *f, size_t i, enum mute_stage 
     struct arena *scratch = out_arena(out);
 
     f->v[i].muted = true;
-    f->v[i].owed = edge_options(e)->keep_muted_resolved && f->v[i].resolved &&
-                   edge_needs_resolved_notification(e, group_route(f->group),
-                                                    alert_labels(a, scratch), scratch);
+    f->v[i].resolved_pending = edge_options(e)->keep_muted_resolved && f->v[i].resolved &&
+                               edge_needs_resolved_notification(e, group_route(f->group),
+                                                                alert_labels(a, scratch), scratch);
     if (!f->v[i].resolved && stage != MUTE_INHIBITION)
         edge_suppress_muted(e, a, scratch);
     edge_mute_state(e)->suppressed[stage]++;
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_SUPPRESSED,
                                          .fp = a->fp,
-                                         .ver = (uint64_t)a->turned_mono_ms,
+                                         .ver = (uint64_t)a->changed_state_mono_ms,
                                          .what = group_key(f->group),
                                          .target = group_route(f->group)->receiver->name,
                                          .reason = str_from(stage_reasons[stage]),
@@ -347,7 +347,7 @@ static size_t inhibition_stage(struct edge *e, struct flush *f, struct out *out)
     size_t left = 0;
 
     for (size_t i = 0; i < f->n; i++) {
-        struct inhibit_verdict v;
+        struct inhibit_result v;
 
         if (f->v[i].muted)
             continue;
@@ -456,7 +456,7 @@ static void record_muted_resolves(struct edge *e, const struct flush *f)
     for (size_t i = 0; i < f->n; i++) {
         if (!is_resolved_and_muted(&f->v[i]))
             continue;
-        if (f->v[i].owed)
+        if (f->v[i].resolved_pending)
             resolved_hashes.owed[resolved_hashes.owed_n++] =
                 alert_xxh64(f->v[i].group_alert->alert, a);
         else
@@ -517,7 +517,7 @@ void edge_alert_status(void *arg, const struct alert *a, struct now now, struct 
     struct edge_mute *mute = edge_mute_state(e);
     struct labels l = alert_labels(a, arena);
     const struct silence *const *by;
-    struct inhibit_verdict v;
+    struct inhibit_result v;
     struct str *ids, *fps;
 
     *ret = (struct alert_status){0};
@@ -577,7 +577,7 @@ void edge_mute_metrics(const struct edge *e, struct metrics *m, struct now now)
                   "Target sides of inhibition rules that every alert has to be compared with.",
                   (int64_t)ih.unkeyed);
     metrics_counter(m, "tocsin_inhibition_sources_refused_total",
-                    "Alerts that inhibit nothing because there are too many sources.", ih.refused);
+                    "Alerts that inhibit nothing because there are too many sources.", ih.rejected);
 }
 
 uint64_t edge_mute_digest(const struct edge *e)

@@ -42,8 +42,8 @@ void edge_mute_start(struct edge *e, struct out *out);
 /* Updates inhibition after the alert has started or stopped firing. */
 void edge_mute_alert(struct edge *e, const struct alert *a, struct arena *scratch);
 /* These functions add and remove an inhibition source that a peer has reported. `origin` identifies
- * the peer and must not be INHIBIT_OWN. Such a source only inhibits, and is not added to the alert
- * table. */
+ * the peer and must not be INHIBIT_ORIGIN_LOCAL. Such a source only inhibits, and is not added to
+ * the alert table. */
 void edge_mute_put_remote_source(struct edge *e, uint64_t origin, uint64_t fp, struct labels l);
 void edge_mute_drop_remote_source(struct edge *e, uint64_t origin, uint64_t fp, struct labels l);
 /* Advances the silences to the current time, and deletes those past their retention. Call it at the

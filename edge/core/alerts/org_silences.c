@@ -68,13 +68,13 @@ static void apply_matcher_set(struct edge *e, const struct silence *whole,
     struct err err;
     bool any;
 
-    silence_plain_id(whole->id, set, id);
+    silence_copy_id(whole->id, set, id);
     if (silence_state(whole, now) == SILENCE_EXPIRED) {
         expire_local(e, whole, str_from(id), now, out);
         return;
     }
-    if (silence_plain_at(set, edge_config(e)->federation->site, out_arena(out), &here, &any, &err) <
-        0)
+    if (silence_matchers_for_site(set, edge_config(e)->federation->site, out_arena(out), &here,
+                                  &any, &err) < 0)
         return;
     s.id = str_from(id);
     s.sets = &here;

@@ -79,7 +79,8 @@ void edge_alert_rows_end_step(struct edge *e, struct out *out)
 
     if (r->block.bytes.n == 0)
         return;
-    out_put_soon(out, EDGE_ROW_ALERT_LOG, alert_log_key(r->next++, key), buf_str(&r->block.bytes));
+    out_put_delayed(out, EDGE_ROW_ALERT_LOG, alert_log_key(r->next++, key),
+                    buf_str(&r->block.bytes));
     r->bytes += ROW_BYTES + r->block.bytes.n;
     alert_log_next_block(&r->block);
 }
@@ -97,11 +98,11 @@ static void set_postponed(struct edge *e, struct alert *a, bool late)
 {
     struct edge_alert_rows *rows = edge_alert_rows_state(e);
 
-    if (late && !a->late)
+    if (late && !a->dirty)
         rows->postponed_n++;
-    else if (!late && a->late)
+    else if (!late && a->dirty)
         rows->postponed_n--;
-    a->late = late;
+    a->dirty = late;
 }
 
 static void put_own_row(struct alert *a, struct now now, struct out *out)
@@ -113,7 +114,7 @@ static void put_own_row(struct alert *a, struct now now, struct out *out)
     alert_row_add(&b, a, now, out_arena(out));
     /* This write may be delayed. If a response depends on it, the same transaction also has a spool
      * row, which is committed without delay. */
-    out_put_soon(out, EDGE_ROW_ALERT, alert_row_key(a->fp, key), buf_str(&b));
+    out_put_delayed(out, EDGE_ROW_ALERT, alert_row_key(a->fp, key), buf_str(&b));
     a->own_row = true;
     if (a->forward_txn == EDGE_TXN_REJECTED)
         a->forward_txn = out_txn(out);
@@ -122,7 +123,7 @@ static void put_own_row(struct alert *a, struct now now, struct out *out)
 void edge_put_alert_row(struct edge *e, struct alert *a, struct now now, struct out *out)
 {
     set_postponed(e, a, a->forward_txn == 0 && edge_must_postpone_writes(e, out));
-    if (a->late)
+    if (a->dirty)
         return;
     if (a->own_row || a->forwarded || a->forward_txn != 0) {
         put_own_row(a, now, out);
@@ -196,7 +197,7 @@ static bool write_postponed(struct edge *e, struct now now, struct out *out)
             return true; /* continue when the database reports a commit, which frees queue space */
         if (alerts_next(edge_alerts(e), &r->postponed_position, &a, 1) == 0) {
             r->postponed_position = 0; /* wrap around until no postponed alerts are left */
-        } else if (a->late) {
+        } else if (a->dirty) {
             edge_put_alert_row(e, a, now, out);
             rows++;
         }

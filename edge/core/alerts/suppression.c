@@ -49,8 +49,8 @@ static void on_silence_change(const struct silence *s, void *arg)
     struct edge_suppress *suppress = arg;
 
     for (size_t i = 0; i < s->sets_n; i++) {
-        suppress_concern(suppress->watched, &s->sets[i], NULL, 0);
-        suppress_concern(suppress->muted, &s->sets[i], NULL, 0);
+        suppress_queue_matching(suppress->watched, &s->sets[i], NULL, 0);
+        suppress_queue_matching(suppress->muted, &s->sets[i], NULL, 0);
     }
 }
 
@@ -89,8 +89,8 @@ void edge_suppress_config(struct edge *e)
     suppress->routes.n = 0;
     suppress->minute = -1;
     collect_timed_routes(suppress, edge_config(e)->am->root);
-    suppress_concern_if(suppress->watched, NULL, NULL);
-    suppress_concern_if(suppress->muted, NULL, NULL);
+    suppress_queue_if(suppress->watched, NULL, NULL);
+    suppress_queue_if(suppress->muted, NULL, NULL);
 }
 
 void edge_suppress_watch(struct edge *e, const struct alert *a, struct arena *scratch)
@@ -123,7 +123,7 @@ static void on_rule(const struct inhibit_rule *rule, void *arg)
         if (value.n > 0)
             equal[n++] = (struct label){.name = rule->equal[i], .value = value};
     }
-    suppress_concern(edge_suppress_state(src->e)->watched, &rule->target, equal, n);
+    suppress_queue_matching(edge_suppress_state(src->e)->watched, &rule->target, equal, n);
 }
 
 void edge_suppress_source(struct edge *e, uint64_t origin, uint64_t fp, struct labels l,
@@ -190,8 +190,8 @@ static void evaluate_routes(struct edge *e, struct now now)
     }
     if (!any)
         return;
-    suppress_concern_if(s->watched, has_changed_route, e);
-    suppress_concern_if(s->muted, has_changed_route, e);
+    suppress_queue_if(s->watched, has_changed_route, e);
+    suppress_queue_if(s->muted, has_changed_route, e);
 }
 
 /* Returns whether time intervals mute every route that the alert matches. Only then does the alert
@@ -290,8 +290,8 @@ static void flush_if_unmuted(struct edge *e, uint64_t fp, struct now now, struct
             muted = true;
         else if (m->mark == GROUP_ALERT_SUPPRESSED &&
                  !edge_needs_resolved_notification(e, r, alert_labels(a, scratch), scratch))
-            group_hasten_within(edge_groups(e), m->group, max_i64(r->group_wait_ms, UNMUTED_MS),
-                                now);
+            group_flush_within(edge_groups(e), m->group, max_i64(r->group_wait_ms, UNMUTED_MS),
+                               now);
     }
     if (!muted)
         suppress_unwatch(edge_suppress_state(e)->muted, fp);

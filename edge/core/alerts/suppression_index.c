@@ -211,8 +211,8 @@ static void keep_smaller(struct candidates *best, const struct candidates *c)
         *best = *c;
 }
 
-void suppress_concern(struct suppress *s, const struct matchers *m, const struct label *equal,
-                      size_t equal_n)
+void suppress_queue_matching(struct suppress *s, const struct matchers *m,
+                             const struct label *equal, size_t equal_n)
 {
     if (s->by_fp == NULL)
         return; /* no alert is watched, which is the common case */
@@ -230,7 +230,7 @@ void suppress_concern(struct suppress *s, const struct matchers *m, const struct
         keep_smaller(&best, &c);
     }
     if (best.all) {
-        suppress_concern_if(s, NULL, NULL);
+        suppress_queue_if(s, NULL, NULL);
         return;
     }
     for (size_t i = 0; i < best.hashes_n; i++) {
@@ -241,7 +241,7 @@ void suppress_concern(struct suppress *s, const struct matchers *m, const struct
     }
 }
 
-void suppress_concern_if(struct suppress *s, bool (*is)(uint64_t fp, void *arg), void *arg)
+void suppress_queue_if(struct suppress *s, bool (*is)(uint64_t fp, void *arg), void *arg)
 {
     for (struct watched *w = s->by_fp; w != NULL; w = w->hh.next) {
         if (is == NULL || is(w->fp, arg))

@@ -22,10 +22,10 @@ void suppress_unwatch(struct suppress *s, uint64_t fp);
 
 /* Queues every watched alert that may match `m` and have the labels in `equal`. Labels with an
  * empty value are ignored. */
-void suppress_concern(struct suppress *s, const struct matchers *m, const struct label *equal,
-                      size_t equal_n);
+void suppress_queue_matching(struct suppress *s, const struct matchers *m,
+                             const struct label *equal, size_t equal_n);
 /* Queues every watched alert for which `is` returns true, or all of them if `is` is NULL. */
-void suppress_concern_if(struct suppress *s, bool (*is)(uint64_t fp, void *arg), void *arg);
+void suppress_queue_if(struct suppress *s, bool (*is)(uint64_t fp, void *arg), void *arg);
 
 /* Pops the fingerprint of the next alert to check. Returns false if the queue is empty. */
 bool suppress_next(struct suppress *s, uint64_t *ret_fp);

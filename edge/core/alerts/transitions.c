@@ -103,13 +103,13 @@ static void mark_refreshed(struct edge *e, struct alert *a, struct now now, stru
 {
     if (a->firing && a->overdue) {
         a->overdue = false;
-        if (inhibit_has(edge_inhibit(e), INHIBIT_OWN, a->fp))
+        if (inhibit_has(edge_inhibit(e), INHIBIT_ORIGIN_LOCAL, a->fp))
             edge_alert_hooks(e)->on_source_begun(e, a, scratch);
     }
     for (struct group_alert *m = a->groups; m != NULL; m = m->next) {
         m->unrefreshed = m->unrefreshed && !a->firing;
         if (m->awaited)
-            group_hasten(edge_groups(e), m->group, 0, now);
+            group_reschedule(edge_groups(e), m->group, 0, now);
         m->awaited = false;
     }
 }
@@ -176,8 +176,8 @@ void edge_unrefreshed_flush(struct edge *e, struct flush *f)
     if (kept < f->n && !any_firing)
         kept = 0; /* Do not send "all resolved" while a held-back alert may still be firing. */
     f->n = kept;
-    f->unrepeated = any_firing && !any_refreshed && is_repetition_due(e, f);
-    for (size_t i = 0; i < f->n && f->unrepeated; i++)
+    f->skip_repeat = any_firing && !any_refreshed && is_repetition_due(e, f);
+    for (size_t i = 0; i < f->n && f->skip_repeat; i++)
         f->v[i].group_alert->awaited = !f->v[i].resolved;
 }
 
@@ -240,8 +240,8 @@ static void record_state_change(struct edge *e, const struct alert *a, struct ou
         buf_add_str(b, a->timeout ? STR(",\"firing\":false,\"timeout\":true}")
                                   : STR(",\"firing\":false}"));
     }
-    out_ledger(out,
-               &(struct ledger_row){.verdict = LEDGER_TURNED, .fp = a->fp, .what = buf_str(b)});
+    out_ledger(out, &(struct ledger_row){
+                        .verdict = LEDGER_FIRING_CHANGED, .fp = a->fp, .what = buf_str(b)});
 }
 
 void edge_alert_changed(struct edge *e, struct alert *a, enum alert_change change, bool admitted,
@@ -267,7 +267,7 @@ void edge_alert_changed(struct edge *e, struct alert *a, enum alert_change chang
     else if (change == ALERT_TIMED_OUT)
         transitions->count.alerts_timed_out++;
     if (change == ALERT_RESOLVED || change == ALERT_TIMED_OUT)
-        notifier_alert_ended(edge_notifier(e), a, edge_config(e), out);
+        notifier_alert_resolved(edge_notifier(e), a, edge_config(e), out);
     else if (change == ALERT_REFIRED)
         notifier_alert_refired(a, out);
     /* Update inhibition first, because the alerts that this one inhibits may be flushed in this
@@ -289,7 +289,7 @@ void edge_expire_alerts(struct edge *e, struct now now, struct out *out)
         struct alert **v;
         size_t n, cap;
     } lapsed = {0};
-    struct inhibit_verdict verdict;
+    struct inhibit_result verdict;
     struct alert *a;
 
     while ((a = alerts_expire(edge_alerts(e), now)) != NULL) {
@@ -298,7 +298,7 @@ void edge_expire_alerts(struct edge *e, struct now now, struct out *out)
         if (!a->firing)
             edge_alert_changed(e, a, ALERT_TIMED_OUT, true, now, out);
         else if (inhibit_decide(edge_inhibit(e), alert_labels(a, out_arena(out)), &verdict))
-            alerts_give_up(edge_alerts(e), a, now);
+            alerts_expire_now(edge_alerts(e), a, now);
         else
             *VEC_PUSH(&lapsed) = a;
     }

@@ -123,8 +123,7 @@ static void write_states_by_group(const struct edge *e, struct metrics *m, struc
     struct group_alert_states others = {0};
     size_t others_n = 0;
 
-    for (const struct group *g = groups_behind(edge_groups(e), NULL); g != NULL;
-         g = group_next(g)) {
+    for (const struct group *g = groups_after(edge_groups(e), NULL); g != NULL; g = group_next(g)) {
         struct str key = group_key(g);
 
         HASH_FIND(hh, all, key.p, key.n, k);
@@ -171,7 +170,7 @@ static void alert_metrics(const struct edge *e, struct metrics *m, struct arena 
                   (int64_t)groups_count(edge_groups(e)));
     metrics_counter(m, "alertmanager_dispatcher_aggregation_group_limit_reached_total",
                     "Groups that were not made because there were too many.",
-                    groups_refused(edge_groups(e)));
+                    groups_rejected(edge_groups(e)));
 }
 
 static void own_metrics(const struct edge *e, struct metrics *m)

@@ -104,7 +104,7 @@ void edge_reply_busy(struct out *out, const struct engine_request *r, const char
 static void record_rejected_post(const struct engine_request *r, struct str why, struct out *out)
 {
     out_ledger(out,
-               &(struct ledger_row){.verdict = LEDGER_REFUSED, .cause = why, .target = r->from});
+               &(struct ledger_row){.verdict = LEDGER_REJECTED, .cause = why, .target = r->from});
 }
 
 static void record_rejected_alert(struct str from, const struct alert_input *in, struct str why,
@@ -115,7 +115,7 @@ static void record_rejected_alert(struct str from, const struct alert_input *in,
 
     json_begin(&w, &b);
     labels_put_json(&w, "labels", in->labels);
-    out_ledger(out, &(struct ledger_row){.verdict = LEDGER_REFUSED,
+    out_ledger(out, &(struct ledger_row){.verdict = LEDGER_REJECTED,
                                          .fp = in->fp,
                                          .cause = why,
                                          .target = from,
@@ -172,7 +172,7 @@ static bool admit_alertname(struct edge *e, struct str from, const struct alert_
     if (alert_limit_admits(edge_alert_limit(e), name) ||
         alerts_find(edge_alerts(e), in->fp) != NULL || edge_forwards(e, in->labels))
         return true;
-    refused = alert_limit_refuse(edge_alert_limit(e), name);
+    refused = alert_limit_reject(edge_alert_limit(e), name);
     record_rejected_alert(from, in, STR("too many of its alertname"), out);
     /* Log only when the count is a power of two, because this can last a long time. */
     if ((refused & (refused - 1)) == 0)
@@ -240,8 +240,8 @@ static struct engine_reply post_reply(struct out *out, const struct engine_reque
     struct arena *a = out_arena(out);
     struct str errors = post->errors;
 
-    if (post->refused.status != 0)
-        return api_make_error(a, r, &post->refused);
+    if (post->error.status != 0)
+        return api_make_error(a, r, &post->error);
     return errors.n > 0 ? api_make_reply(a, r, 400, api_json_string(out, errors))
                         : api_make_reply(a, r, 200, STR_EMPTY);
 }
@@ -298,10 +298,10 @@ static void post_alerts(struct edge *e, const struct engine_request *r, struct n
     routes->count.received_firing += post.received_firing;
     routes->count.received_resolved += post.received_resolved;
     routes->count.invalid += post.invalid;
-    if (post.refused.status != 0 || post.errors.n > 0)
-        record_rejected_post(r, post.refused.status != 0 ? post.refused.message : post.errors, out);
+    if (post.error.status != 0 || post.errors.n > 0)
+        record_rejected_post(r, post.error.status != 0 ? post.error.message : post.errors, out);
     count_truncated(e, post.cut, out);
-    alerts_expect(edge_alerts(e), post.v, post.n);
+    alerts_prefetch(edge_alerts(e), post.v, post.n);
     edge_senders_identify(r, &post);
     /* If there is no room, reject the request before applying any of it, so that the sender retries
      * all of it. */
@@ -397,7 +397,7 @@ static void request_v2(struct edge *e, const struct engine_request *r, struct no
             v2_routes[i].post(e, r, now, out);
         else if (!get)
             api_reply_not_allowed(out, r, v2_routes[i].allow);
-        else if (api_media_fine(r, out))
+        else if (api_require_json(r, out))
             v2_routes[i].get(e, r, now, out);
         return;
     }
@@ -485,7 +485,7 @@ static void reply_preflight(struct edge *e, const struct engine_request *r, stru
     struct edge_routes *routes = edge_routes_state(e);
     bool writes = edge_options(e)->cors_allow_writes || r->origin_allowed;
 
-    if (cors_refuses(r->cors_method, r->origin, r->host, edge_options(e)->external_url, writes) &&
+    if (cors_rejects(r->cors_method, r->origin, r->host, edge_options(e)->external_url, writes) &&
         now.mono_ms >= routes->log_cors_mono_ms) {
         routes->log_cors_mono_ms = now.mono_ms + MS_PER_H;
         OUT_LOG(out, LOG_WARN, "web",
@@ -517,7 +517,7 @@ void edge_request(struct edge *e, const struct engine_request *r, struct now now
             request_v2(e, r, now, out);
     } else if (str_starts(r->path, STR("/api/tocsin/v1/")) ||
                str_starts(r->path, STR("/api/v1/incidents")) ||
-               str_starts(r->path, STR(ACT_LINK_FOLDER "/"))) {
+               str_starts(r->path, STR(ACK_LINK_PATH_PREFIX "/"))) {
         if (!edge_overview_request(e, r, now, out) && !edge_monitors_request(e, r, out) &&
             !request_standby(e, r, now, out))
             out_reply_error(out, r->id, 404, "not_found");

@@ -294,7 +294,7 @@ static void post_silence(struct edge *e, const struct engine_request *r, struct 
      * in Alertmanager. */
     if (r->who.by_proxy)
         s.created_by = r->who.user;
-    problem = api_silence_objection(&s, now);
+    problem = api_silence_validate(&s, now);
     if (problem != NULL) {
         api_reply_string(out, r, 400, str_from(problem));
         return;
@@ -307,7 +307,7 @@ static void post_silence(struct edge *e, const struct engine_request *r, struct 
     rc =
         silence_set_put(edge_silence_set(e), &s, now, &edge_silences_state(e)->rand, &change, &err);
     if (rc < 0) {
-        api_reply_string(out, r, api_silence_refusal_status(rc), arena_str(a, str_from(err.text)));
+        api_reply_string(out, r, api_silence_error_status(rc), arena_str(a, str_from(err.text)));
         return;
     }
     by = r->who.user.n > 0 ? r->who.user : s.created_by;

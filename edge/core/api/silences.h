@@ -15,8 +15,8 @@ void edge_silences_free(struct edge_silences *silences);
  * these endpoints. */
 bool edge_silences_request(struct edge *e, const struct engine_request *r, struct str path,
                            enum matcher_mode mode, struct now now, struct out *out);
-/* These functions handle ENGINE_MORE and ENGINE_GONE for a streamed list of silences. They ignore
- * other requests. */
+/* These functions handle ENGINE_MORE and ENGINE_CLIENT_GONE for a streamed list of silences. They
+ * ignore other requests. */
 void edge_silences_more(struct edge *e, uint64_t request_id, struct now now, struct out *out);
 void edge_silences_gone(struct edge *e, uint64_t request_id);
 /* Handles the result of a transaction. If it failed, the new silences that it contained are

@@ -31,9 +31,9 @@ static void set_had_peers(struct edge *e, bool had, struct out *out)
 {
     struct edge_cluster *cluster = edge_cluster_state(e);
 
-    if (had == cluster->had_others || edge_options(e)->cluster.peers_n > 0)
+    if (had == cluster->had_peers || edge_options(e)->cluster.peers_n > 0)
         return;
-    cluster->had_others = had;
+    cluster->had_peers = had;
     edge_cluster_put_rows(e, out);
 }
 
@@ -41,15 +41,15 @@ void edge_cluster_put_rows(struct edge *e, struct out *out)
 {
     static const struct str key = STR_INIT("others");
 
-    if (edge_cluster_state(e)->had_others)
-        out_put_soon(out, EDGE_ROW_CLUSTER, key, STR("{}"));
+    if (edge_cluster_state(e)->had_peers)
+        out_put_delayed(out, EDGE_ROW_CLUSTER, key, STR("{}"));
     else
         out_delete(out, EDGE_ROW_CLUSTER, key);
 }
 
 void edge_cluster_restore(struct edge *e)
 {
-    edge_cluster_state(e)->had_others = true;
+    edge_cluster_state(e)->had_peers = true;
 }
 
 static void on_event(struct edge *e, const struct gossip_event *ev, struct out *out)
@@ -72,7 +72,7 @@ static void on_event(struct edge *e, const struct gossip_event *ev, struct out *
     case GOSSIP_UNDELIVERED:
         edge_cluster_undelivered(e, ev->bytes);
         break;
-    case GOSSIP_STOOD_STILL:
+    case GOSSIP_PROCESS_PAUSED:
         OUT_LOG(out, LOG_WARN, "cluster",
                 "this process stood still for seconds: it looks what the others know before it "
                 "notifies");
@@ -187,7 +187,7 @@ void edge_cluster_start(struct edge *e, struct now now, struct out *out)
     struct cluster_options o = edge_options(e)->cluster;
 
     o.expected = edge_peers_expected(e);
-    o.had_others = cluster->had_others;
+    o.had_peers = cluster->had_peers;
     o.seed = edge_options(e)->seed;
     o.timing.hold_ms = TURNS_HOLD_MS;
     o.local_state = edge_cluster_add_state;
@@ -232,7 +232,7 @@ struct turns *edge_cluster_turns(const struct edge *e)
 
 bool edge_cluster_found_no_peers(const struct edge *e)
 {
-    return cluster_found_nobody(&edge_cluster_state(e)->base);
+    return cluster_found_no_peers(&edge_cluster_state(e)->base);
 }
 
 size_t edge_cluster_position(const struct edge *e)
@@ -242,11 +242,11 @@ size_t edge_cluster_position(const struct edge *e)
     return cluster->base.gossip != NULL ? gossip_position(cluster->base.gossip) : 0;
 }
 
-size_t edge_cluster_ours(const struct edge *e)
+size_t edge_cluster_edge_count(const struct edge *e)
 {
     const struct edge_cluster *cluster = edge_cluster_state(e);
 
-    return cluster->base.gossip != NULL ? gossip_present_ours(cluster->base.gossip) : 1;
+    return cluster->base.gossip != NULL ? gossip_present_tocsin(cluster->base.gossip) : 1;
 }
 
 size_t edge_peers_expected(const struct edge *e)
@@ -262,7 +262,7 @@ size_t edge_peers_missing(const struct edge *e)
 
     if (expected == 0) /* avoid counting the peers in every step if no number is configured */
         return 0;
-    here = edge_cluster_ours(e);
+    here = edge_cluster_edge_count(e);
     return expected > here ? expected - here : 0;
 }
 

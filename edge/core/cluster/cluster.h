@@ -52,7 +52,7 @@ bool edge_cluster_found_no_peers(const struct edge *e);
 /* Returns this edge's position among the members of the cluster, or 0 without a cluster. */
 size_t edge_cluster_position(const struct edge *e);
 /* Returns the number of tocsin edges in the cluster, including this one. */
-size_t edge_cluster_ours(const struct edge *e);
+size_t edge_cluster_edge_count(const struct edge *e);
 /* Sets the number of edges that must be present before the cluster counts as settled. 0 means any
  * number. */
 void edge_cluster_expect(struct edge *e, size_t edges);

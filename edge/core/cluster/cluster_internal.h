@@ -59,7 +59,7 @@ struct edge_cluster {
     bool peers_changed; /* the set of peers has changed, and `turns` has not been updated yet */
     bool waits_changed; /* Notifications that wait for a peer must recompute how long to wait. */
     /* This edge has no configured peers but has had peers anyway. Stored as EDGE_ROW_CLUSTER. */
-    bool had_others;
+    bool had_peers;
     /* Per channel, the records that are collected into one large message because the packet queue
      * is already long. */
     struct {

@@ -96,7 +96,7 @@ static void read_field(struct pb_reader *r, const struct pb_field *f, struct rec
 
 static int read_duty(struct str data, struct received_duty *ret, struct err *err)
 {
-    struct pb_fault fault = {0};
+    struct pb_error fault = {0};
     struct pb_reader r = pb_reader(data, 0, &fault);
     struct pb_field f;
 
@@ -139,7 +139,7 @@ static bool is_alive(const struct edge_cluster *m, struct str peer)
 {
     const struct gossip_peer *g = gossip_find(m->base.gossip, peer);
 
-    return g != NULL && g->ours && !g->self && g->state == GOSSIP_ALIVE;
+    return g != NULL && g->is_tocsin && !g->self && g->state == GOSSIP_ALIVE;
 }
 
 int edge_cluster_receive_duty(struct edge *e, const struct received_part *in,
@@ -163,7 +163,7 @@ int edge_cluster_receive_duty(struct edge *e, const struct received_part *in,
     /* cap the value at more than any real term, to prevent overflow */
     w.left_ms = h.left_ms < MS_PER_H ? (int64_t)h.left_ms : MS_PER_H;
     w.granting = h.granting != 0;
-    edge_duty_take(d, &w, in->now.mono_ms);
+    edge_duty_receive(d, &w, in->now.mono_ms);
     if (strcmp(d->granter, w.edge) == 0) {
         memcpy(m->duty.granter, h.peer.p, h.peer.n);
         m->duty.granter_n = h.peer.n;
@@ -184,7 +184,7 @@ static int64_t turn_ms(const struct edge_cluster *m)
     size_t n = gossip_peers(m->base.gossip, false, a, &v), before = 0;
 
     for (size_t i = 0; i < n && !v[i]->self; i++)
-        before += v[i]->ours;
+        before += v[i]->is_tocsin;
     arena_free(a);
     return DUTY_TURN_MS * (int64_t)(before < DUTY_TURNS_MAX ? before : DUTY_TURNS_MAX);
 }

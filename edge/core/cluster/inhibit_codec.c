@@ -89,7 +89,7 @@ static void read_field(struct pb_reader *r, const struct pb_field *f, struct are
         (void)pb_get_u64(f, &ret->seq);
         break;
     case FIELD_QUESTION:
-        (void)pb_get_u64(f, &ret->question);
+        (void)pb_get_u64(f, &ret->request_id);
         break;
     case FIELD_COUNT:
         (void)pb_get_u64(f, &ret->count);
@@ -113,7 +113,7 @@ static void read_field(struct pb_reader *r, const struct pb_field *f, struct are
 int sources_message_read(struct str bytes, struct arena *a, struct sources_message *ret,
                          struct err *err)
 {
-    struct pb_fault fault = {0};
+    struct pb_error fault = {0};
     struct pb_reader r = pb_reader(bytes, 0, &fault);
     struct pb_field f;
     size_t begun = count_fields(r, FIELD_BEGUN);
@@ -136,7 +136,7 @@ void sources_message_add(struct buf *b, const struct sources_message *m)
     pb_put_u64(b, FIELD_KIND, m->kind);
     pb_put_u64(b, FIELD_BOOT, m->boot);
     pb_put_u64(b, FIELD_SEQ, m->seq);
-    pb_put_u64(b, FIELD_QUESTION, m->question);
+    pb_put_u64(b, FIELD_QUESTION, m->request_id);
     pb_put_u64(b, FIELD_COUNT, m->count);
     pb_put_u64(b, FIELD_DIGEST, m->digest);
     pb_put_bytes(b, FIELD_ENDED, m->ended);

@@ -14,19 +14,19 @@
 
 enum sources_kind {
     SOURCES_DIFF = 1, /* The sources added and removed since the previous message, possibly none. */
-    SOURCES_WHOLE = 2,  /* all sources of the sender, in response to SOURCES_REQUEST */
-    SOURCES_REQUEST = 3 /* a request for all sources of the recipient */
+    SOURCES_FULL_SET = 2, /* all sources of the sender, in response to SOURCES_REQUEST */
+    SOURCES_REQUEST = 3   /* a request for all sources of the recipient */
 };
 
 struct sources_message {
     struct str peer; /* name of the sender */
     uint64_t kind;   /* an enum sources_kind; later versions may send other values */
     uint64_t boot;   /* random ID of the sender's process */
-    /* Increases by one with each SOURCES_DIFF. A SOURCES_WHOLE repeats the last value. */
+    /* Increases by one with each SOURCES_DIFF. A SOURCES_FULL_SET repeats the last value. */
     uint64_t seq;
-    uint64_t question; /* request ID that pairs a SOURCES_WHOLE with its SOURCES_REQUEST */
-    uint64_t count;    /* total number of the sender's sources after this message */
-    uint64_t digest;   /* sum of source_digest over all of the sender's sources */
+    uint64_t request_id; /* request ID that pairs a SOURCES_FULL_SET with its SOURCES_REQUEST */
+    uint64_t count;      /* total number of the sender's sources after this message */
+    uint64_t digest;     /* sum of source_digest over all of the sender's sources */
     /* Fingerprints of the removed sources, SOURCE_FP_BYTES each (see source_fp_at). */
     struct str ended;
     struct labels *begun; /* labels of the added sources; each has at least one label */

@@ -142,7 +142,7 @@ static struct source_origin *origin_of(struct edge *e, struct str name)
     const struct gossip_peer *m = gossip_find(cluster->base.gossip, name);
     struct source_origin *o = origin_find(s, name);
 
-    if (m == NULL || m->self || !m->ours ||
+    if (m == NULL || m->self || !m->is_tocsin ||
         (m->state != GOSSIP_ALIVE && m->state != GOSSIP_SUSPECT))
         return NULL;
     if (o != NULL)
@@ -175,7 +175,7 @@ static void request_full_set(struct edge *e, struct source_origin *o)
     if (now < o->ask_ms || !edge_has_inhibit_rules(e))
         return;
     o->ask_ms = now + SOURCES_REQUEST_MS;
-    o->question = m.question = ++s->questions;
+    o->question = m.request_id = ++s->questions;
     sources_message_add(&data, &m);
     edge_sources_send(e, str_from(o->name), buf_str(&data));
     s->count.questions++;
@@ -279,7 +279,7 @@ static void receive_full_set(struct edge *e, struct source_origin *o,
     struct edge_sources *s = edge_cluster_state(e)->sources;
     struct held_source *h, *next;
 
-    if (o->question == 0 || m->question != o->question || is_outdated(o, m)) {
+    if (o->question == 0 || m->request_id != o->question || is_outdated(o, m)) {
         s->count.ignored++;
         return;
     }
@@ -310,7 +310,7 @@ static void receive_request(struct edge *e, struct source_origin *o,
     if (now < o->answer_ms || (!edge_has_inhibit_rules(e) && cluster->sources->sent == NULL))
         return;
     o->answer_ms = now + SOURCES_ANSWER_MS;
-    edge_sources_answer(e, str_from(o->name), m->question);
+    edge_sources_answer(e, str_from(o->name), m->request_id);
 }
 
 static void receive_message(struct edge *e, struct source_origin *o,
@@ -322,7 +322,7 @@ static void receive_message(struct edge *e, struct source_origin *o,
         return;
     else if (m->kind == SOURCES_DIFF)
         receive_diff(e, o, m, out);
-    else if (m->kind == SOURCES_WHOLE)
+    else if (m->kind == SOURCES_FULL_SET)
         receive_full_set(e, o, m, out);
 }
 

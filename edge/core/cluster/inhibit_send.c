@@ -91,7 +91,7 @@ static bool on_source(uint64_t origin, uint64_t fp, void *arg)
     const struct alert *a;
     enum add_result r;
 
-    if (origin != INHIBIT_OWN || is_sent(s, fp))
+    if (origin != INHIBIT_ORIGIN_LOCAL || is_sent(s, fp))
         return true;
     a = alerts_find(edge_alerts(l->e), fp);
     r = a != NULL && !a->overdue ? add_source(s, fp, alert_labels(a, l->scratch)) : ADD_OK;
@@ -109,7 +109,7 @@ static void sync_sources(struct edge *e)
     bool was_full = s->full;
 
     HASH_ITER (hh, s->sent, t, next) {
-        if (!inhibit_has(edge_inhibit(e), INHIBIT_OWN, t->fp))
+        if (!inhibit_has(edge_inhibit(e), INHIBIT_ORIGIN_LOCAL, t->fp))
             remove_source(s, t);
     }
     s->full = false;
@@ -246,8 +246,8 @@ void edge_sources_answer(struct edge *e, struct str peer, uint64_t question)
 
     if (has_changes(s))
         send_diff(e); /* send pending changes first, so that the full set matches the last diff */
-    m = message_header(e, SOURCES_WHOLE);
-    m.question = question;
+    m = message_header(e, SOURCES_FULL_SET);
+    m.request_id = question;
     sources_message_add(&data, &m);
     for (const struct sent_source *t = s->sent; t != NULL; t = t->hh.next)
         add_labels(e, &data, t->fp, scratch);
@@ -276,14 +276,14 @@ void edge_cluster_sources_start(struct edge *e)
     int64_t now = cluster->base.now.mono_ms;
     struct edge_sources *s;
 
-    if (edge_options(e)->inhibit_alone)
+    if (edge_options(e)->no_shared_inhibition)
         return;
     s = xcalloc(1, sizeof(*s));
     s->boot =
         hash_mix(hash_mix(edge_options(e)->seed, BOOT_SALT), (uint64_t)cluster->base.now.wall_ms) |
         1;
     s->questions = s->boot;
-    s->last_id = INHIBIT_OWN;
+    s->last_id = INHIBIT_ORIGIN_LOCAL;
     s->held_bytes_max = SOURCES_HELD_BYTES_MAX;
     s->next_diff_ms = now;
     s->lease_ms = TIME_NEVER;

@@ -113,7 +113,7 @@ static void broadcast_record(struct edge_cluster *m, enum cluster_channel c,
  * sent only to tocsin edges. */
 static enum gossip_scope scope_of(const struct silence *s)
 {
-    return edge_record_for_all(s) ? GOSSIP_TO_ALL : GOSSIP_TO_OURS;
+    return edge_record_is_portable(s) ? GOSSIP_TO_ALL : GOSSIP_TO_TOCSIN;
 }
 
 void edge_cluster_send_silence(struct edge *e, const struct silence *s)
@@ -173,7 +173,7 @@ static void add_silences(struct edge *e, struct record_list *r, bool to_tocsin)
     size_t n = silence_set_query(edge_silence_set(e), &all, edge_cluster_state(e)->base.now, a, &v);
 
     for (size_t i = 0; i < n; i++) {
-        if (!to_tocsin && !edge_record_for_all(v[i]))
+        if (!to_tocsin && !edge_record_is_portable(v[i]))
             continue;
         edge_record_add_silence(&r->record, v[i]);
         record_list_add(r);
@@ -247,7 +247,7 @@ void edge_cluster_add_state(struct buf *b, const struct gossip_peer *peer, void 
         buf_init(&r.data, 0);
         buf_init(&r.record, 0);
         if (c == CLUSTER_SILENCES)
-            add_silences(e, &r, peer != NULL && peer->ours);
+            add_silences(e, &r, peer != NULL && peer->is_tocsin);
         else
             add_entries(e, &r);
         full_state_add(b, channel_keys[c], buf_str(&r.data));
@@ -310,8 +310,8 @@ static void merge_entry(struct edge *e, struct import *im, struct arena *scratch
     t->step = import_nflog(im, scratch, &r, &t->err);
     if (t->step != IMPORT_RECORD)
         return;
-    just_now =
-        turns_spoken_of(cluster->turns, turns_group(r.group_key, r.receiver), cluster->base.now);
+    just_now = turns_recently_announced(cluster->turns, turns_group(r.group_key, r.receiver),
+                                        cluster->base.now);
     t->result = edge_import_entry(e, &r, just_now, cluster->base.now, scratch, out, &t->err);
     nflog_add_key(&key, r.group_key, r.receiver, arena_str(scratch, r.integration).p, r.index);
     t->id = buf_take(&key, scratch);
@@ -383,7 +383,7 @@ static void merge_records(struct edge *e, enum cluster_channel c, const struct r
             break;
         id = n++ == 0 ? arena_str(ids, t.id) : STR_EMPTY;
         new_records += t.result == IMPORT_MERGED;
-        if (t.scope == GOSSIP_TO_OURS)
+        if (t.scope == GOSSIP_TO_TOCSIN)
             scope = t.scope;
         cluster->count.records[c][t.result]++;
         if (t.result == IMPORT_INVALID)

@@ -33,7 +33,7 @@ enum { FIELD_PEER = 1, FIELD_SEQ = 2, FIELD_EVENT = 3, FIELD_GROUPS = 4 };
 static const struct str event_texts[TURN_EVENTS] = {[TURN_BEGUN] = STR_INIT("begun"),
                                                     [TURN_HAS_FAILED] = STR_INIT("failed"),
                                                     [TURN_DONE] = STR_INIT("done"),
-                                                    [TURN_OVER] = STR_INIT("over")};
+                                                    [TURN_ALERT_RESOLVED] = STR_INIT("over")};
 
 /* ---- sending ---- */
 
@@ -68,7 +68,7 @@ static void send_announcement(struct edge_cluster *m, enum turn_event event, con
     add_groups(&data, v, n);
     part_add(&part, STR(PART_TURNS), buf_str(&data));
     if (!gossip_send_all(m->base.gossip, buf_str(&part), &m->base.out))
-        (void)gossip_broadcast(m->base.gossip, m->base.now, GOSSIP_TO_OURS, STR_EMPTY,
+        (void)gossip_broadcast(m->base.gossip, m->base.now, GOSSIP_TO_TOCSIN, STR_EMPTY,
                                buf_str(&part), &m->base.out);
     m->count.turns_sent[event] += n;
 }
@@ -144,7 +144,7 @@ void edge_cluster_request_state(void *arg)
     a = arena_new(1024);
     n = gossip_peers(m->base.gossip, false, a, &v);
     for (size_t i = 0; i < n && asked < ASKED_MAX; i++)
-        asked += !v[i]->ours && gossip_exchange(m->base.gossip, now, v[i]->name, &m->base.out);
+        asked += !v[i]->is_tocsin && gossip_exchange(m->base.gossip, now, v[i]->name, &m->base.out);
     m->count.asked += asked;
     arena_free(a);
 }
@@ -156,7 +156,7 @@ int64_t edge_cluster_flush_delay_ms(const struct group *group, struct now now, v
     const struct route *r = group_route(group);
     int64_t sent_mono_ms = INT64_MIN, since;
 
-    if (cluster->turns == NULL || !turns_behind(cluster->turns))
+    if (cluster->turns == NULL || !turns_behind_alertmanager(cluster->turns))
         return 0;
     for (size_t i = 0; i < r->receiver->n; i++) {
         const struct nflog_entry *entry = edge_last_sent(e, group, i);
@@ -181,7 +181,7 @@ struct received_turns {
 
 static int read_turns(struct str data, struct received_turns *ret, struct err *err)
 {
-    struct pb_fault fault = {0};
+    struct pb_error fault = {0};
     struct pb_reader r = pb_reader(data, 0, &fault);
     struct pb_field f;
 
@@ -221,8 +221,8 @@ int edge_cluster_receive_turns(struct edge *e, const struct received_part *in, s
     for (size_t at = 0; at < h.groups.n; at += GROUP_BYTES) {
         uint64_t group = group_at(h.groups, at);
 
-        if (!turns_heard(m->turns, h.peer, h.seq, group, (enum turn_event)(h.event - 1),
-                         m->base.now))
+        if (!turns_receive(m->turns, h.peer, h.seq, group, (enum turn_event)(h.event - 1),
+                           m->base.now))
             continue;
         m->count.turns_received[h.event - 1]++;
         if (edge_cluster_ready(e))
@@ -245,7 +245,7 @@ static struct turn_peer peer_of(const struct gossip_peer *m)
     return (struct turn_peer){.name = m->name,
                               .address = xxh64(m->address.bytes, m->address.n, m->address.port),
                               .self = m->self,
-                              .ours = m->ours,
+                              .is_tocsin = m->is_tocsin,
                               .state = states[m->state],
                               .since_mono_ms = m->since_mono_ms};
 }

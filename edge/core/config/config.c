@@ -10,10 +10,10 @@ static void load_federation(struct edge_config *c, struct str text, enum matcher
                             struct config_report *report)
 {
     struct config_loader l = {.arena = c->arena,
-                              .mistakes = &report->mistakes,
+                              .errors = &report->errors,
                               .warnings = &report->warnings,
                               .mode = mode,
-                              .folder = config_report_folder(report)};
+                              .directory = config_report_directory(report)};
     struct arena *tree = arena_new(0);
     struct yaml_node *root;
 
@@ -52,7 +52,7 @@ int edge_config_parse(struct str am_text, const struct str *federation_text, enu
     if (federation_text != NULL) {
         c->hash = hash_mix(c->hash, xxh64(federation_text->p, federation_text->n, 1));
         load_federation(c, *federation_text, mode, federation_report);
-        if (federation_report->mistakes.n > 0)
+        if (federation_report->errors.n > 0)
             rc = -EINVAL;
     }
     if (rc < 0) {
@@ -69,10 +69,8 @@ int edge_config_parse(struct str am_text, const struct str *federation_text, enu
 int edge_config_add_watch(struct edge_config *c, struct str text, enum matcher_mode mode,
                           struct config_report *report)
 {
-    struct config_loader l = {.arena = c->arena,
-                              .mistakes = &report->mistakes,
-                              .warnings = &report->warnings,
-                              .mode = mode};
+    struct config_loader l = {
+        .arena = c->arena, .errors = &report->errors, .warnings = &report->warnings, .mode = mode};
     struct arena *tree = arena_new(0);
     struct yaml_node *root;
 
@@ -81,7 +79,7 @@ int edge_config_add_watch(struct edge_config *c, struct str text, enum matcher_m
     arena_free(tree);
     config_report_sort(report);
     c->hash = hash_mix(c->hash, xxh64(text.p, text.n, 2));
-    return report->mistakes.n > 0 ? -EINVAL : 0;
+    return report->errors.n > 0 ? -EINVAL : 0;
 }
 
 void edge_config_set_templates(struct edge_config *c, struct template_set *set)

@@ -27,15 +27,15 @@ static void parse_receivers(struct config_loader *l, const struct yaml_node *n, 
 
     if (fl->am == NULL) /* the Alertmanager file has errors, so the defaults are unknown */
         return;
-    as_own.own = true;
-    as_own.folder = fl->folder;
+    as_own.tocsin_format = true;
+    as_own.directory = fl->folder;
     as_own.global = &fl->am->global;
     receivers_load(&as_own, n, own);
     for (size_t i = 0; i < own->n; i++) {
         if (receivers_find(&fl->am->receivers, own->v[i].name) != NULL)
-            config_mistake(l, own->v[i].line,
-                           "receiver \"" STR_FMT "\" is in Alertmanager's file, too",
-                           STR_ARG(str_sub(own->v[i].name, 0, 100)));
+            config_error(l, own->v[i].line,
+                         "receiver \"" STR_FMT "\" is in Alertmanager's file, too",
+                         STR_ARG(str_sub(own->v[i].name, 0, 100)));
     }
 }
 
@@ -55,7 +55,7 @@ static bool check_receiver(struct config_loader *l, int line, struct str name)
 
     if (fl->am == NULL || receivers_find(&fl->am->receivers, name) != NULL)
         return true;
-    config_mistake(l, line, "undefined receiver \"" STR_FMT "\"", STR_ARG(str_sub(name, 0, 100)));
+    config_error(l, line, "undefined receiver \"" STR_FMT "\"", STR_ARG(str_sub(name, 0, 100)));
     return false;
 }
 
@@ -98,13 +98,13 @@ static void parse_user(struct config_loader *l, const struct yaml_node *n, void 
     bool valid;
 
     *name = config_str(l, n, "user");
-    valid = name->n <= ACT_LINK_NAME_MAX;
+    valid = name->n <= ACK_LINK_NAME_MAX;
     for (size_t i = 0; i < name->n && valid; i++)
         valid = ascii_is_alnum(name->p[i]) || strchr("._-", name->p[i]) != NULL;
     if (!valid)
-        config_mistake(l, n->line,
-                       "user \"" STR_FMT "\" must be 1 to %d of letters, digits, '.', '_', '-'",
-                       STR_ARG(str_sub(*name, 0, ACT_LINK_NAME_MAX + 7)), ACT_LINK_NAME_MAX);
+        config_error(l, n->line,
+                     "user \"" STR_FMT "\" must be 1 to %d of letters, digits, '.', '_', '-'",
+                     STR_ARG(str_sub(*name, 0, ACK_LINK_NAME_MAX + 7)), ACK_LINK_NAME_MAX);
 }
 
 #define KEYS_OF struct notify_text
@@ -196,9 +196,9 @@ static void check_covers(struct config_loader *l, const struct yaml_node *n, voi
 
     for (size_t i = 0; i < sites.n; i++) {
         if (!identity_name_valid(sites.v[i]))
-            config_mistake(l, n->items[i]->line,
-                           "site \"" STR_FMT "\" must be 1 to 63 of a-z, 0-9 and -",
-                           STR_ARG(str_sub(sites.v[i], 0, 70)));
+            config_error(l, n->items[i]->line,
+                         "site \"" STR_FMT "\" must be 1 to 63 of a-z, 0-9 and -",
+                         STR_ARG(str_sub(sites.v[i], 0, 70)));
     }
     if (sites.n > 0)
         config_note(l, n->line, "covers is not in force yet");
@@ -246,7 +246,7 @@ static void parse_fallback(struct config_loader *l, const struct yaml_node *n, v
         (void)check_receiver(l, n->key_lines[i], n->keys[i]);
         (void)check_receiver(l, n->items[i]->line, entry.receiver);
         if (str_eq(n->keys[i], entry.receiver))
-            config_mistake(l, n->items[i]->line, "a receiver cannot be its own fallback");
+            config_error(l, n->items[i]->line, "a receiver cannot be its own fallback");
         if (am == NULL)
             continue;
         v[i] = (struct fallback){.from = receivers_find(&am->receivers, n->keys[i]),
@@ -266,7 +266,7 @@ static void parse_globals(struct config_loader *l, const struct yaml_node *n, vo
 
     config_nodes_load(l, n, "globals", false, &nodes);
     if (nodes.n == 0 && n->kind == YAML_LIST && n->n == 0)
-        config_mistake(l, n->line, "globals must name at least one node");
+        config_error(l, n->line, "globals must name at least one node");
     c->uplink.globals = nodes.v;
     c->uplink.globals_n = nodes.n;
 }
@@ -282,10 +282,10 @@ static void check_satisfiable(struct config_loader *l, int line, const struct ma
             if (!str_eq(m->v[k].name, only.name) ||
                 matcher_matches(&m->v[k], (struct labels){.v = &only, .n = 1}))
                 continue;
-            config_mistake(l, line,
-                           "forward.matchers: no value of " STR_FMT
-                           " fits all of them; for one of several write =~\"a|b\"",
-                           STR_ARG(str_sub(only.name, 0, 100)));
+            config_error(l, line,
+                         "forward.matchers: no value of " STR_FMT
+                         " fits all of them; for one of several write =~\"a|b\"",
+                         STR_ARG(str_sub(only.name, 0, 100)));
             return;
         }
     }
@@ -297,7 +297,7 @@ static void parse_matchers(struct config_loader *l, const struct yaml_node *n, v
 
     matchers_load(l, n, "matchers", l->mode, m);
     if (n->kind == YAML_LIST && n->n == 0)
-        config_mistake(l, n->line, "forward.matchers must not be empty: it would forward all");
+        config_error(l, n->line, "forward.matchers must not be empty: it would forward all");
     check_satisfiable(l, n->line, m);
 }
 
@@ -415,17 +415,17 @@ static void check_file(struct config_loader *l, const struct yaml_node *root,
     int uplink_line = line_of(root, "uplink");
 
     if (c->site.n > 0 && !identity_name_valid(c->site))
-        config_mistake(l, line_of(root, "site"),
-                       "site \"" STR_FMT "\" must be 1 to 63 of a-z, 0-9 and -",
-                       STR_ARG(str_sub(c->site, 0, 70)));
+        config_error(l, line_of(root, "site"),
+                     "site \"" STR_FMT "\" must be 1 to 63 of a-z, 0-9 and -",
+                     STR_ARG(str_sub(c->site, 0, 70)));
     if (c->uplink.trust_domain.n > 0 && !trust_domain_valid(c->uplink.trust_domain))
-        config_mistake(l, uplink_line, "trust_domain must be 1 to 255 of a-z, 0-9, '.', '_', '-'");
+        config_error(l, uplink_line, "trust_domain must be 1 to 255 of a-z, 0-9, '.', '_', '-'");
     if (c->uplink.globals_n > 0 && c->uplink.custody > c->uplink.globals_n)
-        config_mistake(l, uplink_line, "custody is %zu, but there are only %zu globals",
-                       c->uplink.custody, c->uplink.globals_n);
+        config_error(l, uplink_line, "custody is %zu, but there are only %zu globals",
+                     c->uplink.custody, c->uplink.globals_n);
     if (c->lease_ms < LEASE_HEARTBEATS_MIN * c->heartbeat_ms)
-        config_mistake(l, line_of(root, "duty"), "lease must be at least %d heartbeats",
-                       LEASE_HEARTBEATS_MIN);
+        config_error(l, line_of(root, "duty"), "lease must be at least %d heartbeats",
+                     LEASE_HEARTBEATS_MIN);
     if (yaml_find(root, "standby") == NULL)
         config_note(l, root->line,
                     "no standby.steps: nobody escalates while this site reaches no global node");
@@ -435,11 +435,11 @@ void federation_load(struct config_loader *l, const struct yaml_node *root,
                      const struct am_config *am, struct federation_config *ret)
 {
     struct federation_loader fl = {
-        .base = *l, .am = am, .folder = l->folder, .own = &ret->receivers};
-    size_t before = l->mistakes->n;
+        .base = *l, .am = am, .folder = l->directory, .own = &ret->receivers};
+    size_t before = l->errors->n;
     struct matcher critical;
 
-    fl.base.folder = STR_EMPTY;
+    fl.base.directory = STR_EMPTY;
     config_load(&fl.base, root, &federation_section, ret);
     check_file(l, root, ret);
     ret->peers.line = line_of(root, "peers");
@@ -447,7 +447,7 @@ void federation_load(struct config_loader *l, const struct yaml_node *root,
         ret->web_url.n--;
     if (ret->uplink.custody == 0)
         ret->uplink.custody = ret->uplink.globals_n <= 2 ? 1 : ret->uplink.globals_n / 2 + 1;
-    if (ret->forward.n == 0 && l->mistakes->n == before &&
+    if (ret->forward.n == 0 && l->errors->n == before &&
         matcher_make(MATCH_EQ, STR("severity"), STR("critical"), l->arena, &critical, NULL) == 0)
         matchers_add(&ret->forward, critical, l->arena);
 }

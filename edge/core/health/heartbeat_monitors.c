@@ -138,7 +138,7 @@ void edge_monitors_start(struct edge *e, struct now now, struct out *out)
 
 void edge_monitors_grant_grace(struct edge *e, struct now now)
 {
-    monitors_give_time(&edge_monitors_state(e)->all, now);
+    monitors_grant_grace(&edge_monitors_state(e)->all, now);
 }
 
 void edge_monitors_refreshed(struct edge *e, struct labels labels, struct now now)
@@ -149,7 +149,7 @@ void edge_monitors_refreshed(struct edge *e, struct labels labels, struct now no
         struct monitor *m = &monitors->all.v[i];
 
         if (m->rule != NULL && matchers_match(&m->rule->matchers, labels))
-            monitors_heard(&monitors->all, m, now);
+            monitors_record_heartbeat(&monitors->all, m, now);
     }
 }
 
@@ -210,17 +210,18 @@ int64_t edge_monitors_send(struct edge *e, struct now now, struct out *out UNUSE
         return TIME_NEVER;
     buf_init(&data, 0);
     /* A lost message is harmless, because it is repeated periodically. */
-    if (monitors_say(&monitors->all, site_of(e), now, &data))
+    if (monitors_encode_report(&monitors->all, site_of(e), now, &data))
         gossip_parts_send_to_all(e, STR(PART_HEARTBEATS), buf_str(&data));
     buf_clear(&data);
-    return monitors->all.say_mono_ms;
+    return monitors->all.report_mono_ms;
 }
 
 int edge_monitors_receive(struct edge *e, const struct received_part *in, struct out *out UNUSED)
 {
     struct err err;
 
-    return monitors_take(&edge_monitors_state(e)->all, site_of(e), in->part.data, in->now, &err);
+    return monitors_merge_report(&edge_monitors_state(e)->all, site_of(e), in->part.data, in->now,
+                                 &err);
 }
 
 /* ---- API and metrics ---- */

@@ -27,7 +27,7 @@ static const char *health_problem(const struct edge *e, struct now now)
         return "stopping";
     if (edge_store_is_failing(e) || edge_health(e)->store_failing)
         return "the store fails";
-    if (notifier_reaches_nobody(edge_notifier(e)))
+    if (notifier_all_receivers_down(edge_notifier(e)))
         return "no receiver accepts anything";
     if (edge_config(e)->federation != NULL && uplink_is_down(edge_uplink(e), now))
         return "no global node takes critical alerts";

@@ -40,9 +40,9 @@ struct edge_options { /* A value of 0 or "" selects the default. edge_new copies
     /* How long a notification waits for each peer that is ahead of this edge in the sending
      * order. */
     int64_t peer_timeout_ms;
-    bool inhibit_alone;     /* if true, inhibition sources are not shared with peers */
-    bool cors_allow_writes; /* see common/core/api/cors.h */
-    int64_t start_delay_ms; /* delay between startup and the first flush */
+    bool no_shared_inhibition; /* if true, inhibition sources are not shared with peers */
+    bool cors_allow_writes;    /* see common/core/api/cors.h */
+    int64_t start_delay_ms;    /* delay between startup and the first flush */
     /* Maximum number of firing alerts per alertname. Zero or less means no limit. */
     int64_t alertname_limit;
     /* Adds the alertname label to the metric for alerts rejected by `alertname_limit`. */

@@ -17,7 +17,8 @@ enum edge_row_kind {
     EDGE_ROW_DUTY = 14,    /* the global node that was last granted paging duty */
     EDGE_ROW_MIRROR = 15,  /* incident mirrors received from global nodes */
     EDGE_ROW_STANDBY = 16, /* escalation steps that the edges ran on standby */
-    EDGE_ROW_TOLD = 17, /* pages that this edge sent on standby, and the follow-ups sent for them */
+    EDGE_ROW_FOLLOWUP =
+        17, /* pages that this edge sent on standby, and the follow-ups sent for them */
     EDGE_ROW_IMPORT = 20,  /* Alertmanager snapshot files that have been imported */
     EDGE_ROW_CLUSTER = 21, /* marks that this edge had peers although none are configured */
     EDGE_ROW_MONITOR = 22, /* when each monitored heartbeat was last received */

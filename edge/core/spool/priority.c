@@ -23,7 +23,7 @@ static bool bucket_add(struct flood_bucket *b, int64_t now_ms)
     return false;
 }
 
-bool floods_take(struct floods *f, struct flood_key key, int64_t now_ms)
+bool floods_admit_priority(struct floods *f, struct flood_key key, int64_t now_ms)
 {
     uint64_t pair = hash_mix(key.team, key.alert);
     bool alert = bucket_add(&f->alerts[pair % FLOOD_BUCKETS], now_ms);

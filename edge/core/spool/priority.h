@@ -28,4 +28,4 @@ struct floods {
 struct flood_key flood_key_of(struct str team, struct str alertname);
 /* Counts a row in its buckets. Returns true if it is a priority row, and false if it is part of a
  * flood. */
-bool floods_take(struct floods *f, struct flood_key key, int64_t now_ms);
+bool floods_admit_priority(struct floods *f, struct flood_key key, int64_t now_ms);

@@ -103,7 +103,7 @@ void spool_table_add(struct spool *s, struct kept_row *r, struct now now)
     if (older != NULL)
         forget_newest(s, older);
     *VEC_PUSH(&s->entries) = (struct spool_entry){.seq = r->seq, .row = r};
-    r->priority = r->promoted || floods_take(&s->floods, r->flood, now.mono_ms);
+    r->priority = r->promoted || floods_admit_priority(&s->floods, r->flood, now.mono_ms);
     if (r->priority)
         *VEC_PUSH(&s->priority) = r->seq;
     r->newest = true;
@@ -265,7 +265,7 @@ uint64_t spool_append(struct spool *s, const struct spool_change *c, struct now 
         fields.first_seen_wall_ms = older->first_seen_wall_ms;
         fields.first_seen_mono_ms = older->first_seen_mono_ms;
         fields.transitions = older->transitions + 1;
-        fields.again = older->again;
+        fields.refired = older->refired;
         if (c->firing) {
             /* Only the suppression has changed, so the sender has not confirmed the alert. */
             fields.restored = older->restored;
@@ -273,7 +273,7 @@ uint64_t spool_append(struct spool *s, const struct spool_change *c, struct now 
         }
         fields.kept_mono_ms = spool_is_pending(s, older) ? older->kept_mono_ms : now.mono_ms;
     } else {
-        fields.again = older != NULL && c->firing;
+        fields.refired = older != NULL && c->firing;
         older = NULL; /* A resolved episode keeps its last row until all global nodes have it. */
     }
     kept_row_set_reason(&fields, c->reason);

@@ -46,7 +46,7 @@ struct spool_row {
     uint64_t transitions;
     /* The alert fired again before all global nodes had received its previous resolution. Not
      * preserved across a restart. */
-    bool again;
+    bool refired;
     int64_t kept_mono_ms; /* when the row was appended or restored */
     /* The row was restored from a database that had lost rows, and no sender has repeated the alert
      * since. It may be out of date. */

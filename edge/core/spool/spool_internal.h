@@ -41,7 +41,7 @@ struct kept_row {
     bool priority; /* a priority row, which is sent ahead of a flood (priority.h) */
     bool promoted; /* already moved by spool_promote_priority */
     /* The alert fired again before all global nodes had received its previous resolution. */
-    bool again;
+    bool refired;
     UT_hash_handle hh;
 };
 

@@ -14,7 +14,7 @@ static void row_view(const struct kept_row *r, struct spool_row *ret)
                               .first_seen_wall_ms = r->first_seen_wall_ms,
                               .first_seen_mono_ms = r->first_seen_mono_ms,
                               .transitions = r->transitions,
-                              .again = r->again,
+                              .refired = r->refired,
                               .kept_mono_ms = r->kept_mono_ms,
                               .maybe_outdated = r->was.epoch != 0,
                               .json = r->json};

@@ -23,7 +23,7 @@ int64_t standby_ack_ends_mono(const struct standby_incident *i)
  * slightly different moments. */
 bool standby_is_restarting(const struct standby_incident *i)
 {
-    return i->ack_timed_out && i->step_mono_ms < standby_ack_ends_mono(i) - STANDBY_TOGETHER_MS;
+    return i->ack_timed_out && i->step_mono_ms < standby_ack_ends_mono(i) - STANDBY_PROPAGATION_MS;
 }
 
 void standby_ack_cover_all(const struct edge *e, struct standby_incident *i, struct now now)

@@ -29,19 +29,19 @@ struct str standby_link_url(const struct edge *e, const struct edge_config *c,
 {
     const struct federation_config *f = c->federation;
     struct str base = f->web_url.n > 0 ? f->web_url : edge_options(e)->external_url;
-    struct str key = act_link_key(a, str_from(edge_standby(e)->key), incident,
+    struct str key = ack_link_key(a, str_from(edge_standby(e)->key), incident,
                                   receiver_user(&f->standby, to), now);
 
     if (key.n == 0)
         return arena_fmt(a, STR_FMT "/#/incidents/" STR_FMT, STR_ARG(base), STR_ARG(incident));
-    return arena_fmt(a, STR_FMT ACT_LINK_FOLDER "/#/incidents/" STR_FMT "?key=" STR_FMT,
+    return arena_fmt(a, STR_FMT ACK_LINK_PATH_PREFIX "/#/incidents/" STR_FMT "?key=" STR_FMT,
                      STR_ARG(base), STR_ARG(incident), STR_ARG(key));
 }
 
 struct str standby_link_comment(const struct standby *s, struct str comment, size_t max,
                                 struct out *out)
 {
-    struct str annotated = act_link_comment(out_arena(out), comment);
+    struct str annotated = ack_link_comment(out_arena(out), comment);
 
     return s->by_link && annotated.n <= max ? annotated : comment;
 }
@@ -72,22 +72,22 @@ static void handle_incident_request(struct edge *e, struct standby *s,
 {
     struct str rest = str_sub(path, sizeof(INCIDENTS) - 1, path.n), user = STR_EMPTY;
     struct str id = str_sub(rest, 0, str_find_char(rest, '/'));
-    struct str key = str_sub(r->query, sizeof(ACT_LINK_QUERY) - 1, r->query.n);
+    struct str key = str_sub(r->query, sizeof(ACK_LINK_QUERY) - 1, r->query.n);
     struct engine_request by_link = *r;
     const struct standby_incident *i;
-    enum act_link status;
+    enum ack_link_status status;
 
-    if (link_tries_wait_ms(&s->link_tries, r->from, key, now) > 0) {
-        reject(s, r, 429, ACT_LINK_SAYS_WAIT, out);
+    if (link_rate_limit_wait_ms(&s->link_rate_limit, r->from, key, now) > 0) {
+        reject(s, r, 429, ACK_LINK_ERROR_RATE_LIMITED, out);
         return;
     }
-    status = act_link_check(out_arena(out), str_from(s->key), id, key, now, &user);
-    link_tries_note(&s->link_tries, r->from, key, status != ACT_LINK_WRONG, now);
-    i = status == ACT_LINK_HOLDS ? find_linked_incident(s, id) : NULL;
-    if (!str_starts(r->query, STR(ACT_LINK_QUERY)) || status == ACT_LINK_WRONG) {
-        reject(s, r, 403, ACT_LINK_SAYS_WRONG, out);
-    } else if (status == ACT_LINK_OVER) {
-        reject(s, r, 403, ACT_LINK_SAYS_OVER, out);
+    status = ack_link_check(out_arena(out), str_from(s->key), id, key, now, &user);
+    link_rate_limit_record(&s->link_rate_limit, r->from, key, status != ACK_LINK_INVALID, now);
+    i = status == ACK_LINK_VALID ? find_linked_incident(s, id) : NULL;
+    if (!str_starts(r->query, STR(ACK_LINK_QUERY)) || status == ACK_LINK_INVALID) {
+        reject(s, r, 403, ACK_LINK_ERROR_INVALID, out);
+    } else if (status == ACK_LINK_EXPIRED) {
+        reject(s, r, 403, ACK_LINK_ERROR_EXPIRED, out);
     } else if (i == NULL) {
         reject(s, r, 404, "nothing of this fires here any more", out);
     } else {
@@ -104,14 +104,14 @@ static void handle_incident_request(struct edge *e, struct standby *s,
 bool standby_link_request(struct edge *e, const struct engine_request *r, struct now now,
                           struct out *out)
 {
-    struct str path = str_sub(r->path, sizeof(ACT_LINK_FOLDER) - 1, r->path.n);
+    struct str path = str_sub(r->path, sizeof(ACK_LINK_PATH_PREFIX) - 1, r->path.n);
     const struct web_asset *page = web_asset_find_edge(path);
 
-    if (!str_starts(r->path, STR(ACT_LINK_FOLDER "/")))
+    if (!str_starts(r->path, STR(ACK_LINK_PATH_PREFIX "/")))
         return false;
     if (page != NULL && str_eq_c(r->method, "GET"))
         web_asset_reply(page, r, out);
-    else if (act_link_path(path, STR(INCIDENTS)))
+    else if (ack_link_allows_path(path, STR(INCIDENTS)))
         handle_incident_request(e, edge_standby(e), r, path, now, out);
     else
         return false;

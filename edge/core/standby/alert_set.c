@@ -10,7 +10,7 @@
 
 static uint64_t firing_id_of(const struct alert *a)
 {
-    return standby_name_of(a->fp, a->starts_wall_ms);
+    return standby_firing_id(a->fp, a->starts_wall_ms);
 }
 
 static struct standby_alert_entry *find(const struct standby_alert_set *l, uint64_t id,

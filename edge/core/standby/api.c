@@ -289,11 +289,11 @@ static void write_timeline(struct json_writer *w, const struct standby_incident 
     const struct standby_ack *ack = &i->r.ack;
     struct timeline t = {0};
 
-    VEC_EACH (&i->paged, const struct standby_paged, p)
+    VEC_EACH (&i->page_log, const struct standby_sent_page, p)
         timeline_add(&t,
                      &(struct timeline_entry){.at_wall_ms = p->at_wall_ms,
-                                              .what = p->refused ? "page refused" : "paged",
-                                              .who = p->to,
+                                              .what = p->rejected ? "page refused" : "paged",
+                                              .who = p->receiver,
                                               .text = arena_fmt(a, "standby, step %lu", p->step)});
     VEC_EACH (&i->notes, const struct standby_note, n)
         timeline_add(&t, &(struct timeline_entry){.at_wall_ms = n->at_wall_ms,
@@ -408,7 +408,7 @@ static void apply_ack(struct edge *e, struct standby *s, struct standby_incident
  * act on behalf of a logged-in user. */
 static bool authorize_action(const struct edge *e, const struct engine_request *r, struct out *out)
 {
-    if (cors_refuses(r->method, r->origin, r->host, edge_options(e)->external_url,
+    if (cors_rejects(r->method, r->origin, r->host, edge_options(e)->external_url,
                      edge_options(e)->cors_allow_writes || r->origin_allowed)) {
         out_reply_error(out, r->id, 403, "cross_origin");
         return false;
@@ -458,7 +458,7 @@ static void handle_action(struct edge *e, struct standby *s, struct standby_inci
         return;
     }
     verb->apply(e, s, i, r->who.user, standby_link_comment(s, comment, verb->max, out), now, out);
-    effective = s->key[0] != '\0' || edge_cluster_ours(e) <= 1;
+    effective = s->key[0] != '\0' || edge_cluster_edge_count(e) <= 1;
     deferred_reply(edge_deferred_replies(e), out, i->txn,
                    &(struct engine_reply){.request_id = r->id,
                                           .status = effective ? 200 : 202,

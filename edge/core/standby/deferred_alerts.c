@@ -12,7 +12,7 @@
 
 static bool set_until(struct standby_incident *i, int64_t until_mono_ms)
 {
-    if (llabs(until_mono_ms - i->deferred_until_mono_ms) <= STANDBY_TOGETHER_MS)
+    if (llabs(until_mono_ms - i->deferred_until_mono_ms) <= STANDBY_PROPAGATION_MS)
         return false;
     i->deferred_until_mono_ms = until_mono_ms;
     return true;

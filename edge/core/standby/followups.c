@@ -54,7 +54,7 @@ void tracked_page_drop(struct standby_followups *t, struct tracked_page *p, stru
 
     outbox_remove(&t->outbox, &p->outgoing, out);
     if (out != NULL)
-        out_delete(out, EDGE_ROW_TOLD, str_from(p->r.id));
+        out_delete(out, EDGE_ROW_FOLLOWUP, str_from(p->r.id));
     TAILQ_REMOVE(&i->pages, p, link);
     TAILQ_REMOVE(&t->pages, p, age);
     t->n--;
@@ -86,7 +86,7 @@ void tracked_page_store(const struct tracked_page *p, struct out *out)
     for (size_t n = 0; n < p->alerts_n; n++)
         json_add_hex(&w, p->alerts[n]);
     json_close_array(&w);
-    out_put(out, EDGE_ROW_TOLD, str_from(p->r.id), json_end(&w));
+    out_put(out, EDGE_ROW_FOLLOWUP, str_from(p->r.id), json_end(&w));
     buf_clear(&b);
 }
 
@@ -204,7 +204,7 @@ void standby_followups_track(struct edge *e, struct standby_followups *t,
         row.flapping |= p->r.last_sent == NOTICE_RESOLVED && tracked_page_can_reopen(t, p, now);
         if (!tracked_page_same_target(p, &row) || strcmp(p->r.key, row.key) != 0)
             continue;
-        if (page->call->left_open)
+        if (page->call->continues_open_page)
             row.open_until_wall_ms = p->r.open_until_wall_ms;
         /* The new page takes over, because one follow-up serves both pages. */
         tracked_page_drop(t, p, out);

@@ -60,7 +60,7 @@ static void scan_overflow_alert(const struct alert *a, int64_t since_mono_ms UNU
 static bool is_listed(const struct scan *scan, const struct alert *a, struct json_object *ids)
 {
     struct str site = edge_config(scan->e)->federation->site;
-    uint64_t own = standby_site_name_of(site, a->fp, a->starts_wall_ms), id;
+    uint64_t own = standby_site_firing_id(site, a->fp, a->starts_wall_ms), id;
 
     JSON_EACH (ids, it) {
         if (json_object_is_type(it.o, json_type_string) && str_to_hex_u64(json_str(it.o), &id) &&
@@ -100,8 +100,8 @@ static void scan_forced_resolve(struct scan *scan, struct str body, int64_t rece
         return;
     if (JSON_GET(o, NULL, INTO_ARRAY("forced_alerts", &ids), INTO("resolved_at_ms", &at_ms)) < 0)
         ids = NULL;
-    at_ms =
-        min_i64(scan->now.mono_ms - (scan->now.wall_ms - standby_time(at_ms)), received_mono_ms);
+    at_ms = min_i64(scan->now.mono_ms - (scan->now.wall_ms - standby_clamp_time(at_ms)),
+                    received_mono_ms);
     TAILQ_FOREACH (p, &scan->t->pages, age) {
         if (p->r.forced_wall_ms != 0 || at_ms <= p->at_mono_ms ||
             !all_firing_are_listed(scan, p, ids))
@@ -143,7 +143,7 @@ static void scan_mirror(struct str incident UNUSED, struct str body, int64_t rec
             if (JSON_GET(ack.o, NULL, INTO("user", &by), INTO("comment", &comment),
                          INTO("at_ms", &at_ms)) < 0)
                 continue;
-            at_ms = min_i64(scan->now.mono_ms - (scan->now.wall_ms - standby_time(at_ms)),
+            at_ms = min_i64(scan->now.mono_ms - (scan->now.wall_ms - standby_clamp_time(at_ms)),
                             received_mono_ms);
             if (at_ms < i->acked_mono_ms)
                 continue;
@@ -219,7 +219,7 @@ bool tracked_page_is_acked(const struct tracked_page *p)
 bool tracked_page_can_reopen(const struct standby_followups *t, const struct tracked_page *p,
                              struct now now)
 {
-    return reopen_goes_on(p->resolved_mono_ms, t->reopen_ms, now);
+    return reopen_within_window(p->resolved_mono_ms, t->reopen_ms, now);
 }
 
 /* ---- incidents that fire again after the resolved notification ---- */
@@ -334,7 +334,7 @@ static void update_followup(struct scan *scan, struct tracked_page *p)
         event = next_followup(scan, p, &due_ms);
     }
     outbox_cancel(&t->outbox, &p->outgoing, scan->out);
-    p->outgoing.attempt.unsure = false;
+    p->outgoing.attempt.maybe_delivered = false;
     p->event = event;
     p->due_mono_ms = due_ms;
     p->outgoing.first_try_mono_ms = TIME_NEVER;

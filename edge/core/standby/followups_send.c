@@ -41,7 +41,7 @@ static void on_finished(void *e, struct outbox_message *m, enum attempt_state re
                 KV("target", (const char *)p->r.receiver), KV("what", notice_event_name(p->event)),
                 KV("possible_duplicate", m->duplicate_cause));
     } else {
-        attempt_say_lost(&t->outbox.attempts, &m->attempt,
+        attempt_log_lost(&t->outbox.attempts, &m->attempt,
                          "message to those who were paged given up", now, out);
     }
     complete_followup(t, p, out);

@@ -170,8 +170,9 @@ static void add_ack(struct standby_global_state *k, struct snapshot_incident *i,
                  INTO("lap", &a->lap), INTO_OBJECT("known", &a->streams)) < 0)
         return;
     a->bounded = a->streams != NULL;
-    a->at_mono_ms = k->now.mono_ms -
-                    max_i64(k->now.wall_ms - (standby_time(a->ack.at_wall_ms) - k->ahead_ms), 0);
+    a->at_mono_ms =
+        k->now.mono_ms -
+        max_i64(k->now.wall_ms - (standby_clamp_time(a->ack.at_wall_ms) - k->ahead_ms), 0);
     a->next = i->acks;
     i->acks = a;
 }
@@ -208,7 +209,7 @@ static void add_position(const struct standby_global_state *k, struct snapshot_i
     i->exact_step_time = step_ago_ms >= 0;
     i->step_mono_ms = i->exact_step_time
                           ? received_mono_ms - clamp_i64(step_ago_ms, 0, STANDBY_DELAY_MAX_MS)
-                          : step_mono(k, standby_time(step_wall_ms), received_mono_ms);
+                          : step_mono(k, standby_clamp_time(step_wall_ms), received_mono_ms);
     i->due_mono_ms =
         delay_ms < 0 ? TIME_NEVER : i->step_mono_ms + min_i64(delay_ms, STANDBY_DELAY_MAX_MS);
 }
@@ -492,7 +493,7 @@ bool standby_global_is_forced(const struct standby_global_state *k, struct str s
                               const struct alert *a)
 {
     const struct snapshot_incident *i = incident_of_alert(k, a->fp);
-    uint64_t firing_id = standby_site_name_of(site, a->fp, a->starts_wall_ms);
+    uint64_t firing_id = standby_site_firing_id(site, a->fp, a->starts_wall_ms);
     const struct snapshot_forced *f;
 
     HASH_FIND(hh, k->forced, &firing_id, sizeof(firing_id), f);

@@ -38,7 +38,7 @@ static void resend_all(struct standby *s)
 /* Queues all records to be sent again when a peer joins, because the new peer has none of them. */
 static void check_new_peers(const struct edge *e, struct standby *s)
 {
-    size_t peers_n = edge_cluster_ours(e);
+    size_t peers_n = edge_cluster_edge_count(e);
 
     if (peers_n > s->peers_n)
         resend_all(s);

@@ -17,7 +17,7 @@ static bool lacks_record(const struct standby_incident *i, size_t node)
     return standby_has_record(i) && (i->receipts & BIT(node)) == 0;
 }
 
-static bool is_lacked(size_t node, void *arg)
+static bool lacks_records(size_t node, void *arg)
 {
     const struct standby *s = arg;
     const struct standby_incident *i;
@@ -38,7 +38,7 @@ static void write_journal(size_t node, struct now now, struct json_writer *w, vo
     size_t n = 0, start = w->out->n;
 
     /* Omit an empty array, because older global nodes do not know this key. */
-    if (!is_lacked(node, s))
+    if (!lacks_records(node, s))
         return;
     json_key_array(w, "standby");
     TAILQ_FOREACH (i, &s->incidents, link) {
@@ -87,7 +87,7 @@ static void on_directives(const struct json_view *response, struct out *out, voi
 
 struct uplink_standby_hooks standby_uplink_hooks(struct standby *s)
 {
-    return (struct uplink_standby_hooks){.is_lacked = is_lacked,
+    return (struct uplink_standby_hooks){.lacks_records = lacks_records,
                                          .is_sending = is_sending,
                                          .write_journal = write_journal,
                                          .on_journal_done = on_journal_done,

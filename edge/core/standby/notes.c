@@ -73,7 +73,7 @@ bool standby_merge_notes(struct standby_incident *i, struct json_object *record)
 
         if (json_object_is_type(it.o, json_type_object) &&
             JSON_GET_FIELDS(it.o, fields, &note, NULL) == 0 && note.id[0] != '\0') {
-            note.at_wall_ms = standby_time(note.at_wall_ms);
+            note.at_wall_ms = standby_clamp_time(note.at_wall_ms);
             changed |= add(i, &note);
         }
     }

@@ -4,45 +4,46 @@
 #include "common/core/integrations/message.h"
 #include "edge/core/standby/standby_internal.h"
 
-static void add(struct standby_incident *i, const struct standby_paged *p)
+static void add(struct standby_incident *i, const struct standby_sent_page *p)
 {
     /* Drop an entry from the middle, to keep the earliest and the latest pages. */
-    if (i->paged.n >= STANDBY_PAGE_LOG_MAX)
-        VEC_REMOVE(&i->paged, STANDBY_PAGE_LOG_MAX / 2);
-    *VEC_PUSH(&i->paged) = *p;
+    if (i->page_log.n >= STANDBY_PAGE_LOG_MAX)
+        VEC_REMOVE(&i->page_log, STANDBY_PAGE_LOG_MAX / 2);
+    *VEC_PUSH(&i->page_log) = *p;
 }
 
 void standby_page_log_add(struct standby *s, struct standby_incident *i, struct str to,
                           bool rejected, struct now now)
 {
-    struct standby_paged p = {.at_wall_ms = now.wall_ms, .step = i->r.steps, .refused = rejected};
+    struct standby_sent_page p = {
+        .at_wall_ms = now.wall_ms, .step = i->r.steps, .rejected = rejected};
 
     (void)snprintf(p.id, sizeof(p.id), "%016lx", rand_u64(&s->rand));
-    (void)snprintf(p.to, sizeof(p.to), STR_FMT, STR_ARG(to));
-    (void)snprintf(p.as, sizeof(p.as), "%s", standby_display_id(i));
+    (void)snprintf(p.receiver, sizeof(p.receiver), STR_FMT, STR_ARG(to));
+    (void)snprintf(p.shown_id, sizeof(p.shown_id), "%s", standby_display_id(i));
     add(i, &p);
 }
 
 void standby_page_log_add_accepted(struct standby *s, struct standby_incident *i, struct str to,
                                    const struct attempt *page, struct now now)
 {
-    struct standby_paged *p;
+    struct standby_sent_page *p;
 
     standby_page_log_add(s, i, to, false, now);
-    if (!page->to->integration->keeps_pages || page->call->left_open)
+    if (!page->to->integration->keeps_pages || page->call->continues_open_page)
         return;
-    p = &i->paged.v[i->paged.n - 1];
+    p = &i->page_log.v[i->page_log.n - 1];
     (void)snprintf(p->id, sizeof(p->id), STR_FMT,
                    STR_ARG(str_sub(message_key(page->call), 0, sizeof(p->id) - 1)));
 }
 
 void standby_page_log_write(struct json_writer *w, const struct standby_incident *i)
 {
-    if (i->paged.n == 0)
+    if (i->page_log.n == 0)
         return;
     json_key_array(w, "pages");
-    VEC_EACH (&i->paged, const struct standby_paged, p)
-        standby_paged_write(w, p);
+    VEC_EACH (&i->page_log, const struct standby_sent_page, p)
+        standby_sent_page_write(w, p);
     json_close_array(w);
 }
 
@@ -53,9 +54,9 @@ void standby_page_log_restore(struct standby_incident *i, struct json_object *re
     if (json_get_array(record, "pages", &list, NULL) < 0)
         return;
     JSON_EACH (list, it) {
-        struct standby_paged p;
+        struct standby_sent_page p;
 
-        if (standby_paged_read(it.o, &p))
+        if (standby_sent_page_read(it.o, &p))
             add(i, &p);
     }
 }

@@ -252,7 +252,7 @@ static void on_accepted(struct edge *e, struct standby *s, struct standby_page *
         return;
     }
     i->r.paged = true;
-    if (now.mono_ms - i->step_mono_ms > STANDBY_TOGETHER_MS) {
+    if (now.mono_ms - i->step_mono_ms > STANDBY_PROPAGATION_MS) {
         i->r.step_wall_ms = now.wall_ms;
         i->step_mono_ms = now.mono_ms;
     }
@@ -263,7 +263,7 @@ static void on_rejected(struct standby *s, struct standby_page *p, struct now no
 {
     struct standby_incident *i = p->incident;
 
-    attempt_say_lost(&s->pages.attempts, &p->outgoing.attempt, "page given up", now, out);
+    attempt_log_lost(&s->pages.attempts, &p->outgoing.attempt, "page given up", now, out);
     standby_page_log_add(s, i, p->receiver->name, true, now);
     standby_store_incident(i, out);
     free_page(s, p, out);

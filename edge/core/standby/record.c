@@ -72,7 +72,7 @@ static bool is_same_step(const struct standby_record *r, int64_t step_ms,
                          const struct standby_incident *i)
 {
     return r->steps == i->r.steps && strcmp(r->by, i->r.by) == 0 &&
-           llabs(step_ms - i->step_mono_ms) <= STANDBY_TOGETHER_MS;
+           llabs(step_ms - i->step_mono_ms) <= STANDBY_PROPAGATION_MS;
 }
 
 static bool is_later(const struct standby_record *r, int64_t step_ms,
@@ -88,7 +88,7 @@ static bool is_newly_accepted(const struct standby_record *r, int64_t step_ms,
                               const struct standby_incident *i)
 {
     return r->paged && !i->r.paged && r->steps == i->r.steps &&
-           llabs(step_ms - i->step_mono_ms) <= STANDBY_TOGETHER_MS;
+           llabs(step_ms - i->step_mono_ms) <= STANDBY_PROPAGATION_MS;
 }
 
 static bool is_newer_ack(const struct standby_record *r, const struct standby_incident *i,
@@ -104,7 +104,7 @@ static bool covers_more(const struct standby_record *r, const struct standby_inc
                         struct now now)
 {
     return r->covered_wall_ms != 0 &&
-           mono_of(r->covered_wall_ms, now) > i->covered_mono_ms + STANDBY_TOGETHER_MS;
+           mono_of(r->covered_wall_ms, now) > i->covered_mono_ms + STANDBY_PROPAGATION_MS;
 }
 
 static void adopt_step(struct standby_incident *i, const struct standby_record *r, int64_t step_ms,

@@ -86,7 +86,7 @@ static bool is_continuing(const struct review *v, const struct standby_incident 
 {
     return !i->restored && !i->resumed &&
            (i->resolved_mono_ms == 0 ||
-            reopen_goes_on(i->resolved_mono_ms, v->s->reopen_ms, v->now));
+            reopen_within_window(i->resolved_mono_ms, v->s->reopen_ms, v->now));
 }
 
 static int64_t deferred_until_mono(const struct review *v, struct standby_incident *i,
@@ -180,7 +180,7 @@ static bool refired_within_window(const struct review *v, const struct spool_row
 {
     int64_t last_contact_ms = v->s->lapsed_mono_ms - edge_config(v->e)->federation->lease_ms;
 
-    return row->again && row->first_seen_mono_ms - last_contact_ms < v->s->reopen_ms;
+    return row->refired && row->first_seen_mono_ms - last_contact_ms < v->s->reopen_ms;
 }
 
 /* Reviews one firing alert from the spool. Its page is due when the global tier would page next, or
@@ -199,11 +199,11 @@ static void review_spool_row(const struct spool_row *row, void *arg)
     v->n++;
     if (f.alert == NULL || !f.alert->firing)
         return;
-    if (uplink_is_known(edge_uplink(v->e), row->episode) &&
+    if (uplink_row_is_delivered(edge_uplink(v->e), row->episode) &&
         standby_global_is_forced(v->s->global_state, edge_config(v->e)->federation->site, f.alert))
         return;
     make_id(v, f.alert, id);
-    if (uplink_is_known(edge_uplink(v->e), row->episode))
+    if (uplink_row_is_delivered(edge_uplink(v->e), row->episode))
         standby_global_alert_due(v->s->global_state, id, uplink_spool(edge_uplink(v->e)), row,
                                  v->now, &f.due_mono_ms, &f.ack, &global_id);
     else if (refired_within_window(v, row))
@@ -253,7 +253,7 @@ void standby_begin_generation(struct standby_incident *i, int64_t cutoff_mono_ms
  * incident. */
 static void begin_next_incident(struct standby_incident *i)
 {
-    int64_t cutoff_mono_ms = i->oldest_mono_ms - STANDBY_TOGETHER_MS;
+    int64_t cutoff_mono_ms = i->oldest_mono_ms - STANDBY_PROPAGATION_MS;
 
     standby_begin_generation(i, cutoff_mono_ms);
     standby_alert_set_drop_any_firing(&i->deferred);
@@ -332,7 +332,7 @@ static void update_incident(struct edge *e, struct standby *s, struct standby_in
     if (i->resumed)
         resume(i);
     if (i->resolved_mono_ms != 0 &&
-        !reopen_goes_on(i->resolved_mono_ms, reopen_ms(e, s, i, now), now))
+        !reopen_within_window(i->resolved_mono_ms, reopen_ms(e, s, i, now), now))
         begin_next_incident(i);
     else if (i->resolved_mono_ms != 0)
         i->reopened_mono_ms = now.mono_ms;

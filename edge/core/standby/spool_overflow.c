@@ -16,7 +16,7 @@ static bool is_firing_without_row(const struct alert *a)
     return a != NULL && a->firing && !a->forwarded;
 }
 
-void standby_note_refused(const struct edge *e, struct standby *s, const struct alert *a,
+void standby_overflow_add(const struct edge *e, struct standby *s, const struct alert *a,
                           struct now now)
 {
     struct standby_overflow *r;
@@ -28,7 +28,7 @@ void standby_note_refused(const struct edge *e, struct standby *s, const struct 
         return;
     r = xmalloc(sizeof(*r));
     r->fp = a->fp;
-    r->since_mono_ms = min_i64(a->turned_mono_ms, now.mono_ms);
+    r->since_mono_ms = min_i64(a->changed_state_mono_ms, now.mono_ms);
     HASH_ADD(hh, s->overflow, fp, sizeof(r->fp), r);
     s->reviewed_high = 0;
 }
@@ -40,7 +40,7 @@ void standby_overflow_find_all(const struct edge *e, struct standby *s, struct n
     for (struct alert *a = alerts_from(edge_alerts(e), 0); a != NULL;
          a = a->fp == UINT64_MAX ? NULL : alerts_from(edge_alerts(e), a->fp + 1)) {
         if (is_firing_without_row(a) && edge_forwards(e, alert_labels(a, scratch)))
-            standby_note_refused(e, s, a, now);
+            standby_overflow_add(e, s, a, now);
         arena_reset(scratch);
     }
     arena_free(scratch);

@@ -11,7 +11,7 @@ struct standby;
 
 /* Starts tracking a firing alert that should be forwarded but has no spool row. Does nothing unless
  * the edge is on standby. */
-void standby_note_refused(const struct edge *e, struct standby *s, const struct alert *a,
+void standby_overflow_add(const struct edge *e, struct standby *s, const struct alert *a,
                           struct now now);
 /* Searches all alerts for those that the spool has rejected, and starts tracking them. */
 void standby_overflow_find_all(const struct edge *e, struct standby *s, struct now now);

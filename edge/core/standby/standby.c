@@ -77,7 +77,7 @@ static void drop_incident(struct edge *e, struct standby *s, struct standby_inci
     VEC_CLEAR(&i->notes);
     VEC_CLEAR(&i->covered);
     VEC_CLEAR(&i->deferred);
-    VEC_CLEAR(&i->paged);
+    VEC_CLEAR(&i->page_log);
     free(i->title);
     free(i);
 }
@@ -151,7 +151,7 @@ static const char *duplicate_cause_of(const struct edge *e, const struct standby
      * may be paging too. The same applies if this edge has no peers but a global node has reported
      * another edge at the site. */
     if (edge_peers_missing(e) > 0 ||
-        (edge_cluster_ours(e) <= 1 && uplink_duty(edge_uplink(e))->lowest.node[0] != '\0'))
+        (edge_cluster_edge_count(e) <= 1 && uplink_duty(edge_uplink(e))->lowest.node[0] != '\0'))
         return "dc_split";
     /* An unreachable global node may have sent this page before its term expired. */
     return i->due_before_lapse && i->step_mono_ms < s->begun_mono_ms ? "takeover" : "";
@@ -193,7 +193,7 @@ static void take_step(struct edge *e, struct standby *s, struct standby_incident
  * briefly, because they may send it an acknowledgement that it lacks. */
 static int64_t listen_end_mono(const struct edge *e, const struct standby *s)
 {
-    return s->begun_mono_ms + (edge_cluster_ours(e) > 1 ? STANDBY_LISTEN_MS : 0);
+    return s->begun_mono_ms + (edge_cluster_edge_count(e) > 1 ? STANDBY_LISTEN_MS : 0);
 }
 
 static int64_t run_incident(struct edge *e, struct standby *s, struct standby_incident *i,
@@ -238,7 +238,7 @@ static void run_steps(struct edge *e, struct standby *s, struct now now, struct 
 
 static void update_global_responds(const struct edge *e, struct standby *s, struct now now)
 {
-    bool responds = edge_duty_is_answered(uplink_duty(edge_uplink(e)));
+    bool responds = edge_duty_has_usable_node(uplink_duty(edge_uplink(e)));
 
     if (responds == s->global_responds)
         return;
@@ -279,7 +279,7 @@ static void apply_global_progress(const struct standby *s, struct standby_incide
     }
     i->resumed = s->handback_mono_ms != 0 && standby_has_record(i);
     if (i->receipts != 0) /* A global node has received the page log, so it can be cleared. */
-        i->paged.n = 0;
+        i->page_log.n = 0;
 }
 
 static void enter_standby(struct edge *e, struct standby *s, struct now now, struct out *out)
@@ -300,7 +300,7 @@ static void enter_standby(struct edge *e, struct standby *s, struct now now, str
      * slightly after the last term began, and may have entered it again before this edge. A global
      * node had paging duty for a whole term in between, so the middle of that term separates the
      * two periods. */
-    cutoff_ms = max_i64(d->begun_ms + edge_duty_term_ms(d->lease_ms) / 2, d->sure_ms);
+    cutoff_ms = max_i64(d->begun_ms + edge_duty_term_ms(d->lease_ms) / 2, d->confirmed_ms);
     TAILQ_FOREACH (i, &s->incidents, link) {
         if (i->global_position == STANDBY_POSITION_UNKNOWN ||
             (s->handback_mono_ms != 0 && (i->r.steps == 0 || i->step_mono_ms < cutoff_ms)))
@@ -351,13 +351,14 @@ static int64_t run_inactive(struct edge *e, struct standby *s, struct now now, s
 
 void standby_update_duty(struct edge *e, const struct standby *s)
 {
-    uplink_duty(edge_uplink(e))->others_page = edge_config(e)->federation->standby.steps_n > 0 &&
-                                               s->key[0] != '\0' && edge_cluster_ours(e) > 1;
+    uplink_duty(edge_uplink(e))->peers_may_page = edge_config(e)->federation->standby.steps_n > 0 &&
+                                                  s->key[0] != '\0' &&
+                                                  edge_cluster_edge_count(e) > 1;
 }
 
 void standby_restore(struct edge *e, struct standby *s, const struct row_op *row, struct now now)
 {
-    if (row->kind == EDGE_ROW_TOLD)
+    if (row->kind == EDGE_ROW_FOLLOWUP)
         (void)standby_followups_restore(s->followups, row, now);
     else
         (void)standby_restore_record(e, s, row, now);

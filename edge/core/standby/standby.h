@@ -26,7 +26,7 @@ struct standby;
 struct standby *standby_new(struct edge *e);
 void standby_free(struct edge *e, struct standby *s);
 void standby_start(struct standby *s, uint64_t seed, struct now now);
-/* Restores a database row of kind EDGE_ROW_STANDBY or EDGE_ROW_TOLD. An unreadable row is
+/* Restores a database row of kind EDGE_ROW_STANDBY or EDGE_ROW_FOLLOWUP. An unreadable row is
  * skipped. */
 void standby_restore(struct edge *e, struct standby *s, const struct row_op *row, struct now now);
 /* Handles the result of a request. Returns false if the request was neither a standby page nor a

@@ -117,9 +117,9 @@ struct standby_incident {
         size_t n, cap;
     } notes; /* Notes from users, oldest first. */
     struct {
-        struct standby_paged *v;
+        struct standby_sent_page *v;
         size_t n, cap;
-    } paged; /* Log of the pages that this edge has sent, oldest first. */
+    } page_log; /* Log of the pages that this edge has sent, oldest first. */
     TAILQ_HEAD(, standby_page) pages;
     TAILQ_ENTRY(standby_incident) link;
     UT_hash_handle hh;
@@ -159,7 +159,7 @@ struct standby {
     int64_t resend_mono_ms; /* When to send the latest gossip message a second time. */
     /* Number of edges in the cluster, including this one, when it was last checked. */
     size_t peers_n;
-    struct link_tries link_tries; /* Rate limit for links with an invalid key. */
+    struct link_rate_limit link_rate_limit; /* Rate limit for links with an invalid key. */
     struct outbox pages;
     struct rand rand;
     struct {

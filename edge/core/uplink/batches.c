@@ -9,8 +9,9 @@
 
 #include <assert.h>
 
-#define LANES_BACKLOG_ROWS 500 /* If more rows than this are waiting, new rows may overtake them. \
-                                */
+#define LANES_BACKLOG_ROWS \
+    500 /* If more rows than this are waiting, new rows may overtake them. \
+         */
 #define LANES_GAP 50
 
 /* A global node's position in this edge's stream, as reported in a response. */
@@ -474,7 +475,7 @@ static bool skip_rejected_row(struct uplink *u, struct uplink_node *n, const str
         (seq != 0 && row.seq != seq) || spool_is_rejected(&n->rejected, row.seq))
         return false;
     seq = row.seq;
-    out_ledger(out, &(struct ledger_row){.verdict = LEDGER_NOT_TAKEN,
+    out_ledger(out, &(struct ledger_row){.verdict = LEDGER_ROW_REJECTED,
                                          .node = str_from(n->name),
                                          .fp = row.fp,
                                          .seq = seq,

@@ -63,7 +63,7 @@ int64_t heartbeat_run(struct uplink *u, struct uplink_node *n, struct now now, s
 {
     struct channel *c = &n->channels[CHANNEL_HEARTBEAT];
     size_t i = uplink_index(u, n);
-    bool begins = edge_duty_begins(&u->duty, now.mono_ms);
+    bool begins = edge_duty_grant_is_urgent(&u->duty, now.mono_ms);
 
     if (c->send_id != 0)
         return TIME_NEVER;
@@ -120,7 +120,7 @@ static void read_streams(struct uplink *u, struct uplink_node *n, struct json_ob
                          struct now now)
 {
     size_t at = uplink_index(u, n);
-    bool *granted_before = &u->duty.nodes[at].granted_before;
+    bool *granted_before = &u->duty.nodes[at].granted_by_earlier_edge;
     struct json_object *list = NULL;
 
     n->lowest = (struct edge_duty_other){0};
@@ -152,7 +152,7 @@ static void update_lowest_edge(struct uplink *u, const struct uplink_node *newes
     for (size_t i = 0; i < u->nodes_n; i++) {
         const struct edge_duty_other *o = &u->nodes[i]->lowest;
 
-        if (!u->duty.nodes[i].answers || o->node[0] == '\0')
+        if (!u->duty.nodes[i].responding || o->node[0] == '\0')
             continue;
         if (lowest == NULL || strcmp(o->node, lowest->node) < 0)
             lowest = o;

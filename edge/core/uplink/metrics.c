@@ -137,7 +137,7 @@ void uplink_metrics(const struct uplink *u, struct metrics *m, struct now now)
                     "Firing alerts of a digest that this edge knew nothing of.", u->count.denied);
     metrics_gauge(m, "tocsin_uplink_grants_duty",
                   "Whether this edge is the one that grants paging duty for its site.",
-                  !edge_duty_begins(&u->duty, now.mono_ms) && u->duty.granter[0] == '\0');
+                  !edge_duty_grant_is_urgent(&u->duty, now.mono_ms) && u->duty.granter[0] == '\0');
     metrics_counter(m, "tocsin_uplink_duty_splits_total",
                     "Times another edge of the site was found to have granted another node "
                     "(dc_split).",

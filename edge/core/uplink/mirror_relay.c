@@ -93,7 +93,7 @@ int64_t relay_run(struct uplink *u, struct uplink_node *n, struct now now, struc
     else if (n->poll_txn == 0)
         wake = run_channel(u, n, CHANNEL_POLL, send_poll, now, out);
     if (edge_mirrors_lacking(u->mirrors, uplink_index(u, n)) ||
-        u->standby.is_lacked(uplink_index(u, n), u->standby.arg))
+        u->standby.lacks_records(uplink_index(u, n), u->standby.arg))
         wake = min_i64(wake, run_channel(u, n, CHANNEL_JOURNAL, send_journal, now, out));
     return wake;
 }

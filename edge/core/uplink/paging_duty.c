@@ -60,7 +60,7 @@ void edge_duty_answered(struct edge_duty *d, size_t i, const struct edge_duty_to
         node->answers_since_ms = now_ms; /* a single lost heartbeat does not reset this time */
     if (node->has_token && strcmp(node->token.boot, token->boot) != 0)
         node->boot_at_ms = now_ms;
-    node->answers = true;
+    node->responding = true;
     node->released = false;
     node->has_token = true;
     node->token = *token;
@@ -86,14 +86,14 @@ void edge_duty_confirmed(struct edge_duty *d, size_t i, int64_t now_ms)
     if (!is_granted(d, i))
         return;
     /* If the grant had gone unconfirmed, the other edges need to learn that it works again. */
-    d->must_announce |= now_ms - d->sure_ms >= DUTY_MESSAGE_MS;
-    d->sure_ms = now_ms;
+    d->must_announce |= now_ms - d->confirmed_ms >= DUTY_MESSAGE_MS;
+    d->confirmed_ms = now_ms;
 }
 
 void edge_duty_failed(struct edge_duty *d, size_t i)
 {
     assert(i < d->nodes_n);
-    d->nodes[i].answers = false;
+    d->nodes[i].responding = false;
 }
 
 void edge_duty_echo_not_sent(struct edge_duty *d)
@@ -112,7 +112,7 @@ void edge_duty_set_others(struct edge_duty *d, const struct edge_duty_other *low
 
 static bool usable(const struct edge_duty *d, size_t i)
 {
-    return d->nodes[i].answers && !d->nodes[i].released && !d->nodes[i].left_behind;
+    return d->nodes[i].responding && !d->nodes[i].released && !d->nodes[i].left_behind;
 }
 
 static size_t find_usable(const struct edge_duty *d, const char *name)
@@ -130,7 +130,7 @@ static int64_t may_replace_at(const struct edge_duty *d, size_t i)
 {
     for (size_t j = 0; j < d->nodes_n; j++) {
         if (is_granted(d, j) && !d->nodes[j].released)
-            return d->nodes[i].answers_since_ms + DUTY_PATIENCE_MS;
+            return d->nodes[i].answers_since_ms + DUTY_FAILOVER_WAIT_MS;
     }
     return d->nodes[i].answers_since_ms; /* there is no previous holder to wait for */
 }
@@ -222,7 +222,7 @@ static bool may_extend_term(const struct edge_duty *d, int64_t now_ms)
     if (now_ms >= d->begun_ms + d->turn_ms && now_ms < d->begun_ms + DUTY_BEGIN_MS)
         return true;
     return d->last_message_ms == 0 || now_ms - d->last_message_ms > 2 * term_ms ||
-           now_ms < d->sure_ms + term_ms;
+           now_ms < d->confirmed_ms + term_ms;
 }
 
 /* Returns whether node `i` has restarted recently and is still waiting for mirrors. It may have
@@ -293,7 +293,7 @@ static bool defers_to_peer(const struct edge_duty *d, size_t i)
 {
     const struct edge_duty_node *node = &d->nodes[i];
 
-    return d->granter[0] != '\0' && (!node->has_token || node->granted_before ||
+    return d->granter[0] != '\0' && (!node->has_token || node->granted_by_earlier_edge ||
                                      node->token_at_ms < d->granter_since_ms + DUTY_CONFIRM_MS);
 }
 
@@ -311,7 +311,7 @@ static bool is_ready_for(const struct edge_duty *d, size_t i, int64_t now_ms)
 /* Returns whether another edge may currently be paging on standby. */
 static bool peers_may_be_on_standby(const struct edge_duty *d, int64_t now_ms)
 {
-    return d->others_page && now_ms >= edge_duty_lapses_ms(d) + DUTY_STANDBY_AFTER_MS;
+    return d->peers_may_page && now_ms >= edge_duty_lapses_ms(d) + DUTY_STANDBY_AFTER_MS;
 }
 
 static bool is_paused(const struct edge_duty *d, int64_t now_ms)
@@ -352,7 +352,7 @@ void edge_duty_echo_sent(struct edge_duty *d, size_t i, int64_t now_ms)
     d->unanswered = d->echoed = d->must_announce = true;
 }
 
-bool edge_duty_begins(const struct edge_duty *d, int64_t now_ms)
+bool edge_duty_grant_is_urgent(const struct edge_duty *d, int64_t now_ms)
 {
     return !has_own_term(d, now_ms);
 }
@@ -367,7 +367,7 @@ int64_t edge_duty_lapses_ms(const struct edge_duty *d)
     return max_i64(d->until_ms, d->others_until_ms);
 }
 
-bool edge_duty_is_answered(const struct edge_duty *d)
+bool edge_duty_has_usable_node(const struct edge_duty *d)
 {
     for (size_t i = 0; i < d->nodes_n; i++) {
         if (usable(d, i))
@@ -422,7 +422,7 @@ static void merge_grant_to_other_node(struct edge_duty *d, const struct edge_dut
     d->echoed = true;
 }
 
-void edge_duty_take(struct edge_duty *d, const struct edge_duty_message *w, int64_t now_ms)
+void edge_duty_receive(struct edge_duty *d, const struct edge_duty_message *w, int64_t now_ms)
 {
     int64_t left_ms = clamp_i64(w->left_ms, 0, edge_duty_term_ms(d->lease_ms));
     /* add a margin for the drift of both clocks */
@@ -431,7 +431,7 @@ void edge_duty_take(struct edge_duty *d, const struct edge_duty_message *w, int6
     d->last_message_ms = now_ms;
     update_granter(d, w, now_ms);
     if (w->granting && (strcmp(w->node, d->granted) == 0 || strcmp(w->edge, d->granter) == 0))
-        d->sure_ms = now_ms;
+        d->confirmed_ms = now_ms;
     if (left_ms == 0)
         return;
     if (strcmp(w->node, d->granted) != 0) {
@@ -466,7 +466,7 @@ bool edge_duty_message(const struct edge_duty *d, int64_t now_ms, struct edge_du
         return false;
     *ret = (struct edge_duty_message){.left_ms = d->own_until_ms - now_ms,
                                       .granting = i < d->nodes_n && !defers_to_peer(d, i) &&
-                                                  now_ms - d->sure_ms < DUTY_MESSAGE_MS};
+                                                  now_ms - d->confirmed_ms < DUTY_MESSAGE_MS};
     name_set(ret->edge, str_from(d->self));
     name_set(ret->node, str_from(d->granted));
     return true;

@@ -6,9 +6,9 @@
  *
  * Among the edges of a site that can reach each other, only one grants: the first by name that is
  * able to. It announces its grant (edge_duty_message), and the other edges treat that grant like
- * their own (edge_duty_take). They send no echoes, but take over immediately if the granting edge
- * disappears. Two grants to the same node are harmless. A different node is granted the duty only
- * after all known terms have expired. */
+ * their own (edge_duty_receive). They send no echoes, but take over immediately if the granting
+ * edge disappears. Two grants to the same node are harmless. A different node is granted the duty
+ * only after all known terms have expired. */
 #pragma once
 
 #include "common/base/now.h"
@@ -23,7 +23,7 @@
  * granted the duty last. This exceeds the heartbeat timeout plus the retry delay. After a network
  * partition the nodes become reachable one by one, and without this wait each edge would grant the
  * duty to whichever node it reached first. */
-#define DUTY_PATIENCE_MS (8 * MS_PER_S)
+#define DUTY_FAILOVER_WAIT_MS (8 * MS_PER_S)
 /* DUTY_STANDBY_AFTER_MS after a term has expired, the site's other edges may be on standby. They
  * are then asked to pause before a new term begins, because otherwise both tiers could run an
  * escalation step that is due at that moment. The grant waits DUTY_PAUSE_MS for the request to
@@ -59,7 +59,7 @@ struct edge_duty_token {
 
 struct edge_duty_node {
     char name[IDENTITY_NAME_MAX + 1];
-    bool answers; /* the node responded to the last heartbeat */
+    bool responding; /* the node responded to the last heartbeat */
     /* Since when the node has been responding without a gap longer than DUTY_TOKEN_AGE_MAX_MS. */
     int64_t answers_since_ms;
     bool released;
@@ -73,7 +73,7 @@ struct edge_duty_node {
     /* The node still lacks mirrors, standby records or rows that it should have before it pages. */
     bool mirrors_lacking;
     /* The node reports a grant from an edge whose name sorts before this edge's name. */
-    bool granted_before;
+    bool granted_by_earlier_edge;
 };
 
 /* Another edge of this site and the node that it considers the duty holder, as last reported by a
@@ -125,7 +125,7 @@ struct edge_duty {
     int64_t
         last_message_ms; /* when the last message from any other edge arrived, or 0 if none has */
     /* When the `granted` node was last known to have received a grant from any edge. */
-    int64_t sure_ms;
+    int64_t confirmed_ms;
     int64_t begun_ms; /* when the first echo of the current term was sent, by any edge */
     /* How long this edge waits before it begins a new term, so that edges with lower names go
      * first. */
@@ -133,11 +133,11 @@ struct edge_duty {
     /* Until this time, the edge waits for messages from its peers and only renews its own running
      * grant. */
     int64_t listen_until_ms;
-    bool others_page;   /* the other edges may page on standby while no term is running */
-    int64_t paused_ms;  /* when the other edges were last asked to pause standby, or 0 if never */
-    bool asks_pause;    /* a request to pause standby still has to be sent to the other edges */
-    bool must_announce; /* the state of the grant has to be sent to the other edges */
-    uint64_t splits;    /* how often another edge was found to have granted a different node */
+    bool peers_may_page; /* the other edges may page on standby while no term is running */
+    int64_t paused_ms;   /* when the other edges were last asked to pause standby, or 0 if never */
+    bool asks_pause;     /* a request to pause standby still has to be sent to the other edges */
+    bool must_announce;  /* the state of the grant has to be sent to the other edges */
+    uint64_t splits;     /* how often another edge was found to have granted a different node */
 };
 
 void edge_duty_init(struct edge_duty *d, int64_t lease_ms);
@@ -169,12 +169,12 @@ void edge_duty_set_others(struct edge_duty *d, const struct edge_duty_other *low
  * duty. */
 int64_t edge_duty_lapses_ms(const struct edge_duty *d);
 /* Returns whether any global node is responding and could be granted the duty. */
-bool edge_duty_is_answered(const struct edge_duty *d);
+bool edge_duty_has_usable_node(const struct edge_duty *d);
 
 /* ---- other edges of the site ---- */
 
 /* Merges the grant that another edge of the site has announced. */
-void edge_duty_take(struct edge_duty *d, const struct edge_duty_message *w, int64_t now_ms);
+void edge_duty_receive(struct edge_duty *d, const struct edge_duty_message *w, int64_t now_ms);
 /* Stops deferring to the granting edge if it is dead or its messages have stopped. `alive` is that
  * edge's state in the cluster. Called in every step. */
 void edge_duty_check_granter(struct edge_duty *d, bool alive, int64_t now_ms);
@@ -208,6 +208,6 @@ void edge_duty_prepare(struct edge_duty *d, int64_t now_ms);
 void edge_duty_echo_sent(struct edge_duty *d, size_t i, int64_t now_ms);
 /* Returns whether this edge has no running grant. Its next echo is then urgent and does not wait
  * for the heartbeat interval. */
-bool edge_duty_begins(const struct edge_duty *d, int64_t now_ms);
+bool edge_duty_grant_is_urgent(const struct edge_duty *d, int64_t now_ms);
 /* Returns the name of the node that may currently hold the duty, or "" if there is none. */
 const char *edge_duty_holder(const struct edge_duty *d, int64_t now_ms);

@@ -14,7 +14,7 @@ bool uplink_is_reachable(const struct uplink *u)
     return false;
 }
 
-bool uplink_is_known(const struct uplink *u, uint64_t seq)
+bool uplink_row_is_delivered(const struct uplink *u, uint64_t seq)
 {
     bool any = false;
 
@@ -109,7 +109,7 @@ void uplink_status(const struct uplink *u, struct arena *a, struct api_status *r
 
         v[i] = (struct api_uplink){.name = str_from(n->name),
                                    .url = n->url,
-                                   .answers = n->reachable && n->last_error[0] == '\0',
+                                   .reachable = n->reachable && n->last_error[0] == '\0',
                                    .error = str_from(n->last_error)};
     }
     ret->uplinks = v;

@@ -11,7 +11,7 @@ struct uplink;
 /* Returns whether some global node has reported that it has the row with sequence number `seq`.
  * Until the first node reports its position, all rows from before the restart are assumed to have
  * arrived. */
-bool uplink_is_known(const struct uplink *u, uint64_t seq);
+bool uplink_row_is_delivered(const struct uplink *u, uint64_t seq);
 
 /* ---- conditions for the uplink alarms, which the edge checks after every step ---- */
 /* Returns whether the uplink is down. That is the case if rows have waited 60 s without reaching

@@ -285,7 +285,7 @@ void uplink_send(struct uplink *u, struct uplink_node *n, enum channel_kind kind
     c->bytes = body != NULL ? body->n : 0;
     c->send_id = out_send(
         out, &(struct engine_send){
-                 .way = SEND_UPLINK,
+                 .kind = SEND_UPLINK,
                  .peer = arena_str(a, str_from(n->name)),
                  .queue = arena_fmt(a, "%s/%s", n->name, lanes[kind]),
                  .method = method,
@@ -617,9 +617,9 @@ static void choose_holder(struct uplink *u, struct now now, struct out *out)
 
         lanes_watch(u, u->nodes[i], now);
         d->mirrors_lacking = edge_mirrors_lacking(u->mirrors, i) ||
-                             (d->answers && (lanes_node_lost_rows(u->nodes[i]) ||
-                                             u->standby.is_lacked(i, u->standby.arg) ||
-                                             u->standby.is_sending(now, u->standby.arg)));
+                             (d->responding && (lanes_node_lost_rows(u->nodes[i]) ||
+                                                u->standby.lacks_records(i, u->standby.arg) ||
+                                                u->standby.is_sending(now, u->standby.arg)));
         behind = lanes_left_behind(u, u->nodes[i], now);
         if (behind && !d->left_behind)
             OUT_LOG(out, LOG_WARN, "uplink", "global node takes no rows, duty is for another one",
@@ -662,7 +662,7 @@ static void record_holder(struct uplink *u, struct now now, struct out *out)
         return;
     (void)snprintf(u->recorded_holder, sizeof(u->recorded_holder), STR_FMT, STR_ARG(holder));
     out_ledger(out, &(struct ledger_row){
-                        .verdict = LEDGER_HOLDER, .site = u->config->site, .node = holder});
+                        .verdict = LEDGER_DUTY_HOLDER, .site = u->config->site, .node = holder});
 }
 
 /* Frees delivered rows, chooses the duty holder and sends heartbeats. Heartbeats are sent before

@@ -25,7 +25,7 @@ struct uplink;
  * global node in the configuration. All callbacks are required. */
 struct uplink_standby_hooks {
     /* Returns whether the node lacks any standby record. */
-    bool (*is_lacked)(size_t node, void *arg);
+    bool (*lacks_records)(size_t node, void *arg);
     /* Returns whether a standby page is in flight. The global nodes have yet to learn its
      * outcome. */
     bool (*is_sending)(struct now now, void *arg);

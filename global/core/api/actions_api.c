@@ -165,8 +165,8 @@ static bool may_reassign(const struct global *g, const struct engine_request *r,
                                 ? global_config_find_team(node_config(g), str_from(d->name))
                                 : NULL;
 
-    if (authority_over(node_config(g), r->who.user, i->team) ||
-        (to != NULL ? authority_over(node_config(g), r->who.user, to)
+    if (login_is_authorized(node_config(g), r->who.user, i->team) ||
+        (to != NULL ? login_is_authorized(node_config(g), r->who.user, to)
                     : str_eq_c(r->who.user, d->name)))
         return true;
     out_reply_error(out, r->id, 403, STR_FMT " is no member of %s, nor of a team above it",

@@ -85,7 +85,7 @@ static bool filters_parse(const struct engine_request *r, struct listing *l, str
     for (size_t n = 0; n < q.n; n++) {
         if (!str_eq_c(q.v[n].name, "filter"))
             continue;
-        if (matchers_parse_typed(q.v[n].value, MATCHER_FALLBACK, l->arena, f, &err) < 0) {
+        if (matchers_parse_filter(q.v[n].value, MATCHER_FALLBACK, l->arena, f, &err) < 0) {
             struct buf b;
             struct json_writer w;
 
@@ -156,7 +156,7 @@ static bool fill_slice(struct global *g, struct listing *l, struct buf *b)
             return false;
         l->at.next = member_next(m);
         if (!member_holds_open(g, m) || !matchers_match(&l->filters, m->s.labels) ||
-            member_repeats(g, m, NULL))
+            member_is_duplicate(g, m, NULL))
             continue;
         buf_add_char(b, l->comma ? ',' : '\n');
         l->comma = true;

@@ -58,7 +58,7 @@ static bool passes(const struct global *g, const struct overview_query *q, const
            (f->muted || !str_starts(cause, STR("muted:"))) &&
            api_filter_labels(&f->labels, m->s.labels) &&
            (f->receiver == NULL || regex_match(f->receiver, team_of(g, m)->name)) &&
-           !member_repeats(g, m, NULL);
+           !member_is_duplicate(g, m, NULL);
 }
 
 static uint64_t hash_of(const struct stream *s)
@@ -83,7 +83,7 @@ static void count(struct overview_tally *t, const struct overview_query *q, cons
 
     t->alerts++;
     t->active += item.active;
-    if (q->completes)
+    if (q->is_completion)
         overview_count_texts(t, q, m->s.labels);
     else
         overview_count_by(t, q, m->s.labels, &item);
@@ -103,7 +103,7 @@ static bool look(void *arg, void *walk, const struct overview_query *q, struct o
         if (!passes(arg, q, m))
             continue;
         count(t, q, m);
-        *cost += OVERVIEW_COST_TAKEN;
+        *cost += OVERVIEW_COST_COUNTED;
     }
     return c->next == NULL;
 }
@@ -181,7 +181,7 @@ static bool list(struct global *g, const struct engine_request *r, struct out *o
                                                     .by = STR("alertname"),
                                                     .version = version,
                                                     .begin = begin,
-                                                    .look = look,
+                                                    .count_slice = look,
                                                     .end = end,
                                                     .open_group = open_group,
                                                     .write_alert = write_alert});
@@ -244,10 +244,10 @@ void global_polled_request(struct global *g, const struct engine_request *r, str
         global_api_request(g, r, out); /* it knows whom to refuse */
         return;
     }
-    tag = poll_tag(r, str_from(node_context(g)->boot), version(g), node_now(g), out_arena(out));
-    if (!poll_answered(r, tag, out)) {
+    tag = etag_make(r, str_from(node_context(g)->boot), version(g), node_now(g), out_arena(out));
+    if (!etag_reply_not_modified(r, tag, out)) {
         global_api_request(g, r, out);
-        poll_mark(r, tag, out);
+        etag_add_header(r, tag, out);
     }
 }
 

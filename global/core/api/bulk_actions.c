@@ -220,7 +220,7 @@ static int read_matchers(struct json_object *list, struct arena *a, struct match
     JSON_EACH (list, it) {
         if (!json_object_is_type(it.o, json_type_string))
             return err_set(err, -EINVAL, "matchers are texts such as alertname=\"DiskFull\"");
-        if (matchers_parse_typed(json_str(it.o), MATCHER_FALLBACK, a, ret, err) < 0)
+        if (matchers_parse_filter(json_str(it.o), MATCHER_FALLBACK, a, ret, err) < 0)
             return err->code;
     }
     return 0;

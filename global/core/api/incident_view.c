@@ -112,7 +112,7 @@ void incident_view_fields(struct json_writer *w, const struct global *g, const s
     if (i->new_alerts.n > 0)
         json_put_u64(w, "new_alerts", new_alerts_count(g, i));
     if (due != TIME_NEVER) {
-        due = max_i64(max_i64(due, standby_until_mono(g, i)), node_now(g).mono_ms);
+        due = max_i64(max_i64(due, standby_delay_until_mono(g, i)), node_now(g).mono_ms);
         json_put_time(w, "next_step_at", node_now(g).wall_ms + due - node_now(g).mono_ms);
     }
     if (ack_ends != TIME_NEVER)

@@ -74,8 +74,8 @@ static void refuse_machine(struct global *g, const struct engine_request *r, str
  * compares. {id} is an incident's id: `act` gets the incident and, of a POST, the body. */
 static const struct endpoint {
     const char *method, *path;
-    /* LINK: also by the key of a page's link, which act_link_path must let in. ANYBODY by any
-     * method: some load balancers ask by OPTIONS. */
+    /* LINK: also by the key of a page's link, which ack_link_allows_path must let in. ANYBODY by
+     * any method: some load balancers ask by OPTIONS. */
     enum { PERSON, LINK, ANYBODY } who;
     void (*answer)(struct global *g, const struct engine_request *r, struct out *out);
     void (*act)(struct global *g, const struct engine_request *r, struct incident *i,

@@ -114,9 +114,9 @@ static bool read_hour(const struct global *g, struct str zone, struct str text, 
     if (!local_time_parse(str_from(whole), &ms))
         return false;
     day_ms += ms - MS_PER_DAY - day_ms % MS_PER_DAY;
-    *ret_ms = zone_first_shown(zone, day_ms, zones);
+    *ret_ms = zone_instant_of_local(zone, day_ms, zones);
     if (*ret_ms <= after_ms)
-        *ret_ms = zone_first_shown(zone, day_ms + MS_PER_DAY, zones);
+        *ret_ms = zone_instant_of_local(zone, day_ms + MS_PER_DAY, zones);
     return true;
 }
 
@@ -131,7 +131,7 @@ static int read_time(const struct global *g, const struct schedule *s, const cha
     if (text.n == 0)
         return 0;
     if (local_time_parse(text, &ms)) {
-        ms = zone_first_shown(zone, ms, zones_of_templates(&node_context(g)->zones));
+        ms = zone_instant_of_local(zone, ms, zones_of_templates(&node_context(g)->zones));
     } else if (read_hour(g, zone, text, after_ms, &ms)) {
         *ret = ms;
         return 0;
@@ -417,11 +417,11 @@ static bool may_change(const struct global *g, const struct schedule *s, struct 
     for (size_t i = 0; i < c->teams_n; i++) {
         if (!is_used_by(s, &c->teams[i]))
             continue;
-        if (authority_over(c, login, &c->teams[i]))
+        if (login_is_authorized(c, login, &c->teams[i]))
             return true;
         used = true;
     }
-    return !used && authority_over(c, login, c->root);
+    return !used && login_is_authorized(c, login, c->root);
 }
 
 static bool check_right(const struct global *g, const struct engine_request *r,

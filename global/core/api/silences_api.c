@@ -109,7 +109,7 @@ static void reply_stored(struct global *g, const struct engine_request *r, struc
 /* What its text says is wrong; empty: nothing. */
 static struct str objection(const struct global *g, const struct silence *s, struct arena *a)
 {
-    const char *words = api_silence_objection(s, node_now(g));
+    const char *words = api_silence_validate(s, node_now(g));
     struct err err;
 
     if (words != NULL)
@@ -121,7 +121,7 @@ static struct str objection(const struct global *g, const struct silence *s, str
 
 static bool is_somebody(const struct global *g, struct str login, struct arena *a)
 {
-    const bool *mine = authority_teams(node_config(g), login, a);
+    const bool *mine = login_authorized_teams(node_config(g), login, a);
 
     for (size_t i = 0; i < node_config(g)->teams_n; i++) {
         if (mine[i])
@@ -136,7 +136,7 @@ static bool may_change(const struct global *g, struct str login, const struct si
                        struct arena *a)
 {
     const bool *theirs = silence_teams(node_config(g), s, a);
-    const bool *mine = authority_teams(node_config(g), login, a);
+    const bool *mine = login_authorized_teams(node_config(g), login, a);
 
     for (size_t i = 0; i < node_config(g)->teams_n; i++) {
         if (theirs[i] && !mine[i])
@@ -163,7 +163,7 @@ static struct str no_authority(const struct global *g, const struct silence *s, 
                        &n) ||
         n > 0)
         return STR_EMPTY;
-    if (silence_scope(node_config(g), authority_teams(node_config(g), s->created_by, a),
+    if (silence_scope(node_config(g), login_authorized_teams(node_config(g), s->created_by, a),
                       &s->sets[0], a, &sets, &n) &&
         n == 0)
         return arena_fmt(a, "only alerts of other teams than those of " STR_FMT " can match",
@@ -308,7 +308,7 @@ void global_silences_post(struct global *g, const struct engine_request *r, stru
     if (rc < 0) {
         if (returns)
             silence_clear(&next);
-        api_reply_string(out, r, api_silence_refusal_status(rc), arena_str(a, str_from(err.text)));
+        api_reply_string(out, r, api_silence_error_status(rc), arena_str(a, str_from(err.text)));
         return;
     }
     id = arena_str(a, change.silence->id);

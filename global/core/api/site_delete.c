@@ -15,14 +15,14 @@ static const char path_begin[] = "/api/v1/sites/";
 
 static void forget_site(struct global *g, struct site *site, struct out *out)
 {
-    streams_forget_all(g, site, out);
+    streams_delete_all(g, site, out);
     site_retire(g, site, out);
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         if (i->ended_site == site)
             i->ended_site = NULL;
     }
 
-    standby_forget(site);
+    standby_reports_clear(site);
     mirrors_forget_site(site);
     site_forget(g, site, out);
 }
@@ -36,7 +36,7 @@ void site_delete(struct global *g, const struct engine_request *r, struct out *o
         out_reply_error(out, r->id, 404, "no site " STR_FMT, STR_ARG(str_sub(name, 0, 63)));
         return;
     }
-    if (!authority_over(node_config(g), r->who.user, node_config(g)->root)) {
+    if (!login_is_authorized(node_config(g), r->who.user, node_config(g)->root)) {
         out_reply_error(out, r->id, 403, STR_FMT " is no member of the team " TEAM_ROOT,
                         STR_ARG(r->who.user));
         return;

@@ -101,13 +101,13 @@ bool global_name_check(struct global_loader *l, int line, const char *what, stru
         valid = ascii_is_alnum(c) || c == '.' || c == '_' || c == '-';
     }
     if (!valid)
-        config_mistake(&l->base, line,
-                       "%s \"" STR_FMT "\" must be 1 to %d of letters, digits, '.', '_', '-'", what,
-                       STR_ARG(str_sub(name, 0, NAME_MAX_BYTES + 7)), NAME_MAX_BYTES);
+        config_error(&l->base, line,
+                     "%s \"" STR_FMT "\" must be 1 to %d of letters, digits, '.', '_', '-'", what,
+                     STR_ARG(str_sub(name, 0, NAME_MAX_BYTES + 7)), NAME_MAX_BYTES);
     return valid;
 }
 
-const char *global_pager_fault(const struct receiver *r)
+const char *global_receiver_problem(const struct receiver *r)
 {
     if (r == NULL)
         return "undefined";
@@ -124,9 +124,9 @@ static void load(struct global_loader *l, const struct yaml_node *root)
     memcpy(&l->policies, &l->c->policies, sizeof(l->policies));
     memcpy(&l->teams, &l->c->teams, sizeof(l->teams));
     if (l->c->nodes_n > 1 && l->c->secret_file.n == 0)
-        config_mistake(&l->base, yaml_find(root, "globals")->line,
-                       "several globals need cluster.secret_file: they sign what they tell each "
-                       "other");
+        config_error(&l->base, yaml_find(root, "globals")->line,
+                     "several globals need cluster.secret_file: they sign what they tell each "
+                     "other");
     people_check(l);
     policies_check(l);
     teams_check(l, teams != NULL ? teams->line : 0);
@@ -168,11 +168,11 @@ int global_config_parse(struct str text, enum matcher_mode mode, struct global_c
     struct arena *arena = arena_new(0), *tree = arena_new(0);
     struct global_config *c = ARENA_NEW(arena, struct global_config);
     struct global_loader l = {.base = {.arena = arena,
-                                       .mistakes = &report->mistakes,
+                                       .errors = &report->errors,
                                        .warnings = &report->warnings,
                                        .mode = mode,
-                                       .own = true,
-                                       .folder = config_report_folder(report),
+                                       .tocsin_format = true,
+                                       .directory = config_report_directory(report),
                                        .global = &c->global},
                               .c = c};
     struct yaml_node *root;
@@ -185,13 +185,13 @@ int global_config_parse(struct str text, enum matcher_mode mode, struct global_c
         load(&l, root);
     arena_free(tree);
     config_report_sort(report);
-    if (report->mistakes.n > 0) {
+    if (report->errors.n > 0) {
         global_config_unref(c);
         return -EINVAL;
     }
     while (str_ends(c->web_url, STR("/")))
         c->web_url.n--;
-    c->owners = hash_owners(c);
+    c->ownership_hash = hash_owners(c);
     *ret = c;
     return 0;
 }

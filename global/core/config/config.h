@@ -113,7 +113,7 @@ struct rule {
 struct global_config {
     uint64_t hash; /* Hash of the file's contents. */
     /* Hash of the teams and rules, which determine an alert's owner and incident. */
-    uint64_t owners;
+    uint64_t ownership_hash;
     struct am_global global;
     struct receivers receivers;
     const struct config_node *nodes; /* The `globals` list. May be empty for a single node. */

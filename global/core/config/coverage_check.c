@@ -13,7 +13,7 @@
 /* Reports layers that start more than a year from now. A typo such as 2062 for 2026 leaves the
  * layer empty, so its pages fall to the next step of the policy. */
 static void check_distant_starts(const struct schedule *s, int64_t from,
-                                 struct interval_zones zones, struct mistakes *ret)
+                                 struct interval_zones zones, struct error_list *ret)
 {
     for (size_t i = 0; i < s->layers_n; i++) {
         const struct schedule_layer *l = &s->layers[i];
@@ -22,34 +22,34 @@ static void check_distant_starts(const struct schedule *s, int64_t from,
         if (l->start_local_ms - from <= YEAR_MS)
             continue;
         a = arena_new(0);
-        mistakes_add(
-            ret, l->line,
-            "schedule \"" STR_FMT "\": nobody is on call by this layer before " STR_FMT
-            ": is that year meant?",
-            STR_ARG(s->name),
-            STR_ARG(zone_rfc3339(a, s->time_zone,
-                                 zone_first_shown(s->time_zone, l->start_local_ms, zones), zones)));
+        error_list_add(ret, l->line,
+                       "schedule \"" STR_FMT "\": nobody is on call by this layer before " STR_FMT
+                       ": is that year meant?",
+                       STR_ARG(s->name),
+                       STR_ARG(zone_rfc3339(
+                           a, s->time_zone,
+                           zone_instant_of_local(s->time_zone, l->start_local_ms, zones), zones)));
         arena_free(a);
     }
 }
 
 /* Reports layers that start at a local time that is skipped when daylight saving time begins. */
 static void check_skipped_starts(const struct schedule *s, struct interval_zones zones,
-                                 struct mistakes *ret)
+                                 struct error_list *ret)
 {
     for (size_t i = 0; i < s->layers_n; i++) {
         const struct schedule_layer *l = &s->layers[i];
-        int64_t first_ms = zone_first_shown(s->time_zone, l->start_local_ms, zones);
+        int64_t first_ms = zone_instant_of_local(s->time_zone, l->start_local_ms, zones);
         struct arena *a;
 
         if (l->start_local_ms == 0 ||
             first_ms + interval_offset_ms(s->time_zone, first_ms, zones) == l->start_local_ms)
             continue;
         a = arena_new(0);
-        mistakes_add(ret, l->line,
-                     "schedule \"" STR_FMT
-                     "\": the clocks skip this start: the first turn begins at " STR_FMT,
-                     STR_ARG(s->name), STR_ARG(zone_rfc3339(a, s->time_zone, first_ms, zones)));
+        error_list_add(ret, l->line,
+                       "schedule \"" STR_FMT
+                       "\": the clocks skip this start: the first turn begins at " STR_FMT,
+                       STR_ARG(s->name), STR_ARG(zone_rfc3339(a, s->time_zone, first_ms, zones)));
         arena_free(a);
     }
 }
@@ -58,20 +58,20 @@ static void check_skipped_starts(const struct schedule *s, struct interval_zones
  * typically happens when day and night shifts are written as two 12-hour layers that start at 06:00
  * and 18:00. A layer that starts more than one turn later is an intended replacement and is not
  * reported. */
-static void check_shadowed_layer(const struct schedule *s, size_t layer, struct mistakes *ret)
+static void check_shadowed_layer(const struct schedule *s, size_t layer, struct error_list *ret)
 {
     const struct schedule_layer *l = &s->layers[layer];
 
     for (size_t i = layer + 1; i < s->layers_n; i++) {
         const struct schedule_layer *later = &s->layers[i];
 
-        if (later->only.n > 0 || later->start_local_ms > l->start_local_ms + l->every_ms)
+        if (later->time_intervals.n > 0 || later->start_local_ms > l->start_local_ms + l->every_ms)
             continue;
-        mistakes_add(ret, l->line,
-                     "schedule \"" STR_FMT
-                     "\": nobody is on call by this layer, as the one on line %d always has "
-                     "somebody: give that one time_intervals",
-                     STR_ARG(s->name), later->line);
+        error_list_add(ret, l->line,
+                       "schedule \"" STR_FMT
+                       "\": nobody is on call by this layer, as the one on line %d always has "
+                       "somebody: give that one time_intervals",
+                       STR_ARG(s->name), later->line);
         return;
     }
 }
@@ -80,7 +80,7 @@ static void check_shadowed_layer(const struct schedule *s, size_t layer, struct 
  * advances outside those intervals. For example, if seven users rotate daily in a weekday-only
  * layer, the turns of two of them always fall on the weekend. */
 static void check_never_on_call(const struct schedule *s, const struct schedule_layer *l,
-                                int64_t from, struct interval_zones zones, struct mistakes *ret)
+                                int64_t from, struct interval_zones zones, struct error_list *ret)
 {
     struct schedule single_layer = *s;
     int64_t end = from + YEAR_MS;
@@ -106,10 +106,11 @@ static void check_never_on_call(const struct schedule *s, const struct schedule_
                         STR_ARG(l->people[i]->user.name));
     }
     if (left > 0 && left < l->people_n)
-        mistakes_add(ret, l->line,
-                     "schedule \"" STR_FMT "\": never on call by this layer, as their turns always "
-                     "fall outside of its time_intervals: %s",
-                     STR_ARG(s->name), never.p);
+        error_list_add(ret, l->line,
+                       "schedule \"" STR_FMT
+                       "\": never on call by this layer, as their turns always "
+                       "fall outside of its time_intervals: %s",
+                       STR_ARG(s->name), never.p);
     free(seen);
 }
 
@@ -130,7 +131,7 @@ static struct gaps schedule_gaps(const struct schedule *s, int64_t from,
 }
 
 static void report_gaps(const struct team *t, const struct gaps *gaps, const struct schedule *s,
-                        struct interval_zones zones, struct mistakes *ret)
+                        struct interval_zones zones, struct error_list *ret)
 {
     struct arena *a = arena_new(0);
     struct buf b CLEARED = BUF_EMPTY;
@@ -147,12 +148,12 @@ static void report_gaps(const struct team *t, const struct gaps *gaps, const str
     }
     if (gaps->n > GAPS_SHOWN)
         buf_add_fmt(&b, " and %zu times more", gaps->n - GAPS_SHOWN);
-    mistakes_add(ret, t->line,
-                 "team \"" STR_FMT
-                 "\": for %lld h of the next 30 days its escalation policy \"" STR_FMT
-                 "\" finds nobody: %s",
-                 STR_ARG(t->name), (long long)((all_ms + MS_PER_H - 1) / MS_PER_H),
-                 STR_ARG(t->policy->name), b.p);
+    error_list_add(ret, t->line,
+                   "team \"" STR_FMT
+                   "\": for %lld h of the next 30 days its escalation policy \"" STR_FMT
+                   "\" finds nobody: %s",
+                   STR_ARG(t->name), (long long)((all_ms + MS_PER_H - 1) / MS_PER_H),
+                   STR_ARG(t->policy->name), b.p);
     arena_free(a);
 }
 
@@ -160,7 +161,7 @@ static void report_gaps(const struct team *t, const struct gaps *gaps, const str
  * each schedule, by schedule index. */
 static void check_team(const struct global_config *c, const struct team *t,
                        const struct gaps *by_schedule, struct interval_zones zones,
-                       struct mistakes *ret)
+                       struct error_list *ret)
 {
     struct reach r = {.always = false};
     struct gaps gaps;
@@ -175,7 +176,7 @@ static void check_team(const struct global_config *c, const struct team *t,
 
 /* Reports a policy whose last step cannot wake anyone. Each policy is checked only once, for the
  * first team that uses it. */
-static void check_last_step(const struct team *t, bool *checked, struct mistakes *ret)
+static void check_last_step(const struct team *t, bool *checked, struct error_list *ret)
 {
     const struct policy *p = t->policy;
     struct reach r = {.always = false};
@@ -185,15 +186,15 @@ static void check_last_step(const struct team *t, bool *checked, struct mistakes
     checked[p->index] = true;
     reach_add_step(&r, t, &p->steps[p->steps_n - 1]);
     if (!r.wakes)
-        mistakes_add(ret, p->steps[p->steps_n - 1].line,
-                     "escalation policy \"" STR_FMT
-                     "\" ends in receivers that wake nobody: mail and chat only",
-                     STR_ARG(p->name));
+        error_list_add(ret, p->steps[p->steps_n - 1].line,
+                       "escalation policy \"" STR_FMT
+                       "\" ends in receivers that wake nobody: mail and chat only",
+                       STR_ARG(p->name));
     reach_clear(&r);
 }
 
 void coverage_check(const struct global_config *c, int64_t from_wall_ms,
-                    struct interval_zones zones, struct mistakes *ret)
+                    struct interval_zones zones, struct error_list *ret)
 {
     struct gaps *gaps = xcalloc(c->schedules_n + 1, sizeof(*gaps));
     bool *checked = xcalloc(c->policies_n, sizeof(*checked));
@@ -205,7 +206,7 @@ void coverage_check(const struct global_config *c, int64_t from_wall_ms,
             const struct schedule_layer *l = &c->schedules[i].layers[k];
 
             check_shadowed_layer(&c->schedules[i], k, ret);
-            if (l->only.n > 0 && l->people_n > 1 &&
+            if (l->time_intervals.n > 0 && l->people_n > 1 &&
                 (int64_t)l->people_n * l->every_ms <= YEAR_MS / 7)
                 check_never_on_call(&c->schedules[i], l, from_wall_ms, zones, ret);
         }

@@ -13,4 +13,4 @@
 /* Checks the COVERAGE_MS that follow `from_wall_ms`, and appends each finding to *ret with its line
  * number. */
 void coverage_check(const struct global_config *c, int64_t from_wall_ms,
-                    struct interval_zones zones, struct mistakes *ret);
+                    struct interval_zones zones, struct error_list *ret);

@@ -8,7 +8,7 @@ static const struct config_field postgres_fields[] = {
     KEY(dsn_file, PATH,
         "The same from a file, which is read again when it changes; relative to this file's "
         "folder.",
-        .apart = true, .either = true),
+        .excludes_previous = true, .required_or_previous = true),
     KEY_AT(retention, retention_ms, DURATION,
            "Months that ended longer ago are removed there. Without it nothing is.",
            .max = 36500 * MS_PER_DAY),

@@ -15,7 +15,7 @@ struct history_config {
 };
 extern const struct config_section history_section;
 
-static inline bool postgres_wanted(const struct postgres_config *c)
+static inline bool postgres_is_configured(const struct postgres_config *c)
 {
     return c->dsn.n > 0 || c->dsn_file.n > 0;
 }

@@ -33,9 +33,10 @@ struct person {
 struct schedule_layer {
     const struct person *const *people; /* At least one. A user may appear several times. */
     size_t people_n;
-    int64_t start_local_ms;     /* Start of the first turn, in local time. */
-    int64_t every_ms;           /* Length of a turn, in local time. */
-    struct named_interval only; /* Times at which the layer applies. If empty, it always applies. */
+    int64_t start_local_ms; /* Start of the first turn, in local time. */
+    int64_t every_ms;       /* Length of a turn, in local time. */
+    struct named_interval
+        time_intervals; /* Times at which the layer applies. If empty, it always applies. */
     int line;
 };
 

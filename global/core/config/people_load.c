@@ -17,9 +17,9 @@ static void parse_receiver(struct config_loader *l, const struct yaml_node *n, v
     const struct receiver **to = ret;
 
     *to = receivers_find(&c->receivers, name);
-    if (global_pager_fault(*to) != NULL)
-        config_mistake(l, n->line, "%s receiver \"" STR_FMT "\"", global_pager_fault(*to),
-                       SHOWN(name));
+    if (global_receiver_problem(*to) != NULL)
+        config_error(l, n->line, "%s receiver \"" STR_FMT "\"", global_receiver_problem(*to),
+                     SHOWN(name));
 }
 
 #define KEYS_OF struct user_rule
@@ -52,18 +52,18 @@ static void check_contacts(struct global_loader *l, const struct person *p)
 {
     LABELS_EACH (&p->user.contacts, it) {
         if (str_eq_c(it->name, "name"))
-            config_mistake(&l->base, p->line,
-                           "user \"" STR_FMT "\": no contact can be called name: that is what "
-                           "templates call the user",
-                           SHOWN(p->user.name));
+            config_error(&l->base, p->line,
+                         "user \"" STR_FMT "\": no contact can be called name: that is what "
+                         "templates call the user",
+                         SHOWN(p->user.name));
         else if (!label_name_valid_classic(it->name))
-            config_mistake(&l->base, p->line,
-                           "user \"" STR_FMT "\": a contact is named by letters, digits and _, for "
-                           "templates to find it, not \"" STR_FMT "\"",
-                           SHOWN(p->user.name), SHOWN(it->name));
+            config_error(&l->base, p->line,
+                         "user \"" STR_FMT "\": a contact is named by letters, digits and _, for "
+                         "templates to find it, not \"" STR_FMT "\"",
+                         SHOWN(p->user.name), SHOWN(it->name));
         else if (it->value.n == 0)
-            config_mistake(&l->base, p->line, "user \"" STR_FMT "\": contact " STR_FMT " is empty",
-                           SHOWN(p->user.name), SHOWN(it->name));
+            config_error(&l->base, p->line, "user \"" STR_FMT "\": contact " STR_FMT " is empty",
+                         SHOWN(p->user.name), SHOWN(it->name));
     }
 }
 
@@ -117,16 +117,16 @@ const struct person *global_loader_user(struct global_loader *l, int line, struc
 
     if (p != NULL || name.n == 0)
         return p;
-    for (size_t i = 0; i < l->c->users_n && l->base.mistakes->left_out == 0; i++) {
-        if (word_is_near(name, l->c->users[i].user.name) ||
+    for (size_t i = 0; i < l->c->users_n && l->base.errors->left_out == 0; i++) {
+        if (word_is_typo(name, l->c->users[i].user.name) ||
             str_eq_nocase(name, l->c->users[i].user.name))
             p = &l->c->users[i];
     }
     if (p != NULL)
-        config_mistake(&l->base, line, "undefined user \"" STR_FMT "\"; is " STR_FMT " meant?",
-                       SHOWN(name), SHOWN(p->user.name));
+        config_error(&l->base, line, "undefined user \"" STR_FMT "\"; is " STR_FMT " meant?",
+                     SHOWN(name), SHOWN(p->user.name));
     else
-        config_mistake(&l->base, line, "undefined user \"" STR_FMT "\"", SHOWN(name));
+        config_error(&l->base, line, "undefined user \"" STR_FMT "\"", SHOWN(name));
     return NULL;
 }
 
@@ -139,14 +139,14 @@ static void parse_users(struct config_loader *l, const struct yaml_node *n, void
     const struct person **v;
 
     if (names.n > LAYER_USERS_MAX) {
-        config_mistake(l, n->line, "users: more than %d", LAYER_USERS_MAX);
+        config_error(l, n->line, "users: more than %d", LAYER_USERS_MAX);
         return;
     }
     v = ARENA_ARRAY(l->arena, const struct person *, names.n);
     for (size_t i = 0; i < names.n; i++) {
         v[i] = global_loader_user((struct global_loader *)l, n->items[i]->line, names.v[i]);
         if (v[i] == NULL && names.v[i].n == 0)
-            config_mistake(l, n->items[i]->line, "users: one has no name");
+            config_error(l, n->items[i]->line, "users: one has no name");
     }
     layer->people = v;
     layer->people_n = names.n;
@@ -157,9 +157,8 @@ static void parse_start(struct config_loader *l, const struct yaml_node *n, void
     struct str text = config_str(l, n, "start");
 
     if (!local_time_parse(text, ret))
-        config_mistake(l, n->line,
-                       "start \"" STR_FMT "\" is no local time such as 2026-01-05 09:00",
-                       SHOWN(text));
+        config_error(l, n->line, "start \"" STR_FMT "\" is no local time such as 2026-01-05 09:00",
+                     SHOWN(text));
 }
 
 static int check_layer(void *config, struct arena *a UNUSED, struct err *err)
@@ -190,7 +189,7 @@ static const struct config_field layer_fields[] = {
            "How long a turn lasts, by the same clock: turns of a day or a week change at the same "
            "hour all year round.",
            .fallback = "1w", .min = TURN_MS_MIN, .max = TURN_MS_MAX),
-    KEY_AT(time_intervals, only, CUSTOM,
+    KEY_AT(time_intervals, time_intervals, CUSTOM,
            "The layer has somebody only then; entries as in Alertmanager's "
            "[time_intervals](#time_intervals), but in `time_zone` unless they have a location.",
            .type = "list", .parse = interval_entries_load),
@@ -229,11 +228,10 @@ static void check_schedule(struct global_loader *l, const struct schedule *s)
     if (s->name.n == 0 || !global_name_check(l, s->line, "schedule", s->name))
         return;
     if (global_config_find_schedule(l->c, s->name) != s)
-        config_mistake(&l->base, s->line, "schedule \"" STR_FMT "\" is not unique",
-                       STR_ARG(s->name));
+        config_error(&l->base, s->line, "schedule \"" STR_FMT "\" is not unique", STR_ARG(s->name));
     warn_if_local(l, s, s->time_zone, s->line);
     for (size_t i = 0; i < s->layers_n; i++) {
-        const struct named_interval *only = &s->layers[i].only;
+        const struct named_interval *only = &s->layers[i].time_intervals;
 
         for (size_t k = 0; k < only->n; k++) {
             warn_if_local(l, s, only->v[k].location, only->v[k].line);
@@ -259,9 +257,9 @@ void people_check(struct global_loader *l)
         const struct person *a = c->users_by_name[i - 1], *b = c->users_by_name[i];
 
         if (a->user.name.n > 0 && str_eq(a->user.name, b->user.name))
-            config_mistake(&l->base, b->line,
-                           "user \"" STR_FMT "\" is not unique: line %d has one of that name",
-                           SHOWN(b->user.name), a->line);
+            config_error(&l->base, b->line,
+                         "user \"" STR_FMT "\" is not unique: line %d has one of that name",
+                         SHOWN(b->user.name), a->line);
     }
     for (size_t i = 0; i < c->schedules_n; i++)
         check_schedule(l, &c->schedules[i]);
@@ -287,7 +285,7 @@ static void check_zone(const struct zone_check *c, struct str zone, int line)
 int global_config_check_zones(const struct global_config *c, struct config_report *report,
                               bool (*known)(struct str location, void *arg), void *arg)
 {
-    struct config_loader l = {.mistakes = &report->mistakes, .warnings = &report->warnings};
+    struct config_loader l = {.errors = &report->errors, .warnings = &report->warnings};
     const struct zone_check check = {&l, known, arg};
 
     check_zone(&check, c->time_zone, 1);
@@ -298,11 +296,11 @@ int global_config_check_zones(const struct global_config *c, struct config_repor
 
         check_zone(&check, s->time_zone, s->line);
         for (size_t k = 0; k < s->layers_n; k++) {
-            struct named_interval only = s->layers[k].only;
+            struct named_interval only = s->layers[k].time_intervals;
 
             intervals_check_locations(&l, &(struct named_intervals){&only, 1}, known, arg);
         }
     }
     config_report_sort(report);
-    return report->mistakes.n > 0 ? -EINVAL : 0;
+    return report->errors.n > 0 ? -EINVAL : 0;
 }

@@ -22,7 +22,7 @@ static void note_similar_user(struct global_loader *l, const struct team *t, str
     for (size_t i = 0; i < l->c->users_n; i++) {
         struct str user = l->c->users[i].user.name;
 
-        if (str_eq_nocase(member, user) || word_is_near(member, user)) {
+        if (str_eq_nocase(member, user) || word_is_typo(member, user)) {
             config_note(&l->base, t->line,
                         "team \"" STR_FMT "\": member \"" STR_FMT
                         "\" is not a user; did you mean \"" STR_FMT "\"?",
@@ -32,7 +32,7 @@ static void note_similar_user(struct global_loader *l, const struct team *t, str
     }
 }
 
-void authority_load(struct global_loader *l)
+void permissions_load(struct global_loader *l)
 {
     struct global_config *c = l->c;
     struct team_login *v;
@@ -46,8 +46,8 @@ void authority_load(struct global_loader *l)
 
         for (size_t k = 0; k < t->members.n; k++) {
             if (t->members.v[k].n == 0)
-                config_mistake(&l->base, t->line, "team \"" STR_FMT "\": a member without a name",
-                               STR_ARG(t->name));
+                config_error(&l->base, t->line, "team \"" STR_FMT "\": a member without a name",
+                             STR_ARG(t->name));
             note_similar_user(l, t, t->members.v[k]);
             v[c->logins_n++] = (struct team_login){.login = t->members.v[k], .team = t};
         }
@@ -81,7 +81,7 @@ static bool is_listed(const struct global_config *c, size_t at, struct str login
     return at < c->logins_n && str_eq(c->logins[at].login, login);
 }
 
-bool authority_over(const struct global_config *c, struct str login, const struct team *t)
+bool login_is_authorized(const struct global_config *c, struct str login, const struct team *t)
 {
     size_t first = lower_bound(c, login);
 
@@ -96,7 +96,7 @@ bool authority_over(const struct global_config *c, struct str login, const struc
     return false;
 }
 
-const bool *authority_teams(const struct global_config *c, struct str login, struct arena *a)
+const bool *login_authorized_teams(const struct global_config *c, struct str login, struct arena *a)
 {
     bool *v = ARENA_ARRAY(a, bool, c->teams_n);
     size_t first = lower_bound(c, login);

@@ -13,10 +13,11 @@ struct team_login {
 struct global_loader;
 
 /* Builds the sorted index of logins. Call it after the team tree is linked. */
-void authority_load(struct global_loader *l);
+void permissions_load(struct global_loader *l);
 
 /* Returns whether the login is a member of the team or of one of its ancestors. */
-bool authority_over(const struct global_config *c, struct str login, const struct team *t);
+bool login_is_authorized(const struct global_config *c, struct str login, const struct team *t);
 /* Returns an array, allocated in the arena and indexed by team, that marks the teams for which the
  * login is authorized. */
-const bool *authority_teams(const struct global_config *c, struct str login, struct arena *a);
+const bool *login_authorized_teams(const struct global_config *c, struct str login,
+                                   struct arena *a);

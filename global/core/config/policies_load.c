@@ -9,9 +9,9 @@ static void parse_receiver(struct config_loader *l, const struct yaml_node *n, v
 
     t->kind = TARGET_RECEIVER;
     t->receiver = receivers_find(&c->receivers, name);
-    if (global_pager_fault(t->receiver) != NULL)
-        config_mistake(l, n->line, "%s receiver \"" STR_FMT "\"", global_pager_fault(t->receiver),
-                       STR_ARG(str_sub(name, 0, 100)));
+    if (global_receiver_problem(t->receiver) != NULL)
+        config_error(l, n->line, "%s receiver \"" STR_FMT "\"",
+                     global_receiver_problem(t->receiver), STR_ARG(str_sub(name, 0, 100)));
 }
 
 static void parse_team(struct config_loader *l, const struct yaml_node *n, void *ret)
@@ -20,8 +20,7 @@ static void parse_team(struct config_loader *l, const struct yaml_node *n, void 
 
     t->kind = TARGET_PARENT;
     if (!str_eq(config_str(l, n, "team"), STR("parent")))
-        config_mistake(l, n->line,
-                       "team may only be parent here: a team is paged by its own policy");
+        config_error(l, n->line, "team may only be parent here: a team is paged by its own policy");
 }
 
 static void parse_user(struct config_loader *l, const struct yaml_node *n, void *ret)
@@ -40,8 +39,8 @@ static void parse_schedule(struct config_loader *l, const struct yaml_node *n, v
     t->kind = TARGET_SCHEDULE;
     t->schedule = global_config_find_schedule(((struct global_loader *)l)->c, name);
     if (t->schedule == NULL)
-        config_mistake(l, n->line, "undefined schedule \"" STR_FMT "\"",
-                       STR_ARG(str_sub(name, 0, 70)));
+        config_error(l, n->line, "undefined schedule \"" STR_FMT "\"",
+                     STR_ARG(str_sub(name, 0, 70)));
 }
 
 static int check_target(void *config, struct arena *a UNUSED, struct err *err)
@@ -112,8 +111,8 @@ void policies_check(struct global_loader *l)
             (void)global_name_check(l, p->line, "escalation policy", p->name);
         for (size_t k = 0; k < i && p->name.n > 0; k++) {
             if (str_eq(l->policies[k].name, p->name))
-                config_mistake(&l->base, p->line, "escalation policy \"" STR_FMT "\" is not unique",
-                               STR_ARG(p->name));
+                config_error(&l->base, p->line, "escalation policy \"" STR_FMT "\" is not unique",
+                             STR_ARG(p->name));
         }
     }
 }

@@ -21,19 +21,19 @@ static void parse_by(struct config_loader *l, const struct yaml_node *n, void *r
                                           "replica", "prometheus", "instance", "pod"};
 
     if (by.n == 0 || by.n > BY_MAX)
-        config_mistake(l, n->line, "by must have 1 to %d labels", BY_MAX);
+        config_error(l, n->line, "by must have 1 to %d labels", BY_MAX);
     for (size_t i = 0; i < by.n; i++) {
         struct str name = by.v[i];
 
         if (!config_label_name_valid(l, name))
-            config_mistake(l, n->line, "invalid label name \"" STR_FMT "\" in by",
-                           STR_ARG(str_sub(name, 0, 100)));
+            config_error(l, n->line, "invalid label name \"" STR_FMT "\" in by",
+                         STR_ARG(str_sub(name, 0, 100)));
         if (str_eq(name, STR("severity")) || str_eq(name, STR("site")))
-            config_mistake(l, n->line,
-                           "by must not have " STR_FMT
-                           ": severity is a state of an incident, and sites are kept apart by "
-                           "mode: per-site",
-                           STR_ARG(name));
+            config_error(l, n->line,
+                         "by must not have " STR_FMT
+                         ": severity is a state of an incident, and sites are kept apart by "
+                         "mode: per-site",
+                         STR_ARG(name));
         for (size_t k = 0; k < ARRAY_SIZE(varying); k++) {
             if (str_eq_c(name, varying[k]))
                 config_note(l, n->line,
@@ -46,8 +46,8 @@ static void parse_by(struct config_loader *l, const struct yaml_node *n, void *r
         qsort(by.v, by.n, sizeof(*by.v), cmp_str);
     for (size_t i = 1; i < by.n; i++) {
         if (str_eq(by.v[i - 1], by.v[i]))
-            config_mistake(l, n->line, "duplicated label \"" STR_FMT "\" in by",
-                           STR_ARG(str_sub(by.v[i], 0, 100)));
+            config_error(l, n->line, "duplicated label \"" STR_FMT "\" in by",
+                         STR_ARG(str_sub(by.v[i], 0, 100)));
     }
     r->by = by.v;
     r->by_n = by.n;
@@ -60,7 +60,7 @@ static void parse_on_sites(struct config_loader *l, const struct yaml_node *list
     if (!config_is_list(l, list, "on_sites"))
         return;
     if (list->n > ON_SITES_MAX) {
-        config_mistake(l, list->line, "on_sites: more than %d entries", ON_SITES_MAX);
+        config_error(l, list->line, "on_sites: more than %d entries", ON_SITES_MAX);
         return;
     }
 
@@ -71,7 +71,7 @@ static void parse_on_sites(struct config_loader *l, const struct yaml_node *list
         if (!config_u64(l, list->items[i], "on_sites", &v[i]))
             return;
         if (v[i] <= before) {
-            config_mistake(l, list->items[i]->line, "on_sites must rise, from 2 on");
+            config_error(l, list->items[i]->line, "on_sites must rise, from 2 on");
             return;
         }
         before = v[i];
@@ -117,15 +117,14 @@ static void check_rule(struct global_loader *l, struct rule *r)
 {
     if (r->name.n > 0 && global_name_check(l, r->line, "rule", r->name) &&
         str_eq(r->name, STR("default")))
-        config_mistake(&l->base, r->line,
-                       "the rule \"default\" is built in: it takes what no other rule does");
+        config_error(&l->base, r->line,
+                     "the rule \"default\" is built in: it takes what no other rule does");
     for (size_t i = 0; i < r->index && r->name.n > 0; i++) {
         if (str_eq(l->c->rules[i].name, r->name))
-            config_mistake(&l->base, r->line, "rule \"" STR_FMT "\" is not unique",
-                           STR_ARG(r->name));
+            config_error(&l->base, r->line, "rule \"" STR_FMT "\" is not unique", STR_ARG(r->name));
     }
     if (r->mode == RULE_PER_SITE && r->on_sites_n > 0)
-        config_mistake(&l->base, r->line, "on_sites has no meaning with mode: per-site");
+        config_error(&l->base, r->line, "on_sites has no meaning with mode: per-site");
     if (r->index > 0 && l->c->rules[r->index - 1].matchers.n == 0)
         config_warn(&l->base, r->line, "no alert reaches this rule: the one before it takes all");
     if (r->by_n == 0) {

@@ -19,8 +19,8 @@ static const struct person *person_in_rotation(const struct schedule *s,
         turns = -1;
     /* After the clocks go back, the local time can be earlier than a handoff that has already
      * happened. */
-    while ((next = zone_first_shown(s->time_zone, l->start_local_ms + (turns + 1) * l->every_ms,
-                                    zones)) <= wall_ms)
+    while ((next = zone_instant_of_local(
+                s->time_zone, l->start_local_ms + (turns + 1) * l->every_ms, zones)) <= wall_ms)
         turns++;
     *until = min_i64(*until, next);
     return turns < 0 ? NULL : l->people[(size_t)turns % l->people_n];
@@ -29,9 +29,9 @@ static const struct person *person_in_rotation(const struct schedule *s,
 static const struct person *layer_at(const struct schedule *s, const struct schedule_layer *l,
                                      int64_t wall_ms, struct interval_zones zones, int64_t *until)
 {
-    if (l->only.n > 0) {
-        *until = min_i64(*until, named_interval_until(&l->only, wall_ms, zones));
-        if (!named_interval_contains(&l->only, wall_ms, zones))
+    if (l->time_intervals.n > 0) {
+        *until = min_i64(*until, named_interval_until(&l->time_intervals, wall_ms, zones));
+        if (!named_interval_contains(&l->time_intervals, wall_ms, zones))
             return NULL;
     }
     return person_in_rotation(s, l, wall_ms, zones, until);

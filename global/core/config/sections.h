@@ -25,7 +25,7 @@ void teams_check(struct global_loader *l, int line);
 void rules_check(struct global_loader *l);
 
 /* Reports an error for each pair of teams at the same depth that could own the same alert. */
-void teams_check_ties(struct global_loader *l);
+void teams_check_overlap(struct global_loader *l);
 
 /* Returns the user with this name, or NULL. Does not report an error. */
 const struct person *global_loader_find_user(struct global_loader *l, struct str name);
@@ -36,7 +36,7 @@ const struct person *global_loader_user(struct global_loader *l, int line, struc
 /* Returns NULL if the receiver can be used for paging. Otherwise returns the phrase that precedes
  * "receiver" in the error message. A receiver without integrations is an error here, although edges
  * allow it as a way to drop alerts. */
-const char *global_pager_fault(const struct receiver *r);
+const char *global_receiver_problem(const struct receiver *r);
 
 /* Returns whether the name consists of 1 to 63 letters, digits, '.', '_' and '-'. Reports an error
  * if it does not. */

@@ -15,15 +15,14 @@ static void find_holder(struct global_loader *l, int line, struct str name, stru
     ret->person = global_loader_find_user(l, name);
     ret->schedule = global_config_find_schedule(l->c, name);
     if ((ret->receiver != NULL) + (ret->person != NULL) + (ret->schedule != NULL) > 1)
-        config_mistake(
-            &l->base, line,
-            "role \"" STR_FMT "\": \"" STR_FMT
-            "\" is the name of a receiver, a user or a schedule at once; which is meant?",
-            SHOWN(ret->role), SHOWN(name));
-    else if (ret->person == NULL && ret->schedule == NULL && global_pager_fault(ret->receiver))
-        config_mistake(&l->base, line, "role \"" STR_FMT "\": %s receiver%s \"" STR_FMT "\"",
-                       SHOWN(ret->role), global_pager_fault(ret->receiver),
-                       ret->receiver == NULL ? ", user or schedule" : "", SHOWN(name));
+        config_error(&l->base, line,
+                     "role \"" STR_FMT "\": \"" STR_FMT
+                     "\" is the name of a receiver, a user or a schedule at once; which is meant?",
+                     SHOWN(ret->role), SHOWN(name));
+    else if (ret->person == NULL && ret->schedule == NULL && global_receiver_problem(ret->receiver))
+        config_error(&l->base, line, "role \"" STR_FMT "\": %s receiver%s \"" STR_FMT "\"",
+                     SHOWN(ret->role), global_receiver_problem(ret->receiver),
+                     ret->receiver == NULL ? ", user or schedule" : "", SHOWN(name));
 }
 
 static void parse_roles(struct config_loader *base, const struct yaml_node *map, void *ret)
@@ -55,8 +54,8 @@ static void parse_policy(struct config_loader *l, const struct yaml_node *n, voi
             *to = &c->policies[i];
     }
     if (name.n > 0 && *to == NULL)
-        config_mistake(l, n->line, "undefined escalation policy \"" STR_FMT "\"",
-                       STR_ARG(str_sub(name, 0, 70)));
+        config_error(l, n->line, "undefined escalation policy \"" STR_FMT "\"",
+                     STR_ARG(str_sub(name, 0, 70)));
 }
 
 #define KEYS_OF struct team
@@ -87,19 +86,19 @@ static void check_team(struct global_loader *l, struct team *t)
     if (t->name.n == 0 || !global_name_check(l, t->line, "team", t->name))
         return;
     if (global_config_find_team(l->c, t->name) != t)
-        config_mistake(&l->base, t->line, "team \"" STR_FMT "\" is not unique", STR_ARG(t->name));
+        config_error(&l->base, t->line, "team \"" STR_FMT "\" is not unique", STR_ARG(t->name));
     if (!str_eq(t->name, STR(TEAM_ROOT))) {
         if (t->parent_name.n == 0)
             t->parent_name = STR(TEAM_ROOT);
         if (t->owns.n == 0)
-            config_mistake(&l->base, t->line, "team \"" STR_FMT "\" must own something",
-                           STR_ARG(t->name));
+            config_error(&l->base, t->line, "team \"" STR_FMT "\" must own something",
+                         STR_ARG(t->name));
         return;
     }
     if (t->parent_name.n > 0)
-        config_mistake(&l->base, t->line, "root has no parent");
+        config_error(&l->base, t->line, "root has no parent");
     if (t->owns.n > 0)
-        config_mistake(&l->base, t->line, "root must not have owns: it has what nobody owns");
+        config_error(&l->base, t->line, "root must not have owns: it has what nobody owns");
     t->parent_name = STR_EMPTY;
 }
 
@@ -124,8 +123,8 @@ static void link_parent(struct global_loader *l, struct team *t)
     attach_to_root(l, t);
     /* A missing root team is reported only once, by teams_check. */
     if (!str_eq(parent, STR(TEAM_ROOT)))
-        config_mistake(&l->base, t->line, "team \"" STR_FMT "\": undefined parent \"" STR_FMT "\"",
-                       STR_ARG(str_sub(t->name, 0, 70)), STR_ARG(str_sub(parent, 0, 70)));
+        config_error(&l->base, t->line, "team \"" STR_FMT "\": undefined parent \"" STR_FMT "\"",
+                     STR_ARG(str_sub(t->name, 0, 70)), STR_ARG(str_sub(parent, 0, 70)));
 }
 
 static void break_cycle(struct global_loader *l, struct team *t)
@@ -136,7 +135,7 @@ static void break_cycle(struct global_loader *l, struct team *t)
         up = up->parent;
     if (up != t)
         return;
-    config_mistake(&l->base, t->line, "team \"" STR_FMT "\" is above itself", STR_ARG(t->name));
+    config_error(&l->base, t->line, "team \"" STR_FMT "\" is above itself", STR_ARG(t->name));
     attach_to_root(l, t);
 }
 
@@ -146,9 +145,9 @@ static void set_depth(struct global_loader *l, struct team *t)
     for (const struct team *up = t->parent; up != NULL; up = up->parent) {
         if (++t->depth <= TEAM_DEPTH_MAX)
             continue;
-        config_mistake(&l->base, t->line,
-                       "team \"" STR_FMT "\" is more than %d deep, or those above it form a circle",
-                       STR_ARG(t->name), TEAM_DEPTH_MAX);
+        config_error(&l->base, t->line,
+                     "team \"" STR_FMT "\" is more than %d deep, or those above it form a circle",
+                     STR_ARG(t->name), TEAM_DEPTH_MAX);
         attach_to_root(l, t);
         t->depth = 1;
         return;
@@ -191,8 +190,8 @@ static void inherit_policies(struct global_loader *l)
         l->misplaced[t->index] |= l->misplaced[t->parent->index];
     }
     if (l->c->root->policy == NULL)
-        config_mistake(&l->base, l->c->root->line,
-                       "root needs an escalation_policy: others fall back on it");
+        config_error(&l->base, l->c->root->line,
+                     "root needs an escalation_policy: others fall back on it");
 }
 
 /* Returns whether the team or an ancestor defines the role. It does not matter whether the role's
@@ -216,16 +215,16 @@ static void check_step(struct global_loader *l, const struct team *t, size_t ste
         const struct policy_target *target = &s->targets[i];
 
         if (target->kind == TARGET_PARENT && t->parent == NULL)
-            config_mistake(&l->base, t->line,
-                           "team root uses escalation policy \"" STR_FMT
-                           "\", whose step %zu goes to the parent, but root has none",
-                           STR_ARG(t->policy->name), step + 1);
+            config_error(&l->base, t->line,
+                         "team root uses escalation policy \"" STR_FMT
+                         "\", whose step %zu goes to the parent, but root has none",
+                         STR_ARG(t->policy->name), step + 1);
         if (target->kind == TARGET_ROLE && !role_is_defined(t, target->role))
-            config_mistake(&l->base, t->line,
-                           "team \"" STR_FMT "\" and those above it have no role \"" STR_FMT
-                           "\", which step %zu of its escalation policy \"" STR_FMT "\" pages",
-                           STR_ARG(t->name), STR_ARG(str_sub(target->role, 0, 70)), step + 1,
-                           STR_ARG(t->policy->name));
+            config_error(&l->base, t->line,
+                         "team \"" STR_FMT "\" and those above it have no role \"" STR_FMT
+                         "\", which step %zu of its escalation policy \"" STR_FMT "\" pages",
+                         STR_ARG(t->name), STR_ARG(str_sub(target->role, 0, 70)), step + 1,
+                         STR_ARG(t->policy->name));
     }
 }
 
@@ -262,7 +261,7 @@ void teams_check(struct global_loader *l, int line)
     }
     l->c->root = global_config_find_team(l->c, STR(TEAM_ROOT));
     if (l->c->root == NULL)
-        config_mistake(&l->base, line, "teams must have one named root: it gets what nobody owns");
+        config_error(&l->base, line, "teams must have one named root: it gets what nobody owns");
     for (size_t i = 0; i < n; i++)
         link_parent(l, &l->teams[i]);
     for (size_t i = 0; i < n; i++)
@@ -272,8 +271,8 @@ void teams_check(struct global_loader *l, int line)
     for (size_t i = 0; i < n; i++)
         set_depth(l, &l->teams[i]);
     sort_by_depth(l);
-    authority_load(l);
+    permissions_load(l);
     inherit_policies(l);
     check_policies(l);
-    teams_check_ties(l);
+    teams_check_overlap(l);
 }

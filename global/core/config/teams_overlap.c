@@ -16,7 +16,7 @@ static bool teams_are_disjoint(const struct team *a, const struct matcher_forms 
     return false;
 }
 
-void teams_check_ties(struct global_loader *l)
+void teams_check_overlap(struct global_loader *l)
 {
     const struct team *const *teams = l->c->deepest_first;
     size_t n = l->c->teams_n;
@@ -28,16 +28,16 @@ void teams_check_ties(struct global_loader *l)
         for (size_t k = 0; k < teams[i]->owns.n; k++)
             forms[i][k] = matcher_forms(scratch, &teams[i]->owns.v[k]);
     }
-    for (size_t i = 0; i < n && l->base.mistakes->left_out == 0; i++) {
+    for (size_t i = 0; i < n && l->base.errors->left_out == 0; i++) {
         for (size_t k = i + 1; k < n && teams[k]->depth == teams[i]->depth; k++) {
             if (!l->misplaced[teams[i]->index] && !l->misplaced[teams[k]->index] &&
                 teams[i]->owns.n > 0 && teams[k]->owns.n > 0 &&
                 !teams_are_disjoint(teams[i], forms[i], teams[k], forms[k]))
-                config_mistake(&l->base, teams[k]->line,
-                               "tie: teams \"" STR_FMT "\" and \"" STR_FMT
-                               "\" are equally deep and both could own an alert; let them differ "
-                               "in the values of one label",
-                               STR_ARG(teams[i]->name), STR_ARG(teams[k]->name));
+                config_error(&l->base, teams[k]->line,
+                             "tie: teams \"" STR_FMT "\" and \"" STR_FMT
+                             "\" are equally deep and both could own an alert; let them differ "
+                             "in the values of one label",
+                             STR_ARG(teams[i]->name), STR_ARG(teams[k]->name));
         }
     }
     arena_free(scratch);

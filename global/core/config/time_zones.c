@@ -9,7 +9,7 @@
 /* Assumes that the offset changes at most once within UTC_OFFSET_MAX_MS on either side. For a
  * repeated local time, the first occurrence uses the offset before the change. For a skipped local
  * time, the result is the instant of the change. */
-int64_t zone_first_shown(struct str zone, int64_t local_ms, struct interval_zones zones)
+int64_t zone_instant_of_local(struct str zone, int64_t local_ms, struct interval_zones zones)
 {
     int64_t before_ms = interval_offset_ms(zone, local_ms - UTC_OFFSET_MAX_MS, zones);
     int64_t after_ms = interval_offset_ms(zone, local_ms + UTC_OFFSET_MAX_MS, zones);
@@ -61,8 +61,8 @@ struct str zone_rfc3339(struct arena *a, struct str zone, int64_t wall_ms,
     return arena_str(a, buf_str(&b));
 }
 
-struct str zone_words(struct arena *a, struct str zone, int64_t wall_ms,
-                      const struct template_zones *zones)
+struct str zone_format_readable(struct arena *a, struct str zone, int64_t wall_ms,
+                                const struct template_zones *zones)
 {
     struct go_time t = go_time_from_ms(wall_ms);
     struct str name = STR_EMPTY;

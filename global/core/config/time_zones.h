@@ -8,7 +8,7 @@
 /* Returns the first instant at which the zone's local time reaches or passes `local_ms`. The result
  * is unique even if a daylight saving change repeats or skips that time. `local_ms` encodes the
  * local time as if it were UTC. */
-int64_t zone_first_shown(struct str zone, int64_t local_ms, struct interval_zones zones);
+int64_t zone_instant_of_local(struct str zone, int64_t local_ms, struct interval_zones zones);
 
 /* Wraps the time zone database of the templates as an interval_zones. The result borrows
  * `zones`. */
@@ -20,8 +20,8 @@ struct str zone_rfc3339(struct arena *a, struct str zone, int64_t wall_ms,
                         struct interval_zones zones);
 /* Formats an instant in the zone's local time for people to read or hear in a phone call, for
  * example "Mon 5 Jan 09:00 CET". */
-struct str zone_words(struct arena *a, struct str zone, int64_t wall_ms,
-                      const struct template_zones *zones);
+struct str zone_format_readable(struct arena *a, struct str zone, int64_t wall_ms,
+                                const struct template_zones *zones);
 /* Parses a local time without an offset, such as "2026-01-05 09:00". Seconds may be added, and the
  * time of day may be omitted. */
 bool local_time_parse(struct str text, int64_t *ret_local_ms);

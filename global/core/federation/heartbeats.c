@@ -89,7 +89,7 @@ static int read_heartbeat(const struct json_view *o, struct now now, struct hear
                  INTO("granter", &h->granter)) < 0 ||
         read_echo(o, h, err) < 0 || read_peers(o, now, h, err) < 0)
         return -EINVAL;
-    h->boot = wire_name(h->boot, STREAM_BOOT_MAX);
+    h->boot = wire_str_or_empty(h->boot, STREAM_BOOT_MAX);
     h->holder = identity_name_valid(h->holder) ? h->holder : STR_EMPTY;
     h->granter = identity_name_valid(h->granter) ? h->granter : STR_EMPTY;
     return 0;
@@ -116,9 +116,9 @@ static void take(const struct global *g, struct stream *s, const struct heartbea
     memcpy(s->granter, h->granter.p, h->granter.n);
     if (s->holder[0] != '\0' && strcmp(s->holder, node_name(g)) != 0)
         memcpy(s->site->other_holder, s->holder, sizeof(s->holder));
-    clocks_heard(g, s, h->wall_ms, h->corrected_ms);
+    clocks_on_heartbeat(g, s, h->wall_ms, h->corrected_ms);
     s->settled = h->settled;
-    s->said_epoch = h->epoch;
+    s->high_epoch = h->epoch;
     s->high = h->high;
     s->firing = h->firing;
     memcpy(s->peers, h->peers, sizeof(s->peers));

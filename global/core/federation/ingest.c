@@ -519,7 +519,7 @@ void ingest_request(struct global *g, const struct engine_request *r, struct out
             clocks_translate(s, b->rows[i].state.first_seen_wall_ms);
     node_federation_counts(g)->batches++;
     node_federation_counts(g)->voids += b->voids_n;
-    node_federation_counts(g)->texts_cut += b->limits.cut;
+    node_federation_counts(g)->texts_cut += b->limits.truncated;
     node_federation_counts(g)->site_overwritten += b->limits.site_overwritten;
     if (b->rows_n > t->rows && t->jobs_n < JOBS_MAX) { /* in slices: ingest_run */
         TAILQ_INSERT_TAIL(&t->jobs, j, link);

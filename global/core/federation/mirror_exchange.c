@@ -26,7 +26,7 @@
  */
 static bool waits_for_own(const struct global *g, const struct stream *s)
 {
-    return !s->names_kinds && node_now(g).mono_ms < s->own_until_mono_ms;
+    return !s->names_kinds && node_now(g).mono_ms < s->hold_polls_until_mono_ms;
 }
 
 static bool is_newer(const struct mirror_links *v, uint64_t since)
@@ -274,8 +274,9 @@ void directives_request(struct global *g, const struct engine_request *r, struct
     if (!same_epoch || node_context(g)->handed_over || has_news(g, s))
         answer_poll(g, s, out);
     else
-        stream_poll_set_due(
-            g, s, waits_for_own(g, s) ? s->own_until_mono_ms : node_now(g).mono_ms + POLL_HOLD_MS);
+        stream_poll_set_due(g, s,
+                            waits_for_own(g, s) ? s->hold_polls_until_mono_ms
+                                                : node_now(g).mono_ms + POLL_HOLD_MS);
 }
 
 /* ---- journal ---- */
@@ -335,7 +336,7 @@ static int take_standby(struct global *g, const struct stream *s, struct str tex
         return r;
     r = json_parse_object(text, &o, err);
     if (r == 0)
-        r = standby_take_journal(g, s, json_object_object_get(o, "standby"), err);
+        r = standby_merge_journal(g, s, json_object_object_get(o, "standby"), err);
     json_object_put(o);
     return r;
 }
@@ -357,7 +358,7 @@ void journal_request(struct global *g, const struct engine_request *r, struct ou
         global_refuse(g, out, r, REFUSED_TOO_MANY_MIRRORS, 503, NULL);
     } else {
         node_federation_counts(g)->journals++;
-        standby_acknowledge(g, s->site, out);
+        standby_apply_acks(g, s->site, out);
         global_reply_stored(g, out,
                             &(struct engine_reply){.request_id = r->id,
                                                    .status = 200,

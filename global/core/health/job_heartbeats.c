@@ -39,14 +39,14 @@ bool global_monitors_restore(struct global *g, const struct row_op *row)
 
 void global_monitors_start(struct global *g)
 {
-    monitors_give_time(node_monitors(g), node_now(g));
+    monitors_grant_grace(node_monitors(g), node_now(g));
     for (size_t i = 0; i < node_monitors(g)->n; i++)
         node_monitors(g)->v[i].raised = node_monitors(g)->v[i].missing;
 }
 
 void global_monitors_give_time(struct global *g)
 {
-    monitors_give_time(node_monitors(g), node_now(g));
+    monitors_grant_grace(node_monitors(g), node_now(g));
 }
 
 void global_monitors_metrics(const struct global *g, struct metrics *m)
@@ -84,7 +84,7 @@ void global_monitors_tell(struct global *g, struct json_writer *w, size_t room)
             room < ROOM_EACH)
             continue;
         room -= ROOM_EACH;
-        m->said_mono_ms = m->own_mono_ms;
+        m->reported_mono_ms = m->own_mono_ms;
         json_put_i64(w, m->name, node_now(g).wall_ms - (node_now(g).mono_ms - m->own_mono_ms));
     }
     json_close_object(w);
@@ -99,16 +99,16 @@ void global_monitors_take(struct global *g, struct json_object *heartbeats)
 
         (void)!json_get_i64(heartbeats, m->name, &at_wall_ms, NULL);
         if (at_wall_ms > 0)
-            monitors_heard_ago(node_monitors(g), m,
-                               max_i64(node_now(g).wall_ms - at_wall_ms - CLOCKS_AGREE_MS, 0),
-                               node_now(g));
+            monitors_record_peer_heartbeat(
+                node_monitors(g), m, max_i64(node_now(g).wall_ms - at_wall_ms - CLOCKS_AGREE_MS, 0),
+                node_now(g));
     }
 }
 
 /* Not each word of a job that speaks every second is written to the disks of all edges. */
 static void note(struct global *g, const struct monitor *m)
 {
-    if (m->missing || m->own_mono_ms - m->said_mono_ms >= m->every_ms / 8)
+    if (m->missing || m->own_mono_ms - m->reported_mono_ms >= m->every_ms / 8)
         global_peers_changed(g);
 }
 
@@ -141,7 +141,7 @@ void global_monitor_post(struct global *g, const struct engine_request *r, struc
                         STR_ARG(str_sub(name, 0, 100)));
         return;
     }
-    monitors_heard(node_monitors(g), m, node_now(g));
+    monitors_record_heartbeat(node_monitors(g), m, node_now(g));
     note(g, m);
     OUT_LOG(out, LOG_DEBUG, "heartbeat", "heard", KV("name", name), KV("user", r->who.user),
             KV("from", r->from));

@@ -195,7 +195,8 @@ static void look_at_team(struct global *g, struct uncovered_look *l, const struc
         found.s = r.schedules.v[0];
         found.first = *gap;
         day_ms = day_of(found.s, gap->from_ms, zones);
-        told_ms = zone_first_shown(found.s->time_zone, day_ms - MS_PER_DAY + DAY_BEGINS_MS, zones);
+        told_ms =
+            zone_instant_of_local(found.s->time_zone, day_ms - MS_PER_DAY + DAY_BEGINS_MS, zones);
         l->again_ms = min_i64(l->again_ms, told_ms > node_now(g).wall_ms ? told_ms : gap->until_ms);
         day_text(found.day, day_ms);
         if (told_ms <= node_now(g).wall_ms)
@@ -212,15 +213,15 @@ static struct str summary_of(const struct global *g, const struct uncovered_look
 {
     struct str zone = f->s->time_zone;
     bool begun = f->first.from_ms <= node_now(g).wall_ms;
-    struct str from =
-        begun ? STR("now")
-              : arena_fmt(a, "from " STR_FMT,
-                          STR_ARG(zone_words(a, zone, f->first.from_ms, &node_context(g)->zones)));
-    struct str until =
-        f->first.until_ms < l->until_ms
-            ? arena_fmt(a, "%s " STR_FMT, begun ? ", until" : " to",
-                        STR_ARG(zone_words(a, zone, f->first.until_ms, &node_context(g)->zones)))
-            : STR(" on");
+    struct str from = begun ? STR("now")
+                            : arena_fmt(a, "from " STR_FMT,
+                                        STR_ARG(zone_format_readable(a, zone, f->first.from_ms,
+                                                                     &node_context(g)->zones)));
+    struct str until = f->first.until_ms < l->until_ms
+                           ? arena_fmt(a, "%s " STR_FMT, begun ? ", until" : " to",
+                                       STR_ARG(zone_format_readable(a, zone, f->first.until_ms,
+                                                                    &node_context(g)->zones)))
+                           : STR(" on");
     struct str more =
         f->more > 0 ? arena_fmt(a, ", and %zu times more that day", f->more) : STR_EMPTY;
     struct str also = STR_EMPTY;

@@ -26,7 +26,7 @@ void incident_on_site(struct global *g, struct site *site, bool silent, struct o
     struct label v[] = {{STR_INIT("alertname"), STR_INIT("TocsinSiteSilent")},
                         {STR_INIT("severity"), STR_INIT("critical")},
                         {STR_INIT("site"), str_from(site->name)}};
-    struct str open = silent ? standby_open_at(g, site, a) : STR_EMPTY;
+    struct str open = silent ? standby_describe_open_incidents(g, site, a) : STR_EMPTY;
     struct system_alert alert = {
         .labels = {v, ARRAY_SIZE(v)},
         .summary = arena_fmt(a, "no edge of site %s has been heard by %s%s" STR_FMT, site->name,

@@ -267,6 +267,6 @@ size_t new_alerts_count(const struct global *g, const struct incident *i)
     if (i->new_alerts.n == 0)
         return 0;
     TAILQ_FOREACH (m, &i->members, incident_link)
-        n += m->new_alerts && !member_repeats(g, m, i);
+        n += m->new_alerts && !member_is_duplicate(g, m, i);
     return n;
 }

@@ -26,7 +26,7 @@ static bool was_over(const struct global *g, const struct incident *i)
     bool fires = false;
 
     TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (member_ended_elsewhere(g, m) != NULL)
+        if (member_resolved_elsewhere(g, m) != NULL)
             continue;
         if (incident_pause_ms(g, i, m) <= 0)
             return false;

@@ -24,7 +24,7 @@ void ack_clear(struct ack *a)
 
 void comment_set(char **to, struct str comment)
 {
-    comment = str_sub(comment, 0, utf8_cut(comment, MIRROR_COMMENT_MAX));
+    comment = str_sub(comment, 0, utf8_truncated_length(comment, MIRROR_COMMENT_MAX));
     free(*to);
     *to = comment.n > 0 ? xstrndup(comment.p, comment.n) : NULL;
 }

@@ -9,7 +9,7 @@
 
 static uint64_t name_of(const struct member *m)
 {
-    return standby_site_name_of(str_from(m->stream->site->name), m->fp, m->s.starts_wall_ms);
+    return standby_site_firing_id(str_from(m->stream->site->name), m->fp, m->s.starts_wall_ms);
 }
 
 /* Returns t->n if the name is not in the list. */

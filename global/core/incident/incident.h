@@ -221,7 +221,7 @@ struct incident {
         char by[IDENTITY_NAME_MAX + 1]; /* the node that changed it */
         unsigned lap;   /* that somebody began by giving it to the team; 0: nobody */
         char user[129]; /* whom somebody has given it to since; "": nobody */
-        uint64_t under; /* global_config.owners by which it was found last */
+        uint64_t under; /* global_config.ownership_hash by which it was found last */
         bool linked;    /* other keys lead here */
     } owner;            /* owner.h */
 

@@ -18,12 +18,12 @@ static void note_end(const struct global *g, struct incident *i, const struct si
         return; /* no news: an edge that is back says what it knew */
     i->ended_site = ended_wall_ms > 0 ? site : NULL;
     i->ended_wall_ms = ended_wall_ms;
-    i->ended_mono_ms = site_unheard_since(g, site);
+    i->ended_mono_ms = site_backlog_since(g, site);
 }
 
 void incident_note_end(const struct global *g, struct incident *i, const struct member *m)
 {
-    const struct member *ended = m->s.firing ? member_ended_elsewhere(g, m) : m;
+    const struct member *ended = m->s.firing ? member_resolved_elsewhere(g, m) : m;
 
     note_end(g, i, m->stream->site, ended != NULL ? ended->s.ends_wall_ms : 0);
 }
@@ -69,7 +69,7 @@ static bool is_outdated(const struct global *g, const struct member *m, const st
 {
     if (m->fp == anew->fp && m->stream->site == anew->stream->site)
         return m->s.starts_wall_ms <= ended_wall_ms;
-    return member_ended_elsewhere(g, m);
+    return member_resolved_elsewhere(g, m);
 }
 
 /* An alert fires anew after such a pause. Edges that have not reported the end yet keep open what
@@ -108,7 +108,7 @@ bool incident_began_anew(const struct global *g, const struct incident *i)
     if (i->resolved || (window_ms > 0 && !incident_may_pause(i, window_ms)))
         return false;
     TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (member_ended_elsewhere(g, m))
+        if (member_resolved_elsewhere(g, m))
             continue;
         if (incident_pause_ms(g, i, m) < window_ms)
             return false;

@@ -56,7 +56,7 @@ static struct incident *open_incident(struct global *g, struct dedup *d,
     i->team_name = xstrndup(about->team->name.p, about->team->name.n);
     i->rule_name = xstrndup(about->rule.p, about->rule.n);
     i->title = xstrndup(about->title.p, about->title.n);
-    i->owner.under = node_config(g)->owners;
+    i->owner.under = node_config(g)->ownership_hash;
     i->opened_wall_ms = node_now(g).wall_ms;
     i->begun_mono_ms = i->step_mono_ms = i->heard_mono_ms = node_now(g).mono_ms;
     incident_bind(g, i);
@@ -107,7 +107,7 @@ static struct incident *incident_for(struct global *g, struct dedup *d, const st
         return i;
     /* Not when another node has a later one open: all nodes speak of one incident. */
     if (i != NULL && !i->forced &&
-        reopen_goes_on(i->resolved_mono_ms, node_config(g)->reopen_window_ms, node_now(g)) &&
+        reopen_within_window(i->resolved_mono_ms, node_config(g)->reopen_window_ms, node_now(g)) &&
         !(d->mirror_open && d->mirror_generation > i->generation)) {
         VEC_EACH (&i->acks, struct ack, a)
             a->outlived = true;
@@ -161,7 +161,7 @@ void incident_unfile(struct member *m)
     TAILQ_REMOVE(&i->members, m, incident_link);
     i->members_n--;
     m->incident = NULL;
-    m->of_former = false;
+    m->carried_over = false;
 }
 
 /* Somebody has acknowledged the incident: does that cover m, too? What no ack covers may also end,
@@ -220,7 +220,7 @@ static void take_holding(struct global *g, struct incident *i, struct incident *
             continue;
         incident_unfile(m);
         take_member(g, i, m, out);
-        m->of_former = member_ended_elsewhere(g, m) != NULL;
+        m->carried_over = member_resolved_elsewhere(g, m) != NULL;
         member_put(m, out);
     }
 }
@@ -267,7 +267,7 @@ void lifecycle_join(struct global *g, struct member *m, struct out *out)
         ack_again_reopened(i, m);
     /* The incident has begun anew since, under the old number, or without this alert. */
     if (m->incident == i &&
-        (stays_resolved || !incident_has_site(i, member_site(m)) || m->of_former))
+        (stays_resolved || !incident_has_site(i, member_site(m)) || m->carried_over))
         incident_unfile(m);
     old = m->incident;
     if (old != i) {
@@ -366,7 +366,7 @@ void incident_on_member(struct global *g, struct member *m, enum member_change c
     incident_alerts_changed(g, m->incident);
     review_end(g, m, change, out);
     /* Should it fire again, that is news to whoever has acknowledged the incident. */
-    if (change == MEMBER_RESOLVED && m->of_former)
+    if (change == MEMBER_RESOLVED && m->carried_over)
         incident_unfile(m);
 }
 

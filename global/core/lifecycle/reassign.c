@@ -22,7 +22,7 @@
 #define LOOK_MS MS_PER_S /* whether the other nodes have the same configuration by now */
 
 struct owners {
-    uint64_t agreed; /* global_config.owners that all live nodes had */
+    uint64_t agreed; /* global_config.ownership_hash that all live nodes had */
     int64_t look_mono_ms;
 };
 
@@ -142,12 +142,12 @@ void owner_review(struct global *g, struct incident *i, struct out *out)
 
     if (!i->resolved)
         end_other_rules(g, i);
-    if (i->resolved || i->owner.under == node_config(g)->owners ||
-        node_owners(g)->agreed != node_config(g)->owners ||
+    if (i->resolved || i->owner.under == node_config(g)->ownership_hash ||
+        node_owners(g)->agreed != node_config(g)->ownership_hash ||
         escalate_pager(g, i, &winner) != PAGER_SELF)
         return;
     owner = owner_wanted(g, i);
-    i->owner.under = node_config(g)->owners;
+    i->owner.under = node_config(g)->ownership_hash;
     if (owner == NULL || str_eq_c(owner->name, i->team_name) || is_given(g, i))
         return;
     node_lifecycle(g)->counts.owners_changed++;
@@ -169,7 +169,7 @@ int64_t owners_step(struct global *g, struct out *out)
     struct owners *t = node_owners(g);
     struct incident *i;
 
-    if (t->agreed == node_config(g)->owners)
+    if (t->agreed == node_config(g)->ownership_hash)
         return TIME_NEVER;
     if (node_now(g).mono_ms < t->look_mono_ms)
         return t->look_mono_ms;
@@ -177,7 +177,7 @@ int64_t owners_step(struct global *g, struct out *out)
         t->look_mono_ms = node_now(g).mono_ms + LOOK_MS;
         return t->look_mono_ms;
     }
-    t->agreed = node_config(g)->owners;
+    t->agreed = node_config(g)->ownership_hash;
     for (i = incident_first(g); i != NULL; i = incident_next(i))
         owner_review(g, i, out);
     return TIME_NEVER;

@@ -126,7 +126,7 @@ static bool is_heard(const struct global *g, const char *name)
     TAILQ_FOREACH (s, &site->streams, site_link) {
         if (!stream_live(s))
             continue;
-        if (!s->settled || !stream_is_whole(s))
+        if (!s->settled || !stream_is_fully_received(s))
             return false;
         any = true;
     }

@@ -87,7 +87,7 @@ void incident_drop_member(struct global *g, struct member *m, struct out *out)
     assert(!m->holds_open);
     if (m->incident != NULL)
         incident_unfile(m);
-    member_forget(g, m, out);
+    member_delete(g, m, out);
 }
 
 void incident_forget(struct global *g, struct incident *i, struct out *out)
@@ -125,19 +125,19 @@ static void purge_members(struct global *g, struct out *out)
     if (member_count(g) <= most || members_version(g) == node_retention(g)->members_order)
         return;
     for (size_t k = 0; k < PURGE_MEMBERS_AT_ONCE && member_count(g) > most; k++) {
-        m = member_first_ended(g);
+        m = member_first_resolved(g);
         if (m == NULL || m == kept)
             break;
-        if (member_is_denial(g, m)) {
+        if (member_is_firing_elsewhere(g, m)) {
             if (kept == NULL)
                 kept = m;
-            member_requeue_ended(g, m);
+            member_requeue_resolved(g, m);
         } else {
             node_events(g)->drop_member(g, m, out);
         }
     }
     if (member_count(g) == was)
-        streams_drop_former(g, out);
+        streams_evict_superseded(g, out);
     node_lifecycle(g)->counts.members_forgotten += was - member_count(g);
     node_retention(g)->members_order = member_count(g) == was ? members_version(g) : 0;
 }

@@ -50,7 +50,7 @@ void incident_on_config(struct global *g, const struct global_config *old, struc
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         incident_bind(g, i);
         pages_on_config(g, i, old);
-        if (node_context(g)->started && old->owners != node_config(g)->owners)
+        if (node_context(g)->started && old->ownership_hash != node_config(g)->ownership_hash)
             owner_link(g, i, out);
         if (node_context(g)->started && !i->resolved) {
             if (escalate_after(g, i).exists == (i->terminal != NULL))

@@ -70,7 +70,7 @@ void incident_start(struct global *g, struct out *out)
     }
     mirror_kinds_replay_incidents(g, out);
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
-        if (i->owner.linked || i->owner.under != node_config(g)->owners)
+        if (i->owner.linked || i->owner.under != node_config(g)->ownership_hash)
             owner_link(g, i, out);
         if (i->resolved) {
             paged_review(g, i, out);

@@ -91,7 +91,7 @@ struct global_events {
     void (*on_opt_out)(struct global *g, const struct opt_out *o, bool active, struct out *out);
     /* Returns true if a step that is due must wait, because edges on standby have paged for the
      * incident or acknowledged it. */
-    bool (*standby_holds)(struct global *g, struct incident *i, struct out *out);
+    bool (*standby_delays_step)(struct global *g, struct incident *i, struct out *out);
     /* Returns whether an edge on standby may already have delivered a page for the incident. */
     bool (*standby_may_have_paged)(const struct global *g, const struct incident *i);
 };

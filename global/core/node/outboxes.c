@@ -120,7 +120,7 @@ void outboxes_delivered(struct global *g, const struct engine_delivery *d, struc
 
     for (size_t i = 0; i < all->n; i++) {
         if (all->v[i].outbox.n > STORM_MESSAGES)
-            out_let_rows_wait(out, STORM_COMMIT_DELAY_MS);
+            out_delay_rows(out, STORM_COMMIT_DELAY_MS);
         if (outbox_delivered(&all->v[i].outbox, d, node_now(g), out))
             return;
     }

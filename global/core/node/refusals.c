@@ -62,7 +62,7 @@ void global_count_refusal(struct global *g, struct out *out, const struct engine
     node_refusals(g)->counts[why]++;
     if (why == REFUSED_TOO_MANY_STREAMS || why == REFUSED_TOO_MANY_MEMBERS)
         full_refused(g, why == REFUSED_TOO_MANY_STREAMS ? FULL_STREAMS : FULL_MEMBERS);
-    out_ledger(out, &(struct ledger_row){.verdict = LEDGER_REFUSED,
+    out_ledger(out, &(struct ledger_row){.verdict = LEDGER_REJECTED,
                                          .site = str_from(id->site),
                                          .node = str_from(id->node),
                                          .cause = str_from(refusal_name(why))});

@@ -29,7 +29,7 @@ enum refusal {
 struct refusals *refusals_new(void);
 void refusals_free(struct global *g);
 
-/* Counts, writes LEDGER_REFUSED and answers {"error":"<word>"} with the status. */
+/* Counts, writes LEDGER_REJECTED and answers {"error":"<word>"} with the status. */
 void global_refuse(struct global *g, struct out *out, const struct engine_request *r,
                    enum refusal why, int status, const char *detail);
 void global_count_refusal(struct global *g, struct out *out, const struct engine_request *r,

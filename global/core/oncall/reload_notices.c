@@ -77,7 +77,7 @@ static struct str start_words(const struct global *g, const struct comparison *c
         return STR("now");
     if (zone.n == 0 && c->after.schedule != NULL)
         zone = c->after.schedule->time_zone;
-    return zone_words(a, zone, h->starts_wall_ms, &node_context(g)->zones);
+    return zone_format_readable(a, zone, h->starts_wall_ms, &node_context(g)->zones);
 }
 
 /* A user whom the reload removed is notified with the contacts of the old configuration. */

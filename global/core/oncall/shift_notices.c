@@ -33,9 +33,10 @@ static struct str when(const struct global *g, const struct news *n, const struc
 
     if (zone.n == 0 && s != NULL)
         zone = s->time_zone;
-    return arena_fmt(a, "from " STR_FMT " to " STR_FMT,
-                     STR_ARG(zone_words(a, zone, starts_wall_ms, &node_context(g)->zones)),
-                     STR_ARG(zone_words(a, zone, ends_wall_ms, &node_context(g)->zones)));
+    return arena_fmt(
+        a, "from " STR_FMT " to " STR_FMT,
+        STR_ARG(zone_format_readable(a, zone, starts_wall_ms, &node_context(g)->zones)),
+        STR_ARG(zone_format_readable(a, zone, ends_wall_ms, &node_context(g)->zones)));
 }
 
 /* gains: the reader is the one who takes over. */

@@ -159,11 +159,12 @@ static struct str summary(const struct global *g, const struct silence *s, size_
     struct buf matchers CLEARED = BUF_EMPTY;
 
     matchers_add_text(&matchers, &s->sets[0]);
-    return arena_fmt(a, "your silence of %s %s " STR_FMT "; %zu alert%s that it silence%s %s%s",
-                     matchers.p, over ? "has ended at" : "ends at",
-                     STR_ARG(zone_words(a, zone, s->ends_wall_ms, &node_context(g)->zones)), firing,
-                     firing == 1 ? "" : "s", over ? "d" : "s", firing == 1 ? "fires" : "fire",
-                     over && firing > 0 ? " and will be paged" : "");
+    return arena_fmt(
+        a, "your silence of %s %s " STR_FMT "; %zu alert%s that it silence%s %s%s", matchers.p,
+        over ? "has ended at" : "ends at",
+        STR_ARG(zone_format_readable(a, zone, s->ends_wall_ms, &node_context(g)->zones)), firing,
+        firing == 1 ? "" : "s", over ? "d" : "s", firing == 1 ? "fires" : "fire",
+        over && firing > 0 ? " and will be paged" : "");
 }
 
 void reminder_add(struct global *g, const struct silence *s, size_t firing, struct out *out)
@@ -206,7 +207,7 @@ static void finished(void *g, struct outbox_message *m, enum attempt_state resul
         OUT_LOG(out, LOG_INFO, COMPONENT, "somebody has been told", KV("id", m->attempt.about),
                 KV("target", m->attempt.entry));
     else
-        attempt_say_lost(&outbox(g)->attempts, &m->attempt, "somebody could not be told", now, out);
+        attempt_log_lost(&outbox(g)->attempts, &m->attempt, "somebody could not be told", now, out);
     discard(g, m);
 }
 

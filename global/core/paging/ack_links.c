@@ -9,7 +9,7 @@
 #include "global/core/node/refusals.h"
 
 struct ack_links {
-    struct link_tries tries;
+    struct link_rate_limit tries;
     bool by_link; /* the current request was admitted by the key of a link */
 };
 
@@ -32,7 +32,7 @@ struct str link_base(const struct global *g)
 struct str link_url(const struct global *g, const struct incident *i, const struct person *to,
                     struct arena *a)
 {
-    struct str key = to != NULL ? act_link_key(a, node_config(g)->secret, str_from(i->id),
+    struct str key = to != NULL ? ack_link_key(a, node_config(g)->secret, str_from(i->id),
                                                to->user.name, node_now(g))
                                 : STR_EMPTY;
 
@@ -42,14 +42,14 @@ struct str link_url(const struct global *g, const struct incident *i, const stru
 
 struct str link_key(const struct engine_request *r)
 {
-    struct str name = STR(ACT_LINK_QUERY);
+    struct str name = STR(ACK_LINK_QUERY);
 
     return str_starts(r->query, name) ? str_sub(r->query, name.n, r->query.n) : STR_EMPTY;
 }
 
 struct str link_comment(const struct global *g, struct str comment, struct out *out)
 {
-    return node_ack_links(g)->by_link ? act_link_comment(out_arena(out), comment) : comment;
+    return node_ack_links(g)->by_link ? ack_link_comment(out_arena(out), comment) : comment;
 }
 
 static void ask_to_wait(struct global *g, const struct engine_request *r, int64_t wait_ms,
@@ -64,36 +64,36 @@ static void ask_to_wait(struct global *g, const struct engine_request *r, int64_
                        .content_type = "application/json",
                        .headers = {{"Retry-After",
                                     arena_fmt(a, "%lld", (long long)(wait_ms / MS_PER_S + 1))}},
-                       .body = STR("{\"error\":\"" ACT_LINK_SAYS_WAIT "\"}")});
+                       .body = STR("{\"error\":\"" ACK_LINK_ERROR_RATE_LIMITED "\"}")});
 }
 
 bool link_admits(struct global *g, const struct engine_request *r, struct str incident,
                  struct engine_request *ret, struct out *out)
 {
     int64_t wait_ms =
-        link_tries_wait_ms(&node_ack_links(g)->tries, r->from, link_key(r), node_now(g));
+        link_rate_limit_wait_ms(&node_ack_links(g)->tries, r->from, link_key(r), node_now(g));
     struct str user = STR_EMPTY;
-    enum act_link is;
+    enum ack_link_status is;
 
     if (wait_ms > 0) {
         ask_to_wait(g, r, wait_ms, out);
         return false;
     }
-    is = act_link_check(out_arena(out), node_config(g)->secret, incident, link_key(r), node_now(g),
+    is = ack_link_check(out_arena(out), node_config(g)->secret, incident, link_key(r), node_now(g),
                         &user);
-    link_tries_note(&node_ack_links(g)->tries, r->from, link_key(r), is != ACT_LINK_WRONG,
-                    node_now(g));
-    if (is == ACT_LINK_HOLDS && global_config_find_user(node_config(g), user) != NULL) {
+    link_rate_limit_record(&node_ack_links(g)->tries, r->from, link_key(r), is != ACK_LINK_INVALID,
+                           node_now(g));
+    if (is == ACK_LINK_VALID && global_config_find_user(node_config(g), user) != NULL) {
         *ret = *r;
         ret->who = (struct principal){.kind = PRINCIPAL_USER, .user = user};
         node_ack_links(g)->by_link = true;
         return true;
     }
     global_count_refusal(g, out, r, REFUSED_LINK);
-    if (is == ACT_LINK_WRONG)
-        out_reply_error(out, r->id, 403, ACT_LINK_SAYS_WRONG);
-    else if (is == ACT_LINK_OVER)
-        out_reply_error(out, r->id, 403, ACT_LINK_SAYS_OVER);
+    if (is == ACK_LINK_INVALID)
+        out_reply_error(out, r->id, 403, ACK_LINK_ERROR_INVALID);
+    else if (is == ACK_LINK_EXPIRED)
+        out_reply_error(out, r->id, 403, ACK_LINK_ERROR_EXPIRED);
     else
         out_reply_error(out, r->id, 403,
                         STR_FMT " is no user of this tier any more: the link has ended, log in",

@@ -596,7 +596,7 @@ static bool may_claim(struct global *g, struct incident *i, enum pager who, stru
         escalate_schedule(g, i);
         return false;
     }
-    if (node_events(g)->standby_holds(g, i, out))
+    if (node_events(g)->standby_delays_step(g, i, out))
         return false;
     if (who == PAGER_OTHER) {
         node_escalate_state(g)->counts.takeovers++;

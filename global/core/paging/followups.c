@@ -170,12 +170,12 @@ void paged_add(struct global *g, struct incident *i, struct str target,
 
 void paged_add_sent(struct global *g, const struct page *page, struct out *out)
 {
-    struct str key = page->outgoing.call.left_open ? page->outgoing.call.notice->page->key
-                                                   : str_from(page->dedup_key);
+    struct str key = page->outgoing.call.continues_open_page ? page->outgoing.call.notice->page->key
+                                                             : str_from(page->dedup_key);
     struct paged *p =
         add(g, page->incident, str_from(page->target), page->outgoing.attempt.to, key, out);
 
-    if (!page->outgoing.call.left_open)
+    if (!page->outgoing.call.continues_open_page)
         open_page_begin(g, page, p);
 }
 
@@ -581,13 +581,13 @@ static void on_finished(void *g, struct outbox_message *outgoing, enum attempt_s
 
     if (goes_to_former_key(m)) {
         m->to_current_key = true;
-        m->outgoing.attempt.unsure |= result == ATTEMPT_ACCEPTED; /* for withdraw() */
+        m->outgoing.attempt.maybe_delivered |= result == ATTEMPT_ACCEPTED; /* for withdraw() */
         outbox_schedule(outbox(g), outgoing, now.mono_ms);
         paged_review(g, m->incident, out);
     } else if (result == ATTEMPT_ACCEPTED) {
         accepted(g, m, out);
     } else {
-        attempt_say_lost(&outbox(g)->attempts, &m->outgoing.attempt,
+        attempt_log_lost(&outbox(g)->attempts, &m->outgoing.attempt,
                          "message to those who were paged given up", now, out);
         give_up(g, m, str_from(m->outgoing.attempt.error), out);
     }

@@ -24,7 +24,8 @@ static void set_address(const struct global *g, struct paged *p, struct str addr
     if (address.n == 0)
         return;
     buf_add_char(&b, ENCRYPTED);
-    if (node_config(g)->secret.n == 0 || !seal_text(&b, node_config(g)->secret, PURPOSE, address)) {
+    if (node_config(g)->secret.n == 0 ||
+        !aead_encrypt(&b, node_config(g)->secret, PURPOSE, address)) {
         buf_reset(&b);
         buf_add_char(&b, PLAIN);
         buf_add_str(&b, address);
@@ -44,7 +45,7 @@ struct str open_page_address(const struct global *g, const struct paged *p, stru
     if (p->address != NULL && p->address[0] == PLAIN)
         return arena_str(a, str_from(p->address + 1));
     if (open_page_address_is_encrypted(p) &&
-        unseal_text(&b, node_config(g)->secret, PURPOSE, str_from(p->address + 1)))
+        aead_decrypt(&b, node_config(g)->secret, PURPOSE, str_from(p->address + 1)))
         return arena_str(a, buf_str(&b));
     return STR_EMPTY;
 }

@@ -104,7 +104,8 @@ static void forget_mail(struct global *g, struct incident *i, struct out *out)
 {
     struct str entry;
 
-    while ((entry = attempts_forget_late(&outbox(g)->attempts, incident_id(i), out)).n > 0)
+    while ((entry = attempts_cancel_any_mail_retry(&outbox(g)->attempts, incident_id(i), out)).n >
+           0)
         unmark(g, i, entry, out_arena(out));
 }
 
@@ -343,7 +344,7 @@ static void give_up(struct global *g, struct page *p, const char *cause, struct 
     struct mark *m = mark_find(i, str_from(p->target), str_from(p->reason));
 
     tell(out, LEDGER_PAGE_DROPPED, p, cause);
-    attempt_say_lost(&outbox(g)->attempts, &p->outgoing.attempt, "page given up", node_now(g), out);
+    attempt_log_lost(&outbox(g)->attempts, &p->outgoing.attempt, "page given up", node_now(g), out);
     incident_add_entry(g, i, out, "page refused", str_from(p->target),
                        str_from(p->outgoing.attempt.error));
     opt_outs_on_rejection(g, p, out);
@@ -383,7 +384,8 @@ static void accepted(struct global *g, struct page *p, struct out *out)
     struct mark *m = mark_find(i, str_from(p->target), str_from(p->reason));
     struct str text = arena_fmt(
         out_arena(out), "%s%s%s%s", p->reason,
-        p->outgoing.call.left_open ? ", the service is still escalating the previous page" : "",
+        p->outgoing.call.continues_open_page ? ", the service is still escalating the previous page"
+                                             : "",
         p->outgoing.duplicate_cause[0] != '\0' ? ", perhaps sent before: " : "",
         p->outgoing.duplicate_cause);
 
@@ -428,7 +430,7 @@ static void on_finished(void *g, struct outbox_message *m, enum attempt_state re
     if (result == ATTEMPT_ACCEPTED)
         accepted(g, page_of(m), out);
     else
-        give_up(g, page_of(m), result == ATTEMPT_REFUSED ? "permanent failure" : "policy ended",
+        give_up(g, page_of(m), result == ATTEMPT_REJECTED ? "permanent failure" : "policy ended",
                 out);
 }
 
@@ -540,7 +542,7 @@ bool pages_in_flight(const struct global *g)
 
 bool pages_reach_nobody(const struct global *g)
 {
-    return slots_reach_nobody(&outbox(g)->attempts.slots);
+    return slots_all_down(&outbox(g)->attempts.slots);
 }
 
 static void write_metrics(const void *g, struct metrics *m)

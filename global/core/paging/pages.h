@@ -61,5 +61,5 @@ void pages_drop_waiting(struct global *g, struct incident *i, const char *cause,
 void page_make_due(struct global *g, struct page *p);
 /* Returns whether a page has been sent and still awaits the receiver's response. */
 bool pages_in_flight(const struct global *g);
-/* See slots_reach_nobody. */
+/* See slots_all_down. */
 bool pages_reach_nobody(const struct global *g);

@@ -116,7 +116,7 @@ enum pager escalate_pager(const struct global *g, const struct incident *i, stru
             consider(&c, str_from(node_name(g)));
         }
         TAILQ_FOREACH (s, &first->site->streams, site_link) {
-            struct str holder = duty_granted_by(g, s);
+            struct str holder = duty_possible_holder(g, s);
 
             if (holder.n > 0 && !str_eq(holder, c.winner) && !str_eq_c(holder, node_name(g)))
                 consider(&c, holder);
@@ -203,7 +203,7 @@ static bool site_is_split(const struct global *g, const struct stream *of)
             here = true;
         else if (node_now(g).mono_ms - s->last_heard_mono_ms >= DUTY_LEASE_MS ||
                  (s->holder[0] != '\0' && strcmp(s->holder, node_name(g)) != 0 &&
-                  !duty_left_to_another(s)))
+                  !duty_granted_by_other_edge(s)))
             elsewhere = true;
     }
     return here && elsewhere;
@@ -264,7 +264,7 @@ static bool is_paged_unheard(const struct global *g, const struct incident *i)
         const struct site *site = m->stream->site;
 
         if (!member_holds_open(g, m) && !member_suppressed(m) &&
-            (any_gone || node_now(g).mono_ms - m->opened_mono_ms < DUTY_BLIND_MS) &&
+            (any_gone || node_now(g).mono_ms - m->opened_mono_ms < DUTY_TAKEOVER_TOLERANCE_MS) &&
             (!site->duty || site->duty_since_mono_ms > m->opened_mono_ms))
             return true;
     }
@@ -287,7 +287,8 @@ bool pager_came_blind(const struct global *g, const struct incident *i, int64_t 
     const struct member *m;
 
     TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (counts(g, m) && duty_came_blind(g, m->stream->site, due_mono_ms, known_mono_ms))
+        if (counts(g, m) &&
+            duty_may_have_unreported_page(g, m->stream->site, due_mono_ms, known_mono_ms))
             return true;
     }
     return false;

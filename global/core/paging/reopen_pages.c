@@ -26,8 +26,8 @@ static bool is_known_to_fire(const struct global *g, const struct incident *i)
     if (i->system != NULL)
         return !incident_suppressed(g, i);
     TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (!member_suppressed(m) && stream_live(m->stream) && stream_is_whole(m->stream) &&
-            member_ended_elsewhere(g, m) == NULL)
+        if (!member_suppressed(m) && stream_live(m->stream) &&
+            stream_is_fully_received(m->stream) && member_resolved_elsewhere(g, m) == NULL)
             return true;
     }
     return false;

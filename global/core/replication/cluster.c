@@ -57,7 +57,7 @@ enum cluster_life global_cluster_life(const struct global *g, struct str node)
     m = gossip_find(node_cluster(g)->base.gossip, n != NULL ? str_from(n->peer) : node);
     if (m == NULL) /* the dead are forgotten after a while */
         return n != NULL ? CLUSTER_LIFE_GONE : CLUSTER_LIFE_UNKNOWN;
-    if (m->state == GOSSIP_SUSPECT || !m->ours)
+    if (m->state == GOSSIP_SUSPECT || !m->is_tocsin)
         return CLUSTER_LIFE_UNKNOWN;
     return m->state == GOSSIP_ALIVE ? CLUSTER_LIFE_ALIVE : CLUSTER_LIFE_GONE;
 }
@@ -226,13 +226,13 @@ static void take_events(struct global *g, struct out *out)
     while (cluster_next_event(&node_cluster(g)->base, &ev, out)) {
         if (ev.kind == GOSSIP_MESSAGE)
             take_message(g, ev.bytes, out);
-        if (ev.kind == GOSSIP_JOINED && ev.peer.ours) {
+        if (ev.kind == GOSSIP_JOINED && ev.peer.is_tocsin) {
             node_cluster(g)->have_mono_ms = node_now(g).mono_ms;
             cluster_mirrors_joined(g, ev.peer.name);
         }
         if (ev.kind == GOSSIP_JOINED || ev.kind == GOSSIP_GONE)
             node_cluster(g)->look_mono_ms = node_now(g).mono_ms;
-        if (ev.kind == GOSSIP_STOOD_STILL)
+        if (ev.kind == GOSSIP_PROCESS_PAUSED)
             OUT_LOG(out, LOG_WARN, "cluster", "this process stood still for seconds");
     }
 }

@@ -127,7 +127,7 @@ int cluster_message_read(struct str data, struct cluster_message *ret, struct er
                                 .incident = STR_EMPTY,
                                 .ack = STR_EMPTY,
                                 .seal = STR_EMPTY};
-    struct pb_fault fault = {0};
+    struct pb_error fault = {0};
     struct pb_reader r = pb_reader(data, 0, &fault);
     struct pb_field f;
 
@@ -159,7 +159,7 @@ int cluster_message_read_mirrors(struct str data, struct arena *a, struct cluste
                                  struct err *err)
 {
     struct mirror_wire *v = ARENA_ARRAY(a, struct mirror_wire, w->mirrors_n + 1);
-    struct pb_fault fault = {0};
+    struct pb_error fault = {0};
     struct pb_reader r = pb_reader(data, 0, &fault);
     struct pb_field f;
     size_t n = 0;

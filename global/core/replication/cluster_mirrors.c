@@ -59,7 +59,7 @@ static struct cluster_message mirrors_since(const struct global *g, uint64_t sin
  * next. */
 static bool send_all(struct global_cluster *m, struct str data)
 {
-    if (data.n > GOSSIP_ALONE_MAX && gossip_stats(m->base.gossip).oversize_waiting > 0)
+    if (data.n > GOSSIP_SINGLE_PACKET_MAX && gossip_stats(m->base.gossip).oversize_waiting > 0)
         return false;
     return cluster_send_all(&m->base, STR(PART_MIRRORS), data);
 }
@@ -210,7 +210,7 @@ int64_t cluster_mirrors_send(struct global *g)
     bool changed = mirrors_epoch(g) != m->sent_epoch || mirrors_sent_ver(g) != m->sent_ver;
     bool may = m->retry_mono_ms == TIME_NEVER || now >= m->retry_mono_ms;
 
-    if (gossip_present_ours(m->base.gossip) <= 1) /* whoever joins is notified, and asks */
+    if (gossip_present_tocsin(m->base.gossip) <= 1) /* whoever joins is notified, and asks */
         return TIME_NEVER;
     if ((changed && may) || now >= m->have_mono_ms)
         send_changes(g, changed);

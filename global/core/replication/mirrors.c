@@ -413,7 +413,7 @@ bool mirror_confirmed(const struct global *g, struct str incident)
     if (m == NULL)
         return false;
     for (const struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
-        if (stream_live(s) && duty_known_to(g, s) && mirror_for_site(m, s->site) &&
+        if (stream_live(s) && duty_recognized_by_edge(g, s) && mirror_for_site(m, s->site) &&
             s->confirmed_ver < m->ver)
             return false;
     }
@@ -494,9 +494,9 @@ void mirrors_new_epoch(struct global *g, uint64_t epoch, struct out *out)
     t->sent_ver = 0;
     for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
         s->confirmed_ver = 0;
-        s->own_until_mono_ms = node_now(g).mono_ms + OWN_WAIT_MS;
-        if (s->poll_request != 0 && !s->names_kinds && s->poll.at_ms > s->own_until_mono_ms)
-            stream_poll_set_due(g, s, s->own_until_mono_ms);
+        s->hold_polls_until_mono_ms = node_now(g).mono_ms + OWN_WAIT_MS;
+        if (s->poll_request != 0 && !s->names_kinds && s->poll.at_ms > s->hold_polls_until_mono_ms)
+            stream_poll_set_due(g, s, s->hold_polls_until_mono_ms);
     }
     issue_after(g, 0, out);
 }

@@ -18,7 +18,7 @@
 
 struct global_peer {
     char name[IDENTITY_NAME_MAX + 1];
-    uint64_t owners;       /* global_config.owners; 0: not told */
+    uint64_t owners;       /* global_config.ownership_hash; 0: not told */
     char *duty;            /* "\nfra1\nams1\n" */
     bool apart;            /* one of them is not heard here */
     int64_t look_mono_ms;  /* when to look for that again */
@@ -125,7 +125,7 @@ static void add_body(struct buf *b, struct global *g)
     struct json_writer w = {.out = b};
 
     json_open_object(&w);
-    JSON_PUT(&w, KV_HEX("owners", node_config(g)->owners));
+    JSON_PUT(&w, KV_HEX("owners", node_config(g)->ownership_hash));
     json_key_array(&w, "duty");
     for (const struct site *s = site_first(g); s != NULL; s = site_next(s)) {
         if (s->duty && b->n + sizeof(s->name) + 8 < MIRROR_BODY_MAX)
@@ -226,7 +226,7 @@ bool global_peers_agree(const struct global *g)
         const struct global_peer *f = find(g, name);
 
         if (!str_eq_c(name, node_name(g)) && global_peer_alive(g, name) &&
-            (f == NULL || f->owners != node_config(g)->owners))
+            (f == NULL || f->owners != node_config(g)->ownership_hash))
             return false;
     }
     return true;

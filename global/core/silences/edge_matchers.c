@@ -64,7 +64,7 @@ static struct str plain_id(struct str id, const struct matchers *set, struct are
 {
     char text[ID_N + 1];
 
-    silence_plain_id(id, set, text);
+    silence_copy_id(id, set, text);
     return arena_str(a, str_from(text));
 }
 

@@ -23,7 +23,7 @@ static int64_t local_start_ms(const struct silence *s, struct str zone, struct i
     int64_t late_ms = 0;
 
     if (duration_parse(labels_get(s->annotations, STR(REPEAT_LATE)), &late_ms, NULL) < 0 ||
-        zone_first_shown(zone, local_ms - late_ms, zones) != s->starts_wall_ms)
+        zone_instant_of_local(zone, local_ms - late_ms, zones) != s->starts_wall_ms)
         return local_ms; /* nobody was late, or somebody has chosen another start since */
     return local_ms - late_ms;
 }
@@ -35,7 +35,7 @@ static void put_off(struct silence *next, const struct silence *s, int64_t by_ms
     int64_t local_ms = local_start_ms(s, zone, zones) + by_ms, late_ms;
     struct buf late = BUF_EMPTY;
 
-    next->starts_wall_ms = zone_first_shown(zone, local_ms, zones);
+    next->starts_wall_ms = zone_instant_of_local(zone, local_ms, zones);
     late_ms =
         next->starts_wall_ms + interval_offset_ms(zone, next->starts_wall_ms, zones) - local_ms;
     if (late_ms > 0)

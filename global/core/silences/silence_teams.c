@@ -24,12 +24,12 @@ static bool record_allows(const struct silence *s, const struct team *t)
 bool silence_covers_team(const struct global_config *c, const struct silence *s,
                          const struct team *t)
 {
-    return authority_over(c, s->created_by, t) && record_allows(s, t);
+    return login_is_authorized(c, s->created_by, t) && record_allows(s, t);
 }
 
 const bool *silence_teams(const struct global_config *c, const struct silence *s, struct arena *a)
 {
-    const bool *authority = authority_teams(c, s->created_by, a);
+    const bool *authority = login_authorized_teams(c, s->created_by, a);
     bool *covered = ARENA_ARRAY(a, bool, c->teams_n);
 
     for (size_t i = 0; i < c->teams_n; i++)
@@ -39,7 +39,7 @@ const bool *silence_teams(const struct global_config *c, const struct silence *s
 
 static bool covers_all(const struct global_config *c, const struct silence *s)
 {
-    return !silence_has_team_record(s) && authority_over(c, s->created_by, c->root);
+    return !silence_has_team_record(s) && login_is_authorized(c, s->created_by, c->root);
 }
 
 void silence_teams_write(struct json_writer *w, const struct global_config *c,

@@ -39,7 +39,7 @@ struct global_silences {
     const struct global_config *config; /* by which members were looked at; only compared */
     struct silences_edges edges;
     struct silence_names compile; /* still to be compiled for the edges … */
-    uint64_t compiled;            /* … by this global_config.owners */
+    uint64_t compiled;            /* … by this global_config.ownership_hash */
     int64_t reminded_wall_ms;     /* whose last day had begun by then has been told … */
     int64_t remind_wall_ms;       /* … and when the next one's does */
     struct {
@@ -302,7 +302,7 @@ size_t global_silences_count(const struct global *g, const struct silence *s, si
 
     for (const struct member *m = member_first(g); m != NULL; m = member_next(m)) {
         if (!matchers_match(&s->sets[0], m->s.labels) || !member_holds_open(g, m) ||
-            member_repeats(g, m, NULL))
+            member_is_duplicate(g, m, NULL))
             continue;
         if (silence_covers_team(node_config(g), s, team_owner(node_config(g), m->s.labels)))
             mine++;
@@ -512,9 +512,9 @@ static void begin_compiling(struct global *g, struct out *out)
     const struct silence *const *v;
     size_t n;
 
-    if (t->compiled == node_config(g)->owners || !global_peers_agree(g))
+    if (t->compiled == node_config(g)->ownership_hash || !global_peers_agree(g))
         return;
-    t->compiled = node_config(g)->owners;
+    t->compiled = node_config(g)->ownership_hash;
     t->compile.n = 0;
     n = silence_set_query(t->set, &open, node_now(g), out_arena(out), &v);
     for (size_t i = 0; i < n; i++)

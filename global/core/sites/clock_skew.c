@@ -32,7 +32,8 @@ void clocks_free(struct global *g)
     free(node_clocks(g));
 }
 
-void clocks_heard(const struct global *g, struct stream *s, int64_t wall_ms, int64_t corrected_ms)
+void clocks_on_heartbeat(const struct global *g, struct stream *s, int64_t wall_ms,
+                         int64_t corrected_ms)
 {
     int64_t ahead_ms = wall_ms - (node_now(g).wall_ms - node_clocks(g)->corrected_ms);
 
@@ -105,8 +106,8 @@ static void update_verdict(struct global *g, enum clock_verdict *verdict, struct
 {
     bool wrong = llabs(ahead_ms) >= WRONG_MS;
 
-    if (wrong && *verdict != CLOCK_WRONG && *verdict != CLOCK_DOUBTED) {
-        *verdict = CLOCK_DOUBTED;
+    if (wrong && *verdict != CLOCK_WRONG && *verdict != CLOCK_SUSPECT) {
+        *verdict = CLOCK_SUSPECT;
     } else if (*verdict != (wrong ? CLOCK_WRONG : CLOCK_RIGHT)) {
         node_events(g)->on_clock(g, site, node, wrong, ahead_ms, out);
         *verdict = wrong ? CLOCK_WRONG : CLOCK_RIGHT;

@@ -24,7 +24,8 @@ void clocks_free(struct global *g);
 
 /* Records the clock from an edge's heartbeat. `wall_ms` is the time on the edge's machine, and
  * `corrected_ms` is the correction that the edge applies to it. */
-void clocks_heard(const struct global *g, struct stream *s, int64_t wall_ms, int64_t corrected_ms);
+void clocks_on_heartbeat(const struct global *g, struct stream *s, int64_t wall_ms,
+                         int64_t corrected_ms);
 /* Converts a timestamp from the stream's edge to this node's time. */
 int64_t clocks_translate(const struct stream *s, int64_t wall_ms);
 /* Returns the correction that is added to this machine's wall clock. */

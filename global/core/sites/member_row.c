@@ -26,7 +26,7 @@ static struct str cut(struct arena *a, struct str s, size_t max, struct member_r
 
     if (s.n <= max)
         return s;
-    limits->cut++;
+    limits->truncated++;
     n = max > ellipsis_n ? max - ellipsis_n : 0;
     while (n > 0 && ((unsigned char)s.p[n] & 0xC0) == 0x80)
         n--;
@@ -53,7 +53,7 @@ static struct labels limit_labels(struct arena *a, struct label *v, size_t n,
 
         if (!label_is_essential(l.name)) {
             if (others == 0 || room < l.name.n + sizeof(ELLIPSIS)) {
-                limits->cut++;
+                limits->truncated++;
                 continue;
             }
             others--;

@@ -12,7 +12,7 @@
 struct member_state;
 
 struct member_row_limits {
-    uint64_t cut;              /* Number of strings that were truncated or dropped. */
+    uint64_t truncated;        /* Number of strings that were truncated or dropped. */
     uint64_t site_overwritten; /* Number of rows whose `site` label named a different site. */
 };
 

@@ -98,12 +98,12 @@ void members_note_change(struct global *g)
     node_members(g)->next_order++;
 }
 
-struct member *member_first_ended(const struct global *g)
+struct member *member_first_resolved(const struct global *g)
 {
     return TAILQ_FIRST(&node_members(g)->ended);
 }
 
-void member_requeue_ended(struct global *g, struct member *m)
+void member_requeue_resolved(struct global *g, struct member *m)
 {
     TAILQ_REMOVE(&node_members(g)->ended, m, ended_link);
     TAILQ_INSERT_TAIL(&node_members(g)->ended, m, ended_link);
@@ -190,11 +190,11 @@ static void set_state(struct member *m, const struct member_state *s)
 
 /* ---- deciding which members hold an incident open ---- */
 
-bool stream_is_whole(const struct stream *s)
+bool stream_is_fully_received(const struct stream *s)
 {
-    if (s->said_epoch == s->at.epoch)
+    if (s->high_epoch == s->at.epoch)
         return s->at.epoch > 0 && s->at.cursor >= s->high;
-    return s->said_epoch > s->at.epoch && s->high == 0;
+    return s->high_epoch > s->at.epoch && s->high == 0;
 }
 
 /* Returns whether the stream `other` releases m, which is a firing member of a silent stream.
@@ -203,7 +203,8 @@ static bool released_by(const struct global *g, const struct member *m, const st
 {
     const struct member *same;
 
-    if (other == m->stream || !stream_live(other) || !other->settled || !stream_is_whole(other))
+    if (other == m->stream || !stream_live(other) || !other->settled ||
+        !stream_is_fully_received(other))
         return false; /* A row that is still in transit may report the alert as firing again. */
     same = member_find(g, other, m->fp);
     if (same != NULL && same->s.firing)
@@ -230,7 +231,7 @@ bool member_holds_open(const struct global *g, const struct member *m)
     return m->holds_open;
 }
 
-bool member_repeats(const struct global *g, const struct member *m, const struct incident *of)
+bool member_is_duplicate(const struct global *g, const struct member *m, const struct incident *of)
 {
     const struct stream *s;
 
@@ -246,7 +247,7 @@ bool member_repeats(const struct global *g, const struct member *m, const struct
     return false;
 }
 
-const struct member *member_ended_elsewhere(const struct global *g, const struct member *m)
+const struct member *member_resolved_elsewhere(const struct global *g, const struct member *m)
 {
     const struct stream *s;
 
@@ -260,7 +261,7 @@ const struct member *member_ended_elsewhere(const struct global *g, const struct
     return NULL;
 }
 
-bool member_is_denial(const struct global *g, const struct member *m)
+bool member_is_firing_elsewhere(const struct global *g, const struct member *m)
 {
     const struct stream *s;
 
@@ -291,7 +292,8 @@ static void update_holds_open(struct global *g, struct member *m, struct out *ou
     bool holds;
 
     if (stream_live(m->stream))
-        holds = m->holds_open || m->stream->back_mono_ms == 0 || !member_ended_elsewhere(g, m);
+        holds = m->holds_open || m->stream->reconnected_mono_ms == 0 ||
+                !member_resolved_elsewhere(g, m);
     else
         holds =
             m->holds_open && !is_released(g, m) &&
@@ -320,11 +322,11 @@ void members_review_site(struct global *g, struct site *site, struct out *out)
     struct stream *s;
 
     TAILQ_FOREACH (s, &site->streams, site_link) {
-        bool caught_up =
-            s->back_mono_ms > 0 && node_now(g).mono_ms - s->back_mono_ms >= MEMBER_CATCH_UP_MS;
+        bool caught_up = s->reconnected_mono_ms > 0 &&
+                         node_now(g).mono_ms - s->reconnected_mono_ms >= MEMBER_CATCH_UP_MS;
 
         if (caught_up)
-            s->back_mono_ms = 0;
+            s->reconnected_mono_ms = 0;
         if (caught_up || !stream_live(s))
             update_stream_members(g, s, out);
     }
@@ -563,7 +565,7 @@ static void remove_from_stream(struct global *g, struct member *m, struct out *o
     node_members(g)->n--;
 }
 
-void member_forget(struct global *g, struct member *m, struct out *out)
+void member_delete(struct global *g, struct member *m, struct out *out)
 {
     if (m->orphan_mono_ms >= 0)
         TAILQ_REMOVE(&node_members(g)->orphans, m, orphan_link);
@@ -594,7 +596,7 @@ int64_t members_tick(struct global *g, struct out *out)
         if (m->orphan_mono_ms + MEMBER_ORPHAN_MS > node_now(g).mono_ms)
             return m->orphan_mono_ms + MEMBER_ORPHAN_MS;
         if (m->incident == NULL) {
-            member_forget(g, m, out);
+            member_delete(g, m, out);
         } else { /* The member has joined an incident in the meantime. */
             TAILQ_REMOVE(&node_members(g)->orphans, m, orphan_link);
             m->orphan_mono_ms = -1;

@@ -89,7 +89,7 @@ struct member {
     bool new_alerts; /* The member is counted in its incident's new_alerts.n. */
     /* The member was carried over from the previous incident, and another edge had already reported
      * its alert as resolved. Only the member's own edge has not reported that yet. */
-    bool of_former;
+    bool carried_over;
     TAILQ_ENTRY(member) incident_link; /* Managed by the incident code. */
     /* Incident id read from the database, or NULL. Only set until incident_start has run. */
     char *restored_incident;
@@ -128,9 +128,9 @@ size_t member_count(const struct global *g);
 uint64_t members_version(const struct global *g);
 void members_note_change(struct global *g);
 /* Returns the first member in the eviction queue, which holds the resolved members, or NULL. */
-struct member *member_first_ended(const struct global *g);
+struct member *member_first_resolved(const struct global *g);
 /* Moves a resolved member to the end of the eviction queue. */
-void member_requeue_ended(struct global *g, struct member *m);
+void member_requeue_resolved(struct global *g, struct member *m);
 
 /* Copies a row into its member, notifies the incident code and stores the member. Returns false and
  * leaves the member unchanged if the row is not newer. The caller must have checked the limits. */
@@ -140,17 +140,17 @@ bool member_apply(struct global *g, struct stream *s, uint64_t fp, const struct 
 bool member_holds_open(const struct global *g, const struct member *m);
 /* Returns whether this node has received every row that the stream's edge had written at its last
  * heartbeat. */
-bool stream_is_whole(const struct stream *s);
+bool stream_is_fully_received(const struct stream *s);
 /* Returns a member of a live stream of the same site that reports m's alert as resolved, or NULL.
  * Ignores the reason `timeout`, because an alert that timed out at one edge may still be firing at
  * the others. */
-const struct member *member_ended_elsewhere(const struct global *g, const struct member *m);
+const struct member *member_resolved_elsewhere(const struct global *g, const struct member *m);
 /* Returns whether an earlier stream of the same site also holds m's alert open, so that lists can
  * show each alert once per site. If `of` is not NULL, only members of that incident count. */
-bool member_repeats(const struct global *g, const struct member *m, const struct incident *of);
+bool member_is_duplicate(const struct global *g, const struct member *m, const struct incident *of);
 /* Returns whether any edge of the site reports m's alert as firing. In that case the resolved
  * member m is still needed, because it may release the firing member. */
-bool member_is_denial(const struct global *g, const struct member *m);
+bool member_is_firing_elsewhere(const struct global *g, const struct member *m);
 /* Returns whether the member is firing and its stream is silent. */
 bool member_stale(const struct member *m);
 /* Returns whether the alert is suppressed by its edge or by a global silence, in which case it does
@@ -177,7 +177,7 @@ struct str member_site(const struct member *m);
 void member_put(struct member *m, struct out *out);
 /* Frees a resolved member and deletes its row. The incident code calls this when it purges
  * members. */
-void member_forget(struct global *g, struct member *m, struct out *out);
+void member_delete(struct global *g, struct member *m, struct out *out);
 /* Moves a firing member to another stream of its site, which must not have a member for the alert.
  * The member's epoch becomes 0, so any row from the new stream replaces it. */
 void member_move(struct global *g, struct member *m, struct stream *to, struct out *out);

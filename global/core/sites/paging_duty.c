@@ -29,7 +29,7 @@ bool duty_reported_lately(const struct global *g, const struct stream *s)
            node_now(g).mono_ms - s->last_heard_mono_ms < DUTY_LEASE_MS;
 }
 
-struct str duty_granted_by(const struct global *g, const struct stream *s)
+struct str duty_possible_holder(const struct global *g, const struct stream *s)
 {
     if (duty_reported_lately(g, s))
         return str_from(s->holder);
@@ -49,14 +49,14 @@ struct str duty_holder(const struct global *g, const struct site *site)
     return STR_EMPTY;
 }
 
-bool duty_known_to(const struct global *g, const struct stream *s)
+bool duty_recognized_by_edge(const struct global *g, const struct stream *s)
 {
     return duty_for_stream(g, s) ||
            (!node_context(g)->stopping && strcmp(s->holder, node_name(g)) == 0 &&
             duty_reported_lately(g, s));
 }
 
-bool duty_left_to_another(const struct stream *s)
+bool duty_granted_by_other_edge(const struct stream *s)
 {
     return s->granter[0] != '\0' && strcmp(s->granter, s->node) != 0;
 }
@@ -70,7 +70,7 @@ struct str duty_granter(const struct site *site)
     TAILQ_FOREACH (s, &site->streams, site_link) {
         if (!stream_live(s) || s->granter[0] == '\0')
             continue;
-        if (!duty_left_to_another(s))
+        if (!duty_granted_by_other_edge(s))
             return str_from(s->granter);
         if (reported.n == 0)
             reported = str_from(s->granter);
@@ -106,16 +106,17 @@ bool peer_heard_lately(const struct global *g, struct str name)
     return find_last_heard(g, name, since_mono_ms) >= since_mono_ms;
 }
 
-bool duty_came_blind(const struct global *g, const struct site *site, int64_t due_mono_ms,
-                     int64_t known_mono_ms)
+bool duty_may_have_unreported_page(const struct global *g, const struct site *site,
+                                   int64_t due_mono_ms, int64_t known_mono_ms)
 {
     int64_t heard;
 
     if (!site->duty || site->duty_from[0] == '\0' ||
-        due_mono_ms > site->duty_since_mono_ms + DUTY_BLIND_MS)
+        due_mono_ms > site->duty_since_mono_ms + DUTY_TAKEOVER_TOLERANCE_MS)
         return false;
     heard = peer_heard_mono(g, str_from(site->duty_from));
-    return node_now(g).mono_ms - heard > PEER_ALIVE_MS && known_mono_ms <= heard + DUTY_BLIND_MS;
+    return node_now(g).mono_ms - heard > PEER_ALIVE_MS &&
+           known_mono_ms <= heard + DUTY_TAKEOVER_TOLERANCE_MS;
 }
 
 size_t duty_count(const struct global *g)

@@ -26,7 +26,7 @@ bool duty_for_stream(const struct global *g, const struct stream *s);
 bool duty_reported_lately(const struct global *g, const struct stream *s);
 /* Returns the node that may hold an unexpired term from this edge, or "" if none is known. This is
  * the holder that the edge reports, or the one that it reported before it restarted. */
-struct str duty_granted_by(const struct global *g, const struct stream *s);
+struct str duty_possible_holder(const struct global *g, const struct stream *s);
 /* Returns the node that holds the site's duty, or "" if it is unknown. If this node does not hold
  * the duty, the result comes from the first stream, ordered by edge name, that has recently
  * reported another node as the holder. */
@@ -38,19 +38,19 @@ struct str duty_granter(const struct site *site);
 /* Returns whether the edge has reported within the last lease period that it considers this node
  * the holder. Such an edge either grants the duty itself or will do so if the granting edge
  * fails. */
-bool duty_known_to(const struct global *g, const struct stream *s);
+bool duty_recognized_by_edge(const struct global *g, const struct stream *s);
 /* Returns whether the stream last reported that another edge of its site grants the duty. */
-bool duty_left_to_another(const struct stream *s);
+bool duty_granted_by_other_edge(const struct stream *s);
 
 /* Returns whether the previous duty holder may have sent a page without this node learning of it.
  * This is possible if no edge can reach that node and the page was due before the duty moved here.
  *
  * `due_mono_ms` is when the page was due. `known_mono_ms` is the latest time at which the previous
- * holder can have learned of the alert, if it did at all. DUTY_BLIND_MS is the tolerance for timing
- * differences between the two nodes. */
-bool duty_came_blind(const struct global *g, const struct site *site, int64_t due_mono_ms,
-                     int64_t known_mono_ms);
-#define DUTY_BLIND_MS (10 * MS_PER_S)
+ * holder can have learned of the alert, if it did at all. DUTY_TAKEOVER_TOLERANCE_MS is the
+ * tolerance for timing differences between the two nodes. */
+bool duty_may_have_unreported_page(const struct global *g, const struct site *site,
+                                   int64_t due_mono_ms, int64_t known_mono_ms);
+#define DUTY_TAKEOVER_TOLERANCE_MS (10 * MS_PER_S)
 /* Returns when the named global node last responded to any edge, or -1 if that is unknown. */
 int64_t peer_heard_mono(const struct global *g, struct str name);
 /* Returns whether the named global node has responded to any edge within PEER_ALIVE_MS. */

@@ -92,7 +92,7 @@ bool wire_query(struct str query, const char *name, struct str *ret)
     return false;
 }
 
-struct str wire_name(struct str s, size_t max)
+struct str wire_str_or_empty(struct str s, size_t max)
 {
     return s.n <= max ? s : STR_EMPTY;
 }

@@ -26,4 +26,5 @@ void wire_put_position(struct json_writer *w, const struct stream_position *at);
 
 /* Finds a query parameter and returns its value in *ret without percent-decoding it. */
 bool wire_query(struct str query, const char *name, struct str *ret);
-struct str wire_name(struct str s, size_t max); /* Returns `s`, or "" if it is longer than `max`. */
+struct str wire_str_or_empty(struct str s,
+                             size_t max); /* Returns `s`, or "" if it is longer than `max`. */

@@ -70,12 +70,13 @@ static void site_changed(struct global *g, struct site *site, bool silent, struc
 
 /* A site sends its backlog within minutes of reconnecting, so the outage is irrelevant once
  * reopen_window has passed. */
-int64_t site_unheard_since(const struct global *g, const struct site *site)
+int64_t site_backlog_since(const struct global *g, const struct site *site)
 {
-    bool recently_reconnected = site->back_mono_ms > 0 && node_now(g).mono_ms - site->back_mono_ms <
-                                                              node_config(g)->reopen_window_ms;
+    bool recently_reconnected =
+        site->outage_end_mono_ms > 0 &&
+        node_now(g).mono_ms - site->outage_end_mono_ms < node_config(g)->reopen_window_ms;
 
-    return recently_reconnected ? site->away_mono_ms : node_now(g).mono_ms;
+    return recently_reconnected ? site->outage_start_mono_ms : node_now(g).mono_ms;
 }
 
 void site_heard(struct global *g, struct stream *s, struct out *out)
@@ -85,8 +86,8 @@ void site_heard(struct global *g, struct stream *s, struct out *out)
 
     if (site->last_heard_mono_ms >= 0 &&
         node_now(g).mono_ms - site->last_heard_mono_ms >= OUTAGE_MS) {
-        site->away_mono_ms = site->last_heard_mono_ms;
-        site->back_mono_ms = node_now(g).mono_ms;
+        site->outage_start_mono_ms = site->last_heard_mono_ms;
+        site->outage_end_mono_ms = node_now(g).mono_ms;
     }
     s->last_heard_mono_ms = site->last_heard_mono_ms = node_now(g).mono_ms;
     if (site->last_heard_wall_ms == 0 ||
@@ -99,9 +100,9 @@ void site_heard(struct global *g, struct stream *s, struct out *out)
     sites_watch(g, s);
     node_events(g)->on_site_heard(g, site, out);
     if (was_silent) {
-        s->back_mono_ms = node_now(g).mono_ms;
+        s->reconnected_mono_ms = node_now(g).mono_ms;
         /* `high` is outdated, because the edge may have written more rows since. */
-        s->said_epoch = 0;
+        s->high_epoch = 0;
         stream_put(s, out);
     }
     if (site->silent)

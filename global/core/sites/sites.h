@@ -15,7 +15,7 @@ struct stream;
 void site_heard(struct global *g, struct stream *s, struct out *out);
 /* Returns the earliest time at which the site may have queued an update that arrives now. This is
  * the start of the outage if the site has recently reconnected, and the current time otherwise. */
-int64_t site_unheard_since(const struct global *g, const struct site *site);
+int64_t site_backlog_since(const struct global *g, const struct site *site);
 /* Starts or restarts the stream's silence timer. */
 void sites_watch(struct global *g, struct stream *s);
 void sites_watch_all(struct global *g); /* Restarts the silence timer of every live stream. */

@@ -16,5 +16,5 @@ struct streams {
     /* Number of times that a stream has become silent. Orders these events without relying on a
      * clock. */
     uint64_t silences;
-    uint64_t forgotten; /* Number of streams that were evicted to make room. */
+    uint64_t evicted; /* Number of streams that were evicted to make room. */
 };

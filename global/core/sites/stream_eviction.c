@@ -116,7 +116,7 @@ static void delete_stream(struct global *g, struct stream *s, struct out *out)
 
     TAILQ_FOREACH_SAFE (m, &s->members, stream_link, next)
         transfer_member(g, m, out);
-    stream_forget(g, s, out);
+    stream_delete(g, s, out);
 }
 
 static void evict_stream(struct global *g, struct stream *s, struct out *out)
@@ -124,11 +124,11 @@ static void evict_stream(struct global *g, struct stream *s, struct out *out)
     OUT_LOG(out, LOG_INFO, "federation", "old stream forgotten to make room",
             KV("site", s->site->name), KV("node", s->node), KV("stream", s->uuid),
             KV("firing", s->firing_n));
-    node_streams(g)->forgotten++;
+    node_streams(g)->evicted++;
     delete_stream(g, s, out);
 }
 
-void streams_forget_all(struct global *g, struct site *site, struct out *out)
+void streams_delete_all(struct global *g, struct site *site, struct out *out)
 {
     while (!TAILQ_EMPTY(&site->streams))
         delete_stream(g, TAILQ_FIRST(&site->streams), out);
@@ -161,7 +161,7 @@ static bool has_settled_replacement(const struct stream *s)
     return false;
 }
 
-void streams_drop_former(struct global *g, struct out *out)
+void streams_evict_superseded(struct global *g, struct out *out)
 {
     struct stream *oldest = NULL;
 

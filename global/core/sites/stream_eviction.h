@@ -19,6 +19,6 @@ struct site;
 bool stream_make_room(struct global *g, const struct identity *newcomer, struct out *out);
 /* Evicts the oldest silent stream whose node has come back with a new database and has reported all
  * of its firing alerts. */
-void streams_drop_former(struct global *g, struct out *out);
+void streams_evict_superseded(struct global *g, struct out *out);
 /* Deletes all streams of the site, which resolves the site's firing alerts. */
-void streams_forget_all(struct global *g, struct site *site, struct out *out);
+void streams_delete_all(struct global *g, struct site *site, struct out *out);

@@ -86,7 +86,7 @@ size_t stream_count(const struct global *g)
 
 uint64_t stream_evicted_count(const struct global *g)
 {
-    return node_streams(g)->forgotten;
+    return node_streams(g)->evicted;
 }
 
 struct stream *stream_first(const struct global *g)
@@ -145,13 +145,13 @@ static struct stream *stream_make(struct global *g, struct str uuid, struct site
     return s;
 }
 
-void stream_forget(struct global *g, struct stream *s, struct out *out)
+void stream_delete(struct global *g, struct stream *s, struct out *out)
 {
     struct streams *t = node_streams(g);
 
     assert(TAILQ_EMPTY(&s->members));
     out_delete(out, GLOBAL_ROW_STREAM, str_from(s->uuid));
-    if (s->under_way_n > 0)
+    if (s->uncommitted_n > 0)
         TAILQ_REMOVE(&t->dirty, s, dirty_link);
     TAILQ_REMOVE(&s->site->streams, s, site_link);
     s->site->streams_n--;
@@ -239,21 +239,21 @@ void stream_put(struct stream *s, struct out *out)
 
 void stream_changed(struct global *g, struct stream *s, struct out *out)
 {
-    size_t last = s->under_way_n;
+    size_t last = s->uncommitted_n;
 
     stream_put(s, out);
     if (last == 0)
         TAILQ_INSERT_TAIL(&node_streams(g)->dirty, s, dirty_link);
-    if (last > 0 && s->under_way[last - 1].txn == out_txn(out)) {
-        s->under_way[last - 1].at = s->at;
+    if (last > 0 && s->uncommitted[last - 1].txn == out_txn(out)) {
+        s->uncommitted[last - 1].at = s->at;
         return;
     }
-    if (last == STREAM_UNDER_WAY_MAX) {
-        memmove(&s->under_way[0], &s->under_way[1], (last - 1) * sizeof(s->under_way[0]));
-        s->under_way_n--;
+    if (last == STREAM_UNCOMMITTED_MAX) {
+        memmove(&s->uncommitted[0], &s->uncommitted[1], (last - 1) * sizeof(s->uncommitted[0]));
+        s->uncommitted_n--;
     }
-    s->under_way[s->under_way_n].txn = out_txn(out);
-    s->under_way[s->under_way_n++].at = s->at;
+    s->uncommitted[s->uncommitted_n].txn = out_txn(out);
+    s->uncommitted[s->uncommitted_n++].at = s->at;
 }
 
 void streams_on_stored(struct global *g)
@@ -265,11 +265,12 @@ void streams_on_stored(struct global *g)
     TAILQ_FOREACH_SAFE (s, &t->dirty, dirty_link, next) {
         size_t done = 0;
 
-        while (done < s->under_way_n && s->under_way[done].txn <= stored)
-            s->stored = s->under_way[done++].at;
-        s->under_way_n -= done;
-        memmove(&s->under_way[0], &s->under_way[done], s->under_way_n * sizeof(s->under_way[0]));
-        if (s->under_way_n == 0)
+        while (done < s->uncommitted_n && s->uncommitted[done].txn <= stored)
+            s->stored = s->uncommitted[done++].at;
+        s->uncommitted_n -= done;
+        memmove(&s->uncommitted[0], &s->uncommitted[done],
+                s->uncommitted_n * sizeof(s->uncommitted[0]));
+        if (s->uncommitted_n == 0)
             TAILQ_REMOVE(&t->dirty, s, dirty_link);
     }
 }

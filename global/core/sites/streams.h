@@ -15,7 +15,7 @@
 #include "common/core/engine/engine.h"
 
 struct global;
-struct standby_done;
+struct standby_report;
 struct streams;
 
 struct streams *streams_new(void);
@@ -28,7 +28,7 @@ TAILQ_HEAD(mirror_links, mirror_link);
 #define STREAM_PEERS_MAX 16 /* Maximum number of other global nodes in a heartbeat. */
 /* Maximum number of uncommitted positions per stream. Beyond that, the oldest is dropped, because
  * the next one includes it. */
-#define STREAM_UNDER_WAY_MAX 16
+#define STREAM_UNCOMMITTED_MAX 16
 #define STREAMS_PER_SITE_MAX 64        /* Beyond this, the site's silent streams are evicted. */
 #define STREAMS_LIVE_PER_SITE_MAX 1024 /* Prevents one site from filling the whole table. */
 #define SILENT_AFTER_MS (90 * MS_PER_S)
@@ -46,10 +46,10 @@ struct stream_peer { /* Another global node, as reported by an edge. */
     int64_t heard_mono_ms; /* When that node last responded to the edge, on this node's clock. */
 };
 
-/* Result of the last comparison of a clock. A skewed clock is only CLOCK_DOUBTED at first, because
+/* Result of the last comparison of a clock. A skewed clock is only CLOCK_SUSPECT at first, because
  * other edges may not have reported their clocks yet. It becomes CLOCK_WRONG if the skew
  * persists. */
-enum clock_verdict { CLOCK_UNKNOWN, CLOCK_RIGHT, CLOCK_DOUBTED, CLOCK_WRONG };
+enum clock_verdict { CLOCK_UNKNOWN, CLOCK_RIGHT, CLOCK_SUSPECT, CLOCK_WRONG };
 
 struct site {
     char name[IDENTITY_NAME_MAX + 1];
@@ -61,9 +61,9 @@ struct site {
     int64_t last_heard_mono_ms;
     /* Time of the site's last request, or 0 if there was none. Updated only occasionally. */
     int64_t last_heard_wall_ms;
-    int64_t away_mono_ms; /* Start of the site's most recent outage. */
+    int64_t outage_start_mono_ms; /* Start of the site's most recent outage. */
     /* End of the site's most recent outage, or 0 if there was none since the process started. */
-    int64_t back_mono_ms;
+    int64_t outage_end_mono_ms;
     bool duty; /* This node has the site's duty, as last reported to the incident code. */
     int64_t duty_since_mono_ms; /* When this node last gained the duty. */
     /* Previous holder of the duty, or "" if none is known. */
@@ -77,9 +77,9 @@ struct site {
     /* This node's mirrors that are sent to the site's edges, ordered by version. */
     struct mirror_links mirrors;
     /* Records of what the site's edges did on standby, by id. Owned by standby/journal.h. */
-    struct standby_done *standby;
+    struct standby_report *standby;
     /* When the pages sent on standby are added to the timelines, or 0 if none are pending. */
-    int64_t tell_mono_ms;
+    int64_t timeline_due_mono_ms;
     UT_hash_handle hh;
     /* Directive version at which the long polls of the site's edges were last checked. */
     uint64_t woken_ver;
@@ -99,15 +99,15 @@ struct stream {
     struct {
         uint64_t txn;
         struct stream_position at;
-    } under_way[STREAM_UNDER_WAY_MAX];
-    size_t under_way_n;
+    } uncommitted[STREAM_UNCOMMITTED_MAX];
+    size_t uncommitted_n;
     /* Links the stream into streams.dirty while it has uncommitted positions. */
     TAILQ_ENTRY(stream) dirty_link;
 
     /* Time of the last request, or -1 if there was none since the process started. */
     int64_t last_heard_mono_ms;
     /* When the stream became live after being silent. Reset to 0 after MEMBER_CATCH_UP_MS. */
-    int64_t back_mono_ms;
+    int64_t reconnected_mono_ms;
     bool silent; /* No request has arrived for silent_after. Stored in the database. */
     /* Value of streams.silences when the stream last became silent, or 0 if it never did. */
     uint64_t silence_order;
@@ -125,7 +125,7 @@ struct stream {
     uint64_t high, firing;
     /* Epoch that `high` refers to, or 0 if the stream has sent no heartbeat since it was last
      * silent. */
-    uint64_t said_epoch;
+    uint64_t high_epoch;
     bool clock_known; /* The edge reports its clock. See clock_skew.h. */
     enum clock_verdict clock_verdict;
     int64_t clock_ahead_ms; /* How far the edge's machine clock is ahead of this machine's. */
@@ -147,7 +147,7 @@ struct stream {
     bool names_kinds;
     /* After the directive epoch changes, the polls of older edges are held until this time, so that
      * these edges can first return this node's earlier mirrors. */
-    int64_t own_until_mono_ms;
+    int64_t hold_polls_until_mono_ms;
 
     /* All members of this stream, firing or resolved, oldest first. */
     TAILQ_HEAD(, member) members;
@@ -186,7 +186,7 @@ struct stream *stream_open(struct global *g, const struct engine_request *r, str
 void stream_changed(struct global *g, struct stream *s, struct out *out);
 void stream_put(struct stream *s, struct out *out);
 /* Deletes a stream and its row. The stream must have no members. */
-void stream_forget(struct global *g, struct stream *s, struct out *out);
+void stream_delete(struct global *g, struct stream *s, struct out *out);
 /* Deletes a site that has no streams, and its row. No other module may still refer to it. */
 void site_forget(struct global *g, struct site *site, struct out *out);
 bool stream_restore(struct global *g, const struct row_op *row);

@@ -123,7 +123,8 @@ void incident_write_hint(const struct global *g, const struct stream *s, struct 
 
 /* ---- steps, acknowledgements and notes from the edges ---- */
 
-static const struct standby_done *find_report(const struct site *site, const struct standby_key *x)
+static const struct standby_report *find_report(const struct site *site,
+                                                const struct standby_key *x)
 {
     char id[STANDBY_ID_N + 1];
 
@@ -133,7 +134,7 @@ static const struct standby_done *find_report(const struct site *site, const str
     return standby_report_find(site, id);
 }
 
-struct standby_done *standby_report_of(const struct member *m)
+struct standby_report *standby_report_of(const struct member *m)
 {
     struct standby_key x = key_of(m);
     char id[STANDBY_ID_N + 1];
@@ -148,7 +149,7 @@ struct standby_done *standby_report_of(const struct member *m)
  * an earlier incident. This is the case if the alert joined the incident with its current episode,
  * that episode arrived here well after the journal, and the edge first saw it after the step. The
  * last condition excludes rows that were only delayed. */
-static bool fired_after_step(const struct member *m, const struct standby_done *d)
+static bool fired_after_step(const struct member *m, const struct standby_report *d)
 {
     bool joined = m->joined.epoch == m->s.epoch && m->joined.episode == m->s.episode;
 
@@ -158,9 +159,9 @@ static bool fired_after_step(const struct member *m, const struct standby_done *
 
 /* An alert that began firing after the edges' last step does not affect the result, so it waits
  * together with the incident's other alerts. */
-int64_t standby_until_mono(const struct global *g, const struct incident *i)
+int64_t standby_delay_until_mono(const struct global *g, const struct incident *i)
 {
-    const struct standby_done *d = NULL;
+    const struct standby_report *d = NULL;
     int64_t until = TIME_NEVER;
     struct standby_key last = {0};
     const struct member *m;
@@ -192,7 +193,7 @@ int64_t standby_until_mono(const struct global *g, const struct incident *i)
  * reported when it accepted the acknowledgement. Returns NULL if the incident has no room for
  * another acknowledgement. */
 static struct ack *add_standby_ack(struct global *g, struct incident *i,
-                                   const struct standby_done *d, struct out *out)
+                                   const struct standby_report *d, struct out *out)
 {
     struct str id = str_from(d->r.ack.id), by = str_from(d->r.ack.by);
     struct stream_position at = {.epoch = d->r.ack.epoch, .cursor = d->r.ack.seq};
@@ -224,7 +225,7 @@ static struct ack *add_standby_ack(struct global *g, struct incident *i,
 /* Makes the standby acknowledgement cover member `m`, which may come from another edge of the site.
  * Adds the acknowledgement to the incident first if necessary. Returns false if nothing changed. */
 static bool cover_member(struct global *g, struct incident *i, const struct member *m,
-                         const struct standby_done *d, struct out *out)
+                         const struct standby_report *d, struct out *out)
 {
     struct str uuid = str_from(m->stream->uuid);
     struct ack *a = ack_find(i, str_from(d->r.ack.id));
@@ -261,7 +262,7 @@ static bool was_firing_at(const struct global *g, const struct member *m, int64_
  * are compared by time. They cannot be matched against the acknowledging edge's row, because this
  * node's copy of that row may describe an earlier firing of the alert. */
 static bool fired_before_ack(const struct global *g, const struct member *m,
-                             const struct standby_done *d)
+                             const struct standby_report *d)
 {
     bool own = strcmp(m->stream->uuid, d->r.ack.stream) == 0 && m->s.epoch == d->r.ack.epoch;
 
@@ -292,7 +293,7 @@ static bool is_outdated(const struct global *g, const struct member *m)
 }
 
 void standby_timeline_add_notes(struct global *g, struct incident *i, const struct member *m,
-                                const struct standby_done *d, struct out *out)
+                                const struct standby_report *d, struct out *out)
 {
     struct json_object *list = NULL;
 
@@ -305,7 +306,8 @@ void standby_timeline_add_notes(struct global *g, struct incident *i, const stru
         if (json_object_is_type(it.o, json_type_object) &&
             JSON_GET(it.o, NULL, INTO("id", &id), INTO("by", &by), INTO("text", &text),
                      INTO("at_ms", &at_wall_ms)) == 0 &&
-            id.n == NOTE_ID_N && (m == NULL || was_firing_at(g, m, standby_time(at_wall_ms))) &&
+            id.n == NOTE_ID_N &&
+            (m == NULL || was_firing_at(g, m, standby_clamp_time(at_wall_ms))) &&
             !standby_timeline_has(g, i, id))
             incident_add_entry_of(g, i, out,
                                   &(struct new_entry){.at_wall_ms = at_wall_ms,
@@ -321,12 +323,12 @@ void standby_timeline_add_notes(struct global *g, struct incident *i, const stru
  * which already has it. This happens when another global node opens the next generation before this
  * node has received the row that resolves the alert. */
 static bool may_be_for_previous(const struct global *g, const struct incident *i,
-                                const struct member *m, const struct standby_done *d)
+                                const struct member *m, const struct standby_report *d)
 {
     char id[INCIDENT_ID_N + 1];
     struct incident *previous;
 
-    if (i->generation <= 1 || stream_is_whole(m->stream))
+    if (i->generation <= 1 || stream_is_fully_received(m->stream))
         return false;
     incident_make_id(id, str_from(i->dedup_key), i->generation - 1);
     previous = incident_get(g, str_from(id));
@@ -335,7 +337,7 @@ static bool may_be_for_previous(const struct global *g, const struct incident *i
 
 static bool apply_reports(struct global *g, struct incident *i, struct out *out)
 {
-    const struct standby_done *d = NULL;
+    const struct standby_report *d = NULL;
     struct standby_key last = {0};
     const struct member *m;
     bool changed = false;
@@ -366,7 +368,7 @@ static bool acknowledge(struct global *g, struct incident *i, struct out *out)
     return true;
 }
 
-void standby_acknowledge(struct global *g, const struct site *site, struct out *out)
+void standby_apply_acks(struct global *g, const struct site *site, struct out *out)
 {
     if (site->standby == NULL)
         return;
@@ -376,14 +378,14 @@ void standby_acknowledge(struct global *g, const struct site *site, struct out *
     }
 }
 
-bool standby_holds(struct global *g, struct incident *i, struct out *out)
+bool standby_delays_step(struct global *g, struct incident *i, struct out *out)
 {
     int64_t until;
 
     /* The acknowledgement was not applied earlier if the alerts arrived after the journal. */
     if (acknowledge(g, i, out))
         return true;
-    until = standby_until_mono(g, i);
+    until = standby_delay_until_mono(g, i);
     if (until <= node_now(g).mono_ms)
         return false;
     incident_due(g, i, until);
@@ -392,7 +394,7 @@ bool standby_holds(struct global *g, struct incident *i, struct out *out)
 
 bool standby_may_have_paged(const struct global *g, const struct incident *i)
 {
-    const struct standby_done *d = NULL;
+    const struct standby_report *d = NULL;
     struct standby_key last = {0};
     const struct member *m;
 
@@ -414,7 +416,8 @@ bool standby_may_have_paged(const struct global *g, const struct incident *i)
 
 #define OPEN_LISTED_MAX 5
 
-struct str standby_open_at(const struct global *g, const struct site *site, struct arena *a)
+struct str standby_describe_open_incidents(const struct global *g, const struct site *site,
+                                           struct arena *a)
 {
     struct str text = STR_EMPTY;
     size_t n = 0;

@@ -18,33 +18,34 @@ struct incident;
 struct member;
 struct out;
 struct site;
-struct standby_done;
+struct standby_report;
 struct stream;
 
 /* Returns the standby report for the member's site, alertname and service, or NULL if there is
  * none. */
-struct standby_done *standby_report_of(const struct member *m);
+struct standby_report *standby_report_of(const struct member *m);
 
 /* Adds the notes that users wrote at the edges to the incident's timeline, skipping duplicates. If
  * `m` is not NULL, adds only the notes that were written while that alert was firing. */
 void standby_timeline_add_notes(struct global *g, struct incident *i, const struct member *m,
-                                const struct standby_done *d, struct out *out);
+                                const struct standby_report *d, struct out *out);
 
 /* Returns the titles and states of the site's open incidents as a short list for display, or "" if
  * there are none. While the site is unreachable, its edges escalate these incidents themselves. */
-struct str standby_open_at(const struct global *g, const struct site *site, struct arena *a);
+struct str standby_describe_open_incidents(const struct global *g, const struct site *site,
+                                           struct arena *a);
 
 /* Applies the acknowledgements and notes that the edges reported in their journals to the open
  * incidents. Does nothing if `site` has reported no standby records. */
-void standby_acknowledge(struct global *g, const struct site *site, struct out *out);
+void standby_apply_acks(struct global *g, const struct site *site, struct out *out);
 /* Returns when the edges' next standby step would be due, which is the earliest time for the next
  * step here. This applies only if the edges have paged for every unsuppressed alert of the incident
  * since the global tier's last step. Otherwise returns 0. Also returns 0 if the step must not wait,
  * because it is the first one for the owning team or a user has requested it. */
-int64_t standby_until_mono(const struct global *g, const struct incident *i);
+int64_t standby_delay_until_mono(const struct global *g, const struct incident *i);
 /* Returns true if a step that is due must not be taken yet, because the incident was paged or
  * acknowledged on standby. The incident is then rescheduled as needed. */
-bool standby_holds(struct global *g, struct incident *i, struct out *out);
+bool standby_delays_step(struct global *g, struct incident *i, struct out *out);
 /* Returns whether an edge has recently sent a page for the incident whose result was still unknown
  * when paging duty was handed back. Such a page may have been delivered. */
 bool standby_may_have_paged(const struct global *g, const struct incident *i);

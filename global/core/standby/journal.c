@@ -18,10 +18,10 @@
 #define NEXT_MAX_MS MS_PER_H
 #define COVERED_MAX 1000 /* Maximum number of covered alerts per report. Edges send fewer. */
 
-static int read_report(struct json_object *o, struct now now, struct standby_done *ret,
+static int read_report(struct json_object *o, struct now now, struct standby_report *ret,
                        struct err *err)
 {
-    *ret = (struct standby_done){0};
+    *ret = (struct standby_report){0};
     if (standby_record_read(o, STANDBY_READER_GLOBAL, now, &ret->r, NULL, err) < 0)
         return -EINVAL;
     ret->r.next_ms = min_i64(ret->r.next_ms, NEXT_MAX_MS);
@@ -34,7 +34,7 @@ static int read_report(struct json_object *o, struct now now, struct standby_don
 
 /* Returns whether `a` has a later step than `b`. If both have the same step, the report whose page
  * was accepted counts as later. */
-static bool is_later(const struct standby_done *a, const struct standby_done *b)
+static bool is_later(const struct standby_report *a, const struct standby_report *b)
 {
     int order = standby_step_cmp(&a->r, a->step_mono_ms, &b->r, b->step_mono_ms);
 
@@ -43,7 +43,7 @@ static bool is_later(const struct standby_done *a, const struct standby_done *b)
 
 /* Merges the step and the acknowledgement separately, because one edge may know of a later step and
  * another edge of a later acknowledgement. */
-static void merge(struct standby_done *d, const struct standby_done *report)
+static void merge(struct standby_report *d, const struct standby_report *report)
 {
     if (is_later(report, d)) {
         d->r.generation = report->r.generation;
@@ -63,7 +63,7 @@ static void merge(struct standby_done *d, const struct standby_done *report)
 
 /* Keeps the longer of the stored and the received list of notes. The edges replicate their notes to
  * each other, so the longer list is assumed to include the shorter one. */
-static void keep_notes(struct standby_done *d, struct json_object *o)
+static void keep_notes(struct standby_report *d, struct json_object *o)
 {
     struct json_object *list = standby_record_notes(o);
     const char *text =
@@ -75,7 +75,7 @@ static void keep_notes(struct standby_done *d, struct json_object *o)
     d->notes = xstrdup(text);
 }
 
-static bool is_covered(const struct standby_done *d, uint64_t firing_id)
+static bool is_covered(const struct standby_report *d, uint64_t firing_id)
 {
     VEC_EACH (&d->covered, uint64_t, v) {
         if (*v == firing_id)
@@ -84,7 +84,7 @@ static bool is_covered(const struct standby_done *d, uint64_t firing_id)
     return false;
 }
 
-static void keep_covered(struct standby_done *d, struct json_object *o)
+static void keep_covered(struct standby_report *d, struct json_object *o)
 {
     struct json_object *list = NULL;
     uint64_t firing_id;
@@ -98,14 +98,15 @@ static void keep_covered(struct standby_done *d, struct json_object *o)
     }
 }
 
-bool standby_report_covers(const struct standby_done *d, const struct member *m)
+bool standby_report_covers(const struct standby_report *d, const struct member *m)
 {
-    return is_covered(d, standby_name_of(m->fp, m->s.starts_wall_ms));
+    return is_covered(d, standby_firing_id(m->fp, m->s.starts_wall_ms));
 }
 
-static void add_report(struct site *site, const struct standby_done *report, struct json_object *o)
+static void add_report(struct site *site, const struct standby_report *report,
+                       struct json_object *o)
 {
-    struct standby_done *d;
+    struct standby_report *d;
 
     HASH_FIND(hh, site->standby, report->r.id, strlen(report->r.id), d);
     if (d != NULL) {
@@ -116,7 +117,7 @@ static void add_report(struct site *site, const struct standby_done *report, str
     }
     /* At the limit, discard all reports of the site, even though steps may then be repeated. */
     if (HASH_COUNT(site->standby) >= REPORTS_MAX)
-        standby_forget(site);
+        standby_reports_clear(site);
     d = xmalloc(sizeof(*d));
     *d = *report;
     keep_notes(d, o);
@@ -124,10 +125,10 @@ static void add_report(struct site *site, const struct standby_done *report, str
     HASH_ADD_KEYPTR(hh, site->standby, d->r.id, strlen(d->r.id), d);
 }
 
-int standby_take_journal(struct global *g, const struct stream *s, struct json_object *list,
-                         struct err *err)
+int standby_merge_journal(struct global *g, const struct stream *s, struct json_object *list,
+                          struct err *err)
 {
-    struct standby_done report;
+    struct standby_report report;
 
     JSON_EACH (list, it) {
         if (read_report(it.o, node_now(g), &report, err) < 0)
@@ -142,9 +143,9 @@ int standby_take_journal(struct global *g, const struct stream *s, struct json_o
     return 0;
 }
 
-void standby_forget(struct site *site)
+void standby_reports_clear(struct site *site)
 {
-    struct standby_done *d, *next;
+    struct standby_report *d, *next;
 
     HASH_ITER (hh, site->standby, d, next) {
         HASH_DELETE(hh, site->standby, d);
@@ -155,9 +156,9 @@ void standby_forget(struct site *site)
     }
 }
 
-struct standby_done *standby_report_find(const struct site *site, const char *id)
+struct standby_report *standby_report_find(const struct site *site, const char *id)
 {
-    struct standby_done *d;
+    struct standby_report *d;
 
     HASH_FIND(hh, site->standby, id, strlen(id), d);
     return d;

@@ -15,13 +15,13 @@ struct stream;
 
 /* A page that an edge sent on standby. */
 struct standby_reported_page {
-    struct standby_paged page;
+    struct standby_sent_page page;
     char edge[IDENTITY_NAME_MAX + 1];
     bool in_timeline; /* The page has been added to an incident's timeline. */
 };
 
 /* The merged standby records of a site's edges for one alertname and service. */
-struct standby_done {
+struct standby_report {
     struct standby_record r;
     int64_t step_mono_ms;     /* Time of the last step, on the local clock. */
     int64_t received_mono_ms; /* When the journal with that step arrived. */
@@ -36,21 +36,22 @@ struct standby_done {
         struct standby_reported_page *v;
         size_t n, cap;
     } pages;
-    /* Temporary value for standby_tell. The matching alert, whose incident gets the pages. */
+    /* Temporary value for standby_timeline_run. The matching alert, whose incident gets the pages.
+     */
     struct member *member;
     UT_hash_handle hh;
 };
 
 /* Merges the `standby` array of a journal into the reports of the stream's site. `list` is NULL if
  * the journal has no such array. Returns -EINVAL and merges nothing if any record is invalid. */
-MUST_CHECK int standby_take_journal(struct global *g, const struct stream *s,
-                                    struct json_object *list, struct err *err);
-void standby_forget(struct site *site); /* Frees all standby reports of the site. */
+MUST_CHECK int standby_merge_journal(struct global *g, const struct stream *s,
+                                     struct json_object *list, struct err *err);
+void standby_reports_clear(struct site *site); /* Frees all standby reports of the site. */
 /* Returns the site's report for a standby ID, or NULL if there is none. */
-struct standby_done *standby_report_find(const struct site *site, const char *id);
+struct standby_report *standby_report_find(const struct site *site, const char *id);
 
 /* Returns whether the report lists the member's firing ID as acknowledged. */
-bool standby_report_covers(const struct standby_done *d, const struct member *m);
+bool standby_report_covers(const struct standby_report *d, const struct member *m);
 
 /* Writes the settings that the site's edges need on standby. These are `reopen_window_ms` and, if a
  * shared secret is configured, the `site_key` with which the edges sign their messages to each

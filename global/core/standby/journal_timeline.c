@@ -75,17 +75,17 @@ static void add_page_entry(struct global *g, struct incident *i, struct standby_
     backdate(g, i, p->page.at_wall_ms);
     if (standby_timeline_has(g, i, str_from(p->page.id)))
         return;
-    if (p->page.as[0] != '\0')
-        add_alias(i, p->page.as);
+    if (p->page.shown_id[0] != '\0')
+        add_alias(i, p->page.shown_id);
     incident_add_entry_of(
         g, i, out,
         &(struct new_entry){
             .at_wall_ms = p->page.at_wall_ms,
-            .what = p->page.refused ? STR("page refused") : STR("paged"),
-            .who = str_from(p->page.to),
+            .what = p->page.rejected ? STR("page refused") : STR("paged"),
+            .who = str_from(p->page.receiver),
             .text = arena_fmt(out_arena(out), "standby, step %lu, by %s", p->page.step, p->edge),
             .id = str_from(p->page.id),
-            .as = strcmp(p->page.as, i->id) == 0 ? STR_EMPTY : str_from(p->page.as)});
+            .as = strcmp(p->page.shown_id, i->id) == 0 ? STR_EMPTY : str_from(p->page.shown_id)});
     incident_changed(g, i);
 }
 
@@ -98,7 +98,7 @@ static bool is_better_match(const struct member *m, const struct member *than)
     return m->s.first_seen_wall_ms > than->s.first_seen_wall_ms;
 }
 
-void standby_timeline_add_ack(struct global *g, struct incident *i, const struct standby_done *d,
+void standby_timeline_add_ack(struct global *g, struct incident *i, const struct standby_report *d,
                               struct out *out)
 {
     backdate(g, i, d->r.ack.at_wall_ms);
@@ -115,7 +115,7 @@ void standby_timeline_add_ack(struct global *g, struct incident *i, const struct
 /* Adds the notes and the acknowledgement of a standby report to a resolved incident's timeline, as
  * history only. Open incidents get them in handback.c, which matches them against the firing
  * alerts. */
-static void add_notes_and_ack(struct global *g, struct incident *i, const struct standby_done *d,
+static void add_notes_and_ack(struct global *g, struct incident *i, const struct standby_report *d,
                               struct out *out)
 {
     standby_timeline_add_notes(g, i, NULL, d, out);
@@ -123,13 +123,13 @@ static void add_notes_and_ack(struct global *g, struct incident *i, const struct
         standby_timeline_add_ack(g, i, d, out);
 }
 
-static void add_report_pages(struct global *g, struct standby_done *d, struct out *out)
+static void add_report_pages(struct global *g, struct standby_report *d, struct out *out)
 {
     struct incident *last = NULL;
     struct member *m = d->member;
 
     VEC_EACH (&d->pages, struct standby_reported_page, p) {
-        struct incident *i = incident_get(g, str_from(p->page.as));
+        struct incident *i = incident_get(g, str_from(p->page.shown_id));
 
         if (i == NULL && !p->in_timeline && m != NULL)
             i = m->incident != NULL ? m->incident : incident_of_past(g, m, out);
@@ -146,7 +146,7 @@ static void add_report_pages(struct global *g, struct standby_done *d, struct ou
 
 static void add_site_pages(struct global *g, struct site *site, struct out *out)
 {
-    struct standby_done *d, *next;
+    struct standby_report *d, *next;
     struct stream *s;
     struct member *m;
 
@@ -161,20 +161,20 @@ static void add_site_pages(struct global *g, struct site *site, struct out *out)
         add_report_pages(g, d, out);
 }
 
-int64_t standby_tell(struct global *g, struct out *out)
+int64_t standby_timeline_run(struct global *g, struct out *out)
 {
     int64_t wake = TIME_NEVER;
 
     if (node_now(g).mono_ms < node_standby_timeline(g)->next_mono_ms)
         return node_standby_timeline(g)->next_mono_ms;
     for (struct site *site = site_first(g); site != NULL; site = site_next(site)) {
-        if (site->tell_mono_ms == 0)
+        if (site->timeline_due_mono_ms == 0)
             continue;
-        if (site->tell_mono_ms > node_now(g).mono_ms) {
-            wake = min_i64(wake, site->tell_mono_ms);
+        if (site->timeline_due_mono_ms > node_now(g).mono_ms) {
+            wake = min_i64(wake, site->timeline_due_mono_ms);
             continue;
         }
-        site->tell_mono_ms = 0;
+        site->timeline_due_mono_ms = 0;
         add_site_pages(g, site, out);
     }
     return node_standby_timeline(g)->next_mono_ms = wake;
@@ -182,6 +182,6 @@ int64_t standby_tell(struct global *g, struct out *out)
 
 void standby_timeline_schedule(struct global *g, struct site *site, int64_t at_mono_ms)
 {
-    site->tell_mono_ms = at_mono_ms;
+    site->timeline_due_mono_ms = at_mono_ms;
     node_standby_timeline(g)->next_mono_ms = 0;
 }

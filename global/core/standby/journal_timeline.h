@@ -13,7 +13,7 @@ struct global;
 struct incident;
 struct out;
 struct site;
-struct standby_done;
+struct standby_report;
 struct standby_timeline;
 
 struct standby_timeline *standby_timeline_new(void);
@@ -21,12 +21,12 @@ void standby_timeline_free(struct global *g);
 
 /* Adds the reported pages of each site whose delay has passed to the timelines. Returns the
  * monotonic time at which to call it again. */
-int64_t standby_tell(struct global *g, struct out *out);
+int64_t standby_timeline_run(struct global *g, struct out *out);
 /* Schedules the site's reported pages to be added to the timelines at the given time. */
 void standby_timeline_schedule(struct global *g, struct site *site, int64_t at_mono_ms);
 
 /* Adds the acknowledgement in a standby report to the incident's timeline. */
-void standby_timeline_add_ack(struct global *g, struct incident *i, const struct standby_done *d,
+void standby_timeline_add_ack(struct global *g, struct incident *i, const struct standby_report *d,
                               struct out *out);
 /* Returns whether the entry `id` is in the timeline of the incident or of its previous
  * generation. */

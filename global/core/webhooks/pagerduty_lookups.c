@@ -150,7 +150,7 @@ static void request_alerts(struct global *g, struct pagerduty_lookup *l, struct 
     node_pagerduty_lookups(g)->running++;
     l->send_id =
         out_send(out, &(struct engine_send){
-                          .way = SEND_RECEIVER,
+                          .kind = SEND_RECEIVER,
                           .queue = STR(COMPONENT),
                           .method = "GET",
                           .url = arena_fmt(a, STR_FMT "/incidents/%s/alerts?limit=%zu&offset=%zu",

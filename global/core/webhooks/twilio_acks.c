@@ -689,7 +689,7 @@ static bool same_account(const struct twilio_config *a, const struct twilio_conf
 static bool is_signed(const struct global *g, const struct engine_request *r, struct arena *a,
                       bool *ret_any)
 {
-    const struct twilio_posted posted = {
+    const struct twilio_callback posted = {
         .query = r->query, .body = r->body, .signature = r->signature};
     const struct twilio_config *last = NULL;
     size_t tried = 0;
@@ -704,7 +704,8 @@ static bool is_signed(const struct global *g, const struct engine_request *r, st
                 continue;
             last = c;
             tried++;
-            if (r->signature.n > 0 && twilio_has_signed(c, node_context(g)->files, &posted, a))
+            if (r->signature.n > 0 &&
+                twilio_signature_is_valid(c, node_context(g)->files, &posted, a))
                 return true;
         }
     }

@@ -21,14 +21,14 @@ static enum v_verdict verdict_of(const struct h_verdict *l)
 {
     switch (l->verdict) {
     case LEDGER_NOTIFIED:
-    case LEDGER_LEFT:
+    case LEDGER_SENT_BY_PEER:
         return l->firing ? V_NOTIFIED : V_NONE;
     case LEDGER_NOTIFY_FAILED:
         return l->firing ? V_FAILED : V_NONE;
     case LEDGER_SUPPRESSED:
         return V_MUTED;
     default:
-        return strcmp(l->cause, UNSAID_KNOWN) == 0 ? V_KNOWN : V_ENDED;
+        return strcmp(l->cause, NOT_NOTIFIED_ALREADY_SENT) == 0 ? V_KNOWN : V_ENDED;
     }
 }
 
@@ -58,7 +58,7 @@ static struct found find_verdict(const struct sim *s, int node, const struct v_e
             continue;
         v = verdict_of(l);
         f.verdict = v > f.verdict ? v : f.verdict;
-        f.skipped += l->verdict == LEDGER_UNSAID;
+        f.skipped += l->verdict == LEDGER_NOT_NOTIFIED;
         f.notified |= l->verdict == LEDGER_NOTIFIED && l->firing;
         f.ended |= v == V_ENDED;
     }

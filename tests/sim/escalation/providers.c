@@ -171,7 +171,7 @@ static char *xml_unescape(struct str text)
 
 static void plan_callback(struct sim *s, int64_t at, sim_event_fn fn, size_t page, char *url)
 {
-    struct sim_event *e = sim_file(s, at, fn);
+    struct sim_event *e = sim_schedule(s, at, fn);
 
     e->a = page;
     e->text = url;

@@ -90,7 +90,7 @@ void esc_user_reads(struct sim *s, size_t page)
     bool responder = s->escalation->pages.v[page].responder;
 
     if (rand_chance(r, responder ? 5000 : s->escalation->plan.acks_per_10000))
-        sim_file(s, s->now + rand_between(r, 3 * MS_PER_S, 90 * MS_PER_S), on_ack)->a = page;
+        sim_schedule(s, s->now + rand_between(r, 3 * MS_PER_S, 90 * MS_PER_S), on_ack)->a = page;
 }
 
 /* ---- Working on an incident ---- */
@@ -155,12 +155,12 @@ static void on_work(struct sim *s, struct sim_event *e)
 
     if (incident != NULL)
         work_on(s, (int)e->a, incident);
-    sim_file(s, s->now + rand_between(&s->rand.human, 40 * MS_PER_S, 5 * MS_PER_MIN), on_work)->a =
-        e->a;
+    sim_schedule(s, s->now + rand_between(&s->rand.human, 40 * MS_PER_S, 5 * MS_PER_MIN), on_work)
+        ->a = e->a;
 }
 
 void esc_users_start(struct sim *s)
 {
     for (size_t i = 0; i < s->alerts.n; i++)
-        sim_file(s, ESC_WARM_UP_MS, on_work)->a = i;
+        sim_schedule(s, ESC_WARM_UP_MS, on_work)->a = i;
 }

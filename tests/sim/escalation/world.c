@@ -112,7 +112,7 @@ static void on_fault(struct sim *s, struct sim_event *e)
 static void plan_change(struct sim *s, int64_t at, struct fault f, bool begins)
 {
     struct fault *copy = xmalloc(sizeof(*copy));
-    struct sim_event *e = sim_file(s, at, on_fault);
+    struct sim_event *e = sim_schedule(s, at, on_fault);
 
     *copy = f;
     e->text = (char *)copy;
@@ -187,8 +187,8 @@ static void on_new_version(struct sim *s, struct sim_event *e)
 static void plan_reloads(struct sim *s)
 {
     for (int64_t n = rand_between(&s->rand.work, 0, 2); n > 0; n--)
-        sim_file(s, rand_between(&s->rand.work, ESC_WARM_UP_MS, ESC_END_MS), on_reload);
-    sim_file(s, s->escalation->plan.changed_at, on_new_version);
+        sim_schedule(s, rand_between(&s->rand.work, ESC_WARM_UP_MS, ESC_END_MS), on_reload);
+    sim_schedule(s, s->escalation->plan.changed_at, on_new_version);
 }
 
 /* ---- Alerts ---- */
@@ -204,7 +204,7 @@ static void on_fire(struct sim *s, struct sim_event *e)
 static void on_resend(struct sim *s, struct sim_event *e)
 {
     work_post(s, (int)e->a);
-    sim_file(s, s->now + ESC_RESEND_MS, on_resend)->a = e->a;
+    sim_schedule(s, s->now + ESC_RESEND_MS, on_resend)->a = e->a;
 }
 
 /* Schedules the alerts. Each alert fires once and is a separate incident. */
@@ -217,10 +217,10 @@ static void plan_alerts(struct sim *s)
         for (int i = 0; i < ALERTS_PER_SITE; i++) {
             int64_t at = ESC_WARM_UP_MS + rand_between(r, 0, (2 + 9 * i) * MS_PER_MIN);
 
-            sim_file(s, at, on_fire)->a = s->alerts.n;
+            sim_schedule(s, at, on_fire)->a = s->alerts.n;
             (void)work_alert(s, site, names[i], s->site_names[site], "platform", "critical");
         }
-        sim_file(s, rand_between(r, 0, ESC_RESEND_MS), on_resend)->a = (uint64_t)site;
+        sim_schedule(s, rand_between(r, 0, ESC_RESEND_MS), on_resend)->a = (uint64_t)site;
     }
 }
 

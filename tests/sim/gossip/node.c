@@ -42,7 +42,7 @@ static void gossip_start(struct gossip_sim *m, size_t node, uint64_t seed)
     struct node *v = &m->v[node];
     struct gossip_options o = {.name = str_from(gossip_sim_name(node)),
                                .address = wire_address(node),
-                               .meta = STR(GOSSIP_OURS),
+                               .meta = STR(GOSSIP_TOCSIN_META),
                                .seed = seed,
                                .timing = m->o.timing,
                                .no_awareness = m->o.no_awareness};

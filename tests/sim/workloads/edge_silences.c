@@ -26,17 +26,17 @@ static void on_answer(struct sim *s, struct sim_call *c, enum send_outcome outco
     sim_trace(s, "human    silences %s at %s: %d", s->alerts.v[t->alert].alertname,
               s->nodes[c->to].id, status);
     if (status != 200) {
-        struct sim_event *e = sim_file(s, s->now + RETRY_MS, on_silence);
+        struct sim_event *e = sim_schedule(s, s->now + RETRY_MS, on_silence);
 
         e->a = t->alert;
         e->b = (uint64_t)t->edge;
     } else if (t->edge + 1 < s->edges_n) {
-        struct sim_event *e = sim_file(s, s->now + 100, on_silence);
+        struct sim_event *e = sim_schedule(s, s->now + 100, on_silence);
 
         e->a = t->alert;
         e->b = (uint64_t)t->edge + 1;
     } else {
-        sim_file(s, s->now + 100, on_begin)->a = t->alert;
+        sim_schedule(s, s->now + 100, on_begin)->a = t->alert;
     }
 }
 
@@ -69,6 +69,6 @@ void edge_silences_start(struct sim *s)
 
         (void)snprintf(name, sizeof(name), "Known-%.16s", s->site_names[site]);
         work_alert(s, site, name, "noise", "platform", "critical")->muted = true;
-        sim_file(s, s->now + 20 * MS_PER_S, on_silence)->a = s->alerts.n - 1;
+        sim_schedule(s, s->now + 20 * MS_PER_S, on_silence)->a = s->alerts.n - 1;
     }
 }

@@ -42,9 +42,9 @@ static void on_listed(struct sim *s, struct sim_call *c, enum send_outcome outco
     struct sim_event *e;
 
     if (active && nth_node(s, s->alerts.v[query->alert].site, query->nth + 1) < 0)
-        e = sim_file(s, s->now + 100, on_begin);
+        e = sim_schedule(s, s->now + 100, on_begin);
     else
-        e = sim_file(s, s->now + (active ? 100 : RETRY_MS), on_poll);
+        e = sim_schedule(s, s->now + (active ? 100 : RETRY_MS), on_poll);
     e->a = query->alert;
     e->b = query->nth + active;
 }
@@ -68,7 +68,7 @@ static void on_created(struct sim *s, struct sim_call *c, enum send_outcome outc
     const size_t *alert = c->arg;
 
     sim_trace(s, "human    olga silences " NAME " at %s: %d", s->nodes[c->to].id, c->status);
-    sim_file(s, s->now + (created ? 100 : RETRY_MS), created ? on_poll : on_create)->a = *alert;
+    sim_schedule(s, s->now + (created ? 100 : RETRY_MS), created ? on_poll : on_create)->a = *alert;
 }
 
 static void on_create(struct sim *s, struct sim_event *e)
@@ -97,5 +97,5 @@ void global_silence_workload_start(struct sim *s)
     (void)work_alert(s, site, NAME, "racks", "quiet", "critical");
     work_schedule(s, s->alerts.n - 1, rand_between(&s->rand.work, MS_PER_MIN, 10 * MS_PER_MIN));
     work_alert(s, site, NAME, "disks", "storage", "critical")->muted = true;
-    sim_file(s, s->now + 20 * MS_PER_S, on_create)->a = s->alerts.n - 1;
+    sim_schedule(s, s->now + 20 * MS_PER_S, on_create)->a = s->alerts.n - 1;
 }

@@ -111,7 +111,7 @@ void work_post(struct sim *s, int site)
 static void on_resend(struct sim *s, struct sim_event *e)
 {
     work_post(s, (int)e->a);
-    sim_file(s, s->now + RESEND_MS, on_resend)->a = e->a;
+    sim_schedule(s, s->now + RESEND_MS, on_resend)->a = e->a;
 }
 
 /* ---- Firing and resolving ---- */
@@ -155,7 +155,7 @@ void work_fire(struct sim *s, struct sim_alert *a, int64_t for_ms)
     post(s, a->site, (int)(a - s->alerts.v));
     if (for_ms <= 0)
         return;
-    e = sim_file(s, s->now + for_ms, on_resolve);
+    e = sim_schedule(s, s->now + for_ms, on_resolve);
     e->a = (uint64_t)(a - s->alerts.v);
     e->b = a->episodes;
 }
@@ -165,8 +165,8 @@ void work_resolve(struct sim *s, struct sim_alert *a)
     work_set_firing(s, a, false);
     post(s, a->site, (int)(a - s->alerts.v));
     if (!s->o.quiet && !s->o.cuts && !s->o.escalation)
-        sim_file(s, s->now + rand_between(&s->rand.work, MS_PER_S, 9 * MS_PER_MIN), on_fire)->a =
-            (uint64_t)(a - s->alerts.v);
+        sim_schedule(s, s->now + rand_between(&s->rand.work, MS_PER_S, 9 * MS_PER_MIN), on_fire)
+            ->a = (uint64_t)(a - s->alerts.v);
 }
 
 static int64_t episode_ms(struct sim *s)
@@ -193,7 +193,7 @@ static void on_fire(struct sim *s, struct sim_event *e)
 
 void work_schedule(struct sim *s, size_t alert, int64_t at)
 {
-    sim_file(s, at, on_fire)->a = alert;
+    sim_schedule(s, at, on_fire)->a = alert;
 }
 
 void work_start(struct sim *s)
@@ -216,8 +216,8 @@ void work_start(struct sim *s)
                              teams[(size_t)name[0] % ARRAY_SIZE(teams)],
                              severities[rand_below(r, ARRAY_SIZE(severities))]);
         }
-        sim_file(s, s->now + rand_between(r, 0, RESEND_MS), on_resend)->a = (uint64_t)site;
+        sim_schedule(s, s->now + rand_between(r, 0, RESEND_MS), on_resend)->a = (uint64_t)site;
     }
     for (size_t i = 0; i < s->alerts.n; i++)
-        sim_file(s, s->now + rand_between(r, 30 * MS_PER_S, 8 * MS_PER_MIN), on_fire)->a = i;
+        sim_schedule(s, s->now + rand_between(r, 30 * MS_PER_S, 8 * MS_PER_MIN), on_fire)->a = i;
 }

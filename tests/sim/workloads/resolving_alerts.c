@@ -16,7 +16,7 @@ static void on_post(struct sim *s, struct sim_event *e)
 
 static void schedule_post(struct sim *s, size_t alert, int edge, int64_t at)
 {
-    struct sim_event *e = sim_file(s, at, on_post);
+    struct sim_event *e = sim_schedule(s, at, on_post);
 
     e->a = alert;
     e->b = (uint64_t)edge;
@@ -35,7 +35,7 @@ static void on_resolve(struct sim *s, struct sim_event *e)
         schedule_post(s, e->a, k,
                       begun + DUE_MS + (int64_t)(e->b >> 8 * k & 255) * SPREAD_MS / 255 +
                           rand_between(&s->rand.work, -JITTER_MS, JITTER_MS));
-    sim_file(s, s->now + rand_between(&s->rand.work, MS_PER_MIN, 3 * MS_PER_MIN), on_fire)->a =
+    sim_schedule(s, s->now + rand_between(&s->rand.work, MS_PER_MIN, 3 * MS_PER_MIN), on_fire)->a =
         e->a;
 }
 
@@ -46,7 +46,7 @@ static void on_fire(struct sim *s, struct sim_event *e)
     if (s->work_stopped)
         return;
     work_set_firing(s, &s->alerts.v[e->a], true);
-    end = sim_file(s, s->now + DUE_MS - JITTER_MS, on_resolve);
+    end = sim_schedule(s, s->now + DUE_MS - JITTER_MS, on_resolve);
     end->a = e->a;
     for (int k = 0; k < s->edges_n; k++) {
         uint64_t later = rand_below(&s->rand.work, 256);
@@ -69,7 +69,8 @@ void resolving_alerts_start(struct sim *s)
 
         (void)snprintf(name, sizeof(name), "Brief-%.16s", s->site_names[site]);
         (void)work_alert(s, site, name, "batch", "platform", "warning");
-        sim_file(s, s->now + rand_between(&s->rand.work, 30 * MS_PER_S, 3 * MS_PER_MIN), on_fire)
+        sim_schedule(s, s->now + rand_between(&s->rand.work, 30 * MS_PER_S, 3 * MS_PER_MIN),
+                     on_fire)
             ->a = s->alerts.n - 1;
     }
 }

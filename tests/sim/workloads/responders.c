@@ -170,8 +170,8 @@ static void accept(struct sim *s, size_t i)
     if (s->o.cuts)
         cuts_read_page(s, i);
     else if (!s->o.quiet && r->pager && rand_chance(&s->rand.human, 2500))
-        sim_file(s, s->now + rand_between(&s->rand.human, 10 * MS_PER_S, 6 * MS_PER_MIN),
-                 on_user_acks)
+        sim_schedule(s, s->now + rand_between(&s->rand.human, 10 * MS_PER_S, 6 * MS_PER_MIN),
+                     on_user_acks)
             ->a = i;
 }
 
@@ -275,7 +275,7 @@ void receiver_send(struct sim *s, struct sim_node *from, const struct engine_sen
         schedule_response(s, i, s->now + min_i64(3000, send->timeout_ms), SEND_NOT_SENT);
         return;
     }
-    e = sim_file(s, s->now + rand_between(&s->rand.net, 1, 150), on_page);
+    e = sim_schedule(s, s->now + rand_between(&s->rand.net, 1, 150), on_page);
     e->a = i;
     e->b = (uint64_t)(s->now + (send->timeout_ms > 0 ? send->timeout_ms : 10 * MS_PER_S));
 }
@@ -310,7 +310,7 @@ static void on_action_due(struct sim *s, struct sim_event *e)
 static void schedule_action(struct sim *s, const struct action *a, int global, const char *verb,
                             int tries, int64_t after_ms)
 {
-    struct sim_event *e = sim_file(s, s->now + after_ms, on_action_due);
+    struct sim_event *e = sim_schedule(s, s->now + after_ms, on_action_due);
     struct action *copy = xmalloc(sizeof(*copy));
 
     *copy = *a;
@@ -489,11 +489,11 @@ static void on_attack(struct sim *s, struct sim_event *e)
         attack_batch(s, global, &who);
     else
         attack_journal(s, global, &who);
-    sim_file(s, s->now + rand_between(&s->rand.human, MS_PER_S, 4 * MS_PER_MIN), on_attack);
+    sim_schedule(s, s->now + rand_between(&s->rand.human, MS_PER_S, 4 * MS_PER_MIN), on_attack);
 }
 
 void adversary_start(struct sim *s)
 {
     s->adversary = true;
-    sim_file(s, s->now + 5 * MS_PER_MIN, on_attack);
+    sim_schedule(s, s->now + 5 * MS_PER_MIN, on_attack);
 }

@@ -188,5 +188,6 @@ void shifts_read_page(struct sim *s, size_t page)
     struct rand *r = &s->rand.human;
 
     if (!s->nodes[s->h.pages.v[page].node].edge && rand_chance(r, 3000))
-        sim_file(s, s->now + rand_between(r, 2 * MS_PER_S, 100 * MS_PER_S), on_hand_over)->a = page;
+        sim_schedule(s, s->now + rand_between(r, 2 * MS_PER_S, 100 * MS_PER_S), on_hand_over)->a =
+            page;
 }

@@ -26,7 +26,7 @@ static void on_edit(struct sim *s, struct sim_event *e);
 
 static void schedule_edit(struct sim *s, const struct edit *t, int64_t after_ms)
 {
-    struct sim_event *e = sim_file(s, s->now + after_ms, on_edit);
+    struct sim_event *e = sim_schedule(s, s->now + after_ms, on_edit);
     struct edit *copy = xmalloc(sizeof(*copy));
 
     *copy = *t;

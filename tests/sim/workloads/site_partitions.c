@@ -28,8 +28,8 @@ static void on_fire(struct sim *s, struct sim_event *e);
 static void on_resolve(struct sim *s, struct sim_event *e)
 {
     work_resolve(s, &s->alerts.v[e->a]);
-    sim_file(s, s->now + rand_between(&s->rand.work, PAUSE_MIN_MS, 2 * PAUSE_MIN_MS), on_fire)->a =
-        e->a;
+    sim_schedule(s, s->now + rand_between(&s->rand.work, PAUSE_MIN_MS, 2 * PAUSE_MIN_MS), on_fire)
+        ->a = e->a;
 }
 
 static void on_fire(struct sim *s, struct sim_event *e)
@@ -39,13 +39,13 @@ static void on_fire(struct sim *s, struct sim_event *e)
     if (s->work_stopped)
         return;
     work_fire(s, &s->alerts.v[e->a], 0);
-    sim_file(s, s->now + ms, on_resolve)->a = e->a;
+    sim_schedule(s, s->now + ms, on_resolve)->a = e->a;
 }
 
 static void on_minute(struct sim *s, struct sim_event *e)
 {
     work_post(s, (int)e->a);
-    sim_file(s, s->now + MS_PER_MIN, on_minute)->a = e->a;
+    sim_schedule(s, s->now + MS_PER_MIN, on_minute)->a = e->a;
 }
 
 static void plan_alerts(struct sim *s)
@@ -55,12 +55,12 @@ static void plan_alerts(struct sim *s)
 
     for (int site = 0; site < s->sites_n; site++) {
         for (int i = 0; i < ALERTS_PER_SITE; i++) {
-            sim_file(s, rand_between(&s->rand.work, WARM_UP_MS / 2, 15 * MS_PER_MIN), on_fire)->a =
-                s->alerts.n;
+            sim_schedule(s, rand_between(&s->rand.work, WARM_UP_MS / 2, 15 * MS_PER_MIN), on_fire)
+                ->a = s->alerts.n;
             (void)work_alert(s, site, names[i], s->site_names[site],
                              i < 2 || s->o.people ? "platform" : "other", "critical");
         }
-        sim_file(s, rand_between(&s->rand.work, 0, MS_PER_MIN), on_minute)->a = (uint64_t)site;
+        sim_schedule(s, rand_between(&s->rand.work, 0, MS_PER_MIN), on_minute)->a = (uint64_t)site;
     }
 }
 
@@ -81,7 +81,7 @@ static void plan_fault(struct sim *s, int64_t from, int64_t to, const struct sim
         return;
     copy = xmalloc(sizeof(*copy));
     *copy = *f;
-    e = sim_file(s, from, on_fault);
+    e = sim_schedule(s, from, on_fault);
     e->text = (char *)copy;
     e->b = (uint64_t)min_i64(to, s->h.heal_at);
 }
@@ -221,7 +221,7 @@ static void on_ack_response(struct sim *s, struct sim_call *c, enum send_outcome
         return;
     if (status == 404 || status == 409) /* Retry at the other tier. */
         edge = !edge;
-    e = sim_file(s, s->now + 3 * MS_PER_S, on_ack_due);
+    e = sim_schedule(s, s->now + 3 * MS_PER_S, on_ack_due);
     e->a = a->page;
     e->b = (uint64_t)pick_node(s, a->page, edge) | (uint64_t)(a->tries + 1) << 8;
 }
@@ -249,7 +249,7 @@ void cuts_read_page(struct sim *s, size_t page)
         shifts_read_page(s, page);
     if (!rand_chance(r, 2000))
         return;
-    e = sim_file(s, s->now + fault_length(s, 5 * MS_PER_S, 10 * MS_PER_MIN), on_ack_due);
+    e = sim_schedule(s, s->now + fault_length(s, 5 * MS_PER_S, 10 * MS_PER_MIN), on_ack_due);
     e->a = page;
     e->b = (uint64_t)pick_node(s, page, rand_chance(r, 8500) == sent_by_edge(s, page));
 }

@@ -237,15 +237,15 @@ static void on_fire(struct sim *s, struct sim_event *e)
     set_firing(s, &s->alerts.v[e->a], true);
     /* Some last episodes continue until the end of the run. */
     if (rand_chance(r, 9000) || next < LAST_MIN * MS_PER_MIN)
-        sim_file(s, s->now + ms, on_resolve)->a = e->a;
+        sim_schedule(s, s->now + ms, on_resolve)->a = e->a;
     if (next < LAST_MIN * MS_PER_MIN)
-        sim_file(s, next, on_fire)->a = e->a;
+        sim_schedule(s, next, on_fire)->a = e->a;
 }
 
 static void on_resend(struct sim *s, struct sim_event *e UNUSED)
 {
     work_post(s, 0);
-    sim_file(s, s->now + MS_PER_MIN, on_resend);
+    sim_schedule(s, s->now + MS_PER_MIN, on_resend);
 }
 
 /* e->a is the index of the silence. */
@@ -290,7 +290,7 @@ static void plan_crash(struct sim *s)
     struct rand *r = &s->rand.nemesis;
     int64_t at = rand_between(r, 5 * MS_PER_MIN, 25 * MS_PER_MIN);
 
-    sim_file(s, at, on_crash)->a = rand_below(r, (uint64_t)s->edges_n);
+    sim_schedule(s, at, on_crash)->a = rand_below(r, (uint64_t)s->edges_n);
 }
 
 struct sim *verdicts_run(const struct sim_options *o)
@@ -312,11 +312,11 @@ struct sim *verdicts_run(const struct sim_options *o)
                          strcmp(name, "Up") == 0
                              ? "critical"
                              : severities[rand_below(r, ARRAY_SIZE(severities))]);
-        sim_file(s, rand_between(r, FIRST_MIN, 15) * MS_PER_MIN, on_fire)->a = i;
+        sim_schedule(s, rand_between(r, FIRST_MIN, 15) * MS_PER_MIN, on_fire)->a = i;
     }
     for (size_t i = 0; i < s->plan->silences_n; i++)
-        sim_file(s, max_i64(s->plan->silences[i].when.from, 1) * MS_PER_MIN, on_silence)->a = i;
-    sim_file(s, MS_PER_MIN + 5 * MS_PER_S, on_resend);
+        sim_schedule(s, max_i64(s->plan->silences[i].when.from, 1) * MS_PER_MIN, on_silence)->a = i;
+    sim_schedule(s, MS_PER_MIN + 5 * MS_PER_S, on_resend);
     if (o->faults && s->edges_n > 1 && o->seed % 4 == 0)
         plan_crash(s);
     sim_run_until(s, V_MINUTES * MS_PER_MIN - MS_PER_S);

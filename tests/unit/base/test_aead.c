@@ -11,10 +11,10 @@ static void decryption_requires_the_same_secret_and_purpose(void **state)
     struct buf sealed CLEARED = BUF_EMPTY, text CLEARED = BUF_EMPTY;
 
     (void)state;
-    assert_true(seal_text(&sealed, SECRET, PURPOSE, STR("routing key")));
-    assert_false(unseal_text(&text, STR("another secret"), PURPOSE, buf_str(&sealed)));
-    assert_false(unseal_text(&text, SECRET, STR("other"), buf_str(&sealed)));
-    assert_true(unseal_text(&text, SECRET, PURPOSE, buf_str(&sealed)));
+    assert_true(aead_encrypt(&sealed, SECRET, PURPOSE, STR("routing key")));
+    assert_false(aead_decrypt(&text, STR("another secret"), PURPOSE, buf_str(&sealed)));
+    assert_false(aead_decrypt(&text, SECRET, STR("other"), buf_str(&sealed)));
+    assert_true(aead_decrypt(&text, SECRET, PURPOSE, buf_str(&sealed)));
     assert_string_equal(text.p, "routing key");
 }
 
@@ -23,13 +23,13 @@ static void damaged_input_is_rejected(void **state)
     struct buf sealed CLEARED = BUF_EMPTY, text CLEARED = BUF_EMPTY;
 
     (void)state;
-    assert_true(seal_text(&sealed, SECRET, PURPOSE, STR("routing key")));
+    assert_true(aead_encrypt(&sealed, SECRET, PURPOSE, STR("routing key")));
     for (size_t n = 0; n < sealed.n; n++) {
         char original = sealed.p[n];
 
-        assert_false(unseal_text(&text, SECRET, PURPOSE, str_sub(buf_str(&sealed), 0, n)));
+        assert_false(aead_decrypt(&text, SECRET, PURPOSE, str_sub(buf_str(&sealed), 0, n)));
         sealed.p[n] = original == 'A' ? 'B' : 'A';
-        assert_false(unseal_text(&text, SECRET, PURPOSE, buf_str(&sealed)));
+        assert_false(aead_decrypt(&text, SECRET, PURPOSE, buf_str(&sealed)));
         sealed.p[n] = original;
     }
     assert_int_equal(text.n, 0);

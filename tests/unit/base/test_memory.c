@@ -199,16 +199,16 @@ static void invalid_utf8_in_errors_becomes_question_marks(void **state UNUSED)
 
 static void error_list_size_is_limited(void **state UNUSED)
 {
-    struct mistakes m;
+    struct error_list m;
 
-    mistakes_init(&m);
-    for (int i = 0; i < MISTAKES_MAX + 5; i++)
-        mistakes_add(&m, i, "%*d", i * 20, i);
-    assert_int_equal(m.n, MISTAKES_MAX);
+    error_list_init(&m);
+    for (int i = 0; i < ERROR_LIST_MAX + 5; i++)
+        error_list_add(&m, i, "%*d", i * 20, i);
+    assert_int_equal(m.n, ERROR_LIST_MAX);
     assert_int_equal(m.left_out, 5);
     assert_int_equal(m.v[7].line, 7);
-    assert_int_equal(strlen(m.v[MISTAKES_MAX - 1].text), sizeof(m.v[0].text) - 1);
-    mistakes_clear(&m);
+    assert_int_equal(strlen(m.v[ERROR_LIST_MAX - 1].text), sizeof(m.v[0].text) - 1);
+    error_list_clear(&m);
     assert_int_equal(m.n, 0);
     assert_int_equal(m.left_out, 0);
 }

@@ -33,13 +33,13 @@ static void signatures_match_the_rfc_8032_vectors(void **state UNUSED)
         struct str text = bytes(a, cases[i].text), want = bytes(a, cases[i].signature);
         uint8_t got[SIGN_BYTES];
 
-        assert_true(sign_text(seed, text, got));
+        assert_true(signature_create(seed, text, got));
         assert_memory_equal(got, want.p, SIGN_BYTES);
-        assert_true(sign_holds(seed, text, want));
-        assert_false(sign_holds(seed, STR("other"), want));
-        assert_false(sign_holds(seed, text, str_sub(want, 0, SIGN_BYTES - 1)));
+        assert_true(signature_verify(seed, text, want));
+        assert_false(signature_verify(seed, STR("other"), want));
+        assert_false(signature_verify(seed, text, str_sub(want, 0, SIGN_BYTES - 1)));
         got[7] ^= 1;
-        assert_false(sign_holds(seed, text, (struct str){(const char *)got, SIGN_BYTES}));
+        assert_false(signature_verify(seed, text, (struct str){(const char *)got, SIGN_BYTES}));
     }
     arena_free(a);
 }

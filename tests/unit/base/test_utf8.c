@@ -92,7 +92,7 @@ static void truncation_never_splits_a_code_point(void **state UNUSED)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-        assert_int_equal(utf8_cut(cases[i].text, cases[i].max), cases[i].want);
+        assert_int_equal(utf8_truncated_length(cases[i].text, cases[i].max), cases[i].want);
 }
 
 static void quoting_matches_go(void **state UNUSED)

@@ -6,53 +6,55 @@
 
 static void concurrent_get_requests_are_limited(void **state)
 {
-    struct exchanges x;
-    struct exchange *a, *b;
+    struct active_requests x;
+    struct active_request *a, *b;
 
     (void)state;
-    exchanges_init(&x, 2);
-    a = exchange_begin(&x, 1, STR("GET"), STR("/metrics"));
-    b = exchange_begin(&x, 2, STR("GET"), STR("/"));
+    active_requests_init(&x, 2);
+    a = active_request_begin(&x, 1, STR("GET"), STR("/metrics"));
+    b = active_request_begin(&x, 2, STR("GET"), STR("/"));
     assert_non_null(a);
     assert_non_null(b);
-    assert_null(exchange_begin(&x, 3, STR("GET"), STR("/-/ready")));
-    assert_non_null(exchange_begin(&x, 4, STR("POST"), STR("/api/v2/alerts")));
-    assert_non_null(exchange_begin(&x, 5, STR("HEAD"), STR("/-/ready")));
-    assert_non_null(exchange_follow(&x, 6)); /* Requests from other listeners are not limited. */
-    exchange_answered(a, 200);
-    exchange_end(&x, a);
-    a = exchange_begin(&x, 7, STR("GET"), STR("/-/ready"));
+    assert_null(active_request_begin(&x, 3, STR("GET"), STR("/-/ready")));
+    assert_non_null(active_request_begin(&x, 4, STR("POST"), STR("/api/v2/alerts")));
+    assert_non_null(active_request_begin(&x, 5, STR("HEAD"), STR("/-/ready")));
+    assert_non_null(
+        active_request_track(&x, 6)); /* Requests from other listeners are not limited. */
+    active_request_set_status(a, 200);
+    active_request_end(&x, a);
+    a = active_request_begin(&x, 7, STR("GET"), STR("/-/ready"));
     assert_non_null(a);
-    exchange_forget(&x, b);                    /* The client of request b has disconnected. */
-    exchange_forget(&x, exchange_find(&x, 2)); /* Forgetting request 2 again has no effect. */
-    assert_non_null(exchange_begin(&x, 8, STR("GET"), STR("/")));
-    assert_int_equal(x.reads_refused, 1);
-    exchanges_clear(&x);
-    exchanges_init(&x, 0);
+    active_request_forget(&x, b); /* The client of request b has disconnected. */
+    active_request_forget(
+        &x, active_request_find(&x, 2)); /* Forgetting request 2 again has no effect. */
+    assert_non_null(active_request_begin(&x, 8, STR("GET"), STR("/")));
+    assert_int_equal(x.reads_rejected, 1);
+    active_requests_clear(&x);
+    active_requests_init(&x, 0);
     assert_true(x.reads_max >= 8);
-    exchanges_clear(&x);
+    active_requests_clear(&x);
 }
 
 static void clients_cannot_create_arbitrary_metric_series(void **state)
 {
-    struct exchanges x;
+    struct active_requests x;
     struct buf b;
 
     (void)state;
-    exchanges_init(&x, 8);
+    active_requests_init(&x, 8);
     for (unsigned i = 0; i < 200; i++) {
         char path[32];
-        struct exchange *e;
+        struct active_request *e;
 
         (void)snprintf(path, sizeof(path), i % 2 == 0 ? "/%u" : "/api/v2/%u", i);
-        e = exchange_begin(&x, i + 1, i % 4 == 0 ? STR("BREW") : STR("POST"), str_from(path));
-        exchange_answered(e, 404);
+        e = active_request_begin(&x, i + 1, i % 4 == 0 ? STR("BREW") : STR("POST"), str_from(path));
+        active_request_set_status(e, 404);
         e->bytes = 1000 * i;
-        exchange_end(&x, e);
+        active_request_end(&x, e);
     }
     assert_true(x.durations.n <= 4 && x.sizes.n <= 2);
     buf_init(&b, 0);
-    exchanges_metrics(&x, &b);
+    active_requests_metrics(&x, &b);
     assert_non_null(strstr(b.p,
                            "alertmanager_http_request_duration_seconds_count{handler=\"other\","
                            "method=\"other\",code=\"404\"} 50\n"));
@@ -61,7 +63,7 @@ static void clients_cannot_create_arbitrary_metric_series(void **state)
     assert_non_null(strstr(b.p, "alertmanager_http_response_size_bytes_bucket{handler=\"other\","
                                 "method=\"other\",le=\"100000\"} 26\n"));
     buf_clear(&b);
-    exchanges_clear(&x);
+    active_requests_clear(&x);
 }
 
 static void wrong_trailing_slash_or_case_is_corrected(void **state)
@@ -86,7 +88,7 @@ static void wrong_trailing_slash_or_case_is_corrected(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        const char *corrected = exchange_page_meant(str_from(cases[i].path));
+        const char *corrected = canonical_request_path(str_from(cases[i].path));
 
         if ((corrected == NULL) != (cases[i].want == NULL) ||
             (corrected != NULL && strcmp(corrected, cases[i].want) != 0))

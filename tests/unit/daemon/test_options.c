@@ -137,7 +137,7 @@ static void cluster_node_determines_its_name_and_address(void **state)
 
     (void)state;
     assert_int_equal(cluster_settings_check(&c, &err), 0);
-    assert_int_equal(cluster_self_settle(&c, &self, &err), 0);
+    assert_int_equal(cluster_self_init(&c, &self, &err), 0);
     /* The prefix makes the name sort after the names of all Alertmanager nodes. */
     assert_true(str_starts(str_from(self.name), STR("edge-")));
     assert_int_equal(strlen(self.name), 5 + 26);
@@ -145,41 +145,41 @@ static void cluster_node_determines_its_name_and_address(void **state)
     assert_true(str_starts(str_from(self.address), STR("127.0.0.1:")));
     assert_true(self.sockets.tcp >= 0 && self.sockets.udp >= 0); /* The port is already bound. */
     assert_int_equal(self.at.port, self.sockets.port);
-    assert_int_equal(cluster_self_settle(&c, &again, &err), 0);
+    assert_int_equal(cluster_self_init(&c, &again, &err), 0);
     assert_string_not_equal(self.address, again.address);
     assert_string_not_equal(self.name, again.name);
     transport_sockets_close(&again.sockets);
     c.listen_address = self.address; /* This address is already in use. */
-    assert_int_equal(cluster_self_settle(&c, &again, &err), -EADDRINUSE);
+    assert_int_equal(cluster_self_init(&c, &again, &err), -EADDRINUSE);
     assert_non_null(strstr(err.text, "--cluster.listen-address"));
     transport_sockets_close(&self.sockets);
 
     /* Host names are resolved, because peers need an IP address. */
     c.listen_address = "localhost:0";
-    assert_int_equal(cluster_self_settle(&c, &self, &err), 0);
+    assert_int_equal(cluster_self_init(&c, &self, &err), 0);
     transport_sockets_close(&self.sockets);
     assert_true(str_starts(str_from(self.address), STR("127.0.0.1:")));
     c.advertise_address = "localhost:9099";
-    assert_int_equal(cluster_self_settle(&c, &self, &err), 0);
+    assert_int_equal(cluster_self_init(&c, &self, &err), 0);
     transport_sockets_close(&self.sockets);
     assert_true(str_ends(str_from(self.address), STR(":9099")));
 
     c.listen_address = "[::]:0";
     c.advertise_address = "[2001:db8::7]:9099";
     c.peer_name = "fra-1";
-    assert_int_equal(cluster_self_settle(&c, &self, &err), 0);
+    assert_int_equal(cluster_self_init(&c, &self, &err), 0);
     transport_sockets_close(&self.sockets);
     assert_string_equal(self.name, "fra-1");
     assert_string_equal(self.address, "[2001:db8::7]:9099");
     assert_int_equal(self.at.n, 16);
     c.advertise_address = "192.0.2.7:0"; /* Port 0 means the listening port. */
-    assert_int_equal(cluster_self_settle(&c, &self, &err), 0);
+    assert_int_equal(cluster_self_init(&c, &self, &err), 0);
     transport_sockets_close(&self.sockets);
     assert_true(str_starts(str_from(self.address), STR("192.0.2.7:")));
     assert_int_equal(self.at.port, self.sockets.port);
 
     c.listen_address = "";
-    assert_int_equal(cluster_self_settle(&c, &self, &err), 0);
+    assert_int_equal(cluster_self_init(&c, &self, &err), 0);
     assert_string_equal(self.name, "");
     assert_int_equal(self.sockets.tcp, -1);
 }

@@ -8,10 +8,10 @@
 static void a_queued_request_keeps_its_link_key(void **state UNUSED)
 {
     static const struct daemon_settings settings;
-    static const struct daemon_program program = {.wants_credentials = true};
+    static const struct daemon_program program = {.requires_login = true};
     struct arena *a CLEARED_ARENA = arena_new(0);
     struct daemon d = {.settings = &settings, .program = &program, .stepping = true};
-    struct http_header key = {STR(ACT_LINK_HEADER), STR("secret")};
+    struct http_header key = {STR(ACK_LINK_HEADER), STR("secret")};
     struct http_request req = {.id = 1,
                                .method = STR("GET"),
                                .path =
@@ -24,9 +24,9 @@ static void a_queued_request_keeps_its_link_key(void **state UNUSED)
     daemon_on_federation_request(&req, &d);
     queued = TAILQ_FIRST(&d.pending);
     assert_non_null(queued);
-    assert_str_eq(queued->input.request.query, ACT_LINK_QUERY "secret");
+    assert_str_eq(queued->input.request.query, ACK_LINK_QUERY "secret");
     daemon_pending_free(queued);
-    exchange_forget(&d.exchanges, exchange_find(&d.exchanges, req.id));
+    active_request_forget(&d.exchanges, active_request_find(&d.exchanges, req.id));
 }
 
 int main(void)

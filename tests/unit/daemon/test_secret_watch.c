@@ -49,7 +49,7 @@ static void load(struct fixture *f, const char *receivers)
     am_config_free(f->config);
     f->config = NULL;
     if (am_config_parse(buf_str(&text), MATCHER_FALLBACK, &f->config, &report) < 0)
-        fail_msg("%s", report.mistakes.v[0].text);
+        fail_msg("%s", report.errors.v[0].text);
     config_report_clear(&report);
     buf_clear(&text);
     secret_files_free(f->files);
@@ -63,10 +63,10 @@ static int setup(void **state)
     assert_int_equal(loop_new(&f->loop), 0);
     loop_enter(f->loop);
     f->watch = secret_watch_new(f->loop, on_change, f);
-    f->dir = folder_new();
-    f->url = folder_file(f->dir, "url");
-    f->key = folder_file(f->dir, "key");
-    f->token = folder_file(f->dir, "token");
+    f->dir = temp_dir_new();
+    f->url = temp_dir_file(f->dir, "url");
+    f->key = temp_dir_file(f->dir, "key");
+    f->token = temp_dir_file(f->dir, "token");
     *state = f;
     return 0;
 }
@@ -79,7 +79,7 @@ static int teardown(void **state)
     secret_files_free(f->files);
     am_config_free(f->config);
     loop_free(f->loop);
-    folder_remove(f->dir);
+    temp_dir_remove(f->dir);
     free(f->url);
     free(f->key);
     free(f->token);

@@ -27,7 +27,7 @@
 
 static UNUSED const char *get_body(struct cluster_net *net, size_t i, const char *path)
 {
-    return edge_ask(cluster_net_node(net, i), "GET", path, "", "")->body.p;
+    return edge_call_api(cluster_net_node(net, i), "GET", path, "", "")->body.p;
 }
 
 static UNUSED void post_everywhere(struct cluster_net *net, size_t n, const char *body)
@@ -62,7 +62,7 @@ static UNUSED void gossip_nflog_entry(struct cluster_net *net, size_t i, const c
                                                      .resolved_n = !fires});
     pb_close(&record, opened);
     part_add(&part, STR(PART_NFLOG), buf_str(&record));
-    cluster_net_say(net, i, buf_str(&part));
+    cluster_net_inject_message(net, i, buf_str(&part));
     buf_clear(&part);
     buf_clear(&record);
 }

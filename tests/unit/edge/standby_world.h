@@ -119,7 +119,7 @@ static UNUSED void teardown(struct world *w)
 static UNUSED void set_partitioned(struct world *w, bool on)
 {
     for (size_t i = 0; i < w->n; i++)
-        w->g[i].mood = on ? FAKE_DEAF : FAKE_WELL;
+        w->g[i].mode = on ? FAKE_DROPS_REQUESTS : FAKE_HEALTHY;
 }
 
 static UNUSED void fire(struct world *w, const char *alertname, bool firing)

@@ -9,8 +9,8 @@
 #define CLUSTER_DELAY_MS 1
 #define CONNECTIONS_MAX 4096
 
-struct cluster_news { /* A cluster event in transit. */
-    TAILQ_ENTRY(cluster_news) link;
+struct pair_event { /* A cluster event in transit. */
+    TAILQ_ENTRY(pair_event) link;
     int64_t at_ms;
     int to;
     uint64_t number; /* Connection number, or 0 for a packet. */
@@ -21,9 +21,9 @@ struct cluster_news { /* A cluster event in transit. */
 struct cluster_pair {
     struct world v[2];
     struct relay down[2]; /* The edge of fra1, which stores each node's mirrors. */
-    bool cut;
+    bool partitioned;
     /* In delivery order, because all events have the same delay. */
-    TAILQ_HEAD(, cluster_news) news;
+    TAILQ_HEAD(, pair_event) events;
     /* Connection IDs at both ends, indexed by connection number starting at 1. */
     uint64_t conns[CONNECTIONS_MAX][2];
     uint64_t connections;
@@ -36,9 +36,10 @@ static inline struct gossip_address pair_address(int i)
     return (struct gossip_address){.n = 4, .bytes = {10, 0, 0, (uint8_t)(i + 1)}, .port = 9194};
 }
 
-static inline void pair_tell(int to, uint64_t number, enum cluster_event what, struct str bytes)
+static inline void pair_queue_event(int to, uint64_t number, enum cluster_event what,
+                                    struct str bytes)
 {
-    struct cluster_news *n = xcalloc(1, sizeof(*n));
+    struct pair_event *n = xcalloc(1, sizeof(*n));
 
     n->at_ms = the_pair->v[1 - to].now.mono_ms + CLUSTER_DELAY_MS;
     n->to = to;
@@ -50,7 +51,7 @@ static inline void pair_tell(int to, uint64_t number, enum cluster_event what, s
                                           .address = pair_address(1 - to),
                                           .number = what == CLUSTER_ACCEPTED ? number : 0,
                                           .bytes = {.p = n->bytes, .n = bytes.n}};
-    TAILQ_INSERT_TAIL(&the_pair->news, n, link);
+    TAILQ_INSERT_TAIL(&the_pair->events, n, link);
 }
 
 static inline uint64_t pair_connection(int end, uint64_t conn_id)
@@ -62,7 +63,7 @@ static inline uint64_t pair_connection(int end, uint64_t conn_id)
     return 0;
 }
 
-static inline void pair_do(int self, const struct gossip_conn_op *op)
+static inline void pair_apply_conn_op(int self, const struct gossip_conn_op *op)
 {
     uint64_t c;
 
@@ -70,37 +71,38 @@ static inline void pair_do(int self, const struct gossip_conn_op *op)
         c = ++the_pair->connections;
         assert_true(c < CONNECTIONS_MAX);
         the_pair->conns[c][self] = op->id;
-        if (the_pair->cut)
-            pair_tell(self, c, CLUSTER_CLOSED, STR("refused"));
+        if (the_pair->partitioned)
+            pair_queue_event(self, c, CLUSTER_CLOSED, STR("refused"));
         else
-            pair_tell(1 - self, c, CLUSTER_ACCEPTED, STR_EMPTY);
+            pair_queue_event(1 - self, c, CLUSTER_ACCEPTED, STR_EMPTY);
         return;
     }
     c = pair_connection(self, op->id);
-    if (c == 0 || the_pair->cut)
+    if (c == 0 || the_pair->partitioned)
         return;
-    pair_tell(1 - self, c, op->what == GOSSIP_CONN_WRITE ? CLUSTER_BYTES : CLUSTER_CLOSED,
-              op->bytes);
+    pair_queue_event(1 - self, c, op->what == GOSSIP_CONN_WRITE ? CLUSTER_BYTES : CLUSTER_CLOSED,
+                     op->bytes);
 }
 
 static inline void pair_on_cluster(struct world *w, const struct engine_cluster *cluster)
 {
     int self = w == &the_pair->v[1];
 
-    for (size_t i = 0; i < cluster->packets_n && !the_pair->cut; i++)
-        pair_tell(1 - self, 0, CLUSTER_PACKET, cluster->packets[i].bytes);
+    for (size_t i = 0; i < cluster->packets_n && !the_pair->partitioned; i++)
+        pair_queue_event(1 - self, 0, CLUSTER_PACKET, cluster->packets[i].bytes);
     if (cluster->accepted.number != 0) {
         the_pair->conns[cluster->accepted.number][self] = cluster->accepted.conn_id;
-        pair_tell(1 - self, cluster->accepted.number,
-                  cluster->accepted.conn_id != 0 ? CLUSTER_OPENED : CLUSTER_CLOSED, STR_EMPTY);
+        pair_queue_event(1 - self, cluster->accepted.number,
+                         cluster->accepted.conn_id != 0 ? CLUSTER_OPENED : CLUSTER_CLOSED,
+                         STR_EMPTY);
     }
     for (size_t i = 0; i < cluster->conns_n; i++)
-        pair_do(self, &cluster->conns[i]);
+        pair_apply_conn_op(self, &cluster->conns[i]);
     if (cluster->resolve)
-        pair_tell(self, 0, CLUSTER_RESOLVED, STR_EMPTY);
+        pair_queue_event(self, 0, CLUSTER_RESOLVED, STR_EMPTY);
 }
 
-static inline void pair_deliver(struct cluster_news *n)
+static inline void pair_deliver(struct pair_event *n)
 {
     struct gossip_address all[] = {pair_address(0), pair_address(1)};
     struct engine_input in = {.kind = ENGINE_CLUSTER, .cluster = n->in};
@@ -116,7 +118,7 @@ static inline void pair_deliver(struct cluster_news *n)
     free(n);
 }
 
-static inline void pair_stand_at(struct cluster_pair *p, int64_t mono_ms)
+static inline void pair_set_time(struct cluster_pair *p, int64_t mono_ms)
 {
     for (int i = 0; i < 2; i++) {
         p->v[i].now.wall_ms += mono_ms - p->v[i].now.mono_ms;
@@ -130,7 +132,7 @@ static inline void pair_run(struct cluster_pair *p, int64_t ms)
     int64_t end = p->v[0].now.mono_ms + ms;
 
     for (;;) {
-        struct cluster_news *n = TAILQ_FIRST(&p->news);
+        struct pair_event *n = TAILQ_FIRST(&p->events);
         int64_t wake[2], at;
 
         for (int i = 0; i < 2; i++)
@@ -138,15 +140,15 @@ static inline void pair_run(struct cluster_pair *p, int64_t ms)
         at = min_i64(min_i64(wake[0], wake[1]), n != NULL ? n->at_ms : TIME_NEVER);
         if (at > end)
             break;
-        pair_stand_at(p, max_i64(at, p->v[0].now.mono_ms));
+        pair_set_time(p, max_i64(at, p->v[0].now.mono_ms));
         if (n != NULL && n->at_ms <= at) {
-            TAILQ_REMOVE(&p->news, n, link);
+            TAILQ_REMOVE(&p->events, n, link);
             pair_deliver(n);
         } else {
             tick(&p->v[wake[0] <= at ? 0 : 1]);
         }
     }
-    pair_stand_at(p, end);
+    pair_set_time(p, end);
 }
 
 static inline void pair_start(struct cluster_pair *p, int i, const char *boot, bool regressed)
@@ -167,7 +169,7 @@ static inline struct cluster_pair *pair_new(const char *config, const char *secr
     struct cluster_pair *p = xcalloc(1, sizeof(*p));
 
     the_pair = p;
-    TAILQ_INIT(&p->news);
+    TAILQ_INIT(&p->events);
     for (int i = 0; i < 2; i++) {
         world_init_config(&p->v[i], i == 0 ? "g1" : "g2", config);
         engine_free(p->v[i].engine);
@@ -182,12 +184,12 @@ static inline struct cluster_pair *pair_new(const char *config, const char *secr
 
 static inline void pair_free(struct cluster_pair *p)
 {
-    struct cluster_news *n;
+    struct pair_event *n;
 
     for (int i = 0; i < 2; i++)
         world_clear(&p->v[i]);
-    while ((n = TAILQ_FIRST(&p->news)) != NULL) {
-        TAILQ_REMOVE(&p->news, n, link);
+    while ((n = TAILQ_FIRST(&p->events)) != NULL) {
+        TAILQ_REMOVE(&p->events, n, link);
         free(n->bytes);
         free(n);
     }
@@ -196,20 +198,20 @@ static inline void pair_free(struct cluster_pair *p)
 
 /* Sends a heartbeat from the edge of fra1 to both nodes. It grants paging duty to g1 and reports to
  * g2 that g1 holds it. */
-static inline void pair_beat(struct cluster_pair *p)
+static inline void pair_grant_duty(struct cluster_pair *p)
 {
     grant(&p->v[0], fra_e1, UUID_A);
-    beat_holder(&p->v[1], fra_e1, UUID_A, "g1", "");
+    heartbeat_with_holder(&p->v[1], fra_e1, UUID_A, "g1", "");
 }
 
-static inline void pair_store(struct cluster_pair *p)
+static inline void pair_confirm_mirrors(struct cluster_pair *p)
 {
     for (int i = 0; i < 2; i++)
         relay(&p->down[i], &p->v[i], NULL, fra_e1, UUID_A);
 }
 
-#define PAIR_SAY(p, ...) \
+#define PAIR_SEND_ALERT(p, ...) \
     do { \
-        SAY(&(p)->v[0], fra_e1, UUID_A, __VA_ARGS__); \
-        SAY(&(p)->v[1], fra_e1, UUID_A, __VA_ARGS__); \
+        SEND_ALERT(&(p)->v[0], fra_e1, UUID_A, __VA_ARGS__); \
+        SEND_ALERT(&(p)->v[1], fra_e1, UUID_A, __VA_ARGS__); \
     } while (0)

@@ -74,7 +74,7 @@ struct world {
     uint64_t next_request, newest_txn;
     int64_t wake;
     /* If true, rows stay queued until the test calls world_commit() or world_fail(). */
-    bool manual;
+    bool manual_commit;
     size_t ledger[LEDGER_VERDICTS];
     int64_t last_duty_until;
     /* Receives the cluster output of each step. May be NULL. */
@@ -277,7 +277,7 @@ static inline void answer_append(struct world *w, const struct engine_reply *r)
     }
 }
 
-static inline void world_keep(struct world *w, const struct engine_output *o)
+static inline void world_record_output(struct world *w, const struct engine_output *o)
 {
     if (w->on_cluster != NULL)
         w->on_cluster(w, &o->cluster);
@@ -337,11 +337,11 @@ static inline void world_step(struct world *w, struct engine_input *in)
 
     in->now = w->now;
     o = engine_step(w->engine, in, w->arena);
-    world_keep(w, &o);
+    world_record_output(w, &o);
     w->wake = o.wake_mono_ms;
     rows_n = o.rows_n;
     arena_reset(w->arena);
-    if (rows_n > 0 && !w->manual)
+    if (rows_n > 0 && !w->manual_commit)
         world_commit(w);
 }
 
@@ -545,8 +545,8 @@ static inline uint64_t world_batch(struct world *w, struct peer peer, const char
 
 /* Sends a batch with a single row, number `seq`, that puts alert `fp` in the given state. Returns
  * the request ID. */
-static inline uint64_t world_say(struct world *w, struct peer peer, const char *uuid, uint64_t seq,
-                                 uint64_t fp, const char *state)
+static inline uint64_t world_send_row(struct world *w, struct peer peer, const char *uuid,
+                                      uint64_t seq, uint64_t fp, const char *state)
 {
     struct buf rows;
     uint64_t id;
@@ -558,8 +558,8 @@ static inline uint64_t world_say(struct world *w, struct peer peer, const char *
     return id;
 }
 
-static inline uint64_t world_beat(struct world *w, struct peer peer, const char *uuid,
-                                  uint64_t high, const char *more)
+static inline uint64_t world_heartbeat(struct world *w, struct peer peer, const char *uuid,
+                                       uint64_t high, const char *more)
 {
     char body[1024];
 

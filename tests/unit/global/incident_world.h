@@ -37,12 +37,13 @@
     "  ack_timeout: 20m\n" \
     "- {name: ends, steps: [{notify: [{role: primary}], delay: 2m}], on_exhausted: stop}\n"
 #define RULES "rules: [{name: wide, matchers: ['alertname=\"Wide\"'], on_sites: [2, 3]}]\n"
-#define ONE RECEIVERS TEAMS POLICIES RULES
-#define TWO \
-    ONE "cluster: {secret_file: key}\n" \
+#define ONE_NODE_CONFIG RECEIVERS TEAMS POLICIES RULES
+#define TWO_NODE_CONFIG \
+    ONE_NODE_CONFIG \
+        "cluster: {secret_file: key}\n" \
         "globals: [{name: g1, url: 'https://g1:9193'}, {name: g2, url: 'https://g2:9193'}]\n"
 
-static inline struct global *real(struct world *w)
+static inline struct global *global_of_world(struct world *w)
 {
     return world_global(w);
 }
@@ -59,7 +60,7 @@ static inline void advance(struct world *w, int64_t ms)
     world_run_to(w, w->now.mono_ms + ms);
 }
 
-struct say {
+struct test_alert {
     const char *name, *team, *severity, *state, *suppressed;
     uint64_t fp, episode, seq;
     int64_t first_seen_ms, starts_ms;
@@ -67,7 +68,8 @@ struct say {
 
 /* Sends one alert row from an edge. Fields that are left unset default to a firing, critical alert
  * with alertname A, team plat and fingerprint 1. */
-static inline uint64_t say_full(struct world *w, struct peer peer, const char *uuid, struct say s)
+static inline uint64_t send_alert_row(struct world *w, struct peer peer, const char *uuid,
+                                      struct test_alert s)
 {
     char row[1024];
     bool firing = s.state == NULL || strcmp(s.state, "firing") == 0;
@@ -86,7 +88,8 @@ static inline uint64_t say_full(struct world *w, struct peer peer, const char *u
     return world_batch(w, peer, uuid, 1, "backlog", false, s.seq, s.seq, row, "");
 }
 
-#define SAY(w, peer, uuid, ...) (void)say_full((w), (peer), (uuid), (struct say){__VA_ARGS__})
+#define SEND_ALERT(w, peer, uuid, ...) \
+    (void)send_alert_row((w), (peer), (uuid), (struct test_alert){__VA_ARGS__})
 
 /* Sends a heartbeat in which the edge grants paging duty to this node. */
 static inline void grant(struct world *w, struct peer peer, const char *uuid)
@@ -95,12 +98,12 @@ static inline void grant(struct world *w, struct peer peer, const char *uuid)
 
     (void)snprintf(more, sizeof(more),
                    ",\"echo\":{\"node\":\"%s\",\"boot\":\"%s\",\"mono_ms\":%ld}", w->options.node,
-                   node_context(real(w))->boot, w->now.mono_ms);
-    (void)world_beat(w, peer, uuid, 0, more);
+                   node_context(global_of_world(w))->boot, w->now.mono_ms);
+    (void)world_heartbeat(w, peer, uuid, 0, more);
 }
 
-static inline void beat_holder(struct world *w, struct peer peer, const char *uuid,
-                               const char *holder, const char *granter)
+static inline void heartbeat_with_holder(struct world *w, struct peer peer, const char *uuid,
+                                         const char *holder, const char *granter)
 {
     char body[512];
 
@@ -113,8 +116,8 @@ static inline void beat_holder(struct world *w, struct peer peer, const char *uu
 
 /* Sends a heartbeat in which the edge reports that `holder` has paging duty and that g2 last
  * responded `heard_ms` ago. */
-static inline void beat_heard(struct world *w, struct peer peer, const char *uuid,
-                              const char *holder, int heard_ms)
+static inline void heartbeat_with_last_contact(struct world *w, struct peer peer, const char *uuid,
+                                               const char *holder, int heard_ms)
 {
     char body[512];
 
@@ -127,7 +130,8 @@ static inline void beat_heard(struct world *w, struct peer peer, const char *uui
 }
 
 /* Advances the time by `ms` while the edge renews this node's paging duty every 10 seconds. */
-static inline void stay(struct world *w, struct peer peer, const char *uuid, int64_t ms)
+static inline void advance_with_duty(struct world *w, struct peer peer, const char *uuid,
+                                     int64_t ms)
 {
     for (; ms > 0; ms -= 10000) {
         grant(w, peer, uuid);
@@ -137,9 +141,9 @@ static inline void stay(struct world *w, struct peer peer, const char *uuid, int
 
 /* Makes every live edge confirm that it has stored this node's mirrors. Does nothing if more than
  * one global node is configured. */
-static inline void edges_store(struct world *w)
+static inline void edges_confirm_mirrors(struct world *w)
 {
-    const struct global *g = real(w);
+    const struct global *g = global_of_world(w);
     char query[128];
 
     for (const struct stream *s = stream_first(g); s != NULL && node_config(g)->nodes_n <= 1;
@@ -167,22 +171,22 @@ static inline uint64_t web(struct world *w, const char *method, const char *path
                                          .content_type = STR("application/json"),
                                          .body = str_from(body)};
     world_step(w, &in);
-    edges_store(w);
+    edges_confirm_mirrors(w);
     return in.request.id;
 }
 
 static inline struct incident *newest(struct world *w)
 {
-    return incident_last(real(w));
+    return incident_last(global_of_world(w));
 }
 
 static inline size_t count(struct world *w)
 {
-    return incident_count(real(w));
+    return incident_count(global_of_world(w));
 }
 
-static inline uint64_t act(struct world *w, const struct incident *i, const char *verb,
-                           const char *body)
+static inline uint64_t incident_request(struct world *w, const struct incident *i, const char *verb,
+                                        const char *body)
 {
     char path[128];
 
@@ -190,7 +194,7 @@ static inline uint64_t act(struct world *w, const struct incident *i, const char
     return web(w, verb[0] ? "POST" : "GET", path, "", body);
 }
 
-static inline uint64_t act_as(struct world *w, const char *user, const char *verb)
+static inline uint64_t incident_action_as(struct world *w, const char *user, const char *verb)
 {
     struct engine_input in = {.kind = ENGINE_REQUEST};
     char path[128];
@@ -259,7 +263,7 @@ static inline void deliver_all(struct world *w)
 }
 
 /* Relays another node's mirror to this node through the edge of fra1. */
-static inline void send_one(struct world *w, const struct mirror *m)
+static inline void relay_mirror(struct world *w, const struct mirror *m)
 {
     struct json_writer j;
     struct buf b;
@@ -281,8 +285,8 @@ static inline void send_one(struct world *w, const struct mirror *m)
 }
 
 /* Builds and signs a mirror with the given body, and relays it to this node through an edge. */
-static inline void send_body(struct world *w, const char *origin, uint64_t ver,
-                             const char *incident, const char *body)
+static inline void relay_mirror_body(struct world *w, const char *origin, uint64_t ver,
+                                     const char *incident, const char *body)
 {
     struct mirror m = {.origin = str_from(origin),
                        .incident = str_from(incident),
@@ -290,8 +294,8 @@ static inline void send_body(struct world *w, const char *origin, uint64_t ver,
                        .ver = ver,
                        .body = str_from(body)};
 
-    mirror_sign(real(w), &m);
-    send_one(w, &m);
+    mirror_sign(global_of_world(w), &m);
+    relay_mirror(w, &m);
 }
 
 /* ---- Fake edge that fetches mirrors from one node, confirms them and relays them to another
@@ -308,7 +312,7 @@ static inline void relay_poll(struct relay *r, struct world *from, struct peer p
     char query[128];
 
     (void)snprintf(query, sizeof(query), "stream=%s&epoch=%lu&since=%lu", uuid,
-                   mirrors_epoch(real(from)), r->since);
+                   mirrors_epoch(global_of_world(from)), r->since);
     r->request = world_request(from, peer, "GET", "/federation/v1/directives", query, "");
 }
 

@@ -13,17 +13,18 @@
 #define URL "https://t.example.org" PATH
 #define ACCOUNT \
     "account_sid: AC1, secret: token, from: '+1', to: '{{ .User.phone }}', answer_url: '" URL "'"
-#define WAYS \
+#define PHONE_RECEIVERS \
     "receivers:\n" \
     "- {name: sms, twilio_configs: [{" ACCOUNT "}]}\n" \
     "- {name: call, twilio_configs: [{" ACCOUNT ", way: call, language: en-GB}]}\n"
 #define PHONES \
-    WAYS "users:\n" \
-         "- {name: ann, contacts: {phone: '+49 (0)171 1'}, notify: [{receiver: sms}, {receiver: " \
-         "call}]}\n" \
-         "- {name: bob, contacts: {phone: '+49 171 2'}, notify: [{receiver: sms}]}\n" \
-         "teams: [{name: root, escalation_policy: sre, roles: {primary: ann}}]\n" \
-         "escalation_policies: [{name: sre, steps: [{notify: [{role: primary}], delay: 5m}]}]\n"
+    PHONE_RECEIVERS \
+        "users:\n" \
+        "- {name: ann, contacts: {phone: '+49 (0)171 1'}, notify: [{receiver: sms}, {receiver: " \
+        "call}]}\n" \
+        "- {name: bob, contacts: {phone: '+49 171 2'}, notify: [{receiver: sms}]}\n" \
+        "teams: [{name: root, escalation_policy: sre, roles: {primary: ann}}]\n" \
+        "escalation_policies: [{name: sre, steps: [{notify: [{role: primary}], delay: 5m}]}]\n"
 
 struct posted {
     const char *query;
@@ -57,7 +58,7 @@ static inline uint64_t post(struct world *w, const struct posted *p)
                                          .body = buf_str(&body),
                                          .signature = buf_str(&signature)};
     world_step(w, &in);
-    edges_store(w);
+    edges_confirm_mirrors(w);
     return in.request.id;
 }
 

@@ -5,16 +5,16 @@
 
 static void page_and_stop(struct world *w)
 {
-    world_init_config(w, "g1", TWO);
+    world_init_config(w, "g1", TWO_NODE_CONFIG);
     grant(w, fra_e1, UUID_A);
-    SAY(w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(w, fra_e1, UUID_A, .seq = 1);
     assert_int_equal(w->sent.n, 1);
     world_step(w, &(struct engine_input){.kind = ENGINE_STOP});
 }
 
 static bool has_released_duty(struct world *w)
 {
-    uint64_t id = world_beat(w, fra_e1, UUID_A, 0, "");
+    uint64_t id = world_heartbeat(w, fra_e1, UUID_A, 0, "");
 
     return strstr(world_answer(w, id)->body, "\"released\":true") != NULL;
 }
@@ -27,7 +27,7 @@ static void duty_is_released_after_the_delivery_is_replicated(void **state)
     page_and_stop(&w);
     advance(&w, 5000);
     assert_false(has_released_duty(&w));
-    w.manual = true;
+    w.manual_commit = true;
     deliver(&w, 0, SEND_ANSWERED, 200);
     assert_false(has_released_duty(&w)); /* No other node can know of the delivery yet. */
     world_commit(&w);
@@ -47,7 +47,7 @@ static void waiting_for_a_response_times_out(void **state)
     assert_false(has_released_duty(&w));
     assert_false(newest(&w)->marks.v[0].unsure);
     w.now.mono_ms += 3; /* The timer fires late. */
-    w.manual = true;
+    w.manual_commit = true;
     tick(&w);
     /* The next node will flag this page as a possible duplicate. */
     assert_true(newest(&w)->marks.v[0].unsure);

@@ -22,20 +22,20 @@ static void setup(struct world *w)
 {
     struct sockaddr_un at = {.sun_family = AF_UNIX};
 
-    w->folder = folder_new();
+    w->folder = temp_dir_new();
     (void)snprintf(at.sun_path, sizeof(at.sun_path), "%s/.s.PGSQL.5432", w->folder);
     w->listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     assert_int_equal(bind(w->listener, (struct sockaddr *)&at, sizeof(at)), 0);
     assert_int_equal(listen(w->listener, 100), 0);
     w->copy = history_copy_new(&(struct history_copy_options){
-        .folder = w->folder, .node = "g1", .config_file = w->folder});
+        .directory = w->folder, .node = "g1", .config_file = w->folder});
 }
 
 static void teardown(struct world *w)
 {
     history_copy_free(w->copy);
     (void)close(w->listener);
-    folder_remove(w->folder);
+    temp_dir_remove(w->folder);
 }
 
 static void configure(struct world *w, const char *database)

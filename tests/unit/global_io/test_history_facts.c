@@ -28,13 +28,13 @@ struct world {
 
 static void setup(struct world *w)
 {
-    *w = (struct world){.folder = folder_new(),
+    *w = (struct world){.folder = temp_dir_new(),
                         .arena = arena_new(0),
                         .repeats = history_repeats_new(),
                         .now = clock_now(),
                         .texts = json_object_new_array()};
     assert_int_equal(loop_new(&w->loop), 0);
-    w->history = history_new(w->loop, &(struct history_options){.folder = w->folder,
+    w->history = history_new(w->loop, &(struct history_options){.directory = w->folder,
                                                                 .retention_ms = MS_PER_DAY,
                                                                 .bytes_max = MIB(64)});
     assert_non_null(w->history);
@@ -47,7 +47,7 @@ static void teardown(struct world *w)
     history_free(w->history);
     history_repeats_free(w->repeats);
     loop_free(w->loop);
-    folder_remove(w->folder);
+    temp_dir_remove(w->folder);
     arena_free(w->arena);
 }
 
@@ -68,7 +68,7 @@ static struct json_object *newest_line(struct world *w)
 
     json_object_put(w->answer);
     w->answer = NULL;
-    assert_int_equal(history_ask(w->history, &q, on_answer, w), 0);
+    assert_int_equal(history_submit_query(w->history, &q, on_answer, w), 0);
     while (w->answer == NULL)
         loop_step(w->loop);
     assert_int_equal(json_get_array(w->answer, "lines", &lines, NULL), 0);
@@ -112,7 +112,7 @@ static void record_member(struct world *w, uint64_t fp, const char *cause,
     json_begin(&to, &b);
     member_row_write(&to, s);
     row.value = json_end(&to);
-    history_facts_take(w->history, w->repeats, "g1", &o, w->now);
+    history_facts_record(w->history, w->repeats, "g1", &o, w->now);
     buf_clear(&b);
 }
 
@@ -191,7 +191,7 @@ static void incident_line_includes_title_and_team(void **state)
     json_put_time(&entry, "at", w.now.wall_ms);
     JSON_PUT(&entry, KV("what", "opened"), KV("node", "g1"));
     rows[1].value = json_end(&entry);
-    history_facts_take(w.history, w.repeats, "g1", &o, w.now);
+    history_facts_record(w.history, w.repeats, "g1", &o, w.now);
     line = newest_line(&w);
     assert_field(line, "what", "opened");
     assert_field(line, "title", title);

@@ -134,11 +134,11 @@ static struct overview *add_query(struct overviews *o, struct str key)
 {
     struct overview *v = TAILQ_FIRST(&o->cache);
 
-    while (o->cache_n >= OVERVIEW_KEPT_MAX && v != NULL && v->state != OVERVIEW_IDLE)
+    while (o->cache_n >= OVERVIEW_CACHED_MAX && v != NULL && v->state != OVERVIEW_IDLE)
         v = TAILQ_NEXT(v, link);
-    if (o->cache_n >= OVERVIEW_KEPT_MAX && v == NULL)
+    if (o->cache_n >= OVERVIEW_CACHED_MAX && v == NULL)
         return NULL;
-    if (o->cache_n >= OVERVIEW_KEPT_MAX)
+    if (o->cache_n >= OVERVIEW_CACHED_MAX)
         drop(o, v);
     v = xcalloc(1, sizeof(*v));
     buf_init(&v->key, 0);
@@ -328,7 +328,7 @@ int64_t overviews_run(struct overviews *o, struct str boot, struct now now, stru
         v->walk_cost = 0;
         o->walks++;
     }
-    if (o->source.look(o->source.arg, v->walk, &v->query, &v->tally, now, &v->walk_cost))
+    if (o->source.count_slice(o->source.arg, v->walk, &v->query, &v->tally, now, &v->walk_cost))
         finish(o, v, boot, now, out);
     else
         rotate_walks(o, v);

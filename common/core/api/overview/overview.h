@@ -27,12 +27,12 @@
 #define OVERVIEW_COMPLETIONS_MAX 50   /* limit on names or values in a completion response */
 #define OVERVIEW_COMPLETION_BYTES 256 /* longer names and values are not offered as completions */
 #define OVERVIEW_WALKS_MAX 4          /* limit on concurrent walks */
-#define OVERVIEW_KEPT_MAX 32          /* limit on queries that are cached or in progress */
+#define OVERVIEW_CACHED_MAX 32        /* limit on queries that are cached or in progress */
 #define OVERVIEW_WAITING_MAX 256      /* limit on waiting requests */
 /* Costs per alert, which count toward API_SLICE_COST_MAX. One unit is about 0.1 µs. */
 #define OVERVIEW_COST_SEEN 2
 #define OVERVIEW_COST_READ 1 /* extra cost if the alert's strings are read */
-#define OVERVIEW_COST_TAKEN 1
+#define OVERVIEW_COST_COUNTED 1
 #define OVERVIEW_COST_STATUS 8
 /* Polling clients get the cached response for this many times the duration of its walk. */
 #define OVERVIEW_REUSE_FACTOR 20
@@ -47,7 +47,7 @@ struct overview_query {
     uint64_t groups, alerts; /* maximum number of groups, and of alerts per group */
     bool spread;             /* show more alerts per group if there are fewer groups */
     /* Parameters of a completion query, which returns label names or values. */
-    bool completes;
+    bool is_completion;
     struct str name; /* the label whose values to complete, or "" to complete names */
     struct str like; /* substring that the results must contain */
 };
@@ -124,8 +124,8 @@ struct overview_source {
     void *(*begin)(void *arg, const struct overview_query *q);
     /* Counts the next slice of alerts and adds the work to *cost. Returns true if the walk is
      * complete. */
-    bool (*look)(void *arg, void *walk, const struct overview_query *q, struct overview_tally *t,
-                 struct now now, size_t *cost);
+    bool (*count_slice)(void *arg, void *walk, const struct overview_query *q,
+                        struct overview_tally *t, struct now now, size_t *cost);
     void (*end)(void *arg, void *walk);
     /* Opens a group's JSON object and writes its labels, receiver and muted_by. Returns false if
      * the group has been deleted. */
@@ -137,7 +137,7 @@ struct overview_source {
 
 /* Returns how many alerts to show per group. The more groups there are, the fewer alerts each one
  * shows. */
-size_t overview_each(const struct overview_query *q, size_t groups);
+size_t overview_alerts_per_group(const struct overview_query *q, size_t groups);
 /* Prefetches the group with this key before one of its alerts is counted. */
 void overview_prefetch(const struct overview_tally *t, uint64_t key);
 /* Helpers for sources that group by the query's `by` labels. overview_count_by counts an alert in
@@ -168,7 +168,7 @@ struct overviews;
 
 struct overviews *overviews_new(const struct overview_source *source);
 void overviews_free(struct overviews *o);
-/* Handles a GET request for groups or, if `completes` is set, for label names and values. The
+/* Handles a GET request for groups or, if `is_completion` is set, for label names and values. The
  * response is sent now or later. `boot` identifies this process, so that ETags are not valid across
  * restarts. */
 void overviews_request(struct overviews *o, const struct engine_request *r, bool completes,

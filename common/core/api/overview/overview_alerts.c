@@ -121,7 +121,7 @@ static void count_alert(struct overview_tally *t, const struct overview_query *q
             continue;
         listed = true;
         active = active || item.active;
-        if (q->by_n == 0 && !q->completes)
+        if (q->by_n == 0 && !q->is_completion)
             count_in_group(t, q, m->group, &item);
     }
     if (!listed || (active && !f->active))
@@ -129,7 +129,7 @@ static void count_alert(struct overview_tally *t, const struct overview_query *q
     item.active = active;
     t->alerts++;
     t->active += active;
-    if (q->completes)
+    if (q->is_completion)
         overview_count_texts(t, q, alert_labels(a, scratch));
     else if (q->by_n > 0)
         overview_count_by(t, q, alert_labels(a, scratch), &item);
@@ -147,7 +147,7 @@ static void cache_status(const struct overview_alerts *s, struct alert *a, struc
     s->api->status(s->api->arg, a, now, scratch, &status);
     a->silenced = status.silenced_by_n > 0;
     a->inhibited = status.inhibited_by_n > 0;
-    a->looked = s->muting.looked;
+    a->muting_generation = s->muting.generation;
     if (a->severity == 0)
         a->severity = (uint8_t)(overview_rank(alert_label(a, STR("severity"))) + 1);
 }
@@ -156,11 +156,11 @@ static void visit_alert(const struct overview_alerts *s, const struct overview_q
                         struct overview_tally *t, struct alert *a, struct now now,
                         struct arena *scratch, size_t *cost)
 {
-    if (a->looked != s->muting.looked) {
+    if (a->muting_generation != s->muting.generation) {
         cache_status(s, a, now, scratch);
         *cost += OVERVIEW_COST_STATUS;
     }
-    *cost += OVERVIEW_COST_TAKEN;
+    *cost += OVERVIEW_COST_COUNTED;
     if ((q->filter.silenced || !a->silenced) && (q->filter.inhibited || !a->inhibited))
         count_alert(t, q, a, scratch);
 }
@@ -172,7 +172,7 @@ static bool count_slice(void *arg, void *walk, const struct overview_query *q,
     struct walk *w = walk;
     struct arena *scratch = arena_new(0);
     size_t until = *cost + API_SLICE_COST_MAX, n = BATCH;
-    bool texts = q->filter.labels.n > 0 || q->by_n > 0 || q->completes;
+    bool texts = q->filter.labels.n > 0 || q->by_n > 0 || q->is_completion;
     const struct inhibit *inhibit;
     uint64_t version = s->muted_by(s, &inhibit);
     struct alert *v[BATCH];
@@ -288,13 +288,13 @@ static bool write_alert(void *arg, struct overview_ref ref, struct now now, stru
     const struct overview_alerts *s = arg;
     const struct alert *a = alerts_find(s->api->alerts, ref.v[0]);
     struct alert_status status;
-    struct alert_words words;
+    struct alert_strings words;
     struct arena *scratch;
 
     if (a == NULL || !a->firing)
         return false;
     scratch = arena_new(0);
-    words = alert_words(a, scratch);
+    words = alert_strings(a, scratch);
     s->api->status(s->api->arg, a, now, scratch, &status);
     json_open_object(w);
     json_key(w, "fingerprint");
@@ -317,7 +317,7 @@ struct overviews *overview_alerts_new(struct overview_alerts *s)
     return overviews_new(&(struct overview_source){.arg = s,
                                                    .version = s->version,
                                                    .begin = begin,
-                                                   .look = count_slice,
+                                                   .count_slice = count_slice,
                                                    .end = end,
                                                    .open_group = open_group,
                                                    .write_alert = write_alert});

@@ -162,7 +162,7 @@ static struct overview_group *find(struct overview_tally *t, uint64_t key)
     return &t->v[*slot - 1];
 }
 
-size_t overview_each(const struct overview_query *q, size_t groups)
+size_t overview_alerts_per_group(const struct overview_query *q, size_t groups)
 {
     size_t shown = groups < q->groups ? groups : q->groups;
 
@@ -202,7 +202,7 @@ void overview_count_in(struct overview_tally *t, const struct overview_query *q,
     struct overview_pick pick = {
         .order = order_of(item->active ? item->severity : RANK_SUPPRESSED, starts),
         .ref = item->ref};
-    size_t each = overview_each(q, t->n);
+    size_t each = overview_alerts_per_group(q, t->n);
 
     if (g->alerts == 0 || pick.ref.v[0] < g->first)
         g->first = pick.ref.v[0];

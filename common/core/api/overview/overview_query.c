@@ -53,7 +53,7 @@ int overview_query_parse(struct overview_query *q, struct str query, bool comple
         *ret_error = STR("fingerprint has 16 hexadecimal digits");
         return -EINVAL;
     }
-    q->completes = completes;
+    q->is_completion = completes;
     q->name = http_param_get(&p, "name");
     q->like = http_param_get(&p, "like");
     if ((r = read_names(http_param_get(&p, "by"), q, ret_error)) < 0 ||

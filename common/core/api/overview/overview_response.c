@@ -24,7 +24,7 @@ void overview_add_text(struct json_writer *w, struct str text, size_t max)
     struct buf truncated CLEARED = BUF_EMPTY;
 
     if (text.n > max) {
-        buf_add_str(&truncated, str_sub(text, 0, utf8_cut(text, max)));
+        buf_add_str(&truncated, str_sub(text, 0, utf8_truncated_length(text, max)));
         buf_add_str(&truncated, STR("…"));
         text = buf_str(&truncated);
     }
@@ -89,7 +89,7 @@ static void add_groups(struct overview *o, const struct overview_source *s, stru
                        struct json_writer *w)
 {
     struct overview_picks best = overview_best(&o->tally, o->query.groups);
-    struct limits limits = {.each = overview_each(&o->query, best.n),
+    struct limits limits = {.each = overview_alerts_per_group(&o->query, best.n),
                             .alerts = OVERVIEW_ALERTS_MAX};
 
     json_put_u64(w, "alerts", o->tally.alerts);
@@ -132,7 +132,7 @@ void overview_write_response(struct overview *o, const struct overview_source *s
     json_writer_init(&w, b);
     json_open_object(&w);
     json_put_u64(&w, "v", 1);
-    if (o->query.completes)
+    if (o->query.is_completion)
         add_completions(o, &w);
     else
         add_groups(o, s, now, &w);

@@ -53,7 +53,7 @@ static bool read_receiver(struct decoder *g, struct pb_reader *parent, const str
  * record and is only preserved in `unread`. */
 static void read_data(struct decoder *g, const struct pb_field *field)
 {
-    struct pb_fault fault = {0};
+    struct pb_error fault = {0};
     struct pb_reader r = pb_reader(field->bytes, 0, &fault);
     struct label l = {.name = STR_EMPTY, .value = STR_EMPTY};
     bool is_text = false;
@@ -149,7 +149,7 @@ static void finish(struct decoder *g)
     pb_put_bytes(&unread, UNREAD_MESH, buf_str(&g->mesh_rest));
     put_precise_time(&unread, UNREAD_AT, g->at);
     put_precise_time(&unread, UNREAD_EXPIRES, g->expires);
-    e->unread = arena_str(g->arena, buf_str(&unread));
+    e->preserved_fields = arena_str(g->arena, buf_str(&unread));
     e->kept = labels_copy(g->arena,
                           (struct labels){.v = g->kept, .n = labels_sort_all(g->kept, g->kept_n)});
 }
@@ -159,7 +159,7 @@ int nflog_record_read(struct str record, size_t base, struct arena *a, struct nf
 {
     struct decoder g = {
         .arena = a, .e = {.group_key = STR_EMPTY, .receiver = STR_EMPTY, .integration = STR_EMPTY}};
-    struct pb_fault fault = {0};
+    struct pb_error fault = {0};
     struct pb_reader r = pb_reader(record, base, &fault);
     int rc;
 
@@ -190,7 +190,7 @@ struct unread {
 static struct unread decode_unread(struct str bytes)
 {
     struct unread u = {.entry_rest = STR_EMPTY, .mesh_rest = STR_EMPTY};
-    struct pb_fault fault = {0};
+    struct pb_error fault = {0};
     struct pb_reader r = pb_reader(bytes, 0, &fault);
     struct pb_field f;
 
@@ -230,7 +230,7 @@ static void add_kept(struct buf *b, struct labels kept)
 
 void nflog_record_add(struct buf *b, const struct nflog_record *e)
 {
-    struct unread u = decode_unread(e->unread);
+    struct unread u = decode_unread(e->preserved_fields);
     size_t entry = pb_open(b, MESH_ENTRY), receiver;
 
     pb_put_bytes(b, GROUP_KEY, e->group_key);
@@ -242,7 +242,7 @@ void nflog_record_add(struct buf *b, const struct nflog_record *e)
     add_ms(b, TIMESTAMP, e->at_wall_ms, u.at);
     pb_put_u64s(b, FIRING, e->firing, e->firing_n);
     pb_put_u64s(b, RESOLVED, e->resolved, e->resolved_n);
-    if (e->unread.n == 0)
+    if (e->preserved_fields.n == 0)
         add_kept(b, e->kept);
     buf_add_str(b, u.entry_rest);
     pb_close(b, entry);

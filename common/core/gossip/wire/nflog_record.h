@@ -2,9 +2,9 @@
  * (see docs/formats/alertmanager-records.md). As in silence_record.h, a decoded record is encoded
  * back to the same bytes.
  *
- * The receiver data (field 8) is preserved verbatim in `unread`, and its string values are also
- * decoded into `kept`. `kept` is encoded only for entries created by tocsin, which have an empty
- * `unread`. */
+ * The receiver data (field 8) is preserved verbatim in `preserved_fields`, and its string values
+ * are also decoded into `kept`. `kept` is encoded only for entries created by tocsin, which have an
+ * empty `preserved_fields`. */
 #pragma once
 
 #include "common/base/str.h"
@@ -28,7 +28,7 @@ struct nflog_record {
     size_t firing_n, resolved_n;
     struct labels kept; /* String values from the receiver data, at most NFLOG_RECORD_KEPT_MAX. */
     /* Encoded fields preserved by the decoder, or "" for an entry created by tocsin. */
-    struct str unread;
+    struct str preserved_fields;
 };
 
 /* Decodes a record. Strings are borrowed from `record`, and arrays are allocated in the arena.

@@ -20,7 +20,7 @@ static struct part read_part(struct pb_reader *r)
 
 int part_read(struct str bytes, struct part *ret, struct err *err)
 {
-    struct pb_fault fault = {0};
+    struct pb_error fault = {0};
     struct pb_reader r = pb_reader(bytes, 0, &fault);
     struct part p = read_part(&r);
     int rc = pb_result(&fault, "part", err);
@@ -38,7 +38,7 @@ void part_add(struct buf *b, struct str key, struct str data)
 
 void full_state_begin(struct full_state *f, struct str bytes)
 {
-    f->fault = (struct pb_fault){0};
+    f->fault = (struct pb_error){0};
     f->reader = pb_reader(bytes, 0, &f->fault);
 }
 

@@ -27,7 +27,7 @@ void part_add(struct buf *b, struct str key, struct str data);
 
 /* Iterator over the parts of a FullState. */
 struct full_state {
-    struct pb_fault fault;
+    struct pb_error fault;
     struct pb_reader reader;
 };
 void full_state_begin(struct full_state *f, struct str bytes);

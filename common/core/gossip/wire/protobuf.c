@@ -7,7 +7,7 @@
 
 /* ---- reading ---- */
 
-struct pb_reader pb_reader(struct str bytes, size_t base, struct pb_fault *fault)
+struct pb_reader pb_reader(struct str bytes, size_t base, struct pb_error *fault)
 {
     return (struct pb_reader){.bytes = bytes, .base = base, .fault = fault};
 }
@@ -20,10 +20,10 @@ struct pb_reader pb_within(const struct pb_reader *r, const struct pb_field *f)
 void pb_fail(struct pb_reader *r, size_t at, const char *why)
 {
     if (r->fault->why == NULL)
-        *r->fault = (struct pb_fault){.why = why, .at = at};
+        *r->fault = (struct pb_error){.why = why, .at = at};
 }
 
-int pb_result(const struct pb_fault *fault, const char *what, struct err *err)
+int pb_result(const struct pb_error *fault, const char *what, struct err *err)
 {
     if (fault->why == NULL)
         return 0;

@@ -14,7 +14,7 @@ enum pb_type { PB_VARINT = 0, PB_FIXED64 = 1, PB_BYTES = 2, PB_FIXED32 = 5 };
 
 /* ---- reading ---- */
 
-struct pb_fault { /* The first decoding error. Must be zero-initialized. */
+struct pb_error { /* The first decoding error. Must be zero-initialized. */
     const char *why;
     size_t at;
 };
@@ -23,7 +23,7 @@ struct pb_reader {
     struct str bytes;
     size_t at;   /* Offset of the next byte to read. */
     size_t base; /* Offset of `bytes` in the outermost message. */
-    struct pb_fault *fault;
+    struct pb_error *fault;
 };
 
 struct pb_field {
@@ -36,7 +36,7 @@ struct pb_field {
     size_t bytes_at;  /* Offset of `bytes` in the outermost message. */
 };
 
-struct pb_reader pb_reader(struct str bytes, size_t base, struct pb_fault *fault);
+struct pb_reader pb_reader(struct str bytes, size_t base, struct pb_error *fault);
 /* Returns a reader for the nested message in a PB_BYTES field. */
 struct pb_reader pb_within(const struct pb_reader *r, const struct pb_field *f);
 
@@ -44,7 +44,7 @@ struct pb_reader pb_within(const struct pb_reader *r, const struct pb_field *f);
 bool pb_next(struct pb_reader *r, struct pb_field *ret);
 /* Records an error unless there already is one. `why` must be a static string. */
 void pb_fail(struct pb_reader *r, size_t at, const char *why);
-MUST_CHECK int pb_result(const struct pb_fault *fault, const char *what, struct err *err);
+MUST_CHECK int pb_result(const struct pb_error *fault, const char *what, struct err *err);
 
 /* Reads the next message from a sequence of length-prefixed messages. Returns false at the end.
  * Also returns false, and records an error, if the length is invalid or exceeds max_bytes, or if

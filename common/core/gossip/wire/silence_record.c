@@ -256,7 +256,7 @@ static void finish(struct decoder *g)
     put_precise_time(&unread, UNREAD_UPDATED, g->times[AT_UPDATED], 1000);
     put_precise_time(&unread, UNREAD_EXPIRES, g->times[AT_EXPIRES], 1000000);
     pb_put_u64(&unread, UNREAD_LEGACY_FORM, legacy_form);
-    s->unread = arena_str(g->arena, buf_str(&unread));
+    s->preserved_fields = arena_str(g->arena, buf_str(&unread));
 }
 
 int silence_record_read(struct str record, size_t base, struct arena *a, struct silence *ret,
@@ -264,7 +264,7 @@ int silence_record_read(struct str record, size_t base, struct arena *a, struct 
 {
     struct decoder g = {.arena = a,
                         .s = {.id = STR_EMPTY, .created_by = STR_EMPTY, .comment = STR_EMPTY}};
-    struct pb_fault fault = {0};
+    struct pb_error fault = {0};
     struct pb_reader r = pb_reader(record, base, &fault);
     int rc;
 
@@ -296,7 +296,7 @@ struct unread {
 static struct unread decode_unread(struct str bytes)
 {
     struct unread u = {.silence_rest = STR_EMPTY, .mesh_rest = STR_EMPTY};
-    struct pb_fault fault = {0};
+    struct pb_error fault = {0};
     struct pb_reader r = pb_reader(bytes, 0, &fault);
     uint64_t legacy_form = 0;
     struct pb_field f;
@@ -382,7 +382,7 @@ static void add_silence(struct buf *b, const struct silence *s, const struct unr
 
 void silence_record_add(struct buf *b, const struct silence *s)
 {
-    struct unread u = decode_unread(s->unread);
+    struct unread u = decode_unread(s->preserved_fields);
     size_t opened = pb_open(b, MESH_SILENCE);
 
     add_silence(b, s, &u);

@@ -24,7 +24,7 @@ int64_t tls_frame_read(struct str bytes, struct tls_frame *ret, struct err *err)
 {
     struct tls_frame f = {.from = STR_EMPTY, .packet = STR_EMPTY};
     struct str version = STR_EMPTY;
-    struct pb_fault fault = {0};
+    struct pb_error fault = {0};
     struct pb_reader r;
     struct pb_field field;
     uint64_t kind = TLS_FRAME_STREAM;

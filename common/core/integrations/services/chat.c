@@ -134,10 +134,11 @@ int chat_post(struct message *m, const struct chat_post *p, struct engine_send *
 
 /* ---- responses ---- */
 
-struct judgement chat_judge(struct integration_call *c, const struct engine_delivery *d,
-                            struct engine_send *next UNUSED)
+struct integration_result chat_handle_response(struct integration_call *c,
+                                               const struct engine_delivery *d,
+                                               struct engine_send *next UNUSED)
 {
-    return message_judge(c, d, NULL, d->body);
+    return message_classify_response(c, d, NULL, d->body);
 }
 
 void chat_remember_channel(struct integration_call *c, struct str channel)
@@ -148,7 +149,8 @@ void chat_remember_channel(struct integration_call *c, struct str channel)
     c->flow = flow;
 }
 
-struct judgement chat_in_channel(const struct integration_call *c, struct judgement j)
+struct integration_result chat_prefix_channel(const struct integration_call *c,
+                                              struct integration_result j)
 {
     const struct str *flow = c->flow;
     struct buf b CLEARED = BUF_EMPTY;
@@ -160,10 +162,11 @@ struct judgement chat_in_channel(const struct integration_call *c, struct judgem
     return j;
 }
 
-struct judgement chat_unreadable(const struct integration_call *c, const struct engine_delivery *d,
-                                 const struct err *err)
+struct integration_result chat_invalid_response(const struct integration_call *c,
+                                                const struct engine_delivery *d,
+                                                const struct err *err)
 {
-    struct judgement j = {.verdict = VERDICT_RETRY, .reason = "clientError"};
+    struct integration_result j = {.verdict = VERDICT_RETRY, .reason = "clientError"};
     struct buf b = BUF_EMPTY;
 
     buf_add_str(&b, STR("could not unmarshal JSON response "));

@@ -39,7 +39,7 @@ void chat_put_fields(struct json_writer *w, struct config_list fields, enum chat
 
 #define WEBHOOK_URL \
     KEY(webhook_url, SECRET_URL, "Where messages are posted to."), \
-        KEY_FILE(webhook_url, .either = true)
+        KEY_FILE(webhook_url, .required_or_previous = true)
 
 MUST_CHECK int chat_webhook_url(const struct integration_call *c, struct str url, struct str file,
                                 struct str *ret, struct err *err);
@@ -63,16 +63,20 @@ MUST_CHECK int chat_post(struct message *m, const struct chat_post *p, struct en
 
 /* Treats any 2xx response as success and retries after a 5xx. Service-specific rules are applied
  * afterward (see service_limits.h). */
-struct judgement chat_judge(struct integration_call *c, const struct engine_delivery *d,
-                            struct engine_send *next);
+struct integration_result chat_handle_response(struct integration_call *c,
+                                               const struct engine_delivery *d,
+                                               struct engine_send *next);
 /* Handles a response from Microsoft Teams. A connector returns 200 even if Teams rejected the card,
  * so the body is checked for an error message too. */
-struct judgement chat_judge_teams(struct integration_call *c, const struct engine_delivery *d,
-                                  struct engine_send *next);
-/* chat_remember_channel records the channel while the request is built. chat_in_channel then
+struct integration_result chat_handle_teams_response(struct integration_call *c,
+                                                     const struct engine_delivery *d,
+                                                     struct engine_send *next);
+/* chat_remember_channel records the channel while the request is built. chat_prefix_channel then
  * prepends `channel "NAME": ` to the error message in `j`. */
 void chat_remember_channel(struct integration_call *c, struct str channel);
-struct judgement chat_in_channel(const struct integration_call *c, struct judgement j);
+struct integration_result chat_prefix_channel(const struct integration_call *c,
+                                              struct integration_result j);
 /* Returns a result that retries the request because its response could not be parsed. */
-struct judgement chat_unreadable(const struct integration_call *c, const struct engine_delivery *d,
-                                 const struct err *err);
+struct integration_result chat_invalid_response(const struct integration_call *c,
+                                                const struct engine_delivery *d,
+                                                const struct err *err);

@@ -122,5 +122,5 @@ const struct integration integration_discord = {
     .name = "discord",
     .section = {"discord_configs", KEYS(fields)},
     .build = discord_build,
-    .judge = chat_judge,
+    .handle_response = chat_handle_response,
 };

@@ -308,12 +308,13 @@ int email_build(struct integration_call *call, struct engine_send *ret, struct e
 /* Handles the mail server's reply. Like Alertmanager, this retries both temporary and permanent
  * errors until the flush's deadline, unless every recipient was permanently rejected. A page is not
  * retried after a permanent error, so that the user's other contact methods are not delayed. */
-struct judgement email_judge(struct integration_call *c, const struct engine_delivery *d,
-                             struct engine_send *next)
+struct integration_result email_handle_response(struct integration_call *c,
+                                                const struct engine_delivery *d,
+                                                struct engine_send *next)
 {
     const struct engine_send *sent = c->flow;
-    struct email_answer response = email_answer_read(d, sent->mail->to_n, c->arena);
-    const struct engine_mail *rest = email_put_off(sent->mail, &response, c->arena);
+    struct email_reply response = email_reply_read(d, sent->mail->to_n, c->arena);
+    const struct engine_mail *rest = email_deferred_recipients(sent->mail, &response, c->arena);
     bool permanent = (response.refused_n == sent->mail->to_n && rest == NULL) ||
                      (c->notice->page != NULL && d->status >= 500);
 
@@ -322,10 +323,11 @@ struct judgement email_judge(struct integration_call *c, const struct engine_del
             *next = *sent;
             next->mail = rest;
         }
-        return (struct judgement){.verdict = VERDICT_SENT,
-                                  .partly = email_refused(sent->mail, &response, c->arena)};
+        return (struct integration_result){
+            .verdict = VERDICT_SENT,
+            .partial_failure = email_rejected_recipients(sent->mail, &response, c->arena)};
     }
-    return message_refused(
+    return message_failure(
         c->arena, permanent ? VERDICT_GIVE_UP : VERDICT_RETRY, permanent ? "clientError" : "other",
         "the mail server answers %d%s" STR_FMT, d->status, response.text.n > 0 ? ": " : "",
         STR_ARG(str_sub(response.text, 0, 500)));

@@ -24,5 +24,6 @@ struct email_config {
 
 /* Callbacks for struct integration. */
 int email_build(struct integration_call *call, struct engine_send *ret, struct err *err);
-struct judgement email_judge(struct integration_call *c, const struct engine_delivery *d,
-                             struct engine_send *next);
+struct integration_result email_handle_response(struct integration_call *c,
+                                                const struct engine_delivery *d,
+                                                struct engine_send *next);

@@ -116,5 +116,5 @@ const struct integration integration_email = {
     .section = {"email_configs", KEYS(fields), .check = check},
     .complete = complete,
     .build = email_build,
-    .judge = email_judge,
+    .handle_response = email_handle_response,
 };

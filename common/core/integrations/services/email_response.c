@@ -6,7 +6,7 @@
 /* Parses the rejection of one recipient. Returns false if it is malformed or its recipient index is
  * out of range. */
 static bool read_rejection(struct json_object *o, size_t to_n, struct arena *a,
-                           struct email_refusal *ret)
+                           struct email_rejection *ret)
 {
     struct str text = STR_EMPTY;
     uint64_t to = to_n;
@@ -15,41 +15,42 @@ static bool read_rejection(struct json_object *o, size_t to_n, struct arena *a,
     if (JSON_GET(o, NULL, INTO("to", &to), INTO("code", &code), INTO("text", &text)) < 0 ||
         to >= to_n || code < 400 || code > 599)
         return false;
-    *ret = (struct email_refusal){.to = to, .code = (int)code, .text = arena_str(a, text)};
+    *ret = (struct email_rejection){.to = to, .code = (int)code, .text = arena_str(a, text)};
     return true;
 }
 
-struct email_answer email_answer_read(const struct engine_delivery *d, size_t to_n, struct arena *a)
+struct email_reply email_reply_read(const struct engine_delivery *d, size_t to_n, struct arena *a)
 {
-    struct email_answer ret = {.text = str_trim(d->body)};
+    struct email_reply ret = {.text = str_trim(d->body)};
     struct json_object *o = NULL, *list = NULL;
-    struct email_refusal *v;
+    struct email_rejection *v;
     size_t n;
 
-    if (d->content_type.n == 0 || !message_answer(d, true, &o))
+    if (d->content_type.n == 0 || !message_parse_response(d, true, &o))
         return ret;
     if (json_get_array(o, "refused", &list, NULL) == 0 && list != NULL) {
         n = json_object_array_length(list);
-        v = ARENA_ARRAY(a, struct email_refusal, n);
+        v = ARENA_ARRAY(a, struct email_rejection, n);
         for (size_t i = 0; i < n; i++)
             ret.refused_n +=
                 read_rejection(json_object_array_get_idx(list, i), to_n, a, &v[ret.refused_n]);
         ret.refused = v;
     }
-    if (!message_answer_text(o, "answer", &ret.text))
+    if (!message_response_string(o, "answer", &ret.text))
         ret.text = STR_EMPTY;
     ret.text = arena_str(a, str_trim(ret.text));
     json_object_put(o);
     return ret;
 }
 
-static bool is_temporary(const struct email_refusal *r)
+static bool is_temporary(const struct email_rejection *r)
 {
     return r->code < 500;
 }
 
-const struct engine_mail *email_put_off(const struct engine_mail *m,
-                                        const struct email_answer *response, struct arena *a)
+const struct engine_mail *email_deferred_recipients(const struct engine_mail *m,
+                                                    const struct email_reply *response,
+                                                    struct arena *a)
 {
     struct engine_mail *ret = ARENA_NEW(a, struct engine_mail);
     struct str *to = ARENA_ARRAY(a, struct str, response->refused_n);
@@ -64,13 +65,13 @@ const struct engine_mail *email_put_off(const struct engine_mail *m,
     return ret->to_n > 0 ? ret : NULL;
 }
 
-struct str email_refused(const struct engine_mail *m, const struct email_answer *response,
-                         struct arena *a)
+struct str email_rejected_recipients(const struct engine_mail *m,
+                                     const struct email_reply *response, struct arena *a)
 {
     struct buf b = BUF_EMPTY;
 
     for (size_t i = 0; i < response->refused_n; i++) {
-        const struct email_refusal *r = &response->refused[i];
+        const struct email_rejection *r = &response->refused[i];
 
         if (!is_temporary(r))
             buf_add_fmt(&b, "%s" STR_FMT ": %d " STR_FMT, b.n > 0 ? "; " : "",

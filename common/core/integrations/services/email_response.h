@@ -4,27 +4,27 @@
 
 #include "common/core/engine/engine.h"
 
-struct email_refusal {
+struct email_rejection {
     size_t to; /* Index into the email's list of recipients. */
     int code;
     struct str text;
 };
 
 /* The strings are allocated in the arena. */
-struct email_answer {
+struct email_reply {
     struct str text;
-    const struct email_refusal *refused;
+    const struct email_rejection *refused;
     size_t refused_n;
 };
 
 /* Parses the result of a delivery. `to_n` is the number of recipients of the email. */
-struct email_answer email_answer_read(const struct engine_delivery *d, size_t to_n,
-                                      struct arena *a);
+struct email_reply email_reply_read(const struct engine_delivery *d, size_t to_n, struct arena *a);
 /* Returns a copy of the email addressed only to the temporarily rejected recipients (RFC 5321
  * §4.2.1), or NULL if there are none. */
-const struct engine_mail *email_put_off(const struct engine_mail *m,
-                                        const struct email_answer *answer, struct arena *a);
+const struct engine_mail *email_deferred_recipients(const struct engine_mail *m,
+                                                    const struct email_reply *answer,
+                                                    struct arena *a);
 /* Returns the permanently rejected recipients with the server's reasons, or an empty string if
  * there are none. */
-struct str email_refused(const struct engine_mail *m, const struct email_answer *answer,
-                         struct arena *a);
+struct str email_rejected_recipients(const struct engine_mail *m, const struct email_reply *answer,
+                                     struct arena *a);

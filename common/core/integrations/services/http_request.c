@@ -34,7 +34,7 @@ static const struct config_field fields[] = {
         "Where it goes. What is a value in it needs `urlquery`: `?to={{ .User.phone | urlquery "
         "}}`.",
         .rendering = CONFIG_AS_TEXT),
-    KEY_FILE(url, .either = true, .rendering = CONFIG_AS_TEXT),
+    KEY_FILE(url, .required_or_previous = true, .rendering = CONFIG_AS_TEXT),
     KEY(method, TEMPLATE, "GET, POST, PUT …", .fallback = "POST"),
     KEY(form, MAP, "The body as a form: field: text. With GET and DELETE it is the URL's query.",
         .rendering = CONFIG_AS_TEXT),
@@ -133,7 +133,7 @@ static int build_json(struct message *m, const struct request_config *c, struct 
 
     message_json_init(&body);
     m->literal = true;
-    r = message_deep(m, c->json, MESSAGE_KEYS_RENDERED, &body.w, err);
+    r = message_render_nested(m, c->json, MESSAGE_KEYS_RENDERED, &body.w, err);
     if (r == 0)
         r = message_body(&body.b, m->call->arena, &ret->body, err);
     buf_clear(&body.b);
@@ -285,22 +285,22 @@ static enum verdict verdict_of(struct str body, struct str accepted)
     return negated || has_rejection_word(body) ? VERDICT_GIVE_UP : VERDICT_RETRY;
 }
 
-static struct judgement request_handle_response(struct integration_call *call,
-                                                const struct engine_delivery *d,
-                                                struct engine_send *next UNUSED)
+static struct integration_result request_handle_response(struct integration_call *call,
+                                                         const struct engine_delivery *d,
+                                                         struct engine_send *next UNUSED)
 {
     const struct request_config *c = call->config;
-    struct judgement j = message_judge(call, d, NULL, d->body);
+    struct integration_result j = message_classify_response(call, d, NULL, d->body);
     struct str shown = str_sub(d->body, 0, 700);
 
     if (j.verdict != VERDICT_SENT || c->accepted.n == 0)
         return j;
     switch (verdict_of(d->body, c->accepted)) {
     case VERDICT_GIVE_UP:
-        return message_refused(call->arena, VERDICT_GIVE_UP, "clientError",
+        return message_failure(call->arena, VERDICT_GIVE_UP, "clientError",
                                "the service rejected the request: " STR_FMT, STR_ARG(shown));
     case VERDICT_RETRY:
-        return message_refused(call->arena, VERDICT_RETRY, "other",
+        return message_failure(call->arena, VERDICT_RETRY, "other",
                                "the answer does not say \"" STR_FMT "\": " STR_FMT,
                                STR_ARG(str_sub(c->accepted, 0, 100)), STR_ARG(shown));
     default:
@@ -312,7 +312,7 @@ const struct integration integration_request = {
     .name = "request",
     .has_free_form_body = true,
     .section = {"request_configs", KEYS(fields), .check = check},
-    .own = true,
+    .is_extension = true,
     .build = request_build,
-    .judge = request_handle_response,
+    .handle_response = request_handle_response,
 };

@@ -24,7 +24,7 @@ static const struct config_field fields[] = {
         "How requests are made; the global one without it. Paths are as written.",
         .section = &http_config_section, .as_written = true),
     KEY(url, URL, "Of the alert source.", .always = true),
-    KEY_FILE(url, .either = true, .always = true),
+    KEY_FILE(url, .required_or_previous = true, .always = true),
     KEY(alert_source_token, SECRET, "Its token."),
     KEY_FILE(alert_source_token),
     KEY(max_alerts, INT, "At most so many alerts in one message; 0: all.", .always = true),
@@ -81,7 +81,7 @@ static int add_metadata(struct integration_call *call, struct labels metadata, s
     json_open_object(&w);
     LABELS_EACH (&metadata, it) {
         json_key_str(&w, it->name);
-        json_add_str(&w, message_headline(&m, it->value));
+        json_add_str(&w, message_text_all_alerts(&m, it->value));
     }
     json_close_object(&w);
     buf_add_char(b, '}');
@@ -105,7 +105,7 @@ static int build_body(struct integration_call *call, const struct notice *n, str
 static int incidentio_build(struct integration_call *call, struct engine_send *ret, struct err *err)
 {
     const struct incidentio_config *c = call->config;
-    struct notice cut = message_cut_alerts(call->notice, c->max_alerts, call->arena);
+    struct notice cut = message_limit_alerts(call->notice, c->max_alerts, call->arena);
     struct str token = STR_EMPTY, url = STR_EMPTY, body = STR_EMPTY;
     int r = build_body(call, &cut, &body, err);
 
@@ -130,11 +130,11 @@ static struct str error_details(struct integration_call *call, const struct engi
     struct json_object *o = NULL;
     struct str ret = STR_EMPTY;
 
-    if (!message_answer(d, false, &o))
+    if (!message_parse_response(d, false, &o))
         return STR_EMPTY;
-    if (message_answer_text(o, "message", &details[0]) &&
-        message_answer_text(o, "error", &details[1]) &&
-        message_answer_texts(o, "errors", ", ", call->arena, &details[2])) {
+    if (message_response_string(o, "message", &details[0]) &&
+        message_response_string(o, "error", &details[1]) &&
+        message_response_strings(o, "errors", ", ", call->arena, &details[2])) {
         for (size_t i = 0; i < ARRAY_SIZE(details); i++) {
             if (details[i].n > 0)
                 ret = arena_fmt(call->arena, STR_FMT "%s" STR_FMT, STR_ARG(ret),
@@ -145,11 +145,11 @@ static struct str error_details(struct integration_call *call, const struct engi
     return ret;
 }
 
-static struct judgement incidentio_handle_response(struct integration_call *call,
-                                                   const struct engine_delivery *d,
-                                                   struct engine_send *next UNUSED)
+static struct integration_result incidentio_handle_response(struct integration_call *call,
+                                                            const struct engine_delivery *d,
+                                                            struct engine_send *next UNUSED)
 {
-    return message_judge(call, d, NULL, error_details(call, d));
+    return message_classify_response(call, d, NULL, error_details(call, d));
 }
 
 const struct integration integration_incidentio = {
@@ -158,5 +158,5 @@ const struct integration integration_incidentio = {
     .is_itemized = true,
     .complete = complete,
     .build = incidentio_build,
-    .judge = incidentio_handle_response,
+    .handle_response = incidentio_handle_response,
 };

@@ -165,16 +165,16 @@ int jira_build(struct integration_call *call, struct engine_send *ret, struct er
         return f->issue_failed;
     }
     f->cloud = is_cloud(c);
-    if (!str_to_u64(labels_get(call->kept, STR(KEPT_ISSUE)), &f->created))
+    if (!str_to_u64(labels_get(call->receiver_data, STR(KEPT_ISSUE)), &f->created))
         f->created = 0;
     return search(call, f, ret, err);
 }
 
 /* ---- handling responses ---- */
 
-static struct judgement invalid_response(struct integration_call *call, const char *prefix)
+static struct integration_result invalid_response(struct integration_call *call, const char *prefix)
 {
-    return message_refused(call->arena, VERDICT_GIVE_UP, "other",
+    return message_failure(call->arena, VERDICT_GIVE_UP, "other",
                            "%sthe answer is not the JSON that was expected", prefix);
 }
 
@@ -190,7 +190,7 @@ static bool read_status(struct json_object *fields, struct flow *f)
     if (status != NULL)
         category = json_find_nocase(status, "statusCategory");
     if ((category != NULL && !json_object_is_type(category, json_type_object)) ||
-        !message_answer_text(category, "key", &key))
+        !message_response_string(category, "key", &key))
         return false;
     f->has_status = status != NULL;
     f->done = str_eq_c(key, "done");
@@ -213,7 +213,7 @@ static bool read_issue(struct integration_call *call, struct json_object *respon
         return true;
     first = json_object_array_get_idx(list, 0);
     if (first == NULL || !json_object_is_type(first, json_type_object) ||
-        !message_answer_text(first, "key", &key) || key.n == 0 ||
+        !message_response_string(first, "key", &key) || key.n == 0 ||
         !read_status(json_find_nocase(first, "fields"), f))
         return false;
     f->found = true;
@@ -239,14 +239,14 @@ static struct str write_error_prefix(struct integration_call *call, const struct
     return buf_take(&b, call->arena);
 }
 
-static struct judgement next_step(struct flow *f, enum step step)
+static struct integration_result next_step(struct flow *f, enum step step)
 {
     f->step = step;
-    return (struct judgement){.verdict = VERDICT_NEXT};
+    return (struct integration_result){.verdict = VERDICT_NEXT};
 }
 
-static struct judgement write_issue(struct integration_call *call, struct flow *f,
-                                    struct engine_send *next)
+static struct integration_result write_issue(struct integration_call *call, struct flow *f,
+                                             struct engine_send *next)
 {
     const struct jira_issue_body *b = f->without_priority ? &f->issue.plain : &f->issue.whole;
 
@@ -255,20 +255,21 @@ static struct judgement write_issue(struct integration_call *call, struct flow *
     return next_step(f, STEP_WRITE);
 }
 
-static struct judgement after_search(struct integration_call *call, struct flow *f,
-                                     const struct engine_delivery *d, struct engine_send *next)
+static struct integration_result after_search(struct integration_call *call, struct flow *f,
+                                              const struct engine_delivery *d,
+                                              struct engine_send *next)
 {
     struct json_object *response = NULL;
-    bool good = message_answer(d, true, &response) && read_issue(call, response, f);
+    bool good = message_parse_response(d, true, &response) && read_issue(call, response, f);
 
     json_object_put(response);
     if (!good)
         return invalid_response(call, "failed to look up existing issues: ");
     if (!f->found && !f->firing)
-        return (struct judgement){.verdict = VERDICT_SENT};
+        return (struct integration_result){.verdict = VERDICT_SENT};
     if (f->issue_failed < 0) {
-        struct judgement j =
-            message_refused(call->arena, VERDICT_GIVE_UP, "other", "%s", f->issue_err.text);
+        struct integration_result j =
+            message_failure(call->arena, VERDICT_GIVE_UP, "other", "%s", f->issue_err.text);
 
         return f->issue_failed == -EDOM ? message_wrap(j, call->arena, write_error_prefix(call, f))
                                         : j;
@@ -300,7 +301,7 @@ static bool search_without_created(struct integration_call *call, struct flow *f
     if (d->status != 400 || !f->cloud || f->created == 0)
         return false;
     f->created = 0;
-    call->kept = (struct labels){0};
+    call->receiver_data = (struct labels){0};
     return search(call, f, next, &err) == 0;
 }
 
@@ -312,10 +313,10 @@ static void save_created_id(struct integration_call *call, const struct engine_d
     uint64_t number;
     struct err err;
 
-    if (message_read_answer(call, d->body, &member, 1, &err) < 0 || !str_to_u64(id, &number))
+    if (message_read_response(call, d->body, &member, 1, &err) < 0 || !str_to_u64(id, &number))
         return;
     *v = (struct label){STR(KEPT_ISSUE), id};
-    call->kept = (struct labels){.v = v, .n = 1};
+    call->receiver_data = (struct labels){.v = v, .n = 1};
 }
 
 /* Returns true if Jira rejected the priority. Each project defines its own priorities, and an issue
@@ -328,17 +329,17 @@ static bool is_priority_rejected(const struct integration_call *call, const stru
     const struct message_member member = {"errors/priority", MESSAGE_TEXT, &why};
 
     return d->status == 400 && !f->without_priority &&
-           message_read_answer(call, d->body, &member, 1, &err) == 0 && why.n > 0;
+           message_read_response(call, d->body, &member, 1, &err) == 0 && why.n > 0;
 }
 
-static struct judgement after_write(struct integration_call *call, struct flow *f,
-                                    struct engine_send *next)
+static struct integration_result after_write(struct integration_call *call, struct flow *f,
+                                             struct engine_send *next)
 {
     const struct jira_config *c = call->config;
 
     f->transition = f->firing ? c->reopen_transition : c->resolve_transition;
     if (!f->has_status || f->firing != f->done || f->transition.n == 0)
-        return (struct judgement){.verdict = VERDICT_SENT};
+        return (struct integration_result){.verdict = VERDICT_SENT};
     *next = request(call, "GET", issue_path(call, f, "/transitions"), STR_EMPTY);
     return next_step(f, STEP_FIND_TRANSITION);
 }
@@ -357,7 +358,7 @@ static bool read_transition(struct json_object *response, const struct flow *f, 
         struct str id, name;
 
         if ((o != NULL && !json_object_is_type(o, json_type_object)) ||
-            !message_answer_text(o, "id", &id) || !message_answer_text(o, "name", &name))
+            !message_response_string(o, "id", &id) || !message_response_string(o, "name", &name))
             return false;
         if (!found && str_eq(name, f->transition)) {
             *ret = id;
@@ -381,29 +382,31 @@ static struct str transition_body(struct integration_call *call, struct str id)
     return buf_take(&b, call->arena);
 }
 
-static struct judgement after_transitions(struct integration_call *call, struct flow *f,
-                                          const struct engine_delivery *d, struct engine_send *next)
+static struct integration_result after_transitions(struct integration_call *call, struct flow *f,
+                                                   const struct engine_delivery *d,
+                                                   struct engine_send *next)
 {
     struct json_object *response = NULL;
     struct str id = STR_EMPTY;
-    bool good = message_answer(d, true, &response) && read_transition(response, f, &id);
+    bool good = message_parse_response(d, true, &response) && read_transition(response, f, &id);
 
     id = arena_str(call->arena, id);
     json_object_put(response);
     if (!good)
         return invalid_response(call, "");
     if (id.n == 0)
-        return message_refused(call->arena, VERDICT_GIVE_UP, "other",
+        return message_failure(call->arena, VERDICT_GIVE_UP, "other",
                                "can't find transition " STR_FMT " for issue " STR_FMT,
                                STR_ARG(f->transition), STR_ARG(f->raw_key));
     *next = request(call, "POST", issue_path(call, f, "/transitions"), transition_body(call, id));
     return next_step(f, STEP_TRANSITION);
 }
 
-struct judgement jira_judge(struct integration_call *call, const struct engine_delivery *d,
-                            struct engine_send *next)
+struct integration_result jira_handle_response(struct integration_call *call,
+                                               const struct engine_delivery *d,
+                                               struct engine_send *next)
 {
-    struct judgement j = message_judge(call, d, NULL, d->body);
+    struct integration_result j = message_classify_response(call, d, NULL, d->body);
     struct flow *f = call->flow;
     bool good = j.verdict == VERDICT_SENT;
 

@@ -103,6 +103,6 @@ const struct integration integration_jira = {
     .section = {"jira_configs", KEYS(fields), .check = check},
     .complete = complete,
     .build = jira_build,
-    .judge = jira_judge,
+    .handle_response = jira_handle_response,
     .is_final_unanswered = jira_is_final_unanswered,
 };

@@ -24,6 +24,7 @@ struct jira_config {
 
 /* Callbacks for struct integration. */
 int jira_build(struct integration_call *call, struct engine_send *ret, struct err *err);
-struct judgement jira_judge(struct integration_call *c, const struct engine_delivery *d,
-                            struct engine_send *next);
+struct integration_result jira_handle_response(struct integration_call *c,
+                                               const struct engine_delivery *d,
+                                               struct engine_send *next);
 bool jira_is_final_unanswered(const struct integration_call *c);

@@ -75,7 +75,7 @@ static int add_custom_fields(struct message *m, const struct yaml_node *fields, 
     for (size_t i = 0; fields != NULL && i < fields->n; i++) {
         struct buf b = BUF_UP_TO(MESSAGE_BYTES_MAX);
         struct json_writer w = {.out = &b};
-        int r = message_deep(m, fields->items[i], MESSAGE_KEYS_RENDERED, &w, err);
+        int r = message_render_nested(m, fields->items[i], MESSAGE_KEYS_RENDERED, &w, err);
 
         if (r == 0 && b.overflow)
             r = err_set(err, -E2BIG, "it is larger than %zu bytes", MESSAGE_BYTES_MAX);
@@ -96,7 +96,7 @@ static int check_document(struct message *m, struct str text, struct err *err)
     const struct notice *n = m->call->notice;
     bool cut;
 
-    (void)cut_runes(text, DOCUMENT_RUNES_MAX, m->call->arena, &cut);
+    (void)truncate_runes(text, DOCUMENT_RUNES_MAX, m->call->arena, &cut);
     return cut && (n->alerts_n > 1 || m->call->text_max == 0)
                ? err_set(err, -E2BIG, "description is longer than %d", DOCUMENT_RUNES_MAX)
                : 0;

@@ -295,11 +295,11 @@ static int mattermost_build(struct integration_call *call, struct engine_send *r
     return message_json_post(&body, call, url, c.http_config, ret, err);
 }
 
-static struct judgement mattermost_handle_response(struct integration_call *c,
-                                                   const struct engine_delivery *d,
-                                                   struct engine_send *next)
+static struct integration_result mattermost_handle_response(struct integration_call *c,
+                                                            const struct engine_delivery *d,
+                                                            struct engine_send *next)
 {
-    return chat_in_channel(c, chat_judge(c, d, next));
+    return chat_prefix_channel(c, chat_handle_response(c, d, next));
 }
 
 const struct integration integration_mattermost = {
@@ -307,5 +307,5 @@ const struct integration integration_mattermost = {
     .section = {"mattermost_configs", KEYS(fields)},
     .complete = complete,
     .build = mattermost_build,
-    .judge = mattermost_handle_response,
+    .handle_response = mattermost_handle_response,
 };

@@ -56,16 +56,17 @@ static int msteams_build(struct integration_call *call, struct engine_send *ret,
 
 /* An incomplete response also counts as an error if its body is a prefix of Teams' error
  * message. */
-struct judgement chat_judge_teams(struct integration_call *c, const struct engine_delivery *d,
-                                  struct engine_send *next)
+struct integration_result chat_handle_teams_response(struct integration_call *c,
+                                                     const struct engine_delivery *d,
+                                                     struct engine_send *next)
 {
-    struct judgement j = chat_judge(c, d, next);
+    struct integration_result j = chat_handle_response(c, d, next);
     bool maybe_failed = d->outcome != SEND_ANSWERED && str_starts(STR(DELIVERY_FAILED), d->body);
 
     if (j.verdict != VERDICT_SENT ||
         (!maybe_failed && !str_contains(d->body, STR(DELIVERY_FAILED))))
         return j;
-    j = (struct judgement){.verdict = VERDICT_RETRY, .reason = "serverError"};
+    j = (struct integration_result){.verdict = VERDICT_RETRY, .reason = "serverError"};
     if (str_contains(d->body, STR("HTTP error 429")))
         j.reason = "rateLimited";
     j.error =
@@ -77,5 +78,5 @@ const struct integration integration_msteams = {
     .name = "msteams",
     .section = {"msteams_configs", KEYS(fields)},
     .build = msteams_build,
-    .judge = chat_judge_teams,
+    .handle_response = chat_handle_teams_response,
 };

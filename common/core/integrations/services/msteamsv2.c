@@ -105,5 +105,6 @@ const struct integration integration_msteamsv2 = {
     .section = {"msteamsv2_configs", KEYS(fields)},
     .complete = complete,
     .build = msteamsv2_build,
-    .judge = chat_judge_teams, /* Legacy connectors also accept Adaptive Cards. */
+    .handle_response =
+        chat_handle_teams_response, /* Legacy connectors also accept Adaptive Cards. */
 };

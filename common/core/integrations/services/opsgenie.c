@@ -63,16 +63,16 @@ static struct responder_list render_responders(struct message *m, const struct c
     struct responder_list to = {0};
 
     for (size_t i = 0; i < list->n; i++) {
-        struct opsgenie_responder r = {.id = message_headline(m, from[i].id),
-                                       .name = message_headline(m, from[i].name),
-                                       .username = message_headline(m, from[i].username),
-                                       .type = message_headline(m, from[i].type)};
+        struct opsgenie_responder r = {.id = message_text_all_alerts(m, from[i].id),
+                                       .name = message_text_all_alerts(m, from[i].name),
+                                       .username = message_text_all_alerts(m, from[i].username),
+                                       .type = message_text_all_alerts(m, from[i].type)};
         struct str rest = str_trim(r.name), team;
 
         /* Skip an empty responder, because Opsgenie would reject it. */
         if (r.id.n + r.name.n + r.username.n == 0)
             continue;
-        r.type = service_word(m->call, "responder type", r.type);
+        r.type = service_value(m->call, "responder type", r.type);
         if (r.type.n == 0)
             r.type = r.username.n > 0 ? STR("user") : STR("team");
         if (!str_eq_c(r.type, "teams")) {
@@ -129,7 +129,7 @@ static struct labels render_details(struct message *m, const struct opsgenie_con
         ARENA_ARRAY(m->call->arena, struct label, common.n + c->details.n + incident_fields_n);
 
     LABELS_EACH (&c->details, it)
-        v[n++] = (struct label){it->name, message_headline(m, it->value)};
+        v[n++] = (struct label){it->name, message_text_all_alerts(m, it->value)};
     LABELS_EACH (&common, it) {
         if (!has_name(v, c->details.n, it->name))
             v[n++] = *it;
@@ -137,7 +137,7 @@ static struct labels render_details(struct message *m, const struct opsgenie_con
     for (size_t i = 0; i < incident_fields_n; i++) {
         if (!has_name(v, n, str_from(incident_fields[i].name)))
             v[n++] = (struct label){str_from(incident_fields[i].name),
-                                    message_headline(m, str_from(incident_fields[i].value))};
+                                    message_text_all_alerts(m, str_from(incident_fields[i].value))};
     }
     qsort(v, n, sizeof(*v), compare_labels);
     truncate_details(m, v, n);
@@ -163,12 +163,13 @@ static struct texts render_texts(struct message *m, const struct opsgenie_config
     t.responders = render_responders(m, &c->responders);
     t.description = service_text(m, "description", c->description);
     t.source = service_text(m, "source", c->source);
-    t.tags = message_headline(m, c->tags);
+    t.tags = message_text_all_alerts(m, c->tags);
     t.note = service_text(m, "note", c->note);
     t.priority = page_text(m, c->priority, "", "{{ .Incident.Severity }}");
-    t.priority = service_word(m->call, "priority", str_trim(message_headline(m, t.priority)));
+    t.priority =
+        service_value(m->call, "priority", str_trim(message_text_all_alerts(m, t.priority)));
     t.entity = service_text(m, "entity", c->entity);
-    t.actions = message_headline(m, c->actions);
+    t.actions = message_text_all_alerts(m, c->actions);
     return t;
 }
 
@@ -188,12 +189,12 @@ static int render_key(struct message *m, const struct opsgenie_config *c, struct
 }
 
 /* Returns true if the alert needs a distinct alias because another route or integration uses the
- * same group key. For a receiver's first integration ("[0]"), notice.apart is set only if another
- * route has the same key. */
+ * same group key. For a receiver's first integration ("[0]"), notice.key_suffix is set only if
+ * another route has the same key. */
 static bool needs_distinct_alias(const struct integration_call *call)
 {
     const struct opsgenie_config *c = call->config;
-    struct str apart = call->notice->apart;
+    struct str apart = call->notice->key_suffix;
 
     return apart.n > 0 && (c->shared || str_ends(apart, STR("[0]")));
 }
@@ -201,7 +202,7 @@ static bool needs_distinct_alias(const struct integration_call *call)
 static struct str alias(struct integration_call *call)
 {
     const struct notice *n = call->notice;
-    struct str kept = labels_get(call->kept, STR(KEPT_ALIAS)), whole;
+    struct str kept = labels_get(call->receiver_data, STR(KEPT_ALIAS)), whole;
     char hex[2 * SHA256_BYTES + 1];
     struct label *l;
 
@@ -211,11 +212,12 @@ static struct str alias(struct integration_call *call)
         return kept;
     if (!needs_distinct_alias(call))
         return message_group_hash(call);
-    whole = arena_fmt(call->arena, STR_FMT "\n" STR_FMT, STR_ARG(n->group_key), STR_ARG(n->apart));
+    whole =
+        arena_fmt(call->arena, STR_FMT "\n" STR_FMT, STR_ARG(n->group_key), STR_ARG(n->key_suffix));
     sha256_hex(whole.p, whole.n, hex);
     l = ARENA_NEW(call->arena, struct label);
     *l = (struct label){STR(KEPT_ALIAS), arena_str(call->arena, str_from(hex))};
-    call->kept = (struct labels){.v = l, .n = 1};
+    call->receiver_data = (struct labels){.v = l, .n = 1};
     return l->value;
 }
 
@@ -391,20 +393,21 @@ int opsgenie_build(struct integration_call *call, struct engine_send *ret, struc
 /* Reports success although an update request was rejected. The alert has been created and must be
  * closed later, so the notification must not count as failed. Jira Service Management, the
  * successor of Opsgenie, does not support these updates. */
-static struct judgement ignore_update_failure(const struct integration_call *call,
-                                              struct judgement j)
+static struct integration_result ignore_update_failure(const struct integration_call *call,
+                                                       struct integration_result j)
 {
-    return (struct judgement){
+    return (struct integration_result){
         .verdict = VERDICT_SENT,
-        .outdated =
+        .config_warning =
             arena_fmt(call->arena, "the service takes none of update_alerts' requests: " STR_FMT,
                       STR_ARG(j.error))};
 }
 
-struct judgement opsgenie_judge(struct integration_call *call, const struct engine_delivery *d,
-                                struct engine_send *next)
+struct integration_result opsgenie_handle_response(struct integration_call *call,
+                                                   const struct engine_delivery *d,
+                                                   struct engine_send *next)
 {
-    struct judgement j = message_judge(call, d, NULL, d->body);
+    struct integration_result j = message_classify_response(call, d, NULL, d->body);
     struct flow *f = call->flow;
 
     if (j.verdict == VERDICT_GIVE_UP && f->at > 0)
@@ -412,5 +415,5 @@ struct judgement opsgenie_judge(struct integration_call *call, const struct engi
     if (j.verdict != VERDICT_SENT || f->at + 1 == f->n)
         return j;
     *next = f->sends[++f->at];
-    return (struct judgement){.verdict = VERDICT_NEXT};
+    return (struct integration_result){.verdict = VERDICT_NEXT};
 }

@@ -104,7 +104,7 @@ const struct integration integration_opsgenie = {
     .section = {"opsgenie_configs", KEYS(fields)},
     .keeps_pages = true,
     .complete = complete,
-    .meet = meet,
+    .note_sibling = meet,
     .build = opsgenie_build,
-    .judge = opsgenie_judge,
+    .handle_response = opsgenie_handle_response,
 };

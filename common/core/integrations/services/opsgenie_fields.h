@@ -25,5 +25,6 @@ struct opsgenie_config {
 
 /* Callbacks for struct integration. */
 int opsgenie_build(struct integration_call *call, struct engine_send *ret, struct err *err);
-struct judgement opsgenie_judge(struct integration_call *c, const struct engine_delivery *d,
-                                struct engine_send *next);
+struct integration_result opsgenie_handle_response(struct integration_call *c,
+                                                   const struct engine_delivery *d,
+                                                   struct engine_send *next);

@@ -57,7 +57,7 @@ static const struct yaml_node *with_total_counts(struct message *m, const struct
             continue;
         ret->items[i] = ARENA_NEW(a, struct yaml_node);
         *ret->items[i] = *details->items[i];
-        ret->items[i]->text = message_headline(m, details->items[i]->text);
+        ret->items[i]->text = message_text_all_alerts(m, details->items[i]->text);
     }
     *left_out =
         (struct yaml_node){.kind = YAML_SCALAR, .text = arena_fmt(a, "%zu", n->truncated_alerts)};
@@ -110,8 +110,8 @@ static int render_details(struct integration_call *call, const struct pagerduty_
     int r;
 
     message_init(&m, call);
-    r = message_deep(&m, with_page_fields(&m, with_total_counts(&m, c->details)),
-                     MESSAGE_KEYS_LITERAL, &w, err);
+    r = message_render_nested(&m, with_page_fields(&m, with_total_counts(&m, c->details)),
+                              MESSAGE_KEYS_LITERAL, &w, err);
     if (r == 0 && b.overflow)
         r = err_set(err, -E2BIG, "they are larger than %zu bytes", MESSAGE_BYTES_MAX);
     if (r == -EDOM)
@@ -132,9 +132,9 @@ static void render_images(struct message *m, struct event *e)
     for (size_t i = 0; i < n; i++) {
         struct pagerduty_image *image = &to[e->images_n];
 
-        image->src = required_https(message_headline(m, from[i].src));
-        image->alt = message_headline(m, from[i].alt);
-        image->href = required_url(message_headline(m, from[i].href));
+        image->src = required_https(message_text_all_alerts(m, from[i].src));
+        image->alt = message_text_all_alerts(m, from[i].alt);
+        image->href = required_url(message_text_all_alerts(m, from[i].href));
         e->images_n += image->src.n > 0;
     }
     e->images = to;
@@ -149,8 +149,8 @@ static void render_links(struct message *m, struct event *e)
     for (size_t i = 0; i < n; i++) {
         struct pagerduty_link *link = &to[e->links_n];
 
-        link->href = required_url(message_headline(m, from[i].href));
-        link->text = message_headline(m, from[i].text);
+        link->href = required_url(message_text_all_alerts(m, from[i].href));
+        link->text = message_text_all_alerts(m, from[i].text);
         e->links_n += link->href.n > 0;
     }
     e->links = to;
@@ -166,8 +166,8 @@ static int render_v1(struct message *m, struct event *e, struct err *err)
         return err_wrap(err, "failed to read service key from file");
     e->key = message_service_key(m, "service_key", key);
     if (!e->resolved) {
-        e->client = message_headline(m, c->client);
-        e->client_url = required_url(message_headline(m, c->client_url));
+        e->client = message_text_all_alerts(m, c->client);
+        e->client_url = required_url(message_text_all_alerts(m, c->client_url));
     }
     if (message_check(m, err) < 0)
         return err_wrap(err, "failed to template PagerDuty v1 message");
@@ -182,19 +182,20 @@ static int render_v2(struct message *m, struct event *e, struct err *err)
     e->summary = required_text(m, "description", c->description);
     if (message_secret(m->call, c->routing_key, c->routing_key_file, &key, err) < 0)
         return err_wrap(err, "failed to read routing key from file");
-    e->client = message_headline(m, c->client);
-    e->client_url = required_url(message_headline(m, c->client_url));
+    e->client = message_text_all_alerts(m, c->client);
+    e->client_url = required_url(message_text_all_alerts(m, c->client_url));
     e->key = message_service_key(m, "routing_key", key);
-    e->source =
-        message_headline(m, page_text(m, c->source, TEMPLATE_CALL("pagerduty.default.client"),
-                                      TEMPLATE_CALL("__tocsin_sites")));
+    e->source = message_text_all_alerts(m, page_text(m, c->source,
+                                                     TEMPLATE_CALL("pagerduty.default.client"),
+                                                     TEMPLATE_CALL("__tocsin_sites")));
     if (message_trim(e->source).n == 0)
         e->source = STR("Alertmanager");
     e->severity = page_text(m, c->severity, "error", "{{ .Incident.Severity }}");
-    e->severity = service_word(m->call, "severity", str_trim(message_headline(m, e->severity)));
-    e->class = message_headline(m, page_text(m, c->class, "", "{{ .Incident.Title }}"));
-    e->component = message_headline(m, c->component);
-    e->group = message_headline(m, page_text(m, c->group, "", "{{ .Incident.Team }}"));
+    e->severity =
+        service_value(m->call, "severity", str_trim(message_text_all_alerts(m, e->severity)));
+    e->class = message_text_all_alerts(m, page_text(m, c->class, "", "{{ .Incident.Title }}"));
+    e->component = message_text_all_alerts(m, c->component);
+    e->group = message_text_all_alerts(m, page_text(m, c->group, "", "{{ .Incident.Team }}"));
     render_images(m, e);
     render_links(m, e);
     if (message_check(m, err) < 0)
@@ -281,7 +282,7 @@ int pagerduty_build(struct integration_call *call, struct engine_send *ret, stru
     int r = render_details(call, c, &e.details, err);
 
     if (r == -E2BIG && call->text_max > 0) {
-        call->cut = true;
+        call->truncated = true;
         e.details = too_large;
     } else if (r < 0) {
         return r;
@@ -295,7 +296,7 @@ int pagerduty_build(struct integration_call *call, struct engine_send *ret, stru
      * with an error message. */
     if (call->text_max > 0 && b.n + 1 > call->service->body_bytes_max) {
         /* The extra byte is the trailing newline. */
-        call->cut = true;
+        call->truncated = true;
         buf_reset(&b);
         put_event(&b, &e, too_large);
     }
@@ -312,21 +313,24 @@ static struct str error_details(struct integration_call *call, const struct engi
     struct json_object *o = NULL;
     struct str status, message, errors, ret = STR_EMPTY;
 
-    if (d->status != 400 || !message_answer(d, false, &o))
+    if (d->status != 400 || !message_parse_response(d, false, &o))
         return STR_EMPTY;
-    if (message_answer_text(o, "status", &status) && message_answer_text(o, "message", &message) &&
-        message_answer_texts(o, "errors", ",", call->arena, &errors))
+    if (message_response_string(o, "status", &status) &&
+        message_response_string(o, "message", &message) &&
+        message_response_strings(o, "errors", ",", call->arena, &errors))
         ret = arena_fmt(call->arena, STR_FMT ": " STR_FMT, STR_ARG(message), STR_ARG(errors));
     json_object_put(o);
     return ret;
 }
 
-struct judgement pagerduty_judge(struct integration_call *call, const struct engine_delivery *d,
-                                 struct engine_send *next UNUSED)
+struct integration_result pagerduty_handle_response(struct integration_call *call,
+                                                    const struct engine_delivery *d,
+                                                    struct engine_send *next UNUSED)
 {
     static const int retry_v1[] = {403, 0};
     bool v1 = is_v1(call->config);
-    struct judgement j = message_judge(call, d, v1 ? retry_v1 : NULL, error_details(call, d));
+    struct integration_result j =
+        message_classify_response(call, d, v1 ? retry_v1 : NULL, error_details(call, d));
 
     if (v1 && j.verdict != VERDICT_SENT)
         j.reason = "other"; /* Alertmanager reports no failure reason for API v1. */

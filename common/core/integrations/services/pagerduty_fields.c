@@ -89,7 +89,7 @@ static const struct config_field fields[] = {
     KEY(group, TEMPLATE, "What it belongs to."),
     KEY_AT(timeout, timeout_ms, GO_DURATION,
            "Of one attempt; 0: a minute, each later one twice as long; 30 s for a page.",
-           .always = true, .recent = true),
+           .always = true, .omit_default = true),
     RETRIGGER_AFTER,
 };
 
@@ -122,5 +122,5 @@ const struct integration integration_pagerduty = {
     .keeps_pages = true,
     .complete = complete,
     .build = pagerduty_build,
-    .judge = pagerduty_judge,
+    .handle_response = pagerduty_handle_response,
 };

@@ -26,5 +26,6 @@ struct pagerduty_config {
 
 /* Callbacks for struct integration. */
 int pagerduty_build(struct integration_call *call, struct engine_send *ret, struct err *err);
-struct judgement pagerduty_judge(struct integration_call *c, const struct engine_delivery *d,
-                                 struct engine_send *next);
+struct integration_result pagerduty_handle_response(struct integration_call *c,
+                                                    const struct engine_delivery *d,
+                                                    struct engine_send *next);

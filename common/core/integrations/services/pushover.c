@@ -31,9 +31,9 @@ static const struct config_field fields[] = {
     SEND_RESOLVED("true"),
     HTTP_CONFIG,
     KEY(user_key, SECRET, "Who is told.", .rendering = CONFIG_AS_TEXT),
-    KEY_FILE(user_key, .either = true, .rendering = CONFIG_AS_TEXT),
+    KEY_FILE(user_key, .required_or_previous = true, .rendering = CONFIG_AS_TEXT),
     KEY(token, SECRET, "Of the application.", .rendering = CONFIG_AS_TEXT),
-    KEY_FILE(token, .either = true, .rendering = CONFIG_AS_TEXT),
+    KEY_FILE(token, .required_or_previous = true, .rendering = CONFIG_AS_TEXT),
     KEY(title, TEMPLATE, "Of the message.", .fallback = TEMPLATE_CALL("pushover.default.title")),
     KEY(message, TEMPLATE, "Rendered for HTML where html says so.",
         .fallback = TEMPLATE_CALL("pushover.default.message")),
@@ -91,15 +91,16 @@ static int render_texts(struct message *m, const struct pushover_config *c, stru
     ret->url = service_text(m, "url", c->url);
     ret->url_title =
         service_text(m, "url_title", page_text(m, c->url_title, "", "Open the incident"));
-    ret->priority = service_word(m->call, "priority", str_trim(message_headline(m, c->priority)));
+    ret->priority =
+        service_value(m->call, "priority", str_trim(message_text_all_alerts(m, c->priority)));
     /* Lower a "reopened" follow-up from priority 2, which repeats until the user responds, because
      * only pages are canceled later. */
     if (m->call->notice->page != NULL && m->call->notice->page->event == NOTICE_REOPENED &&
         str_eq_c(ret->priority, "2"))
         ret->priority = STR("1");
     ret->device = m->call->notice->page != NULL ? message_address(m, "device", c->device)
-                                                : message_headline(m, c->device);
-    ret->sound = message_headline(m, c->sound);
+                                                : message_text_all_alerts(m, c->device);
+    ret->sound = message_text_all_alerts(m, c->sound);
     return message_check(m, err);
 }
 
@@ -208,13 +209,13 @@ static int pushover_build(struct integration_call *call, struct engine_send *ret
     return r;
 }
 
-static struct judgement pushover_handle_response(struct integration_call *call,
-                                                 const struct engine_delivery *d,
-                                                 struct engine_send *next)
+static struct integration_result pushover_handle_response(struct integration_call *call,
+                                                          const struct engine_delivery *d,
+                                                          struct engine_send *next)
 {
     int64_t status = 1;
     const struct message_member member = {"status", MESSAGE_NUMBER, &status};
-    struct judgement j = message_judge(call, d, NULL, d->body);
+    struct integration_result j = message_classify_response(call, d, NULL, d->body);
     struct flow *f = call->flow;
     struct err err;
 
@@ -223,12 +224,12 @@ static struct judgement pushover_handle_response(struct integration_call *call,
          * cancel. */
         f->canceling = false;
         *next = f->message;
-        return (struct judgement){.verdict = VERDICT_NEXT};
+        return (struct integration_result){.verdict = VERDICT_NEXT};
     }
     /* Pushover can report an error in the body of a 200 response. */
-    if (j.verdict == VERDICT_SENT && message_read_answer(call, d->body, &member, 1, &err) == 0 &&
+    if (j.verdict == VERDICT_SENT && message_read_response(call, d->body, &member, 1, &err) == 0 &&
         status != 1)
-        return message_refused(call->arena, VERDICT_GIVE_UP, "clientError",
+        return message_failure(call->arena, VERDICT_GIVE_UP, "clientError",
                                "error response from Pushover: " STR_FMT,
                                STR_ARG(str_sub(d->body, 0, 900)));
     return j;
@@ -238,5 +239,5 @@ const struct integration integration_pushover = {
     .name = "pushover",
     .section = {"pushover_configs", KEYS(fields), .check = check},
     .build = pushover_build,
-    .judge = pushover_handle_response,
+    .handle_response = pushover_handle_response,
 };

@@ -65,10 +65,10 @@ static const struct config_field fields[] = {
     HTTP_CONFIG,
     KEY(api_url, URL, "The server.", .global = "rocketchat_api_url"),
     KEY(token_id, SECRET, "The user's id.", .global = "rocketchat_token_id"),
-    KEY(token_id_file, FILE, "The same from a file; wins.", .apart = true,
+    KEY(token_id_file, FILE, "The same from a file; wins.", .excludes_previous = true,
         .global = "rocketchat_token_id_file"),
     KEY(token, SECRET, "The user's token.", .global = "rocketchat_token"),
-    KEY(token_file, FILE, "The same from a file; wins.", .apart = true,
+    KEY(token_file, FILE, "The same from a file; wins.", .excludes_previous = true,
         .global = "rocketchat_token_file"),
     KEY(channel, TEMPLATE, "A channel or a user."),
     KEY(color, TEMPLATE, "Of the bar beside the message.", .fallback = DEFAULT_COLOR),
@@ -111,7 +111,7 @@ static int complete(void *config, const struct am_global *g UNUSED, struct arena
 /* ---- request ---- */
 
 struct flow {
-    struct str channel; /* Must be the first member, because chat_in_channel reads it. */
+    struct str channel; /* Must be the first member, because chat_prefix_channel reads it. */
     bool has_avatar, avatar_rejected;
 };
 
@@ -264,20 +264,20 @@ static int rocketchat_build(struct integration_call *call, struct engine_send *r
 
 /* ---- response ---- */
 
-static struct judgement read_response(const struct integration_call *c,
-                                      const struct engine_delivery *d)
+static struct integration_result read_response(const struct integration_call *c,
+                                               const struct engine_delivery *d)
 {
     bool success = false;
     struct str error = STR_EMPTY;
     const struct message_member members[] = {{"success", MESSAGE_BOOL, &success},
                                              {"error", MESSAGE_TEXT, &error}};
-    struct judgement j = {.verdict = VERDICT_GIVE_UP, .reason = "clientError"};
+    struct integration_result j = {.verdict = VERDICT_GIVE_UP, .reason = "clientError"};
     struct err err = {0};
 
-    if (message_read_answer(c, d->body, members, ARRAY_SIZE(members), &err) < 0)
-        return chat_unreadable(c, d, &err);
+    if (message_read_response(c, d->body, members, ARRAY_SIZE(members), &err) < 0)
+        return chat_invalid_response(c, d, &err);
     if (success)
-        return (struct judgement){.verdict = VERDICT_SENT};
+        return (struct integration_result){.verdict = VERDICT_SENT};
     j.error = arena_fmt(c->arena, "error response from Rocketchat: " STR_FMT, STR_ARG(error));
     return j;
 }
@@ -296,20 +296,20 @@ static bool retry_without_avatar(struct integration_call *c, const struct engine
     return integration_build(&integration_rocketchat, c, next, &err) == 0;
 }
 
-static struct judgement rocketchat_handle_response(struct integration_call *c,
-                                                   const struct engine_delivery *d,
-                                                   struct engine_send *next)
+static struct integration_result rocketchat_handle_response(struct integration_call *c,
+                                                            const struct engine_delivery *d,
+                                                            struct engine_send *next)
 {
     const struct flow *flow = c->flow;
-    struct judgement j = chat_judge(c, d, next);
+    struct integration_result j = chat_handle_response(c, d, next);
 
     if (j.verdict == VERDICT_SENT)
         j = read_response(c, d);
     if (j.verdict == VERDICT_GIVE_UP && retry_without_avatar(c, d, next))
-        return (struct judgement){.verdict = VERDICT_NEXT};
+        return (struct integration_result){.verdict = VERDICT_NEXT};
     if (j.verdict == VERDICT_SENT && flow->avatar_rejected)
-        j.outdated = STR("icon_url needs the permission message-impersonate");
-    return chat_in_channel(c, j);
+        j.config_warning = STR("icon_url needs the permission message-impersonate");
+    return chat_prefix_channel(c, j);
 }
 
 const struct integration integration_rocketchat = {
@@ -317,5 +317,5 @@ const struct integration integration_rocketchat = {
     .section = {"rocketchat_configs", KEYS(fields)},
     .complete = complete,
     .build = rocketchat_build,
-    .judge = rocketchat_handle_response,
+    .handle_response = rocketchat_handle_response,
 };

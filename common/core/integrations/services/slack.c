@@ -200,14 +200,14 @@ static int find_target(const struct integration_call *call, const struct slack_c
 enum step { STEP_POST, STEP_COPY, STEP_UPDATE, STEP_REPLY };
 
 struct flow {
-    struct str channel; /* Must be the first member, because chat_in_channel reads it. */
+    struct str channel; /* Must be the first member, because chat_prefix_channel reads it. */
     enum step step;
 };
 
 static bool has_first_message(const struct integration_call *call)
 {
-    return labels_get(call->kept, STR(KEPT_CHANNEL)).n > 0 &&
-           labels_get(call->kept, STR(KEPT_TS)).n > 0;
+    return labels_get(call->receiver_data, STR(KEPT_CHANNEL)).n > 0 &&
+           labels_get(call->receiver_data, STR(KEPT_TS)).n > 0;
 }
 
 static struct flow *flow_of(struct integration_call *call)
@@ -246,8 +246,8 @@ int slack_build(struct integration_call *call, struct engine_send *ret, struct e
     if (flow->step == STEP_UPDATE)
         url = STR(SLACK_UPDATE_URL);
     if (flow->step != STEP_POST) {
-        c.channel = labels_get(call->kept, STR(KEPT_CHANNEL));
-        ts = labels_get(call->kept, STR(KEPT_TS));
+        c.channel = labels_get(call->receiver_data, STR(KEPT_CHANNEL));
+        ts = labels_get(call->receiver_data, STR(KEPT_TS));
     }
     flow->channel = c.channel;
     message_json_init(&body);
@@ -273,7 +273,7 @@ static void save_first_message(struct integration_call *c, struct str channel, s
         return;
     v[0] = (struct label){STR(KEPT_CHANNEL), channel};
     v[1] = (struct label){STR(KEPT_TS), ts};
-    c->kept = (struct labels){.v = v, .n = 2};
+    c->receiver_data = (struct labels){.v = v, .n = 2};
 }
 
 /* Returns true if the error means that the first message cannot be updated or replied to. For
@@ -300,29 +300,30 @@ static bool cannot_be_changed(struct str error)
     return false;
 }
 
-static struct judgement rejected(const struct integration_call *c, const char *prefix,
-                                 struct str error)
+static struct integration_result rejected(const struct integration_call *c, const char *prefix,
+                                          struct str error)
 {
-    return (struct judgement){.verdict = VERDICT_GIVE_UP,
-                              .reason = "clientError",
-                              .error = arena_fmt(c->arena, "%s: " STR_FMT, prefix, STR_ARG(error))};
+    return (struct integration_result){
+        .verdict = VERDICT_GIVE_UP,
+        .reason = "clientError",
+        .error = arena_fmt(c->arena, "%s: " STR_FMT, prefix, STR_ARG(error))};
 }
 
-static struct judgement continue_with(struct integration_call *c, enum step step,
-                                      struct engine_send *next)
+static struct integration_result continue_with(struct integration_call *c, enum step step,
+                                               struct engine_send *next)
 {
     struct err err = {0};
 
     flow_of(c)->step = step;
     if (integration_build(&integration_slack, c, next, &err) < 0)
         return rejected(c, "building the next request", str_from(err.text));
-    return (struct judgement){.verdict = VERDICT_NEXT};
+    return (struct integration_result){.verdict = VERDICT_NEXT};
 }
 
 /* Interprets the body of a 2xx response, because Slack also reports errors with status 200. The bot
  * API responds with JSON, and a webhook with a single word. */
-static struct judgement read_response(struct integration_call *c, const struct engine_delivery *d,
-                                      struct engine_send *next)
+static struct integration_result
+read_response(struct integration_call *c, const struct engine_delivery *d, struct engine_send *next)
 {
     const struct slack_config *config = c->config;
     enum step step = flow_of(c)->step;
@@ -337,14 +338,14 @@ static struct judgement read_response(struct integration_call *c, const struct e
     if (!str_starts(d->content_type, STR("application/json"))) {
         if (!str_eq_c(d->body, "ok"))
             return rejected(c, "received an error response from Slack", d->body);
-        return (struct judgement){.verdict = VERDICT_SENT};
+        return (struct integration_result){.verdict = VERDICT_SENT};
     }
-    if (message_read_answer(c, d->body, members, ARRAY_SIZE(members), &err) < 0)
-        return chat_unreadable(c, d, &err);
+    if (message_read_response(c, d->body, members, ARRAY_SIZE(members), &err) < 0)
+        return chat_invalid_response(c, d, &err);
     if (!ok && (step == STEP_UPDATE || step == STEP_REPLY) && cannot_be_changed(error)) {
         /* Forget the first message and post a new one. Alertmanager would keep failing until the
          * group resolves. */
-        c->kept = (struct labels){0};
+        c->receiver_data = (struct labels){0};
         return continue_with(c, STEP_POST, next);
     }
     if (!ok)
@@ -357,21 +358,23 @@ static struct judgement read_response(struct integration_call *c, const struct e
     if (step == STEP_POST && config->update_message && config->post_updates_to_thread &&
         has_first_message(c) && c->notice->page == NULL)
         return continue_with(c, STEP_COPY, next);
-    return (struct judgement){.verdict = VERDICT_SENT};
+    return (struct integration_result){.verdict = VERDICT_SENT};
 }
 
-struct judgement slack_judge(struct integration_call *c, const struct engine_delivery *d,
-                             struct engine_send *next)
+struct integration_result slack_handle_response(struct integration_call *c,
+                                                const struct engine_delivery *d,
+                                                struct engine_send *next)
 {
-    struct judgement j = chat_judge(c, d, next);
+    struct integration_result j = chat_handle_response(c, d, next);
 
     if (j.verdict == VERDICT_SENT)
         j = read_response(c, d, next);
     /* If only the thread copy failed, report success. The message is already in the channel, and a
      * retry would post it again. */
     if (flow_of(c)->step == STEP_COPY && j.verdict != VERDICT_SENT && j.verdict != VERDICT_NEXT)
-        return (struct judgement){
+        return (struct integration_result){
             .verdict = VERDICT_SENT,
-            .partly = arena_fmt(c->arena, "the copy in the thread: " STR_FMT, STR_ARG(j.error))};
-    return chat_in_channel(c, j);
+            .partial_failure =
+                arena_fmt(c->arena, "the copy in the thread: " STR_FMT, STR_ARG(j.error))};
+    return chat_prefix_channel(c, j);
 }

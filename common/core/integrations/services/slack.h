@@ -36,5 +36,6 @@ struct slack_config {
 bool slack_has_token(const struct slack_config *c);
 
 int slack_build(struct integration_call *call, struct engine_send *ret, struct err *err);
-struct judgement slack_judge(struct integration_call *c, const struct engine_delivery *d,
-                             struct engine_send *next);
+struct integration_result slack_handle_response(struct integration_call *c,
+                                                const struct engine_delivery *d,
+                                                struct engine_send *next);

@@ -96,12 +96,12 @@ static const struct config_field fields[] = {
     KEY(actions, SECTIONS, "Buttons.", .section = &slack_action_section),
     KEY(update_message, BOOL,
         "Change the message instead of posting another; only with the bot's api_url.",
-        .always = true, .recent = true),
+        .always = true, .omit_default = true),
     KEY(post_updates_to_thread, BOOL,
         "Post later notifications as replies to the first message. Requires a bot token."),
     KEY_AT(timeout, timeout_ms, GO_DURATION,
            "Of one attempt; 0: a minute, each later one twice as long; 30 s for a page.",
-           .always = true, .recent = true),
+           .always = true, .omit_default = true),
 };
 
 static bool has_url(const struct slack_config *c)
@@ -174,5 +174,5 @@ const struct integration integration_slack = {
     .section = {"slack_configs", KEYS(fields), .check = check},
     .complete = complete,
     .build = slack_build,
-    .judge = slack_judge,
+    .handle_response = slack_handle_response,
 };

@@ -172,7 +172,7 @@ static bool is_reserved_attribute(struct str name)
  * digits, "_", "-" and ".". */
 static struct str attribute_name(struct message *m, struct str template)
 {
-    struct str s = str_sub(message_headline(m, template), 0, NAME_BYTES);
+    struct str s = str_sub(message_text_all_alerts(m, template), 0, NAME_BYTES);
     char *p = arena_alloc(m->call->arena, s.n + 1);
 
     if (is_reserved_attribute(s))
@@ -215,7 +215,7 @@ static size_t message_room(const struct sns_config *c, const struct publication 
     uint32_t rune;
 
     if (c->phone_number.n == 0)
-        return utf8_cut(p->message, used < MESSAGE_BYTES ? MESSAGE_BYTES - used : 1);
+        return utf8_truncated_length(p->message, used < MESSAGE_BYTES ? MESSAGE_BYTES - used : 1);
     for (size_t i = 0; i < SMS_RUNES && ret < p->message.n; i++)
         ret += utf8_decode(str_sub(p->message, ret, p->message.n), &rune);
     return ret;
@@ -243,7 +243,7 @@ static int render_message(struct message *m, const struct sns_config *c, struct 
     if (service_needs_fewer_alerts(call, p->message))
         return err_set(err, -E2BIG, "the message is longer than %zu bytes", limit);
     p->message.n = limit;
-    call->cut = true;
+    call->truncated = true;
     return 0;
 }
 
@@ -259,7 +259,7 @@ static int render(struct message *m, const struct sns_config *c, struct publicat
     LABELS_EACH (&c->attributes, it) {
         struct str name = attribute_name(m, it->name);
 
-        set_attribute(p, name, message_headline(m, it->value));
+        set_attribute(p, name, message_text_all_alerts(m, it->value));
     }
     if (check_text(m, "attributes", err) < 0)
         return err->code;
@@ -399,7 +399,7 @@ static int base_keys(const struct integration_call *call, const struct sns_confi
 /* Gets the role credentials cached by an earlier attempt. Returns false if there are none. */
 static bool cached_role_keys(const struct integration_call *call, struct aws_keys *ret)
 {
-    struct str rest = message_remembered(call);
+    struct str rest = message_cache_get(call);
 
     if (rest.n == 0)
         return false;
@@ -454,12 +454,12 @@ static bool is_throttled(struct str code)
     return false;
 }
 
-static struct judgement classify_response(struct integration_call *call,
-                                          const struct engine_delivery *d)
+static struct integration_result classify_response(struct integration_call *call,
+                                                   const struct engine_delivery *d)
 {
     struct str code = aws_xml_text(call->arena, d->body, "Code");
-    struct judgement j =
-        message_judge(call, d, NULL, aws_xml_text(call->arena, d->body, "Message"));
+    struct integration_result j =
+        message_classify_response(call, d, NULL, aws_xml_text(call->arena, d->body, "Message"));
 
     if (j.verdict == VERDICT_GIVE_UP && is_throttled(code)) {
         j.verdict = VERDICT_RETRY;
@@ -468,9 +468,9 @@ static struct judgement classify_response(struct integration_call *call,
     return j;
 }
 
-static struct judgement handle_assume_role(struct integration_call *call,
-                                           const struct engine_delivery *d,
-                                           struct engine_send *next)
+static struct integration_result handle_assume_role(struct integration_call *call,
+                                                    const struct engine_delivery *d,
+                                                    struct engine_send *next)
 {
     struct arena *a = call->arena;
     struct sns_flow *f = call->flow;
@@ -479,22 +479,22 @@ static struct judgement handle_assume_role(struct integration_call *call,
                             aws_xml_text(a, d->body, "SessionToken")};
 
     if (d->status / 100 != 2) {
-        struct judgement j = classify_response(call, d);
+        struct integration_result j = classify_response(call, d);
 
         j.error = arena_fmt(a, "assume role: " STR_FMT, STR_ARG(j.error));
         return j;
     }
     if (keys.access_key.n == 0 || keys.secret_key.n == 0 || keys.session_token.n == 0)
-        return message_refused(a, VERDICT_RETRY, "other", "assume role: no keys in the answer");
+        return message_failure(a, VERDICT_RETRY, "other", "assume role: no keys in the answer");
     /* Cache the credentials for one minute less than their lifetime, so that they do not expire
      * during a request. */
-    message_remember(call,
-                     arena_fmt(a, STR_FMT "\n" STR_FMT "\n" STR_FMT, STR_ARG(keys.access_key),
-                               STR_ARG(keys.secret_key), STR_ARG(keys.session_token)),
-                     (ROLE_DURATION_S - 60) * MS_PER_S);
+    message_cache_set(call,
+                      arena_fmt(a, STR_FMT "\n" STR_FMT "\n" STR_FMT, STR_ARG(keys.access_key),
+                                STR_ARG(keys.secret_key), STR_ARG(keys.session_token)),
+                      (ROLE_DURATION_S - 60) * MS_PER_S);
     f->assuming_role = false;
     *next = publish(call, &keys);
-    return (struct judgement){.verdict = VERDICT_NEXT};
+    return (struct integration_result){.verdict = VERDICT_NEXT};
 }
 
 /* Signs the request again with the server's time if AWS reported clock skew, and returns true in
@@ -515,21 +515,22 @@ static bool retry_with_server_time(struct integration_call *call, const struct e
     return true;
 }
 
-struct judgement sns_judge(struct integration_call *call, const struct engine_delivery *d,
-                           struct engine_send *next)
+struct integration_result sns_handle_response(struct integration_call *call,
+                                              const struct engine_delivery *d,
+                                              struct engine_send *next)
 {
     struct sns_flow *f = call->flow;
-    struct judgement j;
+    struct integration_result j;
 
     if (retry_with_server_time(call, d, next))
-        return (struct judgement){.verdict = VERDICT_NEXT};
+        return (struct integration_result){.verdict = VERDICT_NEXT};
     if (f->assuming_role)
         return handle_assume_role(call, d, next);
     j = classify_response(call, d);
     /* The cached role credentials may have been revoked, so discard them and retry. */
     if (j.verdict == VERDICT_GIVE_UP && f->used_cached_keys &&
         (d->status == 401 || d->status == 403)) {
-        message_remember(call, STR_EMPTY, 0);
+        message_cache_set(call, STR_EMPTY, 0);
         j.verdict = VERDICT_RETRY;
     }
     return j;

@@ -27,5 +27,6 @@ struct sns_config {
 
 /* Callbacks for struct integration. */
 int sns_build(struct integration_call *call, struct engine_send *ret, struct err *err);
-struct judgement sns_judge(struct integration_call *c, const struct engine_delivery *d,
-                           struct engine_send *next);
+struct integration_result sns_handle_response(struct integration_call *c,
+                                              const struct engine_delivery *d,
+                                              struct engine_send *next);

@@ -64,5 +64,5 @@ const struct integration integration_sns = {
     .name = "sns",
     .section = {"sns_configs", KEYS(fields), .check = check},
     .build = sns_build,
-    .judge = sns_judge,
+    .handle_response = sns_handle_response,
 };

@@ -152,7 +152,7 @@ static int telegram_build(struct integration_call *call, struct engine_send *ret
     if (message_secret(call, c.bot_token, c.bot_token_file, &token, err) < 0)
         return -EAGAIN;
     if (flow->chat_id == 0) {
-        flow->moved = str_to_i64(message_remembered(call), &flow->chat_id);
+        flow->moved = str_to_i64(message_cache_get(call), &flow->chat_id);
         r = flow->moved ? 0 : read_chat_id(call, &c, &flow->chat_id, err);
         if (r < 0)
             return r;
@@ -221,9 +221,10 @@ static struct str without_error_prefix(struct str s)
  * error, because an administrator may grant the bot access in the meantime. A page fails
  * immediately after a 4xx other than 429, so that the user's other contact methods are not
  * delayed. */
-static struct judgement rejected(const struct integration_call *c, const struct response *a)
+static struct integration_result rejected(const struct integration_call *c,
+                                          const struct response *a)
 {
-    struct judgement j = {.verdict = VERDICT_RETRY, .reason = "other"};
+    struct integration_result j = {.verdict = VERDICT_RETRY, .reason = "other"};
     struct str text = a->description;
     int64_t code = a->code;
     bool known = code == 429;
@@ -254,7 +255,7 @@ static bool follow_migration(struct integration_call *c, int64_t chat_id, struct
     flow->chat_id = chat_id;
     flow->moved = true;
     flow->migrations++;
-    message_remember(c, arena_fmt(c->arena, "%lld", (long long)chat_id), CHAT_ID_CACHE_MS);
+    message_cache_set(c, arena_fmt(c->arena, "%lld", (long long)chat_id), CHAT_ID_CACHE_MS);
     return integration_build(&integration_telegram, c, next, &err) == 0;
 }
 
@@ -281,27 +282,28 @@ static bool retry_simplified(struct integration_call *c, const struct response *
     return changed && integration_build(&integration_telegram, c, next, &err) == 0;
 }
 
-static struct judgement sent_result(struct integration_call *c)
+static struct integration_result sent_result(struct integration_call *c)
 {
     const struct telegram_config *config = c->config;
     const struct flow *flow = c->flow;
-    struct judgement j = {.verdict = VERDICT_SENT};
+    struct integration_result j = {.verdict = VERDICT_SENT};
 
     if (flow->markup_error.n > 0)
-        c->ignored = arena_fmt(c->arena, "parse_mode " STR_FMT ": " STR_FMT,
-                               STR_ARG(config->parse_mode), STR_ARG(flow->markup_error));
+        c->ignored_error = arena_fmt(c->arena, "parse_mode " STR_FMT ": " STR_FMT,
+                                     STR_ARG(config->parse_mode), STR_ARG(flow->markup_error));
     if (flow->moved)
-        j.outdated = arena_fmt(c->arena, "the chat has moved, its chat_id is %lld",
-                               (long long)flow->chat_id);
+        j.config_warning = arena_fmt(c->arena, "the chat has moved, its chat_id is %lld",
+                                     (long long)flow->chat_id);
     else if (flow->without_topic)
-        j.outdated = arena_fmt(c->arena, "the chat has no open topic with message_thread_id %lld",
-                               (long long)config->message_thread_id);
+        j.config_warning =
+            arena_fmt(c->arena, "the chat has no open topic with message_thread_id %lld",
+                      (long long)config->message_thread_id);
     return j;
 }
 
-static struct judgement telegram_handle_response(struct integration_call *c,
-                                                 const struct engine_delivery *d,
-                                                 struct engine_send *next)
+static struct integration_result telegram_handle_response(struct integration_call *c,
+                                                          const struct engine_delivery *d,
+                                                          struct engine_send *next)
 {
     struct response a = {0};
     const struct message_member members[] = {
@@ -311,10 +313,10 @@ static struct judgement telegram_handle_response(struct integration_call *c,
         {"parameters/migrate_to_chat_id", MESSAGE_NUMBER, &a.moved_to},
     };
     struct err err = {0};
-    struct judgement j;
+    struct integration_result j;
 
-    if (message_read_answer(c, d->body, members, ARRAY_SIZE(members), &err) < 0) {
-        j = (struct judgement){.verdict = VERDICT_RETRY, .reason = "other"};
+    if (message_read_response(c, d->body, members, ARRAY_SIZE(members), &err) < 0) {
+        j = (struct integration_result){.verdict = VERDICT_RETRY, .reason = "other"};
         j.error = arena_fmt(c->arena, "telegram: could not read the answer: %s (%d)", err.text,
                             d->status);
         return j;
@@ -322,7 +324,7 @@ static struct judgement telegram_handle_response(struct integration_call *c,
     if (a.ok)
         return sent_result(c);
     if (follow_migration(c, a.moved_to, next) || retry_simplified(c, &a, next))
-        return (struct judgement){.verdict = VERDICT_NEXT};
+        return (struct integration_result){.verdict = VERDICT_NEXT};
     return rejected(c, &a);
 }
 
@@ -331,5 +333,5 @@ const struct integration integration_telegram = {
     .section = {"telegram_configs", KEYS(fields), .check = check},
     .complete = complete,
     .build = telegram_build,
-    .judge = telegram_handle_response,
+    .handle_response = telegram_handle_response,
 };

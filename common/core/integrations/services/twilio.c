@@ -28,7 +28,7 @@ static const struct config_field fields[] = {
     KEY(account_sid, STR, "The account: AC….", .required = true),
     KEY(api_key, STR, "A key of the account: SK…; without it the account itself logs in."),
     KEY(secret, SECRET, "The key's secret; without api_key the account's auth token."),
-    KEY_FILE(secret, .either = true),
+    KEY_FILE(secret, .required_or_previous = true),
     KEY(way, WORD, "sms: a text message; call: a phone call that speaks.", .fallback = "sms",
         .words = {"sms", "call"}),
     KEY(to, TEMPLATE, "The phone, with its country: `{{ .User.phone }}` is each user's own.",
@@ -133,19 +133,19 @@ static bool is_number(struct str from)
  * https://www.twilio.com/docs/glossary/what-alphanumeric-sender-id */
 static bool accepts_replies(struct message *m, const struct twilio_config *c)
 {
-    struct str from = phone_number(message_headline(m, c->from), m->call->arena);
+    struct str from = phone_number(message_text_all_alerts(m, c->from), m->call->arena);
 
     return is_number(from) || is_messaging_service(from);
 }
 
 static void add_message(struct buf *form, struct message *m, const struct twilio_config *c)
 {
-    struct str text = message_trim(message_headline(m, c->text)), hint = STR_EMPTY;
+    struct str text = message_trim(message_text_all_alerts(m, c->text)), hint = STR_EMPTY;
 
     if (text.n == 0)
-        text = message_headline(m, STR(TEMPLATE_CALL("__subject")));
+        text = message_text_all_alerts(m, STR(TEMPLATE_CALL("__subject")));
     if (can_acknowledge(m, c) && accepts_replies(m, c))
-        hint = message_headline(m, STR(TEMPLATE_CALL("twilio.default.answer")));
+        hint = message_text_all_alerts(m, STR(TEMPLATE_CALL("twilio.default.answer")));
     query_add(form, "Body", assemble_sms(m, text, hint));
     /* Without this limit, the SMS could arrive ten hours late and wake the user for nothing. */
     if (m->call->notice->page != NULL)
@@ -174,8 +174,9 @@ static void add_call(struct buf *form, struct message *m, const struct twilio_co
     buf_add_str(&b, STR("<Response><Pause length=\"1\"/>"));
     if (can_acknowledge(m, c)) {
         open_gather(&b, m, c);
-        speech = arena_fmt(m->call->arena, STR_FMT " " STR_FMT, STR_ARG(speech),
-                           STR_ARG(message_headline(m, STR(TEMPLATE_CALL("twilio.default.key")))));
+        speech = arena_fmt(
+            m->call->arena, STR_FMT " " STR_FMT, STR_ARG(speech),
+            STR_ARG(message_text_all_alerts(m, STR(TEMPLATE_CALL("twilio.default.key")))));
     }
     twiml_add_say(&b, &voice, TIMES_SPOKEN, speech);
     buf_add_str(&b, can_acknowledge(m, c) ? STR("</Gather></Response>") : STR("</Response>"));
@@ -185,8 +186,8 @@ static void add_call(struct buf *form, struct message *m, const struct twilio_co
 static int add_numbers(struct buf *form, struct message *m, const struct twilio_config *c,
                        struct err *err)
 {
-    struct str to = phone_number(message_headline(m, c->to), m->call->arena);
-    struct str from = phone_number(message_headline(m, c->from), m->call->arena);
+    struct str to = phone_number(message_text_all_alerts(m, c->to), m->call->arena);
+    struct str from = phone_number(message_text_all_alerts(m, c->from), m->call->arena);
     int r = message_check(m, err);
 
     if (r == 0 && (to.n == 0 || from.n == 0))
@@ -263,38 +264,39 @@ static int twilio_build(struct integration_call *call, struct engine_send *ret, 
 /* Invalid StatusCallback URL. See https://www.twilio.com/docs/api/errors/21609 */
 #define INVALID_CALLBACK_URL 21609
 
-static struct judgement twilio_handle_response(struct integration_call *call,
-                                               const struct engine_delivery *d,
-                                               struct engine_send *next)
+static struct integration_result twilio_handle_response(struct integration_call *call,
+                                                        const struct engine_delivery *d,
+                                                        struct engine_send *next)
 {
     struct str description = STR_EMPTY, details = d->body;
     struct flow *f = call->flow;
     int64_t code = 0;
     const struct message_member members[] = {{"message", MESSAGE_TEXT, &description},
                                              {"code", MESSAGE_NUMBER, &code}};
-    struct judgement j;
+    struct integration_result j;
     struct err err;
 
     if (d->status / 100 != 2 &&
-        message_read_answer(call, d->body, members, ARRAY_SIZE(members), &err) == 0 && code > 0)
+        message_read_response(call, d->body, members, ARRAY_SIZE(members), &err) == 0 && code > 0)
         details = arena_fmt(call->arena, STR_FMT " (Twilio's error %lld)", STR_ARG(description),
                             (long long)code);
     if (code == INVALID_CALLBACK_URL && f != NULL && !f->callback_rejected) {
         f->callback_rejected = true;
         *next = f->without_callback;
-        return (struct judgement){.verdict = VERDICT_NEXT};
+        return (struct integration_result){.verdict = VERDICT_NEXT};
     }
-    j = message_judge(call, d, NULL, details);
+    j = message_classify_response(call, d, NULL, details);
     if (j.verdict == VERDICT_SENT && f != NULL && f->callback_rejected)
-        j.outdated = STR("Twilio cannot reach answer_url (its error 21609): nobody can acknowledge "
-                         "by phone, and it does not say what it could not deliver");
+        j.config_warning =
+            STR("Twilio cannot reach answer_url (its error 21609): nobody can acknowledge "
+                "by phone, and it does not say what it could not deliver");
     return j;
 }
 
 const struct integration integration_twilio = {
     .name = "twilio",
     .section = {"twilio_configs", KEYS(fields), .check = check},
-    .own = true,
+    .is_extension = true,
     .build = twilio_build,
-    .judge = twilio_handle_response,
+    .handle_response = twilio_handle_response,
 };

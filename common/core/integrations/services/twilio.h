@@ -22,15 +22,15 @@ struct twilio_config {
     struct str answer_url, auth_token, auth_token_file;
 };
 
-struct twilio_posted {
+struct twilio_callback {
     struct str query; /* Query string of the callback URL, exactly as received. */
     struct str body;
     struct str signature; /* Value of the X-Twilio-Signature header. */
 };
 
 /* Returns true if the request has a valid Twilio signature for this integration's answer_url. */
-bool twilio_has_signed(const struct twilio_config *c, const struct secret_files *files,
-                       const struct twilio_posted *p, struct arena *a);
+bool twilio_signature_is_valid(const struct twilio_config *c, const struct secret_files *files,
+                               const struct twilio_callback *p, struct arena *a);
 /* Returns the callback URL for a key press during a call. It is answer_url with the incident and
  * the user in the query. */
 struct str twilio_answer_url(const struct twilio_config *c, struct str incident, struct str user,

@@ -98,8 +98,8 @@ static bool signature_matches(struct str signature, struct str token, struct str
     return signature.n == want.n && bytes_eq_const_time(signature.p, want.p, want.n);
 }
 
-bool twilio_has_signed(const struct twilio_config *c, const struct secret_files *files,
-                       const struct twilio_posted *p, struct arena *a)
+bool twilio_signature_is_valid(const struct twilio_config *c, const struct secret_files *files,
+                               const struct twilio_callback *p, struct arena *a)
 {
     bool has_auth_token = c->auth_token.n > 0 || c->auth_token_file.n > 0;
     /* Twilio does not document whether it signs the fragment, so both forms are accepted. */

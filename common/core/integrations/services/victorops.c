@@ -97,7 +97,7 @@ static int build_url(struct integration_call *call, const struct victorops_confi
 
 static struct str message_type(struct message *m, const struct victorops_config *c)
 {
-    struct str type = message_headline(m, c->message_type);
+    struct str type = message_text_all_alerts(m, c->message_type);
 
     if (m->call->notice->resolved)
         return STR("RECOVERY");
@@ -126,12 +126,12 @@ static struct labels render_fields(struct message *m, const struct victorops_con
     v[n++] = (struct label){STR("message_type"), message_type(m, c)};
     v[n++] =
         (struct label){STR("state_message"), service_text(m, "state_message", c->state_message)};
-    v[n++] =
-        (struct label){STR("entity_display_name"), message_headline(m, c->entity_display_name)};
-    v[n++] = (struct label){STR("monitoring_tool"), message_headline(m, c->monitoring_tool)};
+    v[n++] = (struct label){STR("entity_display_name"),
+                            message_text_all_alerts(m, c->entity_display_name)};
+    v[n++] = (struct label){STR("monitoring_tool"), message_text_all_alerts(m, c->monitoring_tool)};
     v[n++] = (struct label){STR("entity_id"), message_key(m->call)};
     LABELS_EACH (&c->custom_fields, it)
-        v[n++] = (struct label){it->name, message_headline(m, it->value)};
+        v[n++] = (struct label){it->name, message_text_all_alerts(m, it->value)};
     qsort(v, n, sizeof(*v), compare);
     return (struct labels){.v = v, .n = n};
 }
@@ -158,11 +158,11 @@ static int victorops_build(struct integration_call *call, struct engine_send *re
     return r;
 }
 
-static struct judgement victorops_handle_response(struct integration_call *call,
-                                                  const struct engine_delivery *d,
-                                                  struct engine_send *next UNUSED)
+static struct integration_result victorops_handle_response(struct integration_call *call,
+                                                           const struct engine_delivery *d,
+                                                           struct engine_send *next UNUSED)
 {
-    return message_judge(call, d, NULL, d->body);
+    return message_classify_response(call, d, NULL, d->body);
 }
 
 const struct integration integration_victorops = {
@@ -171,5 +171,5 @@ const struct integration integration_victorops = {
     .keeps_pages = true,
     .complete = complete,
     .build = victorops_build,
-    .judge = victorops_handle_response,
+    .handle_response = victorops_handle_response,
 };

@@ -69,5 +69,5 @@ const struct integration integration_webex = {
     .section = {"webex_configs", KEYS(fields), .check = check},
     .complete = complete,
     .build = webex_build,
-    .judge = chat_judge,
+    .handle_response = chat_handle_response,
 };

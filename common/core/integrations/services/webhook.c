@@ -22,14 +22,15 @@ static const struct config_field webhook_fields[] = {
     SEND_RESOLVED("true"),
     HTTP_CONFIG,
     KEY(url, TEMPLATE_URL, "Where the JSON is posted to.", .rendering = CONFIG_AS_TEXT),
-    KEY_FILE(url, .either = true, .rendering = CONFIG_AS_TEXT, .always = true, .recent = true),
+    KEY_FILE(url, .required_or_previous = true, .rendering = CONFIG_AS_TEXT, .always = true,
+             .omit_default = true),
     KEY(max_alerts, INT, "At most so many alerts in one message; 0: all.", .always = true),
     KEY_AT(timeout, timeout_ms, GO_DURATION,
            "Of one attempt; 0: a minute, each later one twice as long; 30 s for a page.",
-           .always = true, .recent = true),
+           .always = true, .omit_default = true),
     KEY(send_acknowledged, BOOL,
-        "Tell when somebody has acknowledged a page, too. Only in global.yml.", .recent = true,
-        .own = true),
+        "Tell when somebody has acknowledged a page, too. Only in global.yml.",
+        .omit_default = true, .tocsin_only = true),
     KEY(payload, ANY, "The body, instead of the usual one.", .rendering = CONFIG_DEEP),
 };
 
@@ -58,7 +59,7 @@ static int build_url(struct message *m, const struct webhook_config *c, struct s
 static int build_request(struct integration_call *call, struct engine_send *ret, struct err *err)
 {
     const struct webhook_config *c = call->config;
-    struct notice cut = message_cut_alerts(call->notice, c->max_alerts, call->arena);
+    struct notice cut = message_limit_alerts(call->notice, c->max_alerts, call->arena);
     struct integration_call limited_call = *call;
     struct message m;
     struct str url = STR_EMPTY, body = STR_EMPTY;
@@ -72,7 +73,7 @@ static int build_request(struct integration_call *call, struct engine_send *ret,
     if (r < 0) /* There is no fallback for a URL whose template fails. */
         return r;
     if (c->payload != NULL) {
-        r = message_deep(&m, c->payload, MESSAGE_KEYS_RENDERED, &w, err);
+        r = message_render_nested(&m, c->payload, MESSAGE_KEYS_RENDERED, &w, err);
         if (r < 0)
             r = err_wrap(err, "failed to render custom payload");
     } else {
@@ -80,7 +81,7 @@ static int build_request(struct integration_call *call, struct engine_send *ret,
     }
     if (r == 0)
         r = message_body(&b, call->arena, &body, err);
-    call->fault = limited_call.fault;
+    call->template_error = limited_call.template_error;
     call->address_error = limited_call.address_error;
     *ret = message_post_json(url, body, c->http_config);
     ret->timeout_ms = max_i64(c->timeout_ms, 0);
@@ -133,11 +134,11 @@ static int webhook_build(struct integration_call *call, struct engine_send *ret,
     return looks_like_a_page(call) ? 1 : build_request(call, ret, err);
 }
 
-static struct judgement webhook_handle_response(struct integration_call *c,
-                                                const struct engine_delivery *d,
-                                                struct engine_send *next UNUSED)
+static struct integration_result webhook_handle_response(struct integration_call *c,
+                                                         const struct engine_delivery *d,
+                                                         struct engine_send *next UNUSED)
 {
-    return message_judge(c, d, NULL, d->body);
+    return message_classify_response(c, d, NULL, d->body);
 }
 
 const struct integration integration_webhook = {
@@ -146,5 +147,5 @@ const struct integration integration_webhook = {
     .section = {"webhook_configs", KEYS(webhook_fields), .check = check},
     .is_itemized = true,
     .build = webhook_build,
-    .judge = webhook_handle_response,
+    .handle_response = webhook_handle_response,
 };

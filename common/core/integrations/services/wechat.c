@@ -27,7 +27,7 @@ static const struct config_field fields[] = {
     HTTP_CONFIG,
     KEY(api_secret, SECRET, "The application's secret.", .global = "wechat_api_secret",
         .global_with = "api_secret_file", .rendering = CONFIG_AS_TEXT),
-    KEY(api_secret_file, FILE, "The same from a file; wins.", .apart = true,
+    KEY(api_secret_file, FILE, "The same from a file; wins.", .excludes_previous = true,
         .global = "wechat_api_secret_file", .global_with = "api_secret",
         .rendering = CONFIG_AS_TEXT),
     KEY(corp_id, TEMPLATE, "The organisation.", .global = "wechat_api_corp_id"),
@@ -147,7 +147,8 @@ static struct str render_content(struct message *m, const struct wechat_config *
     if (m->call->notice->truncated_alerts > 0) {
         part = message_text(m, title);
         if (part.n > 0 && str_starts(text, part))
-            text = arena_fmt(m->call->arena, STR_FMT STR_FMT, STR_ARG(message_headline(m, title)),
+            text = arena_fmt(m->call->arena, STR_FMT STR_FMT,
+                             STR_ARG(message_text_all_alerts(m, title)),
                              STR_ARG(str_sub(text, part.n, text.n)));
     }
     return service_fit(m, "message", text);
@@ -178,7 +179,7 @@ static int write_body(struct message *m, struct str *ret, struct err *err)
 static int wechat_build(struct integration_call *call, struct engine_send *ret, struct err *err)
 {
     struct wechat_flow *f = ARENA_NEW(call->arena, struct wechat_flow);
-    struct str token = arena_str(call->arena, message_remembered(call));
+    struct str token = arena_str(call->arena, message_cache_get(call));
     struct message m;
     int r = 0;
 
@@ -247,12 +248,12 @@ static bool is_token_error_temporary(const struct integration_call *call,
     struct err err;
 
     return d->status / 100 == 5 || d->status == 429 ||
-           (message_read_answer(call, d->body, &member, 1, &err) == 0 && is_temporary(code));
+           (message_read_response(call, d->body, &member, 1, &err) == 0 && is_temporary(code));
 }
 
-static struct judgement handle_token_response(struct integration_call *call,
-                                              const struct engine_delivery *d,
-                                              struct engine_send *next)
+static struct integration_result handle_token_response(struct integration_call *call,
+                                                       const struct engine_delivery *d,
+                                                       struct engine_send *next)
 {
     const struct wechat_config *c = call->config;
     struct wechat_flow *f = call->flow;
@@ -262,18 +263,18 @@ static struct judgement handle_token_response(struct integration_call *call,
     int64_t ms;
 
     if (read_token(d->body, call->arena, &token, &ms, &err) < 0)
-        return message_refused(call->arena, on_failure, "other", "%s", err.text);
+        return message_failure(call->arena, on_failure, "other", "%s", err.text);
     if (token.n == 0 && on_failure == VERDICT_RETRY)
-        return message_refused(call->arena, on_failure, "other", "no token: " STR_FMT,
+        return message_failure(call->arena, on_failure, "other", "no token: " STR_FMT,
                                STR_ARG(str_sub(str_trim(d->body), 0, 500)));
     if (token.n == 0)
-        return message_refused(call->arena, on_failure, "other",
+        return message_failure(call->arena, on_failure, "other",
                                "invalid APISecret for CorpID: " STR_FMT,
                                STR_ARG(str_sub(c->corp_id, 0, 200)));
-    message_remember(call, token, ms);
+    message_cache_set(call, token, ms);
     f->requesting_token = false;
     *next = send_message(call, token);
-    return (struct judgement){.verdict = VERDICT_NEXT};
+    return (struct integration_result){.verdict = VERDICT_NEXT};
 }
 
 static int read_result(struct str body, struct arena *a, int64_t *ret_code, struct str *ret_text,
@@ -306,16 +307,16 @@ static struct str rejected_recipients(const struct integration_call *call,
         struct str who = STR_EMPTY;
         const struct message_member member = {keys[i], MESSAGE_TEXT, &who};
 
-        if (message_read_answer(call, d->body, &member, 1, &err) == 0 && who.n > 0)
+        if (message_read_response(call, d->body, &member, 1, &err) == 0 && who.n > 0)
             ret = arena_fmt(call->arena, STR_FMT "%s%s " STR_FMT, STR_ARG(ret),
                             ret.n > 0 ? ", " : "", keys[i], STR_ARG(who));
     }
     return ret;
 }
 
-static struct judgement wechat_handle_response(struct integration_call *call,
-                                               const struct engine_delivery *d,
-                                               struct engine_send *next)
+static struct integration_result wechat_handle_response(struct integration_call *call,
+                                                        const struct engine_delivery *d,
+                                                        struct engine_send *next)
 {
     const struct wechat_flow *f = call->flow;
     struct str text = STR_EMPTY;
@@ -325,22 +326,24 @@ static struct judgement wechat_handle_response(struct integration_call *call,
     if (f->requesting_token)
         return handle_token_response(call, d, next);
     if (d->status != 200) {
-        struct judgement j = message_refused(call->arena, VERDICT_RETRY, message_reason(d->status),
-                                             "unexpected status code %d", d->status);
+        struct integration_result j =
+            message_failure(call->arena, VERDICT_RETRY, message_reason(d->status),
+                            "unexpected status code %d", d->status);
 
         j.delay_ms = max_i64(d->retry_after_ms, 0);
         return j;
     }
     if (read_result(d->body, call->arena, &code, &text, &err) < 0)
-        return message_refused(call->arena, VERDICT_RETRY, "other", "%s", err.text);
+        return message_failure(call->arena, VERDICT_RETRY, "other", "%s", err.text);
     if (code == 0)
-        return (struct judgement){.verdict = VERDICT_SENT, .partly = rejected_recipients(call, d)};
+        return (struct integration_result){.verdict = VERDICT_SENT,
+                                           .partial_failure = rejected_recipients(call, d)};
     text = text.n > 0 ? text : arena_fmt(call->arena, "errcode %lld", (long long)code);
     if (code != TOKEN_EXPIRED && code != TOKEN_INVALID)
-        return message_refused(call->arena, is_temporary(code) ? VERDICT_RETRY : VERDICT_GIVE_UP,
+        return message_failure(call->arena, is_temporary(code) ? VERDICT_RETRY : VERDICT_GIVE_UP,
                                "other", STR_FMT, STR_ARG(str_sub(text, 0, 900)));
-    message_remember(call, STR_EMPTY, 0);
-    return message_refused(call->arena, VERDICT_RETRY, "other", STR_FMT,
+    message_cache_set(call, STR_EMPTY, 0);
+    return message_failure(call->arena, VERDICT_RETRY, "other", STR_FMT,
                            STR_ARG(str_sub(text, 0, 900)));
 }
 
@@ -349,5 +352,5 @@ const struct integration integration_wechat = {
     .section = {"wechat_configs", KEYS(fields), .check = check},
     .complete = complete,
     .build = wechat_build,
-    .judge = wechat_handle_response,
+    .handle_response = wechat_handle_response,
 };

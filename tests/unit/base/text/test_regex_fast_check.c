@@ -1,4 +1,4 @@
-/* Tests regex_plain, which recognizes simple valid patterns without compiling them. */
+/* Tests regex_is_simple, which recognizes simple valid patterns without compiling them. */
 #include "tests/lib/test.h"
 
 #include "common/base/buf.h"
@@ -51,7 +51,7 @@ static void simple_patterns_are_recognized(void **state UNUSED)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        bool empty = false, plain = regex_plain(str_from(cases[i].pattern), &empty);
+        bool empty = false, plain = regex_is_simple(str_from(cases[i].pattern), &empty);
 
         if (plain != cases[i].plain || (plain && empty != cases[i].empty))
             fail_msg("\"%s\"", cases[i].pattern);
@@ -84,7 +84,7 @@ static void fast_check_agrees_with_re2(void **state UNUSED)
 
         buf_reset(&b);
         add_random(&r, &b);
-        if (!regex_plain(buf_str(&b), &empty))
+        if (!regex_is_simple(buf_str(&b), &empty))
             continue;
         plain++;
         buf_reset(&whole);

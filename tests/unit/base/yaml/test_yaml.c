@@ -34,16 +34,16 @@ static void render(struct buf *b, const struct yaml_node *n)
 }
 
 typedef int parse_function(struct str text, struct arena *a, struct yaml_node **ret,
-                           struct mistakes *m);
+                           struct error_list *m);
 
 /* Parses the text and stores the rendered tree in b, or one "line: message" line per error. */
 static void parse_with(parse_function *parse, struct buf *b, struct str text)
 {
     struct arena *a = arena_new(0);
     struct yaml_node *node = NULL;
-    struct mistakes m;
+    struct error_list m;
 
-    mistakes_init(&m);
+    error_list_init(&m);
     buf_reset(b);
     if (parse(text, a, &node, &m) == 0) {
         assert_int_equal(m.n, 0);
@@ -54,7 +54,7 @@ static void parse_with(parse_function *parse, struct buf *b, struct str text)
     }
     for (size_t i = 0; i < m.n; i++)
         buf_add_fmt(b, "%d: %s\n", m.v[i].line, m.v[i].text);
-    mistakes_clear(&m);
+    error_list_clear(&m);
     arena_free(a);
 }
 
@@ -162,7 +162,7 @@ static void merges_in_tocsin_files_follow_the_yaml_spec(void **state UNUSED)
 
     buf_init(&b, 0);
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        parse_with(yaml_parse_own, &b, str_from(cases[i].text));
+        parse_with(yaml_parse_standard, &b, str_from(cases[i].text));
         assert_string_equal(b.p, cases[i].want);
     }
     buf_clear(&b);
@@ -209,9 +209,9 @@ static void second_document_is_detected(void **state UNUSED)
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         struct arena *a = arena_new(0);
         struct yaml_node *node = NULL;
-        struct mistakes m;
+        struct error_list m;
 
-        mistakes_init(&m);
+        error_list_init(&m);
         assert_int_equal(yaml_parse(str_from(cases[i].text), a, &node, &m), 0);
         assert_int_equal(node->next_line, cases[i].line);
         arena_free(a);
@@ -263,9 +263,9 @@ static void nodes_record_their_line_numbers(void **state UNUSED)
     struct arena *a = arena_new(0);
     struct yaml_node *root = NULL;
     const struct yaml_node *b;
-    struct mistakes m;
+    struct error_list m;
 
-    mistakes_init(&m);
+    error_list_init(&m);
     assert_int_equal(yaml_parse(STR("# c\na: 1\nb:\n  - x\n\n  - y: z\n"), a, &root, &m), 0);
     b = yaml_find(root, "b");
     assert_int_equal(root->line, 2);
@@ -279,7 +279,7 @@ static void nodes_record_their_line_numbers(void **state UNUSED)
     root = NULL;
     assert_int_equal(yaml_parse(STR(""), a, &root, &m), 0);
     assert_non_null(root->text.p); /* Even an empty node has a NUL-terminated string. */
-    mistakes_clear(&m);
+    error_list_clear(&m);
     arena_free(a);
 }
 
@@ -297,9 +297,9 @@ static void only_unquoted_keywords_are_booleans(void **state UNUSED)
         {"!!str true", false, false},
     };
     struct arena *a = arena_new(0);
-    struct mistakes m;
+    struct error_list m;
 
-    mistakes_init(&m);
+    error_list_init(&m);
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         struct yaml_node *n = NULL;
 

@@ -144,13 +144,13 @@ static void each_unit_cost_is_multiplied_by_its_count(void **state)
     assert_near(COUNT(global.cpu, .global_cpu.report = 3600e6), 20 * 6);
     assert_near(COUNT(global.cpu, .global_cpu.incident = 3600e6), 20 * INCIDENTS_PER_ALERT);
 
-    assert_near(COUNT(way_hour, .way.second = 1), 3600);
-    assert_near(COUNT(way_hour, .way.report = 1), 20);
-    assert_near(COUNT(way_hour, .way.carried = 1), 20 * INCIDENTS_PER_ALERT * 3);
-    assert_near(COUNT(way_hour, .way.joined = 1), 20 * INCIDENTS_PER_ALERT * 2);
-    assert_near(COUNT(way_after, .way.report = 1), 0);
+    assert_near(COUNT(link_bytes_hour, .way.second = 1), 3600);
+    assert_near(COUNT(link_bytes_hour, .way.report = 1), 20);
+    assert_near(COUNT(link_bytes_hour, .way.carried = 1), 20 * INCIDENTS_PER_ALERT * 3);
+    assert_near(COUNT(link_bytes_hour, .way.joined = 1), 20 * INCIDENTS_PER_ALERT * 2);
+    assert_near(COUNT(link_bytes_after_cut, .way.report = 1), 0);
     /* 60 alerts started and 50 resolved during the network partition. */
-    assert_near(COUNT(way_after, .way.waited = 1), 60 + 50);
+    assert_near(COUNT(link_bytes_after_cut, .way.waited = 1), 60 + 50);
 }
 
 /* If the sites share no incidents, an alert that fires in all three sites opens three incidents. */
@@ -183,7 +183,7 @@ static void simultaneous_changes_share_a_commit(void **state)
     capacity_estimate(&some, &(const struct capacity_costs){.edge_cpu.commit = 3600e6}, &n);
     assert_near(n.edge.cpu, 2 * 3600);
     capacity_estimate(&some, &(const struct capacity_costs){.way.batch = 1}, &n);
-    assert_near(n.way_hour, 2 * 3600);
+    assert_near(n.link_bytes_hour, 2 * 3600);
 }
 
 static void group_is_notified_at_most_once_per_interval(void **state)
@@ -247,7 +247,7 @@ static void higher_load_needs_more_resources(void **state)
     capacity_estimate(&l, &capacity_costs, &before);
     assert_true(before.edge.memory > 0 && before.edge.store > 0 && before.edge.cpu > 0);
     assert_true(before.global.memory > 0 && before.global.store > 0 && before.global.cpu > 0);
-    assert_true(before.way_hour > 0 && before.way_after > 0);
+    assert_true(before.link_bytes_hour > 0 && before.link_bytes_after_cut > 0);
     l.alerts *= 2;
     l.groups *= 2;
     l.critical *= 2;
@@ -255,7 +255,8 @@ static void higher_load_needs_more_resources(void **state)
     l.begun *= 2;
     capacity_estimate(&l, &capacity_costs, &n);
     assert_true(n.edge.memory > before.edge.memory && n.edge.cpu > before.edge.cpu);
-    assert_true(n.global.memory > before.global.memory && n.way_hour > before.way_hour);
+    assert_true(n.global.memory > before.global.memory &&
+                n.link_bytes_hour > before.link_bytes_hour);
 }
 
 static void incidents_of_other_sites_cost_an_edge_nothing(void **state)
@@ -269,7 +270,7 @@ static void incidents_of_other_sites_cost_an_edge_nothing(void **state)
     many.incidents = many.critical * many.sites;
     capacity_estimate(&few, &capacity_costs, &a);
     capacity_estimate(&many, &capacity_costs, &b);
-    assert_near(b.way_hour, a.way_hour);
+    assert_near(b.link_bytes_hour, a.link_bytes_hour);
     assert_near(b.edge.cpu, a.edge.cpu);
     assert_near(b.edge.memory, a.edge.memory);
 }

@@ -55,8 +55,8 @@ static void suspicious_labels_produce_hints(void **state)
 
         buf_init(&odd, 0);
         buf_init(&near, 0);
-        label_hints_odd(&odd, one);
-        label_hints_near(&near, c, one);
+        label_hints_add_suspicious(&odd, one);
+        label_hints_add_typos(&near, c, one);
         if ((odd.n > 0) != (cases[i].odd[0] != '\0') ||
             (near.n > 0) != (cases[i].near[0] != '\0') ||
             (odd.n > 0 && strstr(odd.p, cases[i].odd) == NULL) ||

@@ -60,14 +60,14 @@ static void matcher_lists_are_split_into_matchers(void **state)
                                        "k=\"4\"",     "l=\"5\""};
     static const char *const name[] = {"{not a list"};
     size_t n = ARRAY_SIZE(args);
-    const char *const *got = args_plain(args, &n, MATCHER_FALLBACK, arena);
+    const char *const *got = args_expand_matchers(args, &n, MATCHER_FALLBACK, arena);
 
     (void)state;
     assert_int_equal(n, ARRAY_SIZE(want));
     for (size_t i = 0; i < n; i++)
         assert_string_equal(got[i], want[i]);
     n = 1;
-    assert_string_equal(args_plain(name, &n, MATCHER_FALLBACK, arena)[0],
+    assert_string_equal(args_expand_matchers(name, &n, MATCHER_FALLBACK, arena)[0],
                         "alertname=\"{not a list\"");
 }
 

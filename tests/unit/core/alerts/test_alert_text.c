@@ -51,22 +51,22 @@ static struct labels similar_labels(struct rand *r, struct labels l, size_t min_
     return (struct labels){.v = v, .n = n};
 }
 
-static struct alert_words similar_alert(struct rand *r, const struct alert_words *w,
-                                        struct arena *a)
+static struct alert_strings similar_alert(struct rand *r, const struct alert_strings *w,
+                                          struct arena *a)
 {
-    return (struct alert_words){.labels = similar_labels(r, w->labels, 1, a),
-                                .annotations = similar_labels(r, w->annotations, 0, a),
-                                .generator_url = similar_string(r, w->generator_url, a)};
+    return (struct alert_strings){.labels = similar_labels(r, w->labels, 1, a),
+                                  .annotations = similar_labels(r, w->annotations, 0, a),
+                                  .generator_url = similar_string(r, w->generator_url, a)};
 }
 
-static enum alert_likeness expected_comparison(const struct alert_words *a,
-                                               const struct alert_words *b)
+static enum alert_likeness expected_comparison(const struct alert_strings *a,
+                                               const struct alert_strings *b)
 {
     if (!labels_eq(a->labels, b->labels))
         return ALERT_OTHER_LABELS;
     return labels_eq(a->annotations, b->annotations) && str_eq(a->generator_url, b->generator_url)
-               ? ALERT_SAME_WORDS
-               : ALERT_OTHER_WORDS;
+               ? ALERT_SAME_STRINGS
+               : ALERT_OTHER_STRINGS;
 }
 
 static void assert_object(struct str got, struct labels l)
@@ -83,15 +83,15 @@ static void assert_object(struct str got, struct labels l)
     assert_str_eq(got, want.p);
 }
 
-static void assert_round_trip(const struct alert_text *text, const struct alert_words *w,
+static void assert_round_trip(const struct alert_text *text, const struct alert_strings *w,
                               struct arena *a)
 {
-    struct alert_words back = alert_text_words(text, a);
+    struct alert_strings back = alert_text_strings(text, a);
     struct alert_json json = alert_text_json(text, a);
     struct buf b CLEARED = BUF_EMPTY;
 
-    assert_int_equal(expected_comparison(&back, w), ALERT_SAME_WORDS);
-    assert_int_equal(alert_text_compare(text, w), ALERT_SAME_WORDS);
+    assert_int_equal(expected_comparison(&back, w), ALERT_SAME_STRINGS);
+    assert_int_equal(alert_text_compare(text, w), ALERT_SAME_STRINGS);
     assert_true(labels_eq(alert_text_labels(text, a), w->labels));
     assert_true(str_eq(alert_text_label(text, STR("c")), labels_get(w->labels, STR("c"))));
     assert_object(json.labels, w->labels);
@@ -107,7 +107,7 @@ static void assert_round_trip(const struct alert_text *text, const struct alert_
 static void stored_text_round_trips(void **state)
 {
     struct arena *arena = arena_new(0);
-    struct alert_words words[STORED] = {0};
+    struct alert_strings words[STORED] = {0};
     struct alert_text *stored[STORED] = {0};
     struct alert_texts texts = {0};
     size_t outcomes[3] = {0};
@@ -117,7 +117,7 @@ static void stored_text_round_trips(void **state)
     rand_seed(&r, 19);
     for (size_t round = 0; round < 6000; round++) {
         size_t i = (size_t)rand_below(&r, STORED), from = (size_t)rand_below(&r, STORED);
-        struct alert_words w = similar_alert(&r, &words[from], arena);
+        struct alert_strings w = similar_alert(&r, &words[from], arena);
 
         if (stored[from] != NULL) {
             assert_round_trip(stored[from], &words[from], arena);
@@ -144,8 +144,8 @@ static void only_differences_from_the_pattern_are_stored(void **state)
     struct label note = {STR("description"), STR("The disk of node-17 is 91.5% full, and grows.")};
     struct label other_label = {label.name, STR("node-4:9100")};
     struct label other_note = {note.name, STR("The disk of node-4 is 97% full, and grows.")};
-    struct alert_words pattern = {{&label, 1}, {&note, 1}, STR("http://prometheus/graph")};
-    struct alert_words w = {{&other_label, 1}, {&other_note, 1}, pattern.generator_url};
+    struct alert_strings pattern = {{&label, 1}, {&note, 1}, STR("http://prometheus/graph")};
+    struct alert_strings w = {{&other_label, 1}, {&other_note, 1}, pattern.generator_url};
     struct alert_packer packer = {0};
 
     (void)state;

@@ -198,7 +198,7 @@ static void alerts_of_one_rule_share_names_and_url(void **state)
     struct alert_input in = input(0, 60, false);
     struct arena *arena = arena_new(0);
     struct alerts *t = alerts_new(3);
-    struct alert_words copy;
+    struct alert_strings copy;
     struct alert *a[3];
     enum alert_change change;
     size_t one;
@@ -212,7 +212,7 @@ static void alerts_of_one_rule_share_names_and_url(void **state)
     labels[1].value = STR("2");
     assert_int_equal(alerts_put(t, &in, at(0), &a[1], &change), 0);
     assert_true(alerts_stats(t).text_bytes - one < in.generator_url.n);
-    copy = alert_words_copy(a[1], arena);
+    copy = alert_strings_copy(a[1], arena);
 
     in.generator_url = STR("/moved");
     assert_int_equal(alerts_put(t, &in, at(1), &a[1], &change), 0);

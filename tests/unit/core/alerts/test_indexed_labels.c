@@ -5,7 +5,7 @@
 #include "common/base/rand.h"
 #include "tests/lib/test.h"
 
-#define ALERTS (3 * ALERT_LOOKUP_SLICE)
+#define ALERTS (3 * INDEXED_LABELS_SLICE)
 #define RACKS 500
 
 struct world {
@@ -97,12 +97,12 @@ static void unused_names_do_not_block_indexing_of_others(void **state)
 {
     struct alerts *t = alerts_new(1);
     struct label job = {STR("job"), STR("1")};
-    static char long_name[ALERT_LOOKUP_NAME_MAX + 1];
+    static char long_name[INDEXED_LABEL_NAME_MAX + 1];
     char name[16];
 
     (void)state;
     (void)put(t, &job, 1);
-    for (size_t i = 0; i < (size_t)3 * ALERT_LOOKUP_NAMES_MAX; i++) {
+    for (size_t i = 0; i < (size_t)3 * INDEXED_LABELS_MAX; i++) {
         (void)is_indexed(t, number(name, i));
         assert_false(alerts_index_more(t));
     }

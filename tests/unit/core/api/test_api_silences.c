@@ -120,7 +120,7 @@ static void silence_round_trips_through_json(void **state)
                            "\"annotations\":{\"z\":\"1\",\"y\":\"\"}} behind",
                            &s, &error),
                      0);
-    assert_null(api_silence_objection(&s, now));
+    assert_null(api_silence_validate(&s, now));
     assert_int_equal(silence_set_put(set, &s, now, &rand, &c, NULL), 0);
     buf_init(&b, 0);
     json_writer_init(&w, &b);
@@ -147,14 +147,14 @@ static void invalid_time_ranges_are_rejected(void **state)
     struct silence s = {.starts_wall_ms = T0, .ends_wall_ms = T0};
 
     (void)state;
-    assert_string_equal(api_silence_objection(&s, (struct now){.wall_ms = T0}),
+    assert_string_equal(api_silence_validate(&s, (struct now){.wall_ms = T0}),
                         "Failed to create silence: start time must be before end time");
     s.starts_wall_ms = T0 - 5;
-    assert_null(api_silence_objection(&s, (struct now){.wall_ms = T0}));
-    assert_string_equal(api_silence_objection(&s, (struct now){.wall_ms = T0 + 1}),
+    assert_null(api_silence_validate(&s, (struct now){.wall_ms = T0}));
+    assert_string_equal(api_silence_validate(&s, (struct now){.wall_ms = T0 + 1}),
                         "Failed to create silence: end time can't be in the past");
-    assert_int_equal(api_silence_refusal_status(-ENOENT), 404);
-    assert_int_equal(api_silence_refusal_status(-ENOSPC), 400);
+    assert_int_equal(api_silence_error_status(-ENOENT), 404);
+    assert_int_equal(api_silence_error_status(-ENOSPC), 400);
 }
 
 static void ids_are_uuids(void **state)
@@ -199,7 +199,7 @@ static void a_regex_must_be_valid_without_its_anchors(void **state UNUSED)
         struct silence s = {
             .sets = &set, .sets_n = 1, .starts_wall_ms = T0, .ends_wall_ms = T0 + 1};
 
-        assert_int_equal(api_silence_objection(&s, (struct now){.wall_ms = T0}) != NULL,
+        assert_int_equal(api_silence_validate(&s, (struct now){.wall_ms = T0}) != NULL,
                          cases[i].rejected);
     }
 }

@@ -37,9 +37,9 @@ static void cross_origin_writes_are_rejected(void **state)
         struct str method = str_from(cases[i].method), origin = str_from(cases[i].origin);
         struct str host = str_from(cases[i].host), external = str_from(cases[i].external);
 
-        if (cors_refuses(method, origin, host, external, false) != cases[i].rejected)
+        if (cors_rejects(method, origin, host, external, false) != cases[i].rejected)
             fail_msg("%s from %s to %s", cases[i].method, cases[i].origin, cases[i].host);
-        assert_false(cors_refuses(method, origin, host, external, true));
+        assert_false(cors_rejects(method, origin, host, external, true));
     }
 }
 

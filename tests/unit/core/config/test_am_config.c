@@ -18,7 +18,7 @@ static struct am_config *parse_mode(const char *text, enum matcher_mode mode, co
     config_report_init(&report, STR("am.yml"));
     if (am_config_parse(str_from(text), mode, &c, &report) < 0)
         c = NULL;
-    *ret = config_text_mistakes(arena, c != NULL ? &report.warnings : &report.mistakes);
+    *ret = config_errors_text(arena, c != NULL ? &report.warnings : &report.errors);
     config_report_clear(&report);
     return c;
 }
@@ -145,7 +145,7 @@ static void time_zones_are_validated_by_a_callback(void **state)
 
     config_report_init(&report, STR("am.yml"));
     assert_int_equal(am_config_check_locations(c, &report, only_berlin, NULL), -EINVAL);
-    assert_string_equal(config_text_mistakes(arena, &report.mistakes),
+    assert_string_equal(config_errors_text(arena, &report.errors),
                         "6: unknown time zone Mars/Olympus\n7: time: invalid location name\n");
     config_report_clear(&report);
     am_config_free(c);

@@ -13,16 +13,16 @@ static const char *lint_with(const char *text, struct lint_options options)
 {
     struct config_report report;
     struct am_config *c = NULL;
-    struct mistakes found;
+    struct error_list found;
     const char *warning;
 
     config_report_init(&report, STR("am.yml"));
     if (am_config_parse(str_from(text), MATCHER_FALLBACK, &c, &report) < 0)
-        fail_msg("%s", config_text_mistakes(arena, &report.mistakes));
-    mistakes_init(&found);
+        fail_msg("%s", config_errors_text(arena, &report.errors));
+    error_list_init(&found);
     config_lint(c, options, &found);
-    warning = config_text_mistakes(arena, &found);
-    mistakes_clear(&found);
+    warning = config_errors_text(arena, &found);
+    error_list_clear(&found);
     config_report_clear(&report);
     am_config_free(c);
     return warning;

@@ -16,24 +16,24 @@ static const char *template_errors_with_file(const char *file, const char *text)
     const struct template_file files = {.name = STR("own.tmpl"), .text = str_from(file)};
     struct config_report report;
     struct am_config *c = NULL;
-    struct template_subject s = {.now = {.wall_ms = 1797724800000}, .text = str_from(text)};
+    struct template_check_input s = {.now = {.wall_ms = 1797724800000}, .text = str_from(text)};
     struct template_set *set;
-    struct mistakes found;
+    struct error_list found;
     const char *errors;
 
     config_report_init(&report, STR("am.yml"));
     if (am_config_parse(s.text, MATCHER_FALLBACK, &c, &report) < 0)
-        fail_msg("%s", config_text_mistakes(arena, &report.mistakes));
-    set = template_set_load(&files, 1, &report.mistakes);
+        fail_msg("%s", config_errors_text(arena, &report.errors));
+    set = template_set_load(&files, 1, &report.errors);
     assert_non_null(set);
-    mistakes_init(&found);
+    error_list_init(&found);
     s.receivers = &c->receivers;
     s.routes = c->root;
     s.templates = set;
     s.texts_max = texts_max;
-    template_faults_find(&s, &found);
-    errors = config_text_mistakes(arena, &found);
-    mistakes_clear(&found);
+    template_check_config(&s, &found);
+    errors = config_errors_text(arena, &found);
+    error_list_clear(&found);
     template_set_free(set);
     config_report_clear(&report);
     am_config_free(c);

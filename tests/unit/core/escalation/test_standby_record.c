@@ -145,13 +145,13 @@ static void writes_back_the_page_that_it_read(void **state UNUSED)
                        "5000,\"step\":1,\"refused\":true}";
     struct json_object *o = parse(text), *without_id = parse("{\"to\":\"dc-sms\"}");
     struct buf b CLEARED = BUF_EMPTY;
-    struct standby_paged p;
+    struct standby_sent_page p;
     struct json_writer w;
 
-    assert_false(standby_paged_read(without_id, &p));
-    assert_true(standby_paged_read(o, &p));
+    assert_false(standby_sent_page_read(without_id, &p));
+    assert_true(standby_sent_page_read(o, &p));
     json_writer_init(&w, &b);
-    standby_paged_write(&w, &p);
+    standby_sent_page_write(&w, &p);
     assert_str_eq(buf_str(&b), text);
     json_object_put(o);
     json_object_put(without_id);
@@ -164,11 +164,11 @@ static void numbers_order_only_steps_that_were_taken_together(void **state UNUSE
         int64_t a_after_b_ms;
         int want;
     } cases[] = {
-        {{.steps = 1}, {.generation = 2, .steps = 5}, STANDBY_TOGETHER_MS + 1, 1},
-        {{.steps = 1}, {.generation = 2, .steps = 5}, STANDBY_TOGETHER_MS, -1},
+        {{.steps = 1}, {.generation = 2, .steps = 5}, STANDBY_PROPAGATION_MS + 1, 1},
+        {{.steps = 1}, {.generation = 2, .steps = 5}, STANDBY_PROPAGATION_MS, -1},
         {{.generation = 2, .steps = 1}, {.steps = 5}, 0, 1},
-        {{.steps = 2}, {.steps = 1}, -STANDBY_TOGETHER_MS, 1},
-        {{.steps = 2}, {.steps = 2}, STANDBY_TOGETHER_MS, 0},
+        {{.steps = 2}, {.steps = 1}, -STANDBY_PROPAGATION_MS, 1},
+        {{.steps = 2}, {.steps = 2}, STANDBY_PROPAGATION_MS, 0},
         {{.generation = 2}, {.steps = 1}, MS_PER_H, -1},
         {{.generation = 2}, {.generation = 1}, MS_PER_H, 0},
     };

@@ -15,9 +15,9 @@ static void test_healthy_cluster_converges_and_stays_stable(void **state)
             struct gossip_net *net = gossip_net_new(seed, sizes[i], NULL, false);
 
             gossip_net_run(net, 5000);
-            assert_int_equal(gossip_net_strangers(net), 0);
+            assert_int_equal(gossip_net_unaware_pairs(net), 0);
             gossip_net_run(net, 60000);
-            assert_int_equal(gossip_net_strangers(net), 0);
+            assert_int_equal(gossip_net_unaware_pairs(net), 0);
             assert_int_equal(net->suspected, 0);
             assert_int_equal(net->deaths, 0);
             for (int k = 0; k < net->n; k++) {
@@ -50,7 +50,7 @@ static void test_a_killed_node_is_declared_dead_in_time(void **state)
             gossip_net_run(net, 10000);
             gossip_net_kill(net, cases[i].n - 1);
             killed = net->now.mono_ms;
-            while (gossip_net_believers(net, cases[i].n - 1) > 0 &&
+            while (gossip_net_count_seeing(net, cases[i].n - 1) > 0 &&
                    net->now.mono_ms - killed < 60000)
                 gossip_net_run(net, 100);
             worst = max_i64(worst, net->now.mono_ms - killed);
@@ -84,7 +84,8 @@ static int64_t detection_time_ms(uint64_t seed, int killed)
     began = net->now.mono_ms;
     for (int i = 3 - killed; i < 3; i++)
         gossip_net_kill(net, i);
-    while ((gossip_net_believers(net, 1) > 0 && killed > 1) || gossip_net_believers(net, 2) > 0)
+    while ((gossip_net_count_seeing(net, 1) > 0 && killed > 1) ||
+           gossip_net_count_seeing(net, 2) > 0)
         gossip_net_run(net, 20);
     took = net->now.mono_ms - began;
     assert_int_equal(net->false_deaths, 0);
@@ -129,7 +130,7 @@ static void test_briefly_paused_node_refutes_the_suspicion(void **state)
         net->v[4].paused = false;
         assert_true(net->suspected > 0);
         gossip_net_run(net, 20000);
-        assert_int_equal(gossip_net_strangers(net), 0);
+        assert_int_equal(gossip_net_unaware_pairs(net), 0);
         assert_int_equal(net->deaths, 0);
         assert_true(net->v[4].accused > 0);
         assert_true(gossip_self(net->v[4].g)->incarnation > 1);
@@ -146,13 +147,13 @@ static void test_long_paused_node_rejoins_without_accusing_peers(void **state)
         gossip_net_run(net, 10000);
         net->v[2].paused = true;
         gossip_net_run(net, 40000);
-        assert_int_equal(gossip_net_believers(net, 2), 0);
+        assert_int_equal(gossip_net_count_seeing(net, 2), 0);
         assert_int_equal(net->deaths, 5);
         net->v[2].paused = false;
         gossip_net_run(net, 1500);
         gossip_net_join(net, 2, 0); /* Rejoin, as automatic reconnection would. */
         gossip_net_run(net, 10000);
-        assert_int_equal(gossip_net_strangers(net), 0);
+        assert_int_equal(gossip_net_unaware_pairs(net), 0);
         assert_int_equal(net->deaths, 5);
         gossip_net_free(net);
     }
@@ -178,12 +179,12 @@ static void test_one_join_reconnects_a_partition(void **state)
         assert_int_equal(net->false_deaths, 0);
         assert_true(net->deaths > 0);
         /* This only counts pairs on the same side of the partition. */
-        assert_int_equal(gossip_net_strangers(net), 0);
+        assert_int_equal(gossip_net_unaware_pairs(net), 0);
         partition_at(net, 10);
-        assert_true(gossip_net_strangers(net) > 0);
+        assert_true(gossip_net_unaware_pairs(net) > 0);
         gossip_net_join(net, 1, 6);
         gossip_net_run(net, 15000);
-        assert_int_equal(gossip_net_strangers(net), 0);
+        assert_int_equal(gossip_net_unaware_pairs(net), 0);
         gossip_net_free(net);
     }
 }
@@ -206,9 +207,9 @@ static void test_one_join_reconnects_after_dead_peers_are_removed(void **state)
         gossip_net_join(net, 7, 2);
         gossip_net_run(net, 15000);
         /* Gossip may miss a node, but state exchanges reach it. */
-        for (int k = 0; k < 9 && gossip_net_strangers(net) > 0; k++)
+        for (int k = 0; k < 9 && gossip_net_unaware_pairs(net) > 0; k++)
             gossip_net_run(net, 15000);
-        assert_int_equal(gossip_net_strangers(net), 0);
+        assert_int_equal(gossip_net_unaware_pairs(net), 0);
         gossip_net_free(net);
     }
 }
@@ -224,7 +225,7 @@ static void test_discovery_forms_and_reconnects_the_cluster(void **state)
             gossip_net_start(net, i, NULL, false);
         gossip_net_with_peers(net);
         gossip_net_run(net, 30000);
-        assert_int_equal(gossip_net_strangers(net), 0);
+        assert_int_equal(gossip_net_unaware_pairs(net), 0);
         for (int i = 0; i < net->n; i++)
             assert_true(discovery_ready(net->v[i].discovery));
         partition_at(net, 3);
@@ -232,7 +233,7 @@ static void test_discovery_forms_and_reconnects_the_cluster(void **state)
         assert_true(net->deaths > 0);
         partition_at(net, 9);
         gossip_net_run(net, 40000);
-        assert_int_equal(gossip_net_strangers(net), 0);
+        assert_int_equal(gossip_net_unaware_pairs(net), 0);
         for (int i = 0; i < net->n; i++)
             assert_int_equal(discovery_stats(net->v[i].discovery).failed, 0);
         gossip_net_free(net);
@@ -264,7 +265,7 @@ static void test_one_way_partition_delays_state_only_by_seconds(void **state)
         uint64_t update;
 
         gossip_net_run(net, 10000);
-        net->v[0].cut_to = BIT(1);
+        net->v[0].blocked_to = BIT(1);
         gossip_net_run(net, 10000);
         for (int k = 0; k < 3; k++) {
             net->v[0].state |= update = UINT64_C(256) << k;
@@ -284,7 +285,7 @@ static void test_tcp_pings_keep_a_node_without_udp_alive(void **state)
 
     (void)state;
     gossip_net_run(net, 10000);
-    net->v[3].deaf_udp = true;
+    net->v[3].drop_udp = true;
     gossip_net_run(net, 60000);
     assert_int_equal(net->deaths, 0);
     for (int i = 0; i < 3; i++)
@@ -303,7 +304,7 @@ static void test_leaving_node_is_marked_left_without_suspicion(void **state)
         gossip_net_run(net, 10000);
         gossip_output_init(&out, net->arena);
         gossip_leave(net->v[3].g, net->now, &out);
-        gossip_net_carry_out(net, 3, &out);
+        gossip_net_apply_output(net, 3, &out);
         gossip_net_run(net, 3000);
         assert_int_equal(net->v[3].left_done, 1);
         for (int i = 0; i < 8; i++)
@@ -322,11 +323,11 @@ static void test_restarted_node_rejoins_with_a_higher_incarnation(void **state)
         gossip_net_run(net, 10000);
         gossip_net_kill(net, 4);
         gossip_net_run(net, 30000);
-        assert_int_equal(gossip_net_believers(net, 4), 0);
+        assert_int_equal(gossip_net_count_seeing(net, 4), 0);
         gossip_net_start(net, 4, NULL, false);
         gossip_net_join(net, 4, 1);
         gossip_net_run(net, 5000);
-        assert_int_equal(gossip_net_strangers(net), 0);
+        assert_int_equal(gossip_net_unaware_pairs(net), 0);
         assert_true(gossip_self(net->v[4].g)->incarnation > 1);
         gossip_net_free(net);
     }
@@ -342,7 +343,7 @@ static void broadcast(struct gossip_net *net, int from, char first, size_t n)
     gossip_output_init(&out, net->arena);
     assert_true(gossip_broadcast(net->v[from].g, net->now, GOSSIP_TO_ALL, STR_EMPTY,
                                  (struct str){.p = text, .n = n}, &out));
-    gossip_net_carry_out(net, from, &out);
+    gossip_net_apply_output(net, from, &out);
 }
 
 static void test_broadcasts_of_any_size_are_delivered(void **state)
@@ -393,7 +394,7 @@ static void test_checks_detect_a_broken_cluster(void **state)
     struct gossip_net *net = gossip_net_new(5, 8, &short_timeouts, true);
 
     (void)state;
-    net->hopeless = true;
+    net->allow_any_error = true;
     net->latency_min_ms = 40;
     net->latency_max_ms = 90;
     gossip_net_run(net, 20000);
@@ -407,7 +408,7 @@ static void test_checks_detect_a_broken_cluster(void **state)
     gossip_net_run(net, 30000);
     for (int i = 0; i < 8; i++)
         net->v[i].side = 0;
-    assert_true(gossip_net_strangers(net) > 0);
+    assert_true(gossip_net_unaware_pairs(net) > 0);
     gossip_net_free(net);
 }
 

@@ -46,7 +46,7 @@ static void test_configured_peers_are_joined_until_they_are_peers(void **state)
     fail_all_joins(p, s);
     assert_int_equal(discovery_stats(p).refreshes_failed, 2);
     assert_int_equal(discovery_stats(p).failed, 2);
-    hear_alive(s, 2, 1);
+    solo_receive_alive(s, 2, 1);
     forward_events(p, s);
     assert_int_equal(discovery_stats(p).failed, 1);
     s->now.mono_ms += 15000;
@@ -74,8 +74,9 @@ static void test_lost_peer_is_retried_until_it_returns_or_times_out(void **state
 
     (void)state;
     with_peers(s, 3);
-    hear(s, WIRE_DEAD, STR("n2"), 1, "n4");
-    hear(s, WIRE_DEAD, STR("n3"), 1, "n3"); /* A peer that left gracefully is also retried. */
+    solo_receive_accusation(s, WIRE_DEAD, STR("n2"), 1, "n4");
+    solo_receive_accusation(s, WIRE_DEAD, STR("n3"), 1,
+                            "n3"); /* A peer that left gracefully is also retried. */
     forward_events(p, s);
     assert_int_equal(discovery_stats(p).failed, 2);
     for (int i = 1; i <= 6; i++) {
@@ -84,7 +85,7 @@ static void test_lost_peer_is_retried_until_it_returns_or_times_out(void **state
         assert_int_equal(count_joins(s), i <= 3 ? 2 : 1);
         fail_all_joins(p, s);
         if (i == 3) {
-            hear_alive(s, 3, 2);
+            solo_receive_alive(s, 3, 2);
             forward_events(p, s);
         }
     }
@@ -105,8 +106,8 @@ static void test_new_peer_at_the_same_address_stops_reconnection(void **state)
 
     (void)state;
     with_peers(s, 1);
-    hear_alive_at(s, STR("again"), 1, address_of(2), STR_EMPTY);
-    hear(s, WIRE_DEAD, STR("n2"), 1, "again");
+    solo_receive_alive_at(s, STR("again"), 1, address_of(2), STR_EMPTY);
+    solo_receive_accusation(s, WIRE_DEAD, STR("n2"), 1, "again");
     forward_events(p, s);
     assert_int_equal(discovery_stats(p).failed, 1);
     s->now.mono_ms += 10000;
@@ -124,11 +125,11 @@ static void test_old_address_of_a_moved_peer_is_not_retried(void **state)
 
     (void)state;
     with_peers(s, 2);
-    hear(s, WIRE_DEAD, STR("n2"), 1, "n3");
-    hear(s, WIRE_DEAD, STR("n3"), 1, "me");
+    solo_receive_accusation(s, WIRE_DEAD, STR("n2"), 1, "n3");
+    solo_receive_accusation(s, WIRE_DEAD, STR("n3"), 1, "me");
     forward_events(p, s);
     assert_int_equal(discovery_stats(p).failed, 2);
-    hear_alive_at(s, STR("n2"), 1, address_of(77), STR_EMPTY);
+    solo_receive_alive_at(s, STR("n2"), 1, address_of(77), STR_EMPTY);
     forward_events(p, s);
     assert_int_equal(discovery_stats(p).failed, 1);
     s->now.mono_ms += 10000;
@@ -153,7 +154,7 @@ static void test_list_of_failed_peers_is_limited(void **state)
         discovery_event(p, s->now, &e);
     }
     assert_int_equal(discovery_stats(p).failed, DISCOVERY_FAILED_MAX);
-    assert_int_equal(discovery_stats(p).forgotten, 10);
+    assert_int_equal(discovery_stats(p).evicted, 10);
     discovery_free(p);
     done(s);
 }
@@ -173,7 +174,7 @@ static void test_settling_waits_for_a_stable_peer_count(void **state)
         for (int64_t t = 0; !discovery_ready(p); t += 500) {
             s->now.mono_ms = T0 + t;
             if (t % 1000 == 0 && t <= cases[i].joins_until_ms && t > 0)
-                hear_alive(s, next++, 1);
+                solo_receive_alive(s, next++, 1);
             (void)discovery_tick(p, s->now, s->g, &s->out);
             forget(s);
             assert_int_equal(discovery_ready(p), t >= cases[i].ready_ms);
@@ -199,11 +200,11 @@ static void test_settling_waits_for_the_expected_nodes(void **state)
         struct discovery *p = discovery_new((struct discovery_options){0}, s->now);
 
         discovery_expect(p, cases[i].expected);
-        hear_alive(s, 9, 1);
+        solo_receive_alive(s, 9, 1);
         for (int64_t t = 0; !discovery_ready(p); t += 500) {
             s->now.mono_ms = T0 + t;
             if (t == cases[i].joins_ms)
-                hear_alive_at(s, STR("ours"), 1, address_of(2), STR(GOSSIP_OURS));
+                solo_receive_alive_at(s, STR("ours"), 1, address_of(2), STR(GOSSIP_TOCSIN_META));
             (void)discovery_tick(p, s->now, s->g, &s->out);
             forget(s);
             assert_int_equal(discovery_ready(p), t >= cases[i].ready_ms);
@@ -227,11 +228,12 @@ static void test_settling_waits_for_joins_to_configured_peers(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         struct solo *s = solo();
-        struct discovery *p = discovery_new((struct discovery_options){.asks = true}, s->now);
+        struct discovery *p =
+            discovery_new((struct discovery_options){.has_configured_peers = true}, s->now);
         struct gossip_address v[] = {address_of(1), address_of(2)};
 
         if (cases[i].ok) /* A node that responds is already a peer by then. */
-            hear_alive(s, 2, 1);
+            solo_receive_alive(s, 2, 1);
         for (int64_t t = 0; !discovery_ready(p); t += 500) {
             s->now.mono_ms = T0 + t;
             if (t == cases[i].resolved_ms)
@@ -269,7 +271,8 @@ static void test_settling_is_delayed_if_no_other_node_is_found(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         struct solo *s = solo();
-        struct discovery *p = discovery_new((struct discovery_options){.asks = true}, s->now);
+        struct discovery *p =
+            discovery_new((struct discovery_options){.has_configured_peers = true}, s->now);
         struct gossip_address a = address_of(cases[i].found);
 
         for (int64_t t = 0; !discovery_ready(p); t += 500) {
@@ -300,16 +303,17 @@ static void test_settling_waits_until_peers_accept_this_node(void **state)
         enum gossip_event_kind first, then;
         int64_t ready_ms;
     } cases[] = {{GOSSIP_JOIN_OK, GOSSIP_JOIN_OK, 10000},
-                 {GOSSIP_JOIN_UNSEEN, GOSSIP_JOIN_OK, 16000},
-                 {GOSSIP_JOIN_UNSEEN, GOSSIP_JOIN_UNSEEN, 16000}};
+                 {GOSSIP_JOIN_NAME_CONFLICT, GOSSIP_JOIN_OK, 16000},
+                 {GOSSIP_JOIN_NAME_CONFLICT, GOSSIP_JOIN_NAME_CONFLICT, 16000}};
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         struct solo *s = solo();
-        struct discovery *p = discovery_new((struct discovery_options){.asks = true}, s->now);
+        struct discovery *p =
+            discovery_new((struct discovery_options){.has_configured_peers = true}, s->now);
         struct gossip_address a = address_of(2);
 
-        hear_alive(s, 2, 1);
+        solo_receive_alive(s, 2, 1);
         for (int64_t t = 0; !discovery_ready(p); t += 500) {
             s->now.mono_ms = T0 + t;
             if (discovery_tick(p, s->now, s->g, &s->out)) {
@@ -331,9 +335,10 @@ static void test_settling_waits_until_peers_accept_this_node(void **state)
 
 static void test_standalone_node_needs_to_settle_only_after_a_pause(void **state)
 {
-    static const struct gossip_event paused = {.kind = GOSSIP_STOOD_STILL};
+    static const struct gossip_event paused = {.kind = GOSSIP_PROCESS_PAUSED};
     struct solo *s = solo();
-    struct discovery *p = discovery_new((struct discovery_options){.alone = true}, s->now);
+    struct discovery *p =
+        discovery_new((struct discovery_options){.skip_initial_settle = true}, s->now);
 
     (void)state;
     assert_true(discovery_ready(p));
@@ -351,7 +356,7 @@ static void test_standalone_node_needs_to_settle_only_after_a_pause(void **state
 
 static void test_cluster_settles_again_after_a_pause(void **state)
 {
-    static const struct gossip_event paused = {.kind = GOSSIP_STOOD_STILL};
+    static const struct gossip_event paused = {.kind = GOSSIP_PROCESS_PAUSED};
     (void)state;
     for (int waits = 0; waits < 2; waits++) {
         struct solo *s = solo();
@@ -378,7 +383,7 @@ static void test_cluster_settles_again_after_a_pause(void **state)
 
 static void test_repeated_pauses_do_not_block_settling_forever(void **state)
 {
-    static const struct gossip_event paused = {.kind = GOSSIP_STOOD_STILL};
+    static const struct gossip_event paused = {.kind = GOSSIP_PROCESS_PAUSED};
     struct solo *s = solo();
     struct discovery *p = discovery_new((struct discovery_options){0}, s->now);
 
@@ -423,9 +428,9 @@ static void test_metrics_reflect_cluster_events(void **state)
     (void)state;
     assert_true(discovery_ready(p));
     with_peers(s, 3);
-    hear_alive(s, 3, 1);
-    hear(s, WIRE_DEAD, STR("n2"), 1, "n3");
-    hear_packet(s, 3, &user);
+    solo_receive_alive(s, 3, 1);
+    solo_receive_accusation(s, WIRE_DEAD, STR("n2"), 1, "n3");
+    solo_receive_packet(s, 3, &user);
     gossip_packet(s->g, s->now, &from, STR("\xff"), &s->out);
     forward_events(p, s);
     buf_init(&b, 0);

@@ -57,17 +57,17 @@ static void test_alive_message_needs_a_higher_incarnation(void **state)
     struct solo *s = solo();
 
     (void)state;
-    hear_alive(s, 2, 0); /* A live node never uses incarnation 0. */
+    solo_receive_alive(s, 2, 0); /* A live node never uses incarnation 0. */
     assert_null(gossip_find(s->g, STR("n2")));
-    hear_alive(s, 2, 1);
+    solo_receive_alive(s, 2, 1);
     assert_int_equal(events(s, GOSSIP_JOINED), 1);
-    hear_alive(s, 2, 1);
-    hear_alive(s, 2, 1);
+    solo_receive_alive(s, 2, 1);
+    solo_receive_alive(s, 2, 1);
     assert_int_equal(events(s, GOSSIP_JOINED), 1);
-    hear_alive_at(s, STR("n2"), 2, address_of(2), STR("tocsin/1 x"));
+    solo_receive_alive_at(s, STR("n2"), 2, address_of(2), STR("tocsin/1 x"));
     assert_int_equal(events(s, GOSSIP_UPDATED), 1);
-    assert_true(gossip_find(s->g, STR("n2"))->ours);
-    hear_alive_at(s, STR("n2"), 1, address_of(2), STR("old"));
+    assert_true(gossip_find(s->g, STR("n2"))->is_tocsin);
+    solo_receive_alive_at(s, STR("n2"), 1, address_of(2), STR("old"));
     assert_str_eq(gossip_find(s->g, STR("n2"))->meta, "tocsin/1 x");
     assert_int_equal(gossip_present(s->g), 2);
     done(s);
@@ -82,26 +82,26 @@ static void test_invalid_node_names_and_addresses_are_rejected(void **state)
 
     (void)state;
     memset(longest, 'x', sizeof(longest));
-    hear_alive_at(s, STR_EMPTY, 1, a, STR_EMPTY);
-    hear_alive_at(s, STR("a\nb"), 1, a, STR_EMPTY);
-    hear_alive_at(s, STR("\xff"), 1, a, STR_EMPTY);
-    hear_alive_at(s, STR("n"), 1, none, STR_EMPTY);
-    hear_alive_at(s, STR("n"), 1, (struct gossip_address){.n = 4, .port = 1}, STR_EMPTY);
+    solo_receive_alive_at(s, STR_EMPTY, 1, a, STR_EMPTY);
+    solo_receive_alive_at(s, STR("a\nb"), 1, a, STR_EMPTY);
+    solo_receive_alive_at(s, STR("\xff"), 1, a, STR_EMPTY);
+    solo_receive_alive_at(s, STR("n"), 1, none, STR_EMPTY);
+    solo_receive_alive_at(s, STR("n"), 1, (struct gossip_address){.n = 4, .port = 1}, STR_EMPTY);
     a.port = 0;
-    hear_alive_at(s, STR("n"), 1, a, STR_EMPTY);
+    solo_receive_alive_at(s, STR("n"), 1, a, STR_EMPTY);
     a = (struct gossip_address){.n = 4, .bytes = {224, 0, 0, 1}, .port = 1};
-    hear_alive_at(s, STR("n"), 1, a, STR_EMPTY);
+    solo_receive_alive_at(s, STR("n"), 1, a, STR_EMPTY);
     a = (struct gossip_address){.n = 16, .port = 1};
     memcpy(a.bytes, v6_multicast, sizeof(v6_multicast));
-    hear_alive_at(s, STR("n"), 1, a, STR_EMPTY);
-    assert_int_equal(gossip_stats(s->g).refused[GOSSIP_BAD_NODE], 8);
-    hear_alive_at(s, (struct str){.p = longest, .n = 256}, 1, address_of(2), STR_EMPTY);
-    assert_int_equal(gossip_stats(s->g).refused[GOSSIP_BAD_FORM], 1);
+    solo_receive_alive_at(s, STR("n"), 1, a, STR_EMPTY);
+    assert_int_equal(gossip_stats(s->g).rejected[GOSSIP_BAD_NODE], 8);
+    solo_receive_alive_at(s, (struct str){.p = longest, .n = 256}, 1, address_of(2), STR_EMPTY);
+    assert_int_equal(gossip_stats(s->g).rejected[GOSSIP_MALFORMED], 1);
     assert_int_equal(gossip_present(s->g), 1);
-    hear_alive_at(s, (struct str){.p = longest, .n = 255}, 1, address_of(2), STR_EMPTY);
+    solo_receive_alive_at(s, (struct str){.p = longest, .n = 255}, 1, address_of(2), STR_EMPTY);
     assert_int_equal(gossip_present(s->g), 2);
     /* Every rejection is counted, but only the first one causes an event. */
-    assert_int_equal(events(s, GOSSIP_REFUSED), 1);
+    assert_int_equal(events(s, GOSSIP_REJECTED), 1);
     done(s);
 }
 
@@ -126,8 +126,8 @@ static void test_invalid_protocol_versions_are_rejected(void **state)
                       .address = {.p = (const char *)a.bytes, .n = 4},
                       .versions = {.p = (const char *)cases[i].v, .n = cases[i].n}}};
 
-        hear_packet(s, 2, &m);
-        assert_int_equal(gossip_stats(s->g).refused[GOSSIP_BAD_VERSIONS], i + 1);
+        solo_receive_packet(s, 2, &m);
+        assert_int_equal(gossip_stats(s->g).rejected[GOSSIP_BAD_VERSIONS], i + 1);
     }
     assert_int_equal(gossip_present(s->g), 1);
     done(s);
@@ -142,9 +142,9 @@ static void test_number_of_peers_is_limited(void **state)
     o.peers_max = 5;
     s = solo_with(o);
     for (int i = 2; i < 12; i++)
-        hear_alive(s, i, 1);
+        solo_receive_alive(s, i, 1);
     assert_int_equal(gossip_present(s->g), 5);
-    assert_int_equal(gossip_stats(s->g).refused[GOSSIP_TOO_MANY_PEERS], 6);
+    assert_int_equal(gossip_stats(s->g).rejected[GOSSIP_TOO_MANY_PEERS], 6);
     done(s);
 }
 
@@ -157,22 +157,22 @@ static void test_name_keeps_its_address_until_the_peer_is_gone(void **state)
     with_peers(s, 3);
     memcpy(mapped.bytes, "\0\0\0\0\0\0\0\0\0\0\xff\xff\x0a\0\0\x02", 16);
     /* The same address in IPv4-mapped IPv6 form. */
-    hear_alive_at(s, STR("n2"), 5, mapped, STR_EMPTY);
+    solo_receive_alive_at(s, STR("n2"), 5, mapped, STR_EMPTY);
     assert_int_equal(events(s, GOSSIP_CONFLICT), 0);
     assert_int_equal(gossip_find(s->g, STR("n2"))->incarnation, 5);
     assert_int_equal(gossip_find(s->g, STR("n2"))->address.n, 4);
-    hear_alive_at(s, STR("n2"), 50, other, STR_EMPTY);
+    solo_receive_alive_at(s, STR("n2"), 50, other, STR_EMPTY);
     assert_int_equal(events(s, GOSSIP_CONFLICT), 1);
     assert_true(gossip_address_eq(&s->out.events[0].address, &other));
     assert_int_equal(gossip_find(s->g, STR("n2"))->incarnation, 5);
     /* A conflict over the local node's name is detected too. */
-    hear_alive_at(s, STR("me"), 50, other, STR_EMPTY);
+    solo_receive_alive_at(s, STR("me"), 50, other, STR_EMPTY);
     assert_int_equal(events(s, GOSSIP_CONFLICT), 2);
     assert_true(s->out.events[1].peer.self);
     assert_int_equal(gossip_self(s->g)->incarnation, 1);
     /* A suspected peer keeps its name because it may still refute. */
-    hear(s, WIRE_SUSPECT, STR("n2"), 5, "n3");
-    hear_alive_at(s, STR("n2"), 50, other, STR_EMPTY);
+    solo_receive_accusation(s, WIRE_SUSPECT, STR("n2"), 5, "n3");
+    solo_receive_alive_at(s, STR("n2"), 50, other, STR_EMPTY);
     assert_int_equal(state_of(s, 2), GOSSIP_SUSPECT);
     for (int i = 2; i <= 3; i++) {
         /* Once a peer is dead or has left, another address can use its name with any
@@ -180,10 +180,10 @@ static void test_name_keeps_its_address_until_the_peer_is_gone(void **state)
         struct str name = arena_fmt(s->arena, "n%d", i);
 
         other.port++;
-        hear(s, WIRE_DEAD, name, 5, i == 2 ? "n4" : "n3");
+        solo_receive_accusation(s, WIRE_DEAD, name, 5, i == 2 ? "n4" : "n3");
         assert_int_equal(state_of(s, i), i == 2 ? GOSSIP_DEAD : GOSSIP_LEFT);
         forget(s);
-        hear_alive_at(s, name, 1, other, STR_EMPTY);
+        solo_receive_alive_at(s, name, 1, other, STR_EMPTY);
         assert_int_equal(state_of(s, i), GOSSIP_ALIVE);
         assert_true(gossip_address_eq(&gossip_find(s->g, name)->address, &other));
         assert_int_equal(events(s, GOSSIP_JOINED), 1);
@@ -214,12 +214,12 @@ static void test_confirmations_shorten_a_suspicion(void **state)
 
         with_peers(s, cases[i].peers);
         for (size_t k = 0; k < 4 && cases[i].accusers[k] != NULL; k++)
-            hear(s, WIRE_SUSPECT, STR("n2"), 1, cases[i].accusers[k]);
+            solo_receive_accusation(s, WIRE_SUSPECT, STR("n2"), 1, cases[i].accusers[k]);
         assert_int_equal(events(s, GOSSIP_SUSPECTED), 1);
         assert_int_equal(gossip_present(s->g), cases[i].peers + 1);
-        run_answering(s, T0 + cases[i].dead_after_ms - 1);
+        solo_run_acking_probes(s, T0 + cases[i].dead_after_ms - 1);
         assert_int_equal(state_of(s, 2), GOSSIP_SUSPECT);
-        run_answering(s, T0 + cases[i].dead_after_ms);
+        solo_run_acking_probes(s, T0 + cases[i].dead_after_ms);
         assert_int_equal(state_of(s, 2), GOSSIP_DEAD);
         assert_int_equal(gossip_present(s->g), cases[i].peers);
         done(s);
@@ -232,16 +232,16 @@ static void test_refutation_needs_a_higher_incarnation(void **state)
 
     (void)state;
     with_peers(s, 4);
-    hear(s, WIRE_SUSPECT, STR("n2"), 0, "a"); /* The incarnation is outdated. */
-    hear(s, WIRE_SUSPECT, STR("stranger"), 1, "a");
+    solo_receive_accusation(s, WIRE_SUSPECT, STR("n2"), 0, "a"); /* The incarnation is outdated. */
+    solo_receive_accusation(s, WIRE_SUSPECT, STR("stranger"), 1, "a");
     assert_int_equal(state_of(s, 2), GOSSIP_ALIVE);
-    hear(s, WIRE_SUSPECT, STR("n2"), 3, "a");
-    hear_alive(s, 2, 3);
+    solo_receive_accusation(s, WIRE_SUSPECT, STR("n2"), 3, "a");
+    solo_receive_alive(s, 2, 3);
     assert_int_equal(state_of(s, 2), GOSSIP_SUSPECT);
-    hear_alive(s, 2, 4);
+    solo_receive_alive(s, 2, 4);
     assert_int_equal(state_of(s, 2), GOSSIP_ALIVE);
     assert_int_equal(events(s, GOSSIP_REFUTED), 1);
-    run_answering(s, T0 + 60000);
+    solo_run_acking_probes(s, T0 + 60000);
     assert_int_equal(state_of(s, 2), GOSSIP_ALIVE); /* The suspicion timer has been canceled. */
     done(s);
 }
@@ -252,20 +252,21 @@ static void test_dead_message_from_the_peer_itself_means_left(void **state)
 
     (void)state;
     with_peers(s, 4);
-    hear(s, WIRE_DEAD, STR("n2"), 0, "n3");
+    solo_receive_accusation(s, WIRE_DEAD, STR("n2"), 0, "n3");
     assert_int_equal(state_of(s, 2), GOSSIP_ALIVE);
-    hear(s, WIRE_DEAD, STR("n2"), 1, "n3");
+    solo_receive_accusation(s, WIRE_DEAD, STR("n2"), 1, "n3");
     assert_int_equal(state_of(s, 2), GOSSIP_DEAD);
-    hear(s, WIRE_DEAD, STR("n3"), 1, "n3");
+    solo_receive_accusation(s, WIRE_DEAD, STR("n3"), 1, "n3");
     assert_int_equal(state_of(s, 3), GOSSIP_LEFT);
     assert_int_equal(events(s, GOSSIP_GONE), 2);
-    hear(s, WIRE_DEAD, STR("n2"), 9, "n2"); /* Ignored, because the peer is already dead. */
-    hear(s, WIRE_SUSPECT, STR("n2"), 9, "n4");
+    solo_receive_accusation(s, WIRE_DEAD, STR("n2"), 9,
+                            "n2"); /* Ignored, because the peer is already dead. */
+    solo_receive_accusation(s, WIRE_SUSPECT, STR("n2"), 9, "n4");
     assert_int_equal(state_of(s, 2), GOSSIP_DEAD);
     assert_int_equal(gossip_find(s->g, STR("n2"))->incarnation, 1);
-    hear_alive(s, 2, 1);
+    solo_receive_alive(s, 2, 1);
     assert_int_equal(state_of(s, 2), GOSSIP_DEAD);
-    hear_alive(s, 2, 2);
+    solo_receive_alive(s, 2, 2);
     assert_int_equal(state_of(s, 2), GOSSIP_ALIVE);
     assert_int_equal(events(s, GOSSIP_JOINED), 1);
     done(s);
@@ -278,16 +279,16 @@ static void test_node_refutes_accusations_against_itself(void **state)
 
     (void)state;
     with_peers(s, 2);
-    hear(s, WIRE_SUSPECT, STR("me"), 0, "n2");
+    solo_receive_accusation(s, WIRE_SUSPECT, STR("me"), 0, "n2");
     assert_int_equal(gossip_self(s->g)->incarnation, 1);
-    hear(s, WIRE_SUSPECT, STR("me"), 1, "n2");
+    solo_receive_accusation(s, WIRE_SUSPECT, STR("me"), 1, "n2");
     assert_int_equal(gossip_self(s->g)->incarnation, 2);
-    hear(s, WIRE_DEAD, STR("me"), 10, "n2");
+    solo_receive_accusation(s, WIRE_DEAD, STR("me"), 10, "n2");
     assert_int_equal(gossip_self(s->g)->incarnation, 11);
     /* An echo of the node's own alive message needs no refutation. */
-    hear_alive_at(s, STR("me"), 11, o.address, STR(GOSSIP_OURS));
+    solo_receive_alive_at(s, STR("me"), 11, o.address, STR(GOSSIP_TOCSIN_META));
     assert_int_equal(gossip_self(s->g)->incarnation, 11);
-    hear_alive_at(s, STR("me"), 11, o.address, STR("others"));
+    solo_receive_alive_at(s, STR("me"), 11, o.address, STR("others"));
     assert_int_equal(gossip_self(s->g)->incarnation, 12);
     assert_int_equal(gossip_self(s->g)->state, GOSSIP_ALIVE);
     assert_int_equal(gossip_health(s->g), 3);
@@ -305,18 +306,18 @@ static void test_incarnations_far_ahead_are_ignored(void **state)
 
     (void)state;
     with_peers(s, 4);
-    hear(s, WIRE_SUSPECT, STR("me"), UINT32_MAX, "x");
-    hear(s, WIRE_DEAD, STR("me"), UINT32_MAX - 1, "x");
-    hear(s, WIRE_SUSPECT, STR("n2"), UINT32_MAX, "x");
-    hear(s, WIRE_DEAD, STR("n2"), (1U << 20) + 2, "x");
-    hear_alive(s, 2, UINT32_MAX);
-    hear_alive(s, 50, UINT32_MAX);
+    solo_receive_accusation(s, WIRE_SUSPECT, STR("me"), UINT32_MAX, "x");
+    solo_receive_accusation(s, WIRE_DEAD, STR("me"), UINT32_MAX - 1, "x");
+    solo_receive_accusation(s, WIRE_SUSPECT, STR("n2"), UINT32_MAX, "x");
+    solo_receive_accusation(s, WIRE_DEAD, STR("n2"), (1U << 20) + 2, "x");
+    solo_receive_alive(s, 2, UINT32_MAX);
+    solo_receive_alive(s, 50, UINT32_MAX);
     assert_int_equal(gossip_self(s->g)->incarnation, 1);
     assert_int_equal(gossip_find(s->g, STR("n2"))->incarnation, 1);
     assert_int_equal(state_of(s, 2), GOSSIP_ALIVE);
     assert_null(gossip_find(s->g, STR("n50")));
-    assert_int_equal(gossip_stats(s->g).refused[GOSSIP_FAR_INCARNATION], 6);
-    hear(s, WIRE_SUSPECT, STR("n2"), 1U << 20, "x");
+    assert_int_equal(gossip_stats(s->g).rejected[GOSSIP_FAR_INCARNATION], 6);
+    solo_receive_accusation(s, WIRE_SUSPECT, STR("n2"), 1U << 20, "x");
     assert_int_equal(state_of(s, 2), GOSSIP_SUSPECT);
     done(s);
 }
@@ -334,9 +335,9 @@ static void test_accusation_with_highest_incarnation_can_be_refuted(void **state
 
         if (known)
             with_peers(s, 1);
-        hear_alive(s, 2, highest + 1);
+        solo_receive_alive(s, 2, highest + 1);
         assert_int_equal(gossip_find(s->g, STR("n2"))->incarnation, highest + 1);
-        hear(s, WIRE_SUSPECT, STR("me"), known ? highest : highest + 1, "x");
+        solo_receive_accusation(s, WIRE_SUSPECT, STR("me"), known ? highest : highest + 1, "x");
         assert_int_equal(gossip_self(s->g)->incarnation, known ? highest + 1 : highest + 2);
         done(s);
     }
@@ -368,13 +369,13 @@ static void test_ack_completes_a_probe(void **state)
 
     (void)state;
     with_peers(s, 3);
-    run_answering(s, T0 + 5000);
+    solo_run_acking_probes(s, T0 + 5000);
     for (int i = 0; i < 6; i++) {
         ping = next_probe(s, &to);
         assert_str_eq(ping.ping.source_node, "me");
         assert_int_equal(ping.ping.source_port, 9094);
         ack.ack.seq = ping.ping.seq;
-        hear_packet(s, 99, &ack); /* An ack is matched by sequence number, not by sender. */
+        solo_receive_packet(s, 99, &ack); /* An ack is matched by sequence number, not by sender. */
         assert_true(gossip_next_ms(s->g) > s->now.mono_ms);
     }
     assert_int_equal(gossip_stats(s->g).indirect_probes, 0);
@@ -441,7 +442,7 @@ static void test_refused_connection_ends_a_probe_early(void **state)
         run_to(s, began + 749);
         assert_int_equal(events(s, GOSSIP_SUSPECTED), 0);
         if (helped)
-            hear_packet(s, 3, &ack);
+            solo_receive_packet(s, 3, &ack);
         run_to(s, began + 750);
         assert_int_equal(events(s, GOSSIP_SUSPECTED), !helped);
         assert_int_equal(gossip_health(s->g), 0);
@@ -467,7 +468,7 @@ static void test_health_follows_probes_and_nacks(void **state)
         run_to(s, began + 600);
         nack.nack.seq = ping.ping.seq;
         for (int k = 0; k < cases[i].nacks; k++)
-            hear_packet(s, 9, &nack);
+            solo_receive_packet(s, 9, &nack);
         run_to(s, began + 1000);
         assert_int_equal(events(s, GOSSIP_SUSPECTED), 1);
         assert_int_equal(gossip_health(s->g), cases[i].health);
@@ -483,8 +484,8 @@ static void test_poor_health_extends_the_probe_timeout(void **state)
 
     (void)state;
     with_peers(s, 3);
-    hear(s, WIRE_SUSPECT, STR("me"), 1, "x");
-    hear(s, WIRE_SUSPECT, STR("me"), 2, "x");
+    solo_receive_accusation(s, WIRE_SUSPECT, STR("me"), 1, "x");
+    solo_receive_accusation(s, WIRE_SUSPECT, STR("me"), 2, "x");
     assert_int_equal(gossip_health(s->g), 2);
     ping = next_probe(s, NULL);
     began = s->now.mono_ms;
@@ -492,9 +493,9 @@ static void test_poor_health_extends_the_probe_timeout(void **state)
     run_to(s, began + 2999);
     assert_int_equal(events(s, GOSSIP_SUSPECTED), 0);
     ack.ack.seq = ping.ping.seq;
-    hear_packet(s, 9, &ack); /* Late, but within the extended timeout. */
+    solo_receive_packet(s, 9, &ack); /* Late, but within the extended timeout. */
     assert_int_equal(gossip_health(s->g), 1);
-    run_answering(s, began + 20000);
+    solo_run_acking_probes(s, began + 20000);
     assert_int_equal(gossip_health(s->g), 0);
     done(s);
 }
@@ -540,7 +541,7 @@ static void test_probe_of_a_suspect_carries_the_suspicion(void **state)
 
     (void)state;
     with_peers(s, 1);
-    hear(s, WIRE_SUSPECT, STR("n2"), 1, "x");
+    solo_receive_accusation(s, WIRE_SUSPECT, STR("n2"), 1, "x");
     (void)next_probe(s, &to);
     for (size_t i = 0; i < s->out.packets_n; i++) {
         assert_int_equal(packet_read(s->out.packets[i].bytes, STR_EMPTY, s->arena, &p, &why), 0);
@@ -587,7 +588,7 @@ static void test_ack_goes_to_the_claimed_source_only_if_it_is_a_peer(void **stat
             ping.ping.source_address = (struct str){.p = (const char *)source.bytes, .n = 4};
             ping.ping.source_port = 9094;
         }
-        hear_packet(s, cases[i].from, &ping);
+        solo_receive_packet(s, cases[i].from, &ping);
         assert_int_equal(s->out.packets_n, cases[i].answer_to != 0);
         if (cases[i].answer_to != 0) {
             assert_int_equal(sent(s, WIRE_ACK, 0, &to).ack.seq, 77);
@@ -612,7 +613,7 @@ static void request_indirect_ping(struct solo *s, struct str node, uint8_t targe
                      .source_address = {.p = (const char *)source.bytes, .n = 4},
                      .source_node = STR("n3")}};
 
-    hear_packet(s, 3, &m);
+    solo_receive_packet(s, 3, &m);
 }
 
 static void test_indirect_probes_only_target_known_peers(void **state)
@@ -629,7 +630,7 @@ static void test_indirect_probes_only_target_known_peers(void **state)
     assert_int_not_equal(ping.ping.seq, 900);
     forget(s);
     ack.ack.seq = ping.ping.seq;
-    hear_packet(s, 2, &ack);
+    solo_receive_packet(s, 2, &ack);
     ping = sent(s, WIRE_ACK, 0, &to);
     assert_int_equal(ping.ack.seq, 900);
     assert_null(ping.ack.payload.p); /* Encoded as nil. */
@@ -639,7 +640,7 @@ static void test_indirect_probes_only_target_known_peers(void **state)
     request_indirect_ping(s, STR("n2"), 2, false);
     request_indirect_ping(s, STR("n2"), 66, true);       /* A known peer at the wrong address. */
     request_indirect_ping(s, STR("stranger"), 66, true); /* An unknown node. */
-    assert_int_equal(gossip_stats(s->g).refused[GOSSIP_NOT_A_PEER], 2);
+    assert_int_equal(gossip_stats(s->g).rejected[GOSSIP_NOT_A_PEER], 2);
     s->now.mono_ms += 400; /* Stay within the local node's own probe interval. */
     done(s);
 }
@@ -666,7 +667,7 @@ static void test_nack_is_sent_early_and_an_ack_may_still_follow(void **state)
     run_to(s, s->now.mono_ms + 99);
     assert_int_equal(count_sent(s, WIRE_NACK), 0); /* The nack is sent only once. */
     ack.ack.seq = ping.ping.seq;
-    hear_packet(s, 2, &ack);
+    solo_receive_packet(s, 2, &ack);
     assert_int_equal(sent(s, WIRE_ACK, 0, &to).ack.seq, 900);
     assert_int_equal(to.bytes[3], 3);
 
@@ -676,7 +677,7 @@ static void test_nack_is_sent_early_and_an_ack_may_still_follow(void **state)
     run_to(s, s->now.mono_ms + 500);
     forget(s);
     ack.ack.seq = ping.ping.seq;
-    hear_packet(s, 2, &ack); /* The request has timed out, so the ack is not relayed. */
+    solo_receive_packet(s, 2, &ack); /* The request has timed out, so the ack is not relayed. */
     assert_int_equal(count_sent(s, WIRE_ACK), 0);
     done(s);
 }
@@ -687,14 +688,14 @@ static void test_local_pause_does_not_mark_peers_dead(void **state)
 
     (void)state;
     with_peers(s, 2);
-    run_answering(s, T0 + 5000);
-    hear(s, WIRE_SUSPECT, STR("n2"), 1, "n3");
-    run_answering(s, T0 + 6000);
+    solo_run_acking_probes(s, T0 + 5000);
+    solo_receive_accusation(s, WIRE_SUSPECT, STR("n2"), 1, "n3");
+    solo_run_acking_probes(s, T0 + 6000);
     assert_int_equal(state_of(s, 2), GOSSIP_SUSPECT);
     s->now.mono_ms = T0 + 60000; /* The local process was paused. */
     gossip_tick(s->g, s->now, &s->out);
     assert_int_equal(state_of(s, 2), GOSSIP_SUSPECT);
-    hear_alive(s, 2, 2); /* The peer's refutation was waiting in the socket buffer. */
+    solo_receive_alive(s, 2, 2); /* The peer's refutation was waiting in the socket buffer. */
     assert_int_equal(state_of(s, 2), GOSSIP_ALIVE);
     assert_int_equal(events(s, GOSSIP_GONE), 0);
     assert_true(gossip_health(s->g) > 0);
@@ -714,11 +715,11 @@ static void test_long_pause_is_reported_and_starts_a_state_exchange(void **state
 
         if (cases[i].peers > 0)
             with_peers(s, (int)cases[i].peers);
-        run_answering(s, T0 + 5000);
+        solo_run_acking_probes(s, T0 + 5000);
         forget(s);
         s->now.mono_ms += cases[i].stopped_ms;
         gossip_tick(s->g, s->now, &s->out);
-        assert_int_equal(events(s, GOSSIP_STOOD_STILL), cases[i].reported);
+        assert_int_equal(events(s, GOSSIP_PROCESS_PAUSED), cases[i].reported);
         /* The node connects to a peer to catch up. */
         assert_int_equal(s->out.ops_n > 0, cases[i].reported);
         done(s);

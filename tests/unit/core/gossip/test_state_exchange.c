@@ -13,8 +13,8 @@ static void test_updates_are_sent_up_to_the_transmit_limit(void **state)
 
     (void)state;
     with_peers(s, 2);
-    run_answering(s, T0 + 5000); /* Drain the initial broadcasts. */
-    hear(s, WIRE_DEAD, STR("n2"), 1, "n2");
+    solo_run_acking_probes(s, T0 + 5000); /* Drain the initial broadcasts. */
+    solo_receive_accusation(s, WIRE_DEAD, STR("n2"), 1, "n2");
     run_to(s, T0 + 15000);
     n = count_sent(s, WIRE_DEAD);
     for (size_t i = 0; i < n; i++)
@@ -32,9 +32,9 @@ static void test_gossip_goes_to_dead_peers_but_not_to_peers_that_left(void **sta
 
     (void)state;
     with_peers(s, 3);
-    run_answering(s, T0 + 5000);
-    hear(s, WIRE_DEAD, STR("n2"), 1, "n4");
-    hear(s, WIRE_DEAD, STR("n3"), 1, "n3");
+    solo_run_acking_probes(s, T0 + 5000);
+    solo_receive_accusation(s, WIRE_DEAD, STR("n2"), 1, "n4");
+    solo_receive_accusation(s, WIRE_DEAD, STR("n3"), 1, "n3");
     run_to(s, T0 + 6000);
     n = count_sent(s, WIRE_DEAD);
     for (size_t i = 0; i < n; i++) {
@@ -43,7 +43,7 @@ static void test_gossip_goes_to_dead_peers_but_not_to_peers_that_left(void **sta
     }
     assert_true(reached[2] && reached[4]);
     assert_false(reached[3]);
-    run_answering(s, T0 + 38000); /* Dead peers are removed at the end of a probe round. */
+    solo_run_acking_probes(s, T0 + 38000); /* Dead peers are removed at the end of a probe round. */
     assert_null(gossip_find(s->g, STR("n2")));
     assert_null(gossip_find(s->g, STR("n3")));
     done(s);
@@ -57,10 +57,10 @@ static void test_tocsin_only_broadcasts_skip_alertmanager_peers(void **state)
 
     (void)state;
     with_peers(s, 1);
-    hear_alive_at(s, STR("n3"), 1, address_of(3), STR("tocsin/1"));
-    run_answering(s, T0 + 5000);
-    assert_true(gossip_broadcast(s->g, s->now, GOSSIP_TO_OURS, STR("k"), STR("one"), &s->out));
-    assert_true(gossip_broadcast(s->g, s->now, GOSSIP_TO_OURS, STR("k"), STR("two"), &s->out));
+    solo_receive_alive_at(s, STR("n3"), 1, address_of(3), STR("tocsin/1"));
+    solo_run_acking_probes(s, T0 + 5000);
+    assert_true(gossip_broadcast(s->g, s->now, GOSSIP_TO_TOCSIN, STR("k"), STR("one"), &s->out));
+    assert_true(gossip_broadcast(s->g, s->now, GOSSIP_TO_TOCSIN, STR("k"), STR("two"), &s->out));
     run_to(s, T0 + 9000);
     n = count_sent(s, WIRE_USER);
     assert_int_equal(n, 3);
@@ -130,7 +130,7 @@ static void test_message_is_resent_after_a_connection_reset(void **state)
         gossip_conn_opened(s->g, s->now, first, &s->out);
         forget(s);
         gossip_conn_closed(s->g, s->now, first, refused > 0 ? STR("reset") : STR_EMPTY, &s->out);
-        run_answering(s, s->now.mono_ms + 900);
+        solo_run_acking_probes(s, s->now.mono_ms + 900);
         forget(s);
         run_to(s, s->now.mono_ms + 100);
         again = first_dialed_conn(s);
@@ -151,7 +151,7 @@ static void test_message_is_resent_after_a_failed_connect(void **state)
     assert_true(gossip_send(s->g, s->now, STR("n2"), STR("message"), &s->out));
     gossip_conn_closed(s->g, s->now, first_dialed_conn(s), STR("refused"), &s->out);
     assert_int_equal(events(s, GOSSIP_UNDELIVERED), 0);
-    run_answering(s, s->now.mono_ms + 900);
+    solo_run_acking_probes(s, s->now.mono_ms + 900);
     run_to(s, s->now.mono_ms + 100);
     gossip_conn_closed(s->g, s->now, first_dialed_conn(s), STR("refused again"), &s->out);
     assert_int_equal(events(s, GOSSIP_UNDELIVERED), 1);
@@ -202,7 +202,7 @@ static void test_queued_broadcasts_reach_every_peer(void **state)
         o.seed = seed;
         s = solo_with(o);
         with_peers(s, 2);
-        run_answering(s, T0 + 5000);
+        solo_run_acking_probes(s, T0 + 5000);
         for (char i = 0; i < 10; i++) {
             text[0] = i;
             assert_true(gossip_broadcast(s->g, s->now, GOSSIP_TO_ALL, STR_EMPTY,
@@ -228,7 +228,7 @@ static void test_packets_are_filled_to_their_budget(void **state)
 
     (void)state;
     with_peers(s, 1);
-    run_answering(s, T0 + 5000);
+    solo_run_acking_probes(s, T0 + 5000);
     memset(text, 'x', sizeof(text));
     for (int i = 0; i < 500; i++)
         assert_true(gossip_broadcast(s->g, s->now, GOSSIP_TO_ALL, STR_EMPTY,
@@ -334,7 +334,7 @@ static void test_one_invalid_version_rejects_the_whole_exchange(void **state)
         conn_reader_clear(&r);
         assert_null(gossip_find(s->g, STR("n5")));
         assert_int_equal(events(s, GOSSIP_STATE), 0);
-        assert_int_equal(gossip_stats(s->g).refused[GOSSIP_BAD_VERSIONS], 1);
+        assert_int_equal(gossip_stats(s->g).rejected[GOSSIP_BAD_VERSIONS], 1);
         done(s);
     }
 }
@@ -395,17 +395,17 @@ static void test_send_all_reaches_every_tocsin_peer_immediately(void **state)
     struct solo *s = solo();
 
     (void)state;
-    hear_alive(s, 200, 1); /* An Alertmanager peer. */
+    solo_receive_alive(s, 200, 1); /* An Alertmanager peer. */
     for (uint8_t i = 2; i < 2 + GOSSIP_SEND_ALL_MAX; i++) {
         char name[8];
 
         (void)snprintf(name, sizeof(name), "n%u", i);
-        hear_alive_at(s, str_from(name), 1, address_of(i), STR(GOSSIP_OURS));
+        solo_receive_alive_at(s, str_from(name), 1, address_of(i), STR(GOSSIP_TOCSIN_META));
     }
     forget(s);
     assert_true(gossip_send_all(s->g, STR("begun"), &s->out));
     assert_int_equal(s->out.packets_n, GOSSIP_SEND_ALL_MAX);
-    hear_alive_at(s, STR("one more"), 1, address_of(100), STR(GOSSIP_OURS));
+    solo_receive_alive_at(s, STR("one more"), 1, address_of(100), STR(GOSSIP_TOCSIN_META));
     forget(s);
     assert_false(gossip_send_all(s->g, STR("begun"), &s->out));
     assert_int_equal(s->out.packets_n, GOSSIP_SEND_ALL_MAX);
@@ -419,10 +419,11 @@ static void test_node_without_state_joins_the_sender_of_a_ping(void **state)
     struct gossip_address from = address_of(2);
 
     (void)state;
-    hear_alive(s, 3, 1); /* Knowing of a peer is not the same as having received its state. */
+    solo_receive_alive(s, 3,
+                       1); /* Knowing of a peer is not the same as having received its state. */
     forget(s);
-    hear_packet(s, 2, &ping);
-    hear_packet(s, 3, &ping);
+    solo_receive_packet(s, 2, &ping);
+    solo_receive_packet(s, 3, &ping);
     assert_int_equal(s->out.packets_n, 0);
     assert_int_equal(s->out.ops_n, 1);
     assert_int_equal(s->out.ops[0].what, GOSSIP_CONN_OPEN);
@@ -430,7 +431,7 @@ static void test_node_without_state_joins_the_sender_of_a_ping(void **state)
     gossip_conn_closed(s->g, s->now, s->out.ops[0].id, STR("refused"), &s->out);
     forget(s);
     s->now.mono_ms += 4000;
-    hear_packet(s, 2, &ping);
+    solo_receive_packet(s, 2, &ping);
     assert_int_equal(s->out.ops_n, 1);
     gossip_conn_opened(s->g, s->now, s->out.ops[0].id, &s->out);
     gossip_conn_bytes(s->g, s->now, s->out.ops[0].id,
@@ -439,12 +440,12 @@ static void test_node_without_state_joins_the_sender_of_a_ping(void **state)
     assert_int_equal(events(s, GOSSIP_JOIN_OK), 1);
     forget(s);
     s->now.mono_ms += 4000;
-    hear_packet(s, 2, &ping);
+    solo_receive_packet(s, 2, &ping);
     assert_int_equal(s->out.ops_n, 0);
     done(s);
     s = solo();
     gossip_leave(s->g, s->now, &s->out);
-    hear_packet(s, 2, &ping);
+    solo_receive_packet(s, 2, &ping);
     assert_int_equal(s->out.ops_n, 0);
     done(s);
 }
@@ -469,9 +470,9 @@ static void test_connections_are_limited_in_number_and_duration(void **state)
 
         assert_int_equal(gossip_accept(s->g, s->now, &from) != 0, i < 2);
     }
-    assert_int_equal(gossip_stats(s->g).refused[GOSSIP_TOO_MANY_CONNS], 3);
+    assert_int_equal(gossip_stats(s->g).rejected[GOSSIP_TOO_MANY_CONNS], 3);
     run_to(s, T0 + 10000); /* The connections time out without sending anything. */
-    assert_int_equal(gossip_stats(s->g).refused[GOSSIP_TIMED_OUT], 5);
+    assert_int_equal(gossip_stats(s->g).rejected[GOSSIP_TIMED_OUT], 5);
     assert_int_equal(s->out.ops_n, 5);
     assert_int_equal(s->out.ops[0].what, GOSSIP_CONN_DROP);
     gossip_conn_bytes(s->g, s->now, s->out.ops[0].id, STR("late"), &s->out);
@@ -510,11 +511,11 @@ static void test_a_label_keeps_clusters_apart(void **state)
     o.label = STR("eu");
     s = solo_with(o);
     gossip_packet(s->g, s->now, &from, nack, &s->out);
-    assert_int_equal(gossip_stats(s->g).refused[GOSSIP_FOREIGN_LABEL], 1);
+    assert_int_equal(gossip_stats(s->g).rejected[GOSSIP_FOREIGN_LABEL], 1);
     buf_init(&b, 0);
     packet_add(&b, STR("eu"), true, &nack, 1);
     gossip_packet(s->g, s->now, &from, buf_str(&b), &s->out);
-    assert_int_equal(gossip_stats(s->g).refused[GOSSIP_FOREIGN_LABEL], 1);
+    assert_int_equal(gossip_stats(s->g).rejected[GOSSIP_FOREIGN_LABEL], 1);
     buf_clear(&b);
     forget(s);
     gossip_join(s->g, s->now, &from, &s->out);
@@ -534,11 +535,11 @@ static void test_leave_is_announced_and_never_refuted(void **state)
 
     (void)state;
     with_peers(s, 2);
-    run_answering(s, T0 + 5000);
+    solo_run_acking_probes(s, T0 + 5000);
     gossip_leave(s->g, s->now, &s->out);
     assert_int_equal(gossip_self(s->g)->state, GOSSIP_LEFT);
-    hear_alive_at(s, STR("me"), 9, o.address, STR_EMPTY);
-    hear(s, WIRE_SUSPECT, STR("me"), 9, "n2");
+    solo_receive_alive_at(s, STR("me"), 9, o.address, STR_EMPTY);
+    solo_receive_accusation(s, WIRE_SUSPECT, STR("me"), 9, "n2");
     assert_int_equal(gossip_self(s->g)->state, GOSSIP_LEFT);
     run_to(s, T0 + 9000);
     m = sent(s, WIRE_DEAD, 0, NULL);

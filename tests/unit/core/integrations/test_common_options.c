@@ -150,10 +150,10 @@ static void truncated_response_counts_if_the_body_is_not_needed(void **state)
                                     .retry_after_ms = -1,
                                     .error = STR("transfer closed")};
         struct engine_send next;
-        struct judgement j;
+        struct integration_result j;
 
         assert_int_equal(case_build(c, case_notice(c, CASE_FIRING)), 0);
-        j = integration_judge(c->to->integration, &c->call, &d, &next);
+        j = integration_handle_response(c->to->integration, &c->call, &d, &next);
         if (j.verdict != cases[i].want)
             fail_msg("%s %d: %d", cases[i].kind, cases[i].status, (int)j.verdict);
         assert_str_eq(j.error, j.verdict == VERDICT_RETRY ? "transfer closed" : "");

@@ -298,7 +298,7 @@ static void hostile_values_arrive_unchanged(void **state UNUSED)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-        assert_unbroken(&cases[i], NULL);
+        assert_hostile_strings_escaped(&cases[i], NULL);
 }
 
 int main(void)

@@ -45,7 +45,7 @@ static void truncation_closes_tags_and_splits_no_characters(void **state UNUSED)
     struct arena *a = arena_new(0);
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-        assert_str_eq(html_text_cut(str_from(cases[i].html), cases[i].max, a), cases[i].want);
+        assert_str_eq(html_text_truncate(str_from(cases[i].html), cases[i].max, a), cases[i].want);
     arena_free(a);
 }
 

@@ -54,8 +54,8 @@ static void a_template_is_given_fewer_alerts(void **state UNUSED)
         struct integration_case *c =
             build_large_group(cases[i].kind, cases[i].entry, cases[i].global, 20000);
 
-        if (c->call.left_out == 0 || c->call.left_out >= ALERTS)
-            fail_msg("%s: %zu", cases[i].kind, c->call.left_out);
+        if (c->call.omitted_alerts == 0 || c->call.omitted_alerts >= ALERTS)
+            fail_msg("%s: %zu", cases[i].kind, c->call.omitted_alerts);
         assert_int_equal(c->call.notice->alerts_n, ALERTS);
         case_free(c);
     }
@@ -71,17 +71,17 @@ static void slack_keeps_its_channel_when_alerts_are_dropped(void **state UNUSED)
     struct label both[] = {{STR("channelId"), STR("C024")}, {STR("threadTs"), STR("1.2")}};
     struct integration_case *c = case_new("slack", entry, NULL);
 
-    c->call.kept = (struct labels){both, 2};
+    c->call.receiver_data = (struct labels){both, 2};
     assert_int_equal(case_build(c, large_group(c, 20000)), 0);
     assert_str_eq(sending_text(c, "channel"), "C024");
-    left_out = c->call.left_out;
+    left_out = c->call.omitted_alerts;
     assert_true(left_out > 0);
     assert_int_equal(
         case_answer(c, 200, "application/json", "{\"ok\":false,\"error\":\"message_not_found\"}")
             .verdict,
         VERDICT_NEXT);
     assert_str_eq(sending_text(c, "channel"), "#ops");
-    assert_int_equal(c->call.left_out, left_out);
+    assert_int_equal(c->call.omitted_alerts, left_out);
     case_free(c);
 }
 
@@ -94,9 +94,9 @@ static void fields_of_a_single_oversized_alert_are_truncated(void **state UNUSED
 
     assert_str_eq(sending_text(c, "attachments/0/title"), "t");
     assert_true(str_ends(text, STR("xx…!\n\n… and 1099 more alerts")));
-    assert_true(c->call.cut);
-    assert_int_equal(c->call.ignored.n, 0);
-    assert_int_equal(c->call.left_out, ALERTS - 1);
+    assert_true(c->call.truncated);
+    assert_int_equal(c->call.ignored_error.n, 0);
+    assert_int_equal(c->call.omitted_alerts, ALERTS - 1);
     case_free(c);
 }
 
@@ -104,7 +104,7 @@ static void webhook_reports_the_number_of_omitted_alerts(void **state UNUSED)
 {
     struct integration_case *c = build_large_group("webhook", "{url: 'http://x'}", NULL, KIB(64));
 
-    assert_int_equal(c->call.left_out, 100);
+    assert_int_equal(c->call.omitted_alerts, 100);
     assert_true(str_ends(case_body(c), STR("\"truncatedAlerts\":100}\n")));
     /* Firing alerts are listed first, so the group's status stays firing. */
     assert_true(str_starts(
@@ -119,7 +119,7 @@ static void pagerduty_counts_all_alerts(void **state UNUSED)
 
     assert_true(str_contains(case_body(c), STR("\"event_action\":\"trigger\"")));
     assert_true(str_contains(case_body(c), STR("\"num_firing\":1,\"num_resolved\":1099,")));
-    assert_true(c->call.left_out > 0 && c->call.left_out < ALERTS - 1);
+    assert_true(c->call.omitted_alerts > 0 && c->call.omitted_alerts < ALERTS - 1);
     case_free(c);
 }
 
@@ -148,7 +148,7 @@ static void group_stays_firing_if_only_resolved_alerts_fit(void **state UNUSED)
         n.order = order;
         assert_int_equal(case_build(c, &n), 0);
         assert_int_equal(case_answer(c, 413, "text/plain", "").verdict, VERDICT_NEXT);
-        assert_true(c->call.left_out > 0);
+        assert_true(c->call.omitted_alerts > 0);
         if (!str_contains(case_body(c), str_from(cases[i].want)))
             fail_msg("%s: %.200s", cases[i].kind, case_body(c).p);
         case_free(c);
@@ -164,7 +164,7 @@ static void retry_starts_with_the_reduced_alert_count(void **state UNUSED)
 
     arena_reset(c->call.arena);
     assert_int_equal(integration_build(c->to->integration, &c->call, &c->send, &c->err), 0);
-    assert_int_equal(c->call.left_out, 100);
+    assert_int_equal(c->call.omitted_alerts, 100);
     assert_true(str_ends(case_body(c), STR("\"truncatedAlerts\":100}\n")));
     assert_true(arena_bytes(c->call.arena) < first);
     case_free(c);
@@ -175,7 +175,7 @@ static void other_errors_are_not_retried_with_fewer_alerts(void **state UNUSED)
     struct integration_case *c = case_new("webhook", "{url: 'http://x/{{ .Nothing }}'}", NULL);
 
     assert_int_equal(case_build(c, large_group(c, 1)), -EINVAL);
-    assert_int_equal(c->call.left_out, 0);
+    assert_int_equal(c->call.omitted_alerts, 0);
     case_free(c);
 }
 

@@ -31,7 +31,7 @@ static int render_json(struct integration_case *c, const struct yaml_node *value
     message_init(&m, &c->call);
     buf_init(&b, MIB(1));
     json_writer_init(&w, &b);
-    r = message_deep(&m, value, keys, &w, &c->err);
+    r = message_render_nested(&m, value, keys, &w, &c->err);
     *ret = arena_str(c->arena, buf_str(&b));
     buf_clear(&b);
     return r;
@@ -40,12 +40,12 @@ static int render_json(struct integration_case *c, const struct yaml_node *value
 static struct yaml_node *parse(struct integration_case *c, const char *yaml)
 {
     struct yaml_node *ret = NULL;
-    struct mistakes m;
+    struct error_list m;
 
-    mistakes_init(&m);
+    error_list_init(&m);
     if (yaml_parse(str_from(yaml), c->arena, &ret, &m) < 0)
         fail_msg("%s: %s", yaml, m.v[0].text);
-    mistakes_clear(&m);
+    error_list_clear(&m);
     return ret;
 }
 

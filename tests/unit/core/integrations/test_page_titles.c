@@ -66,7 +66,7 @@ static void a_recursive_include_is_a_template_error(void **state UNUSED)
                  "{{ end }}{{ template \"a\" . }}'}"};
     struct integration_case *c = sending_built(&s, CASE_FIRING);
 
-    assert_true(c->call.ignored.n > 0);
+    assert_true(c->call.ignored_error.n > 0);
     case_free(c);
 }
 

@@ -40,8 +40,9 @@ static void no_integration_quotes_its_secret(void **state UNUSED)
     for (size_t i = 0; i < ARRAY_SIZE(entries); i++) {
         for (size_t k = 0; k < ARRAY_SIZE(bodies) * ARRAY_SIZE(statuses); k++) {
             struct integration_case *c = sending_built(&entries[i], CASE_FIRING);
-            struct judgement j = case_answer(c, statuses[k % ARRAY_SIZE(statuses)], "text/plain",
-                                             bodies[k / ARRAY_SIZE(statuses)]);
+            struct integration_result j =
+                case_answer(c, statuses[k % ARRAY_SIZE(statuses)], "text/plain",
+                            bodies[k / ARRAY_SIZE(statuses)]);
 
             if (str_contains(j.error, STR(TOKEN)))
                 fail_msg("%s %s: " STR_FMT, entries[i].kind, entries[i].entry, STR_ARG(j.error));
@@ -58,7 +59,7 @@ static void the_rest_of_the_response_stays_readable(void **state UNUSED)
     }
     static const struct sending s = {
         "webhook", "{url: 'https://example.org/hook/a%20b?sig=c2f9&format=json'}"};
-    static const struct answer_row rows[] = {
+    static const struct response_row rows[] = {
         QUOTES("Cannot POST /hook/a%20b?sig=c2f9&format=json", "Cannot POST <secret>"),
         QUOTES("/hook/a b was not found on example.org", "<secret> was not found on example.org"),
         QUOTES("{\"path\":\"\\/hook\\/a%20b\"}", "{\"path\":\"<secret>\"}"),
@@ -67,7 +68,7 @@ static void the_rest_of_the_response_stays_readable(void **state UNUSED)
         QUOTES("this hook does not accept json", "this hook does not accept json"),
     };
 
-    assert_answers(&s, rows, ARRAY_SIZE(rows));
+    assert_responses(&s, rows, ARRAY_SIZE(rows));
 }
 
 int main(void)

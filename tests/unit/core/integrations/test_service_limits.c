@@ -63,12 +63,13 @@ static void assert_reports_omitted_alerts(struct integration_case *c)
     char missing[64];
     size_t listed = count(body, "pod = checkout-");
 
-    (void)snprintf(missing, sizeof(missing), "\\n\\n… and %zu more alerts\"", c->call.left_out);
-    assert_int_equal(listed + c->call.left_out, ALERTS);
+    (void)snprintf(missing, sizeof(missing), "\\n\\n… and %zu more alerts\"",
+                   c->call.omitted_alerts);
+    assert_int_equal(listed + c->call.omitted_alerts, ALERTS);
     assert_int_equal(count(body, "Source: http://prometheus.example.org/graph?g0.expr=latency"),
                      listed);
     assert_int_equal(count(body, missing), 1);
-    assert_false(c->call.cut);
+    assert_false(c->call.truncated);
 }
 
 static void every_integration_has_service_limits(void **state)
@@ -130,10 +131,10 @@ static void one_long_annotation_does_not_displace_other_alerts(void **state)
     v[1].annotations = (struct labels){&description, 1};
     n.alerts = v;
     assert_int_equal(case_build(c, &n), 0);
-    assert_int_equal(c->call.left_out, 0);
+    assert_int_equal(c->call.omitted_alerts, 0);
     assert_int_equal(count(case_body(c), "pod = checkout-"), 5);
     assert_true(str_contains(case_body(c), STR("xxx…\\nSource: ")));
-    assert_true(c->call.cut);
+    assert_true(c->call.truncated);
     case_free(c);
 }
 
@@ -185,8 +186,8 @@ static void long_text_without_an_alert_list_is_truncated(void **state)
     assert_int_equal(case_build(c, &n), 0);
     assert_true(str_starts(sending_text(c, "embeds/0/description"), STR("500 xxx")));
     assert_int_equal(sending_text(c, "embeds/0/description").n, 4095 + strlen("…"));
-    assert_int_equal(c->call.left_out, 0);
-    assert_true(c->call.cut);
+    assert_int_equal(c->call.omitted_alerts, 0);
+    assert_true(c->call.truncated);
     case_free(c);
 }
 
@@ -217,14 +218,14 @@ static void status_413_causes_a_smaller_message(void **state)
             assert_int_equal(case_answer(c, 413, "text/plain", "too large").verdict, VERDICT_NEXT);
             assert_true(case_body(c).n < before);
         } while (case_body(c).n > 3000);
-        left_out = c->call.left_out;
+        left_out = c->call.omitted_alerts;
         if (strcmp(chats[k].kind, "mattermost") != 0)
             assert_true(left_out >= 30);
         assert_int_equal(case_answer(c, 503, "text/plain", "").verdict, VERDICT_RETRY);
         arena_reset(c->call.arena);
         c->call.flow = NULL;
         assert_int_equal(integration_build(c->to->integration, &c->call, &c->send, &c->err), 0);
-        assert_int_equal(c->call.left_out, left_out);
+        assert_int_equal(c->call.omitted_alerts, left_out);
         case_free(c);
     }
 }
@@ -246,7 +247,7 @@ static void truncated_413_response_also_causes_a_smaller_message(void **state)
 
     (void)state;
     assert_int_equal(case_build(c, pod_alerts(c, 2)), 0);
-    assert_int_equal(integration_judge(c->to->integration, &c->call, &d, &next).verdict,
+    assert_int_equal(integration_handle_response(c->to->integration, &c->call, &d, &next).verdict,
                      VERDICT_NEXT);
     assert_true(str_ends(next.body, STR("\"truncatedAlerts\":1}\n")));
     case_free(c);
@@ -257,13 +258,13 @@ static void temporary_errors_are_retried(void **state)
 #define SLOW_DOWN \
     "{\"success\":false,\"error\":\"Error, too many requests. Please slow down. You must wait 47 " \
     "seconds before trying this endpoint again. [error-too-many-requests]\"}"
-    static const struct answer_row rocketchat[] = {
+    static const struct response_row rocketchat[] = {
         {429, SLOW_DOWN, VERDICT_RETRY, "rateLimited",
          "channel \"c\": unexpected status code 429: " SLOW_DOWN, NULL, 0, 47000},
         {400, SLOW_DOWN, VERDICT_RETRY, "clientError",
          "channel \"c\": unexpected status code 400: " SLOW_DOWN, NULL, 0, 47000},
     };
-    static const struct answer_row slack[] = {
+    static const struct response_row slack[] = {
         {200, "{\"ok\":false,\"error\":\"internal_error\"}", VERDICT_RETRY, "serverError",
          "channel \"c\": error response from Slack: internal_error"},
         {200, "{\"ok\":false,\"error\":\"ratelimited\"}", VERDICT_RETRY, "serverError",
@@ -273,12 +274,12 @@ static void temporary_errors_are_retried(void **state)
     };
 
     (void)state;
-    assert_answers(chat("rocketchat"), rocketchat, ARRAY_SIZE(rocketchat));
-    assert_answers(chat("slack"), slack, ARRAY_SIZE(slack));
+    assert_responses(chat("rocketchat"), rocketchat, ARRAY_SIZE(rocketchat));
+    assert_responses(chat("slack"), slack, ARRAY_SIZE(slack));
 }
 
-static struct judgement respond_429(struct integration_case *c, int64_t retry_after_ms,
-                                    const char *body)
+static struct integration_result respond_429(struct integration_case *c, int64_t retry_after_ms,
+                                             const char *body)
 {
     struct engine_delivery d = {.outcome = SEND_ANSWERED,
                                 .status = 429,
@@ -286,7 +287,7 @@ static struct judgement respond_429(struct integration_case *c, int64_t retry_af
                                 .body = str_from(body)};
     struct engine_send next;
 
-    return integration_judge(c->to->integration, &c->call, &d, &next);
+    return integration_handle_response(c->to->integration, &c->call, &d, &next);
 }
 
 /* For URLs without an API version, Discord sends Retry-After in milliseconds, which would be read
@@ -311,7 +312,7 @@ static void discord_retry_delay_is_read_from_the_body(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        struct judgement j = respond_429(c, cases[i].retry_after_ms, cases[i].body);
+        struct integration_result j = respond_429(c, cases[i].retry_after_ms, cases[i].body);
 
         assert_int_equal(j.verdict, VERDICT_RETRY);
         assert_int_equal(j.delay_ms, cases[i].want_ms);
@@ -368,12 +369,13 @@ static void redirect_to_a_web_page_is_not_a_delivery(void **state)
         struct integration_case *c = sending_built(chat("webhook"), CASE_FIRING);
         struct engine_delivery d = {.outcome = SEND_ANSWERED,
                                     .status = cases[i].status,
-                                    .elsewhere = cases[i].elsewhere,
+                                    .redirected_to_other_page = cases[i].elsewhere,
                                     .content_type = str_from(cases[i].type),
                                     .body = str_from(cases[i].body),
                                     .retry_after_ms = -1};
         struct engine_send next;
-        struct judgement j = integration_judge(c->to->integration, &c->call, &d, &next);
+        struct integration_result j =
+            integration_handle_response(c->to->integration, &c->call, &d, &next);
 
         assert_int_equal(j.verdict, cases[i].want);
         if (j.verdict == VERDICT_GIVE_UP) {

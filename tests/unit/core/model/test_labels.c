@@ -186,11 +186,11 @@ static void batch_fingerprints_equal_single_fingerprints(void **state UNUSED)
     const struct label c[] = {{STR("long"), {long_value, sizeof(long_value)}}};
     const struct labels sets[] = {LABELS_OF(b), LABELS_OF(a), LABELS_OF(b),
                                   LABELS_OF(a), LABELS_OF(c), {0}};
-    uint64_t got[LABELS_AT_ONCE];
+    uint64_t got[LABELS_BATCH_SIZE];
 
-    for (size_t from = 0; from + LABELS_AT_ONCE <= ARRAY_SIZE(sets); from++) {
+    for (size_t from = 0; from + LABELS_BATCH_SIZE <= ARRAY_SIZE(sets); from++) {
         labels_fingerprints(&sets[from], got);
-        for (size_t i = 0; i < LABELS_AT_ONCE; i++)
+        for (size_t i = 0; i < LABELS_BATCH_SIZE; i++)
             assert_int_equal(got[i], labels_fingerprint(sets[from + i]));
     }
 }

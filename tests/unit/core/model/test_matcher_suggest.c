@@ -48,7 +48,7 @@ static void common_errors_get_a_suggestion(void **state)
     buf_init(&b, 0);
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         buf_reset(&b);
-        if (matchers_add_meant(&b, str_from(cases[i].written)) != (cases[i].want != NULL))
+        if (matchers_add_suggestion(&b, str_from(cases[i].written)) != (cases[i].want != NULL))
             fail_msg("%s: %s", cases[i].written, b.n > 0 ? b.p : "nothing");
         assert_str_eq(buf_str(&b), cases[i].want != NULL ? cases[i].want : "");
     }
@@ -71,7 +71,7 @@ static void suggestions_are_valid_and_cause_no_warnings(void **state)
         assert_int_equal(matchers_parse(str_from(cases[i].want), MATCHER_FALLBACK, a, &m, NULL), 0);
         for (size_t k = 0; k < m.n; k++) {
             assert_int_equal(m.v[k].note, MATCHER_FINE);
-            assert_false(matcher_add_doubt(&b, &m.v[k]));
+            assert_false(matcher_add_warning(&b, &m.v[k]));
         }
         matchers_clear(&m);
     }
@@ -89,7 +89,7 @@ static void quoted_values_are_not_split(void **state)
     (void)state;
     buf_init(&b, 0);
     assert_int_equal(matcher_parse(STR("a=\"b|c d=e\""), MATCHER_FALLBACK, a, &m, NULL), 0);
-    assert_true(matcher_add_meant(&b, &m));
+    assert_true(matcher_add_suggestion(&b, &m));
     assert_str_eq(buf_str(&b), "a=~\"b|c d=e\"");
     matcher_clear(&m);
     buf_clear(&b);

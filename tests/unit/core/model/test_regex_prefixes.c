@@ -130,7 +130,7 @@ static void substrings_are_extracted(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(substring_cases); i++) {
         struct str v[LITERALS_MAX];
-        size_t n = literals_within(str_from(substring_cases[i].pattern), a, v);
+        size_t n = literals_any_substring(str_from(substring_cases[i].pattern), a, v);
         struct buf got;
 
         buf_init(&got, 0);
@@ -183,8 +183,8 @@ static void literals_never_exclude_a_matching_string(void **state)
         for (size_t i = 0; i < len; i++)
             pattern[i] = alphabet[(seed >> (13 + 7 * i)) % (sizeof(alphabet) - 1)];
         n = literals_of((struct str){pattern, len}, a, v);
-        within_n = literals_within((struct str){pattern, len}, a, within);
-        needed_n = literals_needed((struct str){pattern, len}, a, needed);
+        within_n = literals_any_substring((struct str){pattern, len}, a, within);
+        needed_n = literals_required_substrings((struct str){pattern, len}, a, needed);
         if ((n == 0 && within_n == 0 && needed_n == 0) ||
             regex_new((struct str){pattern, len}, &re, NULL) < 0)
             continue;

@@ -24,7 +24,7 @@ static const char *state_at(struct monitors *m, const char *name, int64_t ms)
 
 static void receive_heartbeat(struct monitors *m, const char *name, int64_t ms)
 {
-    monitors_heard(m, monitors_find(m, str_from(name)), at(ms));
+    monitors_record_heartbeat(m, monitors_find(m, str_from(name)), at(ms));
 }
 
 static void restore(struct monitors *m, const char *row, int64_t ms)
@@ -33,7 +33,7 @@ static void restore(struct monitors *m, const char *row, int64_t ms)
 
     monitors_config(m, &first, at(ms));
     assert_int_equal(monitors_restore(m, STR("watchdog"), str_from(row), at(ms), &err), 0);
-    monitors_give_time(m, at(ms));
+    monitors_grant_grace(m, at(ms));
 }
 
 static void monitor_is_missing_after_an_interval_without_heartbeat(void **unused)
@@ -125,9 +125,10 @@ static bool gossip_to(struct monitors *from, const char *from_site, struct monit
     bool sent;
 
     buf_init(&b, 0);
-    sent = monitors_say(from, str_from(from_site), at(ms), &b);
+    sent = monitors_encode_report(from, str_from(from_site), at(ms), &b);
     if (sent)
-        assert_int_equal(monitors_take(to, str_from(to_site), buf_str(&b), at(ms), &err), 0);
+        assert_int_equal(monitors_merge_report(to, str_from(to_site), buf_str(&b), at(ms), &err),
+                         0);
     buf_clear(&b);
     return sent;
 }
@@ -152,11 +153,11 @@ static void heartbeats_are_replicated_to_peers(void **unused)
     assert_false(gossip_to(&b, "fra1", &c, "fra1", 20000));
 
     receive_heartbeat(&a, "watchdog", EVERY + 2000);
-    a.say_mono_ms = 0;
+    a.report_mono_ms = 0;
     /* A message from another site is ignored. */
     assert_true(gossip_to(&a, "fra1", &b, "ams1", EVERY + 2000));
     assert_string_equal(state_at(&b, "watchdog", EVERY + 2000), "missing");
-    a.say_mono_ms = 0;
+    a.report_mono_ms = 0;
     assert_true(gossip_to(&a, "fra1", &b, "fra1", EVERY + 2000));
     assert_string_equal(state_at(&b, "watchdog", EVERY + 2000), "ok");
     monitors_clear(&a);
@@ -194,7 +195,7 @@ static void malformed_messages_and_rows_are_rejected(void **unused)
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
         assert_true(monitors_restore(&m, STR("watchdog"), str_from(rows[i]), at(0), &err) < 0);
     for (size_t i = 0; i < ARRAY_SIZE(messages); i++)
-        assert_true(monitors_take(&m, STR_EMPTY, str_from(messages[i]), at(0), &err) < 0);
+        assert_true(monitors_merge_report(&m, STR_EMPTY, str_from(messages[i]), at(0), &err) < 0);
     assert_string_equal(state_at(&m, "watchdog", EVERY), "missing");
     monitors_clear(&m);
 }

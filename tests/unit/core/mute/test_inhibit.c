@@ -75,14 +75,14 @@ static uint64_t fire_at(struct fixture *f, uint64_t origin, const char *text)
 
 static uint64_t fire(struct fixture *f, const char *text)
 {
-    return fire_at(f, INHIBIT_OWN, text);
+    return fire_at(f, INHIBIT_ORIGIN_LOCAL, text);
 }
 
 /* Returns the fingerprint of the alert that inhibits the given labels, or 0 if they are not
  * inhibited. */
 static uint64_t inhibited_by(struct fixture *f, const char *text)
 {
-    struct inhibit_verdict v = {0};
+    struct inhibit_result v = {0};
 
     return inhibit_decide(f->ih, parse_labels(f, text), &v) ? v.source_fp : 0;
 }
@@ -106,8 +106,8 @@ static void source_inhibits_targets_with_equal_labels(void **state)
     assert_int_equal(inhibited_by(f, "s=warn"), 0);
     assert_int_equal(inhibited_by(f, "s=info,dc=a"), 0);
     assert_int_equal(inhibited_by(f, "s=crit,dc=a"), 0);
-    assert_true(inhibit_drop(f->ih, INHIBIT_OWN, fp));
-    assert_false(inhibit_drop(f->ih, INHIBIT_OWN, fp));
+    assert_true(inhibit_drop(f->ih, INHIBIT_ORIGIN_LOCAL, fp));
+    assert_false(inhibit_drop(f->ih, INHIBIT_ORIGIN_LOCAL, fp));
     assert_int_equal(inhibited_by(f, "s=warn,dc=a"), 0);
 }
 
@@ -142,9 +142,9 @@ static void inhibition_lasts_until_the_last_source_is_dropped(void **state)
     assert_true(inhibited_by(f, "s=warn,dc=a") == a);
     (void)fire(f, "s=crit,dc=a,n=1"); /* Sending an alert again changes nothing. */
     assert_int_equal(inhibit_stats(f->ih).sources, 2);
-    inhibit_drop(f->ih, INHIBIT_OWN, a);
+    inhibit_drop(f->ih, INHIBIT_ORIGIN_LOCAL, a);
     assert_true(inhibited_by(f, "s=warn,dc=a") == b);
-    inhibit_drop(f->ih, INHIBIT_OWN, b);
+    inhibit_drop(f->ih, INHIBIT_ORIGIN_LOCAL, b);
     assert_int_equal(inhibited_by(f, "s=warn,dc=a"), 0);
     assert_int_equal(inhibit_stats(f->ih).sources, 0);
 }
@@ -171,7 +171,7 @@ static void two_sided_alerts_do_not_mute_each_other(void **state)
 static void first_matching_rule_is_reported(void **state)
 {
     struct fixture *f = *state;
-    struct inhibit_verdict v;
+    struct inhibit_result v;
 
     add_rule(f, "x=\"1\"", "s=\"warn\"", NULL);
     f->rules[f->n++].never = true;
@@ -182,7 +182,7 @@ static void first_matching_rule_is_reported(void **state)
     (void)fire(f, "y=1");
     assert_true(inhibit_decide(f->ih, parse_labels(f, "s=warn"), &v));
     assert_int_equal(v.rule, 2);
-    inhibit_drop(f->ih, INHIBIT_OWN, labels_fingerprint(parse_labels(f, "y=1")));
+    inhibit_drop(f->ih, INHIBIT_ORIGIN_LOCAL, labels_fingerprint(parse_labels(f, "y=1")));
     assert_true(inhibit_decide(f->ih, parse_labels(f, "s=warn"), &v));
     assert_int_equal(v.rule, 3);
     (void)fire(f, "x=1");
@@ -205,16 +205,16 @@ static void sources_are_tracked_per_origin(void **state)
     (void)fire(f, "s=crit,dc=a"); /* The same alert also fires locally and on a third node. */
     (void)fire_at(f, 8, "s=crit,dc=a");
     assert_int_equal(inhibit_stats(f->ih).sources, 3);
-    assert_int_equal(inhibit_stats(f->ih).others, 2);
+    assert_int_equal(inhibit_stats(f->ih).remote_sources, 2);
     assert_true(inhibit_drop(f->ih, 7, fp));
     assert_false(inhibit_drop(f->ih, 7, fp));
     assert_true(inhibited_by(f, "s=warn,dc=a") == fp);
-    assert_true(inhibit_drop(f->ih, INHIBIT_OWN, fp));
+    assert_true(inhibit_drop(f->ih, INHIBIT_ORIGIN_LOCAL, fp));
     assert_true(inhibited_by(f, "s=warn,dc=a") == fp);
     assert_true(inhibit_has(f->ih, 8, fp));
     assert_true(inhibit_drop(f->ih, 8, fp));
     assert_int_equal(inhibited_by(f, "s=warn,dc=a"), 0);
-    assert_int_equal(inhibit_stats(f->ih).others, 0);
+    assert_int_equal(inhibit_stats(f->ih).remote_sources, 0);
 }
 
 /* An alert that matches both sides of a rule and is reported by another node inhibits neither its
@@ -285,13 +285,13 @@ static void verdicts_match_a_naive_implementation(void **state)
     rand_seed(&r, 5);
     for (int round = 0; round < 2000; round++) {
         size_t i = rand_below(&r, 27), t = rand_below(&r, 27), want = RULES_MAX;
-        struct inhibit_verdict v = {.rule = RULES_MAX};
+        struct inhibit_result v = {.rule = RULES_MAX};
         uint64_t fp = labels_fingerprint(alerts[i]);
 
         if (firing[i])
-            inhibit_drop(f->ih, INHIBIT_OWN, fp);
+            inhibit_drop(f->ih, INHIBIT_ORIGIN_LOCAL, fp);
         else
-            inhibit_put(f->ih, INHIBIT_OWN, fp, alerts[i]);
+            inhibit_put(f->ih, INHIBIT_ORIGIN_LOCAL, fp, alerts[i]);
         firing[i] = !firing[i];
         for (size_t k = f->n; k-- > 0;) {
             for (size_t s = 0; s < 27; s++) {

@@ -6,7 +6,7 @@
 
 struct fixture {
     struct arena *a;
-    struct mistakes mistakes, warnings;
+    struct error_list mistakes, warnings;
     struct config_loader loader;
 };
 
@@ -15,10 +15,9 @@ static int setup(void **state)
     static struct fixture f;
 
     f.a = arena_new(0);
-    mistakes_init(&f.mistakes);
-    mistakes_init(&f.warnings);
-    f.loader =
-        (struct config_loader){.arena = f.a, .mistakes = &f.mistakes, .warnings = &f.warnings};
+    error_list_init(&f.mistakes);
+    error_list_init(&f.warnings);
+    f.loader = (struct config_loader){.arena = f.a, .errors = &f.mistakes, .warnings = &f.warnings};
     *state = &f;
     return 0;
 }
@@ -27,8 +26,8 @@ static int teardown(void **state)
 {
     struct fixture *f = *state;
 
-    mistakes_clear(&f->mistakes);
-    mistakes_clear(&f->warnings);
+    error_list_clear(&f->mistakes);
+    error_list_clear(&f->warnings);
     arena_free(f->a);
     return 0;
 }
@@ -46,8 +45,8 @@ static struct interval load(struct fixture *f, const char *text)
 {
     struct interval i;
 
-    mistakes_clear(&f->mistakes);
-    mistakes_init(&f->mistakes);
+    error_list_clear(&f->mistakes);
+    error_list_init(&f->mistakes);
     interval_load(&f->loader, yaml(f, text), &i);
     return i;
 }

@@ -22,7 +22,7 @@ static void silence_round_trips_through_a_row(void **state)
                         .created_by = STR("me"),
                         .comment = STR("\xc3\xa9 <why>"),
                         .annotations = {.v = annotations, .n = 2},
-                        .unread = {.p = "\x00\xff\x1f", .n = 3}};
+                        .preserved_fields = {.p = "\x00\xff\x1f", .n = 3}};
     struct silence back;
     struct now now = {.wall_ms = T0};
     struct err err;

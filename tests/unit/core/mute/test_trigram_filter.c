@@ -9,10 +9,10 @@
 static bool passes(struct str pattern, struct str text)
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
-    struct triples_needed t = triples_needed_by(pattern, a);
-    bool may = triples_may_match(&t, triples_of(text));
+    struct trigrams_needed t = trigrams_needed_by(pattern, a);
+    bool may = trigrams_may_match(&t, trigrams_of(text));
 
-    triples_needed_clear(&t);
+    trigrams_needed_clear(&t);
     return may;
 }
 

@@ -37,14 +37,15 @@ static int build(struct integration_call *c, struct engine_send *ret, struct err
     return 0;
 }
 
-static struct judgement classify_response(struct integration_call *c,
-                                          const struct engine_delivery *d, struct engine_send *next)
+static struct integration_result classify_response(struct integration_call *c,
+                                                   const struct engine_delivery *d,
+                                                   struct engine_send *next)
 {
     (void)c, (void)next;
-    return (struct judgement){.verdict = d->status == 200   ? VERDICT_SENT
-                                         : d->status == 503 ? VERDICT_RETRY
-                                                            : VERDICT_GIVE_UP,
-                              .reason = "serverError"};
+    return (struct integration_result){.verdict = d->status == 200   ? VERDICT_SENT
+                                                  : d->status == 503 ? VERDICT_RETRY
+                                                                     : VERDICT_GIVE_UP,
+                                       .reason = "serverError"};
 }
 
 static bool is_final_unanswered(const struct integration_call *c)
@@ -55,12 +56,12 @@ static bool is_final_unanswered(const struct integration_call *c)
 
 static const struct integration service = {.name = "test",
                                            .build = build,
-                                           .judge = classify_response,
+                                           .handle_response = classify_response,
                                            .is_final_unanswered = is_final_unanswered};
 static const struct receiver_integration entry = {.integration = &service};
 
 static const struct integration retrying_service = {
-    .name = "test", .build = build, .judge = classify_response};
+    .name = "test", .build = build, .handle_response = classify_response};
 static const struct receiver_integration retrying_entry = {.integration = &retrying_service};
 
 static int build_mail(struct integration_call *c, struct engine_send *ret, struct err *err)
@@ -73,7 +74,7 @@ static int build_mail(struct integration_call *c, struct engine_send *ret, struc
 }
 
 static const struct integration mail_service = {
-    .name = "mail", .build = build_mail, .judge = classify_response};
+    .name = "mail", .build = build_mail, .handle_response = classify_response};
 static const struct receiver_integration mail_entry = {.integration = &mail_service};
 
 static int64_t step(struct engine *e, const struct engine_input *in, struct out *out)
@@ -96,7 +97,7 @@ static void do_step(struct fixture *f, void (*act)(struct fixture *f, struct out
 
 static void begin(struct fixture *f, struct out *out)
 {
-    assert_true(attempt_ask(&f->all, &f->a, f->now));
+    assert_true(attempt_request_slot(&f->all, &f->a, f->now));
     f->state = attempt_begin(&f->all, &f->a, f->now, out);
 }
 
@@ -113,7 +114,7 @@ static enum attempt_state try_once(struct fixture *f, enum send_outcome outcome,
 {
     f->now.mono_ms += MS_PER_S;
     do_step(f, begin);
-    assert_int_equal(f->state, ATTEMPT_UNDER_WAY);
+    assert_int_equal(f->state, ATTEMPT_IN_FLIGHT);
     step_ms = f->o.sends[0].mail != NULL ? f->o.sends[0].mail->step_ms : 0;
     timeout_ms = f->o.sends[0].timeout_ms;
     f->answer = (struct engine_delivery){
@@ -176,11 +177,11 @@ static void oversized_message_stays_reduced_on_retry(void **state)
     assert_int_equal(try_once(f, SEND_ANSWERED, 503), ATTEMPT_FAILED);
     assert_in_range(sent_n, 1, SERVICE_ALERTS_MAX);
     assert_int_equal(built_n, 1);
-    assert_int_equal(f->call.left_out, 9 - sent_n);
+    assert_int_equal(f->call.omitted_alerts, 9 - sent_n);
     f->notice.alerts_n = 1;
     assert_int_equal(try_once(f, SEND_ANSWERED, 200), ATTEMPT_ACCEPTED);
     assert_int_equal(sent_n, 1);
-    assert_int_equal(f->call.left_out, 0);
+    assert_int_equal(f->call.omitted_alerts, 0);
 }
 
 static void deadline_limits_the_response_timeout(void **state)
@@ -212,7 +213,7 @@ static void unanswered_request_is_retried_with_a_longer_timeout(void **state)
     }
     /* This integration must not resend an unanswered request, so the request has no timeout. */
     f->a.to = &entry;
-    assert_int_equal(try_once(f, SEND_AMBIGUOUS, 0), ATTEMPT_REFUSED);
+    assert_int_equal(try_once(f, SEND_AMBIGUOUS, 0), ATTEMPT_REJECTED);
     assert_int_equal(timeout_ms, TIME_NEVER);
 }
 
@@ -233,11 +234,11 @@ static void must_arrive_forces_a_retry_without_a_response(void **state)
 {
     struct fixture *f = *state;
 
-    assert_int_equal(try_once(f, SEND_AMBIGUOUS, 0), ATTEMPT_REFUSED);
+    assert_int_equal(try_once(f, SEND_AMBIGUOUS, 0), ATTEMPT_REJECTED);
     assert_true(f->a.unanswered);
     f->a.must_arrive = true;
     assert_int_equal(try_once(f, SEND_AMBIGUOUS, 0), ATTEMPT_FAILED);
-    assert_int_equal(try_once(f, SEND_ANSWERED, 400), ATTEMPT_REFUSED);
+    assert_int_equal(try_once(f, SEND_ANSWERED, 400), ATTEMPT_REJECTED);
     assert_false(f->a.unanswered);
 }
 
@@ -250,9 +251,9 @@ static void failure_logging_is_rate_limited(void **state)
 
     for (int i = 0; i < 40; i++) {
         assert_int_equal(try_once(f, SEND_ANSWERED, i % 2 == 0 ? 503 : 400),
-                         i % 2 == 0 ? ATTEMPT_FAILED : ATTEMPT_REFUSED);
+                         i % 2 == 0 ? ATTEMPT_FAILED : ATTEMPT_REJECTED);
         lines += f->o.logs_n;
-        f->a.said_error[0] = '\0'; /* Simulate a different message. */
+        f->a.logged_error[0] = '\0'; /* Simulate a different message. */
     }
     assert_int_equal(lines, 10);
     f->now.mono_ms += MS_PER_MIN;

@@ -9,13 +9,13 @@
 
 struct fixture {
     struct engine engine;
-    struct mail_again *mails;
+    struct mail_retries *mails;
     struct arena *arena;
     struct engine_output o; /* Output of the last step. */
     int64_t now_ms;
     void (*act)(struct fixture *f, struct out *out);
     struct engine_delivery answer;
-    struct judgement j;
+    struct integration_result j;
     struct engine_send rest;
 };
 
@@ -25,7 +25,7 @@ static int64_t step(struct engine *e, const struct engine_input *in, struct out 
 
     (void)in;
     f->act(f, out);
-    return mail_again_next_ms(f->mails);
+    return mail_retry_next_ms(f->mails);
 }
 
 static struct now at(const struct fixture *f)
@@ -43,17 +43,17 @@ static void do_step(struct fixture *f, void (*act)(struct fixture *f, struct out
 
 static void record_sent(struct fixture *f, struct out *out)
 {
-    mail_again_sent(f->mails, STR("group"), STR("team/email[0]"), &f->j, &f->rest, at(f), out);
+    mail_retry_sent(f->mails, STR("group"), STR("team/email[0]"), &f->j, &f->rest, at(f), out);
 }
 
 static void tick(struct fixture *f, struct out *out)
 {
-    mail_again_tick(f->mails, at(f), out);
+    mail_retry_tick(f->mails, at(f), out);
 }
 
 static void deliver(struct fixture *f, struct out *out)
 {
-    assert_true(mail_again_delivered(f->mails, &f->answer, at(f), out));
+    assert_true(mail_retry_delivered(f->mails, &f->answer, at(f), out));
 }
 
 static int setup(void **state)
@@ -64,7 +64,7 @@ static int setup(void **state)
     struct fixture *f = xcalloc(1, sizeof(*f));
 
     f->engine = (struct engine){.ops = &ops, .next_txn = 1, .next_send_id = 1};
-    f->mails = mail_again_new("notify");
+    f->mails = mail_retry_new("notify");
     f->arena = arena_new(0);
     f->now_ms = 1000;
     f->rest = (struct engine_send){.method = "MAIL", .mail = &mail, .body = STR("hello")};
@@ -76,7 +76,7 @@ static int teardown(void **state)
 {
     struct fixture *f = *state;
 
-    mail_again_free(f->mails);
+    mail_retry_free(f->mails);
     arena_free(f->arena);
     free(f);
     return 0;
@@ -129,7 +129,7 @@ static void permanent_rejection_is_logged(void **state)
 {
     struct fixture *f = *state;
 
-    f->j.partly = STR("a@x: 550 nobody");
+    f->j.partial_failure = STR("a@x: 550 nobody");
     do_step(f, record_sent);
     assert_int_equal(f->o.logs_n, 2);
     assert_string_equal(f->o.logs[0].msg, "some recipients were refused");
@@ -174,7 +174,7 @@ static void newer_message_cancels_the_retry(void **state)
 static void send_and_cancel(struct fixture *f, struct out *out)
 {
     tick(f, out);
-    mail_again_drop(f->mails, STR("group"), out);
+    mail_retry_cancel(f->mails, STR("group"), out);
 }
 
 static void sent_email_stays_valid_after_the_retry_is_canceled(void **state)

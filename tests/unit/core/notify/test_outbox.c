@@ -25,18 +25,18 @@ static int build_request(struct integration_call *c UNUSED, struct engine_send *
     return 0;
 }
 
-static struct judgement classify_response(struct integration_call *c UNUSED,
-                                          const struct engine_delivery *d,
-                                          struct engine_send *next UNUSED)
+static struct integration_result classify_response(struct integration_call *c UNUSED,
+                                                   const struct engine_delivery *d,
+                                                   struct engine_send *next UNUSED)
 {
-    return (struct judgement){.verdict = d->status == 200   ? VERDICT_SENT
-                                         : d->status == 503 ? VERDICT_RETRY
-                                                            : VERDICT_GIVE_UP,
-                              .reason = "serverError"};
+    return (struct integration_result){.verdict = d->status == 200   ? VERDICT_SENT
+                                                  : d->status == 503 ? VERDICT_RETRY
+                                                                     : VERDICT_GIVE_UP,
+                                       .reason = "serverError"};
 }
 
 static const struct integration service = {
-    .name = "test", .build = build_request, .judge = classify_response};
+    .name = "test", .build = build_request, .handle_response = classify_response};
 static const struct receiver_integration integration = {.integration = &service};
 
 /* ---- the host ---- */
@@ -211,7 +211,7 @@ static void message_is_given_up_when_rejected_or_past_its_deadline(void **state)
     add(f);
     assert_int_equal(run_at(f, f->now.mono_ms), 1);
     respond(f, 400);
-    assert_int_equal(f->result, ATTEMPT_REFUSED);
+    assert_int_equal(f->result, ATTEMPT_REJECTED);
     add(f)->attempt.deadline_mono_ms = f->now.mono_ms + 1;
     assert_int_equal(run_at(f, f->now.mono_ms), 1);
     respond(f, 503);

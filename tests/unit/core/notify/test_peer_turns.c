@@ -22,7 +22,7 @@ static struct world new_world(size_t n, size_t self)
 
     for (size_t i = 0; i < n; i++)
         w.m[i] = (struct turn_peer){
-            .name = str_from(names[i]), .address = i + 1, .self = i == self, .ours = true};
+            .name = str_from(names[i]), .address = i + 1, .self = i == self, .is_tocsin = true};
     return w;
 }
 
@@ -54,7 +54,7 @@ static uint64_t group_of(size_t n, const char *order)
 
 static struct turn turn_after(struct world *w, uint64_t group, int64_t due, int64_t announced)
 {
-    struct turn_asked asked = {.group = group, .due_mono_ms = due, .said_mono_ms = announced};
+    struct turn_query asked = {.group = group, .due_mono_ms = due, .announced_mono_ms = announced};
 
     return turns_of(w->turns, &asked, w->now);
 }
@@ -98,7 +98,7 @@ static void single_node_never_waits(void **state)
     assert_turn(&w, 1, w.now.mono_ms, w.now.mono_ms, TURN_OURS);
     (void)update_peers(&w);
     assert_turn(&w, 1, w.now.mono_ms, w.now.mono_ms, TURN_OURS);
-    assert_false(turns_announced(w.turns));
+    assert_false(turns_has_tocsin_peers(w.turns));
     turns_free(w.turns);
 }
 
@@ -113,13 +113,13 @@ static void tocsin_peers_share_their_positions_among_alertmanagers(void **state)
         uint64_t second = group_of(2, self == 1 ? "db" : "bd");
         int64_t due = w.now.mono_ms;
 
-        w.m[0].ours = w.m[2].ours = false;
+        w.m[0].is_tocsin = w.m[2].is_tocsin = false;
         (void)update_peers(&w);
-        assert_true(turns_announced(w.turns));
+        assert_true(turns_has_tocsin_peers(w.turns));
         assert_turn(&w, first, due, due + T, TURN_SILENT);
         assert_turn(&w, second, due, due + 3 * T, TURN_SILENT);
-        assert_true(turns_heard(w.turns, str_from(names[4 - self]), 1, second, TURN_HAS_FAILED,
-                                (struct now){.mono_ms = due + T}));
+        assert_true(turns_receive(w.turns, str_from(names[4 - self]), 1, second, TURN_HAS_FAILED,
+                                  (struct now){.mono_ms = due + T}));
         assert_turn(&w, second, due, due + T + TURNS_SPREAD_MS, TURN_FAILED);
         turns_free(w.turns);
     }
@@ -133,14 +133,14 @@ static void later_alertmanagers_do_not_delay_the_owner(void **state)
 
     (void)state;
     (void)update_peers(&w);
-    assert_false(turns_shared(w.turns));
-    w.m[1].ours = w.m[2].ours = false;
+    assert_false(turns_has_alertmanager(w.turns));
+    w.m[1].is_tocsin = w.m[2].is_tocsin = false;
     w.m[1].state = w.m[2].state = TURN_PEER_LEFT;
     (void)update_peers(&w);
     assert_turn(&w, other, due, due + T, TURN_SILENT);
     for (unsigned peer = 1; peer < 3; peer++) {
         (void)set_peer_state(&w, peer, TURN_PEER_ALIVE);
-        assert_true(turns_shared(w.turns));
+        assert_true(turns_has_alertmanager(w.turns));
         assert_turn(&w, owned, due, due, TURN_OURS);
         /* The Alertmanagers go before the second tocsin peer. */
         assert_turn(&w, other, due, due + (1 + peer) * T, TURN_SILENT);
@@ -163,7 +163,7 @@ static void restarted_alertmanager_is_counted_once(void **state)
     int64_t due = w.now.mono_ms;
 
     (void)state;
-    w.m[0].ours = w.m[1].ours = w.m[2].ours = false;
+    w.m[0].is_tocsin = w.m[1].is_tocsin = w.m[2].is_tocsin = false;
     w.m[2].state = TURN_PEER_LEFT;
     w.m[2].address = w.m[0].address;
     (void)update_peers(&w);
@@ -179,10 +179,10 @@ static void restarted_alertmanager_is_counted_once(void **state)
     assert_int_equal(turn_after(&w, 1, due, 0).ask_mono_ms, due + 2 * T - TURNS_SPREAD_MS);
     /* A tocsin peer replaces the Alertmanager at the same address. The other Alertmanager does not
      * wait for it. */
-    w.m[2].ours = true;
+    w.m[2].is_tocsin = true;
     (void)set_peer_state(&w, 2, TURN_PEER_ALIVE);
     assert_turn(&w, group_of(2, "dc"), due, due + 2 * T, TURN_SILENT);
-    w.m[2].ours = false;
+    w.m[2].is_tocsin = false;
     (void)set_peer_state(&w, 2, TURN_PEER_LEFT);
     (void)set_peer_state(&w, 1, TURN_PEER_LEFT);
     assert_turn(&w, 1, due, w.now.mono_ms + TURNS_SPREAD_MS, TURN_OURS);
@@ -200,7 +200,7 @@ static void death_of_an_earlier_alertmanager_causes_a_short_wait(void **state)
     int64_t due = w.now.mono_ms, gone;
 
     (void)state;
-    w.m[0].ours = false;
+    w.m[0].is_tocsin = false;
     (void)update_peers(&w);
     assert_turn(&w, owned, due, due + T, TURN_SILENT);
     assert_true(set_peer_state(&w, 0, TURN_PEER_SUSPECT));
@@ -227,24 +227,24 @@ static void higher_ranked_peer_wins_a_simultaneous_start(void **state)
         int64_t due = w.now.mono_ms - 2 * T, announced;
 
         (void)update_peers(&w);
-        assert_int_equal(turn_after(&w, g, due + 2 * T, 0).say_mono_ms,
+        assert_int_equal(turn_after(&w, g, due + 2 * T, 0).announce_mono_ms,
                          due + (2 + (int64_t)self) * T - TURNS_SPREAD_MS);
-        assert_true(turn_after(&w, g, due, 0).say_mono_ms <= w.now.mono_ms);
+        assert_true(turn_after(&w, g, due, 0).announce_mono_ms <= w.now.mono_ms);
         announced = w.now.mono_ms;
         assert_int_equal(turn_after(&w, g, due, announced).at_mono_ms, announced + TURNS_SPREAD_MS);
         w.now.mono_ms++;
-        assert_true(turns_heard(w.turns, str_from(names[3 - self]), 1, g, TURN_BEGUN, w.now));
+        assert_true(turns_receive(w.turns, str_from(names[3 - self]), 1, g, TURN_BEGUN, w.now));
         assert_int_equal(turn_after(&w, g, due, announced).at_mono_ms,
                          self == 1 ? announced + TURNS_SPREAD_MS : w.now.mono_ms + 3 * T);
         /* After the owner has failed, no announcement is needed, but the two peers still must not
          * wait for each other. */
-        assert_true(turns_heard(w.turns, STR("a"), 1, g, TURN_HAS_FAILED, w.now));
+        assert_true(turns_receive(w.turns, STR("a"), 1, g, TURN_HAS_FAILED, w.now));
         assert_int_equal(turn_after(&w, g, due, announced).at_mono_ms,
                          w.now.mono_ms + (self == 1 ? TURNS_SPREAD_MS : 2 * T));
-        assert_int_equal(turn_after(&w, g, w.now.mono_ms + 2 * T, announced).say_mono_ms,
+        assert_int_equal(turn_after(&w, g, w.now.mono_ms + 2 * T, announced).announce_mono_ms,
                          TIME_NEVER);
         w.now.mono_ms = announced + 2 * T; /* The announcement has expired on the other peers. */
-        assert_true(turn_after(&w, g, w.now.mono_ms, announced).say_mono_ms < TIME_NEVER);
+        assert_true(turn_after(&w, g, w.now.mono_ms, announced).announce_mono_ms < TIME_NEVER);
         turns_free(w.turns);
     }
 }
@@ -257,9 +257,9 @@ static void owner_yields_to_a_peer_that_announced_its_start(void **state)
 
     (void)state;
     (void)update_peers(&w);
-    assert_true(turns_heard(w.turns, STR("b"), 1, g, TURN_BEGUN, w.now));
+    assert_true(turns_receive(w.turns, STR("b"), 1, g, TURN_BEGUN, w.now));
     assert_int_equal(turn_after(&w, g, w.now.mono_ms, 0).at_mono_ms, w.now.mono_ms + 2 * T);
-    assert_int_equal(turn_after(&w, g, w.now.mono_ms, 0).say_mono_ms, TIME_NEVER);
+    assert_int_equal(turn_after(&w, g, w.now.mono_ms, 0).announce_mono_ms, TIME_NEVER);
     turns_free(w.turns);
 }
 
@@ -292,7 +292,7 @@ static void cause_shows_whether_the_dead_peer_was_sending(void **state)
 
     (void)state;
     (void)update_peers(&w);
-    assert_true(turns_heard(w.turns, STR("b"), 1, g, TURN_BEGUN, w.now));
+    assert_true(turns_receive(w.turns, STR("b"), 1, g, TURN_BEGUN, w.now));
     (void)set_peer_state(&w, 1, TURN_PEER_SUSPECT);
     w.now.mono_ms += TURNS_HOLD_MS;
     (void)update_peers(&w);
@@ -352,22 +352,22 @@ static void node_waits_for_a_peer_that_is_sending(void **state)
     (void)state;
     (void)update_peers(&w);
     w.now.mono_ms += 1;
-    assert_true(turns_heard(w.turns, STR("b"), 1, first, TURN_BEGUN, w.now));
+    assert_true(turns_receive(w.turns, STR("b"), 1, first, TURN_BEGUN, w.now));
     assert_true(turns_busy(w.turns, first, w.now));
     /* The local node waits for b although it owns the group. */
     assert_turn(&w, first, due, w.now.mono_ms + 2 * T, TURN_SLOW);
-    assert_true(turns_heard(w.turns, STR("c"), 1, last, TURN_BEGUN, w.now));
+    assert_true(turns_receive(w.turns, STR("c"), 1, last, TURN_BEGUN, w.now));
     /* The local node waits longer than b, so they do not start together. */
     assert_turn(&w, last, due, w.now.mono_ms + 3 * T, TURN_SLOW);
-    assert_true(turns_heard(w.turns, STR("b"), 2, first, TURN_DONE, w.now));
+    assert_true(turns_receive(w.turns, STR("b"), 2, first, TURN_DONE, w.now));
     assert_false(turns_busy(w.turns, first, w.now));
     assert_turn(&w, first, due, w.now.mono_ms + TURNS_SPREAD_MS, TURN_OURS);
     assert_turn(&w, first, due + T, due + T, TURN_OURS);
-    assert_true(turns_heard(w.turns, STR("c"), 2, last, TURN_DONE, w.now));
+    assert_true(turns_receive(w.turns, STR("c"), 2, last, TURN_DONE, w.now));
     /* Both remaining turns are overdue, so they are staggered. */
     assert_turn(&w, last, due - 2 * T, w.now.mono_ms + TURNS_SPREAD_MS + 2 * TURNS_STAGGER_MS,
                 TURN_SILENT);
-    assert_true(turns_heard(w.turns, STR("c"), 3, last, TURN_BEGUN, w.now));
+    assert_true(turns_receive(w.turns, STR("c"), 3, last, TURN_BEGUN, w.now));
     w.now.mono_ms += 2 * T + 1;
     assert_false(turns_busy(w.turns, last, w.now));
     turns_free(w.turns);
@@ -381,12 +381,12 @@ static void node_does_not_wait_for_a_peer_that_failed(void **state)
 
     (void)state;
     (void)update_peers(&w);
-    assert_true(turns_heard(w.turns, STR("b"), 1, second, TURN_BEGUN, w.now));
+    assert_true(turns_receive(w.turns, STR("b"), 1, second, TURN_BEGUN, w.now));
     w.now.mono_ms += 100;
     at = w.now.mono_ms + TURNS_SPREAD_MS;
-    assert_true(turns_heard(w.turns, STR("b"), 2, second, TURN_HAS_FAILED, w.now));
+    assert_true(turns_receive(w.turns, STR("b"), 2, second, TURN_HAS_FAILED, w.now));
     assert_turn(&w, second, due, at, TURN_FAILED);
-    assert_true(turns_heard(w.turns, STR("c"), 1, last, TURN_HAS_FAILED, w.now));
+    assert_true(turns_receive(w.turns, STR("c"), 1, last, TURN_HAS_FAILED, w.now));
     assert_turn(&w, last, due, at + T, TURN_FAILED); /* Peer b is also ahead of the local node. */
     /* The failure does not apply to a later flush. */
     assert_turn(&w, second, due + 2 * T, due + 3 * T, TURN_SILENT);
@@ -404,14 +404,14 @@ static void repeated_failures_do_not_restart_the_wait(void **state)
     (void)state;
     (void)update_peers(&w);
     for (unsigned i = 0; i < 3; i++) {
-        assert_true(turns_heard(w.turns, STR("c"), 2 * i + 1, g, TURN_BEGUN, w.now));
+        assert_true(turns_receive(w.turns, STR("c"), 2 * i + 1, g, TURN_BEGUN, w.now));
         w.now.mono_ms += 10 * MS_PER_S;
-        assert_true(turns_heard(w.turns, STR("c"), 2 * i + 2, g, TURN_HAS_FAILED, w.now));
+        assert_true(turns_receive(w.turns, STR("c"), 2 * i + 2, g, TURN_HAS_FAILED, w.now));
         assert_turn(&w, g, due, max_i64(due + 10 * MS_PER_S + T, w.now.mono_ms) + TURNS_SPREAD_MS,
                     TURN_FAILED);
     }
-    assert_true(turns_heard(w.turns, STR("c"), 7, g, TURN_DONE, w.now));
-    assert_true(turns_heard(w.turns, STR("c"), 8, g, TURN_HAS_FAILED, w.now));
+    assert_true(turns_receive(w.turns, STR("c"), 7, g, TURN_DONE, w.now));
+    assert_true(turns_receive(w.turns, STR("c"), 8, g, TURN_HAS_FAILED, w.now));
     assert_turn(&w, g, due, w.now.mono_ms + TURNS_SPREAD_MS + T, TURN_FAILED);
     turns_free(w.turns);
 }
@@ -424,23 +424,23 @@ static void node_lets_other_peers_try_after_it_fails(void **state)
 
     (void)state;
     (void)update_peers(&w);
-    assert_int_equal(turns_again_ms(w.turns, g), 0);
+    assert_int_equal(turns_retry_at_ms(w.turns, g), 0);
     turns_failed(w.turns, g, w.now);
-    assert_int_equal(turns_again_ms(w.turns, g), at);
+    assert_int_equal(turns_retry_at_ms(w.turns, g), at);
     assert_turn(&w, g, due, at, TURN_OURS); /* The next flush also waits until the retry time. */
     assert_turn(&w, g, due + MS_PER_MIN, due + MS_PER_MIN, TURN_OURS);
     /* Peer b tries and also fails. The local node failed first, so it retries first. */
     w.now.mono_ms += 5 * MS_PER_S;
-    assert_true(turns_heard(w.turns, STR("b"), 1, g, TURN_HAS_FAILED, w.now));
+    assert_true(turns_receive(w.turns, STR("b"), 1, g, TURN_HAS_FAILED, w.now));
     at = w.now.mono_ms + 2 * TURNS_SPREAD_MS;
-    assert_int_equal(turns_again_ms(w.turns, g), at);
+    assert_int_equal(turns_retry_at_ms(w.turns, g), at);
     w.now.mono_ms += 5 * MS_PER_S; /* The local node fails again, so b retries first. */
     turns_failed(w.turns, g, w.now);
     at = w.now.mono_ms + 2 * TURNS_SPREAD_MS;
-    assert_int_equal(turns_again_ms(w.turns, g), at + TURNS_STAGGER_MS);
+    assert_int_equal(turns_retry_at_ms(w.turns, g), at + TURNS_STAGGER_MS);
     (void)set_peer_state(&w, 1, TURN_PEER_DEAD);
     (void)set_peer_state(&w, 2, TURN_PEER_LEFT);
-    assert_int_equal(turns_again_ms(w.turns, g), 0); /* No other peer is left to wait for. */
+    assert_int_equal(turns_retry_at_ms(w.turns, g), 0); /* No other peer is left to wait for. */
     turns_free(w.turns);
 }
 
@@ -454,9 +454,9 @@ static void node_waits_for_the_log_entry_of_a_peer_that_left(void **state)
 
     (void)state;
     (void)update_peers(&w);
-    assert_true(turns_heard(w.turns, STR("b"), 1, g, TURN_BEGUN, w.now));
+    assert_true(turns_receive(w.turns, STR("b"), 1, g, TURN_BEGUN, w.now));
     w.now.mono_ms += 3 * MS_PER_S;
-    assert_true(turns_heard(w.turns, STR("b"), 2, g, TURN_DONE, w.now));
+    assert_true(turns_receive(w.turns, STR("b"), 2, g, TURN_DONE, w.now));
     (void)set_peer_state(&w, 1, TURN_PEER_LEFT);
     assert_turn(&w, g, due, w.now.mono_ms + TURNS_SPREAD_MS, TURN_OURS);
     assert_turn(&w, g, due + MS_PER_MIN, due + MS_PER_MIN, TURN_OURS);
@@ -468,19 +468,19 @@ static void stale_announcements_and_unknown_peers_are_ignored(void **state)
     struct world w = new_world(3, 0);
 
     (void)state;
-    w.m[2].ours = false;
+    w.m[2].is_tocsin = false;
     (void)update_peers(&w);
-    assert_true(turns_heard(w.turns, STR("b"), 7, 1, TURN_HAS_FAILED, w.now));
-    assert_false(turns_heard(w.turns, STR("b"), 6, 1, TURN_BEGUN, w.now));
-    assert_false(turns_heard(w.turns, STR("b"), 7, 1, TURN_BEGUN, w.now));
-    assert_false(turns_heard(w.turns, STR("c"), 1, 1, TURN_BEGUN, w.now));
-    assert_false(turns_heard(w.turns, STR("x"), 1, 1, TURN_BEGUN, w.now));
+    assert_true(turns_receive(w.turns, STR("b"), 7, 1, TURN_HAS_FAILED, w.now));
+    assert_false(turns_receive(w.turns, STR("b"), 6, 1, TURN_BEGUN, w.now));
+    assert_false(turns_receive(w.turns, STR("b"), 7, 1, TURN_BEGUN, w.now));
+    assert_false(turns_receive(w.turns, STR("c"), 1, 1, TURN_BEGUN, w.now));
+    assert_false(turns_receive(w.turns, STR("x"), 1, 1, TURN_BEGUN, w.now));
     /* "a" is the local node's own name. */
-    assert_false(turns_heard(w.turns, STR("a"), 1, 1, TURN_BEGUN, w.now));
+    assert_false(turns_receive(w.turns, STR("a"), 1, 1, TURN_BEGUN, w.now));
     /* No packet is delayed this long, so a lower sequence number means that b has restarted with a
      * different clock. */
     w.now.mono_ms += 4 * T;
-    assert_true(turns_heard(w.turns, STR("b"), 6, 1, TURN_BEGUN, w.now));
+    assert_true(turns_receive(w.turns, STR("b"), 6, 1, TURN_BEGUN, w.now));
     turns_free(w.turns);
 }
 
@@ -491,9 +491,9 @@ static void stored_announcements_are_limited(void **state)
 
     (void)state;
     (void)update_peers(&w);
-    assert_true(turns_heard(w.turns, STR("b"), 1, g, TURN_BEGUN, w.now));
-    for (uint64_t i = 0; i < TURNS_HEARD_MAX; i++)
-        assert_true(turns_heard(w.turns, STR("b"), 2 + i, (g + 1) + i, TURN_BEGUN, w.now));
+    assert_true(turns_receive(w.turns, STR("b"), 1, g, TURN_BEGUN, w.now));
+    for (uint64_t i = 0; i < TURNS_ANNOUNCEMENTS_MAX; i++)
+        assert_true(turns_receive(w.turns, STR("b"), 2 + i, (g + 1) + i, TURN_BEGUN, w.now));
     assert_false(turns_busy(w.turns, g, w.now)); /* The oldest announcement has been evicted. */
     /* The wait for peer b still ends, after the normal peer timeout. */
     assert_turn(&w, g, w.now.mono_ms, w.now.mono_ms + T, TURN_SILENT);

@@ -107,7 +107,7 @@ static void unconfirmed_firing_gets_a_resolved_notification(void **state)
 
     (void)state;
     nflog_postpone(l, true); /* Do not write database rows. */
-    nflog_may_fire(l, STR("k"), a, 1, now);
+    nflog_record_unconfirmed(l, STR("k"), a, 1, now);
     e = nflog_find(l, STR("k"));
     assert_int_equal(nflog_decide(e, a, 1, NULL, 0, true, MS_PER_H, now), NOTIFY_FIRST);
     assert_int_equal(nflog_decide(e, NULL, 0, a, 1, true, MS_PER_H, now), NOTIFY_ALL_RESOLVED);
@@ -118,7 +118,7 @@ static void unconfirmed_firing_gets_a_resolved_notification(void **state)
     nflog_set(l, STR("k"), &sent, MS_PER_H, now, NULL);
     assert_int_equal(nflog_decide(e, b, 1, a, 1, true, MS_PER_H, now), NOTIFY_NONE);
     /* Alert "a" fires again, and the notification again gets no response. */
-    nflog_may_fire(l, STR("k"), a, 1, now);
+    nflog_record_unconfirmed(l, STR("k"), a, 1, now);
     assert_int_equal(nflog_decide(e, b, 1, a, 1, true, MS_PER_H, now), NOTIFY_SOME_RESOLVED);
     nflog_free(l);
 }
@@ -176,7 +176,7 @@ static void alert_resolved_while_muted_is_notified_when_it_refires(void **state)
         assert_true(nflog_sent_firing(e, 'b'));
         assert_int_equal(nflog_decide(e, b, 1, NULL, 0, true, MS_PER_H, now), NOTIFY_NONE);
         if (again == 1) /* A new firing notification may or may not have been delivered. */
-            nflog_may_fire(l, STR("k"), a, 1, now);
+            nflog_record_unconfirmed(l, STR("k"), a, 1, now);
         assert_int_equal(nflog_decide(e, ab, 2, NULL, 0, true, MS_PER_H, now), NOTIFY_NEW_ALERTS);
         assert_int_equal(nflog_sent_firing(e, 'a'), again);
         nflog_set(l, STR("k"), &end, MS_PER_H, now, NULL);
@@ -225,7 +225,7 @@ static void just_sent_entry_is_fresh_regardless_of_its_timestamp(void **state)
 
     (void)state;
     nflog_postpone(l, true); /* Do not write database rows. */
-    assert_int_equal(nflog_merge(l, STR("k"), &sent, now, NULL), NFLOG_GONE);
+    assert_int_equal(nflog_merge(l, STR("k"), &sent, now, NULL), NFLOG_EXPIRED);
     sent.just_now = true;
     assert_int_equal(nflog_merge(l, STR("k"), &sent, now, NULL), NFLOG_MERGED);
     e = nflog_find(l, STR("k"));
@@ -326,7 +326,7 @@ static void responses_are_classified_by_status(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         struct engine_delivery d = {.status = cases[i].status, .retry_after_ms = 7000};
-        struct judgement j = message_judge(&c, &d, retry, STR("sorry"));
+        struct integration_result j = message_classify_response(&c, &d, retry, STR("sorry"));
 
         assert_int_equal(j.verdict, cases[i].verdict);
         if (cases[i].reason != NULL) {

@@ -20,14 +20,14 @@ static struct fixture *fixture_new(void)
 static void fixture_free(struct fixture *f)
 {
     for (size_t i = 0; i < ARRAY_SIZE(f->v); i++)
-        slot_leave(&f->p, &f->v[i]);
+        slot_release(&f->p, &f->v[i]);
     slots_clear(&f->p);
     free(f);
 }
 
 static bool acquire(struct fixture *f, size_t i, const char *entry)
 {
-    return slot_take(&f->p, &f->v[i], slots_entry(&f->p, str_from(entry)), SLOT_NEW, f->now);
+    return slot_acquire(&f->p, &f->v[i], slots_entry(&f->p, str_from(entry)), SLOT_NEW, f->now);
 }
 
 /* Returns the index of the next waiting sender that gets a slot, or -1 if there is none. */
@@ -46,12 +46,12 @@ static void sender_waits_if_no_slot_is_free(void **state)
     for (size_t i = 0; i < 10; i++)
         assert_int_equal(acquire(f, i, "a"), i < SLOTS_EACH);
     assert_int_equal(next_sender(f), -1);
-    slot_leave(&f->p, &f->v[3]);
+    slot_release(&f->p, &f->v[3]);
     assert_false(acquire(f, 20, "a")); /* A new sender cannot jump the queue. */
     assert_int_equal(next_sender(f), 8);
     assert_int_equal(next_sender(f), -1);
-    slot_leave(&f->p, &f->v[9]); /* Sender 9 leaves the queue. */
-    slot_leave(&f->p, &f->v[0]);
+    slot_release(&f->p, &f->v[9]); /* Sender 9 leaves the queue. */
+    slot_release(&f->p, &f->v[0]);
     assert_int_equal(next_sender(f), 20);
     fixture_free(f);
 }
@@ -63,11 +63,11 @@ static void new_messages_go_before_repeats(void **state)
     (void)state;
     for (size_t i = 0; i < SLOTS_EACH; i++)
         (void)acquire(f, i, "a");
-    (void)slot_take(&f->p, &f->v[20], slots_entry(&f->p, STR("a")), SLOT_REPEAT, f->now);
+    (void)slot_acquire(&f->p, &f->v[20], slots_entry(&f->p, STR("a")), SLOT_REPEAT, f->now);
     (void)acquire(f, 21, "a");
     (void)acquire(f, 22, "a");
     for (size_t i = 0; i < 3; i++)
-        slot_leave(&f->p, &f->v[i]);
+        slot_release(&f->p, &f->v[i]);
     assert_int_equal(next_sender(f), 21);
     assert_int_equal(next_sender(f), 22);
     assert_int_equal(next_sender(f), 20);
@@ -100,7 +100,7 @@ static void integrations_share_free_slots_round_robin(void **state)
     assert_false(acquire(f, SLOTS_ALL + 2, "b"));
     assert_int_equal(next_sender(f), -1);
     for (size_t i = 0; i < 3; i++)
-        slot_leave(&f->p, &f->v[i]);
+        slot_release(&f->p, &f->v[i]);
     assert_int_equal(next_sender(f), SLOTS_ALL);
     assert_int_equal(next_sender(f), SLOTS_ALL + 2);
     assert_int_equal(next_sender(f), SLOTS_ALL + 1);
@@ -114,8 +114,8 @@ static void slow_requests_stop_counting_against_the_limit(void **state)
     (void)state;
     for (size_t i = 0; i < 2 * SLOTS_EACH + 1; i++)
         (void)acquire(f, i, "a");
-    assert_int_equal(slots_next_ms(&f->p), 1000 + SLOTS_PATIENCE_MS);
-    f->now.mono_ms += SLOTS_PATIENCE_MS;
+    assert_int_equal(slots_next_ms(&f->p), 1000 + SLOTS_SLOW_MS);
+    f->now.mono_ms += SLOTS_SLOW_MS;
     for (int i = SLOTS_EACH; i < 2 * SLOTS_EACH; i++)
         assert_int_equal(next_sender(f), i);
     assert_int_equal(next_sender(f), -1);
@@ -133,7 +133,7 @@ static void failing_integration_is_probed_once_per_second(void **state)
     for (size_t i = 0; i < 40; i++)
         (void)acquire(f, i, "a");
     for (size_t i = 0; i < SLOTS_FAILURES; i++) {
-        slot_leave(&f->p, &f->v[i]);
+        slot_release(&f->p, &f->v[i]);
         entry_failed(&f->p, e);
     }
     assert_int_equal(next_sender(f), -1);
@@ -142,12 +142,12 @@ static void failing_integration_is_probed_once_per_second(void **state)
         f->now.mono_ms += SLOTS_PROBE_MS;
         assert_int_equal(next_sender(f), i);
         assert_int_equal(next_sender(f), -1);
-        slot_leave(&f->p, &f->v[i]);
+        slot_release(&f->p, &f->v[i]);
         entry_failed(&f->p, e);
     }
     f->now.mono_ms += SLOTS_PROBE_MS;
     assert_int_equal(next_sender(f), 11);
-    slot_leave(&f->p, &f->v[11]);
+    slot_release(&f->p, &f->v[11]);
     entry_accepted(&f->p, e);
     for (int i = 12; i < 12 + SLOTS_EACH; i++)
         assert_int_equal(next_sender(f), i);

@@ -18,8 +18,8 @@ static struct am_config *parse_as(const char *name, const char *text, const char
     config_report_init(&report, str_from(name));
     if (am_config_parse(str_from(text), MATCHER_FALLBACK, &c, &report) < 0)
         c = NULL;
-    *ret_errors = config_text_mistakes(arena, &report.mistakes);
-    *ret_warnings = config_text_mistakes(arena, &report.warnings);
+    *ret_errors = config_errors_text(arena, &report.errors);
+    *ret_warnings = config_errors_text(arena, &report.warnings);
     config_report_clear(&report);
     return c;
 }

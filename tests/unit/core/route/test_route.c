@@ -15,7 +15,7 @@ static struct am_config *parse(const char *text)
 
     config_report_init(&report, STR("am.yml"));
     if (am_config_parse(str_from(text), MATCHER_FALLBACK, &c, &report) < 0)
-        fail_msg("%s", config_text_mistakes(arena, &report.mistakes));
+        fail_msg("%s", config_errors_text(arena, &report.errors));
     config_report_clear(&report);
     return c;
 }
@@ -29,7 +29,7 @@ static const char *parse_errors(const char *text)
     if (am_config_parse(str_from(text), MATCHER_FALLBACK, &c, &report) == 0)
         am_config_free(c);
 
-    const char *got = config_text_mistakes(arena, &report.mistakes);
+    const char *got = config_errors_text(arena, &report.errors);
 
     config_report_clear(&report);
     return got;
@@ -44,7 +44,7 @@ static const char *parse_warnings(const char *text)
     if (am_config_parse(str_from(text), MATCHER_FALLBACK, &c, &report) == 0)
         am_config_free(c);
 
-    const char *got = config_text_mistakes(arena, &report.warnings);
+    const char *got = config_errors_text(arena, &report.warnings);
 
     config_report_clear(&report);
     return got;
@@ -88,13 +88,13 @@ static void routes_inherit_settings_and_get_keys_and_ids(void **state)
     assert_str_eq(b->key, "{}/{severity=\"page\",zone=~\"^(?:x|y)$\"}");
     assert_str_eq(b->id, "{}/{severity=\"page\",zone=~\"^(?:x|y)$\"}/0");
     assert_int_equal(b->group_wait_ms, 0);
-    assert_true(b->go_on);
+    assert_true(b->continue_matching);
 
     assert_str_eq(db->receiver->name, "b");
     assert_str_eq(db->id,
                   "{}/{severity=\"page\",zone=~\"^(?:x|y)$\"}/0/{dc!=\"fra\",team=~\"db|web\"}/0");
     assert_true(db->group_by_all);
-    assert_false(db->go_on);
+    assert_false(db->continue_matching);
     assert_int_equal(db->group_wait_ms, 0);
     assert_int_equal(db->repeat_interval_ms, MS_PER_DAY);
 

@@ -78,7 +78,7 @@ static struct am_config *random_tree(struct generator *s)
     if (am_config_parse(buf_str(&s->yaml), MATCHER_FALLBACK, &c, &report) < 0) {
         struct arena *a = arena_new(0);
 
-        fail_msg("%s\n%s", s->yaml.p, config_text_mistakes(a, &report.mistakes));
+        fail_msg("%s\n%s", s->yaml.p, config_errors_text(a, &report.errors));
     }
     config_report_clear(&report);
     return c;
@@ -111,7 +111,7 @@ static size_t walk(const struct route *r, struct labels labels, const struct rou
         size_t more = walk(r->children[i], labels, found + n);
 
         n += more;
-        if (more > 0 && !r->children[i]->go_on)
+        if (more > 0 && !r->children[i]->continue_matching)
             break;
     }
     if (n == 0)
@@ -140,7 +140,7 @@ static void assert_same_routes(const struct generator *s, const struct am_config
 
 static size_t count_indexed(const struct route *r)
 {
-    size_t n = r->finder != NULL;
+    size_t n = r->child_lookup != NULL;
 
     for (size_t i = 0; i < r->children_n; i++)
         n += count_indexed(r->children[i]);
@@ -270,7 +270,7 @@ static void index_returns_only_likely_children(void **state)
 static void matching_stops_at_the_first_route_without_continue(void **state)
 {
     struct siblings m = {0};
-    struct route root = {.finder = NULL};
+    struct route root = {.child_lookup = NULL};
     struct label v[] = {{STR("team"), STR("a")}};
 
     (void)state;
@@ -280,8 +280,8 @@ static void matching_stops_at_the_first_route_without_continue(void **state)
     m.index = route_index_new(m.children, SIBLINGS, m.arena);
     root.children = m.children;
     root.children_n = SIBLINGS;
-    root.finder = m.index;
-    m.routes[0].go_on = true;
+    root.child_lookup = m.index;
+    m.routes[0].continue_matching = true;
 
     struct route_list got = route_match(&root, (struct labels){.v = v, .n = 1}, m.arena);
 
@@ -295,7 +295,7 @@ static void matching_stops_at_the_first_route_without_continue(void **state)
 static void value_with_many_index_keys_matches_all_its_routes(void **state)
 {
     struct siblings m = {0};
-    struct route root = {.finder = NULL};
+    struct route root = {.child_lookup = NULL};
     struct label v = {.name = STR("team")};
     struct route_list got;
     struct buf value;
@@ -305,14 +305,14 @@ static void value_with_many_index_keys_matches_all_its_routes(void **state)
     buf_init(&value, 0);
     for (size_t i = 0; i < SIBLINGS; i++) {
         siblings_add(&m, i, MATCH_RE, "team", arena_fmt(m.arena, ".*<%zu>.*", i));
-        m.routes[i].go_on = true;
+        m.routes[i].continue_matching = true;
         if (i % 10 == 3)
             buf_add_fmt(&value, "<%zu>", i);
     }
     m.index = route_index_new(m.children, SIBLINGS, m.arena);
     root.children = m.children;
     root.children_n = SIBLINGS;
-    root.finder = m.index;
+    root.child_lookup = m.index;
     v.value = buf_str(&value);
     got = route_match(&root, (struct labels){.v = &v, .n = 1}, m.arena);
     assert_int_equal(got.n, SIBLINGS / 10);

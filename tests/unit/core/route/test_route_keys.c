@@ -18,7 +18,7 @@ static struct am_config *parse(struct str yaml)
 
     config_report_init(&report, STR("am.yml"));
     if (am_config_parse(yaml, MATCHER_FALLBACK, &c, &report) < 0)
-        fail_msg(STR_FMT "\n%s", STR_ARG(yaml), config_text_mistakes(arena, &report.mistakes));
+        fail_msg(STR_FMT "\n%s", STR_ARG(yaml), config_errors_text(arena, &report.errors));
     config_report_clear(&report);
     return c;
 }

@@ -37,18 +37,18 @@ static struct arena *arena;
 
 static const char *load(const char *yaml, struct thing *ret)
 {
-    struct mistakes m;
-    struct config_loader l = {.arena = arena, .mistakes = &m};
+    struct error_list m;
+    struct config_loader l = {.arena = arena, .errors = &m};
     struct yaml_node *node;
 
-    mistakes_init(&m);
+    error_list_init(&m);
     *ret = (struct thing){0};
     assert_int_equal(yaml_parse(str_from(yaml), arena, &node, &m), 0);
     config_load(&l, node, &section, ret);
 
-    const char *text = config_text_mistakes(arena, &m);
+    const char *text = config_errors_text(arena, &m);
 
-    mistakes_clear(&m);
+    error_list_clear(&m);
     return text;
 }
 

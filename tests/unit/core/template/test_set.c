@@ -611,37 +611,37 @@ static void every_broken_file_is_reported(void **state)
         {STR_INIT("t/one.tmpl"), STR_INIT("a\n{{ if }}")},
         {STR_INIT("t/two.tmpl"), STR_INIT("{{ nope }}")},
     };
-    struct mistakes m;
+    struct error_list m;
 
     (void)state;
-    mistakes_init(&m);
+    error_list_init(&m);
     assert_null(template_set_load(files, ARRAY_SIZE(files), &m));
     assert_int_equal(m.n, 2);
     assert_string_equal(m.v[0].text, "t/one.tmpl: template: one.tmpl:2:6: missing value for if");
     assert_string_equal(m.v[1].text,
                         "t/two.tmpl: template: two.tmpl:1:3: function \"nope\" not defined");
-    mistakes_clear(&m);
+    error_list_clear(&m);
 }
 
 static void too_many_or_oversized_files_are_rejected(void **state)
 {
     struct template_file *files = xcalloc(TEMPLATE_FILES_MAX + 1, sizeof(*files));
     char *large = xmalloc(TEMPLATE_TEXT_BYTES_MAX + 1);
-    struct mistakes m;
+    struct error_list m;
 
     (void)state;
-    mistakes_init(&m);
+    error_list_init(&m);
     for (size_t i = 0; i <= TEMPLATE_FILES_MAX; i++)
         files[i] = (struct template_file){.name = STR("f"), .text = STR("x")};
     assert_null(template_set_load(files, TEMPLATE_FILES_MAX + 1, &m));
     assert_non_null(strstr(m.v[0].text, "1001 template files are more than 1000"));
-    mistakes_clear(&m);
-    mistakes_init(&m);
+    error_list_clear(&m);
+    error_list_init(&m);
     memset(large, 'x', TEMPLATE_TEXT_BYTES_MAX + 1);
     files[0].text = (struct str){.p = large, .n = TEMPLATE_TEXT_BYTES_MAX + 1};
     assert_null(template_set_load(files, 1, &m));
     assert_non_null(strstr(m.v[0].text, "1048577 bytes are more than 1048576"));
-    mistakes_clear(&m);
+    error_list_clear(&m);
     free(large);
     free(files);
 }

@@ -58,7 +58,7 @@ static void rune_limit_counts_the_ellipsis_as_one_rune(void **state)
     };
 
     (void)state;
-    check(cases, ARRAY_SIZE(cases), cut_runes);
+    check(cases, ARRAY_SIZE(cases), truncate_runes);
 }
 
 static void byte_limit_truncates_at_a_rune_boundary(void **state)
@@ -78,7 +78,7 @@ static void byte_limit_truncates_at_a_rune_boundary(void **state)
     };
 
     (void)state;
-    check(cases, ARRAY_SIZE(cases), cut_bytes);
+    check(cases, ARRAY_SIZE(cases), truncate_bytes);
 }
 
 int main(void)

@@ -85,12 +85,12 @@ static void post(struct world *w, const char *agent, const char *name, int64_t s
 
 static bool is_firing(struct world *w, const char *name)
 {
-    return strstr(edge_ask(&w->d, "GET", "/api/v2/alerts", "", "")->body.p, name) != NULL;
+    return strstr(edge_call_api(&w->d, "GET", "/api/v2/alerts", "", "")->body.p, name) != NULL;
 }
 
 static const char *metrics(struct world *w)
 {
-    return edge_ask(&w->d, "GET", "/metrics", "", "")->body.p;
+    return edge_call_api(&w->d, "GET", "/metrics", "", "")->body.p;
 }
 
 static void restart_after(struct world *w, int64_t seconds)

@@ -209,7 +209,7 @@ static void restart_recovers_the_latest_stored_state(void **state)
         memset(&w, 0, sizeof(w));
         rand_seed(&w.rand, i);
         run_workload(&w, cases[i].queue_max, cases[i].rejections_per_10000);
-        assert_int_equal(w.d.refused > 0, cases[i].rejections_per_10000 > 0);
+        assert_int_equal(w.d.rejected > 0, cases[i].rejections_per_10000 > 0);
         edge_teardown(&w.d);
     }
 }

@@ -218,7 +218,7 @@ static void make_sender(struct world *w, size_t i)
 /* Returns true if the edge and the Alertmanager model agree on whether the alert is firing. */
 static bool matches_model(struct world *w)
 {
-    const char *list = edge_ask(&w->d, "GET", "/api/v2/alerts", "", "")->body.p;
+    const char *list = edge_call_api(&w->d, "GET", "/api/v2/alerts", "", "")->body.p;
     bool fires = strstr(list, "\"Job\"") != NULL, rule = w->rule.ends > w->d.now.wall_ms;
 
     return fires == rule;
@@ -226,7 +226,7 @@ static bool matches_model(struct world *w)
 
 static bool clock_is_corrected(struct world *w)
 {
-    return strstr(edge_ask(&w->d, "GET", "/metrics", "", "")->body.p,
+    return strstr(edge_call_api(&w->d, "GET", "/metrics", "", "")->body.p,
                   "\ntocsin_clock_corrected_seconds 0\n") == NULL;
 }
 

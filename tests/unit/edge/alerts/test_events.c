@@ -129,10 +129,10 @@ static void mute_events_name_the_silence_or_inhibition_rule(void **state)
     (void)state;
     start_edge(&s, RECORDED);
     assert_int_equal(
-        edge_ask(&s.d, "POST", "/api/v2/silences", "",
-                 "{\"matchers\":[{\"name\":\"zone\",\"value\":\"x|y\",\"isRegex\":true}],"
-                 "\"startsAt\":\"2026-01-01T00:00:00Z\",\"endsAt\":\"" LATER "\","
-                 "\"createdBy\":\"ann\",\"comment\":\"why\"}")
+        edge_call_api(&s.d, "POST", "/api/v2/silences", "",
+                      "{\"matchers\":[{\"name\":\"zone\",\"value\":\"x|y\",\"isRegex\":true}],"
+                      "\"startsAt\":\"2026-01-01T00:00:00Z\",\"endsAt\":\"" LATER "\","
+                      "\"createdBy\":\"ann\",\"comment\":\"why\"}")
             ->status,
         200);
     assert_true(str_starts(buf_str(&s.events), STR("silence_created {")));

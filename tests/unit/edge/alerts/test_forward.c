@@ -73,11 +73,11 @@ static void only_forwarded_alerts_are_written_immediately(void **state)
 
     (void)state;
     edge_setup(&d, CONFIG, FEDERATION);
-    before = d.txns_soon;
+    before = d.txns_delayable;
     edge_post(&d, WARNING);
-    assert_int_equal(d.txns_soon, before + 1);
+    assert_int_equal(d.txns_delayable, before + 1);
     edge_post(&d, CRITICAL);
-    assert_int_equal(d.txns_soon, before + 1);
+    assert_int_equal(d.txns_delayable, before + 1);
     edge_teardown(&d);
 }
 

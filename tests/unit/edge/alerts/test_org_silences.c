@@ -44,7 +44,7 @@ static const char *list_silences(struct world *w, const char *state)
 
     (void)snprintf(query, sizeof(query), "active=%s&expired=%s&pending=false",
                    state[0] == 'a' ? "true" : "false", state[0] == 'e' ? "true" : "false");
-    return edge_ask(&w->d, "GET", "/api/v2/silences", query, "")->body.p;
+    return edge_call_api(&w->d, "GET", "/api/v2/silences", query, "")->body.p;
 }
 
 static void matcher_sets_become_local_silences(void **state)
@@ -203,10 +203,10 @@ static void edge_polls_again_after_a_partition(void **state)
     run(&w, 100);
     assert_int_not_equal(poll_sent_at(&w), 0);
     partition_ms = w.d.now.mono_ms;
-    w.g[0].mood = FAKE_DEAF;
+    w.g[0].mode = FAKE_DROPS_REQUESTS;
     run(&w, 12 * MS_PER_S);
     assert_true(poll_sent_at(&w) <= partition_ms);
-    w.g[0].mood = FAKE_WELL;
+    w.g[0].mode = FAKE_HEALTHY;
     run(&w, 3 * MS_PER_S);
     assert_true(poll_sent_at(&w) > partition_ms);
     teardown(&w);

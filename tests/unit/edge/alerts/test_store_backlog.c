@@ -87,7 +87,7 @@ static size_t count_alerts(const struct driver *d)
 
 static void assert_metric(struct driver *d, const char *line)
 {
-    const struct driver_reply *r = edge_ask(d, "GET", "/metrics", "", "");
+    const struct driver_reply *r = edge_call_api(d, "GET", "/metrics", "", "");
 
     if (strstr(r->body.p, line) == NULL)
         print_error("wanted: %s\nin: %s\n", line, r->body.p);
@@ -113,7 +113,7 @@ static void burst_of_warnings_uses_a_quarter_of_the_queue(void **state)
     assert_int_equal(edge_stored_alerts(&d), 0);
     commit_all(&d);
     assert_true(d.queue_peak < KIB(256) + POST_BYTES);
-    assert_int_equal(d.refused, 0);
+    assert_int_equal(d.rejected, 0);
     assert_int_equal(edge_stored_alerts(&d), 5000);
     assert_int_equal(count_rows(&d, EDGE_ROW_GROUP), 10);
     assert_int_equal(count_rows(&d, EDGE_ROW_NFLOG), 10);
@@ -166,7 +166,7 @@ static void alert_collected_during_a_backlog_leaves_no_row(void **state)
     assert_int_equal(count_alerts(&d), 3000);
     post_burst(&d, "warning", 0, 50, DAY_END);
     commit_all(&d);
-    assert_int_equal(d.refused, 0);
+    assert_int_equal(d.rejected, 0);
     assert_int_equal(edge_stored_alerts(&d), 3050);
     edge_restart(&d, CONFIG, NULL);
     assert_int_equal(count_alerts(&d), 3050);
@@ -219,7 +219,7 @@ static void full_queue_rejects_critical_alerts_without_effect(void **state)
         id = driver_request(&d, "DELETE", silences[i], "", "");
     assert_int_equal(status(&d, id), 503);
     post_burst(&d, "warning", 5000, 1000, DAY_END); /* Warnings are still accepted. */
-    assert_int_equal(d.refused, 0);
+    assert_int_equal(d.rejected, 0);
     assert_metric(&d, "tocsin_posts_refused_total{reason=\"store_queue\"} 1\n");
     commit_all(&d);
     assert_int_equal(status(&d, first), 200);
@@ -227,7 +227,7 @@ static void full_queue_rejects_critical_alerts_without_effect(void **state)
     (void)driver_commit(&d);
     assert_int_equal(status(&d, id), 200);
     commit_all(&d);
-    assert_int_equal(d.refused, 0);
+    assert_int_equal(d.rejected, 0);
     edge_restart(&d, CONFIG, FEDERATION);
     assert_int_equal(count_alerts(&d), 4000 + 1 + n);
     edge_teardown(&d);
@@ -280,7 +280,7 @@ static void writes_rejected_by_a_stuck_database_are_retried(void **state)
     driver_advance(&d, 11 * MS_PER_S);
     for (unsigned i = 0; i < 1000; i += 10)
         last = post(&d, "critical", i, 10, DAY_END);
-    assert_true(d.refused > 20);
+    assert_true(d.rejected > 20);
     assert_int_equal(status(&d, last), 503);
     assert_int_equal(count_alerts(&d), 1000);
     /* The database makes progress again, but the rejected rows are not durable yet. */
@@ -318,7 +318,7 @@ static void deletes_rejected_by_a_stuck_database_are_retried(void **state)
     fake_globals_run(&g, 1, &d, 11 * MS_PER_S);
     for (unsigned i = 11; i < 1000; i++)
         (void)post(&d, "critical", i, 1, DAY_END);
-    assert_true(d.refused > 100);
+    assert_true(d.rejected > 100);
     (void)post(&d, "critical", 0, 10, ENDED);
     fake_globals_run(&g, 1, &d, 10 * MS_PER_S);
     assert_int_equal(fake_global_firing(&g), 990);
@@ -357,7 +357,7 @@ static void many_silences_are_rewritten_in_batches(void **state)
         driver_settle(&d);
         (void)driver_commit(&d);
     }
-    assert_int_equal(d.refused, 0);
+    assert_int_equal(d.rejected, 0);
     assert_in_range(d.queue_peak, KIB(100), KIB(400));
     assert_metric(&d, "tocsin_rows_late{kind=\"silences\"} 0\n");
     buf_clear(&b);

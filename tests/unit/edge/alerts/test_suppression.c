@@ -265,18 +265,18 @@ static void index_uses_the_most_selective_equality_matcher(void **state)
 
         assert_int_equal(matchers_parse(str_from(cases[i].matchers), MATCHER_FALLBACK, a, &m, &err),
                          0);
-        suppress_concern(s, &m, NULL, 0);
-        suppress_concern(s, &m, NULL, 0); /* No alert is queued twice. */
+        suppress_queue_matching(s, &m, NULL, 0);
+        suppress_queue_matching(s, &m, NULL, 0); /* No alert is queued twice. */
         assert_int_equal(drain(s, &sum), cases[i].affected);
         assert_int_equal(sum, cases[i].sum);
         matchers_clear(&m);
     }
-    suppress_concern(s, &(struct matchers){0},
-                     &(struct label){.name = STR("team"), .value = STR("b")}, 1);
+    suppress_queue_matching(s, &(struct matchers){0},
+                            &(struct label){.name = STR("team"), .value = STR("b")}, 1);
     assert_int_equal(drain(s, &sum), 1);
     suppress_unwatch(s, 3);
     assert_int_equal(suppress_watched(s), 3);
-    suppress_concern_if(s, NULL, NULL);
+    suppress_queue_if(s, NULL, NULL);
     assert_int_equal(drain(s, &sum), 3);
     suppress_free(s);
     arena_free(a);

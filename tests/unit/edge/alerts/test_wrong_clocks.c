@@ -383,12 +383,12 @@ static void slow_prometheus_clock_shows_in_the_metrics(void **state)
     (void)state;
     setup(&w, &p, 1, 0);
     run_until(&w, 5);
-    metrics = edge_ask(&w.d, "GET", "/metrics", "", "")->body.p;
+    metrics = edge_call_api(&w.d, "GET", "/metrics", "", "")->body.p;
     assert_contains(metrics, "_expired_total{address=\"10.0.0.1\",sender=\"prom:9090\"} 3\n");
     assert_contains(metrics, "\ntocsin_senders_clock_wrong 1\n");
     assert_contains(metrics, "\ntocsin_senders_clock_ahead_seconds -3360\n");
     run_until(&w, RUN_MIN);
-    assert_contains(edge_ask(&w.d, "GET", "/metrics", "", "")->body.p,
+    assert_contains(edge_call_api(&w.d, "GET", "/metrics", "", "")->body.p,
                     "\ntocsin_senders_clock_wrong 0\n");
     edge_teardown(&w.d);
 }
@@ -401,7 +401,7 @@ static void fast_prometheus_clock_shows_in_the_metrics(void **state)
     (void)state;
     setup(&w, &p, 1, 0);
     run_until(&w, 19);
-    assert_contains(edge_ask(&w.d, "GET", "/metrics", "", "")->body.p,
+    assert_contains(edge_call_api(&w.d, "GET", "/metrics", "", "")->body.p,
                     "\ntocsin_senders_clock_ahead_seconds 600\n");
     edge_teardown(&w.d);
 }

@@ -34,7 +34,7 @@
 
 static const char *get(struct driver *d, const char *path, const char *query)
 {
-    const struct driver_reply *r = edge_ask(d, "GET", path, query, "");
+    const struct driver_reply *r = edge_call_api(d, "GET", path, query, "");
 
     if (r->status != 200)
         fail_msg("%s?%s: %d %s", path, query, r->status, r->body.p);
@@ -87,7 +87,7 @@ static void alert_status_reflects_changes_immediately(void **state)
     assert_int_equal(driver_open_send(&d, 0)->at_mono_ms, DRIVER_MONO_START + MS_PER_S);
     driver_deliver(&d, driver_open_send(&d, 0)->id, 200);
 
-    r = edge_ask(&d, "POST", "/api/v2/silences", "", SILENCE("alertname", "test1"));
+    r = edge_call_api(&d, "POST", "/api/v2/silences", "", SILENCE("alertname", "test1"));
     assert_int_equal(r->status, 200);
     (void)snprintf(id, sizeof(id), "\"%.36s\"",
                    strstr(r->body.p, "\"silenceID\":\"") + strlen("\"silenceID\":\""));
@@ -98,7 +98,7 @@ static void alert_status_reflects_changes_immediately(void **state)
     assert_status(&d, CRITICAL_FP, "", id, "suppressed");
 
     (void)snprintf(path, sizeof(path), "/api/v2/silence/%.36s", id + 1);
-    assert_int_equal(edge_ask(&d, "DELETE", path, "", "")->status, 200);
+    assert_int_equal(edge_call_api(&d, "DELETE", path, "", "")->status, 200);
     assert_status(&d, WARNING_FP, "\"" CRITICAL_FP "\"", "", "suppressed");
     assert_status(&d, CRITICAL_FP, "", "", "active");
     edge_teardown(&d);
@@ -168,18 +168,19 @@ static void classic_mode_rejects_utf8_label_names(void **state)
 
     (void)state;
     edge_setup_mode(&d, CONFIG_PLAIN, MATCHER_CLASSIC);
-    r = edge_ask(&d, "POST", "/api/v2/alerts", "", UTF8_ALERT);
+    r = edge_call_api(&d, "POST", "/api/v2/alerts", "", UTF8_ALERT);
     assert_int_equal(r->status, 400);
     assert_contains(r->body.p, "invalid label set: invalid name ");
-    r = edge_ask(&d, "POST", "/api/v2/alerts", "",
-                 "[{\"labels\":{\"a\":\"ü\"},\"annotations\":{\"Σ\":\"c\"}}]");
+    r = edge_call_api(&d, "POST", "/api/v2/alerts", "",
+                      "[{\"labels\":{\"a\":\"ü\"},\"annotations\":{\"Σ\":\"c\"}}]");
     assert_int_equal(r->status, 400);
     assert_contains(r->body.p, "invalid annotations: invalid name ");
     assert_int_equal(edge_post(&d, "[{\"labels\":{\"_a1\":\"Σ\"}," TIMES "}]"), 200);
     assert_int_equal(count(get(&d, "/api/v2/alerts", "filter=_a1%3D%CE%A3"), "\"_a1\""), 1);
     /* In classic mode a brace is part of the value. In the other modes it is a syntax error. */
     assert_string_equal(get(&d, "/api/v2/alerts", "filter=_a1%3D%CE%A3%7D"), "[]\n");
-    assert_int_equal(edge_ask(&d, "GET", "/api/v2/alerts", "filter=%CE%A3%3Dc", "")->status, 400);
+    assert_int_equal(edge_call_api(&d, "GET", "/api/v2/alerts", "filter=%CE%A3%3Dc", "")->status,
+                     400);
     edge_teardown(&d);
 }
 
@@ -192,11 +193,12 @@ static void strict_mode_accepts_only_the_utf8_filter_syntax(void **state)
     assert_int_equal(edge_post(&d, UTF8_ALERT), 200);
     assert_int_equal(count(get(&d, "/api/v2/alerts", UTF8_FILTER), "\"fingerprint\""), 1);
     /* An unquoted empty value is valid only in the classic syntax. */
-    assert_int_equal(edge_ask(&d, "GET", "/api/v2/alerts", "filter=foo%3D", "")->status, 400);
+    assert_int_equal(edge_call_api(&d, "GET", "/api/v2/alerts", "filter=foo%3D", "")->status, 400);
     edge_teardown(&d);
     edge_setup(&d, CONFIG_PLAIN, NULL);
-    assert_int_equal(edge_ask(&d, "GET", "/api/v2/alerts", "filter=foo%3D", "")->status, 200);
-    assert_int_equal(edge_ask(&d, "GET", "/api/v2/alerts", "filter=foo%3Dx%7D", "")->status, 400);
+    assert_int_equal(edge_call_api(&d, "GET", "/api/v2/alerts", "filter=foo%3D", "")->status, 200);
+    assert_int_equal(edge_call_api(&d, "GET", "/api/v2/alerts", "filter=foo%3Dx%7D", "")->status,
+                     400);
     edge_teardown(&d);
 }
 
@@ -208,7 +210,7 @@ static void silences_may_match_utf8_label_names(void **state)
     (void)state;
     edge_setup(&d, CONFIG_PLAIN, NULL);
     assert_int_equal(
-        edge_ask(&d, "POST", "/api/v2/silences", "", SILENCE("fooΣ", "bar🙂"))->status, 200);
+        edge_call_api(&d, "POST", "/api/v2/silences", "", SILENCE("fooΣ", "bar🙂"))->status, 200);
     for (size_t i = 0; i < ARRAY_SIZE(queries); i++)
         assert_contains(get(&d, "/api/v2/silences", queries[i]),
                         "\"matchers\":[{\"isEqual\":true,\"isRegex\":false,\"name\":\"fooΣ\","
@@ -224,7 +226,7 @@ static void classic_mode_rejects_silences_with_utf8_label_names(void **state)
 
     (void)state;
     edge_setup_mode(&d, CONFIG_PLAIN, MATCHER_CLASSIC);
-    r = edge_ask(&d, "POST", "/api/v2/silences", "", SILENCE("fooΣ", "bar🙂"));
+    r = edge_call_api(&d, "POST", "/api/v2/silences", "", SILENCE("fooΣ", "bar🙂"));
     assert_int_equal(r->status, 400);
     assert_contains(r->body.p, "invalid silence: invalid label matcher");
     edge_teardown(&d);

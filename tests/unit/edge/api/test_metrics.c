@@ -19,7 +19,7 @@
 
 static const char *metrics(struct driver *d)
 {
-    return edge_ask(d, "GET", "/metrics", "", "")->body.p;
+    return edge_call_api(d, "GET", "/metrics", "", "")->body.p;
 }
 
 static void accept_all(struct driver *d)

@@ -108,10 +108,10 @@ static void suppressed_alerts_show_the_cause(void **state)
                   "{\"labels\":{\"alertname\":\"Slow\",\"host\":\"h\",\"severity\":\"info\"}},"
                   "{\"labels\":{\"alertname\":\"Full\"}},"
                   "{\"labels\":{\"alertname\":\"Late\",\"night\":\"yes\"}}]");
-    edge_ask(&d, "POST", "/api/v2/silences", "",
-             "{\"matchers\":[{\"name\":\"alertname\",\"value\":\"Full\",\"isRegex\":false}],"
-             "\"startsAt\":\"2026-01-01T00:00:00Z\",\"endsAt\":\"2026-01-01T02:00:00Z\","
-             "\"createdBy\":\"ann\",\"comment\":\"new disk\"}");
+    edge_call_api(&d, "POST", "/api/v2/silences", "",
+                  "{\"matchers\":[{\"name\":\"alertname\",\"value\":\"Full\",\"isRegex\":false}],"
+                  "\"startsAt\":\"2026-01-01T00:00:00Z\",\"endsAt\":\"2026-01-01T02:00:00Z\","
+                  "\"createdBy\":\"ann\",\"comment\":\"new disk\"}");
     driver_advance(&d, 1000);
     text = list(&d, "");
     assert_contains(text, "\"alerts\":4,\"active\":1,\"matching_groups\":4,");
@@ -131,7 +131,7 @@ static void suppressed_alerts_show_the_cause(void **state)
 
 static uint64_t count_scans(struct driver *d)
 {
-    const char *text = edge_ask(d, "GET", "/metrics", "", "")->body.p;
+    const char *text = edge_call_api(d, "GET", "/metrics", "", "")->body.p;
     const char *at = strstr(text, "\ntocsin_web_walks_total ");
 
     assert_non_null(at);
@@ -245,7 +245,7 @@ static void invalid_queries_return_an_error_message(void **state)
         assert_int_equal(r->status, 400);
         assert_contains(r->body.p, cases[i].error_text);
     }
-    assert_int_equal(edge_ask(&d, "POST", "/api/tocsin/v1/alerts", "", "")->status, 405);
+    assert_int_equal(edge_call_api(&d, "POST", "/api/tocsin/v1/alerts", "", "")->status, 405);
     edge_teardown(&d);
 }
 
@@ -256,8 +256,8 @@ static uint64_t start_request(struct driver *d, const char *query)
 
 static void concurrent_requests_are_queued_up_to_a_limit(void **state)
 {
-    uint64_t ids[2 * OVERVIEW_KEPT_MAX], same;
-    struct engine_input gone = {.kind = ENGINE_GONE};
+    uint64_t ids[2 * OVERVIEW_CACHED_MAX], same;
+    struct engine_input gone = {.kind = ENGINE_CLIENT_GONE};
     struct driver d;
     char query[20];
     size_t rejected = 0;
@@ -270,7 +270,7 @@ static void concurrent_requests_are_queued_up_to_a_limit(void **state)
         ids[i] = start_request(&d, query);
         rejected += driver_reply(&d, ids[i]) != NULL && driver_reply(&d, ids[i])->status == 503;
     }
-    assert_true(rejected > 0 && rejected < OVERVIEW_KEPT_MAX);
+    assert_true(rejected > 0 && rejected < OVERVIEW_CACHED_MAX);
     same = start_request(&d, "x=30");
     gone.request_id = ids[29]; /* The client cancels this request because the user kept typing. */
     driver_step(&d, &gone);

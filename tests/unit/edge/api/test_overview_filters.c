@@ -69,7 +69,7 @@ static void create_random_silence(struct driver *d, struct rand *r)
                 rand_chance(r, 5000) ? "alertname" : "host", rand_chance(r, 5000) ? ".*" : "Name1",
                 rand_below(r, 5), 1 + rand_below(r, 20));
     /* Ignore the status, because a silence whose end has passed is rejected. */
-    (void)edge_ask(d, "POST", "/api/v2/silences", "", b.p);
+    (void)edge_call_api(d, "POST", "/api/v2/silences", "", b.p);
 }
 
 /* ---- Reference implementation ---- */
@@ -157,7 +157,7 @@ static void add_expected(struct buf *b, struct listed_alert *v, size_t n)
         active += v[i].rank != 9;
     }
     qsort(groups, groups_n, sizeof(*groups), compare_groups);
-    each = overview_each(&default_query, groups_n);
+    each = overview_alerts_per_group(&default_query, groups_n);
     buf_add_fmt(b, "%zu alerts, %zu active\n", n, active);
     for (size_t i = 0; i < groups_n; i++) {
         buf_add_fmt(b, "%s %zu %zu", groups[i].v->group, groups[i].n, groups[i].active);

@@ -519,7 +519,7 @@ static void long_alert_list_is_sent_in_slices(void **state)
 static void client_disconnect_frees_its_listing(void **state)
 {
     struct driver d;
-    struct engine_input gone = {.kind = ENGINE_GONE}, more = {.kind = ENGINE_MORE};
+    struct engine_input gone = {.kind = ENGINE_CLIENT_GONE}, more = {.kind = ENGINE_MORE};
     size_t before;
 
     (void)state;

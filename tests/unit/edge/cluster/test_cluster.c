@@ -15,7 +15,7 @@ static void peers_find_each_other_and_settle(void **state)
         cluster_net_start(net, i);
     cluster_net_advance(net, MS_PER_S);
     for (size_t i = 0; i < 3; i++) {
-        assert_int_equal(edge_ask(cluster_net_node(net, i), "GET", "/-/ready", "", "")->status,
+        assert_int_equal(edge_call_api(cluster_net_node(net, i), "GET", "/-/ready", "", "")->status,
                          503);
         assert_contains(get_body(net, i, "/api/v2/status"), "\"status\":\"settling\"");
     }
@@ -29,7 +29,7 @@ static void peers_find_each_other_and_settle(void **state)
         assert_contains(status, "{\"address\":\"10.0.0.1:9094\",\"name\":\"e0\"},"
                                 "{\"address\":\"10.0.0.2:9094\",\"name\":\"e1\"},"
                                 "{\"address\":\"10.0.0.3:9094\",\"name\":\"e2\"}");
-        assert_int_equal(edge_ask(cluster_net_node(net, i), "GET", "/-/ready", "", "")->status,
+        assert_int_equal(edge_call_api(cluster_net_node(net, i), "GET", "/-/ready", "", "")->status,
                          200);
         assert_contains(get_body(net, i, "/metrics"), "\nalertmanager_cluster_members 3\n");
     }
@@ -54,7 +54,7 @@ static void notifications_wait_until_the_cluster_has_settled(void **state)
 
 static int ready_status(struct cluster_net *net, size_t i)
 {
-    return edge_ask(cluster_net_node(net, i), "GET", "/-/ready", "", "")->status;
+    return edge_call_api(cluster_net_node(net, i), "GET", "/-/ready", "", "")->status;
 }
 
 /* The peer name resolves only to ready edges, as with a headless service in Kubernetes. */
@@ -63,7 +63,7 @@ static void peers_find_each_other_if_dns_lists_only_ready_nodes(void **state)
     struct cluster_net *net = cluster_net_new(3, CONFIG);
 
     (void)state;
-    cluster_net_name_the_ready(net);
+    cluster_net_resolve_ready_only(net);
     for (size_t i = 0; i < 3; i++)
         cluster_net_start(net, i);
     post_everywhere(net, 3, ALERT("Down"));
@@ -84,7 +84,7 @@ static void edge_without_configured_peers_waits_for_former_peers(void **state)
     struct cluster_net *net = cluster_net_new(2, CONFIG);
 
     (void)state;
-    cluster_net_knows_nobody(net, 0);
+    cluster_net_set_no_peers(net, 0);
     cluster_net_start(net, 0);
     /* e0 has never had a peer, so it is ready immediately. */
     assert_int_equal(ready_status(net, 0), 200);
@@ -124,7 +124,7 @@ static void edge_without_configured_peers_rejoins_after_a_quick_restart(void **s
     struct cluster_net *net = cluster_net_new(2, CONFIG);
 
     (void)state;
-    cluster_net_knows_nobody(net, 0);
+    cluster_net_set_no_peers(net, 0);
     cluster_net_start(net, 0);
     cluster_net_start(net, 1);
     /* Time the restart so that no periodic state exchange happens during the rest of the test. */
@@ -166,7 +166,8 @@ static void leaving_peer_is_removed_immediately(void **state)
 
 static void assert_ready(struct cluster_net *net, size_t i, int status, const char *body)
 {
-    const struct driver_reply *r = edge_ask(cluster_net_node(net, i), "GET", "/-/ready", "", "");
+    const struct driver_reply *r =
+        edge_call_api(cluster_net_node(net, i), "GET", "/-/ready", "", "");
 
     assert_string_equal(r->body.p, body);
     assert_int_equal(r->status, status);
@@ -174,9 +175,10 @@ static void assert_ready(struct cluster_net *net, size_t i, int status, const ch
 
 static bool has_alarm(struct cluster_net *net, size_t i)
 {
-    return strstr(edge_ask(cluster_net_node(net, i), "GET", "/api/v2/alerts", "active=true", "")
-                      ->body.p,
-                  "\"TocsinPeersMissing\"") != NULL;
+    return strstr(
+               edge_call_api(cluster_net_node(net, i), "GET", "/api/v2/alerts", "active=true", "")
+                   ->body.p,
+               "\"TocsinPeersMissing\"") != NULL;
 }
 
 static void wait_for_expected_peers_has_a_timeout(void **state)
@@ -339,11 +341,11 @@ static void unknown_and_malformed_messages_are_ignored(void **state)
     cluster_net_start_all(net);
     buf_init(&b, 0);
     part_add(&b, STR("tocsin/other"), STR("data"));
-    cluster_net_say(net, 0, buf_str(&b));
+    cluster_net_inject_message(net, 0, buf_str(&b));
     buf_reset(&b);
     part_add(&b, STR(PART_SILENCES), STR("\x7fjunk"));
-    cluster_net_say(net, 0, buf_str(&b));
-    cluster_net_say(net, 0, STR("\xff"));
+    cluster_net_inject_message(net, 0, buf_str(&b));
+    cluster_net_inject_message(net, 0, STR("\xff"));
     buf_clear(&b);
     assert_contains(get_body(net, 0, "/metrics"), "\ntocsin_gossip_unknown_parts_total 1\n");
     assert_contains(get_body(net, 0, "/metrics"), "\ntocsin_gossip_bad_parts_total 1\n");

@@ -143,12 +143,12 @@ static void next_edge_grants_if_the_first_reaches_no_global_node(void **state)
 
     (void)state;
     setup(&w, FEDERATION("fra1"));
-    w.g[0][0].mood = w.g[0][1].mood = FAKE_DEAF;
+    w.g[0][0].mode = w.g[0][1].mode = FAKE_DROPS_REQUESTS;
     assert_int_equal(granting_edges(&w, 20 * MS_PER_S, 0) & 2, 2);
     assert_int_equal(granting_edges(&w, 60 * MS_PER_S, 0), 2);
-    w.g[0][1].mood = FAKE_WELL; /* e0 reaches g2 again, but g1 keeps duty. */
+    w.g[0][1].mode = FAKE_HEALTHY; /* e0 reaches g2 again, but g1 keeps duty. */
     assert_int_equal(granting_edges(&w, 60 * MS_PER_S, 0), 2);
-    w.g[0][0].mood = FAKE_WELL;
+    w.g[0][0].mode = FAKE_HEALTHY;
     run(&w, 10 * MS_PER_S);
     assert_int_equal(granting_edges(&w, 60 * MS_PER_S, 0), 1);
     teardown(&w);
@@ -170,15 +170,16 @@ static void partitioned_edges_both_grant_and_then_converge(void **state)
 
     (void)state;
     setup(&w, FEDERATION("fra1"));
-    cluster_net_cut(w.net, 0, true);
-    w.g[1][0].mood = w.g[2][0].mood = FAKE_DEAF; /* e1 and e2 reach only g2. */
+    cluster_net_partition(w.net, 0, true);
+    w.g[1][0].mode = w.g[2][0].mode = FAKE_DROPS_REQUESTS; /* e1 and e2 reach only g2. */
     run(&w, 90 * MS_PER_S);
     assert_true(w.g[0][0].echoes > 0 && w.g[1][1].echoes > 0);
-    cluster_net_cut(w.net, 0, false);
+    cluster_net_partition(w.net, 0, false);
     run(&w, 30 * MS_PER_S);
     assert_int_equal(granting_edges(&w, 60 * MS_PER_S, 0), 1);
-    assert_non_null(strstr(edge_ask(cluster_net_node(w.net, 0), "GET", "/metrics", "", "")->body.p,
-                           "\ntocsin_uplink_duty_splits_total 1\n"));
+    assert_non_null(
+        strstr(edge_call_api(cluster_net_node(w.net, 0), "GET", "/metrics", "", "")->body.p,
+               "\ntocsin_uplink_duty_splits_total 1\n"));
     teardown(&w);
 }
 
@@ -190,11 +191,11 @@ static void edge_that_does_not_gossip_is_followed(void **state)
 
     (void)state;
     setup(&w, FEDERATION("fra1"));
-    cluster_net_cut(w.net, 0, true);
-    w.g[1][0].mood = w.g[2][0].mood = FAKE_DEAF; /* e1 and e2 reach only g2. */
+    cluster_net_partition(w.net, 0, true);
+    w.g[1][0].mode = w.g[2][0].mode = FAKE_DROPS_REQUESTS; /* e1 and e2 reach only g2. */
     run(&w, 90 * MS_PER_S);
     assert_true(w.g[0][0].echoes > 0 && w.g[1][1].echoes > 0);
-    w.g[1][0].mood = w.g[2][0].mood = FAKE_WELL;
+    w.g[1][0].mode = w.g[2][0].mode = FAKE_HEALTHY;
     run(&w, 90 * MS_PER_S);
     assert_int_equal(granting_edges(&w, 120 * MS_PER_S, 0) & 3, 3);
     teardown(&w);
@@ -216,7 +217,7 @@ static void announce_grant(struct world *w, struct str peer, uint64_t seq, struc
     buf_init(&part, 0);
     part_add(&part, STR(PART_DUTY), buf_str(&data));
     for (size_t k = 0; k < EDGES; k++)
-        cluster_net_say(w->net, k, buf_str(&part));
+        cluster_net_inject_message(w->net, k, buf_str(&part));
     buf_clear(&part);
     buf_clear(&data);
 }
@@ -273,7 +274,7 @@ static void malformed_duty_messages_are_ignored(void **state)
 
         buf_init(&part, 0);
         part_add(&part, STR(PART_DUTY), str_from(malformed[i]));
-        cluster_net_say(w.net, 0, buf_str(&part));
+        cluster_net_inject_message(w.net, 0, buf_str(&part));
         buf_clear(&part);
     }
     assert_int_equal(granting_edges(&w, 30 * MS_PER_S, 0), 1);
@@ -285,7 +286,7 @@ static void malformed_duty_messages_are_ignored(void **state)
 static void reject_rows(struct world *w, size_t n)
 {
     for (size_t i = 0; i < EDGES; i++) {
-        w->g[i][0].mood = i < n ? FAKE_FULL : FAKE_WELL;
+        w->g[i][0].mode = i < n ? FAKE_FULL : FAKE_HEALTHY;
         assert_int_equal(
             edge_post(cluster_net_node(w->net, i),
                       "[{\"labels\":{\"alertname\":\"A\",\"severity\":\"critical\"}}]"),

@@ -47,7 +47,7 @@
 
 static const char *get_body(struct cluster_net *net, size_t i, const char *path)
 {
-    return edge_ask(cluster_net_node(net, i), "GET", path, "", "")->body.p;
+    return edge_call_api(cluster_net_node(net, i), "GET", path, "", "")->body.p;
 }
 
 #define assert_metric(net, i, line) assert_contains(get_body(net, i, "/metrics"), "\n" line "\n")
@@ -246,7 +246,7 @@ static void assert_not_shared(size_t edge)
 {
     struct cluster_net *net = cluster_net_new(2, CONFIG);
 
-    cluster_net_inhibit_alone(net, edge);
+    cluster_net_disable_inhibit_sharing(net, edge);
     cluster_net_start_all(net);
     post_source(net, 0);
     cluster_net_advance(net, 100);
@@ -414,7 +414,7 @@ static void restart_withdraws_resolved_sources(void **state)
     resolve_source(net, 0);
     cluster_net_advance(net, 10); /* e0 dies before its message about the resolve is delivered. */
     cluster_net_kill(net, 0);
-    cluster_net_forget_held(net);
+    cluster_net_drop_held(net);
     cluster_net_hold(net, 0, NULL);
     cluster_net_start(net, 0);
     cluster_net_advance(net, MS_PER_S);
@@ -428,18 +428,18 @@ static void partition_drops_sources_and_reconnecting_restores_them(void **state)
     struct cluster_net *net = start_inhibited(2);
 
     (void)state;
-    cluster_net_cut(net, 0, true);
+    cluster_net_partition(net, 0, true);
     cluster_net_advance(net, DEAD + FLUSHED);
     assert_true(count_sends(net, 1) > 0);
     assert_false(is_inhibited(net, 1));
-    cluster_net_cut(net, 0, false);
+    cluster_net_partition(net, 0, false);
     cluster_net_advance(net, 15 * MS_PER_S);
     assert_true(is_inhibited(net, 1));
-    cluster_net_cut(net, 0, true); /* The source resolves during a second, short partition. */
+    cluster_net_partition(net, 0, true); /* The source resolves during a second, short partition. */
     cluster_net_advance(net, 2 * MS_PER_S);
     resolve_source(net, 0);
     cluster_net_advance(net, MS_PER_S);
-    cluster_net_cut(net, 0, false);
+    cluster_net_partition(net, 0, false);
     cluster_net_advance(net, RENEWED);
     assert_notified_and_free(net);
 }
@@ -457,7 +457,7 @@ static void sources_expire_with_their_lease(void **state)
     cluster_net_advance(net, RENEWED + FLUSHED);
     assert_metric(net, 1, "tocsin_gossip_sources_dropped_total{reason=\"lease\"} 1");
     assert_true(count_sends(net, 1) > 0);
-    cluster_net_forget_held(net);
+    cluster_net_drop_held(net);
     cluster_net_hold(net, 0, NULL);
     cluster_net_advance(net, RENEWED);
     assert_true(is_inhibited(net, 1));
@@ -510,7 +510,7 @@ static void mismatching_message_does_not_renew_the_lease(void **state)
     cluster_net_hold(net, 0, PART_SOURCES);
     resolve_source(net, 0);
     cluster_net_advance(net, 10);
-    cluster_net_forget_held(net);
+    cluster_net_drop_held(net);
     cluster_net_hold(net, 0, NULL);
     cluster_net_hold(net, 1, PART_SOURCES); /* Block e1's requests for the current set. */
     cluster_net_advance(net, LEASE + FLUSHED);
@@ -530,7 +530,7 @@ static void lost_resolve_is_detected_within_a_second(void **state)
     post(net, 0, "Root", "critical", "c", ENDED);
     cluster_net_advance(net, 10);
     assert_metric(net, 1, "tocsin_gossip_sources{direction=\"in\"} 2");
-    cluster_net_forget_held(net);
+    cluster_net_drop_held(net);
     cluster_net_hold(net, 0, NULL);
     cluster_net_advance(net, MS_PER_S + 100);
     assert_metric(net, 1, "tocsin_gossip_sources{direction=\"in\"} 1");
@@ -553,7 +553,7 @@ static void reordered_messages_do_not_revive_a_resolved_source(void **state)
     resolve_source(net, 0);
     cluster_net_advance(net, 10);
     cluster_net_hold(net, 0, NULL);
-    cluster_net_swap_held(net);
+    cluster_net_reverse_held(net);
     cluster_net_release_held(net);
     cluster_net_advance(net, 10);
     assert_false(is_inhibited(net, 1));
@@ -595,7 +595,7 @@ static void delayed_resolve_message_does_not_remove_a_refired_source(void **stat
     post_source(net, 0);
     cluster_net_advance(net, 10);
     cluster_net_hold(net, 0, NULL);
-    cluster_net_swap_held(net);
+    cluster_net_reverse_held(net);
     cluster_net_release_held(net);
     cluster_net_advance(net, 10);
     assert_true(is_inhibited(net, 1));
@@ -701,7 +701,7 @@ static void gossip_sources(struct cluster_net *net, size_t i, struct str data)
 
     buf_init(&part, 0);
     part_add(&part, STR(PART_SOURCES), data);
-    cluster_net_say(net, i, buf_str(&part));
+    cluster_net_inject_message(net, i, buf_str(&part));
     buf_clear(&part);
 }
 
@@ -717,7 +717,7 @@ static void gossip_firing_source(struct cluster_net *net, const char *peer, enum
                                 .kind = kind,
                                 .boot = 1,
                                 .seq = 1,
-                                .question = 1,
+                                .request_id = 1,
                                 .count = 1,
                                 .digest = source_digest(labels_fingerprint(l)),
                                 .ended = STR_EMPTY};
@@ -740,7 +740,7 @@ static void unrequested_responses_and_unknown_senders_are_ignored(void **state)
     post_target(net);
     for (size_t i = 0; i < ARRAY_SIZE(peers); i++) {
         gossip_firing_source(net, peers[i], SOURCES_DIFF);
-        gossip_firing_source(net, peers[i], SOURCES_WHOLE);
+        gossip_firing_source(net, peers[i], SOURCES_FULL_SET);
         gossip_firing_source(net, peers[i], 9);
         assert_false(is_inhibited(net, 1));
     }

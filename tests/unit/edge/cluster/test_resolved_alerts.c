@@ -317,7 +317,8 @@ static void refiring_after_a_muted_resolve_is_notified_once(void **state)
             assert_string_equal(run_and_record(net, 2 * MS_PER_S), "F");
             if (i == 1)
                 break;
-            assert_int_equal(edge_ask(d, "POST", "/api/v2/silences", "", SILENCE_A)->status, 200);
+            assert_int_equal(edge_call_api(d, "POST", "/api/v2/silences", "", SILENCE_A)->status,
+                             200);
             cluster_net_advance(net, MS_PER_S);
             post(net, 0, group, "a", starts, d->now.wall_ms);
             post(net, 1, group, "a", starts, d->now.wall_ms);

@@ -24,7 +24,7 @@ static size_t count(const char *text, const char *part)
 static void make_silence(struct cluster_net *net, size_t i, const char *body)
 {
     const struct driver_reply *r =
-        edge_ask(cluster_net_node(net, i), "POST", "/api/v2/silences", "", body);
+        edge_call_api(cluster_net_node(net, i), "POST", "/api/v2/silences", "", body);
 
     if (r->status != 200)
         fail_msg("%d: %s", r->status, r->body.p);
@@ -60,7 +60,7 @@ static void silence_expiry_is_replicated(void **state)
     cluster_net_advance(net, MS_PER_S);
     id = strstr(get_body(net, 1, "/api/v2/silences"), "\"id\":\"");
     (void)snprintf(path, sizeof(path), "/api/v2/silence/%.36s", id + 6);
-    assert_int_equal(edge_ask(cluster_net_node(net, 1), "DELETE", path, "", "")->status, 200);
+    assert_int_equal(edge_call_api(cluster_net_node(net, 1), "DELETE", path, "", "")->status, 200);
     cluster_net_advance(net, MS_PER_S);
     assert_contains(get_body(net, 0, "/api/v2/silences"), "\"state\":\"expired\"");
     cluster_net_free(net);
@@ -90,7 +90,7 @@ static void gossip_silence_with_two_sets(struct cluster_net *net, size_t i, cons
     silence_record_add(&data, &s);
     pb_close(&data, opened);
     part_add(&part, STR(PART_SILENCES), buf_str(&data));
-    cluster_net_say(net, i, buf_str(&part));
+    cluster_net_inject_message(net, i, buf_str(&part));
     buf_clear(&part);
     buf_clear(&data);
     arena_free(a);
@@ -108,7 +108,7 @@ static void silence_with_several_matcher_sets_is_replicated(void **state)
     cluster_net_advance(net, MS_PER_S);
     assert_contains(get_body(net, 1, "/api/v2/silences"), "\"state\":\"active\"");
     (void)snprintf(path, sizeof(path), "/api/v2/silence/%s", id);
-    assert_int_equal(edge_ask(cluster_net_node(net, 0), "DELETE", path, "", "")->status, 200);
+    assert_int_equal(edge_call_api(cluster_net_node(net, 0), "DELETE", path, "", "")->status, 200);
     cluster_net_advance(net, MS_PER_S);
     assert_contains(get_body(net, 1, "/api/v2/silences"), "\"state\":\"expired\"");
     cluster_net_free(net);
@@ -164,13 +164,13 @@ static void silences_spread_quickly_after_a_partition(void **state)
         cluster_net_advance(net, MS_PER_S);
     }
     cluster_net_advance(net, 12 * MS_PER_S);
-    cluster_net_cut(net, 5, true);
+    cluster_net_partition(net, 5, true);
     cluster_net_advance(net, MS_PER_MIN);
     for (int i = 0; i < 20; i++)
         make_silence(net, 5, SILENCE("apart"));
     cluster_net_advance(net, MS_PER_S); /* The partitioned edge has no peers to gossip to. */
     assert_int_equal(count_synced_edges(net, 5), 0);
-    cluster_net_cut(net, 5, false);
+    cluster_net_partition(net, 5, false);
     for (int i = 0; i < 3000 && count_synced_edges(net, 5) == 0; i++)
         cluster_net_advance(net, 10);
     assert_in_range(count_synced_edges(net, 5), 1, 4);
@@ -287,13 +287,13 @@ static void partitioned_peer_catches_up(void **state)
 
     (void)state;
     cluster_net_start_all(net);
-    cluster_net_cut(net, 2, true);
+    cluster_net_partition(net, 2, true);
     cluster_net_advance(net, MS_PER_MIN);
     assert_contains(get_body(net, 0, "/metrics"), "\nalertmanager_cluster_members 2\n");
     assert_contains(get_body(net, 2, "/metrics"), "\nalertmanager_cluster_members 1\n");
     make_silence(net, 0, SILENCE("of the many"));
     make_silence(net, 2, SILENCE("of the one"));
-    cluster_net_cut(net, 2, false);
+    cluster_net_partition(net, 2, false);
     cluster_net_advance(net, 20 * MS_PER_S);
     for (size_t i = 0; i < 3; i++) {
         assert_contains(get_body(net, i, "/metrics"), "\nalertmanager_cluster_members 3\n");

@@ -236,7 +236,7 @@ static void next_peer_takes_over_from_a_failing_owner(void **state)
     assert_int_equal(driver_open_sends(cluster_net_node(net, 0)), 0);
     assert_contains(get_body(net, 0, "/metrics"),
                     "\ntocsin_notifications_told_by_others_total 1\n");
-    assert_int_equal(driver_ledger_count(cluster_net_node(net, 0), LEDGER_LEFT), 1);
+    assert_int_equal(driver_ledger_count(cluster_net_node(net, 0), LEDGER_SENT_BY_PEER), 1);
     assert_contains(get_body(net, 1, "/metrics"),
                     "\ntocsin_notifications_possible_duplicates_total{cause=\"peer_failed\"} 1\n");
     cluster_net_free(net);
@@ -325,7 +325,7 @@ static void wait_ends_when_another_peer_has_notified(void **state)
         assert_contains(get_body(net, i, "/metrics"), "\ntocsin_notifications_waiting 0\n");
         assert_contains(get_body(net, i, "/metrics"),
                         "\ntocsin_notifications_told_by_others_total 1\n");
-        assert_int_equal(driver_ledger_count(cluster_net_node(net, i), LEDGER_LEFT), 1);
+        assert_int_equal(driver_ledger_count(cluster_net_node(net, i), LEDGER_SENT_BY_PEER), 1);
     }
     cluster_net_free(net);
 }
@@ -357,7 +357,7 @@ static void both_sides_of_a_partition_notify_and_count_it(void **state)
 
     (void)state;
     cluster_net_start_all(net);
-    cluster_net_cut(net, 0, true);
+    cluster_net_partition(net, 0, true);
     /* Wait until the cluster has forgotten the dead peers. */
     cluster_net_advance(net, 10 * MS_PER_MIN);
     post_everywhere(net, 2, alert_for(2));
@@ -366,7 +366,7 @@ static void both_sides_of_a_partition_notify_and_count_it(void **state)
     respond(net, 1, 200);
     assert_contains(get_body(net, 1, "/metrics"),
                     "\ntocsin_notifications_possible_duplicates_total{cause=\"peer_dead\"} 1\n");
-    cluster_net_cut(net, 0, false);
+    cluster_net_partition(net, 0, false);
     cluster_net_advance(net, 5 * MS_PER_MIN);
     assert_int_equal(cluster_net_sends(net), 2);
     cluster_net_free(net);
@@ -481,12 +481,12 @@ static void paused_peer_catches_up_before_it_notifies(void **state)
         }
         cluster_net_pause(net, paused, false);
         cluster_net_advance(net, 100);
-        assert_int_equal(edge_ask(cluster_net_node(net, paused), "GET", "/-/ready", "", "")->status,
-                         503);
+        assert_int_equal(
+            edge_call_api(cluster_net_node(net, paused), "GET", "/-/ready", "", "")->status, 503);
         cluster_net_advance(net, MS_PER_MIN);
         assert_int_equal(cluster_net_sends(net), 1);
-        assert_int_equal(edge_ask(cluster_net_node(net, paused), "GET", "/-/ready", "", "")->status,
-                         200);
+        assert_int_equal(
+            edge_call_api(cluster_net_node(net, paused), "GET", "/-/ready", "", "")->status, 200);
         post_everywhere(net, 3, ALERT("Next"));
         cluster_net_advance(net, 5 * MS_PER_S);
         assert_int_equal(open_sends(net, 3), 1);

@@ -34,7 +34,7 @@ static const char *parse_errors(const char *fed)
 
     if (parse(AM, fed, &c) == 0)
         edge_config_unref(c);
-    return config_text_mistakes(arena, &fed_report.mistakes);
+    return config_errors_text(arena, &fed_report.errors);
 }
 
 static void federation_file_is_optional(void **state)
@@ -124,7 +124,7 @@ static void all_settings_are_parsed(void **state)
     assert_int_equal(c->federation->standby.steps[0].delay_ms, 300000);
     assert_int_equal(c->federation->peers.expected, 2);
     assert_int_equal(c->federation->peers.line, 13);
-    assert_string_equal(config_text_mistakes(arena, &fed_report.warnings),
+    assert_string_equal(config_errors_text(arena, &fed_report.warnings),
                         "11: receiver \"sms\" pages nobody: it has no integration\n"
                         "14: covers is not in force yet\n"
                         "15: heartbeat \"w\": Prometheus repeats an alert after one or two "
@@ -258,8 +258,8 @@ static void errors_in_both_files_are_reported(void **state)
     struct edge_config *c = NULL;
 
     assert_true(parse("route: {}", "version: 1", &c) < 0);
-    assert_true(am_report.mistakes.n > 0);
-    assert_true(fed_report.mistakes.n > 0);
+    assert_true(am_report.errors.n > 0);
+    assert_true(fed_report.errors.n > 0);
     assert_null(c);
 }
 

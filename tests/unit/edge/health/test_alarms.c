@@ -372,7 +372,7 @@ static void full_spool_raises_an_alarm_until_it_drains(void **state)
     (void)state;
     setup(&w, FED SMALL_SPOOL);
     run(&w, 100);
-    w.g[0].mood = FAKE_FULL;
+    w.g[0].mode = FAKE_FULL;
     accepted = fill_spool(&w);
     assert_true(accepted > 100);
     assert_true(has_alarm(&w, "TocsinSpoolFull"));
@@ -386,7 +386,7 @@ static void full_spool_raises_an_alarm_until_it_drains(void **state)
     /* Resolves are accepted, because the spool never drops changes to an alert that it has
      * admitted. */
     assert_int_equal(post(&w, 0, accepted, false), 200);
-    w.g[0].mood = FAKE_WELL;
+    w.g[0].mode = FAKE_HEALTHY;
     run(&w, 60000);
     assert_int_equal(fake_global_firing(&w.g[0]), 0);
     assert_false(has_alarm(&w, "TocsinSpoolFull"));
@@ -412,7 +412,7 @@ static void full_spool_drops_rows_that_another_node_has_confirmed(void **state)
     edge_reconfigure(&w.d, AM, FED2 SMALL_SPOOL);
     w.n = 2;
     run(&w, 100);
-    w.g[1].mood = FAKE_UNREACHABLE;
+    w.g[1].mode = FAKE_UNREACHABLE;
     for (; round < 40; round++) {
         assert_int_equal(post(&w, 100 * round, 100, true), 200);
         assert_int_equal(post(&w, 100 * round, 100, false), 200);
@@ -422,7 +422,7 @@ static void full_spool_drops_rows_that_another_node_has_confirmed(void **state)
     assert_int_equal(post(&w, 9000, 5, true), 200);
     id = driver_request(&w.d, "GET", "/metrics", "", "");
     assert_null(strstr(driver_reply(&w.d, id)->body.p, "tocsin_spool_freed_early_total 0\n"));
-    w.g[1].mood = FAKE_WELL;
+    w.g[1].mode = FAKE_HEALTHY;
     run(&w, 3 * MS_PER_MIN);
     assert_int_equal(fake_global_firing(&w.g[0]), 5);
     assert_int_equal(fake_global_firing(&w.g[1]), 5);

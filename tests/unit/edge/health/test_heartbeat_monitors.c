@@ -183,7 +183,7 @@ static void alert_is_forwarded_once_the_spool_has_room(void **state)
 
     (void)state;
     setup(&w, FED HEARTBEATS "spool: {max_bytes: 1MiB}\n");
-    w.g[0].mood = FAKE_UNREACHABLE;
+    w.g[0].mode = FAKE_UNREACHABLE;
     while (post(&w, n, 50, true) == 200)
         n += 50;
     while (post(&w, n, 1, true) == 200)
@@ -191,7 +191,7 @@ static void alert_is_forwarded_once_the_spool_has_room(void **state)
     run(&w, 6 * MS_PER_MIN);
     assert_true(has_alarm(&w, MISSING));
     assert_null(fake_global_find(&w.g[0], fp));
-    w.g[0].mood = FAKE_WELL;
+    w.g[0].mode = FAKE_HEALTHY;
     assert_int_equal(post(&w, 0, n, false), 200);
     run(&w, 2 * MS_PER_MIN);
     assert_non_null(fake_global_find(&w.g[0], fp));
@@ -228,17 +228,17 @@ static void monitor_state_is_shown_in_the_api_and_metrics(void **state)
 
     (void)state;
     start_edge(&w);
-    assert_string_equal(edge_ask(&w.d, "GET", path, "", "")->body.p,
+    assert_string_equal(edge_call_api(&w.d, "GET", path, "", "")->body.p,
                         "{\"heartbeats\":[{\"name\":\"watchdog\",\"state\":\"waiting\","
                         "\"every\":\"5m\"}]}");
     post_watchdog(&w.d);
-    assert_string_equal(edge_ask(&w.d, "GET", path, "", "")->body.p,
+    assert_string_equal(edge_call_api(&w.d, "GET", path, "", "")->body.p,
                         "{\"heartbeats\":[{\"name\":\"watchdog\",\"state\":\"ok\","
                         "\"every\":\"5m\",\"last\":\"2026-01-01T00:00:00.000Z\"}]}");
-    assert_int_equal(edge_ask(&w.d, "POST", path, "", "")->status, 405);
+    assert_int_equal(edge_call_api(&w.d, "POST", path, "", "")->status, 405);
     run(&w, 5 * MS_PER_MIN);
-    assert_contains(edge_ask(&w.d, "GET", path, "", "")->body.p, "\"state\":\"missing\"");
-    assert_contains(edge_ask(&w.d, "GET", "/metrics", "", "")->body.p,
+    assert_contains(edge_call_api(&w.d, "GET", path, "", "")->body.p, "\"state\":\"missing\"");
+    assert_contains(edge_call_api(&w.d, "GET", "/metrics", "", "")->body.p,
                     "\ntocsin_heartbeat_missing{name=\"watchdog\"} 1\n");
     teardown(&w);
 }

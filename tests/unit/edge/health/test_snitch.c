@@ -45,11 +45,11 @@ static void snitch_is_pinged_only_while_the_edge_is_healthy(void **state)
     report_health(&w, false);
     assert_int_equal(count_pings(&w, 10 * MS_PER_MIN, 200), 10);
     /* The only global node fails. The edge counts as unhealthy after 5 minutes. */
-    w.g[0].mood = FAKE_UNREACHABLE;
+    w.g[0].mode = FAKE_UNREACHABLE;
     assert_in_range(count_pings(&w, 10 * MS_PER_MIN, 200), 4, 5);
-    w.g[0].mood = FAKE_WELL;
+    w.g[0].mode = FAKE_HEALTHY;
     assert_in_range(count_pings(&w, 10 * MS_PER_MIN, 200), 9, 10);
-    assert_contains(edge_ask(&w.d, "GET", "/metrics", "", "")->body.p,
+    assert_contains(edge_call_api(&w.d, "GET", "/metrics", "", "")->body.p,
                     "\ntocsin_snitch_total{result=\"withheld\"} 1");
     teardown(&w);
 }

@@ -22,21 +22,21 @@ static void ledger_records_duty_holder_receipts_and_rejections(void **state)
     setup(&w, FED);
     assert_row(&w, LEDGER_CONFIG, "start", "", "");
     run(&w, MS_PER_MIN);
-    assert_row(&w, LEDGER_HOLDER, "", "", "g1");
-    assert_int_equal(driver_ledger_count(&w.d, LEDGER_HOLDER), 1);
+    assert_row(&w, LEDGER_DUTY_HOLDER, "", "", "g1");
+    assert_int_equal(driver_ledger_count(&w.d, LEDGER_DUTY_HOLDER), 1);
     assert_int_equal(post(&w, 0, 3, true), 200);
     run(&w, 100);
     assert_row(&w, LEDGER_RECEIPTED, "", "", "g1");
     assert_int_equal(driver_ledger_last(&w.d, LEDGER_RECEIPTED)->firing_n, 3);
     w.g[0].batch_status = 422;
     w.g[0].batch_body = "{\"error\":\"unknown_kind\",\"seq\":4}";
-    w.g[0].refused_row = "\"instance\":\"7\"";
+    w.g[0].rejected_row = "\"instance\":\"7\"";
     assert_int_equal(post(&w, 7, 1, true), 200);
     run(&w, 100);
-    assert_row(&w, LEDGER_NOT_TAKEN, "unknown_kind", "", "g1");
-    w.g[0].mood = FAKE_UNREACHABLE;
+    assert_row(&w, LEDGER_ROW_REJECTED, "unknown_kind", "", "g1");
+    w.g[0].mode = FAKE_UNREACHABLE;
     run(&w, 2 * MS_PER_MIN);
-    assert_row(&w, LEDGER_HOLDER, "", "", "");
+    assert_row(&w, LEDGER_DUTY_HOLDER, "", "", "");
     teardown(&w);
 }
 
@@ -53,15 +53,15 @@ static void ledger_records_silence_changes_and_their_author(void **state)
     (void)state;
     setup(&w, FED);
     (void)snprintf(text, sizeof(text), body, "", "b", "2026-01-02T00:00:00Z");
-    assert_int_equal(edge_ask(&w.d, "POST", "/api/v2/silences", "", text)->status, 200);
+    assert_int_equal(edge_call_api(&w.d, "POST", "/api/v2/silences", "", text)->status, 200);
     assert_row(&w, LEDGER_SILENCE, "made", "ann", "");
     l = driver_ledger_last(&w.d, LEDGER_SILENCE);
     (void)snprintf(id, sizeof(id), "\"id\":\"%s\",", l->what.p);
     (void)snprintf(path, sizeof(path), "/api/v2/silence/%s", l->what.p);
     (void)snprintf(text, sizeof(text), body, id, "b", "2026-01-03T00:00:00Z");
-    assert_int_equal(edge_ask(&w.d, "POST", "/api/v2/silences", "", text)->status, 200);
+    assert_int_equal(edge_call_api(&w.d, "POST", "/api/v2/silences", "", text)->status, 200);
     assert_row(&w, LEDGER_SILENCE, "changed", "ann", "");
-    assert_int_equal(edge_ask(&w.d, "DELETE", path, "", "")->status, 200);
+    assert_int_equal(edge_call_api(&w.d, "DELETE", path, "", "")->status, 200);
     assert_row(&w, LEDGER_SILENCE, "expired", "", "");
     teardown(&w);
 }
@@ -75,12 +75,12 @@ static void ledger_records_why_an_alert_was_rejected(void **state)
     setup(&w, FED);
     edge_setup_options.alertname_limit = 0;
     assert_int_equal(edge_post(&w.d, "[{\"labels\":{}}]"), 400);
-    assert_row(&w, LEDGER_REFUSED, "at least one label pair required", "", "");
+    assert_row(&w, LEDGER_REJECTED, "at least one label pair required", "", "");
     assert_int_equal(edge_post(&w.d, "[{\"labels\":{\"alertname\":\"A\",\"n\":\"1\"}},"
                                      "{\"labels\":{\"alertname\":\"A\",\"n\":\"2\"}}]"),
                      200);
-    assert_row(&w, LEDGER_REFUSED, "too many of its alertname", "", "");
-    assert_string_equal(driver_ledger_last(&w.d, LEDGER_REFUSED)->what.p,
+    assert_row(&w, LEDGER_REJECTED, "too many of its alertname", "", "");
+    assert_string_equal(driver_ledger_last(&w.d, LEDGER_REJECTED)->what.p,
                         "{\"labels\":{\"alertname\":\"A\",\"n\":\"2\"}}");
     teardown(&w);
 }

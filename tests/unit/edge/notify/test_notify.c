@@ -77,7 +77,7 @@ static void possible_duplicate_after_a_crash_is_counted(void **state)
         edge_post(&d, POST(ALERT("Next", "a", LONG)));
         driver_advance(&d, 30 * MS_PER_S);
         assert_int_equal(driver_open_sends(&d), 2);
-        metrics = edge_ask(&d, "GET", "/metrics", "", "")->body.p;
+        metrics = edge_call_api(&d, "GET", "/metrics", "", "")->body.p;
         assert_int_equal(strstr(metrics, counted) != NULL, crashed);
         edge_teardown(&d);
     }
@@ -493,7 +493,7 @@ static unsigned count_not_notified(const struct driver *d, const char *cause)
     unsigned n = 0;
 
     VEC_EACH (&d->ledger, const struct driver_ledger, l) {
-        if (l->verdict != LEDGER_UNSAID)
+        if (l->verdict != LEDGER_NOT_NOTIFIED)
             continue;
         assert_string_equal(l->target.p, "team/webhook[0]");
         n += strcmp(l->cause.p, cause) == 0;
@@ -512,20 +512,20 @@ static void ledger_records_why_no_notification_was_sent(void **state)
     driver_advance(&d, 2000);
     edge_post(&d, POST(ALERT("Down", "a", ENDED)));
     driver_advance(&d, 28 * MS_PER_S);
-    assert_int_equal(count_not_notified(&d, UNSAID_ENDED), 1);
+    assert_int_equal(count_not_notified(&d, NOT_NOTIFIED_RESOLVED), 1);
     accept_one(&d);
     edge_post(&d, POST(ALERT("Down", "a", ENDED))); /* Resend the resolve, as Prometheus does. */
     driver_advance(&d, 10 * MS_PER_MIN);
-    assert_int_equal(count_not_notified(&d, UNSAID_ENDED), 1);
+    assert_int_equal(count_not_notified(&d, NOT_NOTIFIED_RESOLVED), 1);
     /* The alert resolves and fires again between two flushes, so the receiver needs no
      * notification. */
     edge_post(&d, POST(ALERT("Down", "b", ENDED)));
     driver_advance(&d, 1000);
     edge_post(&d, POST(ALERT("Down", "b", LONG)));
-    assert_int_equal(count_not_notified(&d, UNSAID_ENDED), 1);
-    assert_int_equal(count_not_notified(&d, UNSAID_KNOWN), 0);
+    assert_int_equal(count_not_notified(&d, NOT_NOTIFIED_RESOLVED), 1);
+    assert_int_equal(count_not_notified(&d, NOT_NOTIFIED_ALREADY_SENT), 0);
     driver_advance(&d, 15 * MS_PER_MIN);
-    assert_int_equal(count_not_notified(&d, UNSAID_KNOWN), 1);
+    assert_int_equal(count_not_notified(&d, NOT_NOTIFIED_ALREADY_SENT), 1);
     assert_int_equal(driver_ledger_count(&d, LEDGER_NOTIFIED), 1);
     edge_teardown(&d);
 }
@@ -548,7 +548,7 @@ static void restart_repeats_nothing(void **state)
     driver_settle(&d);
     driver_advance(&d, MS_PER_H);
     assert_int_equal(d.sends.n, 0);
-    assert_int_equal(driver_ledger_count(&d, LEDGER_UNSAID), 0);
+    assert_int_equal(driver_ledger_count(&d, LEDGER_NOT_NOTIFIED), 0);
     edge_post(&d, POST(ALERT("Down", "b", LONG)));
     driver_advance(&d, 5 * MS_PER_MIN);
     assert_contains(driver_open_send(&d, 0)->body.p, "new alerts added");
@@ -745,7 +745,7 @@ static void truncated_notification_is_counted_once(void **state)
     driver_deliver(&d, driver_open_send(&d, 0)->id, 503);
     driver_advance(&d, 5 * MS_PER_S);
     accept_one(&d);
-    assert_contains(edge_ask(&d, "GET", "/metrics", "", "")->body.p,
+    assert_contains(edge_call_api(&d, "GET", "/metrics", "", "")->body.p,
                     "tocsin_notifications_cut_total{integration=\"discord\"} 1\n");
     edge_teardown(&d);
 }
@@ -837,7 +837,7 @@ static void attempt_with_two_requests_counts_once(void **state)
     respond_as_wechat(&d, "{\"access_token\":\"t\"}");
     assert_string_equal(driver_open_send(&d, 0)->url.p, "http://w/message/send?access_token=t");
     respond_as_wechat(&d, "{\"errcode\":0}");
-    metrics = edge_ask(&d, "GET", "/metrics", "", "")->body.p;
+    metrics = edge_call_api(&d, "GET", "/metrics", "", "")->body.p;
     assert_contains(metrics, "_notification_requests_total{integration=\"wechat\"} 1\n");
     assert_contains(metrics, "_notification_latency_seconds_count{integration=\"wechat\"} 1\n");
     edge_teardown(&d);

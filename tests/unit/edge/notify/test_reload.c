@@ -251,7 +251,7 @@ static void reconfigure_with(struct driver *d, const char *template)
     assert_int_equal(edge_config_parse(STR(CONFIG_TITLE), NULL, MATCHER_FALLBACK, &in.edge_config,
                                        &report, NULL),
                      0);
-    edge_config_set_templates(in.edge_config, template_set_load(&file, 1, &report.mistakes));
+    edge_config_set_templates(in.edge_config, template_set_load(&file, 1, &report.errors));
     config_report_clear(&report);
     driver_step(d, &in);
 }

@@ -74,7 +74,7 @@ static void resolve_is_sent_once_under_the_old_key(void **state)
         sent = run_for(&d, 12, 200);
         assert_int_equal(sent.resolved, 1);
         assert_int_equal(sent.firing + sent.new_key, 0);
-        assert_contains(edge_ask(&d, "GET", "/metrics", "", "")->body.p,
+        assert_contains(edge_call_api(&d, "GET", "/metrics", "", "")->body.p,
                         "\nalertmanager_dispatcher_aggregation_groups 0\n");
         edge_teardown(&d);
     }

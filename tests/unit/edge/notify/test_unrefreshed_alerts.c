@@ -298,7 +298,7 @@ static void greatly_extended_end_time_survives_a_restart(void **state)
     edge_restart(&d, SINGLE_CONFIG, NULL);
     driver_advance(&d, MS_PER_H);
     assert_non_null(
-        strstr(edge_ask(&d, "GET", "/api/v2/alerts", "", "")->body.p, "2026-01-01T12:00:00"));
+        strstr(edge_call_api(&d, "GET", "/api/v2/alerts", "", "")->body.p, "2026-01-01T12:00:00"));
     assert_int_equal(driver_open_sends(&d), 0);
     edge_teardown(&d);
 }
@@ -320,7 +320,7 @@ static void second_resolve_of_a_quick_flap_applies(void **state)
         for (size_t i = 0; i < ARRAY_SIZE(posts[k]); i++) {
             edge_post(&d, posts[k][i]);
             assert_int_equal(
-                strstr(edge_ask(&d, "GET", "/api/v2/alerts", "", "")->body.p, "Down") != NULL,
+                strstr(edge_call_api(&d, "GET", "/api/v2/alerts", "", "")->body.p, "Down") != NULL,
                 i % 2 == 0);
             driver_advance(&d, 2 * MS_PER_S);
         }

@@ -16,7 +16,8 @@ static unsigned count_new(const char *team, const char *name, unsigned n, int64_
         char alert[32];
 
         (void)snprintf(alert, sizeof(alert), "%s%u", name, unique_names ? i : 0);
-        new += floods_take(&f, flood_key_of(str_from(team), str_from(alert)), now_ms + i * step_ms);
+        new += floods_admit_priority(&f, flood_key_of(str_from(team), str_from(alert)),
+                                     now_ms + i * step_ms);
     }
     return new;
 }

@@ -88,7 +88,7 @@ static void revoked_ack_stays_revoked_in_the_next_partition(void **state)
     for (size_t i = 0; i < w.n; i++)
         send_mirror_to(&w, i, mirror);
     run(&w, 20 * MS_PER_S);
-    w.g[0].mood = FAKE_DEAF;
+    w.g[0].mode = FAKE_DROPS_REQUESTS;
     run(&w, 9 * MS_PER_S); /* The edges go on standby at different times. */
     set_partitioned(&w, true);
     assert_paged(&w, 3 * MS_PER_MIN, "sms@0 ");
@@ -142,9 +142,9 @@ static void losing_the_granting_edge_does_not_pause_standby(void **state)
 
             setup(&w, 2, FEDERATION STANDBY);
             run(&w, phase_s * MS_PER_S);
-            w.g[0].mood = w.g[1].mood = FAKE_UNREACHABLE;
+            w.g[0].mode = w.g[1].mode = FAKE_UNREACHABLE;
             run(&w, after_s * MS_PER_S);
-            cluster_net_cut(w.net, 0, true);
+            cluster_net_partition(w.net, 0, true);
             run(&w, 90 * MS_PER_S);
             assert_true(standby_of(&w, 1)->on);
             assert_int_equal(standby_of(&w, 1)->count.begun, 1);
@@ -186,7 +186,7 @@ static void forced_resolve_applies_by_name_after_a_restore(void **state)
 
         (void)snprintf(mirror, sizeof(mirror),
                        ",\"next_ms\":0,\"forced\":true,\"known\":{},\"forced_alerts\":[\"%016lx\"]",
-                       standby_site_name_of(STR("fra1"), fp, starts_wall_ms));
+                       standby_site_firing_id(STR("fra1"), fp, starts_wall_ms));
         fire_and_partition(&w, mirror);
         assert_paged(&w, LAPSE_MS + 5 * MS_PER_S, is_same ? "" : "sms@0 ");
         teardown(&w);

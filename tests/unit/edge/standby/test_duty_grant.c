@@ -22,9 +22,9 @@ static void reconnect_one_edge(int64_t before_ms, int64_t *ret_grant_ms, int64_t
         run(&w, 100);
     }
     assert_paged(&w, STEP_MS - before_ms, "sms@0 ");
-    w.g[0].mood = FAKE_FULL;
+    w.g[0].mode = FAKE_FULL;
     assert_paged(&w, 2 * MS_PER_S, "");
-    w.g[0].mood = FAKE_WELL;
+    w.g[0].mode = FAKE_HEALTHY;
     echoes = w.g[0].echoes;
     *ret_grant_ms = *ret_page_ms = TIME_NEVER;
     for (int64_t t = 0; t < 30 * MS_PER_S; t += 100) {

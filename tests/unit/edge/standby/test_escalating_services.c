@@ -148,9 +148,9 @@ static void page_record_contains_the_dedup_key(void **state)
     expect_events(&w, &pd, 2 * MS_PER_MIN, "trigger:1 ");
     standby_make_id(id, STR("fra1"), STR("DiskFull"), STR_EMPTY);
     i = standby_find(edge_standby(edge_of(cluster_net_node(w.net, 0)->engine)), str_from(id));
-    assert_int_equal(i->paged.n, 2);
-    assert_memory_equal(i->paged.v[0].id, pd.keys[0], 16);
-    assert_string_not_equal(i->paged.v[1].id, i->paged.v[0].id);
+    assert_int_equal(i->page_log.n, 2);
+    assert_memory_equal(i->page_log.v[0].id, pd.keys[0], 16);
+    assert_string_not_equal(i->page_log.v[1].id, i->page_log.v[0].id);
     teardown(&w);
 }
 
@@ -167,7 +167,7 @@ static void force_resolve(struct world *w, int64_t starts_wall_ms, int64_t ago_m
                    ",\"state\":\"resolved\",\"forced\":true,\"resolved_at_ms\":%ld,"
                    "\"forced_alerts\":[\"%016lx\"]",
                    cluster_net_node(w->net, 0)->now.wall_ms - ago_ms,
-                   fnv1a_64(standby_name_of(fp, starts_wall_ms), "fra1", 4));
+                   fnv1a_64(standby_firing_id(fp, starts_wall_ms), "fra1", 4));
     send_mirror(w, text);
 }
 

@@ -297,8 +297,8 @@ static void granting_edge_reports_the_pages_of_its_peers(void **state)
     w.down[0] = false;
     cluster_net_start(w.net, 0);
     run(&w, 5 * MS_PER_S);
-    w.g[1].mood = FAKE_DEAF;
-    w.g[0].mood = FAKE_WELL;
+    w.g[1].mode = FAKE_DROPS_REQUESTS;
+    w.g[0].mode = FAKE_HEALTHY;
     w.g[0].echoes = 0;
     for (int n = 0; w.g[0].echoes == 0; n++) {
         assert_true(n < 600);

@@ -67,7 +67,7 @@ static void edge_does_not_page_if_a_second_global_node_takes_over(void **state)
         if (at != MS_PER_MIN)
             continue;
         gone = strcmp(g[0].holder, "g1") == 0 ? 0 : 1;
-        g[gone].mood = FAKE_DEAF;
+        g[gone].mode = FAKE_DROPS_REQUESTS;
         fire(&w, "DiskFull", true);
     }
     assert_string_equal(g[1 - gone].holder, gone == 0 ? "g2" : "g1");

@@ -80,7 +80,7 @@ static void old_resolved_mirror_is_deleted_once_all_nodes_have_it(void **state)
     (void)state;
     setup(&w, FED2);
     w.d.now.wall_ms = 1767225600000;
-    w.g[1].mood = FAKE_UNREACHABLE;
+    w.g[1].mode = FAKE_UNREACHABLE;
     set_mirrors(&w.g[0], list, 10);
     run(&w, 10000);
     assert_int_equal(mirror_rows(&w), 2);
@@ -88,7 +88,7 @@ static void old_resolved_mirror_is_deleted_once_all_nodes_have_it(void **state)
     run(&w, 2 * MS_PER_H);
     /* Both mirrors are kept, because g2 has not received them and may still page. */
     assert_int_equal(mirror_rows(&w), 2);
-    w.g[1].mood = FAKE_WELL;
+    w.g[1].mode = FAKE_HEALTHY;
     run(&w, 2 * MS_PER_H);
     assert_int_equal(mirror_rows(&w), 1);
     assert_int_equal(w.g[1].journals, 1);
@@ -126,7 +126,7 @@ static void all_mirrors_are_relayed_again_after_a_restart(void **state)
     run(&w, 1000);
     free(w.g[0].mirrors);
     w.g[0].mirrors = NULL;
-    w.g[0].mood = FAKE_UNREACHABLE;
+    w.g[0].mode = FAKE_UNREACHABLE;
     w.g[1].journals = 0;
     edge_restart(&w.d, AM, FED2);
     run(&w, 3000);
@@ -150,11 +150,11 @@ static void restored_node_gets_its_acks_back(void **state)
     echoes = w.g[0].echoes;
     memcpy(w.g[0].boot, "b2", 3);
     w.g[0].directive_epoch = 6;
-    w.g[0].mood = FAKE_FULL;
+    w.g[0].mode = FAKE_FULL;
     set_mirrors(&w.g[0], "[" MIRROR_IN("6", "i1", "3", "triggered") "]", 3);
     run(&w, 12000);
     assert_int_equal(w.g[0].echoes, echoes);
-    w.g[0].mood = FAKE_WELL;
+    w.g[0].mode = FAKE_HEALTHY;
     run(&w, 40000);
     assert_int_equal(w.g[0].journals, 1);
     assert_non_null(strstr(w.g[0].journal, "acknowledged"));
@@ -203,7 +203,7 @@ static void rejected_mirror_does_not_block_the_others(void **state)
 
     (void)state;
     setup(&w, FED2);
-    w.g[1].refused_mirror = "odd";
+    w.g[1].rejected_mirror = "odd";
     set_mirrors(
         &w.g[0],
         "[" MIRROR_OF("i1", "1", "triggered") "," MIRROR_OF(
@@ -308,12 +308,12 @@ static void duty_goes_to_one_node_and_moves_when_it_dies(void **state)
     assert_int_equal(w.g[1].echoes, 0);
     assert_string_equal(w.g[1].holder, "g1");
 
-    w.g[0].mood = FAKE_DEAF;
+    w.g[0].mode = FAKE_DROPS_REQUESTS;
     run(&w, 25000);
     assert_int_equal(w.g[1].echoes, 0);
     run(&w, 25000);
     assert_true(w.g[1].echoes >= 1);
-    w.g[0].mood = FAKE_WELL;
+    w.g[0].mode = FAKE_HEALTHY;
     run(&w, 60000);
     assert_true(w.g[1].echoes >= 6); /* g2 keeps duty after g1 is back. */
     assert_string_equal(w.g[0].holder, "g2");
@@ -333,7 +333,7 @@ static void restarted_edge_grants_the_same_node_immediately(void **state)
     edge_restart(&w.d, AM, FED2);
     run(&w, 1000);
     assert_int_equal(w.g[0].echoes, echoes + 1);
-    w.g[0].mood = FAKE_UNREACHABLE;
+    w.g[0].mode = FAKE_UNREACHABLE;
     edge_restart(&w.d, AM, FED2);
     run(&w, 29000);
     assert_int_equal(w.g[1].echoes, 0);
@@ -365,7 +365,7 @@ static void refused_connections_do_not_extend_the_term(void **state)
     (void)state;
     setup(&w, FED2);
     run(&w, 45000);
-    w.g[0].mood = FAKE_UNREACHABLE;
+    w.g[0].mode = FAKE_UNREACHABLE;
     lost = w.d.now.mono_ms;
     while (w.g[1].echoes == 0)
         run(&w, 100);
@@ -384,9 +384,9 @@ static void heartbeats_are_sent_every_10s_and_sooner_after_a_failure(void **stat
     n = w.g[0].heartbeats;
     run(&w, 100000);
     assert_in_range(w.g[0].heartbeats - n, 9, 13);
-    w.g[0].mood = FAKE_UNREACHABLE;
+    w.g[0].mode = FAKE_UNREACHABLE;
     run(&w, 60000);
-    w.g[0].mood = FAKE_WELL;
+    w.g[0].mode = FAKE_HEALTHY;
     n = w.g[0].heartbeats;
     run(&w, 2500);
     assert_true(w.g[0].heartbeats > n);

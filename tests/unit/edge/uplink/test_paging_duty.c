@@ -114,7 +114,7 @@ static void unsent_echo_does_not_extend_the_term(void **state)
     assert_true(grant(0, 10000));
     edge_duty_echo_not_sent(&d);
     edge_duty_failed(&d, 0);
-    answer(1, TERM - DUTY_PATIENCE_MS, false);
+    answer(1, TERM - DUTY_FAILOVER_WAIT_MS, false);
     assert_true(grant(1, TERM));
 }
 
@@ -140,7 +140,7 @@ static void new_holder_needs_every_mirror(void **state)
     assert_true(grant(0, 0));
     edge_duty_failed(&d, 0);
     d.nodes[1].mirrors_lacking = true;
-    answer(1, TERM - DUTY_PATIENCE_MS, false);
+    answer(1, TERM - DUTY_FAILOVER_WAIT_MS, false);
     assert_false(grant(1, TERM));
     d.nodes[1].mirrors_lacking = false;
     assert_true(grant(1, TERM));
@@ -203,14 +203,14 @@ static void edge_waits_for_the_last_holder_after_a_partition(void **state)
         edge_duty_failed(&d, i);
     answer(0, reconnected, false);
     assert_false(grant(0, reconnected));
-    assert_int_equal(edge_duty_next_ms(&d, reconnected), reconnected + DUTY_PATIENCE_MS);
-    answer(1, reconnected + DUTY_PATIENCE_MS - 1, false);
-    assert_true(grant(1, reconnected + DUTY_PATIENCE_MS - 1));
+    assert_int_equal(edge_duty_next_ms(&d, reconnected), reconnected + DUTY_FAILOVER_WAIT_MS);
+    answer(1, reconnected + DUTY_FAILOVER_WAIT_MS - 1, false);
+    assert_true(grant(1, reconnected + DUTY_FAILOVER_WAIT_MS - 1));
 
     start_with(true, "g2"); /* In this case the last holder, g2, does not come back. */
     answer(0, reconnected, false);
-    assert_false(grant(0, reconnected + DUTY_PATIENCE_MS - 1));
-    assert_true(grant(0, reconnected + DUTY_PATIENCE_MS));
+    assert_false(grant(0, reconnected + DUTY_FAILOVER_WAIT_MS - 1));
+    assert_true(grant(0, reconnected + DUTY_FAILOVER_WAIT_MS));
 }
 
 /* A node that returns after a long outage must receive the missing mirrors before it gets duty. */
@@ -290,14 +290,14 @@ static void receive_announcement(const char *edge, const char *node, int64_t lef
 
     (void)snprintf(w.edge, sizeof(w.edge), "%s", edge);
     (void)snprintf(w.node, sizeof(w.node), "%s", node);
-    edge_duty_take(&d, &w, now_ms);
+    edge_duty_receive(&d, &w, now_ms);
 }
 
 /* Sets whether the global nodes confirm that they receive grants from e1. */
 static void confirm(bool confirmed)
 {
     for (size_t i = 0; i < 3; i++)
-        d.nodes[i].granted_before = confirmed;
+        d.nodes[i].granted_by_earlier_edge = confirmed;
 }
 
 static void answer_all(int64_t now_ms)
@@ -365,7 +365,7 @@ static void next_edge_takes_over_immediately(void **state)
         else
             edge_duty_check_granter(&d, true, DUTY_MESSAGE_MS); /* e1 stops sending messages. */
         assert_false(grant(0, DUTY_MESSAGE_MS));
-        assert_true(edge_duty_begins(&d, DUTY_MESSAGE_MS));
+        assert_true(edge_duty_grant_is_urgent(&d, DUTY_MESSAGE_MS));
         assert_true(grant(1, DUTY_MESSAGE_MS));
         assert_string_equal(edge_duty_granter(&d, DUTY_MESSAGE_MS), "e2");
     }
@@ -420,7 +420,7 @@ static void new_holder_waits_for_possible_grants_of_a_lost_edge(void **state)
     start_with(true, "");
     receive_announcement("e1", "g2", TERM, true, 0);
     edge_duty_check_granter(&d, false, lost);
-    answer(0, free - DUTY_PATIENCE_MS, false);
+    answer(0, free - DUTY_FAILOVER_WAIT_MS, false);
     assert_false(grant(0, free - 1));
     assert_int_equal(edge_duty_next_ms(&d, free - 1), free);
     assert_true(grant(0, free));
@@ -545,7 +545,7 @@ static void lost_echoes_do_not_block_another_node_forever(void **state)
     for (int64_t t = 5000; t < 3 * TERM; t += 5000) {
         edge_duty_failed(&d, 0);
         d.unanswered = false; /* Simulate a brief moment of connectivity. */
-        d.nodes[0].answers = true;
+        d.nodes[0].responding = true;
         d.nodes[0].token_at_ms = t;
         if (t % 10000 == 0)
             receive_announcement("e3", "g1", min_i64(TERM, max_i64(1, 2 * TERM - t)), false, t);

@@ -86,7 +86,7 @@ static void rejected_row_does_not_block_other_rows(void **state)
         run(&w, 100);
         w.g[0].batch_status = cases[i].status;
         w.g[0].batch_body = cases[i].body;
-        w.g[0].refused_row = "\"instance\":\"2\"";
+        w.g[0].rejected_row = "\"instance\":\"2\"";
         assert_int_equal(post(&w, 0, 8, true), 200);
         run(&w, 1000);
         assert_int_equal(fake_global_firing(&w.g[0]), 7);
@@ -165,10 +165,10 @@ static void oversized_batch_is_halved(void **state)
     (void)state;
     setup(&w, FED);
     run(&w, 100);
-    w.g[0].mood = FAKE_UNREACHABLE;
+    w.g[0].mode = FAKE_UNREACHABLE;
     assert_int_equal(post(&w, 0, 300, true), 200);
     run(&w, 1000);
-    w.g[0].mood = FAKE_WELL;
+    w.g[0].mode = FAKE_HEALTHY;
     w.g[0].batch_rows_max = 40;
     run(&w, 10000);
     assert_int_equal(fake_global_firing(&w.g[0]), 300);
@@ -206,7 +206,7 @@ static void metrics_reflect_the_uplink_state(void **state)
     run(&w, 100);
     for (size_t i = 0; i < ARRAY_SIZE(lines); i++)
         assert_metric(&w, lines[i]);
-    w.g[0].mood = FAKE_UNREACHABLE;
+    w.g[0].mode = FAKE_UNREACHABLE;
     assert_int_equal(post(&w, 10, 1, true), 200);
     run(&w, 61000);
     assert_metric(&w, "tocsin_uplink_reachable{node=\"g1\"} 0\n");

@@ -124,7 +124,7 @@ static void hanging_disk_does_not_block_duty_failover(void **state)
     assert_string_equal(w.g[0].holder, "g1");
     assert_int_equal(w.g[1].echoes, 0);
     w.d.queue_max = MIB(1);
-    w.g[0].mood = FAKE_UNREACHABLE;
+    w.g[0].mode = FAKE_UNREACHABLE;
     run(&w, 50 * MS_PER_S);
     assert_true(w.g[1].echoes > 0);
     assert_string_equal(w.g[1].holder, "g2");
@@ -133,13 +133,13 @@ static void hanging_disk_does_not_block_duty_failover(void **state)
 
 /* Fires 200 alerts and resolves half of them while g1 has the given fault. Asserts that g1 has the
  * correct state after it recovers. */
-static void assert_recovers_from(enum fake_mood mood)
+static void assert_recovers_from(enum fake_mode mood)
 {
     struct world w;
 
     setup(&w, FED);
     run(&w, 100);
-    w.g[0].mood = mood;
+    w.g[0].mode = mood;
     for (unsigned i = 0; i < 20; i++) {
         assert_int_equal(post(&w, 10 * i, 10, true), 200);
         run(&w, 700);
@@ -148,7 +148,7 @@ static void assert_recovers_from(enum fake_mood mood)
         assert_int_equal(post(&w, 10 * i, 10, false), 200);
         run(&w, 700);
     }
-    w.g[0].mood = FAKE_WELL;
+    w.g[0].mode = FAKE_HEALTHY;
     run(&w, 40000);
     assert_int_equal(fake_global_firing(&w.g[0]), 100);
     assert_int_equal(spool_rows(&w), 100);
@@ -162,8 +162,8 @@ static void lost_requests_and_responses_lose_no_rows(void **state)
 {
     (void)state;
     assert_recovers_from(FAKE_UNREACHABLE);
-    assert_recovers_from(FAKE_DEAF);
-    assert_recovers_from(FAKE_MUTE);
+    assert_recovers_from(FAKE_DROPS_REQUESTS);
+    assert_recovers_from(FAKE_DROPS_RESPONSES);
     assert_recovers_from(FAKE_FULL);
 }
 
@@ -175,11 +175,11 @@ static void backlog_does_not_delay_a_live_row(void **state)
     (void)state;
     setup(&w, FED);
     run(&w, 100);
-    w.g[0].mood = FAKE_UNREACHABLE;
+    w.g[0].mode = FAKE_UNREACHABLE;
     for (unsigned i = 0; i < 60; i++)
         assert_int_equal(post(&w, 100 * i, 100, true), 200);
     run(&w, 40000);
-    w.g[0].mood = FAKE_WELL;
+    w.g[0].mode = FAKE_HEALTHY;
     while (w.g[0].backlog_batches == 0)
         fake_globals_run(w.g, 1, &w.d, 1);
     posted = w.d.now.mono_ms;
@@ -203,11 +203,11 @@ static void live_lane_opens_a_window_ahead_of_the_cursor(void **state)
     (void)state;
     setup(&w, FED);
     run(&w, 100);
-    w.g[0].mood = FAKE_UNREACHABLE;
+    w.g[0].mode = FAKE_UNREACHABLE;
     for (unsigned i = 0; i < 25; i++)
         assert_int_equal(post(&w, 100 * i, 100, true), 200);
     run(&w, 40000);
-    w.g[0].mood = FAKE_WELL;
+    w.g[0].mode = FAKE_HEALTHY;
     w.g[0].hold_backlog = true;
     run(&w, 3000);
     assert_int_equal(post(&w, 9000, 1, true), 200);
@@ -265,7 +265,7 @@ static void new_alerts_during_a_flood_are_batched(void **state)
     (void)state;
     setup(&w, FED);
     run(&w, 100);
-    w.g[0].mood = FAKE_MUTE;
+    w.g[0].mode = FAKE_DROPS_RESPONSES;
     for (unsigned i = 0; i < 80; i++) {
         char text[160];
 
@@ -277,7 +277,7 @@ static void new_alerts_during_a_flood_are_batched(void **state)
         if (i >= 40)
             assert_int_equal(edge_post(&w.d, text), 200);
     }
-    w.g[0].mood = FAKE_WELL;
+    w.g[0].mode = FAKE_HEALTHY;
     w.g[0].hold_backlog = true;
     run(&w, 6000); /* Wait for the first request to time out. */
     assert_in_range(w.g[0].live_batches, 1, 4);
@@ -328,13 +328,13 @@ static void slow_node_does_not_get_smaller_batches(void **state)
     (void)state;
     setup(&w, FED);
     run(&w, 100);
-    w.g[0].mood = FAKE_HANGING;
+    w.g[0].mode = FAKE_HANGING;
     for (unsigned i = 0; i < 15; i++)
         assert_int_equal(post(&w, 100 * i, 100, true), 200);
     run(&w, 5 * MS_PER_MIN);
     assert_int_equal(fake_global_firing(&w.g[0]), 1500);
     batches = w.g[0].batches;
-    w.g[0].mood = FAKE_WELL;
+    w.g[0].mode = FAKE_HEALTHY;
     run(&w, MS_PER_MIN);
     assert_int_equal(w.g[0].cursor, 1500);
     assert_true(w.g[0].batches - batches <= 3);
@@ -351,11 +351,11 @@ static void window_survives_an_edge_restart(void **state)
     (void)state;
     setup(&w, FED);
     run(&w, 100);
-    w.g[0].mood = FAKE_UNREACHABLE;
+    w.g[0].mode = FAKE_UNREACHABLE;
     for (unsigned i = 0; i < 25; i++)
         assert_int_equal(post(&w, 100 * i, 100, true), 200);
     run(&w, 40000);
-    w.g[0].mood = FAKE_WELL;
+    w.g[0].mode = FAKE_HEALTHY;
     w.g[0].hold_backlog = true;
     run(&w, 3000);
     assert_int_equal(post(&w, 9000, 2, true), 200);
@@ -388,12 +388,12 @@ static void restart_resumes_at_the_cursor(void **state)
     run(&w, 100);
     assert_int_equal(post(&w, 0, 50, true), 200);
     run(&w, 100);
-    w.g[0].mood = FAKE_UNREACHABLE;
+    w.g[0].mode = FAKE_UNREACHABLE;
     assert_int_equal(post(&w, 50, 50, true), 200);
     assert_int_equal(post(&w, 0, 10, false), 200);
     run(&w, 1000);
     edge_restart(&w.d, AM, FED);
-    w.g[0].mood = FAKE_WELL;
+    w.g[0].mode = FAKE_HEALTHY;
     rows = w.g[0].rows;
     run(&w, 5000);
     assert_int_equal(fake_global_firing(&w.g[0]), 90);
@@ -413,7 +413,7 @@ static void global_node_that_lost_its_data_is_resynchronized(void **state)
     assert_int_equal(post(&w, 0, 50, true), 200);
     assert_int_equal(post(&w, 0, 10, false), 200);
     run(&w, 1000);
-    fake_global_forget(&w.g[1]);
+    fake_global_lose_database(&w.g[1]);
     run(&w, 15000);
     assert_int_equal(fake_global_firing(&w.g[0]), 40);
     assert_int_equal(fake_global_firing(&w.g[1]), 40);
@@ -494,14 +494,14 @@ static void reload_adds_and_removes_nodes(void **state)
     assert_int_equal(fake_global_firing(&w.g[1]), 5);
     assert_int_equal(w.g[1].mismatches, 0);
     edge_reconfigure(&w.d, AM, FED_OF("[" G2 "]"));
-    w.g[0].mood = FAKE_UNREACHABLE;
+    w.g[0].mode = FAKE_UNREACHABLE;
     assert_int_equal(post(&w, 0, 5, false), 200);
     run(&w, 1000);
     assert_int_equal(spool_rows(&w), 0);
     edge_reconfigure(&w.d, AM, NULL);
     assert_int_equal(post(&w, 9, 1, true), 200);
     run(&w, 60000);
-    w.g[0].mood = FAKE_WELL;
+    w.g[0].mode = FAKE_HEALTHY;
     edge_reconfigure(&w.d, AM, FED2);
     /* g1 missed the resolves. Anti-entropy repairs this after the edge has settled. */
     run(&w, 9 * MS_PER_MIN);
@@ -517,7 +517,7 @@ static void one_dead_node_keeps_rows_pending_for_it_only(void **state)
     (void)state;
     setup(&w, FED2);
     run(&w, 100);
-    w.g[1].mood = FAKE_UNREACHABLE;
+    w.g[1].mode = FAKE_UNREACHABLE;
     assert_int_equal(post(&w, 0, 5, true), 200);
     run(&w, 90000);
     assert_int_equal(post(&w, 0, 5, false), 200);
@@ -528,7 +528,7 @@ static void one_dead_node_keeps_rows_pending_for_it_only(void **state)
     assert_int_equal(driver_ledger_count(&w.d, LEDGER_FREED), 0);
     assert_int_equal(spool_rows(&w), 5);
     assert_false(has_alarm(&w, "TocsinUplinkDown"));
-    w.g[1].mood = FAKE_WELL;
+    w.g[1].mode = FAKE_HEALTHY;
     run(&w, 10000);
     assert_int_equal(w.g[1].cursor, 10);
     assert_int_equal(spool_rows(&w), 0);
@@ -542,13 +542,13 @@ static void alarm_fires_when_rows_cannot_be_forwarded(void **state)
     (void)state;
     setup(&w, FED);
     run(&w, 1000);
-    w.g[0].mood = FAKE_DEAF;
+    w.g[0].mode = FAKE_DROPS_REQUESTS;
     run(&w, 90000);
     assert_false(has_alarm(&w, "TocsinUplinkDown")); /* No rows are pending. */
     assert_int_equal(post(&w, 0, 1, true), 200);
     run(&w, 1000);
     assert_true(has_alarm(&w, "TocsinUplinkDown"));
-    w.g[0].mood = FAKE_WELL;
+    w.g[0].mode = FAKE_HEALTHY;
     run(&w, 31000);
     assert_false(has_alarm(&w, "TocsinUplinkDown"));
     assert_int_equal(w.g[0].registers_n, 1); /* The alarm itself is not forwarded. */
@@ -564,10 +564,10 @@ static void alarm_fires_for_an_unreachable_tier_without_pending_rows(void **stat
     (void)state;
     setup(&w, FED2);
     run(&w, 10 * MS_PER_MIN);
-    w.g[0].mood = FAKE_UNREACHABLE;
+    w.g[0].mode = FAKE_UNREACHABLE;
     run(&w, 10 * MS_PER_MIN);
     assert_false(has_alarm(&w, "TocsinUplinkDown")); /* g2 still responds. */
-    w.g[1].mood = FAKE_DEAF;
+    w.g[1].mode = FAKE_DROPS_REQUESTS;
     run(&w, 4 * MS_PER_MIN);
     assert_false(has_alarm(&w, "TocsinUplinkDown"));
     run(&w, 2 * MS_PER_MIN);
@@ -576,7 +576,7 @@ static void alarm_fires_for_an_unreachable_tier_without_pending_rows(void **stat
     run(&w, 2 * MS_PER_MIN);
     /* No global node has responded since the restart. */
     assert_true(has_alarm(&w, "TocsinUplinkDown"));
-    w.g[1].mood = FAKE_WELL;
+    w.g[1].mode = FAKE_HEALTHY;
     run(&w, 31 * MS_PER_S);
     assert_false(has_alarm(&w, "TocsinUplinkDown"));
     teardown(&w);
@@ -599,14 +599,14 @@ static void node_that_never_responded_is_reported_with_the_cause(void **state)
     setup(&w, FED2);
     w.d.on_log = count_failures;
     w.d.log_arg = &logged;
-    w.g[0].mood = FAKE_UNREACHABLE;
+    w.g[0].mode = FAKE_UNREACHABLE;
     run(&w, 5000);
     id = driver_request(&w.d, "GET", "/api/v2/status", "", "");
     status = driver_reply(&w.d, id)->body.p;
     assert_non_null(strstr(status, "\"globalNodes\":[{\"name\":\"g1\",\"url\":\"https://g1:9195\","
                                    "\"answers\":false,\"error\":\"no\"},{\"name\":\"g2\","));
     assert_int_equal(logged, 1);
-    w.g[0].mood = FAKE_WELL;
+    w.g[0].mode = FAKE_HEALTHY;
     run(&w, 5000);
     id = driver_request(&w.d, "GET", "/api/v2/status", "", "");
     assert_null(strstr(driver_reply(&w.d, id)->body.p, "\"answers\":false"));
@@ -620,7 +620,7 @@ static void rejected_batches_also_raise_the_uplink_alarm(void **state)
     (void)state;
     setup(&w, FED);
     run(&w, 1000);
-    w.g[0].mood = FAKE_FULL;
+    w.g[0].mode = FAKE_FULL;
     assert_int_equal(post(&w, 0, 1, true), 200);
     run(&w, 59000);
     assert_false(has_alarm(&w, "TocsinUplinkDown"));
@@ -639,7 +639,7 @@ static void duty_leaves_a_node_that_rejects_rows(void **state)
     (void)state;
     setup(&w, FED2);
     run(&w, 20 * MS_PER_S);
-    w.g[0].mood = FAKE_FULL;
+    w.g[0].mode = FAKE_FULL;
     run(&w, 5 * MS_PER_MIN);
     assert_string_equal(w.g[1].holder, "g1"); /* g1 keeps duty while there are no rows to reject. */
     assert_int_equal(post(&w, 0, 1, true), 200);
@@ -651,7 +651,7 @@ static void duty_leaves_a_node_that_rejects_rows(void **state)
     assert_true(w.g[1].echoes > 0);
     run(&w, MS_PER_MIN);
     assert_false(has_alarm(&w, "TocsinUplinkDown"));
-    w.g[0].mood = FAKE_WELL;
+    w.g[0].mode = FAKE_HEALTHY;
     run(&w, 2 * MS_PER_MIN);
     assert_int_equal(fake_global_firing(&w.g[0]), 1);
     assert_string_equal(w.g[1].holder, "g2");
@@ -667,7 +667,7 @@ static void duty_stays_with_a_node_whose_disk_hangs(void **state)
     (void)state;
     setup(&w, FED2);
     run(&w, 20 * MS_PER_S);
-    w.g[0].mood = FAKE_HANGING;
+    w.g[0].mode = FAKE_HANGING;
     assert_int_equal(post(&w, 0, 1, true), 200);
     run(&w, 5 * MS_PER_MIN);
     assert_int_equal(fake_global_firing(&w.g[0]), 1);
@@ -675,7 +675,7 @@ static void duty_stays_with_a_node_whose_disk_hangs(void **state)
     assert_string_equal(w.g[1].holder, "g1");
     assert_int_equal(w.g[1].echoes, 0);
     assert_false(has_alarm(&w, "TocsinUplinkDown"));
-    w.g[0].mood = FAKE_FULL; /* From here on, g1 rejects all rows. */
+    w.g[0].mode = FAKE_FULL; /* From here on, g1 rejects all rows. */
     assert_int_equal(post(&w, 1, 1, true), 200);
     run(&w, 2 * MS_PER_MIN);
     assert_string_equal(w.g[1].holder, "g2");
@@ -690,17 +690,17 @@ static void alarm_fires_when_the_duty_holder_lacks_rows(void **state)
     (void)state;
     setup(&w, FED2);
     run(&w, 20 * MS_PER_S);
-    w.g[0].mood = FAKE_FULL;
+    w.g[0].mode = FAKE_FULL;
     assert_int_equal(post(&w, 0, 1, true), 200);
     run(&w, 10 * MS_PER_S);
     assert_int_equal(fake_global_firing(&w.g[1]), 1);
-    w.g[1].mood = FAKE_UNREACHABLE;
+    w.g[1].mode = FAKE_UNREACHABLE;
     run(&w, 100 * MS_PER_S);
     assert_false(has_alarm(&w, "TocsinUplinkDown"));
     run(&w, 15 * MS_PER_S);
     assert_true(has_alarm(&w, "TocsinUplinkDown"));
     assert_string_equal(w.g[0].holder, "g1");
-    w.g[0].mood = FAKE_WELL;
+    w.g[0].mode = FAKE_HEALTHY;
     run(&w, 31 * MS_PER_S);
     assert_false(has_alarm(&w, "TocsinUplinkDown"));
     teardown(&w);
@@ -724,10 +724,10 @@ static void overloaded_node_gets_no_second_connection(void **state)
     (void)state;
     setup(&w, FED);
     run(&w, 100);
-    w.g[0].mood = FAKE_UNREACHABLE;
+    w.g[0].mode = FAKE_UNREACHABLE;
     assert_int_equal(post(&w, 0, 10, true), 200);
     run(&w, MS_PER_MIN);
-    w.g[0].mood = FAKE_WELL;
+    w.g[0].mode = FAKE_HEALTHY;
     w.g[0].edges = 1000;
     for (int i = 0; i < 600 && count_in_flight(&w, "heartbeats") == 0; i++)
         driver_advance(&w.d, 100);

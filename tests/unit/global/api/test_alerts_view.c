@@ -28,7 +28,7 @@ static const struct response *get_view(struct world *w, const char *path, const 
 
         in.now = w->now;
         o = engine_step(w->engine, &in, w->arena);
-        world_keep(w, &o);
+        world_record_output(w, &o);
         for (size_t i = 0; i < o.replies_n; i++) {
             const struct engine_reply *r = &o.replies[i];
 
@@ -50,10 +50,10 @@ static const struct response *get_view(struct world *w, const char *path, const 
 
 static void setup(struct world *w)
 {
-    world_init_config(w, "g1", ONE);
+    world_init_config(w, "g1", ONE_NODE_CONFIG);
     grant(w, fra_e1, UUID_A);
-    SAY(w, fra_e1, UUID_A, .seq = 1);
-    SAY(w, ams_e1, UUID_B, .seq = 1, .suppressed = "silence:1b9c");
+    SEND_ALERT(w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(w, ams_e1, UUID_B, .seq = 1, .suppressed = "silence:1b9c");
 }
 
 static void alerts_of_all_sites_are_counted(void **state)
@@ -91,7 +91,7 @@ static void an_unchanged_view_returns_304(void **state)
         (void)snprintf(tag, sizeof(tag), "%s", get_view(&w, paths[i], "", "")->tag);
         assert_int_equal(get_view(&w, paths[i], "", tag)->status, 304);
         assert_string_equal(get_view(&w, paths[i], "", tag)->body, "");
-        SAY(&w, fra_e1, UUID_A, .seq = 2 + i, .suppressed = i % 2 == 0 ? "muted:night" : "");
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2 + i, .suppressed = i % 2 == 0 ? "muted:night" : "");
         assert_int_equal(get_view(&w, paths[i], "", tag)->status, 200);
     }
     /* This response has no ETag because it contains relative times. */

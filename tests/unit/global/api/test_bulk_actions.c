@@ -7,11 +7,11 @@
 
 static void three_incidents(struct world *w)
 {
-    world_init_config(w, "g1", ONE);
+    world_init_config(w, "g1", ONE_NODE_CONFIG);
     grant(w, fra_e1, UUID_A);
-    SAY(w, fra_e1, UUID_A, .seq = 1, .fp = 1, .name = "DiskFull");
-    SAY(w, fra_e1, UUID_A, .seq = 2, .fp = 2, .name = "DiskFull", .team = "quiet");
-    SAY(w, fra_e1, UUID_A, .seq = 3, .fp = 3, .name = "Other");
+    SEND_ALERT(w, fra_e1, UUID_A, .seq = 1, .fp = 1, .name = "DiskFull");
+    SEND_ALERT(w, fra_e1, UUID_A, .seq = 2, .fp = 2, .name = "DiskFull", .team = "quiet");
+    SEND_ALERT(w, fra_e1, UUID_A, .seq = 3, .fp = 3, .name = "Other");
     deliver_all(w);
     assert_int_equal(count(w), 3);
 }
@@ -26,7 +26,7 @@ static size_t count_acked(struct world *w)
     struct incident *i;
     size_t n = 0;
 
-    for (i = incident_first(real(w)); i != NULL; i = incident_next(i))
+    for (i = incident_first(global_of_world(w)); i != NULL; i = incident_next(i))
         n += incident_acked(i);
     return n;
 }
@@ -65,7 +65,7 @@ static void all_matching_incidents_are_acknowledged(void **state)
                       cases[k].n > 0 ? "\"status\":200,\"answer\":{\"v\":1,\"effective\":true}"
                                      : "\"incidents\":[]");
         assert_int_equal(count_acked(&w), cases[k].n);
-        assert_int_equal(many_count(real(&w)), 0);
+        assert_int_equal(many_count(global_of_world(&w)), 0);
         world_clear(&w);
     }
 }
@@ -89,14 +89,14 @@ static void each_incident_has_its_own_result(void **state)
 
 static void a_bulk_action_waits_for_the_paging_node(void **state)
 {
-    struct cluster_pair *p = pair_new(TWO, NULL);
+    struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, NULL);
     uint64_t id;
 
     (void)state;
-    pair_beat(p);
-    PAIR_SAY(p, .seq = 1);
+    pair_grant_duty(p);
+    PAIR_SEND_ALERT(p, .seq = 1);
     pair_run(p, SOON_MS);
-    p->cut = true;
+    p->partitioned = true;
     id = post_bulk_action(&p->v[1], "{\"act\":\"ack\",\"team\":\"plat\"}");
     pair_run(p, SOON_MS);
     assert_int_equal(world_status(&p->v[1], id), 0);
@@ -160,7 +160,7 @@ static void a_misnamed_restriction_is_rejected(void **state UNUSED)
                   web(&w, "POST", "/api/v1/incidents/acts", "dry_run=true",
                       RESOLVE "\"with\":{\"force\":true}}"),
                   400, "request body");
-    for (i = incident_first(real(&w)); i != NULL; i = incident_next(i))
+    for (i = incident_first(global_of_world(&w)); i != NULL; i = incident_next(i))
         assert_string_equal(incident_state(i), "triggered");
     world_clear(&w);
 }

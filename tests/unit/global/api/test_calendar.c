@@ -144,7 +144,7 @@ static void an_override_is_kept_while_the_calendar_shows_it(void **state)
     world_init_config(&w[0], "g1", PEOPLE WEEK(""));
     world_init_config(&w[1], "g2", PEOPLE WEEK(""));
     grant(&w[0], fra_e1, UUID_A);
-    beat_holder(&w[1], fra_e1, UUID_A, "g1", "");
+    heartbeat_with_holder(&w[1], fra_e1, UUID_A, "g1", "");
     assert_answer(&w[0],
                   web(&w[0], "POST", "/api/v1/schedules/always/overrides", "",
                       "{\"user\":\"joe\",\"from\":\"2023-11-21\",\"until\":\"2023-11-22\"}"),
@@ -161,7 +161,7 @@ static void an_override_is_kept_while_the_calendar_shows_it(void **state)
             fetch(&w[i], calendar_query(&w[i], "/api/v1/schedules/always/calendar"))->body,
             split_shift);
         skip_time(&w[i], 31 * MS_PER_DAY);
-        assert_int_equal(overrides_all(real(&w[i])).n, 0);
+        assert_int_equal(overrides_all(global_of_world(&w[i])).n, 0);
         world_clear(&w[i]);
     }
 }

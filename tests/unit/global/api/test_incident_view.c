@@ -3,7 +3,7 @@
 
 static const char *show(struct world *w)
 {
-    uint64_t request = act(w, newest(w), "", "");
+    uint64_t request = incident_request(w, newest(w), "", "");
 
     assert_int_equal(world_status(w, request), 200);
     return world_answer(w, request)->body;
@@ -23,11 +23,11 @@ static void a_silenced_incident_keeps_its_severity(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 1, .suppressed = "silence:1");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .suppressed = "silence:1");
     assert_non_null(strstr(show(&w), "\"severity\":\"critical\",\"team\":\"plat\",\"generation\""));
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved", .suppressed = "silence:1");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved", .suppressed = "silence:1");
     assert_null(strstr(show(&w), "\"severity\":\"none\""));
     world_clear(&w);
 }
@@ -38,16 +38,16 @@ static void the_second_edge_of_a_site_is_a_duplicate(void **state)
     const char *text;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
-    SAY(&w, fra_e2, UUID_B, .seq = 1);
-    SAY(&w, fra_e2, UUID_B, .seq = 2, .fp = 2);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e2, UUID_B, .seq = 1);
+    SEND_ALERT(&w, fra_e2, UUID_B, .seq = 2, .fp = 2);
     text = show(&w);
     assert_int_equal(occurrences(text, "\"fingerprint\""), 3);
     assert_int_equal(occurrences(text, "\"duplicate\":true"), 1);
 
     /* The unsuppressed report represents the alert, and the silenced one is the duplicate. */
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .suppressed = "silence:1");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .suppressed = "silence:1");
     text = show(&w);
     assert_int_equal(occurrences(text, "\"duplicate\":true"), 1);
     assert_non_null(strstr(text, "\"suppressed\":\"silence:1\",\"duplicate\":true"));

@@ -29,7 +29,7 @@ static uint64_t post(struct world *w, const char *path, const char *body)
                                          .content_type = STR("application/json"),
                                          .body = str_from(body)};
     world_step(w, &in);
-    edges_store(w);
+    edges_confirm_mirrors(w);
     return in.request.id;
 }
 

@@ -6,7 +6,7 @@
 
 static void setup(struct world *w)
 {
-    world_init_config(w, "g1", ONE);
+    world_init_config(w, "g1", ONE_NODE_CONFIG);
     grant(w, fra_e1, UUID_A);
 }
 
@@ -44,7 +44,7 @@ static void only_health_endpoints_work_without_credentials(void **state)
         assert_answer(&w, web_as(&w, anonymous, "GET", closed[n], ""), 401, "credentials");
         assert_answer(&w, web_as(&w, edge, "POST", closed[n], ""), 403, "no person's");
     }
-    assert_int_equal(refusal_count(real(&w), REFUSED_IDENTITY), ARRAY_SIZE(closed));
+    assert_int_equal(refusal_count(global_of_world(&w), REFUSED_IDENTITY), ARRAY_SIZE(closed));
     assert_answer(&w, web_as(&w, anonymous, "GET", "/-/healthy", ""), 200, "OK");
     assert_answer(&w, web_as(&w, anonymous, "GET", "/-/ready", ""), 200, "OK");
     world_clear(&w);
@@ -59,16 +59,16 @@ static void a_suppressed_incident_reports_the_cause(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     for (uint64_t n = 0; n < ARRAY_SIZE(causes); n++) {
         char text[64];
 
-        SAY(&w, fra_e1, UUID_A, .seq = n + 2, .suppressed = causes[n][0]);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = n + 2, .suppressed = causes[n][0]);
         (void)snprintf(text, sizeof(text), "\"state\":\"triggered\",\"suppressed\":\"%s\"",
                        causes[n][1]);
         assert_answer(&w, web(&w, "GET", "/api/v1/incidents", "", ""), 200, text);
     }
-    SAY(&w, fra_e1, UUID_A, .seq = 5, .state = "resolved", .suppressed = "silence:1b9c");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 5, .state = "resolved", .suppressed = "silence:1b9c");
     a = world_answer(&w, web(&w, "GET", "/api/v1/incidents", "", ""));
     assert_null(strstr(a->body, "\"suppressed\""));
     world_clear(&w);
@@ -83,13 +83,13 @@ static void an_incident_lists_the_next_recipients(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     (void)snprintf(path, sizeof(path), "/api/v1/incidents/%s", newest(&w)->id);
     (void)snprintf(ack, sizeof(ack), "%s/ack", path);
     assert_answer(&w, web(&w, "GET", path, "", ""), 200, next);
     assert_answer(&w, web(&w, "POST", ack, "", ""), 200, "\"effective\":true");
     assert_answer(&w, web(&w, "GET", path, "", ""), 200, next);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     a = world_answer(&w, web(&w, "GET", path, "", ""));
     assert_null(strstr(a->body, "\"next\""));
     world_clear(&w);
@@ -150,7 +150,7 @@ static void each_route_returns_the_expected_status(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     for (size_t n = 0; n < ARRAY_SIZE(cases); n++)
         assert_answer(&w, web(&w, cases[n].method, cases[n].path, cases[n].query, cases[n].body),
                       cases[n].status, cases[n].text);
@@ -209,12 +209,12 @@ static void cross_origin_actions_are_rejected(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     (void)snprintf(path, sizeof(path), "/api/v1/incidents/%s/ack", newest(&w)->id);
     for (size_t n = 0; n < ARRAY_SIZE(cases); n++) {
         uint64_t id = web_as(&w, alice, "POST", path, cases[n].origin);
 
-        edges_store(&w);
+        edges_confirm_mirrors(&w);
         assert_answer(&w, id, cases[n].status, "");
     }
     world_clear(&w);
@@ -227,22 +227,22 @@ static void an_ack_waits_for_the_commit_and_reports_a_failure(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
-    w.manual = true;
-    id = act(&w, newest(&w), "ack", "");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    w.manual_commit = true;
+    id = incident_request(&w, newest(&w), "ack", "");
     advance(&w, 10000);
     assert_int_equal(world_status(&w, id), 0);
     world_fail(&w, STORE_FULL);
     assert_answer(&w, id, 503, "not_stored");
-    id = act(&w, newest(&w), "ack", "");
+    id = incident_request(&w, newest(&w), "ack", "");
     assert_answer(&w, id, 503, "not_stored");
     world_commit(&w);
-    id = act(&w, newest(&w), "ack", "");
+    id = incident_request(&w, newest(&w), "ack", "");
     assert_int_equal(world_status(&w, id), 0);
     world_commit(&w);
-    edges_store(&w);
+    edges_confirm_mirrors(&w);
     assert_answer(&w, id, 200, "true");
-    id = act(&w, newest(&w), "ack", ""); /* A repeated ack needs no write. */
+    id = incident_request(&w, newest(&w), "ack", ""); /* A repeated ack needs no write. */
     assert_answer(&w, id, 200, "true");
     world_clear(&w);
 }
@@ -260,20 +260,21 @@ static void an_action_that_cannot_be_stored_is_rolled_back(void **state)
         uint64_t id;
 
         setup(&w);
-        SAY(&w, fra_e1, UUID_A, .seq = 1);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
         deliver_all(&w);
-        w.manual = true;
-        id = act(&w, newest(&w), cases[n].verb, cases[n].body);
+        w.manual_commit = true;
+        id = incident_request(&w, newest(&w), cases[n].verb, cases[n].body);
         assert_string_not_equal(incident_state(newest(&w)), "triggered");
         world_fail(&w, STORE_UNKNOWN);
         assert_answer(&w, id, 503, "not_stored");
         assert_string_equal(incident_state(newest(&w)), "triggered");
-        id = act(&w, newest(&w), cases[n].verb, cases[n].body); /* The disk is still failing. */
+        id = incident_request(&w, newest(&w), cases[n].verb,
+                              cases[n].body); /* The disk is still failing. */
         assert_answer(&w, id, 503, "not_stored");
         assert_string_equal(incident_state(newest(&w)), "triggered");
         world_commit(&w);
-        w.manual = false;
-        stay(&w, fra_e1, UUID_A, 130000);
+        w.manual_commit = false;
+        advance_with_duty(&w, fra_e1, UUID_A, 130000);
         assert_int_equal(pages_to(&w, "http://lead/"), 1);
         assert_int_equal(count(&w), 1);
         world_clear(&w);
@@ -289,20 +290,20 @@ static void a_failed_resolve_moves_its_alerts_to_the_next_generation(void **stat
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
-    w.manual = true;
-    id = act(&w, newest(&w), "resolve", "{\"force\":true}");
-    SAY(&w, fra_e1, UUID_A, .seq = 3, .fp = 3, .episode = 3);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
+    w.manual_commit = true;
+    id = incident_request(&w, newest(&w), "resolve", "{\"force\":true}");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .fp = 3, .episode = 3);
     assert_int_equal(count(&w), 2);
     world_fail(&w, STORE_UNKNOWN);
     assert_answer(&w, id, 503, "not_stored");
     world_commit(&w);
-    w.manual = false;
+    w.manual_commit = false;
     world_restart(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 4, .state = "resolved");
-    SAY(&w, fra_e1, UUID_A, .seq = 5, .fp = 3, .episode = 3, .state = "resolved");
-    stay(&w, fra_e1, UUID_A, 60000);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 4, .state = "resolved");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 5, .fp = 3, .episode = 3, .state = "resolved");
+    advance_with_duty(&w, fra_e1, UUID_A, 60000);
     assert_int_equal(count(&w), 2);
     assert_string_equal(incident_state(newest(&w)), "triggered");
     world_clear(&w);
@@ -316,16 +317,16 @@ static void a_stored_ack_stays_active_while_the_disk_fails(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
-    assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "true");
-    w.manual = true;
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    assert_answer(&w, incident_request(&w, newest(&w), "ack", ""), 200, "true");
+    w.manual_commit = true;
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
     world_fail(&w, STORE_FULL);
-    id = act(&w, incident_first(real(&w)), "ack", "");
+    id = incident_request(&w, incident_first(global_of_world(&w)), "ack", "");
     assert_answer(&w, id, 200, "true");
-    id = act(&w, incident_first(real(&w)), "unack", "");
+    id = incident_request(&w, incident_first(global_of_world(&w)), "unack", "");
     assert_answer(&w, id, 503, "not_stored");
-    assert_true(incident_acked(incident_first(real(&w))));
+    assert_true(incident_acked(incident_first(global_of_world(&w))));
     world_clear(&w);
 }
 
@@ -346,7 +347,7 @@ static void fire_many(struct world *w, uint64_t n)
 
     for (uint64_t k = 1; k <= n; k++) {
         (void)snprintf(name, sizeof(name), "N%lu", k);
-        SAY(w, fra_e1, UUID_A, .seq = k, .fp = k, .episode = k, .name = name);
+        SEND_ALERT(w, fra_e1, UUID_A, .seq = k, .fp = k, .episode = k, .name = name);
     }
 }
 
@@ -364,15 +365,15 @@ static void a_long_alert_list_is_sent_in_slices(void **state)
     size_t slices = 1;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
     fire_many(&w, 2500);
     id = web(&w, "GET", "/api/v2/alerts", "", "");
     while (world_answer(&w, id)->more) {
         size_t had = strlen(world_answer(&w, id)->body);
 
         if (slices++ == 1) { /* An alert that resolves between slices must not abort the listing. */
-            SAY(&w, fra_e1, UUID_A, .seq = 2501, .fp = 2500, .episode = 2500, .name = "N2500",
-                .state = "resolved");
+            SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2501, .fp = 2500, .episode = 2500,
+                       .name = "N2500", .state = "resolved");
             w.now.wall_ms += 721 * MS_PER_H;
             advance(&w, 1);
         }
@@ -394,7 +395,7 @@ static void listings_are_limited_and_freed_on_disconnect(void **state)
     uint64_t first = 0, id;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
     fire_many(&w, 600);
     for (int n = 0; n < 16; n++) {
         id = web(&w, "GET", "/api/v2/alerts", "", "");
@@ -404,7 +405,7 @@ static void listings_are_limited_and_freed_on_disconnect(void **state)
     }
     assert_answer(&w, web(&w, "GET", "/api/v2/alerts", "", ""), 503, "16 lists");
     {
-        struct engine_input in = {.kind = ENGINE_GONE, .request_id = first};
+        struct engine_input in = {.kind = ENGINE_CLIENT_GONE, .request_id = first};
 
         world_step(&w, &in);
     }
@@ -420,9 +421,9 @@ static void an_alert_from_two_edges_is_listed_once_per_site(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
-    SAY(&w, fra_e2, UUID_B, .seq = 1);
-    SAY(&w, ams_e1, UUID_C, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e2, UUID_B, .seq = 1);
+    SEND_ALERT(&w, ams_e1, UUID_C, .seq = 1);
     assert_int_equal(
         json_array_length(world_answer(&w, web(&w, "GET", "/api/v2/alerts", "", ""))->body), 2);
     world_clear(&w);
@@ -437,7 +438,7 @@ static void an_ack_is_in_transit_until_an_edge_has_it(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     (void)snprintf(path, sizeof(path), "/api/v1/incidents/%s/ack", newest(&w)->id);
     world_restart(&w);
     id = web_as(&w, (struct principal){.kind = PRINCIPAL_USER, .user = STR("alice")}, "POST", path,
@@ -446,7 +447,7 @@ static void an_ack_is_in_transit_until_an_edge_has_it(void **state)
     assert_int_equal(world_status(&w, id), 0);
     advance(&w, 1);
     assert_answer(&w, id, 202, "\"effective\":false");
-    assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "\"effective\":true");
+    assert_answer(&w, incident_request(&w, newest(&w), "ack", ""), 200, "\"effective\":true");
     world_clear(&w);
 }
 
@@ -458,13 +459,15 @@ static void an_ack_response_lists_partitioned_sites(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
-    SAY(&w, ams_e1, UUID_B, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, ams_e1, UUID_B, .seq = 1);
     i = newest(&w);
-    stay(&w, fra_e1, UUID_A, 100 * MS_PER_S);
-    assert_answer(&w, act(&w, i, "ack", ""), 202, "\"effective\":false,\"cut_off\":[\"ams1\"]");
+    advance_with_duty(&w, fra_e1, UUID_A, 100 * MS_PER_S);
+    assert_answer(&w, incident_request(&w, i, "ack", ""), 202,
+                  "\"effective\":false,\"cut_off\":[\"ams1\"]");
     assert_string_equal(incident_state(i), "acknowledged");
-    assert_answer(&w, act(&w, i, "resolve", "{\"force\":true}"), 202, "\"cut_off\":[\"ams1\"]");
+    assert_answer(&w, incident_request(&w, i, "resolve", "{\"force\":true}"), 202,
+                  "\"cut_off\":[\"ams1\"]");
     world_clear(&w);
 }
 
@@ -475,13 +478,13 @@ static void an_ack_response_omits_a_site_with_no_firing_alerts(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
-    SAY(&w, ams_e1, UUID_B, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, ams_e1, UUID_B, .seq = 1);
     i = newest(&w);
-    stay(&w, fra_e1, UUID_A, 100 * MS_PER_S);
+    advance_with_duty(&w, fra_e1, UUID_A, 100 * MS_PER_S);
     /* The edges of ams1 have nothing left to page. */
-    SAY(&w, ams_e1, UUID_B, .seq = 2, .state = "resolved");
-    assert_answer(&w, act(&w, i, "ack", ""), 200, "\"effective\":true");
+    SEND_ALERT(&w, ams_e1, UUID_B, .seq = 2, .state = "resolved");
+    assert_answer(&w, incident_request(&w, i, "ack", ""), 200, "\"effective\":true");
     world_clear(&w);
 }
 

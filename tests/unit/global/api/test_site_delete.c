@@ -7,7 +7,7 @@ static const struct incident *find_by_title(struct world *w, const char *title)
 {
     const struct incident *i;
 
-    for (i = incident_first(real(w)); i != NULL; i = incident_next(i)) {
+    for (i = incident_first(global_of_world(w)); i != NULL; i = incident_next(i)) {
         if (strcmp(i->title, title) == 0)
             return i;
     }
@@ -21,10 +21,10 @@ static void setup(struct world *w, const char *config)
     grant(w, fra_e1, UUID_A);
     grant(w, fra_e2, UUID_C);
     grant(w, ams_e1, UUID_B);
-    SAY(w, fra_e1, UUID_A, .seq = 1, .name = "Here");
-    SAY(w, fra_e2, UUID_C, .seq = 1, .name = "Here");
-    SAY(w, ams_e1, UUID_B, .seq = 1, .name = "There");
-    stay(w, ams_e1, UUID_B, 3 * MS_PER_MIN);
+    SEND_ALERT(w, fra_e1, UUID_A, .seq = 1, .name = "Here");
+    SEND_ALERT(w, fra_e2, UUID_C, .seq = 1, .name = "Here");
+    SEND_ALERT(w, ams_e1, UUID_B, .seq = 1, .name = "There");
+    advance_with_duty(w, ams_e1, UUID_B, 3 * MS_PER_MIN);
     deliver_all(w);
     assert_string_equal(incident_state(find_by_title(w, "TocsinSiteSilent fra1")), "triggered");
     assert_string_equal(incident_state(find_by_title(w, "Here")), "triggered");
@@ -35,18 +35,18 @@ static void deleting_a_site_resolves_its_incidents(void **state)
     struct world w;
 
     (void)state;
-    setup(&w, ONE);
+    setup(&w, ONE_NODE_CONFIG);
     assert_answer(&w, web(&w, "DELETE", "/api/v1/sites/par1", "", ""), 404, "no site par1");
     assert_answer(&w, web(&w, "DELETE", FRA1, "", ""), 200, "\"site\":\"fra1\"");
     for (int n = 0; n < 2; n++) {
-        assert_null(site_find(real(&w), STR("fra1")));
-        assert_int_equal(site_silent_count(real(&w)), 0);
+        assert_null(site_find(global_of_world(&w), STR("fra1")));
+        assert_int_equal(site_silent_count(global_of_world(&w)), 0);
         assert_string_equal(incident_state(find_by_title(&w, "TocsinSiteSilent fra1")), "resolved");
         assert_string_equal(incident_state(find_by_title(&w, "Here")), "resolved");
         assert_string_equal(incident_state(find_by_title(&w, "There")), "triggered");
-        stay(&w, ams_e1, UUID_B, 3 * MS_PER_MIN);
+        advance_with_duty(&w, ams_e1, UUID_B, 3 * MS_PER_MIN);
         world_restart(&w);
-        stay(&w, ams_e1, UUID_B, 3 * MS_PER_MIN);
+        advance_with_duty(&w, ams_e1, UUID_B, 3 * MS_PER_MIN);
     }
     assert_answer(&w, web(&w, "DELETE", FRA1, "", ""), 404, "no site fra1");
     world_clear(&w);
@@ -59,15 +59,16 @@ static void an_incident_stays_open_for_its_remaining_site(void **state)
     struct world w;
 
     (void)state;
-    setup(&w, ONE);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "There");
-    stay(&w, ams_e1, UUID_B, 3 * MS_PER_MIN);
+    setup(&w, ONE_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "There");
+    advance_with_duty(&w, ams_e1, UUID_B, 3 * MS_PER_MIN);
     i = find_by_title(&w, "There");
     assert_int_equal(i->sites.n, 2);
     assert_answer(&w, web(&w, "DELETE", FRA1, "", ""), 200, "\"site\":\"fra1\"");
-    assert_answer(&w, act(&w, i, "note", "{\"comment\":\"it goes on\"}"), 200, "\"v\":1");
-    stay(&w, ams_e1, UUID_B, MS_PER_MIN);
-    assert_answer(&w, act(&w, i, "ack", "{}"), 200, "true");
+    assert_answer(&w, incident_request(&w, i, "note", "{\"comment\":\"it goes on\"}"), 200,
+                  "\"v\":1");
+    advance_with_duty(&w, ams_e1, UUID_B, MS_PER_MIN);
+    assert_answer(&w, incident_request(&w, i, "ack", "{}"), 200, "true");
     assert_string_equal(incident_state(i), "acknowledged");
     world_clear(&w);
 }
@@ -77,11 +78,11 @@ static void a_returning_edge_recreates_the_site(void **state)
     struct world w;
 
     (void)state;
-    setup(&w, ONE);
+    setup(&w, ONE_NODE_CONFIG);
     assert_answer(&w, web(&w, "DELETE", FRA1, "", ""), 200, "\"v\":1");
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .episode = 2, .name = "Again");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .episode = 2, .name = "Again");
     assert_answer(&w, web(&w, "DELETE", FRA1, "", ""), 409, "edges of fra1 are heard");
-    stay(&w, ams_e1, UUID_B, 3 * MS_PER_MIN);
+    advance_with_duty(&w, ams_e1, UUID_B, 3 * MS_PER_MIN);
     assert_string_equal(incident_state(find_by_title(&w, "TocsinSiteSilent fra1")), "triggered");
     world_clear(&w);
 }
@@ -95,7 +96,7 @@ static void only_members_of_root_can_delete_a_site(void **state)
                         "- {name: root, escalation_policy: sre, roles: {primary: sre}, "
                         "members: [bob]}\n" POLICIES);
     assert_answer(&w, web(&w, "DELETE", FRA1, "", ""), 403, "alice is no member of the team root");
-    assert_non_null(site_find(real(&w), STR("fra1")));
+    assert_non_null(site_find(global_of_world(&w), STR("fra1")));
     world_clear(&w);
 }
 

@@ -42,7 +42,7 @@ static const char *config_errors(const char *text)
 
     if (parse(text, &c) == 0)
         global_config_unref(c);
-    return config_text_mistakes(arena, &report.mistakes);
+    return config_errors_text(arena, &report.errors);
 }
 
 static struct labels labels(const char *text)

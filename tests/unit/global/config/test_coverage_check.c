@@ -39,19 +39,19 @@ static const char *coverage_warnings(const char *policies, const char *teams)
     static const int64_t monday_ms = INT64_C(1767571200000); /* 2026-01-05 */
     struct global_config *c = NULL;
     struct config_report report;
-    struct mistakes m;
+    struct error_list m;
     const char *ret;
 
     config_report_init(&report, STR("global.yml"));
-    mistakes_init(&m);
+    error_list_init(&m);
     (void)!global_config_parse(
         arena_fmt(arena, RECEIVERS USERS SCHEDULES "escalation_policies:\n%steams:\n%s", policies,
                   teams),
         MATCHER_FALLBACK, &c, &report);
-    assert_string_equal(config_text_mistakes(arena, &report.mistakes), "");
+    assert_string_equal(config_errors_text(arena, &report.errors), "");
     coverage_check(c, monday_ms, (struct interval_zones){0}, &m);
-    ret = config_text_mistakes(arena, &m);
-    mistakes_clear(&m);
+    ret = config_errors_text(arena, &m);
+    error_list_clear(&m);
     config_report_clear(&report);
     global_config_unref(c);
     return ret;
@@ -109,21 +109,21 @@ static void a_nonexistent_or_distant_start_time_is_reported(void **state)
                          .layers = &layer,
                          .layers_n = 1};
     struct global_config c = {.schedules = &s, .schedules_n = 1};
-    struct mistakes m;
+    struct error_list m;
 
-    mistakes_init(&m);
+    error_list_init(&m);
     coverage_check(&c, layer.start_local_ms, (struct interval_zones){.offset_s = berlin}, &m);
-    assert_string_equal(config_text_mistakes(arena, &m),
+    assert_string_equal(config_errors_text(arena, &m),
                         "7: schedule \"s\": the clocks skip this start: the first turn begins at "
                         "2026-03-29T03:00:00+02:00\n");
-    mistakes_clear(&m);
+    error_list_clear(&m);
     layer.start_local_ms += 36 * 366 * MS_PER_DAY; /* A typo: 2062 instead of 2026. */
-    mistakes_init(&m);
+    error_list_init(&m);
     coverage_check(&c, INT64_C(1774751400000), (struct interval_zones){.offset_s = berlin}, &m);
-    assert_string_equal(config_text_mistakes(arena, &m),
+    assert_string_equal(config_errors_text(arena, &m),
                         "7: schedule \"s\": nobody is on call by this layer before "
                         "2062-04-25T02:30:00+02:00: is that year meant?\n");
-    mistakes_clear(&m);
+    error_list_clear(&m);
 }
 
 /* The rotation changes daily but applies only on weekdays. With seven users, two of them always
@@ -138,7 +138,7 @@ static void a_user_who_is_never_on_call_is_reported(void **state)
     struct schedule_layer layer = {.people = all,
                                    .start_local_ms = INT64_C(1767571200000), /* A Monday. */
                                    .every_ms = MS_PER_DAY,
-                                   .only = {.v = &entry, .n = 1},
+                                   .time_intervals = {.v = &entry, .n = 1},
                                    .line = 7};
     struct schedule s = {.name = STR_INIT("s"), .layers = &layer, .layers_n = 1};
     struct global_config c = {.schedules = &s, .schedules_n = 1};
@@ -149,16 +149,16 @@ static void a_user_who_is_never_on_call_is_reported(void **state)
         all[i] = &v[i];
     }
     for (layer.people_n = 1; layer.people_n <= ARRAY_SIZE(names); layer.people_n++) {
-        struct mistakes m;
+        struct error_list m;
 
-        mistakes_init(&m);
+        error_list_init(&m);
         coverage_check(&c, layer.start_local_ms, (struct interval_zones){0}, &m);
-        assert_string_equal(config_text_mistakes(arena, &m),
+        assert_string_equal(config_errors_text(arena, &m),
                             layer.people_n < 7
                                 ? ""
                                 : "7: schedule \"s\": never on call by this layer, as their turns "
                                   "always fall outside of its time_intervals: f, g\n");
-        mistakes_clear(&m);
+        error_list_clear(&m);
     }
 }
 
@@ -186,20 +186,20 @@ static void a_layer_hidden_by_another_is_reported(void **state)
         };
         struct schedule s = {.name = STR_INIT("s"), .layers = layers, .layers_n = 2};
         struct global_config c = {.schedules = &s, .schedules_n = 1};
-        struct mistakes m;
+        struct error_list m;
 
         layers[1].start_local_ms = layers[0].start_local_ms + cases[i].hours_later * MS_PER_H;
         if (cases[i].limited)
-            layers[1].only = (struct named_interval){.v = &entry, .n = 1};
-        mistakes_init(&m);
+            layers[1].time_intervals = (struct named_interval){.v = &entry, .n = 1};
+        error_list_init(&m);
         coverage_check(&c, layers[0].start_local_ms, (struct interval_zones){0}, &m);
-        assert_string_equal(config_text_mistakes(arena, &m),
+        assert_string_equal(config_errors_text(arena, &m),
                             cases[i].warns
                                 ? "7: schedule \"s\": nobody is on call by this layer, as "
                                   "the one on line 8 always has somebody: give that one "
                                   "time_intervals\n"
                                 : "");
-        mistakes_clear(&m);
+        error_list_clear(&m);
     }
 }
 

@@ -64,8 +64,8 @@ static void users_and_schedules_are_linked(void **state)
     assert_int_equal(s->layers[0].start_local_ms, INT64_C(1767603600000));
     assert_int_equal(s->layers[0].every_ms, 12 * MS_PER_H);
     assert_int_equal(s->layers[1].every_ms, 7 * MS_PER_DAY);
-    assert_str_eq(s->layers[1].only.v[0].location, "Europe/Berlin");
-    assert_str_eq(s->layers[1].only.v[1].location, "UTC");
+    assert_str_eq(s->layers[1].time_intervals.v[0].location, "Europe/Berlin");
+    assert_str_eq(s->layers[1].time_intervals.v[1].location, "UTC");
     global_config_unref(c);
 }
 
@@ -116,7 +116,7 @@ static void errors_explain_how_to_fix_them(void **state)
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         assert_null(parse(arena_fmt(arena, BASE "%s", cases[i].text).p));
-        assert_string_equal(config_text_mistakes(arena, &report.mistakes), cases[i].want);
+        assert_string_equal(config_errors_text(arena, &report.errors), cases[i].want);
     }
 }
 

@@ -94,7 +94,10 @@ static void the_last_layer_with_a_user_on_call_wins(void **state)
         .location = STR("Europe/Berlin")};
     struct schedule_layer layers[] = {
         rotation("2026-01-05 09:00:00", 7 * MS_PER_DAY),
-        {.people = one, .people_n = 1, .every_ms = MS_PER_DAY, .only = {.v = &entry, .n = 1}},
+        {.people = one,
+         .people_n = 1,
+         .every_ms = MS_PER_DAY,
+         .time_intervals = {.v = &entry, .n = 1}},
     };
     struct schedule s = {.time_zone = STR("Europe/Berlin"), .layers = layers, .layers_n = 2};
     struct shift shift;

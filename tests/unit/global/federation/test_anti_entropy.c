@@ -31,9 +31,9 @@ static void test_digest_reports_a_match_or_the_differing_buckets(void **state)
     (void)state;
     world_init(&w);
     assert_answer(&w, send_digest(&w, &s, 1, 0), 200, "\"match\":true"); /* Both sides are empty. */
-    (void)world_say(&w, fra_e1, UUID_A, 1, 0x107, "firing");
-    (void)world_say(&w, fra_e1, UUID_A, 2, 0x207, "firing");
-    (void)world_say(&w, fra_e1, UUID_A, 3, 0x107, "resolved");
+    (void)world_send_row(&w, fra_e1, UUID_A, 1, 0x107, "firing");
+    (void)world_send_row(&w, fra_e1, UUID_A, 2, 0x207, "firing");
+    (void)world_send_row(&w, fra_e1, UUID_A, 3, 0x107, "resolved");
     s.v[7] = hash_mix(0x207, 2);
     assert_answer(&w, send_digest(&w, &s, 1, 3), 200, "{\"v\":1,\"match\":true}");
     s.v[7] += hash_mix(0x107, 1);
@@ -57,7 +57,7 @@ static void test_new_empty_epoch_lists_the_old_members(void **state)
 
     (void)state;
     world_init(&w);
-    (void)world_say(&w, fra_e1, UUID_A, 1, 0x107, "firing");
+    (void)world_send_row(&w, fra_e1, UUID_A, 1, 0x107, "firing");
     assert_answer(&w, send_digest(&w, &s, 2, 0), 200,
                   "\"have\":{\"7\":[[\"0000000000000107\",1,1]]}");
     world_clear(&w);

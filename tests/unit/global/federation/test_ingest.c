@@ -14,18 +14,18 @@ static void test_receipt_follows_commit(void **state)
 
     (void)state;
     world_init(&w);
-    w.manual = true;
-    id = world_say(&w, fra_e1, UUID_A, 1, 7, "firing");
+    w.manual_commit = true;
+    id = world_send_row(&w, fra_e1, UUID_A, 1, 7, "firing");
     assert_int_equal(world_status(&w, id), 0);
     /* The in-memory state changes before the commit. */
     assert_true(world_member(&w, UUID_A, 7)->s.firing);
     /* Like a receipt, a heartbeat response reports only committed rows. The exception is
      * "taken". */
-    id = world_beat(&w, fra_e1, UUID_A, 1, "");
+    id = world_heartbeat(&w, fra_e1, UUID_A, 1, "");
     assert_answer(&w, id, 200, "\"epoch\":0,\"cursor\":0,\"taken\":1,");
     world_commit(&w);
     assert_answer(&w, 1, 200, "{\"v\":1,\"epoch\":1,\"cursor\":1,\"kinds\":[\"episode\"");
-    id = world_beat(&w, fra_e1, UUID_A, 1, "");
+    id = world_heartbeat(&w, fra_e1, UUID_A, 1, "");
     assert_answer(&w, id, 200, "\"epoch\":1,\"cursor\":1");
     world_clear(&w);
 }
@@ -40,18 +40,18 @@ static void test_position_never_falls_behind_a_receipt(void **state)
 
     (void)state;
     world_init(&w);
-    w.manual = true;
-    id = world_say(&w, fra_e1, UUID_A, 1, 7, "firing");
+    w.manual_commit = true;
+    id = world_send_row(&w, fra_e1, UUID_A, 1, 7, "firing");
     stored.stored.txn = w.newest_txn;
-    (void)world_say(&w, fra_e1, UUID_A, 2, 7, "resolved");
+    (void)world_send_row(&w, fra_e1, UUID_A, 2, 7, "resolved");
     world_step(&w, &stored);
     assert_answer(&w, id, 200, "\"cursor\":1");
-    assert_answer(&w, world_beat(&w, fra_e1, UUID_A, 2, ""), 200, "\"cursor\":1");
+    assert_answer(&w, world_heartbeat(&w, fra_e1, UUID_A, 2, ""), 200, "\"cursor\":1");
     /* Queue more commits than the stream tracks positions for. */
     for (uint64_t seq = 3; seq < 100; seq++)
-        (void)world_say(&w, fra_e1, UUID_A, seq, 7, "firing");
+        (void)world_send_row(&w, fra_e1, UUID_A, seq, 7, "firing");
     world_commit(&w);
-    assert_answer(&w, world_beat(&w, fra_e1, UUID_A, 2, ""), 200, "\"cursor\":99");
+    assert_answer(&w, world_heartbeat(&w, fra_e1, UUID_A, 2, ""), 200, "\"cursor\":99");
     world_clear(&w);
 }
 
@@ -63,9 +63,9 @@ static void test_resent_batch_waits_for_the_commit(void **state)
 
     (void)state;
     world_init(&w);
-    w.manual = true;
-    (void)world_say(&w, fra_e1, UUID_A, 1, 7, "firing");
-    id = world_say(&w, fra_e1, UUID_A, 1, 7, "firing");
+    w.manual_commit = true;
+    (void)world_send_row(&w, fra_e1, UUID_A, 1, 7, "firing");
+    id = world_send_row(&w, fra_e1, UUID_A, 1, 7, "firing");
     assert_int_equal(world_status(&w, id), 0);
     world_commit(&w);
     assert_answer(&w, id, 200, "\"cursor\":1");
@@ -81,18 +81,18 @@ static void test_failed_commit_sends_no_receipt(void **state)
 
     (void)state;
     world_init(&w);
-    w.manual = true;
-    first = world_say(&w, fra_e1, UUID_A, 1, 7, "firing");
+    w.manual_commit = true;
+    first = world_send_row(&w, fra_e1, UUID_A, 1, 7, "firing");
     world_fail(&w, STORE_FULL);
     assert_answer(&w, first, 503, "not_stored");
     /* The alert is processed anyway, so it can be paged. */
     assert_int_equal(heard.changes[MEMBER_OPENED], 1);
-    second = world_say(&w, fra_e1, UUID_A, 1, 7, "firing");
+    second = world_send_row(&w, fra_e1, UUID_A, 1, 7, "firing");
     assert_int_equal(world_status(&w, second), 0);
     world_fail(&w, STORE_UNKNOWN);
     assert_answer(&w, second, 503, "not_stored");
-    assert_answer(&w, world_beat(&w, fra_e1, UUID_A, 1, ""), 200, "\"cursor\":0");
-    second = world_say(&w, fra_e1, UUID_A, 1, 7, "firing");
+    assert_answer(&w, world_heartbeat(&w, fra_e1, UUID_A, 1, ""), 200, "\"cursor\":0");
+    second = world_send_row(&w, fra_e1, UUID_A, 1, 7, "firing");
     world_commit(&w);
     assert_answer(&w, second, 200, "\"cursor\":1");
     world_restart(&w);
@@ -106,8 +106,8 @@ static void test_gap_in_rows_returns_need_base(void **state)
 
     (void)state;
     world_init(&w);
-    (void)world_say(&w, fra_e1, UUID_A, 1, 7, "firing");
-    assert_answer(&w, world_say(&w, fra_e1, UUID_A, 3, 8, "firing"), 409,
+    (void)world_send_row(&w, fra_e1, UUID_A, 1, 7, "firing");
+    assert_answer(&w, world_send_row(&w, fra_e1, UUID_A, 3, 8, "firing"), 409,
                   "\"error\":\"need_base\",\"epoch\":1,\"cursor\":1");
     assert_null(world_member(&w, UUID_A, 8));
     assert_answer(&w, world_batch(&w, fra_e1, UUID_A, 1, "backlog", false, 2, 3, "", "[2,3]"), 200,
@@ -160,8 +160,8 @@ static void test_row_from_a_backup_does_not_undo_a_newer_resolve(void **state)
         struct buf row CLEARED = BUF_EMPTY;
 
         world_init(&w);
-        (void)world_say(&w, fra_e1, UUID_A, 1, 7, "firing");
-        (void)world_say(&w, fra_e1, UUID_A, 2, 7, "resolved");
+        (void)world_send_row(&w, fra_e1, UUID_A, 1, 7, "firing");
+        (void)world_send_row(&w, fra_e1, UUID_A, 2, 7, "resolved");
         row_text(&row, 1, 7, 1, "firing");
         row.n--; /* Remove the closing brace. */
         buf_add_fmt(&row, "%s}", cases[i].more);
@@ -190,7 +190,7 @@ static void test_live_window_runs_ahead_of_the_backlog(void **state)
 
     (void)state;
     world_init(&w);
-    (void)world_say(&w, fra_e1, UUID_A, 1, 1, "firing");
+    (void)world_send_row(&w, fra_e1, UUID_A, 1, 1, "firing");
     assert_answer(&w, live(&w, false, 10, 10, "firing"), 409, "need_base");
     assert_answer(&w, live(&w, true, 10, 10, "firing"), 200, "\"cursor\":1,\"live\":[10,10]");
     assert_answer(&w, live(&w, false, 11, 11, "firing"), 200, "\"live\":[10,11]");
@@ -203,8 +203,8 @@ static void test_live_window_runs_ahead_of_the_backlog(void **state)
     assert_int_equal(heard.changes[MEMBER_OPENED], 3);
     assert_answer(&w, world_batch(&w, fra_e1, UUID_A, 1, "backlog", false, 2, 9, "", "[2,9]"), 200,
                   "\"cursor\":9,\"live\":[20,20]");
-    (void)world_say(&w, fra_e1, UUID_A, 10, 10, "firing");
-    (void)world_say(&w, fra_e1, UUID_A, 11, 11, "firing");
+    (void)world_send_row(&w, fra_e1, UUID_A, 10, 10, "firing");
+    (void)world_send_row(&w, fra_e1, UUID_A, 11, 11, "firing");
     assert_int_equal(heard.changes[MEMBER_OPENED], 3);
     assert_false(world_member(&w, UUID_A, 11)->s.firing);
     world_restart(&w);
@@ -222,16 +222,16 @@ static void test_stream_of_another_edge_is_rejected(void **state)
 
     (void)state;
     world_init(&w);
-    (void)world_say(&w, fra_e1, UUID_A, 1, 7, "firing");
+    (void)world_send_row(&w, fra_e1, UUID_A, 1, 7, "firing");
     digest = global_digest_alerts(world_global(&w));
-    assert_answer(&w, world_say(&w, ams_e1, UUID_A, 2, 7, "resolved"), 403, "foreign_stream");
-    assert_answer(&w, world_say(&w, fra_e2, UUID_A, 2, 7, "resolved"), 403, "foreign_stream");
-    assert_answer(&w, world_beat(&w, ams_e1, UUID_A, 1, ""), 403, "foreign_stream");
+    assert_answer(&w, world_send_row(&w, ams_e1, UUID_A, 2, 7, "resolved"), 403, "foreign_stream");
+    assert_answer(&w, world_send_row(&w, fra_e2, UUID_A, 2, 7, "resolved"), 403, "foreign_stream");
+    assert_answer(&w, world_heartbeat(&w, ams_e1, UUID_A, 1, ""), 403, "foreign_stream");
     assert_true(global_digest_alerts(world_global(&w)) == digest);
     assert_int_equal(refusal_count(world_global(&w), REFUSED_FOREIGN_STREAM), 3);
-    assert_int_equal(w.ledger[LEDGER_REFUSED], 3);
+    assert_int_equal(w.ledger[LEDGER_REJECTED], 3);
     world_restart(&w); /* The stream stays bound to its edge. */
-    assert_answer(&w, world_say(&w, ams_e1, UUID_A, 2, 7, "resolved"), 403, "foreign_stream");
+    assert_answer(&w, world_send_row(&w, ams_e1, UUID_A, 2, 7, "resolved"), 403, "foreign_stream");
     world_clear(&w);
 }
 
@@ -309,7 +309,7 @@ static void test_bad_batches_change_nothing(void **state)
 
     (void)state;
     world_init(&w);
-    (void)world_beat(&w, fra_e1, UUID_A, 0, "");
+    (void)world_heartbeat(&w, fra_e1, UUID_A, 0, "");
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         uint64_t digest = global_digest_alerts(world_global(&w)), id;
 
@@ -369,9 +369,9 @@ static void test_number_of_members_is_limited(void **state)
     (void)state;
     world_init(&w);
     world_global(&w)->context.limits.members_max = 1;
-    (void)world_say(&w, fra_e1, UUID_A, 1, 7, "firing");
-    assert_answer(&w, world_say(&w, fra_e1, UUID_A, 2, 8, "firing"), 503, "too_many_members");
-    assert_answer(&w, world_say(&w, fra_e1, UUID_A, 2, 7, "resolved"), 200, "\"cursor\":2");
+    (void)world_send_row(&w, fra_e1, UUID_A, 1, 7, "firing");
+    assert_answer(&w, world_send_row(&w, fra_e1, UUID_A, 2, 8, "firing"), 503, "too_many_members");
+    assert_answer(&w, world_send_row(&w, fra_e1, UUID_A, 2, 7, "resolved"), 200, "\"cursor\":2");
     world_clear(&w);
 }
 
@@ -390,9 +390,9 @@ static void test_metrics_count_rows_streams_and_members(void **state)
 
     (void)state;
     world_init(&w);
-    (void)world_say(&w, fra_e1, UUID_A, 1, 7, "firing");
-    (void)world_say(&w, fra_e1, UUID_A, 1, 7, "firing");
-    (void)world_say(&w, ams_e1, UUID_A, 2, 7, "firing");
+    (void)world_send_row(&w, fra_e1, UUID_A, 1, 7, "firing");
+    (void)world_send_row(&w, fra_e1, UUID_A, 1, 7, "firing");
+    (void)world_send_row(&w, ams_e1, UUID_A, 2, 7, "firing");
     buf_init(&b, 0);
     global_metrics(world_global(&w), &b);
     for (size_t i = 0; i < ARRAY_SIZE(want); i++) {
@@ -486,7 +486,7 @@ static void test_confirmed_rows_survive_a_crash(void **state)
         uint64_t cursor = 0;
 
         world_init(&w);
-        w.manual = true;
+        w.manual_commit = true;
         for (uint64_t seq = 1; seq <= TOTAL_ROWS; seq++) {
             if (send_range(&w, (struct batch_range){seq, seq, false, false}) == 0 &&
                 rand_chance(&r, 4000)) {
@@ -501,7 +501,7 @@ static void test_confirmed_rows_survive_a_crash(void **state)
             }
         }
         world_commit(&w);
-        w.manual = false;
+        w.manual_commit = false;
         assert_true(global_digest_alerts(world_global(&w)) == digest_of_ordered_batch());
         world_clear(&w);
     }
@@ -516,13 +516,13 @@ static void test_large_batch_is_applied_in_slices(void **state)
 
     (void)state;
     world_init(&w);
-    w.manual = true;
+    w.manual_commit = true;
     buf_init(&rows, 0);
     for (uint64_t seq = 1; seq <= 1900; seq++)
         row_text(&rows, seq, seq, seq, "firing");
     storm = world_batch(&w, fra_e1, UUID_A, 1, "backlog", false, 1, 2000, rows.p, "[1901,2000]");
     assert_in_range(member_count(world_global(&w)), 1, 999);
-    live = world_say(&w, ams_e1, UUID_B, 1, 7, "firing");
+    live = world_send_row(&w, ams_e1, UUID_B, 1, 7, "firing");
     assert_non_null(world_member(&w, UUID_B, 7));
     while (world_status(&w, storm) == 0) {
         const struct stream *s = stream_find(world_global(&w), STR(UUID_A));
@@ -537,7 +537,7 @@ static void test_large_batch_is_applied_in_slices(void **state)
     assert_int_equal(member_count(world_global(&w)), 1901);
     /* If the client disconnects, the rows that were already applied are kept. */
     storm = world_batch(&w, fra_e2, UUID_C, 1, "backlog", false, 1, 1900, rows.p, "");
-    world_step(&w, &(struct engine_input){.kind = ENGINE_GONE, .request_id = storm});
+    world_step(&w, &(struct engine_input){.kind = ENGINE_CLIENT_GONE, .request_id = storm});
     world_commit(&w);
     world_commit(&w);
     assert_int_equal(world_status(&w, storm), 0);
@@ -561,14 +561,15 @@ static void test_number_of_resolved_members_is_limited(void **state)
     world_init(&w);
     world_global(&w)->context.limits.members_max = 1;
     test_events.drop_member = keep_member;
-    (void)world_say(&w, fra_e1, UUID_A, 1, 1, "firing");
+    (void)world_send_row(&w, fra_e1, UUID_A, 1, 1, "firing");
     while (seq < 2 * (uint64_t)BATCH_ROWS_MAX &&
-           world_status(&w, world_say(&w, fra_e1, UUID_A, seq, seq, "resolved")) == 200)
+           world_status(&w, world_send_row(&w, fra_e1, UUID_A, seq, seq, "resolved")) == 200)
         seq++;
     assert_int_equal(member_count(world_global(&w)),
                      2 + BATCH_ROWS_MAX + 1); /* Twice the limit, plus one batch. */
-    assert_answer(&w, world_say(&w, fra_e1, UUID_A, seq, seq, "resolved"), 503, "too_many_members");
-    assert_answer(&w, world_say(&w, fra_e1, UUID_A, seq, 1, "resolved"), 200, "cursor");
+    assert_answer(&w, world_send_row(&w, fra_e1, UUID_A, seq, seq, "resolved"), 503,
+                  "too_many_members");
+    assert_answer(&w, world_send_row(&w, fra_e1, UUID_A, seq, 1, "resolved"), 200, "cursor");
     world_clear(&w);
 }
 

@@ -22,7 +22,7 @@ static void a_missed_heartbeat_opens_an_incident_until_the_next_one(void **state
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE HEARTBEATS);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG HEARTBEATS);
     advance(&w, 50 * MS_PER_MIN);
     post_heartbeat(&w, "backup", 200);
     advance(&w, MS_PER_H - 1);
@@ -44,7 +44,7 @@ static void a_restart_adds_a_grace_period_but_not_a_full_interval(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE HEARTBEATS);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG HEARTBEATS);
     post_heartbeat(&w, "backup", 200);
     advance(&w, 58 * MS_PER_MIN);
     world_restart(&w);
@@ -63,7 +63,7 @@ static void a_restart_adds_a_grace_period_but_not_a_full_interval(void **state)
 
 static void any_node_accepts_a_heartbeat_for_the_cluster(void **state)
 {
-    struct cluster_pair *p = pair_new(TWO HEARTBEATS, NULL);
+    struct cluster_pair *p = pair_new(TWO_NODE_CONFIG HEARTBEATS, NULL);
 
     (void)state;
     for (unsigned i = 0; i < 5; i++) {
@@ -81,11 +81,11 @@ static void any_node_accepts_a_heartbeat_for_the_cluster(void **state)
 
 static void edges_relay_heartbeats_between_partitioned_nodes(void **state)
 {
-    struct cluster_pair *p = pair_new(TWO HEARTBEATS, NULL);
+    struct cluster_pair *p = pair_new(TWO_NODE_CONFIG HEARTBEATS, NULL);
 
     (void)state;
-    pair_beat(p);
-    p->cut = true;
+    pair_grant_duty(p);
+    p->partitioned = true;
     post_heartbeat(&p->v[1], "backup", 200);
     pair_run(p, 11 * MS_PER_S);
     assert_answer(&p->v[0], web(&p->v[0], "GET", PATH, "", ""), 200, "\"waiting\"");
@@ -99,7 +99,7 @@ static void the_api_lists_monitors_and_rejects_invalid_requests(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE HEARTBEATS);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG HEARTBEATS);
     assert_string_equal(world_answer(&w, web(&w, "GET", PATH, "", ""))->body,
                         "{\"v\":1,\"heartbeats\":[{\"name\":\"backup\",\"state\":\"waiting\","
                         "\"every\":\"1h\"}]}");
@@ -128,9 +128,9 @@ static void the_snitch_is_called_only_while_every_site_has_a_holder(void **state
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE "snitch: {url: 'http://snitch/', every: 10s}\n");
+    world_init_config(&w, "g1", ONE_NODE_CONFIG "snitch: {url: 'http://snitch/', every: 10s}\n");
     assert_in_range(count_snitch_requests(&w, MS_PER_MIN), 6, 7);
-    (void)world_beat(&w, fra_e1, UUID_A, 0, "");
+    (void)world_heartbeat(&w, fra_e1, UUID_A, 0, "");
     assert_int_equal(count_snitch_requests(&w, 50 * MS_PER_S), 0);
     grant(&w, fra_e1, UUID_A);
     assert_in_range(count_snitch_requests(&w, 25 * MS_PER_S), 2, 3);

@@ -62,7 +62,7 @@ static void a_team_is_notified_a_day_ahead_during_daytime(void **state)
     assert_contains(w.sent.v[0].body, "from Sat 18 Nov 02:00 UTC to Sat 18 Nov 03:00 UTC");
     assert_contains(w.sent.v[0].body, "the same holds for tapes");
     deliver_all(&w);
-    (void)act(&w, newest(&w), "ack", "");
+    (void)incident_request(&w, newest(&w), "ack", "");
     advance(&w, 10 * MS_PER_H);
     world_restart(&w);
     advance(&w, 30 * MS_PER_H - MS_PER_MIN);

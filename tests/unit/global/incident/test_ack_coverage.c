@@ -9,10 +9,10 @@ static void setup(struct world *w, const char *config)
     world_init_config(w, "g1", config);
     grant(w, fra_e1, UUID_A);
     grant(w, ams_e1, UUID_B);
-    SAY(w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(w, fra_e1, UUID_A, .seq = 1);
     deliver_all(w);
     assert_int_equal(w->sent.n, 1);
-    (void)act(w, newest(w), "ack", "");
+    (void)incident_request(w, newest(w), "ack", "");
     assert_string_equal(incident_state(newest(w)), "acknowledged");
 }
 
@@ -43,11 +43,11 @@ static void an_ack_covers_only_the_alerts_its_node_knew(void **state)
     struct world w;
 
     (void)state;
-    setup(&w, ONE);
+    setup(&w, ONE_NODE_CONFIG);
     run(&w, 60000);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
     run(&w, 10000);
-    SAY(&w, ams_e1, UUID_B, .seq = 1, .fp = 7);
+    SEND_ALERT(&w, ams_e1, UUID_B, .seq = 1, .fp = 7);
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
     run(&w, 19999);
     assert_int_equal(w.sent.n, 1);
@@ -60,13 +60,16 @@ static void an_ack_covers_only_the_alerts_its_node_knew(void **state)
     assert_new_alerts_first(last_page(&w)->body);
     assert_non_null(strstr(last_page(&w)->body, "\"possible_duplicate\":\"\""));
     assert_string_equal(incident_state(newest(&w)), "triggered");
-    assert_answer(&w, act(&w, newest(&w), "", ""), 200, "\"new_alerts\":2,");
-    assert_answer(&w, act(&w, newest(&w), "", ""), 200, "\"suppressed\":\"\",\"covered\":true,");
-    assert_answer(&w, act(&w, newest(&w), "", ""), 200, "\"suppressed\":\"\",\"covered\":false,");
-    assert_answer(&w, act(&w, newest(&w), "", ""), 200, "\"holds\":true,\"covers\":\"alerts\"}");
+    assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200, "\"new_alerts\":2,");
+    assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200,
+                  "\"suppressed\":\"\",\"covered\":true,");
+    assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200,
+                  "\"suppressed\":\"\",\"covered\":false,");
+    assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200,
+                  "\"holds\":true,\"covers\":\"alerts\"}");
     run(&w, 2 * MS_PER_MIN); /* The second step is due. */
     assert_int_equal(pages_to(&w, "http://lead/"), 1);
-    assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "true");
+    assert_answer(&w, incident_request(&w, newest(&w), "ack", ""), 200, "true");
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
     run(&w, 10 * MS_PER_MIN);
     assert_int_equal(pages_to(&w, "http://pager/"), 2);
@@ -80,8 +83,8 @@ static void a_new_lap_runs_the_whole_policy(void **state)
     struct world w;
 
     (void)state;
-    setup(&w, ONE);
-    SAY(&w, ams_e1, UUID_B, .seq = 1, .fp = 7);
+    setup(&w, ONE_NODE_CONFIG);
+    SEND_ALERT(&w, ams_e1, UUID_B, .seq = 1, .fp = 7);
     run(&w, 30000 + 10 * MS_PER_MIN - 1);
     assert_int_equal(pages_to(&w, "http://pager/"), 3); /* The original page plus two rounds. */
     assert_int_equal(newest(&w)->at.phase, 0);
@@ -105,24 +108,24 @@ static void a_known_alert_stays_covered(void **state)
     struct world w;
 
     (void)state;
-    setup(&w, ONE);
-    SAY(&w, fra_e2, UUID_C, .seq = 1);
-    SAY(&w, fra_e2, UUID_C, .seq = 2, .fp = 2, .episode = 2);
+    setup(&w, ONE_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e2, UUID_C, .seq = 1);
+    SEND_ALERT(&w, fra_e2, UUID_C, .seq = 2, .fp = 2, .episode = 2);
     run(&w, 10000);
     assert_int_equal(newest(&w)->new_alerts.n, 1);
     /* The second ack also covers the new alert. */
-    assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "true");
+    assert_answer(&w, incident_request(&w, newest(&w), "ack", ""), 200, "true");
     assert_int_equal(newest(&w)->new_alerts.n, 0);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
-    SAY(&w, fra_e2, UUID_C, .seq = 3, .state = "resolved");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    SEND_ALERT(&w, fra_e2, UUID_C, .seq = 3, .state = "resolved");
     run(&w, 60000);
-    SAY(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
     run(&w, 60000);
     world_restart(&w);
     run(&w, 10 * MS_PER_MIN);
     assert_int_equal(count(&w), 1);
     assert_int_equal(w.sent.n, 1);
-    SAY(&w, fra_e1, UUID_A, .seq = 4, .fp = 4, .episode = 4);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 4, .fp = 4, .episode = 4);
     run(&w, 30000);
     assert_int_equal(w.sent.n, 2);
     world_clear(&w);
@@ -147,18 +150,18 @@ static void rows_sent_ahead_of_the_backlog_are_covered(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     send_live_row(&w, 15);
     send_live_row(&w, 19);
     deliver_all(&w);
     assert_int_equal(newest(&w)->members_n, 3);
-    assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "true");
+    assert_answer(&w, incident_request(&w, newest(&w), "ack", ""), 200, "true");
     assert_int_equal(newest(&w)->new_alerts.n, 0);
     world_restart(&w);
     assert_int_equal(newest(&w)->new_alerts.n, 0);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
     assert_int_equal(newest(&w)->new_alerts.n, 1);
     world_clear(&w);
 }
@@ -168,18 +171,18 @@ static void a_new_alert_that_resolves_quickly_is_not_paged(void **state)
     struct world w;
 
     (void)state;
-    setup(&w, ONE);
-    SAY(&w, ams_e1, UUID_B, .seq = 1);
+    setup(&w, ONE_NODE_CONFIG);
+    SEND_ALERT(&w, ams_e1, UUID_B, .seq = 1);
     run(&w, 20000);
-    SAY(&w, ams_e1, UUID_B, .seq = 2, .state = "resolved");
+    SEND_ALERT(&w, ams_e1, UUID_B, .seq = 2, .state = "resolved");
     run(&w, 60000);
-    SAY(&w, ams_e1, UUID_B, .seq = 3, .fp = 3, .episode = 3, .suppressed = "silence:1");
+    SEND_ALERT(&w, ams_e1, UUID_B, .seq = 3, .fp = 3, .episode = 3, .suppressed = "silence:1");
     run(&w, 60000);
     assert_int_equal(w.sent.n, 1);
-    SAY(&w, ams_e1, UUID_B, .seq = 4, .fp = 3, .episode = 3);
+    SEND_ALERT(&w, ams_e1, UUID_B, .seq = 4, .fp = 3, .episode = 3);
     run(&w, 30000);
     assert_int_equal(w.sent.n, 2);
-    SAY(&w, ams_e1, UUID_B, .seq = 5, .fp = 3, .episode = 3, .state = "resolved");
+    SEND_ALERT(&w, ams_e1, UUID_B, .seq = 5, .fp = 3, .episode = 3, .state = "resolved");
     assert_string_equal(incident_state(newest(&w)),
                         "acknowledged"); /* The first ack covers the remaining alert. */
     run(&w, 10 * MS_PER_MIN);
@@ -196,14 +199,14 @@ static void the_interval_between_laps_increases(void **state)
     uint64_t seq = 2;
 
     (void)state;
-    setup(&w, ONE);
-    SAY(&w, ams_e1, UUID_B, .seq = 1);
+    setup(&w, ONE_NODE_CONFIG);
+    SEND_ALERT(&w, ams_e1, UUID_B, .seq = 1);
     run(&w, 30000);
     for (size_t n = 0; n < ARRAY_SIZE(apart_min); n++, seq++) {
         size_t sent = w.sent.n;
 
-        assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "true");
-        SAY(&w, ams_e1, UUID_B, .seq = seq, .fp = seq, .episode = seq);
+        assert_answer(&w, incident_request(&w, newest(&w), "ack", ""), 200, "true");
+        SEND_ALERT(&w, ams_e1, UUID_B, .seq = seq, .fp = seq, .episode = seq);
         for (int64_t min = 1; min < apart_min[n]; min++) {
             run(&w, MS_PER_MIN);
             if (min % 15 == 0) /* Keep the ack from timing out. */
@@ -224,14 +227,14 @@ static void a_higher_severity_skips_the_interval_between_laps(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
     grant(&w, fra_e1, UUID_A);
     for (uint64_t n = 1; n < 4; n++) {
-        SAY(&w, fra_e1, UUID_A, .seq = n, .fp = n, .episode = n,
-            .severity = n < 3 ? "warning" : "critical");
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = n, .fp = n, .episode = n,
+                   .severity = n < 3 ? "warning" : "critical");
         run(&w, 30000);
         assert_int_equal(w.sent.n, n);
-        assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "true");
+        assert_answer(&w, incident_request(&w, newest(&w), "ack", ""), 200, "true");
     }
     world_clear(&w);
 }
@@ -243,13 +246,13 @@ static void a_new_ack_takes_effect_at_the_ack_limit(void **state)
     struct world w;
 
     (void)state;
-    setup(&w, ONE);
+    setup(&w, ONE_NODE_CONFIG);
     for (int n = 0; n < INCIDENT_ACKS_MAX + 5; n++)
-        (void)act(&w, newest(&w), "ack", "{\"comment\":\"still at it\"}");
-    SAY(&w, ams_e1, UUID_B, .seq = 1, .fp = 7);
+        (void)incident_request(&w, newest(&w), "ack", "{\"comment\":\"still at it\"}");
+    SEND_ALERT(&w, ams_e1, UUID_B, .seq = 1, .fp = 7);
     run(&w, MS_PER_MIN);
     assert_int_equal(pages_to(&w, "http://pager/"), 2);
-    assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "true");
+    assert_answer(&w, incident_request(&w, newest(&w), "ack", ""), 200, "true");
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
     assert_int_equal(newest(&w)->new_alerts.n, 0);
     run(&w, 10 * MS_PER_MIN);
@@ -264,10 +267,10 @@ static void a_rule_can_make_acks_cover_the_whole_incident(void **state)
 
     (void)state;
     setup(&w, RECEIVERS TEAMS POLICIES "rules: [{name: whole, ack_covers: incident}]\n");
-    SAY(&w, ams_e1, UUID_B, .seq = 1);
+    SEND_ALERT(&w, ams_e1, UUID_B, .seq = 1);
     run(&w, 15 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 1);
-    assert_answer(&w, act(&w, newest(&w), "", ""), 200, "\"covers\":\"incident\"}");
+    assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200, "\"covers\":\"incident\"}");
     world_clear(&w);
 }
 
@@ -294,18 +297,18 @@ static void the_acknowledging_user_is_paged_first(void **state)
 
     (void)state;
     setup(&w, ONE_ALICE);
-    SAY(&w, ams_e1, UUID_B, .seq = 1);
-    assert_answer(&w, act(&w, newest(&w), "", ""), 200, "\"next\":[\"alice\"]");
+    SEND_ALERT(&w, ams_e1, UUID_B, .seq = 1);
+    assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200, "\"next\":[\"alice\"]");
     run(&w, 29999);
     assert_int_equal(w.sent.n, 1);
     run(&w, 1);
     assert_int_equal(pages_to(&w, "http://push/"), 1);
     assert_non_null(strstr(last_page(&w)->body, "\"reason\":\"new_alerts:1\""));
-    assert_answer(&w, act(&w, newest(&w), "", ""), 200, "\"next\":[\"pager\"]");
+    assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200, "\"next\":[\"pager\"]");
     run(&w, MS_PER_MIN); /* Alice's notification rules apply. */
     assert_int_equal(pages_to(&w, "http://call/"), 1);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
-    assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "true");
+    assert_answer(&w, incident_request(&w, newest(&w), "ack", ""), 200, "true");
     run(&w, 10 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 3);
     world_clear(&w);
@@ -329,7 +332,7 @@ static void the_next_on_call_user_is_paged_after_a_shift_change(void **state)
         (void)snprintf(text, sizeof(text), config, volunteer ? "bob" : "alice, bob");
         setup(&w, text);
         run(&w, 8 * MS_PER_MIN);
-        SAY(&w, ams_e1, UUID_B, .seq = 1);
+        SEND_ALERT(&w, ams_e1, UUID_B, .seq = 1);
         run(&w, 30000);
         assert_int_equal(w.sent.n, 2);
         assert_int_equal(pages_to(&w, "http://push/"), 1);
@@ -349,7 +352,7 @@ static void the_policy_starts_if_the_acker_does_not_respond(void **state)
         struct world w;
 
         setup(&w, ONE_ALICE);
-        SAY(&w, ams_e1, UUID_B, .seq = 1);
+        SEND_ALERT(&w, ams_e1, UUID_B, .seq = 1);
         run(&w, 30000);
         if (restart)
             world_restart(&w);
@@ -373,8 +376,8 @@ static void the_policy_starts_sooner_if_the_acker_is_unreachable(void **state)
 
     (void)state;
     setup(&w, RECEIVERS ALICE_ONCE TEAMS POLICIES RULES);
-    SAY(&w, ams_e1, UUID_B, .seq = 1);
-    stay(&w, fra_e1, UUID_A, 30000);
+    SEND_ALERT(&w, ams_e1, UUID_B, .seq = 1);
+    advance_with_duty(&w, fra_e1, UUID_A, 30000);
     assert_int_equal(pages_to(&w, "http://lead/"), 1);
     deliver(&w, w.sent.n - 1, SEND_ANSWERED, 400);
     run(&w, 30000);
@@ -398,20 +401,20 @@ static void the_next_node_knows_what_an_ack_covers(void **state)
     struct relay ab = {0};
 
     (void)state;
-    world_init_config(&a, "g1", TWO);
-    world_init_config(&b, "g2", TWO);
+    world_init_config(&a, "g1", TWO_NODE_CONFIG);
+    world_init_config(&b, "g2", TWO_NODE_CONFIG);
     grant(&a, fra_e1, UUID_A);
     for (int n = 0; n < 2; n++)
-        SAY(n == 0 ? &a : &b, fra_e1, UUID_A, .seq = 1);
+        SEND_ALERT(n == 0 ? &a : &b, fra_e1, UUID_A, .seq = 1);
     deliver_all(&a);
-    (void)act(&a, newest(&a), "ack", "");
+    (void)incident_request(&a, newest(&a), "ack", "");
     relay_all(&ab, &a, &b);
-    SAY(&b, fra_e2, UUID_C, .seq = 1);
-    SAY(&b, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
+    SEND_ALERT(&b, fra_e2, UUID_C, .seq = 1);
+    SEND_ALERT(&b, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
     assert_int_equal(newest(&b)->new_alerts.n, 1);
     advance(&b, 31000);
     assert_int_equal(b.sent.n, 0);
-    stay(&b, fra_e1, UUID_A, 10000);
+    advance_with_duty(&b, fra_e1, UUID_A, 10000);
     assert_int_equal(b.sent.n, 1);
     assert_non_null(strstr(last_page(&b)->body, "\"reason\":\"new_alerts:1\""));
     world_clear(&a);
@@ -430,11 +433,11 @@ static void take_over(const char *config, struct world *b)
     grant(&a, fra_e1, UUID_A);
     for (uint64_t seq = 1; seq < 3; seq++) {
         for (int n = 0; n < 2; n++)
-            SAY(n == 0 ? &a : b, fra_e1, UUID_A, .seq = seq, .fp = seq, .episode = seq);
-        stay(&a, fra_e1, UUID_A, 30000);
+            SEND_ALERT(n == 0 ? &a : b, fra_e1, UUID_A, .seq = seq, .fp = seq, .episode = seq);
+        advance_with_duty(&a, fra_e1, UUID_A, 30000);
         deliver_all(&a);
         if (seq == 1)
-            (void)act(&a, newest(&a), "ack", "");
+            (void)incident_request(&a, newest(&a), "ack", "");
         advance(b, 30000);
         relay_all(&ab, &a, b);
     }
@@ -443,9 +446,9 @@ static void take_over(const char *config, struct world *b)
     assert_int_equal(newest(b)->new_alerts.rounds, 1);
     assert_string_equal(incident_state(newest(b)), "triggered");
     world_clear(&a);
-    stay(b, fra_e1, UUID_A, 119000);
+    advance_with_duty(b, fra_e1, UUID_A, 119000);
     assert_int_equal(pages_to(b, "http://pager/") + pages_to(b, "http://lead/"), 0);
-    stay(b, fra_e1, UUID_A, 1000);
+    advance_with_duty(b, fra_e1, UUID_A, 1000);
 }
 
 static void the_next_node_continues_a_lap(void **state)
@@ -453,7 +456,7 @@ static void the_next_node_continues_a_lap(void **state)
     struct world b;
 
     (void)state;
-    take_over(TWO, &b);
+    take_over(TWO_NODE_CONFIG, &b);
     assert_int_equal(pages_to(&b, "http://lead/"), 1);
     world_clear(&b);
     take_over(TWO_ALICE, &b); /* g1 has paged only Alice, not a step of the policy. */
@@ -474,15 +477,15 @@ static void an_ack_without_positions_covers_everything(void **state)
         char body[512];
         struct world w;
 
-        setup(&w, TWO);
+        setup(&w, TWO_NODE_CONFIG);
         i = newest(&w);
         (void)snprintf(body, sizeof(body),
                        "{\"dedup_key\":\"%s\",\"generation\":1,\"state\":\"acknowledged\","
                        "\"step\":0,\"acks\":[{\"id\":\"%s\",\"user\":\"bob\",\"at_ms\":%ld}]}",
                        i->dedup_key, own ? "fedcba9876543210" : i->acks.v[0].id, w.now.wall_ms);
-        send_body(&w, "g2", 1, i->id, body);
+        relay_mirror_body(&w, "g2", 1, i->id, body);
         assert_int_equal(i->acks.n, own ? 2 : 1);
-        SAY(&w, ams_e1, UUID_B, .seq = 1);
+        SEND_ALERT(&w, ams_e1, UUID_B, .seq = 1);
         run(&w, 60000);
         assert_int_equal(w.sent.n, own ? 1 : 2);
         world_clear(&w);

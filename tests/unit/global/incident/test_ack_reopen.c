@@ -18,14 +18,14 @@ static void send_refire_batch(struct world *w, struct peer peer, const char *uui
 
 static void setup(struct world *w, size_t edges)
 {
-    world_init_config(w, "g1", ONE);
-    SAY(w, fra_e1, UUID_A, .seq = 1);
+    world_init_config(w, "g1", ONE_NODE_CONFIG);
+    SEND_ALERT(w, fra_e1, UUID_A, .seq = 1);
     if (edges > 1)
-        SAY(w, fra_e2, UUID_B, .seq = 1);
+        SEND_ALERT(w, fra_e2, UUID_B, .seq = 1);
     grant(w, fra_e1, UUID_A);
     deliver_all(w);
-    assert_answer(w, act(w, newest(w), "ack", "{}"), 200, "true");
-    stay(w, fra_e1, UUID_A, MS_PER_MIN);
+    assert_answer(w, incident_request(w, newest(w), "ack", "{}"), 200, "true");
+    advance_with_duty(w, fra_e1, UUID_A, MS_PER_MIN);
 }
 
 /* With two edges, the incident never resolves on this node, because the second edge has not
@@ -40,10 +40,10 @@ static void an_ack_expires_after_a_refire_with_one_or_two_edges(void **state)
         send_refire_batch(&w, fra_e1, UUID_A);
         if (edges > 1)
             send_refire_batch(&w, fra_e2, UUID_B);
-        stay(&w, fra_e1, UUID_A, 5 * MS_PER_MIN - 1000);
+        advance_with_duty(&w, fra_e1, UUID_A, 5 * MS_PER_MIN - 1000);
         assert_string_equal(incident_state(newest(&w)), "acknowledged");
         assert_int_equal(w.sent.n, 1);
-        stay(&w, fra_e1, UUID_A, 2000);
+        advance_with_duty(&w, fra_e1, UUID_A, 2000);
         assert_int_equal(pages_to(&w, "http://pager/"), 2);
         assert_non_null(strstr(last_page(&w)->body, "\"reason\":\"reopened\""));
         world_clear(&w);
@@ -68,7 +68,7 @@ static void an_ack_ends_even_if_the_resolve_arrives_late(void **state)
                   "cursor");
     assert_answer(&w, world_batch(&w, fra_e1, UUID_A, 1, "backlog", false, 2, 2, backlog, ""), 200,
                   "cursor");
-    stay(&w, fra_e1, UUID_A, MS_PER_MIN);
+    advance_with_duty(&w, fra_e1, UUID_A, MS_PER_MIN);
     assert_string_equal(incident_state(newest(&w)), "triggered");
     assert_int_equal(pages_to(&w, "http://pager/"), 2);
     world_clear(&w);
@@ -98,22 +98,22 @@ static void an_ack_does_not_cover_an_alert_left_open_by_a_stale_edge(void **stat
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
     send_episode(&w, fra_e1, UUID_A, 1, 1, 1, day, 0);
     send_episode(&w, fra_e2, UUID_B, 1, 1, 1, day, 0);
     grant(&w, fra_e1, UUID_A);
     deliver_all(&w);
-    assert_answer(&w, act(&w, newest(&w), "ack", "{}"), 200, "true");
+    assert_answer(&w, incident_request(&w, newest(&w), "ack", "{}"), 200, "true");
     send_episode(&w, fra_e1, UUID_A, 2, 1, 1, day, day + 10);
     send_episode(&w, fra_e1, UUID_A, 3, 2, 3, day + 900, 0);
     grant(&w, fra_e1, UUID_A);
     assert_int_equal(pages_to(&w, "http://pager/"), 2);
     deliver_all(&w);
     send_episode(&w, fra_e2, UUID_B, 2, 1, 1, day, day + 10);
-    assert_answer(&w, act(&w, newest(&w), "ack", "{}"), 200, "true");
+    assert_answer(&w, incident_request(&w, newest(&w), "ack", "{}"), 200, "true");
     send_episode(&w, fra_e1, UUID_A, 4, 1, 4, day + 960, 0);
     send_episode(&w, fra_e2, UUID_B, 3, 1, 3, day + 960, 0);
-    stay(&w, fra_e1, UUID_A, MS_PER_MIN);
+    advance_with_duty(&w, fra_e1, UUID_A, MS_PER_MIN);
     assert_int_equal(pages_to(&w, "http://pager/"), 3);
     world_clear(&w);
 }
@@ -123,14 +123,14 @@ static void an_ack_stays_active_while_another_alert_keeps_firing(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
-    SAY(&w, ams_e1, UUID_C, .seq = 1);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, ams_e1, UUID_C, .seq = 1);
     grant(&w, fra_e1, UUID_A);
     deliver_all(&w);
-    assert_answer(&w, act(&w, newest(&w), "ack", "{}"), 200, "true");
+    assert_answer(&w, incident_request(&w, newest(&w), "ack", "{}"), 200, "true");
     send_refire_batch(&w, fra_e1, UUID_A);
-    stay(&w, fra_e1, UUID_A, 15 * MS_PER_MIN);
+    advance_with_duty(&w, fra_e1, UUID_A, 15 * MS_PER_MIN);
     assert_string_equal(incident_state(world_member(&w, UUID_A, 1)->incident), "acknowledged");
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     world_clear(&w);

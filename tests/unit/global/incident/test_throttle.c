@@ -22,19 +22,19 @@ static void fire_at(struct world *w, size_t site, const char *severity)
     struct peer peer = peer_of(site);
 
     grant(w, peer, sites[site].uuid);
-    SAY(w, peer, sites[site].uuid, .seq = 1, .severity = severity);
+    SEND_ALERT(w, peer, sites[site].uuid, .seq = 1, .severity = severity);
 }
 
 static const struct mirror *own_mirror(struct world *w)
 {
-    return mirror_find(real(w), STR("g1"), incident_id(newest(w)));
+    return mirror_find(global_of_world(w), STR("g1"), incident_id(newest(w)));
 }
 
 /* Opens and pages an incident with `sites_n` sites. On return, its mirror has just been
  * published. */
 static void setup(struct world *w, size_t sites_n)
 {
-    world_init_config(w, "g1", TWO);
+    world_init_config(w, "g1", TWO_NODE_CONFIG);
     for (size_t site = 0; site + 1 < sites_n; site++)
         fire_at(w, site, "warning");
     deliver_all(w);
@@ -72,7 +72,7 @@ static void sites_that_join_together_share_one_mirror_update(void **state)
     assert_int_equal(own_mirror(&w)->ver, before);
     advance(&w, PACE_TELL_MAX_MS - PACE_REVIEW_MAX_MS);
     assert_int_equal(own_mirror(&w)->sites_n, SITES + 2);
-    assert_int_equal(pace_next_ms(real(&w)), TIME_NEVER);
+    assert_int_equal(pace_next_ms(global_of_world(&w)), TIME_NEVER);
     world_clear(&w);
 }
 
@@ -98,7 +98,7 @@ static void an_ack_is_not_throttled(void **state)
     (void)state;
     setup(&w, SITES);
     fire_at(&w, SITES, "warning");
-    (void)act(&w, newest(&w), "ack", "");
+    (void)incident_request(&w, newest(&w), "ack", "");
     assert_true(str_contains(own_mirror(&w)->body, STR("\"state\":\"acknowledged\"")));
     assert_int_equal(own_mirror(&w)->sites_n, SITES + 1);
     world_clear(&w);
@@ -111,7 +111,7 @@ static void a_resolve_is_not_throttled(void **state)
     (void)state;
     setup(&w, SITES);
     for (size_t site = 0; site < SITES; site++)
-        SAY(&w, peer_of(site), sites[site].uuid, .seq = 2, .state = "resolved");
+        SEND_ALERT(&w, peer_of(site), sites[site].uuid, .seq = 2, .state = "resolved");
     assert_true(str_contains(own_mirror(&w)->body, STR("\"state\":\"resolved\"")));
     world_clear(&w);
 }
@@ -145,12 +145,12 @@ static void the_effect_of_a_refire_on_an_ack_is_stored_immediately(void **state)
 
     (void)state;
     setup(&w, SITES);
-    SAY(&w, fra_e1, UUID_A, .seq = 1, .severity = "warning");
-    SAY(&w, fra_e2, UUID_B, .seq = 1, .severity = "warning");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .severity = "warning");
+    SEND_ALERT(&w, fra_e2, UUID_B, .seq = 1, .severity = "warning");
     for (size_t site = 0; site < SITES; site++)
-        SAY(&w, peer_of(site), sites[site].uuid, .seq = 2, .state = "resolved");
+        SEND_ALERT(&w, peer_of(site), sites[site].uuid, .seq = 2, .state = "resolved");
     grant(&w, fra_e1, UUID_A);
-    (void)act(&w, newest(&w), "ack", "");
+    (void)incident_request(&w, newest(&w), "ack", "");
     (void)world_batch(&w, fra_e1, UUID_A, 1, "backlog", false, 2, 3, again, "");
     (void)world_batch(&w, fra_e2, UUID_B, 1, "backlog", false, 2, 3, again, "");
     assert_true(newest(&w)->acks.v[0].outlived);

@@ -43,16 +43,16 @@ static size_t count_in_timeline(struct cluster_pair *p, const char *id, const ch
 
 static void settle(struct cluster_pair *p)
 {
-    pair_store(p);
+    pair_confirm_mirrors(p);
     pair_run(p, 3 * MS_PER_S);
 }
 
 static struct cluster_pair *setup(char id[INCIDENT_ID_N + 1])
 {
-    struct cluster_pair *p = pair_new(TWO, NULL);
+    struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, NULL);
 
-    pair_beat(p);
-    PAIR_SAY(p, .seq = 1);
+    pair_grant_duty(p);
+    PAIR_SEND_ALERT(p, .seq = 1);
     deliver_all(&p->v[0]);
     settle(p);
     memcpy(id, newest(&p->v[0])->id, INCIDENT_ID_N + 1);
@@ -67,13 +67,14 @@ static void all_nodes_show_the_same_timeline(void **state)
     (void)state;
     assert_same_timeline(p, id,
                          "\"what\":\"paged\",\"who\":\"pager\",\"text\":\"step\",\"node\":\"g1\"");
-    (void)act(&p->v[1], newest(&p->v[1]), "ack", "{\"comment\":\"on my way\"}");
+    (void)incident_request(&p->v[1], newest(&p->v[1]), "ack", "{\"comment\":\"on my way\"}");
     settle(p);
-    (void)act(&p->v[0], newest(&p->v[0]), "note", "{\"comment\":\"a new disk\"}");
+    (void)incident_request(&p->v[0], newest(&p->v[0]), "note", "{\"comment\":\"a new disk\"}");
     settle(p);
-    (void)act(&p->v[1], newest(&p->v[1]), "unack", "");
+    (void)incident_request(&p->v[1], newest(&p->v[1]), "unack", "");
     settle(p);
-    (void)act(&p->v[0], newest(&p->v[0]), "resolve", "{\"force\":true,\"comment\":\"a test\"}");
+    (void)incident_request(&p->v[0], newest(&p->v[0]), "resolve",
+                           "{\"force\":true,\"comment\":\"a test\"}");
     settle(p);
     assert_same_timeline(p, id, "\"text\":\"on my way\",\"node\":\"g2\"");
     assert_same_timeline(p, id, "\"text\":\"a new disk\"");
@@ -94,7 +95,8 @@ static void each_resolve_and_reopen_is_listed_once(void **state)
 
     (void)state;
     for (uint64_t seq = 2; seq < 6; seq++) {
-        PAIR_SAY(p, .seq = seq, .episode = seq, .state = seq % 2 == 0 ? "resolved" : "firing");
+        PAIR_SEND_ALERT(p, .seq = seq, .episode = seq,
+                        .state = seq % 2 == 0 ? "resolved" : "firing");
         settle(p);
     }
     assert_same_timeline(p, id, "\"reopened\"");
@@ -111,7 +113,7 @@ static void clock_skew_does_not_put_an_ack_before_its_page(void **state)
 
     (void)state;
     p->v[1].now.wall_ms -= MS_PER_H;
-    (void)act(&p->v[1], newest(&p->v[1]), "ack", "");
+    (void)incident_request(&p->v[1], newest(&p->v[1]), "ack", "");
     settle(p);
     assert_same_timeline(p, id, "\"acknowledged\"");
     text = timeline_at(&p->v[0], id);
@@ -130,9 +132,9 @@ static void a_long_timeline_is_the_same_on_all_nodes(void **state)
     for (int n = 0; n < 230; n++) {
         struct world *w = &p->v[n % 2];
 
-        (void)act(w, newest(w), "ack", "{\"comment\":\"c\"}");
+        (void)incident_request(w, newest(w), "ack", "{\"comment\":\"c\"}");
         pair_run(p, 300);
-        (void)act(w, newest(w), "unack", "");
+        (void)incident_request(w, newest(w), "unack", "");
         pair_run(p, 300);
         if (n % 40 == 39) {
             settle(p);
@@ -147,9 +149,9 @@ static void a_long_timeline_is_the_same_on_all_nodes(void **state)
 /* Sends g1's earlier mirrors back to it as an edge would, using the copies that g2 has. */
 static void return_own_mirrors(struct cluster_pair *p)
 {
-    for (const struct mirror *m = mirror_other_first(real(&p->v[1])); m != NULL;
+    for (const struct mirror *m = mirror_other_first(global_of_world(&p->v[1])); m != NULL;
          m = mirror_other_next(m))
-        send_one(&p->v[0], m);
+        relay_mirror(&p->v[0], m);
 }
 
 static void the_timeline_is_recovered_after_a_database_loss(void **state)
@@ -160,8 +162,8 @@ static void the_timeline_is_recovered_after_a_database_loss(void **state)
 
     (void)state;
     for (int n = 0; n < 25; n++) {
-        (void)act(&p->v[0], newest(&p->v[0]), "ack", "{\"comment\":\"c\"}");
-        (void)act(&p->v[0], newest(&p->v[0]), "unack", "");
+        (void)incident_request(&p->v[0], newest(&p->v[0]), "ack", "{\"comment\":\"c\"}");
+        (void)incident_request(&p->v[0], newest(&p->v[0]), "unack", "");
     }
     settle(p);
     before = timeline_at(&p->v[1], id);
@@ -169,7 +171,7 @@ static void the_timeline_is_recovered_after_a_database_loss(void **state)
     rows_drop(&p->v[0].disk);
     pair_start(p, 0, "b007b007b007b00a", false);
     p->down[0] = (struct relay){0};
-    SAY(&p->v[0], fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&p->v[0], fra_e1, UUID_A, .seq = 1);
     pair_run(p, 5 * MS_PER_S);
     return_own_mirrors(p);
     settle(p);
@@ -188,8 +190,8 @@ static void a_resolved_incident_is_recovered_without_paging(void **state)
     size_t sent;
 
     (void)state;
-    (void)act(&p->v[1], newest(&p->v[1]), "note", "{\"comment\":\"a new disk\"}");
-    PAIR_SAY(p, .seq = 2, .state = "resolved");
+    (void)incident_request(&p->v[1], newest(&p->v[1]), "note", "{\"comment\":\"a new disk\"}");
+    PAIR_SEND_ALERT(p, .seq = 2, .state = "resolved");
     pair_run(p, 2 * MS_PER_H);
     engine_free(p->v[0].engine);
     rows_drop(&p->v[0].disk);
@@ -223,19 +225,20 @@ static void timelines_converge_after_a_partition(void **state)
             w = &p->v[random % 2];
             (void)snprintf(comment, sizeof(comment), "{\"comment\":\"%lu.%d\"}", seed, n);
             if (random / 2 % 8 == 0)
-                p->cut = !p->cut;
+                p->partitioned = !p->partitioned;
             else if (random / 2 % 8 == 1)
                 world_restart(w);
             else if (random / 2 % 8 == 2 && ++seq > 0)
-                PAIR_SAY(p, .seq = seq, .episode = seq,
-                         .state = seq % 2 == 0 ? "resolved" : "firing");
+                PAIR_SEND_ALERT(p, .seq = seq, .episode = seq,
+                                .state = seq % 2 == 0 ? "resolved" : "firing");
             else
-                (void)act(w, newest(w), verbs[random / 16 % ARRAY_SIZE(verbs)], comment);
+                (void)incident_request(w, newest(w), verbs[random / 16 % ARRAY_SIZE(verbs)],
+                                       comment);
             deliver_all(&p->v[0]);
             deliver_all(&p->v[1]);
             pair_run(p, (int64_t)(random / 64 % 5000));
         }
-        p->cut = false;
+        p->partitioned = false;
         pair_run(p, MS_PER_MIN);
         settle(p);
         assert_same_timeline(p, id, "\"opened\"");

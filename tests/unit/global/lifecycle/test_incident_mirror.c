@@ -14,10 +14,10 @@ struct pair {
 static void pair_init(struct pair *p)
 {
     *p = (struct pair){.ab = {0}};
-    world_init_config(&p->a, "g1", TWO);
-    world_init_config(&p->b, "g2", TWO);
+    world_init_config(&p->a, "g1", TWO_NODE_CONFIG);
+    world_init_config(&p->b, "g2", TWO_NODE_CONFIG);
     grant(&p->a, fra_e1, UUID_A);
-    beat_holder(&p->b, fra_e1, UUID_A, "g1", "");
+    heartbeat_with_holder(&p->b, fra_e1, UUID_A, "g1", "");
 }
 
 static void pair_clear(struct pair *p)
@@ -36,18 +36,18 @@ static void relay_both_ways(struct pair *p)
 
 #define BOTH(p, ...) \
     do { \
-        SAY(&(p)->a, fra_e1, UUID_A, __VA_ARGS__); \
-        SAY(&(p)->b, fra_e1, UUID_A, __VA_ARGS__); \
+        SEND_ALERT(&(p)->a, fra_e1, UUID_A, __VA_ARGS__); \
+        SEND_ALERT(&(p)->b, fra_e1, UUID_A, __VA_ARGS__); \
     } while (0)
 
 /* Simulates a crash of g1. Its paging duty term expires, and the edge grants duty to g2. */
 static void fail_over(struct pair *p)
 {
     for (int n = 0; n < 3; n++) {
-        (void)world_beat(&p->b, fra_e1, UUID_A, 0, "");
+        (void)world_heartbeat(&p->b, fra_e1, UUID_A, 0, "");
         advance(&p->b, 10400);
     }
-    stay(&p->b, fra_e1, UUID_A, 10000);
+    advance_with_duty(&p->b, fra_e1, UUID_A, 10000);
 }
 
 static void nodes_agree_on_the_id_and_take_over_the_position(void **state)
@@ -64,7 +64,7 @@ static void nodes_agree_on_the_id_and_take_over_the_position(void **state)
     assert_true(newest(&p.b)->marks.v[0].done);
     fail_over(&p);
     assert_int_equal(p.b.sent.n, 0); /* g2 knows that the page of step 1 was accepted. */
-    stay(&p.b, fra_e1, UUID_A, 80000);
+    advance_with_duty(&p.b, fra_e1, UUID_A, 80000);
     assert_int_equal(pages_to(&p.b, "http://lead/"), 1); /* Step 2 is paged when it is due. */
     assert_int_equal(pages_to(&p.b, "http://pager/"), 0);
     pair_clear(&p);
@@ -105,7 +105,7 @@ static void the_next_node_knows_that_a_page_was_rejected(void **state)
         deliver(&p.a, 1, SEND_ANSWERED, cases[n].two);
         relay_both_ways(&p);
         fail_over(&p);
-        stay(&p.b, fra_e1, UUID_A, 5 * MS_PER_MIN - 45 * MS_PER_S);
+        advance_with_duty(&p.b, fra_e1, UUID_A, 5 * MS_PER_MIN - 45 * MS_PER_S);
         assert_int_equal(pages_to(&p.b, "http://one/"), 0);
         assert_int_equal(pages_to(&p.b, "http://sre/"), cases[n].sre);
         assert_int_equal(newest(&p.b)->terminal == NULL, cases[n].sre > 0);
@@ -142,17 +142,17 @@ static void an_ack_returns_200_once_replicated_and_survives_failover(void **stat
     BOTH(&p, .seq = 1);
     deliver_all(&p.a);
     relay_both_ways(&p);
-    id = act(&p.a, newest(&p.a), "ack", "{\"comment\":\"mine\"}");
+    id = incident_request(&p.a, newest(&p.a), "ack", "{\"comment\":\"mine\"}");
     assert_int_equal(world_status(&p.a, id), 0);
     relay_both_ways(&p);
     assert_answer(&p.a, id, 200, "\"effective\":true");
     assert_true(incident_acked(newest(&p.b)));
     assert_string_equal(newest(&p.b)->acks.v[0].user, "alice");
     fail_over(&p);
-    stay(&p.b, fra_e1, UUID_A, 600000);
+    advance_with_duty(&p.b, fra_e1, UUID_A, 600000);
     assert_int_equal(p.b.sent.n, 0);
     world_restart(&p.b);
-    stay(&p.b, fra_e1, UUID_A, 300000);
+    advance_with_duty(&p.b, fra_e1, UUID_A, 300000);
     assert_int_equal(p.b.sent.n, 0);
     pair_clear(&p);
 }
@@ -168,13 +168,13 @@ static void a_new_ack_survives_the_late_revocation_of_an_older_ack(void **state)
     BOTH(&p, .seq = 1);
     deliver_all(&p.a);
     relay_both_ways(&p);
-    (void)act(&p.a, newest(&p.a), "ack", "");
+    (void)incident_request(&p.a, newest(&p.a), "ack", "");
     relay_both_ways(&p);
     advance(&p.a, 41000);
     fail_over(&p);
-    assert_answer(&p.a, act(&p.a, newest(&p.a), "unack", ""), 200, "");
+    assert_answer(&p.a, incident_request(&p.a, newest(&p.a), "unack", ""), 200, "");
     assert_true(incident_acked(newest(&p.b)));
-    (void)act(&p.b, newest(&p.b), "ack", "");
+    (void)incident_request(&p.b, newest(&p.b), "ack", "");
     relay_both_ways(&p);
     assert_int_equal(newest(&p.b)->acks.n, 2);
     assert_true(newest(&p.b)->acks.v[0].revoked);
@@ -190,7 +190,7 @@ static void an_unconfirmed_ack_returns_202(void **state)
     (void)state;
     pair_init(&p);
     BOTH(&p, .seq = 1);
-    id = act(&p.a, newest(&p.a), "ack", "");
+    id = incident_request(&p.a, newest(&p.a), "ack", "");
     advance(&p.a, 2999);
     assert_int_equal(world_status(&p.a, id), 0);
     advance(&p.a, 1);
@@ -210,7 +210,7 @@ static void an_ack_returns_202_if_paging_duty_expires(void **state)
     pair_init(&p);
     BOTH(&p, .seq = 1);
     advance(&p.a, 29000);
-    id = act(&p.a, newest(&p.a), "ack", "");
+    id = incident_request(&p.a, newest(&p.a), "ack", "");
     advance(&p.a, 500);
     assert_int_equal(world_status(&p.a, id), 0);
     advance(&p.a, 2500);
@@ -225,9 +225,10 @@ static void a_node_that_does_not_page_returns_421_or_503(void **state)
     (void)state;
     pair_init(&p);
     BOTH(&p, .seq = 1);
-    assert_answer(&p.b, act(&p.b, newest(&p.b), "ack", ""), 421, "https://g1:9193");
-    assert_answer(&p.b, act(&p.b, newest(&p.b), "unack", ""), 503, "https://g1:9193");
-    assert_answer(&p.b, act(&p.b, newest(&p.b), "resolve", ""), 503, "\"node\":\"g1\"");
+    assert_answer(&p.b, incident_request(&p.b, newest(&p.b), "ack", ""), 421, "https://g1:9193");
+    assert_answer(&p.b, incident_request(&p.b, newest(&p.b), "unack", ""), 503, "https://g1:9193");
+    assert_answer(&p.b, incident_request(&p.b, newest(&p.b), "resolve", ""), 503,
+                  "\"node\":\"g1\"");
     assert_int_equal(newest(&p.b)->acks.n, 0);
     pair_clear(&p);
 }
@@ -244,10 +245,10 @@ static void an_ack_is_kept_if_the_paging_node_is_unknown(void **state)
     deliver_all(&p.a);
     relay_both_ways(&p);
     advance(&p.b, 40000); /* The edge's report that g1 has paging duty expires. */
-    assert_answer(&p.b, act(&p.b, newest(&p.b), "ack", ""), 202, "false");
+    assert_answer(&p.b, incident_request(&p.b, newest(&p.b), "ack", ""), 202, "false");
     relay_both_ways(&p);
     assert_true(incident_acked(newest(&p.a)));
-    stay(&p.a, fra_e1, UUID_A, 300000);
+    advance_with_duty(&p.a, fra_e1, UUID_A, 300000);
     assert_int_equal(p.a.sent.n, 1);
     pair_clear(&p);
 }
@@ -260,8 +261,9 @@ static void a_forced_resolve_is_replicated(void **state)
     pair_init(&p);
     BOTH(&p, .seq = 1);
     relay_both_ways(&p);
-    assert_answer(&p.a, act(&p.a, newest(&p.a), "resolve", ""), 409, "force");
-    assert_answer(&p.a, act(&p.a, newest(&p.a), "resolve", "{\"force\":true}"), 200, "true");
+    assert_answer(&p.a, incident_request(&p.a, newest(&p.a), "resolve", ""), 409, "force");
+    assert_answer(&p.a, incident_request(&p.a, newest(&p.a), "resolve", "{\"force\":true}"), 200,
+                  "true");
     relay_both_ways(&p);
     assert_true(newest(&p.b)->resolved);
     fail_over(&p);
@@ -279,7 +281,8 @@ static void an_alert_newer_than_a_forced_resolve_stays_open(void **state)
     BOTH(&p, .seq = 1);
     deliver_all(&p.a);
     relay_both_ways(&p);
-    assert_answer(&p.a, act(&p.a, newest(&p.a), "resolve", "{\"force\":true}"), 200, "true");
+    assert_answer(&p.a, incident_request(&p.a, newest(&p.a), "resolve", "{\"force\":true}"), 200,
+                  "true");
     BOTH(&p, .seq = 2, .fp = 2, .episode = 2, .first_seen_ms = p.a.now.wall_ms + 1000);
     assert_int_equal(newest(&p.a)->generation, 2);
     assert_int_equal(newest(&p.b)->members_n, 2);
@@ -302,17 +305,18 @@ static void comments_are_replicated_to_all_nodes(void **state)
     BOTH(&p, .seq = 1);
     deliver_all(&p.a);
     relay_both_ways(&p);
-    (void)act(&p.a, newest(&p.a), "ack", "{\"comment\":\"on my way\"}");
+    (void)incident_request(&p.a, newest(&p.a), "ack", "{\"comment\":\"on my way\"}");
     relay_both_ways(&p);
-    (void)act(&p.a, newest(&p.a), "resolve", "{\"force\":true,\"comment\":\"a test\"}");
+    (void)incident_request(&p.a, newest(&p.a), "resolve",
+                           "{\"force\":true,\"comment\":\"a test\"}");
     world_restart(&p.a);
     relay_both_ways(&p);
     for (int n = 0; n < 2; n++) {
         struct world *w = n == 0 ? &p.a : &p.b;
 
-        assert_answer(w, act(w, newest(w), "", ""), 200,
+        assert_answer(w, incident_request(w, newest(w), "", ""), 200,
                       "\"what\":\"acknowledged\",\"who\":\"alice\",\"text\":\"on my way\"");
-        assert_answer(w, act(w, newest(w), "", ""), 200,
+        assert_answer(w, incident_request(w, newest(w), "", ""), 200,
                       "\"what\":\"resolved\",\"who\":\"alice\",\"text\":\"a test\"");
     }
     pair_clear(&p);
@@ -327,14 +331,15 @@ static void a_relayed_forced_resolve_keeps_its_coverage(void **state)
 
     (void)state;
     pair_init(&p);
-    world_init_config(&c, "g3", TWO);
+    world_init_config(&c, "g3", TWO_NODE_CONFIG);
     BOTH(&p, .seq = 1);
-    SAY(&c, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&c, fra_e1, UUID_A, .seq = 1);
     deliver_all(&p.a);
     relay_both_ways(&p);
-    assert_answer(&p.a, act(&p.a, newest(&p.a), "resolve", "{\"force\":true}"), 200, "true");
-    SAY(&p.b, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
-    SAY(&c, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
+    assert_answer(&p.a, incident_request(&p.a, newest(&p.a), "resolve", "{\"force\":true}"), 200,
+                  "true");
+    SEND_ALERT(&p.b, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
+    SEND_ALERT(&c, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
     relay_both_ways(&p);
     relay(&bc, &p.b, &c, fra_e1, UUID_A);
     assert_int_equal(world_metric(&p.b, "tocsin_global_incidents_open"), 1);
@@ -352,10 +357,11 @@ static void an_alert_known_at_a_forced_resolve_stays_resolved(void **state)
     (void)state;
     pair_init(&p);
     BOTH(&p, .seq = 1, .first_seen_ms = p.a.now.wall_ms + MS_PER_H);
-    SAY(&p.b, fra_e2, UUID_B, .seq = 1, .first_seen_ms = p.a.now.wall_ms + MS_PER_H);
+    SEND_ALERT(&p.b, fra_e2, UUID_B, .seq = 1, .first_seen_ms = p.a.now.wall_ms + MS_PER_H);
     deliver_all(&p.a);
     relay_both_ways(&p);
-    assert_answer(&p.a, act(&p.a, newest(&p.a), "resolve", "{\"force\":true}"), 200, "true");
+    assert_answer(&p.a, incident_request(&p.a, newest(&p.a), "resolve", "{\"force\":true}"), 200,
+                  "true");
     relay_both_ways(&p);
     assert_int_equal(count(&p.b), 1);
     assert_true(newest(&p.b)->resolved);
@@ -373,12 +379,12 @@ static void nodes_converge_on_the_highest_generation(void **state)
     BOTH(&p, .seq = 1);
     deliver_all(&p.a);
     relay_both_ways(&p);
-    (void)act(&p.a, newest(&p.a), "ack", "");
+    (void)incident_request(&p.a, newest(&p.a), "ack", "");
     relay_both_ways(&p);
-    SAY(&p.b, fra_e1, UUID_A, .seq = 2, .state = "resolved");
-    stay(&p.b, fra_e1, UUID_A, 400000);
+    SEND_ALERT(&p.b, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    advance_with_duty(&p.b, fra_e1, UUID_A, 400000);
     grant(&p.b, fra_e1, UUID_A);
-    SAY(&p.b, fra_e1, UUID_A, .seq = 3, .episode = 3);
+    SEND_ALERT(&p.b, fra_e1, UUID_A, .seq = 3, .episode = 3);
     assert_int_equal(newest(&p.b)->generation, 2);
     relay_both_ways(&p);
     assert_int_equal(newest(&p.a)->generation, 2);
@@ -424,18 +430,18 @@ static void a_returning_node_adopts_the_generation_of_its_peers(void **state)
 
         pair_init(&p);
         for (size_t e = 0; e < edges_n; e++) {
-            SAY(&p.a, edges[e].peer, edges[e].uuid, .seq = 1);
-            SAY(&p.b, edges[e].peer, edges[e].uuid, .seq = 1);
+            SEND_ALERT(&p.a, edges[e].peer, edges[e].uuid, .seq = 1);
+            SEND_ALERT(&p.b, edges[e].peer, edges[e].uuid, .seq = 1);
         }
         deliver_all(&p.a);
         relay_both_ways(&p);
         for (uint64_t seq = 2; seq <= 3; seq++) {
             for (size_t e = 0; e < edges_n; e++)
                 send_episode(&p.a, edges[e].peer, edges[e].uuid, seq, seq == 3);
-            stay(&p.a, fra_e1, UUID_A, 400000);
+            advance_with_duty(&p.a, fra_e1, UUID_A, 400000);
         }
         deliver_all(&p.a);
-        (void)act(&p.a, newest(&p.a), "ack", "");
+        (void)incident_request(&p.a, newest(&p.a), "ack", "");
         relay_both_ways(&p);
         assert_int_equal(newest(&p.b)->generation, 2);
         for (size_t e = 0; e < edges_n; e++) {
@@ -446,7 +452,7 @@ static void a_returning_node_adopts_the_generation_of_its_peers(void **state)
         assert_int_equal(newest(&p.b)->generation, 2);
         assert_string_equal(newest(&p.a)->id, newest(&p.b)->id);
         fail_over(&p);
-        stay(&p.b, fra_e1, UUID_A, 10 * MS_PER_MIN);
+        advance_with_duty(&p.b, fra_e1, UUID_A, 10 * MS_PER_MIN);
         assert_string_equal(incident_state(newest(&p.b)), "acknowledged");
         assert_int_equal(p.b.sent.n, 0);
         pair_clear(&p);
@@ -467,15 +473,15 @@ static void an_unpaged_incident_does_not_use_up_a_generation(void **state)
         send_episode(&p.b, fra_e1, UUID_A, 2, false);
         assert_true(newest(&p.b)->resolved);
         advance(&p.b, 10 * MS_PER_MIN);
-        beat_holder(&p.b, fra_e1, UUID_A, "g1", "");
-        stay(&p.a, fra_e1, UUID_A, 10 * MS_PER_MIN);
+        heartbeat_with_holder(&p.b, fra_e1, UUID_A, "g1", "");
+        advance_with_duty(&p.a, fra_e1, UUID_A, 10 * MS_PER_MIN);
         (void)world_batch(&p.a, fra_e1, UUID_A, 1, "backlog", false, 1, 2, "", "[1,2]");
         send_episode(&p.a, fra_e1, UUID_A, 3, true);
         deliver_all(&p.a);
         if (!mirror_first)
             send_episode(&p.b, fra_e1, UUID_A, 3, true);
         relay_both_ways(&p);
-        (void)act(&p.a, newest(&p.a), "ack", "");
+        (void)incident_request(&p.a, newest(&p.a), "ack", "");
         relay_both_ways(&p);
         if (mirror_first)
             send_episode(&p.b, fra_e1, UUID_A, 3, true);
@@ -484,7 +490,7 @@ static void an_unpaged_incident_does_not_use_up_a_generation(void **state)
         assert_string_equal(incident_state(i), "acknowledged");
         assert_int_equal(i->sites.n, 1);
         fail_over(&p);
-        stay(&p.b, fra_e1, UUID_A, 10 * MS_PER_MIN);
+        advance_with_duty(&p.b, fra_e1, UUID_A, 10 * MS_PER_MIN);
         assert_int_equal(pages_to(&p.b, "http://pager/"), 0);
         pair_clear(&p);
     }
@@ -527,12 +533,12 @@ static void a_step_just_claimed_by_another_node_is_not_repeated(void **state)
     BOTH(&p, .seq = 1);
     relay_both_ways(&p); /* g2 knows of the step, but not that its page was accepted. */
     grant(&p.b, fra_e1, UUID_A);
-    assert_true(escalate_pager(real(&p.b), newest(&p.b), &winner) == PAGER_SELF);
+    assert_true(escalate_pager(global_of_world(&p.b), newest(&p.b), &winner) == PAGER_SELF);
     tick(&p.b);
     assert_int_equal(p.b.sent.n, 0);
     deliver_all(&p.a);
     relay_both_ways(&p);
-    stay(&p.b, fra_e1, UUID_A, 20000);
+    advance_with_duty(&p.b, fra_e1, UUID_A, 20000);
     assert_int_equal(p.b.sent.n, 0);
     pair_clear(&p);
 }
@@ -549,16 +555,16 @@ static void a_wrong_clock_does_not_cause_a_takeover(void **state)
     grant(&p.a, fra_e1, UUID_A);
     grant(&p.b, ams_e1, UUID_B);
     BOTH(&p, .seq = 1);
-    SAY(&p.b, ams_e1, UUID_B, .seq = 1);
+    SEND_ALERT(&p.b, ams_e1, UUID_B, .seq = 1);
     deliver_all(&p.a);
     relay_both_ways(&p);
-    beat_holder(&p.b, fra_e1, UUID_A, "g1", "");
+    heartbeat_with_holder(&p.b, fra_e1, UUID_A, "g1", "");
     for (int n = 0; n < 3; n++) {
         struct str winner;
 
         grant(&p.b, ams_e1, UUID_B);
-        beat_holder(&p.b, fra_e1, UUID_A, "g1", "");
-        if (escalate_pager(real(&p.b), newest(&p.b), &winner) != PAGER_OTHER)
+        heartbeat_with_holder(&p.b, fra_e1, UUID_A, "g1", "");
+        if (escalate_pager(global_of_world(&p.b), newest(&p.b), &winner) != PAGER_OTHER)
             break; /* g2 is the preferred node, so it may page. */
         advance(&p.b, 10000);
         assert_int_equal(p.b.sent.n, 0);
@@ -583,19 +589,19 @@ static void a_step_does_not_wait_for_a_node_that_lost_paging_duty(void **state)
         assert_true(fp < 30);
         (void)snprintf(name, sizeof(name), "N%lu", fp);
         pair_init(&p);
-        SAY(&p.a, fra_e1, UUID_A, .seq = 1, .fp = fp, .name = name, .team = "plat");
+        SEND_ALERT(&p.a, fra_e1, UUID_A, .seq = 1, .fp = fp, .name = name, .team = "plat");
         deliver_all(&p.a);
         advance(&p.b, 80000);
-        beat_holder(&p.b, fra_e1, UUID_A, "g1", "");
+        heartbeat_with_holder(&p.b, fra_e1, UUID_A, "g1", "");
         grant(&p.b, ams_e1, UUID_B);
-        SAY(&p.b, fra_e1, UUID_A, .seq = 1, .fp = fp, .name = name, .team = "plat");
-        SAY(&p.b, ams_e1, UUID_B, .seq = 1, .fp = fp, .name = name, .team = "plat");
+        SEND_ALERT(&p.b, fra_e1, UUID_A, .seq = 1, .fp = fp, .name = name, .team = "plat");
+        SEND_ALERT(&p.b, ams_e1, UUID_B, .seq = 1, .fp = fp, .name = name, .team = "plat");
         relay_both_ways(&p);
-        who = escalate_pager(real(&p.b), newest(&p.b), &winner);
+        who = escalate_pager(global_of_world(&p.b), newest(&p.b), &winner);
     }
-    stay(&p.b, ams_e1, UUID_B, 30000);
+    advance_with_duty(&p.b, ams_e1, UUID_B, 30000);
     assert_int_equal(p.b.sent.n, 0);
-    stay(&p.b, ams_e1, UUID_B, 20000);
+    advance_with_duty(&p.b, ams_e1, UUID_B, 20000);
     assert_int_equal(pages_to(&p.b, "http://lead/"), 1);
     pair_clear(&p);
 }
@@ -615,7 +621,7 @@ static void an_oversized_mirror_is_truncated(void **state)
         (void)snprintf(site, sizeof(site), "a-site-with-quite-a-long-name-in-the-middle-%d", n);
         (void)incident_add_site(newest(&p.a), str_from(site));
     }
-    (void)act(&p.a, newest(&p.a), "ack", "");
+    (void)incident_request(&p.a, newest(&p.a), "ack", "");
     relay_both_ways(&p);
     assert_true(incident_acked(newest(&p.b)));
     assert_true(world_metric(&p.a, "tocsin_global_mirror_bodies_cut_total") > 0);
@@ -635,18 +641,18 @@ static void an_old_own_mirror_does_not_override_newer_state(void **state)
     BOTH(&p, .seq = 1);
     deliver_all(&p.a);
     relay_both_ways(&p);
-    (void)act(&p.a, newest(&p.a), "ack", "");
+    (void)incident_request(&p.a, newest(&p.a), "ack", "");
     relay_both_ways(&p);
-    SAY(&p.b, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    SEND_ALERT(&p.b, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     memcpy(id, newest(&p.b)->id, sizeof(id));
     world_clear(&p.a);
-    world_init_config(&p.a, "g1", TWO);
+    world_init_config(&p.a, "g1", TWO_NODE_CONFIG);
     p.a.now.wall_ms = p.b.now.wall_ms + 10 * MS_PER_MIN;
     grant(&p.a, fra_e1, UUID_A);
-    send_one(&p.a, mirror_find(real(&p.b), STR("g2"), str_from(id)));
-    send_one(&p.a, mirror_find(real(&p.b), STR("g1"), str_from(id)));
+    relay_mirror(&p.a, mirror_find(global_of_world(&p.b), STR("g2"), str_from(id)));
+    relay_mirror(&p.a, mirror_find(global_of_world(&p.b), STR("g1"), str_from(id)));
     assert_int_equal(count(&p.a), 0);
-    SAY(&p.a, fra_e1, UUID_A, .seq = 1, .episode = 3); /* Row numbers start again at 1. */
+    SEND_ALERT(&p.a, fra_e1, UUID_A, .seq = 1, .episode = 3); /* Row numbers start again at 1. */
     assert_int_equal(pages_to(&p.a, "http://pager/"), 1);
     assert_int_equal(newest(&p.a)->generation, 2);
     assert_false(incident_acked(newest(&p.a)));
@@ -666,20 +672,20 @@ static void an_ack_from_a_removed_node_does_not_cover_new_alerts(void **state)
         BOTH(&p, .seq = 1);
         deliver_all(&p.a);
         relay_both_ways(&p);
-        (void)act(&p.a, newest(&p.a), "ack", "");
+        (void)incident_request(&p.a, newest(&p.a), "ack", "");
         relay_both_ways(&p);
-        SAY(&p.b, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+        SEND_ALERT(&p.b, fra_e1, UUID_A, .seq = 2, .state = "resolved");
         memcpy(id, newest(&p.b)->id, sizeof(id));
         world_clear(&p.a);
-        world_init_config(&p.a, "g3", TWO);
+        world_init_config(&p.a, "g3", TWO_NODE_CONFIG);
         p.a.now.wall_ms = p.b.now.wall_ms + (long_after ? 721 : 1) * MS_PER_H;
         grant(&p.a, fra_e1, UUID_A);
         if (!long_after) /* After 721 hours, g2 has purged the incident. */
-            send_one(&p.a, mirror_find(real(&p.b), STR("g2"), str_from(id)));
-        send_one(&p.a, mirror_find(real(&p.b), STR("g1"), str_from(id)));
+            relay_mirror(&p.a, mirror_find(global_of_world(&p.b), STR("g2"), str_from(id)));
+        relay_mirror(&p.a, mirror_find(global_of_world(&p.b), STR("g1"), str_from(id)));
         world_restart(&p.a);
         grant(&p.a, fra_e1, UUID_A);
-        SAY(&p.a, fra_e1, UUID_A, .seq = 1, .episode = 3);
+        SEND_ALERT(&p.a, fra_e1, UUID_A, .seq = 1, .episode = 3);
         assert_int_equal(pages_to(&p.a, "http://pager/"), 1);
         assert_int_equal(newest(&p.a)->generation, long_after ? 1 : 2);
         assert_false(incident_acked(newest(&p.a)));
@@ -702,14 +708,14 @@ static void a_recovered_ack_covers_only_alerts_that_kept_firing(void **state)
         began_wall_ms = p.a.now.wall_ms + (started_later ? 720 * MS_PER_H : 0);
         BOTH(&p, .seq = 1);
         deliver_all(&p.a);
-        (void)act(&p.a, newest(&p.a), "ack", "");
+        (void)incident_request(&p.a, newest(&p.a), "ack", "");
         relay_both_ways(&p);
         memcpy(id, newest(&p.a)->id, sizeof(id));
         world_clear(&p.a);
-        world_init_config(&p.a, "g1", TWO);
+        world_init_config(&p.a, "g1", TWO_NODE_CONFIG);
         p.a.now.wall_ms = p.b.now.wall_ms + 721 * MS_PER_H;
-        SAY(&p.a, fra_e1, UUID_A, .seq = 1, .first_seen_ms = began_wall_ms);
-        send_one(&p.a, mirror_find(real(&p.b), STR("g1"), str_from(id)));
+        SEND_ALERT(&p.a, fra_e1, UUID_A, .seq = 1, .first_seen_ms = began_wall_ms);
+        relay_mirror(&p.a, mirror_find(global_of_world(&p.b), STR("g1"), str_from(id)));
         assert_int_equal(incident_acked(newest(&p.a)), !started_later);
         pair_clear(&p);
     }
@@ -719,7 +725,8 @@ static size_t count_incident_mirrors(struct world *w)
 {
     size_t n = 0;
 
-    for (struct mirror *m = mirror_other_first(real(w)); m != NULL; m = mirror_other_next(m))
+    for (struct mirror *m = mirror_other_first(global_of_world(w)); m != NULL;
+         m = mirror_other_next(m))
         n += !str_eq_c(m->incident, GLOBAL_PEER_KEY);
     return n;
 }
@@ -731,10 +738,10 @@ static void an_orphaned_resolved_mirror_is_purged_after_retention(void **state)
 
     (void)state;
     pair_init(&p);
-    SAY(&p.a, fra_e1, UUID_A, .seq = 1);
-    SAY(&p.a, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
+    SEND_ALERT(&p.a, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&p.a, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
     deliver_all(&p.a);
-    SAY(&p.a, fra_e1, UUID_A, .seq = 3, .state = "resolved");
+    SEND_ALERT(&p.a, fra_e1, UUID_A, .seq = 3, .state = "resolved");
     relay_both_ways(&p);
     assert_int_equal(count_incident_mirrors(&p.b), 2);
     p.b.now.wall_ms += 720 * MS_PER_H;
@@ -742,7 +749,7 @@ static void an_orphaned_resolved_mirror_is_purged_after_retention(void **state)
     assert_int_equal(count_incident_mirrors(&p.b), 1);
     advance(&p.b, 25 * MS_PER_H);
     assert_int_equal(count_incident_mirrors(&p.b), 1); /* As far as g2 knows, B is still firing. */
-    SAY(&p.b, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
+    SEND_ALERT(&p.b, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
     assert_int_equal(newest(&p.b)->at.step, 0);
     pair_clear(&p);
 }
@@ -765,18 +772,18 @@ static void malformed_mirror_bodies_are_ignored(void **state)
     pair_init(&p);
     BOTH(&p, .seq = 1);
     for (size_t n = 0; n < ARRAY_SIZE(bodies); n++) {
-        struct mirror *m = mirror_find(real(&p.a), STR("g1"), incident_id(newest(&p.a)));
+        struct mirror *m = mirror_find(global_of_world(&p.a), STR("g1"), incident_id(newest(&p.a)));
         char *original = m->text;
 
         m->body = str_from(bodies[n]); /* A malformed body with a valid signature. */
         m->epoch += 1;
-        mirror_sign(real(&p.a), m);
-        send_one(&p.b, m);
+        mirror_sign(global_of_world(&p.a), m);
+        relay_mirror(&p.b, m);
         m->body = str_from(original);
     }
     assert_int_equal(newest(&p.b)->acks.n, 0);
     assert_int_equal(newest(&p.b)->at.step, -1);
-    assert_int_equal(mirrors_bad_body_count(real(&p.b)), ARRAY_SIZE(bodies));
+    assert_int_equal(mirrors_bad_body_count(global_of_world(&p.b)), ARRAY_SIZE(bodies));
     pair_clear(&p);
 }
 

@@ -3,7 +3,7 @@
 
 static void setup(struct world *w)
 {
-    world_init_config(w, "g1", ONE);
+    world_init_config(w, "g1", ONE_NODE_CONFIG);
     grant(w, fra_e1, UUID_A);
 }
 
@@ -22,14 +22,14 @@ static void an_incident_spans_sites_and_resolves_with_the_last_one(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
-    SAY(&w, ams_e1, UUID_B, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, ams_e1, UUID_B, .seq = 1);
     assert_int_equal(count(&w), 1);
     assert_int_equal(newest(&w)->sites.n, 2);
     assert_string_equal(newest(&w)->sites.v[0], "ams1");
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     assert_string_equal(incident_state(newest(&w)), "triggered");
-    SAY(&w, ams_e1, UUID_B, .seq = 2, .state = "resolved");
+    SEND_ALERT(&w, ams_e1, UUID_B, .seq = 2, .state = "resolved");
     assert_string_equal(incident_state(newest(&w)), "resolved");
     world_clear(&w);
 }
@@ -48,10 +48,10 @@ static void an_incident_reopens_only_within_the_reopen_window(void **state)
         struct world w;
 
         setup(&w);
-        SAY(&w, fra_e1, UUID_A, .seq = 1);
-        SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
-        stay(&w, fra_e1, UUID_A, cases[n].after_ms);
-        SAY(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+        advance_with_duty(&w, fra_e1, UUID_A, cases[n].after_ms);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
         assert_int_equal(count(&w), cases[n].incidents);
         assert_int_equal(newest(&w)->generation, cases[n].incidents);
         assert_false(newest(&w)->resolved);
@@ -61,9 +61,9 @@ static void an_incident_reopens_only_within_the_reopen_window(void **state)
 
 static void resolve_and_refire(struct world *w, uint64_t seq, int64_t ms)
 {
-    SAY(w, fra_e1, UUID_A, .seq = seq, .state = "resolved", .team = "root");
-    stay(w, fra_e1, UUID_A, ms);
-    SAY(w, fra_e1, UUID_A, .seq = seq + 1, .episode = seq + 1, .team = "root");
+    SEND_ALERT(w, fra_e1, UUID_A, .seq = seq, .state = "resolved", .team = "root");
+    advance_with_duty(w, fra_e1, UUID_A, ms);
+    SEND_ALERT(w, fra_e1, UUID_A, .seq = seq + 1, .episode = seq + 1, .team = "root");
 }
 
 /* A user who has seen the incident resolve may have gone back to sleep. The ack still covers a
@@ -74,26 +74,26 @@ static void an_ack_expires_if_a_reopened_incident_keeps_firing(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1, .team = "root");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .team = "root");
     deliver_all(&w);
-    (void)act(&w, newest(&w), "ack", "");
+    (void)incident_request(&w, newest(&w), "ack", "");
     for (uint64_t seq = 2; seq < 12; seq += 2) {
         resolve_and_refire(&w, seq, 2 * MS_PER_MIN);
-        stay(&w, fra_e1, UUID_A, 5 * MS_PER_MIN - 1000);
+        advance_with_duty(&w, fra_e1, UUID_A, 5 * MS_PER_MIN - 1000);
         assert_string_equal(incident_state(newest(&w)), "acknowledged");
     }
     assert_int_equal(w.sent.n, 1);
     world_restart(&w);
     grant(&w, fra_e1, UUID_A);
-    stay(&w, fra_e1, UUID_A, 5 * MS_PER_MIN);
+    advance_with_duty(&w, fra_e1, UUID_A, 5 * MS_PER_MIN);
     assert_int_equal(count(&w), 1);
     assert_int_equal(pages_to(&w, "http://sre/"), 2);
     assert_int_equal(w.sent.n, 2);
     assert_non_null(strstr(last_page(&w)->body, "\"reason\":\"reopened\""));
     assert_non_null(strstr(last_page(&w)->body, "\"possible_duplicate\":\"\""));
     deliver_all(&w);
-    (void)act(&w, newest(&w), "ack", "");
-    stay(&w, fra_e1, UUID_A, 15 * MS_PER_MIN);
+    (void)incident_request(&w, newest(&w), "ack", "");
+    advance_with_duty(&w, fra_e1, UUID_A, 15 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 2);
     world_clear(&w);
 }
@@ -105,12 +105,12 @@ static void an_ack_after_a_reopen_stays_active(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1, .team = "root");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .team = "root");
     deliver_all(&w);
-    (void)act(&w, newest(&w), "ack", "");
+    (void)incident_request(&w, newest(&w), "ack", "");
     resolve_and_refire(&w, 2, MS_PER_MIN);
-    (void)act(&w, newest(&w), "ack", "");
-    stay(&w, fra_e1, UUID_A, 15 * MS_PER_MIN);
+    (void)incident_request(&w, newest(&w), "ack", "");
+    advance_with_duty(&w, fra_e1, UUID_A, 15 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 1);
     world_clear(&w);
 }
@@ -121,10 +121,10 @@ static void a_resolved_incident_keeps_its_severity(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1, .team = "root");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .team = "root");
     deliver_all(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .team = "root", .state = "resolved");
-    assert_answer(&w, act(&w, newest(&w), "", ""), 200, "\"severity\":\"critical\"");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .team = "root", .state = "resolved");
+    assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200, "\"severity\":\"critical\"");
     assert_true(newest(&w)->resolved);
     world_clear(&w);
 }
@@ -152,7 +152,7 @@ static void a_batch_that_resolves_and_refires_keeps_the_incident_open(void **sta
     add_row(&b, 2, 2, 2, "firing");
     (void)world_batch(&w, fra_e1, UUID_A, 1, "backlog", false, 1, 2, b.p, "");
     (void)world_batch(&w, fra_e2, UUID_B, 1, "backlog", false, 1, 2, b.p, "");
-    stay(&w, fra_e2, UUID_B, 200000);
+    advance_with_duty(&w, fra_e2, UUID_B, 200000);
     assert_int_equal(count(&w), 1);
     buf_reset(&b);
     add_row(&b, 3, 1, 1, "resolved");
@@ -206,12 +206,12 @@ static void an_ack_does_not_cover_a_much_later_firing(void **state)
         struct world w;
 
         setup(&w);
-        SAY(&w, fra_e1, UUID_A, .seq = 1);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
         if (two_edges)
-            SAY(&w, fra_e2, UUID_B, .seq = 1);
+            SEND_ALERT(&w, fra_e2, UUID_B, .seq = 1);
         deliver_all(&w);
-        assert_answer(&w, act(&w, newest(&w), "ack", "{}"), 200, "true");
-        stay(&w, fra_e1, UUID_A, MS_PER_MIN);
+        assert_answer(&w, incident_request(&w, newest(&w), "ack", "{}"), 200, "true");
+        advance_with_duty(&w, fra_e1, UUID_A, MS_PER_MIN);
         send_refire_batch(&w, fra_e1, UUID_A, cases[n / 2].pause_ms);
         if (two_edges)
             send_refire_batch(&w, fra_e2, UUID_B, cases[n / 2].pause_ms);
@@ -230,10 +230,10 @@ static void an_ack_stays_active_while_any_alert_fires(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
-    SAY(&w, ams_e1, UUID_C, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, ams_e1, UUID_C, .seq = 1);
     deliver_all(&w);
-    assert_answer(&w, act(&w, newest(&w), "ack", "{}"), 200, "true");
+    assert_answer(&w, incident_request(&w, newest(&w), "ack", "{}"), 200, "true");
     send_refire_batch(&w, fra_e1, UUID_A, MS_PER_H);
     assert_int_equal(count(&w), 1);
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
@@ -271,13 +271,13 @@ static void an_ack_ends_when_another_edge_reports_a_long_gap(void **state)
         struct world w;
 
         setup(&w);
-        SAY(&w, fra_e1, UUID_A, .seq = 1);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
         deliver_all(&w);
         i = newest(&w);
-        assert_answer(&w, act(&w, i, "ack", "{}"), 200, "true");
+        assert_answer(&w, incident_request(&w, i, "ack", "{}"), 200, "true");
         advance(&w, 200000);
         send_alert_at(&w, fra_e2, UUID_B, 1, false, 1700000000000);
-        stay(&w, fra_e2, UUID_B, 20000);
+        advance_with_duty(&w, fra_e2, UUID_B, 20000);
         assert_true(i->resolved);
         send_alert_at(&w, fra_e2, UUID_B, 2, true, 1700000000000 + cases[n].pause_ms);
         assert_int_equal(i->resolved, cases[n].another);
@@ -295,14 +295,14 @@ static void the_resolve_time_survives_a_restart(void **state)
         char id[INCIDENT_ID_N + 1];
 
         setup(&w);
-        SAY(&w, fra_e1, UUID_A, .seq = 1);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
         deliver_all(&w);
-        assert_answer(&w, act(&w, newest(&w), "ack", "{}"), 200, "true");
+        assert_answer(&w, incident_request(&w, newest(&w), "ack", "{}"), 200, "true");
         send_alert_at(&w, fra_e1, UUID_A, 2, false, 1700000000000);
         memcpy(id, newest(&w)->id, sizeof(id));
         world_restart(&w);
         send_alert_at(&w, fra_e1, UUID_A, 3, true, 1700000000000 + 5 * MS_PER_MIN - !another);
-        i = incident_get(real(&w), str_from(id));
+        i = incident_get(global_of_world(&w), str_from(id));
         assert_int_equal(i->resolved, another);
         world_clear(&w);
     }
@@ -330,22 +330,22 @@ static void an_ack_does_not_cover_a_much_later_alert_at_another_site(void **stat
         struct world w;
 
         setup(&w);
-        SAY(&w, fra_e1, UUID_A, .seq = 1);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
         if (stale_edge_returns)
-            SAY(&w, fra_e2, UUID_B, .seq = 1);
+            SEND_ALERT(&w, fra_e2, UUID_B, .seq = 1);
         deliver_all(&w);
-        assert_answer(&w, act(&w, newest(&w), "ack", "{}"), 200, "true");
+        assert_answer(&w, incident_request(&w, newest(&w), "ack", "{}"), 200, "true");
         for (int tens = 0; tens < 60; tens++) {
             if (!cases[n / 2].partitioned)
                 grant(&w, fra_e1, UUID_A);
-            stay(&w, ams_e1, UUID_C, 10000);
+            advance_with_duty(&w, ams_e1, UUID_C, 10000);
         }
         if (stale_edge_returns)
-            (void)world_beat(&w, fra_e2, UUID_B, 1, "");
+            (void)world_heartbeat(&w, fra_e2, UUID_B, 1, "");
         send_alert_at(&w, fra_e1, UUID_A, 2, false, 1700000000000);
         i = world_member(&w, UUID_A, 1)->incident;
         assert_int_equal(i->resolved, !stale_edge_returns);
-        stay(&w, ams_e1, UUID_C, 10000);
+        advance_with_duty(&w, ams_e1, UUID_C, 10000);
         send_alert_at(&w, ams_e1, UUID_C, 1, true, 1700000000000 + cases[n / 2].pause_ms);
         tick(&w);
         i = world_member(&w, UUID_C, 1)->incident;
@@ -380,14 +380,15 @@ static void a_late_resolve_ends_the_ack_of_the_earlier_alert(void **state)
         grant(&w, fra_e1, UUID_A);
         send_alert_at(&w, fra_e1, UUID_A, 1, true, 1);
         deliver_all(&w);
-        assert_answer(&w, act(&w, newest(&w), "ack", "{}"), 200, "true");
-        stay(&w, ams_e1, UUID_C, 10 * MS_PER_MIN);
+        assert_answer(&w, incident_request(&w, newest(&w), "ack", "{}"), 200, "true");
+        advance_with_duty(&w, ams_e1, UUID_C, 10 * MS_PER_MIN);
         send_alert_at(&w, ams_e1, UUID_C, 1, true, 1700000000000 + cases[n].pause_ms);
-        stay(&w, ams_e1, UUID_C, MS_PER_MIN);
+        advance_with_duty(&w, ams_e1, UUID_C, MS_PER_MIN);
         assert_int_equal(pages_to(&w, "http://pager/"), 1);
         if (cases[n].ack_after)
-            assert_answer(&w, act(&w, world_member(&w, UUID_C, 1)->incident, "ack", "{}"), 202,
-                          "\"cut_off\":[\"fra1\"]");
+            assert_answer(&w,
+                          incident_request(&w, world_member(&w, UUID_C, 1)->incident, "ack", "{}"),
+                          202, "\"cut_off\":[\"fra1\"]");
         send_alert_at(&w, fra_e1, UUID_A, 2, false, 1700000000000);
         tick(&w);
         assert_int_equal(world_member(&w, UUID_C, 1)->incident->generation, cases[n].generation);
@@ -407,17 +408,17 @@ static void a_returning_edge_does_not_page_for_a_resolved_alert(void **state)
     send_alert_at(&w, fra_e2, UUID_B, 1, true, 1700000000000);
     deliver_all(&w);
     assert_int_equal(w.sent.n, 1);
-    stay(&w, fra_e1, UUID_A, 100000);
+    advance_with_duty(&w, fra_e1, UUID_A, 100000);
     send_alert_at(&w, fra_e1, UUID_A, 2, false, 1700000100000);
     assert_true(newest(&w)->resolved);
-    stay(&w, fra_e1, UUID_A, 10 * MS_PER_MIN);
+    advance_with_duty(&w, fra_e1, UUID_A, 10 * MS_PER_MIN);
     for (int tens = 0; tens < 36; tens++) {
-        (void)world_beat(&w, fra_e2, UUID_B, 1, "");
-        stay(&w, fra_e1, UUID_A, 10000);
+        (void)world_heartbeat(&w, fra_e2, UUID_B, 1, "");
+        advance_with_duty(&w, fra_e1, UUID_A, 10000);
         assert_int_equal(w.sent.n, 1);
     }
     /* The edge still reports the alert, so it is believed. */
-    (void)world_beat(&w, fra_e2, UUID_B, 1, "");
+    (void)world_heartbeat(&w, fra_e2, UUID_B, 1, "");
     tick(&w);
     assert_int_equal(w.sent.n, 2);
     world_clear(&w);
@@ -429,18 +430,18 @@ static void a_forced_resolve_lasts_until_the_next_episode(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
-    assert_answer(&w, act(&w, newest(&w), "resolve", "{}"), 409, "still fires");
-    assert_answer(&w, act(&w, newest(&w), "resolve", "{\"force\":true}"), 200, "true");
-    SAY(&w, fra_e1, UUID_A, .seq = 2); /* A refresh of the same episode. */
-    stay(&w, fra_e1, UUID_A, 600000);
+    assert_answer(&w, incident_request(&w, newest(&w), "resolve", "{}"), 409, "still fires");
+    assert_answer(&w, incident_request(&w, newest(&w), "resolve", "{\"force\":true}"), 200, "true");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2); /* A refresh of the same episode. */
+    advance_with_duty(&w, fra_e1, UUID_A, 600000);
     assert_int_equal(w.sent.n, 1);
     world_restart(&w);
-    stay(&w, fra_e1, UUID_A, 600000);
+    advance_with_duty(&w, fra_e1, UUID_A, 600000);
     assert_int_equal(w.sent.n, 1);
     assert_true(newest(&w)->resolved);
-    SAY(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
     tick(&w);
     assert_int_equal(count(&w), 2);
     assert_int_equal(w.sent.n, 2);
@@ -453,11 +454,11 @@ static void suppressed_members_do_not_page_or_affect_severity(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1, .suppressed = "silence:1");
-    stay(&w, fra_e1, UUID_A, 60000);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .suppressed = "silence:1");
+    advance_with_duty(&w, fra_e1, UUID_A, 60000);
     assert_int_equal(w.sent.n, 0);
-    assert_int_equal(incident_severity(real(&w), newest(&w)), SEVERITY_NONE);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .severity = "warning");
+    assert_int_equal(incident_severity(global_of_world(&w), newest(&w)), SEVERITY_NONE);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .severity = "warning");
     tick(&w);
     assert_int_equal(w.sent.n, 1);
     assert_non_null(strstr(last_page(&w)->body, "\"severity\":\"warning\""));
@@ -470,7 +471,7 @@ static void a_silent_site_opens_an_incident_until_it_reconnects(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
     advance(&w, 89999);
     assert_int_equal(count(&w), 1);
@@ -480,7 +481,7 @@ static void a_silent_site_opens_an_incident_until_it_reconnects(void **state)
     assert_int_equal(pages_to(&w, "http://sre/"), 1); /* This page needs no paging duty. */
     assert_non_null(strstr(last_page(&w)->body, "TocsinSiteSilent"));
     /* The alert's incident is stale but stays open. */
-    assert_false(incident_first(real(&w))->resolved);
+    assert_false(incident_first(global_of_world(&w))->resolved);
     deliver_all(&w);
     world_restart(&w);
     advance(&w, 10000);
@@ -509,7 +510,7 @@ static void an_expiring_certificate_opens_an_incident(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", TWO);
+    world_init_config(&w, "g1", TWO_NODE_CONFIG);
     report_cert_expiry(&w, 30 * MS_PER_DAY + 1);
     assert_int_equal(count(&w), 0);
     report_cert_expiry(&w, 30 * MS_PER_DAY);
@@ -526,7 +527,7 @@ static void an_expiring_certificate_opens_an_incident(void **state)
     assert_int_equal(count(&w), 1);
     assert_int_equal(w.sent.n, 1);
     /* No other node needs to confirm this ack. */
-    assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "true");
+    assert_answer(&w, incident_request(&w, newest(&w), "ack", ""), 200, "true");
     /* The next threshold resolves the acknowledged incident and opens a new one. */
     report_cert_expiry(&w, 7 * MS_PER_DAY);
     assert_int_equal(count(&w), 2);
@@ -534,7 +535,7 @@ static void an_expiring_certificate_opens_an_incident(void **state)
     assert_int_equal(w.sent.n, 2);
     assert_non_null(strstr(last_page(&w)->body, "\"severity\":\"critical\""));
     deliver_all(&w);
-    assert_answer(&w, act(&w, newest(&w), "resolve", "{\"force\":true}"), 200, "true");
+    assert_answer(&w, incident_request(&w, newest(&w), "resolve", "{\"force\":true}"), 200, "true");
     report_cert_expiry(&w, 6 * MS_PER_DAY); /* The incident stays resolved. */
     assert_int_equal(count(&w), 2);
     assert_true(newest(&w)->resolved);
@@ -558,7 +559,7 @@ static void an_incident_with_a_corrupt_row_is_paged_again(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
     for (size_t i = 0; i < w.disk.n; i++) {
         if (w.disk.v[i].kind == GLOBAL_ROW_INCIDENT) { /* Corrupt the row. */
@@ -567,7 +568,7 @@ static void an_incident_with_a_corrupt_row_is_paged_again(void **state)
     }
     world_restart(&w);
     assert_int_equal(count(&w), 1);
-    stay(&w, fra_e1, UUID_A, 10000);
+    advance_with_duty(&w, fra_e1, UUID_A, 10000);
     assert_int_equal(w.sent.n, 2);
     world_clear(&w);
 }
@@ -579,8 +580,8 @@ static void a_partially_readable_row_is_skipped_entirely(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     for (size_t i = 0; i < w.disk.n; i++) {
         char *at = w.disk.v[i].kind == GLOBAL_ROW_INCIDENT
                        ? strstr(w.disk.v[i].value, "\"acks\":[]")
@@ -592,7 +593,7 @@ static void a_partially_readable_row_is_skipped_entirely(void **state)
     world_restart(&w);
     assert_int_equal(count(&w), 0);
     assert_int_equal(world_metric(&w, "tocsin_global_incidents_open"), 0);
-    assert_int_equal(node_context(real(&w))->rows_damaged,
+    assert_int_equal(node_context(global_of_world(&w))->rows_damaged,
                      5); /* The incident and its four timeline entries. */
     world_clear(&w);
 }
@@ -603,13 +604,13 @@ static void purging_an_incident_deletes_its_rows_and_members(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
-    SAY(&w, fra_e1, UUID_A, .seq = 3, .fp = 3, .episode = 3, .name = "B");
-    (void)act(&w, newest(&w), "resolve", "{\"force\":true}");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .fp = 3, .episode = 3, .name = "B");
+    (void)incident_request(&w, newest(&w), "resolve", "{\"force\":true}");
     assert_int_equal(count(&w), 2);
     w.now.wall_ms += 721 * MS_PER_H;
-    stay(&w, fra_e1, UUID_A, 11 * MS_PER_MIN);
+    advance_with_duty(&w, fra_e1, UUID_A, 11 * MS_PER_MIN);
     /* B is kept because it is still firing. If it were purged, it would be paged after the next
      * restart. */
     assert_int_equal(count(&w), 1);
@@ -617,7 +618,7 @@ static void purging_an_incident_deletes_its_rows_and_members(void **state)
     assert_int_equal(count_rows(&w, GLOBAL_ROW_INCIDENT), 1);
     assert_int_equal(count_rows(&w, GLOBAL_ROW_MEMBER), 1);
     assert_null(world_member(&w, UUID_A, 1));
-    SAY(&w, fra_e1, UUID_A, .seq = 4, .episode = 4);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 4, .episode = 4);
     assert_int_equal(newest(&w)->generation, 2); /* The incident ID is not reused. */
     world_clear(&w);
 }
@@ -630,17 +631,19 @@ static void resolved_members_are_evicted_from_an_open_incident(void **state)
 
     (void)state;
     setup(&w);
-    real(&w)->context.limits.members_max = 8;
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
-    SAY(&w, ams_e1, UUID_C, .seq = 1, .fp = 50);
-    SAY(&w, ams_e1, UUID_C, .seq = 2, .fp = 50, .state = "resolved");
-    SAY(&w, fra_e2, UUID_B, .seq = 1, .fp = 60, .name = "B");
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 60, .name = "B", .state = "resolved");
+    global_of_world(&w)->context.limits.members_max = 8;
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, ams_e1, UUID_C, .seq = 1, .fp = 50);
+    SEND_ALERT(&w, ams_e1, UUID_C, .seq = 2, .fp = 50, .state = "resolved");
+    SEND_ALERT(&w, fra_e2, UUID_B, .seq = 1, .fp = 60, .name = "B");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 60, .name = "B", .state = "resolved");
     for (uint64_t n = 3; n < 60; n += 2) {
-        assert_answer(&w, say_full(&w, fra_e1, UUID_A, (struct say){.seq = n, .fp = n}), 200, "");
-        SAY(&w, fra_e1, UUID_A, .seq = n + 1, .fp = n, .state = "resolved");
+        assert_answer(&w,
+                      send_alert_row(&w, fra_e1, UUID_A, (struct test_alert){.seq = n, .fp = n}),
+                      200, "");
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = n + 1, .fp = n, .state = "resolved");
     }
-    assert_true(member_count(real(&w)) <= 6);
+    assert_true(member_count(global_of_world(&w)) <= 6);
     assert_true(world_metric(&w, "tocsin_global_members_forgotten_total") > 20);
     assert_int_equal(count(&w), 2);
     assert_int_equal(world_metric(&w, "tocsin_global_incidents_open"), 2);
@@ -649,11 +652,11 @@ static void resolved_members_are_evicted_from_an_open_incident(void **state)
     assert_null(world_member(&w, UUID_C, 50));
     /* Kept because it contradicts another edge's report. */
     assert_non_null(world_member(&w, UUID_A, 60));
-    own_mirror =
-        mirror_find(real(&w), STR("g1"), incident_id(world_member(&w, UUID_A, 1)->incident));
+    own_mirror = mirror_find(global_of_world(&w), STR("g1"),
+                             incident_id(world_member(&w, UUID_A, 1)->incident));
     assert_int_equal(own_mirror->sites_n, 2); /* The mirror is still addressed to ams1. */
     world_restart(&w);
-    assert_int_equal(member_count(real(&w)), count_rows(&w, GLOBAL_ROW_MEMBER));
+    assert_int_equal(member_count(global_of_world(&w)), count_rows(&w, GLOBAL_ROW_MEMBER));
     world_clear(&w);
 }
 
@@ -663,19 +666,22 @@ static void a_full_member_table_accepts_alerts_after_a_resolve(void **state)
 
     (void)state;
     setup(&w);
-    real(&w)->context.limits.members_max = 4;
+    global_of_world(&w)->context.limits.members_max = 4;
     for (uint64_t n = 1; n <= 4; n++)
-        SAY(&w, fra_e1, UUID_A, .seq = n, .fp = n);
-    assert_answer(&w, say_full(&w, fra_e1, UUID_A, (struct say){.seq = 5, .fp = 5}), 503, "");
-    SAY(&w, fra_e1, UUID_A, .seq = 5, .fp = 3, .state = "resolved");
-    assert_answer(&w, say_full(&w, fra_e1, UUID_A, (struct say){.seq = 6, .fp = 5}), 200, "");
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = n, .fp = n);
+    assert_answer(&w, send_alert_row(&w, fra_e1, UUID_A, (struct test_alert){.seq = 5, .fp = 5}),
+                  503, "");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 5, .fp = 3, .state = "resolved");
+    assert_answer(&w, send_alert_row(&w, fra_e1, UUID_A, (struct test_alert){.seq = 6, .fp = 5}),
+                  200, "");
     assert_null(world_member(&w, UUID_A, 3));
     /* A resolve for an unknown alert is accepted even when the table is full, because it may
      * precede the rows that free up space. */
-    assert_answer(
-        &w, say_full(&w, fra_e1, UUID_A, (struct say){.seq = 7, .fp = 6, .state = "resolved"}), 200,
-        "");
-    assert_int_equal(member_count(real(&w)), 4);
+    assert_answer(&w,
+                  send_alert_row(&w, fra_e1, UUID_A,
+                                 (struct test_alert){.seq = 7, .fp = 6, .state = "resolved"}),
+                  200, "");
+    assert_int_equal(member_count(global_of_world(&w)), 4);
     world_clear(&w);
 }
 
@@ -686,21 +692,21 @@ static void a_dead_edge_does_not_prevent_a_purge(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
-    SAY(&w, fra_e2, UUID_B, .seq = 1);
-    stay(&w, fra_e2, UUID_B, 2 * MS_PER_MIN);
-    SAY(&w, fra_e2, UUID_B, .seq = 2, .state = "resolved");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e2, UUID_B, .seq = 1);
+    advance_with_duty(&w, fra_e2, UUID_B, 2 * MS_PER_MIN);
+    SEND_ALERT(&w, fra_e2, UUID_B, .seq = 2, .state = "resolved");
     assert_true(newest(&w)->resolved);
     w.now.wall_ms += 721 * MS_PER_H;
-    stay(&w, fra_e2, UUID_B, 11 * MS_PER_MIN);
+    advance_with_duty(&w, fra_e2, UUID_B, 11 * MS_PER_MIN);
     assert_int_equal(count(&w), 0);
     assert_int_equal(count_rows(&w, GLOBAL_ROW_MEMBER), 0);
     /* The key is kept because other nodes may still have the incident. */
-    assert_int_equal(dedup_count(real(&w)), 1);
-    stay(&w, fra_e2, UUID_B, 25 * MS_PER_H);
-    assert_int_equal(dedup_count(real(&w)), 0);
+    assert_int_equal(dedup_count(global_of_world(&w)), 1);
+    advance_with_duty(&w, fra_e2, UUID_B, 25 * MS_PER_H);
+    assert_int_equal(dedup_count(global_of_world(&w)), 0);
     /* The crashed edge returns and reports the alert as firing. */
-    SAY(&w, fra_e1, UUID_A, .seq = 2);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2);
     assert_false(newest(&w)->resolved);
     world_clear(&w);
 }
@@ -716,16 +722,16 @@ static void the_timeline_length_is_limited(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     for (int n = 0; n < 250; n++) {
-        assert_answer(&w, act(&w, newest(&w), "ack", "{\"comment\":\"c\"}"), 200, "");
-        assert_answer(&w, act(&w, newest(&w), "unack", ""), 200, "");
+        assert_answer(&w, incident_request(&w, newest(&w), "ack", "{\"comment\":\"c\"}"), 200, "");
+        assert_answer(&w, incident_request(&w, newest(&w), "unack", ""), 200, "");
     }
     assert_true(newest(&w)->timeline.n <= TIMELINE_MAX);
     assert_true(newest(&w)->timeline.n > TIMELINE_MAX - 20);
     assert_true(omitted_entries(newest(&w)) > 0);
     assert_true(newest(&w)->acks.n <= INCIDENT_ACKS_MAX); /* Revoked acks were evicted. */
-    assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "true");
+    assert_answer(&w, incident_request(&w, newest(&w), "ack", ""), 200, "true");
     assert_true(incident_acked(newest(&w)));
     world_clear(&w);
 }
@@ -751,10 +757,10 @@ static void a_long_timeline_keeps_its_milestones_and_last_entries(void **state)
     setup(&w);
     advance(&w, 90000); /* The site goes silent, and root's policy repeats indefinitely. */
     /* No edge is available to confirm the ack. */
-    (void)act(&w, newest(&w), "ack", "{\"comment\":\"early\"}");
-    assert_answer(&w, act(&w, newest(&w), "unack", ""), 200, "");
+    (void)incident_request(&w, newest(&w), "ack", "{\"comment\":\"early\"}");
+    assert_answer(&w, incident_request(&w, newest(&w), "unack", ""), 200, "");
     advance(&w, TIMELINE_MAX * 5 * MS_PER_MIN);
-    (void)act(&w, newest(&w), "ack", "{\"comment\":\"late\"}");
+    (void)incident_request(&w, newest(&w), "ack", "{\"comment\":\"late\"}");
     omitted = omitted_entries(newest(&w));
     assert_true(omitted > 0);
     for (int restarts = 0; restarts < 2; restarts++) {
@@ -779,15 +785,15 @@ static void an_incident_without_members_is_resolved(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1, .team = "x");
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .team = "y");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .team = "x");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .team = "y");
     assert_int_equal(count(&w), 1);
     w.config_text = RECEIVERS TEAMS "- {name: x, parent: root, owns: ['team=\"x\"']}\n"
                                     "- {name: y, parent: root, owns: ['team=\"y\"']}\n" POLICIES;
     in.global_config = world_config(&w);
     world_step(&w, &in);
-    SAY(&w, fra_e1, UUID_A, .seq = 3, .episode = 3, .team = "x");
-    SAY(&w, fra_e1, UUID_A, .seq = 4, .fp = 2, .episode = 4, .team = "y");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3, .team = "x");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 4, .fp = 2, .episode = 4, .team = "y");
     assert_int_equal(count(&w), 3);
     assert_int_equal(world_metric(&w, "tocsin_global_incidents_open"), 2);
     world_clear(&w);
@@ -803,12 +809,12 @@ static void incidents_are_ordered_by_age_after_a_restart(void **state)
         char name[8];
 
         (void)snprintf(name, sizeof(name), "N%lu", n);
-        SAY(&w, fra_e1, UUID_A, .seq = n, .fp = n, .episode = n, .name = name);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = n, .fp = n, .episode = n, .name = name);
         advance(&w, 1000);
     }
     world_restart(&w);
     assert_string_equal(newest(&w)->title, "N8");
-    assert_string_equal(incident_first(real(&w))->title, "N1");
+    assert_string_equal(incident_first(global_of_world(&w))->title, "N1");
     world_clear(&w);
 }
 
@@ -819,19 +825,19 @@ static void the_oldest_resolved_incidents_are_evicted_at_the_limit(void **state)
 
     (void)state;
     setup(&w);
-    real(&w)->context.limits.incidents_max = 64;
-    SAY(&w, fra_e1, UUID_A, .seq = 1, .name = "Stays");
+    global_of_world(&w)->context.limits.incidents_max = 64;
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .name = "Stays");
     for (uint64_t n = 2; n < 200; n += 2) {
         char name[16];
 
         (void)snprintf(name, sizeof(name), "A%lu", n);
-        SAY(&w, fra_e1, UUID_A, .seq = n, .fp = n, .name = name);
-        SAY(&w, fra_e1, UUID_A, .seq = n + 1, .fp = n, .name = name, .state = "resolved");
-        stay(&w, fra_e1, UUID_A, MS_PER_MIN);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = n, .fp = n, .name = name);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = n + 1, .fp = n, .name = name, .state = "resolved");
+        advance_with_duty(&w, fra_e1, UUID_A, MS_PER_MIN);
         assert_true(count(&w) <= 64);
     }
     assert_true(count(&w) >= 63);
-    i = incident_first(real(&w));
+    i = incident_first(global_of_world(&w));
     assert_ptr_equal(i, world_member(&w, UUID_A, 1)->incident);
     assert_null(world_member(&w, UUID_A, 2));
     assert_non_null(world_member(&w, UUID_A, 198));

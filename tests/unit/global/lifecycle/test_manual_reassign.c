@@ -25,8 +25,8 @@ static struct cluster_pair *paged_pair(void)
 {
     struct cluster_pair *p = pair_new(CONFIG, NULL);
 
-    pair_beat(p);
-    PAIR_SAY(p, .seq = 1);
+    pair_grant_duty(p);
+    PAIR_SEND_ALERT(p, .seq = 1);
     pair_run(p, SOON_MS);
     deliver_all(&p->v[0]);
     pair_run(p, SOON_MS);
@@ -37,7 +37,7 @@ static struct cluster_pair *paged_pair(void)
 static void run_with_duty(struct cluster_pair *p, int64_t ms)
 {
     for (; ms > 0; ms -= 10000) {
-        pair_beat(p);
+        pair_grant_duty(p);
         pair_run(p, min_i64(ms, 10000));
         deliver_all(&p->v[0]);
     }
@@ -71,7 +71,7 @@ static void the_first_step_of_the_new_team_is_due(void **state)
         uint64_t id;
 
         if (acked)
-            (void)act(g1, newest(g1), "ack", "");
+            (void)incident_request(g1, newest(g1), "ack", "");
         pair_run(p, SOON_MS);
         id = reassign_as(&p->v[1], "alice", "{\"team\":\"storage\",\"comment\":\"full disk\"}");
         pair_run(p, SOON_MS);
@@ -81,7 +81,7 @@ static void the_first_step_of_the_new_team_is_due(void **state)
         for (int i = 0; i < 2; i++) {
             assert_string_equal(newest(&p->v[i])->team_name, "storage");
             assert_string_equal(incident_state(newest(&p->v[i])), "triggered");
-            assert_answer(&p->v[i], act(&p->v[i], newest(&p->v[i]), "", ""), 200,
+            assert_answer(&p->v[i], incident_request(&p->v[i], newest(&p->v[i]), "", ""), 200,
                           "\"text\":\"team storage: full disk\"");
         }
         run_with_duty(p, MS_PER_MIN);
@@ -101,11 +101,12 @@ static void a_reassignment_survives_a_restart_and_a_reload(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
-    assert_answer(&w, act(&w, newest(&w), "reassign", "{\"team\":\"quiet\"}"), 200, "true");
+    assert_answer(&w, incident_request(&w, newest(&w), "reassign", "{\"team\":\"quiet\"}"), 200,
+                  "true");
     deliver_all(&w);
     world_restart(&w);
     grant(&w, fra_e1, UUID_A);
@@ -114,10 +115,12 @@ static void a_reassignment_survives_a_restart_and_a_reload(void **state)
     world_step(&w, &in);
     tick(&w);
     assert_string_equal(newest(&w)->team_name, "quiet");
-    assert_answer(&w, act(&w, newest(&w), "", ""), 200, "somebody has given it to them");
+    assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200,
+                  "somebody has given it to them");
     assert_int_equal(pages_to(&w, "http://one/"), 1);
     /* Reassigning the incident back pages the original team again. */
-    assert_answer(&w, act(&w, newest(&w), "reassign", "{\"team\":\"plat\"}"), 200, "true");
+    assert_answer(&w, incident_request(&w, newest(&w), "reassign", "{\"team\":\"plat\"}"), 200,
+                  "true");
     assert_int_equal(pages_to(&w, "http://pager/"), 2);
     world_clear(&w);
 }
@@ -134,7 +137,7 @@ static void an_assigned_user_is_paged_before_the_policy_continues(void **state)
     pair_run(p, SOON_MS);
     assert_int_equal(pages_to(g1, "http://push/"), 1);
     for (int i = 0; i < 2; i++)
-        assert_answer(&p->v[i], act(&p->v[i], newest(&p->v[i]), "", ""), 200,
+        assert_answer(&p->v[i], incident_request(&p->v[i], newest(&p->v[i]), "", ""), 200,
                       "\"given_to\":\"bob\"");
     run_with_duty(p, 4 * MS_PER_MIN + 50 * MS_PER_S);
     /* The previous recipients were notified of the reassignment. */
@@ -162,7 +165,7 @@ static void an_assigned_user_is_paged_before_the_policy_continues(void **state)
 static void run(struct world *w, int64_t ms)
 {
     for (; ms > 0; ms -= 10000) {
-        stay(w, fra_e1, UUID_A, 10000);
+        advance_with_duty(w, fra_e1, UUID_A, 10000);
         deliver_all(w);
     }
 }
@@ -177,12 +180,13 @@ static void reassignment_cancels_the_previous_recipients_rules(void **state)
 
         world_init_config(&w, "g1", OWN_RULES);
         grant(&w, fra_e1, UUID_A);
-        SAY(&w, fra_e1, UUID_A, .seq = 1);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
         deliver_all(&w);
         assert_int_equal(pages_to(&w, "http://push/"), 1);
         if (acked)
-            assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "true");
-        assert_answer(&w, act(&w, newest(&w), "reassign", "{\"user\":\"bob\"}"), 200, "true");
+            assert_answer(&w, incident_request(&w, newest(&w), "ack", ""), 200, "true");
+        assert_answer(&w, incident_request(&w, newest(&w), "reassign", "{\"user\":\"bob\"}"), 200,
+                      "true");
         run(&w, 3 * MS_PER_MIN);
         assert_int_equal(pages_to(&w, "http://call/"), 1);
         assert_contains(last_to(&w, "http://call/"), "\"reason\":\"given:1\"");
@@ -201,15 +205,16 @@ static void an_unreachable_assignee_does_not_delay_the_policy(void **state)
     (void)state;
     world_init_config(&w, "g1", OWN_RULES);
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
-    assert_answer(&w, act(&w, newest(&w), "reassign", "{\"user\":\"bob\"}"), 200, "true");
+    assert_answer(&w, incident_request(&w, newest(&w), "reassign", "{\"user\":\"bob\"}"), 200,
+                  "true");
     for (int n = 0; n < 5; n++) {
         for (size_t i = 0; i < w.sent.n; i++) {
             if (!w.sent.v[i].done && strstr(w.sent.v[i].body, "\"reason\":\"given:1\"") != NULL)
                 deliver(&w, i, SEND_ANSWERED, 404);
         }
-        stay(&w, fra_e1, UUID_A, 10000);
+        advance_with_duty(&w, fra_e1, UUID_A, 10000);
     }
     assert_int_equal(pages_to(&w, "http://call/"), 1);
     assert_contains(last_to(&w, "http://push/"), "\"reason\":\"step\"");
@@ -224,15 +229,15 @@ static void a_returning_node_learns_that_the_acker_was_paged(void **state)
     const struct position *here, *there;
 
     (void)state;
-    p->cut = true;
+    p->partitioned = true;
     (void)reassign_as(&p->v[0], "carl", "{\"team\":\"storage\"}");
     run_with_duty(p, 10 * MS_PER_S);
-    (void)act_as(&p->v[0], "bob", "ack");
+    (void)incident_action_as(&p->v[0], "bob", "ack");
     run_with_duty(p, 10 * MS_PER_S);
-    PAIR_SAY(p, .seq = 2, .fp = 2, .episode = 2);
+    PAIR_SEND_ALERT(p, .seq = 2, .fp = 2, .episode = 2);
     run_with_duty(p, 40 * MS_PER_S);
     assert_int_equal(pages_to(&p->v[0], "http://push/"), 1);
-    p->cut = false;
+    p->partitioned = false;
     run_with_duty(p, 20 * MS_PER_S);
     here = &newest(&p->v[0])->at;
     there = &newest(&p->v[1])->at;
@@ -246,17 +251,19 @@ static void concurrent_reassignments_converge(void **state)
     struct cluster_pair *p = paged_pair();
 
     (void)state;
-    p->cut = true;
+    p->partitioned = true;
     (void)reassign_as(&p->v[0], "carl", "{\"team\":\"root\"}");
     (void)reassign_as(&p->v[1], "carl", "{\"team\":\"storage\"}");
     pair_run(p, MS_PER_S);
-    p->cut = false;
+    p->partitioned = false;
     run_with_duty(p, MS_PER_MIN);
     for (int i = 0; i < 2; i++) {
         /* The reassignment on g2 wins. */
         assert_string_equal(newest(&p->v[i])->team_name, "storage");
-        assert_answer(&p->v[i], act(&p->v[i], newest(&p->v[i]), "", ""), 200, "team root");
-        assert_answer(&p->v[i], act(&p->v[i], newest(&p->v[i]), "", ""), 200, "team storage");
+        assert_answer(&p->v[i], incident_request(&p->v[i], newest(&p->v[i]), "", ""), 200,
+                      "team root");
+        assert_answer(&p->v[i], incident_request(&p->v[i], newest(&p->v[i]), "", ""), 200,
+                      "team storage");
     }
     assert_int_equal(pages_to(&p->v[0], "http://disks/"), 1);
     pair_free(p);

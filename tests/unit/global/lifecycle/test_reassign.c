@@ -34,19 +34,19 @@ static void the_owner_follows_the_configuration(void **state)
     (void)state;
     world_init_config(&w, "g1", UNOWNED);
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
     assert_int_equal(pages_to(&w, "http://sre/"), 1);
     memcpy(id, newest(&w)->id, sizeof(id));
-    assert_answer(&w, act(&w, newest(&w), "", ""), 200, "no team owns its alerts");
+    assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200, "no team owns its alerts");
     reload(&w, FIXED);
     assert_int_equal(pages_to(&w, "http://pager/"), 1); /* The new owner is paged immediately. */
-    assert_answer(&w, act(&w, newest(&w), "", ""), 200,
+    assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200,
                   "\"team_because\":\"owns {team=\\\"plat\\\"}\"");
     deliver_all(&w);
     /* The alert's new key maps to the existing incident. */
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
-    SAY(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
     assert_int_equal(count(&w), 1);
     assert_int_equal(newest(&w)->members_n, 2);
     reload(&w, RENAMED);
@@ -56,7 +56,7 @@ static void the_owner_follows_the_configuration(void **state)
     deliver_all(&w);
     world_restart(&w);
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 4, .fp = 4, .episode = 4);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 4, .fp = 4, .episode = 4);
     assert_int_equal(count(&w), 1);
     assert_string_equal(newest(&w)->team_name, "base");
     assert_int_equal(w.sent.n, 3);
@@ -91,10 +91,10 @@ static void a_renamed_team_is_not_paged_again(void **state)
 
         world_init_config(&w, "g1", TEAM_DEFAULT("plat", "pager", "lead"));
         grant(&w, fra_e1, UUID_A);
-        SAY(&w, fra_e1, UUID_A, .seq = 1);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
         deliver_all(&w);
         for (int64_t ms = 0; ms < after_ms[n]; ms += 10000) {
-            stay(&w, fra_e1, UUID_A, 10000);
+            advance_with_duty(&w, fra_e1, UUID_A, 10000);
             deliver_all(&w);
         }
         sent = w.sent.n;
@@ -104,7 +104,7 @@ static void a_renamed_team_is_not_paged_again(void **state)
         assert_memory_equal(&newest(&w)->at, &at, sizeof(at));
         assert_int_equal(w.sent.n, sent);
         while (w.sent.n == sent)
-            stay(&w, fra_e1, UUID_A, 10000);
+            advance_with_duty(&w, fra_e1, UUID_A, 10000);
         assert_int_equal(w.sent.n, sent + steps_after[n]);
         assert_true(has_reason(last_page(&w), "step"));
         world_clear(&w);
@@ -121,16 +121,16 @@ static void an_incident_reopens_after_its_team_is_renamed(void **state)
 
         world_init_config(&w, "g1", TEAM_DEFAULT("plat", "pager", "lead"));
         grant(&w, fra_e1, UUID_A);
-        SAY(&w, fra_e1, UUID_A, .seq = 1);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
         deliver_all(&w);
-        (void)act(&w, newest(&w), "ack", "");
-        SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+        (void)incident_request(&w, newest(&w), "ack", "");
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
         reload(&w, TEAM_DEFAULT("base", "pager", "lead"));
         if (restarts > 0)
             world_restart(&w);
-        stay(&w, fra_e1, UUID_A, MS_PER_MIN);
-        SAY(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
-        stay(&w, fra_e1, UUID_A, MS_PER_MIN);
+        advance_with_duty(&w, fra_e1, UUID_A, MS_PER_MIN);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
+        advance_with_duty(&w, fra_e1, UUID_A, MS_PER_MIN);
         assert_int_equal(count(&w), 1);
         assert_int_equal(w.sent.n, 1);
         assert_string_equal(newest(&w)->team_name, "base");
@@ -147,9 +147,9 @@ static void a_new_owner_pages_only_new_recipients(void **state)
     (void)state;
     world_init_config(&w, "g1", TEAM_DEFAULT("plat", "pager", "lead"));
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
-    stay(&w, fra_e1, UUID_A, 3 * MS_PER_MIN);
+    advance_with_duty(&w, fra_e1, UUID_A, 3 * MS_PER_MIN);
     deliver_all(&w);
     assert_int_equal(w.sent.n, 4); /* Step 1 paged pager. Step 2 paged lead, chat and sre. */
     reload(&w, TEAM_DEFAULT("base", "pager", "pair"));
@@ -177,15 +177,15 @@ static void an_owner_that_regains_the_incident_is_paged_again(void **state)
     (void)state;
     world_init_config(&w, "g1", TEAM_DEFAULT("plat", "pager", "lead"));
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
-    stay(&w, fra_e1, UUID_A, 3 * MS_PER_MIN);
+    advance_with_duty(&w, fra_e1, UUID_A, 3 * MS_PER_MIN);
     deliver_all(&w);
     assert_int_equal(pages_to(&w, "http://lead/"), 1);
     reload(&w, UNOWNED);
     for (int min = 0; min < 60; min++) {
         deliver_all(&w);
-        stay(&w, fra_e1, UUID_A, MS_PER_MIN);
+        advance_with_duty(&w, fra_e1, UUID_A, MS_PER_MIN);
     }
     deliver_all(&w);
     assert_string_equal(newest(&w)->team_name, "root");
@@ -195,7 +195,7 @@ static void an_owner_that_regains_the_incident_is_paged_again(void **state)
                      pages_before); /* The team was already notified. */
     for (int min = 0; min < 4; min++) {
         deliver_all(&w);
-        stay(&w, fra_e1, UUID_A, MS_PER_MIN);
+        advance_with_duty(&w, fra_e1, UUID_A, MS_PER_MIN);
     }
     assert_int_equal(pages_to(&w, "http://pager/"), pages_before + 1);
     assert_int_equal(newest(&w)->at.phase, 0);
@@ -214,7 +214,7 @@ static void a_new_owner_pages_unconfirmed_recipients_again(void **state)
     (void)state;
     world_init_config(&w, "g1", TEAM_DEFAULT("plat", "pager", "lead"));
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver(&w, 0, SEND_AMBIGUOUS, 0);
     reload(&w, both);
     assert_int_equal(w.sent.n, 3);
@@ -227,9 +227,10 @@ static void a_new_owner_pages_unconfirmed_recipients_again(void **state)
     }
     assert_int_equal(pages_to(&w, "http://pager/"), 2);
     deliver_all(&w);
-    assert_answer(&w, act(&w, newest(&w), "", ""), 200,
+    assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200,
                   "\"who\":\"pager\",\"text\":\"owner, perhaps sent before: ambiguous_send\"");
-    assert_answer(&w, act(&w, newest(&w), "", ""), 200, "\"who\":\"chat\",\"text\":\"owner\"");
+    assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200,
+                  "\"who\":\"chat\",\"text\":\"owner\"");
     world_clear(&w);
 }
 
@@ -257,16 +258,16 @@ static void a_pending_page_follows_a_changed_receiver(void **state)
 
         world_init_config(&w, "g1", X_OLD);
         grant(&w, fra_e1, UUID_A);
-        SAY(&w, fra_e1, UUID_A, .seq = 1);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
         deliver(&w, 0, SEND_NOT_SENT, 0);
         reload(&w, fixed[n % 2]);
         if (n >= 2)
             world_restart(&w);
-        stay(&w, fra_e1, UUID_A, 2 * MS_PER_MIN);
+        advance_with_duty(&w, fra_e1, UUID_A, 2 * MS_PER_MIN);
         assert_int_equal(pages_to(&w, "http://new/"), 1);
         assert_int_equal(pages_to(&w, "http://two/"), n % 2);
         deliver_all(&w);
-        stay(&w, fra_e1, UUID_A, 10 * MS_PER_MIN);
+        advance_with_duty(&w, fra_e1, UUID_A, 10 * MS_PER_MIN);
         assert_int_equal(pages_to(&w, "http://new/"), 1);
         world_clear(&w);
     }
@@ -280,10 +281,10 @@ static void a_higher_severity_finds_a_renamed_receiver(void **state)
     (void)state;
     world_init_config(&w, "g1", X_OLD);
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 1, .severity = "warning");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .severity = "warning");
     deliver_all(&w);
     reload(&w, X_Y);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
     assert_int_equal(pages_to(&w, "http://new/"), 1);
     assert_true(has_reason(last_page(&w), "severity"));
     world_clear(&w);
@@ -298,13 +299,13 @@ static void ack_coverage_survives_a_rule_rename(void **state)
     (void)state;
     world_init_config(&w, "g1", FIXED RULE_OF_ALL("all"));
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
-    (void)act(&w, newest(&w), "ack", "");
+    (void)incident_request(&w, newest(&w), "ack", "");
     reload(&w, FIXED RULE_OF_ALL("whole"));
     world_restart(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
-    stay(&w, fra_e1, UUID_A, 10 * MS_PER_MIN);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
+    advance_with_duty(&w, fra_e1, UUID_A, 10 * MS_PER_MIN);
     assert_int_equal(count(&w), 1);
     assert_int_equal(w.sent.n, 1);
     world_clear(&w);
@@ -317,14 +318,14 @@ static void an_ack_survives_an_owner_change(void **state)
     (void)state;
     world_init_config(&w, "g1", UNOWNED);
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
-    (void)act(&w, newest(&w), "ack", "");
+    (void)incident_request(&w, newest(&w), "ack", "");
     reload(&w, FIXED);
-    stay(&w, fra_e1, UUID_A, 10 * MS_PER_MIN);
+    advance_with_duty(&w, fra_e1, UUID_A, 10 * MS_PER_MIN);
     assert_string_equal(newest(&w)->team_name, "plat");
     assert_int_equal(w.sent.n, 1);
-    (void)act(&w, newest(&w), "unack", "");
+    (void)incident_request(&w, newest(&w), "unack", "");
     tick(&w);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     world_clear(&w);
@@ -350,11 +351,11 @@ static void no_two_pages_have_the_same_key(void **state)
     (void)state;
     world_init_config(&w, "g1", FIXED);
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     for (int n = 0; n < 2; n++) {
         while (newest(&w)->at.phase == 0) {
             deliver_all(&w);
-            stay(&w, fra_e1, UUID_A, MS_PER_MIN);
+            advance_with_duty(&w, fra_e1, UUID_A, MS_PER_MIN);
         }
         reload(&w, RENAMED);
         assert_int_equal(newest(&w)->at.phase, n);
@@ -373,24 +374,24 @@ static void round_numbers_continue_after_roots_rounds(void **state)
 
         world_init_config(&w, "g1", TEAM_DEFAULT("plat", "pager", "lead"));
         grant(&w, fra_e1, UUID_A);
-        SAY(&w, fra_e1, UUID_A, .seq = 1);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
         for (int lap = 0; lap < 2; lap++) {
             while (newest(&w)->at.phase == 0) {
                 deliver_all(&w);
-                stay(&w, fra_e1, UUID_A, MS_PER_MIN);
+                advance_with_duty(&w, fra_e1, UUID_A, MS_PER_MIN);
             }
             deliver_all(&w);
             if (cause == 0) {
                 reload(&w, TEAM_DEFAULT("base", "pair", "lead"));
             } else if (cause == 1) {
-                (void)act(&w, newest(&w), "ack", "");
-                SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
-                stay(&w, fra_e1, UUID_A, MS_PER_MIN);
+                (void)incident_request(&w, newest(&w), "ack", "");
+                SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
+                advance_with_duty(&w, fra_e1, UUID_A, MS_PER_MIN);
             } else if (lap == 0) {
-                (void)act(&w, newest(&w), "ack", "");
-                SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
-                SAY(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
-                stay(&w, fra_e1, UUID_A, 6 * MS_PER_MIN);
+                (void)incident_request(&w, newest(&w), "ack", "");
+                SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+                SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
+                advance_with_duty(&w, fra_e1, UUID_A, 6 * MS_PER_MIN);
             }
         }
         assert_int_equal(count(&w), 1);
@@ -413,15 +414,15 @@ static void an_incident_with_several_owners_goes_to_their_ancestor(void **state)
     (void)state;
     world_init_config(&w, "g1", UNOWNED);
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 1, .fp = 1, .team = "x");
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .team = "y");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .fp = 1, .team = "x");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .team = "y");
     deliver_all(&w);
     assert_int_equal(count(&w), 1);
     reload(&w, split);
     assert_string_equal(newest(&w)->team_name, "plat");
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
-    SAY(&w, fra_e1, UUID_A, .seq = 3, .fp = 1, .episode = 3, .team = "x");
-    SAY(&w, fra_e1, UUID_A, .seq = 4, .fp = 2, .episode = 4, .team = "y");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .fp = 1, .episode = 3, .team = "x");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 4, .fp = 2, .episode = 4, .team = "y");
     assert_int_equal(pages_to(&w, "http://chat/"), 1);
     assert_int_equal(pages_to(&w, "http://lead/"), 1);
     assert_int_equal(world_metric(&w, "tocsin_global_incidents_open"), 2);
@@ -436,19 +437,20 @@ static void the_owner_changes_when_all_nodes_have_the_configuration(void **state
 
     (void)state;
     for (int tens = 0; tens < 4; tens++) {
-        pair_beat(p);
+        pair_grant_duty(p);
         pair_run(p, 10 * MS_PER_S);
     }
-    pair_beat(p);
-    PAIR_SAY(p, .seq = 1);
+    pair_grant_duty(p);
+    PAIR_SEND_ALERT(p, .seq = 1);
     deliver_all(&p->v[0]);
     pair_run(p, MS_PER_S);
     reload(&p->v[0], FIXED GLOBALS);
     pair_run(p, 5 * MS_PER_S);
     assert_string_equal(newest(&p->v[0])->team_name, "root");
-    assert_answer(&p->v[0], act(&p->v[0], newest(&p->v[0]), "", ""), 200, "not all global nodes");
+    assert_answer(&p->v[0], incident_request(&p->v[0], newest(&p->v[0]), "", ""), 200,
+                  "not all global nodes");
     reload(&p->v[1], FIXED GLOBALS);
-    pair_beat(p);
+    pair_grant_duty(p);
     pair_run(p, 12 * MS_PER_S); /* Nodes publish their status at most every 10 s. */
     assert_int_equal(pages_to(&p->v[0], "http://pager/"), 1);
     deliver_all(&p->v[0]);
@@ -457,7 +459,7 @@ static void the_owner_changes_when_all_nodes_have_the_configuration(void **state
     assert_int_equal(newest(&p->v[1])->at.step, 0);
     assert_true(newest(&p->v[1])->marks.v[0].done);
     assert_int_equal(p->v[1].sent.n, 0);
-    PAIR_SAY(p, .seq = 2, .fp = 2, .episode = 2);
+    PAIR_SEND_ALERT(p, .seq = 2, .fp = 2, .episode = 2);
     assert_int_equal(count(&p->v[0]), 1);
     assert_int_equal(count(&p->v[1]), 1);
     pair_free(p);
@@ -472,17 +474,17 @@ static void a_step_during_a_rolling_rename_pages_the_team(void **state)
 
     (void)state;
     for (int tens = 0; tens < 4; tens++) {
-        pair_beat(p);
+        pair_grant_duty(p);
         pair_run(p, 10 * MS_PER_S);
     }
-    pair_beat(p);
-    PAIR_SAY(p, .seq = 1);
+    pair_grant_duty(p);
+    PAIR_SEND_ALERT(p, .seq = 1);
     assert_int_equal(pages_to(w, "http://pager/"), 1);
     reload(w, TEAM_DEFAULT("base", "pager", "lead") GLOBALS);
     for (int tens = 0; tens < 13; tens++) {
         deliver_all(w);
         pair_run(p, 10 * MS_PER_S);
-        pair_beat(p);
+        pair_grant_duty(p);
     }
     assert_string_equal(newest(w)->team_name, "plat");
     assert_int_equal(pages_to(w, "http://lead/"), 1);
@@ -506,12 +508,12 @@ static void another_nodes_configuration_does_not_cancel_a_page(void **state)
             grant(w, edges[pager], UUID_A);
             grant(other, edges[1 - pager], UUID_B);
             if (tens == 4)
-                SAY(w, edges[pager], UUID_A, .seq = 1);
+                SEND_ALERT(w, edges[pager], UUID_A, .seq = 1);
             if (tens == 5)
-                SAY(other, edges[1 - pager], UUID_B, .seq = 1);
+                SEND_ALERT(other, edges[1 - pager], UUID_B, .seq = 1);
             pair_run(p, 10 * MS_PER_S);
         }
-        if (escalate_pager(real(w), newest(w), &winner) == PAGER_SELF) {
+        if (escalate_pager(global_of_world(w), newest(w), &winner) == PAGER_SELF) {
             assert_false(w->sent.v[0].cancelled);
             assert_false(newest(w)->marks.v[0].failed);
             assert_int_equal(w->sent.n, 1);
@@ -531,7 +533,7 @@ static void only_one_node_pages_when_each_reaches_a_different_site(void **state)
 
     (void)state;
     for (size_t n = 0; n < ARRAY_SIZE(apart_ms); n++) {
-        struct cluster_pair *p = pair_new(TWO, NULL);
+        struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, NULL);
         size_t unflagged = 0, steps;
 
         for (int tens = 0; tens < 3; tens++) {
@@ -541,9 +543,9 @@ static void only_one_node_pages_when_each_reaches_a_different_site(void **state)
         }
         grant(&p->v[0], fra_e1, UUID_A);
         grant(&p->v[1], ams_e1, UUID_B);
-        SAY(&p->v[0], fra_e1, UUID_A, .seq = 1);
+        SEND_ALERT(&p->v[0], fra_e1, UUID_A, .seq = 1);
         pair_run(p, apart_ms[n]);
-        SAY(&p->v[1], ams_e1, UUID_B, .seq = 1);
+        SEND_ALERT(&p->v[1], ams_e1, UUID_B, .seq = 1);
         for (int tens = 0; tens < 31; tens++) {
             deliver_all(&p->v[0]);
             deliver_all(&p->v[1]);
@@ -574,10 +576,10 @@ static void a_node_pages_immediately_for_a_site_only_it_cannot_reach(void **stat
 
     (void)state;
     for (size_t n = 0; n < ARRAY_SIZE(sites); n++) {
-        struct cluster_pair *p = pair_new(TWO, NULL);
+        struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, NULL);
         const struct peer edge = {sites[n], "e1"};
 
-        beat_holder(&p->v[0], edge, UUID_B, "g2", "");
+        heartbeat_with_holder(&p->v[0], edge, UUID_B, "g2", "");
         for (int tens = 0; tens < 9; tens++) {
             assert_int_equal(p->v[0].sent.n, 0);
             grant(&p->v[1], edge, UUID_B);

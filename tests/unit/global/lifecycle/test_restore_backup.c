@@ -32,15 +32,15 @@ static void a_resolve_survives_if_one_node_remembers_it(void **state)
         struct world g1, g2, again;
         struct relay there = {0}, back = {0};
 
-        world_init_config(&g1, "g1", TWO);
-        world_init_config(&g2, "g2", TWO);
-        world_init_config(&again, "g1", TWO);
+        world_init_config(&g1, "g1", TWO_NODE_CONFIG);
+        world_init_config(&g2, "g2", TWO_NODE_CONFIG);
+        world_init_config(&again, "g1", TWO_NODE_CONFIG);
         grant(&g1, fra_e1, UUID_A);
-        SAY(&g1, fra_e1, UUID_A, .seq = 1);
-        SAY(&g2, fra_e1, UUID_A, .seq = 1);
+        SEND_ALERT(&g1, fra_e1, UUID_A, .seq = 1);
+        SEND_ALERT(&g2, fra_e1, UUID_A, .seq = 1);
         deliver_all(&g1);
         relay(&there, &g1, &g2, fra_e1, UUID_A);
-        SAY(&g2, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+        SEND_ALERT(&g2, fra_e1, UUID_A, .seq = 2, .state = "resolved");
         relay(&back, &g2, &again, fra_e1, UUID_A);
         send_stale_row(&again, cases[n].more);
         assert_int_equal(count(&again) > 0 && !newest(&again)->resolved, cases[n].opens);
@@ -58,18 +58,18 @@ static void a_page_after_a_database_loss_is_flagged_as_a_duplicate(void **state)
     struct relay back = {0};
 
     (void)state;
-    world_init_config(&before, "g1", ONE);
-    world_init_config(&after, "g1", ONE);
+    world_init_config(&before, "g1", ONE_NODE_CONFIG);
+    world_init_config(&after, "g1", ONE_NODE_CONFIG);
     grant(&before, fra_e1, UUID_A);
-    SAY(&before, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&before, fra_e1, UUID_A, .seq = 1);
     deliver_all(&before);
     after.now.mono_ms += 130 * MS_PER_S;
     after.now.wall_ms += 130 * MS_PER_S;
     rows_drop(&after.disk);
     world_restart(&after);
     relay(&back, &before, &after, fra_e1, UUID_A);
-    SAY(&after, fra_e1, UUID_A, .seq = 1);
-    stay(&after, fra_e1, UUID_A, MS_PER_MIN);
+    SEND_ALERT(&after, fra_e1, UUID_A, .seq = 1);
+    advance_with_duty(&after, fra_e1, UUID_A, MS_PER_MIN);
     assert_int_equal(pages_to(&after, "http://lead/"), 1);
     assert_non_null(strstr(last_to(&after, "http://lead/"), "\"possible_duplicate\":\"restart\""));
     world_clear(&before);
@@ -84,17 +84,17 @@ static void an_ack_is_recovered_before_or_after_its_alert(void **state)
         struct world before, after;
         struct relay back = {0};
 
-        world_init_config(&before, "g1", TWO);
-        world_init_config(&after, "g1", TWO);
+        world_init_config(&before, "g1", TWO_NODE_CONFIG);
+        world_init_config(&after, "g1", TWO_NODE_CONFIG);
         grant(&before, fra_e1, UUID_A);
-        SAY(&before, fra_e1, UUID_A, .seq = 1);
+        SEND_ALERT(&before, fra_e1, UUID_A, .seq = 1);
         deliver_all(&before);
-        (void)act(&before, newest(&before), "ack", "");
+        (void)incident_request(&before, newest(&before), "ack", "");
         if (first == 0)
-            SAY(&after, fra_e1, UUID_A, .seq = 1);
+            SEND_ALERT(&after, fra_e1, UUID_A, .seq = 1);
         relay(&back, &before, &after, fra_e1, UUID_A);
         if (first == 1)
-            SAY(&after, fra_e1, UUID_A, .seq = 1);
+            SEND_ALERT(&after, fra_e1, UUID_A, .seq = 1);
         grant(&after, fra_e1, UUID_A);
         assert_true(incident_acked(newest(&after)));
         assert_int_equal(after.sent.n, 0);
@@ -123,7 +123,7 @@ static void send_alert(struct world *w, uint64_t epoch, uint64_t seq, uint64_t e
 static void force_resolve(struct world *w)
 {
     deliver_all(w);
-    (void)act(w, newest(w), "resolve", "{\"force\":true}");
+    (void)incident_request(w, newest(w), "resolve", "{\"force\":true}");
     assert_true(newest(w)->forced);
 }
 
@@ -133,7 +133,7 @@ static void a_forced_resolve_survives_the_restore_of_the_edge(void **state)
     for (int is_same = 0; is_same < 2; is_same++) {
         struct world w;
 
-        world_init_config(&w, "g1", ONE);
+        world_init_config(&w, "g1", ONE_NODE_CONFIG);
         grant(&w, fra_e1, UUID_A);
         send_alert(&w, 1, 1, 1, "open", 5000);
         force_resolve(&w);
@@ -160,8 +160,8 @@ static void a_forced_resolve_survives_the_restore_of_a_global_node(void **state)
         struct world g2, restored;
         struct relay back = {0};
 
-        world_init_config(&g2, "g2", TWO);
-        world_init_config(&restored, "g1", TWO);
+        world_init_config(&g2, "g2", TWO_NODE_CONFIG);
+        world_init_config(&restored, "g1", TWO_NODE_CONFIG);
         grant(&g2, fra_e1, UUID_A);
         send_alert(&g2, 1, 1, 1, "open", 5000);
         force_resolve(&g2);
@@ -173,7 +173,7 @@ static void a_forced_resolve_survives_the_restore_of_a_global_node(void **state)
             relay(&back, &g2, &restored, fra_e1, UUID_A);
         send_alert(&restored, 2, 1, 1, "open", 9000);
         relay(&back, &g2, &restored, fra_e1, UUID_A);
-        stay(&restored, fra_e1, UUID_A, MS_PER_MIN);
+        advance_with_duty(&restored, fra_e1, UUID_A, MS_PER_MIN);
         assert_int_equal(pages_to(&restored, "http://pager/"), 0);
         assert_int_equal(world_metric(&restored, "tocsin_global_incidents_open"), 0);
         world_clear(&g2);

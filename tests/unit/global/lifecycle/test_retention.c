@@ -6,15 +6,15 @@
 /* Opens and resolves one incident every ten minutes. */
 static void setup(struct world *w)
 {
-    world_init_config(w, "g1", ONE);
+    world_init_config(w, "g1", ONE_NODE_CONFIG);
     grant(w, fra_e1, UUID_A);
     for (uint64_t n = 1; n <= INCIDENTS; n++) {
         char name[16];
 
         (void)snprintf(name, sizeof(name), "A%lu", n);
-        SAY(w, fra_e1, UUID_A, .seq = 2 * n - 1, .fp = n, .name = name);
-        SAY(w, fra_e1, UUID_A, .seq = 2 * n, .fp = n, .name = name, .state = "resolved");
-        stay(w, fra_e1, UUID_A, 10 * MS_PER_MIN);
+        SEND_ALERT(w, fra_e1, UUID_A, .seq = 2 * n - 1, .fp = n, .name = name);
+        SEND_ALERT(w, fra_e1, UUID_A, .seq = 2 * n, .fp = n, .name = name, .state = "resolved");
+        advance_with_duty(w, fra_e1, UUID_A, 10 * MS_PER_MIN);
     }
 }
 
@@ -25,9 +25,9 @@ static struct str lower_limit(struct world *w, size_t limit)
     struct str logged = STR("");
     struct engine_output o;
 
-    real(w)->context.limits.incidents_max = limit;
+    global_of_world(w)->context.limits.incidents_max = limit;
     o = engine_step(w->engine, &in, w->arena);
-    world_keep(w, &o);
+    world_record_output(w, &o);
     assert_int_equal(count(w), limit);
     for (size_t i = 0; i < o.logs_n; i++) {
         for (size_t k = 0; k < o.logs[i].kv_n; k++) {
@@ -56,7 +56,7 @@ static void the_retention_metric_reflects_evictions(void **state)
     assert_retention(&w, 720 * MS_PER_H);
     (void)lower_limit(&w, 11);
     assert_retention(&w, 2 * MS_PER_H);
-    stay(&w, fra_e1, UUID_A, MS_PER_H);
+    advance_with_duty(&w, fra_e1, UUID_A, MS_PER_H);
     assert_retention(&w, 3 * MS_PER_H);
     world_clear(&w);
 }
@@ -69,7 +69,7 @@ static void the_warning_is_logged_once_an_hour(void **state)
     setup(&w);
     assert_true(str_eq(lower_limit(&w, INCIDENTS - 1), STR("3h20m")));
     assert_true(str_eq(lower_limit(&w, INCIDENTS - 2), STR("")));
-    stay(&w, fra_e1, UUID_A, MS_PER_H);
+    advance_with_duty(&w, fra_e1, UUID_A, MS_PER_H);
     assert_true(str_eq(lower_limit(&w, INCIDENTS - 3), STR("4h")));
     world_clear(&w);
 }

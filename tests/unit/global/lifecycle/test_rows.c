@@ -89,7 +89,7 @@ struct writer {
 static int64_t write_all(struct engine *e, const struct engine_input *in, struct out *out)
 {
     struct world *w = ((struct writer *)e)->w;
-    struct global *g = real(w);
+    struct global *g = global_of_world(w);
 
     (void)in;
     for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s))
@@ -121,7 +121,7 @@ static void restore(struct world *w, uint32_t kind, const char *key, const char 
         .row = {.kind = kind, .key = str_from(key), .value = str_from(value)}};
 
     world_step(w, &in);
-    assert_int_equal(node_context(real(w))->rows_damaged, 0);
+    assert_int_equal(node_context(global_of_world(w))->rows_damaged, 0);
 }
 
 static void assert_written(const struct engine_output *o, uint32_t kind, const char *key,
@@ -151,7 +151,7 @@ static void rows_are_written_as_they_were_read(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", TWO);
+    world_init_config(&w, "g1", TWO_NODE_CONFIG);
     restore(&w, GLOBAL_ROW_SITE, "fra1", SITE_ROW);
     restore(&w, GLOBAL_ROW_STREAM, UUID_A, STREAM_ROW);
     for (size_t n = 0; n < ARRAY_SIZE(members); n++) {
@@ -170,8 +170,8 @@ static void rows_are_written_as_they_were_read(void **state)
     assert_written(&o, GLOBAL_ROW_INCIDENT, one, MINIMAL_ROW("1"));
     assert_written(&o, GLOBAL_ROW_INCIDENT, two, full);
     /* This incident has no state to replicate yet. */
-    assert_null(mirror_find(real(&w), STR("g1"), str_from(one)));
-    assert_str_eq(mirror_find(real(&w), STR("g1"), str_from(two))->body, mirror_body);
+    assert_null(mirror_find(global_of_world(&w), STR("g1"), str_from(one)));
+    assert_str_eq(mirror_find(global_of_world(&w), STR("g1"), str_from(two))->body, mirror_body);
     world_clear(&w);
 }
 
@@ -183,9 +183,9 @@ static void a_mirror_is_merged_into_the_incident_row(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g2", TWO);
+    world_init_config(&w, "g2", TWO_NODE_CONFIG);
     restore(&w, GLOBAL_ROW_INCIDENT, id_of(2, id), MINIMAL_ROW("2"));
-    send_body(&w, "g1", 1, id, mirror_body);
+    relay_mirror_body(&w, "g1", 1, id, mirror_body);
     o = rewrite_rows(&w);
     assert_written(&o, GLOBAL_ROW_INCIDENT, id, merged_row);
     world_clear(&w);

@@ -6,10 +6,10 @@
 /* Starts a node with one incident. Transactions then wait for world_commit or world_fail. */
 static void begin(struct world *w)
 {
-    world_init_config(w, "g1", ONE);
+    world_init_config(w, "g1", ONE_NODE_CONFIG);
     grant(w, fra_e1, UUID_A);
-    SAY(w, fra_e1, UUID_A, .seq = 1);
-    w->manual = true;
+    SEND_ALERT(w, fra_e1, UUID_A, .seq = 1);
+    w->manual_commit = true;
 }
 
 static uint64_t post_silence(struct world *w)
@@ -22,7 +22,8 @@ static uint64_t post_silence(struct world *w)
 
 static size_t active_silences(struct world *w)
 {
-    return silence_set_stats(global_silences_set(real(w)), w->now).by_state[SILENCE_ACTIVE];
+    return silence_set_stats(global_silences_set(global_of_world(w)), w->now)
+        .by_state[SILENCE_ACTIVE];
 }
 
 static void a_failed_transaction_rejects_and_undoes_every_change(void **state UNUSED)
@@ -31,11 +32,12 @@ static void a_failed_transaction_rejects_and_undoes_every_change(void **state UN
     uint64_t requests[5];
 
     begin(&w);
-    requests[0] = act(&w, newest(&w), "ack", "");
-    requests[1] = act(&w, newest(&w), "ack", ""); /* The repetition writes nothing itself. */
+    requests[0] = incident_request(&w, newest(&w), "ack", "");
+    requests[1] =
+        incident_request(&w, newest(&w), "ack", ""); /* The repetition writes nothing itself. */
     requests[2] = post_silence(&w);
-    requests[3] = act(&w, newest(&w), "note", "{\"comment\":\"first\"}");
-    requests[4] = act(&w, newest(&w), "resolve", "{\"force\":true}");
+    requests[3] = incident_request(&w, newest(&w), "note", "{\"comment\":\"first\"}");
+    requests[4] = incident_request(&w, newest(&w), "resolve", "{\"force\":true}");
     advance(&w, 5 * MS_PER_S); /* No deadline applies before the commit. */
     for (size_t n = 0; n < ARRAY_SIZE(requests); n++)
         assert_int_equal(world_status(&w, requests[n]), 0);
@@ -47,7 +49,7 @@ static void a_failed_transaction_rejects_and_undoes_every_change(void **state UN
     assert_false(newest(&w)->resolved);
     assert_false(incident_acked(newest(&w)));
     assert_int_equal(active_silences(&w), 0);
-    assert_int_equal(pending_writes_count(real(&w)), 0);
+    assert_int_equal(pending_writes_count(global_of_world(&w)), 0);
     world_clear(&w);
 }
 
@@ -57,9 +59,9 @@ static void a_later_failure_does_not_undo_a_committed_ack(void **state UNUSED)
     uint64_t ack, silence;
 
     begin(&w);
-    ack = act(&w, newest(&w), "ack", "");
+    ack = incident_request(&w, newest(&w), "ack", "");
     world_commit(&w);
-    edges_store(&w);
+    edges_confirm_mirrors(&w);
     assert_answer(&w, ack, 200, "\"effective\":true");
     silence = post_silence(&w);
     world_fail(&w, STORE_FULL);
@@ -72,11 +74,11 @@ static void a_later_failure_does_not_undo_a_committed_ack(void **state UNUSED)
 
 static void the_change_of_a_disconnected_client_is_still_undone(void **state UNUSED)
 {
-    struct engine_input gone = {.kind = ENGINE_GONE};
+    struct engine_input gone = {.kind = ENGINE_CLIENT_GONE};
     struct world w;
 
     begin(&w);
-    gone.request_id = act(&w, newest(&w), "resolve", "{\"force\":true}");
+    gone.request_id = incident_request(&w, newest(&w), "resolve", "{\"force\":true}");
     world_step(&w, &gone);
     assert_true(newest(&w)->resolved);
     world_fail(&w, STORE_FULL);

@@ -13,7 +13,7 @@ static struct {
 static int64_t create_overrides_step(struct engine *e UNUSED, const struct engine_input *in,
                                      struct out *out)
 {
-    struct global *g = real(todo.w);
+    struct global *g = global_of_world(todo.w);
 
     while (in->kind == ENGINE_TICK && todo.created < todo.wanted) {
         struct override o = {.schedule = "week",
@@ -53,15 +53,16 @@ static void expired_overrides_are_evicted_for_new_ones(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
     assert_int_equal(create_overrides(&w, OVERRIDES_MAX + 1), OVERRIDES_MAX);
     w.now.wall_ms += OVERRIDES_KEPT_MS;
     assert_int_equal(create_overrides(&w, 3), 0);
     w.now.wall_ms += MS_PER_H;
     assert_int_equal(create_overrides(&w, 3), 3);
-    assert_int_equal(overrides_all(real(&w)).n, OVERRIDES_MAX);
+    assert_int_equal(overrides_all(global_of_world(&w)).n, OVERRIDES_MAX);
     for (size_t i = 1; i <= 3; i++)
-        assert_int_equal(overrides_all(real(&w)).v[OVERRIDES_MAX - i].ends_wall_ms, todo.end_ms);
+        assert_int_equal(overrides_all(global_of_world(&w)).v[OVERRIDES_MAX - i].ends_wall_ms,
+                         todo.end_ms);
     world_clear(&w);
 }
 

@@ -36,7 +36,7 @@
 static void run(struct cluster_pair *p, int64_t ms)
 {
     for (; ms > 0; ms -= 10000) {
-        pair_beat(p);
+        pair_grant_duty(p);
         pair_run(p, min_i64(ms, 10000));
         deliver_all(&p->v[0]);
     }
@@ -47,15 +47,15 @@ static struct cluster_pair *setup(const char *config)
 {
     struct cluster_pair *p = pair_new(config, NULL);
 
-    pair_beat(p);
-    PAIR_SAY(p, .seq = 1);
+    pair_grant_duty(p);
+    PAIR_SEND_ALERT(p, .seq = 1);
     run(p, SOON_MS);
     return p;
 }
 
 static void act_at(struct cluster_pair *p, int node, const char *user, const char *verb)
 {
-    (void)act_as(&p->v[node], user, verb);
+    (void)incident_action_as(&p->v[node], user, verb);
     run(p, SOON_MS);
 }
 
@@ -124,7 +124,7 @@ static void escalating_an_acked_incident_restarts_a_stopped_policy(void **state)
     struct world *w = &p->v[0];
 
     (void)state;
-    assert_answer(w, act_as(w, "olga", "escalate"), 409, "no more steps");
+    assert_answer(w, incident_action_as(w, "olga", "escalate"), 409, "no more steps");
     act_at(p, 0, "olga", "ack");
     act_at(p, 1, "olga", "escalate");
     assert_int_equal(pages_to(w, "http://lead/"), 2);
@@ -152,16 +152,16 @@ static void a_pending_restart_survives_a_restart_of_the_node(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
     deliver_all(&w);
-    (void)act_as(&w, "mia", "ack");
+    (void)incident_action_as(&w, "mia", "ack");
     world_restart(&w); /* The node has no paging duty until the next heartbeat. */
-    (void)act_as(&w, "mia", "unack");
+    (void)incident_action_as(&w, "mia", "unack");
     world_restart(&w);
     assert_int_equal(pages_to(&w, "http://one/"), 1);
-    stay(&w, fra_e1, UUID_A, MS_PER_S);
+    advance_with_duty(&w, fra_e1, UUID_A, MS_PER_S);
     assert_int_equal(pages_to(&w, "http://one/"), 2);
     world_clear(&w);
 }
@@ -239,8 +239,8 @@ static void a_second_shift_change_cancels_the_rules_of_the_first_person(void **s
     /* A late mirror has added a rule of a user who was on call before Mia. */
     run(p, 6 * MS_PER_MIN);
     m = mark_add(newest(w), STR("zoe/lead"), "step", true);
-    m->due_wall_ms = node_now(real(w)).wall_ms + 2 * MS_PER_MIN;
-    m->due_mono_ms = node_now(real(w)).mono_ms + 2 * MS_PER_MIN;
+    m->due_wall_ms = node_now(global_of_world(w)).wall_ms + 2 * MS_PER_MIN;
+    m->due_mono_ms = node_now(global_of_world(w)).mono_ms + 2 * MS_PER_MIN;
     run(p, 5 * MS_PER_MIN);
     assert_int_equal(pages_to(w, "http://noah-sms/"), 1);
     assert_int_equal(pages_to(w, "http://lead/"), 0);
@@ -282,7 +282,7 @@ static void a_shift_change_applies_to_a_requested_schedule(void **state)
 
     (void)state;
     act_at(p, 0, "olga", "ack");
-    (void)act(w, newest(w), "responders", "{\"schedule\":\"rota\"}");
+    (void)incident_request(w, newest(w), "responders", "{\"schedule\":\"rota\"}");
     run(p, 20 * MS_PER_MIN);
     assert_int_equal(pages_to(w, "http://mia-sms/"), 1);
     assert_int_equal(pages_to(w, "http://mia-call/"), 0);
@@ -297,8 +297,8 @@ static void each_request_waits_for_its_own_responder(void **state)
     struct world *w = &p->v[0];
 
     (void)state;
-    (void)act(w, newest(w), "responders", "{\"user\":\"mia\"}");
-    (void)act(w, newest(w), "responders", "{\"user\":\"noah\"}");
+    (void)incident_request(w, newest(w), "responders", "{\"user\":\"mia\"}");
+    (void)incident_request(w, newest(w), "responders", "{\"user\":\"noah\"}");
     run(p, SOON_MS);
     act_at(p, 1, "mia", "ack");
     act_at(p, 1, "olga", "unack"); /* This does not undo Mia's response to the request. */
@@ -315,8 +315,8 @@ static void simultaneous_requests_at_two_nodes_stay_separate(void **state)
     struct world *w = &p->v[0], *other = &p->v[1];
 
     (void)state;
-    (void)act(w, newest(w), "responders", "{\"user\":\"mia\"}");
-    (void)act(other, newest(other), "responders", "{\"user\":\"noah\"}");
+    (void)incident_request(w, newest(w), "responders", "{\"user\":\"mia\"}");
+    (void)incident_request(other, newest(other), "responders", "{\"user\":\"noah\"}");
     run(p, SOON_MS);
     act_at(p, 0, "mia", "ack");
     run(p, 10 * MS_PER_MIN);
@@ -339,10 +339,10 @@ static void a_colleague_answers_for_a_requested_team_or_schedule(void **state)
         struct cluster_pair *p = setup(CONFIG("steps: [" LEAD "]"));
         struct world *w = &p->v[0];
 
-        (void)act(w, newest(w), "responders", cases[n].request);
+        (void)incident_request(w, newest(w), "responders", cases[n].request);
         run(p, SOON_MS);
         act_at(p, 1, cases[n].user, "ack");
-        assert_answer(w, act(w, newest(w), "", ""), 200, cases[n].waits);
+        assert_answer(w, incident_request(w, newest(w), "", ""), 200, cases[n].waits);
         teardown(p);
     }
 }
@@ -353,10 +353,10 @@ static void a_responder_is_paged_if_the_ack_came_before_the_first_step(void **st
     struct world *w = &p->v[0];
 
     (void)state;
-    PAIR_SAY(p, .seq = 1); /* No node has paging duty yet. */
-    (void)act_as(w, "olga", "ack");
+    PAIR_SEND_ALERT(p, .seq = 1); /* No node has paging duty yet. */
+    (void)incident_action_as(w, "olga", "ack");
     run(p, MS_PER_S);
-    (void)act(&p->v[1], newest(&p->v[1]), "responders", "{\"user\":\"noah\"}");
+    (void)incident_request(&p->v[1], newest(&p->v[1]), "responders", "{\"user\":\"noah\"}");
     run(p, MS_PER_MIN);
     assert_int_equal(pages_to(w, "http://noah-sms/"), 1);
     assert_int_equal(w->sent.n, 1);
@@ -389,9 +389,9 @@ static void a_reassignment_leaves_requests_waiting(void **state)
         struct cluster_pair *p = setup(CONFIG("steps: [" LEAD "]"));
         struct world *w = &p->v[0];
 
-        (void)act(w, newest(w), "responders", "{\"user\":\"noah\"}");
+        (void)incident_request(w, newest(w), "responders", "{\"user\":\"noah\"}");
         run(p, MS_PER_S);
-        assert_answer(w, act(w, newest(w), "reassign", owners[n]), 200, "true");
+        assert_answer(w, incident_request(w, newest(w), "reassign", owners[n]), 200, "true");
         run(p, 10 * MS_PER_MIN);
         assert_int_equal(pages_to(w, "http://noah-call/"), 1);
         teardown(p);
@@ -410,9 +410,9 @@ static void a_reloaded_timeout_reaches_the_edges_and_the_view(void **state)
     w->config_text = CONFIG("steps: [" MIA "], on_exhausted: stop, ack_timeout: 10m");
     reload.global_config = world_config(w);
     world_step(w, &reload);
-    assert_contains(mirror_find(real(w), STR("g1"), incident_id(newest(w)))->body.p,
+    assert_contains(mirror_find(global_of_world(w), STR("g1"), incident_id(newest(w)))->body.p,
                     "\"ack_timeout_ms\":600000");
-    id = act(w, newest(w), "", "");
+    id = incident_request(w, newest(w), "", "");
     assert_answer(w, id, 200, "\"ack_ends_at\":\"2023-11-14T22:23:2");
     assert_answer(w, id, 200, "\"after_ack\":[\"mia\"]");
     assert_null(strstr(world_answer(w, id)->body, "\"terminal\""));

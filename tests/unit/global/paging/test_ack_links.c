@@ -20,7 +20,7 @@ static void setup(struct world *w, const char *config)
 {
     world_init_config(w, "g1", config);
     grant(w, fra_e1, UUID_A);
-    SAY(w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(w, fra_e1, UUID_A, .seq = 1);
 }
 
 /* Copies to `ret` the text between the given prefix and the next double quote in the most recent
@@ -54,7 +54,7 @@ static uint64_t request_with_key(struct world *w, const char *method, const char
                                          .path = str_from(path),
                                          .body = str_from(body)};
     world_step(w, &in);
-    edges_store(w);
+    edges_confirm_mirrors(w);
     return in.request.id;
 }
 
@@ -122,22 +122,22 @@ static void invalid_keys_are_rejected(void **state UNUSED)
                           "part of it is missing");
     }
     memcpy(key, good, sizeof(key));
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .name = "B");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .name = "B");
     assert_string_not_equal(newest(&w)->id, id);
     assert_answer(&w, request_with_key(&w, "GET", newest(&w)->id, "", ""), 403,
                   "not for this incident");
 
-    w.now.wall_ms += ACT_LINK_LASTS_MS;
+    w.now.wall_ms += ACK_LINK_LIFETIME_MS;
     assert_answer(&w, request_with_key(&w, "GET", id, "", ""), 200, id);
     w.now.wall_ms += MS_PER_H;
     assert_answer(&w, request_with_key(&w, "POST", id, "/ack", ""), 403, "expired");
-    w.now.wall_ms -= ACT_LINK_LASTS_MS;
+    w.now.wall_ms -= ACK_LINK_LIFETIME_MS;
     w.config_text = "receivers: [{name: chat, webhook_configs: [{url: 'http://chat/'}]}]\n"
                     "escalation_policies: [{name: p, steps: [{notify: [{receiver: chat}]}]}]\n"
                     "teams: [{name: root, escalation_policy: p}]\n";
     world_restart(&w);
     assert_answer(&w, request_with_key(&w, "POST", id, "/ack", ""), 403, "bob_b is no user");
-    assert_int_equal(incident_get(real(&w), str_from(id))->acks.n, 0);
+    assert_int_equal(incident_get(global_of_world(&w), str_from(id))->acks.n, 0);
     world_clear(&w);
 }
 
@@ -188,7 +188,7 @@ static void a_key_is_valid_for_exact_paths_only(void **state UNUSED)
     };
 
     for (size_t n = 0; n < ARRAY_SIZE(cases); n++)
-        assert_int_equal(act_link_path(str_from(cases[n].path), STR("/api/v1/incidents/")),
+        assert_int_equal(ack_link_allows_path(str_from(cases[n].path), STR("/api/v1/incidents/")),
                          cases[n].allowed);
 }
 

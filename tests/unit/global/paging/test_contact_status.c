@@ -4,17 +4,18 @@
 #include "tests/unit/global/phone_world.h"
 
 #define CONFIG(phone) \
-    WAYS "- {name: mail, email_configs: [{to: '{{ .User.email }}', from: t@x.org, smarthost: " \
-         "'x.org:25'}]}\n" \
-         "users:\n" \
-         "- {name: ann, contacts: {phone: '" phone \
-         "'}, notify: [{receiver: sms}, {receiver: call, after: 5m}]}\n" \
-         "- {name: bob, notify: [{receiver: sms}, {receiver: sms, after: 1m}]}\n" \
-         "- {name: cleo, contacts: {phone: '+49 0171 3', email: cleo}, notify: [{receiver: " \
-         "call}, {receiver: mail}]}\n" \
-         "schedules: [{name: week, time_zone: UTC, layers: [{users: [ann]}]}]\n" \
-         "teams: [{name: root, escalation_policy: sre, roles: {primary: week}}]\n" \
-         "escalation_policies: [{name: sre, steps: [{notify: [{role: primary}], delay: 30m}]}]\n"
+    PHONE_RECEIVERS \
+        "- {name: mail, email_configs: [{to: '{{ .User.email }}', from: t@x.org, smarthost: " \
+        "'x.org:25'}]}\n" \
+        "users:\n" \
+        "- {name: ann, contacts: {phone: '" phone \
+        "'}, notify: [{receiver: sms}, {receiver: call, after: 5m}]}\n" \
+        "- {name: bob, notify: [{receiver: sms}, {receiver: sms, after: 1m}]}\n" \
+        "- {name: cleo, contacts: {phone: '+49 0171 3', email: cleo}, notify: [{receiver: " \
+        "call}, {receiver: mail}]}\n" \
+        "schedules: [{name: week, time_zone: UTC, layers: [{users: [ann]}]}]\n" \
+        "teams: [{name: root, escalation_policy: sre, roles: {primary: week}}]\n" \
+        "escalation_policies: [{name: sre, steps: [{notify: [{role: primary}], delay: 30m}]}]\n"
 #define NODES \
     "cluster: {secret_file: key}\n" \
     "globals: [{name: g1, url: 'https://g1:9193'}, {name: g2, url: 'https://g2:9193'}]\n"
@@ -37,7 +38,7 @@ static void assert_opted_out(struct world *w, bool stopped)
 
     assert_answer(w, web(w, "GET", "/api/v1/oncall", "", ""), 200,
                   stopped ? STOPPED : "\"user\":\"ann\"}");
-    for (i = incident_first(real(w)); i != NULL; i = incident_next(i))
+    for (i = incident_first(global_of_world(w)); i != NULL; i = incident_next(i))
         open += !i->resolved && strcmp(i->title, "TocsinContactUnreachable ann") == 0;
     assert_int_equal(open, stopped);
 }
@@ -95,7 +96,7 @@ static void delivery_reports_set_and_clear_the_opt_out(void **state)
     (void)state;
     world_init_config(&w, "g1", CONFIG(ANN));
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
     (void)POST(&w, report_query(&w, 0, query),
                {"ErrorCode", "21610", "MessageStatus", "failed", "To", ANN});
@@ -113,7 +114,7 @@ static void a_rejected_page_records_the_opt_out(void **state)
     (void)state;
     world_init_config(&w, "g1", CONFIG(ANN));
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     in.delivery = (struct engine_delivery){
         .send_id = w.sent.v[0].id,
         .outcome = SEND_ANSWERED,

@@ -11,19 +11,20 @@
 #define CALL "{receiver: call}"
 /* Team db owns every alert, and its policy stops after its last round. */
 #define STOPPING(ann, policy) \
-    WAYS "- {name: root, webhook_configs: [{url: '" ROOT "'}]}\n" \
-         "- {name: push, webhook_configs: [{url: 'http://push/'}]}\n" \
-         "- {name: both, twilio_configs: [{" ACCOUNT "}, {" ACCOUNT ", way: call}]}\n" \
-         "users:\n" \
-         "- {name: ann, contacts: {phone: '" ANN "'}, notify: [" ann "]}\n" \
-         "- {name: bob, contacts: {phone: '" BOB "'}, notify: [" SMS "]}\n" \
-         "schedules: [{name: s, time_zone: UTC, layers: [{users: [ann]}]}]\n" \
-         "teams:\n" \
-         "- {name: root, escalation_policy: top}\n" \
-         "- {name: db, parent: root, owns: ['alertname=~\".+\"'], escalation_policy: db}\n" \
-         "escalation_policies:\n" \
-         "- {name: top, steps: [{notify: [{receiver: root}], delay: 1h}]}\n" \
-         "- {name: db, on_exhausted: stop, " policy "}\n"
+    PHONE_RECEIVERS \
+        "- {name: root, webhook_configs: [{url: '" ROOT "'}]}\n" \
+        "- {name: push, webhook_configs: [{url: 'http://push/'}]}\n" \
+        "- {name: both, twilio_configs: [{" ACCOUNT "}, {" ACCOUNT ", way: call}]}\n" \
+        "users:\n" \
+        "- {name: ann, contacts: {phone: '" ANN "'}, notify: [" ann "]}\n" \
+        "- {name: bob, contacts: {phone: '" BOB "'}, notify: [" SMS "]}\n" \
+        "schedules: [{name: s, time_zone: UTC, layers: [{users: [ann]}]}]\n" \
+        "teams:\n" \
+        "- {name: root, escalation_policy: top}\n" \
+        "- {name: db, parent: root, owns: ['alertname=~\".+\"'], escalation_policy: db}\n" \
+        "escalation_policies:\n" \
+        "- {name: top, steps: [{notify: [{receiver: root}], delay: 1h}]}\n" \
+        "- {name: db, on_exhausted: stop, " policy "}\n"
 #define ONE_STEP(ann) STOPPING(ann, "steps: [" STEP("ann") "]")
 #define TWO_STEPS(ann) STOPPING(ann, "steps: [" STEP("ann") ", " STEP("bob") "]")
 #define NODES \
@@ -34,7 +35,7 @@ static void open_incident(struct world *w, const char *config)
 {
     world_init_config(w, "g1", config);
     grant(w, fra_e1, UUID_A);
-    SAY(w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(w, fra_e1, UUID_A, .seq = 1);
 }
 
 static void setup(struct world *w, const char *config)
@@ -47,7 +48,7 @@ static void setup(struct world *w, const char *config)
 static void run_seconds(struct world *w, int seconds)
 {
     for (int s = 0; s < seconds; s += 5) {
-        stay(w, fra_e1, UUID_A, 5 * MS_PER_S);
+        advance_with_duty(w, fra_e1, UUID_A, 5 * MS_PER_S);
         deliver_all(w);
     }
 }
@@ -150,7 +151,7 @@ static void only_the_last_round_lets_a_policy_stop(void **state)
 
     (void)state;
     setup(&w, STOPPING("{receiver: push}", "repeat: 1, steps: [" STEP("ann") "]"));
-    stay(&w, fra_e1, UUID_A, 605 * MS_PER_S);
+    advance_with_duty(&w, fra_e1, UUID_A, 605 * MS_PER_S);
     deliver(&w, 1, SEND_ANSWERED, 400);
     run_seconds(&w, 35);
     assert_int_equal(pages_to(&w, ROOT), 1);
@@ -193,7 +194,7 @@ static void voicemail_is_followed_by_the_next_method_and_step(void **state)
     setup(&w, TWO_STEPS(CALL ", {receiver: sms, after: 5m}, {receiver: call, after: 8m}"));
     report(&w, 0, "completed");
     assert_int_equal(w.sent.n, 2);
-    assert_answer(&w, act(&w, newest(&w), "", ""), 200, "voicemail");
+    assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200, "voicemail");
     report(&w, 1, "undelivered");
     assert_int_equal(w.sent.n, 3);
     report(&w, 2, "completed");
@@ -268,7 +269,7 @@ static void a_busy_line_is_called_again_after_the_round_has_ended(void **state)
     (void)state;
     setup(&w, STOPPING(CALL,
                        "repeat: 1, steps: [" STEP("bob") ", {notify: [{user: ann}], delay: 10s}]"));
-    (void)act(&w, newest(&w), "escalate", "");
+    (void)incident_request(&w, newest(&w), "escalate", "");
     run_seconds(&w, 20);
     assert_int_equal(w.sent.n, 3);
     report(&w, 1, "busy");
@@ -312,7 +313,7 @@ static void an_acknowledgement_cancels_the_redial(void **state)
     (void)state;
     setup(&w, TWO_STEPS(CALL));
     report(&w, 0, "busy");
-    (void)act(&w, newest(&w), "ack", "");
+    (void)incident_request(&w, newest(&w), "ack", "");
     run_seconds(&w, 60);
     assert_int_equal(w.sent.n, 1);
     world_clear(&w);
@@ -325,10 +326,10 @@ static void a_responder_is_redialed_and_paged_by_the_next_method(void **state)
 
     (void)state;
     setup(&w, STOPPING(CALL ", {receiver: push, after: 5m}", "steps: [" STEP("bob") "]"));
-    (void)act(&w, newest(&w), "ack", "");
+    (void)incident_request(&w, newest(&w), "ack", "");
     deliver_all(&w);
     call = w.sent.n;
-    (void)act(&w, newest(&w), "responders", "{\"user\":\"ann\"}");
+    (void)incident_request(&w, newest(&w), "responders", "{\"user\":\"ann\"}");
     deliver_all(&w);
     report(&w, call, "busy");
     assert_int_equal(pages_to(&w, "http://push/"), 1);
@@ -346,10 +347,10 @@ static void a_page_before_an_ended_acknowledgement_does_not_count(void **state)
     (void)state;
     setup(&w, ONE_STEP(SMS));
     report(&w, 0, "delivered");
-    (void)act(&w, newest(&w), "ack", "");
+    (void)incident_request(&w, newest(&w), "ack", "");
     run_seconds(&w, 10);
     page = w.sent.n;
-    (void)act(&w, newest(&w), "unack", "");
+    (void)incident_request(&w, newest(&w), "unack", "");
     run_seconds(&w, 10);
     report(&w, page, "undelivered");
     run_seconds(&w, 35);
@@ -361,9 +362,9 @@ static struct cluster_pair *setup_pair(const char *config)
 {
     struct cluster_pair *p = pair_new(config, NULL);
 
-    pair_beat(p);
-    PAIR_SAY(p, .seq = 1);
-    pair_store(p);
+    pair_grant_duty(p);
+    PAIR_SEND_ALERT(p, .seq = 1);
+    pair_confirm_mirrors(p);
     pair_run(p, 100);
     deliver_all(&p->v[0]);
     pair_run(p, MS_PER_S);
@@ -375,8 +376,8 @@ static void run_pair_seconds(struct cluster_pair *p, int duty, int seconds)
     for (int s = 0; s < seconds; s++) {
         grant(&p->v[duty], fra_e1, UUID_A);
         if (duty == 0)
-            beat_holder(&p->v[1], fra_e1, UUID_A, "g1", "");
-        pair_store(p);
+            heartbeat_with_holder(&p->v[1], fra_e1, UUID_A, "g1", "");
+        pair_confirm_mirrors(p);
         pair_run(p, MS_PER_S);
         deliver_all(&p->v[duty]);
     }
@@ -389,12 +390,12 @@ static void a_responders_next_method_is_tried_after_a_policy_restart(void **stat
     (void)state;
     setup(&w, STOPPING(SMS ", {receiver: call, after: 5m}, {receiver: push, after: 9m}",
                        "steps: [" STEP("bob") "]"));
-    (void)act(&w, newest(&w), "responders", "{\"user\":\"ann\"}");
+    (void)incident_request(&w, newest(&w), "responders", "{\"user\":\"ann\"}");
     deliver_all(&w);
     report(&w, 1, "undelivered");
     assert_true(is_call(&w, 2));
-    (void)act(&w, newest(&w), "ack", "");
-    (void)act(&w, newest(&w), "unack", "");
+    (void)incident_request(&w, newest(&w), "ack", "");
+    (void)incident_request(&w, newest(&w), "unack", "");
     run_seconds(&w, 5);
     report(&w, 2, "no-answer");
     assert_int_equal(pages_to(&w, "http://push/"), 1);
@@ -420,7 +421,7 @@ static void the_node_that_takes_over_reacts_to_the_report(void **state)
     struct cluster_pair *p = setup_pair(ONE_STEP(SMS ", {receiver: call, after: 9m}") NODES);
 
     (void)state;
-    p->cut = true;
+    p->partitioned = true;
     report_to(&p->v[1], &p->v[0], 0, "undelivered");
     run_pair_seconds(p, 1, 30);
     assert_int_equal(p->v[1].sent.n, 1);
@@ -436,7 +437,7 @@ static void a_former_duty_holder_leaves_the_report_to_its_successor(void **state
 
     (void)state;
     for (int s = 0; s < 60; s += 10) {
-        beat_holder(&p->v[0], fra_e1, UUID_A, "g2", "");
+        heartbeat_with_holder(&p->v[0], fra_e1, UUID_A, "g2", "");
         run_pair_seconds(p, 1, 10);
     }
     report_to(&p->v[0], &p->v[0], 0, "undelivered");
@@ -454,13 +455,13 @@ static void failures_seen_by_partitioned_nodes_start_the_next_method(void **stat
 
     (void)state;
     assert_int_equal(g1->sent.n, 2);
-    p->cut = true; /* Both nodes page for the unreachable site. */
+    p->partitioned = true; /* Both nodes page for the unreachable site. */
     pair_run(p, 2 * MS_PER_MIN);
     report_to(g1, g1, is_call(g1, 0) ? 0 : 1, "no-answer");
     report_to(g2, g1, is_call(g1, 0) ? 1 : 0, "undelivered");
     pair_run(p, 10 * MS_PER_S);
     assert_int_equal(pages_to(g1, "http://push/") + pages_to(g2, "http://push/"), 0);
-    p->cut = false;
+    p->partitioned = false;
     run_pair_seconds(p, 0, 30);
     assert_int_equal(pages_to(g1, "http://push/") + pages_to(g2, "http://push/"), 1);
     pair_free(p);
@@ -475,7 +476,7 @@ static void a_failed_step_keeps_its_age_across_a_restart(void **state)
     report(&w, 0, "undelivered");
     w.now.wall_ms += 5 * MS_PER_MIN; /* The node is down. */
     world_restart(&w);
-    assert_true(node_now(real(&w)).mono_ms - newest(&w)->step_mono_ms >= 5 * MS_PER_MIN);
+    assert_true(node_now(global_of_world(&w)).mono_ms - newest(&w)->step_mono_ms >= 5 * MS_PER_MIN);
     world_clear(&w);
 }
 
@@ -488,15 +489,15 @@ static void a_report_waits_for_the_mirror_of_the_node_that_sent_the_page(void **
     size_t page, calls = 0;
 
     (void)state;
-    p->cut = true; /* Both nodes page for the unreachable site. */
+    p->partitioned = true; /* Both nodes page for the unreachable site. */
     pair_run(p, 2 * MS_PER_MIN);
     deliver_all(g2);
     page = g2->sent.n;
-    (void)act(g2, i, "responders", "{\"user\":\"ann\"}");
+    (void)incident_request(g2, i, "responders", "{\"user\":\"ann\"}");
     pair_run(p, MS_PER_S);
     deliver_all(g2);
     report_to(g1, g2, page, "undelivered");
-    p->cut = false;
+    p->partitioned = false;
     run_pair_seconds(p, 0, 60);
     for (size_t n = 0; n < g1->sent.n; n++)
         calls += is_call(g1, n);
@@ -527,11 +528,11 @@ static size_t flap(struct world *w, uint64_t seq)
 {
     size_t before = w->sent.n;
 
-    SAY(w, fra_e1, UUID_A, .seq = seq, .episode = seq / 2, .state = "resolved");
+    SEND_ALERT(w, fra_e1, UUID_A, .seq = seq, .episode = seq / 2, .state = "resolved");
     run_seconds(w, 20);
     assert_true(w->sent.n > before);
     before = w->sent.n;
-    SAY(w, fra_e1, UUID_A, .seq = seq + 1, .episode = seq / 2 + 1);
+    SEND_ALERT(w, fra_e1, UUID_A, .seq = seq + 1, .episode = seq / 2 + 1);
     assert_int_equal(w->sent.n, before + 1);
     return before;
 }
@@ -559,7 +560,7 @@ static void a_page_before_the_resolved_notification_does_not_count(void **state)
         setup(&w, cases[n].config);
         run_seconds(&w, 40);
         page = flap(&w, 2);
-        stay(&w, fra_e1, UUID_A, 5 * MS_PER_S);
+        advance_with_duty(&w, fra_e1, UUID_A, 5 * MS_PER_S);
         assert_int_equal(pages_to(&w, ROOT), 0); /* The new page is still in flight. */
         deliver(&w, page, SEND_ANSWERED, cases[n].response);
         if (cases[n].status != NULL) {

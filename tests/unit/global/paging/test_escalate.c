@@ -17,30 +17,30 @@ static void escalation_runs_all_steps_and_rounds_then_pages_root(void **state)
     struct world w;
 
     (void)state;
-    setup(&w, ONE);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    setup(&w, ONE_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     deliver_all(&w);
-    stay(&w, fra_e1, UUID_A, 119000);
+    advance_with_duty(&w, fra_e1, UUID_A, 119000);
     assert_int_equal(w.sent.n, 1);
     /* Step 2 pages the secondary, the chat and the first step of the parent team. */
-    stay(&w, fra_e1, UUID_A, 1000);
+    advance_with_duty(&w, fra_e1, UUID_A, 1000);
     assert_int_equal(w.sent.n, 4);
     assert_int_equal(pages_to(&w, "http://lead/"), 1);
     assert_int_equal(pages_to(&w, "http://chat/"), 1);
     assert_int_equal(pages_to(&w, "http://sre/"), 1);
     deliver_all(&w);
-    stay(&w, fra_e1, UUID_A, 180000); /* Round 2 starts. */
+    advance_with_duty(&w, fra_e1, UUID_A, 180000); /* Round 2 starts. */
     assert_int_equal(pages_to(&w, "http://pager/"), 2);
     deliver_all(&w);
-    stay(&w, fra_e1, UUID_A, 120000);
+    advance_with_duty(&w, fra_e1, UUID_A, 120000);
     deliver_all(&w);
     /* The policy is exhausted, so root's policy repeats indefinitely. */
-    stay(&w, fra_e1, UUID_A, 180000);
+    advance_with_duty(&w, fra_e1, UUID_A, 180000);
     assert_int_equal(newest(&w)->at.phase, 1);
     assert_int_equal(pages_to(&w, "http://sre/"), 3);
     deliver_all(&w);
-    stay(&w, fra_e1, UUID_A, 900000);
+    advance_with_duty(&w, fra_e1, UUID_A, 900000);
     assert_true(newest(&w)->at.round >= 2);
     assert_null(newest(&w)->terminal);
     world_clear(&w);
@@ -53,15 +53,15 @@ static void an_overdue_step_is_paged_when_its_silent_edge_returns(void **state)
     struct world w;
 
     (void)state;
-    setup(&w, ONE);
+    setup(&w, ONE_NODE_CONFIG);
     grant(&w, fra_e2, UUID_B);
-    SAY(&w, fra_e2, UUID_B, .seq = 1);
+    SEND_ALERT(&w, fra_e2, UUID_B, .seq = 1);
     deliver_all(&w);
     assert_int_equal(w.sent.n, 1);
-    stay(&w, fra_e1, UUID_A, 5 * MS_PER_MIN);
+    advance_with_duty(&w, fra_e1, UUID_A, 5 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 1);
     grant(&w, fra_e2, UUID_B);
-    stay(&w, fra_e1, UUID_A, MS_PER_S);
+    advance_with_duty(&w, fra_e1, UUID_A, MS_PER_S);
     assert_int_equal(pages_to(&w, "http://lead/"), 1);
     world_clear(&w);
 }
@@ -71,10 +71,10 @@ static void on_exhausted_stop_records_the_reason(void **state)
     struct world w;
 
     (void)state;
-    setup(&w, ONE);
-    SAY(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
+    setup(&w, ONE_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
     deliver_all(&w);
-    stay(&w, fra_e1, UUID_A, 600000);
+    advance_with_duty(&w, fra_e1, UUID_A, 600000);
     assert_int_equal(w.sent.n, 2); /* One page to each of the receiver's two integrations. */
     assert_non_null(newest(&w)->terminal);
     assert_int_equal(w.ledger[LEDGER_TERMINAL], 1);
@@ -87,15 +87,15 @@ static void refiring_after_the_policy_has_stopped_pages_again(void **state)
     struct world w;
 
     (void)state;
-    setup(&w, ONE);
-    SAY(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
+    setup(&w, ONE_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
     deliver_all(&w);
-    stay(&w, fra_e1, UUID_A, 3 * MS_PER_MIN);
+    advance_with_duty(&w, fra_e1, UUID_A, 3 * MS_PER_MIN);
     assert_non_null(newest(&w)->terminal);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .team = "quiet", .state = "resolved");
-    stay(&w, fra_e1, UUID_A, MS_PER_MIN);
-    SAY(&w, fra_e1, UUID_A, .seq = 3, .episode = 3, .team = "quiet");
-    stay(&w, fra_e1, UUID_A, MS_PER_MIN);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .team = "quiet", .state = "resolved");
+    advance_with_duty(&w, fra_e1, UUID_A, MS_PER_MIN);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3, .team = "quiet");
+    advance_with_duty(&w, fra_e1, UUID_A, MS_PER_MIN);
     assert_int_equal(count(&w), 1);
     assert_int_equal(w.sent.n, 4);
     assert_non_null(strstr(last_page(&w)->body, "\"possible_duplicate\":\"\""));
@@ -115,17 +115,17 @@ static void a_reload_can_stop_or_resume_a_policy(void **state)
 
     (void)state;
     setup(&w, repeating);
-    SAY(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
     deliver_all(&w);
     for (int n = 0; n < 4; n++) {
         struct engine_input in = {.kind = ENGINE_CONFIG};
 
         assert_int_equal(newest(&w)->terminal != NULL, n % 2);
-        w.config_text = n % 2 == 0 ? ONE : repeating;
+        w.config_text = n % 2 == 0 ? ONE_NODE_CONFIG : repeating;
         in.global_config = world_config(&w);
         world_step(&w, &in);
     }
-    stay(&w, fra_e1, UUID_A, 2 * MS_PER_MIN);
+    advance_with_duty(&w, fra_e1, UUID_A, 2 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 4);
     world_clear(&w);
 }
@@ -136,12 +136,12 @@ static void a_policy_does_not_stop_if_every_page_is_rejected(void **state)
     struct world w;
 
     (void)state;
-    setup(&w, ONE);
-    SAY(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
+    setup(&w, ONE_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
     assert_int_equal(w.sent.n, 2);
     deliver(&w, 0, SEND_ANSWERED, 400);
     deliver(&w, 1, SEND_ANSWERED, 400);
-    stay(&w, fra_e1, UUID_A, 60000);
+    advance_with_duty(&w, fra_e1, UUID_A, 60000);
     assert_int_equal(pages_to(&w, "http://sre/"), 1);
     assert_null(newest(&w)->terminal);
     world_clear(&w);
@@ -159,7 +159,7 @@ static void run_without_responses(struct world *w, const char *url)
         else
             deliver(w, n, SEND_AMBIGUOUS, 0);
     }
-    stay(w, fra_e1, UUID_A, 10000);
+    advance_with_duty(w, fra_e1, UUID_A, 10000);
 }
 
 /* Without a response, it is unknown whether the page arrived, so root is paged. */
@@ -169,8 +169,8 @@ static void a_policy_does_not_stop_if_no_receiver_responds(void **state)
     struct world w;
 
     (void)state;
-    setup(&w, ONE);
-    SAY(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
+    setup(&w, ONE_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
     for (int tens = 0; tens < 13; tens++)
         run_without_responses(&w, "http://sre/");
     assert_int_equal(pages_to(&w, "http://sre/"), 1);
@@ -190,8 +190,8 @@ static void pending_pages_of_a_stopped_policy_are_abandoned(void **state)
     struct world w;
 
     (void)state;
-    setup(&w, ONE);
-    SAY(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
+    setup(&w, ONE_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
     for (int tens = 0; tens < 6 * 58; tens++)
         run_without_responses(&w, "http://one/");
     assert_non_null(newest(&w)->terminal);
@@ -213,14 +213,14 @@ static void an_ack_stops_escalation_until_it_times_out(void **state)
     struct world w;
 
     (void)state;
-    setup(&w, ONE);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    setup(&w, ONE_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
-    assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "\"effective\":true");
+    assert_answer(&w, incident_request(&w, newest(&w), "ack", ""), 200, "\"effective\":true");
     w.now.wall_ms += MS_PER_DAY; /* A wall clock jump does not expire the ack. */
-    stay(&w, fra_e1, UUID_A, 20 * MS_PER_MIN - 1000);
+    advance_with_duty(&w, fra_e1, UUID_A, 20 * MS_PER_MIN - 1000);
     assert_int_equal(w.sent.n, 1);
-    stay(&w, fra_e1, UUID_A, 1000); /* The ack_timeout expires. */
+    advance_with_duty(&w, fra_e1, UUID_A, 1000); /* The ack_timeout expires. */
     assert_int_equal(w.sent.n, 2);
     assert_int_equal(pages_to(&w, "http://pager/"), 2);
     assert_int_equal(newest(&w)->acks.v[0].revoked, true);
@@ -232,16 +232,16 @@ static void unack_restarts_the_policy_immediately(void **state)
     struct world w;
 
     (void)state;
-    setup(&w, ONE);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    setup(&w, ONE_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
-    (void)act(&w, newest(&w), "ack", "");
-    stay(&w, fra_e1, UUID_A, 300000);
-    assert_answer(&w, act(&w, newest(&w), "unack", ""), 200, "effective");
+    (void)incident_request(&w, newest(&w), "ack", "");
+    advance_with_duty(&w, fra_e1, UUID_A, 300000);
+    assert_answer(&w, incident_request(&w, newest(&w), "unack", ""), 200, "effective");
     tick(&w);
     assert_int_equal(pages_to(&w, "http://lead/"), 0);
     assert_int_equal(pages_to(&w, "http://pager/"), 2);
-    assert_answer(&w, act(&w, newest(&w), "unack", ""), 409, "triggered");
+    assert_answer(&w, incident_request(&w, newest(&w), "unack", ""), 409, "triggered");
     world_clear(&w);
 }
 
@@ -257,15 +257,15 @@ static void an_expiring_duty_term_prevents_a_takeover(void **state)
         /* Find an incident for which g2 is the preferred node. */
         char name[16];
 
-        world_init_config(&w, "g1", TWO);
+        world_init_config(&w, "g1", TWO_NODE_CONFIG);
         grant(&w, fra_e1, UUID_A);
-        beat_holder(&w, ams_e1, UUID_B, "g2", "");
+        heartbeat_with_holder(&w, ams_e1, UUID_B, "g2", "");
         advance(&w, 20000);
-        beat_holder(&w, ams_e1, UUID_B, "g2", "");
+        heartbeat_with_holder(&w, ams_e1, UUID_B, "g2", "");
         (void)snprintf(name, sizeof(name), "N%lu", fp);
-        SAY(&w, ams_e1, UUID_B, .seq = 1, .fp = fp, .name = name);
-        SAY(&w, fra_e1, UUID_A, .seq = 1, .fp = fp, .name = name);
-        if (escalate_pager(real(&w), newest(&w), &winner) == PAGER_OTHER)
+        SEND_ALERT(&w, ams_e1, UUID_B, .seq = 1, .fp = fp, .name = name);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .fp = fp, .name = name);
+        if (escalate_pager(global_of_world(&w), newest(&w), &winner) == PAGER_OTHER)
             break;
         world_clear(&w);
     }
@@ -290,25 +290,25 @@ static void a_duty_term_survives_a_restart_of_the_granting_edge(void **state)
     for (uint64_t fp = 1;; fp++) { /* Find an incident for which g2 is the preferred node. */
         char name[16];
 
-        world_init_config(&w, "g1", TWO);
+        world_init_config(&w, "g1", TWO_NODE_CONFIG);
         grant(&w, fra_e1, UUID_A);
-        beat_holder(&w, ams_e1, UUID_B, "g2", "");
+        heartbeat_with_holder(&w, ams_e1, UUID_B, "g2", "");
         (void)snprintf(name, sizeof(name), "N%lu", fp);
-        SAY(&w, ams_e1, UUID_B, .seq = 1, .fp = fp, .name = name);
-        SAY(&w, fra_e1, UUID_A, .seq = 1, .fp = fp, .name = name);
-        if (escalate_pager(real(&w), newest(&w), &winner) == PAGER_OTHER)
+        SEND_ALERT(&w, ams_e1, UUID_B, .seq = 1, .fp = fp, .name = name);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .fp = fp, .name = name);
+        if (escalate_pager(global_of_world(&w), newest(&w), &winner) == PAGER_OTHER)
             break;
         world_clear(&w);
     }
     (void)world_post(&w, ams_e1, "heartbeats",
                      "{\"v\":1,\"stream\":\"" UUID_B "\",\"epoch\":1,\"boot\":\"a0\",\"high\":0,"
                      "\"settled\":true,\"firing\":0,\"holder\":\"\"}");
-    assert_int_equal(escalate_pager(real(&w), newest(&w), &winner), PAGER_OTHER);
+    assert_int_equal(escalate_pager(global_of_world(&w), newest(&w), &winner), PAGER_OTHER);
     for (int n = 0; n < 3; n++) {
         grant(&w, fra_e1, UUID_A);
         advance(&w, 10000);
     }
-    assert_int_equal(escalate_pager(real(&w), newest(&w), &winner), PAGER_SELF);
+    assert_int_equal(escalate_pager(global_of_world(&w), newest(&w), &winner), PAGER_SELF);
     world_clear(&w);
 }
 
@@ -325,15 +325,16 @@ static void pages_for_a_split_site_are_flagged_as_possible_duplicates(void **sta
         bool split = round == 1;
         char name[16];
 
-        world_init_config(&w, "g1", TWO);
+        world_init_config(&w, "g1", TWO_NODE_CONFIG);
         grant(&w, fra_e1, UUID_A);
-        (void)world_beat(&w, fra_e1, UUID_A, 0, ",\"globals\":[{\"name\":\"g2\",\"heard_ms\":9}]");
+        (void)world_heartbeat(&w, fra_e1, UUID_A, 0,
+                              ",\"globals\":[{\"name\":\"g2\",\"heard_ms\":9}]");
         if (round > 0)
-            beat_holder(&w, fra_e2, UUID_B, "g2", split ? "e2" : "e1");
+            heartbeat_with_holder(&w, fra_e2, UUID_B, "g2", split ? "e2" : "e1");
         else
             grant(&w, fra_e2, UUID_B);
         (void)snprintf(name, sizeof(name), "N%lu", fp);
-        SAY(&w, fra_e1, UUID_A, .seq = 1, .fp = fp, .name = name);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .fp = fp, .name = name);
         tick(&w);
         if (w.sent.n > 0) {
             assert_non_null(strstr(last_page(&w)->body, split
@@ -355,13 +356,13 @@ static void partitioned_nodes_flag_pages_that_both_may_send(void **state)
     for (uint64_t fp = 1;; fp++) { /* Find an incident for which this node is the preferred node. */
         char name[16];
 
-        world_init_config(&w, "g1", TWO);
+        world_init_config(&w, "g1", TWO_NODE_CONFIG);
         grant(&w, fra_e1, UUID_A);
-        beat_heard(&w, fra_e1, UUID_A, "g1", 9);
-        beat_holder(&w, ams_e1, UUID_B, "g2", "");
+        heartbeat_with_last_contact(&w, fra_e1, UUID_A, "g1", 9);
+        heartbeat_with_holder(&w, ams_e1, UUID_B, "g2", "");
         (void)snprintf(name, sizeof(name), "N%lu", fp);
-        SAY(&w, ams_e1, UUID_B, .seq = 1, .fp = fp, .name = name);
-        SAY(&w, fra_e1, UUID_A, .seq = 1, .fp = fp, .name = name);
+        SEND_ALERT(&w, ams_e1, UUID_B, .seq = 1, .fp = fp, .name = name);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .fp = fp, .name = name);
         tick(&w);
         if (w.sent.n > 0)
             break;
@@ -370,7 +371,7 @@ static void partitioned_nodes_flag_pages_that_both_may_send(void **state)
     assert_non_null(strstr(last_page(&w)->body, "\"possible_duplicate\":\"\""));
     deliver_all(&w);
     while (pages_to(&w, "http://lead/") == 0)
-        stay(&w, fra_e1, UUID_A, 1000);
+        advance_with_duty(&w, fra_e1, UUID_A, 1000);
     assert_non_null(strstr(last_page(&w)->body, "\"possible_duplicate\":\"dc_split\""));
     world_clear(&w);
 }
@@ -383,17 +384,17 @@ static void a_page_is_flagged_if_another_sites_holder_may_have_sent_it(void **st
 
     (void)state;
     for (int holds_duty = 0; holds_duty < 2; holds_duty++) {
-        world_init_config(&w, "g1", TWO);
+        world_init_config(&w, "g1", TWO_NODE_CONFIG);
         if (holds_duty == 1)
             grant(&w, fra_e1, UUID_A);
         else
-            beat_holder(&w, fra_e1, UUID_A, "g2", "");
+            heartbeat_with_holder(&w, fra_e1, UUID_A, "g2", "");
         grant(&w, ams_e1, UUID_B);
-        SAY(&w, fra_e1, UUID_A, .seq = 1, .suppressed = holds_duty == 1 ? "silenced" : NULL);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .suppressed = holds_duty == 1 ? "silenced" : NULL);
         advance(&w, 1500);
         assert_int_equal(w.sent.n, 0);
-        SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
-        SAY(&w, ams_e1, UUID_B, .seq = 1);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+        SEND_ALERT(&w, ams_e1, UUID_B, .seq = 1);
         tick(&w);
         assert_int_equal(w.sent.n, 1);
         assert_non_null(strstr(last_page(&w)->body, holds_duty == 1
@@ -412,18 +413,18 @@ static void failover_flags_only_pages_due_in_the_previous_term(void **state)
     char echo[256];
 
     (void)state;
-    world_init_config(&w, "g1", TWO);
-    SAY(&w, fra_e1, UUID_A, .seq = 1, .name = "Old");
-    beat_heard(&w, fra_e1, UUID_A, "g2", 0);
+    world_init_config(&w, "g1", TWO_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .name = "Old");
+    heartbeat_with_last_contact(&w, fra_e1, UUID_A, "g2", 0);
     advance(&w, 20000);
-    beat_heard(&w, fra_e1, UUID_A, "g2", 20000);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .name = "New");
+    heartbeat_with_last_contact(&w, fra_e1, UUID_A, "g2", 20000);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .name = "New");
     advance(&w, 15000);
     (void)snprintf(echo, sizeof(echo),
                    ",\"echo\":{\"node\":\"g1\",\"boot\":\"%s\",\"mono_ms\":%ld},"
                    "\"globals\":[{\"name\":\"g2\",\"heard_ms\":35000}]",
-                   node_context(real(&w))->boot, w.now.mono_ms);
-    (void)world_beat(&w, fra_e1, UUID_A, 0, echo);
+                   node_context(global_of_world(&w))->boot, w.now.mono_ms);
+    (void)world_heartbeat(&w, fra_e1, UUID_A, 0, echo);
     tick(&w);
     assert_int_equal(w.sent.n, 2);
     for (size_t i = 0; i < 2; i++) {
@@ -432,7 +433,7 @@ static void failover_flags_only_pages_due_in_the_previous_term(void **state)
         assert_non_null(strstr(w.sent.v[i].body, old ? "\"possible_duplicate\":\"takeover\""
                                                      : "\"possible_duplicate\":\"\""));
     }
-    stay(&w, fra_e1, UUID_A, 130000);
+    advance_with_duty(&w, fra_e1, UUID_A, 130000);
     assert_true(w.sent.n > 2); /* The next step has been paged. */
     assert_non_null(strstr(last_page(&w)->body, "\"possible_duplicate\":\"\""));
     world_clear(&w);
@@ -462,7 +463,7 @@ static void the_takeover_flag_carries_over_an_empty_step(void **state)
                    "\"steps\":1,\"step_at_ms\":%ld,\"next_ms\":240000,\"by\":\"e1\"}]}",
                    UUID_A, id, w.now.wall_ms);
     assert_answer(&w, world_post(&w, fra_e1, "journal", body), 200, "true");
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     grant(&w, fra_e1, UUID_A);
     advance(&w, 0);
     assert_int_equal(newest(&w)->at.step, 1);
@@ -482,19 +483,19 @@ static void the_end_of_a_silence_does_not_cause_an_early_takeover(void **state)
     for (fp = 1; fp < 30; fp++) {
         char name[16];
 
-        world_init_config(&w, "g1", TWO);
+        world_init_config(&w, "g1", TWO_NODE_CONFIG);
         (void)snprintf(name, sizeof(name), "N%lu", fp);
         grant(&w, fra_e1, UUID_A);
-        beat_holder(&w, ams_e1, UUID_B, "g2", "");
-        SAY(&w, ams_e1, UUID_B, .seq = 1, .fp = fp, .name = name, .suppressed = "silence:1");
-        SAY(&w, fra_e1, UUID_A, .seq = 1, .fp = fp, .name = name, .suppressed = "silence:1");
-        stay(&w, fra_e1, UUID_A, 60000);
-        beat_holder(&w, ams_e1, UUID_B, "g2", "");
+        heartbeat_with_holder(&w, ams_e1, UUID_B, "g2", "");
+        SEND_ALERT(&w, ams_e1, UUID_B, .seq = 1, .fp = fp, .name = name, .suppressed = "silence:1");
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .fp = fp, .name = name, .suppressed = "silence:1");
+        advance_with_duty(&w, fra_e1, UUID_A, 60000);
+        heartbeat_with_holder(&w, ams_e1, UUID_B, "g2", "");
         grant(&w, fra_e1, UUID_A);
         assert_int_equal(w.sent.n, 0);
-        SAY(&w, ams_e1, UUID_B, .seq = 2, .fp = fp, .name = name);
-        SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = fp, .name = name);
-        if (escalate_pager(real(&w), newest(&w), &winner) == PAGER_OTHER)
+        SEND_ALERT(&w, ams_e1, UUID_B, .seq = 2, .fp = fp, .name = name);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = fp, .name = name);
+        if (escalate_pager(global_of_world(&w), newest(&w), &winner) == PAGER_OTHER)
             break;
         world_clear(&w);
     }
@@ -510,8 +511,8 @@ static void a_page_waits_until_the_node_has_paging_duty(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     advance(&w, 60000);
     assert_int_equal(w.sent.n, 0);
     grant(&w, fra_e1, UUID_A);
@@ -527,9 +528,9 @@ static void a_restarted_node_waits_before_paging_for_a_silent_site(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", TWO);
-    (void)world_beat(&w, ams_e1, UUID_B, 0, "");
-    stay(&w, fra_e1, UUID_A, 90000);
+    world_init_config(&w, "g1", TWO_NODE_CONFIG);
+    (void)world_heartbeat(&w, ams_e1, UUID_B, 0, "");
+    advance_with_duty(&w, fra_e1, UUID_A, 90000);
     tick(&w);
     assert_int_equal(pages_to(&w, "http://sre/"), 1);
     assert_non_null(strstr(last_page(&w)->body, "TocsinSiteSilent"));
@@ -550,27 +551,28 @@ static void a_higher_severity_and_each_threshold_page_once(void **state)
     static const struct peer lon = {"lon1", "e1"};
 
     (void)state;
-    setup(&w, ONE);
-    SAY(&w, fra_e1, UUID_A, .seq = 1, .name = "Wide", .severity = "warning");
+    setup(&w, ONE_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .name = "Wide", .severity = "warning");
     deliver_all(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "Wide", .severity = "error");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "Wide",
+               .severity = "error");
     assert_int_equal(w.sent.n, 2);
     assert_non_null(strstr(last_page(&w)->body, "\"reason\":\"severity\""));
     deliver_all(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 3, .fp = 3, .episode = 3, .name = "Wide");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .fp = 3, .episode = 3, .name = "Wide");
     /* A second increase in severity during the same step is a separate page. */
     assert_int_equal(w.sent.n, 3);
     assert_non_null(strstr(last_page(&w)->body, "\"reason\":\"severity:critical\""));
     deliver_all(&w);
-    SAY(&w, ams_e1, UUID_B, .seq = 1, .name = "Wide");
+    SEND_ALERT(&w, ams_e1, UUID_B, .seq = 1, .name = "Wide");
     assert_int_equal(w.sent.n, 4);
     assert_non_null(strstr(last_page(&w)->body, "\"reason\":\"threshold\""));
     deliver_all(&w);
-    SAY(&w, lon, UUID_C, .seq = 1, .name = "Wide");
+    SEND_ALERT(&w, lon, UUID_C, .seq = 1, .name = "Wide");
     assert_int_equal(w.sent.n, 5);
     assert_non_null(strstr(last_page(&w)->body, "\"reason\":\"threshold:3\""));
     deliver_all(&w);
-    SAY(&w, lon, UUID_C, .seq = 2, .fp = 9, .episode = 2, .name = "Wide");
+    SEND_ALERT(&w, lon, UUID_C, .seq = 2, .fp = 9, .episode = 2, .name = "Wide");
     assert_int_equal(w.sent.n, 5);
     world_clear(&w);
 }

@@ -39,7 +39,7 @@ static void setup(struct world *w, const char *config)
 {
     world_init_config(w, "g1", config);
     grant(w, fra_e1, UUID_A);
-    SAY(w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(w, fra_e1, UUID_A, .seq = 1);
     deliver_all(w);
 }
 
@@ -79,13 +79,13 @@ static void each_integration_gets_its_configured_follow_ups_once(void **state)
     (void)state;
     setup(&w, SERVICES);
     assert_int_equal(w.sent.n, 4);
-    (void)act(&w, newest(&w), "ack", "");
+    (void)incident_request(&w, newest(&w), "ack", "");
     run(&w, MS_PER_MIN);
     assert_int_equal(w.sent.n, 6);
     assert_int_equal(count_messages(&w, "http://pd/", ACK), 1);
     assert_int_equal(count_messages(&w, "http://all/", EVENT("acknowledged")), 1);
     assert_int_equal(count_messages(&w, "http://all/", "\"by\":\"alice\""), 1);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     run(&w, 30000);
     assert_int_equal(w.sent.n, 9);
     assert_int_equal(count_messages(&w, "http://pd/", RESOLVE), 1);
@@ -108,9 +108,9 @@ static void an_alert_from_two_edges_is_listed_once_when_resolved(void **state)
     (void)state;
     setup(&w, SERVICES);
     grant(&w, fra_e2, UUID_C);
-    SAY(&w, fra_e2, UUID_C, .seq = 1);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
-    SAY(&w, fra_e2, UUID_C, .seq = 2, .state = "resolved");
+    SEND_ALERT(&w, fra_e2, UUID_C, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    SEND_ALERT(&w, fra_e2, UUID_C, .seq = 2, .state = "resolved");
     run(&w, WINDOW_MS + 10000);
     for (size_t i = 0; i < w.sent.n; i++) {
         if (strcmp(w.sent.v[i].url, "http://usual/") == 0)
@@ -126,14 +126,14 @@ static void an_alert_from_two_edges_is_listed_once_when_resolved(void **state)
 
 static void resolve_and_notify(struct world *w)
 {
-    SAY(w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    SEND_ALERT(w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     run(w, 30000);
     assert_int_equal(count_messages(w, "http://pd/", RESOLVE), 1);
 }
 
 static void fire_again(struct world *w)
 {
-    SAY(w, fra_e1, UUID_A, .seq = 3, .episode = 3);
+    SEND_ALERT(w, fra_e1, UUID_A, .seq = 3, .episode = 3);
     run(w, 1000);
 }
 
@@ -145,7 +145,7 @@ static void a_gap_of_a_few_seconds_is_not_reported(void **state)
 
     (void)state;
     setup(&w, SERVICES);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     run(&w, 10000);
     fire_again(&w);
     run(&w, MS_PER_MIN);
@@ -168,7 +168,7 @@ static void an_unacknowledged_incident_that_reopens_is_paged_again(void **state)
     world_restart(&w);
     run(&w, MS_PER_MIN);
     assert_int_equal(w.sent.n, 11);
-    SAY(&w, fra_e1, UUID_A, .seq = 4, .episode = 3, .state = "resolved");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 4, .episode = 3, .state = "resolved");
     run(&w, WINDOW_MS - 10000);
     assert_int_equal(w.sent.n, 11);
     run(&w, 20000);
@@ -184,7 +184,7 @@ static void an_acknowledged_incident_that_flaps_is_reported_once(void **state)
 
     (void)state;
     setup(&w, SERVICES);
-    (void)act(&w, newest(&w), "ack", "");
+    (void)incident_request(&w, newest(&w), "ack", "");
     deliver_all(&w);
     resolve_and_notify(&w);
     fire_again(&w);
@@ -198,8 +198,8 @@ static void an_acknowledged_incident_that_flaps_is_reported_once(void **state)
     assert_int_equal(count_messages(&w, "http://pd/", ACK), 2);
     sent = w.sent.n;
     for (uint64_t seq = 4; seq <= 10; seq++) {
-        SAY(&w, fra_e1, UUID_A, .seq = seq, .episode = seq - 1 + seq % 2,
-            .state = seq % 2 == 0 ? "resolved" : "firing");
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = seq, .episode = seq - 1 + seq % 2,
+                   .state = seq % 2 == 0 ? "resolved" : "firing");
         run(&w, 2 * MS_PER_MIN);
     }
     assert_int_equal(w.sent.n, sent);
@@ -254,8 +254,8 @@ static void an_unanswered_resolved_notification_counts_as_sent(void **state)
 
     (void)state;
     setup(&w, TWO_STEPS);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
-    stay(&w, fra_e1, UUID_A, 20000);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    advance_with_duty(&w, fra_e1, UUID_A, 20000);
     deliver(&w, 1, SEND_AMBIGUOUS, 0);
     fire_again(&w);
     assert_int_equal(count_messages(&w, "http://pd/", TRIGGER), 2);
@@ -269,7 +269,7 @@ static void an_incident_that_reopens_silenced_stays_quiet(void **state)
     (void)state;
     setup(&w, TWO_STEPS);
     resolve_and_notify(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 3, .episode = 3, .suppressed = "silenced");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3, .suppressed = "silenced");
     run(&w, 2 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 2);
     world_clear(&w);
@@ -282,7 +282,7 @@ static void a_manual_resolve_is_sent_immediately(void **state)
 
     (void)state;
     setup(&w, SERVICES);
-    (void)act(&w, newest(&w), "resolve", "{\"force\":true}");
+    (void)incident_request(&w, newest(&w), "resolve", "{\"force\":true}");
     advance(&w, 0);
     assert_int_equal(count_messages(&w, "http://pd/", RESOLVE), 1);
     assert_int_equal(count_messages(&w, "http://all/", "\"by\":\"alice\""), 1);
@@ -304,7 +304,7 @@ static void the_next_page_resolves_the_previous_page(void **state)
     assert_int_equal(count_messages(&w, "http://pd/", RESOLVE), 1);
     assert_string_not_equal(last_dedup_key(&w, TRIGGER, second), first);
     assert_string_equal(last_dedup_key(&w, RESOLVE, closed), first);
-    (void)act(&w, newest(&w), "ack", "");
+    (void)incident_request(&w, newest(&w), "ack", "");
     run(&w, 20000);
     assert_string_equal(last_dedup_key(&w, ACK, closed), second);
     assert_int_equal(count_messages(&w, "http://pd/", ACK), 1);
@@ -318,11 +318,11 @@ static void a_second_ack_after_an_unack_is_sent_again(void **state)
 
     (void)state;
     setup(&w, SERVICES);
-    (void)act(&w, newest(&w), "ack", "");
+    (void)incident_request(&w, newest(&w), "ack", "");
     run(&w, 20000);
-    (void)act(&w, newest(&w), "unack", "");
+    (void)incident_request(&w, newest(&w), "unack", "");
     run(&w, 2 * MS_PER_MIN);
-    (void)act(&w, newest(&w), "ack", "");
+    (void)incident_request(&w, newest(&w), "ack", "");
     run(&w, 20000);
     assert_int_equal(count_messages(&w, "http://pd/", ACK), 2);
     assert_int_equal(count_messages(&w, "http://all/", EVENT("acknowledged")), 2);
@@ -338,16 +338,16 @@ static void an_undeliverable_follow_up_is_abandoned(void **state)
 
     (void)state;
     setup(&w, SERVICES);
-    (void)act(&w, newest(&w), "ack", "");
+    (void)incident_request(&w, newest(&w), "ack", "");
     assert_int_equal(w.sent.n, 6);
     deliver(&w, 4, SEND_ANSWERED, 400);
     for (int n = 0; n < 3 * 360; n++) {
         if (!w.sent.v[w.sent.n - 1].done)
             deliver(&w, w.sent.n - 1, SEND_NOT_SENT, 0);
-        stay(&w, fra_e1, UUID_A, 10000);
+        advance_with_duty(&w, fra_e1, UUID_A, 10000);
     }
     sent = w.sent.n;
-    stay(&w, fra_e1, UUID_A, MS_PER_H);
+    advance_with_duty(&w, fra_e1, UUID_A, MS_PER_H);
     assert_int_equal(w.sent.n, sent);
     assert_int_equal(count_messages(&w, "http://all/", EVENT("acknowledged")), 1);
     assert_true(count_messages(&w, "http://pd/", ACK) > 1);
@@ -363,12 +363,12 @@ static void a_follow_up_is_retried_after_one_failure(void **state)
     (void)state;
     world_init_config(&w, "g1", SERVICES);
     grant(&w, fra_e1, UUID_A);
-    stay(&w, fra_e1, UUID_A, 2 * MS_PER_H);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    advance_with_duty(&w, fra_e1, UUID_A, 2 * MS_PER_H);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
     /* Wait until the page of the next step replaces the first page. */
     while (count_messages(&w, "http://pd/", RESOLVE) == 0) {
-        stay(&w, fra_e1, UUID_A, 10000);
+        advance_with_duty(&w, fra_e1, UUID_A, 10000);
         for (size_t i = 0; i < w.sent.n; i++) {
             if (!w.sent.v[i].done && strstr(w.sent.v[i].body, RESOLVE) == NULL)
                 deliver(&w, i, SEND_ANSWERED, 200);
@@ -377,7 +377,7 @@ static void a_follow_up_is_retried_after_one_failure(void **state)
     for (closing = 0; strstr(w.sent.v[closing].body, RESOLVE) == NULL; closing++)
         continue;
     deliver(&w, closing, SEND_ANSWERED, 503);
-    stay(&w, fra_e1, UUID_A, MS_PER_MIN);
+    advance_with_duty(&w, fra_e1, UUID_A, MS_PER_MIN);
     assert_int_equal(count_messages(&w, "http://pd/", RESOLVE), 2);
     world_clear(&w);
 }
@@ -390,15 +390,15 @@ static void a_late_resolved_notification_reports_the_refiring(void **state)
 
     (void)state;
     setup(&w, SERVICES);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     for (int64_t ms = 0; ms < WINDOW_MS + MS_PER_MIN; ms += 10000) {
-        stay(&w, fra_e1, UUID_A, 10000);
+        advance_with_duty(&w, fra_e1, UUID_A, 10000);
         for (size_t i = 0; i < w.sent.n; i++) {
             if (!w.sent.v[i].done)
                 deliver(&w, i, SEND_ANSWERED, 503);
         }
     }
-    SAY(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
     run(&w, 2 * MS_PER_MIN);
     assert_int_equal(count_messages(&w, "http://usual/", "\"event\":\"page\""), 3);
     assert_int_equal(count_messages(&w, "http://usual/", "\"reason\":\"fires_again\""), 1);
@@ -413,12 +413,12 @@ static void recipients_survive_a_restart(void **state)
 
     (void)state;
     setup(&w, SERVICES);
-    (void)act(&w, newest(&w), "ack", "");
+    (void)incident_request(&w, newest(&w), "ack", "");
     deliver_all(&w);
     world_restart(&w);
     run(&w, MS_PER_MIN);
     assert_int_equal(w.sent.n, 6);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     world_restart(&w);
     run(&w, WINDOW_MS + MS_PER_MIN);
     assert_int_equal(count_messages(&w, "http://pd/", RESOLVE), 1);
@@ -438,12 +438,12 @@ static void unconfirmed_recipients_get_the_resolve_after_a_crash(void **state)
     (void)state;
     world_init_config(&w, "g1", SERVICES);
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     assert_int_equal(w.sent.n, 4);
     for (size_t n = 0; n < 4; n++)
         w.sent.v[n].done = true;
     world_restart(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     run(&w, WINDOW_MS + MS_PER_MIN);
     assert_int_equal(count_messages(&w, "http://usual/", EVENT("resolved")), 1);
     assert_int_equal(count_messages(&w, "http://pd/", RESOLVE), 1);
@@ -463,7 +463,7 @@ static void a_follow_up_repeated_after_a_crash_is_flagged(void **state)
 
     (void)state;
     setup(&w, SERVICES);
-    (void)act(&w, newest(&w), "ack", "");
+    (void)incident_request(&w, newest(&w), "ack", "");
     assert_int_equal(w.sent.n, 6);
     for (size_t n = 4; n < 6; n++)
         w.sent.v[n].done = true;
@@ -483,12 +483,12 @@ static void another_node_sends_the_resolved_notification(void **state)
     (void)state;
     setup(&a, SERVICES_TWO);
     world_init_config(&b, "g2", SERVICES_TWO);
-    beat_holder(&b, fra_e1, UUID_A, "g1", "");
-    SAY(&b, fra_e1, UUID_A, .seq = 1);
+    heartbeat_with_holder(&b, fra_e1, UUID_A, "g1", "");
+    SEND_ALERT(&b, fra_e1, UUID_A, .seq = 1);
     for (int n = 0; n < 3; n++)
         relay(&ab, &a, &b, fra_e1, UUID_A);
     assert_int_equal(newest(&b)->paged.n, 4);
-    SAY(&b, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    SEND_ALERT(&b, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     run(&b, WINDOW_MS + 5 * MS_PER_MIN);
     assert_int_equal(count_messages(&b, "http://pd/", RESOLVE), 1);
     assert_int_equal(count_messages(&b, "http://usual/", "\"possible_duplicate\":\"takeover\""), 1);
@@ -501,7 +501,7 @@ static void another_node_sends_the_resolved_notification(void **state)
  * frees the copy. */
 static char *copy_own_mirror(struct world *w, char ret_id[INCIDENT_ID_N + 1])
 {
-    const struct mirror *m = mirror_find(real(w), STR("g1"), incident_id(newest(w)));
+    const struct mirror *m = mirror_find(global_of_world(w), STR("g1"), incident_id(newest(w)));
 
     memcpy(ret_id, newest(w)->id, INCIDENT_ID_N + 1);
     return xstrndup(m->body.p, m->body.n);
@@ -517,7 +517,7 @@ static void lose_database(struct world *w, const char *id, char *body)
     world_init_config(w, "g1", SERVICES);
     w->now.wall_ms = wall_ms;
     grant(w, fra_e1, UUID_A);
-    send_body(w, "g1", 9, id, body);
+    relay_mirror_body(w, "g1", 9, id, body);
     free(body);
 }
 
@@ -529,7 +529,7 @@ static void a_pending_resolve_is_sent_after_a_database_loss(void **state)
 
     (void)state;
     setup(&w, SERVICES);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     run(&w, 5000);
     body = copy_own_mirror(&w, id);
     lose_database(&w, id, body);
@@ -563,7 +563,7 @@ static void an_incident_resolved_during_a_database_loss_is_reported(void **state
         body = copy_own_mirror(&w, id);
         lose_database(&w, id, body);
         if (fires)
-            SAY(&w, fra_e1, UUID_A, .seq = 1);
+            SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
         run(&w, WINDOW_MS + 2 * MS_PER_MIN);
         assert_int_equal(count_messages(&w, "http://usual/", EVENT("resolved")), !fires);
         assert_int_equal(count_messages(&w, "http://all/", EVENT("resolved")), !fires);
@@ -586,11 +586,11 @@ static void the_acknowledging_user_gets_no_ack_follow_up(void **state)
 
     (void)state;
     setup(&w, TWO_USERS);
-    (void)act(&w, newest(&w), "ack", "");
+    (void)incident_request(&w, newest(&w), "ack", "");
     run(&w, MS_PER_MIN);
     assert_int_equal(count_messages(&w, "http://push/", EVENT("acknowledged")), 0);
     assert_int_equal(count_messages(&w, "http://sms/", EVENT("acknowledged")), 1);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     run(&w, WINDOW_MS + 10000);
     assert_int_equal(count_messages(&w, "http://push/", EVENT("resolved")), 1);
     assert_int_equal(count_messages(&w, "http://sms/", EVENT("resolved")), 1);
@@ -605,14 +605,14 @@ static void follow_g1(struct world *a, struct world *b)
 
     world_init_config(b, "g2", SERVICES_TWO);
     advance(b, MS_PER_MIN);
-    beat_holder(b, fra_e1, UUID_A, "g1", "");
-    SAY(b, fra_e1, UUID_A, .seq = 1);
+    heartbeat_with_holder(b, fra_e1, UUID_A, "g1", "");
+    SEND_ALERT(b, fra_e1, UUID_A, .seq = 1);
     if (newest(a)->resolved)
-        SAY(b, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+        SEND_ALERT(b, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     for (int n = 0; n < 3; n++)
         relay(&ab, a, b, fra_e1, UUID_A);
-    (void)world_beat(b, fra_e1, UUID_A, 0,
-                     ",\"holder\":\"g1\",\"globals\":[{\"name\":\"g1\",\"heard_ms\":0}]");
+    (void)world_heartbeat(b, fra_e1, UUID_A, 0,
+                          ",\"holder\":\"g1\",\"globals\":[{\"name\":\"g1\",\"heard_ms\":0}]");
 }
 
 static void follow_ups_are_taken_over_with_the_paging_duty(void **state)
@@ -624,12 +624,12 @@ static void follow_ups_are_taken_over_with_the_paging_duty(void **state)
         setup(&a, SERVICES_TWO);
         follow_g1(&a, &b);
         if (resolve)
-            SAY(&b, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+            SEND_ALERT(&b, fra_e1, UUID_A, .seq = 2, .state = "resolved");
         advance(&b, 26000);
         assert_int_equal(b.sent.n, 0);
         grant(&b, fra_e1, UUID_A);
         if (!resolve)
-            (void)act(&b, newest(&b), "ack", "");
+            (void)incident_request(&b, newest(&b), "ack", "");
         run(&b, 10000);
         assert_int_equal(count_messages(&b, "http://pd/", resolve ? RESOLVE : ACK), 1);
         world_clear(&a);
@@ -643,11 +643,11 @@ static void a_reopen_during_failover_is_paged_by_the_new_duty_holder(void **stat
 
     (void)state;
     setup(&a, SERVICES_TWO);
-    SAY(&a, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    SEND_ALERT(&a, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     run(&a, 40000);
     assert_int_equal(count_messages(&a, "http://pd/", RESOLVE), 1);
     follow_g1(&a, &b);
-    SAY(&b, fra_e1, UUID_A, .seq = 3, .episode = 3);
+    SEND_ALERT(&b, fra_e1, UUID_A, .seq = 3, .episode = 3);
     advance(&b, 24000);
     assert_int_equal(b.sent.n, 0);
     run(&b, 1000);

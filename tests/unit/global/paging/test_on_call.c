@@ -33,20 +33,20 @@ static void a_users_notification_rules_continue_during_later_steps(void **state)
     (void)state;
     setup(&w,
           TEAM("{notify: [{role: primary}], delay: 2m}, {notify: [{role: second}], delay: 1h}"));
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     assert_int_equal(pages_to(&w, "http://push/"), 1);
     assert_contains(last_page(&w)->body, "\"receiver\":\"push\"");
     deliver_all(&w);
-    stay(&w, fra_e1, UUID_A, 2 * MS_PER_MIN);
+    advance_with_duty(&w, fra_e1, UUID_A, 2 * MS_PER_MIN);
     assert_int_equal(pages_to(&w, "http://lead/"), 1);
     deliver_all(&w);
     world_restart(&w);
-    stay(&w, fra_e1, UUID_A, 2 * MS_PER_MIN + 50 * MS_PER_S);
+    advance_with_duty(&w, fra_e1, UUID_A, 2 * MS_PER_MIN + 50 * MS_PER_S);
     assert_int_equal(w.sent.n, 2);
-    stay(&w, fra_e1, UUID_A, 20 * MS_PER_S);
+    advance_with_duty(&w, fra_e1, UUID_A, 20 * MS_PER_S);
     assert_int_equal(pages_to(&w, "http://call/"), 1);
     deliver_all(&w);
-    stay(&w, fra_e1, UUID_A, 20 * MS_PER_MIN);
+    advance_with_duty(&w, fra_e1, UUID_A, 20 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 3);
     world_clear(&w);
 }
@@ -66,24 +66,24 @@ static void a_user_is_reminded_until_an_ack(void **state)
         struct world w;
 
         setup(&w, REMINDERS);
-        SAY(&w, fra_e1, UUID_A, .seq = 1);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
         deliver_all(&w);
         if (as_responder) {
-            (void)act(&w, newest(&w), "ack", "");
-            (void)act(&w, newest(&w), "responders", "{\"user\":\"ann\"}");
+            (void)incident_request(&w, newest(&w), "ack", "");
+            (void)incident_request(&w, newest(&w), "responders", "{\"user\":\"ann\"}");
             deliver_all(&w);
         }
         assert_int_equal(w.sent.n, 1 + as_responder);
         for (size_t n = 1; n <= 2; n++) {
-            stay(&w, fra_e1, UUID_A, 2 * MS_PER_MIN);
+            advance_with_duty(&w, fra_e1, UUID_A, 2 * MS_PER_MIN);
             assert_int_equal(w.sent.n, 1 + as_responder + n);
             assert_contains(last_page(&w)->body, as_responder ? "\"reason\":\"responder:1:reminder:"
                                                               : "\"reason\":\"step:reminder:");
             deliver_all(&w);
             world_restart(&w);
         }
-        (void)act_as(&w, "ann", "ack");
-        stay(&w, fra_e1, UUID_A, 10 * MS_PER_MIN);
+        (void)incident_action_as(&w, "ann", "ack");
+        advance_with_duty(&w, fra_e1, UUID_A, 10 * MS_PER_MIN);
         assert_int_equal(w.sent.n, 3 + as_responder);
         world_clear(&w);
     }
@@ -98,19 +98,19 @@ static void only_the_last_overdue_reminder_is_sent(void **state)
 
     (void)state;
     setup(&w, REMINDERS);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .suppressed = "silence:1");
-    stay(&w, fra_e1, UUID_A, 5 * MS_PER_MIN);
-    SAY(&w, fra_e1, UUID_A, .seq = 3);
-    stay(&w, fra_e1, UUID_A, 10 * MS_PER_S);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .suppressed = "silence:1");
+    advance_with_duty(&w, fra_e1, UUID_A, 5 * MS_PER_MIN);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3);
+    advance_with_duty(&w, fra_e1, UUID_A, 10 * MS_PER_S);
     assert_int_equal(w.sent.n, 2);
     assert_contains(last_page(&w)->body, "\"reason\":\"step:reminder:2\"");
     VEC_EACH (&newest(&w)->marks, const struct mark, m)
         done += m->done;
     assert_int_equal(done, 1);
     deliver_all(&w);
-    stay(&w, fra_e1, UUID_A, 5 * MS_PER_MIN);
+    advance_with_duty(&w, fra_e1, UUID_A, 5 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 3);
     world_clear(&w);
 }
@@ -123,9 +123,9 @@ static void reminders_do_not_delay_the_next_step(void **state)
 
     (void)state;
     setup(&w, REMINDERS);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver_after(&w, 0, SEND_ANSWERED, 404, 0);
-    stay(&w, fra_e1, UUID_A, 31 * MS_PER_S);
+    advance_with_duty(&w, fra_e1, UUID_A, 31 * MS_PER_S);
     assert_int_equal(newest(&w)->at.round, 1);
     world_clear(&w);
 }
@@ -166,7 +166,7 @@ static void pages_use_the_time_zone_of_the_recipient(void **state)
         w.options.zones.at = zone_at;
         world_restart(&w);
         grant(&w, fra_e1, UUID_A);
-        SAY(&w, fra_e1, UUID_A, .seq = 1);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
         advance(&w, MS_PER_MIN);
         assert_contains(last_page(&w)->body, cases[i].want);
         world_clear(&w);
@@ -179,10 +179,10 @@ static void an_ack_cancels_the_remaining_notification_rules(void **state)
 
     (void)state;
     setup(&w, TEAM("{notify: [{user: ann}], delay: 1h}"));
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
-    assert_int_equal(world_status(&w, act(&w, newest(&w), "ack", "")), 200);
-    stay(&w, fra_e1, UUID_A, 30 * MS_PER_MIN);
+    assert_int_equal(world_status(&w, incident_request(&w, newest(&w), "ack", "")), 200);
+    advance_with_duty(&w, fra_e1, UUID_A, 30 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 1);
     world_clear(&w);
 }
@@ -194,7 +194,7 @@ static void a_step_with_no_one_on_call_is_skipped_immediately(void **state)
     (void)state;
     setup(&w,
           TEAM("{notify: [{schedule: late}], delay: 1h}, {notify: [{schedule: all}], delay: 1h}"));
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     advance(&w, 0);
     assert_int_equal(pages_to(&w, "http://push/"), 1);
     assert_int_equal(newest(&w)->at.step, 1);
@@ -208,13 +208,13 @@ static void a_round_with_no_one_on_call_waits_before_repeating(void **state)
     (void)state;
     setup(&w,
           TEAM("{notify: [{schedule: late}], delay: 1h}, {notify: [{schedule: late}], delay: 1h}"));
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
-    stay(&w, fra_e1, UUID_A, 29 * MS_PER_S);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    advance_with_duty(&w, fra_e1, UUID_A, 29 * MS_PER_S);
     assert_int_equal(newest(&w)->at.round, 0);
-    stay(&w, fra_e1, UUID_A, 2 * MS_PER_S);
+    advance_with_duty(&w, fra_e1, UUID_A, 2 * MS_PER_S);
     assert_int_equal(newest(&w)->at.round, 1);
     assert_int_equal(w.sent.n, 0);
-    stay(&w, fra_e1, UUID_A, 7 * MS_PER_MIN); /* Bob's shift has begun. */
+    advance_with_duty(&w, fra_e1, UUID_A, 7 * MS_PER_MIN); /* Bob's shift has begun. */
     assert_int_equal(pages_to(&w, "http://lead/"), 1);
     world_clear(&w);
 }
@@ -231,7 +231,7 @@ static void an_override_applies_on_all_nodes(void **state)
     uint64_t request;
 
     (void)state;
-    pair_beat(p);
+    pair_grant_duty(p);
     assert_answer(&p->v[1], web(&p->v[1], "POST", path, "", "{\"user\":\"eve\",\"for\":\"1h\"}"),
                   400, "no user eve");
     assert_answer(&p->v[1],
@@ -252,7 +252,7 @@ static void an_override_applies_on_all_nodes(void **state)
         assert_answer(&p->v[i], web(&p->v[i], "GET", "/api/v1/schedules/all", "", ""), 200,
                       "\"by\":\"alice\"");
     }
-    PAIR_SAY(p, .seq = 1);
+    PAIR_SEND_ALERT(p, .seq = 1);
     pair_run(p, MS_PER_S);
     /* Both users were notified of the override, and Bob was paged. */
     assert_int_equal(pages_to(&p->v[0], "http://lead/") + pages_to(&p->v[1], "http://lead/"), 2);
@@ -301,7 +301,7 @@ static void users_are_notified_of_overrides_to_their_shifts(void **state)
     assert_contains(last_page(&w)->body, "ann takes over your shifts: all, from ");
     assert_int_equal(pages_to(&w, "http://push/"), 2);
     deliver_all(&w);
-    stay(&w, fra_e1, UUID_A, MS_PER_H);
+    advance_with_duty(&w, fra_e1, UUID_A, MS_PER_H);
     assert_int_equal(w.sent.n, 4);
     world_clear(&w);
 }
@@ -314,13 +314,13 @@ static void a_chat_message_does_not_count_as_reaching_a_person(void **state)
     (void)state;
     setup(&w, TEAM("{notify: [{schedule: late}, {receiver: chat}], delay: 10m}, "
                    "{notify: [{receiver: lead}], delay: 1h}"));
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
     assert_int_equal(pages_to(&w, "http://chat/"), 1);
-    stay(&w, fra_e1, UUID_A, 40000);
+    advance_with_duty(&w, fra_e1, UUID_A, 40000);
     assert_int_equal(pages_to(&w, "http://lead/"), 1);
     deliver_all(&w);
-    stay(&w, fra_e1, UUID_A, 5 * MS_PER_MIN);
+    advance_with_duty(&w, fra_e1, UUID_A, 5 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 2);
     world_clear(&w);
 }
@@ -354,7 +354,7 @@ static void the_most_recent_override_wins(void **state)
     advance(&w, 10 * MS_PER_S);
     /* The client retries after a lost response. */
     assert_answer(&w, override(&w, swap), 200, "\"user\":\"bob\"");
-    assert_int_equal(overrides_all(real(&w)).n, 1);
+    assert_int_equal(overrides_all(global_of_world(&w)).n, 1);
     advance(&w, MS_PER_MIN);
     assert_answer(&w,
                   override(&w, "{\"user\":\"ann\",\"instead_of\":\"bob\",\"swap\":true,"
@@ -367,9 +367,9 @@ static void the_most_recent_override_wins(void **state)
     assert_on_call(&w, "ann");
     assert_answer(&w, override(&w, bob), 200, "\"user\":\"bob\"");
     assert_on_call(&w, "bob");
-    assert_int_equal(overrides_all(real(&w)).n, 4);
+    assert_int_equal(overrides_all(global_of_world(&w)).n, 4);
     assert_answer(&w, override(&w, bob), 200, "\"user\":\"bob\"");
-    assert_int_equal(overrides_all(real(&w)).n, 4);
+    assert_int_equal(overrides_all(global_of_world(&w)).n, 4);
     world_clear(&w);
 }
 

@@ -50,7 +50,7 @@ static void setup(struct world *w, const char *config, const char *severity)
 {
     world_init_config(w, "g1", config);
     grant(w, fra_e1, UUID_A);
-    SAY(w, fra_e1, UUID_A, .seq = 1, .severity = severity);
+    SEND_ALERT(w, fra_e1, UUID_A, .seq = 1, .severity = severity);
     deliver_all(w);
 }
 
@@ -111,12 +111,12 @@ static void the_end_of_an_acknowledgement_triggers_again(void **state)
         struct world w;
 
         setup(&w, c->config, NULL);
-        (void)act(&w, newest(&w), "ack", "");
+        (void)incident_request(&w, newest(&w), "ack", "");
         run(&w, MS_PER_MIN);
-        (void)act(&w, newest(&w), "unack", "");
+        (void)incident_request(&w, newest(&w), "unack", "");
         run(&w, 20000);
         assert_int_equal(alerts_opened(&w, c), 2);
-        (void)act(&w, newest(&w), "ack", "");
+        (void)incident_request(&w, newest(&w), "ack", "");
         run(&w, 5 * MS_PER_MIN + 20000); /* The ack_timeout expires. */
         assert_int_equal(alerts_opened(&w, c), 3);
         assert_int_equal(count_requests(&w, c->acknowledges, ""), 2);
@@ -131,10 +131,10 @@ static void a_higher_severity_or_a_manual_escalation_triggers_again(void **state
 
     (void)state;
     setup(&w, CONFIG(PAGERDUTY), "warning");
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
     run(&w, 15 * MS_PER_MIN);
     assert_int_equal(alerts_opened(&w, &services[0]), 2);
-    (void)act(&w, newest(&w), "escalate", "");
+    (void)incident_request(&w, newest(&w), "escalate", "");
     run(&w, 20000);
     assert_int_equal(alerts_opened(&w, &services[0]), 3);
     world_clear(&w);
@@ -181,10 +181,10 @@ static void pushover_rings_again_after_an_acknowledgement_has_ended(void **state
 
     (void)state;
     setup(&w, CONFIG(PUSHOVER("")), NULL);
-    (void)act(&w, newest(&w), "ack", "");
+    (void)incident_request(&w, newest(&w), "ack", "");
     run(&w, MS_PER_MIN);
     assert_int_equal(count_requests(&w, "cancel_by_tag", ""), 1);
-    (void)act(&w, newest(&w), "unack", "");
+    (void)incident_request(&w, newest(&w), "unack", "");
     run(&w, 20000);
     assert_int_equal(count_requests(&w, "priority=2", ""), 2);
     world_clear(&w);
@@ -201,7 +201,7 @@ static void follow_ups_go_to_the_address_of_their_page(void **state)
         setup(&w, c->config, NULL);
         world_restart(&w);
         run(&w, MS_PER_MIN);
-        (void)act(&w, newest(&w), "reassign", "{\"team\":\"db\"}");
+        (void)incident_request(&w, newest(&w), "reassign", "{\"team\":\"db\"}");
         run(&w, MS_PER_MIN);
         assert_int_equal(count_requests(&w, c->opens, "SECRET-db"), 1);
         assert_int_equal(count_requests(&w, c->closes, "SECRET-plat"), 1);
@@ -212,7 +212,7 @@ static void follow_ups_go_to_the_address_of_their_page(void **state)
 
 static const char *mirror_of(struct world *w)
 {
-    return mirror_find(real(w), STR("g1"), incident_id(newest(w)))->body.p;
+    return mirror_find(global_of_world(w), STR("g1"), incident_id(newest(w)))->body.p;
 }
 
 static void the_address_is_replicated_but_hidden_from_edges(void **state)
@@ -226,14 +226,14 @@ static void the_address_is_replicated_but_hidden_from_edges(void **state)
     setup(&a, config, NULL);
     assert_null(strstr(mirror_of(&a), "SECRET"));
     world_init_config(&b, "g2", config);
-    beat_holder(&b, fra_e1, UUID_A, "g1", "");
-    SAY(&b, fra_e1, UUID_A, .seq = 1);
+    heartbeat_with_holder(&b, fra_e1, UUID_A, "g1", "");
+    SEND_ALERT(&b, fra_e1, UUID_A, .seq = 1);
     for (int n = 0; n < 3; n++)
         relay(&ab, &a, &b, fra_e1, UUID_A);
     run(&b, 15 * MS_PER_MIN);
     assert_int_equal(count_requests(&b, TRIGGER, ""), 1);
     assert_int_equal(count_requests(&b, RESOLVE, ""), 0);
-    SAY(&b, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    SEND_ALERT(&b, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     run(&b, 30000);
     assert_int_equal(count_requests(&b, RESOLVE, "SECRET-firing"), 1);
     world_clear(&a);
@@ -246,14 +246,14 @@ static void without_a_cluster_secret_the_address_stays_out_of_the_mirror(void **
 
     (void)state;
     world_init_config(&w, "g1", CONFIG(PAGERDUTY));
-    node_config(real(&w))->secret = STR_EMPTY;
+    node_config(global_of_world(&w))->secret = STR_EMPTY;
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
     assert_non_null(strstr(mirror_of(&w), "pagerduty[0]"));
     assert_null(strstr(mirror_of(&w), "SECRET"));
     world_restart(&w);
-    (void)act(&w, newest(&w), "reassign", "{\"team\":\"db\"}");
+    (void)incident_request(&w, newest(&w), "reassign", "{\"team\":\"db\"}");
     run(&w, MS_PER_MIN);
     assert_int_equal(count_requests(&w, RESOLVE, "SECRET-plat"), 1);
     world_clear(&w);
@@ -273,9 +273,9 @@ static void follow_ups_go_to_both_keys_after_a_fixed_key_has_changed(void **stat
         assert_null(strstr(mirror_of(&w), "SECRET"));
         w.config_text = FIXED("SECRET-new");
         world_restart(&w);
-        SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
         for (int second = 0; second < 240; second++) {
-            stay(&w, fra_e1, UUID_A, MS_PER_S);
+            advance_with_duty(&w, fra_e1, UUID_A, MS_PER_S);
             for (size_t k = 0; k < w.sent.n; k++) {
                 if (!w.sent.v[k].done)
                     deliver(&w, k, SEND_ANSWERED,

@@ -4,7 +4,7 @@
 
 static void setup(struct world *w)
 {
-    world_init_config(w, "g1", ONE);
+    world_init_config(w, "g1", ONE_NODE_CONFIG);
     grant(w, fra_e1, UUID_A);
 }
 
@@ -14,8 +14,8 @@ static void a_page_waits_until_its_claim_is_committed(void **state)
 
     (void)state;
     setup(&w);
-    w.manual = true;
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    w.manual_commit = true;
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     tick(&w);
     assert_int_equal(w.sent.n, 0);
     world_commit(&w);
@@ -30,17 +30,17 @@ static void a_full_or_hanging_disk_does_not_block_pages(void **state)
 
     (void)state;
     setup(&w);
-    w.manual = true;
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    w.manual_commit = true;
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     tick(&w);
     world_fail(&w, STORE_FULL);
     assert_int_equal(w.sent.n, 1);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
     tick(&w);
     /* The disk is already failing, so the page does not wait for a commit. */
     assert_int_equal(w.sent.n, 2);
     world_commit(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 3, .fp = 3, .episode = 3, .name = "C");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .fp = 3, .episode = 3, .name = "C");
     advance(&w, OUTBOX_COMMIT_WAIT_MS - 1);
     assert_int_equal(w.sent.n, 2);
     advance(&w, 1);
@@ -64,10 +64,10 @@ static void an_alert_reported_by_two_edges_is_listed_once(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
-    SAY(&w, fra_e2, UUID_B, .seq = 1);
-    SAY(&w, ams_e1, UUID_C, .seq = 1);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e2, UUID_B, .seq = 1);
+    SEND_ALERT(&w, ams_e1, UUID_C, .seq = 1);
     grant(&w, fra_e1, UUID_A);
     assert_int_equal(w.sent.n, 1);
     assert_int_equal(count_occurrences(last_page(&w)->body, "\"fingerprint\":"),
@@ -84,22 +84,23 @@ static void a_page_canceled_before_the_commit_is_not_sent(void **state)
 
     (void)state;
     setup(&w);
-    w.manual = true;
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    w.manual_commit = true;
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     tick(&w);
-    (void)act(&w, newest(&w), "ack", "");
+    (void)incident_request(&w, newest(&w), "ack", "");
     world_commit(&w);
     assert_int_equal(w.sent.n, 0);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
     tick(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 3, .fp = 2, .episode = 2, .name = "B", .state = "resolved");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .fp = 2, .episode = 2, .name = "B",
+               .state = "resolved");
     world_commit(&w);
     assert_int_equal(w.sent.n, 0);
     advance(&w, 23000); /* The rest of the term is shorter than the send timeout. */
-    SAY(&w, fra_e1, UUID_A, .seq = 4, .fp = 4, .episode = 4, .name = "C");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 4, .fp = 4, .episode = 4, .name = "C");
     world_commit(&w);
     assert_int_equal(w.sent.n, 0);
-    w.manual = false;
+    w.manual_commit = false;
     grant(&w, fra_e1, UUID_A);
     advance(&w, 1000);
     assert_int_equal(w.sent.n, 1);
@@ -112,16 +113,16 @@ static void a_page_is_retried_until_accepted(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver(&w, 0, SEND_NOT_SENT, 0);
     advance(&w, 1000);
     assert_int_equal(w.sent.n, 2);
     deliver(&w, 1, SEND_AMBIGUOUS, 0);
-    stay(&w, fra_e1, UUID_A, 10000);
+    advance_with_duty(&w, fra_e1, UUID_A, 10000);
     assert_int_equal(w.sent.n, 3);
     assert_non_null(strstr(last_page(&w)->body, "\"possible_duplicate\":\"ambiguous_send\""));
     deliver(&w, 2, SEND_ANSWERED, 200);
-    stay(&w, fra_e1, UUID_A, 60000);
+    advance_with_duty(&w, fra_e1, UUID_A, 60000);
     assert_int_equal(w.sent.n, 3);
     assert_true(newest(&w)->marks.v[0].done);
     world_clear(&w);
@@ -141,7 +142,7 @@ static void each_integration_uses_its_configured_timeout(void **state)
     (void)state;
     world_init_config(&w, "g1", config);
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     assert_int_equal(w.sent.n, 2);
     assert_int_equal(w.sent.v[0].timeout_ms, 30 * MS_PER_S);
     assert_int_equal(w.sent.v[1].timeout_ms, 45 * MS_PER_S);
@@ -162,11 +163,13 @@ static void a_page_waits_for_a_free_slot(void **state)
     (void)state;
     setup(&w);
     for (size_t n = 0; n < ARRAY_SIZE(names); n++)
-        SAY(&w, fra_e1, UUID_A, .seq = n + 1, .fp = n + 1, .episode = n + 1, .name = names[n]);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = n + 1, .fp = n + 1, .episode = n + 1,
+                   .name = names[n]);
     assert_int_equal(w.sent.n, SLOTS_EACH);
     advance(&w, 9000);
     assert_int_equal(w.sent.n, SLOTS_EACH);
-    SAY(&w, fra_e1, UUID_A, .seq = 12, .fp = 9, .episode = 9, .name = "I", .state = "resolved");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 12, .fp = 9, .episode = 9, .name = "I",
+               .state = "resolved");
     deliver(&w, 0, SEND_ANSWERED, 200);
     deliver(&w, 1, SEND_ANSWERED, 200);
     assert_int_equal(w.sent.n, SLOTS_EACH + 2);
@@ -174,7 +177,7 @@ static void a_page_waits_for_a_free_slot(void **state)
     assert_non_null(strstr(last_page(&w)->body, "\"K\""));
     assert_int_equal(world_metric(&w, "tocsin_global_page_failures_total"), 0);
     deliver_all(&w);
-    stay(&w, fra_e1, UUID_A, 60000);
+    advance_with_duty(&w, fra_e1, UUID_A, 60000);
     assert_int_equal(pages_to(&w, "http://pager/"), SLOTS_EACH + 2);
     world_clear(&w);
 }
@@ -188,14 +191,14 @@ static void the_first_page_of_an_incident_has_priority(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1, .fp = 1, .severity = "warning");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .fp = 1, .severity = "warning");
     deliver(&w, 0, SEND_ANSWERED, 200);
     for (size_t n = 2; n <= SLOTS_EACH + 1; n++) {
         (void)snprintf(name, sizeof(name), "N%zu", n);
-        SAY(&w, fra_e1, UUID_A, .seq = n, .fp = n, .episode = n, .name = name);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = n, .fp = n, .episode = n, .name = name);
     }
-    SAY(&w, fra_e1, UUID_A, .seq = 10, .fp = 1);
-    SAY(&w, fra_e1, UUID_A, .seq = 11, .fp = 11, .episode = 11, .name = "New");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 10, .fp = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 11, .fp = 11, .episode = 11, .name = "New");
     assert_int_equal(w.sent.n, 1 + SLOTS_EACH);
     deliver(&w, 1, SEND_ANSWERED, 200);
     assert_non_null(strstr(last_page(&w)->body, "\"New\""));
@@ -216,7 +219,7 @@ static void a_queued_page_still_needs_paging_duty(void **state)
         char name[8];
 
         (void)snprintf(name, sizeof(name), "N%zu", n);
-        SAY(&w, fra_e1, UUID_A, .seq = n, .fp = n, .episode = n, .name = name);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = n, .fp = n, .episode = n, .name = name);
     }
     assert_int_equal(w.sent.n, SLOTS_EACH);
     advance(&w, 3000); /* Too little of the term is left to send a page. */
@@ -236,9 +239,9 @@ static void a_long_retry_after_is_capped(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver_after(&w, 0, SEND_ANSWERED, 503, MS_PER_H);
-    stay(&w, fra_e1, UUID_A, 90000);
+    advance_with_duty(&w, fra_e1, UUID_A, 90000);
     assert_int_equal(pages_to(&w, "http://pager/"), 2);
     world_clear(&w);
 }
@@ -249,10 +252,10 @@ static void the_next_step_follows_soon_if_all_pages_are_rejected(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver(&w, 0, SEND_ANSWERED, 400);
     assert_true(newest(&w)->marks.v[0].failed);
-    stay(&w, fra_e1, UUID_A, 30000);
+    advance_with_duty(&w, fra_e1, UUID_A, 30000);
     assert_int_equal(pages_to(&w, "http://lead/"), 1);
     world_clear(&w);
 }
@@ -267,7 +270,7 @@ static void one_integration_of_a_receiver_is_enough(void **state)
         struct world w;
 
         setup(&w);
-        SAY(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
         assert_int_equal(w.sent.n, 2);
         deliver(&w, 0, SEND_ANSWERED, answers[n][0]);
         deliver(&w, 1, SEND_ANSWERED, answers[n][1]);
@@ -285,17 +288,18 @@ static void an_integration_that_has_accepted_is_not_paged_again(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
     deliver(&w, 0, SEND_ANSWERED, 200);
     deliver(&w, 1, SEND_ANSWERED, 503);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .team = "quiet", .state = "resolved");
-    SAY(&w, fra_e1, UUID_A, .seq = 3, .team = "quiet", .episode = 3);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .team = "quiet", .state = "resolved");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .team = "quiet", .episode = 3);
     assert_int_equal(count(&w), 1);
     assert_int_equal(pages_to(&w, "http://one/"), 1);
     assert_int_equal(pages_to(&w, "http://two/"), 2);
     deliver(&w, 2, SEND_ANSWERED, 503);
-    SAY(&w, fra_e1, UUID_A, .seq = 4, .team = "quiet", .episode = 3, .suppressed = "silence:1");
-    SAY(&w, fra_e1, UUID_A, .seq = 5, .team = "quiet", .episode = 3);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 4, .team = "quiet", .episode = 3,
+               .suppressed = "silence:1");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 5, .team = "quiet", .episode = 3);
     assert_int_equal(pages_to(&w, "http://one/"), 1);
     assert_int_equal(pages_to(&w, "http://two/"), 3);
     deliver(&w, 3, SEND_ANSWERED, 200);
@@ -310,10 +314,10 @@ static void an_ack_cancels_a_page_in_flight_permanently(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
-    (void)act(&w, newest(&w), "ack", "");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    (void)incident_request(&w, newest(&w), "ack", "");
     assert_true(w.sent.v[0].cancelled);
-    assert_answer(&w, act(&w, newest(&w), "unack", ""), 200, "");
+    assert_answer(&w, incident_request(&w, newest(&w), "unack", ""), 200, "");
     tick(&w);
     assert_int_equal(w.sent.n, 2);
     assert_contains(last_page(&w)->body, "\"reason\":\"ack_ended\"");
@@ -327,12 +331,12 @@ static void a_silence_suspends_retries(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver(&w, 0, SEND_NOT_SENT, 0);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .suppressed = "silence:1");
-    stay(&w, fra_e1, UUID_A, 30000);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .suppressed = "silence:1");
+    advance_with_duty(&w, fra_e1, UUID_A, 30000);
     assert_int_equal(w.sent.n, 1);
-    SAY(&w, fra_e1, UUID_A, .seq = 3);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3);
     assert_int_equal(w.sent.n, 2);
     world_clear(&w);
 }
@@ -343,16 +347,17 @@ static void a_restart_resends_only_the_page_in_flight(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
     world_restart(&w); /* The page for B is in flight. */
-    stay(&w, fra_e1, UUID_A, 110000);
+    advance_with_duty(&w, fra_e1, UUID_A, 110000);
     assert_int_equal(w.sent.n, 3);
     assert_non_null(strstr(last_page(&w)->body, "\"possible_duplicate\":\"restart\""));
     assert_non_null(strstr(last_page(&w)->body, "\"B\""));
     deliver(&w, 2, SEND_ANSWERED, 200);
-    stay(&w, fra_e1, UUID_A, 20000); /* Both incidents continue with their second step. */
+    advance_with_duty(&w, fra_e1, UUID_A,
+                      20000); /* Both incidents continue with their second step. */
     assert_int_equal(pages_to(&w, "http://lead/"), 2);
     world_clear(&w);
 }
@@ -365,19 +370,20 @@ static void an_uncommitted_step_is_flagged_after_a_restart(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
-    w.manual = true;
-    stay(&w, fra_e1, UUID_A, 130000);
+    w.manual_commit = true;
+    advance_with_duty(&w, fra_e1, UUID_A, 130000);
     assert_int_equal(pages_to(&w, "http://lead/"), 1);
     assert_non_null(strstr(last_page(&w)->body, "\"possible_duplicate\":\"\""));
-    w.manual = false;
+    w.manual_commit = false;
     world_restart(&w);
-    stay(&w, fra_e1, UUID_A, 10000);
+    advance_with_duty(&w, fra_e1, UUID_A, 10000);
     assert_int_equal(pages_to(&w, "http://lead/"), 2);
     assert_non_null(strstr(last_page(&w)->body, "\"possible_duplicate\":\"restart\""));
     deliver_all(&w);
-    stay(&w, fra_e1, UUID_A, 200000); /* The next step becomes due after the restart. */
+    advance_with_duty(&w, fra_e1, UUID_A,
+                      200000); /* The next step becomes due after the restart. */
     assert_non_null(strstr(last_page(&w)->body, "\"possible_duplicate\":\"\""));
     world_clear(&w);
 }
@@ -390,20 +396,20 @@ static void an_uncommitted_incident_is_flagged_after_a_restart(void **state)
 
     (void)state;
     setup(&w);
-    w.manual = true;
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    w.manual_commit = true;
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     advance(&w, OUTBOX_COMMIT_WAIT_MS);
     assert_int_equal(w.sent.n, 1);
-    w.manual = false;
+    w.manual_commit = false;
     world_restart(&w);
     advance(&w, MS_PER_S);
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
-    stay(&w, fra_e1, UUID_A, 60000);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    advance_with_duty(&w, fra_e1, UUID_A, 60000);
     assert_int_equal(w.sent.n, 2);
     assert_non_null(strstr(last_page(&w)->body, "\"possible_duplicate\":\"restart\""));
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B",
-        .first_seen_ms = w.now.wall_ms);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B",
+               .first_seen_ms = w.now.wall_ms);
     assert_int_equal(w.sent.n, 3);
     assert_non_null(strstr(last_page(&w)->body, "\"possible_duplicate\":\"\""));
     world_clear(&w);
@@ -433,7 +439,7 @@ static void a_reload_can_fix_or_remove_a_receiver(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver(&w, 0, SEND_NOT_SENT, 0);
     w.config_text = fixed;
     in.global_config = world_config(&w);
@@ -444,11 +450,11 @@ static void a_reload_can_fix_or_remove_a_receiver(void **state)
     in.global_config = world_config(&w);
     world_step(&w, &in);
     deliver(&w, 1, SEND_ANSWERED, 200);
-    stay(&w, fra_e1, UUID_A, 300000);
+    advance_with_duty(&w, fra_e1, UUID_A, 300000);
     /* Root is paged immediately, and again after the step's delay. */
     sre = pages_to(&w, "http://sre/");
     assert_true(sre >= 1);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
     assert_int_equal(pages_to(&w, "http://sre/"), sre + 1);
     world_clear(&w);
 }
@@ -481,22 +487,22 @@ static void a_reload_does_not_confuse_integrations(void **state)
         struct world w;
 
         setup(&w);
-        SAY(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
         if (!late)
             deliver(&w, 0, SEND_ANSWERED, 200);
-        reload(&w, ONE);
+        reload(&w, ONE_NODE_CONFIG);
         if (late)
             deliver(&w, 0, SEND_ANSWERED, 200);
         deliver(&w, 1, SEND_ANSWERED, 503);
-        SAY(&w, fra_e1, UUID_A, .seq = 2, .team = "quiet", .state = "resolved");
-        SAY(&w, fra_e1, UUID_A, .seq = 3, .team = "quiet", .episode = 3);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .team = "quiet", .state = "resolved");
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .team = "quiet", .episode = 3);
         /* The reload did not change the receiver. */
         assert_int_equal(pages_to(&w, "http://one/"), 1);
         assert_int_equal(pages_to(&w, "http://two/"), 2);
         deliver(&w, 2, SEND_ANSWERED, 503);
         reload(&w, only_two);
-        SAY(&w, fra_e1, UUID_A, .seq = 4, .team = "quiet", .state = "resolved");
-        SAY(&w, fra_e1, UUID_A, .seq = 5, .team = "quiet", .episode = 5);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 4, .team = "quiet", .state = "resolved");
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 5, .team = "quiet", .episode = 5);
         assert_int_equal(pages_to(&w, "http://two/"), 3);
         assert_non_null(strstr(last_page(&w)->body, "ambiguous_send"));
         assert_false(newest(&w)->marks.v[0].done);
@@ -521,9 +527,9 @@ static void a_page_that_cannot_be_built_fails_immediately(void **state)
         "- {name: p, steps: [{notify: [{role: primary}], delay: 30m}, {notify: [{role: "
         "secondary}]}]}\n");
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     assert_true(newest(&w)->marks.v[0].failed);
-    stay(&w, fra_e1, UUID_A, 60000);
+    advance_with_duty(&w, fra_e1, UUID_A, 60000);
     assert_int_equal(pages_to(&w, "http://lead/"), 1);
     world_clear(&w);
 }
@@ -542,7 +548,7 @@ static void a_page_waits_for_a_missing_secret_file(void **state)
         "teams: [{name: root, escalation_policy: p, roles: {primary: pager}}]\n"
         "escalation_policies: [{name: p, steps: [{notify: [{role: primary}], delay: 30m}]}]\n");
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     assert_false(newest(&w)->marks.v[0].failed);
     assert_int_equal(w.sent.n, 0);
     in.files = secret_files_new(&f, 1);
@@ -581,16 +587,16 @@ static void a_deferred_email_is_not_retried_after_the_resolve(void **state)
                       "escalation_policies: [{name: p, steps: [{notify: [{role: primary}], delay: "
                       "30m}]}]\n");
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     assert_int_equal(w.sent.n, 1);
     defer_recipient(&w, "{\"refused\":[{\"to\":1,\"code\":451,\"text\":\"greylisted\"}]}");
-    stay(&w, fra_e1, UUID_A, 10000);
+    advance_with_duty(&w, fra_e1, UUID_A, 10000);
     assert_int_equal(w.sent.n, 2);
     defer_recipient(&w, "{\"refused\":[{\"to\":0,\"code\":451,\"text\":\"greylisted\"}]}");
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
-    stay(&w, fra_e1, UUID_A, 4 * MS_PER_MIN);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    advance_with_duty(&w, fra_e1, UUID_A, 4 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 2);
-    SAY(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
     assert_int_equal(w.sent.n, 3);
     assert_int_equal(world_metric(&w, "tocsin_global_possible_duplicates_total"), 1);
     world_clear(&w);
@@ -608,19 +614,19 @@ static void startup_resumes_all_incidents_without_rewriting_them(void **state)
         char name[16];
 
         (void)snprintf(name, sizeof(name), "A%zu", i);
-        SAY(&w, fra_e1, UUID_A, .seq = i, .fp = i, .episode = i, .name = name);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = i, .fp = i, .episode = i, .name = name);
         deliver(&w, i - 1, SEND_ANSWERED, 200);
     }
-    w.manual = true;
+    w.manual_commit = true;
     world_restart(&w);
-    assert_non_null(incident_first_restored(real(&w)));
+    assert_non_null(incident_first_restored(global_of_world(&w)));
     advance(&w, 1);
-    assert_null(incident_first_restored(real(&w)));
+    assert_null(incident_first_restored(global_of_world(&w)));
     for (size_t i = 0; i < w.queued.n; i++)
         assert_int_not_equal(w.queued.v[i].kind, GLOBAL_ROW_INCIDENT);
-    w.manual = false;
+    w.manual_commit = false;
     world_commit(&w);
-    stay(&w, fra_e1, UUID_A, 130000);
+    advance_with_duty(&w, fra_e1, UUID_A, 130000);
     assert_int_equal(world_metric(&w, "tocsin_global_steps_claimed_total"), n);
     world_clear(&w);
 }

@@ -30,8 +30,8 @@ static struct cluster_pair *paged_pair(void)
 {
     struct cluster_pair *p = pair_new(CONFIG, NULL);
 
-    pair_beat(p);
-    PAIR_SAY(p, .seq = 1);
+    pair_grant_duty(p);
+    PAIR_SEND_ALERT(p, .seq = 1);
     pair_run(p, SOON_MS);
     deliver_all(&p->v[0]);
     pair_run(p, SOON_MS);
@@ -41,7 +41,7 @@ static struct cluster_pair *paged_pair(void)
 static void run_with_duty(struct cluster_pair *p, int64_t ms)
 {
     for (; ms > 0; ms -= 10000) {
-        pair_beat(p);
+        pair_grant_duty(p);
         pair_run(p, min_i64(ms, 10000));
         deliver_all(&p->v[0]);
     }
@@ -58,10 +58,10 @@ static void a_user_is_paged_for_an_acknowledged_incident(void **state)
         struct world *g1 = &p->v[0];
         uint64_t id;
 
-        (void)act_as(g1, "bob", "ack");
+        (void)incident_action_as(g1, "bob", "ack");
         pair_run(p, SOON_MS);
-        id = act(&p->v[1], newest(&p->v[1]), "responders",
-                 "{\"user\":\"ann\",\"comment\":\"the array\"}");
+        id = incident_request(&p->v[1], newest(&p->v[1]), "responders",
+                              "{\"user\":\"ann\",\"comment\":\"the array\"}");
         pair_run(p, SOON_MS);
         assert_answer(&p->v[1], id, 200, "true");
         assert_int_equal(pages_to(g1, "http://push/"), 1);
@@ -69,10 +69,10 @@ static void a_user_is_paged_for_an_acknowledged_incident(void **state)
         assert_contains(last_page(g1)->body, "\"by\":\"alice\",\"comment\":\"the array\"");
         for (int i = 0; i < 2; i++)
             assert_answer(
-                &p->v[i], act(&p->v[i], newest(&p->v[i]), "", ""), 200,
+                &p->v[i], incident_request(&p->v[i], newest(&p->v[i]), "", ""), 200,
                 "\"what\":\"responder\",\"who\":\"alice\",\"text\":\"user ann: the array\"");
         deliver_all(g1);
-        (void)act_as(g1, answered ? "ann" : "bob", "ack");
+        (void)incident_action_as(g1, answered ? "ann" : "bob", "ack");
         run_with_duty(p, 4 * MS_PER_MIN);
         assert_int_equal(pages_to(g1, "http://call/"), 0);
         run_with_duty(p, 2 * MS_PER_MIN);
@@ -95,18 +95,18 @@ static void a_responder_who_already_acked_can_answer_the_request(void **state)
         struct cluster_pair *p = paged_pair();
         struct world *g1 = &p->v[0];
 
-        (void)act_as(g1, "ann", "ack");
-        (void)act_as(g1, "bob", "ack");
+        (void)incident_action_as(g1, "ann", "ack");
+        (void)incident_action_as(g1, "bob", "ack");
         pair_run(p, SOON_MS);
-        (void)act(g1, newest(g1), "responders", called[n]);
+        (void)incident_request(g1, newest(g1), "responders", called[n]);
         pair_run(p, SOON_MS);
         assert_int_equal(pages_to(g1, "http://push/"), 1);
         deliver_all(g1);
         /* Bob had already acknowledged, so this does not answer the request. */
-        (void)act_as(&p->v[1], "bob", "ack");
+        (void)incident_action_as(&p->v[1], "bob", "ack");
         pair_run(p, SOON_MS);
         assert_true(responders_wait(newest(g1)));
-        (void)act_as(&p->v[1], "ann", "ack");
+        (void)incident_action_as(&p->v[1], "ann", "ack");
         run_with_duty(p, 6 * MS_PER_MIN);
         assert_int_equal(pages_to(g1, "http://call/"), 0);
         assert_false(responders_wait(newest(g1)));
@@ -137,21 +137,21 @@ static void a_user_who_has_reacted_gets_no_further_pages(void **state)
 
         world_init_config(&w, "g1", CONFIG);
         grant(&w, fra_e1, UUID_A);
-        SAY(&w, fra_e1, UUID_A, .seq = 1, .team = cases[n].called ? "plat" : "storage");
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .team = cases[n].called ? "plat" : "storage");
         deliver_all(&w);
         if (cases[n].called)
-            (void)act(&w, newest(&w), "responders", "{\"user\":\"ann\"}");
+            (void)incident_request(&w, newest(&w), "responders", "{\"user\":\"ann\"}");
         deliver_all(&w);
         assert_int_equal(pages_to(&w, "http://push/"), 1);
         advance(&w, MS_PER_MIN);
         if (cases[n].acks)
-            (void)act_as(&w, "ann", "ack");
+            (void)incident_action_as(&w, "ann", "ack");
         advance(&w, MS_PER_S);
         if (cases[n].who[0] != '\0')
-            (void)act_as(&w, cases[n].who, cases[n].verb);
+            (void)incident_action_as(&w, cases[n].who, cases[n].verb);
         else
-            (void)act(&w, newest(&w), cases[n].verb, cases[n].body);
-        stay(&w, fra_e1, UUID_A, 8 * MS_PER_MIN);
+            (void)incident_request(&w, newest(&w), cases[n].verb, cases[n].body);
+        advance_with_duty(&w, fra_e1, UUID_A, 8 * MS_PER_MIN);
         assert_int_equal(pages_to(&w, "http://call/"), 0);
         assert_true(pages_to(&w, "http://lead/") > 0); /* The other recipients are still paged. */
         world_clear(&w);
@@ -167,17 +167,17 @@ static void adding_a_responder_does_not_affect_the_policy(void **state)
 
         world_init_config(&w, "g1", CONFIG);
         grant(&w, fra_e1, UUID_A);
-        SAY(&w, fra_e1, UUID_A, .seq = 1);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
         deliver_all(&w);
-        (void)act(&w, newest(&w), "responders", "{\"schedule\":\"all\"}");
+        (void)incident_request(&w, newest(&w), "responders", "{\"schedule\":\"all\"}");
         assert_int_equal(pages_to(&w, "http://push/"), 1);
         deliver_all(&w);
         if (restarts)
             world_restart(&w);
-        stay(&w, fra_e1, UUID_A, 4 * MS_PER_MIN);
+        advance_with_duty(&w, fra_e1, UUID_A, 4 * MS_PER_MIN);
         assert_int_equal(pages_to(&w, "http://lead/"), 2);
         deliver_all(&w);
-        stay(&w, fra_e1, UUID_A, 2 * MS_PER_MIN);
+        advance_with_duty(&w, fra_e1, UUID_A, 2 * MS_PER_MIN);
         assert_int_equal(pages_to(&w, "http://call/"), 1);
         assert_int_equal(w.sent.n, 4);
         world_clear(&w);
@@ -192,14 +192,14 @@ static void a_request_is_replicated_as_a_pending_page(void **state)
     struct incident *i = newest(&p->v[1]);
 
     (void)state;
-    p->cut = true;
-    (void)act(&p->v[1], i, "responders", "{\"team\":\"storage\"}");
+    p->partitioned = true;
+    (void)incident_request(&p->v[1], i, "responders", "{\"team\":\"storage\"}");
     pair_run(p, 4 * MS_PER_S);
     assert_null(mark_find(i, STR("ann/push"), STR("responder:2")));
     pair_run(p, 2 * MS_PER_S);
     assert_non_null(mark_find(i, STR("ann/push"), STR("responder:2")));
     assert_int_equal(p->v[1].sent.n, 0);
-    p->cut = false;
+    p->partitioned = false;
     run_with_duty(p, MS_PER_MIN);
     assert_int_equal(pages_to(&p->v[0], "http://push/"), 1);
     assert_int_equal(p->v[1].sent.n, 0);
@@ -215,11 +215,11 @@ static void a_pending_page_may_arrive_before_its_request(void **state)
     (void)state;
     world_init_config(&w, "g1", CONFIG);
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
     (void)mark_add(newest(&w), STR("ann/push"), "responder:1", false);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .severity = "warning");
-    stay(&w, fra_e1, UUID_A, MS_PER_MIN);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .severity = "warning");
+    advance_with_duty(&w, fra_e1, UUID_A, MS_PER_MIN);
     assert_int_equal(pages_to(&w, "http://push/"), 1);
     world_clear(&w);
 }
@@ -232,12 +232,12 @@ static void a_request_survives_a_network_partition(void **state)
     const struct incident *i = newest(&p->v[0]);
 
     (void)state;
-    p->cut = true;
-    (void)act(&p->v[1], newest(&p->v[1]), "responders", "{\"user\":\"ann\"}");
+    p->partitioned = true;
+    (void)incident_request(&p->v[1], newest(&p->v[1]), "responders", "{\"user\":\"ann\"}");
     run_with_duty(p, 4 * MS_PER_MIN);
     assert_int_equal(i->at.step, 1);
     assert_int_equal(pages_to(&p->v[0], "http://push/"), 0);
-    p->cut = false;
+    p->partitioned = false;
     run_with_duty(p, MS_PER_MIN);
     assert_int_equal(pages_to(&p->v[0], "http://push/"), 1);
     assert_int_equal(pages_to(&p->v[1], "http://push/"), 0);
@@ -250,15 +250,16 @@ static void a_responders_rules_survive_a_partition_between_the_nodes(void **stat
     struct world *g2 = &p->v[1];
 
     (void)state;
-    p->cut = true; /* Both nodes page for the unreachable site. */
+    p->partitioned = true; /* Both nodes page for the unreachable site. */
     pair_run(p, 2 * MS_PER_MIN);
-    (void)act(g2, incident_first(real(g2)), "responders", "{\"user\":\"ann\"}");
+    (void)incident_request(g2, incident_first(global_of_world(g2)), "responders",
+                           "{\"user\":\"ann\"}");
     pair_run(p, MS_PER_S);
     deliver_all(g2);
     assert_int_equal(pages_to(g2, "http://push/"), 1);
-    (void)act(&p->v[0], incident_first(real(&p->v[0])), "escalate", "");
+    (void)incident_request(&p->v[0], incident_first(global_of_world(&p->v[0])), "escalate", "");
     pair_run(p, MS_PER_S);
-    p->cut = false;
+    p->partitioned = false;
     run_with_duty(p, 6 * MS_PER_MIN);
     assert_int_equal(pages_to(&p->v[0], "http://call/"), 1);
     pair_free(p);
@@ -282,12 +283,13 @@ static void invalid_responder_requests_are_rejected(void **state)
     (void)state;
     world_init_config(&w, "g1", CONFIG);
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     for (size_t n = 0; n < ARRAY_SIZE(cases); n++)
-        assert_answer(&w, act(&w, newest(&w), "responders", cases[n].body), cases[n].status,
-                      cases[n].message);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
-    assert_answer(&w, act(&w, newest(&w), "responders", "{\"user\":\"ann\"}"), 409, "is resolved");
+        assert_answer(&w, incident_request(&w, newest(&w), "responders", cases[n].body),
+                      cases[n].status, cases[n].message);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    assert_answer(&w, incident_request(&w, newest(&w), "responders", "{\"user\":\"ann\"}"), 409,
+                  "is resolved");
     assert_int_equal(w.sent.n, 1);
     world_clear(&w);
 }

@@ -4,13 +4,14 @@
 #include "tests/unit/global/phone_world.h"
 
 #define PEOPLE(ann) \
-    WAYS "- {name: chat, webhook_configs: [{url: 'http://chat/'}]}\n" \
-         "users:\n" \
-         "- {name: ann, contacts: {phone: '+49 171 1'}, notify: [" ann "]}\n" \
-         "- {name: bob, contacts: {phone: '+49 171 2'}, notify: [{receiver: sms}]}\n" \
-         "teams: [{name: root, escalation_policy: sre}]\n" \
-         "escalation_policies: [{name: sre, steps: [{notify: [{user: ann}], delay: 10m}, " \
-         "{notify: [{user: bob}], delay: 10m}]}]\n"
+    PHONE_RECEIVERS \
+        "- {name: chat, webhook_configs: [{url: 'http://chat/'}]}\n" \
+        "users:\n" \
+        "- {name: ann, contacts: {phone: '+49 171 1'}, notify: [" ann "]}\n" \
+        "- {name: bob, contacts: {phone: '+49 171 2'}, notify: [{receiver: sms}]}\n" \
+        "teams: [{name: root, escalation_policy: sre}]\n" \
+        "escalation_policies: [{name: sre, steps: [{notify: [{user: ann}], delay: 10m}, " \
+        "{notify: [{user: bob}], delay: 10m}]}]\n"
 #define NODES \
     "cluster: {secret_file: key}\n" \
     "globals: [{name: g1, url: 'https://g1:9193'}, {name: g2, url: 'https://g2:9193'}]\n"
@@ -19,7 +20,7 @@ static void setup(struct world *w, const char *config)
 {
     world_init_config(w, "g1", config);
     grant(w, fra_e1, UUID_A);
-    SAY(w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(w, fra_e1, UUID_A, .seq = 1);
     deliver_all(w);
     assert_int_equal(w->sent.n, 1);
 }
@@ -52,9 +53,9 @@ static void an_undelivered_page_starts_the_next_contact_method(void **state)
     assert_string_equal(w.sent.v[1].url, "http://chat/");
     deliver_all(&w);
     report(&w, &w, 0, "undelivered", "30003"); /* A duplicate report has no effect. */
-    stay(&w, fra_e1, UUID_A, 170 * MS_PER_S);
+    advance_with_duty(&w, fra_e1, UUID_A, 170 * MS_PER_S);
     assert_int_equal(w.sent.n, 2);
-    assert_answer(&w, act(&w, newest(&w), "", ""), 200,
+    assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200,
                   "the phone is off or out of reach (Twilio's error 30003)");
     assert_answer(&w, web(&w, "GET", "/metrics", "", ""), 200,
                   "tocsin_global_pages_undelivered_total 1\n");
@@ -69,7 +70,7 @@ static void a_rejected_page_starts_the_next_contact_method(void **state)
     (void)state;
     world_init_config(&w, "g1", PEOPLE("{receiver: sms}, {receiver: call, after: 3m}"));
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver(&w, 0, SEND_ANSWERED, 400);
     tick(&w);
     assert_int_equal(w.sent.n, 2);
@@ -87,9 +88,9 @@ static void an_unanswered_call_starts_the_next_method_but_not_step(void **state)
     report(&w, &w, 0, "no-answer", NULL);
     assert_int_equal(w.sent.n, 2);
     deliver_all(&w);
-    stay(&w, fra_e1, UUID_A, 9 * MS_PER_MIN);
+    advance_with_duty(&w, fra_e1, UUID_A, 9 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 2);
-    stay(&w, fra_e1, UUID_A, 2 * MS_PER_MIN);
+    advance_with_duty(&w, fra_e1, UUID_A, 2 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 3);
     world_clear(&w);
 }
@@ -100,7 +101,7 @@ static void the_next_step_is_due_when_no_page_was_delivered(void **state)
 
     (void)state;
     setup(&w, PEOPLE("{receiver: sms}"));
-    stay(&w, fra_e1, UUID_A, MS_PER_MIN);
+    advance_with_duty(&w, fra_e1, UUID_A, MS_PER_MIN);
     assert_int_equal(w.sent.n, 1);
     report(&w, &w, 0, "failed", "30034");
     assert_int_equal(w.sent.n, 2);
@@ -119,7 +120,7 @@ static void a_reminder_is_still_sent_after_a_failed_delivery(void **state)
     assert_int_equal(w.sent.n, 2);
     assert_non_null(strstr(w.sent.v[1].url, "/Calls.json"));
     deliver_all(&w);
-    stay(&w, fra_e1, UUID_A, 2 * MS_PER_MIN);
+    advance_with_duty(&w, fra_e1, UUID_A, 2 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 3);
     assert_non_null(strstr(w.sent.v[2].url, "/Messages.json"));
     world_clear(&w);
@@ -131,7 +132,7 @@ static void a_failure_report_after_an_ack_sends_no_page(void **state)
 
     (void)state;
     setup(&w, PEOPLE("{receiver: sms}, {receiver: call, after: 3m}"));
-    (void)act(&w, newest(&w), "ack", "");
+    (void)incident_request(&w, newest(&w), "ack", "");
     deliver_all(&w);
     report(&w, &w, 0, "undelivered", "30003");
     deliver_all(&w);
@@ -147,9 +148,9 @@ static void a_report_is_replicated_to_the_paging_node(void **state)
     struct world *w = &p->v[0];
 
     (void)state;
-    pair_beat(p);
-    PAIR_SAY(p, .seq = 1);
-    pair_store(p);
+    pair_grant_duty(p);
+    PAIR_SEND_ALERT(p, .seq = 1);
+    pair_confirm_mirrors(p);
     pair_run(p, 100);
     assert_int_equal(w->sent.n + p->v[1].sent.n, 1);
     deliver_all(w);
@@ -181,18 +182,18 @@ static void a_restart_does_not_process_a_report_again(void **state)
     struct world *w = &p->v[0];
 
     (void)state;
-    pair_beat(p);
-    PAIR_SAY(p, .seq = 1);
-    pair_store(p);
+    pair_grant_duty(p);
+    PAIR_SEND_ALERT(p, .seq = 1);
+    pair_confirm_mirrors(p);
     pair_run(p, 100);
     deliver_all(w);
     report(&p->v[1], w, 0, "undelivered", "30003");
     pair_run(p, 2 * MS_PER_S);
-    pair_store(p);
-    edges_store(w);
+    pair_confirm_mirrors(p);
+    edges_confirm_mirrors(w);
     assert_int_equal(count_timeline_entries(w, "not delivered"), 1);
     world_restart(w);
-    edges_store(w);
+    edges_confirm_mirrors(w);
     assert_int_equal(count_timeline_entries(w, "not delivered"), 1);
     pair_free(p);
 }

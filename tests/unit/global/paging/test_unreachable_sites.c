@@ -45,8 +45,8 @@ static void run(struct cluster_pair *p, int64_t ms)
 static void send_heartbeats(struct cluster_pair *p, int holder)
 {
     grant(&p->v[holder], fra_e1, UUID_A);
-    beat_holder(&p->v[1 - holder], fra_e1, UUID_A, holder == 0 ? "g1" : "g2", "");
-    beat_holder(&p->v[holder], fra_e1, UUID_A, holder == 0 ? "g1" : "g2", "");
+    heartbeat_with_holder(&p->v[1 - holder], fra_e1, UUID_A, holder == 0 ? "g1" : "g2", "");
+    heartbeat_with_holder(&p->v[holder], fra_e1, UUID_A, holder == 0 ? "g1" : "g2", "");
 }
 
 static struct cluster_pair *setup(const char *alertname, int holder)
@@ -58,7 +58,7 @@ static struct cluster_pair *setup(const char *alertname, int holder)
         run(p, 10 * MS_PER_S);
     }
     send_heartbeats(p, holder);
-    PAIR_SAY(p, .seq = 1, .name = alertname);
+    PAIR_SEND_ALERT(p, .seq = 1, .name = alertname);
     run(p, SOON_MS);
     assert_int_equal(pages_to(&p->v[holder], "http://sms/"), 1);
     return p;
@@ -66,7 +66,7 @@ static struct cluster_pair *setup(const char *alertname, int holder)
 
 static struct incident *incident_at(struct world *w)
 {
-    return incident_first(real(w));
+    return incident_first(global_of_world(w));
 }
 
 static size_t total_pages_to(const struct cluster_pair *p, const char *url)
@@ -93,7 +93,7 @@ static void the_last_holder_escalates_through_one_round_of_root(void **state)
         assert_int_equal(total_pages_to(p, "http://cto/"), 1);
         assert_int_equal(pages_to(w, "http://cto/"), 1);
         for (int n = 0; n < 2; n++)
-            assert_answer(&p->v[n], act(&p->v[n], incident_at(&p->v[n]), "", ""), 200,
+            assert_answer(&p->v[n], incident_request(&p->v[n], incident_at(&p->v[n]), "", ""), 200,
                           "\"terminal\":\"the site is unreachable and root's policy has run once");
 
         send_heartbeats(p, holder);
@@ -112,11 +112,11 @@ static void user_requests_are_paged_before_the_site_is_silent(void **state)
 
     (void)state;
     run(p, 45 * MS_PER_S);
-    id = act(other, incident_at(other), "responders", "{\"user\":\"noah\"}");
+    id = incident_request(other, incident_at(other), "responders", "{\"user\":\"noah\"}");
     run(p, MS_PER_S);
     assert_answer(other, id, 200, "true");
     assert_contains(last_to(&p->v[0], "http://app/"), SILENT);
-    (void)act(other, incident_at(other), "escalate", "");
+    (void)incident_request(other, incident_at(other), "escalate", "");
     run(p, MS_PER_S);
     assert_contains(last_to(&p->v[0], "http://lead/"), SILENT);
     pair_free(p);
@@ -132,7 +132,7 @@ static void a_rule_can_hold_the_steps(void **state)
     run(p, 20 * MS_PER_MIN);
     assert_int_equal(total_pages_to(p, "http://call/"), 1);
     assert_int_equal(total_pages_to(p, "http://lead/"), 0);
-    id = act(w, incident_at(w), "", "");
+    id = incident_request(w, incident_at(w), "", "");
     assert_answer(w, id, 200, "on_site_silent is hold");
     assert_null(strstr(world_answer(w, id)->body, "next_step_at"));
     send_heartbeats(p, 0);
@@ -147,10 +147,10 @@ static void escalate_pages_a_held_incident_whose_ack_has_timed_out(void **state)
     struct world *w = &p->v[0];
 
     (void)state;
-    (void)act(w, incident_at(w), "ack", "");
+    (void)incident_request(w, incident_at(w), "ack", "");
     run(p, 11 * MS_PER_MIN);
     assert_int_equal(total_pages_to(p, "http://sms/"), 1);
-    (void)act(w, incident_at(w), "escalate", "");
+    (void)incident_request(w, incident_at(w), "escalate", "");
     run(p, MS_PER_S);
     assert_int_equal(total_pages_to(p, "http://sms/"), 2);
     pair_free(p);
@@ -162,7 +162,7 @@ static void an_ack_stops_the_pages_until_it_times_out(void **state)
 
     (void)state;
     run(p, 2 * MS_PER_MIN);
-    (void)act(&p->v[1], incident_at(&p->v[1]), "ack", "");
+    (void)incident_request(&p->v[1], incident_at(&p->v[1]), "ack", "");
     run(p, 9 * MS_PER_MIN);
     assert_int_equal(total_pages_to(p, "http://sre/"), 0);
     assert_int_equal(total_pages_to(p, "http://sms/"), 1);
@@ -196,7 +196,7 @@ static void a_restart_neither_ends_nor_repeats_the_round(void **state)
     (void)state;
     world_init_config(&w, "g1", CONFIG);
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     for (int n = 1; n < 120; n++) {
         deliver_all(&w);
         advance(&w, 20 * MS_PER_S);
@@ -215,7 +215,7 @@ static void a_node_that_missed_the_resolve_does_not_page(void **state)
     struct cluster_pair *p = setup("A", 0);
 
     (void)state;
-    SAY(&p->v[1], fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    SEND_ALERT(&p->v[1], fra_e1, UUID_A, .seq = 2, .state = "resolved");
     run(p, 20 * MS_PER_MIN);
     assert_int_equal(total_pages_to(p, "http://lead/"), 0);
     assert_true(incident_at(&p->v[0])->resolved);
@@ -238,7 +238,7 @@ static void only_a_global_silence_expires_while_the_site_is_unreachable(void **s
                     "\"createdBy\":\"alice\",\"comment\":\"work\"}"),
                 200, "silenceID");
         run(p, MS_PER_S);
-        PAIR_SAY(p, .seq = 2, .suppressed = "silence:1");
+        PAIR_SEND_ALERT(p, .seq = 2, .suppressed = "silence:1");
         run(p, 9 * MS_PER_MIN);
         assert_int_equal(total_pages_to(p, "http://lead/"), 0);
         run(p, 2 * MS_PER_MIN);

@@ -12,7 +12,7 @@
 
 static struct global_cluster *cluster_of(struct cluster_pair *p, int i)
 {
-    return node_cluster(real(&p->v[i]));
+    return node_cluster(global_of_world(&p->v[i]));
 }
 
 /* Returns the number of mirrors on node `i`, excluding the status mirrors of the nodes. */
@@ -20,21 +20,23 @@ static size_t mirrors_of_incidents(struct cluster_pair *p, int i)
 {
     size_t n = 0;
 
-    for (const struct mirror *m = mirror_first(real(&p->v[i])); m != NULL; m = mirror_next(m))
+    for (const struct mirror *m = mirror_first(global_of_world(&p->v[i])); m != NULL;
+         m = mirror_next(m))
         n += !str_eq_c(m->incident, "node");
     return n;
 }
 
 static void nodes_discover_each_other(void **state)
 {
-    struct cluster_pair *p = pair_new(TWO, NULL);
+    struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, NULL);
     uint64_t id = web(&p->v[0], "GET", "/api/v2/status", "", "");
 
     (void)state;
     assert_answer(&p->v[0], id, 200, "{\"address\":\"10.0.0.2:9194\",\"name\":\"g2\"}");
-    assert_true(global_peer_alive(real(&p->v[0]), STR("g2")));
-    assert_int_equal(global_cluster_life(real(&p->v[1]), STR("g1")), CLUSTER_LIFE_ALIVE);
-    assert_int_equal(global_cluster_life(real(&p->v[1]), STR("g3")), CLUSTER_LIFE_UNKNOWN);
+    assert_true(global_peer_alive(global_of_world(&p->v[0]), STR("g2")));
+    assert_int_equal(global_cluster_life(global_of_world(&p->v[1]), STR("g1")), CLUSTER_LIFE_ALIVE);
+    assert_int_equal(global_cluster_life(global_of_world(&p->v[1]), STR("g3")),
+                     CLUSTER_LIFE_UNKNOWN);
     id = web(&p->v[0], "GET", "/metrics", "", "");
     assert_answer(&p->v[0], id, 200, "alertmanager_cluster_members 2");
     pair_free(p);
@@ -42,11 +44,11 @@ static void nodes_discover_each_other(void **state)
 
 static void a_claim_is_sent_with_the_page(void **state)
 {
-    struct cluster_pair *p = pair_new(TWO, NULL);
+    struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, NULL);
 
     (void)state;
-    pair_beat(p);
-    PAIR_SAY(p, .seq = 1);
+    pair_grant_duty(p);
+    PAIR_SEND_ALERT(p, .seq = 1);
     assert_int_equal(p->v[0].sent.n, 1);
     pair_run(p, CLUSTER_DELAY_MS);
     assert_int_equal(newest(&p->v[1])->at.step, 0);
@@ -61,24 +63,24 @@ static void a_claim_is_sent_with_the_page(void **state)
 
 static void an_ack_at_the_non_paging_node_takes_effect(void **state)
 {
-    struct cluster_pair *p = pair_new(TWO, NULL);
+    struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, NULL);
     uint64_t id;
 
     (void)state;
-    pair_beat(p);
-    PAIR_SAY(p, .seq = 1);
+    pair_grant_duty(p);
+    PAIR_SEND_ALERT(p, .seq = 1);
     deliver_all(&p->v[0]);
-    pair_store(p);
+    pair_confirm_mirrors(p);
     pair_run(p, SOON_MS);
-    id = act(&p->v[1], newest(&p->v[1]), "ack", "{\"comment\":\"on it\"}");
+    id = incident_request(&p->v[1], newest(&p->v[1]), "ack", "{\"comment\":\"on it\"}");
     pair_run(p, SOON_MS);
     /* The paging node has the ack, but its edge does not yet. */
     assert_true(incident_acked(newest(&p->v[0])));
     assert_int_equal(world_status(&p->v[1], id), 0);
-    pair_store(p);
+    pair_confirm_mirrors(p);
     pair_run(p, SOON_MS);
     assert_answer(&p->v[1], id, 200, "\"effective\":true");
-    stay(&p->v[0], fra_e1, UUID_A, 300000);
+    advance_with_duty(&p->v[0], fra_e1, UUID_A, 300000);
     assert_int_equal(pages_to(&p->v[0], "http://pager/"), 1);
     pair_free(p);
 }
@@ -87,16 +89,16 @@ static void an_ack_at_the_non_paging_node_takes_effect(void **state)
  * ack anyway. */
 static void an_ack_takes_effect_if_the_paging_node_is_unknown(void **state)
 {
-    struct cluster_pair *p = pair_new(TWO, NULL);
+    struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, NULL);
     uint64_t id;
 
     (void)state;
     grant(&p->v[0], fra_e1, UUID_A);
-    PAIR_SAY(p, .seq = 1);
+    PAIR_SEND_ALERT(p, .seq = 1);
     pair_run(p, SOON_MS);
-    id = act(&p->v[1], newest(&p->v[1]), "ack", "");
+    id = incident_request(&p->v[1], newest(&p->v[1]), "ack", "");
     pair_run(p, SOON_MS);
-    pair_store(p);
+    pair_confirm_mirrors(p);
     pair_run(p, SOON_MS);
     assert_answer(&p->v[1], id, 200, "\"effective\":true");
     pair_free(p);
@@ -106,17 +108,17 @@ static void an_ack_takes_effect_if_the_paging_node_is_unknown(void **state)
  * node. */
 static void an_ack_waits_for_a_paging_node_that_is_not_configured(void **state)
 {
-    struct cluster_pair *p = pair_new(ONE "cluster: {secret_file: key}\n", NULL);
+    struct cluster_pair *p = pair_new(ONE_NODE_CONFIG "cluster: {secret_file: key}\n", NULL);
     uint64_t id;
 
     (void)state;
-    pair_beat(p);
-    PAIR_SAY(p, .seq = 1);
+    pair_grant_duty(p);
+    PAIR_SEND_ALERT(p, .seq = 1);
     pair_run(p, SOON_MS);
-    id = act(&p->v[1], newest(&p->v[1]), "ack", "");
+    id = incident_request(&p->v[1], newest(&p->v[1]), "ack", "");
     pair_run(p, SOON_MS);
     assert_int_equal(world_status(&p->v[1], id), 0);
-    pair_store(p);
+    pair_confirm_mirrors(p);
     pair_run(p, SOON_MS);
     assert_answer(&p->v[1], id, 200, "\"effective\":true");
     pair_free(p);
@@ -124,14 +126,14 @@ static void an_ack_waits_for_a_paging_node_that_is_not_configured(void **state)
 
 static void an_unconfirmed_ack_is_kept(void **state)
 {
-    struct cluster_pair *p = pair_new(TWO, NULL);
+    struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, NULL);
     uint64_t id;
 
     (void)state;
-    pair_beat(p);
-    PAIR_SAY(p, .seq = 1);
+    pair_grant_duty(p);
+    PAIR_SEND_ALERT(p, .seq = 1);
     pair_run(p, SOON_MS);
-    id = act(&p->v[1], newest(&p->v[1]), "ack", "");
+    id = incident_request(&p->v[1], newest(&p->v[1]), "ack", "");
     pair_run(p, ACK_WAIT_MS - 1);
     assert_int_equal(world_status(&p->v[1], id), 0);
     pair_run(p, 1);
@@ -139,25 +141,25 @@ static void an_unconfirmed_ack_is_kept(void **state)
                   "\"effective\":false,\"node\":\"g1\",\"url\":\"https://g1:9193\"");
     assert_true(incident_acked(newest(&p->v[0])));
     pair_run(p, SOON_MS);
-    assert_int_equal(pending_writes_count(real(&p->v[0])), 0);
+    assert_int_equal(pending_writes_count(global_of_world(&p->v[0])), 0);
     pair_free(p);
 }
 
 static void an_ack_during_a_partition_is_replicated_later(void **state)
 {
-    struct cluster_pair *p = pair_new(TWO, NULL);
+    struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, NULL);
     uint64_t id;
 
     (void)state;
-    pair_beat(p);
-    PAIR_SAY(p, .seq = 1);
+    pair_grant_duty(p);
+    PAIR_SEND_ALERT(p, .seq = 1);
     pair_run(p, SOON_MS);
-    p->cut = true;
-    id = act(&p->v[1], newest(&p->v[1]), "ack", "");
+    p->partitioned = true;
+    id = incident_request(&p->v[1], newest(&p->v[1]), "ack", "");
     pair_run(p, 2 * ACK_WAIT_MS);
     assert_answer(&p->v[1], id, 202, "false");
     assert_false(incident_acked(newest(&p->v[0])));
-    p->cut = false;
+    p->partitioned = false;
     pair_run(p, CLUSTER_HAVE_MS + MS_PER_S);
     assert_true(incident_acked(newest(&p->v[0])));
     pair_free(p);
@@ -166,21 +168,21 @@ static void an_ack_during_a_partition_is_replicated_later(void **state)
 /* Every action works on any node as long as the paging node is reachable. */
 static void any_node_can_unacknowledge_and_resolve(void **state)
 {
-    struct cluster_pair *p = pair_new(TWO, NULL);
+    struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, NULL);
     struct world *g1 = &p->v[0], *g2 = &p->v[1];
     uint64_t id;
 
     (void)state;
-    pair_beat(p);
-    PAIR_SAY(p, .seq = 1);
+    pair_grant_duty(p);
+    PAIR_SEND_ALERT(p, .seq = 1);
     pair_run(p, SOON_MS);
-    (void)act(g1, newest(g1), "ack", "");
+    (void)incident_request(g1, newest(g1), "ack", "");
     pair_run(p, SOON_MS);
-    id = act(g2, newest(g2), "unack", "");
+    id = incident_request(g2, newest(g2), "unack", "");
     pair_run(p, SOON_MS);
     assert_answer(g2, id, 200, "true");
     assert_false(incident_acked(newest(g1)));
-    id = act(g2, newest(g2), "resolve", "{\"force\":true}");
+    id = incident_request(g2, newest(g2), "resolve", "{\"force\":true}");
     pair_run(p, SOON_MS);
     assert_answer(g2, id, 200, "true");
     assert_true(newest(g1)->resolved);
@@ -189,20 +191,20 @@ static void any_node_can_unacknowledge_and_resolve(void **state)
 
 static void unack_and_resolve_need_the_paging_node_during_a_partition(void **state)
 {
-    struct cluster_pair *p = pair_new(TWO, NULL);
+    struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, NULL);
     struct world *g2 = &p->v[1];
 
     (void)state;
-    pair_beat(p);
-    PAIR_SAY(p, .seq = 1);
+    pair_grant_duty(p);
+    PAIR_SEND_ALERT(p, .seq = 1);
     pair_run(p, SOON_MS);
-    p->cut = true;
+    p->partitioned = true;
     for (int n = 0; n < 3; n++) {
-        pair_beat(p);
+        pair_grant_duty(p);
         pair_run(p, 10 * MS_PER_S);
     }
-    assert_answer(g2, act(g2, newest(g2), "unack", ""), 503, "https://g1:9193");
-    assert_answer(g2, act(g2, newest(g2), "resolve", ""), 503, "\"node\":\"g1\"");
+    assert_answer(g2, incident_request(g2, newest(g2), "unack", ""), 503, "https://g1:9193");
+    assert_answer(g2, incident_request(g2, newest(g2), "resolve", ""), 503, "\"node\":\"g1\"");
     pair_free(p);
 }
 
@@ -211,23 +213,23 @@ static void unack_and_resolve_need_the_paging_node_during_a_partition(void **sta
 /* Uses more incidents than fit in one message. */
 static void a_reconnected_node_fetches_all_missed_mirrors(void **state)
 {
-    struct cluster_pair *p = pair_new(TWO, NULL);
+    struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, NULL);
     enum { MANY = CLUSTER_MESSAGE_MIRRORS_MAX + 100 };
     char name[16];
 
     (void)state;
-    pair_beat(p);
-    p->cut = true;
+    pair_grant_duty(p);
+    p->partitioned = true;
     for (uint64_t fp = 1; fp <= MANY; fp++) {
         (void)snprintf(name, sizeof(name), "N%lu", fp);
-        SAY(&p->v[0], fra_e1, UUID_A, .seq = fp, .fp = fp, .name = name);
+        SEND_ALERT(&p->v[0], fra_e1, UUID_A, .seq = fp, .fp = fp, .name = name);
     }
     assert_int_equal(mirrors_of_incidents(p, 0), MANY);
     assert_int_equal(mirrors_of_incidents(p, 1), 0);
-    p->cut = false;
+    p->partitioned = false;
     pair_run(p, 2 * CLUSTER_HAVE_MS);
     assert_int_equal(mirrors_of_incidents(p, 1), MANY);
-    assert_int_equal(cluster_of(p, 1)->nodes[0].upto, mirrors_sent_ver(real(&p->v[0])));
+    assert_int_equal(cluster_of(p, 1)->nodes[0].upto, mirrors_sent_ver(global_of_world(&p->v[0])));
     pair_free(p);
 }
 
@@ -235,11 +237,11 @@ static void a_reconnected_node_fetches_all_missed_mirrors(void **state)
  * the mirrors back. */
 static void a_restarted_node_fetches_mirrors_immediately(void **state)
 {
-    struct cluster_pair *p = pair_new(TWO, NULL);
+    struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, NULL);
 
     (void)state;
-    pair_beat(p);
-    PAIR_SAY(p, .seq = 1);
+    pair_grant_duty(p);
+    PAIR_SEND_ALERT(p, .seq = 1);
     pair_run(p, SOON_MS);
     engine_free(p->v[1].engine);
     rows_drop(&p->v[1].disk);
@@ -251,23 +253,24 @@ static void a_restarted_node_fetches_mirrors_immediately(void **state)
 
 static void a_database_loss_starts_a_new_epoch(void **state)
 {
-    struct cluster_pair *p = pair_new(TWO, NULL);
+    struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, NULL);
 
     (void)state;
-    pair_beat(p);
-    PAIR_SAY(p, .seq = 1);
+    pair_grant_duty(p);
+    PAIR_SEND_ALERT(p, .seq = 1);
     deliver_all(&p->v[0]);
     pair_run(p, SOON_MS);
     engine_free(p->v[0].engine);
     rows_drop(&p->v[0].disk);
     pair_start(p, 0, "b007b007b007b00a", false);
     pair_run(p, 2 * CLUSTER_HAVE_MS);
-    assert_int_equal(mirrors_epoch(real(&p->v[0])), 2);
-    pair_beat(p);
-    SAY(&p->v[0], fra_e1, UUID_A, .seq = 1, .fp = 7, .name = "Other");
+    assert_int_equal(mirrors_epoch(global_of_world(&p->v[0])), 2);
+    pair_grant_duty(p);
+    SEND_ALERT(&p->v[0], fra_e1, UUID_A, .seq = 1, .fp = 7, .name = "Other");
     pair_run(p, SOON_MS);
     assert_int_equal(cluster_of(p, 1)->nodes[0].epoch, 2);
-    assert_non_null(mirror_find(real(&p->v[1]), STR("g1"), incident_id(newest(&p->v[0]))));
+    assert_non_null(
+        mirror_find(global_of_world(&p->v[1]), STR("g1"), incident_id(newest(&p->v[0]))));
     pair_free(p);
 }
 
@@ -275,11 +278,11 @@ static void a_database_loss_starts_a_new_epoch(void **state)
 
 static void messages_signed_with_another_key_are_rejected(void **state)
 {
-    struct cluster_pair *p = pair_new(TWO, "another0another0another0another0");
+    struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, "another0another0another0another0");
 
     (void)state;
-    pair_beat(p);
-    PAIR_SAY(p, .seq = 1);
+    pair_grant_duty(p);
+    PAIR_SEND_ALERT(p, .seq = 1);
     pair_run(p, 2 * CLUSTER_HAVE_MS);
     assert_int_equal(mirrors_of_incidents(p, 1), 0);
     assert_int_equal(cluster_of(p, 1)->nodes_n, 0);
@@ -303,7 +306,7 @@ static void send_gossip(struct cluster_pair *p, int to, struct str data)
 
 static void invalid_messages_are_ignored(void **state)
 {
-    struct cluster_pair *p = pair_new(TWO, NULL);
+    struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, NULL);
     struct cluster_message w = {.node = STR("g1"),
                                 .peer = STR("g1"),
                                 .kind = CLUSTER_MESSAGE_ASK,
@@ -318,15 +321,16 @@ static void invalid_messages_are_ignored(void **state)
     send_gossip(p, 1, STR("\x0a\xff"));
     assert_int_equal(refused[CLUSTER_REFUSED_FORM], 1);
     buf_init(&b, 0);
-    cluster_message_add(real(&p->v[0]), &b, &w);
+    cluster_message_add(global_of_world(&p->v[0]), &b, &w);
     send_gossip(p, 1, buf_str(&b));
-    assert_int_equal(mirrors_epoch(real(&p->v[1])), 1); /* The impossible epoch is ignored. */
+    assert_int_equal(mirrors_epoch(global_of_world(&p->v[1])),
+                     1); /* The impossible epoch is ignored. */
     b.p[b.n - 1] ^= 1;
     send_gossip(p, 1, buf_str(&b));
     assert_int_equal(refused[CLUSTER_REFUSED_SEAL], 1);
     buf_reset(&b);
     w.node = STR("g2"); /* The recipient's own name. */
-    cluster_message_add(real(&p->v[0]), &b, &w);
+    cluster_message_add(global_of_world(&p->v[0]), &b, &w);
     send_gossip(p, 1, buf_str(&b));
     assert_int_equal(refused[CLUSTER_REFUSED_ROOM], 1);
     buf_reset(&b);
@@ -335,9 +339,9 @@ static void invalid_messages_are_ignored(void **state)
                                  .kind = CLUSTER_MESSAGE_ACK_ASK,
                                  .incident = STR("none"),
                                  .ack = STR("none")};
-    cluster_message_add(real(&p->v[0]), &b, &w);
+    cluster_message_add(global_of_world(&p->v[0]), &b, &w);
     send_gossip(p, 1, buf_str(&b));
-    assert_int_equal(pending_writes_count(real(&p->v[1])), 0);
+    assert_int_equal(pending_writes_count(global_of_world(&p->v[1])), 0);
     buf_clear(&b);
     pair_free(p);
 }
@@ -350,7 +354,7 @@ static void run_30_seconds(struct cluster_pair *p, bool g2_answers)
 {
     for (int s = 0; s <= 30; s += 5) {
         grant(&p->v[0], fra_e1, UUID_A);
-        beat_heard(&p->v[0], ams_e1, UUID_B, "g2", g2_answers ? 9 : s * 1000);
+        heartbeat_with_last_contact(&p->v[0], ams_e1, UUID_B, "g2", g2_answers ? 9 : s * 1000);
         if (s < 30)
             pair_run(p, 5 * MS_PER_S);
     }
@@ -368,22 +372,22 @@ static size_t pages_for_g2s_incident(struct cluster_pair *p)
     for (uint64_t fp = 1;; fp++) {
         before = w->sent.n;
         (void)snprintf(name, sizeof(name), "N%lu", fp);
-        SAY(w, ams_e1, UUID_B, .seq = fp, .fp = fp, .name = name);
-        SAY(w, fra_e1, UUID_A, .seq = fp, .fp = fp, .name = name);
-        if (escalate_pager(real(w), newest(w), &winner) == PAGER_OTHER)
+        SEND_ALERT(w, ams_e1, UUID_B, .seq = fp, .fp = fp, .name = name);
+        SEND_ALERT(w, fra_e1, UUID_A, .seq = fp, .fp = fp, .name = name);
+        if (escalate_pager(global_of_world(w), newest(w), &winner) == PAGER_OTHER)
             return w->sent.n - before;
     }
 }
 
 static void an_unreachable_node_is_taken_over_immediately(void **state)
 {
-    struct cluster_pair *p = pair_new(TWO, NULL);
+    struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, NULL);
 
     (void)state;
     engine_free(p->v[1].engine);
     p->v[1].engine = NULL;
     run_30_seconds(p, false);
-    assert_true(global_node_gone(real(&p->v[0]), STR("g2")));
+    assert_true(global_node_gone(global_of_world(&p->v[0]), STR("g2")));
     assert_int_equal(pages_for_g2s_incident(p), 1);
     assert_non_null(strstr(last_page(&p->v[0])->body, "\"possible_duplicate\":\"takeover\""));
     pair_free(p);
@@ -392,13 +396,13 @@ static void an_unreachable_node_is_taken_over_immediately(void **state)
 /* The edges can still reach g2, so g1 leaves the paging to it. */
 static void a_partition_between_nodes_causes_no_takeover(void **state)
 {
-    struct cluster_pair *p = pair_new(TWO, NULL);
+    struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, NULL);
 
     (void)state;
-    p->cut = true;
+    p->partitioned = true;
     run_30_seconds(p, true);
-    assert_int_equal(global_cluster_life(real(&p->v[0]), STR("g2")), CLUSTER_LIFE_GONE);
-    assert_false(global_node_gone(real(&p->v[0]), STR("g2")));
+    assert_int_equal(global_cluster_life(global_of_world(&p->v[0]), STR("g2")), CLUSTER_LIFE_GONE);
+    assert_false(global_node_gone(global_of_world(&p->v[0]), STR("g2")));
     assert_int_equal(pages_for_g2s_incident(p), 0);
     pair_free(p);
 }

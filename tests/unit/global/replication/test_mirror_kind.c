@@ -22,7 +22,7 @@ static void add_override(struct world *w)
 
 static bool has_override(struct world *w)
 {
-    return overrides_all(real(w)).n == 1;
+    return overrides_all(global_of_world(w)).n == 1;
 }
 
 static void add_silence(struct world *w)
@@ -35,7 +35,8 @@ static void add_silence(struct world *w)
 
 static bool has_silence(struct world *w)
 {
-    return silence_set_stats(global_silences_set(real(w)), w->now).by_state[SILENCE_ACTIVE] == 1;
+    return silence_set_stats(global_silences_set(global_of_world(w)), w->now)
+               .by_state[SILENCE_ACTIVE] == 1;
 }
 
 static void add_opt_out(struct world *w)
@@ -45,7 +46,7 @@ static void add_opt_out(struct world *w)
 
 static bool has_opt_out(struct world *w)
 {
-    return opt_out_applies(real(w), STR("ann"), STR(ANN));
+    return opt_out_applies(global_of_world(w), STR("ann"), STR(ANN));
 }
 
 static void add_duty(struct world *w)
@@ -56,14 +57,15 @@ static void add_duty(struct world *w)
 
 static bool has_duty(struct world *w)
 {
-    const struct mirror *m = mirror_find_own(real(w), &node_status_mirror_kind, STR_EMPTY);
+    const struct mirror *m =
+        mirror_find_own(global_of_world(w), &node_status_mirror_kind, STR_EMPTY);
 
     return m != NULL && str_contains(m->body, STR("ams1"));
 }
 
 static void add_note(struct world *w)
 {
-    (void)act(w, newest(w), "note", "{\"comment\":\"first\"}");
+    (void)incident_request(w, newest(w), "note", "{\"comment\":\"first\"}");
 }
 
 static bool has_note(struct world *w)
@@ -78,7 +80,7 @@ static void add_long_timeline(struct world *w)
 
     for (int n = 0; n < 40; n++) {
         (void)snprintf(body, sizeof(body), "{\"comment\":\"note %d\"}", n);
-        (void)act(w, newest(w), "note", body);
+        (void)incident_request(w, newest(w), "note", body);
     }
 }
 
@@ -89,7 +91,7 @@ static bool has_long_timeline(struct world *w)
 
 static void add_ack(struct world *w)
 {
-    (void)act(w, newest(w), "ack", "");
+    (void)incident_request(w, newest(w), "ack", "");
 }
 
 static bool has_ack(struct world *w)
@@ -127,13 +129,13 @@ static void begin(struct world *w)
 {
     world_init_config(w, "g1", CONFIG);
     grant(w, fra_e1, UUID_A);
-    SAY(w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(w, fra_e1, UUID_A, .seq = 1);
 }
 
 /* Returns this node's newest mirror of the kind, which must exist. */
 static const struct mirror *own_mirror(struct world *w, const struct mirror_kind *kind)
 {
-    const struct mirror *m = mirror_own_last(real(w));
+    const struct mirror *m = mirror_own_last(global_of_world(w));
 
     while (m != NULL && m->kind != kind)
         m = TAILQ_PREV(m, mirror_list, link);
@@ -163,7 +165,7 @@ static void own_state_survives_a_database_loss(void **state UNUSED)
 
         begin(&after);
         expect(c, &after, false, "in an empty database");
-        send_one(&after, lost);
+        relay_mirror(&after, lost);
         if (c->derived)
             c->add(&after);
         expect(c, &after, true, "after the mirror has come back");
@@ -193,7 +195,8 @@ static void the_kind_depends_on_the_prefix_and_not_on_the_length(void **state UN
 
     begin(&w);
     for (size_t n = 0; n < ARRAY_SIZE(names); n++)
-        assert_ptr_equal(mirror_kind_of(real(&w), str_from(names[n].name)), names[n].kind);
+        assert_ptr_equal(mirror_kind_of(global_of_world(&w), str_from(names[n].name)),
+                         names[n].kind);
     world_clear(&w);
 }
 

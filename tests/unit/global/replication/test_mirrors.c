@@ -70,7 +70,7 @@ static void grant(struct world *w, struct peer peer, const char *uuid)
     (void)snprintf(more, sizeof(more),
                    ",\"echo\":{\"node\":\"g1\",\"boot\":\"" BOOT "\",\"mono_ms\":%ld}",
                    w->now.mono_ms);
-    (void)world_beat(w, peer, uuid, 0, more);
+    (void)world_heartbeat(w, peer, uuid, 0, more);
 }
 
 static void test_poll_waits_for_a_committed_change(void **state)
@@ -85,7 +85,7 @@ static void test_poll_waits_for_a_committed_change(void **state)
     held = poll(&w, fra_e1, UUID_A, 1, 0);
     other = poll(&w, ams_e1, UUID_B, 1, 0);
     assert_int_equal(world_status(&w, held), 0);
-    w.manual = true;
+    w.manual_commit = true;
     touch(&w, "i1", "fra1", "{\"a\":1}");
     assert_int_equal(world_status(&w, held), 0);
     world_commit(&w);
@@ -120,7 +120,8 @@ static void test_poll_times_out_after_25_seconds(void **state)
     assert_int_equal(world_status(&w, id), 0);
     assert_int_equal(world_status(&w, poll(&w, fra_e1, UUID_A, 1, 0)), 0);
     assert_int_equal(world_status(&w, id), 200);
-    world_step(&w, &(struct engine_input){.kind = ENGINE_GONE, .request_id = w.next_request - 1});
+    world_step(
+        &w, &(struct engine_input){.kind = ENGINE_CLIENT_GONE, .request_id = w.next_request - 1});
     world_run_to(&w, t + 60000);
     assert_int_equal(world_status(&w, w.next_request - 1), 0);
     id = poll(&w, fra_e1, UUID_A, 1, 0);
@@ -308,14 +309,14 @@ static void test_unpublished_mirror_is_sent_after_a_crash(void **state)
     (void)state;
     world_init(&w);
     id = poll(&w, fra_e1, UUID_A, 1, 0);
-    w.manual = true;
+    w.manual_commit = true;
     touch(&w, "i1", "fra1", "{\"acks\":[1]}");
     touch(&w, "i2", "fra1", "{}");
     touch(&w, "i1", "fra1", "{\"acks\":[1,2]}");
     commit_but_the_last(&w);
     assert_answer(&w, id, 200, "\"incident\":\"i2\"");
     assert_answer(&w, id, 200, "\"upto\":2}");
-    w.manual = false;
+    w.manual_commit = false;
     world_restart(&w);
     id = poll(&w, fra_e1, UUID_A, 1, 2);
     assert_answer(&w, id, 200, "{\\\"acks\\\":[1]}");
@@ -402,14 +403,14 @@ static void test_journal_stores_the_newest_mirror_of_another_node(void **state)
 
     (void)state;
     world_init(&w);
-    w.manual = true;
+    w.manual_commit = true;
     id = post_journal(&w, new);
     assert_int_equal(world_status(&w, id), 0);
     assert_int_equal(heard.mirrors, 1);
     assert_string_equal(heard.last_mirror, "i1");
     world_commit(&w);
     assert_answer(&w, id, 200, "{\"v\":1,\"receipt\":true}");
-    w.manual = false;
+    w.manual_commit = false;
     /* A late or replayed mirror has no effect, but still gets a receipt. */
     assert_answer(&w, post_journal(&w, old), 200, "receipt");
     assert_answer(&w, post_journal(&w, new), 200, "receipt");
@@ -598,7 +599,7 @@ static void test_large_fan_out_is_spread_over_several_steps(void **state)
         ids[i] = poll(&w, (struct peer){site, "e1"}, uuid, 1, 0);
     }
     (void)snprintf(body, sizeof(body), "{%*s}", (int)sizeof(body) - 3, "");
-    w.manual = true;
+    w.manual_commit = true;
     touch(&w, "i1", NULL, body);
     world_commit(&w);
     assert_in_range(count_responses(&w, ids, ARRAY_SIZE(ids)), 1, ARRAY_SIZE(ids) - 1);

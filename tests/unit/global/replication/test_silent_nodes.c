@@ -16,7 +16,7 @@ static const struct incident *silent_node_incident(struct cluster_pair *p)
 {
     const struct incident *i;
 
-    for (i = incident_first(real(&p->v[0])); i != NULL; i = incident_next(i)) {
+    for (i = incident_first(global_of_world(&p->v[0])); i != NULL; i = incident_next(i)) {
         if (strcmp(i->title, "TocsinNodeSilent g2") == 0 && !i->resolved)
             return i;
     }
@@ -25,7 +25,7 @@ static const struct incident *silent_node_incident(struct cluster_pair *p)
 
 static void a_dead_node_opens_an_incident_until_it_returns(void **state)
 {
-    struct cluster_pair *p = pair_new(TWO, NULL);
+    struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, NULL);
 
     (void)state;
     pair_run(p, 10 * MS_PER_MIN);
@@ -46,17 +46,17 @@ static void a_dead_node_opens_an_incident_until_it_returns(void **state)
 
 static void a_node_that_edges_can_reach_is_not_silent(void **state)
 {
-    struct cluster_pair *p = pair_new(TWO, NULL);
+    struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, NULL);
 
     (void)state;
-    p->cut = true;
+    p->partitioned = true;
     for (int i = 0; i < 30; i++) {
-        beat_heard(&p->v[0], fra_e1, UUID_A, "g2", 9);
+        heartbeat_with_last_contact(&p->v[0], fra_e1, UUID_A, "g2", 9);
         pair_run(p, 10 * MS_PER_S);
     }
     assert_null(silent_node_incident(p));
     for (int i = 0; i < 10; i++) {
-        beat_heard(&p->v[0], fra_e1, UUID_A, "g2", i * 10000);
+        heartbeat_with_last_contact(&p->v[0], fra_e1, UUID_A, "g2", i * 10000);
         pair_run(p, 10 * MS_PER_S);
     }
     assert_non_null(silent_node_incident(p));
@@ -66,7 +66,7 @@ static void a_node_that_edges_can_reach_is_not_silent(void **state)
 /* After a restart, g1 knows from its database that g2 was silent, but not whether it still is. */
 static void a_restart_neither_resolves_nor_repeats_the_incident(void **state)
 {
-    struct cluster_pair *p = pair_new(TWO, NULL);
+    struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, NULL);
 
     (void)state;
     kill_second(p);
@@ -86,14 +86,14 @@ static void a_restart_neither_resolves_nor_repeats_the_incident(void **state)
 
 static void removing_the_node_from_the_config_resolves_the_incident(void **state)
 {
-    struct cluster_pair *p = pair_new(TWO, NULL);
+    struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, NULL);
     struct engine_input in = {.kind = ENGINE_CONFIG};
 
     (void)state;
     kill_second(p);
     pair_run(p, SILENT_MS + DETECTION_MS);
     assert_non_null(silent_node_incident(p));
-    p->v[0].config_text = ONE "cluster: {secret_file: key}\n";
+    p->v[0].config_text = ONE_NODE_CONFIG "cluster: {secret_file: key}\n";
     in.global_config = world_config(&p->v[0]);
     world_step(&p->v[0], &in);
     pair_run(p, DETECTION_MS);

@@ -85,12 +85,12 @@ static bool mutes(struct world *w, const char *team)
 {
     struct label v[] = {{STR("site"), STR("fra1")}, {STR("team"), str_from(team)}};
 
-    return global_silences_mute(real(w), (struct labels){.v = v, .n = ARRAY_SIZE(v)});
+    return global_silences_mute(global_of_world(w), (struct labels){.v = v, .n = ARRAY_SIZE(v)});
 }
 
 static const struct mirror *last_mirror(struct world *w)
 {
-    const struct mirror *m = mirror_own_last(real(w));
+    const struct mirror *m = mirror_own_last(global_of_world(w));
 
     while (m != NULL && !str_starts(m->incident, STR(GLOBAL_SILENCE_KEY)))
         m = TAILQ_PREV(m, mirror_list, link);
@@ -131,8 +131,8 @@ static void configuration_changes_add_no_teams(void **state)
         world_restart(&w);
         assert_covers_only_plat(&w, cases[i].plat);
         grant(&w, fra_e1, UUID_A);
-        SAY(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
-        stay(&w, fra_e1, UUID_A, 20 * MS_PER_S);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
+        advance_with_duty(&w, fra_e1, UUID_A, 20 * MS_PER_S);
         assert_int_equal(pages_to(&w, "http://one/"), 1);
         world_clear(&w);
     }
@@ -243,7 +243,7 @@ static void preview_response_and_list_report_the_same_teams(void **state)
 
     (void)state;
     world_init_config(&w, "g1", PAT_IN_PLAT);
-    SAY(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .team = "quiet");
     assert_answer(
         &w, request_as(&w, "pat", "POST", "/api/v1/silences/preview", silence_json(SITE, "")), 200,
         "\"alerts\":0,\"of_other_teams\":1,\"at_edges\":true,\"incidents\":[],\"next\":[]"
@@ -266,7 +266,7 @@ static void a_silence_recovered_from_an_edge_survives_a_restart(void **state)
     world_init_config(&lost, "g1", PAT_IN_PLAT);
     (void)create(&lost, "pat", SITE, "");
     world_init_config(&w, "g1", PAT_IN_PLAT);
-    send_one(&w, last_mirror(&lost));
+    relay_mirror(&w, last_mirror(&lost));
     world_restart(&w);
     assert_covers_only_plat(&w, true);
     world_clear(&w);
@@ -296,7 +296,7 @@ static void teams_are_recorded_for_a_silence_from_an_older_node(void **state)
 
     (void)state;
     world_init_config(&w, "g1", PAT_IN_PLAT);
-    send_body(&w, "g2", 1, GLOBAL_SILENCE_KEY OLD_ID, old_mirror("", COPIES_PLAT));
+    relay_mirror_body(&w, "g2", 1, GLOBAL_SILENCE_KEY OLD_ID, old_mirror("", COPIES_PLAT));
     reload(&w, PAT_IN_ROOT);
     assert_covers_only_plat(&w, true);
     world_restart(&w);
@@ -310,8 +310,8 @@ static void copies_that_an_older_node_widened_are_narrowed_again(void **state)
 
     (void)state;
     world_init_config(&w, "g1", PAT_IN_ROOT);
-    send_body(&w, "g2", 1, GLOBAL_SILENCE_KEY OLD_ID,
-              old_mirror("\"" SILENCE_TEAMS "\":\"plat\"", COPIES_ALL));
+    relay_mirror_body(&w, "g2", 1, GLOBAL_SILENCE_KEY OLD_ID,
+                      old_mirror("\"" SILENCE_TEAMS "\":\"plat\"", COPIES_ALL));
     assert_covers_only_plat(&w, true);
     assert_non_null(strstr(last_mirror(&w)->text, "\"gone\":[\""));
     world_clear(&w);
@@ -329,7 +329,7 @@ static void store_old_mirror(struct world *w, const char *body)
     struct json_writer json;
     struct buf b;
 
-    mirror_sign(real(w), &m);
+    mirror_sign(global_of_world(w), &m);
     json_begin(&json, &b);
     mirror_write(&json, &m);
     json_key_array(&json, "sites");

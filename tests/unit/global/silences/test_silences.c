@@ -7,7 +7,7 @@
 
 static void setup(struct world *w)
 {
-    world_init_config(w, "g1", ONE);
+    world_init_config(w, "g1", ONE_NODE_CONFIG);
     grant(w, fra_e1, UUID_A);
 }
 
@@ -86,9 +86,9 @@ static void a_silenced_alert_is_not_paged(void **state)
     (void)state;
     setup(&w);
     memcpy(id, id_of(&w, post(&w, "team", "plat", "")), 37);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .team = "quiet");
-    stay(&w, fra_e1, UUID_A, 30000);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .team = "quiet");
+    advance_with_duty(&w, fra_e1, UUID_A, 30000);
     assert_int_equal(pages_to(&w, "http://pager/"), 0);
     assert_int_equal(pages_to(&w, "http://one/"), 1); /* The other team's alert is paged. */
     assert_answer(&w, api_request(&w, "GET", "/api/v1/incidents", "team=plat", ""), 200,
@@ -110,13 +110,13 @@ static void a_firing_alert_is_paged_when_its_silence_expires(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     deliver_all(&w);
     (void)id_of(&w, post(&w, "alertname", "A", ""));
-    stay(&w, fra_e1, UUID_A, MS_PER_H - 10000);
+    advance_with_duty(&w, fra_e1, UUID_A, MS_PER_H - 10000);
     assert_int_equal(pages_to(&w, "http://lead/"), 0);
-    stay(&w, fra_e1, UUID_A, 20000);
+    advance_with_duty(&w, fra_e1, UUID_A, 20000);
     assert_int_equal(pages_to(&w, "http://lead/"), 1); /* The overdue second step is paged. */
     world_clear(&w);
 }
@@ -143,9 +143,9 @@ static void a_silence_survives_a_restart(void **state)
     (void)state;
     setup(&w);
     (void)id_of(&w, post(&w, "team", "plat", ""));
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     world_restart(&w);
-    stay(&w, fra_e1, UUID_A, 20000);
+    advance_with_duty(&w, fra_e1, UUID_A, 20000);
     assert_int_equal(w.sent.n, 0);
     assert_answer(&w, api_request(&w, "GET", "/api/v2/silences", "", ""), 200,
                   "\"state\":\"active\"");
@@ -160,29 +160,29 @@ static void a_silence_that_cannot_be_stored_has_no_effect(void **state)
 
     (void)state;
     setup(&w);
-    w.manual = true;
+    w.manual_commit = true;
     request = post(&w, "team", "plat", "");
     assert_int_equal(world_status(&w, request), 0);
     world_fail(&w, STORE_FULL);
     assert_int_equal(world_status(&w, request), 503);
     assert_int_equal(world_status(&w, post(&w, "team", "plat", "")), 503);
-    w.manual = false;
+    w.manual_commit = false;
     world_commit(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     world_clear(&w);
 }
 
 static void a_silence_is_replicated_to_all_nodes(void **state)
 {
-    struct cluster_pair *p = pair_new(TWO, NULL);
+    struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, NULL);
     char id[37];
 
     (void)state;
-    pair_beat(p);
+    pair_grant_duty(p);
     memcpy(id, id_of(&p->v[1], post(&p->v[1], "team", "plat", "")), 37);
     pair_run(p, 100);
-    PAIR_SAY(p, .seq = 1);
+    PAIR_SEND_ALERT(p, .seq = 1);
     pair_run(p, MS_PER_S);
     assert_int_equal(p->v[0].sent.n + p->v[1].sent.n, 0);
     assert_answer(&p->v[0], api_request(&p->v[0], "GET", "/api/v2/silences", "", ""), 200, id);
@@ -213,7 +213,7 @@ static void reload(struct world *w, const char *text)
 /* Returns the newest silence mirror as it is sent to the edges. */
 static const char *last_silence_mirror(struct world *w)
 {
-    const struct mirror *m = mirror_own_last(real(w));
+    const struct mirror *m = mirror_own_last(global_of_world(w));
 
     while (!str_starts(m->incident, STR(GLOBAL_SILENCE_KEY)))
         m = TAILQ_PREV(m, mirror_list, link);
@@ -235,8 +235,8 @@ static void a_user_cannot_silence_another_teams_alerts(void **state)
     assert_non_null(strstr(last_silence_mirror(&w),
                            "\"whole\":true,\"at_edges\":[[[\"=\",\"alertname\",\"A\"],"
                            "[\"=\",\"team\",\"quiet\"]]]"));
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .team = "quiet");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .team = "quiet");
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     assert_int_equal(pages_to(&w, "http://one/"), 0);
     /* After a reload removes the author from a team, the silence stops applying to that team. */
@@ -277,13 +277,13 @@ static void a_recurring_silence_repeats_until_it_is_expired(void **state)
                   "\"state\":\"pending\"");
     world_restart(&w);
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     /* The alert fires between two occurrences. */
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     advance(&w, 7 * MS_PER_DAY - 2 * MS_PER_H + MS_PER_MIN);
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     /* Expiring a recurring silence also cancels all future occurrences. */
     assert_answer(&w, expire(&w, id), 200, "");
@@ -308,12 +308,12 @@ static void an_edit_without_recurrence_changes_only_this_occurrence(void **state
     assert_answer(&w, post(&w, "team", "plat", more), 200, "only this time has changed");
     advance(&w, 7 * MS_PER_DAY);
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     assert_int_equal(pages_to(&w, "http://pager/"), 0);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     advance(&w, 2 * MS_PER_H);
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     world_clear(&w);
 }
@@ -344,8 +344,8 @@ static void preview_and_list_count_the_affected_alerts(void **state)
     (void)state;
     world_init_config(&w, "g1", TEAMS_OF("quentin"));
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .team = "quiet");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .team = "quiet");
     login = "quentin";
     assert_answer(&w, api_request(&w, "POST", "/api/v1/silences/preview", "", preview_body), 200,
                   "\"alerts\":1,\"of_other_teams\":1,\"at_edges\":true,\"incidents\":[{\"id\":");
@@ -388,16 +388,16 @@ static void the_end_of_a_long_silence_is_logged(void **state)
     reminded = warned = 0;
     (void)id_of(&w, api_request(&w, "POST", "/api/v2/silences", "", three_days));
     (void)id_of(&w, post(&w, "team", "quiet", "")); /* A one-hour silence gets no reminder. */
-    stay(&w, fra_e1, UUID_A, 2 * MS_PER_DAY - MS_PER_MIN);
+    advance_with_duty(&w, fra_e1, UUID_A, 2 * MS_PER_DAY - MS_PER_MIN);
     assert_int_equal(reminded, 0);
     assert_answer(&w, api_request(&w, "GET", "/api/v1/silences", "", ""), 200,
                   "\"state\":\"active\"");
-    stay(&w, fra_e1, UUID_A, 2 * MS_PER_MIN);
+    advance_with_duty(&w, fra_e1, UUID_A, 2 * MS_PER_MIN);
     assert_int_equal(reminded, 1);
     assert_answer(&w, api_request(&w, "GET", "/api/v1/silences", "", ""), 200,
                   "\"state\":\"ending\"");
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
-    stay(&w, fra_e1, UUID_A, MS_PER_DAY);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    advance_with_duty(&w, fra_e1, UUID_A, MS_PER_DAY);
     assert_int_equal(reminded, 1);
     assert_int_equal(warned, 1); /* The warning is logged because the alert is still firing. */
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
@@ -424,20 +424,20 @@ static void the_author_is_notified_when_a_long_silence_ends(void **state)
     grant(&w, fra_e1, UUID_A);
     (void)id_of(&w, api_request(&w, "POST", "/api/v2/silences", "", three_days));
     (void)id_of(&w, post(&w, "team", "quiet", "")); /* A one-hour silence gets no notice. */
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
-    stay(&w, fra_e1, UUID_A, 2 * MS_PER_DAY - MS_PER_MIN);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    advance_with_duty(&w, fra_e1, UUID_A, 2 * MS_PER_DAY - MS_PER_MIN);
     assert_int_equal(w.sent.n, 0);
-    stay(&w, fra_e1, UUID_A, 2 * MS_PER_MIN);
+    advance_with_duty(&w, fra_e1, UUID_A, 2 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 1);
     assert_int_equal(pages_to(&w, "http://talk/"), 1);
     assert_non_null(strstr(last_page(&w)->body, "TocsinSilenceEnding"));
     deliver_all(&w);
-    stay(&w, fra_e1, UUID_A, MS_PER_DAY);
+    advance_with_duty(&w, fra_e1, UUID_A, MS_PER_DAY);
     assert_int_equal(pages_to(&w, "http://talk/"), 2);
     /* The alert is still firing, so it is paged. */
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     deliver_all(&w);
-    stay(&w, fra_e1, UUID_A, MS_PER_H);
+    advance_with_duty(&w, fra_e1, UUID_A, MS_PER_H);
     assert_int_equal(pages_to(&w, "http://talk/"), 2);
     world_clear(&w);
 }
@@ -467,7 +467,7 @@ static void an_ineffective_silence_gets_a_warning_or_an_error(void **state)
 
     (void)state;
     world_init_config(&w, "g1", TEAMS_OF("quentin"));
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         static const char *const paths[] = {"/api/v1/silences/preview", "/api/v2/silences"};
 
@@ -490,10 +490,10 @@ static void a_new_silence_warns_about_partitioned_sites(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
-    SAY(&w, ams_e1, UUID_B, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, ams_e1, UUID_B, .seq = 1);
     assert_null(strstr(world_answer(&w, post(&w, "team", "plat", ""))->body, "warning"));
-    stay(&w, fra_e1, UUID_A, 100 * MS_PER_S);
+    advance_with_duty(&w, fra_e1, UUID_A, 100 * MS_PER_S);
     assert_answer(&w, post(&w, "team", "plat", ""), 200, "ams1 is cut off: its edges hear of this");
     assert_null(strstr(world_answer(&w, post(&w, "site", "fra1", ""))->body, "warning"));
     world_clear(&w);

@@ -11,7 +11,7 @@ static void send_heartbeat(struct world *w, struct peer peer, const char *uuid, 
 
     (void)snprintf(more, sizeof(more), ",\"wall_ms\":%ld,\"corrected_ms\":0",
                    w->now.wall_ms + ahead_ms);
-    (void)world_beat(w, peer, uuid, 0, more);
+    (void)world_heartbeat(w, peer, uuid, 0, more);
 }
 
 static void run_with_skew(struct world *w, int64_t ms, int64_t fra_e1_ms, int64_t others_ms)
@@ -25,7 +25,7 @@ static void run_with_skew(struct world *w, int64_t ms, int64_t fra_e1_ms, int64_
 
 static void setup(struct world *w)
 {
-    world_init_config(w, "g1", ONE);
+    world_init_config(w, "g1", ONE_NODE_CONFIG);
 }
 
 static void an_edge_with_a_wrong_clock_opens_an_incident(void **state)
@@ -40,7 +40,7 @@ static void an_edge_with_a_wrong_clock_opens_an_incident(void **state)
         run_with_skew(&w, 2 * MS_PER_MIN, skews_ms[i], 0);
         assert_int_equal(count(&w), 1);
         assert_string_equal(newest(&w)->title, "TocsinClockWrong fra1/e1");
-        assert_int_equal(clocks_corrected_ms(real(&w)), 0);
+        assert_int_equal(clocks_corrected_ms(global_of_world(&w)), 0);
         assert_false(newest(&w)->resolved);
         run_with_skew(&w, MS_PER_MIN, 0, 0);
         assert_true(newest(&w)->resolved);
@@ -57,11 +57,11 @@ static void a_node_with_a_wrong_clock_adopts_the_time_of_the_edges(void **state)
 
         setup(&w);
         run_with_skew(&w, 2 * MS_PER_MIN, skews_ms[i], skews_ms[i]);
-        assert_int_equal(node_now(real(&w)).wall_ms, w.now.wall_ms + skews_ms[i]);
+        assert_int_equal(node_now(global_of_world(&w)).wall_ms, w.now.wall_ms + skews_ms[i]);
         assert_int_equal(count(&w), 1);
         assert_string_equal(newest(&w)->title, "TocsinClockWrong g1");
         run_with_skew(&w, MS_PER_MIN, 0, 0);
-        assert_int_equal(node_now(real(&w)).wall_ms, w.now.wall_ms);
+        assert_int_equal(node_now(global_of_world(&w)).wall_ms, w.now.wall_ms);
         assert_true(newest(&w)->resolved);
         world_clear(&w);
     }
@@ -78,9 +78,10 @@ static void a_single_edge_cannot_correct_the_nodes_clock(void **state)
         send_heartbeat(&w, fra_e1, UUID_A, MS_PER_H);
         advance(&w, 10 * MS_PER_S);
     }
-    assert_int_equal(clocks_corrected_ms(real(&w)), 0);
+    assert_int_equal(clocks_corrected_ms(global_of_world(&w)), 0);
     assert_string_equal(newest(&w)->title, "TocsinClockWrong fra1/e1");
-    assert_int_equal(clocks_translate(stream_find(real(&w), STR(UUID_A)), 2 * MS_PER_H), MS_PER_H);
+    assert_int_equal(clocks_translate(stream_find(global_of_world(&w), STR(UUID_A)), 2 * MS_PER_H),
+                     MS_PER_H);
     world_clear(&w);
 }
 
@@ -97,11 +98,11 @@ static void the_clocks_of_alert_senders_are_ignored(void **state)
                        ",\"wall_ms\":%ld,\"sources\":[{\"name\":\"00000000000000a1\",\"ahead_ms\":"
                        "-600000},{\"name\":\"00000000000000b2\",\"ahead_ms\":-600000}]",
                        w.now.wall_ms);
-        (void)world_beat(&w, fra_e1, UUID_A, 0, more);
-        (void)world_beat(&w, ams_e1, UUID_C, 0, more);
+        (void)world_heartbeat(&w, fra_e1, UUID_A, 0, more);
+        (void)world_heartbeat(&w, ams_e1, UUID_C, 0, more);
         advance(&w, 10 * MS_PER_S);
     }
-    assert_int_equal(clocks_corrected_ms(real(&w)), 0);
+    assert_int_equal(clocks_corrected_ms(global_of_world(&w)), 0);
     assert_int_equal(count(&w), 0);
     world_clear(&w);
 }

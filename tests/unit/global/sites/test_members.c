@@ -49,15 +49,15 @@ static void test_each_row_reports_the_expected_change(void **state)
 static void setup_two_edges(struct world *w)
 {
     world_init(w);
-    (void)world_say(w, fra_e1, UUID_A, 1, 7, "firing");
-    (void)world_say(w, fra_e2, UUID_B, 1, 7, "firing");
+    (void)world_send_row(w, fra_e1, UUID_A, 1, 7, "firing");
+    (void)world_send_row(w, fra_e2, UUID_B, 1, 7, "firing");
 }
 
 static void keep_second_alive(struct world *w, int64_t until_mono_ms, uint64_t high)
 {
     while (w->now.mono_ms < until_mono_ms) {
         world_run_to(w, min_i64(until_mono_ms, w->now.mono_ms + 10000));
-        (void)world_beat(w, fra_e2, UUID_B, high, "");
+        (void)world_heartbeat(w, fra_e2, UUID_B, high, "");
     }
 }
 
@@ -78,7 +78,7 @@ static void test_dead_stream_is_released_by_a_later_resolve(void **state)
     setup_two_edges(&w);
     t = w.now.mono_ms;
     keep_second_alive(&w, t + 50000, 1);
-    (void)world_say(&w, fra_e2, UUID_B, 2, 7, "resolved");
+    (void)world_send_row(&w, fra_e2, UUID_B, 2, 7, "resolved");
     keep_second_alive(&w, t + 89999, 2);
     assert_true(keeps_incident_open(&w)); /* The first edge may still be alive. */
     keep_second_alive(&w, t + 90000, 2);
@@ -88,7 +88,7 @@ static void test_dead_stream_is_released_by_a_later_resolve(void **state)
     keep_second_alive(&w, t + 90500, 2);
     assert_false(keeps_incident_open(&w));
     /* The first edge reconnects, so its report counts again. */
-    (void)world_beat(&w, fra_e1, UUID_A, 1, "");
+    (void)world_heartbeat(&w, fra_e1, UUID_A, 1, "");
     assert_true(keeps_incident_open(&w));
     assert_int_equal(heard.changes[MEMBER_HELD], 1);
     world_clear(&w);
@@ -104,7 +104,7 @@ static void test_resolve_releases_an_already_silent_stream(void **state)
     t = w.now.mono_ms;
     keep_second_alive(&w, t + 200000, 1);
     assert_true(keeps_incident_open(&w));
-    (void)world_say(&w, fra_e2, UUID_B, 2, 7, "resolved");
+    (void)world_send_row(&w, fra_e2, UUID_B, 2, 7, "resolved");
     assert_false(keeps_incident_open(&w));
     assert_int_equal(heard.changes[MEMBER_RELEASED], 1);
     world_clear(&w);
@@ -130,7 +130,7 @@ static void test_only_the_final_state_of_a_batch_releases(void **state)
     buf_clear(&rows);
     assert_int_equal(heard.changes[MEMBER_RELEASED], 0);
     assert_true(keeps_incident_open(&w));
-    (void)world_say(&w, fra_e2, UUID_B, 6, 7, "resolved");
+    (void)world_send_row(&w, fra_e2, UUID_B, 6, 7, "resolved");
     assert_false(keeps_incident_open(&w));
     world_clear(&w);
 }
@@ -144,13 +144,13 @@ static void test_only_the_final_state_of_a_backlog_releases(void **state)
     setup_two_edges(&w);
     world_run_to(&w, w.now.mono_ms + 200000);
     /* The row arrives before the edge's first heartbeat. */
-    (void)world_say(&w, fra_e2, UUID_B, 2, 7, "resolved");
+    (void)world_send_row(&w, fra_e2, UUID_B, 2, 7, "resolved");
     assert_true(keeps_incident_open(&w));
-    (void)world_beat(&w, fra_e2, UUID_B, 4, "");
+    (void)world_heartbeat(&w, fra_e2, UUID_B, 4, "");
     assert_true(keeps_incident_open(&w));
-    (void)world_say(&w, fra_e2, UUID_B, 3, 7, "firing");
+    (void)world_send_row(&w, fra_e2, UUID_B, 3, 7, "firing");
     assert_true(keeps_incident_open(&w));
-    (void)world_say(&w, fra_e2, UUID_B, 4, 7, "resolved");
+    (void)world_send_row(&w, fra_e2, UUID_B, 4, 7, "resolved");
     assert_false(keeps_incident_open(&w));
     assert_int_equal(heard.changes[MEMBER_RELEASED], 1);
     world_clear(&w);
@@ -164,7 +164,7 @@ static void test_a_released_member_stays_released(void **state)
     (void)state;
     setup_two_edges(&w);
     keep_second_alive(&w, w.now.mono_ms + 200000, 1);
-    (void)world_say(&w, fra_e2, UUID_B, 2, 7, "resolved");
+    (void)world_send_row(&w, fra_e2, UUID_B, 2, 7, "resolved");
     assert_false(keeps_incident_open(&w));
     for (int restarts = 0; restarts < 2; restarts++) {
         assert_answer(&w,
@@ -179,7 +179,7 @@ static void test_a_released_member_stays_released(void **state)
         assert_false(keeps_incident_open(&w));
     }
     assert_int_equal(heard.changes[MEMBER_HELD], 0);
-    (void)world_beat(&w, fra_e1, UUID_A, 1, "");
+    (void)world_heartbeat(&w, fra_e1, UUID_A, 1, "");
     assert_true(keeps_incident_open(&w));
     world_clear(&w);
 }
@@ -194,9 +194,9 @@ static void test_an_earlier_resolve_does_not_release(void **state)
     (void)state;
     setup_two_edges(&w);
     t = w.now.mono_ms;
-    (void)world_say(&w, fra_e2, UUID_B, 2, 7, "resolved");
+    (void)world_send_row(&w, fra_e2, UUID_B, 2, 7, "resolved");
     world_run_to(&w, t + 10000);
-    (void)world_beat(&w, fra_e1, UUID_A, 1, "");
+    (void)world_heartbeat(&w, fra_e1, UUID_A, 1, "");
     keep_second_alive(&w, t + 300000, 2);
     assert_true(world_member(&w, UUID_A, 7)->stream->silent);
     assert_true(keeps_incident_open(&w));
@@ -216,7 +216,7 @@ static void test_a_pending_release_survives_a_restart(void **state)
     setup_two_edges(&w);
     t = w.now.mono_ms;
     keep_second_alive(&w, t + 50000, 1);
-    (void)world_say(&w, fra_e2, UUID_B, 2, 7, "resolved");
+    (void)world_send_row(&w, fra_e2, UUID_B, 2, 7, "resolved");
     world_restart(&w);
     keep_second_alive(&w, t + 139999, 2);
     assert_true(keeps_incident_open(&w));
@@ -234,7 +234,7 @@ static void test_unsettled_stream_releases_nothing(void **state)
     setup_two_edges(&w);
     t = w.now.mono_ms;
     keep_second_alive(&w, t + 50000, 1);
-    (void)world_say(&w, fra_e2, UUID_B, 2, 7, "resolved");
+    (void)world_send_row(&w, fra_e2, UUID_B, 2, 7, "resolved");
     keep_second_alive(&w, t + 80000, 2);
     assert_answer(&w,
                   world_post(&w, fra_e2, "heartbeats",
@@ -255,7 +255,7 @@ static void test_stream_without_the_alert_releases_nothing(void **state)
 
     (void)state;
     world_init(&w);
-    (void)world_say(&w, fra_e1, UUID_A, 1, 7, "firing");
+    (void)world_send_row(&w, fra_e1, UUID_A, 1, 7, "firing");
     keep_second_alive(&w, w.now.mono_ms + 300000, 0);
     assert_true(keeps_incident_open(&w));
     world_clear(&w);
@@ -268,14 +268,14 @@ static void test_new_stream_of_the_same_edge_releases_old_members(void **state)
 
     (void)state;
     world_init(&w);
-    (void)world_say(&w, fra_e1, UUID_A, 1, 7, "firing");
-    (void)world_say(&w, fra_e1, UUID_A, 2, 8, "firing");
-    (void)world_say(&w, fra_e1, UUID_C, 1, 8, "firing");
+    (void)world_send_row(&w, fra_e1, UUID_A, 1, 7, "firing");
+    (void)world_send_row(&w, fra_e1, UUID_A, 2, 8, "firing");
+    (void)world_send_row(&w, fra_e1, UUID_C, 1, 8, "firing");
     world_run_to(&w, w.now.mono_ms + 90000);
     assert_true(keeps_incident_open(&w));
-    (void)world_beat(&w, fra_e1, UUID_C, 2, ""); /* One row has not arrived yet. */
+    (void)world_heartbeat(&w, fra_e1, UUID_C, 2, ""); /* One row has not arrived yet. */
     assert_true(keeps_incident_open(&w));
-    (void)world_beat(&w, fra_e1, UUID_C, 1, "");
+    (void)world_heartbeat(&w, fra_e1, UUID_C, 1, "");
     assert_false(keeps_incident_open(&w));
     /* The new stream also reports alert 8 as firing. */
     assert_true(world_member(&w, UUID_A, 8)->holds_open);
@@ -313,12 +313,12 @@ static void test_orphaned_members_are_deleted_after_an_hour(void **state)
 
     (void)state;
     world_init(&w);
-    (void)world_say(&w, fra_e1, UUID_A, 1, 7, "resolved");
+    (void)world_send_row(&w, fra_e1, UUID_A, 1, 7, "resolved");
     world_run_to(&w, w.now.mono_ms + MEMBER_ORPHAN_MS - 1);
     assert_non_null(world_member(&w, UUID_A, 7));
     world_run_to(&w, w.now.mono_ms + 1);
     assert_null(world_member(&w, UUID_A, 7));
-    (void)world_say(&w, fra_e1, UUID_A, 2, 8, "resolved");
+    (void)world_send_row(&w, fra_e1, UUID_A, 2, 8, "resolved");
     world_restart(&w);
     world_run_to(&w, w.now.mono_ms + MEMBER_ORPHAN_MS);
     assert_null(world_member(&w, UUID_A, 8));
@@ -348,7 +348,7 @@ static void test_damaged_rows_are_skipped(void **state)
 
     (void)state;
     world_init(&w);
-    (void)world_say(&w, fra_e1, UUID_A, 1, 7, "firing");
+    (void)world_send_row(&w, fra_e1, UUID_A, 1, 7, "firing");
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
         struct row_copy r = {.kind = rows[i].kind,
                              .key = xstrdup(rows[i].key),

@@ -12,7 +12,7 @@ static uint64_t send_echo(struct world *w, struct peer peer, const char *uuid, c
     (void)snprintf(more, sizeof(more),
                    ",\"echo\":{\"node\":\"%s\",\"boot\":\"%s\",\"mono_ms\":%ld}", node, boot,
                    mono_ms);
-    return world_beat(w, peer, uuid, 0, more);
+    return world_heartbeat(w, peer, uuid, 0, more);
 }
 
 static int64_t duty_of(struct world *w, const char *site)
@@ -33,7 +33,7 @@ static void test_echoed_token_grants_duty_for_one_term(void **state)
     t = w.now.mono_ms;
     (void)snprintf(want, sizeof(want),
                    "\"token\":{\"node\":\"g1\",\"boot\":\"" BOOT "\",\"mono_ms\":%ld}", t);
-    assert_answer(&w, world_beat(&w, fra_e1, UUID_A, 0, ""), 200, want);
+    assert_answer(&w, world_heartbeat(&w, fra_e1, UUID_A, 0, ""), 200, want);
     assert_int_equal(duty_of(&w, "fra1"), 0);
     /* The term starts when the token was issued, regardless of when the echo arrives. */
     world_run_to(&w, t + 12000);
@@ -136,10 +136,10 @@ static void test_heartbeats_report_the_holder_and_live_nodes(void **state)
                      "{\"name\":\"g3\",\"heard_ms\":26000}]}");
     g = world_global(&w);
     assert_str_eq(duty_holder(g, site_find(g, STR("fra1"))), "g2");
-    assert_answer(&w, world_beat(&w, fra_e1, UUID_A, 0, ""), 200,
+    assert_answer(&w, world_heartbeat(&w, fra_e1, UUID_A, 0, ""), 200,
                   "\"streams\":[{\"node\":\"e2\",\"stream\":\"" UUID_B
                   "\",\"live\":true,\"holder\":\"g2\",\"grants\":false}]");
-    assert_answer(&w, world_beat(&w, ams_e1, UUID_C, 0, ""), 200, "\"streams\":[]");
+    assert_answer(&w, world_heartbeat(&w, ams_e1, UUID_C, 0, ""), 200, "\"streams\":[]");
     assert_true(global_peer_alive(g, STR("g2")));
     assert_false(global_peer_alive(g, STR("g3")));
     world_run_to(&w, w.now.mono_ms + 1001);
@@ -160,14 +160,14 @@ static void test_heartbeats_report_the_granting_edge(void **state)
 
     (void)state;
     world_init(&w);
-    (void)world_beat(&w, fra_e1, UUID_A, 0, "");
+    (void)world_heartbeat(&w, fra_e1, UUID_A, 0, "");
     site = site_find(world_global(&w), STR("fra1"));
     assert_str_eq(duty_granter(site), ""); /* Older edges do not report a granter. */
-    (void)world_beat(&w, fra_e1, UUID_A, 0, ",\"granter\":\"e9\"");
+    (void)world_heartbeat(&w, fra_e1, UUID_A, 0, ",\"granter\":\"e9\"");
     assert_str_eq(duty_granter(site), "e9");
-    (void)world_beat(&w, fra_e2, UUID_B, 0, ",\"granter\":\"e2\"");
+    (void)world_heartbeat(&w, fra_e2, UUID_B, 0, ",\"granter\":\"e2\"");
     assert_str_eq(duty_granter(site), "e2"); /* An edge that names itself takes precedence. */
-    (void)world_beat(&w, fra_e2, UUID_B, 0, ",\"granter\":\"Not a name\"");
+    (void)world_heartbeat(&w, fra_e2, UUID_B, 0, ",\"granter\":\"Not a name\"");
     assert_str_eq(duty_granter(site), "e9");
     world_clear(&w);
 }

@@ -8,11 +8,11 @@ static void test_site_is_silent_after_exactly_90_seconds(void **state)
 
     (void)state;
     world_init(&w);
-    (void)world_beat(&w, fra_e1, UUID_A, 0, "");
-    (void)world_beat(&w, ams_e1, UUID_B, 0, "");
+    (void)world_heartbeat(&w, fra_e1, UUID_A, 0, "");
+    (void)world_heartbeat(&w, ams_e1, UUID_B, 0, "");
     t = w.now.mono_ms;
     world_run_to(&w, t + 60000);
-    (void)world_beat(&w, ams_e1, UUID_B, 0, "");
+    (void)world_heartbeat(&w, ams_e1, UUID_B, 0, "");
     world_run_to(&w, t + 89999);
     assert_int_equal(heard.site_silent, 0);
     assert_int_equal(w.wake, t + 90000);
@@ -20,7 +20,7 @@ static void test_site_is_silent_after_exactly_90_seconds(void **state)
     assert_int_equal(heard.site_silent, 1);
     assert_true(site_find(world_global(&w), STR("fra1"))->silent);
     assert_false(site_find(world_global(&w), STR("ams1"))->silent);
-    (void)world_beat(&w, fra_e1, UUID_A, 0, "");
+    (void)world_heartbeat(&w, fra_e1, UUID_A, 0, "");
     assert_int_equal(heard.site_heard, 1);
     assert_int_equal(w.ledger[LEDGER_SITE], 2);
     world_clear(&w);
@@ -33,11 +33,11 @@ static void test_one_live_stream_keeps_the_site_alive(void **state)
 
     (void)state;
     world_init(&w);
-    (void)world_beat(&w, fra_e1, UUID_A, 0, "");
-    (void)world_beat(&w, fra_e2, UUID_B, 0, "");
+    (void)world_heartbeat(&w, fra_e1, UUID_A, 0, "");
+    (void)world_heartbeat(&w, fra_e2, UUID_B, 0, "");
     t = w.now.mono_ms;
     world_run_to(&w, t + 80000);
-    (void)world_beat(&w, fra_e2, UUID_B, 0, "");
+    (void)world_heartbeat(&w, fra_e2, UUID_B, 0, "");
     world_run_to(&w, t + 169999);
     assert_int_equal(heard.site_silent, 0);
     assert_true(stream_find(world_global(&w), STR(UUID_A))->silent);
@@ -54,7 +54,7 @@ static void test_restart_resets_the_silence_timer(void **state)
 
     (void)state;
     world_init(&w);
-    (void)world_beat(&w, fra_e1, UUID_A, 0, "");
+    (void)world_heartbeat(&w, fra_e1, UUID_A, 0, "");
     t = w.now.mono_ms;
     world_run_to(&w, t + 80000);
     world_restart(&w);
@@ -67,7 +67,7 @@ static void test_restart_resets_the_silence_timer(void **state)
     world_run_to(&w, t + 400000);
     assert_int_equal(heard.site_silent, 1);
     assert_int_equal(heard.site_heard, 0);
-    (void)world_beat(&w, fra_e1, UUID_A, 0, "");
+    (void)world_heartbeat(&w, fra_e1, UUID_A, 0, "");
     assert_int_equal(heard.site_heard, 1);
     world_clear(&w);
 }
@@ -82,7 +82,7 @@ static void test_suspended_node_does_not_declare_sites_silent(void **state)
 
     (void)state;
     world_init(&w);
-    (void)world_beat(&w, fra_e1, UUID_A, 0, "");
+    (void)world_heartbeat(&w, fra_e1, UUID_A, 0, "");
     t = w.now.mono_ms += 200000;
     world_step(&w, &tick);
     assert_int_equal(heard.site_silent, 0);
@@ -100,7 +100,7 @@ static void test_members_of_a_silent_site_are_stale_but_not_resolved(void **stat
 
     (void)state;
     world_init(&w);
-    (void)world_say(&w, fra_e1, UUID_A, 1, 7, "firing");
+    (void)world_send_row(&w, fra_e1, UUID_A, 1, 7, "firing");
     assert_false(member_stale(world_member(&w, UUID_A, 7)));
     world_run_to(&w, w.now.mono_ms + 500000);
     assert_int_equal(heard.site_silent, 1);
@@ -118,7 +118,8 @@ static void fill_site(struct world *w, int n)
 
         (void)snprintf(uuid, sizeof(uuid), "00000000-0000-4000-8000-%012d", i);
         (void)snprintf(node, sizeof(node), "n%d", i);
-        assert_answer(w, world_beat(w, (struct peer){"fra1", node}, uuid, 0, ""), 200, "token");
+        assert_answer(w, world_heartbeat(w, (struct peer){"fra1", node}, uuid, 0, ""), 200,
+                      "token");
     }
 }
 
@@ -129,19 +130,19 @@ static void test_number_of_streams_is_limited(void **state)
     (void)state;
     world_init(&w);
     fill_site(&w, STREAMS_LIVE_PER_SITE_MAX);
-    assert_answer(&w, world_beat(&w, fra_e1, UUID_A, 0, ""), 503, "too_many_streams");
-    assert_answer(&w, world_beat(&w, ams_e1, UUID_B, 0, ""), 200, "token");
+    assert_answer(&w, world_heartbeat(&w, fra_e1, UUID_A, 0, ""), 503, "too_many_streams");
+    assert_answer(&w, world_heartbeat(&w, ams_e1, UUID_B, 0, ""), 200, "token");
     world_clear(&w);
     world_init(&w);
     fill_site(&w, STREAMS_PER_SITE_MAX);
     /* A silent stream is evicted to make room. */
     world_run_to(&w, w.now.mono_ms + 90000);
-    assert_answer(&w, world_beat(&w, fra_e1, UUID_A, 0, ""), 200, "token");
+    assert_answer(&w, world_heartbeat(&w, fra_e1, UUID_A, 0, ""), 200, "token");
     world_restart(&w);
     assert_int_equal(site_find(world_global(&w), STR("fra1"))->streams_n, STREAMS_PER_SITE_MAX);
     /* At the total stream limit, a silent stream is also evicted for a different site. */
     world_global(&w)->context.limits.streams_max = STREAMS_PER_SITE_MAX + 1;
-    assert_answer(&w, world_beat(&w, ams_e1, UUID_C, 0, ""), 200, "token");
+    assert_answer(&w, world_heartbeat(&w, ams_e1, UUID_C, 0, ""), 200, "token");
     assert_int_equal(stream_count(world_global(&w)), STREAMS_PER_SITE_MAX + 1);
     world_clear(&w);
 }

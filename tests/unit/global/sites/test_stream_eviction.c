@@ -40,7 +40,7 @@ static void run_incarnation(struct world *w, struct peer peer, struct incarnatio
 
 static size_t streams_n(struct world *w)
 {
-    return site_find(real(w), STR("fra1"))->streams_n;
+    return site_find(global_of_world(w), STR("fra1"))->streams_n;
 }
 
 /* The alert keeps firing, and every incarnation of the edge reports it. */
@@ -50,20 +50,21 @@ static void an_ack_survives_any_number_of_edge_restarts(void **state)
     size_t pages;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
     grant(&w, fra_e1, incarnation(0).uuid);
-    SAY(&w, fra_e1, incarnation(0).uuid, .seq = 1, .team = "quiet");
+    SEND_ALERT(&w, fra_e1, incarnation(0).uuid, .seq = 1, .team = "quiet");
     tick(&w);
     deliver_all(&w);
     pages = w.sent.n;
     assert_true(pages > 0);
-    assert_answer(&w, act(&w, newest(&w), "ack", ""), 200, "\"effective\":true");
+    assert_answer(&w, incident_request(&w, newest(&w), "ack", ""), 200, "\"effective\":true");
     for (int n = 1; n < INCARNATIONS; n++) {
         grant(&w, fra_e1, incarnation(n).uuid);
-        assert_answer(
-            &w, say_full(&w, fra_e1, incarnation(n).uuid, (struct say){.seq = 1, .team = "quiet"}),
-            200, "cursor");
-        stay(&w, fra_e1, incarnation(n).uuid, 2 * MS_PER_MIN);
+        assert_answer(&w,
+                      send_alert_row(&w, fra_e1, incarnation(n).uuid,
+                                     (struct test_alert){.seq = 1, .team = "quiet"}),
+                      200, "cursor");
+        advance_with_duty(&w, fra_e1, incarnation(n).uuid, 2 * MS_PER_MIN);
         if (n % 50 == 0)
             world_restart(&w);
     }
@@ -71,8 +72,8 @@ static void an_ack_survives_any_number_of_edge_restarts(void **state)
     assert_int_equal(count(&w), 1);
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
     assert_int_equal(w.sent.n, pages);
-    SAY(&w, fra_e1, incarnation(INCARNATIONS - 1).uuid, .seq = 2, .state = "resolved",
-        .team = "quiet");
+    SEND_ALERT(&w, fra_e1, incarnation(INCARNATIONS - 1).uuid, .seq = 2, .state = "resolved",
+               .team = "quiet");
     send_heartbeat(&w, fra_e1, incarnation(INCARNATIONS - 1), 2, true);
     assert_string_equal(incident_state(newest(&w)), "resolved");
     world_clear(&w);
@@ -86,16 +87,16 @@ static void an_alert_survives_the_eviction_of_its_stream(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
-    SAY(&w, fra_e1, incarnation(0).uuid, .seq = 1);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e1, incarnation(0).uuid, .seq = 1);
     for (int n = 1; n < INCARNATIONS; n++) {
         run_incarnation(&w, fra_e1, incarnation(n), false);
         assert_string_equal(incident_state(newest(&w)), "triggered");
         if (n % 50 == 0)
             world_restart(&w);
     }
-    assert_null(stream_find(real(&w), str_from(incarnation(0).uuid)));
-    assert_int_equal(member_count(real(&w)), 1);
+    assert_null(stream_find(global_of_world(&w), str_from(incarnation(0).uuid)));
+    assert_int_equal(member_count(global_of_world(&w)), 1);
     send_heartbeat(&w, fra_e1, incarnation(INCARNATIONS), 0, true);
     assert_string_equal(incident_state(newest(&w)), "resolved");
     assert_int_equal(count(&w), 1);
@@ -108,15 +109,15 @@ static void an_edge_in_a_crash_loop_is_never_rejected(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
-    SAY(&w, fra_e1, incarnation(0).uuid, .seq = 1);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e1, incarnation(0).uuid, .seq = 1);
     for (int n = 1; n < INCARNATIONS; n++) {
         send_heartbeat(&w, fra_e1, incarnation(n), 0, false);
         advance(&w, 100);
     }
     assert_string_equal(incident_state(newest(&w)), "triggered");
     assert_int_equal(streams_n(&w), STREAMS_PER_SITE_MAX);
-    assert_non_null(stream_find(real(&w), str_from(incarnation(INCARNATIONS - 1).uuid)));
+    assert_non_null(stream_find(global_of_world(&w), str_from(incarnation(INCARNATIONS - 1).uuid)));
     world_clear(&w);
 }
 
@@ -126,18 +127,18 @@ static void the_longest_silent_stream_is_evicted_first(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
     for (int n = 0; n < STREAMS_PER_SITE_MAX; n++) {
         run_incarnation(&w, fra_e1, incarnation(n), true);
     }
     world_restart(&w);
     advance(&w, 2 * MS_PER_MIN);
     for (int n = 0; n < STREAMS_PER_SITE_MAX; n++) {
-        assert_non_null(stream_find(real(&w), str_from(incarnation(n).uuid)));
+        assert_non_null(stream_find(global_of_world(&w), str_from(incarnation(n).uuid)));
         send_heartbeat(&w, fra_e2, incarnation(1000 + n), 0, true);
-        assert_null(stream_find(real(&w), str_from(incarnation(n).uuid)));
+        assert_null(stream_find(global_of_world(&w), str_from(incarnation(n).uuid)));
     }
-    assert_int_equal(stream_evicted_count(real(&w)), STREAMS_PER_SITE_MAX);
+    assert_int_equal(stream_evicted_count(global_of_world(&w)), STREAMS_PER_SITE_MAX);
     world_clear(&w);
 }
 
@@ -151,14 +152,14 @@ static void live_edges_are_accepted_up_to_the_live_stream_limit(void **state)
     char node[16];
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
     for (int n = 0; n < STREAMS_LIVE_PER_SITE_MAX; n++) {
         (void)snprintf(node, sizeof(node), "n%d", n);
         send_heartbeat(&w, (struct peer){"fra1", node}, incarnation(n), 0, true);
     }
     assert_int_equal(streams_n(&w), STREAMS_LIVE_PER_SITE_MAX);
     for (int n = 0; n < 8; n++) {
-        assert_answer(&w, world_beat(&w, fra_e1, last.uuid, 0, ""), 503, "too_many_streams");
+        assert_answer(&w, world_heartbeat(&w, fra_e1, last.uuid, 0, ""), 503, "too_many_streams");
         assert_int_equal(count(&w), n * 10 >= 60);
         advance(&w, 10 * MS_PER_S);
     }
@@ -168,7 +169,7 @@ static void live_edges_are_accepted_up_to_the_live_stream_limit(void **state)
     send_heartbeat(&w, fra_e1, last, 0, true);
     advance(&w, 5 * MS_PER_MIN);
     assert_non_null(strstr(newest(&w)->title, "TocsinSiteSilent"));
-    assert_true(incident_first(real(&w))->resolved);
+    assert_true(incident_first(global_of_world(&w))->resolved);
     world_clear(&w);
 }
 
@@ -179,8 +180,8 @@ static void an_edge_with_a_new_name_does_not_resolve_alerts(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
-    SAY(&w, fra_e1, incarnation(0).uuid, .seq = 1);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e1, incarnation(0).uuid, .seq = 1);
     for (int n = 1; n < INCARNATIONS; n++) {
         char name[16];
 
@@ -188,7 +189,7 @@ static void an_edge_with_a_new_name_does_not_resolve_alerts(void **state)
         run_incarnation(&w, (struct peer){"fra1", name}, incarnation(n), true);
     }
     assert_string_equal(incident_state(newest(&w)), "triggered");
-    assert_int_equal(member_count(real(&w)), 1);
+    assert_int_equal(member_count(global_of_world(&w)), 1);
     world_clear(&w);
 }
 
@@ -200,21 +201,21 @@ static void eviction_resolves_an_alert_only_if_the_resolve_came_last(void **stat
     for (int resolved_last = 0; resolved_last < 2; resolved_last++) {
         struct world w;
 
-        world_init_config(&w, "g1", ONE);
-        real(&w)->context.limits.streams_max = 2;
-        SAY(&w, fra_e2, UUID_B, .seq = 1);
+        world_init_config(&w, "g1", ONE_NODE_CONFIG);
+        global_of_world(&w)->context.limits.streams_max = 2;
+        SEND_ALERT(&w, fra_e2, UUID_B, .seq = 1);
         if (resolved_last)
-            SAY(&w, fra_e1, UUID_A, .seq = 1);
-        SAY(&w, fra_e2, UUID_B, .seq = 2, .state = "resolved");
+            SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+        SEND_ALERT(&w, fra_e2, UUID_B, .seq = 2, .state = "resolved");
         if (!resolved_last)
-            SAY(&w, fra_e1, UUID_A, .seq = 1);
+            SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
         advance(&w, 30 * MS_PER_S);
         send_heartbeat(&w, fra_e2, (struct incarnation){UUID_B}, 3,
                        true); /* One row has not arrived yet. */
         advance(&w, 70 * MS_PER_S);
         assert_false(newest(&w)->resolved);
         send_heartbeat(&w, ams_e1, (struct incarnation){UUID_C}, 0, true);
-        assert_null(stream_find(real(&w), STR(UUID_A)));
+        assert_null(stream_find(global_of_world(&w), STR(UUID_A)));
         assert_int_equal(newest(&w)->resolved, resolved_last);
         world_clear(&w);
     }
@@ -227,13 +228,14 @@ static void alerts_of_old_streams_do_not_fill_the_member_table(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
-    real(&w)->context.limits.members_max = 16;
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    global_of_world(&w)->context.limits.members_max = 16;
     for (int n = 0; n < 40; n++) {
         for (uint64_t seq = 1; seq <= 3; seq++)
-            assert_answer(
-                &w, say_full(&w, fra_e1, incarnation(n).uuid, (struct say){.seq = seq, .fp = seq}),
-                200, "cursor");
+            assert_answer(&w,
+                          send_alert_row(&w, fra_e1, incarnation(n).uuid,
+                                         (struct test_alert){.seq = seq, .fp = seq}),
+                          200, "cursor");
         for (int k = 0; k < 4; k++) {
             send_heartbeat(&w, fra_e1, incarnation(n), 3, true);
             advance(&w, 30 * MS_PER_S);
@@ -250,13 +252,13 @@ static void a_full_table_accepts_alerts_once_the_old_stream_is_silent(void **sta
     int64_t t;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
-    real(&w)->context.limits.members_max = 4;
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    global_of_world(&w)->context.limits.members_max = 4;
     for (uint64_t seq = 1; seq <= 4; seq++)
-        SAY(&w, fra_e1, incarnation(0).uuid, .seq = seq, .fp = seq);
+        SEND_ALERT(&w, fra_e1, incarnation(0).uuid, .seq = seq, .fp = seq);
     t = w.now.mono_ms;
-    while (world_status(&w, say_full(&w, fra_e1, incarnation(1).uuid, (struct say){.seq = 1})) ==
-           503) {
+    while (world_status(&w, send_alert_row(&w, fra_e1, incarnation(1).uuid,
+                                           (struct test_alert){.seq = 1})) == 503) {
         send_heartbeat(&w, fra_e1, incarnation(1), 1, true);
         advance(&w, 5 * MS_PER_S);
         assert_true(w.now.mono_ms - t <= SILENT_AFTER_MS + 10 * MS_PER_S);

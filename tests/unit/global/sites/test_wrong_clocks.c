@@ -21,9 +21,9 @@ static void send_heartbeats(struct cluster_pair *p, struct peer edge, int64_t ah
 
     (void)snprintf(more, sizeof(more),
                    ",\"echo\":{\"node\":\"g1\",\"boot\":\"%s\",\"mono_ms\":%ld},\"wall_ms\":%ld",
-                   node_context(real(&p->v[0]))->boot, p->v[0].now.mono_ms,
+                   node_context(global_of_world(&p->v[0]))->boot, p->v[0].now.mono_ms,
                    p->v[0].now.wall_ms + ahead_ms);
-    (void)world_beat(&p->v[0], edge, UUID_A, 0, more);
+    (void)world_heartbeat(&p->v[0], edge, UUID_A, 0, more);
     (void)snprintf(body, sizeof(body),
                    "{\"v\":1,\"stream\":\"%s\",\"epoch\":1,\"boot\":\"9f\",\"high\":0,"
                    "\"settled\":true,\"firing\":0,\"holder\":\"g1\",\"granter\":\"\","
@@ -69,13 +69,13 @@ static void a_second_escalation_is_not_mistaken_for_a_retry(void **state)
     (void)state;
     p->v[1].now.wall_ms += 50 * MS_PER_S;
     run_with_duty(p, fra_e1, 0, 10 * MS_PER_S);
-    PAIR_SAY(p, .seq = 1);
+    PAIR_SEND_ALERT(p, .seq = 1);
     run_with_duty(p, fra_e1, 0, 20 * MS_PER_S);
-    (void)act_as(&p->v[1], "alice", "escalate");
+    (void)incident_action_as(&p->v[1], "alice", "escalate");
     run_with_duty(p, fra_e1, 0, 30 * MS_PER_S);
     step = newest(&p->v[0])->at.step;
     assert_int_equal(step, 1);
-    id = act_as(&p->v[0], "alice", "escalate");
+    id = incident_action_as(&p->v[0], "alice", "escalate");
     run_with_duty(p, fra_e1, 0, 20 * MS_PER_S);
     assert_int_equal(world_status(&p->v[0], id), 200);
     assert_int_not_equal(newest(&p->v[0])->at.round, 0);
@@ -112,8 +112,8 @@ static void run_with_three_edges(struct world *w, int64_t ahead_ms, int64_t ms)
             (void)snprintf(
                 more, sizeof(more),
                 ",\"echo\":{\"node\":\"g1\",\"boot\":\"%s\",\"mono_ms\":%ld},\"wall_ms\":%ld",
-                node_context(real(w))->boot, w->now.mono_ms, w->now.wall_ms + ahead_ms);
-            (void)world_beat(w, edges[i], uuids[i], 0, more);
+                node_context(global_of_world(w))->boot, w->now.mono_ms, w->now.wall_ms + ahead_ms);
+            (void)world_heartbeat(w, edges[i], uuids[i], 0, more);
         }
         advance(w, 10 * MS_PER_S);
         deliver_all(w);
@@ -128,16 +128,16 @@ static void an_ack_survives_a_restart_with_a_fast_system_clock(void **state)
     size_t acked = 0;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
     run_with_three_edges(&w, -MS_PER_H, 2 * MS_PER_MIN);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     run_with_three_edges(&w, -MS_PER_H, 20 * MS_PER_S);
-    (void)act_as(&w, "alice", "ack");
+    (void)incident_action_as(&w, "alice", "ack");
     run_with_three_edges(&w, -MS_PER_H, MS_PER_MIN);
     world_restart(&w);
-    assert_int_equal(clocks_corrected_ms(real(&w)), -MS_PER_H);
+    assert_int_equal(clocks_corrected_ms(global_of_world(&w)), -MS_PER_H);
     run_with_three_edges(&w, -MS_PER_H, MS_PER_MIN);
-    for (i = incident_first(real(&w)); i != NULL; i = incident_next(i))
+    for (i = incident_first(global_of_world(&w)); i != NULL; i = incident_next(i))
         acked += incident_acked(i);
     assert_int_equal(acked, 1);
     world_clear(&w);
@@ -149,12 +149,12 @@ static void setting_the_system_clock_discards_the_correction(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
     run_with_three_edges(&w, -MS_PER_H, 2 * MS_PER_MIN);
-    assert_int_equal(clocks_corrected_ms(real(&w)), -MS_PER_H);
+    assert_int_equal(clocks_corrected_ms(global_of_world(&w)), -MS_PER_H);
     w.now.wall_ms -= MS_PER_H;
     world_restart(&w);
-    assert_int_equal(clocks_corrected_ms(real(&w)), 0);
+    assert_int_equal(clocks_corrected_ms(global_of_world(&w)), 0);
     world_clear(&w);
 }
 

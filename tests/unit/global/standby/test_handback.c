@@ -35,18 +35,18 @@ static int post_standby_record(struct world *w, struct peer peer, const char *si
 /* Sends the team its first page and then partitions the site for 70 seconds. */
 static void page_and_partition(struct world *w)
 {
-    world_init_config(w, "g1", ONE);
+    world_init_config(w, "g1", ONE_NODE_CONFIG);
     grant(w, fra_e1, UUID_A);
-    SAY(w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(w, fra_e1, UUID_A, .seq = 1);
     deliver_all(w);
     advance(w, 70000);
 }
 
 static void assert_second_step_after(struct world *w, int64_t ms)
 {
-    stay(w, fra_e1, UUID_A, ms - 10000);
+    advance_with_duty(w, fra_e1, UUID_A, ms - 10000);
     assert_int_equal(pages_to(w, "http://lead/"), 0);
-    stay(w, fra_e1, UUID_A, 20000);
+    advance_with_duty(w, fra_e1, UUID_A, 20000);
     assert_int_equal(pages_to(w, "http://lead/"), 1);
 }
 
@@ -72,9 +72,9 @@ static void a_team_that_was_not_paged_yet_is_paged_at_the_reconnect(void **state
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
     assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 1000, PAGED), 200);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     grant(&w, fra_e1, UUID_A);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     deliver_all(&w);
@@ -90,7 +90,7 @@ static void a_requested_step_does_not_wait_for_the_standby_delay(void **state)
     page_and_partition(&w);
     assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 1000, PAGED), 200);
     grant(&w, fra_e1, UUID_A);
-    assert_answer(&w, act(&w, newest(&w), "escalate", ""), 200, "true");
+    assert_answer(&w, incident_request(&w, newest(&w), "escalate", ""), 200, "true");
     assert_int_equal(pages_to(&w, "http://lead/"), 1);
     world_clear(&w);
 }
@@ -118,9 +118,9 @@ static void an_unaccepted_standby_page_does_not_delay_the_first_step(void **stat
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
     assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 0, ""), 200);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     grant(&w, fra_e1, UUID_A);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     /* The edge's page may have arrived. */
@@ -164,9 +164,9 @@ static void a_standby_page_does_not_cover_later_alerts(void **state)
     (void)state;
     page_and_partition(&w);
     assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 1000, PAGED), 200);
-    stay(&w, fra_e1, UUID_A, 10000);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .first_seen_ms = w.now.wall_ms);
-    SAY(&w, fra_e1, UUID_A, .seq = 3, .state = "resolved");
+    advance_with_duty(&w, fra_e1, UUID_A, 10000);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .first_seen_ms = w.now.wall_ms);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .state = "resolved");
     assert_second_step_after(&w, 40000);
     world_clear(&w);
 }
@@ -179,10 +179,10 @@ static void a_standby_page_covers_rows_that_arrive_late(void **state)
     (void)state;
     page_and_partition(&w);
     assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 1000, PAGED), 200);
-    stay(&w, fra_e1, UUID_A, 10000);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2,
-        .first_seen_ms = w.now.wall_ms - MS_PER_MIN);
-    SAY(&w, fra_e1, UUID_A, .seq = 3, .state = "resolved");
+    advance_with_duty(&w, fra_e1, UUID_A, 10000);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2,
+               .first_seen_ms = w.now.wall_ms - MS_PER_MIN);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .state = "resolved");
     assert_second_step_after(&w, 230000);
     world_clear(&w);
 }
@@ -195,10 +195,10 @@ static void a_standby_page_still_applies_after_a_reopen(void **state)
     (void)state;
     page_and_partition(&w);
     assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 1000, PAGED), 200);
-    stay(&w, fra_e1, UUID_A, 30000);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .episode = 1, .state = "resolved");
-    stay(&w, fra_e1, UUID_A, 10000);
-    SAY(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
+    advance_with_duty(&w, fra_e1, UUID_A, 30000);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .episode = 1, .state = "resolved");
+    advance_with_duty(&w, fra_e1, UUID_A, 10000);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
     assert_second_step_after(&w, 200000);
     world_clear(&w);
 }
@@ -212,16 +212,16 @@ static void an_ack_at_the_edge_applies_on_the_global_node(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
     assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 300000, ACK("1")), 200);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
-    stay(&w, fra_e1, UUID_A, 600000);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    advance_with_duty(&w, fra_e1, UUID_A, 600000);
     assert_int_equal(w.sent.n, 0);
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
     assert_string_equal(newest(&w)->acks.v[0].user, "bob");
     /* The edge did not know this alert at the time of the ack. */
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .episode = 2, .fp = 2);
-    stay(&w, fra_e1, UUID_A, 40000);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .episode = 2, .fp = 2);
+    advance_with_duty(&w, fra_e1, UUID_A, 40000);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     world_clear(&w);
 }
@@ -233,14 +233,14 @@ static void an_incident_that_began_on_standby_opens_before_its_ack(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
     advance(&w, MS_PER_MIN);
     assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 70000, ACK("1")), 200);
-    SAY(&w, fra_e1, UUID_A, .seq = 1, .first_seen_ms = 1699999980000);
-    stay(&w, fra_e1, UUID_A, 10000);
-    assert_answer(&w, act(&w, newest(&w), "", ""), 200,
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .first_seen_ms = 1699999980000);
+    advance_with_duty(&w, fra_e1, UUID_A, 10000);
+    assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200,
                   "\"opened_at\":\"2023-11-14T22:13:00.000Z\"");
-    assert_answer(&w, act(&w, newest(&w), "", ""), 200,
+    assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200,
                   "\"timeline\":[{\"at\":\"2023-11-14T22:13:00.000Z\",\"what\":\"opened\"");
     world_clear(&w);
 }
@@ -250,14 +250,14 @@ static void an_ack_at_the_edge_covers_a_refire_that_the_edge_knew(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     grant(&w, fra_e1, UUID_A);
     deliver_all(&w);
     assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 0, ACK("3")), 200);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
-    SAY(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
-    stay(&w, fra_e1, UUID_A, 15 * MS_PER_MIN);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3);
+    advance_with_duty(&w, fra_e1, UUID_A, 15 * MS_PER_MIN);
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
     assert_int_equal(w.sent.n, 1);
     world_clear(&w);
@@ -271,15 +271,16 @@ static void an_ack_applies_even_if_its_edge_has_died(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
-    (void)snprintf(more, sizeof(more), ACK("1") ",\"covered\":[\"%016lx\"]", standby_name_of(1, 1));
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    (void)snprintf(more, sizeof(more), ACK("1") ",\"covered\":[\"%016lx\"]",
+                   standby_firing_id(1, 1));
     assert_int_equal(post_standby_record(&w, fra_e2, "fra1", 300000, more), 200);
-    SAY(&w, fra_e2, UUID_C, .seq = 1);
-    stay(&w, fra_e2, UUID_C, 10 * MS_PER_MIN);
+    SEND_ALERT(&w, fra_e2, UUID_C, .seq = 1);
+    advance_with_duty(&w, fra_e2, UUID_C, 10 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 0);
     /* The edge did not know this alert at the time of the ack. */
-    SAY(&w, fra_e2, UUID_C, .seq = 2, .episode = 2, .fp = 2);
-    stay(&w, fra_e2, UUID_C, 40000);
+    SEND_ALERT(&w, fra_e2, UUID_C, .seq = 2, .episode = 2, .fp = 2);
+    advance_with_duty(&w, fra_e2, UUID_C, 40000);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     world_clear(&w);
 }
@@ -291,12 +292,13 @@ static void an_ack_does_not_cover_a_later_firing(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
-    SAY(&w, fra_e2, UUID_C, .seq = 1, .starts_ms = MS_PER_H);
-    (void)snprintf(more, sizeof(more), ACK("1") ",\"covered\":[\"%016lx\"]", standby_name_of(1, 1));
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e2, UUID_C, .seq = 1, .starts_ms = MS_PER_H);
+    (void)snprintf(more, sizeof(more), ACK("1") ",\"covered\":[\"%016lx\"]",
+                   standby_firing_id(1, 1));
     assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 300000, more), 200);
-    stay(&w, fra_e2, UUID_C, 5 * MS_PER_S);
+    advance_with_duty(&w, fra_e2, UUID_C, 5 * MS_PER_S);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     world_clear(&w);
 }
@@ -306,8 +308,8 @@ static void an_ack_for_an_open_incident_applies_immediately(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     grant(&w, fra_e1, UUID_A);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     assert_string_equal(incident_state(newest(&w)), "triggered");
@@ -329,10 +331,10 @@ static void a_note_is_added_to_the_timeline_once(void **state)
     size_t notes = 0;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
     /* The note arrives before its alert. */
     assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 300000, PAGED NOTE), 200);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     grant(&w, fra_e1, UUID_A);
     assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 300000, PAGED NOTE), 200);
     i = newest(&w);
@@ -376,18 +378,18 @@ static void standby_pages_are_added_to_the_timeline_once(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
     assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 60000, pages[0]), 200);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
-    stay(&w, fra_e1, UUID_A, 10000);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    advance_with_duty(&w, fra_e1, UUID_A, 10000);
     assert_int_equal(count_pages(newest(&w)), 1);
     assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 60000, pages[0]), 200);
     assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 60000, pages[1]), 200);
-    stay(&w, fra_e1, UUID_A, 10000);
+    advance_with_duty(&w, fra_e1, UUID_A, 10000);
     assert_int_equal(count_pages(newest(&w)), 2);
     world_restart(&w);
     assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 60000, pages[0]), 200);
-    stay(&w, fra_e1, UUID_A, 10000);
+    advance_with_duty(&w, fra_e1, UUID_A, 10000);
     assert_int_equal(count_pages(newest(&w)), 2);
     assert_answer(&w, web(&w, "GET", "/api/v1/incidents/" OTHER_ID, "", ""), 200, newest(&w)->id);
     assert_answer(&w, web(&w, "GET", "/api/v1/incidents/ffffff", "", ""), 200,
@@ -402,21 +404,21 @@ static void an_incident_resolved_on_standby_is_recorded(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
-    SAY(&w, fra_e1, UUID_A, .seq = 1, .state = "resolved");
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .state = "resolved");
     assert_int_equal(count(&w), 0);
     assert_int_equal(
         post_standby_record(&w, fra_e1, "fra1", 60000, PAGED PAGE("0123456789abcdef", OTHER_ID)),
         200);
-    stay(&w, fra_e1, UUID_A, 10000);
+    advance_with_duty(&w, fra_e1, UUID_A, 10000);
     assert_int_equal(count(&w), 1);
     assert_int_equal(count_pages(newest(&w)), 1);
     assert_string_equal(incident_state(newest(&w)), "resolved");
     assert_answer(&w, web(&w, "GET", "/api/v1/incidents/" OTHER_ID, "", ""), 200, newest(&w)->id);
-    stay(&w, fra_e1, UUID_A, 10 * MS_PER_MIN);
+    advance_with_duty(&w, fra_e1, UUID_A, 10 * MS_PER_MIN);
     assert_int_equal(w.sent.n, 0);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .episode = 2); /* A new firing is paged as usual. */
-    stay(&w, fra_e1, UUID_A, 10000);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .episode = 2); /* A new firing is paged as usual. */
+    advance_with_duty(&w, fra_e1, UUID_A, 10000);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     world_clear(&w);
 }
@@ -431,16 +433,16 @@ static void notes_and_acks_of_a_resolved_incident_are_recorded(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
-    SAY(&w, fra_e1, UUID_A, .seq = 1, .state = "resolved");
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .state = "resolved");
     for (int n = 0; n < 2; n++) {
         assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 60000,
                                              ACK("1") NOTE PAGE("0123456789abcdee", OTHER_ID)),
                          200);
-        stay(&w, fra_e1, UUID_A, 10000);
+        advance_with_duty(&w, fra_e1, UUID_A, 10000);
     }
     for (size_t n = 0; n < ARRAY_SIZE(recorded); n++)
-        assert_answer(&w, act(&w, newest(&w), "", ""), 200, recorded[n]);
+        assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200, recorded[n]);
     assert_int_equal(newest(&w)->timeline.n, 6);
     assert_string_equal(incident_state(newest(&w)), "resolved");
     world_clear(&w);
@@ -453,13 +455,13 @@ static void a_generation_paged_on_standby_is_not_reused(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", TWO);
-    SAY(&w, fra_e1, UUID_A, .seq = 1, .state = "resolved");
+    world_init_config(&w, "g1", TWO_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .state = "resolved");
     assert_int_equal(
         post_standby_record(&w, fra_e1, "fra1", 60000, PAGED PAGE("0123456789abcdef", OTHER_ID)),
         200);
-    stay(&w, fra_e1, UUID_A, 10 * MS_PER_MIN);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .episode = 2);
+    advance_with_duty(&w, fra_e1, UUID_A, 10 * MS_PER_MIN);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .episode = 2);
     assert_int_equal(world_member(&w, UUID_A, 1)->incident->generation, 2);
     world_clear(&w);
 }
@@ -473,15 +475,15 @@ static void extreme_timestamps_are_harmless(void **state)
     for (size_t n = 0; n < ARRAY_SIZE(times); n++) {
         char more[600];
 
-        world_init_config(&w, "g1", ONE);
-        SAY(&w, fra_e1, UUID_A, .seq = 1);
+        world_init_config(&w, "g1", ONE_NODE_CONFIG);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
         grant(&w, fra_e1, UUID_A);
         (void)snprintf(more, sizeof(more),
                        PAGED ",\"step_at_ms\":%s,\"ack\":\"a1\",\"ack_at_ms\":%s,"
                              "\"notes\":[{\"id\":\"0123456789abcdef\",\"at_ms\":%s}]",
                        times[n], times[n], times[n]);
         (void)post_standby_record(&w, fra_e1, "fra1", 0, more);
-        stay(&w, fra_e1, UUID_A, MS_PER_MIN);
+        advance_with_duty(&w, fra_e1, UUID_A, MS_PER_MIN);
         world_clear(&w);
     }
 }
@@ -493,35 +495,35 @@ static void a_standby_ack_survives_a_restart_of_the_node(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     grant(&w, fra_e1, UUID_A);
     assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 0, ACK("1")), 200);
     world_restart(&w);
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
-    stay(&w, fra_e1, UUID_A, 10 * MS_PER_MIN);
+    advance_with_duty(&w, fra_e1, UUID_A, 10 * MS_PER_MIN);
     assert_int_equal(pages_to(&w, "http://lead/"), 0);
     world_clear(&w);
 }
 
 static void an_old_ack_does_not_cover_another_nodes_new_generation(void **state)
 {
-    struct cluster_pair *p = pair_new(TWO, NULL);
+    struct cluster_pair *p = pair_new(TWO_NODE_CONFIG, NULL);
     struct world *g1 = &p->v[0], *g2 = &p->v[1];
 
     (void)state;
-    pair_beat(p);
-    PAIR_SAY(p, .seq = 1);
+    pair_grant_duty(p);
+    PAIR_SEND_ALERT(p, .seq = 1);
     assert_int_equal(post_standby_record(g2, fra_e1, "fra1", 0, ACK("1")), 200);
     pair_run(p, 10 * MS_PER_MIN);
     /* Only g1 learns that the alert resolved and fired again during the partition. */
-    SAY(g1, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    SEND_ALERT(g1, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     pair_run(p, 10 * MS_PER_MIN);
-    SAY(g1, fra_e1, UUID_A, .seq = 3, .episode = 3, .first_seen_ms = g1->now.wall_ms);
+    SEND_ALERT(g1, fra_e1, UUID_A, .seq = 3, .episode = 3, .first_seen_ms = g1->now.wall_ms);
     grant(g1, fra_e1, UUID_A);
     pair_run(p, MS_PER_S);
     assert_int_equal(post_standby_record(g2, fra_e1, "fra1", 0, ACK("1")), 200);
-    assert_int_equal(incident_get(real(g2), incident_id(newest(g1)))->acks.n, 0);
+    assert_int_equal(incident_get(global_of_world(g2), incident_id(newest(g1)))->acks.n, 0);
     pair_free(p);
 }
 
@@ -530,16 +532,16 @@ static void an_old_ack_does_not_apply_to_the_next_incident(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     grant(&w, fra_e1, UUID_A);
     assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 0, ACK("1") ",\"ack_ago_ms\":0"), 200);
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
-    stay(&w, fra_e1, UUID_A, MS_PER_H);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    advance_with_duty(&w, fra_e1, UUID_A, MS_PER_H);
     deliver_all(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 3, .episode = 3, .first_seen_ms = w.now.wall_ms);
-    stay(&w, fra_e1, UUID_A, 2000);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .episode = 3, .first_seen_ms = w.now.wall_ms);
+    advance_with_duty(&w, fra_e1, UUID_A, 2000);
     assert_string_equal(incident_state(newest(&w)), "triggered");
     assert_int_equal(newest(&w)->acks.n, 0);
     assert_int_equal(pages_to(&w, "http://pager/"), 2);
@@ -553,14 +555,14 @@ static void an_ack_at_one_site_does_not_cover_another_site(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
-    SAY(&w, ams_e1, UUID_B, .seq = 1);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    SEND_ALERT(&w, ams_e1, UUID_B, .seq = 1);
     grant(&w, ams_e1, UUID_B);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     deliver_all(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 0, ACK("1")), 200);
-    stay(&w, ams_e1, UUID_B, 40000);
+    advance_with_duty(&w, ams_e1, UUID_B, 40000);
     assert_int_equal(pages_to(&w, "http://pager/"), 2);
     world_clear(&w);
 }
@@ -570,9 +572,9 @@ static void an_ack_applies_after_the_nodes_clock_was_set_back(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
-    SAY(&w, fra_e1, UUID_A, .seq = 1, .first_seen_ms = w.now.wall_ms);
-    stay(&w, fra_e1, UUID_A, 2 * MS_PER_MIN);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1, .first_seen_ms = w.now.wall_ms);
+    advance_with_duty(&w, fra_e1, UUID_A, 2 * MS_PER_MIN);
     w.now.wall_ms -= 5 * MS_PER_H;
     assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 0, ACK("1") ",\"ack_ago_ms\":60000"),
                      200);
@@ -587,10 +589,10 @@ static void a_site_cannot_report_on_another_sites_alerts(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
     assert_int_equal(post_standby_record(&w, ams_e1, "fra1", 0, PAGED), 200);
     assert_int_equal(post_standby_record(&w, ams_e1, "ams1", 0, PAGED), 200);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     grant(&w, fra_e1, UUID_A);
     assert_int_equal(pages_to(&w, "http://pager/"), 1);
     world_clear(&w);
@@ -603,7 +605,7 @@ static void a_malformed_record_rejects_the_whole_journal(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
     for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
         assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 0, bad[i]), 400);
     world_clear(&w);
@@ -616,10 +618,10 @@ static void a_mirror_includes_the_standby_hint_for_the_edge(void **state)
     uint64_t id;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     /* The hint lists only the alerts of the edge that polls. */
-    SAY(&w, fra_e2, UUID_C, .seq = 1, .fp = 2);
+    SEND_ALERT(&w, fra_e2, UUID_C, .seq = 1, .fp = 2);
     grant(&w, fra_e1, UUID_A);
     id = world_request(&w, fra_e1, "GET", "/federation/v1/directives",
                        "stream=" UUID_A "&epoch=0&since=0", "");
@@ -641,8 +643,8 @@ static void a_silent_site_incident_lists_the_sites_open_incidents(void **state)
     struct world w;
 
     (void)state;
-    world_init_config(&w, "g1", ONE);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     grant(&w, fra_e1, UUID_A);
     deliver_all(&w);
     advance(&w, 100000);
@@ -657,10 +659,10 @@ static void new_alerts_from_standby_reach_the_team_at_the_reconnect(void **state
 
     (void)state;
     page_and_partition(&w);
-    (void)act(&w, newest(&w), "ack", "");
+    (void)incident_request(&w, newest(&w), "ack", "");
     assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 1000, PAGED), 200);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
-    stay(&w, fra_e1, UUID_A, 40000);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
+    advance_with_duty(&w, fra_e1, UUID_A, 40000);
     assert_contains(last_to(&w, "http://pager/"), "new_alerts:1");
     world_clear(&w);
 }

@@ -72,7 +72,7 @@ static void setup(struct world *w, const char *config, char ret_key[DEDUP_KEY_N 
 {
     world_init_config(w, "g1", config);
     grant(w, fra_e1, UUID_A);
-    SAY(w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(w, fra_e1, UUID_A, .seq = 1);
     deliver_all(w);
     assert_int_equal(pages_to(w, "http://pd/"), 1);
     for (size_t i = 0; i < w->sent.n; i++) {
@@ -136,7 +136,7 @@ static void an_unack_in_pagerduty_resumes_escalation(void **state)
     (void)HOOK(&w, .type = "unacknowledged", .key = key, .id = "01B", .ago_ms = MS_PER_MIN);
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
     /* An ack that was given in tocsin is not revoked. */
-    (void)act(&w, newest(&w), "ack", "");
+    (void)incident_request(&w, newest(&w), "ack", "");
     run(&w, MS_PER_MIN);
     (void)HOOK(&w, .type = "unacknowledged", .key = key, .id = "01D");
     assert_string_equal(incident_state(newest(&w)), "acknowledged");
@@ -232,7 +232,7 @@ static void a_resolve_in_pagerduty_acks_a_firing_incident(void **state)
     assert_string_equal(incident_state(newest(&w)), "triggered");
     assert_int_equal(newest(&w)->at.lap, 1);
     assert_contains(last_to(&w, "http://pd/"), "\"trigger\"");
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     run(&w, 6 * MS_PER_MIN);
     assert_answer(&w, HOOK(&w, .type = "acknowledged", .key = key, .id = "01B"), 200, "unknown");
     world_clear(&w);
@@ -379,7 +379,7 @@ static void a_lookup_paginates_through_all_alerts(void **state)
     (void)HOOK(&w, .type = "unacknowledged", .id = "01B");
     answer_lookup(&w, 200, alerts_response(&b, 0, NULL, true));
     assert_results(&w, "unknown", 2);
-    assert_int_equal(pagerduty_lookup_count(real(&w)), 0);
+    assert_int_equal(pagerduty_lookup_count(global_of_world(&w)), 0);
     world_clear(&w);
 }
 
@@ -403,7 +403,7 @@ static void a_lookup_lowers_its_limit_after_an_oversized_response(void **state)
     (void)HOOK(&w, .type = "unacknowledged", .id = "01B");
     answer_lookup(&w, 200, NULL);
     answer_lookup_at(&w, 10, 0, 200, NULL);
-    for (size_t i = 0; pagerduty_lookup_count(real(&w)) > 0; i++)
+    for (size_t i = 0; pagerduty_lookup_count(global_of_world(&w)) > 0; i++)
         answer_lookup_at(&w, 1, i, 200, NULL);
     assert_results(&w, "unknown", 1);
     world_clear(&w);
@@ -429,7 +429,7 @@ static void stored_webhooks_survive_a_restart_in_order(void **state)
     answer_lookup(&w, 200, alerts_response(&b, 0, key, false));
     assert_string_equal(incident_state(newest(&w)), "triggered");
     world_restart(&w);
-    assert_int_equal(pagerduty_lookup_count(real(&w)), 0);
+    assert_int_equal(pagerduty_lookup_count(global_of_world(&w)), 0);
     world_clear(&w);
 }
 
@@ -472,10 +472,10 @@ static void sixty_simultaneous_acknowledgements_are_all_applied(void **state)
     setup(&w, CONFIG WITH_API, keys[0]);
     for (uint64_t seq = 2; seq <= ARRAY_SIZE(keys); seq++) {
         (void)snprintf(name, sizeof(name), "A%lu", seq);
-        SAY(&w, fra_e1, UUID_A, .seq = seq, .fp = seq, .episode = seq, .name = name);
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = seq, .fp = seq, .episode = seq, .name = name);
         deliver_all(&w);
     }
-    for (i = incident_first(real(&w)); i != NULL; i = incident_next(i)) {
+    for (i = incident_first(global_of_world(&w)); i != NULL; i = incident_next(i)) {
         VEC_EACH (&i->paged, struct paged *, p) {
             if ((*p)->key[0] != '\0')
                 memcpy(keys[n], (*p)->key, sizeof(keys[n]));
@@ -490,7 +490,7 @@ static void sixty_simultaneous_acknowledgements_are_all_applied(void **state)
     while (answer_lookups(&w, keys, 200) > 0)
         continue;
     assert_results(&w, "taken", 60);
-    for (i = incident_first(real(&w)); i != NULL; i = incident_next(i))
+    for (i = incident_first(global_of_world(&w)); i != NULL; i = incident_next(i))
         assert_string_equal(incident_state(i), "acknowledged");
     world_clear(&w);
 }
@@ -524,7 +524,7 @@ static void an_unack_in_pagerduty_keeps_the_existing_page(void **state)
     run(&w, MS_PER_MIN);
     (void)HOOK(&w, .type = "unacknowledged", .key = key, .id = "01B");
     run(&w, 5 * MS_PER_MIN);
-    (void)act(&w, newest(&w), "ack", "");
+    (void)incident_request(&w, newest(&w), "ack", "");
     run(&w, 10000);
     VEC_EACH (&w.sent, const struct page_sent, s)
         assert_true(strcmp(s->url, "http://pd/") != 0 ||
@@ -541,13 +541,13 @@ static void a_late_ack_covers_only_the_paged_alerts(void **state)
 
     (void)state;
     setup(&w, CONFIG HOOKS, key);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
     advance(&w, MS_PER_MIN);
     (void)HOOK(&w, .type = "acknowledged", .key = key, .ago_ms = 21 * MS_PER_MIN);
     assert_int_equal(newest(&w)->new_alerts.n, 1);
     world_clear(&w);
     setup(&w, CONFIG HOOKS, key);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2);
     advance(&w, MS_PER_MIN);
     (void)HOOK(&w, .type = "acknowledged", .key = key);
     assert_int_equal(newest(&w)->new_alerts.n, 0);
@@ -573,8 +573,8 @@ static void a_late_acknowledgement_does_not_override_a_later_action(void **state
         setup(&w, config, key);
         run(&w, 20000);
         if (n == 0)
-            (void)act(&w, newest(&w), "ack", "");
-        (void)act(&w, newest(&w), actions[n][0], actions[n][1]);
+            (void)incident_request(&w, newest(&w), "ack", "");
+        (void)incident_request(&w, newest(&w), actions[n][0], actions[n][1]);
         run(&w, 10000);
         world_restart(&w);
         assert_answer(&w, HOOK(&w, .type = "acknowledged", .key = key, .ago_ms = 15000), 200,
@@ -604,7 +604,7 @@ static void a_page_with_an_ignored_acknowledgement_is_not_reused(void **state)
     (void)state;
     setup(&w, config, key);
     run(&w, 20000);
-    (void)act(&w, newest(&w), "escalate", "");
+    (void)incident_request(&w, newest(&w), "escalate", "");
     assert_answer(&w, HOOK(&w, .type = "acknowledged", .key = key, .ago_ms = 5000), 200, "old");
     run(&w, 3 * MS_PER_MIN);
     VEC_EACH (&w.sent, const struct page_sent, s)
@@ -622,8 +622,8 @@ static void an_acknowledgement_that_arrives_after_its_end_is_ignored(void **stat
     (void)state;
     setup(&a, CONFIG HOOKS CLUSTER, key);
     world_init_config(&b, "g2", CONFIG HOOKS CLUSTER);
-    beat_holder(&b, fra_e1, UUID_A, "g1", "");
-    SAY(&b, fra_e1, UUID_A, .seq = 1);
+    heartbeat_with_holder(&b, fra_e1, UUID_A, "g1", "");
+    SEND_ALERT(&b, fra_e1, UUID_A, .seq = 1);
     run(&a, 20000);
     advance(&b, 20000);
     (void)HOOK(&a, .type = "unacknowledged", .key = key, .id = "01B", .ago_ms = 10000);

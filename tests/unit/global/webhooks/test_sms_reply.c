@@ -5,19 +5,20 @@
 #include "global/core/webhooks/sms_reply.h"
 
 #define CONFIG(rules) \
-    WAYS "- {name: push, webhook_configs: [{url: 'http://push/'}]}\n" \
-         "users: [{name: ann, contacts: {phone: '" ANN "', home: '+49301'}, notify: [" rules \
-         "]}]\n" \
-         "teams: [{name: root, escalation_policy: sre},\n" \
-         "        {name: net, parent: root, owns: ['team=net'], escalation_policy: net}]\n" \
-         "escalation_policies: [{name: sre, steps: [{notify: [{user: ann}], delay: 30m}]},\n" \
-         "                      {name: net, steps: [{notify: [{receiver: push}], delay: 30m}]}]\n"
+    PHONE_RECEIVERS \
+        "- {name: push, webhook_configs: [{url: 'http://push/'}]}\n" \
+        "users: [{name: ann, contacts: {phone: '" ANN "', home: '+49301'}, notify: [" rules \
+        "]}]\n" \
+        "teams: [{name: root, escalation_policy: sre},\n" \
+        "        {name: net, parent: root, owns: ['team=net'], escalation_policy: net}]\n" \
+        "escalation_policies: [{name: sre, steps: [{notify: [{user: ann}], delay: 30m}]},\n" \
+        "                      {name: net, steps: [{notify: [{receiver: push}], delay: 30m}]}]\n"
 
 static void setup(struct world *w, const char *config)
 {
     world_init_config(w, "g1", config);
     grant(w, fra_e1, UUID_A);
-    SAY(w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(w, fra_e1, UUID_A, .seq = 1);
     deliver_all(w);
 }
 
@@ -92,8 +93,8 @@ static void a_reply_does_not_apply_to_an_undelivered_message(void **state)
 
     (void)state;
     setup(&w, CONFIG("{receiver: sms}"));
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
-    SAY(&w, fra_e1, UUID_A, .seq = 3, .fp = 2, .episode = 2, .name = "B");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .fp = 2, .episode = 2, .name = "B");
     deliver_all(&w);
     report(&w, 1, "undelivered");
     (void)snprintf(id, sizeof(id), "%s", newest(&w)->id);
@@ -101,7 +102,7 @@ static void a_reply_does_not_apply_to_an_undelivered_message(void **state)
     assert_answer(&w, TEXT(&w, ANN, SM("1"), "1"), 200,
                   "A is already resolved. Nothing was acknowledged.");
     assert_answer(&w, TEXT(&w, ANN, SM("2"), "1"), 200, id);
-    assert_false(incident_acked(incident_find(real(&w), str_from(id))));
+    assert_false(incident_acked(incident_find(global_of_world(&w), str_from(id))));
     assert_answer(&w, TEXT(&w, ANN, SM("3"), id), 200, "Acknowledged: B.");
     world_clear(&w);
 }
@@ -133,7 +134,7 @@ static void an_undelivered_message_does_not_make_a_reply_ambiguous(void **state)
 
     (void)state;
     setup(&w, CONFIG("{receiver: sms}"));
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
     report(&w, 1, "undelivered"); /* The report arrives before Twilio's response to the send. */
     assert_answer(&w, TEXT(&w, ANN, SM("1"), "ok"), 200, "Acknowledged: A.");
     world_clear(&w);
@@ -145,7 +146,7 @@ static void one_delivered_message_is_enough(void **state)
 
     (void)state;
     setup(&w, CONFIG("{receiver: sms}, {receiver: sms, after: 1m}"));
-    stay(&w, fra_e1, UUID_A, 65 * MS_PER_S);
+    advance_with_duty(&w, fra_e1, UUID_A, 65 * MS_PER_S);
     deliver_all(&w);
     report(&w, 1, "undelivered");
     assert_answer(&w, TEXT(&w, ANN, SM("1"), "1"), 200, "Acknowledged: A.");
@@ -157,7 +158,7 @@ static void assert_id_is_needed(struct world *w)
     const struct incident *i;
     char id[9];
 
-    for (i = incident_first(real(w)); i != NULL; i = incident_next(i)) {
+    for (i = incident_first(global_of_world(w)); i != NULL; i = incident_next(i)) {
         if (!i->resolved)
             break;
     }
@@ -174,7 +175,7 @@ static void a_reply_after_a_reassignment_needs_the_incident_id(void **state)
 
     (void)state;
     setup(&w, CONFIG("{receiver: sms}"));
-    (void)act(&w, newest(&w), "reassign", "{\"team\":\"net\"}");
+    (void)incident_request(&w, newest(&w), "reassign", "{\"team\":\"net\"}");
     assert_id_is_needed(&w);
     world_clear(&w);
 }
@@ -185,11 +186,11 @@ static void a_reply_to_a_notice_acknowledges_nothing(void **state)
 
     (void)state;
     setup(&w, CONFIG("{receiver: sms}"));
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
     deliver_all(&w);
     report(&w, 1, "delivered");
-    SAY(&w, fra_e1, UUID_A, .seq = 3, .state = "resolved");
-    stay(&w, fra_e1, UUID_A, 20 * MS_PER_S);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .state = "resolved");
+    advance_with_duty(&w, fra_e1, UUID_A, 20 * MS_PER_S);
     deliver_all(&w);
     assert_int_equal(w.sent.n, 3);
     world_restart(&w);
@@ -208,13 +209,13 @@ static void a_reply_needs_an_id_if_the_latest_message_is_unconfirmed(void **stat
         setup(&w, CONFIG("{receiver: sms}"));
         if (n == ANSWERED)
             assert_answer(&w, TEXT(&w, ANN, SM("0"), "1"), 200, "Acknowledged: A.");
-        SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
         for (int minutes = 0; n == LONG_AGO && minutes < 20; minutes++) {
-            stay(&w, fra_e1, UUID_A, 20 * MS_PER_S);
+            advance_with_duty(&w, fra_e1, UUID_A, 20 * MS_PER_S);
             deliver_all(&w);
-            stay(&w, fra_e1, UUID_A, 40 * MS_PER_S);
+            advance_with_duty(&w, fra_e1, UUID_A, 40 * MS_PER_S);
         }
-        SAY(&w, fra_e1, UUID_A, .seq = 3, .fp = 2, .episode = 2, .name = "B");
+        SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .fp = 2, .episode = 2, .name = "B");
         if (n == CONFIRMED)
             report(&w, 1, "delivered");
         deliver_all(&w);
@@ -235,9 +236,9 @@ static void yes_after_stop_only_opts_in(void **state)
     setup(&w, CONFIG("{receiver: sms}"));
     i = newest(&w);
     (void)TEXT(&w, ANN, SM("1"), "STOP");
-    assert_true(opt_out_applies(real(&w), STR("ann"), STR(ANN)));
+    assert_true(opt_out_applies(global_of_world(&w), STR("ann"), STR(ANN)));
     assert_answer(&w, TEXT(&w, ANN, SM("2"), "YES"), 200, "<Response></Response>");
-    assert_false(opt_out_applies(real(&w), STR("ann"), STR(ANN)));
+    assert_false(opt_out_applies(global_of_world(&w), STR("ann"), STR(ANN)));
     assert_false(incident_acked(i));
     world_clear(&w);
 }

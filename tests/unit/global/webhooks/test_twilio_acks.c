@@ -8,7 +8,7 @@ static void setup(struct world *w)
 {
     world_init_config(w, "g1", PHONES);
     grant(w, fra_e1, UUID_A);
-    SAY(w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(w, fra_e1, UUID_A, .seq = 1);
     deliver_all(w);
     assert_int_equal(w->sent.n, 2);
 }
@@ -27,7 +27,7 @@ static void a_text_message_acknowledges_once(void **state)
     assert_answer(&w, TEXT(&w, ANN, SM("2"), "1"), 200, "A: ann has acknowledged it already.");
     assert_int_equal(newest(&w)->acks.n, 1);
     /* A replayed request acknowledges nothing, even if its field boundaries are shifted. */
-    (void)act(&w, newest(&w), "unack", "");
+    (void)incident_request(&w, newest(&w), "unack", "");
     assert_answer(&w, TEXT(&w, ANN, SM("1"), " Ack. "), 200, "counted before");
     assert_answer(&w, TEXT(&w, ANN, SM("1") "NumMedia0", " Ack. "), 400, "neither a call");
     assert_false(incident_acked(newest(&w)));
@@ -56,7 +56,7 @@ static void a_callback_requires_a_valid_signature(void **state)
     assert_false(incident_acked(newest(&w)));
     assert_int_equal(world_metric(&w, "tocsin_global_phone_answers_total{result=\"forged\"}"), 2);
     world_clear(&w);
-    world_init_config(&w, "g1", ONE);
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
     assert_answer(&w, TEXT(&w, ANN, SM("1"), "1"), 404, "no receiver has an answer_url");
     world_clear(&w);
 }
@@ -70,8 +70,8 @@ static void a_responder_can_acknowledge_by_call_or_text(void **state)
         char query[64];
 
         setup(&w);
-        (void)act(&w, newest(&w), "ack", "");
-        (void)act(&w, newest(&w), "responders", "{\"user\":\"ann\"}");
+        (void)incident_request(&w, newest(&w), "ack", "");
+        (void)incident_request(&w, newest(&w), "responders", "{\"user\":\"ann\"}");
         deliver_all(&w);
         assert_true(responders_wait(newest(&w)));
         (void)snprintf(query, sizeof(query), "incident=%s&user=ann", newest(&w)->id);
@@ -95,7 +95,7 @@ static void the_response_explains_why_nothing_was_acknowledged(void **state)
     assert_answer(&w, TEXT(&w, "+491712", SM("2"), "1"), 200, "No incident waits for you.");
     assert_answer(&w, TEXT(&w, ANN, SM("3"), "who is this?"), 200, "Answer 1 to acknowledge.");
     assert_false(incident_acked(newest(&w)));
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     assert_answer(&w, TEXT(&w, ANN, SM("4"), "1"), 200, "A is over.");
     world_clear(&w);
 }
@@ -107,7 +107,7 @@ static void a_reply_needs_an_id_if_several_incidents_are_open(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .fp = 2, .episode = 2, .name = "B");
     deliver_all(&w);
     (void)snprintf(id, sizeof(id), "%s", newest(&w)->id);
     assert_answer(&w, TEXT(&w, ANN, SM("1"), "1"), 200, "2 incidents wait.");
@@ -155,7 +155,7 @@ static void assert_reply_acknowledges(const char *config)
 
     world_init_config(&w, "g1", config);
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     deliver_all(&w);
     (void)TEXT(&w, ANN, SM("1"), "1");
     assert_true(incident_acked(newest(&w)));
@@ -190,7 +190,7 @@ static void a_reply_may_arrive_before_twilios_response(void **state)
     (void)state;
     world_init_config(&w, "g1", PHONES);
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 1);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
     assert_int_equal(newest(&w)->paged.n, 0);
     assert_answer(&w, TEXT(&w, ANN, SM("1"), "1"), 200, "Acknowledged: A.");
     world_clear(&w);
@@ -204,11 +204,11 @@ static void a_reply_is_processed_once_across_a_restart(void **state)
 
     (void)state;
     setup(&w);
-    SAY(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 2, .state = "resolved");
     assert_answer(&w, TEXT(&w, ANN, SM("1"), "1"), 200, "A is over.");
     world_restart(&w);
     grant(&w, fra_e1, UUID_A);
-    SAY(&w, fra_e1, UUID_A, .seq = 3, .fp = 2, .episode = 2, .name = "B");
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 3, .fp = 2, .episode = 2, .name = "B");
     deliver_all(&w);
     for (size_t n = 0; n < w.sent.n; n++) {
         if (strstr(w.sent.v[n].url, "/Messages.json") != NULL &&
@@ -297,7 +297,7 @@ static void an_ack_that_cannot_be_stored_is_reported_as_failed(void **state)
 
     (void)state;
     setup(&w);
-    w.manual = true;
+    w.manual_commit = true;
     request = TEXT(&w, ANN, SM("1"), "1");
     assert_null(world_answer(&w, request));
     world_fail(&w, STORE_FULL);

@@ -355,7 +355,7 @@ static void receiver_timeout_restarts_when_the_request_is_sent(void **state)
 static int setup_short_patience(void **state)
 {
     static const struct client_options opt = {
-        .queue_connections = 1, .patience_ms = 50, .in_flight_max = 4};
+        .queue_connections = 1, .slow_after_ms = 50, .in_flight_max = 4};
 
     return start(state, &opt);
 }
@@ -432,7 +432,7 @@ static void full_queue_rejects_only_requests_that_must_wait(void **state)
     client_stats_get(f->client, &stats);
     assert_int_equal(stats.queued, 4);
     assert_int_equal(stats.in_flight, 2);
-    assert_int_equal(stats.refused_full, 1);
+    assert_int_equal(stats.rejected_full, 1);
     send_path(f, 20, "/ok", (struct client_request){0});
     wait_for(f, 1);
     assert_int_equal(f->results[0].id, 20);

@@ -15,7 +15,7 @@
 #include <stdlib.h>
 
 struct fixture {
-    struct asker *asker;
+    struct test_client *asker;
     struct raw_server *receiver, *tokens;
     struct arena *arena;
     struct oauth2_config oauth2;
@@ -71,7 +71,7 @@ static int setup(void **state)
     struct fixture *f = xcalloc(1, sizeof(*f));
     struct client_options opt = {.destinations = &f->destinations};
 
-    f->asker = asker_new(&opt);
+    f->asker = test_client_new(&opt);
     f->arena = arena_new(0);
     f->receiver = raw_server_new(loop_base(f->asker->loop), NULL);
     f->tokens = raw_server_new(loop_base(f->asker->loop), NULL);
@@ -100,7 +100,7 @@ static int teardown(void **state)
 
     raw_server_free(f->receiver);
     raw_server_free(f->tokens);
-    asker_free(f->asker);
+    test_client_free(f->asker);
     buf_clear(&f->received);
     buf_clear(&f->asked);
     destinations_clear(&f->destinations);
@@ -118,10 +118,10 @@ static struct client_request request(struct fixture *f)
                                    .body = STR("hello")};
 }
 
-static const struct asked *send_and_wait(struct fixture *f)
+static const struct test_client_result *send_and_wait(struct fixture *f)
 {
     buf_reset(&f->received);
-    return asker_ask(f->asker, request(f));
+    return test_client_request(f->asker, request(f));
 }
 
 static struct str token_request_form(struct fixture *f)
@@ -147,7 +147,7 @@ static void token_is_fetched_only_once(void **state)
     assert_non_null(strstr(f->asked.p, /* The credentials decode to "me+%26+you:a+secret". */
                            "Authorization: Basic bWUrJTI2K3lvdTphK3NlY3JldA==\r\n"));
     assert_str_eq(token_request_form(f), "grant_type=client_credentials");
-    asker_stats(f->asker, &stats);
+    test_client_stats(f->asker, &stats);
     assert_int_equal(stats.tokens, 1);
     assert_int_equal(stats.accepted, 3);
 }
@@ -257,7 +257,7 @@ static void invalid_token_responses_fail_the_notification(void **state)
     struct client_stats stats;
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        const struct asked *got;
+        const struct test_client_result *got;
 
         f->status = cases[i].status;
         f->answer = cases[i].answer;
@@ -271,7 +271,7 @@ static void invalid_token_responses_fail_the_notification(void **state)
     f->status = "200 OK"; /* The client recovers once the token server works again. */
     f->answer = NULL;
     assert_int_equal(send_and_wait(f)->status, 200);
-    asker_stats(f->asker, &stats);
+    test_client_stats(f->asker, &stats);
     assert_int_equal(stats.tokens_failed, ARRAY_SIZE(cases));
 }
 
@@ -304,8 +304,8 @@ static void requests_time_out_while_waiting_for_a_token(void **state)
     f->hang = true;
     r.timeout_ms = 50;
     for (int i = 0; i < 5; i++)
-        asker_send(f->asker, r);
-    asker_wait(f->asker, 5);
+        test_client_send(f->asker, r);
+    test_client_wait(f->asker, 5);
     for (size_t i = 0; i < 5; i++) {
         assert_int_equal(f->asker->results[i].outcome, CLIENT_TIMEOUT);
         failed += strcmp(f->asker->results[i].error, "time ran out while waiting for a token") == 0;
@@ -320,10 +320,10 @@ static void waiting_for_a_token_does_not_delay_other_requests(void **state)
     struct client_request r = request(f);
 
     f->hang = true;
-    asker_send(f->asker, r);
+    test_client_send(f->asker, r);
     r.http = NULL;
-    asker_send(f->asker, r);
-    asker_wait(f->asker, 1);
+    test_client_send(f->asker, r);
+    test_client_wait(f->asker, 1);
     assert_int_equal(f->asker->results[0].id, 2);
     assert_int_equal(f->asker->results[0].status, 200);
 }
@@ -331,7 +331,7 @@ static void waiting_for_a_token_does_not_delay_other_requests(void **state)
 static void canceling_a_request_does_not_cancel_the_token_fetch(void **state)
 {
     struct fixture *f = *state;
-    uint64_t id = asker_send(f->asker, request(f));
+    uint64_t id = test_client_send(f->asker, request(f));
 
     assert_true(client_cancel(f->asker->client, id));
     assert_int_equal(send_and_wait(f)->status, 200);
@@ -341,7 +341,7 @@ static void canceling_a_request_does_not_cancel_the_token_fetch(void **state)
 static void changed_secret_discards_the_token(void **state)
 {
     struct fixture *f = *state;
-    char *dir = folder_new(), *file = folder_file(dir, "secret");
+    char *dir = temp_dir_new(), *file = temp_dir_file(dir, "secret");
     struct err err;
 
     f->oauth2.client_secret = STR_EMPTY;
@@ -354,7 +354,7 @@ static void changed_secret_discards_the_token(void **state)
     assert_int_equal(file_write_atomic(file, STR("two\n"), 0600, &err), 0);
     assert_int_equal(send_and_wait(f)->status, 200);
     assert_int_equal(f->token_requests, 2);
-    folder_remove(dir);
+    temp_dir_remove(dir);
     free(file);
 }
 
@@ -432,11 +432,11 @@ static void check_signature(EVP_PKEY *key, const EVP_MD *digest, struct str what
 static const struct yaml_node *yaml(struct fixture *f, const char *text)
 {
     struct yaml_node *n;
-    struct mistakes m;
+    struct error_list m;
 
-    mistakes_init(&m);
+    error_list_init(&m);
     assert_int_equal(yaml_parse(str_from(text), f->arena, &n, &m), 0);
-    mistakes_clear(&m);
+    error_list_clear(&m);
     return n;
 }
 

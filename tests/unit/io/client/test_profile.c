@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 struct fixture {
-    struct asker *asker;
+    struct test_client *asker;
     struct raw_server *server, *other; /* Both servers listen on 127.0.0.1. */
     char *dir;
     struct buf seen, seen_other; /* Concatenated requests received by each server. */
@@ -69,8 +69,8 @@ static int setup(void **state)
     struct client_options opt = {.user_agent = "Alertmanager/0.34.0",
                                  .destinations = &f->destinations};
 
-    f->asker = asker_new(&opt);
-    f->dir = folder_new();
+    f->asker = test_client_new(&opt);
+    f->dir = temp_dir_new();
     f->server = raw_server_new(loop_base(f->asker->loop), NULL);
     f->other = raw_server_new(loop_base(f->asker->loop), NULL);
     buf_init(&f->seen, 0);
@@ -87,8 +87,8 @@ static int teardown(void **state)
 
     raw_server_free(f->server);
     raw_server_free(f->other);
-    asker_free(f->asker);
-    folder_remove(f->dir);
+    test_client_free(f->asker);
+    temp_dir_remove(f->dir);
     buf_clear(&f->seen);
     buf_clear(&f->seen_other);
     destinations_clear(&f->destinations);
@@ -101,18 +101,18 @@ static struct http_config defaults(void)
     return (struct http_config){.follow_redirects = true, .enable_http2 = true};
 }
 
-static const struct asked *request_url(struct fixture *f, const char *url,
-                                       const struct http_config *c)
+static const struct test_client_result *request_url(struct fixture *f, const char *url,
+                                                    const struct http_config *c)
 {
     buf_reset(&f->seen);
     buf_reset(&f->seen_other);
-    return asker_ask(f->asker,
-                     (struct client_request){
-                         .url = str_from(url), .receiver = true, .http = c, .body = STR("hello")});
+    return test_client_request(
+        f->asker, (struct client_request){
+                      .url = str_from(url), .receiver = true, .http = c, .body = STR("hello")});
 }
 
-static const struct asked *request_path(struct fixture *f, const char *path,
-                                        const struct http_config *c)
+static const struct test_client_result *request_path(struct fixture *f, const char *path,
+                                                     const struct http_config *c)
 {
     (void)snprintf(f->url, sizeof(f->url), "http://127.0.0.1:%u%s", raw_server_port(f->server),
                    path);
@@ -147,7 +147,7 @@ static void basic_auth_is_sent(void **state)
     struct basic_auth basic = {.username = STR("al"), .password = STR("sesame: open")};
     struct http_config c = defaults();
     struct fixture *f = *state;
-    char *file = folder_file(f->dir, "password");
+    char *file = temp_dir_file(f->dir, "password");
 
     c.basic_auth = &basic;
     assert_int_equal(request_path(f, "/ok", &c)->status, 200);
@@ -165,10 +165,10 @@ static void basic_auth_is_sent(void **state)
 static void credentials_file_is_read_for_each_request(void **state)
 {
     struct fixture *f = *state;
-    char *file = folder_file(f->dir, "token");
+    char *file = temp_dir_file(f->dir, "token");
     struct authorization z = {.type = STR("Token"), .credentials_file = str_from(file)};
     struct http_config c = defaults();
-    const struct asked *got;
+    const struct test_client_result *got;
 
     c.authorization = &z;
     write_file(file, "one\n");
@@ -211,12 +211,12 @@ static void request_credentials_override_http_config(void **state)
 
     c.authorization = &z;
     (void)snprintf(url, sizeof(url), "http://127.0.0.1:%u/ok", raw_server_port(f->server));
-    asker_ask(f->asker, (struct client_request){.url = str_from(url),
-                                                .receiver = true,
-                                                .http = &c,
-                                                .headers = &own,
-                                                .headers_n = 1,
-                                                .body = STR("x")});
+    test_client_request(f->asker, (struct client_request){.url = str_from(url),
+                                                          .receiver = true,
+                                                          .http = &c,
+                                                          .headers = &own,
+                                                          .headers_n = 1,
+                                                          .body = STR("x")});
     assert_sent(f, "Authorization: GenieKey k\r\n");
     assert_not_sent(f, "Bearer");
     (void)snprintf(url, sizeof(url), "http://a:b@127.0.0.1:%u/ok", raw_server_port(f->server));
@@ -228,7 +228,7 @@ static void request_credentials_override_http_config(void **state)
 static void http_headers_are_added(void **state)
 {
     struct fixture *f = *state;
-    char *file = folder_file(f->dir, "header");
+    char *file = temp_dir_file(f->dir, "header");
     struct str values[] = {STR("one"), STR("two")}, secrets[] = {STR("three")},
                files[] = {str_from(file)}, keys[] = {STR("X-Team")};
     struct http_header h = {.values = {values, 2}, .secrets = {secrets, 1}, .files = {files, 1}};
@@ -252,7 +252,7 @@ static void secret_reference_fails_the_request(void **state)
     cs[1].authorization = &z;
     cs[2].tls.ca_ref = STR("vault");
     for (size_t i = 0; i < ARRAY_SIZE(cs); i++) {
-        const struct asked *got = request_path(f, "/ok", &cs[i]);
+        const struct test_client_result *got = request_path(f, "/ok", &cs[i]);
 
         assert_int_equal(got->outcome, i == 2 ? CLIENT_TLS : CLIENT_FAILED);
         assert_non_null(strstr(got->error, "there is no secret store"));
@@ -284,10 +284,10 @@ static void international_host_names_use_punycode(void **state)
                    "http://B\xc3\x9c"
                    "cher.localhost:%u/ok",
                    raw_server_port(f->server));
-    assert_int_equal(
-        asker_ask(f->asker, (struct client_request){.url = str_from(url), .receiver = true})
-            ->status,
-        200);
+    assert_int_equal(test_client_request(
+                         f->asker, (struct client_request){.url = str_from(url), .receiver = true})
+                         ->status,
+                     200);
     assert_sent(f, "Host: xn--bcher-kva.localhost:");
 }
 
@@ -330,7 +330,7 @@ static void redirects_are_followed(void **state)
     struct fixture *f = *state;
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        const struct asked *got = request_path(f, cases[i].path, &c);
+        const struct test_client_result *got = request_path(f, cases[i].path, &c);
 
         assert_int_equal(got->outcome, CLIENT_OK);
         assert_int_equal(got->status, 200);
@@ -348,7 +348,7 @@ static void redirect_to_the_same_path_repeats_the_post(void **state)
 {
     struct http_config c = defaults();
     struct fixture *f = *state;
-    const struct asked *got;
+    const struct test_client_result *got;
 
     f->redirect_port = raw_server_port(f->other);
     got = request_path(f, "/moved?a=b", &c);
@@ -373,7 +373,7 @@ static void redirect_loop_stops_after_ten_hops(void **state)
 {
     struct http_config c = defaults();
     struct fixture *f = *state;
-    const struct asked *got;
+    const struct test_client_result *got;
     struct client_stats stats;
     struct buf path;
 
@@ -387,7 +387,7 @@ static void redirect_loop_stops_after_ten_hops(void **state)
     assert_int_equal(raw_server_requests(f->server), 11);
     got = request_path(f, path.p + strlen("/move/307/"), &c); /* Ten redirects are allowed. */
     assert_int_equal(got->status, 200);
-    asker_stats(f->asker, &stats);
+    test_client_stats(f->asker, &stats);
     assert_int_equal(stats.redirects, 20);
     buf_clear(&path);
 }
@@ -431,7 +431,7 @@ static void redirects_to_non_http_urls_are_rejected(void **state)
     struct fixture *f = *state;
 
     for (size_t i = 0; i < ARRAY_SIZE(targets); i++) {
-        const struct asked *got = request_path(f, targets[i], &c);
+        const struct test_client_result *got = request_path(f, targets[i], &c);
 
         assert_int_equal(got->outcome, CLIENT_SENT_UNKNOWN);
         assert_string_equal(got->error,
@@ -456,7 +456,7 @@ static void destinations_are_checked_at_every_hop(void **state)
 {
     struct http_config c = defaults();
     struct fixture *f = *state;
-    const struct asked *got;
+    const struct test_client_result *got;
     struct client_stats stats;
     struct err err;
 
@@ -471,8 +471,8 @@ static void destinations_are_checked_at_every_hop(void **state)
     assert_string_equal(got->error, "the destination 127.0.0.2 is in --receivers.deny-networks");
     got = request_path(f, "/move/307/http://[::ffff:127.0.0.2]:1/", &c);
     assert_string_equal(got->error, "the destination 127.0.0.2 is in --receivers.deny-networks");
-    asker_stats(f->asker, &stats);
-    assert_int_equal(stats.refused_destinations, 3);
+    test_client_stats(f->asker, &stats);
+    assert_int_equal(stats.rejected_destinations, 3);
 }
 
 static void host_names_are_checked_by_their_resolved_addresses(void **state)
@@ -489,8 +489,9 @@ static void host_names_are_checked_by_their_resolved_addresses(void **state)
     assert_int_equal(request_url(f, url, &c)->outcome, CLIENT_CONNECT);
     assert_int_equal(raw_server_connections(f->server), 0);
     (void)snprintf(url, sizeof(url), "http://127.0.0.1:%u/ok", raw_server_port(f->server));
-    assert_int_equal(asker_ask(f->asker, (struct client_request){.url = str_from(url)})->status,
-                     200); /* The deny list applies only to requests to receivers. */
+    assert_int_equal(
+        test_client_request(f->asker, (struct client_request){.url = str_from(url)})->status,
+        200); /* The deny list applies only to requests to receivers. */
 }
 
 static void allow_list_blocks_all_other_destinations(void **state)
@@ -573,11 +574,11 @@ static void large_request_waits_for_a_slow_reader(void **state)
     (void)snprintf(f->url, sizeof(f->url), "http://127.0.0.1:%u/ok", s.port);
     for (unsigned i = 1; i <= 2; i++) {
         /* Each large request gets a new connection, because a reused one might be dead. */
-        const struct asked *got =
-            asker_ask(f->asker, (struct client_request){.url = str_from(f->url),
-                                                        .receiver = true,
-                                                        .http = &c,
-                                                        .body = {large, sizeof(large)}});
+        const struct test_client_result *got =
+            test_client_request(f->asker, (struct client_request){.url = str_from(f->url),
+                                                                  .receiver = true,
+                                                                  .http = &c,
+                                                                  .body = {large, sizeof(large)}});
 
         assert_int_equal(got->status, 200);
         assert_int_equal(s.user_timeout_ms, 0);
@@ -618,7 +619,7 @@ static void https_uses_a_connect_tunnel(void **state)
     struct str_list lists[] = {{values, 2}};
     struct http_config c = defaults();
     struct fixture *f = *state;
-    const struct asked *got;
+    const struct test_client_result *got;
     char proxy[64];
 
     (void)snprintf(proxy, sizeof(proxy), "http://127.0.0.1:%u", raw_server_port(f->other));
@@ -648,7 +649,7 @@ static void proxy_rejection_counts_as_unsent(void **state)
     static char garbage[] = "\x16\x03\x01 what?\r\n\r\n\r\n\r\nSSH-2.0\r\n";
     struct http_config c = defaults();
     struct fixture *f = *state;
-    const struct asked *got;
+    const struct test_client_result *got;
     char proxy[64];
 
     (void)snprintf(proxy, sizeof(proxy), "http://127.0.0.1:%u", raw_server_port(f->other));
@@ -658,11 +659,12 @@ static void proxy_rejection_counts_as_unsent(void **state)
     assert_int_equal(got->outcome, CLIENT_CONNECT);
     assert_int_equal(got->status, 0);
     raw_server_answer(f->other, reply_with_text, garbage);
-    got = asker_ask(f->asker, (struct client_request){.url = STR("https://hooks.example/"),
-                                                      .receiver = true,
-                                                      .http = &c,
-                                                      .timeout_ms = 300,
-                                                      .body = STR("x")});
+    got =
+        test_client_request(f->asker, (struct client_request){.url = STR("https://hooks.example/"),
+                                                              .receiver = true,
+                                                              .http = &c,
+                                                              .timeout_ms = 300,
+                                                              .body = STR("x")});
     assert_true(got->outcome != CLIENT_OK && got->outcome != CLIENT_SENT_UNKNOWN);
 }
 
@@ -714,7 +716,7 @@ static void oversized_response_headers_are_rejected(void **state)
 {
     struct http_config c = defaults();
     struct fixture *f = *state;
-    const struct asked *got;
+    const struct test_client_result *got;
 
     raw_server_answer(f->server, reply_with_endless_headers, NULL);
     got = request_path(f, "/ok", &c);
@@ -733,14 +735,14 @@ static bool reply_with_partial_body(struct str request, struct buf *reply, void 
 static void incomplete_response_times_out(void **state)
 {
     struct fixture *f = *state;
-    const struct asked *got;
+    const struct test_client_result *got;
 
     raw_server_answer(f->server, reply_with_partial_body, NULL);
     (void)snprintf(f->url, sizeof(f->url), "http://127.0.0.1:%u/", raw_server_port(f->server));
-    got = asker_ask(f->asker, (struct client_request){.url = str_from(f->url),
-                                                      .receiver = true,
-                                                      .timeout_ms = 100,
-                                                      .body = STR("x")});
+    got = test_client_request(f->asker, (struct client_request){.url = str_from(f->url),
+                                                                .receiver = true,
+                                                                .timeout_ms = 100,
+                                                                .body = STR("x")});
     assert_int_equal(got->outcome, CLIENT_SENT_UNKNOWN);
     assert_true(got->timed_out);
 }
@@ -754,19 +756,19 @@ static void hung_receiver_does_not_delay_other_receivers(void **state)
     (void)snprintf(hung, sizeof(hung), "http://127.0.0.1:%u/hang", raw_server_port(f->server));
     (void)snprintf(fine, sizeof(fine), "http://127.0.0.1:%u/ok", raw_server_port(f->server));
     for (int i = 0; i < 40; i++)
-        asker_send(f->asker, (struct client_request){.url = str_from(hung),
-                                                     .receiver = true,
-                                                     .http = &c,
-                                                     .queue = STR("hung"),
-                                                     .body = STR("x")});
+        test_client_send(f->asker, (struct client_request){.url = str_from(hung),
+                                                           .receiver = true,
+                                                           .http = &c,
+                                                           .queue = STR("hung"),
+                                                           .body = STR("x")});
     for (int i = 0; i < 3; i++) {
         /* These requests use the same host and settings as the hung ones, but a different queue. */
-        asker_send(f->asker, (struct client_request){.url = str_from(fine),
-                                                     .receiver = true,
-                                                     .http = &c,
-                                                     .queue = STR("fine"),
-                                                     .body = STR("x")});
-        asker_wait(f->asker, (size_t)i + 1);
+        test_client_send(f->asker, (struct client_request){.url = str_from(fine),
+                                                           .receiver = true,
+                                                           .http = &c,
+                                                           .queue = STR("fine"),
+                                                           .body = STR("x")});
+        test_client_wait(f->asker, (size_t)i + 1);
         assert_int_equal(f->asker->results[i].status, 200);
     }
 }

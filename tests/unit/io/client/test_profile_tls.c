@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 struct fixture {
-    struct asker *asker;
+    struct test_client *asker;
     struct raw_server *server; /* Listens on 127.0.0.1. Created by each test. */
     struct test_cert ca, server_cert, client_cert;
     char *dir;
@@ -36,8 +36,8 @@ static int setup(void **state)
     struct fixture *f = xcalloc(1, sizeof(*f));
     struct client_options opt = {.user_agent = "Alertmanager/0.34.0"};
 
-    f->asker = asker_new(&opt);
-    f->dir = folder_new();
+    f->asker = test_client_new(&opt);
+    f->dir = temp_dir_new();
     test_cert_make(&(struct test_cert_options){.common_name = "ca", .ca = true}, NULL, &f->ca);
     test_cert_make(&(struct test_cert_options){.san = "DNS:hooks.example"}, &f->ca,
                    &f->server_cert);
@@ -51,11 +51,11 @@ static int teardown(void **state)
     struct fixture *f = *state;
 
     raw_server_free(f->server);
-    asker_free(f->asker);
+    test_client_free(f->asker);
     test_cert_clear(&f->ca);
     test_cert_clear(&f->server_cert);
     test_cert_clear(&f->client_cert);
-    folder_remove(f->dir);
+    temp_dir_remove(f->dir);
     free(f);
     return 0;
 }
@@ -81,14 +81,15 @@ static char *to_pem(X509 *cert, EVP_PKEY *key)
     return text;
 }
 
-static const struct asked *send_and_wait(struct fixture *f, const struct http_config *c)
+static const struct test_client_result *send_and_wait(struct fixture *f,
+                                                      const struct http_config *c)
 {
     char url[64];
 
     (void)snprintf(url, sizeof(url), "https://127.0.0.1:%u/ok", raw_server_port(f->server));
-    return asker_ask(f->asker,
-                     (struct client_request){
-                         .url = str_from(url), .receiver = true, .http = c, .body = STR("hello")});
+    return test_client_request(
+        f->asker, (struct client_request){
+                      .url = str_from(url), .receiver = true, .http = c, .body = STR("hello")});
 }
 
 static void servers_are_verified_by_ca_and_server_name(void **state)
@@ -96,7 +97,7 @@ static void servers_are_verified_by_ca_and_server_name(void **state)
     struct fixture *f = *state;
     struct http_config c = defaults();
     char *ca = to_pem(f->ca.cert, NULL);
-    const struct asked *got;
+    const struct test_client_result *got;
 
     f->server = raw_server_new(loop_base(f->asker->loop), server_ctx(f, false));
     assert_int_equal(send_and_wait(f, &c)->outcome,
@@ -122,7 +123,7 @@ static void system_cas_are_located_as_in_go(void **state)
 {
     struct fixture *f = *state;
     struct http_config c = defaults();
-    char *ca = folder_file(f->dir, "ca.pem"), *dirs = folder_file(f->dir, "none:");
+    char *ca = temp_dir_file(f->dir, "ca.pem"), *dirs = temp_dir_file(f->dir, "none:");
     struct buf list;
 
     buf_init(&list, 0);
@@ -249,7 +250,7 @@ static void min_and_max_tls_versions_are_enforced(void **state)
 static void invalid_settings_give_descriptive_errors(void **state)
 {
     struct fixture *f = *state;
-    char *missing = folder_file(f->dir, "missing"), *key = to_pem(NULL, f->server_cert.key),
+    char *missing = temp_dir_file(f->dir, "missing"), *key = to_pem(NULL, f->server_cert.key),
          *cert = to_pem(f->client_cert.cert, NULL);
     const struct {
         struct tls_config tls;
@@ -266,7 +267,7 @@ static void invalid_settings_give_descriptive_errors(void **state)
     f->server = raw_server_new(loop_base(f->asker->loop), server_ctx(f, false));
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         struct http_config c = defaults();
-        const struct asked *got;
+        const struct test_client_result *got;
 
         c.tls = cases[i].tls;
         got = send_and_wait(f, &c);
@@ -282,7 +283,7 @@ static void certificates_are_reloaded_when_they_change(void **state)
 {
     struct fixture *f = *state;
     struct http_config c = defaults();
-    char *cert = folder_file(f->dir, "c.pem"), *key = folder_file(f->dir, "c.key");
+    char *cert = temp_dir_file(f->dir, "c.pem"), *key = temp_dir_file(f->dir, "c.key");
     struct test_cert untrusted;
 
     test_cert_make(&(struct test_cert_options){.common_name = "stranger"}, NULL, &untrusted);
@@ -358,10 +359,10 @@ static void large_body_falls_back_to_http2_if_required(void **state)
     f->server = raw_server_new(loop_base(f->asker->loop), ctx);
     c.tls.insecure_skip_verify = true;
     (void)snprintf(url, sizeof(url), "https://127.0.0.1:%u/ok", raw_server_port(f->server));
-    asker_ask(f->asker, (struct client_request){.url = str_from(url),
-                                                .receiver = true,
-                                                .http = &c,
-                                                .body = {.p = body, .n = KIB(100)}});
+    test_client_request(f->asker, (struct client_request){.url = str_from(url),
+                                                          .receiver = true,
+                                                          .http = &c,
+                                                          .body = {.p = body, .n = KIB(100)}});
     assert_int_equal(rejected, 1);
     assert_int_equal(raw_server_connections(f->server), 2);
     /* The HTTP/2 request arrives, although the mock server cannot parse it. */

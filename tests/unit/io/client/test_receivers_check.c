@@ -21,11 +21,11 @@ static int setup(void **state)
     char *paths[3];
 
     f->arena = arena_new(0);
-    f->dir = folder_new();
-    f->name = folder_file(f->dir, "am.yml");
-    paths[0] = folder_file(f->dir, "ca.pem");
-    paths[1] = folder_file(f->dir, "ca.key");
-    paths[2] = folder_file(f->dir, "other.key");
+    f->dir = temp_dir_new();
+    f->name = temp_dir_file(f->dir, "am.yml");
+    paths[0] = temp_dir_file(f->dir, "ca.pem");
+    paths[1] = temp_dir_file(f->dir, "ca.key");
+    paths[2] = temp_dir_file(f->dir, "other.key");
     test_cert_make(&(struct test_cert_options){.ca = true}, NULL, &ca);
     test_cert_make(&(struct test_cert_options){.ca = true}, NULL, &other);
     test_cert_write(paths[0], &ca);
@@ -43,7 +43,7 @@ static int teardown(void **state)
 {
     struct fixture *f = *state;
 
-    folder_remove(f->dir);
+    temp_dir_remove(f->dir);
     free(f->name);
     arena_free(f->arena);
     free(f);
@@ -68,7 +68,7 @@ static const char *config_errors(const struct fixture *f, const char *http_confi
     config_report_init(&report, str_from(f->name));
     assert_int_equal(am_config_parse(text, MATCHER_FALLBACK, &c, &report), 0);
     r = receivers_check_clients(&c->receivers, in_use, &report);
-    found = config_text_mistakes(f->arena, &report.mistakes);
+    found = config_errors_text(f->arena, &report.errors);
     assert_int_equal(r, found[0] != '\0' ? -EINVAL : 0);
     config_report_clear(&report);
     am_config_free(c);

@@ -14,7 +14,7 @@
 #include <stdlib.h>
 
 struct fixture {
-    struct asker *asker;
+    struct test_client *asker;
     struct smtp_server *server;
     struct test_cert ca, cert;
     char *dir, *ca_file;
@@ -31,9 +31,9 @@ static int setup(void **state)
     struct fixture *f = xcalloc(1, sizeof(*f));
     struct client_options opt = {.destinations = &f->destinations};
 
-    f->asker = asker_new(&opt);
-    f->dir = folder_new();
-    f->ca_file = folder_file(f->dir, "ca.pem");
+    f->asker = test_client_new(&opt);
+    f->dir = temp_dir_new();
+    f->ca_file = temp_dir_file(f->dir, "ca.pem");
     test_cert_make(&(struct test_cert_options){.common_name = "ca", .ca = true}, NULL, &f->ca);
     test_cert_make(&(struct test_cert_options){.san = "IP:127.0.0.1,DNS:localhost"}, &f->ca,
                    &f->cert);
@@ -54,10 +54,10 @@ static int teardown(void **state)
     struct fixture *f = *state;
 
     smtp_server_free(f->server);
-    asker_free(f->asker);
+    test_client_free(f->asker);
     test_cert_clear(&f->ca);
     test_cert_clear(&f->cert);
-    folder_remove(f->dir);
+    temp_dir_remove(f->dir);
     free(f->ca_file);
     destinations_clear(&f->destinations);
     free(f);
@@ -83,10 +83,11 @@ static void start_server(struct fixture *f, enum kind kind)
     f->mail.require_tls = kind == STARTTLS;
 }
 
-static const struct asked *mail(struct fixture *f, const char *text)
+static const struct test_client_result *mail(struct fixture *f, const char *text)
 {
-    return asker_ask(f->asker, (struct client_request){
-                                   .receiver = true, .mail = &f->mail, .body = str_from(text)});
+    return test_client_request(
+        f->asker,
+        (struct client_request){.receiver = true, .mail = &f->mail, .body = str_from(text)});
 }
 
 #define SEEN(f) smtp_server_seen((f)->server)->p
@@ -98,7 +99,7 @@ static const struct asked *mail(struct fixture *f, const char *text)
 static void email_is_delivered(void **state)
 {
     struct fixture *f = *state;
-    const struct asked *got;
+    const struct test_client_result *got;
 
     start_server(f, CLEAR);
     got = mail(f, "Subject: x\r\n\r\n.\r\n..two\r\na.b\r\n");
@@ -211,7 +212,7 @@ static void rejection_is_returned_with_its_reply_code(void **state)
     struct fixture *f = *state;
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        const struct asked *got;
+        const struct test_client_result *got;
 
         start_server(f, CLEAR);
         smtp_server_answer(f->server, cases[i].command, cases[i].answer);
@@ -228,7 +229,7 @@ static void rejection_is_returned_with_its_reply_code(void **state)
 static void rejected_recipient_does_not_block_the_others(void **state)
 {
     struct fixture *f = *state;
-    const struct asked *got;
+    const struct test_client_result *got;
 
     start_server(f, CLEAR);
     smtp_server_answer(f->server, "RCPT TO:<a", "550-5.1.1 \"a\"\r\n550 5.1.1 is nobody");
@@ -263,7 +264,7 @@ static void unexpected_or_malformed_reply_is_a_failure(void **state)
     struct fixture *f = *state;
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        const struct asked *got;
+        const struct test_client_result *got;
 
         start_server(f, CLEAR);
         smtp_server_answer(f->server, cases[i][0], cases[i][1]);
@@ -303,11 +304,11 @@ static void request_timeout_applies_at_every_step(void **state)
     struct fixture *f = *state;
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        const struct asked *got;
+        const struct test_client_result *got;
 
         start_server(f, CLEAR);
         smtp_server_answer(f->server, cases[i].command, SMTP_SERVER_HANG);
-        got = asker_ask(
+        got = test_client_request(
             f->asker, (struct client_request){
                           .receiver = true, .mail = &f->mail, .body = STR("x"), .timeout_ms = 100});
         assert_int_equal(got->outcome, cases[i].want);
@@ -345,8 +346,8 @@ static void final_reply_has_a_longer_timeout(void **state)
     start_server(f, CLEAR);
     smtp_server_answer(f->server, ".", SMTP_SERVER_HANG);
     f->mail.step_ms = 1000;
-    asker_send(f->asker,
-               (struct client_request){.receiver = true, .mail = &f->mail, .body = STR("x")});
+    test_client_send(f->asker,
+                     (struct client_request){.receiver = true, .mail = &f->mail, .body = STR("x")});
     while (smtp_server_mails(f->server) == 0)
         loop_step(f->asker->loop);
     loop_timer_init(&timer, f->asker->loop, on_timer_expired, &expired);
@@ -396,8 +397,8 @@ static void email_can_be_canceled(void **state)
 
     start_server(f, CLEAR);
     smtp_server_answer(f->server, "MAIL", SMTP_SERVER_HANG);
-    id = asker_send(f->asker,
-                    (struct client_request){.receiver = true, .mail = &f->mail, .body = STR("x")});
+    id = test_client_send(
+        f->asker, (struct client_request){.receiver = true, .mail = &f->mail, .body = STR("x")});
     while (strstr(SEEN(f), "MAIL") == NULL)
         loop_step(f->asker->loop);
     assert_true(client_cancel(f->asker->client, id));
@@ -413,7 +414,7 @@ static void implicit_tls_and_starttls_verify_the_server(void **state)
     struct fixture *f = *state;
 
     for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
-        const struct asked *got;
+        const struct test_client_result *got;
 
         start_server(f, kinds[i]);
         got = mail(f, "x");
@@ -450,7 +451,7 @@ static void implicit_tls_is_tried_if_the_server_sends_no_greeting(void **state)
     assert_int_equal(mail(f, "x")->status, 250);
     assert_not_sent(f, "clear: ");
     /* The next email must start TLS without waiting for a greeting. */
-    f->mail.step_ms = ASKER_PATIENCE_MS;
+    f->mail.step_ms = TEST_CLIENT_TIMEOUT_MS;
     assert_int_equal(mail(f, "x")->status, 250);
 }
 
@@ -464,7 +465,7 @@ static void client_stops_using_implicit_tls_after_it_fails(void **state)
     f->mail.implicit_tls = false;
     f->mail.step_ms = 500;
     assert_int_equal(mail(f, "x")->status, 250);
-    smtp_server_speak_first(f->server);
+    smtp_server_use_starttls(f->server);
     assert_int_equal(mail(f, "x")->outcome, CLIENT_TLS);
     assert_int_equal(mail(f, "x")->status, 250);
 }
@@ -472,7 +473,7 @@ static void client_stops_using_implicit_tls_after_it_fails(void **state)
 static void nothing_is_sent_if_required_tls_is_unavailable(void **state)
 {
     struct fixture *f = *state;
-    const struct asked *got;
+    const struct test_client_result *got;
 
     start_server(f, CLEAR);
     f->mail.require_tls = true;
@@ -592,7 +593,7 @@ static void authentication_failures_give_descriptive_errors(void **state)
     f->mail.username = STR("me");
     f->mail.password = STR("sesame");
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        const struct asked *got;
+        const struct test_client_result *got;
 
         start_server(f, CLEAR);
         smtp_server_answer(f->server, "EHLO", cases[i].offer);

@@ -19,7 +19,7 @@
 #define BURST 8 /* The maximum number of connections per queue. */
 
 struct fixture {
-    struct asker *asker;
+    struct test_client *asker;
     struct raw_server *servers[2]; /* A plain HTTP server and a TLS server. */
     struct test_cert cert;
 };
@@ -32,7 +32,7 @@ static int setup(void **state)
     test_cert_make(&(struct test_cert_options){.san = "IP:127.0.0.1"}, NULL, &f->cert);
     assert_int_equal(SSL_CTX_use_certificate(ctx, f->cert.cert), 1);
     assert_int_equal(SSL_CTX_use_PrivateKey(ctx, f->cert.key), 1);
-    f->asker = asker_new(NULL);
+    f->asker = test_client_new(NULL);
     f->servers[0] = raw_server_new(loop_base(f->asker->loop), NULL);
     f->servers[1] = raw_server_new(loop_base(f->asker->loop), ctx);
     *state = f;
@@ -45,7 +45,7 @@ static int teardown(void **state)
 
     for (size_t i = 0; i < ARRAY_SIZE(f->servers); i++)
         raw_server_free(f->servers[i]);
-    asker_free(f->asker);
+    test_client_free(f->asker);
     test_cert_clear(&f->cert);
     free(f);
     return 0;
@@ -71,8 +71,8 @@ static void send_burst(struct fixture *f, size_t server, bool receiver)
 
     f->asker->n = 0;
     for (size_t i = 0; i < BURST; i++)
-        asker_send(f->asker, make_request(f, server, receiver, url));
-    asker_wait(f->asker, BURST);
+        test_client_send(f->asker, make_request(f, server, receiver, url));
+    test_client_wait(f->asker, BURST);
 }
 
 /* Covers both kinds of close. The TLS server leaves unread bytes (close_notify) on the connection,
@@ -91,14 +91,15 @@ static void idle_connection_closed_by_the_server_causes_no_error(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         struct raw_server *s = f->servers[cases[i].server];
         unsigned before = raw_server_requests(s);
-        const struct asked *got;
+        const struct test_client_result *got;
 
         send_burst(f, cases[i].server, cases[i].receiver);
         raw_server_hang_up(s);
         if (cases[i].seen)
             loop_step(f->asker->loop);
         for (unsigned n = 1; n <= 3; n++) {
-            got = asker_ask(f->asker, make_request(f, cases[i].server, cases[i].receiver, url));
+            got = test_client_request(f->asker,
+                                      make_request(f, cases[i].server, cases[i].receiver, url));
             assert_string_equal(got->error, "");
             assert_int_equal(got->outcome, CLIENT_OK);
             assert_int_equal(raw_server_requests(s), before + BURST + n);
@@ -228,14 +229,14 @@ static void failed_connections_leave_no_stale_events(void **state)
 
         (void)snprintf(url, sizeof(url), "http://127.0.0.1:%u/", ntohs(at.sin_port));
         r.url = str_from(url);
-        assert_int_equal(asker_ask(f->asker, r)->outcome, CLIENT_TIMEOUT);
+        assert_int_equal(test_client_request(f->asker, r)->outcome, CLIENT_TIMEOUT);
         /* If "localhost" also resolves to ::1, that connection attempt is refused. */
         r.timeout_ms = 0;
         (void)snprintf(url, sizeof(url), "http://localhost:%u/close",
                        raw_server_port(f->servers[0]));
         r.url = str_from(url);
         r.body = STR("x");
-        assert_int_equal(asker_ask(f->asker, r)->outcome, CLIENT_SENT_UNKNOWN);
+        assert_int_equal(test_client_request(f->asker, r)->outcome, CLIENT_SENT_UNKNOWN);
     }
     event_set_log_callback(NULL);
     assert_int_equal(warnings, 0);
@@ -291,7 +292,7 @@ static void next_address_is_tried_when_the_first_fails(void **state)
                              .sin_addr.s_addr = htonl(INADDR_LOOPBACK + 1)};
     int full = socket(AF_INET, SOCK_STREAM, 0), backlog_filler = socket(AF_INET, SOCK_STREAM, 0);
     struct client_request r = {
-        .receiver = true, .timeout_ms = 3 * ASKER_PATIENCE_MS, .body = STR("x")};
+        .receiver = true, .timeout_ms = 3 * TEST_CLIENT_TIMEOUT_MS, .body = STR("x")};
     char url[64];
 
     assert_int_equal(bind(full, (struct sockaddr *)&at, sizeof(at)), 0);
@@ -300,11 +301,11 @@ static void next_address_is_tried_when_the_first_fails(void **state)
     (void)snprintf(url, sizeof(url), "http://" TWO ":%u/ok", port);
     r.url = str_from(url);
     f->asker->n = 0;
-    asker_send(f->asker, r);
+    test_client_send(f->asker, r);
     while (!connect_is_pending(port))
         loop_step(f->asker->loop);
     close(full); /* The SYN retransmission one second later is now refused. */
-    asker_wait(f->asker, 1);
+    test_client_wait(f->asker, 1);
     assert_string_equal(f->asker->results[0].error, "");
     assert_int_equal(f->asker->results[0].status, 200);
     close(backlog_filler);
@@ -322,13 +323,13 @@ static void last_known_address_is_used_when_dns_fails(void **state)
     r = make_request(f, 0, true, url);
     (void)snprintf(url, sizeof(url), "http://" ONE ":%u/ok", raw_server_port(f->servers[0]));
     r.url = str_from(url);
-    assert_int_equal(asker_ask(f->asker, r)->status, 200);
+    assert_int_equal(test_client_request(f->asker, r)->status, 200);
     dns_down = true;
     r.http = &other;
     for (int i = 0; i < 2; i++)
-        assert_int_equal(asker_ask(f->asker, r)->status, 200);
+        assert_int_equal(test_client_request(f->asker, r)->status, 200);
     r.url = STR("http://" ONE ":1/"); /* No server listens on this port. */
-    assert_int_equal(asker_ask(f->asker, r)->outcome, CLIENT_CONNECT);
+    assert_int_equal(test_client_request(f->asker, r)->outcome, CLIENT_CONNECT);
 }
 
 int main(void)

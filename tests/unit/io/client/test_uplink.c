@@ -40,7 +40,7 @@ static void issue(struct fixture *f, struct identity identity, int64_t days, con
 {
     struct pki_request r = {.identity = identity,
                             .term = {now_ms() - 3 * MS_PER_DAY, now_ms() + days * MS_PER_DAY}};
-    char *prefix = folder_file(f->dir, name);
+    char *prefix = temp_dir_file(f->dir, name);
     struct pki_entry e;
     struct err err;
 
@@ -89,10 +89,10 @@ static void send_and_wait(struct fixture *f)
 
 static void start(struct fixture *f)
 {
-    char *server_cert = folder_file(f->dir, "server.pem"),
-         *server_key = folder_file(f->dir, "server.key"), *cert = folder_file(f->dir, "edge.pem"),
-         *key = folder_file(f->dir, "edge.key"), *ca = folder_file(f->dir, "ca.pem"),
-         *crl = folder_file(f->dir, "ca.crl");
+    char *server_cert = temp_dir_file(f->dir, "server.pem"),
+         *server_key = temp_dir_file(f->dir, "server.key"),
+         *cert = temp_dir_file(f->dir, "edge.pem"), *key = temp_dir_file(f->dir, "edge.key"),
+         *ca = temp_dir_file(f->dir, "ca.pem"), *crl = temp_dir_file(f->dir, "ca.crl");
     struct tls_server_options server_options = {.trust_domain = DOMAIN,
                                                 .cert_file = server_cert,
                                                 .key_file = server_key,
@@ -123,11 +123,11 @@ static void start(struct fixture *f)
 
 static int setup(void **state)
 {
-    struct pki_term term = {now_ms() - 30 * MS_PER_DAY, now_ms() + 3650 * MS_PER_DAY};
+    struct pki_validity term = {now_ms() - 30 * MS_PER_DAY, now_ms() + 3650 * MS_PER_DAY};
     struct fixture *f = xcalloc(1, sizeof(*f));
     struct err err;
 
-    f->dir = folder_new();
+    f->dir = temp_dir_new();
     assert_int_equal(loop_new(&f->loop), 0);
     loop_enter(f->loop);
     if (pki_init(f->dir, STR(DOMAIN), &term, now_ms() + MS_PER_DAY, now_ms(), false, &err) < 0)
@@ -147,7 +147,7 @@ static int teardown(void **state)
     http_server_free(f->server);
     tls_server_free(f->server_tls);
     loop_free(f->loop);
-    folder_remove(f->dir);
+    temp_dir_remove(f->dir);
     free(f);
     return 0;
 }

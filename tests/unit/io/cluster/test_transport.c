@@ -140,7 +140,7 @@ static void wait_for_bytes(const struct end *e, uint64_t conn_id, size_t n)
     }
 }
 
-static void run_conn_op(struct end *e, enum gossip_conn_do what, uint64_t id, struct str bytes)
+static void run_conn_op(struct end *e, enum gossip_conn_action what, uint64_t id, struct str bytes)
 {
     struct gossip_conn_op op = {.what = what, .id = id, .to = b.at, .bytes = bytes};
 
@@ -217,7 +217,7 @@ static void rejected_connection_is_reset(void **state)
     run_conn_op(&a, GOSSIP_CONN_OPEN, 7, STR_EMPTY);
     assert_str_eq(buf_str(&wait_for(&a, CLUSTER_CLOSED, 7)->bytes), "Connection reset by peer");
     assert_int_equal(transport_stats(b.t).incoming, 0);
-    assert_int_equal(transport_stats(b.t).refused, 1);
+    assert_int_equal(transport_stats(b.t).rejected, 1);
 }
 
 static void dropped_connection_reports_no_more_events(void **state)
@@ -252,7 +252,7 @@ static void queued_bytes_per_connection_are_limited(void **state)
 static void connect_from(uint8_t host, int *fds, size_t n)
 {
     struct gossip_address from = {.n = 4, .bytes = {127, 0, 0, host}};
-    uint64_t before = transport_stats(b.t).accepted + transport_stats(b.t).refused;
+    uint64_t before = transport_stats(b.t).accepted + transport_stats(b.t).rejected;
     int64_t end = clock_mono_ms() + TEST_TIMEOUT_MS;
     struct sockaddr_storage at, to;
     socklen_t at_n = net_address_to(&from, AF_INET, &at);
@@ -263,7 +263,7 @@ static void connect_from(uint8_t host, int *fds, size_t n)
         assert_int_equal(bind(fds[i], (struct sockaddr *)&at, at_n), 0);
         assert_int_equal(connect(fds[i], (struct sockaddr *)&to, to_n), 0);
         b.accept_id++;
-        while (transport_stats(b.t).accepted + transport_stats(b.t).refused < before + i + 1) {
+        while (transport_stats(b.t).accepted + transport_stats(b.t).rejected < before + i + 1) {
             assert_true(clock_mono_ms() < end);
             loop_step(loop);
         }
@@ -285,7 +285,7 @@ static void incoming_connections_are_limited(void **state)
         connect_from(1 + i, fds + i * (TRANSPORT_INCOMING_MAX / 4), TRANSPORT_INCOMING_MAX / 4);
     connect_from(5, fds + TRANSPORT_INCOMING_MAX, 1);
     assert_int_equal(transport_stats(b.t).incoming, TRANSPORT_INCOMING_MAX);
-    assert_int_equal(transport_stats(b.t).refused, 1);
+    assert_int_equal(transport_stats(b.t).rejected, 1);
     close_all(fds, ARRAY_SIZE(fds));
 }
 
@@ -299,7 +299,7 @@ static void incoming_connections_per_address_are_limited(void **state)
     assert_int_equal(transport_stats(b.t).incoming, TRANSPORT_SOURCE_MAX);
     connect_from(2, fds + TRANSPORT_SOURCE_MAX + 1, 1);
     assert_int_equal(transport_stats(b.t).incoming, TRANSPORT_SOURCE_MAX + 1);
-    assert_int_equal(transport_stats(b.t).refused, 1);
+    assert_int_equal(transport_stats(b.t).rejected, 1);
     close_all(fds, ARRAY_SIZE(fds));
 }
 
@@ -438,7 +438,7 @@ static int write_tls_files(void **state)
     char path[128];
 
     (void)state;
-    dir = folder_new();
+    dir = temp_dir_new();
     (void)snprintf(file, sizeof(file), "%s/tls.yml", dir);
     (void)snprintf(path, sizeof(path), "%s/ca.pem", dir);
     test_cert_make(&(struct test_cert_options){.common_name = "ca", .ca = true}, NULL, &ca);
@@ -459,11 +459,11 @@ static int write_tls_files(void **state)
 static void open_tls_end(struct end *e, const char *config)
 {
     struct transport_options o = {.on_event = on_event, .arg = e};
-    struct mistakes m;
+    struct error_list m;
     struct err err = {0};
 
     *e = (struct end){.accept_id = 100};
-    mistakes_init(&m);
+    error_list_init(&m);
     assert_int_equal(transport_bind("127.0.0.1:0", false, &o.sockets, &err), 0);
     e->at = (struct gossip_address){.n = 4, .bytes = {127, 0, 0, 1}, .port = o.sockets.port};
     o.advertised = e->at;
@@ -471,7 +471,7 @@ static void open_tls_end(struct end *e, const char *config)
         fail_msg("%s", err.text);
     e->tls = o.tls;
     assert_int_equal(transport_new(loop, &o, &e->t, &err), 0);
-    mistakes_clear(&m);
+    error_list_clear(&m);
 }
 
 static int tls_set_up(void **state)
@@ -489,7 +489,7 @@ static int tls_tear_down(void **state)
     (void)tear_down(state);
     test_cert_clear(&ca);
     test_cert_clear(&node);
-    folder_remove(dir);
+    temp_dir_remove(dir);
     return 0;
 }
 
@@ -511,7 +511,7 @@ static void datagrams_are_sent_as_frames_over_tls(void **state)
     transport_carry_out(a.t, &(struct engine_cluster){.packets = p, .packets_n = 1});
     while (b.received.n < 3)
         loop_step(loop);
-    assert_int_equal(transport_stats(a.t).dialled, 1); /* All datagrams share one connection. */
+    assert_int_equal(transport_stats(a.t).dialed, 1); /* All datagrams share one connection. */
     assert_int_equal(transport_stats(b.t).tls_bytes_in, 9);
 }
 
@@ -581,7 +581,7 @@ static void client_without_a_certificate_is_rejected(void **state)
 static struct revocations *revoke_peer_of(struct end *e)
 {
     struct revocations *r = revocations_new(NULL);
-    char *path = folder_file(dir, "ca.crl");
+    char *path = temp_dir_file(dir, "ca.crl");
     struct err err = {0};
 
     test_crl_write(path, &ca, (const long[]){1}, 1, -60, 3600);
@@ -648,16 +648,16 @@ static void errors_in_the_tls_config_file_are_reported(void **state)
          "tls_client_config must be a map"},
     };
     struct transport_tls *t;
-    struct mistakes m;
+    struct error_list m;
     struct err err;
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         write_file("tls.yml", cases[i].text);
-        mistakes_init(&m);
+        error_list_init(&m);
         assert_int_equal(transport_tls_new(loop, file, &t, &m, &err), -EINVAL);
         if (m.n == 0 || strstr(m.v[0].text, cases[i].want) == NULL)
             fail_msg("%zu: %s", i, m.n > 0 ? m.v[0].text : "no mistake");
-        mistakes_clear(&m);
+        error_list_clear(&m);
     }
     (void)state;
 }
@@ -713,7 +713,7 @@ static void failed_lookup_is_counted_and_returns_no_addresses(void **state)
     const char *const names[] = {"256.1.1.1.invalid:1"};
     struct resolve_results r = {0};
     struct resolver_options o = {
-        .names = names, .names_n = 1, .patience_ms = 1, .on_resolved = on_resolved, .arg = &r};
+        .names = names, .names_n = 1, .retry_period_ms = 1, .on_resolved = on_resolved, .arg = &r};
     struct resolver *resolver = resolver_new(loop, &o);
 
     (void)state;

@@ -22,7 +22,7 @@ struct fixture {
 
 static void open_history(struct fixture *w, int64_t retention_ms, uint64_t bytes_max)
 {
-    w->history = history_new(w->loop, &(struct history_options){.folder = w->folder,
+    w->history = history_new(w->loop, &(struct history_options){.directory = w->folder,
                                                                 .retention_ms = retention_ms,
                                                                 .bytes_max = bytes_max});
     assert_non_null(w->history);
@@ -30,7 +30,7 @@ static void open_history(struct fixture *w, int64_t retention_ms, uint64_t bytes
 
 static void setup(struct fixture *w)
 {
-    *w = (struct fixture){.folder = folder_new(), .now = clock_now()};
+    *w = (struct fixture){.folder = temp_dir_new(), .now = clock_now()};
     assert_int_equal(loop_new(&w->loop), 0);
     open_history(w, MS_PER_DAY, MIB(64));
 }
@@ -39,7 +39,7 @@ static void teardown(struct fixture *w)
 {
     history_free(w->history);
     loop_free(w->loop);
-    folder_remove(w->folder);
+    temp_dir_remove(w->folder);
 }
 
 static void add_alert(struct fixture *w, uint64_t fp, const char *labels, bool firing)
@@ -78,7 +78,7 @@ static void on_result(struct str json, const struct err *err, void *arg)
 }
 
 static const char *query_between(struct fixture *w, const char *filter, size_t limit,
-                                 struct history_place after, struct history_place before)
+                                 struct history_position after, struct history_position before)
 {
     struct history_query q = {
         .arena = arena_new(0), .until_wall_ms = INT64_MAX, .limit = limit, .names = 20};
@@ -87,10 +87,10 @@ static const char *query_between(struct fixture *w, const char *filter, size_t l
     q.before = before;
     if (filter != NULL)
         assert_int_equal(
-            matchers_parse_typed(str_from(filter), MATCHER_FALLBACK, q.arena, &q.matchers, NULL),
+            matchers_parse_filter(str_from(filter), MATCHER_FALLBACK, q.arena, &q.matchers, NULL),
             0);
     w->done = false;
-    assert_int_equal(history_ask(w->history, &q, on_result, w), 0);
+    assert_int_equal(history_submit_query(w->history, &q, on_result, w), 0);
     while (!w->done)
         loop_step(w->loop);
     return w->result_json;
@@ -98,7 +98,8 @@ static const char *query_between(struct fixture *w, const char *filter, size_t l
 
 static const char *query(struct fixture *w, const char *filter, size_t limit)
 {
-    return query_between(w, filter, limit, (struct history_place){0}, (struct history_place){0});
+    return query_between(w, filter, limit, (struct history_position){0},
+                         (struct history_position){0});
 }
 
 static unsigned count(const char *text, const char *what)
@@ -224,9 +225,9 @@ static void response_has_labels_only_for_referenced_alerts(void **state)
     teardown(&w);
 }
 
-static struct history_place place(const char *response, const char *key)
+static struct history_position place(const char *response, const char *key)
 {
-    struct history_place at = {0};
+    struct history_position at = {0};
     const char *from = strstr(response, key);
 
     assert_non_null(from);
@@ -237,8 +238,8 @@ static struct history_place place(const char *response, const char *key)
 /* Pagination must work even if the wall clock is set back. */
 static void pagination_continues_from_any_event(void **state)
 {
-    const struct history_place none = {0};
-    struct history_place newest, next;
+    const struct history_position none = {0};
+    struct history_position newest, next;
     const char *response;
     struct fixture w;
 
@@ -313,7 +314,7 @@ static void block_numbers_keep_increasing_after_trimming(void **state)
 {
     const struct history_block block = {
         .from_wall_ms = 1, .to_wall_ms = 2, .lines = 1, .text = STR("{}\n")};
-    char *folder = folder_new();
+    char *folder = temp_dir_new();
     struct history_file *f;
     struct err err;
 
@@ -328,12 +329,12 @@ static void block_numbers_keep_increasing_after_trimming(void **state)
         assert_int_equal(n, i);
     }
     history_file_close(f);
-    folder_remove(folder);
+    temp_dir_remove(folder);
 }
 
 static void corrupt_file(const char *folder, const char *name)
 {
-    char *path = folder_file(folder, name);
+    char *path = temp_dir_file(folder, name);
     /* Open an existing file with "r+", because "w" would truncate it while it is memory-mapped. */
     FILE *file = fopen(path, access(path, F_OK) == 0 ? "r+" : "w");
 
@@ -386,12 +387,12 @@ static void missing_directory_only_drops_history_events(void **state)
 
     (void)state;
     setup(&w);
-    folder_remove(w.folder);
+    temp_dir_remove(w.folder);
     add_alert(&w, 1, "\"alertname\":\"DiskFull\"", true);
     assert_int_equal(count(query(&w, NULL, 10), "\"at_ms\""), 0);
     history_metrics(w.history, &b);
     assert_non_null(strstr(b.p, "\ntocsin_history_dropped_total 1\n"));
-    w.folder = folder_new();
+    w.folder = temp_dir_new();
     teardown(&w);
 }
 

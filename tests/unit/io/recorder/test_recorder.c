@@ -66,8 +66,8 @@ static int setup(void **state)
     (void)loop_enter(f->loop);
     f->server = raw_server_new(loop_base(f->loop), NULL);
     raw_server_answer(f->server, on_request, f);
-    f->dir = folder_new();
-    f->file = folder_file(f->dir, "events.jsonl");
+    f->dir = temp_dir_new();
+    f->file = temp_dir_file(f->dir, "events.jsonl");
     buf_init(&f->posted, 0);
     assert_int_equal(recorder_new(f->loop, &o, &f->outputs, &err), 0);
     *state = f;
@@ -81,7 +81,7 @@ static int teardown(void **state)
     recorder_free(f->outputs);
     raw_server_free(f->server);
     loop_free(f->loop);
-    folder_remove(f->dir);
+    temp_dir_remove(f->dir);
     free(f->file);
     buf_clear(&f->posted);
     free(f);
@@ -159,7 +159,7 @@ static void expect_file(const char *path, const char *want)
 static void file_gets_one_line_per_event_and_survives_rotation(void **state)
 {
     struct fixture *f = *state;
-    char *old = folder_file(f->dir, "events.1");
+    char *old = temp_dir_file(f->dir, "events.1");
     char line[300];
 
     set_file(f, f->file);
@@ -182,8 +182,8 @@ static void file_gets_one_line_per_event_and_survives_rotation(void **state)
 static void unwritable_file_is_retried_for_the_next_event(void **state)
 {
     struct fixture *f = *state;
-    char *dir = folder_file(f->dir, "later");
-    char *file = folder_file(dir, "e");
+    char *dir = temp_dir_file(f->dir, "later");
+    char *file = temp_dir_file(dir, "e");
 
     set_file(f, file);
     add(f, "{\"a\":1}");
@@ -201,7 +201,7 @@ static void pipe_without_a_reader_does_not_block_other_outputs(void **state)
     struct fixture *f = *state;
     struct recorder_file_output files[2] = {{.path = str_from(f->file)}};
     const struct event_recorder_config c = {.files = {.v = files, .n = 2}};
-    char *pipe = folder_file(f->dir, "pipe");
+    char *pipe = temp_dir_file(f->dir, "pipe");
 
     assert_int_equal(mkfifo(pipe, 0600), 0);
     files[1].path = str_from(pipe);

@@ -9,20 +9,20 @@
 
 struct fixture {
     struct arena *a;
-    struct mistakes m;
+    struct error_list m;
     struct web_file file;
 };
 
 static int load(struct fixture *f, const char *text)
 {
     f->a = arena_new(0);
-    mistakes_init(&f->m);
+    error_list_init(&f->m);
     return web_file_parse(str_from(text), STR_EMPTY, f->a, &f->file, &f->m);
 }
 
 static void clear(struct fixture *f)
 {
-    mistakes_clear(&f->m);
+    error_list_clear(&f->m);
     arena_free(f->a);
 }
 
@@ -77,9 +77,9 @@ static void user_header_is_trusted_only_from_the_proxy(void **state UNUSED)
         {NULL, {"ann"}, WEB_PROXY_NAMED},
         {"10.0.0.5", {"ann@example.org"}, WEB_PROXY_NAMED},
         {"10.0.0.5", {"J\303\266rg M"}, WEB_PROXY_NAMED},
-        {"10.0.0.5", {NULL}, WEB_PROXY_NOBODY},
-        {"10.0.0.5", {""}, WEB_PROXY_NOBODY},
-        {"10.0.0.6", {""}, WEB_PROXY_NOBODY},
+        {"10.0.0.5", {NULL}, WEB_PROXY_NO_USER},
+        {"10.0.0.5", {""}, WEB_PROXY_NO_USER},
+        {"10.0.0.6", {""}, WEB_PROXY_NO_USER},
         {"10.0.0.6", {"ann"}, WEB_PROXY_IGNORED},
         {"10.0.0.6", {"ann", "bob"}, WEB_PROXY_IGNORED},
         {"fd00:0:0:1::17", {"ann"}, WEB_PROXY_IGNORED},
@@ -131,8 +131,8 @@ static void user_header_is_ignored_without_a_proxy(void **state UNUSED)
     const char *why = NULL;
     struct str name;
 
-    assert_false(web_proxy_sent(&none, &req));
-    assert_int_equal(web_proxy_user(&none, &req, &name, &why), WEB_PROXY_NOBODY);
+    assert_false(web_proxy_is_trusted_peer(&none, &req));
+    assert_int_equal(web_proxy_user(&none, &req, &name, &why), WEB_PROXY_NO_USER);
 }
 
 int main(void)

@@ -48,8 +48,8 @@ static int setup(void **state)
 {
     struct fixture *f = xcalloc(1, sizeof(*f));
 
-    f->dir = folder_new();
-    f->path = folder_file(f->dir, "web.yml");
+    f->dir = temp_dir_new();
+    f->path = temp_dir_file(f->dir, "web.yml");
     *state = f;
     return loop_new(&f->loop);
 }
@@ -62,7 +62,7 @@ static int teardown(void **state)
     web_config_free(f->web);
     loop_free(f->loop);
     free(f->path);
-    folder_remove(f->dir);
+    temp_dir_remove(f->dir);
     free(f);
     return 0;
 }
@@ -82,14 +82,14 @@ static void on_request(const struct http_request *req, void *arg)
 static void start(struct fixture *f, const char *text)
 {
     struct http_listener_options o = {.address = "127.0.0.1:0", .on_request = on_request, .arg = f};
-    struct mistakes m;
+    struct error_list m;
 
-    mistakes_init(&m);
+    error_list_init(&m);
     if (text != NULL)
         write_file(f->path, text);
     if (web_config_new(f->loop, text != NULL ? f->path : NULL, &f->web, &m, &f->err) < 0)
         fail_msg("%s", f->err.text);
-    mistakes_clear(&m);
+    error_list_clear(&m);
     o.tls = web_config_tls(f->web);
     o.guard = web_config_guard(f->web);
     f->server = http_server_new(f->loop, NULL);
@@ -329,10 +329,10 @@ static void tls_paths_are_relative_to_the_config_file(void **state)
 {
     struct fixture *f = *state;
     struct test_cert own;
-    struct mistakes m;
-    char *cert = folder_file(f->dir, "c.pem"), *key = folder_file(f->dir, "c.key");
+    struct error_list m;
+    char *cert = temp_dir_file(f->dir, "c.pem"), *key = temp_dir_file(f->dir, "c.key");
 
-    mistakes_init(&m);
+    error_list_init(&m);
     write_file(f->path, "tls_server_config: {cert_file: c.pem, key_file: c.key}\n");
     /* The certificate files do not exist yet. */
     assert_true(web_config_new(f->loop, f->path, &f->web, &m, &f->err) < 0);
@@ -343,7 +343,7 @@ static void tls_paths_are_relative_to_the_config_file(void **state)
     assert_non_null(web_config_tls(f->web));
     assert_int_equal(m.n, 0);
     test_cert_clear(&own);
-    mistakes_clear(&m);
+    error_list_clear(&m);
     free(cert);
     free(key);
 }
@@ -354,8 +354,8 @@ static void client_certificate_is_passed_to_the_handler(void **state)
 {
     struct fixture *f = *state;
     struct test_cert ca, own, ann;
-    char *files[] = {folder_file(f->dir, "c.pem"), folder_file(f->dir, "c.key"),
-                     folder_file(f->dir, "ca.pem")};
+    char *files[] = {temp_dir_file(f->dir, "c.pem"), temp_dir_file(f->dir, "c.key"),
+                     temp_dir_file(f->dir, "ca.pem")};
     static const char get[] = "GET / HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n";
     SSL_CTX *ctx = SSL_CTX_new(TLS_client_method());
     char got[4096] = "";
@@ -405,7 +405,7 @@ static void client_certificate_is_passed_to_the_handler(void **state)
 
 static void write_server_certificate(const struct fixture *f)
 {
-    char *cert = folder_file(f->dir, "c.pem"), *key = folder_file(f->dir, "c.key");
+    char *cert = temp_dir_file(f->dir, "c.pem"), *key = temp_dir_file(f->dir, "c.key");
     struct test_cert own;
 
     test_cert_make(&(struct test_cert_options){.san = "DNS:localhost"}, NULL, &own);
@@ -477,10 +477,10 @@ static void all_settings_are_parsed(void **state UNUSED)
           "basic_auth_users: {ann: " SECRET "}\n"
           "rate_limit: {interval: 1s, burst: 20}\n";
     struct arena *a = arena_new(0);
-    struct mistakes m;
+    struct error_list m;
     struct web_file file;
 
-    mistakes_init(&m);
+    error_list_init(&m);
     if (web_file_parse(str_from(text), STR("/etc/x"), a, &file, &m) < 0)
         fail_msg("%d: %s", m.v[0].line, m.v[0].text);
     assert_true(file.has_tls);
@@ -496,7 +496,7 @@ static void all_settings_are_parsed(void **state UNUSED)
     assert_int_equal(file.rate_interval_us, 1000000);
     assert_int_equal(file.rate_burst, 20);
     assert_str_eq(file.headers, "X-Content-Type-Options: nosniff\r\n");
-    mistakes_clear(&m);
+    error_list_clear(&m);
     arena_free(a);
 }
 
@@ -532,29 +532,29 @@ static void invalid_settings_are_rejected(void **state UNUSED)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(bad); i++) {
-        struct mistakes m;
+        struct error_list m;
         bool users;
 
-        mistakes_init(&m);
+        error_list_init(&m);
         if (web_config_check(str_from(bad[i]), &users, &m) >= 0 || m.n == 0)
             fail_msg("accepted: %s", bad[i]);
         for (size_t k = 0; k < m.n; k++)
             assert_null(strstr(m.v[k].text, "secret"));
-        mistakes_clear(&m);
+        error_list_clear(&m);
     }
 }
 
 static void empty_file_is_valid(void **state UNUSED)
 {
-    struct mistakes m;
+    struct error_list m;
     bool users = true;
 
-    mistakes_init(&m);
+    error_list_init(&m);
     assert_int_equal(web_config_check(STR(""), &users, &m), 0);
     assert_false(users);
     assert_int_equal(
         web_config_check(STR("tls_server_config: {}\nbasic_auth_users: {}\n"), &users, &m), 0);
-    mistakes_clear(&m);
+    error_list_clear(&m);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)

@@ -47,10 +47,10 @@ static void put(struct store_bench *b, uint64_t from, uint64_t to)
 static struct store_contents copy_and_examine(const struct store_bench *b)
 {
     struct store_contents c = {0};
-    char *to = folder_file(b->folder, "copy.db");
+    char *to = temp_dir_file(b->directory, "copy.db");
     struct err err = {0};
 
-    if (store_copy(b->folder, to, &err) < 0 || store_examine(to, &c, NULL, NULL, &err) < 0)
+    if (store_copy(b->directory, to, &err) < 0 || store_examine(to, &c, NULL, NULL, &err) < 0)
         fail_msg("%s", err.text);
     assert_int_equal(unlink(to), 0);
     free(to);
@@ -76,7 +76,7 @@ static void copy_contains_all_committed_rows(void **state)
 
 static off_t size_of(const struct store_bench *b, const char *name)
 {
-    char *path = folder_file(b->folder, name);
+    char *path = temp_dir_file(b->directory, name);
     struct stat st;
 
     assert_int_equal(stat(path, &st), 0);
@@ -87,7 +87,7 @@ static off_t size_of(const struct store_bench *b, const char *name)
 static int take_copy_lock(const struct store_bench *b)
 {
     struct flock l = {.l_type = F_RDLCK, .l_whence = SEEK_SET, .l_start = 1024, .l_len = 1};
-    char *path = folder_file(b->folder, "lock");
+    char *path = temp_dir_file(b->directory, "lock");
     int fd = open(path, O_RDONLY | O_CLOEXEC);
 
     assert_true(fd >= 0);
@@ -182,10 +182,10 @@ static void on_row(const struct store_db_row *row, void *arg)
 static void copy_under_load_is_consistent_and_complete(void **state)
 {
     struct store_bench *b = *state;
-    char *to = folder_file(b->folder, "copy.db");
+    char *to = temp_dir_file(b->directory, "copy.db");
     struct store_opening opening;
     struct writer w = {0};
-    struct store_options options = {.path = b->folder, .on_stored = on_stored, .arg = &w};
+    struct store_options options = {.path = b->directory, .on_stored = on_stored, .arg = &w};
     struct err err = {0};
     pthread_t thread;
 
@@ -196,7 +196,7 @@ static void copy_under_load_is_consistent_and_complete(void **state)
         struct store_contents c;
         struct found f = {0};
 
-        if (store_copy(b->folder, to, &err) < 0 || store_examine(to, &c, on_row, &f, &err) < 0)
+        if (store_copy(b->directory, to, &err) < 0 || store_examine(to, &c, on_row, &f, &err) < 0)
             fail_msg("copy %d: %s", i, err.text);
         assert_true(f.newest >= stored);
         assert_int_equal(f.newest, f.greatest);
@@ -212,16 +212,16 @@ static void copy_under_load_is_consistent_and_complete(void **state)
 static void corruption_in_a_copy_is_detected(void **state)
 {
     struct store_bench *b = *state;
-    char *to = folder_file(b->folder, "copy.db"), *none = folder_file(b->folder, "none");
+    char *to = temp_dir_file(b->directory, "copy.db"), *none = temp_dir_file(b->directory, "none");
     struct store_contents c;
     struct err err = {0};
     int fd;
 
-    assert_int_equal(store_copy(b->folder, to, &err), -ENOENT);
+    assert_int_equal(store_copy(b->directory, to, &err), -ENOENT);
     assert_int_equal(store_examine(none, &c, NULL, NULL, &err), -ENOENT);
     store_bench_open(b);
     put(b, 1, 200);
-    assert_int_equal(store_copy(b->folder, to, &err), 0);
+    assert_int_equal(store_copy(b->directory, to, &err), 0);
     assert_int_equal(store_examine(to, &c, NULL, NULL, &err), 0);
     fd = open(to, O_RDWR | O_CLOEXEC);
     /* Corrupt one byte of a row's value. */

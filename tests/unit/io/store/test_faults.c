@@ -282,8 +282,8 @@ static void database_corrupted_while_failing_is_set_aside(void **state)
 {
     struct store_bench *b = *state;
     struct store_stats stats;
-    char *path = folder_file(b->folder, "tocsin.db");
-    char *wal = folder_file(b->folder, "tocsin.db-wal");
+    char *path = temp_dir_file(b->directory, "tocsin.db");
+    char *wal = temp_dir_file(b->directory, "tocsin.db-wal");
     int fd;
 
     store_bench_open(b);
@@ -322,8 +322,8 @@ static void database_with_a_page_corrupted_in_use_is_set_aside(void **state)
 {
     struct store_bench *b = *state;
     struct store_stats stats;
-    char *path = folder_file(b->folder, "tocsin.db");
-    char *wal = folder_file(b->folder, "tocsin.db-wal");
+    char *path = temp_dir_file(b->directory, "tocsin.db");
+    char *wal = temp_dir_file(b->directory, "tocsin.db-wal");
     char zero[4096] = {0};
     char value[901];
     char key[16];

@@ -53,7 +53,7 @@ static void put(struct store_bench *b, uint64_t from, uint64_t to)
 
 static bool exists(const struct store_bench *b, const char *name)
 {
-    char *path = folder_file(b->folder, name);
+    char *path = temp_dir_file(b->directory, name);
     bool found = access(path, F_OK) == 0;
 
     free(path);
@@ -63,7 +63,7 @@ static bool exists(const struct store_bench *b, const char *name)
 static void set_mode_and_owner(const struct store_bench *b, const char *name, mode_t mode,
                                uid_t owner)
 {
-    char *path = folder_file(b->folder, name);
+    char *path = temp_dir_file(b->directory, name);
 
     assert_int_equal(chmod(path, mode), 0);
     if (geteuid() == 0)
@@ -113,7 +113,7 @@ static void files_deleted_while_in_use_are_recreated(void **state)
     store_bench_open(b);
     put(b, 1, 3);
     for (unsigned i = 0; i < ARRAY_SIZE(names); i++) {
-        char *path = folder_file(b->folder, names[i]);
+        char *path = temp_dir_file(b->directory, names[i]);
 
         assert_int_equal(unlink(path), 0);
         for (int n = 0; n < 10 && b->recovered == i; n++)
@@ -134,8 +134,8 @@ static void files_deleted_while_in_use_are_recreated(void **state)
 
 static void corrupt_database(const struct store_bench *b)
 {
-    char *path = folder_file(b->folder, "tocsin.db");
-    char *wal = folder_file(b->folder, "tocsin.db-wal");
+    char *path = temp_dir_file(b->directory, "tocsin.db");
+    char *wal = temp_dir_file(b->directory, "tocsin.db-wal");
     char zero[4096] = {0};
     int fd = open(path, O_RDWR);
     off_t middle = lseek(fd, 0, SEEK_END) / 4096 / 2 * 4096;

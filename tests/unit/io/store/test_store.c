@@ -47,7 +47,7 @@ static void put_and_work(struct store_bench *b, uint64_t from, uint64_t to)
 static void modify_file(const struct store_bench *b, const char *name,
                         void (*change)(int fd, off_t size))
 {
-    char *path = folder_file(b->folder, name);
+    char *path = temp_dir_file(b->directory, name);
     struct stat st;
     int fd = open(path, O_RDWR);
 
@@ -62,8 +62,8 @@ static void modify_file(const struct store_bench *b, const char *name,
  * because SQLite's default VFS does not buffer writes. */
 static void copy_file(const struct store_bench *b, const char *from, const char *to)
 {
-    char *a = folder_file(b->folder, from);
-    char *c = folder_file(b->folder, to);
+    char *a = temp_dir_file(b->directory, from);
+    char *c = temp_dir_file(b->directory, to);
     struct buf content;
 
     buf_init(&content, 0);
@@ -85,7 +85,7 @@ static int save_first_column(void *arg, int columns UNUSED, char **values, char 
  * rows. */
 static int64_t run_sql(const struct store_bench *b, const char *text)
 {
-    char *path = folder_file(b->folder, "tocsin.db");
+    char *path = temp_dir_file(b->directory, "tocsin.db");
     int64_t number = -1;
     sqlite3 *db = NULL;
 
@@ -295,7 +295,7 @@ static void torn_high_water_mark_falls_back_to_the_previous_slot(void **state)
 static void missing_database_is_a_regression(void **state)
 {
     struct store_bench *b = *state;
-    char *path = folder_file(b->folder, "tocsin.db");
+    char *path = temp_dir_file(b->directory, "tocsin.db");
 
     store_bench_open(b);
     put_and_work(b, 1, 5);
@@ -355,7 +355,7 @@ static void corrupt_row_is_skipped_and_moved_to_bad_rows(void **state)
 
 static void check_set_aside(struct store_bench *b, const char *name)
 {
-    char *path = folder_file(b->folder, name);
+    char *path = temp_dir_file(b->directory, name);
 
     assert_true(b->opening.damaged);
     assert_true(b->opening.regressed);
@@ -571,7 +571,7 @@ static void newer_schema_is_rejected_and_left_unmodified(void **state)
     struct err err = {0};
     struct stat before;
     struct stat after;
-    char *path = folder_file(b->folder, "tocsin.db");
+    char *path = temp_dir_file(b->directory, "tocsin.db");
 
     store_bench_open(b);
     put_and_work(b, 1, 5);
@@ -624,7 +624,7 @@ static void full_queue_rejects_writes_and_reports_the_loss(void **state)
     assert_int_equal(b->lost, 1);
     assert_int_equal(b->incomplete, 0);
     store_stats(b->store, &stats);
-    assert_int_equal(stats.refused, 1);
+    assert_int_equal(stats.rejected, 1);
     assert_int_equal(store_bench_put(b, id + 1, 1, "k", "fits again"), 0);
     store_bench_work(b);
     assert_int_equal(b->result[id + 1], 0);
@@ -703,7 +703,7 @@ static void delayed_transactions_are_written_by_their_deadline(void **state)
     b->lost = (uint64_t)fd; /* Pass the descriptor to wake() in an unused field. */
     for (uint64_t id = 1; id <= 3; id++) {
         /* Queue one transaction at a time, so that only its deadline can wake the writer. */
-        assert_int_equal(store_put_within(b->store, id, &op, 1, STORE_SOON_MS), 0);
+        assert_int_equal(store_put_within(b->store, id, &op, 1, STORE_BATCH_DELAY_MS), 0);
         while (b->reported < id) {
             assert_int_equal(eventfd_read(fd, &count), 0);
             store_dispatch(b->store);
@@ -717,7 +717,7 @@ static void delayed_transactions_are_written_by_their_deadline(void **state)
         assert_int_equal(eventfd_read(fd, &count), 0);
         store_dispatch(b->store);
     }
-    assert_int_equal(store_put_within(b->store, 6, &op, 1, STORE_SOON_MS), 0);
+    assert_int_equal(store_put_within(b->store, 6, &op, 1, STORE_BATCH_DELAY_MS), 0);
     assert_int_equal(store_bench_close(b), 0); /* Closing writes the delayed transaction. */
     assert_int_equal(b->result[6], 0);
     close(fd);

@@ -52,13 +52,13 @@ static int disk_open(sqlite3_vfs *vfs UNUSED, const char *name UNUSED, sqlite3_f
 
 static sqlite3_vfs disk_vfs = {
     .iVersion = 1, .szOsFile = sizeof(sqlite3_file), .zName = "disk", .xOpen = disk_open};
-static struct store_gather gather;
+static struct store_coalescer gather;
 
 static int setup(void **state)
 {
     memset(&disk, 0, sizeof(disk));
     assert_int_equal(sqlite3_vfs_register(&disk_vfs, 0), SQLITE_OK);
-    assert_true(store_gather_begin(&gather, "disk"));
+    assert_true(store_coalescer_register(&gather, "disk"));
     *state = xmalloc((size_t)gather.vfs.szOsFile);
     return gather.vfs.xOpen(&gather.vfs, "file", *state, 0, NULL);
 }
@@ -69,7 +69,7 @@ static int teardown(void **state)
 
     assert_int_equal(f->pMethods->xClose(f), SQLITE_OK);
     free(f);
-    store_gather_end(&gather);
+    store_coalescer_unregister(&gather);
     return sqlite3_vfs_unregister(&disk_vfs);
 }
 

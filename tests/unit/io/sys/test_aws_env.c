@@ -82,8 +82,9 @@ static void variables_are_read(void **state)
 
 static void shared_files_are_read(void **state)
 {
-    char *dir = folder_new(), *aws_dir = folder_file(dir, ".aws");
-    char *default_file = folder_file(aws_dir, "credentials"), *other = folder_file(dir, "other");
+    char *dir = temp_dir_new(), *aws_dir = temp_dir_file(dir, ".aws");
+    char *default_file = temp_dir_file(aws_dir, "credentials"),
+         *other = temp_dir_file(dir, "other");
     struct aws_env *e;
 
     (void)state;
@@ -110,7 +111,7 @@ static void shared_files_are_read(void **state)
     free(other);
     free(default_file);
     free(aws_dir);
-    folder_remove(dir);
+    temp_dir_remove(dir);
 }
 
 int main(void)

@@ -12,19 +12,19 @@
 
 static int set_up(void **state)
 {
-    *state = folder_new();
+    *state = temp_dir_new();
     return 0;
 }
 
 static int tear_down(void **state)
 {
-    folder_remove(*state);
+    temp_dir_remove(*state);
     return 0;
 }
 
 static void written_file_can_be_read_back(void **state)
 {
-    char *path = folder_file(*state, "f");
+    char *path = temp_dir_file(*state, "f");
     struct stat st;
     struct buf b;
 
@@ -46,7 +46,7 @@ static void world_accessible_files_are_detected(void **state)
         mode_t mode;
         bool is_public;
     } cases[] = {{0600, false}, {0640, false}, {0644, true}, {0602, true}};
-    char *path = folder_file(*state, "key");
+    char *path = temp_dir_file(*state, "key");
 
     assert_false(file_is_public(path)); /* The file does not exist yet. */
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -59,7 +59,7 @@ static void world_accessible_files_are_detected(void **state)
 
 static void failed_read_leaves_the_buffer_unchanged(void **state)
 {
-    char *path = folder_file(*state, "f");
+    char *path = temp_dir_file(*state, "f");
     struct err err = {0};
     struct buf b;
 
@@ -78,8 +78,8 @@ static void failed_read_leaves_the_buffer_unchanged(void **state)
 
 static void failed_write_leaves_no_temporary_file(void **state)
 {
-    char *dir = folder_file(*state, "target");
-    char *inside = folder_file(dir, "x");
+    char *dir = temp_dir_file(*state, "target");
+    char *inside = temp_dir_file(dir, "x");
     struct err err = {0};
 
     assert_int_equal(dir_make(inside, 0700, NULL), 0);
@@ -95,9 +95,9 @@ static void failed_write_leaves_no_temporary_file(void **state)
 
 static void dir_make_creates_missing_parents(void **state)
 {
-    char *path = folder_file(*state, "a//b/c/");
-    char *file = folder_file(*state, "file");
-    char *below = folder_file(*state, "file/d");
+    char *path = temp_dir_file(*state, "a//b/c/");
+    char *file = temp_dir_file(*state, "file");
+    char *below = temp_dir_file(*state, "file/d");
     struct stat st;
 
     assert_int_equal(dir_make(path, 0700, NULL), 0);
@@ -115,7 +115,7 @@ static void dir_make_creates_missing_parents(void **state)
 
 static void lock_is_exclusive_and_released_on_close(void **state)
 {
-    char *path = folder_file(*state, "lock");
+    char *path = temp_dir_file(*state, "lock");
     char pid[32];
     struct err err = {0};
     int fd = -1;

@@ -41,7 +41,7 @@ static void network_contains_the_expected_addresses(void **state)
 
         assert_true(network_parse(&n, str_from(cases[i].network)));
         assert_true(ip_from_text(&ip, str_from(cases[i].ip)));
-        if (network_has(&n, &ip) != cases[i].want)
+        if (network_contains(&n, &ip) != cases[i].want)
             fail_msg("%s and %s", cases[i].network, cases[i].ip);
     }
 }

@@ -6,21 +6,21 @@
 
 static void repeated_failure_is_reported_only_once(void **state)
 {
-    struct load_state s = {0};
+    struct reload_status s = {0};
     int64_t since;
 
     (void)state;
-    assert_false(load_state_fails(&s));
-    assert_true(load_state_failed(&s, "no such file"));
+    assert_false(reload_status_is_failing(&s));
+    assert_true(reload_status_record_failure(&s, "no such file"));
     since = s.failing_wall_ms;
-    assert_true(load_state_fails(&s) && since > 0);
-    assert_false(load_state_failed(&s, "no such file"));
-    assert_true(load_state_failed(&s, "no certificate in it"));
+    assert_true(reload_status_is_failing(&s) && since > 0);
+    assert_false(reload_status_record_failure(&s, "no such file"));
+    assert_true(reload_status_record_failure(&s, "no certificate in it"));
     assert_string_equal(s.reason, "no certificate in it");
     assert_int_equal(s.failing_wall_ms, since);
-    load_state_taken(&s);
-    assert_false(load_state_fails(&s));
-    assert_true(load_state_failed(&s, "no certificate in it"));
+    reload_status_record_success(&s);
+    assert_false(reload_status_is_failing(&s));
+    assert_true(reload_status_record_failure(&s, "no certificate in it"));
 }
 
 int main(void)

@@ -18,7 +18,7 @@ static void notifications_are_delivered_after_a_full_queue_drains(void **state U
     static const char *const messages[] = {"READY=1", "RELOADING=1", "READY=1"};
     int manager = socket(AF_UNIX, SOCK_DGRAM, 0), other = socket(AF_UNIX, SOCK_DGRAM, 0);
     struct sockaddr_un at = {.sun_family = AF_UNIX};
-    char *dir = folder_new(), *path = folder_file(dir, "notify"), text[64];
+    char *dir = temp_dir_new(), *path = temp_dir_file(dir, "notify"), text[64];
     size_t filled = 0;
 
     (void)snprintf(at.sun_path, sizeof(at.sun_path), "%s", path);
@@ -40,7 +40,7 @@ static void notifications_are_delivered_after_a_full_queue_drains(void **state U
     close(manager);
     close(other);
     free(path);
-    folder_remove(dir);
+    temp_dir_remove(dir);
 }
 
 int main(void)

@@ -19,9 +19,9 @@ static int set_up(void **state)
 {
     struct fixture *w = xcalloc(1, sizeof(*w));
 
-    w->dir = folder_new();
-    w->file = folder_file(w->dir, "b.tar");
-    w->out = folder_file(w->dir, "out");
+    w->dir = temp_dir_new();
+    w->file = temp_dir_file(w->dir, "b.tar");
+    w->out = temp_dir_file(w->dir, "out");
     assert_int_equal(mkdir(w->out, 0700), 0);
     *state = w;
     return 0;
@@ -31,7 +31,7 @@ static int tear_down(void **state)
 {
     struct fixture *w = *state;
 
-    folder_remove(w->dir);
+    temp_dir_remove(w->dir);
     free(w->file);
     free(w->out);
     free(w);
@@ -43,7 +43,7 @@ static const char *const names[] = {"a.json", "big", "empty"};
 static void clear_output_dir(const struct fixture *w)
 {
     for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
-        char *path = folder_file(w->out, names[i]);
+        char *path = temp_dir_file(w->out, names[i]);
 
         (void)unlink(path);
         free(path);
@@ -53,7 +53,7 @@ static void clear_output_dir(const struct fixture *w)
 /* Writes a bundle with a short text file, a file of the given size, and an empty file. */
 static void make_bundle(const struct fixture *w, size_t size)
 {
-    char *big = folder_file(w->dir, "source");
+    char *big = temp_dir_file(w->dir, "source");
     struct buf content CLEARED = BUF_EMPTY;
     struct bundle *b = NULL;
     struct err err = {0};
@@ -90,7 +90,7 @@ static void files_round_trip(void **state)
 
     for (size_t i = 0; i < ARRAY_SIZE(sizes); i++) {
         struct buf got CLEARED = BUF_EMPTY;
-        char *path = folder_file(w->out, "big");
+        char *path = temp_dir_file(w->out, "big");
 
         make_bundle(w, sizes[i]);
         assert_int_equal(unpack(w), 0);

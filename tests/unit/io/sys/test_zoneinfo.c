@@ -53,7 +53,7 @@ static const char zone[] = "TZif2\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0"
 
 static void write_zone(const char *dir, const char *name)
 {
-    char *path = folder_file(dir, name);
+    char *path = temp_dir_file(dir, name);
 
     assert_int_equal(
         file_write_atomic(path, (struct str){.p = zone, .n = sizeof(zone) - 1}, 0644, NULL), 0);
@@ -70,10 +70,10 @@ static void unsafe_names_and_invalid_files_are_unknown_zones(void **state)
     char *path;
 
     write_zone(*state, "A");
-    path = folder_file(*state, "broken");
+    path = temp_dir_file(*state, "broken");
     assert_int_equal(file_write_atomic(path, STR("TZif"), 0644, NULL), 0);
     free(path);
-    path = folder_file(*state, "directory");
+    path = temp_dir_file(*state, "directory");
     assert_int_equal(dir_make(path, 0755, NULL), 0);
     free(path);
 
@@ -94,7 +94,7 @@ static void unsafe_names_and_invalid_files_are_unknown_zones(void **state)
 static void zone_file_is_cached_until_reload(void **state)
 {
     struct zoneinfo *z = zoneinfo_new(*state), *fresh = zoneinfo_new(*state);
-    char *path = folder_file(*state, "A");
+    char *path = temp_dir_file(*state, "A");
 
     write_zone(*state, "A");
     assert_true(zoneinfo_known(STR("A"), z));
@@ -102,7 +102,7 @@ static void zone_file_is_cached_until_reload(void **state)
     assert_false(zoneinfo_known(STR("A"), fresh));
     zoneinfo_free(fresh);
     assert_true(zoneinfo_known(STR("A"), z));
-    zoneinfo_take(z, zoneinfo_new(*state));
+    zoneinfo_replace(z, zoneinfo_new(*state));
     assert_false(zoneinfo_known(STR("A"), z));
     zoneinfo_free(z);
     free(path);
@@ -111,15 +111,15 @@ static void zone_file_is_cached_until_reload(void **state)
 static void local_zone_follows_the_tz_variable(void **state)
 {
     struct zoneinfo *z = zoneinfo_new(*state);
-    char *path = folder_file(*state, "A");
+    char *path = temp_dir_file(*state, "A");
 
     write_zone(*state, "A");
     assert_int_equal(setenv("TZ", ":A", 1), 0);
     assert_int_equal(zoneinfo_offset_s(STR("Local"), 0, z), 3600);
-    zoneinfo_take(z, zoneinfo_new(*state));
+    zoneinfo_replace(z, zoneinfo_new(*state));
     assert_int_equal(setenv("TZ", path, 1), 0);
     assert_int_equal(zoneinfo_offset_s(STR("Local"), 0, z), 3600);
-    zoneinfo_take(z, zoneinfo_new(*state));
+    zoneinfo_replace(z, zoneinfo_new(*state));
     assert_int_equal(setenv("TZ", "", 1), 0);
     assert_int_equal(zoneinfo_offset_s(STR("Local"), 0, z), 0);
     (void)unsetenv("TZ");
@@ -171,7 +171,7 @@ static void zoneinfo_variable_can_name_a_zip_file(void **state)
         char to;
     } damage[] = {{22, 'x'},    {6, 0x7f},       {5, 0x7f},     {22 + 47, 'x'},
                   {22 + 37, 8}, {22 + 22, 0x7f}, {22 + 5, 0x7f}};
-    char *path = folder_file(*state, "zones.zip");
+    char *path = temp_dir_file(*state, "zones.zip");
     struct zoneinfo *z;
 
     assert_int_equal(setenv("ZONEINFO", path, 1), 0);
@@ -195,13 +195,13 @@ static void zoneinfo_variable_can_name_a_zip_file(void **state)
 
 static int set_up(void **state)
 {
-    *state = folder_new();
+    *state = temp_dir_new();
     return 0;
 }
 
 static int tear_down(void **state)
 {
-    folder_remove(*state);
+    temp_dir_remove(*state);
     return 0;
 }
 

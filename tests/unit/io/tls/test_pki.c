@@ -26,18 +26,18 @@ static int64_t now_ms(void)
     return (int64_t)time(NULL) * MS_PER_S;
 }
 
-static struct pki_term days(int64_t from, int64_t until)
+static struct pki_validity days(int64_t from, int64_t until)
 {
-    return (struct pki_term){now_ms() + from * MS_PER_DAY, now_ms() + until * MS_PER_DAY};
+    return (struct pki_validity){now_ms() + from * MS_PER_DAY, now_ms() + until * MS_PER_DAY};
 }
 
 static int setup(void **state)
 {
-    struct pki_term term = days(-1, 3650);
+    struct pki_validity term = days(-1, 3650);
     struct err err;
 
     (void)state;
-    dir = folder_new();
+    dir = temp_dir_new();
     if (pki_init(dir, STR(DOMAIN), &term, now_ms() + 30 * MS_PER_DAY, now_ms(), false, &err) < 0)
         fail_msg("%s", err.text);
     return 0;
@@ -46,11 +46,11 @@ static int setup(void **state)
 static int teardown(void **state)
 {
     (void)state;
-    folder_remove(dir);
+    temp_dir_remove(dir);
     return 0;
 }
 
-static void issue(struct identity identity, struct pki_term term, struct pki_entry *ret)
+static void issue(struct identity identity, struct pki_validity term, struct pki_entry *ret)
 {
     static const char *const dns[] = {"g1.example.org"}, *const ip[] = {"127.0.0.1", "::1"};
     struct pki_request r = {.identity = identity, .term = term};
@@ -82,7 +82,7 @@ static X509 *read_cert(const char *file)
  * verification error. */
 static int verify(const char *file, int purpose)
 {
-    char *ca_file = folder_file(dir, "ca.pem"), *crl_file = folder_file(dir, "ca.crl");
+    char *ca_file = temp_dir_file(dir, "ca.pem"), *crl_file = temp_dir_file(dir, "ca.crl");
     X509_STORE *store = X509_STORE_new();
     X509_STORE_CTX *ctx = X509_STORE_CTX_new();
     X509 *x = read_cert(file);
@@ -150,7 +150,7 @@ static void keys_are_readable_only_by_their_owner(void **state)
     issue(edge, days(-1, 30), &e);
     free(e.file);
     for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
-        char *path = folder_file(dir, keys[i]);
+        char *path = temp_dir_file(dir, keys[i]);
         struct stat st;
 
         assert_int_equal(stat(path, &st), 0);
@@ -221,7 +221,7 @@ static void revocation_by_short_name_requires_a_unique_match(void **state)
 
 static void existing_ca_is_replaced_only_with_force(void **state)
 {
-    struct pki_term term = days(-1, 10);
+    struct pki_validity term = days(-1, 10);
     struct pki_entry e;
     struct err err;
 
@@ -246,7 +246,7 @@ static void invalid_requests_leave_no_files_or_index_entries(void **state)
         {.identity = global, .dns = good, .dns_n = 1, .term = days(-1, 36500)},
         {.identity = global, .dns = good, .dns_n = 1, .term = days(3, 2)},
     };
-    char *path = folder_file(dir, "global.g1.pem");
+    char *path = temp_dir_file(dir, "global.g1.pem");
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {

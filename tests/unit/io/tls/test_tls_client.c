@@ -35,27 +35,27 @@ static int64_t now_ms(void)
     return (int64_t)time(NULL) * MS_PER_S;
 }
 
-static struct pki_term days(int64_t from, int64_t until)
+static struct pki_validity days(int64_t from, int64_t until)
 {
-    return (struct pki_term){now_ms() + from * MS_PER_DAY, now_ms() + until * MS_PER_DAY};
+    return (struct pki_validity){now_ms() + from * MS_PER_DAY, now_ms() + until * MS_PER_DAY};
 }
 
 /* ---- Certificates issued by tocsin's CA ---- */
 
 static void make_ca(const char *dir)
 {
-    struct pki_term term = days(-30, 3650);
+    struct pki_validity term = days(-30, 3650);
     struct err err;
 
     if (pki_init(dir, STR(DOMAIN), &term, now_ms() + 30 * MS_PER_DAY, now_ms(), true, &err) < 0)
         fail_msg("%s", err.text);
 }
 
-static void issue(struct fixture *f, struct identity identity, struct pki_term term,
+static void issue(struct fixture *f, struct identity identity, struct pki_validity term,
                   const char *name)
 {
     struct pki_request r = {.identity = identity, .term = term};
-    char *prefix = folder_file(f->dir, name);
+    char *prefix = temp_dir_file(f->dir, name);
     struct pki_entry e;
     struct err err;
 
@@ -96,7 +96,7 @@ static void make_crl(struct fixture *f, int64_t end_days)
 
 static void load(SSL_CTX *ctx, const char *dir, const char *cert, const char *key)
 {
-    char *cert_file = folder_file(dir, cert), *key_file = folder_file(dir, key);
+    char *cert_file = temp_dir_file(dir, cert), *key_file = temp_dir_file(dir, key);
 
     assert_int_equal(SSL_CTX_use_certificate_chain_file(ctx, cert_file), 1);
     assert_int_equal(SSL_CTX_use_PrivateKey_file(ctx, key_file, SSL_FILETYPE_PEM), 1);
@@ -107,7 +107,7 @@ static void load(SSL_CTX *ctx, const char *dir, const char *cert, const char *ke
 /* Starts a server that presents server.pem and requires a client certificate from the test CA. */
 static void start_server(struct fixture *f, int version_max)
 {
-    char *ca_file = folder_file(f->dir, "ca.pem");
+    char *ca_file = temp_dir_file(f->dir, "ca.pem");
     SSL_CTX *ctx = SSL_CTX_new(TLS_server_method());
 
     load(ctx, f->dir, "server.pem", "server.key");
@@ -121,8 +121,8 @@ static void start_server(struct fixture *f, int version_max)
 
 static int make_tls(struct fixture *f, const char *ca_dir, bool crl, struct err *err)
 {
-    char *cert = folder_file(f->dir, "edge.pem"), *key = folder_file(f->dir, "edge.key"),
-         *ca = folder_file(ca_dir, "ca.pem"), *crl_file = folder_file(f->dir, "ca.crl");
+    char *cert = temp_dir_file(f->dir, "edge.pem"), *key = temp_dir_file(f->dir, "edge.key"),
+         *ca = temp_dir_file(ca_dir, "ca.pem"), *crl_file = temp_dir_file(f->dir, "ca.crl");
     struct tls_client_files files = {.trust_domain = DOMAIN,
                                      .cert_file = cert,
                                      .key_file = key,
@@ -192,7 +192,7 @@ static int setup(void **state)
     struct fixture *f = xcalloc(1, sizeof(*f));
     struct err err;
 
-    f->dir = folder_new();
+    f->dir = temp_dir_new();
     make_ca(f->dir);
     issue(f, edge("e1"), days(-1, 30), "edge");
     issue(f, global("g1"), days(-1, 30), "server");
@@ -214,7 +214,7 @@ static int teardown(void **state)
     tls_client_free(f->tls);
     raw_server_free(f->server);
     loop_free(f->loop);
-    folder_remove(f->dir);
+    temp_dir_remove(f->dir);
     free(f);
     return 0;
 }
@@ -294,13 +294,13 @@ static void expired_or_not_yet_valid_server_is_rejected(void **state)
 static void server_from_another_ca_is_rejected(void **state)
 {
     struct fixture *f = *state;
-    char *other = folder_new();
+    char *other = temp_dir_new();
     struct err err;
 
     make_ca(other); /* This CA has the same name but a different key. */
     assert_int_equal(make_tls(f, other, false, &err), 0);
     assert_rejected(f, G1, "certificate");
-    folder_remove(other);
+    temp_dir_remove(other);
 }
 
 static void revoked_server_is_rejected_after_the_crl_is_reloaded(void **state)
@@ -370,7 +370,7 @@ static void reload_forces_new_connections(void **state)
 
 static void write_file(struct fixture *f, const char *name, struct str content)
 {
-    char *path = folder_file(f->dir, name);
+    char *path = temp_dir_file(f->dir, name);
     struct err err;
 
     assert_int_equal(file_write_atomic(path, content, 0600, &err), 0);
@@ -387,7 +387,7 @@ static void failed_reload_keeps_the_previous_certificates(void **state)
     for (int i = 0; i < 4; i++) {
         static const char *const files[] = {"edge.pem", "edge.key", "ca.pem", "ca.crl"};
         struct buf before;
-        char *path = folder_file(f->dir, files[i]);
+        char *path = temp_dir_file(f->dir, files[i]);
 
         buf_init(&before, 0);
         assert_int_equal(file_read(path, MIB(1), &before, &err), 0);
@@ -406,7 +406,7 @@ static void failed_reload_keeps_the_previous_certificates(void **state)
     tls_client_info_get(f->tls, &info);
     assert_int_equal(info.generation, 1);
     assert_int_equal(info.reloads_failed, 9);
-    assert_true(load_state_fails(&info.load));
+    assert_true(reload_status_is_failing(&info.load));
     assert_non_null(strstr(info.load.reason, "expired"));
     assert_string_equal(info.identity.node, "e1");
     assert_accepted(f, G1);
@@ -420,7 +420,7 @@ static void key_that_does_not_match_the_certificate_is_rejected(void **state)
     char *path;
 
     issue(f, edge("e2"), days(-1, 30), "other");
-    path = folder_file(f->dir, "other.key");
+    path = temp_dir_file(f->dir, "other.key");
     buf_init(&key, 0);
     assert_int_equal(file_read(path, MIB(1), &key, &err), 0);
     write_file(f, "edge.key", buf_str(&key));
@@ -457,7 +457,8 @@ static void failed_reload_is_retried(void **state)
     struct err err;
     int r;
 
-    issue(f, edge("e2"), (struct pki_term){now_ms() + 2 * MS_PER_S, now_ms() + MS_PER_DAY}, "edge");
+    issue(f, edge("e2"), (struct pki_validity){now_ms() + 2 * MS_PER_S, now_ms() + MS_PER_DAY},
+          "edge");
     r = tls_client_poll(f->tls, at_ms, &err);
     assert_true(r < 0);
     assert_non_null(strstr(err.text, "not valid yet"));

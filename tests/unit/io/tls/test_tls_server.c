@@ -33,11 +33,11 @@ static int setup(void **state)
 {
     struct fixture *f = xcalloc(1, sizeof(*f));
 
-    f->dir = folder_new();
-    f->cert_file = folder_file(f->dir, "own.pem");
-    f->key_file = folder_file(f->dir, "own.key");
-    f->ca_file = folder_file(f->dir, "ca.pem");
-    f->crl_file = folder_file(f->dir, "ca.crl");
+    f->dir = temp_dir_new();
+    f->cert_file = temp_dir_file(f->dir, "own.pem");
+    f->key_file = temp_dir_file(f->dir, "own.key");
+    f->ca_file = temp_dir_file(f->dir, "ca.pem");
+    f->crl_file = temp_dir_file(f->dir, "ca.crl");
     test_cert_make(&(struct test_cert_options){.common_name = "ca", .ca = true}, NULL, &f->ca);
     test_cert_make(
         &(struct test_cert_options){.san = "URI:spiffe://example.org/global/g1", .serial = 2},
@@ -74,7 +74,7 @@ static int teardown(void **state)
     free(f->key_file);
     free(f->ca_file);
     free(f->crl_file);
-    folder_remove(f->dir);
+    temp_dir_remove(f->dir);
     free(f);
     return 0;
 }
@@ -191,16 +191,16 @@ static void invalid_client_certificates_are_rejected(void **state)
 {
     struct fixture *f = *state;
     struct test_cert other_ca, c;
-    struct tls_shown shown;
+    struct tls_presented_cert shown;
 
     start(f);
     assert_null(accept_client(f, NULL));
-    assert_false(tls_server_shown(f->server, &shown));
+    assert_false(tls_server_presented_cert(f->server, &shown));
     test_cert_make(&(struct test_cert_options){.common_name = "other", .ca = true}, NULL,
                    &other_ca);
     test_cert_make(&(struct test_cert_options){.san = EDGE, .serial = 0xabcd}, &other_ca, &c);
     assert_rejected(f, c, "");
-    assert_true(tls_server_shown(f->server, &shown));
+    assert_true(tls_server_presented_cert(f->server, &shown));
     assert_string_equal(shown.subject, "spiffe://example.org/site/fra1/edge/e1");
     assert_string_equal(shown.issuer, "CN=other");
     assert_string_equal(shown.serial, "abcd");
@@ -238,7 +238,7 @@ static void ca_can_be_rotated(void **state)
     struct fixture *f = *state;
     struct test_cert next_ca, old, next;
     struct tls_peer *old_peer, *next_peer;
-    char *both = folder_file(f->dir, "both.pem"), command[8192];
+    char *both = temp_dir_file(f->dir, "both.pem"), command[8192];
 
     test_cert_make(&(struct test_cert_options){.common_name = "next", .ca = true}, NULL, &next_ca);
     test_cert_make(&(struct test_cert_options){.san = EDGE}, &next_ca, &next);
@@ -406,7 +406,7 @@ static void failed_reload_keeps_the_previous_certificates(void **state)
         tls_server_info_get(f->tls, &info); \
         assert_int_equal(info.reloads_failed, ++failed); \
         assert_int_equal(info.generation, 1); \
-        assert_true(load_state_fails(&info.load)); \
+        assert_true(reload_status_is_failing(&info.load)); \
     } while (0)
     write_file(f->ca_file, "");
     ASSERT_FAILED_RELOAD_IS_HARMLESS();
@@ -433,7 +433,7 @@ static void failed_reload_keeps_the_previous_certificates(void **state)
     test_key_write(f->key_file, &f->own);
     assert_int_equal(tls_server_reload(f->tls, &f->err), 0);
     tls_server_info_get(f->tls, &info);
-    assert_false(load_state_fails(&info.load));
+    assert_false(reload_status_is_failing(&info.load));
     test_cert_clear(&c);
 }
 
@@ -648,7 +648,7 @@ static void web_start(struct web *w, struct fixture *f, SSL_CTX *ctx)
                                       .on_close = on_close,
                                       .arg = w,
                                       .tls = f->tls,
-                                      .impatient = w->impatient};
+                                      .drop_stale_handshakes = w->impatient};
     struct sockaddr_in to = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     uint16_t port;
 
@@ -809,7 +809,7 @@ static void disconnected_clients_in_a_long_backlog_are_skipped(void **state)
         struct web w = {.disconnected_clients = 50, .impatient = impatient};
 
         web_start(&w, f, ctx);
-        assert_int_equal(http_server_stats(w.server)->refused_crowded, impatient ? 50 : 0);
+        assert_int_equal(http_server_stats(w.server)->dropped_stale, impatient ? 50 : 0);
         web_stop(&w);
     }
     SSL_CTX_free(ctx);

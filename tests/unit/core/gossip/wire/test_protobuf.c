@@ -9,7 +9,7 @@ static struct arena *arena;
 
 static void fields_have_a_number_type_and_offset(void **state)
 {
-    struct pb_fault fault = {0};
+    struct pb_error fault = {0};
     /* Field 1 is the varint 150, field 2 is "hi", field 3 is the fixed32 1, field 4 is the fixed64
      * 2, and field 536870911 is the varint 0. */
     struct pb_reader r = pb_reader(BYTES("\x08\x96\x01"
@@ -73,7 +73,7 @@ static void errors_include_the_byte_offset(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        struct pb_fault fault = {0};
+        struct pb_error fault = {0};
         struct pb_reader r = pb_reader(cases[i].bytes, 0, &fault);
         struct pb_field f;
         struct err err = {0};
@@ -88,7 +88,7 @@ static void errors_include_the_byte_offset(void **state)
 
 static void the_largest_varint_is_read(void **state)
 {
-    struct pb_fault fault = {0};
+    struct pb_error fault = {0};
     struct pb_reader r =
         pb_reader(BYTES("\x08\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01"), 0, &fault);
     struct pb_field f;
@@ -100,7 +100,7 @@ static void the_largest_varint_is_read(void **state)
 
 static void delimited_messages_stop_at_the_first_invalid_length(void **state)
 {
-    struct pb_fault fault = {0};
+    struct pb_error fault = {0};
     struct pb_reader r = pb_reader(BYTES("\x01"
                                          "a"
                                          "\0"
@@ -118,7 +118,7 @@ static void delimited_messages_stop_at_the_first_invalid_length(void **state)
     assert_false(pb_next_delimited(&r, 4, &f));
     assert_int_equal(pb_result(&fault, "run", &err), -EINVAL);
     assert_string_equal(err.text, "run: at byte 3: a message longer than is taken");
-    fault = (struct pb_fault){0};
+    fault = (struct pb_error){0};
     assert_false(pb_next_delimited(&r, 8, &f));
     assert_true(fault.why != NULL);
 }
@@ -135,7 +135,7 @@ static void packed_and_unpacked_lists_are_read(void **state)
 
     (void)state;
     for (size_t max = 2; max <= 3; max++) {
-        struct pb_fault fault = {0};
+        struct pb_error fault = {0};
         struct pb_reader r = pb_reader(bytes, 0, &fault);
         struct pb_u64s list = {0};
         struct pb_field f;
@@ -152,7 +152,7 @@ static void packed_and_unpacked_lists_are_read(void **state)
 static void written_fields_round_trip(void **state)
 {
     static const uint64_t list[] = {0, 1, UINT64_MAX};
-    struct pb_fault fault = {0};
+    struct pb_error fault = {0};
     struct pb_reader r;
     struct pb_field f;
     struct buf b;
@@ -224,7 +224,7 @@ static void timestamps_are_truncated_and_range_checked(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        struct pb_fault fault = {0};
+        struct pb_error fault = {0};
         struct pb_reader r = pb_reader(cases[i].bytes, 0, &fault);
         struct pb_time t = {0};
         struct pb_field f;

@@ -198,7 +198,7 @@ static void local_silence_has_the_size_used_for_limits(void **state)
                         .created_by = STR("me"),
                         .annotations = {.v = annotations, .n = 2}};
     struct silence back;
-    struct pb_fault fault = {0};
+    struct pb_error fault = {0};
     struct pb_reader r;
     struct pb_field f;
     size_t copy = 0;
@@ -215,7 +215,7 @@ static void local_silence_has_the_size_used_for_limits(void **state)
     back = read_silence(&b);
     assert_true(silence_hash(&back) == silence_hash(&s));
     assert_int_equal(back.expires_wall_ms, s.expires_wall_ms);
-    assert_int_equal(back.unread.n, 0);
+    assert_int_equal(back.preserved_fields.n, 0);
     r = pb_reader(buf_str(&b), 0, &fault);
     assert_true(pb_next(&r, &f));
     /* The copy of the matchers for older Alertmanagers does not count. */

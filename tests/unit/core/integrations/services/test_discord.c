@@ -91,10 +91,10 @@ static void each_field_is_truncated_to_its_limit(void **state)
     assert_int_equal(count_runes(sending_text(c, "embeds/0/title")), 256);
     assert_int_equal(count_runes(sending_text(c, "embeds/0/description")), 4096);
     assert_true(str_ends(sending_text(c, "embeds/0/title"), STR("u…")));
-    assert_true(c->call.cut);
+    assert_true(c->call.truncated);
     case_free(c);
     c = sending_built(&plain, CASE_FIRING);
-    assert_false(c->call.cut);
+    assert_false(c->call.truncated);
     case_free(c);
 }
 
@@ -110,7 +110,7 @@ static void template_error_is_reported_before_an_unreadable_url_file(void **stat
         "discord", "{webhook_url_file: f, title: '{{ .Nope }}', message: '{{ .No }}'}", NULL, NULL};
 
     (void)state;
-    assert_unbuilt(&s, -EINVAL, NOPE);
+    assert_request_not_built(&s, -EINVAL, NOPE_TEMPLATE_ERROR);
 }
 
 static void username_that_discord_rejects_is_omitted(void **state)
@@ -174,7 +174,7 @@ static void discord_urls_get_the_wait_parameter(void **state)
 static void responses_are_classified(void **state)
 {
     (void)state;
-    assert_usual_answers(&plain, "");
+    assert_default_responses(&plain, "");
 }
 
 static void hostile_values_cannot_change_the_request(void **state)
@@ -186,8 +186,8 @@ static void hostile_values_cannot_change_the_request(void **state)
         NULL, NULL};
 
     (void)state;
-    assert_unbroken(&plain, NULL);
-    assert_unbroken(&all, NULL);
+    assert_hostile_strings_escaped(&plain, NULL);
+    assert_hostile_strings_escaped(&all, NULL);
 }
 
 int main(void)

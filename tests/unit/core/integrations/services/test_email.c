@@ -51,8 +51,9 @@ static void assert_fallback_contains(const char *entry, const char *body)
 {
     struct integration_case *c = case_new("email", entry, GLOBAL);
 
-    assert_mended(c, "template: :1:3: executing \"\" at <.No>: can't evaluate field No in type "
-                     "*template.Data");
+    assert_template_error_ignored(
+        c, "template: :1:3: executing \"\" at <.No>: can't evaluate field No in type "
+           "*template.Data");
     if (!str_contains(case_body(c), str_from(body)))
         fail_msg("%s\nlacks %s", case_body(c).p, body);
     case_free(c);
@@ -451,7 +452,7 @@ static void responses_are_classified(void **state)
                  {550, VERDICT_RETRY, "the mail server answers 550: later"},
                  {554, VERDICT_RETRY, "the mail server answers 554: later"}};
     struct integration_case *c = case_new("email", "{to: 'a@x'}", GLOBAL);
-    struct judgement j;
+    struct integration_result j;
 
     (void)state;
     (void)mail_of(c, CASE_FIRING);
@@ -460,7 +461,7 @@ static void responses_are_classified(void **state)
         assert_int_equal(j.verdict, cases[i].want);
         assert_str_eq(j.error, cases[i].error);
     }
-    j = case_lost(c);
+    j = case_connect_failure(c);
     assert_int_equal(j.verdict, VERDICT_RETRY);
     assert_str_eq(j.error, "connection refused");
     case_free(c);
@@ -477,11 +478,12 @@ static void assert_recipients(struct integration_case *c, const char *body, cons
                                 .content_type = STR("application/json"),
                                 .body = str_from(body)};
     struct engine_send rest;
-    struct judgement j = integration_judge(c->to->integration, &c->call, &d, &rest);
+    struct integration_result j =
+        integration_handle_response(c->to->integration, &c->call, &d, &rest);
     struct buf b;
 
     assert_int_equal(j.verdict, VERDICT_SENT);
-    assert_str_eq(j.partly, rejected);
+    assert_str_eq(j.partial_failure, rejected);
     buf_init(&b, 0);
     buf_add_str(&b, STR(""));
     for (size_t i = 0; rest.mail != NULL && i < rest.mail->to_n; i++)
@@ -493,7 +495,7 @@ static void assert_recipients(struct integration_case *c, const char *body, cons
 static void rejected_recipients_are_reported_or_deferred(void **state)
 {
     struct integration_case *c = case_new("email", "{to: 'a@x, b@y, c@z'}", GLOBAL);
-    struct judgement j;
+    struct integration_result j;
 
     (void)state;
     (void)mail_of(c, CASE_FIRING);
@@ -522,7 +524,7 @@ static void oversized_email_is_resent_with_fewer_alerts(void **state)
     whole = c->send.body.n;
     assert_int_equal(case_answer(c, 552, "", "5.3.4 Message size exceeds fixed limit").verdict,
                      VERDICT_NEXT);
-    assert_true(c->send.body.n < whole * 2 / 3 && c->call.left_out > 0);
+    assert_true(c->send.body.n < whole * 2 / 3 && c->call.omitted_alerts > 0);
     assert_int_equal(case_answer(c, 552, "", "5.2.2 Mailbox full").verdict, VERDICT_RETRY);
     /* An IP address in the reply must not be mistaken for an enhanced status code. */
     assert_int_equal(case_answer(c, 451, "", "4.7.1 Greylisted [10.5.3.4]").verdict, VERDICT_RETRY);

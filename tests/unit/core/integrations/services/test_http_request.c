@@ -38,11 +38,12 @@ static void request_follows_the_configuration(void **state)
 static void hostile_values_cannot_change_the_request(void **state)
 {
     (void)state;
-    assert_unbroken(&(struct sending){"request",
-                                      "{url: 'http://g/', json: {a: '{{ .CommonAnnotations.evil "
-                                      "}}', b: [x]}}",
-                                      NULL, NULL},
-                    NULL);
+    assert_hostile_strings_escaped(
+        &(struct sending){"request",
+                          "{url: 'http://g/', json: {a: '{{ .CommonAnnotations.evil "
+                          "}}', b: [x]}}",
+                          NULL, NULL},
+        NULL);
 }
 
 static void build_errors_are_reported(void **state)
@@ -65,7 +66,7 @@ static void build_errors_are_reported(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-        assert_unbuilt(&cases[i].s, cases[i].code, cases[i].words);
+        assert_request_not_built(&cases[i].s, cases[i].code, cases[i].words);
 }
 
 static void accepted_option_requires_text_in_the_response(void **state)
@@ -73,15 +74,15 @@ static void accepted_option_requires_text_in_the_response(void **state)
     static const struct sending plain = {"request", "{url: 'http://g/'}", NULL, NULL};
     static const struct sending strict = {"request", "{url: 'http://g/', accepted: 'OK:'}", NULL,
                                           NULL};
-    static const struct answer_row cases[] = {
+    static const struct response_row cases[] = {
         {200, "OK: 17", VERDICT_SENT},
         {200, "ERR: busy", VERDICT_RETRY, "other", "the answer does not say \"OK:\": ERR: busy"},
         {400, "OK: no", VERDICT_GIVE_UP, "clientError", "unexpected status code 400: OK: no"},
     };
 
     (void)state;
-    assert_usual_answers(&plain, "");
-    assert_answers(&strict, cases, ARRAY_SIZE(cases));
+    assert_default_responses(&plain, "");
+    assert_responses(&strict, cases, ARRAY_SIZE(cases));
 }
 
 static void accepted_matches_whole_words_and_rejections_are_final(void **state)
@@ -93,7 +94,7 @@ static void accepted_matches_whole_words_and_rejections_are_final(void **state)
     { \
         200, body, VERDICT_GIVE_UP, "clientError", "the service rejected the request: " body \
     }
-    static const struct answer_row words[] = {
+    static const struct response_row words[] = {
         {200, "OK", VERDICT_SENT},
         {200, "{\"status\":\"OK\",\"invalid\":0}", VERDICT_SENT},
         {200, "OK4711", VERDICT_SENT},
@@ -119,14 +120,14 @@ static void accepted_matches_whole_words_and_rejections_are_final(void **state)
         REJECTED("INVALID TOKEN"),
         REJECTED("Access denied"),
     };
-    static const struct answer_row codes[] = {
+    static const struct response_row codes[] = {
         {200, "100\n7", VERDICT_SENT},
         {200, "1001", VERDICT_RETRY, "other", "the answer does not say \"100\": 1001"},
     };
 
     (void)state;
-    assert_answers(&word, words, ARRAY_SIZE(words));
-    assert_answers(&code, codes, ARRAY_SIZE(codes));
+    assert_responses(&word, words, ARRAY_SIZE(words));
+    assert_responses(&code, codes, ARRAY_SIZE(codes));
 }
 
 int main(void)

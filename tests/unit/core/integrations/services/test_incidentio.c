@@ -28,8 +28,9 @@ static void default_event_describes_the_alerts(void **state UNUSED)
         {CASE_TWO, POST TOKEN AGENT BODY(
                        "firing", JSON_FIRING("Latency is high") "," JSON_RESOLVED_2, "HighLatency",
                        JSON_COMMON_LABELS, JSON_ANNOTATIONS("Latency is high"), "0")},
-        {CASE_UNICODE, POST TOKEN AGENT BODY("firing", JSON_FIRING(JSON_ODD), "HighLatency",
-                                             JSON_LABELS("1"), JSON_ANNOTATIONS(JSON_ODD), "0")},
+        {CASE_UNICODE,
+         POST TOKEN AGENT BODY("firing", JSON_FIRING(JSON_UNICODE_SUMMARY), "HighLatency",
+                               JSON_LABELS("1"), JSON_ANNOTATIONS(JSON_UNICODE_SUMMARY), "0")},
         {CASE_BARE,
          POST TOKEN AGENT BODY("firing", JSON_BARE, "Bare", "{\"alertname\":\"Bare\"}", "{}", "0")},
     };
@@ -200,13 +201,13 @@ static void build_errors_are_reported(void **state UNUSED)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-        assert_unbuilt(&cases[i].s, cases[i].code, cases[i].error);
+        assert_request_not_built(&cases[i].s, cases[i].code, cases[i].error);
 }
 
 static void responses_are_classified(void **state UNUSED)
 {
     static const struct sending g = {"incidentio", ENTRY "}", NULL, NULL};
-    static const struct answer_row cases[] = {
+    static const struct response_row cases[] = {
         {202, "{\"status\":\"success\"}", VERDICT_SENT, NULL, NULL},
         {303, "", VERDICT_GIVE_UP, "other", "unexpected status code 303"},
         {400, "{\"message\":\"m\",\"errors\":[\"a\",\"b\"],\"error\":\"e\"}", VERDICT_GIVE_UP,
@@ -225,9 +226,9 @@ static void responses_are_classified(void **state UNUSED)
     };
     struct integration_case *c = case_new("incidentio", ENTRY "}", NULL);
 
-    assert_answers(&g, cases, ARRAY_SIZE(cases));
+    assert_responses(&g, cases, ARRAY_SIZE(cases));
     assert_int_equal(case_build(c, case_notice(c, CASE_FIRING)), 0);
-    assert_int_equal(case_lost(c).verdict, VERDICT_RETRY);
+    assert_int_equal(case_connect_failure(c).verdict, VERDICT_RETRY);
     case_free(c);
 }
 
@@ -246,7 +247,7 @@ static void metadata_is_rendered(void **state UNUSED)
                          STR(",\"metadata\":{\"n\":\"1\",\"q\":\"\\\"\",\"state\":\"firing\"}}")));
     assert_str_eq(sending_text(c, "version"), "1");
     case_free(c);
-    assert_unbuilt(&broken, 0, NOPE);
+    assert_request_not_built(&broken, 0, NOPE_TEMPLATE_ERROR);
 }
 
 int main(void)

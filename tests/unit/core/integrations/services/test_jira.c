@@ -39,19 +39,19 @@ static struct integration_case *begin(const char *entry, const char *global, enu
 
 static void assert_continues(struct integration_case *c, int status, const char *body)
 {
-    assert_answer(c, &(struct answer_row){status, body, VERDICT_NEXT, NULL, NULL});
+    assert_response(c, &(struct response_row){status, body, VERDICT_NEXT, NULL, NULL});
 }
 
 static void assert_sent(struct integration_case *c, int status, const char *body)
 {
-    assert_answer(c, &(struct answer_row){status, body, VERDICT_SENT, NULL, NULL});
+    assert_response(c, &(struct response_row){status, body, VERDICT_SENT, NULL, NULL});
 }
 
 static void __attribute__((unused))
 assert_gives_up(struct integration_case *c, int status, const char *body, const char *reason,
                 const char *error)
 {
-    assert_answer(c, &(struct answer_row){status, body, VERDICT_GIVE_UP, reason, error});
+    assert_response(c, &(struct response_row){status, body, VERDICT_GIVE_UP, reason, error});
 }
 
 /* ---- searching for an issue ---- */
@@ -261,7 +261,7 @@ static void long_json_description_drops_alerts(void **state UNUSED)
               NULL, CASE_MANY);
 
     assert_continues(c, 200, NONE);
-    assert_true(c->call.left_out > 0 && c->call.left_out < 119);
+    assert_true(c->call.omitted_alerts > 0 && c->call.omitted_alerts < 119);
     assert_true(str_contains(case_body(c), STR("\"description\":{\"type\":\"doc\",\"a\":[{")));
     case_free(c);
 }
@@ -294,7 +294,7 @@ static void cloud_search_finds_a_newly_created_issue(void **state UNUSED)
     assert_continues(c, 400, "{\"errorMessages\":[\"no such issue\"]}");
     assert_true(str_ends(case_body(c), STR(",\"maxResults\":2}\n")));
     assert_sent(c, 200, NONE);
-    assert_int_equal(c->call.kept.n, 0);
+    assert_int_equal(c->call.receiver_data.n, 0);
     case_free(c);
 }
 
@@ -466,7 +466,7 @@ static void issue_key_is_escaped_in_the_url(void **state UNUSED)
 static void search_failures_are_classified(void **state UNUSED)
 {
     static const struct sending g = {"jira", ENTRY "}", NULL, NULL};
-    static const struct answer_row cases[] = {
+    static const struct response_row cases[] = {
         {400, "bad JQL", VERDICT_GIVE_UP, "clientError",
          LOOK_UP "HTTP request to JIRA API: unexpected status code 400: bad JQL"},
         {401, "", VERDICT_GIVE_UP, "authError",
@@ -500,7 +500,7 @@ static void search_failures_are_classified(void **state UNUSED)
         {200, "{\"ISSUES\":[]}", VERDICT_NEXT, NULL, NULL},
     };
 
-    assert_answers(&g, cases, ARRAY_SIZE(cases));
+    assert_responses(&g, cases, ARRAY_SIZE(cases));
 }
 
 static void failures_after_the_search_are_classified(void **state UNUSED)
@@ -511,20 +511,20 @@ static void failures_after_the_search_are_classified(void **state UNUSED)
     assert_gives_up(
         c, 400, "{\"errors\":{}}", "clientError",
         "failed to POST request to \"issue\": unexpected status code 400: {\"errors\":{}}");
-    assert_answer(
-        c, &(struct answer_row){500, "", VERDICT_RETRY, "serverError",
-                                "failed to POST request to \"issue\": unexpected status code "
-                                "500"});
+    assert_response(
+        c, &(struct response_row){500, "", VERDICT_RETRY, "serverError",
+                                  "failed to POST request to \"issue\": unexpected status code "
+                                  "500"});
     assert_int_equal(case_build(c, c->call.notice), 0); /* A retry starts again with the search. */
     assert_true(str_ends(c->send.url, STR("/search")));
     assert_continues(c, 200, FOUND("done"));
-    assert_answer(
-        c, &(struct answer_row){429, "", VERDICT_RETRY, "rateLimited",
-                                "failed to PUT request to \"issue/OPS-7\": unexpected status "
-                                "code 429"});
+    assert_response(
+        c, &(struct response_row){429, "", VERDICT_RETRY, "rateLimited",
+                                  "failed to PUT request to \"issue/OPS-7\": unexpected status "
+                                  "code 429"});
     assert_continues(c, 204, "");
-    assert_answer(c, &(struct answer_row){500, "x", VERDICT_RETRY, "serverError",
-                                          "unexpected status code 500: x"});
+    assert_response(c, &(struct response_row){500, "x", VERDICT_RETRY, "serverError",
+                                              "unexpected status code 500: x"});
     assert_gives_up(c, 200, TRANSITIONS, "other", "can't find transition Re\"open for issue OPS-7");
     assert_gives_up(c, 200, "{}", "other", "can't find transition Re\"open for issue OPS-7");
     assert_gives_up(c, 200, "{\"transitions\":[{\"id\":1,\"name\":\"x\"}]}", "other", NO_JSON);
@@ -533,8 +533,8 @@ static void failures_after_the_search_are_classified(void **state UNUSED)
     assert_continues(c, 200, "{\"transitions\":[null,{\"name\":\"Re\\\"open\",\"id\":\"\\\"x\"}]}");
     assert_str_eq(case_body(c), "{\"transition\":{\"id\":\"\\\"x\"}}\n");
     assert_gives_up(c, 409, "", "clientError", "unexpected status code 409");
-    assert_answer(c, &(struct answer_row){503, "", VERDICT_RETRY, "serverError",
-                                          "unexpected status code 503"});
+    assert_response(c, &(struct response_row){503, "", VERDICT_RETRY, "serverError",
+                                              "unexpected status code 503"});
     case_free(c);
 }
 
@@ -542,9 +542,9 @@ static void only_the_search_is_retried_without_a_response(void **state UNUSED)
 {
     struct integration_case *c = begin(ENTRY "}", NULL, CASE_FIRING);
 
-    assert_int_equal(case_lost(c).verdict, VERDICT_RETRY);
+    assert_int_equal(case_connect_failure(c).verdict, VERDICT_RETRY);
     assert_continues(c, 200, NONE);
-    assert_int_equal(case_lost(c).verdict, VERDICT_GIVE_UP);
+    assert_int_equal(case_connect_failure(c).verdict, VERDICT_GIVE_UP);
     case_free(c);
 }
 
@@ -578,8 +578,8 @@ static void template_errors_are_reported(void **state UNUSED)
         struct integration_case *c =
             begin(arena_fmt(a, "%s%s", ENTRY, cases[i].more).p, NULL, CASE_FIRING);
 
-        assert_true(c->call.ignored.n > 0);
-        assert_true(str_ends(str_from(cases[i].error), c->call.ignored));
+        assert_true(c->call.ignored_error.n > 0);
+        assert_true(str_ends(str_from(cases[i].error), c->call.ignored_error));
         assert_continues(c, 200, NONE); /* The issue is created without the failed field. */
         case_free(c);
     }
@@ -589,7 +589,7 @@ static void template_errors_are_reported(void **state UNUSED)
     assert_gives_up(nan, 200, NONE, "other",
                     "failed to POST request to \"issue\": json: unsupported value: NaN");
     case_free(nan);
-    assert_unbuilt(
+    assert_request_not_built(
         &(struct sending){"jira",
                           "{api_url: '" API "', project: '{{ .A }}', issue_type: '{{ .B }}'}", NULL,
                           NULL},

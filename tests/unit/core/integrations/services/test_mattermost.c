@@ -148,14 +148,14 @@ static void only_the_post_text_is_truncated(void **state)
 
     (void)state;
     assert_int_equal(sending_text(c, "attachments/0/text").n, 60000);
-    assert_false(c->call.cut);
+    assert_false(c->call.truncated);
     case_free(c);
     c = sending_built(&listed, CASE_LONG);
     text = sending_text(c, "text");
     assert_int_equal(text.n, 16382 + strlen("…"));
     assert_true(str_ends(text, STR("…")));
     assert_int_equal(sending_text(c, "attachments/0/text").n, 60000);
-    assert_true(c->call.cut);
+    assert_true(c->call.truncated);
     case_free(c);
 }
 
@@ -177,8 +177,9 @@ static void url_can_come_from_a_file_or_the_global_section(void **state)
     assert_sends(&s, CASE_FIRING, POST "{\"attachments\":[{}]}\n");
     assert_sends(&global, CASE_FIRING, POST "{\"attachments\":[{}]}\n");
     assert_sends(&global_url, CASE_FIRING, POST "{\"attachments\":[{}]}\n");
-    assert_unbuilt(&blank, -EINVAL, "webhook url missing");
-    assert_unbuilt(&unread, -ENOENT, "read webhook_url_file: could not read f: no such file");
+    assert_request_not_built(&blank, -EINVAL, "webhook url missing");
+    assert_request_not_built(&unread, -ENOENT,
+                             "read webhook_url_file: could not read f: no such file");
 }
 
 static void first_template_error_is_reported(void **state)
@@ -202,7 +203,7 @@ static void first_template_error_is_reported(void **state)
         const struct sending s = {"mattermost", entry, NULL, NULL};
 
         (void)snprintf(entry, sizeof(entry), "{" HOOK ", %s}", entries[i]);
-        assert_unbuilt(&s, 0, NOPE);
+        assert_request_not_built(&s, 0, NOPE_TEMPLATE_ERROR);
     }
 }
 
@@ -212,7 +213,7 @@ static const struct sending to_channel = {"mattermost", "{" HOOK ", channel: tow
 static void responses_are_classified(void **state)
 {
     (void)state;
-    assert_usual_answers(&to_channel, "channel \"town-square\": ");
+    assert_default_responses(&to_channel, "channel \"town-square\": ");
 }
 
 static void hostile_values_cannot_change_the_request(void **state)
@@ -232,9 +233,9 @@ static void hostile_values_cannot_change_the_request(void **state)
         "mattermost", "{" HOOK ", text: " EVIL ", attachments: [{" PARTS "}]}", NULL, NULL};
 
     (void)state;
-    assert_unbroken(&plain, NULL);
-    assert_unbroken(&own, NULL);
-    assert_unbroken(&listed, NULL);
+    assert_hostile_strings_escaped(&plain, NULL);
+    assert_hostile_strings_escaped(&own, NULL);
+    assert_hostile_strings_escaped(&listed, NULL);
 }
 
 int main(void)

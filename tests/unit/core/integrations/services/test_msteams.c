@@ -70,7 +70,7 @@ static void oversized_card_is_truncated(void **state)
     struct integration_case *c = sending_built(&s, CASE_LONG);
 
     (void)state;
-    assert_true(c->call.cut);
+    assert_true(c->call.truncated);
     assert_int_equal(sending_text(c, "text").n, 4096);
     case_free(c);
 }
@@ -89,12 +89,12 @@ static void template_error_is_reported_before_an_unreadable_url_file(void **stat
         "msteams", "{webhook_url_file: f, summary: '{{ .S }}', text: '{{ .Nope }}'}", NULL, NULL};
 
     (void)state;
-    assert_unbuilt(&s, -EINVAL, NOPE);
+    assert_request_not_built(&s, -EINVAL, NOPE_TEMPLATE_ERROR);
 }
 
 static void responses_are_classified(void **state)
 {
-    static const struct answer_row rows[] = {
+    static const struct response_row rows[] = {
         {200, "1", VERDICT_SENT},
         {202, "", VERDICT_SENT},
         {200,
@@ -112,8 +112,8 @@ static void responses_are_classified(void **state)
     };
 
     (void)state;
-    assert_answers(&plain, rows, ARRAY_SIZE(rows));
-    assert_usual_refusals(&plain, "");
+    assert_responses(&plain, rows, ARRAY_SIZE(rows));
+    assert_default_error_responses(&plain, "");
 }
 
 static void hostile_values_cannot_change_the_request(void **state)
@@ -125,8 +125,8 @@ static void hostile_values_cannot_change_the_request(void **state)
         NULL, NULL};
 
     (void)state;
-    assert_unbroken(&plain, NULL);
-    assert_unbroken(&all, NULL);
+    assert_hostile_strings_escaped(&plain, NULL);
+    assert_hostile_strings_escaped(&all, NULL);
 }
 
 int main(void)

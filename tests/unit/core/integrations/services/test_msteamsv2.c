@@ -65,7 +65,7 @@ static void oversized_card_is_truncated(void **state)
     struct integration_case *c = sending_built(&s, CASE_LONG);
 
     (void)state;
-    assert_true(c->call.cut);
+    assert_true(c->call.truncated);
     assert_int_equal(sending_text(c, "attachments/0/content/body/0/text").n, 4096);
     case_free(c);
 }
@@ -82,12 +82,12 @@ static void template_error_is_reported_before_an_unreadable_url_file(void **stat
         "msteamsv2", "{webhook_url_file: f, title: '{{ .Nope }}', text: '{{ .B }}'}", NULL, NULL};
 
     (void)state;
-    assert_unbuilt(&s, -EINVAL, NOPE);
+    assert_request_not_built(&s, -EINVAL, NOPE_TEMPLATE_ERROR);
 }
 
 static void responses_are_classified(void **state)
 {
-    static const struct answer_row rate_limited = {
+    static const struct response_row rate_limited = {
         200,
         "Webhook message delivery failed with error: Microsoft Teams endpoint returned HTTP "
         "error 429 with ContextId x",
@@ -97,8 +97,8 @@ static void responses_are_classified(void **state)
         "Teams endpoint returned HTTP error 429 with ContextId x"};
 
     (void)state;
-    assert_usual_answers(&plain, "");
-    assert_answers(&plain, &rate_limited, 1);
+    assert_default_responses(&plain, "");
+    assert_responses(&plain, &rate_limited, 1);
 }
 
 static void hostile_values_cannot_change_the_request(void **state)
@@ -110,8 +110,8 @@ static void hostile_values_cannot_change_the_request(void **state)
         NULL, NULL};
 
     (void)state;
-    assert_unbroken(&plain, NULL);
-    assert_unbroken(&all, NULL);
+    assert_hostile_strings_escaped(&plain, NULL);
+    assert_hostile_strings_escaped(&all, NULL);
 }
 
 int main(void)

@@ -103,39 +103,39 @@ static void updates_follow_a_creation(void **state UNUSED)
     struct integration_case *c =
         case_new("opsgenie",
                  "{api_key: K, message: m, description: d, source: s, update_alerts: true}", NULL);
-    struct judgement j;
+    struct integration_result j;
 
     assert_int_equal(case_build(c, case_notice(c, CASE_BARE)), 0);
     assert_string_equal(case_request(c),
                         CREATE "\"message\":\"m\",\"description\":\"d\","
                                "\"details\":{\"alertname\":\"Bare\"},\"source\":\"s\"}\n");
-    assert_answer(c, &(struct answer_row){202, "", VERDICT_NEXT, NULL, NULL});
+    assert_response(c, &(struct response_row){202, "", VERDICT_NEXT, NULL, NULL});
     assert_string_equal(case_request(c), "PUT " BY_ALIAS("message") "{\"message\":\"m\"}\n");
-    assert_answer(c, &(struct answer_row){202, "", VERDICT_NEXT, NULL, NULL});
+    assert_response(c, &(struct response_row){202, "", VERDICT_NEXT, NULL, NULL});
     assert_string_equal(case_request(c),
                         "PUT " BY_ALIAS("description") "{\"description\":\"d\"}\n");
-    assert_answer(c, &(struct answer_row){202, "", VERDICT_SENT, NULL, NULL});
+    assert_response(c, &(struct response_row){202, "", VERDICT_SENT, NULL, NULL});
 
     assert_int_equal(case_build(c, case_notice(c, CASE_BARE)), 0);
-    assert_answer(c, &(struct answer_row){202, "", VERDICT_NEXT, NULL, NULL});
+    assert_response(c, &(struct response_row){202, "", VERDICT_NEXT, NULL, NULL});
     j = case_answer(c, 404, "application/json", "{\"message\":\"no\"}");
     /* A failed update still counts as sent, because the alert exists and must be closed later. */
     assert_int_equal(j.verdict, VERDICT_SENT);
-    assert_str_eq(j.outdated, "the service takes none of update_alerts' requests: unexpected "
-                              "status code 404: {\"message\":\"no\"}");
+    assert_str_eq(j.config_warning, "the service takes none of update_alerts' requests: unexpected "
+                                    "status code 404: {\"message\":\"no\"}");
     assert_int_equal(case_build(c, case_notice(c, CASE_BARE)), 0);
     assert_true(str_contains(case_body(c), STR("\"alias\"")));
-    assert_answer(c, &(struct answer_row){503, "", VERDICT_RETRY, "serverError",
-                                          "unexpected status code 503"});
+    assert_response(c, &(struct response_row){503, "", VERDICT_RETRY, "serverError",
+                                              "unexpected status code 503"});
     case_free(c);
 
     c = case_new("opsgenie",
                  "{api_key: K, message: '', description: '', source: s, update_alerts: true}",
                  NULL);
     assert_int_equal(case_build(c, case_notice(c, CASE_BARE)), 0);
-    assert_answer(c, &(struct answer_row){202, "", VERDICT_NEXT, NULL, NULL});
+    assert_response(c, &(struct response_row){202, "", VERDICT_NEXT, NULL, NULL});
     assert_str_eq(case_body(c), "{\"message\":\"[FIRING:1] Bare \"}\n");
-    assert_answer(c, &(struct answer_row){202, "", VERDICT_SENT, NULL, NULL});
+    assert_response(c, &(struct response_row){202, "", VERDICT_SENT, NULL, NULL});
     case_free(c);
 }
 
@@ -147,17 +147,17 @@ static void notifications_sharing_a_group_key_get_distinct_aliases(void **state 
     struct notice first = *case_notice(c, CASE_FIRING);
     struct str alias;
 
-    first.apart = STR("b/opsgenie[0]");
+    first.key_suffix = STR("b/opsgenie[0]");
     assert_int_equal(case_build(c, &first), 0);
-    assert_int_equal(c->call.kept.n, 1);
-    alias = c->call.kept.v[0].value;
+    assert_int_equal(c->call.receiver_data.n, 1);
+    alias = c->call.receiver_data.v[0].value;
     assert_int_equal(alias.n, strlen(SENDING_HASH));
     assert_false(str_eq_c(alias, SENDING_HASH));
     assert_true(str_contains(case_body(c), alias));
     assert_int_equal(case_build(c, case_notice(c, CASE_RESOLVED)), 0);
     assert_true(str_contains(c->send.url, alias));
     /* An alert that was opened without a distinct alias is closed with the default alias. */
-    c->call.kept = (struct labels){0};
+    c->call.receiver_data = (struct labels){0};
     assert_int_equal(case_build(c, case_notice(c, CASE_RESOLVED)), 0);
     assert_true(str_contains(c->send.url, STR(SENDING_HASH)));
     case_free(c);
@@ -173,7 +173,7 @@ static void long_messages_are_truncated(void **state UNUSED)
     /* The message is cut after 129 letters (at "y") and ends with an ellipsis. */
     assert_true(str_contains(case_body(c), STR("wxy…\",\"description\":\"")));
     assert_true(case_body(c).n > 15000 && case_body(c).n < 15500);
-    assert_answer(c, &(struct answer_row){202, "", VERDICT_NEXT, NULL, NULL});
+    assert_response(c, &(struct response_row){202, "", VERDICT_NEXT, NULL, NULL});
     assert_int_equal(case_body(c).n, strlen("{\"message\":\"\"}\n") + 129 + 3);
     case_free(c);
 }
@@ -195,8 +195,8 @@ static void large_group_is_sent_up_to_the_size_limit(void **state UNUSED)
 
     assert_int_equal(case_build(c, case_notice(c, CASE_MANY)), 0);
     assert_true(str_contains(case_body(c), STR("[FIRING:120]")));
-    assert_true(c->call.left_out > 0 && str_contains(case_body(c), STR(" more alerts\",")));
-    assert_false(c->call.cut);
+    assert_true(c->call.omitted_alerts > 0 && str_contains(case_body(c), STR(" more alerts\",")));
+    assert_false(c->call.truncated);
     case_free(c);
 }
 
@@ -284,7 +284,7 @@ static void build_errors_are_reported(void **state UNUSED)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-        assert_unbuilt(&cases[i].s, cases[i].code, cases[i].error);
+        assert_request_not_built(&cases[i].s, cases[i].code, cases[i].error);
     assert_sends(
         &(struct sending){"opsgenie", "{api_key: K, source: s, note: '{{ .Y }}'}", NULL, NULL},
         CASE_RESOLVED, /* Fields that the close request does not use are not rendered. */
@@ -294,7 +294,7 @@ static void build_errors_are_reported(void **state UNUSED)
 static void responses_are_classified(void **state UNUSED)
 {
     static const struct sending g = {"opsgenie", "{api_key: K}", NULL, NULL};
-    static const struct answer_row cases[] = {
+    static const struct response_row cases[] = {
         {202, "{\"result\":\"Request will be processed\"}", VERDICT_SENT, NULL, NULL},
         {302, "", VERDICT_GIVE_UP, "other", "unexpected status code 302"},
         {401, "no", VERDICT_GIVE_UP, "authError", "unexpected status code 401: no"},
@@ -305,9 +305,9 @@ static void responses_are_classified(void **state UNUSED)
     };
     struct integration_case *c = case_new("opsgenie", "{api_key: K}", NULL);
 
-    assert_answers(&g, cases, ARRAY_SIZE(cases));
+    assert_responses(&g, cases, ARRAY_SIZE(cases));
     assert_int_equal(case_build(c, case_notice(c, CASE_FIRING)), 0);
-    assert_int_equal(case_lost(c).verdict, VERDICT_RETRY);
+    assert_int_equal(case_connect_failure(c).verdict, VERDICT_RETRY);
     case_free(c);
 }
 

@@ -306,7 +306,7 @@ static void build_errors_are_reported(void **state UNUSED)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-        assert_unbuilt(&cases[i].s, cases[i].code, cases[i].error);
+        assert_request_not_built(&cases[i].s, cases[i].code, cases[i].error);
     /* A v1 resolve event has no client field, so that template is not rendered. */
     assert_sends(
         &(struct sending){"pagerduty",
@@ -324,7 +324,7 @@ static void responses_are_classified(void **state UNUSED)
 {
     static const struct sending v1 = {"pagerduty", "{service_key: S}", NULL, NULL};
     static const struct sending v2 = {"pagerduty", "{routing_key: R}", NULL, NULL};
-    static const struct answer_row v2_responses[] = {
+    static const struct response_row v2_responses[] = {
         {202, "{\"status\":\"success\"}", VERDICT_SENT, NULL, NULL},
         {200, "", VERDICT_SENT, NULL, NULL},
         {301, "", VERDICT_GIVE_UP, "other", "unexpected status code 301"},
@@ -351,7 +351,7 @@ static void responses_are_classified(void **state UNUSED)
         {500, "x", VERDICT_RETRY, "serverError", "unexpected status code 500"},
         {503, "", VERDICT_RETRY, "serverError", "unexpected status code 503"},
     };
-    static const struct answer_row v1_responses[] = {
+    static const struct response_row v1_responses[] = {
         {200, "", VERDICT_SENT, NULL, NULL},
         {400, "{\"message\":\"m\",\"errors\":[\"e\"]}", VERDICT_GIVE_UP, "other",
          "unexpected status code 400: m: e"},
@@ -361,10 +361,10 @@ static void responses_are_classified(void **state UNUSED)
     };
     struct integration_case *c = case_new("pagerduty", "{routing_key: R}", NULL);
 
-    assert_answers(&v1, v1_responses, ARRAY_SIZE(v1_responses));
-    assert_answers(&v2, v2_responses, ARRAY_SIZE(v2_responses));
+    assert_responses(&v1, v1_responses, ARRAY_SIZE(v1_responses));
+    assert_responses(&v2, v2_responses, ARRAY_SIZE(v2_responses));
     assert_int_equal(case_build(c, case_notice(c, CASE_FIRING)), 0);
-    assert_int_equal(case_lost(c).verdict, VERDICT_RETRY);
+    assert_int_equal(case_connect_failure(c).verdict, VERDICT_RETRY);
     case_free(c);
 }
 

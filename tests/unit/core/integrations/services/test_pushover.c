@@ -151,13 +151,13 @@ static void build_errors_are_reported(void **state UNUSED)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-        assert_unbuilt(&cases[i].s, cases[i].code, cases[i].error);
+        assert_request_not_built(&cases[i].s, cases[i].code, cases[i].error);
 }
 
 static void responses_are_classified(void **state UNUSED)
 {
     static const struct sending g = {"pushover", ACCOUNT "}", NULL, NULL};
-    static const struct answer_row cases[] = {
+    static const struct response_row cases[] = {
         {200, "{\"status\":1}", VERDICT_SENT, NULL, NULL},
         {200, "", VERDICT_SENT, NULL, NULL},
         {200, "{\"user\":\"invalid\",\"status\":0}", VERDICT_GIVE_UP, "clientError",
@@ -176,10 +176,10 @@ static void responses_are_classified(void **state UNUSED)
     };
     struct integration_case *c = case_new("pushover", ACCOUNT "}", NULL);
 
-    assert_answers(&g, cases, ARRAY_SIZE(cases));
+    assert_responses(&g, cases, ARRAY_SIZE(cases));
     assert_int_equal(case_build(c, case_notice(c, CASE_FIRING)), 0);
-    assert_int_equal(case_lost(c).verdict, VERDICT_RETRY);
-    assert_int_equal(case_lost(c).delay_ms, 5000);
+    assert_int_equal(case_connect_failure(c).verdict, VERDICT_RETRY);
+    assert_int_equal(case_connect_failure(c).delay_ms, 5000);
     case_free(c);
 }
 

@@ -102,14 +102,14 @@ static void forbidden_avatar_is_omitted(void **state)
         NULL, NULL};
     static const char rejection[] = "{\"success\":false,\"error\":\"Not enough permission\"}";
     struct integration_case *c = sending_built(&s, CASE_FIRING);
-    struct judgement j;
+    struct integration_result j;
 
     (void)state;
     assert_int_equal(case_answer(c, 400, "application/json", rejection).verdict, VERDICT_NEXT);
     assert_str_eq(case_body(c), "{\"attachments\":[{\"title\":\"t\"}]}\n");
     j = case_answer(c, 200, "application/json", "{\"success\":true}");
     assert_int_equal(j.verdict, VERDICT_SENT);
-    assert_str_eq(j.outdated, "icon_url needs the permission message-impersonate");
+    assert_str_eq(j.config_warning, "icon_url needs the permission message-impersonate");
     case_free(c);
     c = sending_built(&s, CASE_FIRING);
     (void)case_answer(c, 400, "application/json", rejection);
@@ -187,8 +187,8 @@ static void token_files_are_read_and_retried_if_missing(void **state)
     assert_sends(&id, CASE_FIRING, want); /* The file takes precedence over the global value. */
     assert_sends(&global_token, CASE_FIRING, want);
     assert_sends(&global_id, CASE_FIRING, want);
-    assert_unbuilt(&unread, -EAGAIN, "could not read f: no such file");
-    assert_unbuilt(&unread_id, -EAGAIN, "could not read f: no such file");
+    assert_request_not_built(&unread, -EAGAIN, "could not read f: no such file");
+    assert_request_not_built(&unread_id, -EAGAIN, "could not read f: no such file");
 }
 
 /* Templates are rendered in this order: title, the attachment's other strings, fields, actions,
@@ -210,13 +210,13 @@ static void first_template_error_is_reported(void **state)
         struct sending s = {"rocketchat", entry, NULL, NULL};
 
         (void)snprintf(entry, sizeof(entry), "{" TOKENS ", %s}", entries[i]);
-        assert_unbuilt(&s, 0, NOPE);
+        assert_request_not_built(&s, 0, NOPE_TEMPLATE_ERROR);
     }
 }
 
 static void responses_are_classified(void **state)
 {
-    static const struct answer_row rows[] = {
+    static const struct response_row rows[] = {
         {200, "{\"success\":true,\"ts\":1}", VERDICT_SENT},
         {200, "{\"Success\":true}", VERDICT_SENT, NULL, NULL, "text/plain"},
         {200, "{\"success\":false,\"error\":\"[invalid-channel]\"}", VERDICT_GIVE_UP, "clientError",
@@ -232,8 +232,8 @@ static void responses_are_classified(void **state)
     };
 
     (void)state;
-    assert_answers(&plain, rows, ARRAY_SIZE(rows));
-    assert_usual_refusals(&plain, "channel \"#ops\": ");
+    assert_responses(&plain, rows, ARRAY_SIZE(rows));
+    assert_default_error_responses(&plain, "channel \"#ops\": ");
 }
 
 static void hostile_values_cannot_change_the_request(void **state)
@@ -248,8 +248,8 @@ static void hostile_values_cannot_change_the_request(void **state)
         NULL, NULL};
 
     (void)state;
-    assert_unbroken(&plain, NULL);
-    assert_unbroken(&all, NULL);
+    assert_hostile_strings_escaped(&plain, NULL);
+    assert_hostile_strings_escaped(&all, NULL);
 }
 
 static void message_text_sets_the_top_level_text(void **state UNUSED)

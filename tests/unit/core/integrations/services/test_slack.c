@@ -114,7 +114,7 @@ static void failed_template_does_not_prevent_sending(void **state)
     struct integration_case *c = sending_built(&s, CASE_FIRING);
 
     (void)state;
-    assert_str_eq(c->call.ignored,
+    assert_str_eq(c->call.ignored_error,
                   "template: :1:10: executing \"\" at <.Nope>: can't evaluate field Nope in type "
                   "*template.Data");
     for (size_t i = 0; i < ARRAY_SIZE(parts); i++) {
@@ -179,8 +179,8 @@ static void url_and_token_may_be_in_files(void **state)
     c = sending_built(&global_elsewhere, CASE_FIRING);
     assert_str_eq(c->send.url, "https://gov.example/global");
     case_free(c);
-    assert_unbuilt(&no_url, -ENOENT, "could not read f: no such file");
-    assert_unbuilt(&no_token, -EAGAIN, "could not read f: no such file");
+    assert_request_not_built(&no_url, -ENOENT, "could not read f: no such file");
+    assert_request_not_built(&no_token, -EAGAIN, "could not read f: no such file");
 }
 
 /* ---- update_message ---- */
@@ -200,20 +200,21 @@ static void assert_posts(struct integration_case *c, const char *url, const char
 static void posted_message_is_updated(void **state)
 {
     struct integration_case *c = case_new(updating.kind, updating.entry, NULL);
-    struct judgement j;
+    struct integration_result j;
 
     (void)state;
     assert_posts(c, BOT, "#ops", NULL);
     j = case_answer(c, 200, "application/json; charset=utf-8",
                     "{\"ok\":true,\"channel\":\"C024\",\"ts\":\"1503435956.000247\"}");
     assert_int_equal(j.verdict, VERDICT_SENT);
-    assert_int_equal(c->call.kept.n, 2);
+    assert_int_equal(c->call.receiver_data.n, 2);
     assert_posts(c, "https://slack.com/api/chat.update", "C024", "1503435956.000247");
     /* An error names the channel that the request was sent to. */
     j = case_answer(c, 200, "application/json", "{\"ok\":false,\"error\":\"invalid_auth\"}");
     assert_int_equal(j.verdict, VERDICT_GIVE_UP);
     assert_str_eq(j.error, "channel \"C024\": error response from Slack: invalid_auth");
-    c->call.kept = (struct labels){0}; /* Simulate the first notification of a new incident. */
+    c->call.receiver_data =
+        (struct labels){0}; /* Simulate the first notification of a new incident. */
     assert_posts(c, BOT, "#ops", NULL);
     case_free(c);
 }
@@ -230,11 +231,11 @@ static void message_that_cannot_be_updated_is_posted_again(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(errors); i++) {
         struct integration_case *c = case_new(updating.kind, updating.entry, NULL);
-        struct judgement j;
+        struct integration_result j;
         char body[100];
 
         (void)snprintf(body, sizeof(body), "{\"ok\":false,\"error\":\"%s\"}", errors[i]);
-        c->call.kept = (struct labels){both, 2};
+        c->call.receiver_data = (struct labels){both, 2};
         assert_posts(c, "https://slack.com/api/chat.update", "C024", "1.2");
         j = case_answer(c, 200, "application/json", body);
         assert_int_equal(j.verdict, VERDICT_NEXT);
@@ -247,7 +248,7 @@ static void message_that_cannot_be_updated_is_posted_again(void **state)
         j = case_answer(c, 200, "application/json",
                         "{\"ok\":true,\"channel\":\"C9\",\"ts\":\"3.4\"}");
         assert_int_equal(j.verdict, VERDICT_SENT);
-        assert_str_eq(labels_get(c->call.kept, STR("threadTs")), "3.4");
+        assert_str_eq(labels_get(c->call.receiver_data, STR("threadTs")), "3.4");
         case_free(c);
     }
 }
@@ -274,7 +275,7 @@ static void size_rejection_causes_a_smaller_message(void **state)
 
         assert_int_equal(case_answer(c, cases[i].status, cases[i].type, cases[i].body).verdict,
                          VERDICT_NEXT);
-        assert_true(c->call.left_out > 0);
+        assert_true(c->call.omitted_alerts > 0);
         case_free(c);
     }
 }
@@ -306,9 +307,9 @@ static void update_needs_both_channel_id_and_timestamp(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(bodies); i++) {
         assert_posts(c, BOT, "#ops", NULL);
         assert_int_equal(case_answer(c, 200, "application/json", bodies[i]).verdict, VERDICT_SENT);
-        assert_int_equal(c->call.kept.n, 0);
+        assert_int_equal(c->call.receiver_data.n, 0);
     }
-    c->call.kept = (struct labels){half, 1};
+    c->call.receiver_data = (struct labels){half, 1};
     assert_posts(c, BOT, "#ops", NULL);
     case_free(c);
 }
@@ -319,14 +320,14 @@ static void no_state_is_saved_without_update_message(void **state)
     struct label both[] = {{STR("channelId"), STR("C024")}, {STR("threadTs"), STR("1.2")}};
 
     (void)state;
-    c->call.kept = (struct labels){both, 2};
+    c->call.receiver_data = (struct labels){both, 2};
     assert_posts(c, "https://hooks.example/s", "#ops", NULL);
-    c->call.kept = (struct labels){0};
+    c->call.receiver_data = (struct labels){0};
     assert_int_equal(
         case_answer(c, 200, "application/json", "{\"ok\":true,\"channel\":\"C\",\"ts\":\"1\"}")
             .verdict,
         VERDICT_SENT);
-    assert_int_equal(c->call.kept.n, 0);
+    assert_int_equal(c->call.receiver_data.n, 0);
     case_free(c);
 }
 
@@ -334,7 +335,7 @@ static void no_state_is_saved_without_update_message(void **state)
 
 static void responses_are_classified(void **state)
 {
-    static const struct answer_row rows[] = {
+    static const struct response_row rows[] = {
         {200, "ok", VERDICT_SENT, NULL, NULL, "text/html"},
         {200, "ok", VERDICT_SENT, NULL, NULL, ""},
         {200, "ok\n", VERDICT_GIVE_UP, "clientError",
@@ -358,20 +359,20 @@ static void responses_are_classified(void **state)
     };
 
     (void)state;
-    assert_answers(&plain, rows, ARRAY_SIZE(rows));
-    assert_usual_refusals(&plain, "channel \"#ops\": ");
+    assert_responses(&plain, rows, ARRAY_SIZE(rows));
+    assert_default_error_responses(&plain, "channel \"#ops\": ");
 }
 
 static void errors_quote_the_rendered_channel(void **state)
 {
     static const struct sending s = {
         "slack", "{api_url: 'https://h/', channel: \"#{{ .Status }}\\\"\\x01\"}", NULL, NULL};
-    static const struct answer_row rows[] = {
+    static const struct response_row rows[] = {
         {500, "", VERDICT_RETRY, "serverError",
          "channel \"#firing\\\"\\x01\": unexpected status code 500"}};
 
     (void)state;
-    assert_answers(&s, rows, ARRAY_SIZE(rows));
+    assert_responses(&s, rows, ARRAY_SIZE(rows));
 }
 
 static void hostile_values_cannot_change_the_request(void **state)
@@ -389,8 +390,8 @@ static void hostile_values_cannot_change_the_request(void **state)
         NULL, NULL};
 
     (void)state;
-    assert_unbroken(&plain, NULL);
-    assert_unbroken(&all, NULL);
+    assert_hostile_strings_escaped(&plain, NULL);
+    assert_hostile_strings_escaped(&all, NULL);
 }
 
 static enum verdict answer_ok(struct integration_case *c, const char *ts)
@@ -446,7 +447,7 @@ static void an_updated_message_has_its_history_in_the_thread(void **state UNUSED
     assert_int_equal(answer_ok(c, "1.1"), VERDICT_NEXT);
     assert_replies(c, "1.1");
     assert_int_equal(answer_ok(c, "3.3"), VERDICT_SENT);
-    assert_str_eq(labels_get(c->call.kept, STR("threadTs")), "1.1");
+    assert_str_eq(labels_get(c->call.receiver_data, STR("threadTs")), "1.1");
     case_free(c);
 }
 

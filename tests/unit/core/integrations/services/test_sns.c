@@ -168,7 +168,7 @@ static void sms_limit_counts_characters_not_bytes(void **state)
               CASE_LONG);
 
     (void)state;
-    assert_false(c->call.cut);
+    assert_false(c->call.truncated);
     assert_int_equal(field(c, "Message").n, 1500 * strlen("%D0%B6"));
     case_free(c);
 }
@@ -198,7 +198,7 @@ static void default_message_lists_the_alerts(void **state)
     assert_str_eq(field(c, "Subject"), "%5BFIRING%3A120%5D+HighLatency+%28checkout+critical%29");
     assert_true(str_contains(field(c, "Message"), STR("instance+%3D+web-0%0A")));
     assert_true(str_contains(field(c, "Message"), STR("instance+%3D+web-119%0A")));
-    assert_false(c->call.cut);
+    assert_false(c->call.truncated);
     case_free(c);
 }
 
@@ -243,7 +243,7 @@ static void long_fields_are_truncated(void **state)
               CASE_LONG);
 
     (void)state;
-    assert_true(c->call.cut);
+    assert_true(c->call.truncated);
     /* Attributes do not count toward the SMS limit. */
     assert_int_equal(field(c, "Message").n, 1600);
     assert_str_eq(field(c, "MessageAttributes.entry.1.Name"), "truncated");
@@ -252,7 +252,7 @@ static void long_fields_are_truncated(void **state)
     case_free(c);
 
     c = build("{topic_arn: x, message: '{{ .CommonAnnotations.summary }}', " SIGV4 "}", CASE_LONG);
-    assert_false(c->call.cut);
+    assert_false(c->call.truncated);
     assert_int_equal(field(c, "Message").n, 60000);
     assert_str_eq(field(c, "MessageAttributes.entry.1.Name"), "absent");
     case_free(c);
@@ -277,7 +277,7 @@ static void an_eleventh_attribute_is_not_added(void **state)
               CASE_LONG);
 
     (void)state;
-    assert_true(c->call.cut);
+    assert_true(c->call.truncated);
     assert_str_eq(field(c, "MessageAttributes.entry.10.Name"), "j");
     assert_str_eq(field(c, "MessageAttributes.entry.11.Name"), "absent");
     case_free(c);
@@ -314,7 +314,7 @@ static void oversized_message_drops_alerts(void **state)
     struct str message = field(c, "Message");
 
     (void)state;
-    assert_true(c->call.left_out > 0 && c->call.left_out < 119);
+    assert_true(c->call.omitted_alerts > 0 && c->call.omitted_alerts < 119);
     assert_true(str_ends(message, STR("+more+alerts")));
     assert_str_eq(field(c, "MessageAttributes.entry.2.Name"), "truncated");
     case_free(c);
@@ -490,7 +490,7 @@ static void role_credentials_are_fetched_and_cached(void **state)
 {
     struct integration_case *c =
         build("{topic_arn: x, message: m, subject: '', " ROLE ", external_id: e/1}}", CASE_FIRING);
-    struct judgement j;
+    struct integration_result j;
 
     (void)state;
     assert_str_eq(c->send.url, "https://sts.eu-west-1.amazonaws.com/");
@@ -531,7 +531,7 @@ static void role_credentials_are_fetched_and_cached(void **state)
 static void assert_role(int status, const char *body, enum verdict verdict, const char *error)
 {
     struct integration_case *c = build("{topic_arn: x, " ROLE "}}", CASE_FIRING);
-    struct judgement j = case_answer(c, status, "text/xml", body);
+    struct integration_result j = case_answer(c, status, "text/xml", body);
 
     assert_int_equal(j.verdict, verdict);
     assert_str_eq(j.error, error);
@@ -572,12 +572,12 @@ static void failed_template_does_not_prevent_sending(void **state)
                             arena_fmt(a, "{%s%s: '{{ .Nope }}', " SIGV4 "}", target, names[i]).p,
                             NULL, NULL};
 
-        assert_unbuilt(&s, 0, NOPE);
+        assert_request_not_built(&s, 0, NOPE_TEMPLATE_ERROR);
     }
-    assert_unbuilt(&(struct sending){"sns",
-                                     "{topic_arn: x, attributes: {a: '{{ .Nope }}'}, " SIGV4 "}",
-                                     NULL, NULL},
-                   0, NOPE);
+    assert_request_not_built(
+        &(struct sending){"sns", "{topic_arn: x, attributes: {a: '{{ .Nope }}'}, " SIGV4 "}", NULL,
+                          NULL},
+        0, NOPE_TEMPLATE_ERROR);
     arena_free(a);
 }
 
@@ -647,14 +647,14 @@ static void responses_are_classified(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        struct judgement j = case_answer(c, cases[i].status, "text/xml", cases[i].body);
+        struct integration_result j = case_answer(c, cases[i].status, "text/xml", cases[i].body);
 
         assert_int_equal(j.verdict, cases[i].want);
         assert_str_eq(j.error, cases[i].error);
         if (cases[i].reason != NULL)
             assert_string_equal(j.reason, cases[i].reason);
     }
-    assert_int_equal(case_lost(c).verdict, VERDICT_RETRY);
+    assert_int_equal(case_connect_failure(c).verdict, VERDICT_RETRY);
     case_free(c);
 }
 

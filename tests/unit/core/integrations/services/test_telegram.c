@@ -92,7 +92,7 @@ static void long_messages_are_truncated(void **state)
     assert_true(str_starts(text, STR("<b>firing</b> <a href=\"http://x/\"><i>abc")));
     assert_true(str_ends(text, STR("…</i></a>")));
     assert_int_equal(html_text_size(text), 4096);
-    assert_true(c->call.cut);
+    assert_true(c->call.truncated);
     case_free(c);
     c = sending_built(&markdown, CASE_LONG);
     text = sending_text(c, "text");
@@ -170,10 +170,11 @@ static void file_errors_are_temporary_but_template_errors_are_not(void **state)
         "telegram", "{bot_token_file: f, chat_id: 1, message: '{{ .Nope }}'}", NULL, NULL};
 
     (void)state;
-    assert_unbuilt(&token, -EAGAIN, "could not read f: no such file");
-    assert_unbuilt(&chat, -EAGAIN, "could not read f: no such file");
-    assert_unbuilt(&invalid_chat_id, -EAGAIN, "could not parse chat_id from f: no whole number");
-    assert_unbuilt(&bad, -EINVAL, NOPE);
+    assert_request_not_built(&token, -EAGAIN, "could not read f: no such file");
+    assert_request_not_built(&chat, -EAGAIN, "could not read f: no such file");
+    assert_request_not_built(&invalid_chat_id, -EAGAIN,
+                             "could not parse chat_id from f: no whole number");
+    assert_request_not_built(&bad, -EINVAL, NOPE_TEMPLATE_ERROR);
 }
 
 /* If a group has become a supergroup, the message is resent to the new chat ID immediately, and
@@ -185,7 +186,7 @@ static void migrated_chat_is_followed(void **state)
         "to "
         "a supergroup chat\",\"parameters\":{\"migrate_to_chat_id\":-1009876543210}}";
     struct integration_case *c = sending_built(&plain, CASE_FIRING);
-    struct judgement j;
+    struct integration_result j;
 
     (void)state;
     for (int i = 0; i < 2; i++) {
@@ -196,7 +197,7 @@ static void migrated_chat_is_followed(void **state)
         assert_str_eq(sending_text(c, "chat_id"), "-1009876543210");
         j = case_answer(c, 200, "application/json", "{\"ok\":true}");
         assert_int_equal(j.verdict, VERDICT_SENT);
-        assert_str_eq(j.outdated, "the chat has moved, its chat_id is -1009876543210");
+        assert_str_eq(j.config_warning, "the chat has moved, its chat_id is -1009876543210");
         assert_int_equal(case_build(c, case_notice(c, CASE_TWO)), 0);
     }
     assert_int_equal(case_answer(c, 400, "application/json", moved).verdict, VERDICT_RETRY);
@@ -251,7 +252,7 @@ static void invalid_markup_is_resent_as_plain_text(void **state)
         assert_false(str_contains(case_body(c), STR("parse_mode")));
         assert_int_equal(case_answer(c, 200, "application/json", "{\"ok\":true}").verdict,
                          VERDICT_SENT);
-        assert_str_eq(c->call.ignored, cases[i].ignored);
+        assert_str_eq(c->call.ignored_error, cases[i].ignored);
         /* The plain-text fallback is used only once, because there is no more markup to remove. */
         assert_int_equal(case_answer(c, 400, "application/json", unparsed).verdict, VERDICT_RETRY);
         case_free(c);
@@ -268,14 +269,14 @@ static void missing_topic_falls_back_to_the_main_chat(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(gone); i++) {
         struct integration_case *c = sending_built(&s, CASE_FIRING);
-        struct judgement j;
+        struct integration_result j;
 
         assert_int_equal(case_answer(c, 400, "application/json", gone[i]).verdict, VERDICT_NEXT);
         assert_false(str_contains(case_body(c), STR("message_thread_id")));
         assert_str_eq(sending_text(c, "parse_mode"), "HTML");
         j = case_answer(c, 200, "application/json", "{\"ok\":true}");
         assert_int_equal(j.verdict, VERDICT_SENT);
-        assert_str_eq(j.outdated, "the chat has no open topic with message_thread_id 7");
+        assert_str_eq(j.config_warning, "the chat has no open topic with message_thread_id 7");
         case_free(c);
     }
 }
@@ -295,7 +296,7 @@ static void markup_counts_toward_the_byte_limit(void **state)
 
     (void)state;
     assert_in_range(before, 16384, 32768);
-    assert_true(c->call.left_out > 0);
+    assert_true(c->call.omitted_alerts > 0);
     assert_int_equal(case_answer(c, 400, "application/json", REJECTION("text is too long")).verdict,
                      VERDICT_NEXT);
     assert_true(sending_text(c, "text").n < before);
@@ -304,7 +305,7 @@ static void markup_counts_toward_the_byte_limit(void **state)
 
 static void responses_are_classified(void **state)
 {
-    static const struct answer_row rows[] = {
+    static const struct response_row rows[] = {
         {200, "{\"ok\":true,\"result\":{\"message_id\":1}}", VERDICT_SENT},
         {500, "{\"OK\":true}", VERDICT_SENT}, /* The HTTP status is ignored. */
         {400, "{\"ok\":false,\"error_code\":400,\"description\":\"Bad Request: chat not found\"}",
@@ -338,7 +339,7 @@ static void responses_are_classified(void **state)
     };
 
     (void)state;
-    assert_answers(&plain, rows, ARRAY_SIZE(rows));
+    assert_responses(&plain, rows, ARRAY_SIZE(rows));
 }
 
 /* A rejected page is not retried, so that the user's next contact method does not have to wait for
@@ -406,9 +407,9 @@ static void hostile_values_cannot_change_the_request(void **state)
         NULL, NULL};
 
     (void)state;
-    assert_unbroken(&plain, escaped);
-    assert_unbroken(&marked, escaped);
-    assert_unbroken(&as_text, NULL);
+    assert_hostile_strings_escaped(&plain, escaped);
+    assert_hostile_strings_escaped(&marked, escaped);
+    assert_hostile_strings_escaped(&as_text, NULL);
 }
 
 static void timeout_limits_the_request(void **state UNUSED)

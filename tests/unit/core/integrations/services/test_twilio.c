@@ -128,7 +128,7 @@ static void build_errors_are_reported(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-        assert_unbuilt(&cases[i].s, cases[i].code, cases[i].error);
+        assert_request_not_built(&cases[i].s, cases[i].code, cases[i].error);
 }
 
 #define ERROR(code, error) "{\"code\": " code ", \"message\": \"" error "\", \"status\": 400}"
@@ -138,7 +138,7 @@ static void build_errors_are_reported(void **state)
 static void responses_are_classified(void **state)
 {
     static const struct sending g = {"twilio", ACCOUNT "}", NULL, NULL};
-    static const struct answer_row cases[] = {
+    static const struct response_row cases[] = {
         {201, "{\"sid\":\"SM1\",\"status\":\"queued\",\"error_code\":null}", VERDICT_SENT},
         {201, "", VERDICT_SENT},
         {400, ERROR("21211", "Invalid 'To' Phone Number"), VERDICT_GIVE_UP, "clientError",
@@ -160,7 +160,7 @@ static void responses_are_classified(void **state)
     };
 
     (void)state;
-    assert_answers(&g, cases, ARRAY_SIZE(cases));
+    assert_responses(&g, cases, ARRAY_SIZE(cases));
 }
 
 static void message_rejected_as_too_long_is_resent_shorter(void **state)
@@ -193,22 +193,22 @@ static void callback_signatures_are_verified(void **state)
                                                STR_INIT("https://mycompany.com/myapp.php"),
                                            .secret = STR_INIT("not this"),
                                            .auth_token = STR_INIT("12345")};
-    struct twilio_posted p = {.query = STR("foo=1&bar=2"),
-                              .body = STR("To=%2B18005551212&Digits=1234&Caller=%2B12349013030&"
-                                          "From=%2B12349013030&CallSid=CA1234567890ABCDE"),
-                              .signature = STR("0/KCTR6DLpKmkAf8muzZqo1nDgQ=")};
+    struct twilio_callback p = {.query = STR("foo=1&bar=2"),
+                                .body = STR("To=%2B18005551212&Digits=1234&Caller=%2B12349013030&"
+                                            "From=%2B12349013030&CallSid=CA1234567890ABCDE"),
+                                .signature = STR("0/KCTR6DLpKmkAf8muzZqo1nDgQ=")};
     struct arena *a = arena_new(0);
 
     (void)state;
-    assert_true(twilio_has_signed(&c, NULL, &p, a));
+    assert_true(twilio_signature_is_valid(&c, NULL, &p, a));
     p.query = STR("foo=1&bar=3");
-    assert_false(twilio_has_signed(&c, NULL, &p, a));
+    assert_false(twilio_signature_is_valid(&c, NULL, &p, a));
     p.query = STR("foo=1&bar=2");
     /* A form with too many fields is rejected, because the last ones would not be verified. */
     p.body = many_fields(p.body, a);
-    assert_false(twilio_has_signed(&c, NULL, &p, a));
+    assert_false(twilio_signature_is_valid(&c, NULL, &p, a));
     p.signature = STR_EMPTY;
-    assert_false(twilio_has_signed(&c, NULL, &p, a));
+    assert_false(twilio_signature_is_valid(&c, NULL, &p, a));
     arena_free(a);
 }
 
@@ -234,7 +234,7 @@ static void signature_is_valid_with_or_without_the_port(void **state)
         const struct twilio_config c = {.answer_url = str_from(cases[i].configured),
                                         .secret = STR_INIT("12345")};
         /* A duplicate pair is signed only once. */
-        struct twilio_posted p = {.body = STR("b=2&a=1&b=2")};
+        struct twilio_callback p = {.body = STR("b=2&a=1&b=2")};
         struct arena *a = arena_new(0);
         struct buf signature CLEARED = BUF_EMPTY;
         uint8_t digest[SHA1_BYTES];
@@ -242,7 +242,7 @@ static void signature_is_valid_with_or_without_the_port(void **state)
         assert_true(hmac_sha1(c.secret, arena_fmt(a, "%sa1b2", cases[i].signed_for), digest));
         base64_add(&signature, (struct str){(const char *)digest, sizeof(digest)}, false);
         p.signature = buf_str(&signature);
-        assert_int_equal(twilio_has_signed(&c, NULL, &p, a), cases[i].valid);
+        assert_int_equal(twilio_signature_is_valid(&c, NULL, &p, a), cases[i].valid);
         arena_free(a);
     }
 }
@@ -270,7 +270,7 @@ static void page_requests_a_status_callback_if_possible(void **state)
     assert_true(str_contains(case_body(c), STR("Answer+1+to+acknowledge.")));
     assert_int_equal(case_answer(c, 400, "", ERROR("21609", "Invalid URL")).verdict, VERDICT_NEXT);
     assert_false(str_contains(case_body(c), STR("StatusCallback")));
-    assert_true(str_contains(case_answer(c, 201, "", "{}").outdated, STR("21609")));
+    assert_true(str_contains(case_answer(c, 201, "", "{}").config_warning, STR("21609")));
     page.event = NOTICE_ACKNOWLEDGED;
     assert_int_equal(case_build(c, &n), 0);
     assert_false(str_contains(case_body(c), STR("StatusCallback")));
@@ -325,16 +325,16 @@ static void the_query_goes_before_the_fragment(void **state)
                   "https://t/a?incident=4f1c&user=ann#rc=3&rp=all");
     assert_true(str_ends(twilio_report_url(&c, &page, a), STR("&page=9f86#rc=3&rp=all")));
     for (size_t i = 0; i < ARRAY_SIZE(signed_texts); i++) {
-        struct twilio_posted posted = {.query = STR("user=ann"), .body = STR("Digits=1")};
+        struct twilio_callback posted = {.query = STR("user=ann"), .body = STR("Digits=1")};
         struct buf signature CLEARED = BUF_EMPTY;
         uint8_t digest[SHA1_BYTES];
 
         assert_true(hmac_sha1(c.secret, str_from(signed_texts[i]), digest));
         base64_add(&signature, (struct str){(const char *)digest, sizeof(digest)}, false);
         posted.signature = buf_str(&signature);
-        assert_true(twilio_has_signed(&c, NULL, &posted, a));
+        assert_true(twilio_signature_is_valid(&c, NULL, &posted, a));
         posted.query = STR("user=bob");
-        assert_false(twilio_has_signed(&c, NULL, &posted, a));
+        assert_false(twilio_signature_is_valid(&c, NULL, &posted, a));
     }
 }
 

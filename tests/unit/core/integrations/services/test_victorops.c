@@ -107,7 +107,7 @@ static void large_group_is_sent_up_to_the_size_limit(void **state UNUSED)
     assert_true(str_contains(case_body(c), STR("[FIRING:120]")));
     assert_true(str_contains(case_body(c), STR("web-50")));
     assert_true(str_ends(case_body(c), STR(" more alerts\"}\n")));
-    assert_false(c->call.cut);
+    assert_false(c->call.truncated);
     case_free(c);
 }
 
@@ -132,13 +132,13 @@ static void build_errors_are_reported(void **state UNUSED)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
-        assert_unbuilt(&cases[i].s, cases[i].code, cases[i].error);
+        assert_request_not_built(&cases[i].s, cases[i].code, cases[i].error);
 }
 
 static void responses_are_classified(void **state UNUSED)
 {
     static const struct sending g = {"victorops", "{api_key: K, routing_key: r}", NULL, NULL};
-    static const struct answer_row cases[] = {
+    static const struct response_row cases[] = {
         {200, "{\"result\":\"success\"}", VERDICT_SENT, NULL, NULL},
         {304, "", VERDICT_GIVE_UP, "other", "unexpected status code 304"},
         {400, "bad", VERDICT_GIVE_UP, "clientError", "unexpected status code 400: bad"},
@@ -148,9 +148,9 @@ static void responses_are_classified(void **state UNUSED)
     };
     struct integration_case *c = case_new("victorops", "{api_key: K, routing_key: r}", NULL);
 
-    assert_answers(&g, cases, ARRAY_SIZE(cases));
+    assert_responses(&g, cases, ARRAY_SIZE(cases));
     assert_int_equal(case_build(c, case_notice(c, CASE_FIRING)), 0);
-    assert_int_equal(case_lost(c).verdict, VERDICT_RETRY);
+    assert_int_equal(case_connect_failure(c).verdict, VERDICT_RETRY);
     case_free(c);
 }
 

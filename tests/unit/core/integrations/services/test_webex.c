@@ -67,7 +67,7 @@ static void assert_cut(struct str text, size_t n, const char *end)
     got = sending_text(c, "markdown");
     assert_int_equal(got.n, n);
     assert_true(str_ends(got, str_from(end)));
-    assert_int_equal(c->call.cut, str_ends(str_from(end), STR("…")));
+    assert_int_equal(c->call.truncated, str_ends(str_from(end), STR("…")));
     case_free(c);
 }
 
@@ -112,7 +112,7 @@ static void long_fields_are_truncated(void **state)
     assert_int_equal(got.n, 7439);
     assert_true(str_eq(str_sub(got, 0, 7436), str_sub(text, 0, 7436)));
     assert_true(str_ends(got, STR("…")));
-    assert_true(c->call.cut);
+    assert_true(c->call.truncated);
     case_free(c);
 }
 
@@ -124,19 +124,19 @@ static void failed_template_does_not_prevent_sending(void **state)
                                         NULL, NULL};
 
     (void)state;
-    assert_unbuilt(&message, 0, NOPE);
-    assert_unbuilt(&room, 0, NOPE);
+    assert_request_not_built(&message, 0, NOPE_TEMPLATE_ERROR);
+    assert_request_not_built(&room, 0, NOPE_TEMPLATE_ERROR);
 }
 
 static void responses_are_classified(void **state)
 {
-    static const struct answer_row locked = {
+    static const struct response_row locked = {
         423,  "busy", VERDICT_RETRY, "clientError", "unexpected status code 423: busy",
         NULL, 20,     20000};
 
     (void)state;
-    assert_usual_answers(&plain, "");
-    assert_answers(&plain, &locked, 1);
+    assert_default_responses(&plain, "");
+    assert_responses(&plain, &locked, 1);
 }
 
 static void hostile_values_cannot_change_the_request(void **state)
@@ -147,8 +147,8 @@ static void hostile_values_cannot_change_the_request(void **state)
                                        NULL, NULL};
 
     (void)state;
-    assert_unbroken(&plain, NULL);
-    assert_unbroken(&all, NULL);
+    assert_hostile_strings_escaped(&plain, NULL);
+    assert_hostile_strings_escaped(&all, NULL);
 }
 
 int main(void)

@@ -68,8 +68,8 @@ static void body_contains_the_whole_notice(void **state)
         {CASE_TWO,
          POST BODY("firing", JSON_FIRING("Latency is high") "," JSON_RESOLVED_2, "HighLatency",
                    JSON_COMMON_LABELS, JSON_ANNOTATIONS("Latency is high"), "0")},
-        {CASE_UNICODE, POST BODY("firing", JSON_FIRING(JSON_ODD), "HighLatency", JSON_LABELS("1"),
-                                 JSON_ANNOTATIONS(JSON_ODD), "0")},
+        {CASE_UNICODE, POST BODY("firing", JSON_FIRING(JSON_UNICODE_SUMMARY), "HighLatency",
+                                 JSON_LABELS("1"), JSON_ANNOTATIONS(JSON_UNICODE_SUMMARY), "0")},
         {CASE_BARE, POST BODY("firing", JSON_BARE, "Bare", "{\"alertname\":\"Bare\"}", "{}", "0")},
     };
 
@@ -92,7 +92,7 @@ static void large_notice_is_not_truncated(void **state)
                                                JSON_LABELS("1"), JSON_ANNOTATIONS("%s"), "0"),
                                           text, text)
                                     .p);
-    assert_false(c->call.cut);
+    assert_false(c->call.truncated);
     assert_int_equal(case_build(c, case_notice(c, CASE_MANY)), 0);
     assert_true(str_contains(case_body(c), STR("\"instance\":\"web-119\"")));
     assert_true(str_ends(case_body(c), STR("\"truncatedAlerts\":0}\n")));
@@ -137,7 +137,7 @@ static void failed_payload_template_falls_back_to_the_alert_list(void **state)
 
     (void)state;
     assert_int_equal(case_build(c, case_notice(c, CASE_FIRING)), 0);
-    assert_true(c->call.ignored.n > 0);
+    assert_true(c->call.ignored_error.n > 0);
     assert_true(str_contains(case_body(c), STR("{\"text\":\"[firing] alertname=HighLatency")));
     assert_true(str_contains(case_body(c), STR("A template of this receiver fails")));
     assert_true(str_contains(case_body(c), STR("\"to\":\"ops\"")));
@@ -187,7 +187,7 @@ static void payload_that_is_not_valid_json_is_reported(void **state)
 static void responses_are_classified(void **state)
 {
     static const struct sending s = {"webhook", "{url: 'http://x'}", NULL, NULL};
-    static const struct answer_row rows[] = {
+    static const struct response_row rows[] = {
         {200, "", VERDICT_SENT},
         {204, "", VERDICT_SENT},
         {299, "{\"error\":\"not read\"}", VERDICT_SENT},
@@ -203,7 +203,7 @@ static void responses_are_classified(void **state)
     };
 
     (void)state;
-    assert_answers(&s, rows, ARRAY_SIZE(rows));
+    assert_responses(&s, rows, ARRAY_SIZE(rows));
 }
 
 static void a_resolve_that_looks_like_a_page_is_not_sent(void **state UNUSED)

@@ -14,7 +14,7 @@ static struct integration_case *build(const char *entry, enum case_notice which)
     return c;
 }
 
-static struct judgement give_token(struct integration_case *c)
+static struct integration_result give_token(struct integration_case *c)
 {
     return case_answer(c, 200, "application/json",
                        "{\"errcode\":0,\"access_token\":\"t+1\",\"expires_in\":7200}");
@@ -73,9 +73,9 @@ static void token_is_cached_until_it_expires(void **state)
 
         assert_int_equal(case_answer(c, 200, "", cases[i].answer).verdict, VERDICT_NEXT);
         c->env.now.mono_ms += cases[i].ms - 1;
-        assert_str_eq(message_remembered(&c->call), "t");
+        assert_str_eq(message_cache_get(&c->call), "t");
         c->env.now.mono_ms += 1;
-        assert_str_eq(message_remembered(&c->call), "");
+        assert_str_eq(message_cache_get(&c->call), "");
         case_free(c);
     }
 }
@@ -192,7 +192,7 @@ static void failed_template_does_not_prevent_sending(void **state)
             "wechat", arena_fmt(a, "{api_secret: s, corp_id: c, %s: '{{ .Nope }}'}", names[i]).p,
             GLOBAL, NULL};
 
-        assert_unbuilt(&s, 0, NOPE);
+        assert_request_not_built(&s, 0, NOPE_TEMPLATE_ERROR);
     }
     arena_free(a);
 }
@@ -220,7 +220,7 @@ static void token_responses_are_classified(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         struct integration_case *c = build("{" ENTRY "}", CASE_FIRING);
-        struct judgement j = case_answer(c, cases[i].status, "", cases[i].body);
+        struct integration_result j = case_answer(c, cases[i].status, "", cases[i].body);
 
         assert_int_equal(j.verdict, cases[i].want);
         assert_str_eq(j.error, cases[i].error);
@@ -232,7 +232,7 @@ static void token_responses_are_classified(void **state)
         assert_int_equal(
             case_answer(c, 502, "", i == 0 ? "<html>" : "{\"access_token\":1}").verdict,
             VERDICT_RETRY);
-        assert_int_equal(case_lost(c).verdict, VERDICT_RETRY);
+        assert_int_equal(case_connect_failure(c).verdict, VERDICT_RETRY);
         case_free(c);
     }
 }
@@ -266,7 +266,7 @@ static void message_responses_are_classified(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         struct integration_case *c = build("{" ENTRY "}", CASE_FIRING);
-        struct judgement j;
+        struct integration_result j;
 
         assert_int_equal(give_token(c).verdict, VERDICT_NEXT);
         j = case_answer(c, cases[i].status, "application/json", cases[i].body);
@@ -274,7 +274,7 @@ static void message_responses_are_classified(void **state)
         assert_str_eq(j.error, cases[i].error);
         if (cases[i].reason != NULL)
             assert_string_equal(j.reason, cases[i].reason);
-        assert_int_equal(message_remembered(&c->call).n > 0, cases[i].keeps_token);
+        assert_int_equal(message_cache_get(&c->call).n > 0, cases[i].keeps_token);
         case_free(c);
     }
 }
