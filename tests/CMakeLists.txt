@@ -17,12 +17,12 @@ endif()
 
 add_library(test_lib STATIC)
 file(GLOB test_lib_sources CONFIGURE_DEPENDS lib/*.c)
-list(FILTER test_lib_sources EXCLUDE REGEX "/(asker|crash_vfs|store_bench)\\.c$")
+list(FILTER test_lib_sources EXCLUDE REGEX "/(test_client|crash_vfs|store_bench)\\.c$")
 target_sources(test_lib PRIVATE ${test_lib_sources})
 target_link_libraries(test_lib PUBLIC base PkgConfig::CMOCKA)
 
 # A separate library, because tests of the core must not link SQLite or io.
-add_library(store_test_lib STATIC lib/asker.c lib/crash_vfs.c lib/store_bench.c)
+add_library(store_test_lib STATIC lib/test_client.c lib/crash_vfs.c lib/store_bench.c)
 target_link_libraries(store_test_lib PUBLIC test_lib io)
 
 # tests/unit/global/paging/test_pages.c becomes the program and the test unit_global_paging_test_pages. The target unit_global

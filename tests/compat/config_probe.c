@@ -10,7 +10,7 @@
  * but it must not cause a crash, be rejected without an error message, or change when it is printed
  * and parsed again. */
 #include "common/core/config/am_config.h"
-#include "tests/lib/config_again.h"
+#include "tests/lib/config_round_trip.h"
 
 #include <assert.h>
 #include <stdlib.h>

@@ -4,7 +4,7 @@
 
 #include "edge/core/config/config.h"
 #include "global/core/config/config.h"
-#include "tests/lib/config_again.h"
+#include "tests/lib/config_round_trip.h"
 
 static void check(const struct config_report *r, int rc, bool all)
 {

@@ -2,7 +2,7 @@
 
 #include "common/base/vec.h"
 #include "common/io/store/db.h"
-#include "tests/lib/folder.h"
+#include "tests/lib/temp_dir.h"
 #include "tests/lib/test.h"
 
 static void on_stored(const struct store_report *report, void *arg)

@@ -6,7 +6,7 @@
 #include "common/core/integrations/secret_files.h"
 #include "common/io/sys/files.h"
 #include "common/io/sys/loop.h"
-#include "tests/lib/folder.h"
+#include "tests/lib/temp_dir.h"
 #include "tests/lib/test.h"
 
 #include <stdlib.h>

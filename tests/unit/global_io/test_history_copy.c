@@ -2,7 +2,7 @@
 #include "common/io/sys/clock.h"
 #include "global/io/history_copy.h"
 
-#include "tests/lib/folder.h"
+#include "tests/lib/temp_dir.h"
 #include "tests/lib/test.h"
 
 #include <sys/socket.h>

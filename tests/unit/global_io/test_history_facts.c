@@ -9,7 +9,7 @@
 #include "global/core/sites/members.h"
 #include "global/history_facts.h"
 
-#include "tests/lib/folder.h"
+#include "tests/lib/temp_dir.h"
 #include "tests/lib/test.h"
 
 #define STREAM "11111111-1111-4111-8111-111111111111"

@@ -1,6 +1,6 @@
 /* Tests the options that all integration types share: send_resolved, and http_config, which must
  * apply to every request. */
-#include "tests/lib/sending.h"
+#include "tests/lib/integration_asserts.h"
 
 #include "common/core/schema/http_config.h"
 

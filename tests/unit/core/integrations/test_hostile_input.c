@@ -1,7 +1,7 @@
 /* Tests injection attempts through label values, in every templated field of the integrations that
  * open incidents. Each request must still parse and have the same structure as with a harmless
  * label. */
-#include "tests/lib/sending.h"
+#include "tests/lib/integration_asserts.h"
 #include "tests/lib/test.h"
 
 #include "common/core/integrations/message_url.h"

@@ -1,5 +1,5 @@
 /* Tests that a notification is still sent if its group is too large to fit in the message. */
-#include "tests/lib/sending.h"
+#include "tests/lib/integration_asserts.h"
 #include "tests/lib/test.h"
 
 #define ALERTS 1100

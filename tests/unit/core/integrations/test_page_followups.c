@@ -1,7 +1,7 @@
 /* Tests the follow-ups that are sent after a page when the incident is acknowledged, reassigned or
  * resolved. Services with their own paging get the matching API action, with the deduplication key
  * of the original page. */
-#include "tests/lib/sending.h"
+#include "tests/lib/integration_asserts.h"
 
 #define PAGE_KEY "9f86d081884c7d659a2feaa0c55ad015"
 

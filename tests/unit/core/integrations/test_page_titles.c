@@ -1,5 +1,5 @@
 /* Tests that markup in an alert's name is escaped in the title of a page. */
-#include "tests/lib/sending.h"
+#include "tests/lib/integration_asserts.h"
 
 #define HOOK "{webhook_url: 'http://x'}"
 #define SLACK "{api_url: 'http://x'}"

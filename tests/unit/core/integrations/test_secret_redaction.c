@@ -1,6 +1,6 @@
 /* Tests that configured secrets are redacted from error messages when a service's response repeats
  * them. */
-#include "tests/lib/sending.h"
+#include "tests/lib/integration_asserts.h"
 
 #define PATH "/services/T024BE7LD/wZq8xKpLmNvB"
 #define URL "'https://hooks.example.org" PATH "'"

@@ -3,7 +3,7 @@
 #include "common/base/rand.h"
 #include "common/core/integrations/service_limits.h"
 #include "common/core/integrations/services/registry.h"
-#include "tests/lib/sending.h"
+#include "tests/lib/integration_asserts.h"
 
 #define ALERTS 500
 

@@ -5,10 +5,10 @@
 #include "common/io/sys/files.h"
 #include "common/io/sys/ip_networks.h"
 #include "common/io/sys/url_form.h"
-#include "tests/lib/asker.h"
-#include "tests/lib/folder.h"
 #include "tests/lib/raw_server.h"
+#include "tests/lib/temp_dir.h"
 #include "tests/lib/test.h"
+#include "tests/lib/test_client.h"
 
 #include <openssl/pem.h>
 #include <openssl/rsa.h>

@@ -2,10 +2,10 @@
 #include "common/core/schema/http_config.h"
 #include "common/io/sys/files.h"
 #include "common/io/sys/ip_networks.h"
-#include "tests/lib/asker.h"
-#include "tests/lib/folder.h"
 #include "tests/lib/raw_server.h"
+#include "tests/lib/temp_dir.h"
 #include "tests/lib/test.h"
+#include "tests/lib/test_client.h"
 
 #include <arpa/inet.h>
 #include <netinet/tcp.h>

@@ -1,11 +1,11 @@
 /* Tests how tls_config settings affect requests, using servers on loopback. */
 #include "common/core/schema/http_config.h"
 #include "common/io/client/transport.h"
-#include "tests/lib/asker.h"
 #include "tests/lib/certs.h"
-#include "tests/lib/folder.h"
 #include "tests/lib/raw_server.h"
+#include "tests/lib/temp_dir.h"
 #include "tests/lib/test.h"
+#include "tests/lib/test_client.h"
 
 #include <openssl/pem.h>
 #include <stdlib.h>

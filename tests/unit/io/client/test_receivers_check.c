@@ -4,7 +4,7 @@
 #include "common/io/client/receivers_check.h"
 #include "tests/lib/certs.h"
 #include "tests/lib/config_text.h"
-#include "tests/lib/folder.h"
+#include "tests/lib/temp_dir.h"
 #include "tests/lib/test.h"
 
 #include <stdlib.h>

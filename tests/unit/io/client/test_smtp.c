@@ -5,11 +5,11 @@
 #include "common/io/client/smtp_auth.h"
 #include "common/io/client/smtp_text.h"
 #include "common/io/sys/ip_networks.h"
-#include "tests/lib/asker.h"
 #include "tests/lib/certs.h"
-#include "tests/lib/folder.h"
 #include "tests/lib/smtp_server.h"
+#include "tests/lib/temp_dir.h"
 #include "tests/lib/test.h"
+#include "tests/lib/test_client.h"
 
 #include <stdlib.h>
 

@@ -2,10 +2,10 @@
  * attempts and DNS failures. */
 #include "common/core/schema/http_config.h"
 #include "common/io/client/sockets.h"
-#include "tests/lib/asker.h"
 #include "tests/lib/certs.h"
 #include "tests/lib/raw_server.h"
 #include "tests/lib/test.h"
+#include "tests/lib/test_client.h"
 
 #include <arpa/inet.h>
 #include <dlfcn.h>

@@ -6,7 +6,7 @@
 #include "common/io/tls/pki.h"
 #include "common/io/tls/tls_client.h"
 #include "common/io/tls/tls_server.h"
-#include "tests/lib/folder.h"
+#include "tests/lib/temp_dir.h"
 #include "tests/lib/test.h"
 
 #include <stdlib.h>

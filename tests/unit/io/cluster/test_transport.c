@@ -1,7 +1,7 @@
 /* Tests the cluster transport with two instances, a and b, on loopback. Also tests the resolver for
  * peer names. */
 #include "tests/lib/certs.h"
-#include "tests/lib/folder.h"
+#include "tests/lib/temp_dir.h"
 #include "tests/lib/test.h"
 
 #include "common/base/vec.h"

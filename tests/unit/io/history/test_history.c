@@ -5,7 +5,7 @@
 #include "common/io/history/history.h"
 #include "common/io/sys/clock.h"
 
-#include "tests/lib/folder.h"
+#include "tests/lib/temp_dir.h"
 #include "tests/lib/test.h"
 
 #include <stdio.h>

@@ -5,8 +5,8 @@
 #include "common/io/recorder/webhook_output.h"
 #include "common/io/sys/files.h"
 #include "common/io/sys/log_writer.h"
-#include "tests/lib/folder.h"
 #include "tests/lib/raw_server.h"
+#include "tests/lib/temp_dir.h"
 #include "tests/lib/test.h"
 
 #include <fcntl.h>

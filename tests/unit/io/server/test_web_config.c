@@ -4,7 +4,7 @@
 #include "common/io/server/web_config_parse.h"
 
 #include "tests/lib/certs.h"
-#include "tests/lib/folder.h"
+#include "tests/lib/temp_dir.h"
 #include "tests/lib/test.h"
 
 #include <arpa/inet.h>

@@ -1,8 +1,8 @@
 /* Tests copying the database while the store is writing to it. */
 #include "common/io/store/copy.h"
 
-#include "tests/lib/folder.h"
 #include "tests/lib/store_bench.h"
+#include "tests/lib/temp_dir.h"
 #include "tests/lib/test.h"
 
 #include <errno.h>

@@ -3,8 +3,8 @@
 
 #include "common/base/rand.h"
 #include "tests/lib/crash_vfs.h"
-#include "tests/lib/folder.h"
 #include "tests/lib/store_bench.h"
+#include "tests/lib/temp_dir.h"
 #include "tests/lib/test.h"
 
 #include <errno.h>

@@ -1,6 +1,6 @@
 /* Tests reading AWS settings from environment variables and shared files at startup and on
  * reload. */
-#include "tests/lib/folder.h"
+#include "tests/lib/temp_dir.h"
 #include "tests/lib/test.h"
 
 #include "common/core/integrations/integration.h"

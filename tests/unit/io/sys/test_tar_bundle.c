@@ -3,7 +3,7 @@
 #include "common/io/sys/tar_bundle.h"
 
 #include "common/io/sys/files.h"
-#include "tests/lib/folder.h"
+#include "tests/lib/temp_dir.h"
 #include "tests/lib/test.h"
 
 #include <errno.h>

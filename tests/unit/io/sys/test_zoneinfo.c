@@ -1,5 +1,5 @@
 /* Tests loading time zones from the system database and from zip files. */
-#include "tests/lib/folder.h"
+#include "tests/lib/temp_dir.h"
 #include "tests/lib/test.h"
 
 #include "common/io/sys/files.h"

@@ -1,6 +1,6 @@
 /* Tests that the certificates issued by the private CA are valid, contain exactly one identity, and
  * can be revoked. */
-#include "tests/lib/folder.h"
+#include "tests/lib/temp_dir.h"
 #include "tests/lib/test.h"
 
 #include "common/base/buf.h"

@@ -5,8 +5,8 @@
 #include "common/io/sys/files.h"
 #include "common/io/sys/loop.h"
 #include "common/io/tls/pki.h"
-#include "tests/lib/folder.h"
 #include "tests/lib/raw_server.h"
+#include "tests/lib/temp_dir.h"
 #include "tests/lib/test.h"
 
 #include <errno.h>

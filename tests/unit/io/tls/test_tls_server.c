@@ -5,7 +5,7 @@
 #include "common/io/tls/tls_server.h"
 
 #include "tests/lib/certs.h"
-#include "tests/lib/folder.h"
+#include "tests/lib/temp_dir.h"
 #include "tests/lib/test.h"
 
 #include <arpa/inet.h>

@@ -1,5 +1,5 @@
 /* Tests the Discord integration, which posts an embed to a webhook within Discord's size limits. */
-#include "tests/lib/sending.h"
+#include "tests/lib/integration_asserts.h"
 
 #include <errno.h>
 

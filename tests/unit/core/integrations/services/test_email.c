@@ -1,6 +1,6 @@
 /* Tests the email integration: the envelope, headers and bodies that it hands to the mail server,
  * and how it classifies SMTP replies. */
-#include "tests/lib/sending.h"
+#include "tests/lib/integration_asserts.h"
 
 #include "common/base/rand.h"
 

@@ -1,5 +1,5 @@
 /* Tests the generic `request` integration, which sends a user-defined HTTP request. */
-#include "tests/lib/sending.h"
+#include "tests/lib/integration_asserts.h"
 #include "tests/lib/test.h"
 
 #include <errno.h>

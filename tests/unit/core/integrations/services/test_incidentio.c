@@ -1,6 +1,6 @@
 /* Tests the incident.io integration: its alert events, size limit and response handling. */
+#include "tests/lib/integration_asserts.h"
 #include "tests/lib/notice_json.h"
-#include "tests/lib/sending.h"
 #include "tests/lib/test.h"
 
 #include <errno.h>

@@ -1,5 +1,5 @@
 /* Tests the Jira integration: searching for, creating, updating and transitioning issues. */
-#include "tests/lib/sending.h"
+#include "tests/lib/integration_asserts.h"
 #include "tests/lib/test.h"
 
 #include <errno.h>

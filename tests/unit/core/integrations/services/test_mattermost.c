@@ -1,6 +1,6 @@
 /* Tests the Mattermost integration, which posts either one attachment built from the top-level
  * options or the configured list of attachments. */
-#include "tests/lib/sending.h"
+#include "tests/lib/integration_asserts.h"
 
 #include <errno.h>
 

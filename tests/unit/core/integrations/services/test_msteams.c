@@ -1,5 +1,5 @@
 /* Tests the integration for the legacy Microsoft Teams connector, which posts a MessageCard. */
-#include "tests/lib/sending.h"
+#include "tests/lib/integration_asserts.h"
 
 #include <errno.h>
 

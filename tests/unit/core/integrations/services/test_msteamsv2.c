@@ -1,5 +1,5 @@
 /* Tests the integration for Microsoft Teams workflows, which posts an Adaptive Card. */
-#include "tests/lib/sending.h"
+#include "tests/lib/integration_asserts.h"
 
 #include <errno.h>
 

@@ -1,5 +1,5 @@
 /* Tests the Opsgenie integration: creating, updating and closing alerts. */
-#include "tests/lib/sending.h"
+#include "tests/lib/integration_asserts.h"
 #include "tests/lib/test.h"
 
 #include <errno.h>

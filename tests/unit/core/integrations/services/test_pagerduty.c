@@ -1,5 +1,5 @@
 /* Tests the PagerDuty integration with versions 1 and 2 of the Events API. */
-#include "tests/lib/sending.h"
+#include "tests/lib/integration_asserts.h"
 #include "tests/lib/test.h"
 
 #include <errno.h>

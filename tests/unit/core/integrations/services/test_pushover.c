@@ -1,5 +1,5 @@
 /* Tests the Pushover integration: its request parameters, size limits and response handling. */
-#include "tests/lib/sending.h"
+#include "tests/lib/integration_asserts.h"
 #include "tests/lib/test.h"
 
 #include <errno.h>

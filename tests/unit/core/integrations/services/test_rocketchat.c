@@ -1,5 +1,5 @@
 /* Tests the Rocket.Chat integration, which calls chat.postMessage of the REST API. */
-#include "tests/lib/sending.h"
+#include "tests/lib/integration_asserts.h"
 
 #include <errno.h>
 

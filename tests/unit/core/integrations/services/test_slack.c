@@ -1,6 +1,6 @@
 /* Tests the Slack integration: posting through a webhook or as a bot, and updating a message
  * instead of posting it again. */
-#include "tests/lib/sending.h"
+#include "tests/lib/integration_asserts.h"
 
 #include <errno.h>
 

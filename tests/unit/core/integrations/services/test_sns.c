@@ -1,6 +1,6 @@
 /* Tests the Amazon SNS integration: the Publish request, the credentials that sign it, and response
  * handling. */
-#include "tests/lib/sending.h"
+#include "tests/lib/integration_asserts.h"
 
 #include "common/core/integrations/services/aws_credentials.h"
 

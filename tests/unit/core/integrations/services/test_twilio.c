@@ -3,7 +3,7 @@
 #include "common/base/ascii.h"
 #include "common/base/hash.h"
 #include "common/core/integrations/services/twilio.h"
-#include "tests/lib/sending.h"
+#include "tests/lib/integration_asserts.h"
 #include "tests/lib/test.h"
 
 #include <errno.h>

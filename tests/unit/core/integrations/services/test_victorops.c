@@ -1,5 +1,5 @@
 /* Tests the VictorOps integration: its requests, size limit and response handling. */
-#include "tests/lib/sending.h"
+#include "tests/lib/integration_asserts.h"
 #include "tests/lib/test.h"
 
 #include <errno.h>

@@ -1,5 +1,5 @@
 /* Tests the Webex integration, which posts up to 7,439 bytes of Markdown to a room. */
-#include "tests/lib/sending.h"
+#include "tests/lib/integration_asserts.h"
 
 #include "common/core/schema/http_config.h"
 

@@ -1,6 +1,6 @@
 /* Tests the webhook integration: its URL, its body and its response handling. */
+#include "tests/lib/integration_asserts.h"
 #include "tests/lib/notice_json.h"
-#include "tests/lib/sending.h"
 #include "tests/lib/test.h"
 
 static void assert_url(const char *entry, const char *file, const char *want)

@@ -1,5 +1,5 @@
 /* Tests the WeChat integration, which fetches an access token and reuses it until it expires. */
-#include "tests/lib/sending.h"
+#include "tests/lib/integration_asserts.h"
 
 #define ENTRY "api_secret: 's&c', corp_id: corp, to_user: '@all', agent_id: '7'"
 #define API "http://w/cgi-bin/"

@@ -1,4 +1,4 @@
-#include "tests/lib/sending.h"
+#include "tests/lib/integration_asserts.h"
 
 #include "common/base/utf8.h"
 

@@ -1,4 +1,4 @@
-#include "tests/lib/folder.h"
+#include "tests/lib/temp_dir.h"
 
 #include <ftw.h>
 #include <unistd.h>

@@ -1,4 +1,4 @@
-#include "tests/lib/asker.h"
+#include "tests/lib/test_client.h"
 
 #include "tests/lib/test.h"
 
