@@ -29,7 +29,7 @@ static const struct config_field fields[] = {
     KEY(list, STR_LIST, ""),
     KEY(listed, STR_LIST, "", .fallback = "a,b"),
     KEY_WHOLE(other, IGNORED, ""),
-    KEY_WHOLE(future, NOT_YET, ""),
+    KEY_WHOLE(future, UNSUPPORTED, ""),
 };
 static const struct config_section section = {"thing", KEYS(fields)};
 
