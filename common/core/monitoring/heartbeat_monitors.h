@@ -75,7 +75,7 @@ void monitors_put_rows(struct monitors *m, uint32_t row_kind, struct out *out);
 /* ---- replication within a cluster (docs/formats/gossip.md) ---- */
 
 /* Encodes a report of the heartbeats that this node has received. Returns false if there is nothing
- * to send now. m->say_mono_ms is the time of the next report. `site` may be empty. */
+ * to send now. m->report_mono_ms is the time of the next report. `site` may be empty. */
 bool monitors_encode_report(struct monitors *m, struct str site, struct now now, struct buf *b);
 /* Merges a report from another node. Reports from other sites are ignored. */
 MUST_CHECK int monitors_merge_report(struct monitors *m, struct str site, struct str data,
