@@ -1,4 +1,5 @@
-/* Requests for deeds, and their answers: 200 once the node that pages has it, too. */
+/* Validates requests for incident actions and applies them. The response is 200 once the paging
+ * node has also received the action, or 202 if the action is still in transit. */
 #include "global/core/api/actions_api.h"
 
 #include "common/base/json/json_fields.h"
@@ -23,9 +24,9 @@ static void copy(char *to, size_t size, struct str from)
     (void)snprintf(to, size, STR_FMT, STR_ARG(from));
 }
 
-/* ---- requests ---- */
-
-/* The wording is that of an edge on standby. */
+/* Parses the comment in the request body into ret->text. Responds with 400 and returns false if the
+ * body is invalid, or if the comment is shorter than `min` bytes or too long. The error message
+ * matches the one that an edge on standby returns. */
 static bool read_comment(const struct global *g, const struct engine_request *r, size_t min,
                          struct deed *ret, struct out *out)
 {
@@ -79,8 +80,8 @@ static void note_position(const struct incident *i, struct deed *d)
     d->at.step = i->at.step;
 }
 
-/* The next step, now. Whoever acknowledged wants it so, too: the policy goes on, or it would page
- * once and then nobody. */
+/* Pages the next escalation step immediately. Existing acknowledgements are revoked, because the
+ * policy would otherwise page one more step and then stop. */
 void deed_post_escalate(struct global *g, const struct engine_request *r, struct incident *i,
                         struct out *out)
 {
@@ -107,7 +108,8 @@ void deed_post_escalate(struct global *g, const struct engine_request *r, struct
     }
 }
 
-/* Exactly one of the three; false: answered. */
+/* Parses the action's target, which must be exactly one configured user, schedule or team. Responds
+ * with 400 and returns false otherwise. */
 static bool read_whom(const struct global *g, const struct engine_request *r, struct deed *ret,
                       struct out *out)
 {
@@ -157,7 +159,9 @@ void deed_post_responder(struct global *g, const struct engine_request *r, struc
         (void)do_and_answer(g, r, i, &d, out);
 }
 
-/* Who speaks for the team that has it, or for the one that gets it; a user may take it. */
+/* Returns whether the requesting user may reassign the incident, and responds with 403 if not. The
+ * user must be authorized for the current team or for the new team, or must be assigning the
+ * incident to themselves. */
 static bool may_reassign(const struct global *g, const struct engine_request *r,
                          const struct incident *i, const struct deed *d, struct out *out)
 {
@@ -204,7 +208,9 @@ void deed_post_reassign(struct global *g, const struct engine_request *r, struct
     else if (may_reassign(g, r, i, &d, out) && pending_write_may_begin(g, r, out)) {
         if (strcmp(d.whom, "user") == 0) {
             responder_prepare(g, i, &d);
-            d.acks[0] = '\0'; /* they end, so any ack answers */
+            /* Reassignment revokes the existing acknowledgements, so there are none to exclude when
+             * checking whether the new assignee has responded. */
+            d.acks[0] = '\0';
         }
         reassign(g, r, i, &d, out);
     }

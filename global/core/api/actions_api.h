@@ -1,4 +1,5 @@
-/* The endpoints for notes, manual escalation, reassignment and additional responders. */
+/* The endpoints for notes, manual escalation, reassignment and additional responders. Each handler
+ * parses the request body itself. */
 #pragma once
 
 #include "common/base/base.h"

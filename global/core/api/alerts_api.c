@@ -10,13 +10,13 @@
 #include <stdio.h>
 
 #define SLICE_BYTES KIB(192)
-#define SLICE_MEMBERS_MAX 2000 /* looked at for one slice */
-#define LISTINGS_MAX 16        /* at the same time; more are answered 503 */
+#define SLICE_MEMBERS_MAX 2000 /* Maximum number of members examined for one slice. */
+#define LISTINGS_MAX 16 /* Maximum number of concurrent listings. Further requests get a 503. */
 
-/* A GET /api/v2/alerts that is written in slices. */
+/* The state of a GET /api/v2/alerts response that is being written in slices. */
 struct listing {
     uint64_t request_id;
-    struct arena *arena; /* filters */
+    struct arena *arena; /* Holds the memory of `filters`. */
     struct matchers filters;
     struct member_cursor at;
     bool comma;
@@ -145,7 +145,7 @@ static void add_alert(struct json_writer *w, const struct global *g, const struc
     json_close_object(w);
 }
 
-/* Elements until the slice is full; true when the list is complete. */
+/* Appends alerts to `b` until the slice is full. Returns true if the list is complete. */
 static bool fill_slice(struct global *g, struct listing *l, struct buf *b)
 {
     for (size_t n = 0; l->at.next != NULL; n++) {
@@ -178,8 +178,10 @@ static void reply_slice(struct global *g, struct listing *l, struct engine_reply
     done = fill_slice(g, l, &b);
     if (done)
         buf_add_str(&b, STR("]\n"));
+    /* Never send an empty slice, because the next slice is only requested after the client has read
+     * this one. */
     else if (b.n == 0)
-        buf_add_char(&b, '\n'); /* a slice is never empty: the client's taking it brings the next */
+        buf_add_char(&b, '\n');
     reply->request_id = l->request_id;
     reply->body = arena_str(out_arena(out), buf_str(&b));
     reply->more = !done;

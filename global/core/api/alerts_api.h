@@ -1,5 +1,8 @@
-/* GET /api/v2/alerts: the firing alerts of all sites in Alertmanager's format. A long response
- * is written in slices. */
+/* Implements GET /api/v2/alerts, which lists the firing alerts of all sites in Alertmanager's
+ * format.
+ *
+ * A long response is written in slices so that it does not delay pages. The module keeps a cursor
+ * for each unfinished response until the list is complete or the client disconnects. */
 #pragma once
 
 #include "common/base/base.h"

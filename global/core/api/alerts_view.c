@@ -13,10 +13,12 @@
 #include "global/core/sites/streams.h"
 
 struct alerts_view {
-    struct overviews *overviews; /* NULL until the first request */
+    struct overviews *overviews; /* NULL until the first request. */
 };
 
-/* Whatever is shown has a row, but for what follows from the time, and from the configuration. */
+/* Returns a value that changes whenever the displayed data changes. All of that data is stored in
+ * the database, except for values derived from the current time or the configuration, so the value
+ * combines the next transaction number with the silence and configuration change counters. */
 static uint64_t version(void *arg)
 {
     const struct global *g = arg;
@@ -39,7 +41,7 @@ static void end(void *arg, void *walk)
     free(walk);
 }
 
-/* ---- counting ---- */
+/* ---- Counting alerts ---- */
 
 static const struct team *team_of(const struct global *g, const struct member *m)
 {
@@ -108,9 +110,10 @@ static bool look(void *arg, void *walk, const struct overview_query *q, struct o
     return c->next == NULL;
 }
 
-/* ---- showing ---- */
+/* ---- Writing the response ---- */
 
-/* What was counted may have ended meanwhile, and its stream may be gone. */
+/* Returns the member that `ref` refers to, or NULL. The alert may have resolved since it was
+ * counted, and its stream may have been removed. */
 static const struct member *find(const struct global *g, struct overview_ref ref)
 {
     for (const struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
@@ -166,7 +169,7 @@ static bool write_alert(void *arg, struct overview_ref ref, struct now now UNUSE
     return true;
 }
 
-/* ---- requests ---- */
+/* ---- Request handling ---- */
 
 static bool list(struct global *g, const struct engine_request *r, struct out *out)
 {
@@ -221,7 +224,9 @@ int64_t overview_members_run(struct global *g, struct out *out)
                : TIME_NEVER;
 }
 
-/* Whoever else may see them, and as whom: that is decided for each request. */
+/* Returns whether the request is a logged-in user's GET for an endpoint that the web interface
+ * polls. Other clients, such as those with a link key, never get a 304, because their access must
+ * be checked on every request. */
 static bool is_polled(const struct engine_request *r)
 {
     static const char *const folders[] = {"/api/v1/incidents", "/api/v1/silences",
@@ -241,7 +246,7 @@ void global_polled_request(struct global *g, const struct engine_request *r, str
     if (node_context(g)->started && list(g, r, out))
         return;
     if (!node_context(g)->started || !is_polled(r)) {
-        global_api_request(g, r, out); /* it knows whom to refuse */
+        global_api_request(g, r, out); /* The router performs the authentication checks. */
         return;
     }
     tag = etag_make(r, str_from(node_context(g)->boot), version(g), node_now(g), out_arena(out));

@@ -1,4 +1,7 @@
-/* GET /api/tocsin/v1/alerts and …/labels: the members that fire, as the web page asks for them. */
+/* Serves the list of firing alerts (GET /api/tocsin/v1/alerts) and label completion (GET
+ * /api/tocsin/v1/labels) for the web interface, and adds ETags to the other endpoints that the web
+ * interface polls. The module owns the overview state (common/core/api/overview), which it creates
+ * on the first request. */
 #pragma once
 
 #include "common/core/engine/engine.h"
@@ -10,11 +13,12 @@ struct metrics;
 struct alerts_view *alerts_view_new(void);
 void alerts_view_free(struct global *g);
 
-/* Answers the web listener. A page that asks again for a view in which nothing has changed gets a
- * 304, and nothing is written for it. */
+/* Handles a request from the web listener, passing it on to routes.c unless this module serves it.
+ * If a client polls a view that has not changed, responds with 304 without building the body. */
 void global_polled_request(struct global *g, const struct engine_request *r, struct out *out);
 void overview_members_gone(struct global *g, uint64_t request_id);
 void overview_members_stop(struct global *g, struct out *out);
-int64_t overview_members_run(struct global *g, struct out *out); /* the next time */
+/* Continues the pending alert list requests. Returns the next wake-up time, or TIME_NEVER. */
+int64_t overview_members_run(struct global *g, struct out *out);
 
 void overview_members_metrics(const struct global *g, struct metrics *m);

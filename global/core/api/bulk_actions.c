@@ -21,31 +21,34 @@ struct manies {
 
 struct one {
     char incident[INCIDENT_ID_N + 1];
-    int status;   /* 0: there is no answer yet */
-    char *answer; /* its body */
+    int status;   /* HTTP status of the response, or 0 if it has not arrived yet. */
+    char *answer; /* Body of the response. */
 };
 
 struct many {
-    uint64_t request_id; /* 0: the client has left */
-    uint64_t first_id;   /* of our requests, one for each incident */
+    uint64_t request_id; /* ID of the client's request, or 0 if the client has disconnected. */
+    /* ID of the first internal request. The request for v[k] has the ID first_id + k. */
+    uint64_t first_id;
     struct one *v;
     size_t n, waiting;
     TAILQ_ENTRY(many) link;
 };
 
-/* What can be done, and to which incidents. */
+/* The supported actions, and the incident state that each action applies to. */
 static const struct verb {
     const char *name;
-    const char *state; /* NULL: all that are open */
+    const char *state; /* NULL if the action applies to all open incidents. */
 } verbs[] = {
     {"ack", "triggered"}, {"unack", "acknowledged"}, {"resolve", NULL},  {"note", NULL},
     {"escalate", NULL},   {"responders", NULL},      {"reassign", NULL},
 };
 
-struct wish { /* what the body says; lent by it */
+/* The fields of the request body. Strings and objects are borrowed from the parsed JSON. */
+struct wish {
     struct str act, team, site;
     struct json_object *matchers, *with;
-    struct json_object *only; /* ids; NULL: all that match */
+    /* Array of incident IDs to restrict the action to, or NULL for all matching incidents. */
+    struct json_object *only;
     uint64_t most;
     bool dry_run;
 };
@@ -94,7 +97,7 @@ void many_gone(struct global *g, uint64_t request_id)
 
     TAILQ_FOREACH (m, &node_manies(g)->list, link) {
         if (m->request_id == request_id)
-            m->request_id = 0; /* what it has begun goes on */
+            m->request_id = 0; /* Actions that have already started still complete. */
     }
 }
 
@@ -103,7 +106,7 @@ size_t many_count(const struct global *g)
     return node_manies(g)->n;
 }
 
-/* ---- which ---- */
+/* ---- Selecting incidents ---- */
 
 static const struct verb *find_verb(struct str name)
 {
@@ -146,7 +149,8 @@ static bool is_meant(const struct incident *i, struct json_object *only)
     return only == NULL;
 }
 
-/* The first MANY_MAX of them, newest first; returns how many there are. */
+/* Stores up to MANY_MAX matching incidents in `ret`, newest first. Returns the total number of
+ * matches, which may be larger. */
 static size_t find(const struct global *g, const struct wish *w, const struct matchers *matchers,
                    struct incident **ret)
 {
@@ -165,7 +169,7 @@ static size_t find(const struct global *g, const struct wish *w, const struct ma
     return n;
 }
 
-/* ---- asking ---- */
+/* ---- Request handling ---- */
 
 static void put_incidents(struct global *g, struct incident *const *v, size_t n, uint64_t request,
                           struct out *out)
@@ -244,7 +248,9 @@ static void act(struct global *g, const struct engine_request *r, const struct w
         ask_all(g, r, w, v, n, out);
 }
 
-/* A resolve cannot be undone, and any unknown field may have been meant to restrict it. */
+/* Fails if the body has an unknown field that is not null. This check is used for bulk resolves,
+ * because they cannot be undone and an unknown field may have been meant to narrow the
+ * selection. */
 static int reject_unknown_fields(struct json_object *o, struct err *err)
 {
     static const char *const known[] = {"v",    "act",  "team", "site",   "matchers",
@@ -312,7 +318,7 @@ void many_post(struct global *g, const struct engine_request *r, struct out *out
     json_object_put(o);
 }
 
-/* ---- answers ---- */
+/* ---- Collecting responses ---- */
 
 static void take(struct global *g, const struct engine_reply *reply)
 {
@@ -330,7 +336,8 @@ static void take(struct global *g, const struct engine_reply *reply)
     }
 }
 
-/* 200: all is done; 202: some of it is on its way to the node that pages; 409: some was refused. */
+/* Sends the combined response. The status is 409 if any action was rejected, 202 if any action is
+ * still in transit to the paging node, and 200 otherwise. */
 static void reply_all(const struct many *m, struct out *out)
 {
     struct json_writer w;

@@ -15,16 +15,19 @@
 
 #include <stdio.h>
 
-#define KEY_N 32 /* hex digits: 128 bits */
+#define KEY_N 32 /* Length of a key in hex digits (128 bits). */
 #define MONTHS_BACK 1
-#define MONTHS_AHEAD 3                 /* the present one included: 60 days and more */
-#define SHIFT_MS_MAX (31 * MS_PER_DAY) /* that the last one may go beyond them */
+/* Includes the current month, so a feed covers at least about 60 days ahead. */
+#define MONTHS_AHEAD 3
+/* How far the last shift may extend past the end of the feed's time range. */
+#define SHIFT_MS_MAX (31 * MS_PER_DAY)
 #define EVENTS_MAX 1000
-#define LOOKS_MAX 5000 /* at who is on call: an answer must not delay pages */
+/* Maximum number of schedule lookups per request, so that building a feed does not delay pages. */
+#define LOOKS_MAX 5000
 
-/* ---- the address ---- */
+/* ---- Feed URLs ---- */
 
-struct subject { /* one of them */
+struct subject { /* The schedule or user that a feed is for. Exactly one member is set. */
     const struct schedule *schedule;
     const struct person *person;
 };
@@ -94,19 +97,22 @@ void calendar_of_user(struct global *g, const struct engine_request *r, struct o
                         STR_ARG(str_sub(name, 0, 100)));
 }
 
-/* ---- events ---- */
+/* ---- Calendar events ---- */
 
 struct writer {
     const struct global *g;
-    const struct person *only; /* NULL: everybody's shifts */
+    const struct person *only; /* The user whose shifts are written, or NULL to write all shifts. */
     int64_t from_ms, until_ms;
-    size_t events, looks, looks_max; /* at the present schedule */
+    /* Events written in total, followed by the number of lookups made for the current schedule and
+     * its limit. */
+    size_t events, looks, looks_max;
     struct arena *arena;
     struct buf b;
 };
 
-/* We look from the beginning of a month on, so that the present shift has the same beginning, and
- * name, in each answer. */
+/* Returns the start of the month that is `months` after the month of `wall_ms`. Feeds are computed
+ * from the start of a month so that the current shift has the same start time and UID in every
+ * response. */
 static int64_t month_ms(int64_t wall_ms, int months)
 {
     struct go_civil t = go_time_civil(go_time_from_ms(wall_ms));
@@ -114,9 +120,10 @@ static int64_t month_ms(int64_t wall_ms, int months)
     return go_civil_seconds(t.year, t.month + months, 1, 0, 0, 0) * MS_PER_S;
 }
 
-struct changes { /* what people have changed about a shift */
+struct changes { /* Summary of the overrides that affect a shift. */
     int64_t n, last_ms;
-    const struct override *by; /* the one that put this person there; NULL: it is their turn */
+    /* The override that assigned the shift to this person, or NULL if it is their regular turn. */
+    const struct override *by;
 };
 
 static struct changes changes_of(const struct writer *w, const struct schedule *s, int64_t from_ms,
@@ -127,7 +134,8 @@ static struct changes changes_of(const struct writer *w, const struct schedule *
     for (size_t i = 0; i < overrides_all(w->g).n; i++) {
         const struct override *o = &overrides_all(w->g).v[i];
 
-        /* One that only touches it has made it shorter. */
+        /* An override that is only adjacent to the shift counts too, because it has shortened the
+         * shift. */
         if (!str_eq_c(s->name, o->schedule) || o->ends_wall_ms < from_ms ||
             o->starts_wall_ms > shift->until_wall_ms)
             continue;
@@ -147,8 +155,9 @@ static void add_event(struct writer *w, const struct schedule *s, int64_t from_m
     struct str who = shift->person->user.name;
 
     ics_add(&w->b, "BEGIN", STR("VEVENT"));
-    /* Google Calendar keeps an event as it was until its SEQUENCE rises, which it does not when
-     * global.yml changes: another person's shift, or a longer one, is another event. */
+    /* Google Calendar only updates an event when its SEQUENCE increases, and a change to global.yml
+     * does not increase it. The UID therefore includes the person and the times, so that a changed
+     * shift appears as a new event. */
     ics_add(&w->b, "UID",
             arena_fmt(w->arena, "%lld-%lld-" STR_FMT "-" STR_FMT "@on-call.tocsin",
                       (long long)(from_ms / MS_PER_S), (long long)(shift->until_wall_ms / MS_PER_S),
@@ -171,7 +180,8 @@ static void add_event(struct writer *w, const struct schedule *s, int64_t from_m
     w->events++;
 }
 
-/* From then on until another one's turn, but no longer than to `end_ms`. */
+/* Returns the shift that starts at `from_ms`. It ends when the actual or planned on-call person
+ * changes, or at `end_ms` if that is earlier. */
 static struct shift next_shift(struct writer *w, const struct schedule *s,
                                struct schedule_overrides o, int64_t from_ms, int64_t end_ms)
 {
@@ -205,7 +215,7 @@ static void add_schedule(struct writer *w, const struct schedule *s)
     }
 }
 
-/* Could this one ever be on call by it? */
+/* Returns whether the person appears in any layer or override of the schedule. */
 static bool may_have(const struct global *g, const struct schedule *s, const struct person *p)
 {
     for (size_t i = 0; i < s->layers_n; i++) {
@@ -222,7 +232,8 @@ static bool may_have(const struct global *g, const struct schedule *s, const str
     return false;
 }
 
-/* The format wants a part of some kind. */
+/* Adds a placeholder time zone, because iCalendar requires a calendar to have at least one
+ * component. */
 static void add_nothing(struct buf *b)
 {
     ics_add(b, "BEGIN", STR("VTIMEZONE"));
@@ -260,7 +271,8 @@ static struct str write_calendar(const struct global *g, struct subject of, stru
     ics_add(&w.b, "X-PUBLISHED-TTL", STR("PT1H"));
     for (size_t i = 0; i < node_config(g)->schedules_n; i++)
         parts += is_part(g, of, &node_config(g)->schedules[i]);
-    w.looks_max = LOOKS_MAX / max_i64(parts, 1); /* so that none of them is missing */
+    /* Split the lookup limit evenly, so that every schedule appears in the feed. */
+    w.looks_max = LOOKS_MAX / max_i64(parts, 1);
     for (size_t i = 0; i < node_config(g)->schedules_n; i++) {
         if (is_part(g, of, &node_config(g)->schedules[i]))
             add_schedule(&w, &node_config(g)->schedules[i]);
@@ -273,9 +285,10 @@ static struct str write_calendar(const struct global *g, struct subject of, stru
     return ret;
 }
 
-/* ---- the request ---- */
+/* ---- Serving a feed ---- */
 
-/* Whoever lacks the key does not learn which names there are. */
+/* Finds the requested schedule or user and verifies the key. Returns false for both an unknown name
+ * and a wrong key, so that a client without the key cannot discover which names exist. */
 static bool find_subject(const struct global *g, const struct engine_request *r, struct arena *a,
                          struct subject *ret)
 {

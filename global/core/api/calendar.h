@@ -1,7 +1,8 @@
-/* Who is on call, as a calendar that programs subscribe to (iCalendar): one of each schedule and of
- * each user. The programs have no login: the address has a key, which follows from the secret of
- * the nodes, so that it is the same at all of them and survives a restart. Another `calendar` of
- * the schedule or user in global.yml, or another secret, makes another one. */
+/* Serves the on-call shifts of each schedule and each user as an iCalendar feed.
+ *
+ * Calendar clients do not log in, so the feed's URL contains a key. The key is derived from the
+ * cluster secret, so it is the same on all nodes and survives a restart. Changing the secret, or
+ * the `calendar` setting of the schedule or user in global.yml, changes the key. */
 #pragma once
 
 #include "common/core/engine/engine.h"
@@ -10,7 +11,9 @@
 
 struct global;
 
+/* Serves a feed. Responds with 404 if the name is unknown or the key is wrong. */
 void calendar_get(struct global *g, const struct engine_request *r, struct out *out);
-/* Its address, for whoever has a login. */
+/* Responds to a logged-in user with the URL of a schedule's feed, including its key. */
 void calendar_of_schedule(struct global *g, const struct engine_request *r, struct out *out);
+/* Responds to a logged-in user with the URL of a user's feed, including its key. */
 void calendar_of_user(struct global *g, const struct engine_request *r, struct out *out);

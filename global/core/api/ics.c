@@ -2,9 +2,8 @@
 
 #include "common/core/template/gotime.h"
 
-#define LINE_MAX_OCTETS \
-    75 /* its end apart, and the space that a continuation begins with within \
-        */
+/* Excludes the CRLF, but includes the leading space of a continuation line. */
+#define LINE_MAX_OCTETS 75
 
 static bool begins_character(char c)
 {
@@ -48,7 +47,8 @@ void ics_add_text(struct buf *b, const char *name, struct str text)
             buf_add_str(&value, STR("\\n"));
         else if (c == '\\' || c == ';' || c == ',')
             buf_add_fmt(&value, "\\%c", c);
-        else if ((unsigned char)c >= ' ' && c != 0x7f) /* no other control character may stand */
+        /* Drop control characters, which iCalendar does not allow. */
+        else if ((unsigned char)c >= ' ' && c != 0x7f)
             buf_add_char(&value, c);
     }
     ics_add(b, name, buf_str(&value));

@@ -1,11 +1,12 @@
-/* Writing iCalendar (RFC 5545): lines end in CRLF and are folded at 75 octets, between characters.
- * Pure. */
+/* Writes iCalendar properties (RFC 5545) to a buffer. Lines end in CRLF and are folded at 75
+ * octets, never inside a UTF-8 character. */
 #pragma once
 
 #include "common/base/buf.h"
 
-/* A property whose value is as the format wants it: an identifier, a time, a number. */
+/* Appends a property without escaping its value. Use it for identifiers, times and numbers. */
 void ics_add(struct buf *b, const char *name, struct str value);
-/* … whose value is anybody's text. */
+/* Appends a property whose value is arbitrary text, and escapes the value. */
 void ics_add_text(struct buf *b, const char *name, struct str text);
-void ics_add_time(struct buf *b, const char *name, int64_t wall_ms); /* in UTC */
+/* Appends a property whose value is a time, formatted in UTC. */
+void ics_add_time(struct buf *b, const char *name, int64_t wall_ms);

@@ -38,7 +38,8 @@ static struct str acked_by(const struct incident *i)
     return by;
 }
 
-/* Why nobody is paged for what fires; nothing when that is not so. Of several causes one. */
+/* If all firing alerts of the incident are suppressed, writes the reason (silenced, inhibited or
+ * muted). If the alerts have different reasons, the first alert's reason is used. */
 static void add_suppressed(struct json_writer *w, const struct global *g, const struct incident *i)
 {
     const struct member *m = TAILQ_FIRST(&i->members);
@@ -59,7 +60,8 @@ static void add_suppressed(struct json_writer *w, const struct global *g, const 
         global_silences_view(w, g, m != NULL ? m->s.labels : i->system->labels);
 }
 
-/* Suppressed alerts do not count for escalation, but they still have a severity. */
+/* Returns the highest severity of the incident's alerts, including suppressed alerts, which
+ * escalation ignores. */
 static unsigned severity_with_suppressed(const struct global *g, const struct incident *i)
 {
     unsigned max = SEVERITY_NONE;
@@ -76,7 +78,8 @@ static unsigned severity_with_suppressed(const struct global *g, const struct in
     return max;
 }
 
-/* Once nothing fires any more: how bad it was, by what people were paged for. */
+/* Returns the severity to display. A resolved incident without firing alerts shows the highest
+ * severity that was paged. */
 static unsigned severity_shown(const struct global *g, const struct incident *i)
 {
     unsigned severity = incident_severity(g, i);
@@ -124,7 +127,8 @@ void incident_view_fields(struct json_writer *w, const struct global *g, const s
     json_put_str(w, "paged_by", winner);
 }
 
-/* Ranks the reports of one alert by the edges of a site. The highest one represents the alert. */
+/* Ranks one edge's report of an alert. If several edges of a site report the same alert, the report
+ * with the highest rank represents it. */
 static int report_rank(const struct global *g, const struct member *m)
 {
     if (!member_holds_open(g, m))
@@ -235,7 +239,8 @@ static void add_owner(struct json_writer *w, const struct global *g, const struc
     arena_free(a);
 }
 
-/* Also while an ack holds the step back: those whom it spares. */
+/* Writes the targets of the next escalation step, even while an acknowledgement pauses escalation.
+ * If the acknowledgement has a timeout, also writes the targets that are paged after it expires. */
 static void add_next(struct json_writer *w, const struct global *g, const struct incident *i)
 {
     struct next_step next = escalate_next(g, i);

@@ -1,4 +1,4 @@
-/* Incidents as the API shows them (docs/formats/global-api.md). */
+/* Writes incidents as JSON for the API (docs/formats/global-api.md). */
 #pragma once
 
 #include "common/base/base.h"
@@ -7,6 +7,7 @@ struct global;
 struct incident;
 struct json_writer;
 
-/* Into an open object: what a list says of each, and the rest that a page about one has. */
+/* Writes the fields shown in incident lists to a JSON object that the caller has opened. */
 void incident_view_fields(struct json_writer *w, const struct global *g, const struct incident *i);
+/* Writes the details of one incident, such as its alerts, pages and timeline, to an open object. */
 void incident_view_parts(struct json_writer *w, const struct global *g, const struct incident *i);

@@ -25,7 +25,7 @@
 #define ACK_REPEATS_MS (30 * MS_PER_S)
 #define COMMENT_MAX 1024
 
-/* ---- reading incidents ---- */
+/* ---- Listing and showing incidents ---- */
 
 static bool has_site(const struct incident *i, struct str site)
 {
@@ -36,7 +36,8 @@ static bool has_site(const struct incident *i, struct str site)
     return false;
 }
 
-/* Each node tells of its own pages: where the others' can be asked for. */
+/* Writes this node's name, and the names and URLs of all global nodes. Each node reports only the
+ * pages that it sent, so a client needs the URLs to query the other nodes. */
 static void add_globals(struct json_writer *w, const struct global *g)
 {
     json_put_str(w, "node", str_from(node_name(g)));
@@ -104,7 +105,7 @@ void incident_show(struct global *g, const struct engine_request *r, struct inci
     body_reply(&b, out, r->id, 200);
 }
 
-/* ---- acting on incidents ---- */
+/* ---- Acknowledging and resolving incidents ---- */
 
 static struct str node_url(const struct global *g, struct str name)
 {
@@ -113,7 +114,8 @@ static struct str node_url(const struct global *g, struct str name)
     return n != NULL ? n->url : STR_EMPTY;
 }
 
-/* Not this node's to decide: says where to go. */
+/* Responds with an error that gives the name and URL of the paging node, so that the client can
+ * retry there. */
 static void misdirected(struct global *g, const struct engine_request *r, int status,
                         struct str winner, struct out *out)
 {
@@ -153,10 +155,13 @@ bool action_read(const struct engine_request *r, struct action *ret, struct out 
     return ok;
 }
 
-/* A client that asks again, after a 202 or a lost answer, adds nothing. Later it does: another node
- * may have revoked the first one, which has not been heard here, and this answer is to hold. So it
- * does when there are alerts that the first one does not cover, it was over since, or somebody has
- * called this user since. */
+/* Returns whether the request only retries the user's recent acknowledgement, for example after a
+ * 202 or a lost response. A retry is not recorded again.
+ *
+ * After ACK_REPEATS_MS, a request counts as a new acknowledgement, because another node may have
+ * revoked the first one without this node knowing yet. It also counts as new if the incident has
+ * alerts that are not covered, has resolved and reopened, or has since requested the user as a
+ * responder. */
 static bool repeats_ack(const struct global *g, const struct incident *i, struct str user)
 {
     if (i->new_alerts.n > 0 || responders_await(i, user))
@@ -179,7 +184,8 @@ void incident_post_ack(struct global *g, const struct engine_request *r, struct 
         out_reply_error(out, r->id, 409, "the incident is resolved");
         return;
     }
-    /* In a cluster any node takes it, and asks the one that pages. */
+    /* In a cluster, any node accepts the acknowledgement and forwards it to the paging node.
+     * Without a cluster, the client must send it to the paging node. */
     if (!global_cluster_enabled(g) && who != PAGER_SELF && node_url(g, winner).n > 0 &&
         !str_eq_c(winner, node_name(g))) {
         misdirected(g, r, 421, winner, out);
@@ -193,7 +199,9 @@ void incident_post_ack(struct global *g, const struct engine_request *r, struct 
     ack_answer_later(g, r->id, i, r->who.user, NULL);
 }
 
-/* The node that pages has to hear of it at once. */
+/* Returns whether this node may unacknowledge or resolve the incident. The paging node must learn
+ * of such a change immediately, so if it is another node and is unreachable, responds with 503 and
+ * returns false. */
 static bool decides_here(struct global *g, const struct engine_request *r, const struct incident *i,
                          struct out *out)
 {
@@ -243,7 +251,8 @@ void incident_post_resolve(struct global *g, const struct engine_request *r, str
     }
     if (!pending_write_may_begin(g, r, out))
         return;
-    incident_note_known(i, &i->notified_known); /* it is closed for these */
+    /* Record which alerts this node knows, because the manual resolve applies to those alerts. */
+    incident_note_known(i, &i->notified_known);
     forced_alerts_note(i);
     incident_force(g, i, r->who.user, a->comment, out);
     confirmation_note_resolve(g, i, r->id, out);

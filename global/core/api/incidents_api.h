@@ -8,12 +8,13 @@ struct global;
 struct incident;
 struct out;
 
-struct action { /* what a POST says of an incident */
+struct action { /* The parsed body of an ack, unack or resolve request. */
     struct str comment;
     bool force;
 };
 
-/* Parses the body of a POST. Returns false if the request has been answered with 400. */
+/* Parses the body of an ack, unack or resolve request. Responds with 400 and returns false if the
+ * body is invalid. */
 bool action_read(const struct engine_request *r, struct action *ret, struct out *out);
 
 void incidents_list(struct global *g, const struct engine_request *r, struct out *out);

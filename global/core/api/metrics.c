@@ -30,7 +30,8 @@ static void labelled(struct metrics *m, const char *name, const char *label, con
     metrics_u64(m, name, &(struct metric_label){.name = label, .value = str_from(value)}, 1, v);
 }
 
-/* Alerts are made of these, and have to name the site. */
+/* Writes the site metrics. The per-site metrics have a site label because alerting rules use them
+ * and need to name the site. */
 static void site_metrics(const struct global *g, struct metrics *m)
 {
     metrics_gauge(m, NAME("sites"), "Sites heard of.", (int64_t)site_count(g));

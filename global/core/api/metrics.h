@@ -1,4 +1,4 @@
-/* The metrics of a global node. */
+/* Collects the Prometheus metrics of a global node from its modules and serves GET /metrics. */
 #pragma once
 
 #include "common/base/base.h"

@@ -21,9 +21,9 @@
 #include "global/core/webhooks/pagerduty_acks.h"
 #include "global/core/webhooks/twilio_acks.h"
 
-/* ---- writing ---- */
-
-/* A browser that has this user's credentials may carry a foreign page's request: it says so. */
+/* Returns whether the Origin header is absent or matches one of this node's public URLs. This
+ * prevents cross-site request forgery, where a browser sends the user's credentials with a request
+ * from another website. */
 static bool same_origin(const struct global *g, struct str origin)
 {
     struct str own[] = {str_from(node_context(g)->external_url), link_base(g)};
@@ -35,8 +35,6 @@ static bool same_origin(const struct global *g, struct str origin)
     }
     return false;
 }
-
-/* ---- the merged read view of Alertmanager's API ---- */
 
 static void show_page(struct global *g UNUSED, const struct engine_request *r, struct out *out)
 {
@@ -61,7 +59,9 @@ static void unauthorized(const struct engine_request *r, struct out *out)
                 STR("{\"error\":\"credentials are needed: basic auth or a client certificate\"}")});
 }
 
-/* Who may act for a site on the federation port is nobody here: acks and resolves are people's. */
+/* Rejects a client that authenticated with a machine certificate. Such a certificate is valid on
+ * the federation port, but only people may use this API, for example to acknowledge or resolve
+ * incidents. */
 static void refuse_machine(struct global *g, const struct engine_request *r, struct out *out)
 {
     global_count_refusal(g, out, r, REFUSED_IDENTITY);
@@ -70,18 +70,22 @@ static void refuse_machine(struct global *g, const struct engine_request *r, str
                     "spiffe://TRUST-DOMAIN/user/NAME");
 }
 
-/* An endpoint is a row here, a function, and its row in docs/formats/global-api.md, which a test
- * compares. {id} is an incident's id: `act` gets the incident and, of a POST, the body. */
+/* The route table. To add an endpoint, write its handler and add a row both here and in
+ * docs/formats/global-api.md. tests/tidy/endpoints.py checks that the two tables match.
+ *
+ * Each row sets one of the three handlers. For `on_incident` and `on_action`, the router first
+ * looks up the incident named by {id}. For a POST to `on_incident`, it also parses the body. */
 static const struct endpoint {
     const char *method, *path;
-    /* LINK: also by the key of a page's link, which ack_link_allows_path must let in. ANYBODY by
-     * any method: some load balancers ask by OPTIONS. */
+    /* Who may use the endpoint. PERSON requires a login. LINK also accepts the link key from a
+     * page, and ack_link_allows_path must allow the same path. ANYBODY needs no credentials and
+     * matches every HTTP method, because some load balancers use OPTIONS for health checks. */
     enum { PERSON, LINK, ANYBODY } who;
     void (*answer)(struct global *g, const struct engine_request *r, struct out *out);
     void (*act)(struct global *g, const struct engine_request *r, struct incident *i,
                 const struct action *a, struct out *out);
     void (*deed)(struct global *g, const struct engine_request *r, struct incident *i,
-                 struct out *out); /* reads the body by itself */
+                 struct out *out); /* This handler parses the request body itself. */
 } endpoints[] = {
     {"GET", "/api/v1/incidents", PERSON, incidents_list},
     {"GET", "/api/v1/incidents/{id}", LINK, .act = incident_show},
@@ -95,7 +99,7 @@ static const struct endpoint {
     {"POST", "/api/v1/incidents/{id}/responders", PERSON, .deed = deed_post_responder},
     {"GET", "/api/v1/heartbeats", PERSON, global_monitors_list},
     {"POST", "/api/v1/heartbeats/{name}", PERSON, global_monitor_post},
-    {"POST", "/api/v1/pagerduty", ANYBODY, pagerduty_hook}, /* it is signed */
+    {"POST", "/api/v1/pagerduty", ANYBODY, pagerduty_hook}, /* Authenticated by its signature. */
     {"GET", "/api/v1/oncall", PERSON, on_call_list},
     {"DELETE", "/api/v1/overrides/{id}", PERSON, override_delete},
     {"GET", "/api/v1/schedules", PERSON, schedules_list},
@@ -116,7 +120,7 @@ static const struct endpoint {
     {"GET", "/api/v2/status", PERSON, status_show},
     {"GET", "/metrics", PERSON, metrics_show},
     {"POST", "/api/v1/twilio", ANYBODY, phone_answer},
-    {"GET", "/calendar.ics", ANYBODY, calendar_get}, /* the address is the key */
+    {"GET", "/calendar.ics", ANYBODY, calendar_get}, /* Authenticated by the key in the URL. */
     {"GET", "/", ANYBODY, show_page},
     {"GET", "/web/{file}", ANYBODY, show_page},
     {"GET", "/robots.txt", ANYBODY, show_page},
@@ -137,13 +141,14 @@ static bool path_fits(struct str path, struct str wanted, struct str *ret_id)
                   str_sub(wanted, str_find_char(wanted, '}') + 1, wanted.n));
 }
 
-/* NULL: *ret_allow has the methods that the path takes, none where there is no such path. */
+/* Returns the endpoint for the request's method and path, or NULL. After a NULL result, *ret_allow
+ * lists the methods that the path supports, and is empty if the path is unknown. */
 static const struct endpoint *find_endpoint(const struct engine_request *r, struct arena *a,
                                             struct str *ret_id, struct str *ret_allow)
 {
     struct str path = r->path;
 
-    while (path.n > 1 && path.p[path.n - 1] == '/') /* one too many does no harm */
+    while (path.n > 1 && path.p[path.n - 1] == '/') /* Ignore trailing slashes. */
         path.n--;
     *ret_id = *ret_allow = STR_EMPTY;
     for (size_t n = 0; n < ARRAY_SIZE(endpoints); n++) {

@@ -18,15 +18,16 @@
 #include <errno.h>
 #include <stdio.h>
 
-#define SHIFTS_MAX 1000            /* in one answer */
-#define SHOWN_MS (14 * MS_PER_DAY) /* when nothing is said */
+#define SHIFTS_MAX 1000            /* Maximum number of shifts in one response. */
+#define SHOWN_MS (14 * MS_PER_DAY) /* Default time range if the request has no "until". */
 #define SHOWN_MS_MAX (366 * MS_PER_DAY)
-#define AHEAD_MS (60 * MS_PER_DAY) /* how far one looks for the end of a shift */
-#define STINT_SHIFTS_MAX 100       /* of one person in a row that are taken as one */
+#define AHEAD_MS (60 * MS_PER_DAY) /* How far ahead to search for the end of a shift. */
+/* Maximum number of consecutive shifts of one person that are merged. */
+#define STINT_SHIFTS_MAX 100
 
-/* ---- writing ---- */
+/* ---- Writing responses ---- */
 
-/* Times are those of the schedule's clock. */
+/* Context for writing one schedule as JSON. Times are written in the schedule's time zone. */
 struct view {
     const struct global *g;
     const struct schedule *s;
@@ -66,8 +67,8 @@ static void put_shift(const struct view *v, struct shift shift, int64_t end_wall
         put_time(v, "until", shift.until_wall_ms);
 }
 
-/* Consecutive shifts of one person count as one. Returns the person
- * who is on call, or NULL. */
+/* Writes who is on call at `wall_ms` and until when, treating consecutive shifts of one person as a
+ * single shift. Returns that person, or NULL if no one is on call. */
 static const struct person *put_now(const struct view *v, int64_t wall_ms)
 {
     int64_t end = wall_ms + AHEAD_MS;
@@ -97,9 +98,10 @@ static void reply(struct json_writer *w, struct buf *b, const struct engine_requ
     buf_clear(b);
 }
 
-/* ---- who is on call ---- */
+/* ---- Current on-call assignments ---- */
 
-/* "18:00": when the clock shows that next. */
+/* Parses a time of day such as "18:00" into its next occurrence in `zone` after `after_ms`. Returns
+ * false if the text has another format. */
 static bool read_hour(const struct global *g, struct str zone, struct str text, int64_t after_ms,
                       int64_t *ret_ms)
 {
@@ -120,8 +122,9 @@ static bool read_hour(const struct global *g, struct str zone, struct str text, 
     return true;
 }
 
-/* What has no offset is meant as the schedule's clock shows it; s NULL: UTC's. What has no date is
- * the next one after after_ms. "" leaves *ret. */
+/* Parses a time into *ret, or leaves *ret unchanged if the text is empty. A time without a UTC
+ * offset is interpreted in the schedule's time zone, or in UTC if `s` is NULL. A time without a
+ * date means its next occurrence after `after_ms`. */
 static int read_time(const struct global *g, const struct schedule *s, const char *name,
                      struct str text, int64_t after_ms, int64_t *ret, struct err *err)
 {
@@ -145,7 +148,8 @@ static int read_time(const struct global *g, const struct schedule *s, const cha
     return 0;
 }
 
-/* A time of the query; false: answered. */
+/* Parses the query parameter `name` as a time. Responds with 400 and returns false if it is
+ * invalid. */
 static bool get_time(const struct global *g, const struct engine_request *r,
                      const struct schedule *s, const char *name, int64_t *ret, struct out *out)
 {
@@ -158,10 +162,12 @@ static bool get_time(const struct global *g, const struct engine_request *r,
     return false;
 }
 
-/* Whom a step pages by a role, or by what it names itself. */
+/* An entry of the on-call list. It describes either the holder of a team's role, or a target that a
+ * policy step names directly. */
 struct duty {
     struct str team, role;
-    const struct schedule *schedule; /* one of these */
+    /* Exactly one of `schedule`, `person` and `receiver` is set. */
+    const struct schedule *schedule;
     const struct person *person;
     const struct receiver *receiver;
 };
@@ -202,7 +208,8 @@ static void put_role(const struct global *g, const struct team *t, const struct 
              wall_ms, w, out);
 }
 
-/* Schedules and users in the team's own policy, without a role between: "step 2" is none's name. */
+/* Writes the schedules and users that the team's policy names directly instead of through a role.
+ * Their role is shown as "step N", which cannot be the name of a real role. */
 static void put_steps(const struct global *g, const struct team *t, int64_t wall_ms,
                       struct json_writer *w, struct out *out)
 {
@@ -226,7 +233,8 @@ static bool has_own_policy(const struct team *t)
     return t->parent == NULL || t->policy != t->parent->policy;
 }
 
-/* Those of the teams above it, too, that it has not given to somebody else. */
+/* Writes the team's own roles and the roles that it inherits from its ancestors without overriding
+ * them. */
 static void put_all_roles(const struct global *g, const struct team *of, int64_t wall_ms,
                           struct json_writer *w, struct out *out)
 {
@@ -294,9 +302,9 @@ void schedules_list(struct global *g, const struct engine_request *r, struct out
     reply(&w, &b, r, out);
 }
 
-/* ---- one schedule ---- */
+/* ---- Showing one schedule ---- */
 
-/* What stands in the path behind `before`, up to the next slash. */
+/* Returns the path segment that follows the prefix `before`. */
 static struct str path_name(const struct engine_request *r, const char *before)
 {
     struct str rest = str_sub(r->path, strlen(before), r->path.n);
@@ -333,7 +341,8 @@ static void put_shifts(const struct view *v, int64_t from, int64_t until)
     json_close_array(v->w);
 }
 
-/* until TIME_NEVER: all that are to come, as whoever has mistaken the year looks for it here. */
+/* Writes the overrides that overlap the time range. If `until` is TIME_NEVER, all future overrides
+ * are included, so that a user can find an override that was created with the wrong year. */
 static void put_overrides(const struct view *v, int64_t from, int64_t until)
 {
     struct override_list all = overrides_all(v->g);
@@ -385,7 +394,7 @@ void schedule_show(struct global *g, const struct engine_request *r, struct out 
     reply(&w, &b, r, out);
 }
 
-/* ---- overrides ---- */
+/* ---- Creating and canceling overrides ---- */
 
 static bool is_used_by(const struct schedule *s, const struct team *t)
 {
@@ -402,7 +411,9 @@ static bool is_used_by(const struct schedule *s, const struct team *t)
     return false;
 }
 
-/* Whoever is on it, and who speaks for a team that it serves; of one that serves none, for root. */
+/* Returns whether the login may change the schedule's overrides. This is allowed for users on the
+ * schedule and for users who are authorized for a team that uses it. If no team uses the schedule,
+ * users authorized for root may change it. */
 static bool may_change(const struct global *g, const struct schedule *s, struct str login)
 {
     const struct global_config *c = node_config(g);
@@ -436,7 +447,7 @@ static bool check_right(const struct global *g, const struct engine_request *r,
     return false;
 }
 
-struct wish { /* what the body says; lent by it */
+struct wish { /* The fields of the request body. Strings are borrowed from the parsed JSON. */
     struct str user, instead_of, from, until, lasts, comment;
     bool swap;
 };
@@ -460,7 +471,8 @@ static void copy(char *to, size_t size, struct str from)
     (void)snprintf(to, size, STR_FMT, STR_ARG(from));
 }
 
-/* Is there anything in that time that it would change? */
+/* Returns whether the override would change who is on call at any time in its range. An override
+ * without `instead_of` always counts as a change. */
 static bool has_effect(const struct global *g, const struct schedule *s, const struct override *o,
                        struct arena *a)
 {
@@ -488,7 +500,7 @@ static bool has_effect(const struct global *g, const struct schedule *s, const s
     return o->instead_of[0] == '\0';
 }
 
-/* Why not. */
+/* Sets an error that explains why the override would have no effect. */
 static int say_no_effect(const struct override *o, struct err *err)
 {
     if (o->swap)
@@ -577,7 +589,8 @@ static int read_override(const struct global *g, const struct engine_request *r,
     return rc;
 }
 
-/* In a swap, both people are substitutes. */
+/* Returns a warning if a contact method of the substitute cannot work, or an empty string. In a
+ * swap, both people are substitutes. */
 static struct str substitute_warning(const struct global *g, const struct override *o,
                                      struct arena *a)
 {

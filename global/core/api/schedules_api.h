@@ -1,4 +1,5 @@
-/* The API's side of schedules: who is on call, and overrides (docs/formats/global-api.md). */
+/* The endpoints that show schedules and who is on call, and that create and cancel overrides
+ * (docs/formats/global-api.md). */
 #pragma once
 
 #include "common/core/engine/engine.h"

@@ -13,7 +13,7 @@ static struct str text_of(const struct matcher *m, struct arena *a)
     return buf_take(&b, a);
 }
 
-/* ---- sites ---- */
+/* ---- Site matchers ---- */
 
 static bool is_site(const struct matchers *m, const struct site *site)
 {
@@ -50,7 +50,7 @@ static struct str doubt_of_sites(const struct global *g, const struct matchers *
     return arena_fmt(a, "there is no such site; there are " STR_FMT, STR_ARG(sites_known(g, a)));
 }
 
-/* ---- labels ---- */
+/* ---- Other label matchers ---- */
 
 static bool is_known_label(const struct global *g, struct str name)
 {
@@ -61,7 +61,8 @@ static bool is_known_label(const struct global *g, struct str name)
     return false;
 }
 
-/* `tocsinctl maintenance add ams1` is about an alert of that name. */
+/* Warns if the alertname is the name of a site. For example, `tocsinctl maintenance add ams1`
+ * matches alertname="ams1", but the user probably meant site="ams1". */
 static struct str doubt_of_name(const struct global *g, const struct matcher *m, struct arena *a)
 {
     if (m->op != MATCH_EQ || site_find(g, m->value) == NULL)
@@ -76,14 +77,16 @@ static struct str doubt_of_label(const struct global *g, const struct matcher *m
         return doubt_of_name(g, m, a);
     if (member_count(g) == 0 || is_known_label(g, m->name))
         return STR_EMPTY;
-    if (matcher_matches(m, (struct labels){0})) /* absent is what is asked for */
+    /* The matcher also matches alerts that lack the label. */
+    if (matcher_matches(m, (struct labels){0}))
         return arena_fmt(
             a, "no alert has had a label " STR_FMT " so far, so " STR_FMT " holds for every one",
             STR_ARG(m->name), STR_ARG(text_of(m, a)));
     return arena_fmt(a, "no alert has had a label " STR_FMT " so far", STR_ARG(m->name));
 }
 
-/* Alerts of ours have labels that those of edges lack. */
+/* Returns whether the matchers select tocsin's own alerts. The site and label checks skip such
+ * silences, because these alerts have labels that alerts from edges lack. */
 static bool is_about_tocsin(const struct matchers *m)
 {
     for (size_t i = 0; i < m->n; i++) {
@@ -93,7 +96,8 @@ static bool is_about_tocsin(const struct matchers *m)
     return false;
 }
 
-/* Alerts there were silenced if the site were heard: its edges page on meanwhile. */
+/* Warns if the silence matches an alert at an unreachable site. The site's edges may keep paging
+ * until they reconnect and receive the silence. */
 static struct str doubt_of_cut_off(const struct global *g, const struct matchers *m,
                                    struct arena *a)
 {

@@ -1,14 +1,15 @@
-/* What is wrong with a silence that could be kept as it is, in words for whoever makes it. All
- * texts lie in the arena, and are empty when there is nothing to say. The silence's matchers are
- * compiled.
- */
+/* Detects silences that are valid but probably do not do what their author intended. */
 #pragma once
 
 #include "common/core/mute/silence.h"
 
 struct global;
 
-/* It can hold for some alert, but hardly for those that are meant: nobody knows such a site, no
- * alert has such a label, whether it is asked for or ruled out, or it holds later at a site that is
- * cut off. */
+/* Returns a warning for the author of the silence, allocated in the arena, or an empty string. The
+ * silence's matchers must be compiled.
+ *
+ * There is a warning if the silence names an unknown site, uses a site name as the alertname, or
+ * matches on a label that no known alert has (positively or negatively). There is also a warning if
+ * it matches alerts at an unreachable site, where it takes effect only after the site
+ * reconnects. */
 struct str silence_doubt(const struct global *g, const struct silence *s, struct arena *a);

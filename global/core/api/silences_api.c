@@ -1,4 +1,5 @@
-/* Silences as Alertmanager's clients ask for them: amtool, karma, Grafana. */
+/* Requests and responses follow Alertmanager's format, so clients such as amtool, karma and Grafana
+ * work unchanged. */
 #include "global/core/api/silences_api.h"
 
 #include "common/core/api/api_silences.h"
@@ -17,7 +18,7 @@
 
 #define COMPONENT "silence"
 
-/* What comes behind the last slash. */
+/* Returns the silence ID, which is the last segment of the request path. */
 static struct str id_of(const struct engine_request *r)
 {
     struct str path = r->path;
@@ -106,7 +107,7 @@ static void reply_stored(struct global *g, const struct engine_request *r, struc
     global_reply_stored(g, out, &reply);
 }
 
-/* What its text says is wrong; empty: nothing. */
+/* Validates the silence. Returns the error message, or an empty string if the silence is valid. */
 static struct str objection(const struct global *g, const struct silence *s, struct arena *a)
 {
     const char *words = api_silence_validate(s, node_now(g));
@@ -130,8 +131,8 @@ static bool is_somebody(const struct global *g, struct str login, struct arena *
     return false;
 }
 
-/* Whoever changes another's silence must speak for all whom that one speaks for: it would end for
- * the others. */
+/* Returns whether the login may edit the silence. The login must be authorized for every team that
+ * the silence covers, because the edit would otherwise end the silence for the remaining teams. */
 static bool may_change(const struct global *g, struct str login, const struct silence *s,
                        struct arena *a)
 {
@@ -145,7 +146,8 @@ static bool may_change(const struct global *g, struct str login, const struct si
     return true;
 }
 
-/* Why its author may not make it; empty: it may be made. */
+/* Returns the reason why the author may not create or edit the silence, or an empty string if it is
+ * allowed. */
 static struct str no_authority(const struct global *g, const struct silence *s, struct arena *a)
 {
     const struct silence *old = silence_set_find(global_silences_set(g), s->id);
@@ -172,7 +174,8 @@ static struct str no_authority(const struct global *g, const struct silence *s, 
                "create a new silence");
 }
 
-/* The silence that a request edits, or NULL. Posting an expired silence creates a new one. */
+/* Returns the existing silence that posting `s` would edit, or NULL. Posting the ID of an expired
+ * silence creates a new silence. */
 static const struct silence *edited_by(const struct global *g, const struct silence *s)
 {
     const struct silence *old = silence_set_find(global_silences_set(g), s->id);
@@ -194,7 +197,8 @@ bool global_silence_read(struct global *g, const struct engine_request *r, struc
         api_reply_error(out, r, &error);
         return false;
     }
-    s.created_by = r->who.user; /* whatever the text says: authority is the login's */
+    /* Ignore createdBy in the body, because permissions depend on the login. */
+    s.created_by = r->who.user;
     silence_record_teams(&s, edited_by(g, &s), node_config(g), a);
     why = objection(g, &s, a);
     if (why.n == 0 && silence_copy_checked(&s, false, a, ret, &err) < 0)
@@ -236,7 +240,7 @@ static struct str other_teams_warning(const struct global *g, const struct silen
         STR_ARG(labels_get(s->annotations, STR(SILENCE_TEAMS))));
 }
 
-/* What the author of the silence should know, or "". */
+/* Returns all warnings for the author of the silence as one string, which may be empty. */
 static struct str warning_of(const struct global *g, const struct silence *s, struct arena *a)
 {
     struct str warning = join_warnings(other_teams_warning(g, s, a), silence_doubt(g, s, a), a);
@@ -250,9 +254,10 @@ static struct str warning_of(const struct global *g, const struct silence *s, st
         a);
 }
 
-/* Planned work that somebody changes with a client that does not know of its return (another web
- * page, amtool) changes this time only: the next time gets a silence of its own. False: nothing
- * comes back. */
+/* Handles an edit that removes the recurrence annotations from a silence, which happens with
+ * clients that do not know them, such as amtool. Such an edit changes only the current occurrence,
+ * so this function prepares a separate silence for the next occurrence in *ret. Returns false if no
+ * separate silence is needed or it cannot be built. */
 static bool plan_return(struct global *g, const struct silence *s, struct arena *a,
                         struct silence *ret)
 {
@@ -267,7 +272,9 @@ static bool plan_return(struct global *g, const struct silence *s, struct arena 
     return silence_copy_checked(&next, false, a, ret, NULL) == 0;
 }
 
-/* Once the change is made. Returns what its maker should know. */
+/* Stores and then clears `next`, the silence for the next occurrence of a recurring silence. Call
+ * it after the current occurrence has been edited. Returns a warning for the user who made the
+ * edit. */
 static struct str leave_return(struct global *g, struct silence *next, struct out *out)
 {
     struct arena *a = out_arena(out);
@@ -316,7 +323,7 @@ void global_silences_post(struct global *g, const struct engine_request *r, stru
     if (change.expired != NULL)
         global_silences_changed(g, change.expired, false, out);
     global_silences_changed(g, change.silence, change.created && change.expired == NULL, out);
-    if (change.expired != NULL) /* nor does it come back */
+    if (change.expired != NULL) /* Make sure that the replaced silence does not recur. */
         (void)global_silences_end(g, arena_str(a, change.expired->id), out);
     made = silence_set_find(global_silences_set(g), id);
     warning = warning_of(g, made, a);

@@ -1,4 +1,5 @@
-/* Alertmanager's silences API for global silences. */
+/* Implements Alertmanager's silences API for global silences. A silence is always attributed to the
+ * logged-in user, and covers only the teams that the user is authorized for. */
 #pragma once
 
 #include "common/core/model/labels.h"
@@ -8,7 +9,8 @@ struct global;
 struct out;
 struct silence;
 
-/* "silenced_by": who silences an alert of these labels, until when and why. */
+/* Writes "silenced_by", an array with the ID, author, comment and end time of each global silence
+ * that matches the labels. */
 void global_silences_view(struct json_writer *w, const struct global *g, struct labels l);
 
 void global_silences_list(struct global *g, const struct engine_request *r, struct out *out);
@@ -16,7 +18,9 @@ void global_silences_post(struct global *g, const struct engine_request *r, stru
 void global_silence_show(struct global *g, const struct engine_request *r, struct out *out);
 void global_silence_delete(struct global *g, const struct engine_request *r, struct out *out);
 
-/* The silence that the body of a POST describes, by its login, with compiled matchers: to be given
- * to silence_clear. Some alert may be silenced by it. False: answered, and nothing to clear. */
+/* Parses and validates the silence in a POST body, and checks that the logged-in user may create it
+ * and that it can match some alert. On success, *ret has compiled matchers and the user as its
+ * author, and the caller must release it with silence_clear. On failure, sends an error response
+ * and returns false, leaving nothing to release. */
 bool global_silence_read(struct global *g, const struct engine_request *r, struct silence *ret,
                          struct out *out);

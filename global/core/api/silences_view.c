@@ -1,5 +1,5 @@
-/* What silences do at this moment, and what one would do: GET /api/v1/silences and
- * POST /api/v1/silences/preview. */
+/* Reports the current effect of existing silences, and previews the effect of a silence without
+ * creating it. */
 #include "global/core/api/silences_view.h"
 
 #include "common/core/api/api_silences.h"
@@ -18,8 +18,10 @@
 #include "global/core/silences/silences.h"
 #include "global/core/sites/members.h"
 
-#define SHOWN_ENDED_MS MS_PER_DAY /* what has ended is listed so long */
-#define COMPARED_MAX 2000000      /* alerts with silences, for one list */
+#define SHOWN_ENDED_MS MS_PER_DAY /* How long an expired silence stays in the list. */
+/* Maximum number of alert-to-silence comparisons per request. Silences beyond it are listed without
+ * an alert count. */
+#define COMPARED_MAX 2000000
 #define INCIDENTS_SHOWN_MAX 20
 #define NEXT_SHOWN 3
 
@@ -77,7 +79,7 @@ void global_silences_overview(struct global *g, const struct engine_request *r, 
     buf_clear(&b);
 }
 
-/* ---- before it is made ---- */
+/* ---- Previewing a new silence ---- */
 
 static bool is_about(const struct global *g, const struct silence *s, const struct incident *i)
 {
@@ -109,7 +111,8 @@ static void add_incidents(struct json_writer *w, const struct global *g, const s
     json_close_array(w);
 }
 
-/* When it comes back, by the clock that it follows. */
+/* Writes the start times of the next occurrences of a recurring silence, in the time zone of its
+ * recurrence. */
 static void add_next(struct json_writer *w, const struct global *g, const struct silence *s,
                      struct arena *a)
 {

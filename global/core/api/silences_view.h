@@ -1,4 +1,5 @@
-/* The endpoints that show which alerts and incidents a silence affects. */
+/* Implements GET /api/v1/silences and POST /api/v1/silences/preview, which show the alerts and
+ * incidents that a silence affects. */
 #pragma once
 
 #include "common/base/base.h"

@@ -1,11 +1,12 @@
-/* A datacenter that is gone for good: forgotten by this node, so that nobody waits for it any more.
- * What fired there ends, and the incident about its silence with it. An edge that comes back all
- * the same makes the site anew. */
+/* Removes a decommissioned site from this node, so that the node stops expecting messages from it.
+ * The site's alerts resolve, and so does the incident that reports the site as silent. If an edge
+ * of the site connects again later, the site is recreated. */
 #pragma once
 
 #include "common/core/engine/engine.h"
 
 struct global;
 
-/* DELETE /api/v1/sites/{site}, by a member of root. Only what is silent can go. */
+/* Handles DELETE /api/v1/sites/{site}. The user must be a member of the root team, and the site
+ * must be silent, meaning that none of its edges is reporting. */
 void site_delete(struct global *g, const struct engine_request *r, struct out *out);

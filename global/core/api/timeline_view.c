@@ -1,5 +1,5 @@
-/* One timeline of what all nodes have written down. It follows from that alone, so it is the same
- * wherever one asks. */
+/* Sorts, deduplicates and truncates the timeline entries of all nodes. The result depends only on
+ * replicated data, so every node returns the same timeline. */
 #include "global/core/api/timeline_view.h"
 
 #include "common/base/vec.h"
@@ -25,7 +25,7 @@ static int by_order(const void *a, const void *b)
     return c != 0 ? c : str_cmp(x->said.text, y->said.text);
 }
 
-/* ---- what has happened once ---- */
+/* ---- Removing duplicate entries ---- */
 
 static struct str key_of(const struct told_entry *e)
 {
@@ -50,7 +50,8 @@ static void drop(struct told_entry *e)
     e->said.what = STR_EMPTY;
 }
 
-/* Of those under one key the first holds. */
+/* Drops events that several nodes recorded. Among entries with the same type and key, only the
+ * earliest is kept. */
 static void drop_seen_twice(const struct told_entries *all, struct arena *a)
 {
     struct told_entry **v = ARENA_ARRAY(a, struct told_entry *, all->n + 1), *last = NULL;
@@ -70,7 +71,8 @@ static void drop_seen_twice(const struct told_entries *all, struct arena *a)
     }
 }
 
-/* What a node has forgotten others have kept, each for itself. Sorted, they are neighbours. */
+/* Drops identical copies of one node's entry. When a node loses its entries, each of the other
+ * nodes keeps its own copy. The list must be sorted, so that the copies are adjacent. */
 static void drop_kept_twice(const struct told_entries *all)
 {
     for (size_t n = 1; n < all->n; n++) {
@@ -82,8 +84,8 @@ static void drop_kept_twice(const struct told_entries *all)
     }
 }
 
-/* Each node sees by itself that the alerts have ended, and that they fire again. Who has ended it
- * by hand is told in any case. */
+/* Drops entries that repeat the current open or resolved state, because each node records these
+ * transitions independently. A manual resolve is kept unless it repeats one by the same user. */
 static void drop_same_state(const struct told_entries *all)
 {
     enum { UNKNOWN, OPEN, OVER } state = UNKNOWN, next;
@@ -117,7 +119,9 @@ static void close_gaps(struct told_entries *all)
     all->n = n;
 }
 
-/* As each node does with its own: the newer half stays whole, of the older one the milestones. */
+/* Truncates the list to TIMELINE_MAX entries in the same way as a node truncates its own timeline.
+ * Entries in the older half that are not milestones are dropped first, and then the oldest entries
+ * except the very first. */
 static void make_room(struct told_entries *all)
 {
     size_t excess = all->n > TIMELINE_MAX ? all->n - TIMELINE_MAX : 0, older = all->n / 2;
@@ -138,7 +142,7 @@ static void make_room(struct told_entries *all)
     close_gaps(all);
 }
 
-/* ---- what only older versions have done ---- */
+/* ---- Actions recorded by older versions ---- */
 
 static bool has_deed(const struct told_entries *all, struct str id)
 {
@@ -149,7 +153,8 @@ static bool has_deed(const struct told_entries *all, struct str id)
     return false;
 }
 
-/* Their timelines did not name the ack. */
+/* Returns whether the timeline has an entry for the acknowledgement. Entries from older versions
+ * have no acknowledgement ID, so they are matched by user. */
 static bool has_ack(const struct told_entries *all, const struct ack *a)
 {
     VEC_EACH (all, const struct told_entry, e) {
@@ -161,7 +166,8 @@ static bool has_ack(const struct told_entries *all, const struct ack *a)
     return false;
 }
 
-/* Nodes that write no timeline for the others tell what people did all the same. */
+/* Adds entries for actions and acknowledgements that are missing from the timeline. Nodes that run
+ * an older version replicate these without replicating their timeline entries. */
 static void add_deeds(const struct incident *i, struct arena *a, struct told_entries *all)
 {
     VEC_EACH (&i->deeds, const struct deed, d) {
@@ -180,9 +186,10 @@ static void add_deeds(const struct incident *i, struct arena *a, struct told_ent
     }
 }
 
-/* ---- for people ---- */
+/* ---- Writing the timeline ---- */
 
-/* A node writes "opened" when it learns of an incident, which is after anything done on standby. */
+/* Moves the "opened" entry to the front. A global node records it on learning of the incident,
+ * which is later than any action that an edge took on standby. */
 static void put_opened_first(const struct incident *i, const struct told_entries *all)
 {
     for (size_t n = 1; n < all->n && !str_eq_c(all->v[0].said.what, "opened"); n++) {

@@ -1,4 +1,5 @@
-/* Merges the timelines of all nodes for the API. */
+/* Merges the timeline entries that all global nodes have recorded for an incident into the single
+ * timeline that the API shows. */
 #pragma once
 
 #include "common/base/base.h"
@@ -7,5 +8,6 @@ struct global;
 struct incident;
 struct json_writer;
 
-/* `timeline` and `timeline_left_out`, the same at all nodes once they have heard of each other. */
+/* Writes the "timeline" and "timeline_left_out" fields. The result is the same on all nodes once
+ * they have exchanged their entries. */
 void timeline_view(struct json_writer *w, const struct global *g, const struct incident *i);

@@ -24,9 +24,10 @@
 #include <stdlib.h>
 
 #define COMPONENT "pagerduty"
-#define BODY_MAX KIB(512)       /* PagerDuty sends none above 256 KB */
-#define LATE_MS (30 * MS_PER_S) /* from then on it covers only what people had been paged for … */
-#define OLD_MS (48 * MS_PER_H)  /* PagerDuty sends none again after that */
+#define BODY_MAX KIB(512) /* PagerDuty's webhooks are at most 256 KB. */
+/* An acknowledgement that arrives later than this covers only the alerts that had been paged. */
+#define LATE_MS (30 * MS_PER_S)
+#define OLD_MS (48 * MS_PER_H) /* PagerDuty stops retrying a webhook after this time. */
 #define HEX_N (2 * SHA256_BYTES)
 #define STANDBY_PAGE_ID_N 16
 #define DONE_THERE "at PagerDuty"
@@ -50,7 +51,7 @@ void pagerduty_count(struct global *g, enum pagerduty_result result)
     node_pagerduty_acks(g)->results[result]++;
 }
 
-/* ---- what it does ---- */
+/* ---- Applying events to incidents ---- */
 
 static bool has_ack_of(const struct incident *i, const char *id)
 {
@@ -62,8 +63,10 @@ static bool has_ack_of(const struct incident *i, const char *id)
     return false;
 }
 
-/* PagerDuty needs no follow-up for its own change. A page that was resolved there is closed, but
- * its recipient has had no resolved notification, so it does not get NOTICE_RESOLVED. */
+/* Marks the page as already notified, because PagerDuty needs no follow-up about a change that it
+ * reported itself. A page resolved in PagerDuty is marked NOTICE_REPLACED instead of
+ * NOTICE_RESOLVED, because it is closed but its recipient has not received a resolved
+ * notification. */
 static void note_heard(struct incident *i, struct str key, const struct pagerduty_said *said)
 {
     unsigned heard = said->deed == PAGERDUTY_RESOLVE ? NOTICE_REPLACED : NOTICE_ACKNOWLEDGED;
@@ -74,7 +77,8 @@ static void note_heard(struct incident *i, struct str key, const struct pagerdut
     }
 }
 
-/* When the incident was last unacknowledged, escalated or reassigned in tocsin, at any node. */
+/* Returns the time when the incident was last unacknowledged, escalated or reassigned in tocsin on
+ * any node, or 0 if that has not happened. */
 static int64_t last_request_wall_ms(const struct global *g, const struct incident *i)
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
@@ -103,7 +107,8 @@ static bool has_ended_there(const struct incident *i, struct str key, int64_t ac
     return false;
 }
 
-/* Webhooks arrive in any order, so the acknowledgement that this event ended may still arrive. */
+/* Records when PagerDuty ended the acknowledgements of the page. Webhooks can arrive out of order,
+ * so an acknowledgement from before that time may still arrive and must then be ignored. */
 static void note_ack_end(struct global *g, struct incident *i, struct str key, int64_t at_wall_ms)
 {
     at_wall_ms = min_i64(at_wall_ms, node_now(g).wall_ms);
@@ -115,7 +120,8 @@ static void note_ack_end(struct global *g, struct incident *i, struct str key, i
     }
 }
 
-/* The page is acknowledged in PagerDuty only, so a repeat with its key would notify nobody. */
+/* Makes the next repeat of the page use a new key. The page is acknowledged in PagerDuty but not in
+ * tocsin, so a repeat with the same key would not notify anyone. */
 static void stop_reusing(struct global *g, struct incident *i, struct str key)
 {
     VEC_EACH (&i->paged, struct paged *, it) {
@@ -123,7 +129,7 @@ static void stop_reusing(struct global *g, struct incident *i, struct str key)
 
         if (!str_eq_c(key, p->key) || p->heard != NOTICE_PAGE || p->open_until_s == 0)
             continue;
-        p->n++; /* see paged_merge */
+        p->n++; /* The higher count makes this record win when other nodes merge it. */
         p->open_until_s = 0;
         incident_changed(g, i);
     }
@@ -161,9 +167,9 @@ static enum pagerduty_result take_ack(struct global *g, struct incident *i, stru
     return PAGERDUTY_TAKEN;
 }
 
-/* PagerDuty is escalating the page again, perhaps to the person it was just reassigned to. The lap
- * that follows the acknowledgement must not replace it, and the next acknowledgement must reach it.
- */
+/* Records that PagerDuty is escalating the page again, possibly to a new assignee. This keeps the
+ * restarted escalation policy from replacing the page, and ensures that the next acknowledgement is
+ * sent to PagerDuty. */
 static void note_triggered(const struct global *g, struct incident *i, struct str key)
 {
     VEC_EACH (&i->paged, struct paged *, it) {
@@ -197,7 +203,7 @@ static enum pagerduty_result act(struct global *g, struct incident *i, struct st
     return PAGERDUTY_TAKEN;
 }
 
-/* The page of that key: accepted, or under way. */
+/* Returns whether the incident has a page with this key, either accepted or still being sent. */
 static bool has_page(const struct incident *i, struct str key)
 {
     const struct page *p;
@@ -213,7 +219,8 @@ static bool has_page(const struct incident *i, struct str key)
     return false;
 }
 
-/* An edge on standby uses the start of a page's key as the id of its timeline entry. */
+/* Returns whether an edge on standby sent a page with this key for the open incident. Such an edge
+ * uses a prefix of the key as the ID of the page's timeline entry. */
 static bool has_standby_page(const struct incident *i, struct str key)
 {
     return !i->resolved && timeline_has(i, str_sub(key, 0, STANDBY_PAGE_ID_N));
@@ -238,7 +245,7 @@ enum pagerduty_result pagerduty_apply(struct global *g, struct str key,
     return i != NULL ? act(g, i, key, said, out) : PAGERDUTY_UNKNOWN;
 }
 
-/* ---- answers ---- */
+/* ---- Responses ---- */
 
 static const char *const result_names[] = {
     [PAGERDUTY_TAKEN] = "taken",     [PAGERDUTY_REPEATED] = "repeated",
@@ -258,7 +265,9 @@ static void answer(struct global *g, uint64_t request_id, enum pagerduty_result 
 
     pagerduty_count(g, result);
     reply.body = arena_fmt(out_arena(out), "{\"v\":1,\"result\":\"%s\"}", result_names[result]);
-    if (result == PAGERDUTY_TAKEN || result == PAGERDUTY_REPEATED) /* that may not be stored yet */
+    /* Wait for the commit even for a repeated webhook, because the original may not be on disk
+     * yet. */
+    if (result == PAGERDUTY_TAKEN || result == PAGERDUTY_REPEATED)
         global_reply_stored(g, out, &reply);
     else
         out_reply(out, &reply);
@@ -278,9 +287,10 @@ static void queue_lookup(struct global *g, uint64_t request_id, const struct pag
                                                .body = STR("{\"v\":1,\"result\":\"searching\"}")});
 }
 
-/* ---- the webhook ---- */
+/* ---- Webhook handling ---- */
 
-/* One signature for each secret that the subscription has just now. */
+/* Returns whether any signature in the request matches any configured secret. PagerDuty sends a
+ * comma-separated list with one signature for each active secret of the subscription. */
 static bool is_signed(const struct pagerduty_acks_config *c, const struct engine_request *r)
 {
     bool ret = false;
@@ -312,7 +322,9 @@ static void on_said(struct global *g, const struct engine_request *r,
 
     if (said->deed == PAGERDUTY_NOTHING || (!said->person && said->deed != PAGERDUTY_UNACK))
         answer(g, r->id, PAGERDUTY_IGNORED, out);
-    else if (said->deed != PAGERDUTY_UNACK && /* that ends but what is older still */
+    /* An unacknowledge has no age limit, because it only revokes acknowledgements that are even
+     * older. */
+    else if (said->deed != PAGERDUTY_UNACK &&
              llabs(node_now(g).wall_ms - said->at_wall_ms) > OLD_MS)
         answer(g, r->id, PAGERDUTY_OLD, out);
     else if (node_context(g)->failing || !node_context(g)->started)

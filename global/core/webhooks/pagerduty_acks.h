@@ -1,13 +1,18 @@
-/* What people do at PagerDuty comes back: an ack given there stops the pages here, under the name
- * that PagerDuty has for whoever gave it; a resolve does the same while alerts fire; an
- * unacknowledge, reopening it, or passing it on takes their acks back. PagerDuty tells it by its
- * webhooks (version 3), which have no login but a signature.
+/* Handles PagerDuty's v3 webhooks, so that actions in PagerDuty also take effect in tocsin.
+ * Webhooks are authenticated by their signature instead of a login.
  *
- * A page is found by its key. The incident that an event of ours opens at PagerDuty may not have it
- * itself, but its alerts do: then PagerDuty's REST API is asked for them
- * (pagerduty_lookups.h). PagerDuty sends again what it gets a 5xx for,
- * and gives a subscription up after a few that it could not deliver: so what is none of our
- * business, and what would fail each time, is a 200. */
+ * An acknowledgement in PagerDuty acknowledges the incident here, under the user's PagerDuty name.
+ * A resolve in PagerDuty also counts as an acknowledgement while alerts are still firing.
+ * Unacknowledging, reopening or reassigning the PagerDuty incident revokes the acknowledgements
+ * that came from it.
+ *
+ * A webhook is matched to a page by the page's deduplication key. The key is sometimes set only on
+ * the alerts of the PagerDuty incident, and is then fetched from PagerDuty's REST API
+ * (pagerduty_lookups.h).
+ *
+ * PagerDuty retries a webhook after a 5xx response, and disables the subscription after several
+ * failed deliveries. Webhooks that are unrelated to tocsin, or that would fail on every retry,
+ * therefore get a 200. */
 #pragma once
 
 #include "common/core/engine/engine.h"
@@ -18,13 +23,16 @@ struct global;
 struct pagerduty_acks;
 struct pagerduty_said;
 
-enum pagerduty_result { /* of a webhook */
+enum pagerduty_result { /* The outcome of processing a webhook. */
                         PAGERDUTY_TAKEN,
                         PAGERDUTY_REPEATED,
-                        PAGERDUTY_IGNORED, /* another event, or nobody in person did it */
-                        PAGERDUTY_UNKNOWN, /* no page of an open incident */
+                        /* An irrelevant event type, or an action that was not taken by a person. */
+                        PAGERDUTY_IGNORED,
+                        PAGERDUTY_UNKNOWN, /* The webhook matches no page of an open incident. */
                         PAGERDUTY_OLD,
-                        PAGERDUTY_FAILED, /* to be sent again, or its lookup was given up */
+                        /* PagerDuty must retry the webhook, or its REST API lookup was
+                         * abandoned. */
+                        PAGERDUTY_FAILED,
                         PAGERDUTY_FORGED,
                         PAGERDUTY_RESULTS
 };
@@ -37,6 +45,6 @@ void pagerduty_count(struct global *g, enum pagerduty_result result);
 void pagerduty_hook(struct global *g, const struct engine_request *r, struct out *out);
 void pagerduty_metrics(const struct global *g, struct metrics *m);
 
-/* Applies the webhook to the page with this key. */
+/* Applies the event to the incident that has a page with this deduplication key. */
 enum pagerduty_result pagerduty_apply(struct global *g, struct str key,
                                       const struct pagerduty_said *said, struct out *out);

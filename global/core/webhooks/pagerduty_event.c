@@ -26,13 +26,15 @@ static enum pagerduty_deed deed_of(struct str type, struct json_object *data)
     static const struct {
         const char *type;
         enum pagerduty_deed deed;
-        const char *status; /* only when the incident has it now */
+        /* If set, the event counts only when the PagerDuty incident has this status. */
+        const char *status;
     } deeds[] = {
         {"incident.acknowledged", PAGERDUTY_ACK},
         {"incident.resolved", PAGERDUTY_RESOLVE},
         {"incident.unacknowledged", PAGERDUTY_UNACK},
         {"incident.reopened", PAGERDUTY_UNACK},
-        /* Whoever has it now is paged there. An ack itself may reassign, too. */
+        /* These events end the acknowledgement if PagerDuty is paging the new assignee. The status
+         * must be checked because acknowledging can also reassign an incident. */
         {"incident.reassigned", PAGERDUTY_UNACK, "triggered"},
         {"incident.escalated", PAGERDUTY_UNACK, "triggered"},
         {"incident.delegated", PAGERDUTY_UNACK, "triggered"},
@@ -48,7 +50,8 @@ static enum pagerduty_deed deed_of(struct str type, struct json_object *data)
     return PAGERDUTY_NOTHING;
 }
 
-/* Its alerts go on in another incident. */
+/* Returns whether PagerDuty resolved the incident by merging it into another incident, where its
+ * alerts remain open. */
 static bool is_merged(struct json_object *data)
 {
     return str_eq_c(pagerduty_text(object_in(data, "resolve_reason"), "type"),

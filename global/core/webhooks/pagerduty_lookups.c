@@ -11,38 +11,41 @@
 #define COMPONENT "pagerduty"
 #define CONCURRENCY 8
 #define TIMEOUT_MS (10 * MS_PER_S)
-#define RETRY_MAX_MS MS_PER_MIN /* PagerDuty's rate limit is per minute */
-#define GIVE_UP_MS MS_PER_H     /* after the first failure */
-#define ALERTS_MAX 1000         /* that are read of one PagerDuty incident */
-#define LIMIT_MAX 100           /* alerts in one response */
-#define RESPONSE_AIM KIB(512)   /* half of the largest response that we accept */
-#define REQUESTS_MAX 200        /* successful ones, for one webhook */
+/* Maximum retry delay. PagerDuty's rate limit resets every minute. */
+#define RETRY_MAX_MS MS_PER_MIN
+#define GIVE_UP_MS MS_PER_H /* A lookup is abandoned this long after its first failure. */
+#define ALERTS_MAX 1000     /* Maximum number of alerts read from one PagerDuty incident. */
+#define LIMIT_MAX 100       /* Maximum number of alerts requested in one response. */
+/* Target response size, which is half of the largest response that the HTTP client accepts. */
+#define RESPONSE_AIM KIB(512)
+#define REQUESTS_MAX 200 /* Maximum number of successful requests for one webhook. */
 
-/* The incident's alerts are read from `offset` on, at most `limit` at a time. */
+/* A queued webhook and the progress of its lookup. The next request reads up to `limit` alerts of
+ * the PagerDuty incident, starting at `offset`. */
 struct pagerduty_lookup {
-    uint64_t seq; /* in the row's key */
+    uint64_t seq; /* Sequence number, used in the key of the database row. */
     struct pagerduty_said said;
-    bool blocked;     /* an earlier webhook of the same PagerDuty incident is waiting */
-    uint64_t send_id; /* 0: no request is running */
+    bool blocked;     /* An earlier webhook for the same PagerDuty incident is still queued. */
+    uint64_t send_id; /* ID of the request in progress, or 0 if there is none. */
     int64_t due_mono_ms, retry_ms, first_failure_mono_ms;
     size_t offset, limit;
     unsigned requests;
-    bool skipped;                 /* an alert was too large to read */
-    enum pagerduty_result result; /* so far */
+    bool skipped;                 /* An alert was skipped because it was too large to read. */
+    enum pagerduty_result result; /* The best outcome among the alerts read so far. */
 };
 
 struct pagerduty_lookups {
     struct {
-        struct pagerduty_lookup *v; /* in the order of arrival */
+        struct pagerduty_lookup *v; /* Sorted by order of arrival. */
         size_t n, cap;
     } lookups;
-    size_t running; /* requests to the REST API */
+    size_t running; /* Number of REST API requests in progress. */
     uint64_t last_seq;
-    int64_t look_mono_ms;         /* no lookup can start before this */
-    int64_t paused_until_mono_ms; /* after a 429 */
+    int64_t look_mono_ms;         /* Earliest time at which a lookup can start. */
+    int64_t paused_until_mono_ms; /* After a 429 response, all lookups pause until this time. */
 };
 
-/* ---- the queue ---- */
+/* ---- The lookup queue ---- */
 
 static const struct json_field fields[] = {
     JSON_FIELD(struct pagerduty_said, "event", event),
@@ -82,8 +85,10 @@ bool pagerduty_lookup_add(struct global *g, const struct pagerduty_said *said, s
     struct buf b;
 
     VEC_EACH (&t->lookups, struct pagerduty_lookup, it) {
+        /* PagerDuty resent a queued webhook, possibly because storing it failed, so store it
+         * again. */
         if (strcmp(it->said.event, said->event) == 0)
-            l = it; /* PagerDuty sent it again, perhaps because it could not be stored */
+            l = it;
     }
     if (l == NULL && t->lookups.n >= PAGERDUTY_LOOKUPS_MAX) {
         OUT_LOG(out, LOG_WARN, COMPONENT,
@@ -113,7 +118,8 @@ bool pagerduty_lookup_restore(struct global *g, struct str row_key, struct json_
         action > PAGERDUTY_UNACK)
         return false;
     said.deed = action;
-    (void)append(node_pagerduty_lookups(g), seq, &said); /* rows come in the order of their keys */
+    /* Rows are loaded in key order, which restores the order of arrival. */
+    (void)append(node_pagerduty_lookups(g), seq, &said);
     return true;
 }
 
@@ -137,7 +143,7 @@ static void finish(struct global *g, struct pagerduty_lookup *l, struct out *out
     VEC_REMOVE(&t->lookups, (size_t)(l - t->lookups.v));
 }
 
-/* ---- requests ---- */
+/* ---- Sending REST API requests ---- */
 
 static void request_alerts(struct global *g, struct pagerduty_lookup *l, struct out *out)
 {
@@ -166,13 +172,14 @@ int64_t pagerduty_lookups_step(struct global *g, struct out *out)
 {
     struct pagerduty_lookups *t = node_pagerduty_lookups(g);
 
-    /* If a reload has removed the key, the webhooks wait until it is back. */
+    /* If a configuration reload has removed the API key, the webhooks stay queued until it is set
+     * again. */
     if (t->lookups.n == 0 || node_context(g)->stopping || node_config(g)->pagerduty.api_key.n == 0)
         return TIME_NEVER;
     t->look_mono_ms = max_i64(t->look_mono_ms, t->paused_until_mono_ms);
     if (node_now(g).mono_ms < t->look_mono_ms)
         return t->look_mono_ms;
-    t->look_mono_ms = TIME_NEVER; /* a response or a new webhook resets it */
+    t->look_mono_ms = TIME_NEVER; /* A response or a new webhook resets this time. */
     for (size_t n = 0; n < t->lookups.n && t->running < CONCURRENCY; n++) {
         struct pagerduty_lookup *l = &t->lookups.v[n];
 
@@ -186,11 +193,12 @@ int64_t pagerduty_lookups_step(struct global *g, struct out *out)
     return t->look_mono_ms;
 }
 
-/* ---- responses ---- */
+/* ---- Handling REST API responses ---- */
 
 enum progress { LOOKUP_DONE, LOOKUP_MORE, LOOKUP_FAILED };
 
-/* One PagerDuty incident may hold several of our pages, merged by hand or by a rule. */
+/* Applies the webhook to the page of each alert. One PagerDuty incident can contain several tocsin
+ * pages if they were merged manually or by a rule. */
 static void apply_to_alerts(struct global *g, struct json_object *alerts,
                             struct pagerduty_lookup *l, struct out *out)
 {
@@ -203,7 +211,8 @@ static void apply_to_alerts(struct global *g, struct json_object *alerts,
     }
 }
 
-/* The response was too large, because each alert includes its page's details twice. */
+/* Requests fewer alerts after a response that was too large, or skips an alert that is too large on
+ * its own. Responses can be large because each alert includes the details of its page twice. */
 static void request_fewer(struct pagerduty_lookup *l)
 {
     if (l->limit > 1) {
@@ -262,7 +271,7 @@ static void retry_later(struct global *g, const struct engine_delivery *d,
                 KV("incident", l->said.incident), KV("status", d->status), KV("err", d->error));
     l->retry_ms = clamp_i64(max_i64(2 * l->retry_ms, d->retry_after_ms), MS_PER_S, RETRY_MAX_MS);
     l->due_mono_ms = node_now(g).mono_ms + l->retry_ms;
-    if (d->status == 429) /* the limit applies to the API key */
+    if (d->status == 429) /* The rate limit applies to the API key, so pause all lookups. */
         node_pagerduty_lookups(g)->paused_until_mono_ms =
             max_i64(node_pagerduty_lookups(g)->paused_until_mono_ms, l->due_mono_ms);
 }

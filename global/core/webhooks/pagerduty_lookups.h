@@ -1,14 +1,15 @@
-/* PagerDuty webhooks whose page has to be looked up in PagerDuty's REST API.
+/* Owns the queue of PagerDuty webhooks whose page must be looked up in PagerDuty's REST API.
  *
- * Such a webhook is stored and answered with 202, because PagerDuty waits only 5 seconds and delays
- * all further webhooks after an error. The lookups then run a few at a time and are retried. Those
- * of one PagerDuty incident run in the order of arrival, so an unacknowledge cannot overtake its
- * acknowledgement. */
+ * Such a webhook is stored in the database and answered with 202, because PagerDuty waits only 5
+ * seconds for a response and delays all further webhooks after an error. The lookups then run a few
+ * at a time and are retried if they fail. Lookups for the same PagerDuty incident run in order of
+ * arrival, so an unacknowledge cannot overtake the acknowledgement that it revokes. */
 #pragma once
 
 #include "common/base/str.h"
 
-#define PAGERDUTY_ROW_PREFIX "pagerduty/" /* of a key of GLOBAL_ROW_META */
+/* Key prefix of the GLOBAL_ROW_META rows that store queued webhooks. */
+#define PAGERDUTY_ROW_PREFIX "pagerduty/"
 #define PAGERDUTY_LOOKUPS_MAX 5000
 
 struct engine_delivery;
@@ -21,12 +22,14 @@ struct pagerduty_said;
 struct pagerduty_lookups *pagerduty_lookups_new(void);
 void pagerduty_lookups_free(struct global *g);
 
-/* Returns false if PAGERDUTY_LOOKUPS_MAX webhooks are waiting. */
+/* Queues and stores a webhook for lookup. Returns false if PAGERDUTY_LOOKUPS_MAX webhooks are
+ * already queued. */
 bool pagerduty_lookup_add(struct global *g, const struct pagerduty_said *said, struct out *out);
 bool pagerduty_lookup_restore(struct global *g, struct str row_key, struct json_object *row);
 size_t pagerduty_lookup_count(const struct global *g);
-/* Starts the lookups that are due, and returns the next wake-up (mono). */
+/* Starts the lookups that are due. Returns the next wake-up time on the monotonic clock. */
 int64_t pagerduty_lookups_step(struct global *g, struct out *out);
 
-/* False: it is no answer of the REST API. */
+/* Handles the result of an outgoing request. Returns false if the request does not belong to a
+ * lookup. */
 bool pagerduty_delivered(struct global *g, const struct engine_delivery *d, struct out *out);

@@ -2,14 +2,15 @@
 
 #include "common/base/ascii.h"
 
-#define ID_DIGITS_MIN 6 /* as incident_find */
+#define ID_DIGITS_MIN 6 /* The shortest ID prefix that incident_find accepts. */
 
 static bool is_separator(char c)
 {
     return ascii_is_space(c) || c == ',' || c == '!' || c == ';' || c == '"';
 }
 
-/* A period or colon is dropped only at the end of a word, so "1.5" and "1:30" are not "1". */
+/* Removes the next word from *rest and returns it. A period or colon is stripped only at the end of
+ * a word, so "1.5" and "1:30" are not read as "1". */
 static struct str next_word(struct str *rest)
 {
     size_t from = 0, to;
@@ -42,7 +43,8 @@ static bool is_id(struct str word)
     return word.n >= ID_DIGITS_MIN;
 }
 
-/* A mistyped or shortened ID must not acknowledge some other incident. */
+/* Returns whether the word is alphanumeric and contains a digit. Such a word may be a mistyped or
+ * truncated ID, and ignoring it could acknowledge the wrong incident. */
 static bool may_be_mistyped_id(struct str word)
 {
     bool has_digit = false;
@@ -55,8 +57,9 @@ static bool may_be_mistyped_id(struct str word)
     return has_digit;
 }
 
-/* Any text may follow a command. "ok" and "yes" also begin sentences such as "ok but I can't", and
- * a false acknowledgement suppresses pages, so only more agreement may follow them. */
+/* Allows any text after a command such as "1" or "ack". After "ok" or "yes", only a few filler
+ * words are allowed, because a reply such as "ok but I can't" must not acknowledge the incident and
+ * stop its pages. */
 bool phone_text_is_ack(struct str text, struct arena *a, struct str *ret_id)
 {
     static const char *const commands[] = {"1",           "ack",          "acked",

@@ -30,20 +30,21 @@
 #include "global/core/webhooks/twilio_status.h"
 
 #define COMPONENT "phone"
-#define ACCOUNTS_MAX 64 /* whose signatures are tried */
+#define ACCOUNTS_MAX 64 /* Maximum number of Twilio accounts to check a signature against. */
 #define CHOICE_MAX 5
 #define SID_N 34
 #define ID_DIGITS_SHOWN 8
-#define RECENT_TEXT_MS (15 * MS_PER_MIN) /* how long a reply to a text message is expected */
+/* How long after a text message a reply to it is expected. */
+#define RECENT_TEXT_MS (15 * MS_PER_MIN)
 
-struct phone_answers { /* of this process */
+struct phone_answers { /* In-memory state that is neither stored nor replicated. */
     uint64_t counts[PHONE_RESULTS];
-    uint64_t undelivered; /* pages */
+    uint64_t undelivered; /* Number of pages that Twilio could not deliver. */
     struct {
-        uint64_t number; /* its hash */
+        uint64_t number; /* Hash of the phone number. */
         int64_t mono_ms;
-    } hints[PHONE_HINTS_MAX]; /* a ring */
-    size_t hints_n;           /* ever given */
+    } hints[PHONE_HINTS_MAX]; /* Ring buffer of the most recent hints. */
+    size_t hints_n;           /* Total number of hints sent. */
 };
 
 struct phone_answers *phone_answers_new(void)
@@ -61,11 +62,11 @@ void phone_count_undelivered(struct global *g)
     node_phone_answers(g)->undelivered++;
 }
 
-/* Who is paged at a number. */
+/* The users and receivers that are paged at one phone number. */
 struct called {
     struct {
         struct str name;
-        bool person; /* else a receiver */
+        bool person; /* True for a user, false for a receiver. */
     } * v;
     size_t n;
     struct str number;
@@ -75,17 +76,19 @@ struct answer {
     uint64_t request_id;
     bool call;
     struct http_params form;
-    struct str sid; /* of the call or message: the same whenever Twilio posts it */
+    /* Twilio's ID of the call or message. It stays the same when Twilio retries the request. */
+    struct str sid;
 };
 
-/* ---- what is said ---- */
+/* ---- TwiML responses ---- */
 
 static const struct twilio_config *entry_at(const struct receiver *r, size_t i)
 {
     return r->v[i].integration == &integration_twilio ? r->v[i].config : NULL;
 }
 
-/* Of the first entry that calls and takes answers. */
+/* Returns the voice settings of the first Twilio integration that makes calls and has an
+ * answer_url. */
 static struct twiml_voice voice_of(const struct global *g)
 {
     for (size_t i = 0; i < node_config(g)->receivers.n; i++) {
@@ -165,10 +168,11 @@ static void answer_message(struct global *g, uint64_t request_id, const struct i
     say_outcome(g, request_id, false, i, outcome, out);
 }
 
-/* ---- acknowledging ---- */
+/* ---- Acknowledging incidents ---- */
 
-/* "CA" or "SM" and 32 digits, no more and no less: the signature does not say where a field ends,
- * and a longer one would pass for another call. */
+/* Returns whether `sid` looks like a Twilio SID, which is a prefix such as "CA" or "SM" followed by
+ * 32 hex digits. The length must be exact because Twilio's signature does not cover field
+ * boundaries, so a replayed request with a longer SID would pass as a different call. */
 static bool is_sid(struct str sid)
 {
     bool good = sid.n == SID_N;
@@ -178,7 +182,9 @@ static bool is_sid(struct str sid)
     return good;
 }
 
-/* Twilio posts again when it got no answer; and whoever copied a request can. */
+/* Returns the incident that this call or message has already acknowledged and sets *ret to the
+ * acknowledgement, or returns NULL. Duplicates occur when Twilio retries a request or an attacker
+ * replays one. */
 static struct incident *find_repeated(const struct global *g, struct str sid, struct ack **ret)
 {
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
@@ -192,7 +198,9 @@ static struct incident *find_repeated(const struct global *g, struct str sid, st
     return NULL;
 }
 
-/* The same of what acknowledged nothing, though it might have: it must not do so later. */
+/* Marks the call or message as used. If it was already used, responds and returns true. This
+ * ensures that a request that acknowledged nothing cannot be replayed later to acknowledge an
+ * incident. */
 static bool is_used(struct global *g, const struct answer *a, struct out *out)
 {
     if (phone_use(g, a->sid, out))
@@ -228,7 +236,9 @@ static void acknowledge(struct global *g, const struct answer *a, struct inciden
         end(g, a, PHONE_NOTHING,
             arena_fmt(out_arena(out), "%s: %s has acknowledged it already.", i->title, who), out);
     } else if (node_context(g)->failing) {
-        (void)global_txn(g, out); /* whoever asks again may find that the store works */
+        /* Start a transaction to test the database, so that a retry succeeds if it has
+         * recovered. */
+        (void)global_txn(g, out);
         say_outcome(g, a->request_id, a->call, i, WRITE_NOT_STORED, out);
     } else {
         node_phone_answers(g)->counts[PHONE_ACKED]++;
@@ -240,9 +250,10 @@ static void acknowledge(struct global *g, const struct answer *a, struct inciden
     }
 }
 
-/* ---- a call ---- */
+/* ---- Key presses during a call ---- */
 
-/* Another key may be a slip: the question comes again, and its answer to this address. */
+/* Repeats the prompt, because a key other than 1 may have been pressed by accident. Twilio posts
+ * the next key press to the same URL. */
 static void ask_again(struct global *g, const struct answer *a, struct out *out)
 {
     struct twiml_voice voice = voice_of(g);
@@ -257,7 +268,8 @@ static void ask_again(struct global *g, const struct answer *a, struct out *out)
     answer(a->request_id, buf_take(&b, out_arena(out)), out);
 }
 
-/* What the call was about stands in the URL, which is signed, too. */
+/* Handles a key press. The incident and the user come from the URL's query, which the signature
+ * also covers. */
 static void take_key(struct global *g, const struct answer *a, const struct http_params *query,
                      struct out *out)
 {
@@ -272,7 +284,7 @@ static void take_key(struct global *g, const struct answer *a, const struct http
         acknowledge(g, a, i, user, out);
 }
 
-/* ---- a text message ---- */
+/* ---- Replies to text messages ---- */
 
 static void add_called(struct called *c, struct str name, bool person)
 {
@@ -308,7 +320,9 @@ static struct called called_at(const struct global *g, struct str number, struct
     return ret;
 }
 
-/* The name by which one of those is a page's target, "RECEIVER" or "USER/RECEIVER"; "": none is. */
+/* Checks whether a page's target ("RECEIVER" or "USER/RECEIVER") refers to a user or receiver at
+ * this phone number. If so, returns the first part of the target, which is the name to acknowledge
+ * under. Otherwise returns "". */
 static struct str named_by(struct str target, const struct called *c)
 {
     size_t slash = str_find_char(target, '/');
@@ -324,7 +338,8 @@ static struct str named_by(struct str target, const struct called *c)
     return STR_EMPTY;
 }
 
-/* By which name somebody of those was paged; "": nobody was. */
+/* Returns the user or receiver name under which the incident paged this phone number, or "" if it
+ * did not. */
 static struct str paged_as(const struct incident *i, const struct called *c)
 {
     struct str name = STR_EMPTY;
@@ -334,15 +349,18 @@ static struct str paged_as(const struct incident *i, const struct called *c)
         if (name.n == 0)
             name = named_by(str_from((*p)->target), c);
     }
-    TAILQ_FOREACH (page, &i->pages, link) { /* Twilio may have sent it, and its answer is late */
+    TAILQ_FOREACH (page, &i->pages, link) {
+        /* Include pending pages, because Twilio may have sent a page before its API response
+         * arrives. */
         if (name.n == 0 && attempt_may_have_arrived(&page->outgoing.attempt))
             name = named_by(str_from(page->target), c);
     }
     return name;
 }
 
-/* True if this entry of the target sends text messages to the phone. A template that computes its
- * number is assumed to give the person's phone. */
+/* Returns whether the target's integration at index `entry` sends text messages to this phone
+ * number. If the integration computes its number with a template, the number is assumed to
+ * match. */
 static bool entry_texts(const struct global *g, const char *target, size_t entry,
                         const struct called *c, struct arena *a)
 {
@@ -363,7 +381,8 @@ static bool entry_reached(const struct global *g, const struct incident *i, cons
     return entry_texts(g, target, entry, c, a) && !deliveries_entry_failed(i, target, entry);
 }
 
-/* True if the incident was reassigned to others after this page, or its recipient is off call. */
+/* Returns whether the recipient of page `p` is relieved of the incident, because it has since been
+ * reassigned to another owner or the recipient has gone off call. */
 static bool is_relieved(const struct global *g, const struct incident *i, const struct paged *p,
                         struct str user)
 {
@@ -374,8 +393,8 @@ static bool is_relieved(const struct global *g, const struct incident *i, const 
     return !target_is_in_policy(g, i, str_from(p->target));
 }
 
-/* True if a text message about the incident has reached the phone, as far as this node knows, and
- * its recipient is still expected to answer it. */
+/* Returns whether a text message about the incident has reached the phone, as far as this node
+ * knows, and its recipient is still expected to respond. */
 static bool was_texted(const struct global *g, const struct incident *i, const struct called *c,
                        struct arena *a)
 {
@@ -399,7 +418,8 @@ static bool was_texted(const struct global *g, const struct incident *i, const s
     return false;
 }
 
-/* When the latest text messages about an incident were sent to the phone (wall clock), or 0. */
+/* The wall-clock times of the latest page and the latest notice about an incident that were texted
+ * to a phone. A time is 0 if there was no such message. */
 struct last_texts {
     int64_t page_ms, notice_ms;
 };
@@ -445,9 +465,10 @@ static bool was_acked_by(const struct incident *i, struct str user)
     return false;
 }
 
-/* True if a reply without an ID may answer a message other than the page of `meant`. That is a
- * notice that followed the page or, until the page is known to have arrived, any recent message
- * that the person has not answered. */
+/* Returns whether a reply without an ID could refer to a message other than the page for the
+ * incident `meant`. This is the case if a notice was sent after the page. Until the page's delivery
+ * is confirmed, it is also the case if the phone recently received a notice or an unacknowledged
+ * page for another incident. */
 static bool may_answer_another(const struct global *g, const struct incident *meant,
                                const struct called *c, struct arena *a)
 {
@@ -475,15 +496,22 @@ static bool may_answer_another(const struct global *g, const struct incident *me
 struct candidates {
     struct incident *one;
     size_t n;
-    struct buf list; /* the first CHOICE_MAX, one per line */
+    struct buf list; /* IDs and titles of the first CHOICE_MAX incidents, one per line. */
 };
 
-/* The incidents that paged someone at the number. A reply without an ID can only mean a text
- * message that reached the phone. */
+/* The incidents that paged a phone number, grouped by whether a reply can refer to them. A reply
+ * with an ID refers to the incidents with that ID prefix. A reply without an ID can only refer to
+ * incidents whose text message reached the phone. */
 struct choice {
-    struct candidates meant, others; /* both still wait for an acknowledgement */
-    struct incident *over;           /* the newest one that could be meant but does not wait */
-    struct incident *other_over;     /* the same for the other incidents */
+    /* Incidents that need an acknowledgement, split into those the reply can refer to and the
+     * rest. */
+    struct candidates meant, others;
+    /* The newest incident that the reply can refer to but that needs no acknowledgement, or
+     * NULL. */
+    struct incident *over;
+    /* The newest incident that the reply cannot refer to and that needs no acknowledgement, or
+     * NULL. */
+    struct incident *other_over;
 };
 
 static void add_candidate(struct candidates *c, struct incident *i)
@@ -529,8 +557,9 @@ static void offer_others(struct global *g, const struct answer *a, const struct 
         out);
 }
 
-/* Then Twilio has told them so, and refuses whatever is sent to them (its error 21610) until they
- * answer START. Of other languages' words it says which they stand for.
+/* Returns whether the message is an opt-out keyword such as STOP. Twilio confirms the opt-out
+ * itself, and rejects all messages to the number (error 21610) until the person replies START. For
+ * keywords in other languages, Twilio reports the meaning in OptOutType. See
  * https://www.twilio.com/docs/messaging/tutorials/advanced-opt-out */
 static bool wants_no_more(const struct answer *a)
 {
@@ -549,8 +578,8 @@ static bool says_yes(const struct answer *a)
     return str_eq_nocase(str_trim(http_param_get(&a->form, "Body")), STR("yes"));
 }
 
-/* YES does not end an opt-out at every kind of number. In that case Twilio rejects the next page,
- * which records the opt-out again. */
+/* Returns whether the message is an opt-in keyword. For some types of number, YES does not end an
+ * opt-out. Twilio then rejects the next page, which records the opt-out again. */
 static bool opts_in(const struct answer *a)
 {
     struct str text = str_trim(http_param_get(&a->form, "Body"));
@@ -568,7 +597,7 @@ static bool has_opted_out(const struct global *g, const struct called *c)
     return false;
 }
 
-/* It answers these, too, by itself. */
+/* Returns whether the message is a keyword that Twilio answers itself, such as START or HELP. */
 static bool is_keyword(const struct answer *a)
 {
     static const char *const words[] = {"start", "unstop", "help", "info"};
@@ -601,7 +630,8 @@ static bool was_told(const struct phone_answers *p, uint64_t number, int64_t mon
     return false;
 }
 
-/* That the text does nothing, once in a while. */
+/* Replies with a hint that explains why the message had no effect. Sends an empty response instead
+ * if the number has received a hint within PHONE_HINT_EVERY_MS. */
 static void hint(struct global *g, const struct answer *a, struct str number,
                  enum phone_result result, struct str text, struct out *out)
 {
@@ -630,7 +660,8 @@ static void take_text(struct global *g, const struct answer *a, struct out *out)
         note_stopped(g, a, &c, out);
         return;
     }
-    /* YES is a keyword only from a phone that has opted out, whatever Twilio calls it. */
+    /* Treat YES as an opt-in keyword only if the phone has opted out, regardless of OptOutType.
+     * Otherwise it is an acknowledgement. */
     if (says_yes(a) ? has_opted_out(g, &c) : is_keyword(a)) {
         if (opts_in(a) && c.n > 0 && phone_use(g, a->sid, out))
             opt_outs_set(g, number, false, out);
@@ -676,7 +707,7 @@ static void take_text(struct global *g, const struct answer *a, struct out *out)
     buf_clear(&choice.others.list);
 }
 
-/* ---- requests ---- */
+/* ---- Request handling ---- */
 
 static bool same_account(const struct twilio_config *a, const struct twilio_config *b)
 {
@@ -685,7 +716,8 @@ static bool same_account(const struct twilio_config *a, const struct twilio_conf
            str_eq(a->auth_token_file, b->auth_token_file);
 }
 
-/* ret_any: some entry takes answers at all. */
+/* Returns whether the request is signed by one of the configured Twilio accounts. If it is not,
+ * sets *ret_any to whether any integration has an answer_url. */
 static bool is_signed(const struct global *g, const struct engine_request *r, struct arena *a,
                       bool *ret_any)
 {

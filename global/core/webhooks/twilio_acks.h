@@ -1,7 +1,14 @@
-/* Acks from a phone: a key that is pressed in a call, or a text message that is sent back. Twilio
- * posts both without a login, so only what it has signed counts (integrations/twilio.h), once
- * (phone_news.h). The answer is what the person hears or reads: never that an ack is taken before
- * it is on disk. It also says there what has become of the pages that it took (phone_reports.c). */
+/* Handles acknowledgements by phone, which are either a key press during a call or a reply to a
+ * text message. Twilio posts delivery reports to the same endpoint, and they are passed on to
+ * twilio_status.h.
+ *
+ * Twilio does not log in, so a request is accepted only with a valid signature
+ * (twilio_signature_is_valid), and each call or message is counted only once
+ * (paging/phone_mirror.h). The response contains what the person hears or reads, and never confirms
+ * an acknowledgement before it is on disk.
+ *
+ * The module owns the phone metrics and the record of which numbers recently received a hint about
+ * an unusable reply. */
 #pragma once
 
 #include "common/core/engine/engine.h"
@@ -11,20 +18,23 @@ struct global;
 struct phone_answers;
 
 enum phone_result {
-    PHONE_ACKED,    /* it was taken, wherever it holds by now */
-    PHONE_REPEATED, /* Twilio posts again what it got no answer to */
-    PHONE_NOTHING,  /* what it speaks of is over, or acknowledged */
-    PHONE_UNCLEAR,  /* of several incidents, or not understood */
-    PHONE_UNKNOWN,  /* nobody is paged at this number */
-    PHONE_STOPPED,  /* they want no more text messages, and Twilio sends them none */
-    PHONE_KEYWORD,  /* START or HELP: Twilio answers them */
-    PHONE_FORGED,   /* not signed as it should be */
+    /* The acknowledgement was accepted, although it may not have reached the paging node yet. */
+    PHONE_ACKED,
+    PHONE_REPEATED, /* A duplicate request. Twilio retries a request if it gets no response. */
+    /* There was nothing to acknowledge, for example because the incident is already resolved or
+     * acknowledged. */
+    PHONE_NOTHING,
+    PHONE_UNCLEAR, /* The reply was not understood, or could refer to several incidents. */
+    PHONE_UNKNOWN, /* The phone number belongs to no user or receiver. */
+    PHONE_STOPPED, /* The sender opted out, so Twilio stops sending them text messages. */
+    PHONE_KEYWORD, /* A keyword such as START or HELP, which Twilio answers itself. */
+    PHONE_FORGED,  /* The signature was missing or invalid. */
     PHONE_RESULTS
 };
 
-/* A number is told once in this time what is wrong with its texts: a program that answers whatever
- * comes has nothing to answer then. Beyond that many numbers the one that was told first is
- * forgotten. */
+/* A phone number receives at most one hint about an unusable reply per PHONE_HINT_EVERY_MS, which
+ * prevents an endless exchange with an auto-responder. Only the latest PHONE_HINTS_MAX hints are
+ * remembered. */
 #define PHONE_HINT_EVERY_MS (10 * MS_PER_MIN)
 #define PHONE_HINTS_MAX 256
 

@@ -1,5 +1,6 @@
-/* What Twilio says of a page that it took, once it knows: https://www.twilio.com/docs/messaging/
- * guides/outbound-message-status-in-status-callbacks; of a call, when it is over. */
+/* Twilio sends a status callback when it knows the delivery status of a text message, or when a
+ * call ends. See
+ * https://www.twilio.com/docs/messaging/guides/outbound-message-status-in-status-callbacks */
 #include "global/core/webhooks/twilio_status.h"
 
 #include "common/core/api/http.h"
@@ -14,9 +15,10 @@
 
 #include <stdio.h>
 
-/* The statuses that mean that the page reached nobody. A call is also `completed` if voicemail
- * answers it (https://www.twilio.com/docs/voice/api/call-resource), so only a key press proves that
- * a person was there. Every call that asks for a report also offers a key press. */
+/* The statuses that mean that a page did not reach a person. A call is `completed` even if
+ * voicemail answers it (https://www.twilio.com/docs/voice/api/call-resource), so only a key press
+ * proves that a person answered. Every call that requests a status callback also prompts for a key
+ * press. */
 static const struct {
     const char *status, *words;
     bool rang;
@@ -29,7 +31,8 @@ static const struct {
     {"completed", "the call ended without a key press, so it may have gone to voicemail", true},
 };
 
-/* What whoever looks into it would look up first: https://www.twilio.com/docs/api/errors */
+/* Explanations of common Twilio error codes, so that operators need not look them up at
+ * https://www.twilio.com/docs/api/errors */
 static const struct {
     const char *code, *words;
 } errors[] = {

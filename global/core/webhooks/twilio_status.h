@@ -9,7 +9,8 @@ struct global;
 struct http_params;
 struct out;
 
-/* A request from Twilio, with its query and its form, if it is about a page that was sent: false if
- * it is not. */
+/* Handles the request and returns true if it is a status callback for a page. Otherwise returns
+ * false without responding. The caller must have verified the signature, and passes the parsed
+ * query and form body. */
 bool phone_report(struct global *g, const struct engine_request *r, const struct http_params *query,
                   const struct http_params *form, struct out *out);
