@@ -20,11 +20,11 @@ pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
 pkg_check_modules(RE2 REQUIRED IMPORTED_TARGET re2)
 pkg_check_modules(SQLITE REQUIRED IMPORTED_TARGET sqlite3)
 pkg_check_modules(LZ4 REQUIRED IMPORTED_TARGET liblz4)
-find_library(UNISTRING unistring REQUIRED) # has no .pc file
+find_library(UNISTRING unistring REQUIRED) # libunistring has no pkg-config file.
 pkg_check_modules(CRYPT REQUIRED IMPORTED_TARGET libcrypt)
 pkg_check_modules(PQ REQUIRED IMPORTED_TARGET libpq)
 
-# Flags of everything we compile. Asserts stay on in every build type.
+# Compiler flags shared by the libraries and executables. Assertions stay enabled in every build type.
 add_library(tocsin_flags INTERFACE)
 target_include_directories(tocsin_flags INTERFACE ${CMAKE_SOURCE_DIR})
 target_compile_definitions(tocsin_flags INTERFACE _GNU_SOURCE TOCSIN_VERSION="${PROJECT_VERSION}")
@@ -58,7 +58,8 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
     target_link_options(tocsin_flags INTERFACE -pie -Wl,-z,relro,-z,now)
 endif()
 
-# GNU ld would take a third of the time that a build with its hundreds of test programs takes.
+# Use a faster linker for debug builds if one is installed. With hundreds of test executables, GNU ld would account for a third of
+# the build time.
 if(CMAKE_BUILD_TYPE STREQUAL "Debug" AND NOT TOCSIN_FUZZ AND NOT CMAKE_EXE_LINKER_FLAGS MATCHES "-fuse-ld=")
     find_program(TOCSIN_LINKER NAMES ld.mold ld.gold)
     if(TOCSIN_LINKER)
@@ -67,14 +68,15 @@ if(CMAKE_BUILD_TYPE STREQUAL "Debug" AND NOT TOCSIN_FUZZ AND NOT CMAKE_EXE_LINKE
     endif()
 endif()
 
-# A library of every source below the named folders; a file put there is built, and tests/tidy finds those put elsewhere.
+# Defines a static library from all source files under the given directories, so new files there are built automatically. The
+# tidy_unbuilt test reports source files that are not part of any target.
 function(tocsin_library name)
     set(sources)
     foreach(folder IN LISTS ARGN)
         file(GLOB_RECURSE found CONFIGURE_DEPENDS ${folder}/*.c ${folder}/*.cc)
         list(APPEND sources ${found})
     endforeach()
-    list(FILTER sources EXCLUDE REGEX "/main\\.c$") # a program's
+    list(FILTER sources EXCLUDE REGEX "/main\\.c$") # A main.c belongs to an executable.
     if(NOT sources)
         file(WRITE ${CMAKE_BINARY_DIR}/${name}_empty.c "typedef int empty;\n")
         set(sources ${CMAKE_BINARY_DIR}/${name}_empty.c)
@@ -83,7 +85,7 @@ function(tocsin_library name)
     target_link_libraries(${name} PUBLIC tocsin_flags)
 endfunction()
 
-# The drawing that the linker agrees with: base <- core <- io <- daemon <- binaries.
+# The libraries form layers, and each links only against lower layers: base <- core <- io <- daemon <- executables.
 tocsin_library(base common/base)
 target_link_libraries(base PUBLIC PkgConfig::JSONC PkgConfig::YAML PkgConfig::RE2 OpenSSL::Crypto)
 tocsin_library(core common/core)

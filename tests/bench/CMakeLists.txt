@@ -1,5 +1,5 @@
-# Built with everything so that they stay whole. loadgen and mesh are run by tests/bench/run, mesh by tests/system as well, the others
-# by hand (release build).
+# The benchmarks are part of the default build so that they keep compiling. tests/bench/run runs loadgen and mesh, and
+# tests/system also uses mesh. Run the other benchmarks manually from a release build.
 add_executable(bench_loadgen loadgen.c http.c)
 target_link_libraries(bench_loadgen PRIVATE base Threads::Threads)
 add_executable(bench_mesh mesh.c http.c)
@@ -11,7 +11,8 @@ target_link_libraries(bench_route PRIVATE core)
 add_executable(bench_template template.c)
 target_link_libraries(bench_template PRIVATE core)
 
-# Instructions do not depend on what else the machine does, so a test can compare them; valgrind and sanitizers exclude each other.
+# Instruction counts do not depend on the load of the machine, so a test can compare them with expected values. The test only runs
+# in release builds, because valgrind does not work with sanitizers.
 add_executable(bench_counted counted.c)
 target_link_libraries(bench_counted PRIVATE edge_core io)
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
@@ -25,8 +26,8 @@ target_link_libraries(bench_scale PRIVATE edge_core global_core)
 add_executable(bench_global global.c hierarchy.c)
 target_link_libraries(bench_global PRIVATE global_core)
 
-# Does the work for one alert grow with what is there already? Not a matter of time: the blocks of code that run are counted, in a
-# global core that gcc compiles once more for it, without sanitizers.
+# Checks that the cost of processing one alert does not grow with the amount of existing state. The test counts executed basic
+# blocks instead of measuring time, so gcc compiles a second copy of global_core with coverage tracing and without sanitizers.
 if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND NOT CMAKE_BUILD_TYPE STREQUAL "Release")
     get_target_property(sources global_core SOURCES)
     add_library(global_core_counted STATIC ${sources})

@@ -1,4 +1,4 @@
-# Peers from Debian, and data of others: what we are compatible with.
+# Compatibility tests, which run tocsin against third-party software from Debian packages and against third-party test data.
 add_executable(config_probe config_probe.c)
 target_link_libraries(config_probe PRIVATE core)
 add_test(NAME compat_config_conformance
@@ -12,7 +12,8 @@ add_test(NAME compat_prometheus
 set_tests_properties(compat_prometheus PROPERTIES LABELS compat TIMEOUT 900
     ENVIRONMENT "PROGRAMS=${CMAKE_BINARY_DIR};FETCHED=${CMAKE_BINARY_DIR}/tests/compat/debian")
 
-# It mostly waits, so it has its own copy of Debian's packages and runs alongside the tests that share the lock below.
+# This test spends most of its time waiting, so it has a separate copy of the Debian packages and can run in parallel with the
+# tests that share the `debian` resource lock.
 add_test(NAME compat_senders
     COMMAND python3 -B -m pytest -q -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/senders/test_senders.py)
 set_tests_properties(compat_senders PROPERTIES LABELS compat TIMEOUT 3600
@@ -100,11 +101,11 @@ target_link_libraries(compat_gossip_conformance PRIVATE test_lib core)
 add_test(NAME compat_gossip_conformance COMMAND compat_gossip_conformance)
 set_tests_properties(compat_gossip_conformance PROPERTIES LABELS compat TIMEOUT 900)
 
-# Without a folder of conformance data they have nothing to compare with, and ctest says so.
+# These tests need a directory of conformance data. If it is missing, ctest reports them as skipped.
 set_tests_properties(compat_template_conformance compat_gossip_records compat_gossip_conformance
                      PROPERTIES SKIP_REGULAR_EXPRESSION "SKIPPED TEST")
 
-# They unpack Debian's packages into one folder, which two at a time would spoil for each other.
+# These tests unpack Debian packages into the same directory, so they must not run concurrently.
 set_tests_properties(compat_prometheus compat_heartbeats compat_import compat_cluster compat_rolling compat_differential compat_amtool compat_global_silences
                      compat_receivers_compare PROPERTIES RESOURCE_LOCK debian COST 500)
 set_tests_properties(compat_amtool PROPERTIES PROCESSORS 2)

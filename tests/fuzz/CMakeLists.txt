@@ -1,6 +1,6 @@
-# One file a parser: fuzz_<name>.c has LLVMFuzzerTestOneInput, corpus/<name>/ what it starts from. The fuzz preset links
-# libFuzzer (build/fuzz/tests/fuzz/fuzz_<name> tests/fuzz/corpus/<name>); any other build reruns the corpus as a ctest, so an
-# input that once broke a parser stays a test: add it to the corpus.
+# Defines the fuzz target for one parser. fuzz_<name>.c implements LLVMFuzzerTestOneInput, and corpus/<name>/ holds its seed
+# inputs. The fuzz preset links libFuzzer, so you can run `build/fuzz/tests/fuzz/fuzz_<name> tests/fuzz/corpus/<name>`. Every
+# build also replays the corpus as a test. If an input breaks a parser, add it to the corpus as a regression test.
 function(tocsin_fuzz name)
     set(target fuzz_${name})
     set(corpus ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})

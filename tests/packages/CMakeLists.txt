@@ -1,4 +1,5 @@
-# On bare Debians only with TOCSIN_LONG=1: test_packages.py. What can be seen without them: test_installed.py.
+# test_packages.py installs the packages on minimal Debian systems, and only runs with TOCSIN_LONG=1. test_installed.py checks the
+# installed files, and needs no such system.
 foreach(stem IN ITEMS installed packages)
     add_test(NAME system_${stem}
         COMMAND python3 -B -m pytest -q -rs -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/test_${stem}.py)

@@ -1,4 +1,4 @@
-# libcrashvfs.so is preloaded into daemons, sanitized or not, so it is built without sanitizers.
+# libcrashvfs.so is built without sanitizers, because it is preloaded into both sanitized and unsanitized daemons.
 add_library(crashvfs SHARED crashvfs_preload.c ../lib/crash_vfs.c)
 target_include_directories(crashvfs PRIVATE ${CMAKE_SOURCE_DIR})
 target_compile_definitions(crashvfs PRIVATE _GNU_SOURCE)
@@ -11,12 +11,13 @@ target_link_libraries(crashvfs_probe PRIVATE PkgConfig::SQLITE)
 add_test(NAME system_crashvfs COMMAND crashvfs_probe $<TARGET_FILE:crashvfs>)
 set_tests_properties(system_crashvfs PROPERTIES LABELS system TIMEOUT 60)
 
-add_executable(quiet_week quiet_week.c) # for test_monitoring.py
+add_executable(quiet_week quiet_week.c) # Used by test_monitoring.py.
 target_link_libraries(quiet_week PRIVATE sim_lib)
 add_executable(copy_history copy_history.c)
 target_link_libraries(copy_history PRIVATE global_io)
 
-# pytest runs the binaries; each file is one ctest. An optional second argument names its subdirectory.
+# Registers test_<stem>.py, a pytest file that runs the built executables, as one ctest test. The optional second argument is the
+# subdirectory that contains the file.
 function(tocsin_pytest stem)
     add_test(NAME system_${stem}
         COMMAND python3 -B -m pytest -q -rs -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/${ARGN}/test_${stem}.py)
@@ -99,8 +100,9 @@ tocsin_pytest(watch)
 set_tests_properties(system_watch system_monitoring system_restores PROPERTIES TIMEOUT 5400)
 set_tests_properties(system_mesh_netns system_cuts PROPERTIES TIMEOUT 1800 SKIP_REGULAR_EXPRESSION "network namespaces need root: ")
 
-# They time what daemons do under load, so nothing runs beside them; they come first (COST), for tests/run has work that only takes what
-# they leave. The time-out is that of the long form (TOCSIN_LONG=1).
+# These tests measure the timing of daemons under load, so no other test may run at the same time. The high COST schedules them
+# first, while the low-priority background checks of tests/run can use the spare CPU time. The timeout allows for the long variant
+# (TOCSIN_LONG=1).
 foreach(stem IN ITEMS kill people power_failure mesh_hierarchy mesh_once mesh_ends)
     tocsin_pytest(${stem})
     set_tests_properties(system_${stem} PROPERTIES TIMEOUT 5400 RUN_SERIAL TRUE COST 900)

@@ -1,4 +1,5 @@
-# Checks of the sources themselves; tidy_can_fail shows on a broken copy that each one notices.
+# Static checks of the source tree. tidy_can_fail runs the checks on deliberately broken sources to verify that each one detects
+# its problem.
 foreach(check IN ITEMS purity words unbuilt headers format metrics runbooks bugs scripts)
     add_test(NAME tidy_${check}
         COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/tidy.py ${check} --source ${CMAKE_SOURCE_DIR} --build ${CMAKE_BINARY_DIR})

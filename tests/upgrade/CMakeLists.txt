@@ -1,4 +1,5 @@
-# Tests against each released commit. Their programs are built from git, once for each build directory.
+# Tests upgrades from and downgrades to each released commit. The executables of those releases are built from git, once per build
+# directory.
 set(released ${CMAKE_CURRENT_BINARY_DIR}/released)
 add_test(NAME upgrade_build COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/released.py ${released})
 set_tests_properties(upgrade_build PROPERTIES LABELS upgrade TIMEOUT 1800 FIXTURES_SETUP released SKIP_RETURN_CODE 77
@@ -12,6 +13,6 @@ endfunction()
 
 tocsin_upgrade_test(offers test_offers.py)
 tocsin_upgrade_test(downgrade test_downgrade.py)
-# This test mostly waits, so the oldest release runs in parallel with the others.
+# test_nodes.py spends most of its time waiting, so the cases for the oldest release are a separate test that runs in parallel.
 tocsin_upgrade_test(nodes test_nodes.py -k "not d703e0e")
 tocsin_upgrade_test(nodes_d703e0e test_nodes.py -k d703e0e)
