@@ -19,7 +19,7 @@
 
 #include <stdio.h>
 
-static void copy(char *to, size_t size, struct str from)
+static void copy_str(char *to, size_t size, struct str from)
 {
     (void)snprintf(to, size, STR_FMT, STR_ARG(from));
 }
@@ -37,7 +37,7 @@ static bool read_comment(const struct global *g, const struct engine_request *r,
 
     ok = ok && comment.n >= min && comment.n <= DEED_TEXT_MAX;
     if (ok)
-        copy(ret->text, sizeof(ret->text), link_comment(g, comment, out));
+        copy_str(ret->text, sizeof(ret->text), link_comment(g, comment, out));
     else
         out_reply_error(out, r->id, 400, "the body is no object with a comment of %zu to %d bytes",
                         min, DEED_TEXT_MAX);
@@ -45,17 +45,17 @@ static bool read_comment(const struct global *g, const struct engine_request *r,
     return ok;
 }
 
-static struct deed deed_of(const struct engine_request *r, enum deed_kind kind)
+static struct deed init_action(const struct engine_request *r, enum deed_kind kind)
 {
     struct deed d = {.at_wall_ms = 0};
 
-    copy(d.what, sizeof(d.what), str_from(deed_word(kind)));
-    copy(d.by, sizeof(d.by), r->who.user);
+    copy_str(d.what, sizeof(d.what), str_from(deed_word(kind)));
+    copy_str(d.by, sizeof(d.by), r->who.user);
     return d;
 }
 
-static bool do_and_answer(struct global *g, const struct engine_request *r, struct incident *i,
-                          struct deed *d, struct out *out)
+static bool apply_and_respond(struct global *g, const struct engine_request *r, struct incident *i,
+                              struct deed *d, struct out *out)
 {
     bool is_new = deed_do(g, i, d, out);
 
@@ -63,16 +63,16 @@ static bool do_and_answer(struct global *g, const struct engine_request *r, stru
     return is_new;
 }
 
-void deed_post_note(struct global *g, const struct engine_request *r, struct incident *i,
-                    struct out *out)
+void action_post_note(struct global *g, const struct engine_request *r, struct incident *i,
+                      struct out *out)
 {
-    struct deed d = deed_of(r, DEED_NOTE);
+    struct deed d = init_action(r, DEED_NOTE);
 
     if (read_comment(g, r, 1, &d, out) && pending_write_may_begin(g, r, out))
-        (void)do_and_answer(g, r, i, &d, out);
+        (void)apply_and_respond(g, r, i, &d, out);
 }
 
-static void note_position(const struct incident *i, struct deed *d)
+static void record_position(const struct incident *i, struct deed *d)
 {
     d->at.lap = i->at.lap;
     d->at.phase = i->at.phase;
@@ -82,13 +82,13 @@ static void note_position(const struct incident *i, struct deed *d)
 
 /* Pages the next escalation step immediately. Existing acknowledgements are revoked, because the
  * policy would otherwise page one more step and then stop. */
-void deed_post_escalate(struct global *g, const struct engine_request *r, struct incident *i,
-                        struct out *out)
+void action_post_escalate(struct global *g, const struct engine_request *r, struct incident *i,
+                          struct out *out)
 {
-    struct deed d = deed_of(r, DEED_ESCALATED);
+    struct deed d = init_action(r, DEED_ESCALATED);
     bool is_exhausted = !escalate_after(g, i).exists;
 
-    note_position(i, &d);
+    record_position(i, &d);
     if (!read_comment(g, r, 0, &d, out))
         return;
     if (i->resolved)
@@ -100,7 +100,7 @@ void deed_post_escalate(struct global *g, const struct engine_request *r, struct
         out_reply_error(out, r->id, 409,
                         "the escalation policy has no more steps; page a user, a schedule or a "
                         "team instead");
-    else if (pending_write_may_begin(g, r, out) && do_and_answer(g, r, i, &d, out) &&
+    else if (pending_write_may_begin(g, r, out) && apply_and_respond(g, r, i, &d, out) &&
              incident_has_ack(i)) {
         incident_revoke_acks(g, i, r->who.user, "the next step is due", out);
         if (is_exhausted)
@@ -110,12 +110,12 @@ void deed_post_escalate(struct global *g, const struct engine_request *r, struct
 
 /* Parses the action's target, which must be exactly one configured user, schedule or team. Responds
  * with 400 and returns false otherwise. */
-static bool read_whom(const struct global *g, const struct engine_request *r, struct deed *ret,
-                      struct out *out)
+static bool read_target(const struct global *g, const struct engine_request *r, struct deed *ret,
+                        struct out *out)
 {
     struct json_object *o = NULL;
     struct str names[3] = {STR_EMPTY, STR_EMPTY, STR_EMPTY};
-    static const char *const words[] = {"user", "schedule", "team"};
+    static const char *const kinds[] = {"user", "schedule", "team"};
     size_t given = 0;
     bool ok = json_parse_object(r->body, &o, NULL) == 0 &&
               JSON_GET(o, NULL, INTO("user", &names[0]), INTO("schedule", &names[1]),
@@ -125,8 +125,8 @@ static bool read_whom(const struct global *g, const struct engine_request *r, st
         if (names[n].n == 0)
             continue;
         given++;
-        copy(ret->whom, sizeof(ret->whom), str_from(words[n]));
-        copy(ret->name, sizeof(ret->name), names[n]);
+        copy_str(ret->whom, sizeof(ret->whom), str_from(kinds[n]));
+        copy_str(ret->name, sizeof(ret->name), names[n]);
         ok = names[n].n < sizeof(ret->name);
     }
     json_object_put(o);
@@ -140,12 +140,12 @@ static bool read_whom(const struct global *g, const struct engine_request *r, st
     return false;
 }
 
-void deed_post_responder(struct global *g, const struct engine_request *r, struct incident *i,
-                         struct out *out)
+void action_post_responder(struct global *g, const struct engine_request *r, struct incident *i,
+                           struct out *out)
 {
-    struct deed d = deed_of(r, DEED_RESPONDER);
+    struct deed d = init_action(r, DEED_RESPONDER);
 
-    if (!read_comment(g, r, 0, &d, out) || !read_whom(g, r, &d, out))
+    if (!read_comment(g, r, 0, &d, out) || !read_target(g, r, &d, out))
         return;
     responder_prepare(g, i, &d);
     if (i->resolved)
@@ -156,7 +156,7 @@ void deed_post_responder(struct global *g, const struct engine_request *r, struc
     else if (!targets_call(g, i, d.whom, str_from(d.name), NULL, false))
         out_reply_error(out, r->id, 409, "%s %s has nobody on call", d.whom, d.name);
     else if (pending_write_may_begin(g, r, out))
-        (void)do_and_answer(g, r, i, &d, out);
+        (void)apply_and_respond(g, r, i, &d, out);
 }
 
 /* Returns whether the requesting user may reassign the incident, and responds with 403 if not. The
@@ -183,7 +183,7 @@ static void reassign(struct global *g, const struct engine_request *r, struct in
 {
     bool to_team = strcmp(d->whom, "team") == 0;
 
-    if (!do_and_answer(g, r, i, d, out))
+    if (!apply_and_respond(g, r, i, d, out))
         return;
     if (incident_has_ack(i))
         incident_revoke_acks(g, i, r->who.user, "somebody else has it now", out);
@@ -193,13 +193,13 @@ static void reassign(struct global *g, const struct engine_request *r, struct in
         owner_give_user(g, i, str_from(d->name), out);
 }
 
-void deed_post_reassign(struct global *g, const struct engine_request *r, struct incident *i,
-                        struct out *out)
+void action_post_reassign(struct global *g, const struct engine_request *r, struct incident *i,
+                          struct out *out)
 {
-    struct deed d = deed_of(r, DEED_REASSIGNED);
+    struct deed d = init_action(r, DEED_REASSIGNED);
 
-    note_position(i, &d);
-    if (!read_comment(g, r, 0, &d, out) || !read_whom(g, r, &d, out))
+    record_position(i, &d);
+    if (!read_comment(g, r, 0, &d, out) || !read_target(g, r, &d, out))
         return;
     if (strcmp(d.whom, "schedule") == 0)
         out_reply_error(out, r->id, 400, "an incident is a team's or a user's, not a schedule's");

@@ -9,11 +9,11 @@ struct global;
 struct incident;
 struct out;
 
-void deed_post_note(struct global *g, const struct engine_request *r, struct incident *i,
-                    struct out *out);
-void deed_post_escalate(struct global *g, const struct engine_request *r, struct incident *i,
-                        struct out *out);
-void deed_post_reassign(struct global *g, const struct engine_request *r, struct incident *i,
-                        struct out *out);
-void deed_post_responder(struct global *g, const struct engine_request *r, struct incident *i,
-                         struct out *out);
+void action_post_note(struct global *g, const struct engine_request *r, struct incident *i,
+                      struct out *out);
+void action_post_escalate(struct global *g, const struct engine_request *r, struct incident *i,
+                          struct out *out);
+void action_post_reassign(struct global *g, const struct engine_request *r, struct incident *i,
+                          struct out *out);
+void action_post_responder(struct global *g, const struct engine_request *r, struct incident *i,
+                           struct out *out);

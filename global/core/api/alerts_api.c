@@ -19,7 +19,7 @@ struct listing {
     struct arena *arena; /* Holds the memory of `filters`. */
     struct matchers filters;
     struct member_cursor at;
-    bool comma;
+    bool needs_comma;
     TAILQ_ENTRY(listing) link;
 };
 
@@ -158,8 +158,8 @@ static bool fill_slice(struct global *g, struct listing *l, struct buf *b)
         if (!member_holds_open(g, m) || !matchers_match(&l->filters, m->s.labels) ||
             member_is_duplicate(g, m, NULL))
             continue;
-        buf_add_char(b, l->comma ? ',' : '\n');
-        l->comma = true;
+        buf_add_char(b, l->needs_comma ? ',' : '\n');
+        l->needs_comma = true;
         json_writer_init(&w, b);
         add_alert(&w, g, m);
     }

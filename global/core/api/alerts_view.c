@@ -48,7 +48,8 @@ static const struct team *team_of(const struct global *g, const struct member *m
     return m->incident != NULL ? m->incident->team : team_owner(node_config(g), m->s.labels);
 }
 
-static bool passes(const struct global *g, const struct overview_query *q, const struct member *m)
+static bool matches_query(const struct global *g, const struct overview_query *q,
+                          const struct member *m)
 {
     const struct api_filter *f = &q->filter;
     struct str cause = m->s.suppressed;
@@ -63,7 +64,7 @@ static bool passes(const struct global *g, const struct overview_query *q, const
            !member_is_duplicate(g, m, NULL);
 }
 
-static uint64_t hash_of(const struct stream *s)
+static uint64_t stream_hash(const struct stream *s)
 {
     return xxh64(s->uuid, strlen(s->uuid), 0);
 }
@@ -73,9 +74,10 @@ static struct str instance_of(const void *member)
     return labels_get(((const struct member *)member)->s.labels, STR("instance"));
 }
 
-static void count(struct overview_tally *t, const struct overview_query *q, const struct member *m)
+static void count_member(struct overview_tally *t, const struct overview_query *q,
+                         const struct member *m)
 {
-    struct overview_item item = {.ref = {{m->fp, hash_of(m->stream)}},
+    struct overview_item item = {.ref = {{m->fp, stream_hash(m->stream)}},
                                  .severity =
                                      overview_rank(labels_get(m->s.labels, STR("severity"))),
                                  .starts_wall_ms = m->s.starts_wall_ms,
@@ -91,8 +93,8 @@ static void count(struct overview_tally *t, const struct overview_query *q, cons
         overview_count_by(t, q, m->s.labels, &item);
 }
 
-static bool look(void *arg, void *walk, const struct overview_query *q, struct overview_tally *t,
-                 struct now now UNUSED, size_t *cost)
+static bool count_slice(void *arg, void *walk, const struct overview_query *q,
+                        struct overview_tally *t, struct now now UNUSED, size_t *cost)
 {
     struct member_cursor *c = walk;
     size_t until = *cost + API_SLICE_COST_MAX;
@@ -102,9 +104,9 @@ static bool look(void *arg, void *walk, const struct overview_query *q, struct o
 
         c->next = member_next(m);
         *cost += OVERVIEW_COST_SEEN;
-        if (!passes(arg, q, m))
+        if (!matches_query(arg, q, m))
             continue;
-        count(t, q, m);
+        count_member(t, q, m);
         *cost += OVERVIEW_COST_COUNTED;
     }
     return c->next == NULL;
@@ -114,10 +116,10 @@ static bool look(void *arg, void *walk, const struct overview_query *q, struct o
 
 /* Returns the member that `ref` refers to, or NULL. The alert may have resolved since it was
  * counted, and its stream may have been removed. */
-static const struct member *find(const struct global *g, struct overview_ref ref)
+static const struct member *find_member(const struct global *g, struct overview_ref ref)
 {
     for (const struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
-        if (hash_of(s) == ref.v[1])
+        if (stream_hash(s) == ref.v[1])
             return member_find(g, s, ref.v[0]);
     }
     return NULL;
@@ -126,7 +128,7 @@ static const struct member *find(const struct global *g, struct overview_ref ref
 static bool open_group(void *arg, const struct overview_query *q, const struct overview_group *g,
                        struct json_writer *w)
 {
-    const struct member *m = find(arg, g->best.ref);
+    const struct member *m = find_member(arg, g->best.ref);
 
     if (m != NULL)
         overview_open_by(w, q, m->s.labels);
@@ -150,7 +152,7 @@ static bool write_alert(void *arg, struct overview_ref ref, struct now now UNUSE
                         struct json_writer *w)
 {
     const struct global *g = arg;
-    const struct member *m = find(g, ref);
+    const struct member *m = find_member(g, ref);
 
     if (m == NULL || !member_holds_open(g, m))
         return false;
@@ -171,11 +173,11 @@ static bool write_alert(void *arg, struct overview_ref ref, struct now now UNUSE
 
 /* ---- Request handling ---- */
 
-static bool list(struct global *g, const struct engine_request *r, struct out *out)
+static bool serve_alert_list(struct global *g, const struct engine_request *r, struct out *out)
 {
-    bool completes = str_eq_c(r->path, "/api/tocsin/v1/labels");
+    bool is_completion = str_eq_c(r->path, "/api/tocsin/v1/labels");
 
-    if ((!completes && !str_eq_c(r->path, "/api/tocsin/v1/alerts")) ||
+    if ((!is_completion && !str_eq_c(r->path, "/api/tocsin/v1/alerts")) ||
         !str_eq_c(r->method, "GET") || r->who.kind != PRINCIPAL_USER)
         return false;
     if (node_alerts_view(g)->overviews == NULL)
@@ -184,11 +186,11 @@ static bool list(struct global *g, const struct engine_request *r, struct out *o
                                                     .by = STR("alertname"),
                                                     .version = version,
                                                     .begin = begin,
-                                                    .count_slice = look,
+                                                    .count_slice = count_slice,
                                                     .end = end,
                                                     .open_group = open_group,
                                                     .write_alert = write_alert});
-    overviews_request(node_alerts_view(g)->overviews, r, completes, MATCHER_FALLBACK,
+    overviews_request(node_alerts_view(g)->overviews, r, is_completion, MATCHER_FALLBACK,
                       str_from(node_context(g)->boot), node_now(g), out);
     return true;
 }
@@ -229,11 +231,11 @@ int64_t overview_members_run(struct global *g, struct out *out)
  * be checked on every request. */
 static bool is_polled(const struct engine_request *r)
 {
-    static const char *const folders[] = {"/api/v1/incidents", "/api/v1/silences",
-                                          "/api/v2/silence", "/api/v1/teams", "/api/v1/schedules"};
+    static const char *const prefixes[] = {"/api/v1/incidents", "/api/v1/silences",
+                                           "/api/v2/silence", "/api/v1/teams", "/api/v1/schedules"};
 
-    for (size_t i = 0; i < ARRAY_SIZE(folders); i++) {
-        if (str_starts(r->path, str_from(folders[i])))
+    for (size_t i = 0; i < ARRAY_SIZE(prefixes); i++) {
+        if (str_starts(r->path, str_from(prefixes[i])))
             return str_eq_c(r->method, "GET") && r->who.kind == PRINCIPAL_USER;
     }
     return false;
@@ -243,7 +245,7 @@ void global_polled_request(struct global *g, const struct engine_request *r, str
 {
     struct str tag;
 
-    if (node_context(g)->started && list(g, r, out))
+    if (node_context(g)->started && serve_alert_list(g, r, out))
         return;
     if (!node_context(g)->started || !is_polled(r)) {
         global_api_request(g, r, out); /* The router performs the authentication checks. */
@@ -256,7 +258,7 @@ void global_polled_request(struct global *g, const struct engine_request *r, str
     }
 }
 
-void overview_members_metrics(const struct global *g, struct metrics *m)
+void alerts_view_metrics(const struct global *g, struct metrics *m)
 {
     if (node_alerts_view(g)->overviews != NULL)
         overviews_metrics(node_alerts_view(g)->overviews, m);

@@ -21,4 +21,4 @@ void overview_members_stop(struct global *g, struct out *out);
 /* Continues the pending alert list requests. Returns the next wake-up time, or TIME_NEVER. */
 int64_t overview_members_run(struct global *g, struct out *out);
 
-void overview_members_metrics(const struct global *g, struct metrics *m);
+void alerts_view_metrics(const struct global *g, struct metrics *m);

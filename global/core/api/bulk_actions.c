@@ -14,24 +14,24 @@
 #include "global/core/sites/request_codec.h"
 
 struct manies {
-    TAILQ_HEAD(, many) list;
+    TAILQ_HEAD(, bulk_request) list;
     size_t n;
     uint64_t next_id;
 };
 
-struct one {
+struct bulk_item {
     char incident[INCIDENT_ID_N + 1];
-    int status;   /* HTTP status of the response, or 0 if it has not arrived yet. */
-    char *answer; /* Body of the response. */
+    int status;     /* HTTP status of the response, or 0 if it has not arrived yet. */
+    char *response; /* Body of the response. */
 };
 
-struct many {
+struct bulk_request {
     uint64_t request_id; /* ID of the client's request, or 0 if the client has disconnected. */
     /* ID of the first internal request. The request for v[k] has the ID first_id + k. */
     uint64_t first_id;
-    struct one *v;
+    struct bulk_item *v;
     size_t n, waiting;
-    TAILQ_ENTRY(many) link;
+    TAILQ_ENTRY(bulk_request) link;
 };
 
 /* The supported actions, and the incident state that each action applies to. */
@@ -44,7 +44,7 @@ static const struct verb {
 };
 
 /* The fields of the request body. Strings and objects are borrowed from the parsed JSON. */
-struct wish {
+struct bulk_params {
     struct str act, team, site;
     struct json_object *matchers, *with;
     /* Array of incident IDs to restrict the action to, or NULL for all matching incidents. */
@@ -63,10 +63,10 @@ static const struct restricting_field restricting[] = {
     {"most", json_type_int, "max maximum limit at_most"},
 };
 
-static void many_free(struct global *g, struct many *m)
+static void bulk_request_free(struct global *g, struct bulk_request *m)
 {
     for (size_t n = 0; n < m->n; n++)
-        free(m->v[n].answer);
+        free(m->v[n].response);
     free(m->v);
     TAILQ_REMOVE(&node_manies(g)->list, m, link);
     node_manies(g)->n--;
@@ -78,22 +78,22 @@ struct manies *manies_new(void)
     struct manies *t = xcalloc(1, sizeof(*t));
 
     TAILQ_INIT(&t->list);
-    t->next_id = MANY_FIRST_ID;
+    t->next_id = BULK_FIRST_REQUEST_ID;
     return t;
 }
 
 void manies_free(struct global *g)
 {
-    struct many *m;
+    struct bulk_request *m;
 
     while ((m = TAILQ_FIRST(&node_manies(g)->list)) != NULL)
-        many_free(g, m);
+        bulk_request_free(g, m);
     free(node_manies(g));
 }
 
 void many_gone(struct global *g, uint64_t request_id)
 {
-    struct many *m;
+    struct bulk_request *m;
 
     TAILQ_FOREACH (m, &node_manies(g)->list, link) {
         if (m->request_id == request_id)
@@ -117,8 +117,8 @@ static const struct verb *find_verb(struct str name)
     return NULL;
 }
 
-static bool has_alert(const struct global *g, const struct incident *i,
-                      const struct matchers *matchers)
+static bool has_matching_alert(const struct global *g, const struct incident *i,
+                               const struct matchers *matchers)
 {
     const struct member *m;
 
@@ -131,7 +131,7 @@ static bool has_alert(const struct global *g, const struct incident *i,
     return false;
 }
 
-static bool is_at(const struct incident *i, struct str site)
+static bool affects_site(const struct incident *i, struct str site)
 {
     for (size_t n = 0; n < i->sites.n; n++) {
         if (str_eq_c(site, i->sites.v[n]))
@@ -140,7 +140,7 @@ static bool is_at(const struct incident *i, struct str site)
     return site.n == 0;
 }
 
-static bool is_meant(const struct incident *i, struct json_object *only)
+static bool is_in_id_list(const struct incident *i, struct json_object *only)
 {
     JSON_EACH (only, it) {
         if (json_object_is_type(it.o, json_type_string) && str_eq_c(json_str(it.o), i->id))
@@ -149,20 +149,20 @@ static bool is_meant(const struct incident *i, struct json_object *only)
     return only == NULL;
 }
 
-/* Stores up to MANY_MAX matching incidents in `ret`, newest first. Returns the total number of
- * matches, which may be larger. */
-static size_t find(const struct global *g, const struct wish *w, const struct matchers *matchers,
-                   struct incident **ret)
+/* Stores up to BULK_INCIDENTS_MAX matching incidents in `ret`, newest first. Returns the total
+ * number of matches, which may be larger. */
+static size_t find_incidents(const struct global *g, const struct bulk_params *w,
+                             const struct matchers *matchers, struct incident **ret)
 {
     const char *state = find_verb(w->act)->state;
     size_t n = 0;
 
     for (struct incident *i = incident_last(g); i != NULL; i = incident_prev(i)) {
         if (i->resolved || (state != NULL && strcmp(state, incident_state(i)) != 0) ||
-            (w->team.n > 0 && !str_eq_c(w->team, i->team_name)) || !is_at(i, w->site) ||
-            !has_alert(g, i, matchers) || !is_meant(i, w->only))
+            (w->team.n > 0 && !str_eq_c(w->team, i->team_name)) || !affects_site(i, w->site) ||
+            !has_matching_alert(g, i, matchers) || !is_in_id_list(i, w->only))
             continue;
-        if (n < MANY_MAX)
+        if (n < BULK_INCIDENTS_MAX)
             ret[n] = i;
         n++;
     }
@@ -171,8 +171,8 @@ static size_t find(const struct global *g, const struct wish *w, const struct ma
 
 /* ---- Request handling ---- */
 
-static void put_incidents(struct global *g, struct incident *const *v, size_t n, uint64_t request,
-                          struct out *out)
+static void reply_incident_list(struct global *g, struct incident *const *v, size_t n,
+                                uint64_t request, struct out *out)
 {
     struct json_writer w;
     struct buf b;
@@ -189,32 +189,32 @@ static void put_incidents(struct global *g, struct incident *const *v, size_t n,
     out_reply_json(out, request, 200, wire_close(&w, &b, out));
 }
 
-static void ask_all(struct global *g, const struct engine_request *r, const struct wish *wish,
-                    struct incident *const *v, size_t n, struct out *out)
+static void send_internal_requests(struct global *g, const struct engine_request *r,
+                                   const struct bulk_params *params, struct incident *const *v,
+                                   size_t n, struct out *out)
 {
-    struct many *m = xcalloc(1, sizeof(*m));
-    struct engine_request one = *r;
+    struct bulk_request *m = xcalloc(1, sizeof(*m));
+    struct engine_request internal = *r;
 
-    *m = (struct many){.request_id = r->id,
-                       .first_id = node_manies(g)->next_id,
-                       .v = xcalloc(n + 1, sizeof(*m->v)),
-                       .n = n,
-                       .waiting = n};
+    *m = (struct bulk_request){.request_id = r->id,
+                               .first_id = node_manies(g)->next_id,
+                               .v = xcalloc(n + 1, sizeof(*m->v)),
+                               .n = n,
+                               .waiting = n};
     node_manies(g)->next_id += n;
     node_manies(g)->n++;
     TAILQ_INSERT_TAIL(&node_manies(g)->list, m, link);
-    if (wish->with != NULL)
-        one.body =
-            arena_str(out_arena(out),
-                      str_from(json_object_to_json_string_ext(wish->with, JSON_C_TO_STRING_PLAIN)));
+    if (params->with != NULL)
+        internal.body = arena_str(out_arena(out), str_from(json_object_to_json_string_ext(
+                                                      params->with, JSON_C_TO_STRING_PLAIN)));
     else
-        one.body = STR_EMPTY;
+        internal.body = STR_EMPTY;
     for (size_t k = 0; k < n; k++) {
         memcpy(m->v[k].incident, v[k]->id, sizeof(m->v[k].incident));
-        one.id = m->first_id + k;
-        one.path = arena_fmt(out_arena(out), "/api/v1/incidents/%s/" STR_FMT, v[k]->id,
-                             STR_ARG(wish->act));
-        global_api_request(g, &one, out);
+        internal.id = m->first_id + k;
+        internal.path = arena_fmt(out_arena(out), "/api/v1/incidents/%s/" STR_FMT, v[k]->id,
+                                  STR_ARG(params->act));
+        global_api_request(g, &internal, out);
     }
 }
 
@@ -230,22 +230,23 @@ static int read_matchers(struct json_object *list, struct arena *a, struct match
     return 0;
 }
 
-static void act(struct global *g, const struct engine_request *r, const struct wish *w,
-                const struct matchers *matchers, struct out *out)
+static void run_bulk_action(struct global *g, const struct engine_request *r,
+                            const struct bulk_params *w, const struct matchers *matchers,
+                            struct out *out)
 {
-    struct incident **v = ARENA_ARRAY(out_arena(out), struct incident *, MANY_MAX);
-    size_t n = find(g, w, matchers, v);
+    struct incident **v = ARENA_ARRAY(out_arena(out), struct incident *, BULK_INCIDENTS_MAX);
+    size_t n = find_incidents(g, w, matchers, v);
 
     if (n == 0 && w->team.n > 0 && global_config_find_team(node_config(g), w->team) == NULL)
         out_reply_error(out, r->id, 400, "no team " STR_FMT " in global.yml", STR_ARG(w->team));
     else if (n > w->most)
         out_reply_error(out, r->id, 409, "%zu incidents match, more than %lu", n, w->most);
     else if (w->dry_run || n == 0)
-        put_incidents(g, v, n, r->id, out);
-    else if (node_manies(g)->n >= MANY_AT_ONCE)
-        out_reply_error(out, r->id, 503, "%d such requests are under way", MANY_AT_ONCE);
+        reply_incident_list(g, v, n, r->id, out);
+    else if (node_manies(g)->n >= BULK_REQUESTS_MAX)
+        out_reply_error(out, r->id, 503, "%d such requests are under way", BULK_REQUESTS_MAX);
     else
-        ask_all(g, r, w, v, n, out);
+        send_internal_requests(g, r, w, v, n, out);
 }
 
 /* Fails if the body has an unknown field that is not null. This check is used for bulk resolves,
@@ -271,8 +272,8 @@ static int reject_unknown_fields(struct json_object *o, struct err *err)
     return 0;
 }
 
-static int read_wish(struct json_object *o, struct wish *ret, struct arena *a,
-                     struct matchers *matchers, struct err *err)
+static int parse_params(struct json_object *o, struct bulk_params *ret, struct arena *a,
+                        struct matchers *matchers, struct err *err)
 {
     int rc = JSON_GET(o, err, INTO("act", &ret->act), INTO("team", &ret->team),
                       INTO("site", &ret->site), INTO_ARRAY("matchers", &ret->matchers),
@@ -291,17 +292,18 @@ static int read_wish(struct json_object *o, struct wish *ret, struct arena *a,
     if (find_verb(ret->act) == NULL)
         return err_set(err, -EINVAL,
                        "act is ack, unack, resolve, note, escalate, responders or reassign");
-    if (ret->most == 0 || ret->most > MANY_MAX)
-        return err_set(err, -EINVAL, "most is a number from 1 to %d", MANY_MAX);
+    if (ret->most == 0 || ret->most > BULK_INCIDENTS_MAX)
+        return err_set(err, -EINVAL, "most is a number from 1 to %d", BULK_INCIDENTS_MAX);
     rc = read_matchers(ret->matchers, a, matchers, err);
     if (rc == 0 && matchers->n == 0 && ret->team.n == 0 && ret->site.n == 0)
         return err_set(err, -EINVAL, "matchers, team or site must say which incidents");
     return rc;
 }
 
-void many_post(struct global *g, const struct engine_request *r, struct out *out)
+void bulk_actions_post(struct global *g, const struct engine_request *r, struct out *out)
 {
-    struct wish w = {.act = STR_EMPTY, .team = STR_EMPTY, .site = STR_EMPTY, .most = MANY_DEFAULT};
+    struct bulk_params w = {
+        .act = STR_EMPTY, .team = STR_EMPTY, .site = STR_EMPTY, .most = BULK_INCIDENTS_DEFAULT};
     struct matchers matchers = {.n = 0};
     struct json_object *o = NULL;
     struct http_params query = http_query_parse(r->query, out_arena(out));
@@ -309,10 +311,10 @@ void many_post(struct global *g, const struct engine_request *r, struct out *out
 
     if (misnamed_check_query(&query, restricting, ARRAY_SIZE(restricting), &err) < 0 ||
         json_parse_object(r->body, &o, &err) < 0 ||
-        read_wish(o, &w, out_arena(out), &matchers, &err) < 0)
+        parse_params(o, &w, out_arena(out), &matchers, &err) < 0)
         out_reply_error(out, r->id, 400, "%s", err.text);
     else
-        act(g, r, &w, &matchers, out);
+        run_bulk_action(g, r, &w, &matchers, out);
     for (size_t n = 0; n < matchers.n; n++)
         regex_free(matchers.v[n].regex);
     json_object_put(o);
@@ -320,9 +322,9 @@ void many_post(struct global *g, const struct engine_request *r, struct out *out
 
 /* ---- Collecting responses ---- */
 
-static void take(struct global *g, const struct engine_reply *reply)
+static void record_reply(struct global *g, const struct engine_reply *reply)
 {
-    struct many *m;
+    struct bulk_request *m;
 
     TAILQ_FOREACH (m, &node_manies(g)->list, link) {
         uint64_t at = reply->request_id - m->first_id;
@@ -330,7 +332,7 @@ static void take(struct global *g, const struct engine_reply *reply)
         if (reply->request_id < m->first_id || at >= m->n || m->v[at].status != 0)
             continue;
         m->v[at].status = reply->status;
-        m->v[at].answer = xstrndup(reply->body.p, reply->body.n);
+        m->v[at].response = xstrndup(reply->body.p, reply->body.n);
         m->waiting--;
         return;
     }
@@ -338,7 +340,7 @@ static void take(struct global *g, const struct engine_reply *reply)
 
 /* Sends the combined response. The status is 409 if any action was rejected, 202 if any action is
  * still in transit to the paging node, and 200 otherwise. */
-static void reply_all(const struct many *m, struct out *out)
+static void reply_combined(const struct bulk_request *m, struct out *out)
 {
     struct json_writer w;
     struct buf b;
@@ -347,14 +349,14 @@ static void reply_all(const struct many *m, struct out *out)
     wire_open(&w, &b);
     json_key_array(&w, "incidents");
     for (size_t n = 0; n < m->n; n++) {
-        const struct one *it = &m->v[n];
+        const struct bulk_item *it = &m->v[n];
 
         if (it->status != 200 && status != 409)
             status = it->status == 202 ? 202 : 409;
         json_open_object(&w);
         JSON_PUT(&w, KV("id", it->incident), KV("status", it->status));
         json_key(&w, "answer");
-        json_add_raw(&w, str_from(it->answer));
+        json_add_raw(&w, str_from(it->response));
         json_close_object(&w);
     }
     json_close_array(&w);
@@ -364,19 +366,19 @@ static void reply_all(const struct many *m, struct out *out)
 void many_collect(struct global *g, struct out *out)
 {
     const struct engine_reply *v;
-    struct many *m, *next;
+    struct bulk_request *m, *next;
     size_t n;
 
     if (node_manies(g)->n == 0)
         return;
-    n = out_take_replies(out, MANY_FIRST_ID, &v);
+    n = out_take_replies(out, BULK_FIRST_REQUEST_ID, &v);
     for (size_t k = 0; k < n; k++)
-        take(g, &v[k]);
+        record_reply(g, &v[k]);
     TAILQ_FOREACH_SAFE (m, &node_manies(g)->list, link, next) {
         if (m->waiting > 0)
             continue;
         if (m->request_id != 0)
-            reply_all(m, out);
-        many_free(g, m);
+            reply_combined(m, out);
+        bulk_request_free(g, m);
     }
 }

@@ -9,13 +9,13 @@
 #include "common/base/queue.h"
 #include "common/core/engine/engine.h"
 
-#define MANY_DEFAULT 100 /* Maximum number of incidents if the request does not set "most". */
-#define MANY_MAX 500
-#define MANY_AT_ONCE \
-    8 /* Maximum number of concurrent bulk requests. Further requests get a 503. \
-       */
+/* Maximum number of incidents if the request does not set "most". */
+#define BULK_INCIDENTS_DEFAULT 100
+#define BULK_INCIDENTS_MAX 500
+/* Maximum number of concurrent bulk requests. Further requests get a 503. */
+#define BULK_REQUESTS_MAX 8
 /* First ID for internal requests. The IDs of client requests are always lower. */
-#define MANY_FIRST_ID ((uint64_t)1 << 63)
+#define BULK_FIRST_REQUEST_ID ((uint64_t)1 << 63)
 
 struct global;
 struct manies;
@@ -23,7 +23,7 @@ struct manies;
 struct manies *manies_new(void);
 void manies_free(struct global *g);
 
-void many_post(struct global *g, const struct engine_request *r, struct out *out);
+void bulk_actions_post(struct global *g, const struct engine_request *r, struct out *out);
 /* Removes the responses to internal requests from `out`, and responds to the bulk requests that are
  * complete. Call it after all other code that responds in this engine step, because internal
  * responses have no client to be sent to. */

@@ -23,7 +23,7 @@
 #define SHIFT_MS_MAX (31 * MS_PER_DAY)
 #define EVENTS_MAX 1000
 /* Maximum number of schedule lookups per request, so that building a feed does not delay pages. */
-#define LOOKS_MAX 5000
+#define LOOKUPS_MAX 5000
 
 /* ---- Feed URLs ---- */
 
@@ -32,39 +32,41 @@ struct subject { /* The schedule or user that a feed is for. Exactly one member 
     const struct person *person;
 };
 
-static void make_key(const struct global *g, struct subject of, char ret[KEY_N + 1],
+static void make_key(const struct global *g, struct subject subject, char ret[KEY_N + 1],
                      struct arena *a)
 {
     uint8_t mac[SHA256_BYTES];
-    struct str name = of.schedule != NULL ? of.schedule->name : of.person->user.name;
-    struct str text = of.schedule != NULL ? of.schedule->calendar : of.person->calendar;
+    struct str name = subject.schedule != NULL ? subject.schedule->name : subject.person->user.name;
+    struct str text =
+        subject.schedule != NULL ? subject.schedule->calendar : subject.person->calendar;
 
     hmac_sha256(node_config(g)->secret,
                 arena_fmt(a, "calendar\n%s\n" STR_FMT "\n" STR_FMT,
-                          of.schedule != NULL ? "schedule" : "user", STR_ARG(name), STR_ARG(text)),
+                          subject.schedule != NULL ? "schedule" : "user", STR_ARG(name),
+                          STR_ARG(text)),
                 mac);
     for (size_t i = 0; i < KEY_N / 2; i++)
         (void)snprintf(&ret[2 * i], 3, "%02x", mac[i]);
 }
 
-static struct str name_in_path(const struct engine_request *r, const char *before)
+static struct str name_in_path(const struct engine_request *r, const char *prefix)
 {
-    struct str rest = str_sub(r->path, strlen(before), r->path.n);
+    struct str rest = str_sub(r->path, strlen(prefix), r->path.n);
 
     return str_sub(rest, 0, str_find_char(rest, '/'));
 }
 
-static void show_address(const struct global *g, const struct engine_request *r, struct subject of,
-                         struct out *out)
+static void reply_feed_url(const struct global *g, const struct engine_request *r,
+                           struct subject subject, struct out *out)
 {
     struct arena *a = out_arena(out);
-    struct str name = of.schedule != NULL ? of.schedule->name : of.person->user.name;
-    const char *kind = of.schedule != NULL ? "schedule" : "user";
+    struct str name = subject.schedule != NULL ? subject.schedule->name : subject.person->user.name;
+    const char *kind = subject.schedule != NULL ? "schedule" : "user";
     char key[KEY_N + 1];
     struct json_writer w;
     struct buf b;
 
-    make_key(g, of, key, a);
+    make_key(g, subject, key, a);
     json_begin(&w, &b);
     JSON_PUT(&w, KV("v", 1), KV(kind, name),
              KV("url", arena_fmt(a, STR_FMT CALENDAR_PATH "?%s=" STR_FMT "&key=%s",
@@ -73,25 +75,25 @@ static void show_address(const struct global *g, const struct engine_request *r,
     buf_clear(&b);
 }
 
-void calendar_of_schedule(struct global *g, const struct engine_request *r, struct out *out)
+void calendar_schedule_url(struct global *g, const struct engine_request *r, struct out *out)
 {
     struct str name = name_in_path(r, "/api/v1/schedules/");
-    struct subject of = {.schedule = global_config_find_schedule(node_config(g), name)};
+    struct subject subject = {.schedule = global_config_find_schedule(node_config(g), name)};
 
-    if (of.schedule != NULL)
-        show_address(g, r, of, out);
+    if (subject.schedule != NULL)
+        reply_feed_url(g, r, subject, out);
     else
         out_reply_error(out, r->id, 404, "no schedule " STR_FMT " in global.yml",
                         STR_ARG(str_sub(name, 0, 100)));
 }
 
-void calendar_of_user(struct global *g, const struct engine_request *r, struct out *out)
+void calendar_user_url(struct global *g, const struct engine_request *r, struct out *out)
 {
     struct str name = name_in_path(r, "/api/v1/users/");
-    struct subject of = {.person = global_config_find_user(node_config(g), name)};
+    struct subject subject = {.person = global_config_find_user(node_config(g), name)};
 
-    if (of.person != NULL)
-        show_address(g, r, of, out);
+    if (subject.person != NULL)
+        reply_feed_url(g, r, subject, out);
     else
         out_reply_error(out, r->id, 404, "no user " STR_FMT " in global.yml",
                         STR_ARG(str_sub(name, 0, 100)));
@@ -105,7 +107,7 @@ struct writer {
     int64_t from_ms, until_ms;
     /* Events written in total, followed by the number of lookups made for the current schedule and
      * its limit. */
-    size_t events, looks, looks_max;
+    size_t events, lookups, lookups_max;
     struct arena *arena;
     struct buf b;
 };
@@ -113,7 +115,7 @@ struct writer {
 /* Returns the start of the month that is `months` after the month of `wall_ms`. Feeds are computed
  * from the start of a month so that the current shift has the same start time and UID in every
  * response. */
-static int64_t month_ms(int64_t wall_ms, int months)
+static int64_t month_start_ms(int64_t wall_ms, int months)
 {
     struct go_civil t = go_time_civil(go_time_from_ms(wall_ms));
 
@@ -188,7 +190,7 @@ static struct shift next_shift(struct writer *w, const struct schedule *s,
     struct interval_zones zones = zones_of_templates(&node_context(w->g)->zones);
     struct shift ret = schedule_at(s, o, from_ms, zones);
 
-    while (ret.until_wall_ms < end_ms && ++w->looks < w->looks_max) {
+    while (ret.until_wall_ms < end_ms && ++w->lookups < w->lookups_max) {
         struct shift next = schedule_at(s, o, ret.until_wall_ms, zones);
 
         if (next.person != ret.person || next.planned != ret.planned)
@@ -204,8 +206,8 @@ static void add_schedule(struct writer *w, const struct schedule *s)
     struct schedule_overrides o = overrides_of(w->g, s, w->arena);
     int64_t at_ms = w->from_ms;
 
-    w->looks = 0;
-    while (at_ms < w->until_ms && w->events < EVENTS_MAX && ++w->looks < w->looks_max) {
+    w->lookups = 0;
+    while (at_ms < w->until_ms && w->events < EVENTS_MAX && ++w->lookups < w->lookups_max) {
         struct shift shift = next_shift(w, s, o, at_ms, w->until_ms + SHIFT_MS_MAX);
 
         if (shift.until_wall_ms > node_now(w->g).wall_ms && shift.person != NULL &&
@@ -216,7 +218,7 @@ static void add_schedule(struct writer *w, const struct schedule *s)
 }
 
 /* Returns whether the person appears in any layer or override of the schedule. */
-static bool may_have(const struct global *g, const struct schedule *s, const struct person *p)
+static bool is_on_schedule(const struct global *g, const struct schedule *s, const struct person *p)
 {
     for (size_t i = 0; i < s->layers_n; i++) {
         for (size_t k = 0; k < s->layers[i].people_n; k++) {
@@ -234,7 +236,7 @@ static bool may_have(const struct global *g, const struct schedule *s, const str
 
 /* Adds a placeholder time zone, because iCalendar requires a calendar to have at least one
  * component. */
-static void add_nothing(struct buf *b)
+static void add_placeholder(struct buf *b)
 {
     ics_add(b, "BEGIN", STR("VTIMEZONE"));
     ics_add(b, "TZID", STR("UTC"));
@@ -246,20 +248,23 @@ static void add_nothing(struct buf *b)
     ics_add(b, "END", STR("VTIMEZONE"));
 }
 
-static bool is_part(const struct global *g, struct subject of, const struct schedule *s)
+static bool includes_schedule(const struct global *g, struct subject subject,
+                              const struct schedule *s)
 {
-    return s == of.schedule || (of.person != NULL && may_have(g, s, of.person));
+    return s == subject.schedule ||
+           (subject.person != NULL && is_on_schedule(g, s, subject.person));
 }
 
-static struct str write_calendar(const struct global *g, struct subject of, struct arena *a)
+static struct str write_calendar(const struct global *g, struct subject subject, struct arena *a)
 {
     struct writer w = {.g = g,
-                       .only = of.person,
-                       .from_ms = month_ms(node_now(g).wall_ms, -MONTHS_BACK),
-                       .until_ms = month_ms(node_now(g).wall_ms, MONTHS_AHEAD),
+                       .only = subject.person,
+                       .from_ms = month_start_ms(node_now(g).wall_ms, -MONTHS_BACK),
+                       .until_ms = month_start_ms(node_now(g).wall_ms, MONTHS_AHEAD),
                        .arena = a};
-    struct str name = of.schedule != NULL ? of.schedule->name : of.person->user.name, ret;
-    int64_t parts = 0;
+    struct str name = subject.schedule != NULL ? subject.schedule->name : subject.person->user.name,
+               ret;
+    int64_t schedules_n = 0;
 
     buf_init(&w.b, 0);
     ics_add(&w.b, "BEGIN", STR("VCALENDAR"));
@@ -270,15 +275,15 @@ static struct str write_calendar(const struct global *g, struct subject of, stru
     ics_add(&w.b, "REFRESH-INTERVAL;VALUE=DURATION", STR("PT1H"));
     ics_add(&w.b, "X-PUBLISHED-TTL", STR("PT1H"));
     for (size_t i = 0; i < node_config(g)->schedules_n; i++)
-        parts += is_part(g, of, &node_config(g)->schedules[i]);
+        schedules_n += includes_schedule(g, subject, &node_config(g)->schedules[i]);
     /* Split the lookup limit evenly, so that every schedule appears in the feed. */
-    w.looks_max = LOOKS_MAX / max_i64(parts, 1);
+    w.lookups_max = LOOKUPS_MAX / max_i64(schedules_n, 1);
     for (size_t i = 0; i < node_config(g)->schedules_n; i++) {
-        if (is_part(g, of, &node_config(g)->schedules[i]))
+        if (includes_schedule(g, subject, &node_config(g)->schedules[i]))
             add_schedule(&w, &node_config(g)->schedules[i]);
     }
     if (w.events == 0)
-        add_nothing(&w.b);
+        add_placeholder(&w.b);
     ics_add(&w.b, "END", STR("VCALENDAR"));
     ret = arena_str(a, buf_str(&w.b));
     buf_clear(&w.b);
@@ -294,43 +299,43 @@ static bool find_subject(const struct global *g, const struct engine_request *r,
 {
     struct http_params q = http_query_parse(r->query, a);
     struct str key = http_param_get(&q, "key");
-    char wanted[KEY_N + 1];
+    char expected[KEY_N + 1];
 
     ret->schedule = global_config_find_schedule(node_config(g), http_param_get(&q, "schedule"));
     if (ret->schedule == NULL)
         ret->person = global_config_find_user(node_config(g), http_param_get(&q, "user"));
     if ((ret->schedule == NULL && ret->person == NULL) || node_config(g)->secret.n == 0)
         return false;
-    make_key(g, *ret, wanted, a);
-    return key.n == KEY_N && bytes_eq_const_time(key.p, wanted, KEY_N);
+    make_key(g, *ret, expected, a);
+    return key.n == KEY_N && bytes_eq_const_time(key.p, expected, KEY_N);
 }
 
 void calendar_get(struct global *g, const struct engine_request *r, struct out *out)
 {
     struct arena *a = out_arena(out);
-    struct subject of = {.schedule = NULL};
+    struct subject subject = {.schedule = NULL};
     struct str body, tag;
-    bool known;
+    bool not_modified;
 
     if (!str_eq_c(r->method, "GET")) {
         out_reply_error(out, r->id, 405, "method not allowed");
         return;
     }
-    if (!node_context(g)->started || !find_subject(g, r, a, &of)) {
+    if (!node_context(g)->started || !find_subject(g, r, a, &subject)) {
         out_reply_error(out, r->id, 404,
                         "no such calendar; tocsinctl schedule calendar shows its "
                         "present address");
         return;
     }
-    body = write_calendar(g, of, a);
+    body = write_calendar(g, subject, a);
     tag = arena_fmt(a, "\"%016lx\"", xxh64(body.p, body.n, 0));
-    known = str_eq(r->if_none_match, tag);
+    not_modified = str_eq(r->if_none_match, tag);
     out_reply(out, &(struct engine_reply){.request_id = r->id,
-                                          .status = known ? 304 : 200,
+                                          .status = not_modified ? 304 : 200,
                                           .content_type = "text/calendar; charset=utf-8",
                                           .headers = {{"Cache-Control", STR("private, no-cache")},
                                                       {"ETag", tag},
                                                       {"X-Content-Type-Options", STR("nosniff")},
                                                       {"Referrer-Policy", STR("no-referrer")}},
-                                          .body = known ? STR_EMPTY : body});
+                                          .body = not_modified ? STR_EMPTY : body});
 }

@@ -14,6 +14,6 @@ struct global;
 /* Serves a feed. Responds with 404 if the name is unknown or the key is wrong. */
 void calendar_get(struct global *g, const struct engine_request *r, struct out *out);
 /* Responds to a logged-in user with the URL of a schedule's feed, including its key. */
-void calendar_of_schedule(struct global *g, const struct engine_request *r, struct out *out);
+void calendar_schedule_url(struct global *g, const struct engine_request *r, struct out *out);
 /* Responds to a logged-in user with the URL of a user's feed, including its key. */
-void calendar_of_user(struct global *g, const struct engine_request *r, struct out *out);
+void calendar_user_url(struct global *g, const struct engine_request *r, struct out *out);

@@ -5,7 +5,7 @@
 /* Excludes the CRLF, but includes the leading space of a continuation line. */
 #define LINE_MAX_OCTETS 75
 
-static bool begins_character(char c)
+static bool is_utf8_start(char c)
 {
     return ((unsigned char)c & 0xc0) != 0x80;
 }
@@ -17,7 +17,7 @@ static void add_folded(struct buf *b, struct str line)
     while (line.n > room) {
         size_t n = room;
 
-        while (n > 1 && !begins_character(line.p[n]))
+        while (n > 1 && !is_utf8_start(line.p[n]))
             n--;
         buf_add_str(b, str_sub(line, 0, n));
         buf_add_str(b, STR("\r\n "));

@@ -57,7 +57,7 @@ static void add_suppressed(struct json_writer *w, const struct global *g, const 
                  : str_starts(cause, STR("inhibited:"))             ? STR("inhibited")
                                                                     : STR("muted"));
     if (m == NULL || m->silenced)
-        global_silences_view(w, g, m != NULL ? m->s.labels : i->system->labels);
+        global_silences_put_matching(w, g, m != NULL ? m->s.labels : i->system->labels);
 }
 
 /* Returns the highest severity of the incident's alerts, including suppressed alerts, which
@@ -93,7 +93,7 @@ void incident_view_fields(struct json_writer *w, const struct global *g, const s
 {
     struct next_step next = escalate_next(g, i);
     int64_t due = next.due_mono_ms, ack_ends = escalate_ack_ends_mono(g, i);
-    struct str winner = STR_EMPTY;
+    struct str paging_node = STR_EMPTY;
     struct member *m;
     uint64_t stale = 0;
 
@@ -123,8 +123,8 @@ void incident_view_fields(struct json_writer *w, const struct global *g, const s
                       node_now(g).wall_ms + max_i64(0, ack_ends - node_now(g).mono_ms));
     else if (i->terminal != NULL || next.paused != NULL)
         json_put_str(w, "terminal", str_from(i->terminal != NULL ? i->terminal : next.paused));
-    (void)escalate_pager(g, i, &winner);
-    json_put_str(w, "paged_by", winner);
+    (void)escalate_pager(g, i, &paging_node);
+    json_put_str(w, "paged_by", paging_node);
 }
 
 /* Ranks one edge's report of an alert. If several edges of a site report the same alert, the report
@@ -251,7 +251,7 @@ static void add_next(struct json_writer *w, const struct global *g, const struct
         targets_put(w, "after_ack", g, i, &(struct position){.step = 0});
 }
 
-void incident_view_parts(struct json_writer *w, const struct global *g, const struct incident *i)
+void incident_view_details(struct json_writer *w, const struct global *g, const struct incident *i)
 {
     add_next(w, g, i);
     add_owner(w, g, i);

@@ -22,7 +22,7 @@
 
 #define LIST_DEFAULT 500
 #define LIST_MAX 10000
-#define ACK_REPEATS_MS (30 * MS_PER_S)
+#define ACK_RETRY_WINDOW_MS (30 * MS_PER_S)
 #define COMMENT_MAX 1024
 
 /* ---- Listing and showing incidents ---- */
@@ -92,13 +92,13 @@ void incidents_list(struct global *g, const struct engine_request *r, struct out
 }
 
 void incident_show(struct global *g, const struct engine_request *r, struct incident *i,
-                   const struct action *a UNUSED, struct out *out)
+                   const struct incident_request *a UNUSED, struct out *out)
 {
     struct body b;
 
     body_begin(&b);
     incident_view_fields(&b.w, g, i);
-    incident_view_parts(&b.w, g, i);
+    incident_view_details(&b.w, g, i);
     json_put_str(&b.w, "you", r->who.user);
     json_put_bool(&b.w, "by_link", link_is_used(g));
     json_put_bool(&b.w, "called", responders_await(i, r->who.user));
@@ -116,26 +116,27 @@ static struct str node_url(const struct global *g, struct str name)
 
 /* Responds with an error that gives the name and URL of the paging node, so that the client can
  * retry there. */
-static void misdirected(struct global *g, const struct engine_request *r, int status,
-                        struct str winner, struct out *out)
+static void reply_misdirected(struct global *g, const struct engine_request *r, int status,
+                              struct str paging_node, struct out *out)
 {
     struct body b;
 
     body_begin(&b);
     json_put_str(&b.w, "error", STR("another node pages for this incident"));
-    json_put_str(&b.w, "node", winner);
-    json_put_str(&b.w, "url", node_url(g, winner));
+    json_put_str(&b.w, "node", paging_node);
+    json_put_str(&b.w, "url", node_url(g, paging_node));
     body_reply(&b, out, r->id, status);
 }
 
-bool action_read(const struct engine_request *r, struct action *ret, struct out *out)
+bool incident_request_parse(const struct engine_request *r, struct incident_request *ret,
+                            struct out *out)
 {
     struct json_object *o = NULL;
     struct err err = {0};
     struct str comment = STR_EMPTY;
     bool ok = true;
 
-    *ret = (struct action){.comment = STR_EMPTY};
+    *ret = (struct incident_request){.comment = STR_EMPTY};
     if (r->body.n == 0)
         return true;
     if (json_parse(r->body, (struct json_opt){0}, &o, &err) < 0 ||
@@ -158,16 +159,17 @@ bool action_read(const struct engine_request *r, struct action *ret, struct out 
 /* Returns whether the request only retries the user's recent acknowledgement, for example after a
  * 202 or a lost response. A retry is not recorded again.
  *
- * After ACK_REPEATS_MS, a request counts as a new acknowledgement, because another node may have
- * revoked the first one without this node knowing yet. It also counts as new if the incident has
- * alerts that are not covered, has resolved and reopened, or has since requested the user as a
+ * After ACK_RETRY_WINDOW_MS, a request counts as a new acknowledgement, because another node may
+ * have revoked the first one without this node knowing yet. It also counts as new if the incident
+ * has alerts that are not covered, has resolved and reopened, or has since requested the user as a
  * responder. */
-static bool repeats_ack(const struct global *g, const struct incident *i, struct str user)
+static bool is_ack_retry(const struct global *g, const struct incident *i, struct str user)
 {
     if (i->new_alerts.n > 0 || responders_await(i, user))
         return false;
     VEC_EACH (&i->acks, struct ack, a) {
-        if (!a->revoked && !a->outlived && a->at_mono_ms > node_now(g).mono_ms - ACK_REPEATS_MS &&
+        if (!a->revoked && !a->outlived &&
+            a->at_mono_ms > node_now(g).mono_ms - ACK_RETRY_WINDOW_MS &&
             str_eq_c(str_sub(user, 0, ACK_USER_MAX), a->user))
             return true;
     }
@@ -175,10 +177,10 @@ static bool repeats_ack(const struct global *g, const struct incident *i, struct
 }
 
 void incident_post_ack(struct global *g, const struct engine_request *r, struct incident *i,
-                       const struct action *a, struct out *out)
+                       const struct incident_request *a, struct out *out)
 {
-    struct str winner = STR_EMPTY;
-    enum pager who = escalate_pager(g, i, &winner);
+    struct str paging_node = STR_EMPTY;
+    enum pager who = escalate_pager(g, i, &paging_node);
 
     if (i->resolved) {
         out_reply_error(out, r->id, 409, "the incident is resolved");
@@ -186,12 +188,12 @@ void incident_post_ack(struct global *g, const struct engine_request *r, struct 
     }
     /* In a cluster, any node accepts the acknowledgement and forwards it to the paging node.
      * Without a cluster, the client must send it to the paging node. */
-    if (!global_cluster_enabled(g) && who != PAGER_SELF && node_url(g, winner).n > 0 &&
-        !str_eq_c(winner, node_name(g))) {
-        misdirected(g, r, 421, winner, out);
+    if (!global_cluster_enabled(g) && who != PAGER_SELF && node_url(g, paging_node).n > 0 &&
+        !str_eq_c(paging_node, node_name(g))) {
+        reply_misdirected(g, r, 421, paging_node, out);
         return;
     }
-    if (!repeats_ack(g, i, r->who.user) || a->comment.n > 0) {
+    if (!is_ack_retry(g, i, r->who.user) || a->comment.n > 0) {
         if (!pending_write_may_begin(g, r, out))
             return;
         incident_take_ack(g, i, r->who.user, link_comment(g, a->comment, out), out);
@@ -202,22 +204,23 @@ void incident_post_ack(struct global *g, const struct engine_request *r, struct 
 /* Returns whether this node may unacknowledge or resolve the incident. The paging node must learn
  * of such a change immediately, so if it is another node and is unreachable, responds with 503 and
  * returns false. */
-static bool decides_here(struct global *g, const struct engine_request *r, const struct incident *i,
-                         struct out *out)
+static bool check_paging_node_reachable(struct global *g, const struct engine_request *r,
+                                        const struct incident *i, struct out *out)
 {
-    struct str winner = STR_EMPTY;
+    struct str paging_node = STR_EMPTY;
 
-    if (escalate_pager(g, i, &winner) == PAGER_SELF || winner.n == 0 ||
-        str_eq_c(winner, node_name(g)) || global_cluster_life(g, winner) == CLUSTER_LIFE_ALIVE)
+    if (escalate_pager(g, i, &paging_node) == PAGER_SELF || paging_node.n == 0 ||
+        str_eq_c(paging_node, node_name(g)) ||
+        global_cluster_life(g, paging_node) == CLUSTER_LIFE_ALIVE)
         return true;
-    misdirected(g, r, 503, winner, out);
+    reply_misdirected(g, r, 503, paging_node, out);
     return false;
 }
 
 void incident_post_unack(struct global *g, const struct engine_request *r, struct incident *i,
-                         const struct action *a, struct out *out)
+                         const struct incident_request *a, struct out *out)
 {
-    if (!decides_here(g, r, i, out))
+    if (!check_paging_node_reachable(g, r, i, out))
         return;
     if (!incident_acked(i) || i->resolved) {
         out_reply_error(out, r->id, 409, "the incident is %s", incident_state(i));
@@ -231,11 +234,11 @@ void incident_post_unack(struct global *g, const struct engine_request *r, struc
 }
 
 void incident_post_resolve(struct global *g, const struct engine_request *r, struct incident *i,
-                           const struct action *a, struct out *out)
+                           const struct incident_request *a, struct out *out)
 {
     struct member *m;
 
-    if (!decides_here(g, r, i, out))
+    if (!check_paging_node_reachable(g, r, i, out))
         return;
     if (i->resolved) {
         out_reply_error(out, r->id, 409, "the incident is resolved");

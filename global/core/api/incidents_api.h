@@ -8,21 +8,22 @@ struct global;
 struct incident;
 struct out;
 
-struct action { /* The parsed body of an ack, unack or resolve request. */
+struct incident_request { /* The parsed body of an ack, unack or resolve request. */
     struct str comment;
     bool force;
 };
 
 /* Parses the body of an ack, unack or resolve request. Responds with 400 and returns false if the
  * body is invalid. */
-bool action_read(const struct engine_request *r, struct action *ret, struct out *out);
+bool incident_request_parse(const struct engine_request *r, struct incident_request *ret,
+                            struct out *out);
 
 void incidents_list(struct global *g, const struct engine_request *r, struct out *out);
 void incident_show(struct global *g, const struct engine_request *r, struct incident *i,
-                   const struct action *a, struct out *out);
+                   const struct incident_request *a, struct out *out);
 void incident_post_ack(struct global *g, const struct engine_request *r, struct incident *i,
-                       const struct action *a, struct out *out);
+                       const struct incident_request *a, struct out *out);
 void incident_post_unack(struct global *g, const struct engine_request *r, struct incident *i,
-                         const struct action *a, struct out *out);
+                         const struct incident_request *a, struct out *out);
 void incident_post_resolve(struct global *g, const struct engine_request *r, struct incident *i,
-                           const struct action *a, struct out *out);
+                           const struct incident_request *a, struct out *out);

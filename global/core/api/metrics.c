@@ -24,8 +24,8 @@
 
 #define NAME(rest) "tocsin_global_" rest
 
-static void labelled(struct metrics *m, const char *name, const char *label, const char *value,
-                     uint64_t v)
+static void add_labeled(struct metrics *m, const char *name, const char *label, const char *value,
+                        uint64_t v)
 {
     metrics_u64(m, name, &(struct metric_label){.name = label, .value = str_from(value)}, 1, v);
 }
@@ -39,7 +39,7 @@ static void site_metrics(const struct global *g, struct metrics *m)
                   (int64_t)site_silent_count(g));
     metrics_family(m, NAME("site_silent"), "gauge", "Whether no edge of the site is heard.");
     for (const struct site *s = site_first(g); s != NULL; s = site_next(s))
-        labelled(m, NAME("site_silent"), "site", s->name, s->silent);
+        add_labeled(m, NAME("site_silent"), "site", s->name, s->silent);
     metrics_family(m, NAME("site_duty"), "gauge", "Whether a global node pages for the site.");
     for (const struct site *s = site_first(g); s != NULL; s = site_next(s)) {
         struct metric_label labels[] = {{"site", str_from(s->name)}, {"holder", duty_holder(g, s)}};
@@ -51,7 +51,7 @@ static void site_metrics(const struct global *g, struct metrics *m)
 static void alerting_metrics(const struct global *g, struct metrics *m)
 {
     global_monitors_metrics(g, m);
-    phone_metrics(g, m);
+    twilio_acks_metrics(g, m);
     global_snitch_metrics(g, m);
     pagerduty_metrics(g, m);
     uncovered_metrics(g, m);
@@ -73,14 +73,14 @@ void global_metrics(const struct global *g, struct buf *b)
         firing += s->firing_n;
     }
     metrics_family(&m, NAME("streams"), "gauge", "Streams of edges, by state.");
-    labelled(&m, NAME("streams"), "state", "live", live);
-    labelled(&m, NAME("streams"), "state", "silent", stream_count(g) - live);
+    add_labeled(&m, NAME("streams"), "state", "live", live);
+    add_labeled(&m, NAME("streams"), "state", "silent", stream_count(g) - live);
     metrics_counter(&m, NAME("streams_forgotten_total"), "Old streams that made room.",
                     stream_evicted_count(g));
     site_metrics(g, &m);
     metrics_family(&m, NAME("members"), "gauge", "Member registers, by state.");
-    labelled(&m, NAME("members"), "state", "firing", firing);
-    labelled(&m, NAME("members"), "state", "resolved", member_count(g) - firing);
+    add_labeled(&m, NAME("members"), "state", "firing", firing);
+    add_labeled(&m, NAME("members"), "state", "resolved", member_count(g) - firing);
     metrics_gauge(&m, NAME("members_max"), "Bound of the member registers.",
                   (int64_t)node_context(g)->limits.members_max);
     federation_metrics(g, &m);
@@ -92,7 +92,7 @@ void global_metrics(const struct global *g, struct buf *b)
                     node_context(g)->rows_damaged);
     global_cluster_metrics(g, &m);
     clocks_metrics(g, &m);
-    overview_members_metrics(g, &m);
+    alerts_view_metrics(g, &m);
     if (node_config(g) != NULL)
         alerting_metrics(g, &m);
 }

@@ -36,7 +36,8 @@ static bool same_origin(const struct global *g, struct str origin)
     return false;
 }
 
-static void show_page(struct global *g UNUSED, const struct engine_request *r, struct out *out)
+static void serve_web_asset(struct global *g UNUSED, const struct engine_request *r,
+                            struct out *out)
 {
     const struct web_asset *asset = web_asset_find(r->path);
 
@@ -46,7 +47,7 @@ static void show_page(struct global *g UNUSED, const struct engine_request *r, s
         out_reply_error(out, r->id, 404, "no such path: " STR_FMT, STR_ARG(r->path));
 }
 
-static void unauthorized(const struct engine_request *r, struct out *out)
+static void reply_unauthorized(const struct engine_request *r, struct out *out)
 {
     out_reply(
         out,
@@ -62,7 +63,7 @@ static void unauthorized(const struct engine_request *r, struct out *out)
 /* Rejects a client that authenticated with a machine certificate. Such a certificate is valid on
  * the federation port, but only people may use this API, for example to acknowledge or resolve
  * incidents. */
-static void refuse_machine(struct global *g, const struct engine_request *r, struct out *out)
+static void reject_machine_cert(struct global *g, const struct engine_request *r, struct out *out)
 {
     global_count_refusal(g, out, r, REFUSED_IDENTITY);
     out_reply_error(out, r->id, 403,
@@ -81,37 +82,38 @@ static const struct endpoint {
      * page, and ack_link_allows_path must allow the same path. ANYBODY needs no credentials and
      * matches every HTTP method, because some load balancers use OPTIONS for health checks. */
     enum { PERSON, LINK, ANYBODY } who;
-    void (*answer)(struct global *g, const struct engine_request *r, struct out *out);
-    void (*act)(struct global *g, const struct engine_request *r, struct incident *i,
-                const struct action *a, struct out *out);
-    void (*deed)(struct global *g, const struct engine_request *r, struct incident *i,
-                 struct out *out); /* This handler parses the request body itself. */
+    void (*handle)(struct global *g, const struct engine_request *r, struct out *out);
+    void (*on_incident)(struct global *g, const struct engine_request *r, struct incident *i,
+                        const struct incident_request *a, struct out *out);
+    void (*on_action)(struct global *g, const struct engine_request *r, struct incident *i,
+                      struct out *out); /* This handler parses the request body itself. */
 } endpoints[] = {
     {"GET", "/api/v1/incidents", PERSON, incidents_list},
-    {"GET", "/api/v1/incidents/{id}", LINK, .act = incident_show},
-    {"POST", "/api/v1/incidents/acts", PERSON, many_post},
-    {"POST", "/api/v1/incidents/{id}/ack", LINK, .act = incident_post_ack},
-    {"POST", "/api/v1/incidents/{id}/unack", PERSON, .act = incident_post_unack},
-    {"POST", "/api/v1/incidents/{id}/resolve", PERSON, .act = incident_post_resolve},
-    {"POST", "/api/v1/incidents/{id}/note", LINK, .deed = deed_post_note},
-    {"POST", "/api/v1/incidents/{id}/escalate", LINK, .deed = deed_post_escalate},
-    {"POST", "/api/v1/incidents/{id}/reassign", PERSON, .deed = deed_post_reassign},
-    {"POST", "/api/v1/incidents/{id}/responders", PERSON, .deed = deed_post_responder},
+    {"GET", "/api/v1/incidents/{id}", LINK, .on_incident = incident_show},
+    {"POST", "/api/v1/incidents/acts", PERSON, bulk_actions_post},
+    {"POST", "/api/v1/incidents/{id}/ack", LINK, .on_incident = incident_post_ack},
+    {"POST", "/api/v1/incidents/{id}/unack", PERSON, .on_incident = incident_post_unack},
+    {"POST", "/api/v1/incidents/{id}/resolve", PERSON, .on_incident = incident_post_resolve},
+    {"POST", "/api/v1/incidents/{id}/note", LINK, .on_action = action_post_note},
+    {"POST", "/api/v1/incidents/{id}/escalate", LINK, .on_action = action_post_escalate},
+    {"POST", "/api/v1/incidents/{id}/reassign", PERSON, .on_action = action_post_reassign},
+    {"POST", "/api/v1/incidents/{id}/responders", PERSON, .on_action = action_post_responder},
     {"GET", "/api/v1/heartbeats", PERSON, global_monitors_list},
     {"POST", "/api/v1/heartbeats/{name}", PERSON, global_monitor_post},
-    {"POST", "/api/v1/pagerduty", ANYBODY, pagerduty_hook}, /* Authenticated by its signature. */
+    {"POST", "/api/v1/pagerduty", ANYBODY,
+     pagerduty_webhook_post}, /* Authenticated by its signature. */
     {"GET", "/api/v1/oncall", PERSON, on_call_list},
     {"DELETE", "/api/v1/overrides/{id}", PERSON, override_delete},
     {"GET", "/api/v1/schedules", PERSON, schedules_list},
     {"GET", "/api/v1/schedules/{name}", PERSON, schedule_show},
-    {"GET", "/api/v1/schedules/{name}/calendar", PERSON, calendar_of_schedule},
+    {"GET", "/api/v1/schedules/{name}/calendar", PERSON, calendar_schedule_url},
     {"POST", "/api/v1/schedules/{name}/overrides", PERSON, override_post},
     {"GET", "/api/v1/silences", PERSON, global_silences_overview},
     {"POST", "/api/v1/silences/preview", PERSON, global_silences_preview},
     {"GET", "/api/v1/sites", PERSON, sites_list},
     {"DELETE", "/api/v1/sites/{site}", PERSON, site_delete},
     {"GET", "/api/v1/teams", PERSON, teams_list},
-    {"GET", "/api/v1/users/{name}/calendar", PERSON, calendar_of_user},
+    {"GET", "/api/v1/users/{name}/calendar", PERSON, calendar_user_url},
     {"GET", "/api/v2/alerts", PERSON, alerts_list},
     {"GET", "/api/v2/silence/{id}", PERSON, global_silence_show},
     {"DELETE", "/api/v2/silence/{id}", PERSON, global_silence_delete},
@@ -119,26 +121,26 @@ static const struct endpoint {
     {"POST", "/api/v2/silences", PERSON, global_silences_post},
     {"GET", "/api/v2/status", PERSON, status_show},
     {"GET", "/metrics", PERSON, metrics_show},
-    {"POST", "/api/v1/twilio", ANYBODY, phone_answer},
+    {"POST", "/api/v1/twilio", ANYBODY, twilio_webhook_post},
     {"GET", "/calendar.ics", ANYBODY, calendar_get}, /* Authenticated by the key in the URL. */
-    {"GET", "/", ANYBODY, show_page},
-    {"GET", "/web/{file}", ANYBODY, show_page},
-    {"GET", "/robots.txt", ANYBODY, show_page},
+    {"GET", "/", ANYBODY, serve_web_asset},
+    {"GET", "/web/{file}", ANYBODY, serve_web_asset},
+    {"GET", "/robots.txt", ANYBODY, serve_web_asset},
     {"GET", "/-/healthy", ANYBODY, health_show},
     {"GET", "/-/ready", ANYBODY, health_show},
 };
 
-static bool path_fits(struct str path, struct str wanted, struct str *ret_id)
+static bool path_matches(struct str path, struct str pattern, struct str *ret_id)
 {
-    size_t at = str_find_char(wanted, '{');
+    size_t at = str_find_char(pattern, '{');
     struct str rest = str_sub(path, at, path.n);
 
-    if (at == wanted.n)
-        return str_eq(path, wanted);
+    if (at == pattern.n)
+        return str_eq(path, pattern);
     *ret_id = str_sub(rest, 0, str_find_char(rest, '/'));
-    return str_starts(path, str_sub(wanted, 0, at)) &&
+    return str_starts(path, str_sub(pattern, 0, at)) &&
            str_eq(str_sub(rest, ret_id->n, rest.n),
-                  str_sub(wanted, str_find_char(wanted, '}') + 1, wanted.n));
+                  str_sub(pattern, str_find_char(pattern, '}') + 1, pattern.n));
 }
 
 /* Returns the endpoint for the request's method and path, or NULL. After a NULL result, *ret_allow
@@ -154,7 +156,7 @@ static const struct endpoint *find_endpoint(const struct engine_request *r, stru
     for (size_t n = 0; n < ARRAY_SIZE(endpoints); n++) {
         const struct endpoint *e = &endpoints[n];
 
-        if (!path_fits(path, str_from(e->path), ret_id))
+        if (!path_matches(path, str_from(e->path), ret_id))
             continue;
         if (e->who == ANYBODY || str_eq_c(r->method, e->method))
             return e;
@@ -164,7 +166,7 @@ static const struct endpoint *find_endpoint(const struct engine_request *r, stru
     return NULL;
 }
 
-static void refuse_method(const struct engine_request *r, struct str allow, struct out *out)
+static void reject_method(const struct engine_request *r, struct str allow, struct out *out)
 {
     struct engine_reply reply = {.request_id = r->id,
                                  .status = 405,
@@ -176,26 +178,26 @@ static void refuse_method(const struct engine_request *r, struct str allow, stru
     out_reply(out, &reply);
 }
 
-static void act_on_incident(struct global *g, const struct engine_request *r,
-                            const struct endpoint *e, struct str id, struct out *out)
+static void dispatch_incident_request(struct global *g, const struct engine_request *r,
+                                      const struct endpoint *e, struct str id, struct out *out)
 {
     struct incident *i = incident_find(g, id);
     bool post = strcmp(e->method, "POST") == 0;
-    struct action a = {.comment = STR_EMPTY};
+    struct incident_request a = {.comment = STR_EMPTY};
 
     if (i == NULL)
         out_reply_error(out, r->id, 404, "no incident " STR_FMT, STR_ARG(id));
-    else if (e->deed != NULL)
-        e->deed(g, r, i, out);
-    else if (!post || action_read(r, &a, out))
-        e->act(g, r, i, &a, out);
+    else if (e->on_action != NULL)
+        e->on_action(g, r, i, out);
+    else if (!post || incident_request_parse(r, &a, out))
+        e->on_incident(g, r, i, &a, out);
 }
 
 void global_api_request(struct global *g, const struct engine_request *r, struct out *out)
 {
     struct str id, allow;
     const struct endpoint *e = find_endpoint(r, out_arena(out), &id, &allow);
-    bool open = e != NULL && e->who == ANYBODY;
+    bool is_public = e != NULL && e->who == ANYBODY;
     struct engine_request by_link;
 
     link_reset(g);
@@ -204,19 +206,19 @@ void global_api_request(struct global *g, const struct engine_request *r, struct
             return;
         r = &by_link;
     }
-    if (!open && r->who.kind == PRINCIPAL_PEER)
-        refuse_machine(g, r, out);
-    else if (!open && r->who.kind != PRINCIPAL_USER)
-        unauthorized(r, out);
+    if (!is_public && r->who.kind == PRINCIPAL_PEER)
+        reject_machine_cert(g, r, out);
+    else if (!is_public && r->who.kind != PRINCIPAL_USER)
+        reply_unauthorized(r, out);
     else if (e == NULL && allow.n > 0)
-        refuse_method(r, allow, out);
+        reject_method(r, allow, out);
     else if (e == NULL)
         out_reply_error(out, r->id, 404, "no such path: " STR_FMT, STR_ARG(r->path));
-    else if (!open && !str_eq_c(r->method, "GET") && !r->origin_allowed &&
+    else if (!is_public && !str_eq_c(r->method, "GET") && !r->origin_allowed &&
              !same_origin(g, r->origin))
         out_reply_error(out, r->id, 403, "not from another origin: " STR_FMT, STR_ARG(r->origin));
-    else if (e->act != NULL || e->deed != NULL)
-        act_on_incident(g, r, e, id, out);
+    else if (e->on_incident != NULL || e->on_action != NULL)
+        dispatch_incident_request(g, r, e, id, out);
     else
-        e->answer(g, r, out);
+        e->handle(g, r, out);
 }

@@ -18,12 +18,12 @@
 #include <errno.h>
 #include <stdio.h>
 
-#define SHIFTS_MAX 1000            /* Maximum number of shifts in one response. */
-#define SHOWN_MS (14 * MS_PER_DAY) /* Default time range if the request has no "until". */
-#define SHOWN_MS_MAX (366 * MS_PER_DAY)
-#define AHEAD_MS (60 * MS_PER_DAY) /* How far ahead to search for the end of a shift. */
+#define SHIFTS_MAX 1000                    /* Maximum number of shifts in one response. */
+#define RANGE_DEFAULT_MS (14 * MS_PER_DAY) /* Default time range if the request has no "until". */
+#define RANGE_MAX_MS (366 * MS_PER_DAY)
+#define LOOKAHEAD_MS (60 * MS_PER_DAY) /* How far ahead to search for the end of a shift. */
 /* Maximum number of consecutive shifts of one person that are merged. */
-#define STINT_SHIFTS_MAX 100
+#define MERGED_SHIFTS_MAX 100
 
 /* ---- Writing responses ---- */
 
@@ -69,12 +69,12 @@ static void put_shift(const struct view *v, struct shift shift, int64_t end_wall
 
 /* Writes who is on call at `wall_ms` and until when, treating consecutive shifts of one person as a
  * single shift. Returns that person, or NULL if no one is on call. */
-static const struct person *put_now(const struct view *v, int64_t wall_ms)
+static const struct person *put_on_call(const struct view *v, int64_t wall_ms)
 {
-    int64_t end = wall_ms + AHEAD_MS;
+    int64_t end = wall_ms + LOOKAHEAD_MS;
     struct shift shift = schedule_shift(v->s, v->overrides, wall_ms, end, v->zones);
 
-    for (int n = 0; n < STINT_SHIFTS_MAX && shift.until_wall_ms < end; n++) {
+    for (int n = 0; n < MERGED_SHIFTS_MAX && shift.until_wall_ms < end; n++) {
         struct shift next = schedule_shift(v->s, v->overrides, shift.until_wall_ms, end, v->zones);
 
         if (next.person != shift.person)
@@ -102,8 +102,8 @@ static void reply(struct json_writer *w, struct buf *b, const struct engine_requ
 
 /* Parses a time of day such as "18:00" into its next occurrence in `zone` after `after_ms`. Returns
  * false if the text has another format. */
-static bool read_hour(const struct global *g, struct str zone, struct str text, int64_t after_ms,
-                      int64_t *ret_ms)
+static bool parse_time_of_day(const struct global *g, struct str zone, struct str text,
+                              int64_t after_ms, int64_t *ret_ms)
 {
     struct interval_zones zones = zones_of_templates(&node_context(g)->zones);
     int64_t day_ms = after_ms + interval_offset_ms(zone, after_ms, zones);
@@ -135,7 +135,7 @@ static int read_time(const struct global *g, const struct schedule *s, const cha
         return 0;
     if (local_time_parse(text, &ms)) {
         ms = zone_instant_of_local(zone, ms, zones_of_templates(&node_context(g)->zones));
-    } else if (read_hour(g, zone, text, after_ms, &ms)) {
+    } else if (parse_time_of_day(g, zone, text, after_ms, &ms)) {
         *ret = ms;
         return 0;
     } else if (time_parse(text, &ms, NULL) < 0 || ms <= 0) {
@@ -150,8 +150,9 @@ static int read_time(const struct global *g, const struct schedule *s, const cha
 
 /* Parses the query parameter `name` as a time. Responds with 400 and returns false if it is
  * invalid. */
-static bool get_time(const struct global *g, const struct engine_request *r,
-                     const struct schedule *s, const char *name, int64_t *ret, struct out *out)
+static bool read_query_time(const struct global *g, const struct engine_request *r,
+                            const struct schedule *s, const char *name, int64_t *ret,
+                            struct out *out)
 {
     struct http_params q = http_query_parse(r->query, out_arena(out));
     struct err err;
@@ -164,7 +165,7 @@ static bool get_time(const struct global *g, const struct engine_request *r,
 
 /* An entry of the on-call list. It describes either the holder of a team's role, or a target that a
  * policy step names directly. */
-struct duty {
+struct on_call_entry {
     struct str team, role;
     /* Exactly one of `schedule`, `person` and `receiver` is set. */
     const struct schedule *schedule;
@@ -172,8 +173,8 @@ struct duty {
     const struct receiver *receiver;
 };
 
-static void put_duty(const struct global *g, const struct duty *d, int64_t wall_ms,
-                     struct json_writer *w, struct out *out)
+static void put_on_call_entry(const struct global *g, const struct on_call_entry *d,
+                              int64_t wall_ms, struct json_writer *w, struct out *out)
 {
     const struct person *person = d->person;
 
@@ -184,7 +185,7 @@ static void put_duty(const struct global *g, const struct duty *d, int64_t wall_
         struct view v = view(g, d->schedule, w, out_arena(out));
 
         json_put_str(w, "schedule", d->schedule->name);
-        person = put_now(&v, wall_ms);
+        person = put_on_call(&v, wall_ms);
     } else if (d->person != NULL) {
         json_put_str(w, "user", d->person->user.name);
     } else {
@@ -199,13 +200,13 @@ static void put_duty(const struct global *g, const struct duty *d, int64_t wall_
 static void put_role(const struct global *g, const struct team *t, const struct team_role *role,
                      int64_t wall_ms, struct json_writer *w, struct out *out)
 {
-    put_duty(g,
-             &(struct duty){.team = t->name,
-                            .role = role->role,
-                            .schedule = role->schedule,
-                            .person = role->person,
-                            .receiver = role->receiver},
-             wall_ms, w, out);
+    put_on_call_entry(g,
+                      &(struct on_call_entry){.team = t->name,
+                                              .role = role->role,
+                                              .schedule = role->schedule,
+                                              .person = role->person,
+                                              .receiver = role->receiver},
+                      wall_ms, w, out);
 }
 
 /* Writes the schedules and users that the team's policy names directly instead of through a role.
@@ -217,13 +218,13 @@ static void put_steps(const struct global *g, const struct team *t, int64_t wall
         const struct policy_step *s = &t->policy->steps[step];
 
         for (size_t i = 0; i < s->targets_n; i++) {
-            struct duty d = {.team = t->name,
-                             .role = arena_fmt(out_arena(out), "step %zu", step + 1),
-                             .schedule = s->targets[i].schedule,
-                             .person = s->targets[i].person};
+            struct on_call_entry d = {.team = t->name,
+                                      .role = arena_fmt(out_arena(out), "step %zu", step + 1),
+                                      .schedule = s->targets[i].schedule,
+                                      .person = s->targets[i].person};
 
             if (d.schedule != NULL || d.person != NULL)
-                put_duty(g, &d, wall_ms, w, out);
+                put_on_call_entry(g, &d, wall_ms, w, out);
         }
     }
 }
@@ -235,12 +236,12 @@ static bool has_own_policy(const struct team *t)
 
 /* Writes the team's own roles and the roles that it inherits from its ancestors without overriding
  * them. */
-static void put_all_roles(const struct global *g, const struct team *of, int64_t wall_ms,
+static void put_all_roles(const struct global *g, const struct team *team, int64_t wall_ms,
                           struct json_writer *w, struct out *out)
 {
-    for (const struct team *t = of; t != NULL; t = t->parent) {
+    for (const struct team *t = team; t != NULL; t = t->parent) {
         for (size_t i = 0; i < t->roles_n; i++) {
-            if (team_role(of, t->roles[i].role) == &t->roles[i])
+            if (team_role(team, t->roles[i].role) == &t->roles[i])
                 put_role(g, t, &t->roles[i], wall_ms, w, out);
         }
     }
@@ -255,7 +256,7 @@ void on_call_list(struct global *g, const struct engine_request *r, struct out *
     struct json_writer w;
     struct buf b;
 
-    if (!get_time(g, r, NULL, "at", &at, out))
+    if (!read_query_time(g, r, NULL, "at", &at, out))
         return;
     if (name.n > 0 && team == NULL) {
         out_reply_error(out, r->id, 404, "no team " STR_FMT, STR_ARG(str_sub(name, 0, 100)));
@@ -295,7 +296,7 @@ void schedules_list(struct global *g, const struct engine_request *r, struct out
         json_open_object(&w);
         json_put_str(&w, "name", v.s->name);
         json_put_str(&w, "time_zone", v.s->time_zone);
-        (void)put_now(&v, node_now(g).wall_ms);
+        (void)put_on_call(&v, node_now(g).wall_ms);
         json_close_object(&w);
     }
     json_close_array(&w);
@@ -305,7 +306,7 @@ void schedules_list(struct global *g, const struct engine_request *r, struct out
 /* ---- Showing one schedule ---- */
 
 /* Returns the path segment that follows the prefix `before`. */
-static struct str path_name(const struct engine_request *r, const char *before)
+static struct str path_segment(const struct engine_request *r, const char *before)
 {
     struct str rest = str_sub(r->path, strlen(before), r->path.n);
 
@@ -315,7 +316,7 @@ static struct str path_name(const struct engine_request *r, const char *before)
 static const struct schedule *find_schedule(const struct global *g, const struct engine_request *r,
                                             struct out *out)
 {
-    struct str name = path_name(r, "/api/v1/schedules/");
+    struct str name = path_segment(r, "/api/v1/schedules/");
     const struct schedule *s = global_config_find_schedule(node_config(g), name);
 
     if (s == NULL)
@@ -375,12 +376,12 @@ void schedule_show(struct global *g, const struct engine_request *r, struct out 
     struct view v;
     struct buf b;
 
-    if (s == NULL || !get_time(g, r, s, "from", &from, out) ||
-        !get_time(g, r, s, "until", &until, out))
+    if (s == NULL || !read_query_time(g, r, s, "from", &from, out) ||
+        !read_query_time(g, r, s, "until", &until, out))
         return;
     bounded = until != 0;
-    until = bounded ? until : from + SHOWN_MS;
-    if (until <= from || until - from > SHOWN_MS_MAX) {
+    until = bounded ? until : from + RANGE_DEFAULT_MS;
+    if (until <= from || until - from > RANGE_MAX_MS) {
         out_reply_error(out, r->id, 400, "until must come after from, by 366 days at most");
         return;
     }
@@ -435,8 +436,8 @@ static bool may_change(const struct global *g, const struct schedule *s, struct 
     return !used && login_is_authorized(c, login, c->root);
 }
 
-static bool check_right(const struct global *g, const struct engine_request *r,
-                        const struct schedule *s, struct out *out)
+static bool check_permission(const struct global *g, const struct engine_request *r,
+                             const struct schedule *s, struct out *out)
 {
     if (may_change(g, s, r->who.user))
         return true;
@@ -447,16 +448,20 @@ static bool check_right(const struct global *g, const struct engine_request *r,
     return false;
 }
 
-struct wish { /* The fields of the request body. Strings are borrowed from the parsed JSON. */
-    struct str user, instead_of, from, until, lasts, comment;
+struct override_params { /* The fields of the request body. Strings are borrowed from the parsed
+                            JSON. */
+    struct str user, instead_of, from, until, duration, comment;
     bool swap;
 };
 
-static const struct json_field wish_fields[] = {
-    JSON_FIELD(struct wish, "user", user),       JSON_FIELD(struct wish, "instead_of", instead_of),
-    JSON_FIELD(struct wish, "swap", swap),       JSON_FIELD(struct wish, "from", from),
-    JSON_FIELD(struct wish, "until", until),     JSON_FIELD(struct wish, "for", lasts),
-    JSON_FIELD(struct wish, "comment", comment),
+static const struct json_field override_param_fields[] = {
+    JSON_FIELD(struct override_params, "user", user),
+    JSON_FIELD(struct override_params, "instead_of", instead_of),
+    JSON_FIELD(struct override_params, "swap", swap),
+    JSON_FIELD(struct override_params, "from", from),
+    JSON_FIELD(struct override_params, "until", until),
+    JSON_FIELD(struct override_params, "for", duration),
+    JSON_FIELD(struct override_params, "comment", comment),
 };
 
 static const struct restricting_field restricting[] = {
@@ -466,7 +471,7 @@ static const struct restricting_field restricting[] = {
     {"instead_of", json_type_string, "instead replace replaces replacing for_user original_user"},
 };
 
-static void copy(char *to, size_t size, struct str from)
+static void copy_str(char *to, size_t size, struct str from)
 {
     (void)snprintf(to, size, STR_FMT, STR_ARG(from));
 }
@@ -490,18 +495,19 @@ static bool has_effect(const struct global *g, const struct schedule *s, const s
         .ends_wall_ms = o->ends_wall_ms};
     while (at < o->ends_wall_ms && o->instead_of[0] != '\0') {
         struct interval_zones zones = zones_of_templates(&node_context(g)->zones);
-        struct shift was = schedule_at(s, before, at, zones);
-        struct shift is = schedule_at(s, (struct schedule_overrides){v, before.n + 1}, at, zones);
+        struct shift old_shift = schedule_at(s, before, at, zones);
+        struct shift new_shift =
+            schedule_at(s, (struct schedule_overrides){v, before.n + 1}, at, zones);
 
-        if (was.person != is.person)
+        if (old_shift.person != new_shift.person)
             return true;
-        at = min_i64(was.until_wall_ms, is.until_wall_ms);
+        at = min_i64(old_shift.until_wall_ms, new_shift.until_wall_ms);
     }
     return o->instead_of[0] == '\0';
 }
 
 /* Sets an error that explains why the override would have no effect. */
-static int say_no_effect(const struct override *o, struct err *err)
+static int set_no_effect_error(const struct override *o, struct err *err)
 {
     if (o->swap)
         return err_set(err, -EINVAL,
@@ -511,7 +517,7 @@ static int say_no_effect(const struct override *o, struct err *err)
     return err_set(err, -EINVAL, "it would change nothing: %s is not on call then", o->instead_of);
 }
 
-static int check_users(const struct global *g, const struct wish *w, struct err *err)
+static int check_users(const struct global *g, const struct override_params *w, struct err *err)
 {
     const struct str *names[] = {&w->user, &w->instead_of};
 
@@ -529,20 +535,20 @@ static int check_users(const struct global *g, const struct wish *w, struct err 
     return 0;
 }
 
-static int read_times(const struct global *g, const struct schedule *s, const struct wish *w,
-                      struct override *o, struct err *err)
+static int read_times(const struct global *g, const struct schedule *s,
+                      const struct override_params *w, struct override *o, struct err *err)
 {
-    int64_t now = node_now(g).wall_ms, lasts_ms = 0;
+    int64_t now = node_now(g).wall_ms, duration_ms = 0;
 
     o->starts_wall_ms = now;
     if (read_time(g, s, "from", w->from, now, &o->starts_wall_ms, err) < 0 ||
         read_time(g, s, "until", w->until, o->starts_wall_ms, &o->ends_wall_ms, err) < 0 ||
-        (w->lasts.n > 0 && duration_parse(w->lasts, &lasts_ms, err) < 0))
+        (w->duration.n > 0 && duration_parse(w->duration, &duration_ms, err) < 0))
         return err->code;
-    if ((w->until.n > 0) == (w->lasts.n > 0))
+    if ((w->until.n > 0) == (w->duration.n > 0))
         return err_set(err, -EINVAL, "either until or for must say when it ends");
-    if (w->lasts.n > 0)
-        o->ends_wall_ms = o->starts_wall_ms + min_i64(lasts_ms, 2 * OVERRIDE_MS_MAX);
+    if (w->duration.n > 0)
+        o->ends_wall_ms = o->starts_wall_ms + min_i64(duration_ms, 2 * OVERRIDE_MS_MAX);
     if (o->ends_wall_ms <= o->starts_wall_ms)
         return err_set(err, -EINVAL, "it would end before it begins");
     if (o->ends_wall_ms <= now)
@@ -560,11 +566,11 @@ static int read_override(const struct global *g, const struct engine_request *r,
                          struct err *err)
 {
     struct json_object *json = NULL;
-    struct wish w = {.swap = false};
+    struct override_params w = {.swap = false};
     int rc = json_parse_object(r->body, &json, err);
 
     if (rc == 0)
-        rc = JSON_GET_FIELDS(json, wish_fields, &w, err);
+        rc = JSON_GET_FIELDS(json, override_param_fields, &w, err);
     if (rc == 0)
         rc = misnamed_check(json, restricting, ARRAY_SIZE(restricting), err);
     if (rc == 0)
@@ -574,16 +580,16 @@ static int read_override(const struct global *g, const struct engine_request *r,
     if (rc == 0 && w.comment.n >= sizeof(o->comment))
         rc = err_set(err, -EINVAL, "comment is longer than %zu bytes", sizeof(o->comment) - 1);
     if (rc == 0) {
-        copy(o->schedule, sizeof(o->schedule), s->name);
-        copy(o->user, sizeof(o->user), w.user);
-        copy(o->instead_of, sizeof(o->instead_of), w.instead_of);
-        copy(o->comment, sizeof(o->comment), w.comment);
-        copy(o->by, sizeof(o->by), r->who.user);
+        copy_str(o->schedule, sizeof(o->schedule), s->name);
+        copy_str(o->user, sizeof(o->user), w.user);
+        copy_str(o->instead_of, sizeof(o->instead_of), w.instead_of);
+        copy_str(o->comment, sizeof(o->comment), w.comment);
+        copy_str(o->by, sizeof(o->by), r->who.user);
         o->swap = w.swap;
         if (override_same(g, o) != NULL)
             *o = *override_same(g, o);
         else if (!has_effect(g, s, o, a))
-            rc = say_no_effect(o, err);
+            rc = set_no_effect_error(o, err);
     }
     json_object_put(json);
     return rc;
@@ -637,9 +643,9 @@ void override_post(struct global *g, const struct engine_request *r, struct out 
     struct schedule_overrides before;
     struct override o = {.n = 0};
     struct err err;
-    bool there;
+    bool exists;
 
-    if (s == NULL || !check_right(g, r, s, out))
+    if (s == NULL || !check_permission(g, r, s, out))
         return;
     if (read_override(g, r, s, &o, out_arena(out), &err) < 0) {
         out_reply_error(out, r->id, 400, "%s", err.text);
@@ -648,19 +654,19 @@ void override_post(struct global *g, const struct engine_request *r, struct out 
     if (!pending_write_may_begin(g, r, out))
         return;
     before = overrides_of(g, s, out_arena(out));
-    there = o.n > 0;
-    if (!there && !override_make(g, &o, out)) {
+    exists = o.n > 0;
+    if (!exists && !override_make(g, &o, out)) {
         out_reply_error(out, r->id, 409, "there are %d overrides already", OVERRIDES_MAX);
         return;
     }
-    if (!there)
+    if (!exists)
         on_call_news(g, &o, before, r->who.user, false, out);
     reply_stored(g, r, s, &o, out);
 }
 
 void override_delete(struct global *g, const struct engine_request *r, struct out *out)
 {
-    struct str id = path_name(r, "/api/v1/overrides/");
+    struct str id = path_segment(r, "/api/v1/overrides/");
     const struct override *o = override_find(g, id);
     struct schedule_overrides before = {0};
     const struct schedule *s;
@@ -671,7 +677,7 @@ void override_delete(struct global *g, const struct engine_request *r, struct ou
         return;
     }
     s = global_config_find_schedule(node_config(g), str_from(o->schedule));
-    if ((s != NULL && !check_right(g, r, s, out)) || !pending_write_may_begin(g, r, out))
+    if ((s != NULL && !check_permission(g, r, s, out)) || !pending_write_may_begin(g, r, out))
         return;
     if (s != NULL)
         before = overrides_of(g, s, out_arena(out));

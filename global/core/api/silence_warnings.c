@@ -5,7 +5,7 @@
 
 #define SITES_NAMED_MAX 20
 
-static struct str text_of(const struct matcher *m, struct arena *a)
+static struct str format_matcher(const struct matcher *m, struct arena *a)
 {
     struct buf b = BUF_UP_TO(KIB(1));
 
@@ -15,7 +15,7 @@ static struct str text_of(const struct matcher *m, struct arena *a)
 
 /* ---- Site matchers ---- */
 
-static bool is_site(const struct matchers *m, const struct site *site)
+static bool matches_site(const struct matchers *m, const struct site *site)
 {
     struct label l = {.name = STR("site"), .value = str_from(site->name)};
 
@@ -27,7 +27,7 @@ static bool is_site(const struct matchers *m, const struct site *site)
     return true;
 }
 
-static struct str sites_known(const struct global *g, struct arena *a)
+static struct str format_known_sites(const struct global *g, struct arena *a)
 {
     struct buf b = BUF_EMPTY;
     size_t n = 0;
@@ -39,15 +39,17 @@ static struct str sites_known(const struct global *g, struct arena *a)
     return buf_take(&b, a);
 }
 
-static struct str doubt_of_sites(const struct global *g, const struct matchers *m, struct arena *a)
+static struct str unknown_site_warning(const struct global *g, const struct matchers *m,
+                                       struct arena *a)
 {
     for (const struct site *s = site_first(g); s != NULL; s = site_next(s)) {
-        if (is_site(m, s))
+        if (matches_site(m, s))
             return STR_EMPTY;
     }
     if (site_first(g) == NULL)
         return STR("no site has been heard yet");
-    return arena_fmt(a, "there is no such site; there are " STR_FMT, STR_ARG(sites_known(g, a)));
+    return arena_fmt(a, "there is no such site; there are " STR_FMT,
+                     STR_ARG(format_known_sites(g, a)));
 }
 
 /* ---- Other label matchers ---- */
@@ -63,7 +65,8 @@ static bool is_known_label(const struct global *g, struct str name)
 
 /* Warns if the alertname is the name of a site. For example, `tocsinctl maintenance add ams1`
  * matches alertname="ams1", but the user probably meant site="ams1". */
-static struct str doubt_of_name(const struct global *g, const struct matcher *m, struct arena *a)
+static struct str alertname_warning(const struct global *g, const struct matcher *m,
+                                    struct arena *a)
 {
     if (m->op != MATCH_EQ || site_find(g, m->value) == NULL)
         return STR_EMPTY;
@@ -71,23 +74,24 @@ static struct str doubt_of_name(const struct global *g, const struct matcher *m,
                      STR_ARG(m->value));
 }
 
-static struct str doubt_of_label(const struct global *g, const struct matcher *m, struct arena *a)
+static struct str unknown_label_warning(const struct global *g, const struct matcher *m,
+                                        struct arena *a)
 {
     if (str_eq_c(m->name, "alertname"))
-        return doubt_of_name(g, m, a);
+        return alertname_warning(g, m, a);
     if (member_count(g) == 0 || is_known_label(g, m->name))
         return STR_EMPTY;
     /* The matcher also matches alerts that lack the label. */
     if (matcher_matches(m, (struct labels){0}))
         return arena_fmt(
             a, "no alert has had a label " STR_FMT " so far, so " STR_FMT " holds for every one",
-            STR_ARG(m->name), STR_ARG(text_of(m, a)));
+            STR_ARG(m->name), STR_ARG(format_matcher(m, a)));
     return arena_fmt(a, "no alert has had a label " STR_FMT " so far", STR_ARG(m->name));
 }
 
 /* Returns whether the matchers select tocsin's own alerts. The site and label checks skip such
  * silences, because these alerts have labels that alerts from edges lack. */
-static bool is_about_tocsin(const struct matchers *m)
+static bool selects_system_alerts(const struct matchers *m)
 {
     for (size_t i = 0; i < m->n; i++) {
         if (str_eq_c(m->v[i].name, "alertname") && str_starts(m->v[i].value, STR("Tocsin")))
@@ -98,8 +102,8 @@ static bool is_about_tocsin(const struct matchers *m)
 
 /* Warns if the silence matches an alert at an unreachable site. The site's edges may keep paging
  * until they reconnect and receive the silence. */
-static struct str doubt_of_cut_off(const struct global *g, const struct matchers *m,
-                                   struct arena *a)
+static struct str unreachable_site_warning(const struct global *g, const struct matchers *m,
+                                           struct arena *a)
 {
     for (const struct member *x = member_first(g); x != NULL; x = member_next(x)) {
         if (member_stale(x) && x->stream->site->silent && matchers_match(m, x->s.labels))
@@ -111,16 +115,16 @@ static struct str doubt_of_cut_off(const struct global *g, const struct matchers
     return STR_EMPTY;
 }
 
-struct str silence_doubt(const struct global *g, const struct silence *s, struct arena *a)
+struct str silence_match_warning(const struct global *g, const struct silence *s, struct arena *a)
 {
     const struct matchers *m = &s->sets[0];
 
-    for (size_t i = 0; i < m->n && !is_about_tocsin(m); i++) {
-        struct str doubt = str_eq_c(m->v[i].name, "site") ? doubt_of_sites(g, m, a)
-                                                          : doubt_of_label(g, &m->v[i], a);
+    for (size_t i = 0; i < m->n && !selects_system_alerts(m); i++) {
+        struct str warning = str_eq_c(m->v[i].name, "site") ? unknown_site_warning(g, m, a)
+                                                            : unknown_label_warning(g, &m->v[i], a);
 
-        if (doubt.n > 0)
-            return doubt;
+        if (warning.n > 0)
+            return warning;
     }
-    return doubt_of_cut_off(g, m, a);
+    return unreachable_site_warning(g, m, a);
 }

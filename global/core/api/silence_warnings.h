@@ -12,4 +12,4 @@ struct global;
  * matches on a label that no known alert has (positively or negatively). There is also a warning if
  * it matches alerts at an unreachable site, where it takes effect only after the site
  * reconnects. */
-struct str silence_doubt(const struct global *g, const struct silence *s, struct arena *a);
+struct str silence_match_warning(const struct global *g, const struct silence *s, struct arena *a);

@@ -19,7 +19,7 @@
 #define COMPONENT "silence"
 
 /* Returns the silence ID, which is the last segment of the request path. */
-static struct str id_of(const struct engine_request *r)
+static struct str id_from_path(const struct engine_request *r)
 {
     struct str path = r->path;
 
@@ -71,7 +71,7 @@ void global_silences_list(struct global *g, const struct engine_request *r, stru
 
 void global_silence_show(struct global *g, const struct engine_request *r, struct out *out)
 {
-    const struct silence *s = silence_set_find(global_silences_set(g), id_of(r));
+    const struct silence *s = silence_set_find(global_silences_set(g), id_from_path(r));
     struct json_writer w;
     struct buf b;
 
@@ -108,24 +108,24 @@ static void reply_stored(struct global *g, const struct engine_request *r, struc
 }
 
 /* Validates the silence. Returns the error message, or an empty string if the silence is valid. */
-static struct str objection(const struct global *g, const struct silence *s, struct arena *a)
+static struct str validation_error(const struct global *g, const struct silence *s, struct arena *a)
 {
-    const char *words = api_silence_validate(s, node_now(g));
+    const char *message = api_silence_validate(s, node_now(g));
     struct err err;
 
-    if (words != NULL)
-        return str_from(words);
+    if (message != NULL)
+        return str_from(message);
     if (silence_repeat_check(s, &node_context(g)->zones, &err) < 0)
         return arena_str(a, str_from(err.text));
     return global_silence_too_large(s) ? STR("silence too large") : STR_EMPTY;
 }
 
-static bool is_somebody(const struct global *g, struct str login, struct arena *a)
+static bool has_any_team(const struct global *g, struct str login, struct arena *a)
 {
-    const bool *mine = login_authorized_teams(node_config(g), login, a);
+    const bool *authorized = login_authorized_teams(node_config(g), login, a);
 
     for (size_t i = 0; i < node_config(g)->teams_n; i++) {
-        if (mine[i])
+        if (authorized[i])
             return true;
     }
     return false;
@@ -136,11 +136,11 @@ static bool is_somebody(const struct global *g, struct str login, struct arena *
 static bool may_change(const struct global *g, struct str login, const struct silence *s,
                        struct arena *a)
 {
-    const bool *theirs = silence_teams(node_config(g), s, a);
-    const bool *mine = login_authorized_teams(node_config(g), login, a);
+    const bool *covered = silence_teams(node_config(g), s, a);
+    const bool *authorized = login_authorized_teams(node_config(g), login, a);
 
     for (size_t i = 0; i < node_config(g)->teams_n; i++) {
-        if (theirs[i] && !mine[i])
+        if (covered[i] && !authorized[i])
             return false;
     }
     return true;
@@ -148,13 +148,13 @@ static bool may_change(const struct global *g, struct str login, const struct si
 
 /* Returns the reason why the author may not create or edit the silence, or an empty string if it is
  * allowed. */
-static struct str no_authority(const struct global *g, const struct silence *s, struct arena *a)
+static struct str permission_error(const struct global *g, const struct silence *s, struct arena *a)
 {
     const struct silence *old = silence_set_find(global_silences_set(g), s->id);
     struct matchers *sets;
     size_t n;
 
-    if (!is_somebody(g, s->created_by, a))
+    if (!has_any_team(g, s->created_by, a))
         return arena_fmt(a, STR_FMT " belongs to no team: see `members` of the teams in global.yml",
                          STR_ARG(s->created_by));
     if (old != NULL && !may_change(g, s->created_by, old, a))
@@ -176,7 +176,7 @@ static struct str no_authority(const struct global *g, const struct silence *s, 
 
 /* Returns the existing silence that posting `s` would edit, or NULL. Posting the ID of an expired
  * silence creates a new silence. */
-static const struct silence *edited_by(const struct global *g, const struct silence *s)
+static const struct silence *find_edited_silence(const struct global *g, const struct silence *s)
 {
     const struct silence *old = silence_set_find(global_silences_set(g), s->id);
 
@@ -189,7 +189,7 @@ bool global_silence_read(struct global *g, const struct engine_request *r, struc
     struct arena *a = out_arena(out);
     struct api_error error;
     struct silence s;
-    struct str why;
+    struct str reason;
     struct err err;
     int status = 400;
 
@@ -199,22 +199,22 @@ bool global_silence_read(struct global *g, const struct engine_request *r, struc
     }
     /* Ignore createdBy in the body, because permissions depend on the login. */
     s.created_by = r->who.user;
-    silence_record_teams(&s, edited_by(g, &s), node_config(g), a);
-    why = objection(g, &s, a);
-    if (why.n == 0 && silence_copy_checked(&s, false, a, ret, &err) < 0)
-        why = arena_str(a, str_from(err.text));
-    if (why.n > 0) {
-        api_reply_string(out, r, 400, why);
+    silence_record_teams(&s, find_edited_silence(g, &s), node_config(g), a);
+    reason = validation_error(g, &s, a);
+    if (reason.n == 0 && silence_copy_checked(&s, false, a, ret, &err) < 0)
+        reason = arena_str(a, str_from(err.text));
+    if (reason.n > 0) {
+        api_reply_string(out, r, 400, reason);
         return false;
     }
-    why = matchers_contradiction(&ret->sets[0], a);
-    if (why.n == 0) {
-        why = no_authority(g, ret, a);
+    reason = matchers_contradiction(&ret->sets[0], a);
+    if (reason.n == 0) {
+        reason = permission_error(g, ret, a);
         status = 403;
     }
-    if (why.n == 0)
+    if (reason.n == 0)
         return true;
-    api_reply_string(out, r, status, why);
+    api_reply_string(out, r, status, reason);
     silence_clear(ret);
     return false;
 }
@@ -241,9 +241,10 @@ static struct str other_teams_warning(const struct global *g, const struct silen
 }
 
 /* Returns all warnings for the author of the silence as one string, which may be empty. */
-static struct str warning_of(const struct global *g, const struct silence *s, struct arena *a)
+static struct str collect_warnings(const struct global *g, const struct silence *s, struct arena *a)
 {
-    struct str warning = join_warnings(other_teams_warning(g, s, a), silence_doubt(g, s, a), a);
+    struct str warning =
+        join_warnings(other_teams_warning(g, s, a), silence_match_warning(g, s, a), a);
 
     if (global_silences_whole(g, s))
         return warning;
@@ -258,10 +259,10 @@ static struct str warning_of(const struct global *g, const struct silence *s, st
  * clients that do not know them, such as amtool. Such an edit changes only the current occurrence,
  * so this function prepares a separate silence for the next occurrence in *ret. Returns false if no
  * separate silence is needed or it cannot be built. */
-static bool plan_return(struct global *g, const struct silence *s, struct arena *a,
-                        struct silence *ret)
+static bool prepare_next_occurrence(struct global *g, const struct silence *s, struct arena *a,
+                                    struct silence *ret)
 {
-    const struct silence *old = edited_by(g, s);
+    const struct silence *old = find_edited_silence(g, s);
     struct silence next;
 
     if (old == NULL || !silence_repeats(old) || silence_repeats(s))
@@ -275,7 +276,7 @@ static bool plan_return(struct global *g, const struct silence *s, struct arena 
 /* Stores and then clears `next`, the silence for the next occurrence of a recurring silence. Call
  * it after the current occurrence has been edited. Returns a warning for the user who made the
  * edit. */
-static struct str leave_return(struct global *g, struct silence *next, struct out *out)
+static struct str store_next_occurrence(struct global *g, struct silence *next, struct out *out)
 {
     struct arena *a = out_arena(out);
     struct silence_change change;
@@ -299,21 +300,21 @@ void global_silences_post(struct global *g, const struct engine_request *r, stru
 {
     struct arena *a = out_arena(out);
     struct silence_change change;
-    const struct silence *made;
+    const struct silence *stored;
     struct silence s, next;
     struct str id, warning;
     struct err err;
-    bool returns;
+    bool recurs;
     int rc;
 
     if (!pending_write_may_begin(g, r, out) || !global_silence_read(g, r, &s, out))
         return;
-    returns = plan_return(g, &s, a, &next);
+    recurs = prepare_next_occurrence(g, &s, a, &next);
     rc = silence_set_put(global_silences_set(g), &s, node_now(g), global_silences_rand(g), &change,
                          &err);
     silence_clear(&s);
     if (rc < 0) {
-        if (returns)
+        if (recurs)
             silence_clear(&next);
         api_reply_string(out, r, api_silence_error_status(rc), arena_str(a, str_from(err.text)));
         return;
@@ -325,10 +326,10 @@ void global_silences_post(struct global *g, const struct engine_request *r, stru
     global_silences_changed(g, change.silence, change.created && change.expired == NULL, out);
     if (change.expired != NULL) /* Make sure that the replaced silence does not recur. */
         (void)global_silences_end(g, arena_str(a, change.expired->id), out);
-    made = silence_set_find(global_silences_set(g), id);
-    warning = warning_of(g, made, a);
-    if (returns)
-        warning = join_warnings(warning, leave_return(g, &next, out), a);
+    stored = silence_set_find(global_silences_set(g), id);
+    warning = collect_warnings(g, stored, a);
+    if (recurs)
+        warning = join_warnings(warning, store_next_occurrence(g, &next, out), a);
     reply_stored(g, r, api_silence_created_json(id, warning, a), out);
 }
 
@@ -338,11 +339,11 @@ void global_silence_delete(struct global *g, const struct engine_request *r, str
 
     if (!pending_write_may_begin(g, r, out))
         return;
-    if (silence_set_find(global_silences_set(g), id_of(r)) == NULL) {
+    if (silence_set_find(global_silences_set(g), id_from_path(r)) == NULL) {
         api_reply_empty(out, r, 404);
         return;
     }
-    s = global_silences_end(g, id_of(r), out);
+    s = global_silences_end(g, id_from_path(r), out);
     if (s != NULL) {
         OUT_LOG(out, LOG_INFO, COMPONENT, "silence expired", KV("id", s->id),
                 KV("created_by", s->created_by), KV("by", r->who.user));
@@ -350,7 +351,7 @@ void global_silence_delete(struct global *g, const struct engine_request *r, str
     reply_stored(g, r, STR_EMPTY, out);
 }
 
-void global_silences_view(struct json_writer *w, const struct global *g, struct labels l)
+void global_silences_put_matching(struct json_writer *w, const struct global *g, struct labels l)
 {
     struct arena *a = arena_new(0);
     const struct silence *const *v;

@@ -11,7 +11,7 @@ struct silence;
 
 /* Writes "silenced_by", an array with the ID, author, comment and end time of each global silence
  * that matches the labels. */
-void global_silences_view(struct json_writer *w, const struct global *g, struct labels l);
+void global_silences_put_matching(struct json_writer *w, const struct global *g, struct labels l);
 
 void global_silences_list(struct global *g, const struct engine_request *r, struct out *out);
 void global_silences_post(struct global *g, const struct engine_request *r, struct out *out);

@@ -18,18 +18,18 @@
 #include "global/core/silences/silences.h"
 #include "global/core/sites/members.h"
 
-#define SHOWN_ENDED_MS MS_PER_DAY /* How long an expired silence stays in the list. */
+#define EXPIRED_SHOWN_MS MS_PER_DAY /* How long an expired silence stays in the list. */
 /* Maximum number of alert-to-silence comparisons per request. Silences beyond it are listed without
  * an alert count. */
-#define COMPARED_MAX 2000000
+#define COMPARISONS_MAX 2000000
 #define INCIDENTS_SHOWN_MAX 20
 #define NEXT_SHOWN 3
 
 static const char *state_of(const struct silence *s, struct now now)
 {
-    bool long_one = s->ends_wall_ms - s->starts_wall_ms > MS_PER_DAY;
+    bool is_long = s->ends_wall_ms - s->starts_wall_ms > MS_PER_DAY;
 
-    if (silence_state(s, now) == SILENCE_ACTIVE && long_one &&
+    if (silence_state(s, now) == SILENCE_ACTIVE && is_long &&
         s->ends_wall_ms - now.wall_ms <= MS_PER_DAY)
         return "ending";
     return silence_state_text(silence_state(s, now));
@@ -69,10 +69,10 @@ void global_silences_overview(struct global *g, const struct engine_request *r, 
     json_put_i64(&w, "v", 1);
     json_key_array(&w, "silences");
     for (size_t i = 0; i < n; i++) {
-        if (v[i]->ends_wall_ms < node_now(g).wall_ms - SHOWN_ENDED_MS)
+        if (v[i]->ends_wall_ms < node_now(g).wall_ms - EXPIRED_SHOWN_MS)
             continue;
         compared += member_count(g);
-        add_silence(&w, g, v[i], compared <= COMPARED_MAX);
+        add_silence(&w, g, v[i], compared <= COMPARISONS_MAX);
     }
     json_close_array(&w);
     out_reply_json(out, r->id, 200, arena_str(out_arena(out), json_end(&w)));
@@ -81,7 +81,8 @@ void global_silences_overview(struct global *g, const struct engine_request *r, 
 
 /* ---- Previewing a new silence ---- */
 
-static bool is_about(const struct global *g, const struct silence *s, const struct incident *i)
+static bool affects_incident(const struct global *g, const struct silence *s,
+                             const struct incident *i)
 {
     const struct member *m;
 
@@ -103,7 +104,7 @@ static void add_incidents(struct json_writer *w, const struct global *g, const s
 
     json_key_array(w, "incidents");
     for (const struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
-        if (i->resolved || n == INCIDENTS_SHOWN_MAX || !is_about(g, s, i))
+        if (i->resolved || n == INCIDENTS_SHOWN_MAX || !affects_incident(g, s, i))
             continue;
         n++;
         JSON_OBJECT(w, KV("id", incident_id(i)), KV("title", i->title), KV("team", i->team_name));
@@ -113,8 +114,8 @@ static void add_incidents(struct json_writer *w, const struct global *g, const s
 
 /* Writes the start times of the next occurrences of a recurring silence, in the time zone of its
  * recurrence. */
-static void add_next(struct json_writer *w, const struct global *g, const struct silence *s,
-                     struct arena *a)
+static void add_next_occurrences(struct json_writer *w, const struct global *g,
+                                 const struct silence *s, struct arena *a)
 {
     struct str zone = labels_get(s->annotations, STR(REPEAT_ZONE));
     struct silence next = *s;
@@ -136,7 +137,7 @@ void global_silences_preview(struct global *g, const struct engine_request *r, s
     struct matchers *sets;
     struct json_writer w;
     struct silence s;
-    struct str doubt;
+    struct str warning;
     struct buf b;
 
     if (!global_silence_read(g, r, &s, out))
@@ -147,11 +148,11 @@ void global_silences_preview(struct global *g, const struct engine_request *r, s
              kv_bool("at_edges", silence_scope(node_config(g), silence_teams(node_config(g), &s, a),
                                                &s.sets[0], a, &sets, &n)));
     add_incidents(&w, g, &s);
-    add_next(&w, g, &s, a);
+    add_next_occurrences(&w, g, &s, a);
     silence_teams_write(&w, node_config(g), &s);
-    doubt = silence_doubt(g, &s, a);
-    if (doubt.n > 0)
-        json_put_str(&w, "warning", doubt);
+    warning = silence_match_warning(g, &s, a);
+    if (warning.n > 0)
+        json_put_str(&w, "warning", warning);
     out_reply_json(out, r->id, 200, arena_str(a, json_end(&w)));
     buf_clear(&b);
     silence_clear(&s);

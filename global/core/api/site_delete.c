@@ -11,7 +11,7 @@
 #include "global/core/sites/streams.h"
 #include "global/core/standby/journal.h"
 
-static const char path_begin[] = "/api/v1/sites/";
+static const char path_prefix[] = "/api/v1/sites/";
 
 static void forget_site(struct global *g, struct site *site, struct out *out)
 {
@@ -29,7 +29,7 @@ static void forget_site(struct global *g, struct site *site, struct out *out)
 
 void site_delete(struct global *g, const struct engine_request *r, struct out *out)
 {
-    struct str name = str_sub(r->path, strlen(path_begin), r->path.n);
+    struct str name = str_sub(r->path, strlen(path_prefix), r->path.n);
     struct site *site = site_find(g, name);
 
     if (site == NULL) {

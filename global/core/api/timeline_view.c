@@ -52,7 +52,7 @@ static void drop(struct told_entry *e)
 
 /* Drops events that several nodes recorded. Among entries with the same type and key, only the
  * earliest is kept. */
-static void drop_seen_twice(const struct told_entries *all, struct arena *a)
+static void drop_duplicate_events(const struct told_entries *all, struct arena *a)
 {
     struct told_entry **v = ARENA_ARRAY(a, struct told_entry *, all->n + 1), *last = NULL;
     size_t n = 0;
@@ -73,7 +73,7 @@ static void drop_seen_twice(const struct told_entries *all, struct arena *a)
 
 /* Drops identical copies of one node's entry. When a node loses its entries, each of the other
  * nodes keeps its own copy. The list must be sorted, so that the copies are adjacent. */
-static void drop_kept_twice(const struct told_entries *all)
+static void drop_duplicate_copies(const struct told_entries *all)
 {
     for (size_t n = 1; n < all->n; n++) {
         struct told_entry *a = &all->v[n - 1], *b = &all->v[n];
@@ -86,16 +86,16 @@ static void drop_kept_twice(const struct told_entries *all)
 
 /* Drops entries that repeat the current open or resolved state, because each node records these
  * transitions independently. A manual resolve is kept unless it repeats one by the same user. */
-static void drop_same_state(const struct told_entries *all)
+static void drop_repeated_states(const struct told_entries *all)
 {
-    enum { UNKNOWN, OPEN, OVER } state = UNKNOWN, next;
+    enum { UNKNOWN, OPEN, RESOLVED } state = UNKNOWN, next;
     struct str who = STR_EMPTY;
 
     VEC_EACH (all, struct told_entry, e) {
         struct str what = e->said.what;
 
         if (str_eq_c(what, "resolved") || str_eq_c(what, "superseded"))
-            next = OVER;
+            next = RESOLVED;
         else if (str_eq_c(what, "reopened") || str_eq_c(what, "opened"))
             next = OPEN;
         else
@@ -108,7 +108,7 @@ static void drop_same_state(const struct told_entries *all)
     }
 }
 
-static void close_gaps(struct told_entries *all)
+static void remove_dropped(struct told_entries *all)
 {
     size_t n = 0;
 
@@ -122,7 +122,7 @@ static void close_gaps(struct told_entries *all)
 /* Truncates the list to TIMELINE_MAX entries in the same way as a node truncates its own timeline.
  * Entries in the older half that are not milestones are dropped first, and then the oldest entries
  * except the very first. */
-static void make_room(struct told_entries *all)
+static void truncate_entries(struct told_entries *all)
 {
     size_t excess = all->n > TIMELINE_MAX ? all->n - TIMELINE_MAX : 0, older = all->n / 2;
 
@@ -139,12 +139,12 @@ static void make_room(struct told_entries *all)
         drop(&all->v[n]);
         excess--;
     }
-    close_gaps(all);
+    remove_dropped(all);
 }
 
 /* ---- Actions recorded by older versions ---- */
 
-static bool has_deed(const struct told_entries *all, struct str id)
+static bool has_action(const struct told_entries *all, struct str id)
 {
     VEC_EACH (all, const struct told_entry, e) {
         if (str_eq(e->said.id, id))
@@ -168,10 +168,10 @@ static bool has_ack(const struct told_entries *all, const struct ack *a)
 
 /* Adds entries for actions and acknowledgements that are missing from the timeline. Nodes that run
  * an older version replicate these without replicating their timeline entries. */
-static void add_deeds(const struct incident *i, struct arena *a, struct told_entries *all)
+static void add_missing_actions(const struct incident *i, struct arena *a, struct told_entries *all)
 {
     VEC_EACH (&i->deeds, const struct deed, d) {
-        if (!has_deed(all, str_from(d->id)))
+        if (!has_action(all, str_from(d->id)))
             *VEC_PUSH(all) = (struct told_entry){
                 .said = deed_entry(d, a), .order_ms = d->at_wall_ms, .node = STR_EMPTY};
     }
@@ -190,7 +190,7 @@ static void add_deeds(const struct incident *i, struct arena *a, struct told_ent
 
 /* Moves the "opened" entry to the front. A global node records it on learning of the incident,
  * which is later than any action that an edge took on standby. */
-static void put_opened_first(const struct incident *i, const struct told_entries *all)
+static void move_opened_first(const struct incident *i, const struct told_entries *all)
 {
     for (size_t n = 1; n < all->n && !str_eq_c(all->v[0].said.what, "opened"); n++) {
         struct told_entry opened = all->v[n];
@@ -203,7 +203,7 @@ static void put_opened_first(const struct incident *i, const struct told_entries
     }
 }
 
-static void put_some(struct json_writer *w, const char *name, struct str text)
+static void put_if_set(struct json_writer *w, const char *name, struct str text)
 {
     if (text.n > 0)
         json_put_str(w, name, text);
@@ -213,11 +213,11 @@ static void add_entry(struct json_writer *w, const struct told_entry *e)
 {
     json_open_object(w);
     JSON_PUT(w, KV_TIME("at", e->said.at_wall_ms), KV("what", e->said.what));
-    put_some(w, "who", e->said.who);
-    put_some(w, "text", e->said.text);
-    put_some(w, "id", e->said.id);
-    put_some(w, "incident", e->said.as);
-    put_some(w, "node", e->node);
+    put_if_set(w, "who", e->said.who);
+    put_if_set(w, "text", e->said.text);
+    put_if_set(w, "id", e->said.id);
+    put_if_set(w, "incident", e->said.as);
+    put_if_set(w, "node", e->node);
     json_close_object(w);
 }
 
@@ -227,16 +227,16 @@ void timeline_view(struct json_writer *w, const struct global *g, const struct i
     struct arena *a = arena_new(0);
 
     timeline_gather(g, i, a, &all);
-    add_deeds(i, a, &all);
+    add_missing_actions(i, a, &all);
     if (all.n > 0)
         qsort(all.v, all.n, sizeof(*all.v), by_order);
-    drop_kept_twice(&all);
-    close_gaps(&all);
-    drop_seen_twice(&all, a);
-    drop_same_state(&all);
-    close_gaps(&all);
-    put_opened_first(i, &all);
-    make_room(&all);
+    drop_duplicate_copies(&all);
+    remove_dropped(&all);
+    drop_duplicate_events(&all, a);
+    drop_repeated_states(&all);
+    remove_dropped(&all);
+    move_opened_first(i, &all);
+    truncate_entries(&all);
     json_key_array(w, "timeline");
     VEC_EACH (&all, const struct told_entry, e)
         add_entry(w, e);

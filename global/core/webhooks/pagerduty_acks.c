@@ -26,11 +26,11 @@
 #define COMPONENT "pagerduty"
 #define BODY_MAX KIB(512) /* PagerDuty's webhooks are at most 256 KB. */
 /* An acknowledgement that arrives later than this covers only the alerts that had been paged. */
-#define LATE_MS (30 * MS_PER_S)
-#define OLD_MS (48 * MS_PER_H) /* PagerDuty stops retrying a webhook after this time. */
+#define LATE_ACK_MS (30 * MS_PER_S)
+#define EVENT_AGE_MAX_MS (48 * MS_PER_H) /* PagerDuty stops retrying a webhook after this time. */
 #define HEX_N (2 * SHA256_BYTES)
 #define STANDBY_PAGE_ID_N 16
-#define DONE_THERE "at PagerDuty"
+#define VIA_PAGERDUTY "at PagerDuty"
 
 struct pagerduty_acks {
     uint64_t results[PAGERDUTY_RESULTS];
@@ -53,7 +53,7 @@ void pagerduty_count(struct global *g, enum pagerduty_result result)
 
 /* ---- Applying events to incidents ---- */
 
-static bool has_ack_of(const struct incident *i, const char *id)
+static bool has_ack_for_event(const struct incident *i, const char *id)
 {
     VEC_EACH (&i->acks, const struct ack, a) {
         if (str_starts(str_from(a->id), STR("pd-")) &&
@@ -67,19 +67,19 @@ static bool has_ack_of(const struct incident *i, const char *id)
  * reported itself. A page resolved in PagerDuty is marked NOTICE_REPLACED instead of
  * NOTICE_RESOLVED, because it is closed but its recipient has not received a resolved
  * notification. */
-static void note_heard(struct incident *i, struct str key, const struct pagerduty_said *said)
+static void mark_notified(struct incident *i, struct str key, const struct pagerduty_event *event)
 {
-    unsigned heard = said->deed == PAGERDUTY_RESOLVE ? NOTICE_REPLACED : NOTICE_ACKNOWLEDGED;
+    unsigned notice = event->action == PAGERDUTY_RESOLVE ? NOTICE_REPLACED : NOTICE_ACKNOWLEDGED;
 
     VEC_EACH (&i->paged, struct paged *, p) {
-        if (str_eq_c(key, (*p)->key) && (*p)->heard < heard)
-            (*p)->heard = heard;
+        if (str_eq_c(key, (*p)->key) && (*p)->heard < notice)
+            (*p)->heard = notice;
     }
 }
 
 /* Returns the time when the incident was last unacknowledged, escalated or reassigned in tocsin on
  * any node, or 0 if that has not happened. */
-static int64_t last_request_wall_ms(const struct global *g, const struct incident *i)
+static int64_t last_escalation_request_wall_ms(const struct global *g, const struct incident *i)
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
     struct told_entries entries = {0};
@@ -91,14 +91,14 @@ static int64_t last_request_wall_ms(const struct global *g, const struct inciden
     }
     timeline_gather(g, i, a, &entries);
     VEC_EACH (&entries, const struct told_entry, e) {
-        if (str_eq_c(e->said.what, "unacknowledged") && !str_eq_c(e->said.text, DONE_THERE))
+        if (str_eq_c(e->said.what, "unacknowledged") && !str_eq_c(e->said.text, VIA_PAGERDUTY))
             last = max_i64(last, e->said.at_wall_ms);
     }
     VEC_CLEAR(&entries);
     return last;
 }
 
-static bool has_ended_there(const struct incident *i, struct str key, int64_t ack_wall_ms)
+static bool is_ack_already_ended(const struct incident *i, struct str key, int64_t ack_wall_ms)
 {
     VEC_EACH (&i->paged, struct paged *, p) {
         if (str_eq_c(key, (*p)->key) && ack_wall_ms < (*p)->triggered_wall_ms)
@@ -109,7 +109,7 @@ static bool has_ended_there(const struct incident *i, struct str key, int64_t ac
 
 /* Records when PagerDuty ended the acknowledgements of the page. Webhooks can arrive out of order,
  * so an acknowledgement from before that time may still arrive and must then be ignored. */
-static void note_ack_end(struct global *g, struct incident *i, struct str key, int64_t at_wall_ms)
+static void record_ack_end(struct global *g, struct incident *i, struct str key, int64_t at_wall_ms)
 {
     at_wall_ms = min_i64(at_wall_ms, node_now(g).wall_ms);
     VEC_EACH (&i->paged, struct paged *, p) {
@@ -122,7 +122,7 @@ static void note_ack_end(struct global *g, struct incident *i, struct str key, i
 
 /* Makes the next repeat of the page use a new key. The page is acknowledged in PagerDuty but not in
  * tocsin, so a repeat with the same key would not notify anyone. */
-static void stop_reusing(struct global *g, struct incident *i, struct str key)
+static void stop_reusing_page(struct global *g, struct incident *i, struct str key)
 {
     VEC_EACH (&i->paged, struct paged *, it) {
         struct paged *p = *it;
@@ -135,42 +135,42 @@ static void stop_reusing(struct global *g, struct incident *i, struct str key)
     }
 }
 
-static enum pagerduty_result take_ack(struct global *g, struct incident *i, struct str key,
-                                      const struct pagerduty_said *said, struct out *out)
+static enum pagerduty_result apply_ack(struct global *g, struct incident *i, struct str key,
+                                       const struct pagerduty_event *event, struct out *out)
 {
     char id[PAGERDUTY_ACK_PREFIX_N + 17];
 
-    pagerduty_ack_id(key, said->event, id);
-    if (has_ack_of(i, id))
+    pagerduty_ack_id(key, event->id, id);
+    if (has_ack_for_event(i, id))
         return PAGERDUTY_REPEATED;
-    if (has_ended_there(i, key, said->at_wall_ms))
+    if (is_ack_already_ended(i, key, event->at_wall_ms))
         return PAGERDUTY_OLD;
-    if (said->at_wall_ms < min_i64(last_request_wall_ms(g, i), node_now(g).wall_ms)) {
+    if (event->at_wall_ms < min_i64(last_escalation_request_wall_ms(g, i), node_now(g).wall_ms)) {
         OUT_LOG(out, LOG_INFO, COMPONENT,
                 "ignoring an acknowledgement from before the incident was unacknowledged, "
                 "escalated or reassigned",
-                KV("incident", incident_id(i)), KV("user", str_from(said->who)));
-        stop_reusing(g, i, key);
+                KV("incident", incident_id(i)), KV("user", str_from(event->who)));
+        stop_reusing_page(g, i, key);
         return PAGERDUTY_OLD;
     }
     incident_take_foreign_ack(
         g, i,
         &(struct foreign_ack){.id = str_from(id),
-                              .user = str_from(said->who),
-                              .comment = said->deed == PAGERDUTY_RESOLVE
+                              .user = str_from(event->who),
+                              .comment = event->action == PAGERDUTY_RESOLVE
                                              ? STR(PAGERDUTY_RESOLVED_THERE)
-                                             : STR(DONE_THERE),
-                              .at_wall_ms = min_i64(said->at_wall_ms, node_now(g).wall_ms),
-                              .late = node_now(g).wall_ms - said->at_wall_ms > LATE_MS},
+                                             : STR(VIA_PAGERDUTY),
+                              .at_wall_ms = min_i64(event->at_wall_ms, node_now(g).wall_ms),
+                              .late = node_now(g).wall_ms - event->at_wall_ms > LATE_ACK_MS},
         out);
-    note_heard(i, key, said);
-    return PAGERDUTY_TAKEN;
+    mark_notified(i, key, event);
+    return PAGERDUTY_APPLIED;
 }
 
 /* Records that PagerDuty is escalating the page again, possibly to a new assignee. This keeps the
  * restarted escalation policy from replacing the page, and ensures that the next acknowledgement is
  * sent to PagerDuty. */
-static void note_triggered(const struct global *g, struct incident *i, struct str key)
+static void record_retriggered(const struct global *g, struct incident *i, struct str key)
 {
     VEC_EACH (&i->paged, struct paged *, it) {
         struct paged *p = *it;
@@ -183,24 +183,24 @@ static void note_triggered(const struct global *g, struct incident *i, struct st
     }
 }
 
-static enum pagerduty_result act(struct global *g, struct incident *i, struct str key,
-                                 const struct pagerduty_said *said, struct out *out)
+static enum pagerduty_result apply_event(struct global *g, struct incident *i, struct str key,
+                                         const struct pagerduty_event *event, struct out *out)
 {
     char id[PAGERDUTY_ACK_PREFIX_N + 17];
 
     if (i->resolved)
         return PAGERDUTY_UNKNOWN;
-    if (said->deed != PAGERDUTY_UNACK)
-        return take_ack(g, i, key, said, out);
-    note_ack_end(g, i, key, said->at_wall_ms);
-    pagerduty_ack_id(key, said->event, id);
+    if (event->action != PAGERDUTY_UNACK)
+        return apply_ack(g, i, key, event, out);
+    record_ack_end(g, i, key, event->at_wall_ms);
+    pagerduty_ack_id(key, event->id, id);
     if (!incident_revoke_foreign_acks(
-            g, i, (struct str){id, PAGERDUTY_ACK_PREFIX_N}, said->at_wall_ms,
-            said->person ? str_from(said->who) : STR("PagerDuty"), DONE_THERE, out))
+            g, i, (struct str){id, PAGERDUTY_ACK_PREFIX_N}, event->at_wall_ms,
+            event->by_person ? str_from(event->who) : STR("PagerDuty"), VIA_PAGERDUTY, out))
         return PAGERDUTY_REPEATED;
     if (!incident_has_ack(i))
-        note_triggered(g, i, key);
-    return PAGERDUTY_TAKEN;
+        record_retriggered(g, i, key);
+    return PAGERDUTY_APPLIED;
 }
 
 /* Returns whether the incident has a page with this key, either accepted or still being sent. */
@@ -226,7 +226,7 @@ static bool has_standby_page(const struct incident *i, struct str key)
     return !i->resolved && timeline_has(i, str_sub(key, 0, STANDBY_PAGE_ID_N));
 }
 
-static struct incident *find_paged(const struct global *g, struct str key)
+static struct incident *find_incident_by_page_key(const struct global *g, struct str key)
 {
     if (key.n != DEDUP_KEY_N)
         return NULL;
@@ -238,24 +238,24 @@ static struct incident *find_paged(const struct global *g, struct str key)
 }
 
 enum pagerduty_result pagerduty_apply(struct global *g, struct str key,
-                                      const struct pagerduty_said *said, struct out *out)
+                                      const struct pagerduty_event *event, struct out *out)
 {
-    struct incident *i = find_paged(g, key);
+    struct incident *i = find_incident_by_page_key(g, key);
 
-    return i != NULL ? act(g, i, key, said, out) : PAGERDUTY_UNKNOWN;
+    return i != NULL ? apply_event(g, i, key, event, out) : PAGERDUTY_UNKNOWN;
 }
 
 /* ---- Responses ---- */
 
 static const char *const result_names[] = {
-    [PAGERDUTY_TAKEN] = "taken",     [PAGERDUTY_REPEATED] = "repeated",
+    [PAGERDUTY_APPLIED] = "taken",   [PAGERDUTY_REPEATED] = "repeated",
     [PAGERDUTY_IGNORED] = "ignored", [PAGERDUTY_UNKNOWN] = "unknown",
     [PAGERDUTY_OLD] = "old",         [PAGERDUTY_FAILED] = "failed",
     [PAGERDUTY_FORGED] = "forged",
 };
 
-static void answer(struct global *g, uint64_t request_id, enum pagerduty_result result,
-                   struct out *out)
+static void reply_result(struct global *g, uint64_t request_id, enum pagerduty_result result,
+                         struct out *out)
 {
     struct engine_reply reply = {.request_id = request_id,
                                  .status = result == PAGERDUTY_FAILED   ? 503
@@ -267,17 +267,17 @@ static void answer(struct global *g, uint64_t request_id, enum pagerduty_result 
     reply.body = arena_fmt(out_arena(out), "{\"v\":1,\"result\":\"%s\"}", result_names[result]);
     /* Wait for the commit even for a repeated webhook, because the original may not be on disk
      * yet. */
-    if (result == PAGERDUTY_TAKEN || result == PAGERDUTY_REPEATED)
+    if (result == PAGERDUTY_APPLIED || result == PAGERDUTY_REPEATED)
         global_reply_stored(g, out, &reply);
     else
         out_reply(out, &reply);
 }
 
-static void queue_lookup(struct global *g, uint64_t request_id, const struct pagerduty_said *said,
+static void queue_lookup(struct global *g, uint64_t request_id, const struct pagerduty_event *event,
                          struct out *out)
 {
-    if (!pagerduty_lookup_add(g, said, out)) {
-        answer(g, request_id, PAGERDUTY_FAILED, out);
+    if (!pagerduty_lookup_add(g, event, out)) {
+        reply_result(g, request_id, PAGERDUTY_FAILED, out);
         return;
     }
     global_reply_stored(g, out,
@@ -305,43 +305,44 @@ static bool is_signed(const struct pagerduty_acks_config *c, const struct engine
             (void)snprintf(&hex[2 * k], 3, "%02x", mac[k]);
         while (rest.n > 0) {
             size_t comma = str_find_char(rest, ',');
-            struct str one = str_trim(str_sub(rest, 0, comma));
+            struct str signature = str_trim(str_sub(rest, 0, comma));
 
-            ret |= one.n == 3 + HEX_N && str_starts(one, STR("v1=")) &&
-                   bytes_eq_const_time(one.p + 3, hex, HEX_N);
+            ret |= signature.n == 3 + HEX_N && str_starts(signature, STR("v1=")) &&
+                   bytes_eq_const_time(signature.p + 3, hex, HEX_N);
             rest = str_sub(rest, comma + 1, rest.n);
         }
     }
     return ret;
 }
 
-static void on_said(struct global *g, const struct engine_request *r,
-                    const struct pagerduty_said *said, struct str key, struct out *out)
+static void handle_event(struct global *g, const struct engine_request *r,
+                         const struct pagerduty_event *event, struct str key, struct out *out)
 {
-    struct incident *i = find_paged(g, key);
+    struct incident *i = find_incident_by_page_key(g, key);
 
-    if (said->deed == PAGERDUTY_NOTHING || (!said->person && said->deed != PAGERDUTY_UNACK))
-        answer(g, r->id, PAGERDUTY_IGNORED, out);
+    if (event->action == PAGERDUTY_NO_ACTION ||
+        (!event->by_person && event->action != PAGERDUTY_UNACK))
+        reply_result(g, r->id, PAGERDUTY_IGNORED, out);
     /* An unacknowledge has no age limit, because it only revokes acknowledgements that are even
      * older. */
-    else if (said->deed != PAGERDUTY_UNACK &&
-             llabs(node_now(g).wall_ms - said->at_wall_ms) > OLD_MS)
-        answer(g, r->id, PAGERDUTY_OLD, out);
+    else if (event->action != PAGERDUTY_UNACK &&
+             llabs(node_now(g).wall_ms - event->at_wall_ms) > EVENT_AGE_MAX_MS)
+        reply_result(g, r->id, PAGERDUTY_OLD, out);
     else if (node_context(g)->failing || !node_context(g)->started)
-        answer(g, r->id, PAGERDUTY_FAILED, out);
+        reply_result(g, r->id, PAGERDUTY_FAILED, out);
     else if (i != NULL)
-        answer(g, r->id, act(g, i, key, said, out), out);
+        reply_result(g, r->id, apply_event(g, i, key, event, out), out);
     else if (node_config(g)->pagerduty.api_key.n > 0)
-        queue_lookup(g, r->id, said, out);
+        queue_lookup(g, r->id, event, out);
     else
-        answer(g, r->id, PAGERDUTY_UNKNOWN, out);
+        reply_result(g, r->id, PAGERDUTY_UNKNOWN, out);
 }
 
-void pagerduty_hook(struct global *g, const struct engine_request *r, struct out *out)
+void pagerduty_webhook_post(struct global *g, const struct engine_request *r, struct out *out)
 {
     struct json_object *o = NULL;
     struct str key = STR_EMPTY;
-    struct pagerduty_said said;
+    struct pagerduty_event event;
 
     if (!str_eq_c(r->method, "POST")) {
         out_reply_error(out, r->id, 405, "method not allowed");
@@ -352,11 +353,12 @@ void pagerduty_hook(struct global *g, const struct engine_request *r, struct out
     } else if (!is_signed(&node_config(g)->pagerduty, r)) {
         OUT_LOG(out, LOG_WARN, COMPONENT, "a webhook without a right signature",
                 KV("from", r->from));
-        answer(g, r->id, PAGERDUTY_FORGED, out);
-    } else if (json_parse_object(r->body, &o, NULL) < 0 || !pagerduty_said_read(o, &said, &key)) {
+        reply_result(g, r->id, PAGERDUTY_FORGED, out);
+    } else if (json_parse_object(r->body, &o, NULL) < 0 ||
+               !pagerduty_event_parse(o, &event, &key)) {
         out_reply_error(out, r->id, 400, "this is no webhook of PagerDuty's version 3");
     } else {
-        on_said(g, r, &said, key, out);
+        handle_event(g, r, &event, key, out);
     }
     json_object_put(o);
 }

@@ -21,20 +21,21 @@
 
 struct global;
 struct pagerduty_acks;
-struct pagerduty_said;
+struct pagerduty_event;
 
-enum pagerduty_result { /* The outcome of processing a webhook. */
-                        PAGERDUTY_TAKEN,
-                        PAGERDUTY_REPEATED,
-                        /* An irrelevant event type, or an action that was not taken by a person. */
-                        PAGERDUTY_IGNORED,
-                        PAGERDUTY_UNKNOWN, /* The webhook matches no page of an open incident. */
-                        PAGERDUTY_OLD,
-                        /* PagerDuty must retry the webhook, or its REST API lookup was
-                         * abandoned. */
-                        PAGERDUTY_FAILED,
-                        PAGERDUTY_FORGED,
-                        PAGERDUTY_RESULTS
+/* The outcome of processing a webhook. */
+enum pagerduty_result {
+    PAGERDUTY_APPLIED,
+    PAGERDUTY_REPEATED,
+    /* An irrelevant event type, or an action that was not taken by a person. */
+    PAGERDUTY_IGNORED,
+    PAGERDUTY_UNKNOWN, /* The webhook matches no page of an open incident. */
+    PAGERDUTY_OLD,
+    /* PagerDuty must retry the webhook, or its REST API lookup was
+     * abandoned. */
+    PAGERDUTY_FAILED,
+    PAGERDUTY_FORGED,
+    PAGERDUTY_RESULTS
 };
 
 struct pagerduty_acks *pagerduty_acks_new(void);
@@ -42,9 +43,9 @@ void pagerduty_acks_free(struct global *g);
 /* Counts the outcome of a webhook for the metrics. */
 void pagerduty_count(struct global *g, enum pagerduty_result result);
 
-void pagerduty_hook(struct global *g, const struct engine_request *r, struct out *out);
+void pagerduty_webhook_post(struct global *g, const struct engine_request *r, struct out *out);
 void pagerduty_metrics(const struct global *g, struct metrics *m);
 
 /* Applies the event to the incident that has a page with this deduplication key. */
 enum pagerduty_result pagerduty_apply(struct global *g, struct str key,
-                                      const struct pagerduty_said *said, struct out *out);
+                                      const struct pagerduty_event *event, struct out *out);

@@ -7,28 +7,28 @@
 
 #include <stdio.h>
 
-static struct json_object *object_in(struct json_object *o, const char *name)
+static struct json_object *get_object(struct json_object *o, const char *name)
 {
     struct json_object *ret = NULL;
 
     return o != NULL && JSON_GET(o, NULL, INTO_OBJECT(name, &ret)) == 0 ? ret : NULL;
 }
 
-struct str pagerduty_text(struct json_object *o, const char *name)
+struct str pagerduty_get_str(struct json_object *o, const char *name)
 {
     struct str ret = STR_EMPTY;
 
     return o != NULL && json_get_str(o, name, &ret, NULL) == 0 ? ret : STR_EMPTY;
 }
 
-static enum pagerduty_deed deed_of(struct str type, struct json_object *data)
+static enum pagerduty_action action_for_event(struct str type, struct json_object *data)
 {
     static const struct {
         const char *type;
-        enum pagerduty_deed deed;
+        enum pagerduty_action action;
         /* If set, the event counts only when the PagerDuty incident has this status. */
         const char *status;
-    } deeds[] = {
+    } actions[] = {
         {"incident.acknowledged", PAGERDUTY_ACK},
         {"incident.resolved", PAGERDUTY_RESOLVE},
         {"incident.unacknowledged", PAGERDUTY_UNACK},
@@ -40,21 +40,21 @@ static enum pagerduty_deed deed_of(struct str type, struct json_object *data)
         {"incident.delegated", PAGERDUTY_UNACK, "triggered"},
     };
 
-    for (size_t i = 0; i < ARRAY_SIZE(deeds); i++) {
-        if (str_eq_c(type, deeds[i].type))
-            return deeds[i].status == NULL ||
-                           str_eq_c(pagerduty_text(data, "status"), deeds[i].status)
-                       ? deeds[i].deed
-                       : PAGERDUTY_NOTHING;
+    for (size_t i = 0; i < ARRAY_SIZE(actions); i++) {
+        if (str_eq_c(type, actions[i].type))
+            return actions[i].status == NULL ||
+                           str_eq_c(pagerduty_get_str(data, "status"), actions[i].status)
+                       ? actions[i].action
+                       : PAGERDUTY_NO_ACTION;
     }
-    return PAGERDUTY_NOTHING;
+    return PAGERDUTY_NO_ACTION;
 }
 
 /* Returns whether PagerDuty resolved the incident by merging it into another incident, where its
  * alerts remain open. */
 static bool is_merged(struct json_object *data)
 {
-    return str_eq_c(pagerduty_text(object_in(data, "resolve_reason"), "type"),
+    return str_eq_c(pagerduty_get_str(get_object(data, "resolve_reason"), "type"),
                     "merge_resolve_reason");
 }
 
@@ -70,25 +70,25 @@ static bool copy_id(char ret[PAGERDUTY_ID_MAX + 1], struct str id)
     return true;
 }
 
-bool pagerduty_said_read(struct json_object *o, struct pagerduty_said *ret, struct str *ret_key)
+bool pagerduty_event_parse(struct json_object *o, struct pagerduty_event *ret, struct str *ret_key)
 {
-    struct json_object *event = object_in(o, "event");
-    struct json_object *agent = object_in(event, "agent");
-    struct json_object *data = object_in(event, "data");
-    struct str type = pagerduty_text(event, "event_type");
+    struct json_object *event = get_object(o, "event");
+    struct json_object *agent = get_object(event, "agent");
+    struct json_object *data = get_object(event, "data");
+    struct str type = pagerduty_get_str(event, "event_type");
 
-    *ret = (struct pagerduty_said){.deed = deed_of(type, data)};
+    *ret = (struct pagerduty_event){.action = action_for_event(type, data)};
     if (event == NULL || type.n == 0)
         return false;
-    if (ret->deed == PAGERDUTY_RESOLVE && is_merged(data))
-        ret->deed = PAGERDUTY_NOTHING;
-    if (ret->deed == PAGERDUTY_NOTHING)
+    if (ret->action == PAGERDUTY_RESOLVE && is_merged(data))
+        ret->action = PAGERDUTY_NO_ACTION;
+    if (ret->action == PAGERDUTY_NO_ACTION)
         return true;
-    ret->person = str_eq_c(pagerduty_text(agent, "type"), "user_reference");
+    ret->by_person = str_eq_c(pagerduty_get_str(agent, "type"), "user_reference");
     (void)snprintf(ret->who, sizeof(ret->who), STR_FMT,
-                   STR_ARG(str_sub(pagerduty_text(agent, "summary"), 0, ACK_USER_MAX)));
-    *ret_key = pagerduty_text(data, "incident_key");
-    return copy_id(ret->event, pagerduty_text(event, "id")) &&
-           copy_id(ret->incident, pagerduty_text(data, "id")) &&
-           time_parse(pagerduty_text(event, "occurred_at"), &ret->at_wall_ms, NULL) == 0;
+                   STR_ARG(str_sub(pagerduty_get_str(agent, "summary"), 0, ACK_USER_MAX)));
+    *ret_key = pagerduty_get_str(data, "incident_key");
+    return copy_id(ret->id, pagerduty_get_str(event, "id")) &&
+           copy_id(ret->incident, pagerduty_get_str(data, "id")) &&
+           time_parse(pagerduty_get_str(event, "occurred_at"), &ret->at_wall_ms, NULL) == 0;
 }

@@ -17,14 +17,14 @@
 #define ALERTS_MAX 1000     /* Maximum number of alerts read from one PagerDuty incident. */
 #define LIMIT_MAX 100       /* Maximum number of alerts requested in one response. */
 /* Target response size, which is half of the largest response that the HTTP client accepts. */
-#define RESPONSE_AIM KIB(512)
+#define RESPONSE_TARGET_BYTES KIB(512)
 #define REQUESTS_MAX 200 /* Maximum number of successful requests for one webhook. */
 
 /* A queued webhook and the progress of its lookup. The next request reads up to `limit` alerts of
  * the PagerDuty incident, starting at `offset`. */
 struct pagerduty_lookup {
     uint64_t seq; /* Sequence number, used in the key of the database row. */
-    struct pagerduty_said said;
+    struct pagerduty_event event;
     bool blocked;     /* An earlier webhook for the same PagerDuty incident is still queued. */
     uint64_t send_id; /* ID of the request in progress, or 0 if there is none. */
     int64_t due_mono_ms, retry_ms, first_failure_mono_ms;
@@ -41,18 +41,18 @@ struct pagerduty_lookups {
     } lookups;
     size_t running; /* Number of REST API requests in progress. */
     uint64_t last_seq;
-    int64_t look_mono_ms;         /* Earliest time at which a lookup can start. */
+    int64_t next_start_mono_ms;   /* Earliest time at which a lookup can start. */
     int64_t paused_until_mono_ms; /* After a 429 response, all lookups pause until this time. */
 };
 
 /* ---- The lookup queue ---- */
 
 static const struct json_field fields[] = {
-    JSON_FIELD(struct pagerduty_said, "event", event),
-    JSON_FIELD(struct pagerduty_said, "incident", incident),
-    JSON_FIELD(struct pagerduty_said, "who", who),
-    JSON_FIELD(struct pagerduty_said, "person", person),
-    JSON_FIELD(struct pagerduty_said, "at_ms", at_wall_ms),
+    JSON_FIELD(struct pagerduty_event, "event", id),
+    JSON_FIELD(struct pagerduty_event, "incident", incident),
+    JSON_FIELD(struct pagerduty_event, "who", who),
+    JSON_FIELD(struct pagerduty_event, "person", by_person),
+    JSON_FIELD(struct pagerduty_event, "at_ms", at_wall_ms),
 };
 
 static struct str row_key_of(const struct pagerduty_lookup *l, struct out *out)
@@ -61,23 +61,23 @@ static struct str row_key_of(const struct pagerduty_lookup *l, struct out *out)
 }
 
 static struct pagerduty_lookup *append(struct pagerduty_lookups *t, uint64_t seq,
-                                       const struct pagerduty_said *said)
+                                       const struct pagerduty_event *event)
 {
     struct pagerduty_lookup l = {.seq = seq,
-                                 .said = *said,
+                                 .event = *event,
                                  .first_failure_mono_ms = TIME_NEVER,
                                  .limit = LIMIT_MAX,
                                  .result = PAGERDUTY_UNKNOWN};
 
     VEC_EACH (&t->lookups, const struct pagerduty_lookup, earlier)
-        l.blocked |= strcmp(earlier->said.incident, said->incident) == 0;
+        l.blocked |= strcmp(earlier->event.incident, event->incident) == 0;
     *VEC_PUSH(&t->lookups) = l;
     t->last_seq = seq;
-    t->look_mono_ms = 0;
+    t->next_start_mono_ms = 0;
     return &t->lookups.v[t->lookups.n - 1];
 }
 
-bool pagerduty_lookup_add(struct global *g, const struct pagerduty_said *said, struct out *out)
+bool pagerduty_lookup_add(struct global *g, const struct pagerduty_event *event, struct out *out)
 {
     struct pagerduty_lookups *t = node_pagerduty_lookups(g);
     struct pagerduty_lookup *l = NULL;
@@ -87,20 +87,20 @@ bool pagerduty_lookup_add(struct global *g, const struct pagerduty_said *said, s
     VEC_EACH (&t->lookups, struct pagerduty_lookup, it) {
         /* PagerDuty resent a queued webhook, possibly because storing it failed, so store it
          * again. */
-        if (strcmp(it->said.event, said->event) == 0)
+        if (strcmp(it->event.id, event->id) == 0)
             l = it;
     }
     if (l == NULL && t->lookups.n >= PAGERDUTY_LOOKUPS_MAX) {
         OUT_LOG(out, LOG_WARN, COMPONENT,
                 "webhook rejected because too many are waiting for PagerDuty's REST API",
-                KV("incident", (const char *)said->incident));
+                KV("incident", (const char *)event->incident));
         return false;
     }
     if (l == NULL)
-        l = append(t, t->last_seq + 1, said);
+        l = append(t, t->last_seq + 1, event);
     json_begin(&w, &b);
-    JSON_PUT(&w, KV("action", (unsigned)l->said.deed));
-    JSON_PUT_FIELDS(&w, fields, &l->said);
+    JSON_PUT(&w, KV("action", (unsigned)l->event.action));
+    JSON_PUT_FIELDS(&w, fields, &l->event);
     out_put(out, GLOBAL_ROW_META, row_key_of(l, out), json_end(&w));
     buf_clear(&b);
     return true;
@@ -108,18 +108,18 @@ bool pagerduty_lookup_add(struct global *g, const struct pagerduty_said *said, s
 
 bool pagerduty_lookup_restore(struct global *g, struct str row_key, struct json_object *row)
 {
-    struct pagerduty_said said = {0};
-    unsigned action = PAGERDUTY_NOTHING;
+    struct pagerduty_event event = {0};
+    unsigned action = PAGERDUTY_NO_ACTION;
     uint64_t seq;
 
     if (!str_to_hex_u64(str_sub(row_key, strlen(PAGERDUTY_ROW_PREFIX), row_key.n), &seq) ||
         JSON_GET(row, NULL, INTO("action", &action)) < 0 ||
-        JSON_GET_FIELDS(row, fields, &said, NULL) < 0 || action == PAGERDUTY_NOTHING ||
+        JSON_GET_FIELDS(row, fields, &event, NULL) < 0 || action == PAGERDUTY_NO_ACTION ||
         action > PAGERDUTY_UNACK)
         return false;
-    said.deed = action;
+    event.action = action;
     /* Rows are loaded in key order, which restores the order of arrival. */
-    (void)append(node_pagerduty_lookups(g), seq, &said);
+    (void)append(node_pagerduty_lookups(g), seq, &event);
     return true;
 }
 
@@ -133,7 +133,7 @@ static void finish(struct global *g, struct pagerduty_lookup *l, struct out *out
     struct pagerduty_lookups *t = node_pagerduty_lookups(g);
 
     for (struct pagerduty_lookup *next = l + 1; next < t->lookups.v + t->lookups.n; next++) {
-        if (strcmp(next->said.incident, l->said.incident) == 0) {
+        if (strcmp(next->event.incident, l->event.incident) == 0) {
             next->blocked = false;
             break;
         }
@@ -160,7 +160,7 @@ static void request_alerts(struct global *g, struct pagerduty_lookup *l, struct 
                           .queue = STR(COMPONENT),
                           .method = "GET",
                           .url = arena_fmt(a, STR_FMT "/incidents/%s/alerts?limit=%zu&offset=%zu",
-                                           STR_ARG(base), l->said.incident, l->limit, l->offset),
+                                           STR_ARG(base), l->event.incident, l->limit, l->offset),
                           .headers = {{"Authorization",
                                        arena_fmt(a, "Token token=" STR_FMT, STR_ARG(c->api_key))},
                                       {"Accept", STR("application/vnd.pagerduty+json;version=2")}},
@@ -176,10 +176,10 @@ int64_t pagerduty_lookups_step(struct global *g, struct out *out)
      * again. */
     if (t->lookups.n == 0 || node_context(g)->stopping || node_config(g)->pagerduty.api_key.n == 0)
         return TIME_NEVER;
-    t->look_mono_ms = max_i64(t->look_mono_ms, t->paused_until_mono_ms);
-    if (node_now(g).mono_ms < t->look_mono_ms)
-        return t->look_mono_ms;
-    t->look_mono_ms = TIME_NEVER; /* A response or a new webhook resets this time. */
+    t->next_start_mono_ms = max_i64(t->next_start_mono_ms, t->paused_until_mono_ms);
+    if (node_now(g).mono_ms < t->next_start_mono_ms)
+        return t->next_start_mono_ms;
+    t->next_start_mono_ms = TIME_NEVER; /* A response or a new webhook resets this time. */
     for (size_t n = 0; n < t->lookups.n && t->running < CONCURRENCY; n++) {
         struct pagerduty_lookup *l = &t->lookups.v[n];
 
@@ -188,9 +188,9 @@ int64_t pagerduty_lookups_step(struct global *g, struct out *out)
         if (l->due_mono_ms <= node_now(g).mono_ms)
             request_alerts(g, l, out);
         else
-            t->look_mono_ms = min_i64(t->look_mono_ms, l->due_mono_ms);
+            t->next_start_mono_ms = min_i64(t->next_start_mono_ms, l->due_mono_ms);
     }
-    return t->look_mono_ms;
+    return t->next_start_mono_ms;
 }
 
 /* ---- Handling REST API responses ---- */
@@ -203,11 +203,11 @@ static void apply_to_alerts(struct global *g, struct json_object *alerts,
                             struct pagerduty_lookup *l, struct out *out)
 {
     JSON_EACH (alerts, it) {
-        enum pagerduty_result one =
-            pagerduty_apply(g, pagerduty_text(it.o, "alert_key"), &l->said, out);
+        enum pagerduty_result result =
+            pagerduty_apply(g, pagerduty_get_str(it.o, "alert_key"), &l->event, out);
 
         l->offset++;
-        l->result = one < l->result ? one : l->result;
+        l->result = result < l->result ? result : l->result;
     }
 }
 
@@ -242,8 +242,9 @@ static enum progress read_alerts(struct global *g, const struct engine_delivery 
     if (json_parse_object(d->body, &o, NULL) == 0 &&
         JSON_GET(o, NULL, INTO_ARRAY("alerts", &alerts), INTO("more", &more)) == 0) {
         apply_to_alerts(g, alerts, l, out);
-        l->limit = clamp_i64((int64_t)((l->offset - offset) * RESPONSE_AIM / (d->body.n + 1)), 1,
-                             LIMIT_MAX);
+        l->limit =
+            clamp_i64((int64_t)((l->offset - offset) * RESPONSE_TARGET_BYTES / (d->body.n + 1)), 1,
+                      LIMIT_MAX);
         ret = more && l->offset > offset ? LOOKUP_MORE : LOOKUP_DONE;
     }
     json_object_put(o);
@@ -260,7 +261,7 @@ static void retry_later(struct global *g, const struct engine_delivery *d,
     if (node_now(g).mono_ms - l->first_failure_mono_ms > GIVE_UP_MS) {
         OUT_LOG(out, LOG_ERROR, COMPONENT,
                 "webhook dropped because PagerDuty's REST API has failed for an hour",
-                KV("incident", l->said.incident), KV("status", d->status), KV("err", d->error));
+                KV("incident", l->event.incident), KV("status", d->status), KV("err", d->error));
         l->result = PAGERDUTY_FAILED;
         finish(g, l, out);
         return;
@@ -268,7 +269,7 @@ static void retry_later(struct global *g, const struct engine_delivery *d,
     if (first)
         OUT_LOG(out, LOG_WARN, COMPONENT,
                 "cannot read an incident's alerts from PagerDuty; retrying",
-                KV("incident", l->said.incident), KV("status", d->status), KV("err", d->error));
+                KV("incident", l->event.incident), KV("status", d->status), KV("err", d->error));
     l->retry_ms = clamp_i64(max_i64(2 * l->retry_ms, d->retry_after_ms), MS_PER_S, RETRY_MAX_MS);
     l->due_mono_ms = node_now(g).mono_ms + l->retry_ms;
     if (d->status == 429) /* The rate limit applies to the API key, so pause all lookups. */
@@ -283,7 +284,7 @@ static void on_response(struct global *g, const struct engine_delivery *d,
 
     l->send_id = 0;
     node_pagerduty_lookups(g)->running--;
-    node_pagerduty_lookups(g)->look_mono_ms = 0;
+    node_pagerduty_lookups(g)->next_start_mono_ms = 0;
     if (progress == LOOKUP_FAILED) {
         retry_later(g, d, l, out);
         return;
@@ -292,7 +293,7 @@ static void on_response(struct global *g, const struct engine_delivery *d,
         return;
     if (progress == LOOKUP_MORE || l->skipped)
         OUT_LOG(out, LOG_WARN, COMPONENT, "not all alerts of an incident at PagerDuty were read",
-                KV("incident", l->said.incident), KV("alerts", l->offset));
+                KV("incident", l->event.incident), KV("alerts", l->offset));
     finish(g, l, out);
 }
 

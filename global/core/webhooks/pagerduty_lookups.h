@@ -17,14 +17,14 @@ struct global;
 struct json_object;
 struct out;
 struct pagerduty_lookups;
-struct pagerduty_said;
+struct pagerduty_event;
 
 struct pagerduty_lookups *pagerduty_lookups_new(void);
 void pagerduty_lookups_free(struct global *g);
 
 /* Queues and stores a webhook for lookup. Returns false if PAGERDUTY_LOOKUPS_MAX webhooks are
  * already queued. */
-bool pagerduty_lookup_add(struct global *g, const struct pagerduty_said *said, struct out *out);
+bool pagerduty_lookup_add(struct global *g, const struct pagerduty_event *event, struct out *out);
 bool pagerduty_lookup_restore(struct global *g, struct str row_key, struct json_object *row);
 size_t pagerduty_lookup_count(const struct global *g);
 /* Starts the lookups that are due. Returns the next wake-up time on the monotonic clock. */

@@ -57,13 +57,13 @@ void phone_answers_free(struct global *g)
     free(node_phone_answers(g));
 }
 
-void phone_count_undelivered(struct global *g)
+void twilio_count_undelivered(struct global *g)
 {
     node_phone_answers(g)->undelivered++;
 }
 
 /* The users and receivers that are paged at one phone number. */
-struct called {
+struct recipients {
     struct {
         struct str name;
         bool person; /* True for a user, false for a receiver. */
@@ -72,7 +72,7 @@ struct called {
     struct str number;
 };
 
-struct answer {
+struct twilio_request {
     uint64_t request_id;
     bool call;
     struct http_params form;
@@ -82,20 +82,20 @@ struct answer {
 
 /* ---- TwiML responses ---- */
 
-static const struct twilio_config *entry_at(const struct receiver *r, size_t i)
+static const struct twilio_config *twilio_config_at(const struct receiver *r, size_t i)
 {
     return r->v[i].integration == &integration_twilio ? r->v[i].config : NULL;
 }
 
 /* Returns the voice settings of the first Twilio integration that makes calls and has an
  * answer_url. */
-static struct twiml_voice voice_of(const struct global *g)
+static struct twiml_voice configured_voice(const struct global *g)
 {
     for (size_t i = 0; i < node_config(g)->receivers.n; i++) {
         const struct receiver *r = &node_config(g)->receivers.v[i];
 
         for (size_t k = 0; k < r->n; k++) {
-            const struct twilio_config *c = entry_at(r, k);
+            const struct twilio_config *c = twilio_config_at(r, k);
 
             if (c != NULL && c->way == TWILIO_CALL && c->answer_url.n > 0)
                 return (struct twiml_voice){.language = c->language, .name = c->voice};
@@ -104,7 +104,7 @@ static struct twiml_voice voice_of(const struct global *g)
     return (struct twiml_voice){0};
 }
 
-static void answer(uint64_t request_id, struct str twiml, struct out *out)
+static void reply_twiml(uint64_t request_id, struct str twiml, struct out *out)
 {
     static const char before[] = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<Response>";
 
@@ -116,9 +116,10 @@ static void answer(uint64_t request_id, struct str twiml, struct out *out)
                                                        before, STR_ARG(twiml))});
 }
 
-static void say(struct global *g, uint64_t request_id, bool call, struct str text, struct out *out)
+static void reply_text(struct global *g, uint64_t request_id, bool call, struct str text,
+                       struct out *out)
 {
-    struct twiml_voice voice = voice_of(g);
+    struct twiml_voice voice = configured_voice(g);
     struct buf b = BUF_EMPTY;
 
     if (call) {
@@ -128,18 +129,18 @@ static void say(struct global *g, uint64_t request_id, bool call, struct str tex
         twiml_add_text(&b, text);
         buf_add_str(&b, STR("</Message>"));
     }
-    answer(request_id, buf_take(&b, out_arena(out)), out);
+    reply_twiml(request_id, buf_take(&b, out_arena(out)), out);
 }
 
-static void end(struct global *g, const struct answer *a, enum phone_result result, struct str text,
-                struct out *out)
+static void finish_request(struct global *g, const struct twilio_request *a,
+                           enum phone_result result, struct str text, struct out *out)
 {
     node_phone_answers(g)->counts[result]++;
-    say(g, a->request_id, a->call, text, out);
+    reply_text(g, a->request_id, a->call, text, out);
 }
 
-static void say_outcome(struct global *g, uint64_t request_id, bool call, const struct incident *i,
-                        enum write_outcome outcome, struct out *out)
+static void reply_ack_outcome(struct global *g, uint64_t request_id, bool call,
+                              const struct incident *i, enum write_outcome outcome, struct out *out)
 {
     const char *more = "";
 
@@ -149,23 +150,23 @@ static void say_outcome(struct global *g, uint64_t request_id, bool call, const 
         more = " A site has not received this yet, so more pages may follow.";
     else if (outcome == WRITE_IN_TRANSIT)
         more = " The paging node has not received this yet, so one more page may follow.";
-    say(g, request_id, call,
-        arena_fmt(out_arena(out), "%s: %s.%s",
-                  outcome == WRITE_NOT_STORED ? "Not acknowledged" : "Acknowledged",
-                  i != NULL ? i->title : "the incident", more),
-        out);
+    reply_text(g, request_id, call,
+               arena_fmt(out_arena(out), "%s: %s.%s",
+                         outcome == WRITE_NOT_STORED ? "Not acknowledged" : "Acknowledged",
+                         i != NULL ? i->title : "the incident", more),
+               out);
 }
 
-static void answer_call(struct global *g, uint64_t request_id, const struct incident *i,
-                        enum write_outcome outcome, struct out *out)
+static void reply_call_outcome(struct global *g, uint64_t request_id, const struct incident *i,
+                               enum write_outcome outcome, struct out *out)
 {
-    say_outcome(g, request_id, true, i, outcome, out);
+    reply_ack_outcome(g, request_id, true, i, outcome, out);
 }
 
-static void answer_message(struct global *g, uint64_t request_id, const struct incident *i,
-                           enum write_outcome outcome, struct out *out)
+static void reply_message_outcome(struct global *g, uint64_t request_id, const struct incident *i,
+                                  enum write_outcome outcome, struct out *out)
 {
-    say_outcome(g, request_id, false, i, outcome, out);
+    reply_ack_outcome(g, request_id, false, i, outcome, out);
 }
 
 /* ---- Acknowledging incidents ---- */
@@ -175,17 +176,17 @@ static void answer_message(struct global *g, uint64_t request_id, const struct i
  * boundaries, so a replayed request with a longer SID would pass as a different call. */
 static bool is_sid(struct str sid)
 {
-    bool good = sid.n == SID_N;
+    bool valid = sid.n == SID_N;
 
-    for (size_t i = 0; good && i < sid.n; i++)
-        good = ascii_is_alnum(sid.p[i]);
-    return good;
+    for (size_t i = 0; valid && i < sid.n; i++)
+        valid = ascii_is_alnum(sid.p[i]);
+    return valid;
 }
 
 /* Returns the incident that this call or message has already acknowledged and sets *ret to the
  * acknowledgement, or returns NULL. Duplicates occur when Twilio retries a request or an attacker
  * replays one. */
-static struct incident *find_repeated(const struct global *g, struct str sid, struct ack **ret)
+static struct incident *find_ack_by_sid(const struct global *g, struct str sid, struct ack **ret)
 {
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         VEC_EACH (&i->acks, struct ack, a) {
@@ -201,28 +202,29 @@ static struct incident *find_repeated(const struct global *g, struct str sid, st
 /* Marks the call or message as used. If it was already used, responds and returns true. This
  * ensures that a request that acknowledged nothing cannot be replayed later to acknowledge an
  * incident. */
-static bool is_used(struct global *g, const struct answer *a, struct out *out)
+static bool reject_if_replayed(struct global *g, const struct twilio_request *a, struct out *out)
 {
     if (phone_use(g, a->sid, out))
         return false;
-    end(g, a, PHONE_REPEATED, STR("This answer has been counted before."), out);
+    finish_request(g, a, PHONE_REPEATED, STR("This answer has been counted before."), out);
     return true;
 }
 
-static void repeat(struct global *g, const struct answer *a, const struct incident *i,
-                   const struct ack *ack, struct out *out)
+static void reply_to_duplicate(struct global *g, const struct twilio_request *a,
+                               const struct incident *i, const struct ack *ack, struct out *out)
 {
     if (ack->revoked || i->resolved) {
-        end(g, a, PHONE_REPEATED,
+        finish_request(
+            g, a, PHONE_REPEATED,
             arena_fmt(out_arena(out), "%s: this answer has been counted before.", i->title), out);
         return;
     }
     node_phone_answers(g)->counts[PHONE_REPEATED]++;
     ack_answer_later(g, a->request_id, i, str_from(ack->user),
-                     a->call ? answer_call : answer_message);
+                     a->call ? reply_call_outcome : reply_message_outcome);
 }
 
-static void acknowledge(struct global *g, const struct answer *a, struct incident *i,
+static void acknowledge(struct global *g, const struct twilio_request *a, struct incident *i,
                         struct str user, struct out *out)
 {
     const char *who = "somebody";
@@ -230,23 +232,26 @@ static void acknowledge(struct global *g, const struct answer *a, struct inciden
     VEC_EACH (&i->acks, struct ack, k)
         who = k->revoked ? who : k->user;
     if (i->resolved) {
-        end(g, a, PHONE_NOTHING,
+        finish_request(
+            g, a, PHONE_NOTHING_TO_ACK,
             arena_fmt(out_arena(out), "%s is over. There is nothing left to do.", i->title), out);
     } else if (incident_acked(i) && !responders_await(i, user)) {
-        end(g, a, PHONE_NOTHING,
+        finish_request(
+            g, a, PHONE_NOTHING_TO_ACK,
             arena_fmt(out_arena(out), "%s: %s has acknowledged it already.", i->title, who), out);
     } else if (node_context(g)->failing) {
         /* Start a transaction to test the database, so that a retry succeeds if it has
          * recovered. */
         (void)global_txn(g, out);
-        say_outcome(g, a->request_id, a->call, i, WRITE_NOT_STORED, out);
+        reply_ack_outcome(g, a->request_id, a->call, i, WRITE_NOT_STORED, out);
     } else {
         node_phone_answers(g)->counts[PHONE_ACKED]++;
         incident_take_ack(g, i, user,
                           arena_fmt(out_arena(out), "by %s " STR_FMT,
                                     a->call ? "phone call" : "text message", STR_ARG(a->sid)),
                           out);
-        ack_answer_later(g, a->request_id, i, user, a->call ? answer_call : answer_message);
+        ack_answer_later(g, a->request_id, i, user,
+                         a->call ? reply_call_outcome : reply_message_outcome);
     }
 }
 
@@ -254,9 +259,9 @@ static void acknowledge(struct global *g, const struct answer *a, struct inciden
 
 /* Repeats the prompt, because a key other than 1 may have been pressed by accident. Twilio posts
  * the next key press to the same URL. */
-static void ask_again(struct global *g, const struct answer *a, struct out *out)
+static void ask_again(struct global *g, const struct twilio_request *a, struct out *out)
 {
-    struct twiml_voice voice = voice_of(g);
+    struct twiml_voice voice = configured_voice(g);
     struct buf b = BUF_EMPTY;
 
     node_phone_answers(g)->counts[PHONE_UNCLEAR]++;
@@ -265,37 +270,38 @@ static void ask_again(struct global *g, const struct answer *a, struct out *out)
     buf_add_str(&b, STR("<Gather numDigits=\"1\" timeout=\"10\">"));
     twiml_add_say(&b, &voice, 1, STR("Not acknowledged. Press 1 to acknowledge."));
     buf_add_str(&b, STR("</Gather>"));
-    answer(a->request_id, buf_take(&b, out_arena(out)), out);
+    reply_twiml(a->request_id, buf_take(&b, out_arena(out)), out);
 }
 
 /* Handles a key press. The incident and the user come from the URL's query, which the signature
  * also covers. */
-static void take_key(struct global *g, const struct answer *a, const struct http_params *query,
-                     struct out *out)
+static void handle_key_press(struct global *g, const struct twilio_request *a,
+                             const struct http_params *query, struct out *out)
 {
     struct incident *i = incident_get(g, http_param_get(query, "incident"));
     struct str user = http_param_get(query, "user");
 
     if (i == NULL || user.n == 0)
-        end(g, a, PHONE_NOTHING, STR("This incident is not known here any more."), out);
+        finish_request(g, a, PHONE_NOTHING_TO_ACK, STR("This incident is not known here any more."),
+                       out);
     else if (!str_eq_c(http_param_get(&a->form, "Digits"), "1"))
         ask_again(g, a, out);
-    else if (!is_used(g, a, out))
+    else if (!reject_if_replayed(g, a, out))
         acknowledge(g, a, i, user, out);
 }
 
 /* ---- Replies to text messages ---- */
 
-static void add_called(struct called *c, struct str name, bool person)
+static void add_recipient(struct recipients *c, struct str name, bool person)
 {
     c->v[c->n].name = name;
     c->v[c->n++].person = person;
 }
 
-static struct called called_at(const struct global *g, struct str number, struct arena *a)
+static struct recipients find_recipients(const struct global *g, struct str number, struct arena *a)
 {
     const struct global_config *config = node_config(g);
-    struct called ret = {.number = number};
+    struct recipients ret = {.number = number};
 
     ret.v = arena_alloc(a, (config->users_n + config->receivers.n + 1) * sizeof(*ret.v));
     for (size_t i = 0; i < config->users_n; i++) {
@@ -305,17 +311,17 @@ static struct called called_at(const struct global *g, struct str number, struct
         LABELS_EACH (&u->contacts, it)
             has = has || str_eq(phone_number(it->value, a), number);
         if (has)
-            add_called(&ret, u->name, true);
+            add_recipient(&ret, u->name, true);
     }
     for (size_t i = 0; i < config->receivers.n; i++) {
         const struct receiver *r = &config->receivers.v[i];
         bool has = false;
 
         for (size_t k = 0; k < r->n; k++)
-            has = has ||
-                  (entry_at(r, k) != NULL && str_eq(phone_number(entry_at(r, k)->to, a), number));
+            has = has || (twilio_config_at(r, k) != NULL &&
+                          str_eq(phone_number(twilio_config_at(r, k)->to, a), number));
         if (has)
-            add_called(&ret, r->name, false);
+            add_recipient(&ret, r->name, false);
     }
     return ret;
 }
@@ -323,7 +329,7 @@ static struct called called_at(const struct global *g, struct str number, struct
 /* Checks whether a page's target ("RECEIVER" or "USER/RECEIVER") refers to a user or receiver at
  * this phone number. If so, returns the first part of the target, which is the name to acknowledge
  * under. Otherwise returns "". */
-static struct str named_by(struct str target, const struct called *c)
+static struct str recipient_name(struct str target, const struct recipients *c)
 {
     size_t slash = str_find_char(target, '/');
     struct str user = str_sub(target, 0, slash), receiver = str_sub(target, slash + 1, target.n);
@@ -340,20 +346,20 @@ static struct str named_by(struct str target, const struct called *c)
 
 /* Returns the user or receiver name under which the incident paged this phone number, or "" if it
  * did not. */
-static struct str paged_as(const struct incident *i, const struct called *c)
+static struct str paged_as(const struct incident *i, const struct recipients *c)
 {
     struct str name = STR_EMPTY;
     const struct page *page;
 
     VEC_EACH (&i->paged, struct paged *, p) {
         if (name.n == 0)
-            name = named_by(str_from((*p)->target), c);
+            name = recipient_name(str_from((*p)->target), c);
     }
     TAILQ_FOREACH (page, &i->pages, link) {
         /* Include pending pages, because Twilio may have sent a page before its API response
          * arrives. */
         if (name.n == 0 && attempt_may_have_arrived(&page->outgoing.attempt))
-            name = named_by(str_from(page->target), c);
+            name = recipient_name(str_from(page->target), c);
     }
     return name;
 }
@@ -361,24 +367,26 @@ static struct str paged_as(const struct incident *i, const struct called *c)
 /* Returns whether the target's integration at index `entry` sends text messages to this phone
  * number. If the integration computes its number with a template, the number is assumed to
  * match. */
-static bool entry_texts(const struct global *g, const char *target, size_t entry,
-                        const struct called *c, struct arena *a)
+static bool integration_texts_number(const struct global *g, const char *target, size_t entry,
+                                     const struct recipients *c, struct arena *a)
 {
     const struct person *person;
     const struct receiver *r = target_receiver(node_config(g), str_from(target), &person);
     struct str to;
 
     if (r == NULL || entry >= r->n || !entry_sends_texts(&r->v[entry]) ||
-        named_by(str_from(target), c).n == 0)
+        recipient_name(str_from(target), c).n == 0)
         return false;
     to = entry_phone_number(&r->v[entry], person, a);
     return to.n == 0 || str_eq(to, c->number);
 }
 
-static bool entry_reached(const struct global *g, const struct incident *i, const char *target,
-                          size_t entry, const struct called *c, struct arena *a)
+static bool integration_reached_number(const struct global *g, const struct incident *i,
+                                       const char *target, size_t entry, const struct recipients *c,
+                                       struct arena *a)
 {
-    return entry_texts(g, target, entry, c, a) && !deliveries_entry_failed(i, target, entry);
+    return integration_texts_number(g, target, entry, c, a) &&
+           !deliveries_entry_failed(i, target, entry);
 }
 
 /* Returns whether the recipient of page `p` is relieved of the incident, because it has since been
@@ -395,7 +403,7 @@ static bool is_relieved(const struct global *g, const struct incident *i, const 
 
 /* Returns whether a text message about the incident has reached the phone, as far as this node
  * knows, and its recipient is still expected to respond. */
-static bool was_texted(const struct global *g, const struct incident *i, const struct called *c,
+static bool was_texted(const struct global *g, const struct incident *i, const struct recipients *c,
                        struct arena *a)
 {
     const struct page *page;
@@ -404,15 +412,15 @@ static bool was_texted(const struct global *g, const struct incident *i, const s
         const struct receiver *r = target_receiver(node_config(g), str_from((*p)->target), NULL);
 
         for (size_t n = 0; r != NULL && n < r->n; n++) {
-            if (entry_reached(g, i, (*p)->target, n, c, a) &&
+            if (integration_reached_number(g, i, (*p)->target, n, c, a) &&
                 str_eq_c(arena_fmt(a, "twilio[%zu]", r->v[n].index), (*p)->entry) &&
-                !is_relieved(g, i, *p, named_by(str_from((*p)->target), c)))
+                !is_relieved(g, i, *p, recipient_name(str_from((*p)->target), c)))
                 return true;
         }
     }
     TAILQ_FOREACH (page, &i->pages, link) {
         if (attempt_may_have_arrived(&page->outgoing.attempt) &&
-            entry_reached(g, i, page->target, page->integration, c, a))
+            integration_reached_number(g, i, page->target, page->integration, c, a))
             return true;
     }
     return false;
@@ -425,7 +433,7 @@ struct last_texts {
 };
 
 static struct last_texts last_texts_of(const struct global *g, const struct incident *i,
-                                       const struct called *c, struct arena *a)
+                                       const struct recipients *c, struct arena *a)
 {
     struct told_entries entries = {0};
     struct last_texts ret = {0};
@@ -438,7 +446,7 @@ static struct last_texts last_texts_of(const struct global *g, const struct inci
         if (r == NULL || (last == &ret.notice_ms && !str_eq_c(e->said.what, "told")))
             continue;
         for (size_t n = 0; n < r->n; n++) {
-            if (entry_reached(g, i, arena_str(a, e->said.who).p, n, c, a))
+            if (integration_reached_number(g, i, arena_str(a, e->said.who).p, n, c, a))
                 *last = max_i64(*last, e->said.at_wall_ms);
         }
     }
@@ -446,11 +454,12 @@ static struct last_texts last_texts_of(const struct global *g, const struct inci
     return ret;
 }
 
-static bool is_confirmed(const struct global *g, const struct incident *i, const struct called *c,
-                         struct arena *a)
+static bool is_delivery_confirmed(const struct global *g, const struct incident *i,
+                                  const struct recipients *c, struct arena *a)
 {
     VEC_EACH (&i->deliveries, const struct delivery, d) {
-        if (d->confirmed && !d->outdated && entry_texts(g, d->target, d->integration, c, a))
+        if (d->confirmed && !d->outdated &&
+            integration_texts_number(g, d->target, d->integration, c, a))
             return true;
     }
     return false;
@@ -469,13 +478,13 @@ static bool was_acked_by(const struct incident *i, struct str user)
  * incident `meant`. This is the case if a notice was sent after the page. Until the page's delivery
  * is confirmed, it is also the case if the phone recently received a notice or an unacknowledged
  * page for another incident. */
-static bool may_answer_another(const struct global *g, const struct incident *meant,
-                               const struct called *c, struct arena *a)
+static bool is_reply_ambiguous(const struct global *g, const struct incident *meant,
+                               const struct recipients *c, struct arena *a)
 {
     struct last_texts own = last_texts_of(g, meant, c, a);
     int64_t page_ms = own.page_ms != 0 ? own.page_ms : node_now(g).wall_ms;
     int64_t recent_ms =
-        is_confirmed(g, meant, c, a) ? TIME_NEVER : node_now(g).wall_ms - RECENT_TEXT_MS;
+        is_delivery_confirmed(g, meant, c, a) ? TIME_NEVER : node_now(g).wall_ms - RECENT_TEXT_MS;
     int64_t resolved_from_ms =
         min_i64(page_ms, recent_ms) - node_config(g)->reopen_window_ms - PAGED_LAST_MS;
 
@@ -494,7 +503,7 @@ static bool may_answer_another(const struct global *g, const struct incident *me
 }
 
 struct candidates {
-    struct incident *one;
+    struct incident *last;
     size_t n;
     struct buf list; /* IDs and titles of the first CHOICE_MAX incidents, one per line. */
 };
@@ -508,47 +517,48 @@ struct choice {
     struct candidates meant, others;
     /* The newest incident that the reply can refer to but that needs no acknowledgement, or
      * NULL. */
-    struct incident *over;
+    struct incident *handled;
     /* The newest incident that the reply cannot refer to and that needs no acknowledgement, or
      * NULL. */
-    struct incident *other_over;
+    struct incident *other_handled;
 };
 
 static void add_candidate(struct candidates *c, struct incident *i)
 {
-    c->one = i;
+    c->last = i;
     if (++c->n <= CHOICE_MAX)
         buf_add_fmt(&c->list, "\n%.*s %s", ID_DIGITS_SHOWN, i->id, i->title);
 }
 
-static void look(struct global *g, const struct called *c, struct str id, struct choice *ret,
-                 struct arena *a)
+static void find_candidates(struct global *g, const struct recipients *c, struct str id,
+                            struct choice *ret, struct arena *a)
 {
     for (struct incident *i = incident_last(g); i != NULL; i = incident_prev(i)) {
         struct str user = paged_as(i, c);
         bool open = !i->resolved && (!incident_acked(i) || responders_await(i, user)), meant;
 
-        if ((!open && ret->over != NULL) || !str_starts(incident_id(i), id) || user.n == 0)
+        if ((!open && ret->handled != NULL) || !str_starts(incident_id(i), id) || user.n == 0)
             continue;
         meant = id.n > 0 || was_texted(g, i, c, a);
         if (open)
             add_candidate(meant ? &ret->meant : &ret->others, i);
         else if (meant)
-            ret->over = i;
-        else if (ret->other_over == NULL)
-            ret->other_over = i;
+            ret->handled = i;
+        else if (ret->other_handled == NULL)
+            ret->other_handled = i;
     }
 }
 
-static void offer_others(struct global *g, const struct answer *a, const struct choice *choice,
-                         struct out *out)
+static void offer_others(struct global *g, const struct twilio_request *a,
+                         const struct choice *choice, struct out *out)
 {
     struct str last = STR_EMPTY;
 
-    if (choice->over != NULL)
-        last = arena_fmt(out_arena(out), "%s is already %s. ", choice->over->title,
-                         incident_state(choice->over));
-    end(g, a, PHONE_NOTHING,
+    if (choice->handled != NULL)
+        last = arena_fmt(out_arena(out), "%s is already %s. ", choice->handled->title,
+                         incident_state(choice->handled));
+    finish_request(
+        g, a, PHONE_NOTHING_TO_ACK,
         arena_fmt(
             out_arena(out),
             STR_FMT
@@ -561,7 +571,7 @@ static void offer_others(struct global *g, const struct answer *a, const struct 
  * itself, and rejects all messages to the number (error 21610) until the person replies START. For
  * keywords in other languages, Twilio reports the meaning in OptOutType. See
  * https://www.twilio.com/docs/messaging/tutorials/advanced-opt-out */
-static bool wants_no_more(const struct answer *a)
+static bool opts_out(const struct twilio_request *a)
 {
     static const char *const words[] = {"stop", "stopall", "unsubscribe", "cancel",
                                         "end",  "quit",    "revoke",      "optout"};
@@ -573,22 +583,22 @@ static bool wants_no_more(const struct answer *a)
     return ret;
 }
 
-static bool says_yes(const struct answer *a)
+static bool is_yes(const struct twilio_request *a)
 {
     return str_eq_nocase(str_trim(http_param_get(&a->form, "Body")), STR("yes"));
 }
 
 /* Returns whether the message is an opt-in keyword. For some types of number, YES does not end an
  * opt-out. Twilio then rejects the next page, which records the opt-out again. */
-static bool opts_in(const struct answer *a)
+static bool opts_in(const struct twilio_request *a)
 {
     struct str text = str_trim(http_param_get(&a->form, "Body"));
 
-    return str_eq_c(http_param_get(&a->form, "OptOutType"), "START") || says_yes(a) ||
+    return str_eq_c(http_param_get(&a->form, "OptOutType"), "START") || is_yes(a) ||
            str_eq_nocase(text, STR("start")) || str_eq_nocase(text, STR("unstop"));
 }
 
-static bool has_opted_out(const struct global *g, const struct called *c)
+static bool has_opted_out(const struct global *g, const struct recipients *c)
 {
     for (size_t i = 0; i < c->n; i++) {
         if (opt_out_applies(g, c->v[i].name, c->number))
@@ -598,7 +608,7 @@ static bool has_opted_out(const struct global *g, const struct called *c)
 }
 
 /* Returns whether the message is a keyword that Twilio answers itself, such as START or HELP. */
-static bool is_keyword(const struct answer *a)
+static bool is_keyword(const struct twilio_request *a)
 {
     static const char *const words[] = {"start", "unstop", "help", "info"};
     struct str text = str_trim(http_param_get(&a->form, "Body"));
@@ -609,19 +619,19 @@ static bool is_keyword(const struct answer *a)
     return ret;
 }
 
-static void note_stopped(struct global *g, const struct answer *a, const struct called *c,
-                         struct out *out)
+static void handle_opt_out(struct global *g, const struct twilio_request *a,
+                           const struct recipients *c, struct out *out)
 {
-    node_phone_answers(g)->counts[PHONE_STOPPED]++;
+    node_phone_answers(g)->counts[PHONE_OPTED_OUT]++;
     OUT_LOG(out, LOG_ERROR, COMPONENT,
             "somebody has answered STOP: Twilio sends them no page until they answer START",
             KV("who", c->n > 0 ? c->v[0].name : STR("nobody who is paged")));
     if (c->n > 0 && phone_use(g, a->sid, out))
         opt_outs_set(g, c->number, true, out);
-    answer(a->request_id, STR_EMPTY, out);
+    reply_twiml(a->request_id, STR_EMPTY, out);
 }
 
-static bool was_told(const struct phone_answers *p, uint64_t number, int64_t mono_ms)
+static bool was_hinted_recently(const struct phone_answers *p, uint64_t number, int64_t mono_ms)
 {
     for (size_t i = 0; i < PHONE_HINTS_MAX && i < p->hints_n; i++) {
         if (p->hints[i].number == number && mono_ms - p->hints[i].mono_ms < PHONE_HINT_EVERY_MS)
@@ -632,77 +642,81 @@ static bool was_told(const struct phone_answers *p, uint64_t number, int64_t mon
 
 /* Replies with a hint that explains why the message had no effect. Sends an empty response instead
  * if the number has received a hint within PHONE_HINT_EVERY_MS. */
-static void hint(struct global *g, const struct answer *a, struct str number,
-                 enum phone_result result, struct str text, struct out *out)
+static void reply_hint(struct global *g, const struct twilio_request *a, struct str number,
+                       enum phone_result result, struct str text, struct out *out)
 {
     struct phone_answers *p = node_phone_answers(g);
     uint64_t hash = xxh64(number.p, number.n, 0);
 
-    if (was_told(p, hash, node_now(g).mono_ms)) {
+    if (was_hinted_recently(p, hash, node_now(g).mono_ms)) {
         p->counts[result]++;
-        answer(a->request_id, STR_EMPTY, out);
+        reply_twiml(a->request_id, STR_EMPTY, out);
         return;
     }
     p->hints[p->hints_n % PHONE_HINTS_MAX].number = hash;
     p->hints[p->hints_n++ % PHONE_HINTS_MAX].mono_ms = node_now(g).mono_ms;
-    end(g, a, result, text, out);
+    finish_request(g, a, result, text, out);
 }
 
-static void take_text(struct global *g, const struct answer *a, struct out *out)
+static void handle_text_message(struct global *g, const struct twilio_request *a, struct out *out)
 {
     struct arena *arena = out_arena(out);
     struct str number = phone_number(http_param_get(&a->form, "From"), arena);
-    struct called c = called_at(g, number, arena);
+    struct recipients c = find_recipients(g, number, arena);
     struct choice choice = {.meant.list = BUF_EMPTY, .others.list = BUF_EMPTY};
     struct str id;
 
-    if (wants_no_more(a)) {
-        note_stopped(g, a, &c, out);
+    if (opts_out(a)) {
+        handle_opt_out(g, a, &c, out);
         return;
     }
     /* Treat YES as an opt-in keyword only if the phone has opted out, regardless of OptOutType.
      * Otherwise it is an acknowledgement. */
-    if (says_yes(a) ? has_opted_out(g, &c) : is_keyword(a)) {
+    if (is_yes(a) ? has_opted_out(g, &c) : is_keyword(a)) {
         if (opts_in(a) && c.n > 0 && phone_use(g, a->sid, out))
             opt_outs_set(g, number, false, out);
         node_phone_answers(g)->counts[PHONE_KEYWORD]++;
-        answer(a->request_id, STR_EMPTY, out);
+        reply_twiml(a->request_id, STR_EMPTY, out);
         return;
     }
     if (c.n == 0) {
-        hint(g, a, number, PHONE_UNKNOWN, STR("Nobody is paged at this number."), out);
+        reply_hint(g, a, number, PHONE_UNKNOWN, STR("Nobody is paged at this number."), out);
         return;
     }
     if (!phone_text_is_ack(http_param_get(&a->form, "Body"), arena, &id)) {
-        hint(g, a, number, PHONE_UNCLEAR,
-             STR("Not understood, nothing is acknowledged. Answer 1 to acknowledge."), out);
+        reply_hint(g, a, number, PHONE_UNCLEAR,
+                   STR("Not understood, nothing is acknowledged. Answer 1 to acknowledge."), out);
         return;
     }
-    if (is_used(g, a, out))
+    if (reject_if_replayed(g, a, out))
         return;
-    look(g, &c, id, &choice, arena);
+    find_candidates(g, &c, id, &choice, arena);
     if (choice.meant.n > 1)
-        end(g, a, PHONE_UNCLEAR,
-            arena_fmt(arena, "%zu incidents wait. Answer with the first word of one:" STR_FMT,
-                      choice.meant.n, STR_ARG(buf_str(&choice.meant.list))),
-            out);
-    else if (choice.meant.n == 1 && id.n == 0 && may_answer_another(g, choice.meant.one, &c, arena))
-        end(g, a, PHONE_UNCLEAR,
+        finish_request(g, a, PHONE_UNCLEAR,
+                       arena_fmt(arena,
+                                 "%zu incidents wait. Answer with the first word of one:" STR_FMT,
+                                 choice.meant.n, STR_ARG(buf_str(&choice.meant.list))),
+                       out);
+    else if (choice.meant.n == 1 && id.n == 0 &&
+             is_reply_ambiguous(g, choice.meant.last, &c, arena))
+        finish_request(
+            g, a, PHONE_UNCLEAR,
             arena_fmt(arena,
                       "Nothing was acknowledged, because your reply may be about another message. "
                       "To acknowledge this incident, reply with its ID:" STR_FMT,
                       STR_ARG(buf_str(&choice.meant.list))),
             out);
     else if (choice.meant.n == 1)
-        acknowledge(g, a, choice.meant.one, arena_str(arena, paged_as(choice.meant.one, &c)), out);
+        acknowledge(g, a, choice.meant.last, arena_str(arena, paged_as(choice.meant.last, &c)),
+                    out);
     else if (choice.others.n > 0)
         offer_others(g, a, &choice, out);
-    else if (choice.over != NULL)
-        acknowledge(g, a, choice.over, STR_EMPTY, out);
-    else if (choice.other_over != NULL)
-        acknowledge(g, a, choice.other_over, STR_EMPTY, out);
+    else if (choice.handled != NULL)
+        acknowledge(g, a, choice.handled, STR_EMPTY, out);
+    else if (choice.other_handled != NULL)
+        acknowledge(g, a, choice.other_handled, STR_EMPTY, out);
     else
-        end(g, a, PHONE_NOTHING, STR("No incident waits for you."), out);
+        finish_request(g, a, PHONE_NOTHING_TO_ACK, STR("No incident waits for you."), out);
     buf_clear(&choice.meant.list);
     buf_clear(&choice.others.list);
 }
@@ -730,7 +744,7 @@ static bool is_signed(const struct global *g, const struct engine_request *r, st
         const struct receiver *to = &node_config(g)->receivers.v[i];
 
         for (size_t k = 0; k < to->n; k++) {
-            const struct twilio_config *c = entry_at(to, k);
+            const struct twilio_config *c = twilio_config_at(to, k);
 
             if (c == NULL || c->answer_url.n == 0 || same_account(last, c))
                 continue;
@@ -745,8 +759,9 @@ static bool is_signed(const struct global *g, const struct engine_request *r, st
     return false;
 }
 
-static void take(struct global *g, const struct engine_request *r, const struct http_params *query,
-                 struct answer *a, struct out *out)
+static void handle_phone_input(struct global *g, const struct engine_request *r,
+                               const struct http_params *query, struct twilio_request *a,
+                               struct out *out)
 {
     struct ack *before = NULL;
     struct incident *i;
@@ -755,20 +770,20 @@ static void take(struct global *g, const struct engine_request *r, const struct 
     a->call = a->sid.n > 0;
     if (!a->call)
         a->sid = http_param_get(&a->form, "MessageSid");
-    i = is_sid(a->sid) ? find_repeated(g, a->sid, &before) : NULL;
+    i = is_sid(a->sid) ? find_ack_by_sid(g, a->sid, &before) : NULL;
     if (!is_sid(a->sid))
         out_reply_error(out, r->id, 400, "neither a call nor a message");
     else if (i != NULL)
-        repeat(g, a, i, before, out);
+        reply_to_duplicate(g, a, i, before, out);
     else if (a->call)
-        take_key(g, a, query, out);
+        handle_key_press(g, a, query, out);
     else
-        take_text(g, a, out);
+        handle_text_message(g, a, out);
 }
 
-void phone_answer(struct global *g, const struct engine_request *r, struct out *out)
+void twilio_webhook_post(struct global *g, const struct engine_request *r, struct out *out)
 {
-    struct answer a = {.request_id = r->id};
+    struct twilio_request a = {.request_id = r->id};
     struct http_params query;
     bool any = true;
 
@@ -789,17 +804,18 @@ void phone_answer(struct global *g, const struct engine_request *r, struct out *
     } else {
         query = http_query_parse(r->query, out_arena(out));
         a.form = http_query_parse(r->body, out_arena(out));
-        if (!phone_report(g, r, &query, &a.form, out))
-            take(g, r, &query, &a, out);
+        if (!twilio_status_handle(g, r, &query, &a.form, out))
+            handle_phone_input(g, r, &query, &a, out);
     }
 }
 
-void phone_metrics(const struct global *g, struct metrics *m)
+void twilio_acks_metrics(const struct global *g, struct metrics *m)
 {
     static const char *const names[] = {
-        [PHONE_ACKED] = "acknowledged", [PHONE_REPEATED] = "repeated", [PHONE_NOTHING] = "nothing",
-        [PHONE_UNCLEAR] = "unclear",    [PHONE_UNKNOWN] = "unknown",   [PHONE_STOPPED] = "stopped",
-        [PHONE_KEYWORD] = "keyword",    [PHONE_FORGED] = "forged"};
+        [PHONE_ACKED] = "acknowledged",     [PHONE_REPEATED] = "repeated",
+        [PHONE_NOTHING_TO_ACK] = "nothing", [PHONE_UNCLEAR] = "unclear",
+        [PHONE_UNKNOWN] = "unknown",        [PHONE_OPTED_OUT] = "stopped",
+        [PHONE_KEYWORD] = "keyword",        [PHONE_FORGED] = "forged"};
 
     metrics_family(m, "tocsin_global_phone_answers_total", "counter",
                    "Answers from phones, by what came of them.");

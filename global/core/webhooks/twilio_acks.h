@@ -23,12 +23,12 @@ enum phone_result {
     PHONE_REPEATED, /* A duplicate request. Twilio retries a request if it gets no response. */
     /* There was nothing to acknowledge, for example because the incident is already resolved or
      * acknowledged. */
-    PHONE_NOTHING,
-    PHONE_UNCLEAR, /* The reply was not understood, or could refer to several incidents. */
-    PHONE_UNKNOWN, /* The phone number belongs to no user or receiver. */
-    PHONE_STOPPED, /* The sender opted out, so Twilio stops sending them text messages. */
-    PHONE_KEYWORD, /* A keyword such as START or HELP, which Twilio answers itself. */
-    PHONE_FORGED,  /* The signature was missing or invalid. */
+    PHONE_NOTHING_TO_ACK,
+    PHONE_UNCLEAR,   /* The reply was not understood, or could refer to several incidents. */
+    PHONE_UNKNOWN,   /* The phone number belongs to no user or receiver. */
+    PHONE_OPTED_OUT, /* The sender opted out, so Twilio stops sending them text messages. */
+    PHONE_KEYWORD,   /* A keyword such as START or HELP, which Twilio answers itself. */
+    PHONE_FORGED,    /* The signature was missing or invalid. */
     PHONE_RESULTS
 };
 
@@ -41,7 +41,7 @@ enum phone_result {
 struct phone_answers *phone_answers_new(void);
 void phone_answers_free(struct global *g);
 
-void phone_answer(struct global *g, const struct engine_request *r, struct out *out);
+void twilio_webhook_post(struct global *g, const struct engine_request *r, struct out *out);
 /* Counts a page that Twilio could not deliver. */
-void phone_count_undelivered(struct global *g);
-void phone_metrics(const struct global *g, struct metrics *m);
+void twilio_count_undelivered(struct global *g);
+void twilio_acks_metrics(const struct global *g, struct metrics *m);

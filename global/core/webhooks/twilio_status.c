@@ -20,9 +20,9 @@
  * proves that a person answered. Every call that requests a status callback also prompts for a key
  * press. */
 static const struct {
-    const char *status, *words;
+    const char *status, *description;
     bool rang;
-} ends[] = {
+} failure_statuses[] = {
     {"failed", "it could not be sent", false},
     {"undelivered", "the phone has not got it", false},
     {"canceled", "it was called off", false},
@@ -34,7 +34,7 @@ static const struct {
 /* Explanations of common Twilio error codes, so that operators need not look them up at
  * https://www.twilio.com/docs/api/errors */
 static const struct {
-    const char *code, *words;
+    const char *code, *description;
 } errors[] = {
     {TWILIO_OPTED_OUT, "they have answered STOP, and must answer START"},
     {"30003", "the phone is off or out of reach"},
@@ -45,16 +45,16 @@ static const struct {
     {"30034", "your number is not registered for the USA"},
 };
 
-static const char *words_of(struct str code)
+static const char *explain_error(struct str code)
 {
     for (size_t i = 0; i < ARRAY_SIZE(errors); i++) {
         if (str_eq_c(code, errors[i].code))
-            return errors[i].words;
+            return errors[i].description;
     }
     return "";
 }
 
-static void copy(char *ret, size_t size, struct str text)
+static void copy_str(char *ret, size_t size, struct str text)
 {
     (void)snprintf(ret, size, STR_FMT, STR_ARG(str_sub(text, 0, size - 1)));
 }
@@ -64,32 +64,33 @@ static struct str recipient(const struct http_params *form, struct out *out)
     return phone_number(http_param_get(form, "To"), out_arena(out));
 }
 
-static void note_end(struct global *g, size_t end, const struct http_params *query,
-                     const struct http_params *form, struct out *out)
+static void record_failure(struct global *g, size_t failure, const struct http_params *query,
+                           const struct http_params *form, struct out *out)
 {
     struct str code = http_param_get(form, "ErrorCode");
-    const char *words = words_of(code);
-    struct undelivered u = {.rang = ends[end].rang, .busy = strcmp(ends[end].status, "busy") == 0};
+    const char *description = explain_error(code);
+    struct undelivered u = {.rang = failure_statuses[failure].rang,
+                            .busy = strcmp(failure_statuses[failure].status, "busy") == 0};
 
-    copy(u.incident, sizeof(u.incident), http_param_get(query, "incident"));
-    copy(u.target, sizeof(u.target), http_param_get(query, "target"));
-    copy(u.reason, sizeof(u.reason), http_param_get(query, "reason"));
-    copy(u.page, sizeof(u.page), http_param_get(query, TWILIO_REPORT_OF));
-    (void)snprintf(u.why, sizeof(u.why), "%s%s%s%s%.*s%s", ends[end].words,
-                   words[0] != '\0' ? ": " : "", words, code.n > 0 ? " (Twilio's error " : "",
-                   (int)min_i64((int64_t)code.n, 8), code.p != NULL ? code.p : "",
-                   code.n > 0 ? ")" : "");
+    copy_str(u.incident, sizeof(u.incident), http_param_get(query, "incident"));
+    copy_str(u.target, sizeof(u.target), http_param_get(query, "target"));
+    copy_str(u.reason, sizeof(u.reason), http_param_get(query, "reason"));
+    copy_str(u.page, sizeof(u.page), http_param_get(query, TWILIO_REPORT_OF));
+    (void)snprintf(u.why, sizeof(u.why), "%s%s%s%s%.*s%s", failure_statuses[failure].description,
+                   description[0] != '\0' ? ": " : "", description,
+                   code.n > 0 ? " (Twilio's error " : "", (int)min_i64((int64_t)code.n, 8),
+                   code.p != NULL ? code.p : "", code.n > 0 ? ")" : "");
     if (!phone_lose(g, &u, out))
         return;
     if (str_eq_c(code, TWILIO_OPTED_OUT))
         opt_outs_set(g, recipient(form, out), true, out);
-    phone_count_undelivered(g);
+    twilio_count_undelivered(g);
     OUT_LOG(out, LOG_WARN, "phone", "a page was not delivered", KV("incident", u.incident),
             KV("target", u.target), KV("why", u.why));
 }
 
-static void note_delivery(struct global *g, const struct http_params *query,
-                          const struct http_params *form, struct out *out)
+static void record_delivery(struct global *g, const struct http_params *query,
+                            const struct http_params *form, struct out *out)
 {
     struct incident *i = incident_get(g, http_param_get(query, "incident"));
 
@@ -101,8 +102,9 @@ static void note_delivery(struct global *g, const struct http_params *query,
     incident_changed(g, i);
 }
 
-bool phone_report(struct global *g, const struct engine_request *r, const struct http_params *query,
-                  const struct http_params *form, struct out *out)
+bool twilio_status_handle(struct global *g, const struct engine_request *r,
+                          const struct http_params *query, const struct http_params *form,
+                          struct out *out)
 {
     struct str status = http_param_get(form, "MessageStatus");
     bool answered;
@@ -112,12 +114,12 @@ bool phone_report(struct global *g, const struct engine_request *r, const struct
     if (status.n == 0)
         status = http_param_get(form, "CallStatus");
     if (str_eq_c(status, "delivered"))
-        note_delivery(g, query, form, out);
+        record_delivery(g, query, form, out);
     answered =
         str_eq_c(status, "completed") && phone_key_was_pressed(g, http_param_get(form, "CallSid"));
-    for (size_t i = 0; i < ARRAY_SIZE(ends) && !answered; i++) {
-        if (str_eq_c(status, ends[i].status))
-            note_end(g, i, query, form, out);
+    for (size_t i = 0; i < ARRAY_SIZE(failure_statuses) && !answered; i++) {
+        if (str_eq_c(status, failure_statuses[i].status))
+            record_failure(g, i, query, form, out);
     }
     out_reply(out, &(struct engine_reply){.request_id = r->id, .status = 204});
     return true;

@@ -12,5 +12,6 @@ struct out;
 /* Handles the request and returns true if it is a status callback for a page. Otherwise returns
  * false without responding. The caller must have verified the signature, and passes the parsed
  * query and form body. */
-bool phone_report(struct global *g, const struct engine_request *r, const struct http_params *query,
-                  const struct http_params *form, struct out *out);
+bool twilio_status_handle(struct global *g, const struct engine_request *r,
+                          const struct http_params *query, const struct http_params *form,
+                          struct out *out);
