@@ -15,15 +15,18 @@
 #include <stdio.h>
 
 #define COMPONENT "schedule"
-/* After their end, while there is room: calendars begin with the last month (calendar.c). An event
- * that an override has cut would else be whole again there, as programs have seen it before. */
+/* How long an override is kept after it ends, unless the table is full. Calendar feeds include the
+ * previous month (api/calendar.c). If the override were removed earlier, a past shift that it had
+ * shortened would change back to its full length in users' calendars. */
 #define SHOWN_MS (62 * MS_PER_DAY)
-#define REPEATS_MS (30 * MS_PER_S) /* of who asks again, as no answer came */
+/* Maximum difference between the start or end times of an override and a retry of the same
+ * request. */
+#define REPEATS_MS (30 * MS_PER_S)
 
 struct overrides {
-    struct override *v; /* by (n, node) */
+    struct override *v; /* Sorted by (n, node). */
     size_t n, cap;
-    int64_t next_wall_ms; /* when one ends, or is forgotten */
+    int64_t next_wall_ms; /* When the next override ends or is due for removal. */
     uint64_t refused;
 };
 
@@ -67,9 +70,10 @@ struct override_list overrides_all(const struct global *g)
     return (struct override_list){.v = state_of(g)->v, .n = state_of(g)->n};
 }
 
-/* ---- registers ---- */
+/* ---- replication ---- */
 
-/* Edges keep what is `resolved` no longer than they have to. */
+/* Publishes the override's mirror. An override that has ended gets the state "resolved", so that
+ * edges do not keep it longer than necessary. */
 static void tell(struct global *g, const struct override *o, struct out *out)
 {
     struct json_writer w;
@@ -112,7 +116,8 @@ static struct override *insert(struct global *g, const struct override *o)
     return &t->v[at];
 }
 
-/* For those that are kept in any case; overrides_step lets others go for them. */
+/* Returns whether another override can be added. Overrides that ended more than OVERRIDES_KEPT_MS
+ * ago do not count, because overrides_step evicts them when the table is full. */
 static bool has_room(const struct global *g)
 {
     size_t n = 0;
@@ -141,7 +146,9 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u, 
         state_of(g)->refused++;
         return MERGE_IGNORED;
     }
-    mirror_note_end(u, 0); /* it goes when the override does, not with old incidents */
+    /* Clear the end time, so that the mirror is removed with the override instead of expiring like
+     * a resolved incident. */
+    mirror_note_end(u, 0);
     if (o == NULL) {
         (void)insert(g, &said);
     } else if (said.cancelled && !o->cancelled) {
@@ -158,7 +165,7 @@ static void republish(struct global *g, const struct mirror_update *u, struct ou
     tell(g, find(g, u->id), out);
 }
 
-/* ---- life ---- */
+/* ---- module state and expiry ---- */
 
 static void *new_state(void)
 {
@@ -238,9 +245,10 @@ void overrides_metrics(const struct global *g, struct metrics *m)
                     state_of(g)->refused);
 }
 
-/* ---- making ---- */
+/* ---- creating and canceling overrides ---- */
 
-/* One that begins now begins later when it is asked for again. */
+/* Returns whether two times are close enough to count as equal. An override that starts "now" gets
+ * a slightly later start time when its request is retried. */
 static bool near(int64_t a, int64_t b)
 {
     return max_i64(a, b) - min_i64(a, b) <= REPEATS_MS;
@@ -253,7 +261,7 @@ static bool says_the_same(const struct override *a, const struct override *b)
            near(a->starts_wall_ms, b->starts_wall_ms) && near(a->ends_wall_ms, b->ends_wall_ms);
 }
 
-/* Nobody has put another one in its place since. */
+/* Returns whether no later override of the same schedule overlaps `o`, ignoring canceled ones. */
 static bool is_last_word(const struct global *g, const struct override *o)
 {
     for (const struct override *v = o + 1; v < state_of(g)->v + state_of(g)->n; v++) {
@@ -304,7 +312,7 @@ void override_cancel(struct global *g, struct str id, struct out *out)
             KV("user", o->user), KV("id", o->id));
 }
 
-/* ---- who is on call ---- */
+/* ---- determining who is on call ---- */
 
 struct schedule_overrides overrides_under(const struct global *g, const struct global_config *c,
                                           const struct schedule *s, struct arena *a)
@@ -320,7 +328,7 @@ struct schedule_overrides overrides_under(const struct global *g, const struct g
         person = global_config_find_user(c, str_from(o->user));
         instead = global_config_find_user(c, str_from(o->instead_of));
         if (person == NULL || (instead == NULL && o->instead_of[0] != '\0'))
-            continue; /* whoever left is nobody's stand-in */
+            continue; /* Ignore an override that names a user who has been removed. */
         v[n++] = (struct schedule_override){.person = person,
                                             .instead_of = instead,
                                             .swap = o->swap,
@@ -346,7 +354,7 @@ struct shift on_call(const struct global *g, const struct schedule *s)
     return ret;
 }
 
-/* By the names that it has: somebody has left, or a schedule is called otherwise now. */
+/* Returns whether the override names a user or schedule that has been removed or renamed. */
 static bool is_void(const struct global *g, const struct override *o)
 {
     return global_config_find_schedule(node_config(g), str_from(o->schedule)) == NULL ||

@@ -1,8 +1,11 @@
-/* Overrides of schedules: made at any global node, in force at all of them. Each is a register like
- * an incident's position (mirrors.h), under the name "override/ID", so it travels and is stored as
- * those are. It never changes but for being taken back, which is final: nodes may hear of it in any
- * order. They apply in the order of (n, node), and each node counts on from the highest n that it
- * knows. Who is on call: the schedule (schedule.h) with these. */
+/* Owns the schedule overrides, and combines them with the schedules (config/schedule.h) to
+ * determine who is on call.
+ *
+ * An override can be created at any global node and applies at all of them. Each override is a
+ * mirror named "override/ID", which is replicated and stored like an incident's mirror (mirrors.h).
+ * The only possible change is cancellation, which is permanent, so nodes can receive updates in any
+ * order. Overrides apply in the order of (n, node), and a node gives a new override the highest `n`
+ * that it knows plus one. */
 #pragma once
 
 #include "common/core/engine/engine.h"
@@ -12,7 +15,9 @@
 #define OVERRIDE_KEY "override/"
 #define OVERRIDES_MAX 5000
 #define OVERRIDE_MS_MAX (366 * MS_PER_DAY)
-#define OVERRIDES_KEPT_MS (5 * MS_PER_DAY) /* after their end, so that one sees who it was */
+/* Minimum time for which an override is kept after it ends, so that users can see who was on
+ * call. */
+#define OVERRIDES_KEPT_MS (5 * MS_PER_DAY)
 #define OVERRIDE_ID_N 16
 
 struct global;
@@ -20,9 +25,12 @@ struct global_config;
 struct mirror_kind;
 struct schedule;
 
-struct override { /* as a person has asked for it; names that the configuration may have lost */
+/* An override as the user requested it. The schedule and users that it names may no longer be in
+ * the configuration. */
+struct override {
     char id[OVERRIDE_ID_N + 1];
-    char schedule[64], user[64], instead_of[64]; /* the latter "": whoever it is */
+    /* `instead_of` is "" if `user` replaces anyone who would be on call. */
+    char schedule[64], user[64], instead_of[64];
     bool swap;
     int64_t starts_wall_ms, ends_wall_ms;
     char by[129], comment[257];
@@ -30,7 +38,7 @@ struct override { /* as a person has asked for it; names that the configuration 
     uint64_t n;
     char node[IDENTITY_NAME_MAX + 1];
     bool cancelled;
-    bool over; /* its end has been told */
+    bool over; /* True once overrides_step has processed the end of the override. */
 };
 
 struct override_list {
@@ -40,31 +48,36 @@ struct override_list {
 
 extern const struct mirror_kind override_mirror_kind;
 
-/* Once a step; the next wake-up, mono. */
+/* Processes overrides that have ended, and removes old ones. Call it once per engine step. Returns
+ * the monotonic time at which to call it again. */
 int64_t overrides_step(struct global *g, struct out *out);
 void overrides_metrics(const struct global *g, struct metrics *m);
 
-/* Those that hold for the schedule by the present configuration; in the arena. */
+/* Returns the overrides that apply to the schedule under the current configuration. The result is
+ * allocated in the arena. */
 struct schedule_overrides overrides_of(const struct global *g, const struct schedule *s,
                                        struct arena *a);
-/* The same under another configuration, which `s` belongs to. */
+/* Works like overrides_of for the configuration `c`, which `s` must belong to. */
 struct schedule_overrides overrides_under(const struct global *g, const struct global_config *c,
                                           const struct schedule *s, struct arena *a);
-/* Who is on call now. */
+/* Returns the schedule's current shift, with overrides applied. */
 struct shift on_call(const struct global *g, const struct schedule *s);
 
-/* Logs each override that names a user or schedule that the configuration lacks. */
+/* Logs a warning for each current or future override that names a user or schedule that is not in
+ * the configuration. */
 void overrides_log_void(const struct global *g, struct out *out);
 
-/* ---- for the API ---- */
+/* ---- functions for the API ---- */
 
-/* The one that says the same, if it is in force and the last word: whoever asks again adds nothing.
- * NULL: there is none. */
+/* Returns an existing override that is equivalent to `o` and has not been canceled or superseded,
+ * or NULL if there is none. This prevents a retried request from creating a duplicate. */
 const struct override *override_same(const struct global *g, const struct override *o);
-/* Completes o and has it in force. False: there is no room. */
+/* Assigns an ID and a sequence number to `o`, adds it and replicates it. Returns false if the table
+ * is full. */
 bool override_make(struct global *g, struct override *o, struct out *out);
-const struct override *override_find(const struct global *g, struct str id); /* NULL */
-/* Returns all overrides in the order in which they apply. The list is valid until the next
- * change. */
+/* Returns the override with this ID, or NULL if there is none. */
+const struct override *override_find(const struct global *g, struct str id);
+/* Returns all overrides in the order in which they apply. The list is valid until the overrides
+ * next change. */
 struct override_list overrides_all(const struct global *g);
 void override_cancel(struct global *g, struct str id, struct out *out);

@@ -8,7 +8,7 @@
 #include "global/core/oncall/overrides.h"
 #include "global/core/oncall/user_notices.h"
 
-/* The holder of a duty under one configuration: a schedule, a fixed person, or neither. */
+/* Who fills an on-call position under one configuration: a schedule, a fixed person, or neither. */
 struct rota {
     const struct schedule *schedule;
     struct schedule_overrides overrides;
@@ -18,12 +18,13 @@ struct rota {
 /* A schedule or a team's role, before and after the reload. */
 struct comparison {
     struct global_config *old;
-    struct str duty; /* its name in messages */
+    struct str duty; /* Name of the schedule or role, as shown in messages. */
     struct rota before, after;
 };
 
 struct handover {
-    const struct person *from, *to; /* of the old and the new configuration; NULL for nobody */
+    /* The on-call person under the old and the new configuration, or NULL if there is none. */
+    const struct person *from, *to;
     int64_t starts_wall_ms;
 };
 
@@ -50,8 +51,8 @@ static struct str name_of(const struct person *p)
     return p != NULL ? p->user.name : STR("nobody");
 }
 
-/* Finds the first instant in [from, until) at which the two configurations name different people.
- */
+/* Finds the first time in [from_wall_ms, until_wall_ms) at which the two configurations have
+ * different people on call. Returns false if there is none. */
 static bool find_handover(const struct global *g, const struct comparison *c, int64_t from_wall_ms,
                           int64_t until_wall_ms, struct handover *ret)
 {
@@ -80,7 +81,8 @@ static struct str start_words(const struct global *g, const struct comparison *c
     return zone_format_readable(a, zone, h->starts_wall_ms, &node_context(g)->zones);
 }
 
-/* A user whom the reload removed is notified with the contacts of the old configuration. */
+/* Sends `reader` a notice about the handover. If the reload removed that user, their contact
+ * details from the old configuration are used. */
 static void notify(struct global *g, const struct comparison *c, const struct handover *h,
                    const struct person *reader, struct out *out)
 {
@@ -127,8 +129,8 @@ static bool was_removed(const struct global *g, const struct person *p)
     return p != NULL && global_config_find_user(node_config(g), p->user.name) == NULL;
 }
 
-/* The person who arranged a substitute counts on it, so the loss of a future override is news, too.
- */
+/* Reports future overrides that no longer apply because the reload removed one of their users. The
+ * person who arranged a substitute relies on the override, so they need to know in advance. */
 static void compare_overrides(struct global *g, const struct comparison *c, struct out *out)
 {
     for (size_t i = 0; i < c->before.overrides.n; i++) {
@@ -150,14 +152,15 @@ static void compare_schedule(struct global *g, struct global_config *old, const 
     struct comparison c = {.old = old, .duty = s->name};
 
     if (before == NULL)
-        return; /* a new schedule matters only through a role that uses it */
+        return; /* A new schedule matters only if a role uses it, which compare_role checks. */
     c.before = rota_of(g, old, before, NULL, a);
     c.after = rota_of(g, node_config(g), s, NULL, a);
     compare_now(g, &c, out);
     compare_overrides(g, &c, out);
 }
 
-/* A role that keeps its schedule is covered by compare_schedule. */
+/* Reports a change of the person who fills a team's role. If the role uses the same schedule as
+ * before, compare_schedule reports the change instead. */
 static void compare_role(struct global *g, struct global_config *old, const struct team *t,
                          const struct team_role *role, struct arena *a, struct out *out)
 {

@@ -1,6 +1,7 @@
-/* A reload can change who is on call without anyone intending it, for example when it removes a
- * user from a rotation. Both people are notified, as they are for an override (on_call_news.h).
- * Every node logs the change, and one of them sends the messages when it reloads. */
+/* Notifies people when a reload changes who is on call. This can happen unintentionally, for
+ * example when a user is removed from a rotation. Both the outgoing and the incoming person are
+ * notified, as they are for an override (shift_notices.h). Every node logs the change when it
+ * reloads, but only one node sends the notices. */
 #pragma once
 
 #include "common/base/base.h"
@@ -9,5 +10,6 @@ struct global;
 struct global_config;
 struct out;
 
-/* Compares the current configuration with `old`, which is NULL when the node starts. */
+/* Compares who is on call under the current configuration and under `old`, and reports the
+ * differences. `old` is NULL at startup. */
 void on_call_reloaded(struct global *g, struct global_config *old, struct out *out);

@@ -16,14 +16,15 @@ struct news {
     bool back;
 };
 
-/* Whose shift it is, or is not any more, from then on. */
+/* A period in which a person gains or loses a shift. */
 struct change {
     const struct person *person;
     bool gains;
     int64_t starts_wall_ms, ends_wall_ms;
 };
 
-/* By the reader's clock, or the schedule's. */
+/* Formats the period in the reader's time zone, or in the schedule's zone if the reader has
+ * none. */
 static struct str when(const struct global *g, const struct news *n, const struct person *reader,
                        int64_t starts_wall_ms, int64_t ends_wall_ms, struct arena *a)
 {
@@ -39,7 +40,8 @@ static struct str when(const struct global *g, const struct news *n, const struc
         STR_ARG(zone_format_readable(a, zone, ends_wall_ms, &node_context(g)->zones)));
 }
 
-/* gains: the reader is the one who takes over. */
+/* Returns the title of the notice for one of the two users that the override names. `gains` is true
+ * for the user who takes over the shifts. */
 static struct str title_of(const struct override *o, bool gains, bool back, struct arena *a)
 {
     const char *other = gains ? o->instead_of : o->user;
@@ -90,14 +92,15 @@ static void tell_named(struct global *g, const struct news *n, const char *name,
         tell(g, n, &c, title_of(o, gains, n->back, out_arena(out)), out);
 }
 
-/* ---- those whom it does not name ---- */
+/* ---- affected people who are not named in the override ---- */
 
 static bool is_named(const struct override *o, const struct person *p)
 {
     return str_eq_c(p->user.name, o->user) || str_eq_c(p->user.name, o->instead_of);
 }
 
-/* The first change is enough to look at the schedule. */
+/* Records that `p` gains or loses a shift. Only the first continuous period is kept for each
+ * person, because one notice is enough to make them check the schedule. */
 static void note(const struct override *o, struct change v[OTHERS_MAX], size_t *n,
                  const struct person *p, bool gains, int64_t from_ms, int64_t until_ms)
 {

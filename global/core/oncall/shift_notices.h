@@ -1,6 +1,6 @@
-/* Somebody else has changed when a person is on call: they hear of it at once, as nobody answers a
- * page who does not know that it is their turn. It comes as reminders do (reminders.h), from the
- * node that took the change. What people do about their own shifts they know. */
+/* Notifies people immediately when an override changes their shifts, because a person who does not
+ * know that they are on call may miss a page. The node that accepted the change sends the notices
+ * (user_notices.h). The user who made the change is not notified. */
 #pragma once
 
 #include "global/core/config/schedule.h"
@@ -9,6 +9,7 @@ struct global;
 struct out;
 struct override;
 
-/* o has come into force by `by`, or, back, was taken back by them. before: what held until then. */
+/* Notifies the people affected by the override `o`, which the user `by` has created, or has
+ * canceled if `back` is true. `before` holds the schedule's overrides before that change. */
 void on_call_news(struct global *g, const struct override *o, struct schedule_overrides before,
                   struct str by, bool back, struct out *out);

@@ -17,7 +17,7 @@
 
 struct reminder {
     struct outbox_message outgoing;
-    struct arena *arena; /* Holds the notice. */
+    struct arena *arena; /* Owns the memory of `notice`. */
     const struct notice *notice;
 };
 
@@ -32,7 +32,7 @@ void reminders_start(struct global *g)
               fnv1a_64(FNV1A_64_BASIS, node_context(g)->boot, strlen(node_context(g)->boot)));
 }
 
-/* ---- who tells whom ---- */
+/* ---- choosing the sending node and the receiver ---- */
 
 bool reminder_is_ours(const struct global *g, struct str subject)
 {
@@ -57,7 +57,8 @@ static bool keeps_open(const struct receiver *r)
     return false;
 }
 
-/* NULL: they are only woken. */
+/* Returns the person's least intrusive receiver, or NULL if all their receivers would keep the
+ * notice open as a page. */
 static const struct receiver *quiet_receiver(const struct person *p)
 {
     const struct receiver *other = NULL;
@@ -73,7 +74,7 @@ static const struct receiver *quiet_receiver(const struct person *p)
     return other;
 }
 
-/* ---- what it says ---- */
+/* ---- building notices ---- */
 
 static struct labels pairs_of(struct arena *a, struct label first, struct label second)
 {
@@ -149,7 +150,7 @@ void reminder_tell(struct global *g, const struct reminder_text *t, const struct
         add(g, t, p, to, i);
 }
 
-/* ---- silences ---- */
+/* ---- silence reminders ---- */
 
 static struct str summary(const struct global *g, const struct silence *s, size_t firing,
                           const struct person *p, struct arena *a)
@@ -183,7 +184,7 @@ void reminder_add(struct global *g, const struct silence *s, size_t firing, stru
                       p, out);
 }
 
-/* ---- sending ---- */
+/* ---- sending notices ---- */
 
 static const struct notice *build(void *g UNUSED, struct outbox_message *m, struct now now UNUSED,
                                   struct out *out UNUSED)

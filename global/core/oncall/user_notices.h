@@ -1,16 +1,18 @@
-/* What users of global.yml hear besides pages: by the first of their receivers that only sends mail
- * or chat, else by the first at which nothing stays open.
+/* Sends users notices that are not pages, such as shift changes and silence reminders. A notice
+ * goes to the user's first receiver that only sends email or chat messages. If there is none, it
+ * goes to their first receiver that does not keep pages open. The module owns the pending notices,
+ * which are not stored.
  *
- * Whoever has silenced something for more than a day may have forgotten it. So its author hears of
- * it: a day before its end, and at its end. Of the nodes that are alive one tells it. Should that
- * one fail meanwhile nobody does; every node's log has it. */
+ * The author of a silence that lasts longer than a day may have forgotten it, so they are reminded
+ * one day before it ends and again when it ends. One of the live nodes sends the reminder. If that
+ * node fails first, the reminder is lost, but every node still logs the event. */
 #pragma once
 
 #include "common/core/notify/outbox.h"
 
-#define REMINDERS_MAX 1000 /* on their way; more are only in the log */
+#define REMINDERS_MAX 1000 /* Limit on pending notices. Further notices are logged and dropped. */
 
-/* Why a message comes: what templates see as the notification's reason. */
+/* The reasons for a notice, which templates see as the notification's reason. */
 #define REMINDER_SILENCE "silence"
 #define REMINDER_ON_CALL "on call"
 
@@ -20,24 +22,27 @@ struct person;
 struct silence;
 
 struct reminder_text {
-    struct str about;          /* the id of what it speaks of */
-    const char *reason;        /* one of those above */
-    struct str title, summary; /* the alert's name; more about it */
-    struct str comment;        /* what somebody has said to it; may be "" */
-    /* The configuration that defines the person, if it is not the current one; else NULL. */
+    /* ID of the silence or override, or name of the schedule or role, that the notice is about. */
+    struct str about;
+    const char *reason;        /* REMINDER_SILENCE or REMINDER_ON_CALL. */
+    struct str title, summary; /* Sent as the `alertname` label and the `summary` annotation. */
+    struct str comment;        /* A user's comment, or "" if there is none. */
+    /* The configuration that defines the recipient, or NULL for the current configuration. */
     struct global_config *config;
 };
 
 extern const struct outbox_kind user_notice_kind;
 
-/* Seeds the retry jitter from the boot ID. Call it before the first message. */
+/* Seeds the retry jitter from the boot ID. Call it before sending the first notice. */
 void reminders_start(struct global *g);
 
-/* True at one of the live nodes, so that a message about `subject` is sent once. */
+/* Returns whether this node should send the notices about `subject`. Only one of the live nodes
+ * returns true, so that each notice is sent once. */
 bool reminder_is_ours(const struct global *g, struct str subject);
-/* This node tells p. */
+/* Sends a notice to the person `p` from this node. */
 void reminder_tell(struct global *g, const struct reminder_text *t, const struct person *p,
                    struct out *out);
 
-/* firing: alerts that it silences. */
+/* Reminds the author of a silence that it will end soon or has ended. `firing` is the number of
+ * firing alerts that the silence matches. */
 void reminder_add(struct global *g, const struct silence *s, size_t firing, struct out *out);

@@ -10,7 +10,7 @@
 
 struct ack_links {
     struct link_rate_limit tries;
-    bool by_link; /* the current request was admitted by the key of a link */
+    bool by_link; /* The current request was authenticated by a link key. */
 };
 
 struct ack_links *ack_links_new(void)

@@ -1,4 +1,6 @@
-/* The links in pages: where they lead, and what their key allows. */
+/* Builds the links in pages, and checks the key that lets a recipient act on an incident without
+ * logging in. A key is valid for one user and one incident, and it expires. The module owns the
+ * rate limit for invalid keys. */
 #pragma once
 
 #include "common/base/str.h"
@@ -14,22 +16,25 @@ struct person;
 struct ack_links *ack_links_new(void);
 void ack_links_free(struct global *g);
 
-/* Where people find the web page: `web_url`, which names all nodes, or else this node. */
+/* Returns the base URL of the web interface. This is `web_url`, which is shared by all nodes, or
+ * this node's external URL if `web_url` is not set. */
 struct str link_base(const struct global *g);
-/* The incident's page. With a person it has the key that lets them act there without a login: only
- * for messages that go to them alone. */
+/* Returns the URL of the incident in the web interface. If `to` is not NULL, the URL contains a key
+ * that lets that person act without logging in, so it must not be sent to anyone else. */
 struct str link_url(const struct global *g, const struct incident *i, const struct person *to,
                     struct arena *a);
 
-/* The key in a request; "": none. */
+/* Returns the link key from the request's query string, or "" if there is none. */
 struct str link_key(const struct engine_request *r);
-/* Whether it holds for the incident: *ret is then the same request by the person whom it names, and
- * link_is_used returns true. Else it has been answered, in words for whoever holds the phone. */
+/* Checks the request's link key for the incident. If the key is valid, sets *ret to a copy of the
+ * request that is authenticated as the key's user, and link_is_used then returns true. Otherwise
+ * replies with an error message written for the page's recipient, and returns false. */
 bool link_admits(struct global *g, const struct engine_request *r, struct str incident,
                  struct engine_request *ret, struct out *out);
-/* Call it at the start of every request to the web listener. */
+/* Resets the result of link_is_used. Call it at the start of every request to the web listener. */
 void link_reset(struct global *g);
-/* Returns whether link_admits has admitted the current request. */
+/* Returns whether the current request was authenticated by a link key. */
 bool link_is_used(const struct global *g);
-/* What is written with an act: it says so when it was done by link. */
+/* Returns the comment to record with an action. If the request was authenticated by a link key, a
+ * note about that is added. */
 struct str link_comment(const struct global *g, struct str comment, struct out *out);

@@ -26,8 +26,9 @@ void incident_drop_ack(struct global *g, struct incident *i, struct str id, stru
     incident_changed(g, i);
 }
 
-/* Each node takes back by itself what has outlived its time: by what it holds, they know that it is
- * the same. */
+/* Returns the ID of the newest active acknowledgement, or "" if there is none. Several nodes may
+ * revoke the same expired acknowledgement independently, so they use this ID to deduplicate their
+ * timeline entries. */
 static struct str newest_that_holds(const struct incident *i)
 {
     const struct ack *newest = NULL;

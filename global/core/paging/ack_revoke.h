@@ -1,4 +1,5 @@
-/* Revokes acknowledgements, so that paging resumes. */
+/* Revokes acknowledgements, so that paging resumes. A revoked acknowledgement stays in the
+ * incident's list, and the revocation is recorded in the timeline. */
 #pragma once
 
 #include "common/base/str.h"
@@ -7,11 +8,13 @@ struct global;
 struct incident;
 struct out;
 
-/* Those whose id begins so, given before that time. False: there is none that holds. */
+/* Revokes the acknowledgements whose ID starts with `prefix` and that were given before
+ * `before_wall_ms`. Returns false if no active acknowledgement matches. */
 bool incident_revoke_foreign_acks(struct global *g, struct incident *i, struct str prefix,
                                   int64_t before_wall_ms, struct str who, const char *why,
                                   struct out *out);
-/* The store did not take it: it has never held. */
+/* Revokes an acknowledgement that could not be written to the database. The incident continues as
+ * if the acknowledgement had never been given. */
 void incident_drop_ack(struct global *g, struct incident *i, struct str id, struct out *out);
 void incident_revoke_acks(struct global *g, struct incident *i, struct str who, const char *why,
                           struct out *out);

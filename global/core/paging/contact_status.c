@@ -12,9 +12,9 @@
 
 #define USER_FIELD ".User."
 
-/* ---- templates ---- */
+/* ---- contact details in templates ---- */
 
-/* Removes the text up to the next `.User.NAME` from *rest, and returns NAME or "". */
+/* Advances *rest to the NAME of the next `.User.NAME`. Returns NAME, or "" if there is none. */
 static struct str next_contact(struct str *rest)
 {
     size_t n = 0;
@@ -70,7 +70,7 @@ struct str entry_phone_number(const struct receiver_integration *entry, const st
     return phone_number(address_of(((const struct twilio_config *)entry->config)->to, person), a);
 }
 
-/* ---- problems ---- */
+/* ---- finding unusable contact methods ---- */
 
 struct missing {
     const struct person *person;

@@ -1,4 +1,6 @@
-/* Whether a person's contact methods can work, as far as a node can tell without sending a page. */
+/* Checks whether a person's contact methods can work, as far as that can be determined without
+ * sending a page. It detects missing contact details, invalid addresses and phones that have opted
+ * out. */
 #pragma once
 
 #include "common/base/str.h"
@@ -9,19 +11,19 @@ struct person;
 struct receiver;
 struct receiver_integration;
 
-/* True if the template mentions `.User.NAME`. */
+/* Returns whether the template contains `.User.NAME`, where NAME is `name`. */
 bool contact_is_used(struct str template, struct str name);
-/* True if the template is `{{ .User.NAME }}` and nothing else. */
+/* Returns whether the template consists only of `{{ .User.NAME }}`, where NAME is `name`. */
 bool contact_is_address(struct str template, struct str name);
 
-/* True for a Twilio entry that sends text messages. */
+/* Returns whether this is a Twilio integration that sends text messages. */
 bool entry_sends_texts(const struct receiver_integration *entry);
-/* The number that a Twilio entry sends to, or "" if its template computes it. `person` is NULL for
- * a shared receiver. */
+/* Returns the phone number that a Twilio integration sends to, or "" if the number is only known
+ * after rendering a template. `person` is NULL for a shared receiver. */
 struct str entry_phone_number(const struct receiver_integration *entry, const struct person *person,
                               struct arena *a);
 
-/* A sentence about the contact methods that cannot work, or "" if there are none. */
+/* Returns a warning that lists the contact methods that cannot work, or "" if there are none. */
 struct str person_contact_warning(const struct global *g, const struct person *p, struct arena *a);
 struct str receiver_contact_warning(const struct global *g, const struct receiver *r,
                                     struct arena *a);

@@ -32,7 +32,7 @@ static const struct json_field fields[] = {
     FIELD(outdated, .optional = true),
 };
 
-/* ---- records ---- */
+/* ---- delivery records ---- */
 
 static void delivery_clear(struct delivery *d)
 {
@@ -52,7 +52,9 @@ static bool is_older(const struct delivery *a, const struct delivery *b)
     return a->order != b->order ? a->order < b->order : a->page < b->page;
 }
 
-/* All nodes drop the same records, so that a dropped record does not travel back and forth. */
+/* Adds a copy of the record, and evicts the oldest one if the table is full. Returns false if the
+ * new record is itself the oldest. All nodes evict the same records, so they do not keep sending an
+ * evicted record back to each other. */
 static bool insert(struct deliveries *t, const struct delivery *from)
 {
     struct delivery *d;
@@ -74,7 +76,8 @@ static bool insert(struct deliveries *t, const struct delivery *from)
     return true;
 }
 
-/* A failure is permanent. The latest acceptance decides which step the page belongs to. */
+/* Merges `from` into `d`, and returns whether `d` changed. A reported failure is never cleared. The
+ * latest acceptance determines which step the page belongs to. */
 static bool update(struct delivery *d, const struct delivery *from)
 {
     bool moves = from->accepted != d->accepted ? from->accepted : from->order > d->order;
@@ -231,7 +234,8 @@ bool deliveries_entry_failed(const struct incident *i, const char *target, size_
     return any;
 }
 
-/* A responder's mark stays while the policy moves on, and its reason is never used again. */
+/* Returns whether the delivery record is for the mark's page. The step is not compared for an added
+ * responder, because that mark is kept across steps and its reason is unique. */
 static bool is_of_mark(const struct incident *i, const struct delivery *d, const struct mark *m)
 {
     return strcmp(d->target, m->target) == 0 && strcmp(d->reason, m->reason) == 0 &&
@@ -251,7 +255,8 @@ bool mark_reached_nobody(const struct incident *i, const struct mark *m)
             return false;
         any = true;
     }
-    /* A mark without a record was paged under the previous owner, or by an older release. */
+    /* If the mark has no record, its page was sent under the previous owner or by an older release,
+     * so fall back to all records of the target. */
     return any || deliveries_target_failed(i, str_from(m->target));
 }
 
@@ -297,7 +302,8 @@ bool mark_is_outdated(const struct global *g, const struct incident *i, const st
     return has_flag(i, i->deliveries.reopened);
 }
 
-/* The flag names no recipient, so it counts while any recipient that can have set it is on call. */
+/* Returns whether the round's `reached` flag is still valid. The flag does not record who was
+ * reached, so it is valid while any recipient that could have set it is still on call. */
 static bool flag_still_counts(const struct global *g, const struct incident *i)
 {
     if (!has_flag(i, i->deliveries.reached) || has_flag(i, i->deliveries.reopened))
@@ -320,7 +326,7 @@ bool deliveries_round_still_reached(const struct global *g, const struct inciden
     return flag_still_counts(g, i);
 }
 
-/* ---- row and mirror ---- */
+/* ---- serialization and merging ---- */
 
 void deliveries_write(struct json_writer *w, const struct incident *i, bool with_records)
 {
@@ -349,7 +355,8 @@ void deliveries_read(const struct json_view *o, struct incident *i)
         i->deliveries.reached = this_round(i);
     if (json_view_is(reopened, JSON_BOOL) && reopened->truth)
         i->deliveries.reopened = this_round(i);
-    /* A row of an older release has neither field, and an upgrade must not restart its policy. */
+    /* A row written by an older release has no delivery information. If its policy has ended,
+     * assume that someone was reached, so that an upgrade does not resume the escalation. */
     if (i->terminal != NULL && list == NULL && !deliveries_round_reached(i))
         i->deliveries.reached = this_round(i);
     JSON_VIEW_EACH (list, it) {

@@ -1,19 +1,21 @@
-/* Which pages of an incident reached their recipient. A provider can accept a page and report
- * later that it was not delivered, so an accepted page counts only until such a report arrives.
+/* Tracks which pages of an incident reached their recipient. A provider can accept a page and
+ * report later that it was not delivered, so an accepted page counts as delivered only until such a
+ * report arrives.
  *
- * The report can arrive at any node, before or after the acceptance, and after the page's step has
- * ended. Both facts are therefore kept in one record per page, which is stored and mirrored with
- * the incident. Records only gain facts, so all nodes agree whatever the order of arrival. Pages to
- * receivers that never report need no record: one flag per round is enough for them.
+ * The report can arrive at any node, before or after the acceptance, and even after the page's step
+ * has ended. Both facts are therefore kept in one record per page, which is stored and mirrored
+ * with the incident. Facts are only ever added to a record, so all nodes agree regardless of the
+ * order of arrival. Pages to receivers that never send delivery reports need no record, because one
+ * flag per round is enough for them.
  *
- * A delivery is outdated if the resolved notification has followed it, or if its recipient has gone
- * off call. It then cannot make up for a later page that fails. */
+ * A delivery is outdated if the resolved notification was sent after it, or if its recipient has
+ * gone off call. An outdated delivery does not compensate for a later page that fails. */
 #pragma once
 
 #include "common/base/json/json.h"
 #include "common/base/json/json_view.h"
 
-#define DELIVERIES_MAX 128 /* per incident; the oldest record is dropped first */
+#define DELIVERIES_MAX 128 /* Limit per incident. The oldest record is dropped first. */
 
 struct deliveries;
 struct global;
@@ -28,27 +30,35 @@ void deliveries_fail(struct incident *i, struct str page_key, struct str target,
                      bool busy);
 void deliveries_confirm(struct incident *i, struct str page_key, struct str target,
                         struct str reason);
-/* Call it when the incident fires again after its resolved notification. */
+/* Marks the deliveries of the policy's pages as outdated. Call it when the incident fires again
+ * after its resolved notification. */
 void deliveries_outdate(struct incident *i);
 
-/* True if the mark's page was rejected, or was accepted and then reported as not delivered. */
+/* Returns whether the mark's page was rejected, or was accepted and then reported as
+ * undelivered. */
 bool mark_reached_nobody(const struct incident *i, const struct mark *m);
-/* True if the mark's page was accepted, but the delivery is outdated. */
+/* Returns whether the mark's page was accepted but no longer counts, because the resolved
+ * notification was sent after it or its recipient has gone off call. */
 bool mark_is_outdated(const struct global *g, const struct incident *i, const struct mark *m);
-/* True if the target was paged in this lap, and all those pages were reported as not delivered. */
+/* Returns whether the target was paged in this lap and all those pages were reported as
+ * undelivered. */
 bool deliveries_target_failed(const struct incident *i, struct str target);
-/* True if pages went to this entry of the target, and all were reported as not delivered. */
+/* Returns whether pages were sent to this integration of the target and all of them were reported
+ * as undelivered. */
 bool deliveries_entry_failed(const struct incident *i, const char *target, size_t integration);
-/* True if a page of the policy's current round has reached its recipient. */
+/* Returns whether any page in the policy's current round has reached its recipient. */
 bool deliveries_round_reached(const struct incident *i);
-/* The same, without outdated deliveries. */
+/* Works like deliveries_round_reached, but ignores outdated deliveries. */
 bool deliveries_round_still_reached(const struct global *g, const struct incident *i);
-/* True if the policy that is running names the target, given who is on call now. */
+/* Returns whether the running policy includes the target, based on who is on call now. */
 bool target_is_in_policy(const struct global *g, const struct incident *i, struct str target);
 
-/* Adds `reached`, `round_reopened` and `deliveries` to an incident's row or mirror. */
+/* Adds the JSON fields `reached`, `round_reopened` and `deliveries` to an incident's database row
+ * or mirror. */
 void deliveries_write(struct json_writer *w, const struct incident *i, bool with_records);
-/* Call it after the rest of the incident has been read. Malformed records are skipped. */
+/* Parses the fields that deliveries_write adds, and skips malformed records. Call it after the rest
+ * of the incident has been read. */
 void deliveries_read(const struct json_view *o, struct incident *i);
-/* Merges another node's view, after its position has been merged. Returns true on any change. */
+/* Merges the delivery records from another node's copy of the incident. Call it after the
+ * escalation position has been merged. Returns true if anything changed. */
 bool deliveries_merge(struct incident *i, const struct incident *other);

@@ -46,7 +46,7 @@ const struct escalation_counts *escalation_counts(const struct global *g)
     return &node_escalate_state(g)->counts;
 }
 
-/* ---- what is next ---- */
+/* ---- computing the next step ---- */
 
 const struct team *escalate_team(const struct global *g, const struct incident *i, unsigned phase)
 {
@@ -59,7 +59,8 @@ const struct policy *escalate_policy(const struct global *g, const struct incide
     return escalate_team(g, i, phase)->policy;
 }
 
-/* Its schedules had nobody, and what else it names wakes nobody: a chat, or a mailbox. */
+/* Returns whether the current step's schedules had no one on call, and its remaining targets, such
+ * as a chat or a mailbox, cannot wake anyone. */
 static bool woke_nobody(const struct global *g, const struct incident *i, const struct policy *p)
 {
     struct reach r = {.always = false};
@@ -83,14 +84,14 @@ static bool woke_nobody(const struct global *g, const struct incident *i, const 
     return any;
 }
 
-/* … in a whole round? */
+/* Returns whether every step of the round that has just finished had no one to page. */
 static bool found_nobody(const struct incident *i, const struct policy *p)
 {
     return i->in_vain >= p->steps_n && i->at.step + 1 >= (int)p->steps_n;
 }
 
-/* Returns whether an escalate request ended an acknowledgement in this round. Every other end of an
- * acknowledgement starts a new lap. */
+/* Returns whether an escalate request ended an acknowledgement in the current round. When an
+ * acknowledgement ends in any other way, a new lap starts. */
 static bool was_escalated_after_ack(const struct incident *i)
 {
     bool ended = false, escalated = false;
@@ -103,16 +104,18 @@ static bool was_escalated_after_ack(const struct incident *i)
     return ended && escalated;
 }
 
-/* A policy may stop only if its last round reached someone and was never acknowledged. Otherwise
- * root is paged. */
+/* Returns whether the escalation may stop at the end of the policy. This requires `on_exhausted:
+ * stop` and a last round that reached someone and was never acknowledged. Otherwise the root team
+ * is paged. */
 static bool may_stop(const struct global *g, const struct incident *i, const struct policy *p)
 {
     return p->on_exhausted == EXHAUSTED_STOP && round_reached_someone(g, i) &&
            !was_escalated_after_ack(i);
 }
 
-/* Rounds are counted on from lap to lap and from owner to owner. Before there is another one,
- * root's begin with 0, as released nodes have it. */
+/* Moves `at` to the first step of the phase. Round numbers keep increasing across laps and changes
+ * of owner. In the first lap under the first owner, the root team's rounds start at 0, for
+ * compatibility with older releases. */
 static void begin_phase(const struct incident *i, struct position *at, unsigned phase)
 {
     at->round = at->first_round = at->lap > 0 || i->owner.n > 0 ? i->rounds + 1 : 0;
@@ -130,7 +133,8 @@ static struct next_step begin_lap(const struct global *g, const struct incident 
     return next;
 }
 
-/* Whoever had acknowledged does not answer: the policy from its first step. */
+/* Moves `at` to the start of the policy, after the user who had acknowledged did not respond to the
+ * page about new alerts. */
 static void begin_policy(const struct incident *i, struct position *at)
 {
     at->to_acker = false;
@@ -167,19 +171,20 @@ struct next_step escalate_after(const struct global *g, const struct incident *i
     const struct policy *p = escalate_policy(g, i, i->at.phase);
     struct next_step next = {.exists = true, .at = i->at};
     size_t step = i->at.step < 0 ? 0 : (size_t)i->at.step;
-    unsigned rounds = i->at.round - i->at.first_round; /* before the present one */
+    unsigned rounds = i->at.round - i->at.first_round; /* Rounds completed in this phase. */
     bool is_root = i->at.phase > 0 || i->team == node_config(g)->root, asleep;
 
     if (escalate_is_restarting(i))
         return restart_step(g, i);
-    if (i->at.step < 0) { /* nobody was notified yet: at once */
+    if (i->at.step < 0) { /* No step has been taken yet, so the first step is due immediately. */
         next.at.step = 0;
         return next;
     }
     next.delay_ms = p->steps[step < p->steps_n ? step : p->steps_n - 1].delay_ms;
-    if (i->in_vain > 0) /* nobody was there, so nobody can answer */
+    if (i->in_vain > 0) /* The current step had no one to page, so no response can come. */
         next.delay_ms = found_nobody(i, p) ? FAILED_STEP_DELAY_MS : 0;
-    else if (step_reached_nobody(g, i)) /* nobody can answer, so there is no point in waiting */
+    /* All pages of the current step failed, so do not wait for the full delay. */
+    else if (step_reached_nobody(g, i))
         next.delay_ms = min_i64(next.delay_ms, FAILED_STEP_DELAY_MS);
     asleep = woke_nobody(g, i, p);
     next.at.step = 0;
@@ -189,25 +194,26 @@ struct next_step escalate_after(const struct global *g, const struct incident *i
         next.at.step = (int)step + 1;
     } else if (rounds < p->repeat &&
                !(asleep && p->steps_n == 1 &&
-                 !is_root)) { /* NOLINT(bugprone-branch-clone): a rule a line */
+                 !is_root)) { /* NOLINT(bugprone-branch-clone): one branch per rule */
         next.at.round++;
     } else if (may_stop(g, i, p)) {
         next.exists = false;
         next.terminal = "policy exhausted, on_exhausted is stop";
     } else if (is_root) {
-        next.at.round++; /* root goes on until somebody acknowledges */
+        next.at.round++; /* The root team's policy repeats until someone acknowledges. */
     } else {
-        begin_phase(i, &next.at, 1); /* the owner's people do not answer: root's are next */
+        begin_phase(i, &next.at, 1); /* The owning team did not respond, so page the root team. */
     }
-    /* Others are next: they need not wait for an answer of nobody. The same ones would only see
-     * more of the same in their chat. */
+    /* If the current step woke no one, move on to the next recipients early. A repeat of the policy
+     * keeps the full delay, because it would only post the same message to the same chat again. */
     if (asleep && (next.at.step > 0 || next.at.phase > i->at.phase))
         next.delay_ms = min_i64(next.delay_ms, FAILED_STEP_DELAY_MS);
     return next;
 }
 
-/* Somebody may want it now, or have given the incident to a user, who has as much time to answer as
- * those whom the step has named. */
+/* Adjusts the delay of the next step for manual actions. An escalate request makes the step due
+ * immediately. A reassignment to a user restarts the delay, so that the user has as much time to
+ * respond as the step's own targets had. */
 static int64_t wished_delay(const struct incident *i, int64_t delay_ms)
 {
     const struct deed *d = i->at.step >= 0 ? deeds_wish(i) : NULL;
@@ -232,7 +238,8 @@ bool escalate_is_requested(const struct incident *i)
     return i->at.step < 0 && (responders_wait(i) || (i->at.lap > 0 && i->owner.lap == i->at.lap));
 }
 
-/* Returns why the next step waits until the incident's sites are reachable again, or NULL. */
+/* Returns the reason why the next step must wait until the incident's sites are reachable again, or
+ * NULL if it does not have to wait. */
 static const char *pause_reason(const struct incident *i, const struct next_step *next)
 {
     if (i->rule != NULL && i->rule->hold_on_site_silent)
@@ -250,8 +257,9 @@ static void wait_for_site(const struct incident *i, struct next_step *next)
         next->paused != NULL ? TIME_NEVER : max_i64(next->due_mono_ms, unreachable_silent_mono(i));
 }
 
-/* Worked out anew whenever it is asked for: a time that was noted when the last step was claimed
- * would still page after an ack, or wait a delay that the configuration has changed. */
+/* The result is recomputed on every call. A due time that was saved when the last step was claimed
+ * would still trigger a page after an acknowledgement, and would ignore a delay changed by a
+ * reload. */
 struct next_step escalate_next(const struct global *g, const struct incident *i)
 {
     bool acked = incident_acked(i);
@@ -270,9 +278,10 @@ struct next_step escalate_next(const struct global *g, const struct incident *i)
     return next;
 }
 
-/* ---- when ---- */
+/* ---- scheduling ---- */
 
-/* With ack_timeout an ack lapses; the node that pages revokes it. */
+/* The policy's ack_timeout is measured from the newest active acknowledgement. The paging node
+ * revokes the acknowledgements when it expires. */
 int64_t escalate_ack_ends_mono(const struct global *g, const struct incident *i)
 {
     int64_t timeout = escalate_policy(g, i, i->at.phase)->ack_timeout_ms, newest = 0;
@@ -286,8 +295,9 @@ int64_t escalate_ack_ends_mono(const struct global *g, const struct incident *i)
     return newest + timeout;
 }
 
-/* Whoever acknowledged has seen the end, and may be asleep again. For as long as what fires again
- * is the same incident it is no news; then it is. */
+/* Returns when the acknowledgements from before the incident reopened expire, or TIME_NEVER. The
+ * user who acknowledged saw the incident resolve and may be asleep again, so their acknowledgement
+ * lasts only for one more reopen_window. */
 static int64_t ack_outlived_mono(const struct global *g, const struct incident *i)
 {
     if (i->resolved || !incident_has_ack(i) || incident_suppressed(g, i) ||
@@ -310,7 +320,8 @@ static void note_terminal(struct global *g, struct incident *i, struct out *out)
 {
     struct next_step next = escalate_after(g, i);
 
-    if (next.exists && i->terminal != NULL) { /* another configuration goes on */
+    if (next.exists && i->terminal != NULL) {
+        /* The policy has a next step again, for example after a reload. */
         free(i->terminal);
         i->terminal = NULL;
     }
@@ -329,10 +340,13 @@ static void note_terminal(struct global *g, struct incident *i, struct out *out)
         arena_fmt(out_arena(out), "%u/%u/%u", i->at.lap, i->at.phase, i->at.round));
 }
 
-/* When this node steps in for the one that comes first: TAKEOVER_MS after that could have been seen
- * to act, or as soon as the step is due when it is known to be gone. Not by wall clocks, not before
- * the step's delay has passed here, and not at once when an old due time comes back (an ack
- * revoked, a silence ended): the other one sees that too. */
+/* Returns when this node takes over the step from `winner`, the preferred node. If that node is
+ * known to be gone, this is as soon as the step is due. Otherwise it is TAKEOVER_MS later.
+ *
+ * The step's delay is measured from when this node learned of the previous step, so wall clocks
+ * play no part. If a due time in the past becomes relevant again, for example because a silence has
+ * expired, TAKEOVER_MS is counted from that moment, because `winner` also sees the change and needs
+ * time to act. */
 static int64_t takeover_mono(const struct global *g, const struct incident *i, int64_t due,
                              struct str winner)
 {
@@ -349,9 +363,9 @@ static int64_t next_due(const struct global *g, const struct incident *i)
                    ack_outlived_mono(g, i));
 }
 
-/* A step that happened elsewhere or before a restart: its age comes from wall clocks, so it is
- * bounded by what the step may last: a wrong clock makes the next step at most a whole delay late,
- * or early, but never lost. */
+/* Sets the position to a step that was claimed by another node or before a restart. The step's age
+ * is computed from wall clocks, so it is clamped to the step's delay. A wrong clock can therefore
+ * make the next step early or late by at most that delay, but cannot prevent it. */
 void incident_adopt_step(struct global *g, struct incident *i, struct position at,
                          int64_t step_wall_ms)
 {
@@ -360,11 +374,13 @@ void incident_adopt_step(struct global *g, struct incident *i, struct position a
 
     i->at = at;
     incident_count_rounds(i, at.round);
-    if (at.phase > 0 && i->team != NULL) /* the owner's, of which an earlier version says nothing */
+    /* Count the owning team's rounds too, because older releases do not report them. */
+    if (at.phase > 0 && i->team != NULL)
         incident_count_rounds(i, i->team->policy->repeat);
     i->step_wall_ms = step_wall_ms;
     delay = escalate_after(g, i).delay_ms;
-    /* A step that reached nobody gets its full delay back if a later page reaches someone. */
+    /* Allow for the step's configured delay. The shorter delay of a step that reached no one stops
+     * applying if a later page does reach someone. */
     p = escalate_policy(g, i, at.phase);
     if (at.step >= 0 && (size_t)at.step < p->steps_n)
         delay = max_i64(delay, p->steps[at.step].delay_ms);
@@ -374,8 +390,9 @@ void incident_adopt_step(struct global *g, struct incident *i, struct position a
     i->other_since_mono_ms = 0;
 }
 
-/* When this node has to look at the incident again. It is a wake-up, no job: escalate_fire asks all
- * of it once more, since an ack or a resolve may come in between. */
+/* Sets the timer for the next check of the incident. The timer carries no decision. escalate_fire
+ * checks all conditions again, because the incident may be acknowledged or resolved in the
+ * meantime. */
 void escalate_schedule(struct global *g, struct incident *i)
 {
     int64_t due = next_due(g, i);
@@ -388,21 +405,25 @@ void escalate_schedule(struct global *g, struct incident *i)
     else if (i->other_since_mono_ms == 0)
         i->other_since_mono_ms = node_now(g).mono_ms;
     if (who == PAGER_NONE)
-        due = TIME_NEVER;        /* a change of duty brings it back */
-    else if (who == PAGER_OTHER) /* unless it loses the duty before that, which nobody may say */
+        due = TIME_NEVER; /* The incident is rescheduled when paging duty changes. */
+    /* Check again within TAKEOVER_MS, because the preferred node may lose paging duty without any
+     * event reporting it. */
+    else if (who == PAGER_OTHER)
         due = min_i64(takeover_mono(g, i, due, winner),
                       max_i64(due, node_now(g).mono_ms) + TAKEOVER_MS);
+    /* Too little of the paging duty term is left. It will soon be renewed or expire. */
     if (due <= node_now(g).mono_ms && !escalate_may_send(g, i))
-        due =
-            node_now(g).mono_ms + DUTY_RECHECK_MS; /* the term is about to be renewed, or to end */
+        due = node_now(g).mono_ms + DUTY_RECHECK_MS;
     incident_due(g, i, due);
 }
 
-/* ---- the claim ---- */
+/* ---- claiming a step ---- */
 
-/* After a crash an incident may have begun, or begun again, only for this process: the last one,
- * with a disk that took nothing or was replaced by a backup, may have come as far in the time that
- * it had. */
+/* Returns whether the previous process may already have claimed the next step before it crashed. If
+ * the database was failing or was restored from a backup, this process can open or reopen an
+ * incident that the previous one was already escalating. That process had the time from the first
+ * alert until the restart, so it may have reached any step that this process reaches in the same
+ * amount of time. */
 static bool is_relived(const struct global *g, const struct incident *i)
 {
     int64_t started_wall_ms =
@@ -421,15 +442,18 @@ static bool is_relived(const struct global *g, const struct incident *i)
             node_now(g).mono_ms - i->begun_mono_ms <= started_wall_ms - fired_wall_ms);
 }
 
-/* A restored step that was overdue is due at the start, not before. */
+/* Returns the kind of claim, which determines whether the step's pages are marked as possible
+ * duplicates. A step that was already overdue when the incident was restored has the process's
+ * start time as its due time. */
 static enum claim how_claimed(const struct global *g, const struct incident *i, enum pager who,
                               int64_t due_mono_ms)
 {
     if (who == PAGER_OTHER || pager_came_blind(g, i, due_mono_ms) ||
         node_events(g)->standby_may_have_paged(g, i))
         return CLAIM_TAKEN_OVER;
+    /* The previous step had no one to page, so this step inherits its kind of claim. */
     if (i->in_vain > 0 && (i->claim == CLAIM_TAKEN_OVER || i->claim == CLAIM_HERE_AGAIN))
-        return i->claim; /* of a step that found nobody: this one pages in its place */
+        return i->claim;
     return node_context(g)->crashed &&
                    (due_mono_ms <= node_context(g)->started_mono_ms || is_relived(g, i))
                ? CLAIM_HERE_AGAIN
@@ -441,13 +465,13 @@ static const char *claim_cause(enum claim how)
     return how == CLAIM_TAKEN_OVER ? "takeover" : how == CLAIM_HERE_AGAIN ? "restart" : "";
 }
 
-/* Of the last lap for alerts that no ack covers. */
+/* Returns the page reason, "new_alerts:K", of the latest lap that was started by new alerts. */
 static const char *news_reason(const struct incident *i, struct out *out)
 {
     return arena_fmt(out_arena(out), "new_alerts:%u", i->new_alerts.rounds).p;
 }
 
-/* A lap begins for alerts that no ack covers. */
+/* Records the start of a lap for new alerts that no acknowledgement covers. */
 static void begin_news(struct global *g, struct incident *i, struct out *out)
 {
     size_t n = new_alerts_count(g, i);
@@ -459,8 +483,9 @@ static void begin_news(struct global *g, struct incident *i, struct out *out)
                        arena_fmt(out_arena(out), "%zu that no ack covers", n));
 }
 
-/* What belongs to the present step ends, and the time begins anew. When the policy goes on, so do
- * the rules of those users whom it has called. */
+/* Drops the marks and pages of the current step, and resets the step's start time. Pages for added
+ * responders are kept. If the policy continues, so are the pending notification rules of users who
+ * have already been paged. */
 static void leave_step(struct global *g, struct incident *i, bool goes_on, struct out *out)
 {
     if (goes_on || responders_wait(i)) {
@@ -484,13 +509,15 @@ static bool is_last_silent_round(const struct global *g, const struct incident *
            (begins || i->last_silent_round);
 }
 
-/* The position moves on to the next step. Returns why those whom that names are paged. */
+/* Advances the incident's position to the next step. Returns the reason for that step's pages. */
 static const char *take_step(struct global *g, struct incident *i, enum pager who,
                              const struct next_step *next, bool handed_over, struct out *out)
 {
     bool new_lap = next->at.lap > i->at.lap;
     bool restarted = escalate_is_restarting(i) && !incident_acked(i);
-    bool reopened = i->at.step < 0 && i->at.lap > 0; /* a lap by itself */
+    /* A later lap that has not taken its first step, for example after the incident has
+     * reopened. */
+    bool reopened = i->at.step < 0 && i->at.lap > 0;
     bool given = reopened && i->owner.lap == i->at.lap;
     const char *reason = handed_over || given ? "owner" : reopened ? "reopened" : "step";
 
@@ -502,8 +529,10 @@ static const char *take_step(struct global *g, struct incident *i, enum pager wh
         begin_news(g, i, out);
     if (restarted)
         reason = "ack_ended";
+    /* The new-alerts reason applies both to the page to the user who had acknowledged and to the
+     * step that follows it. */
     else if (new_lap || (i->at.to_acker && i->new_alerts.rounds > 0))
-        reason = news_reason(i, out); /* those who come in for the acker hear why, too */
+        reason = news_reason(i, out);
     leave_step(g, i, !new_lap && !handed_over, out);
     i->last_silent_round = is_last_silent_round(g, i, &next->at);
     i->at = next->at;
@@ -551,7 +580,7 @@ static void tell_claimed(struct global *g, struct incident *i, struct out *out)
     incident_changed(g, i);
 }
 
-/* Whether another node comes first and still has time to act. */
+/* Returns whether another node is preferred and still has time to claim the step. */
 static bool must_wait(const struct global *g, const struct incident *i, enum pager who,
                       struct str winner)
 {
@@ -561,8 +590,9 @@ static bool must_wait(const struct global *g, const struct incident *i, enum pag
            takeover_mono(g, i, next_due(g, i), winner) > node_now(g).mono_ms;
 }
 
-/* Acks that hold no longer go before any claim. True: the incident has changed by that, so it comes
- * back with what is due then. */
+/* Revokes the acknowledgements if they have expired, and restarts the policy. Returns true if it
+ * did. The change causes the incident to be rescheduled, so the caller must not claim a step
+ * now. */
 static bool end_acks(struct global *g, struct incident *i, struct out *out)
 {
     if (ack_outlived_mono(g, i) <= node_now(g).mono_ms) {
@@ -578,10 +608,13 @@ static bool end_acks(struct global *g, struct incident *i, struct out *out)
     return false;
 }
 
-/* Another node's right comes first: what this one did meanwhile would be done twice. Then acks that
- * have ended, since a claim must not build on them. Only then is there a step to claim, if it is
- * still due: this wake-up may be older than an ack or an end. Whatever stands against it, the
- * incident comes back when that may be over. */
+/* Returns whether this node may claim a step now, and stores that step in *ret. If it returns
+ * false, the incident is checked again when the obstacle may be gone.
+ *
+ * The order of the checks matters. First, wait for a preferred node, because anything done here in
+ * the meantime would be done twice. Second, revoke expired acknowledgements, because a claim must
+ * not depend on them. Finally, check that the step is still due, because the incident may have been
+ * acknowledged or resolved since the timer was set. */
 static bool may_claim(struct global *g, struct incident *i, enum pager who, struct str winner,
                       struct next_step *ret, struct out *out)
 {
@@ -608,8 +641,9 @@ static bool may_claim(struct global *g, struct incident *i, enum pager who, stru
     return true;
 }
 
-/* The next step is due. Once it is this node's, whoever it names is owed a page, which leaves after
- * the incident's row is stored: a node that crashes in between knows that it may have paged. */
+/* Claims the next step if it is due, and adds a mark for each of its targets. The pages are sent
+ * after the incident's row is stored, so a node that crashes in between knows that it may have
+ * paged. */
 void escalate_fire(struct global *g, struct incident *i, struct out *out)
 {
     struct str winner = STR_EMPTY;
@@ -650,10 +684,10 @@ void escalate_begin_lap(struct global *g, struct incident *i, struct out *out)
     escalate_begin_anew(g, i, out);
 }
 
-/* ---- pages besides the steps ---- */
+/* ---- pages between steps ---- */
 
-/* Those whom the present step names are notified again. A second time within a step the reason says
- * which, so that it is a page of its own. */
+/* Pages the targets of the current step again. If a target has already been paged for `reason` in
+ * this step, `which` is appended to the reason, so that the new page has a different key. */
 static void page_again(struct global *g, struct incident *i, const char *reason, struct str which,
                        struct out *out)
 {
@@ -662,9 +696,9 @@ static void page_again(struct global *g, struct incident *i, const char *reason,
     incident_changed(g, i);
 }
 
-/* Pages belong to a position, but an incident can be acknowledged before its first step, for
- * example on standby. Added responders then use the position before the policy, which pages nobody
- * else. */
+/* Claims the position before the policy's first step, without paging anyone. Every page needs a
+ * position, but an incident can be acknowledged before its first step, for example at an edge on
+ * standby. Pages for added responders then use this position. */
 static void claim_before_policy(struct global *g, struct incident *i)
 {
     i->at.step = 0;
@@ -675,8 +709,8 @@ static void claim_before_policy(struct global *g, struct incident *i)
     incident_changed(g, i);
 }
 
-/* Those who were paged heard of something smaller: they hear of the rest now, not with the next
- * step. Only from the node that pages, or each would send it. */
+/* If the incident has grown since the last page, the recipients are paged again immediately instead
+ * of at the next step. Only the paging node does this, or every node would send the page. */
 void escalate_review(struct global *g, struct incident *i, struct out *out)
 {
     unsigned severity;
@@ -685,12 +719,14 @@ void escalate_review(struct global *g, struct incident *i, struct out *out)
     if (i->at.step < 0 && incident_acked(i) && responders_wait(i) &&
         escalate_pager(g, i, &winner) == PAGER_SELF)
         claim_before_policy(g, i);
-    if (i->resolved || i->at.step < 0) /* its first step tells all that there is */
+    /* No extra page is needed before the first step, which will show the current state anyway. */
+    if (i->resolved || i->at.step < 0)
         return;
     responders_review(g, i, out);
     undelivered_review(g, i, out);
     shift_changes_apply(g, i, i->step_wall_ms);
-    note_terminal(g, i, out); /* on every node: the one that pages may have come in second */
+    /* Runs on every node, because the node that claimed the step may not be the preferred one. */
+    note_terminal(g, i, out);
     if (incident_acked(i) || escalate_pager(g, i, &winner) != PAGER_SELF)
         return;
     severity = incident_severity(g, i);

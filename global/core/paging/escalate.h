@@ -1,18 +1,27 @@
-/* Escalation: what is due next is a function of the incident's state, so an ack or a resolve leaves
- * nothing behind that could still fire. Only the node that holds paging duty for a live member's
- * site claims a step; of several, the one with the highest rendezvous weight for the incident; the
- * next takes over TAKEOVER_MS after due if it has seen no claim. Incidents about tocsin itself
- * (system.c) need no duty. */
+/* Runs the escalation policy: computes an incident's next step, and claims that step when it is
+ * due. A claim is the record that this node sends the step's pages. This module maintains the
+ * incident's position in the policy.
+ *
+ * The next step is always computed from the incident's current state and is never queued. An
+ * acknowledgement or a resolve therefore leaves no timer behind that could still page.
+ *
+ * A node may claim a step only if it has paging duty for a site where the incident is firing. If
+ * several nodes qualify, the one with the highest rendezvous weight for the incident goes first.
+ * Another node takes over if it has seen no claim TAKEOVER_MS after the step was due. Paging duty
+ * is not required for incidents about tocsin itself (health/system_incidents.c) or at unreachable
+ * sites (unreachable_sites.h). */
 #pragma once
 
 #include "global/core/incident/incident.h"
 
 #define TAKEOVER_MS 5000
 #define DUTY_RECHECK_MS 500
-#define FAILED_STEP_DELAY_MS \
-    (30 * MS_PER_S) /* all targets of a step refused finally: do not wait its whole delay */
+/* Replaces a longer step delay if the step reached no one, because no response can come. */
+#define FAILED_STEP_DELAY_MS (30 * MS_PER_S)
 
-#define OWED_LAST_MS MS_PER_H /* after the last step of a policy that stops, or its whole delay */
+/* Minimum time for which pages are retried after the last step of a policy that stops. The step's
+ * delay applies instead if it is longer. */
+#define OWED_LAST_MS MS_PER_H
 
 struct escalate_state;
 struct global;
@@ -21,11 +30,13 @@ struct team;
 
 struct next_step {
     bool exists;
-    const char *terminal; /* when it does not: the reason to record */
-    const char *paused;   /* escalate_next only: why it waits for a site to reconnect, or NULL */
+    const char *terminal; /* If `exists` is false, the reason why the policy has ended. */
+    /* Why the step waits for a site to reconnect, or NULL. Set only by escalate_next. */
+    const char *paused;
     struct position at;
-    int64_t delay_ms;    /* after the present one */
-    int64_t due_mono_ms; /* escalate_next only; TIME_NEVER: nobody is to be paged */
+    int64_t delay_ms; /* Time between the current step and this step. */
+    /* When the step is due, or TIME_NEVER if no page is to be sent. Set only by escalate_next. */
+    int64_t due_mono_ms;
 };
 
 struct escalation_counts {
@@ -36,35 +47,42 @@ struct escalate_state *escalate_state_new(void);
 void escalate_state_free(struct global *g);
 const struct escalation_counts *escalation_counts(const struct global *g);
 
-/* For what is new in an acknowledged incident the policy begins anew. */
+/* Returns the next step and the time at which it is due. For an acknowledged incident, a step is
+ * due only if there are new alerts that no acknowledgement covers, and that step starts a new
+ * lap. */
 struct next_step escalate_next(const struct global *g, const struct incident *i);
-/* What follows the present step while nobody has acknowledged. */
+/* Returns the step that follows the current one if the incident stays unacknowledged. */
 struct next_step escalate_after(const struct global *g, const struct incident *i);
-/* Starts the policy again at step 1, because an acknowledgement has ended. Any node may call this,
- * and the paging node claims the step. Leading steps that page only the user `skip` are skipped. */
+/* Restarts the policy at step 1, because an acknowledgement has ended. Any node may call this, and
+ * the paging node then claims the step. Initial steps that page only the user `skip` are
+ * skipped. */
 void escalate_restart(struct global *g, struct incident *i, struct str skip);
 bool escalate_is_restarting(const struct incident *i);
-/* Returns when the incident's acknowledgements time out, or TIME_NEVER. */
+/* Returns when the incident's acknowledgements time out, or TIME_NEVER if they do not. */
 int64_t escalate_ack_ends_mono(const struct global *g, const struct incident *i);
-/* Returns whether a person has asked for the next step, directly or by another action. */
+/* Returns whether a person has requested the next step, either by escalating or through another
+ * action such as unacknowledging or reassigning. */
 bool escalate_is_requested(const struct incident *i);
-/* The policy and team that the phase goes by. */
+/* Returns the policy that runs in a phase. It belongs to the team that escalate_team returns, which
+ * is the owning team in phase 0 and the root team in phase 1. */
 const struct policy *escalate_policy(const struct global *g, const struct incident *i,
                                      unsigned phase);
 const struct team *escalate_team(const struct global *g, const struct incident *i, unsigned phase);
 
-/* Has the policy ended long ago? What nobody has accepted since is not tried for ever. */
+/* Returns whether the policy ended so long ago that pages that are still failing should no longer
+ * be retried. */
 bool escalate_is_long_over(const struct global *g, const struct incident *i);
 
 void escalate_schedule(struct global *g, struct incident *i);
-void escalate_fire(struct global *g, struct incident *i,
-                   struct out *out); /* its wake-up has come */
-/* The next step is the policy's first one, under a round of its own. */
+/* Handles the timer that escalate_schedule has set for the incident. */
+void escalate_fire(struct global *g, struct incident *i, struct out *out);
+/* Resets the position, so that the next step is the first step of the owning team's policy, in a
+ * new round. The lap and the list of notified recipients do not change. */
 void escalate_begin_anew(struct global *g, struct incident *i, struct out *out);
-/* … and for the whole incident, as if nobody had been notified. */
+/* Works like escalate_begin_anew, but also starts a new lap and forgets who has been notified. */
 void escalate_begin_lap(struct global *g, struct incident *i, struct out *out);
-/* What has changed but for the steps: whether the policy has ended, and who is owed a
- * page for a higher severity or a crossed threshold of sites. */
+/* Handles changes between steps. Records whether the policy has ended, and pages again if the
+ * severity has risen or the number of affected sites has crossed a threshold. */
 void escalate_review(struct global *g, struct incident *i, struct out *out);
 
 void incident_adopt_step(struct global *g, struct incident *i, struct position at,

@@ -27,15 +27,19 @@
 #include <stdio.h>
 
 #define COMPONENT "paged"
-#define FORMER_KEY_MS MS_PER_MIN /* how long a key that may have been revoked is retried */
+/* How long a follow-up is retried with the page's former service key, which may have been
+ * revoked. */
+#define FORMER_KEY_MS MS_PER_MIN
 
 struct paged_message {
     struct incident *incident;
     struct paged *to;
-    enum notice_event event; /* what the attempt tells */
-    uint64_t pages_n;        /* paged.n when the message was last tried */
+    enum notice_event event; /* The event that this follow-up reports. */
+    uint64_t pages_n;        /* The recipient's page count at the last try. */
     int64_t due_mono_ms;
-    bool to_current_key; /* the page's former key has been dealt with (page_address.h) */
+    /* The send to the page's former service key has finished, so the current key is next
+     * (page_address.h). */
+    bool to_current_key;
     struct outbox_message outgoing;
 };
 
@@ -65,7 +69,7 @@ static struct paged_message *message_of(struct outbox_message *outgoing)
     return CONTAINER_OF(outgoing, struct paged_message, outgoing);
 }
 
-/* ---- the list ---- */
+/* ---- the list of sent pages ---- */
 
 static struct paged *new_paged(struct str target, struct str entry, struct str key)
 {
@@ -121,7 +125,7 @@ void paged_drop(struct global *g, struct incident *i, struct out *out)
     }
 }
 
-/* The first one that needs to hear nothing more, else the first. */
+/* Evicts the oldest record whose page is already closed, or the oldest record if all are open. */
 static void make_room(struct global *g, struct incident *i, struct out *out)
 {
     size_t at = 0;
@@ -179,11 +183,11 @@ void paged_add_sent(struct global *g, const struct page *page, struct out *out)
         open_page_begin(g, page, p);
 }
 
-/* ---- row and mirror ---- */
+/* ---- serialization and merging ---- */
 
-/* ["pager","webhook[0]","g1",pages,heard,owner,key,reopened_n,open_until_s,level,address,
- * triggered_ms]. Zeros and empty strings at the end are left out, so that the mirror fits into one
- * packet. */
+/* Writes one record as a JSON array: [target, integration, node, page count, last follow-up, owner,
+ * key, reopened_n, open_until_s, level, address, triggered_wall_ms]. Trailing zeros and empty
+ * strings are omitted, so that the mirror fits into one packet. */
 static void write_one(struct json_writer *w, const struct paged *p, bool for_mirror)
 {
     bool address = for_mirror ? open_page_address_is_encrypted(p) : p->address != NULL;
@@ -268,7 +272,8 @@ void paged_read(const struct json_view *list, struct paged_list *ret)
     }
 }
 
-/* Of two words of one, that of more pages holds; of as many, that of more that was heard. */
+/* For each page, the record with the higher page count wins. If the counts are equal, the record
+ * with the later follow-up in enum notice_event wins. */
 bool paged_merge(struct incident *i, const struct paged_list *said)
 {
     bool news = false;
@@ -296,7 +301,8 @@ bool paged_merge(struct incident *i, const struct paged_list *said)
             *VEC_PUSH(&i->paged) = p;
         }
         memcpy(p->by, theirs->by, sizeof(p->by));
-        if (theirs->n > p->n) { /* a released node sends none of this */
+        if (theirs->n > p->n) {
+            /* Older releases do not send these fields, so copy them only for a newer page. */
             p->open_until_s = theirs->open_until_s;
             p->level = theirs->level;
         }
@@ -312,7 +318,7 @@ bool paged_merge(struct incident *i, const struct paged_list *said)
     return news;
 }
 
-/* ---- what is owed ---- */
+/* ---- deciding which follow-up is due ---- */
 
 bool paged_is_replaced(const struct incident *i, const struct paged *p)
 {
@@ -339,7 +345,9 @@ static int64_t acked_mono_ms(const struct incident *i)
     return last;
 }
 
-/* They know, unless a service keeps their page open. */
+/* Returns whether the recipient gave the latest acknowledgement and so does not need to be notified
+ * of it. Always returns false for a service that keeps the page open, because the service must be
+ * updated. */
 static bool has_acked_last(const struct incident *i, const struct paged *p)
 {
     size_t user_n = str_find_char(str_from(p->target), '/');
@@ -353,7 +361,7 @@ static bool has_acked_last(const struct incident *i, const struct paged *p)
            str_eq_c(str_sub(str_from(p->target), 0, user_n), last->user);
 }
 
-/* After a change of the owner. */
+/* Returns whether the recipient is still responsible for the incident after a reassignment. */
 static bool has_it_still(const struct global *g, const struct incident *i, const struct paged *p)
 {
     struct str user = str_sub(str_from(p->target), 0, str_find_char(str_from(p->target), '/'));
@@ -405,7 +413,8 @@ static bool is_first_of_the_living(const struct global *g, const struct incident
     return true;
 }
 
-/* Whether a site of the incident has given its paging duty to a node other than `node`. */
+/* Returns whether any site of the incident has given its paging duty to a node other than
+ * `node`. */
 static bool has_lost_duty(const struct global *g, const struct incident *i, struct str node)
 {
     VEC_EACH (&i->sites, char *const, name) {
@@ -418,7 +427,9 @@ static bool has_lost_duty(const struct global *g, const struct incident *i, stru
     return false;
 }
 
-/* When it may leave from here. After a start others have time to say what was told meanwhile. */
+/* Returns the earliest time at which this node may send the follow-up. The node that sent the page
+ * goes first. After startup, a node waits for DUTY_LEASE_MS, so that the other nodes can report the
+ * follow-ups that they sent while it was down. */
 static int64_t turn_mono_ms(const struct global *g, const struct incident *i, const struct paged *p,
                             int64_t due_mono_ms)
 {
@@ -435,8 +446,8 @@ static int64_t turn_mono_ms(const struct global *g, const struct incident *i, co
     return due_mono_ms + PAGED_TAKEOVER_MS;
 }
 
-/* When to look at a message again. This node's turn comes sooner if the node that paged fails, and
- * no event reports that. */
+/* Returns when to check the follow-up again. It is checked periodically, because this node's turn
+ * comes sooner if the node that sent the page fails, and no event reports that failure. */
 static int64_t wake_mono_ms(const struct global *g, const struct paged_message *m)
 {
     int64_t recheck_mono_ms = max_i64(m->due_mono_ms, node_now(g).mono_ms) + TAKEOVER_MS;
@@ -444,8 +455,10 @@ static int64_t wake_mono_ms(const struct global *g, const struct paged_message *
     return min_i64(turn_mono_ms(g, m->incident, m->to, m->due_mono_ms), recheck_mono_ms);
 }
 
-/* The recipient's page is open again. A service has a new alert, which it still has to be told is
- * acknowledged. `n` grows because `heard` goes down (see paged_merge). */
+/* Records that the recipient's page is open again. A service such as PagerDuty has opened a new
+ * alert, so it still needs a separate follow-up for any acknowledgement. The page count is
+ * incremented, because paged_merge would otherwise prefer another node's record that still shows
+ * the page as resolved. */
 static void note_reopened(const struct global *g, const struct incident *i, struct paged *p)
 {
     (void)snprintf(p->by, sizeof(p->by), "%s", node_name(g));
@@ -470,8 +483,8 @@ static bool is_outdated(const struct paged_message *m, struct followup o)
            (m->outgoing.attempt.tries == 0 && o.due_mono_ms < m->due_mono_ms);
 }
 
-/* A message that got no response may have arrived, so a service may have closed or opened its
- * alert. */
+/* Cancels an outdated follow-up. If an attempt got no response, the follow-up may have arrived
+ * anyway, so the record is updated as if the service had closed or reopened its alert. */
 static void withdraw(struct global *g, struct paged_message *m, enum notice_event next,
                      struct out *out)
 {
@@ -498,7 +511,7 @@ void paged_review(struct global *g, struct incident *i, struct out *out)
         struct followup o = owed(g, i, p);
 
         if (p->message != NULL && outbox_is_in_flight(&p->message->outgoing))
-            continue; /* its answer decides */
+            continue; /* Wait for the response before changing this follow-up. */
         if (p->message != NULL && is_outdated(p->message, o)) {
             withdraw(g, p->message, o.event, out);
             o = owed(g, i, p);
@@ -516,19 +529,21 @@ void paged_review(struct global *g, struct incident *i, struct out *out)
     }
 }
 
-/* ---- telling it ---- */
+/* ---- sending follow-ups ---- */
 
-/* There is no more to be done about it, whatever came of it. */
+/* Records the follow-up as finished and frees it, whether it was accepted, skipped or given up. */
 static void done(struct global *g, struct paged_message *m, struct out *out)
 {
     struct incident *i = m->incident;
 
     if (m->event == NOTICE_REOPENED)
         note_reopened(g, i, m->to);
-    else if (m->to->key[0] == '\0' || m->to->n == m->pages_n) /* a repeat may have reopened it */
+    /* The follow-up does not count if a page was sent since the last try, because that page may
+     * have reopened the service's alert. */
+    else if (m->to->key[0] == '\0' || m->to->n == m->pages_n)
         m->to->heard = m->event;
     free_message(g, m, out);
-    incident_changed(g, i); /* what is owed next follows from that */
+    incident_changed(g, i); /* Triggers a review, which schedules the next follow-up. */
 }
 
 static void accepted(struct global *g, struct paged_message *m, struct out *out)
@@ -568,7 +583,7 @@ static bool is_expired(void *g UNUSED, const struct outbox_message *outgoing, st
            (goes_to_former_key(message_of(unconst(outgoing))) ? FORMER_KEY_MS : PAGED_LAST_MS);
 }
 
-/* The follow-up may have become outdated while it was in flight. */
+/* Reviews the incident, because the follow-up may have become outdated while it was in flight. */
 static void on_retrying(void *g, struct outbox_message *outgoing, struct out *out)
 {
     paged_review(g, message_of(outgoing)->incident, out);
@@ -581,7 +596,8 @@ static void on_finished(void *g, struct outbox_message *outgoing, enum attempt_s
 
     if (goes_to_former_key(m)) {
         m->to_current_key = true;
-        m->outgoing.attempt.maybe_delivered |= result == ATTEMPT_ACCEPTED; /* for withdraw() */
+        /* Lets withdraw() know that the follow-up has arrived under the former key. */
+        m->outgoing.attempt.maybe_delivered |= result == ATTEMPT_ACCEPTED;
         outbox_schedule(outbox(g), outgoing, now.mono_ms);
         paged_review(g, m->incident, out);
     } else if (result == ATTEMPT_ACCEPTED) {
@@ -639,7 +655,8 @@ static int64_t prepare(void *g, struct outbox_message *outgoing, struct now now,
     const struct receiver_integration *to = paged_integration(g, m->to);
 
     m->pages_n = m->to->n;
-    /* firing_again_may_notify comes first, because a page does not wait for this node's turn. */
+    /* Call firing_again_may_notify before checking `at`, because it may page the current step
+     * again, and that page must not wait for this node's turn to send follow-ups. */
     if (node_context(g)->stopping ||
         (m->event == NOTICE_REOPENED && !firing_again_may_notify(g, m->incident, m->to, out)) ||
         at > now.mono_ms)

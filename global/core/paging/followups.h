@@ -1,15 +1,16 @@
-/* Who has been paged, and what they hear next, once each: that somebody has acknowledged, that the
- * incident is another team's, that it is over.
+/* Records who has been paged for an incident, and sends them follow-ups when it is acknowledged,
+ * reassigned or resolved. Each recipient gets each follow-up once. The module owns the incident's
+ * list of sent pages, which is part of the incident's row and mirror.
  *
- * What is owed follows from the incident's state, as steps do (escalate.h): no message is queued
- * that the next change could make wrong. The resolved notification is sent after RESOLVED_DELAY_MS.
- * firing_again.h describes what happens if the incident reopens after that.
+ * Like escalation steps (escalate.h), the follow-up that is due is computed from the incident's
+ * current state, so no queued message can become wrong. The resolved notification is sent after
+ * RESOLVED_DELAY_MS. reopen_pages.h describes what happens if the incident reopens after that.
  *
- * Services that wake people by themselves keep each page under a key of its own. A page with a new
- * reason takes the place of the one before, which is then closed (open_page.h).
+ * Services such as PagerDuty keep each page open under its own key. A page with a new reason
+ * replaces the previous page, which is then closed (open_service_pages.h).
  *
- * The node that paged tells the rest, too; when it is gone, another one does, and says so. The list
- * travels with the incident's row and mirror. */
+ * The node that sent a page also sends its follow-ups. If that node is gone, another node sends
+ * them and marks them as possible duplicates. */
 #pragma once
 
 #include "common/base/json/json_view.h"
@@ -17,29 +18,46 @@
 #include "common/core/notify/outbox.h"
 #include "global/core/incident/incident.h"
 
-#define PAGED_MAX 128 /* of an incident; beyond, the one that was paged first hears no more */
-#define PAGED_TAKEOVER_MS MS_PER_MIN /* after a node that may only be cut off */
-#define PAGED_LAST_MS MS_PER_H       /* then a message that nobody takes is given up */
+/* Limit per incident. Beyond it, the oldest record is dropped and gets no more follow-ups. */
+#define PAGED_MAX 128
+/* How long to wait before sending the follow-ups of another node that may only be partitioned from
+ * this one. */
+#define PAGED_TAKEOVER_MS MS_PER_MIN
+/* How long a failing follow-up is retried before it is given up. */
+#define PAGED_LAST_MS MS_PER_H
 
 struct global;
 struct page;
 struct paged_message;
-struct paged_state; /* of a node */
+struct paged_state; /* The module's per-node state. */
 
 struct paged {
-    char *target;                   /* as a mark's */
-    char *entry;                    /* which integration of it: "webhook[0]" */
-    char key[DEDUP_KEY_N + 1];      /* of the page; "": one message will do for all */
-    char by[IDENTITY_NAME_MAX + 1]; /* the node that paged */
-    uint64_t n;                     /* pages that it took */
-    uint64_t owner;                 /* incident.owner.n at the last one */
-    unsigned heard;                 /* since that one: an enum notice_event */
-    uint64_t reopened_n;   /* `n` when the incident last reopened after NOTICE_RESOLVED; 0: never */
-    uint64_t open_until_s; /* wall clock; plain repeats leave the page alone until then */
-    uint64_t level;        /* the incident's lap plus its severity when the page was opened */
-    int64_t triggered_wall_ms; /* when the service last ended any acknowledgement, by its clock */
-    char *address;             /* in the stored form of open_page.c; NULL: none */
-    struct paged_message *message; /* due or under way; NULL */
+    char *target; /* Receiver name or USER/RECEIVER, as in struct mark. */
+    char *entry;  /* The receiver's integration, such as "webhook[0]". */
+    /* Key under which the service keeps the page open, or "" if the integration keeps no pages open
+     * and one follow-up covers all of them. */
+    char key[DEDUP_KEY_N + 1];
+    char by[IDENTITY_NAME_MAX + 1]; /* The node that sent the page. */
+    uint64_t n;                     /* Number of pages that the integration has accepted. */
+    uint64_t owner;                 /* Value of incident.owner.n at the last page. */
+    /* The last follow-up (an enum notice_event) sent since the last page, or NOTICE_PAGE if there
+     * was none. */
+    unsigned heard;
+    /* The page count when the incident last reopened after NOTICE_RESOLVED, or 0 if it never
+     * did. */
+    uint64_t reopened_n;
+    /* Wall time until which plain repeats reuse the open page instead of opening a new one. */
+    uint64_t open_until_s;
+    /* Sum of the incident's lap and severity when the page was opened. If that sum rises, a new
+     * page is opened. */
+    uint64_t level;
+    /* When the service last ended an acknowledgement of this page, according to the service's
+     * clock. */
+    int64_t triggered_wall_ms;
+    /* Destination of the page as encoded by open_service_pages.c, or NULL if none is stored. */
+    char *address;
+    /* The follow-up that is scheduled or in flight, or NULL if there is none. */
+    struct paged_message *message;
 };
 
 extern const struct outbox_kind followup_kind;
@@ -47,25 +65,28 @@ extern const struct outbox_kind followup_kind;
 struct paged_state *paged_state_new(void);
 void paged_state_free(struct global *g);
 
-/* A page was accepted there, or may have been. */
+/* Records that the integration `to` has accepted a page, or may have accepted it. */
 void paged_add(struct global *g, struct incident *i, struct str target,
                const struct receiver_integration *to, struct str key, struct out *out);
-/* The same for a page that this process has sent. */
+/* Works like paged_add for a page that this process has sent, and also records its destination. */
 void paged_add_sent(struct global *g, const struct page *page, struct out *out);
-/* After any change of the incident: what is owed becomes due, what no longer is goes. */
+/* Schedules the follow-ups that are needed, and cancels those that are outdated. Call it after any
+ * change to the incident. */
 void paged_review(struct global *g, struct incident *i, struct out *out);
-/* What another node, or the row, says. True: it is news. */
+/* Merges a list of sent pages from another node or from the database. Returns true if anything
+ * changed. */
 bool paged_merge(struct incident *i, const struct paged_list *said);
-/* Whether a later page to the same integration has taken the place of `p`. */
+/* Returns whether a later page to the same integration has replaced `p`. */
 bool paged_is_replaced(const struct incident *i, const struct paged *p);
-/* NULL if the configuration does not have it. */
+/* Returns the integration that `p` was sent to, or NULL if it is no longer in the configuration. */
 const struct receiver_integration *paged_integration(const struct global *g, const struct paged *p);
 bool paged_wants_resolved(const struct global *g, const struct paged *p);
-/* Is there anybody who wants to hear of the end, and has not? */
+/* Returns whether any recipient in the list is still waiting for a resolved notification. */
 bool paged_await_end(const struct global *g, const struct paged_list *l);
-void paged_drop(struct global *g, struct incident *i, struct out *out); /* what is due or leaves */
-void paged_clear(struct paged_list *l);                                 /* after that */
+/* Cancels the incident's follow-ups that are scheduled or in flight. */
+void paged_drop(struct global *g, struct incident *i, struct out *out);
+void paged_clear(struct paged_list *l); /* Frees the list's records. Call paged_drop first. */
 
-/* "paged":[…]; nothing when there are none. */
+/* Writes the list as the JSON array "paged". Writes nothing if the list is empty. */
 void paged_write(struct json_writer *w, const struct paged_list *l, bool for_mirror);
 void paged_read(const struct json_view *list, struct paged_list *ret);

@@ -9,11 +9,11 @@
 #include "global/core/paging/targets.h"
 
 #define PURPOSE STR("tocsin page address")
-/* The first character of paged.address. */
+/* The first character of a stored address indicates how the rest is encoded. */
 #define ENCRYPTED 'e'
 #define PLAIN 'p'
 
-/* ---- the address ---- */
+/* ---- storing the page's address ---- */
 
 static void set_address(const struct global *g, struct paged *p, struct str address)
 {
@@ -50,9 +50,10 @@ struct str open_page_address(const struct global *g, const struct paged *p, stru
     return STR_EMPTY;
 }
 
-/* ---- repeats ---- */
+/* ---- repeating an open page ---- */
 
-/* Grows when the severity rises or the policy starts again, even if that pages another step. */
+/* Returns a number that increases when the severity rises or the policy restarts. An increase makes
+ * the next page to the service a new page, even if the service is only paged in a later step. */
 static uint64_t level_of(const struct incident *i)
 {
     return (uint64_t)i->at.lap + i->severity_paged;
@@ -63,13 +64,15 @@ static bool is_open(const struct global *g, const struct incident *i, const stru
 {
     int64_t left_s = (int64_t)p->open_until_s - node_now(g).wall_ms / MS_PER_S;
 
-    /* Too much time is left if a clock has stepped back or retrigger_after was lowered. */
+    /* The remaining time can exceed retrigger_after if a clock was set back or the setting was
+     * lowered. The page is not reused in that case. */
     return p->heard == NOTICE_PAGE && p->owner == i->owner.n && p->level >= level_of(i) &&
            left_s > 0 && left_s <= (to->retrigger_ms + MS_PER_MIN) / MS_PER_S;
 }
 
-/* A page that a person has requested has `by`. Whether an ended acknowledgement is news to the
- * service is decided by paged.level. */
+/* Returns whether the page has no new reason. A step that a person has requested has `by` set, and
+ * is not a plain repeat. An "ack_ended" page counts as a repeat here, because is_open compares
+ * levels to decide whether the service needs a new page. */
 static bool is_plain_repeat(const struct page *page, const struct notice_page *notice)
 {
     return strstr(page->reason, REMINDER) != NULL || strcmp(page->reason, "ack_ended") == 0 ||

@@ -1,12 +1,13 @@
-/* Pages that are open at a service that escalates by itself, such as PagerDuty.
+/* Tracks pages that are open at a service that runs its own escalation, such as PagerDuty.
  *
- * A new page there restarts the service's own escalation. So for the integration's retrigger_after,
- * a plain repeat uses the key of the open page, which the service treats as a duplicate. A page
- * with a new reason gets a new key, and paged.c then closes the previous one.
+ * A new page restarts the service's escalation. To avoid that, a plain repeat within the
+ * integration's retrigger_after reuses the key of the open page, and the service treats it as a
+ * duplicate. A page with a new reason gets a new key, and followups.c then closes the previous
+ * page.
  *
  * The address of a page (page_address.h) may be a secret, and mirrors pass through the edges in
- * clear text. It is therefore encrypted with the cluster secret. A node without that secret has no
- * peers, and keeps the address out of its mirrors. */
+ * clear text. The address is therefore encrypted with the cluster secret. A node without that
+ * secret has no peers, and leaves the address out of its mirrors. */
 #pragma once
 
 #include "common/base/str.h"
@@ -18,15 +19,18 @@ struct notice_page;
 struct page;
 struct paged;
 
-/* Fills in `key`, `address` and `repeats_open` if the page is a plain repeat of an open one. */
+/* Sets `key`, `address` and `repeats_open` in *ret if the page only repeats a page that is still
+ * open at the service. */
 void open_page_continue(const struct global *g, const struct page *page, struct notice_page *ret,
                         struct arena *a);
-/* Records in `p` that the service has, or may have, a new page. */
+/* Records in `p` that the service has opened a new page, or may have opened one. */
 void open_page_begin(const struct global *g, const struct page *page, struct paged *p);
-/* Records that the service has started to escalate `p` again by itself. `laps_ahead` is 1 if this
- * ended the acknowledgement, so that the lap that follows does not restart the escalation. */
+/* Records that the service has resumed its own escalation of `p`. Pass 1 for `laps_ahead` if this
+ * ended the acknowledgement, so that the lap that follows does not restart the service's
+ * escalation. */
 void open_page_resume(const struct global *g, const struct incident *i, struct paged *p,
                       unsigned laps_ahead);
-/* Empty if none is kept, or if it was encrypted with another cluster secret. */
+/* Returns the stored address of the page, or "" if there is none or it was encrypted with a
+ * different cluster secret. */
 struct str open_page_address(const struct global *g, const struct paged *p, struct arena *a);
 bool open_page_address_is_encrypted(const struct paged *p);

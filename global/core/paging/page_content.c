@@ -20,10 +20,11 @@
 #include "global/core/paging/targets.h"
 #include "global/core/sites/members.h"
 
-#define PAGE_ALERTS_MAX 30 /* in one message; the rest is counted */
+#define PAGE_ALERTS_MAX 30 /* Limit per message. Further alerts are only counted. */
 
-/* Another edge of the site has told the same: it fires there, or has ended at both and comes
- * first. */
+/* Returns whether the member should be omitted because another edge of its site reports the same
+ * alert. A firing member is preferred to a resolved one. If both have the same state, the member of
+ * the earlier stream is preferred. */
 static bool is_told(const struct global *g, const struct incident *i, const struct member *m)
 {
     bool firing = member_holds_open(g, m), before = true;
@@ -40,7 +41,9 @@ static bool is_told(const struct global *g, const struct incident *i, const stru
     return false;
 }
 
-/* Of the members either those that no ack covers, or the others. */
+/* Appends alerts to `v`, which has `n` entries, and returns the new count. If `new_alerts` is true,
+ * it adds only the alerts that no acknowledgement covers. Otherwise it adds only the other
+ * alerts. */
 static size_t add_alerts(const struct global *g, const struct incident *i, bool over,
                          bool new_alerts, struct arena *a, struct notice_alert *v, size_t n,
                          size_t *ret_truncated)
@@ -67,8 +70,9 @@ static size_t add_alerts(const struct global *g, const struct incident *i, bool 
     return n;
 }
 
-/* Everything that is said is copied: members change while a page is under way. over: what has ended
- * is told, too. Whoever has acknowledged is paged for what is new, and reads that first. */
+/* Lists the incident's alerts, including resolved ones if `over` is true. New alerts come first,
+ * because they are the reason why a user who has acknowledged is paged again. All data is copied,
+ * because members can change while the page is in flight. */
 static size_t notice_alerts(const struct global *g, const struct incident *i, bool over,
                             struct arena *a, struct notice_alert **ret, size_t *ret_truncated)
 {
@@ -81,7 +85,7 @@ static size_t notice_alerts(const struct global *g, const struct incident *i, bo
     return add_alerts(g, i, over, false, a, *ret, n, ret_truncated);
 }
 
-/* A system incident has no member: it is shown as the alert it stands for. */
+/* Builds the single alert that represents a system incident, which has no members. */
 static size_t system_notice(const struct incident *i, struct arena *a, struct notice_alert **ret)
 {
     struct notice_alert *v = ARENA_NEW(a, struct notice_alert);
@@ -98,7 +102,8 @@ static size_t system_notice(const struct incident *i, struct arena *a, struct no
     return 1;
 }
 
-/* All its alerts are forgotten, as with a site that was retired. Receivers count on one. */
+/* Builds a placeholder alert, because receivers expect at least one. It is used when all of the
+ * incident's alerts have been removed, for example because their site was deleted. */
 static size_t forgotten_notice(const struct incident *i, const struct notice_page *page,
                                struct arena *a, struct notice_alert **ret)
 {
@@ -116,7 +121,7 @@ static size_t forgotten_notice(const struct incident *i, const struct notice_pag
     return 1;
 }
 
-/* What does not hang on who is paged, and why. */
+/* Returns the incident details that do not depend on the recipient or the reason. */
 static struct notice_page *about(const struct global *g, const struct incident *i, struct arena *a)
 {
     struct str *sites = ARENA_ARRAY(a, struct str, i->sites.n + 1);
@@ -141,7 +146,8 @@ static struct notice_page *about(const struct global *g, const struct incident *
     return ret;
 }
 
-/* Its times are shown by the clock of whoever reads them. */
+/* Sets the time zone in which the message shows times. This is the recipient's zone if they have
+ * one, and otherwise the configured default. */
 static void set_clock(const struct global *g, const struct person *to, struct notice_page *page,
                       struct arena *a)
 {
@@ -190,14 +196,16 @@ static const struct notice *notice_of(const struct global *g, const struct incid
     return n;
 }
 
-/* Whoever has been given the incident is no helper. */
+/* Returns the reason that the recipient sees. A user to whom the incident was reassigned is paged
+ * internally as "responder:K", but sees "given:K" because they own the incident. */
 static struct str reason_said(const struct page *p, struct arena *a)
 {
     VEC_EACH (&p->incident->deeds, const struct deed, d) {
         struct str called = arena_fmt(a, "responder:%u", d->n);
 
+        /* The number may be followed by a reminder suffix, but not by more digits. */
         if (deed_is(d, DEED_REASSIGNED) && str_starts(str_from(p->reason), called) &&
-            strspn(p->reason + called.n, "0123456789") == 0) /* a reminder says more */
+            strspn(p->reason + called.n, "0123456789") == 0)
             return arena_fmt(a, "given:%u%s", d->n, p->reason + called.n);
     }
     return str_from(p->reason);
@@ -220,7 +228,7 @@ static bool is_cause(const struct page *p, const struct deed *d)
     return strcmp(p->reason, "step") == 0 && deed_is(d, DEED_ESCALATED) && follows(&p->at, d);
 }
 
-/* Somebody has asked for this step, or given it to this team, and said why. */
+/* Adds the user and the comment of the escalate or reassign action that caused the page, if any. */
 static void escalation_say(const struct page *p, struct notice_page *page, struct arena *a)
 {
     VEC_EACH (&p->incident->deeds, const struct deed, d) {
@@ -250,7 +258,8 @@ const struct notice *page_notice(const struct global *g, const struct page *p, s
     return notice_of(g, p->incident, page, a);
 }
 
-/* Who has seen to it, if anybody in particular, and what they said. */
+/* Adds the user who acknowledged, resolved or reassigned the incident, if any, and their
+ * comment. */
 static void add_author(const struct incident *i, struct notice_page *page, struct arena *a)
 {
     const char *by = NULL, *comment = NULL;
@@ -277,7 +286,8 @@ static void add_author(const struct incident *i, struct notice_page *page, struc
     page->comment = arena_str(a, str_from(comment));
 }
 
-/* An end that comes late, as its receiver was away, would else deny what fires by now. */
+/* Returns whether a later generation of the incident is open. A resolved notification can be late
+ * because its receiver was down, and it must not suggest that nothing is firing. */
 static bool fires_again(const struct global *g, const struct incident *i)
 {
     const struct dedup *d = dedup_find(g, str_from(i->dedup_key));

@@ -1,5 +1,5 @@
-/* What a page says, and what those who were paged are told next: the incident and its alerts, as
- * they are when the message leaves. */
+/* Builds the content of pages and follow-ups from the state that the incident and its alerts have
+ * when the message is sent. */
 #pragma once
 
 #include "common/core/model/notice.h"
@@ -9,7 +9,8 @@ struct incident;
 struct page;
 struct paged;
 
-/* All of it lies in the arena, but for the page's own texts. */
+/* Returns the content of a page. The result is allocated in the arena, except for the strings that
+ * it borrows from `p`. */
 const struct notice *page_notice(const struct global *g, const struct page *p, struct arena *a);
 const struct notice *paged_notice(const struct global *g, const struct incident *i,
                                   const struct paged *to, enum notice_event event,

@@ -5,8 +5,8 @@
 
 #include <stdio.h>
 
-/* Acks of one page begin alike, into whichever incident its alert is merged there; those of one
- * event end alike, at whichever node. */
+/* All acknowledgements of one page have the same prefix, regardless of which PagerDuty incident the
+ * page's alert is merged into. The same webhook event produces the same suffix on every node. */
 void pagerduty_ack_id(struct str key, const char *event, char ret[PAGERDUTY_ACK_PREFIX_N + 17])
 {
     (void)snprintf(ret, PAGERDUTY_ACK_PREFIX_N + 17, "pd-%08x%016llx",

@@ -32,7 +32,7 @@ static struct page *page_of(struct outbox_message *m)
     return CONTAINER_OF(m, struct page, outgoing);
 }
 
-/* Frees the page. Unless `out` is NULL, a request in flight is canceled. */
+/* Frees the page. Unless `out` is NULL, its request is canceled if it is in flight. */
 static void free_page(struct global *g, struct page *p, struct out *out)
 {
     outbox_remove(outbox(g), &p->outgoing, out);
@@ -71,7 +71,7 @@ static void drop_page(struct global *g, struct page *p, const char *cause, struc
     free_page(g, p, out);
 }
 
-/* An entry has the same name in both tiers' logs. */
+/* Returns the integration's name, TARGET/TYPE[INDEX]. Both tiers use this format in their logs. */
 static struct str entry_name(const char *target, const struct receiver_integration *to,
                              struct arena *a)
 {
@@ -98,8 +98,9 @@ static void unmark(const struct global *g, struct incident *i, struct str entry,
     }
 }
 
-/* Those whose mail was put off, be it in a step before this one, need not hear of it any more. If
- * it is due again, they do. */
+/* Cancels the retries for email recipients that the mail server deferred, including those from
+ * earlier steps. The affected marks become pending again, so the email is resent if paging
+ * resumes. */
 static void forget_mail(struct global *g, struct incident *i, struct out *out)
 {
     struct str entry;
@@ -109,13 +110,13 @@ static void forget_mail(struct global *g, struct incident *i, struct out *out)
         unmark(g, i, entry, out_arena(out));
 }
 
-/* Is anybody to be notified? */
+/* Returns whether the incident is open, is not suppressed and has taken its first step. */
 static bool is_live(const struct global *g, const struct incident *i)
 {
     return !i->resolved && i->at.step >= 0 && !incident_suppressed(g, i);
 }
 
-/* … for that reason? */
+/* Returns whether pages with this reason should still be sent. */
 static bool wanted(const struct global *g, const struct incident *i, const char *reason)
 {
     bool step_is_over = incident_acked(i) || escalate_is_restarting(i);
@@ -124,11 +125,13 @@ static bool wanted(const struct global *g, const struct incident *i, const char 
            (step_is_over ? responder_waits(i, reason) : !responder_is_done(i, reason));
 }
 
-/* What is on its way is cancelled as far as it can be. Should it be due again (the ack is taken
- * back), it is marked: the cancelled one may have arrived. */
+/* Drops the incident's pages and cancels their requests as far as possible. A canceled request may
+ * still have arrived. If the page becomes due again, for example after the incident is
+ * unacknowledged, it is therefore marked as a possible duplicate. */
 void pages_drop(struct global *g, struct incident *i, const char *cause, struct out *out)
 {
-    bool spares = cause != NULL && strcmp(cause, "acked") == 0; /* whom that ack does not answer */
+    /* An acknowledgement does not cancel pages for responder requests that are still unanswered. */
+    bool spares = cause != NULL && strcmp(cause, "acked") == 0;
     struct page *p, *next;
 
     TAILQ_FOREACH_SAFE (p, &i->pages, link, next) {
@@ -151,9 +154,9 @@ void pages_drop_waiting(struct global *g, struct incident *i, const char *cause,
         forget_mail(g, i, out);
 }
 
-/* ---- making them ---- */
+/* ---- creating pages ---- */
 
-/* Why the page may have been sent before; "" when it can't have been. */
+/* Returns the reason why the page may be a duplicate, or "" if it cannot have been sent before. */
 static const char *cause_of(const struct global *g, const struct incident *i, struct mark *m)
 {
     if (mark_due_mono(g, m) > node_now(g).mono_ms)
@@ -186,7 +189,8 @@ static void make_page(struct global *g, struct incident *i, struct mark *m, size
     struct page *p = xcalloc(1, sizeof(*p));
     int64_t at = node_now(g).mono_ms;
 
-    /* Whoever claimed the step is sending by now: a page from here, too, would be one too many. */
+    /* Another node claimed the step and is probably sending this page, so wait to avoid a
+     * duplicate. */
     if (!m->own && i->claim == CLAIM_OTHER)
         at = max_i64(at, max_i64(i->heard_mono_ms, mark_due_mono(g, m)) + OWED_WAIT_MS);
     p->incident = i;
@@ -240,8 +244,9 @@ static bool is_leaving(const struct incident *i, const struct mark *m)
     return false;
 }
 
-/* We had claimed the step and crashed, and now its pages are not needed any more: they may have
- * arrived all the same, and whoever has them is to hear how it went on. */
+/* Handles pages that this node claimed before a crash and that are no longer needed. They may have
+ * been delivered before the crash, so they are recorded as sent and their recipients get the
+ * follow-ups. */
 static void note_before_crash(struct global *g, struct incident *i, struct out *out)
 {
     if (!node_context(g)->crashed || i->claim != CLAIM_RESTORED)
@@ -259,16 +264,16 @@ static void note_before_crash(struct global *g, struct incident *i, struct out *
             if ((m->by & integration_bit(n)) == 0)
                 paged_add(g, i, str_from(m->target), &r->v[n], str_from(key), out);
         }
-        m->unsure = true; /* should it be due again */
+        m->unsure = true; /* If the page becomes due again, it is a possible duplicate. */
     }
 }
 
-/* Ends the pages that nobody is owed any more. False: there is nothing to be notified of. */
+/* Drops the pages that are no longer needed. Returns false if no new pages should be created. */
 static bool drop_needless(struct global *g, struct incident *i, struct out *out)
 {
     pages_drop_done(g, i, out);
-    if (!node_context(g)
-             ->started) /* rows that are still to be restored may say that it is acknowledged */
+    /* During startup, rows that are not restored yet may contain an acknowledgement. */
+    if (!node_context(g)->started)
         return false;
     if (wanted(g, i, "step"))
         return true;
@@ -281,9 +286,10 @@ static bool drop_needless(struct global *g, struct incident *i, struct out *out)
     return is_live(g, i) && responders_wait(i);
 }
 
-/* Whom a mark names. NULL: the receiver has gone from the configuration, perhaps under another
- * name. Then the node that pages, as another one may have another configuration, notifies whoever
- * the step names instead. */
+/* Returns the receiver for the mark at index `mark`, or NULL if the receiver has no integrations or
+ * is no longer configured, for example because it was renamed. In that case, the paging node pages
+ * the step's current targets instead. Other nodes do nothing, because their configuration may
+ * differ. */
 static const struct receiver *receiver_of(struct global *g, struct incident *i, size_t mark,
                                           enum pager who, struct out *out)
 {
@@ -307,9 +313,8 @@ static const struct receiver *receiver_of(struct global *g, struct incident *i, 
     return NULL;
 }
 
-/* Brings the pages under way into line with what the incident owes. It may be called at any time
- * and any number of times: what is owed follows from the marks, and a mark that has pages gets no
- * more. */
+/* This function is idempotent and may be called at any time, because the required pages are derived
+ * from the marks, and a mark that already has pages gets no more. */
 void pages_review(struct global *g, struct incident *i, struct out *out)
 {
     struct str winner;
@@ -317,12 +322,12 @@ void pages_review(struct global *g, struct incident *i, struct out *out)
 
     if (!drop_needless(g, i, out))
         return;
-    /* Whoever has claimed the step sends its pages. Those that another node owes are made here,
-     * too: should it be gone, they leave from here (not_before). */
+    /* The node that claimed the step sends its pages. Other nodes with paging duty also create
+     * them, but send them only if that node fails (see not_before). */
     who = i->claim >= CLAIM_TAKEN_OVER ? PAGER_SELF : escalate_pager(g, i, &winner);
     if (who == PAGER_NONE)
         return;
-    for (size_t k = 0; k < i->marks.n; k++) { /* more may come */
+    for (size_t k = 0; k < i->marks.n; k++) { /* receiver_of may append marks during the loop. */
         struct mark *m = &i->marks.v[k];
         const struct receiver *r;
 
@@ -336,7 +341,7 @@ void pages_review(struct global *g, struct incident *i, struct out *out)
     }
 }
 
-/* ---- sending ---- */
+/* ---- sending pages ---- */
 
 static void give_up(struct global *g, struct page *p, const char *cause, struct out *out)
 {
@@ -358,7 +363,8 @@ static void give_up(struct global *g, struct page *p, const char *cause, struct 
     incident_changed(g, i);
 }
 
-/* An integration is known by its index: only in the same receiver is it the same one. */
+/* Returns whether the receiver has the same settings in both configurations. Integrations are
+ * identified by their index, which is comparable only if the receiver is unchanged. */
 static bool same_receiver(const struct global_config *a, const struct global_config *b,
                           struct str name)
 {
@@ -434,19 +440,22 @@ static void on_finished(void *g, struct outbox_message *m, enum attempt_state re
                 out);
 }
 
-/* When it may leave, as far as that is known; asked again when it has its slot. A first attempt
- * leaves after the claim's commit, so that a restart knows of the step; not through deferred_send,
- * as an ack, a resolve or the end of the term may come first. A commit that fails or takes too long
- * stops no page. */
+/* Returns the earliest time at which the page may be sent. It is called again once the page has a
+ * send slot.
+ *
+ * The first attempt waits until the claim is committed, so that the node still knows of the step
+ * after a restart. The request is not queued in advance, because an acknowledgement, a resolve or
+ * the end of paging duty during the wait must still stop the page. If the commit fails or takes too
+ * long, the page is sent anyway. */
 static int64_t not_before(struct global *g, struct page *p, struct out *out)
 {
     struct str winner;
 
     if (p->due_mono_ms > node_now(g).mono_ms)
         return p->due_mono_ms;
+    /* The preferred node is sending the page, or its failure has not been detected yet. */
     if (p->incident->claim < CLAIM_TAKEN_OVER &&
-        escalate_pager(g, p->incident, &winner) == PAGER_OTHER &&
-        !global_node_gone(g, winner)) /* it sends, or has gone unseen */
+        escalate_pager(g, p->incident, &winner) == PAGER_OTHER && !global_node_gone(g, winner))
         return node_now(g).mono_ms + OWED_WAIT_MS;
     if (!escalate_may_send(g, p->incident))
         return node_now(g).mono_ms + DUTY_RECHECK_MS;
@@ -458,8 +467,9 @@ static int64_t not_before(struct global *g, struct page *p, struct out *out)
     return outbox_await_commit(outbox(g), &p->outgoing, p->txn, node_now(g));
 }
 
-/* Finds the entry of the receiver that it is for. A new configuration may have mended that: what is
- * tried again goes by it. False: the receiver has other integrations, or none. */
+/* Binds the page to its integration in the current configuration, so that a retry uses any settings
+ * that a reload has fixed. Returns false if the receiver is gone or its list of integrations has
+ * changed. */
 static bool bind(struct global *g, struct page *p, struct arena *a)
 {
     struct str target = str_from(p->target);
@@ -474,8 +484,8 @@ static bool bind(struct global *g, struct page *p, struct arena *a)
     return true;
 }
 
-/* Checks every condition for sending again, in the order of the states in pages.h, because any of
- * them may have changed while the page was waiting. */
+/* Rechecks every condition for sending, in the order of the states in pages.h, because any of them
+ * may have changed while the page was waiting. */
 static int64_t prepare(void *g, struct outbox_message *m, struct now now, struct out *out)
 {
     struct page *p = page_of(m);
@@ -489,7 +499,8 @@ static int64_t prepare(void *g, struct outbox_message *m, struct now now, struct
     if (at > now.mono_ms)
         return at;
     if (!bind(g, p, out_arena(out))) {
-        incident_changed(g, p->incident); /* The receiver's new integrations are paged instead. */
+        /* Triggers a review, which creates pages for the receiver's new integrations. */
+        incident_changed(g, p->incident);
         drop_page(g, p, "another receiver", out);
         return TIME_NEVER;
     }
@@ -510,8 +521,8 @@ static void on_sent(void *g UNUSED, struct outbox_message *m, struct out *out)
     tell(out, LEDGER_PAGE_SENT, page_of(m), m->duplicate_cause);
 }
 
-/* Once a shutdown stops waiting for responses, records that the pages in flight may have arrived,
- * so that the next node marks its own as possible duplicates. */
+/* When a shutdown stops waiting for responses, records that the pages in flight may have arrived.
+ * The node that sends them again then marks them as possible duplicates. */
 static int64_t review_shutdown(void *g, struct now now UNUSED, struct out *out UNUSED)
 {
     struct outbox_message *sent = NULL;

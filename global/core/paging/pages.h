@@ -1,25 +1,30 @@
-/* Pages under way from this node: one for each integration of each receiver that the incident's
- * present step names.
+/* Sends this node's pages. For each pending mark (targets.h), this module creates and owns one
+ * struct page per integration of the mark's receiver.
  *
- *   owed ──▶ due ──▶ waiting ──▶ under way ──▶ accepted    the mark is done
+ *   owed ──▶ due ──▶ waiting ──▶ in flight ──▶ accepted    the mark is done
  *             ▲                    │    │
  *             └── after a backoff ─┘    └────▶ given up    the mark has failed
  *
- *   owed       the step was claimed, and the receiver has a mark without page (pages_review)
- *   due        this node has paging duty, and no other one comes first
- *   waiting    for the claim to be stored, for a limited time, then for a slot at the receiver
- *   under way  it has left; its answer decides
- *   dropped    out of any state: acknowledged, resolved, suppressed, or the next step was claimed
+ *   owed       the step is claimed, and the target has a mark but no page yet (pages_review)
+ *   due        this node has paging duty, and no other node is preferred
+ *   waiting    for the claim to be stored (with a timeout), and then for a send slot
+ *   in flight  the request has been sent, and the response determines the next state
  *
- * Nothing of it is stored: after a restart the marks say what is still owed. A page that may have
- * been sent before says so. How a message is sent: common/core/notify/outbox.h. */
+ * A page is dropped in any state if the incident is acknowledged, resolved or suppressed, or if
+ * the next step supersedes it. Pages for unanswered responder requests (responders.h) survive an
+ * acknowledgement.
+ *
+ * Pages are not stored. After a restart, they are recreated from the marks. A page that may have
+ * been sent before is marked as a possible duplicate. See common/core/notify/outbox.h for how
+ * messages are sent. */
 #pragma once
 
 #include "common/core/notify/outbox.h"
 #include "global/core/incident/incident.h"
 #include "global/core/paging/escalate.h"
 
-/* A page that another node owes leaves here so long after its step was heard of. */
+/* If another node claimed the step, this node waits this long after learning of the step before it
+ * sends a page that is still outstanding. */
 #define OWED_WAIT_MS TAKEOVER_MS
 
 struct global;
@@ -30,36 +35,42 @@ struct page {
     uint64_t generation;
     struct position at;
     char *target, *reason;
-    size_t integration; /* index in the receiver */
+    size_t integration; /* Index of the integration in the receiver. */
     char dedup_key[DEDUP_KEY_N + 1];
-    int64_t due_mono_ms; /* by a user's own rules, not before; 0: at once */
-    uint64_t txn;        /* its first attempt waits for the claim's commit; 0: not reached yet */
+    /* Earliest send time under the user's notification rules, or 0 to send immediately. */
+    int64_t due_mono_ms;
+    /* The transaction that stores the claim, which the first attempt waits for. It is 0 until the
+     * page is otherwise ready to be sent. */
+    uint64_t txn;
     struct outbox_message outgoing;
     TAILQ_ENTRY(page) link;
 };
 
-/* A request may outlast this node's paging duty. It is not canceled then, because the next node
- * would send a duplicate. */
+/* The outbox callbacks for pages. A request in flight is not canceled when this node's paging duty
+ * ends, because the next node would then send a duplicate. */
 extern const struct outbox_kind page_kind;
 
-/* The key of a page of the present step: the same on every attempt and from every node. */
+/* Computes the deduplication key of a page in the current step. The key is the same for every
+ * attempt and on every node. */
 void page_key(const struct incident *i, const struct mark *m, size_t integration, struct arena *a,
               char ret[DEDUP_KEY_N + 1]);
-/* Makes the pages that the marks still owe, if this node is to page; drops those that no longer
- * are. */
+/* Creates the pages that the incident's marks require, if this node may have to send them, and
+ * drops the pages that are no longer needed. */
 void pages_review(struct global *g, struct incident *i, struct out *out);
-/* After a reload: who has accepted counts on where the receiver is as it was. */
+/* Updates the marks after a reload. If a receiver's settings have changed, its marks forget which
+ * of its integrations have accepted the page. */
 void pages_on_config(const struct global *g, struct incident *i, const struct global_config *old);
 void pages_drop(struct global *g, struct incident *i, const char *cause, struct out *out);
-/* Those without a mark that still owes them. */
+/* Drops the pages whose mark is done, has failed or has been removed. */
 void pages_drop_done(struct global *g, struct incident *i, struct out *out);
-/* Leaves those alone that are on their way: their answer says whether the page is still owed should
- * the incident reopen. Without it a page would come twice though nothing failed. */
+/* Drops the pages that are no longer wanted, except for those in flight. Their responses determine
+ * whether they must be sent again if the incident reopens, so canceling them could cause a needless
+ * duplicate. */
 void pages_drop_waiting(struct global *g, struct incident *i, const char *cause, struct out *out);
 
-/* Makes a page due immediately, whatever the notification rules of its recipient say. */
+/* Makes a page due immediately, ignoring the delay in its recipient's notification rules. */
 void page_make_due(struct global *g, struct page *p);
-/* Returns whether a page has been sent and still awaits the receiver's response. */
+/* Returns whether any page has been sent and is still waiting for the receiver's response. */
 bool pages_in_flight(const struct global *g);
-/* See slots_all_down. */
+/* Returns whether all integrations appear to be down, as defined by slots_all_down. */
 bool pages_reach_nobody(const struct global *g);

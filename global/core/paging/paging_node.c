@@ -44,7 +44,8 @@ static bool site_counts(const struct global *g, const struct first_holding *firs
     return false;
 }
 
-/* Its own word: it has duty there, so it hears the site. */
+/* Returns whether `node` reports that it has paging duty for the site, which implies that it can
+ * reach the site. */
 static bool hears_site(const struct global *g, struct str node, struct str site)
 {
     const struct global_peer *f = NULL;
@@ -56,8 +57,9 @@ static bool hears_site(const struct global *g, struct str node, struct str site)
     return false;
 }
 
-/* An incident of the global tier's own: any node that is up, unless it is about a site that is
- * silent to this one only; the others are those that live edges hear. */
+/* Adds the candidates for paging a system incident: this node and every other live node. For a
+ * TocsinSiteSilent incident, nodes that can still reach the site are excluded, because the site is
+ * not silent for them. */
 static void consider_alive(const struct global *g, const struct incident *i, struct choice *c)
 {
     struct labels l = i->system->labels;
@@ -74,7 +76,8 @@ static void consider_alive(const struct global *g, const struct incident *i, str
     }
 }
 
-/* Those who have the incident open, too, for a site that only they hear. */
+/* Adds as candidates the nodes that also have the incident open, and that have paging duty for one
+ * of its sites that this node cannot reach. */
 static void consider_unheard(const struct global *g, const struct incident *i, struct choice *c)
 {
     VEC_EACH (&i->sites, char *, name) {
@@ -91,9 +94,10 @@ static void consider_unheard(const struct global *g, const struct incident *i, s
     }
 }
 
-/* Each node answers this for itself, from what it hears: to agree with the others first would hold
- * up the page for as long as one of them does not answer. Those who hear the same choose the same
- * one. Where they do not, two may page, and say so (pager_may_be_duplicated), but never none. */
+/* Each node decides from its own information, because seeking agreement would delay the page for as
+ * long as any node fails to respond. Nodes with the same information choose the same node. If their
+ * information differs, two nodes may page and mark the pages as possible duplicates
+ * (pager_may_be_duplicated), but at least one node always pages. */
 enum pager escalate_pager(const struct global *g, const struct incident *i, struct str *ret_winner)
 {
     struct choice c = {.incident = incident_id(i)};
@@ -137,9 +141,10 @@ enum pager escalate_pager(const struct global *g, const struct incident *i, stru
     return str_eq_c(c.winner, node_name(g)) ? PAGER_SELF : PAGER_OTHER;
 }
 
-/* No edge's grant stands before an incident about a site, and an edge grants only a node that has
- * receipted what the others decided. So a node that has just started gives the edges the same time
- * to tell it: the incident may have been acknowledged, or be over, since it went down. */
+/* Returns whether this node has been running long enough to page a system incident, which may have
+ * been acknowledged or resolved while the node was down. For other incidents, an edge grants paging
+ * duty only after the node has received the other nodes' updates. System incidents need no paging
+ * duty, so the node waits for DUTY_LEASE_MS after startup instead. */
 static bool may_have_heard(const struct global *g, const struct incident *i)
 {
     return system_alert_local(i->system) || node_config(g)->nodes_n <= 1 ||
@@ -158,8 +163,9 @@ bool escalate_may_send(const struct global *g, const struct incident *i)
     return !node_context(g)->stopping && incident_is_unreachable(g, i);
 }
 
-/* May another node page it as well? What is about a site needs no grant, and of an incident with
- * members of several sites each site may have granted another node. */
+/* Returns whether another node may be entitled to page the incident too. A system incident needs no
+ * paging duty, and the sites of a multi-site incident may have granted their duty to different
+ * nodes. */
 static bool is_paged_by_others(const struct global *g, const struct incident *i)
 {
     if (i->system != NULL)
@@ -171,7 +177,8 @@ static bool is_paged_by_others(const struct global *g, const struct incident *i)
     return false;
 }
 
-/* A node that nobody hears may be cut off. It does not learn of the ack, and goes on. */
+/* Returns whether any other global node appears to be down. That node may only be partitioned, in
+ * which case it does not receive acknowledgements and continues to page. */
 static bool is_any_unheard(const struct global *g)
 {
     for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
@@ -188,9 +195,11 @@ bool escalate_is_paged_apart(const struct global *g, const struct incident *i)
     return is_paged_by_others(g, i) && is_any_unheard(g);
 }
 
-/* Do the live edges of the stream's site say with one voice who pages? If some grant this node and
- * others another one, or have not been heard for a lease's time, then both nodes may page. What an
- * edge says that leaves granting to another one is only older news of that one. */
+/* Returns whether the live edges in the stream's site and group disagree about who has paging duty,
+ * so that two nodes may page. This is the case if one edge grants duty to this node, while another
+ * reports a different holder or has been silent for DUTY_LEASE_MS. A holder reported by an edge
+ * that does not grant duty itself is ignored, because it is only an older copy of the granting
+ * edge's decision. */
 static bool site_is_split(const struct global *g, const struct stream *of)
 {
     bool here = false, elsewhere = false;
@@ -234,8 +243,9 @@ static bool is_split(const struct global *g, const struct incident *i)
     return false;
 }
 
-/* A site that this node does not hear may have the same alert, and another node duty there. Neither
- * knows of the other before both have paged the first step: one of them says so. */
+/* Returns whether another node may be opening the same incident for a site that this node cannot
+ * reach. Neither node would learn of the other before both have paged the first step, so the node
+ * with the lower rendezvous weight marks its pages as possible duplicates. */
 static bool is_opened_apart(const struct global *g, const struct incident *i)
 {
     uint64_t weight = rendezvous_weight(str_from(node_name(g)), incident_id(i));
@@ -251,8 +261,9 @@ static bool is_opened_apart(const struct global *g, const struct incident *i)
     return false;
 }
 
-/* An alert that has ended may have been paged by the node that had duty at its site then: that word
- * is still on its way, or the node is gone and will say it late. */
+/* Returns whether another node may have paged for an alert of this incident that has since
+ * resolved, while that node had paging duty for the alert's site. Its mirror may still be in
+ * transit, or may arrive late because the node is down. */
 static bool is_paged_unheard(const struct global *g, const struct incident *i)
 {
     bool any_gone = is_any_unheard(g);
@@ -271,19 +282,21 @@ static bool is_paged_unheard(const struct global *g, const struct incident *i)
     return false;
 }
 
-/* May another node page this step as well, since neither hears of the other in time? Then the pages
- * say that they may come twice (dc_split). Asked before the position moves: two of the reasons hold
- * for a first step only. */
+/* Returns whether another node may page the next step too, because neither node learns of the
+ * other's claim in time. The pages are then marked as possible duplicates (dc_split). Call it
+ * before advancing the position, because two of the checks apply only before the first step. */
 bool pager_may_be_duplicated(const struct global *g, const struct incident *i)
 {
     return is_opened_apart(g, i) || is_paged_unheard(g, i) || is_split(g, i) ||
            escalate_is_paged_apart(g, i);
 }
 
-/* Whether whoever had duty before may have taken a step that was due then. */
+/* Returns whether the previous holder of paging duty may have claimed the step that was due at
+ * `due_mono_ms`, without this node learning of it. */
 bool pager_came_blind(const struct global *g, const struct incident *i, int64_t due_mono_ms)
 {
-    int64_t known_mono_ms = i->at.step >= 0 ? 0 : i->heard_mono_ms; /* it paged: it knew */
+    /* If a step has already been claimed, the previous holder must have known of the alert. */
+    int64_t known_mono_ms = i->at.step >= 0 ? 0 : i->heard_mono_ms;
     const struct member *m;
 
     TAILQ_FOREACH (m, &i->holding, holding_link) {

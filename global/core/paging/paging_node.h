@@ -1,24 +1,30 @@
-/* Decides which global node pages an incident, and whether another node may be paging it too. */
+/* Decides which global node pages an incident, and whether another node may be paging it too. Each
+ * node decides locally, without waiting for the others. If their information differs, two nodes may
+ * both page, which is preferred to neither of them paging. */
 #pragma once
 
 #include "common/base/base.h"
 
-#define PAGE_TERM_MS 8000 /* that must be left of the term for a page to leave */
+/* A page is sent only if more than this much of the paging duty term is left. */
+#define PAGE_TERM_MS 8000
 
 struct global;
 struct incident;
 struct str;
 
 enum pager {
-    PAGER_NONE,  /* no duty here for any live member: stale */
-    PAGER_OTHER, /* duty here, but another node comes first */
+    PAGER_NONE,  /* This node has no paging duty for any site where the incident is firing. */
+    PAGER_OTHER, /* This node could page, but another node is preferred. */
     PAGER_SELF
 };
-/* ret_winner: the node that comes first, "" when unknown; lent. */
+/* Returns this node's role in paging the incident. Sets *ret_winner to the borrowed name of the
+ * preferred node, or to "" if that node is unknown. */
 enum pager escalate_pager(const struct global *g, const struct incident *i, struct str *ret_winner);
-/* May another node, which may not hear of this one's claims and acks, page it as well? */
+/* Returns whether another node may also be paging the incident without receiving this node's claims
+ * and acknowledgements. */
 bool escalate_is_paged_apart(const struct global *g, const struct incident *i);
-/* Is there duty enough left to start a send now? */
+/* Returns whether this node may start sending a page now. This normally requires that more than
+ * PAGE_TERM_MS of its paging duty term is left. */
 bool escalate_may_send(const struct global *g, const struct incident *i);
 bool pager_may_be_duplicated(const struct global *g, const struct incident *i);
 bool pager_came_blind(const struct global *g, const struct incident *i, int64_t due_mono_ms);

@@ -9,15 +9,17 @@
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
 
-/* Hashes. A ring of so many as there were; likewise below. */
+/* A ring buffer of hashes. `n` counts all entries ever added, so the next slot is `n` modulo the
+ * capacity. The rings in struct phone_news work the same way. */
 struct phone_known {
     uint64_t v[PHONE_KNOWN_MAX];
     size_t n;
 };
 
 struct phone_news {
-    struct phone_known answers, pages; /* those that were not delivered, by their keys */
-    uint64_t used[PHONE_USED_MAX];     /* this node's own */
+    /* Hashes of the processed replies and of the undelivered pages' keys, from all nodes. */
+    struct phone_known answers, pages;
+    uint64_t used[PHONE_USED_MAX]; /* Hashes of the replies that this node has processed. */
     size_t used_n;
     struct undelivered lost[PHONE_LOST_MAX];
     size_t lost_n;
@@ -52,7 +54,7 @@ static bool is_known(const struct phone_known *t, uint64_t hash)
     return false;
 }
 
-/* False: it was known. */
+/* Adds the hash to the ring. Returns false if it was already there. */
 static bool note(struct phone_known *t, uint64_t hash)
 {
     if (is_known(t, hash))
@@ -66,15 +68,17 @@ static uint64_t hash_of(const char *page)
     return xxh64(page, strlen(page), 1);
 }
 
-/* ---- the register ---- */
+/* ---- writing the mirror ---- */
 
-/* A node's name may be longer than that of a register. */
+/* Returns the ID of this node's phone mirror. The node name is hashed, because it may be too long
+ * for a mirror name. */
 static struct str own_id(const struct global *g, struct arena *a)
 {
     return arena_fmt(a, "%016lx", xxh64(node_name(g), strlen(node_name(g)), 0));
 }
 
-/* The newest of a ring, oldest first. */
+/* Returns the sequence number of the oldest entry left in a ring of capacity `max` after `n`
+ * entries have been added. */
 static size_t first_of(size_t n, size_t max)
 {
     return n > max ? n - max : 0;
@@ -129,7 +133,7 @@ static void add_lost(struct phone_news *t, const struct undelivered *u)
     t->lost[t->lost_n++ % PHONE_LOST_MAX] = *u;
 }
 
-/* ---- hearing ---- */
+/* ---- merging mirrors ---- */
 
 static void take_used(struct phone_news *t, struct json_object *list, bool ours)
 {
@@ -172,9 +176,10 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u, 
         bool opt_outs_changed = opt_outs_merge(g, opt_outs);
 
         take_used(state_of(g), used, u->own);
-        /* The effects of a replayed report are already in the incidents' rows. */
+        /* Reports in a mirror that is replayed from the database are not applied again, because the
+         * incidents' rows already contain their effects. */
         take_lost(g, lost, u->own, !u->replayed, out);
-        /* Each node's mirror has a name of its own, but lists the opt-outs of all nodes. */
+        /* Republish, because every node's mirror lists the opt-outs of all nodes. */
         if (opt_outs_changed && !u->own && !u->replayed)
             phone_news_publish(g, out);
     }
@@ -196,9 +201,10 @@ const struct mirror_kind phone_mirror_kind = {
     .republish = republish,
 };
 
-/* ---- saying ---- */
+/* ---- recording phone events ---- */
 
-/* One call has two hashes, because 1 must still acknowledge after another key was pressed. */
+/* Each call has two separate hashes, so that pressing 1 still acknowledges the incident after
+ * another key has been pressed. */
 enum { SEED_ANSWER = 0, SEED_OTHER_KEY = 2 };
 
 static bool use(struct global *g, uint64_t hash, struct out *out)

@@ -17,8 +17,9 @@
 struct opt_outs {
     struct opt_out v[OPT_OUTS_MAX];
     size_t n;
-    uint64_t reviewed_config; /* node_context.configs when the incidents were last updated; 0:
-                                 outdated */
+    /* Value of node_context.configs when the incidents were last updated, or 0 if the table has
+     * changed since then. */
+    uint64_t reviewed_config;
 };
 
 struct opt_outs *opt_outs_new(void)
@@ -38,9 +39,9 @@ static const struct json_field fields[] = {
     JSON_FIELD(struct opt_out, "stopped", stopped, .optional = true),
 };
 
-/* ---- the table ---- */
+/* ---- the opt-out table ---- */
 
-/* 16 bits are too few to recover the number. */
+/* Returns a 16-bit checksum, which is too short to reveal the phone number. */
 static unsigned checksum_of(struct str number)
 {
     return (unsigned)(xxh64(number.p, number.n, 0) & 0xffff);
@@ -55,7 +56,8 @@ static size_t index_of(const struct opt_outs *t, struct str name, unsigned check
     return i;
 }
 
-/* The oldest entry that has ended and is worth less than the new one, or OPT_OUTS_MAX. */
+/* Returns the index of the oldest entry whose opt-out has ended and that is older than `by`, or
+ * OPT_OUTS_MAX if there is none. */
 static size_t index_to_replace(const struct opt_outs *t, const struct opt_out *by)
 {
     size_t ret = OPT_OUTS_MAX;
@@ -123,7 +125,7 @@ bool opt_out_applies(const struct global *g, struct str name, struct str number)
     return i < t->n && t->v[i].stopped;
 }
 
-/* ---- who has the number ---- */
+/* ---- matching numbers to users and receivers ---- */
 
 static bool receiver_texts(const struct receiver *r, const struct person *p, unsigned checksum,
                            struct str number, struct arena *a)
@@ -138,8 +140,9 @@ static bool receiver_texts(const struct receiver *r, const struct person *p, uns
     return false;
 }
 
-/* A number that is written in the receiver itself counts for the receiver, not for its users. If
- * `number` is "", only the checksum is compared. */
+/* Returns whether the person's text messages go to this number. A number that is set literally in a
+ * receiver belongs to the receiver, not to its users. If `number` is "", only the checksum is
+ * compared. */
 static bool person_is_texted(const struct person *p, unsigned checksum, struct str number,
                              struct arena *a)
 {
@@ -163,7 +166,8 @@ static bool is_active(const struct global *g, const struct opt_out *o, struct ar
                                          o->checksum, STR_EMPTY, a));
 }
 
-/* Ends the entries of phones that have left the configuration, so that they can be replaced. */
+/* Ends the opt-outs of phones that are no longer in the configuration, so that their entries can be
+ * reused. */
 static void end_obsolete(struct global *g, struct arena *a)
 {
     struct opt_outs *t = node_opt_outs(g);
@@ -228,7 +232,8 @@ void opt_outs_on_delivery(struct global *g, struct str number, struct out *out)
     }
 }
 
-/* Without an answer_url, nothing could ever end the opt-out, so it is not recorded. */
+/* The opt-out is not recorded if the integration has no answer_url, because Twilio could then never
+ * report its end. */
 void opt_outs_on_rejection(struct global *g, const struct page *p, struct out *out)
 {
     const struct receiver_integration *to = p->outgoing.attempt.to;
@@ -242,7 +247,7 @@ void opt_outs_on_rejection(struct global *g, const struct page *p, struct out *o
     opt_outs_set(g, entry_phone_number(to, person, out_arena(out)), true, out);
 }
 
-/* ---- incidents ---- */
+/* ---- TocsinContactUnreachable incidents ---- */
 
 void opt_outs_step(struct global *g, struct out *out)
 {

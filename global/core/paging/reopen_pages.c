@@ -13,10 +13,13 @@
 #include "global/core/sites/members.h"
 #include "global/core/sites/sites.h"
 
-/* How long the notice waits for the duty holder to page the current step instead. */
+/* How long NOTICE_REOPENED is delayed, so that the paging node can page the current step
+ * instead. */
 #define PAGER_WAIT_MS (30 * MS_PER_S)
 
-/* A node that is catching up, or is partitioned from the site, may only have missed the resolve. */
+/* Returns whether current information from a site shows that the incident is firing. An open
+ * incident is not enough, because a node that is catching up or is partitioned from the site may
+ * have missed the resolve. */
 static bool is_known_to_fire(const struct global *g, const struct incident *i)
 {
     const struct member *m;
@@ -45,7 +48,8 @@ static bool is_handled(const struct paged *p)
     return p->reopened_n >= p->n;
 }
 
-/* Whether one of the first `marks_n` marks still owes the target a page that is due by then. */
+/* Returns whether any of the first `marks_n` marks has a pending page for the target that is due by
+ * `by_mono_ms`. */
 static bool is_page_owed(const struct incident *i, size_t marks_n, const char *target,
                          int64_t by_mono_ms)
 {
@@ -59,7 +63,8 @@ static bool is_page_owed(const struct incident *i, size_t marks_n, const char *t
     return false;
 }
 
-/* A target that is about to be paged anyway, for example by the next step, gets only that page. */
+/* Pages the targets of the current step again. A target that is about to be paged anyway, for
+ * example by the next step, does not get a second page. */
 static void page_step_again(struct global *g, struct incident *i, uint64_t serial, struct out *out)
 {
     size_t before = i->marks.n;
@@ -80,7 +85,8 @@ static void page_step_again(struct global *g, struct incident *i, uint64_t seria
 void firing_again_review(struct global *g, struct incident *i, struct out *out)
 {
     struct str winner;
-    uint64_t serial = 0; /* grows with every page, so that each reopening has its own reason */
+    /* Total number of pages so far, which gives each reopening a distinct page reason. */
+    uint64_t serial = 0;
     bool needed = false;
 
     if (i->resolved || i->at.step < 0)

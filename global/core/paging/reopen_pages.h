@@ -1,9 +1,9 @@
-/* An incident that reopens after its resolved notification was sent.
+/* Handles an incident that reopens after its resolved notification was sent.
  *
  * The recipients believe that the problem is gone, and services such as PagerDuty have closed their
- * alert. If the incident is unacknowledged, the node that pages sends the current step again. Every
- * recipient that gets no such page is sent NOTICE_REOPENED by paged.c. From then on the incident is
- * flapping, and its resolved notification waits for reopen_window. */
+ * alert. If the incident is unacknowledged, the paging node pages the current step again.
+ * followups.c sends NOTICE_REOPENED to every recipient that gets no such page. From then on the
+ * incident counts as flapping, and its resolved notification is delayed by reopen_window. */
 #pragma once
 
 #include "common/base/base.h"
@@ -13,13 +13,15 @@ struct incident;
 struct out;
 struct paged;
 
-/* Pages the current step again if that is needed and this node pages the incident. */
+/* Pages the current step again if the incident is unacknowledged and has reopened after its
+ * resolved notification. Does nothing unless this node is the paging node. */
 void firing_again_review(struct global *g, struct incident *i, struct out *out);
-/* When `p` is due a NOTICE_REOPENED, or TIME_NEVER if it needs none. */
+/* Returns when the recipient of `p` should be sent NOTICE_REOPENED, or TIME_NEVER if that is not
+ * needed. */
 int64_t firing_again_notice_mono(const struct global *g, const struct incident *i,
                                  const struct paged *p);
-/* The last check before that notice is sent. If it fails, ask again later, because no event reports
- * that this node has caught up with an edge. */
+/* Returns whether NOTICE_REOPENED may be sent now. If it returns false, the caller must check again
+ * later, because no event reports that this node has caught up with an edge. */
 bool firing_again_may_notify(struct global *g, struct incident *i, const struct paged *p,
                              struct out *out);
 bool incident_is_flapping(const struct incident *i);

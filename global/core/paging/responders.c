@@ -18,7 +18,8 @@
 #include <stdio.h>
 
 struct responders {
-    int64_t review_mono_ms; /* when to look for responders that no node has paged; 0: never */
+    /* When to check for responders that no node has paged, or 0 if no check is scheduled. */
+    int64_t review_mono_ms;
 };
 
 struct responders *responders_new(void)
@@ -41,9 +42,10 @@ static bool is_request(const struct deed *d)
     return d->n > 0;
 }
 
-/* ---- until when ---- */
+/* ---- deciding whether a request is answered ---- */
 
-/* Ids of acks, or what they begin with, one after the other. */
+/* Returns whether the acknowledgement already existed when the request was made. `d->acks` is a
+ * concatenation of the first DEED_ACK_N characters of each such acknowledgement's ID. */
 static bool has_known(const struct deed *d, const struct ack *a)
 {
     for (const char *at = d->acks; strlen(at) >= DEED_ACK_N; at += DEED_ACK_N) {
@@ -58,11 +60,12 @@ static bool is_reason_of(const struct deed *d, const char *reason)
     char text[32];
 
     (void)snprintf(text, sizeof(text), RESPONDER_REASON "%u", d->n);
-    return strncmp(reason, text, strlen(text)) == 0 && /* or a reminder of it */
+    /* The reason may have a suffix, such as a reminder number. */
+    return strncmp(reason, text, strlen(text)) == 0 &&
            (reason[strlen(text)] == '\0' || reason[strlen(text)] == ':');
 }
 
-/* By name, or as whoever is on call. */
+/* Returns whether the request pages the user, either by name or through a schedule or team. */
 static bool calls(const struct incident *i, const struct deed *d, struct str user)
 {
     if (strcmp(d->whom, "user") == 0)
@@ -77,7 +80,7 @@ static bool calls(const struct incident *i, const struct deed *d, struct str use
     return false;
 }
 
-/* By a deed of that kind. */
+/* Returns whether the incident has an action of this kind that is later than `at_wall_ms`. */
 static bool is_followed_by(const struct incident *i, int64_t at_wall_ms, enum deed_kind kind)
 {
     VEC_EACH (&i->deeds, const struct deed, d) {
@@ -119,9 +122,10 @@ static bool belongs(const struct global_config *c, const struct deed *d, struct 
     return found;
 }
 
-/* A person who was paged for the request can always answer it. Their colleagues can, too, unless
- * they had already acknowledged, because then their acknowledgement brings no new help. Any
- * acknowledgement answers a reassignment. */
+/* Returns whether the acknowledgement answers the request. It must be newer than the request. A
+ * person who was paged for the request can always answer it. Other members of the team or schedule
+ * can too, unless they had acknowledged before the request, because they then bring no additional
+ * help. Anyone can answer a reassignment. */
 static bool answers(const struct global *g, const struct incident *i, const struct deed *d,
                     const struct ack *a)
 {
@@ -230,10 +234,11 @@ void responder_say(const struct incident *i, const char *reason, struct notice_p
     }
 }
 
-/* ---- paging them ---- */
+/* ---- paging responders ---- */
 
-/* A request's number identifies its pages. Two nodes can accept requests before they hear of each
- * other's, so each node uses only its own share of the numbers. */
+/* Returns the next request number after `last`. The number identifies the request's pages, so it
+ * must be unique. Two nodes can accept requests concurrently, so each node uses a disjoint subset
+ * of the numbers. */
 static unsigned next_number(const struct global *g, unsigned last)
 {
     unsigned rank = 0, nodes = node_config(g)->nodes_n > 0 ? (unsigned)node_config(g)->nodes_n : 1;
@@ -292,8 +297,10 @@ void responders_review(struct global *g, struct incident *i, struct out *out)
         if (d->paged || !responder_request_waits(i, d))
             continue;
         own = escalate_pager(g, i, &winner) == PAGER_SELF;
+        /* This node has already added the marks to its mirror. The rest is up to the paging
+         * node. */
         if (!own && d->told)
-            continue; /* the node that pages decides by itself whether it has heard of that */
+            continue;
         if (own || late <= node_now(g).mono_ms)
             call(g, i, d, own, out);
         else
@@ -315,7 +322,7 @@ void responders_review_later(struct global *g, struct incident *i)
         min_i64(responders_next_ms(g), node_now(g).mono_ms + TAKEOVER_MS);
 }
 
-/* Rare, so all incidents. */
+/* Triggers the delayed reviews. They are rare, so scanning all incidents is acceptable. */
 void responders_tick(struct global *g)
 {
     if (responders_next_ms(g) > node_now(g).mono_ms)
@@ -328,7 +335,7 @@ void responders_tick(struct global *g)
     }
 }
 
-/* ---- for people ---- */
+/* ---- API output ---- */
 
 void responders_view(struct json_writer *w, const struct incident *i)
 {

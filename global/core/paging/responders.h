@@ -1,8 +1,10 @@
-/* People who are paged for an incident besides its policy, as somebody has asked for them: a user,
- * whoever a schedule has on call, or those whom a team's first step names. So is a user to whom it
- * was given. The request is a deed with a number K, the pages are marks with a reason of their own,
- * "responder:K", which stay while steps follow. Each request waits for its own people, even if the
- * incident is acknowledged. It is answered permanently when one of them acknowledges. */
+/* Pages added responders, who are requested by a person in addition to the escalation policy. A
+ * request names a user, a schedule (the person on call) or a team (the targets of its first step).
+ * A user to whom the incident is reassigned is paged in the same way.
+ *
+ * Each request is an action (incident/actions.h) with a number K. Its marks have the reason
+ * "responder:K" and are kept across steps. A request stays open, even if the incident is
+ * acknowledged, until one of the requested people acknowledges. It is then answered permanently. */
 #pragma once
 
 #include "common/base/json/json.h"
@@ -21,39 +23,47 @@ struct responders *responders_new(void);
 void responders_free(struct global *g);
 
 bool is_responder_reason(const char *reason);
-/* Returns whether the action is a request for responders that is still unanswered. */
+/* Returns whether the action is a responder request that is still unanswered. */
 bool responder_request_waits(const struct incident *i, const struct deed *d);
-/* Is the page for this reason still owed, whatever was acknowledged before? */
+/* Returns whether the page reason belongs to an unanswered responder request. Such a page is sent
+ * even if the incident is acknowledged. */
 bool responder_waits(const struct incident *i, const char *reason);
-/* Returns the unanswered request that a page with this reason belongs to, or NULL. */
+/* Returns the unanswered request that a page with this reason belongs to, or NULL if there is
+ * none. */
 const struct deed *responder_request(const struct incident *i, const char *reason);
-/* Records which requests the active acknowledgements answer. */
+/* Marks the requests that an active acknowledgement answers as answered. */
 void responders_note_answers(struct global *g, struct incident *i);
-/* Undoes that for an acknowledgement that could not be stored. */
+/* Reopens the requests that `a` answered, because that acknowledgement could not be stored. */
 void responders_forget_answer(struct global *g, struct incident *i, const struct ack *a);
-/* … or not any more, even if the ack that answered it has ended since? The page may be heard of
- * before the request: then it is neither. */
+/* Returns whether the page reason belongs to a responder request that is closed, even if the
+ * acknowledgement that answered it has ended since. A mark can be replicated before its request, in
+ * which case both this function and responder_waits return false. */
 bool responder_is_done(const struct incident *i, const char *reason);
 bool responders_wait(const struct incident *i);
-/* Is this user called, and an ack of theirs would end it? */
+/* Returns whether the user is paged by an unanswered request, which their acknowledgement would
+ * answer. */
 bool responders_await(const struct incident *i, struct str user);
-/* Is the target one of those? Then they are not told of an ack that they are to follow up. */
+/* Returns whether the target is paged by an unanswered request. Such a target is not notified of
+ * other people's acknowledgements, because it is still expected to respond. */
 bool responder_is_called(const struct incident *i, const char *target);
 
-/* Has nobody got the page that it asks for? */
+/* Returns whether the request has been processed and all of its pages have failed. */
 bool responder_failed(const struct incident *i, const struct deed *d);
 
-/* Who has asked for them, and what they said: when the page is for that reason. */
+/* Sets the requesting user and their comment in `page`, if `reason` belongs to a responder
+ * request. */
 void responder_say(const struct incident *i, const char *reason, struct notice_page *page,
                    struct arena *a);
 
-/* Completes the request: its number, and the acks that do not answer it. */
+/* Completes a new request by assigning its number and recording the existing acknowledgements,
+ * which cannot answer it. */
 void responder_prepare(const struct global *g, const struct incident *i, struct deed *d);
-/* Makes the marks of those who have none yet: at the node that pages; here, when that one is not
- * seen to do it, as with an older version, so that it hears of them by the incident's mirror. */
+/* Creates the marks for requests that have none yet. The paging node does this immediately. Other
+ * nodes do it after TAKEOVER_MS, because the paging node may run an older release that only learns
+ * of the marks through the incident's mirror. */
 void responders_review(struct global *g, struct incident *i, struct out *out);
-/* Has the incident reviewed again in a few seconds. Call it when a page is left to another node,
- * because no event follows if this node turns out to be the one that pages. */
+/* Schedules another review of the incident within TAKEOVER_MS. Call it when a page is left to
+ * another node, because no event is raised if this node later becomes the paging node. */
 void responders_review_later(struct global *g, struct incident *i);
 void responders_tick(struct global *g);
 int64_t responders_next_ms(const struct global *g);

@@ -18,23 +18,25 @@
 
 #include <stdio.h>
 
-/* A node that starts looks this far back for a shift change that it has missed. */
+/* At startup, a node looks this far back for a shift change that it has missed. */
 #define LOOK_BACK_MS MS_PER_DAY
-/* The wall clock may step, so a wake-up is never planned further ahead than this. */
+/* Maximum time between checks of the schedules, because the wall clock may jump. */
 #define RECHECK_MS MS_PER_H
 
-/* Users are kept by name, because the configuration may be replaced. "" means nobody. */
+/* The latest change of the on-call person in one schedule. Users are stored by name, because a
+ * reload replaces the configuration. An empty name means that no one is on call. */
 struct shift_change {
     char *schedule, *incoming, *outgoing;
-    int64_t wall_ms; /* 0 if no change is known */
+    int64_t wall_ms; /* Time of the change, or 0 if no change is known. */
 };
 
 struct shift_changes {
-    struct shift_change *v; /* in the order of the configuration's schedules */
+    struct shift_change *v; /* One entry per schedule, in configuration order. */
     size_t n;
-    bool started; /* shift_changes_run has been called */
+    bool started; /* True once shift_changes_run has been called. */
     int64_t latest_wall_ms;
-    int64_t checked_wall_ms, next_wall_ms; /* Nothing changes between these times. */
+    /* Times of the last and the next check. No shift ends between them. */
+    int64_t checked_wall_ms, next_wall_ms;
 };
 
 static void clear_changes(struct shift_changes *t)
@@ -69,7 +71,8 @@ void shift_changes_recheck(struct global *g)
 static struct shift_change *find(const struct global *g, const struct schedule *s)
 {
     const struct shift_changes *t = node_shift_changes(g);
-    size_t first = (size_t)(s - node_config(g)->schedules); /* It only moves in a reload. */
+    /* Start the search at the schedule's own index, which only changes in a reload. */
+    size_t first = (size_t)(s - node_config(g)->schedules);
 
     for (size_t n = 0; n < t->n; n++) {
         struct shift_change *c = &t->v[(first + n) % t->n];
@@ -92,7 +95,7 @@ static void observe(struct shift_change *c, const struct person *on_call, int64_
     c->incoming = xstrndup(name.p, name.n);
 }
 
-/* Brings the schedule's entry up to date, and returns when its current shift ends. */
+/* Updates the schedule's entry, and returns when the current shift ends. */
 static int64_t follow(const struct global *g, const struct schedule *s, struct shift_change *c)
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
@@ -109,7 +112,8 @@ static int64_t follow(const struct global *g, const struct schedule *s, struct s
     return at;
 }
 
-/* Returns whether any schedule has changed hands. */
+/* Updates the entries of all schedules. Returns whether the on-call person changed in any of
+ * them. */
 static bool follow_all(const struct global *g, struct shift_changes *t)
 {
     struct shift_changes updated = {.v = xcalloc(node_config(g)->schedules_n + 1, sizeof(*t->v)),
@@ -142,7 +146,9 @@ static bool follow_all(const struct global *g, struct shift_changes *t)
 int64_t shift_changes_run(struct global *g)
 {
     struct shift_changes *t = node_shift_changes(g);
-    bool is_start = !t->started; /* A start reviews all open incidents anyway. */
+    /* The first run triggers no review, because all open incidents are reviewed at startup
+     * anyway. */
+    bool is_start = !t->started;
 
     t->started = true;
     if ((node_now(g).wall_ms >= t->next_wall_ms || node_now(g).wall_ms < t->checked_wall_ms) &&
@@ -155,7 +161,7 @@ int64_t shift_changes_run(struct global *g)
     return t->n == 0 ? TIME_NEVER : node_now(g).mono_ms + (t->next_wall_ms - node_now(g).wall_ms);
 }
 
-/* ---- one incident ---- */
+/* ---- applying changes to an incident ---- */
 
 static struct str user_of(const char *target_text)
 {
@@ -165,7 +171,8 @@ static struct str user_of(const char *target_text)
     return slash < target.n ? str_sub(target, 0, slash) : STR_EMPTY;
 }
 
-/* In this file, `request` is the added responder that pages belong to, or NULL for the policy. */
+/* Returns whether the mark belongs to `request`. Throughout this file, `request` is a responder
+ * request, or NULL for the escalation policy. */
 static bool belongs_to(const struct incident *i, const struct mark *m, const struct deed *request)
 {
     return request != NULL ? responder_request(i, m->reason) == request
@@ -183,9 +190,10 @@ static bool is_still_named(const struct global *g, const struct incident *i, con
            (i->at.phase > 0 && targets_name(g, node_config(g)->root, target));
 }
 
-/* Another node's mirror can bring back the rules of a person from an earlier shift, so every user
- * counts, not only the last one. The exception is a user who is paged for new alerts because they
- * had acknowledged, since the policy need not name that user. */
+/* Returns whether the mark may belong to a person who has gone off call. Any user qualifies, not
+ * only the last outgoing one, because another node's mirror can restore marks from an earlier
+ * shift. A user who is paged for new alerts qualifies only if they are the last outgoing one,
+ * because they are paged for having acknowledged and need not be in the policy. */
 static bool may_be_outgoing(const struct mark *m, const struct shift_change *c)
 {
     struct str user = user_of(m->target);
@@ -234,15 +242,17 @@ static void page_incoming(struct global *g, struct incident *i, const struct shi
     VEC_EACH (&i->marks, const struct mark, m) {
         if (!str_eq_c(user_of(m->target), c->incoming) || !belongs_to(i, m, request))
             continue;
-        /* The person was already paged in this step, so only canceled rules start again. That
-         * happens once, at the moment of the change. */
+        /* The person was already paged in this step, so only their canceled notification rules are
+         * restarted. This happens only once, at the moment of the change. */
         (void)snprintf(reason, sizeof(reason), "%s", m->reason);
         if (m->done && m->due_wall_ms == 0 && strstr(reason, REMINDER) == NULL &&
             c->wall_ms == node_now(g).wall_ms)
             bind(g, i, p, reason);
         return;
     }
-    /* The marks of the previous step are gone, so they cannot show that this was already done. */
+    /* If the change happened before the current step, the person may have been paged for it
+     * already. The previous step's marks are gone, so check the list of notified recipients
+     * instead. */
     VEC_EACH (&i->notified, const struct notified_receiver, r) {
         if (request == NULL && c->wall_ms <= i->step_wall_ms &&
             str_eq_c(user_of(r->name), c->incoming))
@@ -253,7 +263,8 @@ static void page_incoming(struct global *g, struct incident *i, const struct shi
     bind(g, i, p, reason);
 }
 
-/* Applies the changes of the schedules in `reach`, and clears it. */
+/* Applies the shift changes of the schedules in `reach` to the incident, and then clears
+ * `reach`. */
 static void apply(struct global *g, struct incident *i, struct reach *reach,
                   const struct deed *request, int64_t since_wall_ms)
 {
@@ -275,8 +286,10 @@ static void apply_to_policy(struct global *g, struct incident *i, int64_t since_
     struct reach reached = {0}, all = {0};
 
     reach_add_policy(&all, team);
-    apply(g, i, &all, NULL, INT64_MAX); /* Rules may be left over from the previous round. */
-    if (i->at.to_acker)                 /* The policy has not started yet in this lap. */
+    /* Cancel outgoing users in all steps, because notification rules may be left over from the
+     * previous round. INT64_MAX ensures that this call pages no one. */
+    apply(g, i, &all, NULL, INT64_MAX);
+    if (i->at.to_acker) /* The policy has not started yet in this lap. */
         return;
     if (i->at.phase > 0)
         reach_add_policy(&reached, i->team);
@@ -304,8 +317,9 @@ void shift_changes_apply(struct global *g, struct incident *i, int64_t since_wal
 
     if (t == NULL || t->latest_wall_ms <= i->opened_wall_ms)
         return;
-    /* After a restart, a manual action or a step that found nobody, the next step is about to look
-     * up the schedules itself. */
+    /* Skip the policy if the incident is acknowledged, if the policy is restarting, after a manual
+     * action, and after a step that had no one to page. In these cases the next step looks up the
+     * schedules itself. */
     if (!incident_acked(i) && !escalate_is_restarting(i) && deeds_wish(i) == NULL &&
         i->in_vain == 0)
         apply_to_policy(g, i, since_wall_ms);

@@ -2,8 +2,9 @@
  * for the unacknowledged incidents that have already reached their schedule, and the pending
  * notification rules of the person who went off call are canceled.
  *
- * Each node watches the schedules itself, so a rotation, an override and a reload all count alike.
- * Nothing is stored, because a node that starts finds the latest change in the schedule. */
+ * The module keeps the latest change of each schedule in memory. Each node watches the schedules
+ * itself, so rotations, overrides and reloads are all handled the same way. Nothing is stored,
+ * because a node can find the latest change in the schedule at startup. */
 #pragma once
 
 #include <stdint.h>
@@ -15,9 +16,12 @@ struct shift_changes;
 struct shift_changes *shift_changes_new(void);
 void shift_changes_free(struct global *g);
 
-/* Call this after the overrides or the configuration have changed. */
+/* Makes the next shift_changes_run check all schedules. Call it after the overrides or the
+ * configuration have changed. */
 void shift_changes_recheck(struct global *g);
-/* Detects shift changes and has the open incidents reviewed. Returns the next wake-up (mono). */
+/* Detects shift changes, and triggers a review of the open incidents if there are any. Returns the
+ * monotonic time at which to call it again. */
 int64_t shift_changes_run(struct global *g);
-/* Updates the incident's marks. Only people who came on call after since_wall_ms are paged. */
+/* Cancels the incident's pending pages to people who went off call, and pages the people who came
+ * on call after `since_wall_ms`. */
 void shift_changes_apply(struct global *g, struct incident *i, int64_t since_wall_ms);

@@ -13,7 +13,7 @@
 
 #include <stdio.h>
 
-/* ---- one mark, one receiver ---- */
+/* ---- marks and notified recipients ---- */
 
 void marks_clear(struct incident *i)
 {
@@ -110,21 +110,21 @@ void notified_read(const struct json_view *o, struct notified *t)
     }
 }
 
-/* ---- whom a step names ---- */
+/* ---- resolving the targets of a step ---- */
 
 #define REASON_MAX 64
 
 struct named_target {
-    struct str text; /* a receiver's name, or USER/RECEIVER */
+    struct str text; /* A receiver name, or USER/RECEIVER. */
     const struct person *person;
-    int64_t after_ms;  /* for a person */
-    unsigned reminder; /* how many of their rules before this one name the same receiver */
+    int64_t after_ms;  /* Delay of the person's notification rule. */
+    unsigned reminder; /* Number of the person's earlier rules that use the same receiver. */
 };
 
 struct named {
     struct named_target *v;
     size_t n, cap;
-    struct arena *texts; /* NULL: nobody but receivers */
+    struct arena *texts; /* Holds the USER/RECEIVER strings. NULL if no target is a user. */
 };
 
 static void named_clear(struct named *t)
@@ -142,7 +142,8 @@ static unsigned reminder_of(const struct person *p, size_t rule)
     return n;
 }
 
-/* A page is known by its reason: so that of a reminder is another one. */
+/* Returns the page reason for the target. A reminder gets a suffix, because pages to the same
+ * target are distinguished by their reason. */
 static const char *reason_of(const struct named_target *t, const char *reason, char ret[REASON_MAX])
 {
     if (t->reminder == 0)
@@ -164,7 +165,8 @@ static void name_person(const struct person *p, struct named *ret)
             .reminder = reminder_of(p, i)};
 }
 
-/* One of them is there. Nobody may be on call by a schedule. */
+/* Adds the targets for a receiver, a person or a schedule, of which at most one is not NULL. Adds
+ * nothing if the schedule has no one on call. */
 static void name_holder(const struct global *g, const struct receiver *receiver,
                         const struct person *person, const struct schedule *schedule,
                         struct named *ret)
@@ -184,8 +186,8 @@ static void name_targets(const struct global *g, const struct team *team,
         const struct policy_target *t = &step->targets[n];
         const struct team_role *role = t->kind == TARGET_ROLE ? team_role(team, t->role) : NULL;
 
-        /* Whom the parent's own policy would tell first. Policies may refer upwards again, so bound
-         * it. */
+        /* A parent target pages the first step of the parent team's policy. That step may have a
+         * parent target too, so the recursion depth is limited. */
         if (t->kind == TARGET_PARENT && depth < TEAM_DEPTH_MAX && team->parent != NULL)
             name_targets(g, team->parent, &team->parent->policy->steps[0], depth + 1, ret);
         else if (role != NULL)
@@ -252,14 +254,15 @@ size_t targets_first_step_without(const struct global *g, const struct team *tea
     return 0;
 }
 
-/* ---- another owner ---- */
+/* ---- changes of owner ---- */
 
 static bool was_reached(const struct incident *i, const struct notified_receiver *r)
 {
     return r->accepted && !deliveries_target_failed(i, str_from(r->name));
 }
 
-/* Is there somebody whom no step has named since the lap began, or who has not accepted a page? */
+/* Returns whether the step immediately pages a target that has not been paged in this lap. If
+ * `accepted` is true, a target that was paged but not reached also counts. */
 static bool any_new(const struct global *g, const struct incident *i, const struct team *team,
                     size_t step, bool accepted)
 {
@@ -286,7 +289,8 @@ bool targets_owe_new_owner(const struct global *g, const struct incident *i)
         if (any_new(g, i, i->team, step, false))
             return true;
     }
-    /* Root's rounds have no end: as many of the owner's would leave it none. */
+    /* The root team's policy repeats without limit, so an incident that comes from the root team
+     * may already have run more rounds than the new owner's policy allows. */
     return i->at.step < 0 || (i->at.phase == 0 && i->team->parent != NULL &&
                               i->at.round - i->at.first_round > p->repeat);
 }
@@ -305,9 +309,10 @@ size_t targets_first_step(const struct global *g, const struct incident *i, cons
     return step;
 }
 
-/* ---- the marks of a step ---- */
+/* ---- creating and removing a step's marks ---- */
 
-/* A page that is owed still, to a person whom an earlier step has named, comes when it was to. */
+/* Adds a mark for the target, and returns it or NULL if the list is full. If a mark from an earlier
+ * step is still pending, it keeps its due time, unless the new rule has no delay. */
 static struct mark *owe(const struct global *g, struct incident *i, const struct named_target *t,
                         const char *step_reason)
 {
@@ -329,7 +334,8 @@ static struct mark *owe(const struct global *g, struct incident *i, const struct
 
 int64_t mark_due_mono(const struct global *g, struct mark *m)
 {
-    if (m->due_wall_ms != 0 && m->due_mono_ms == 0) /* another node's, or from before a restart */
+    /* The mark came from another node or from the database, so it has only a wall time. */
+    if (m->due_wall_ms != 0 && m->due_mono_ms == 0)
         m->due_mono_ms =
             node_now(g).mono_ms +
             max_i64(0, min_i64(m->due_wall_ms - node_now(g).wall_ms, USER_AFTER_MS_MAX));
@@ -349,7 +355,7 @@ static bool is_due(const struct global *g, struct mark *m)
     return !m->failed && mark_due_mono(g, m) <= node_now(g).mono_ms;
 }
 
-/* Does b remind of the same as a, and later? */
+/* Returns whether `b` is a later reminder of the same page as `a`. */
 static bool comes_after(const struct mark *a, const struct mark *b)
 {
     const char *end = strstr(a->reason, REMINDER);
@@ -371,7 +377,8 @@ static bool is_overtaken(const struct global *g, struct incident *i, struct mark
     return false;
 }
 
-/* One that is overtaken goes: done, it would tell other nodes that a page has been accepted. */
+/* A superseded reminder is removed instead of being marked as done, because other nodes would take
+ * "done" to mean that a page was accepted. */
 void reminders_thin(const struct global *g, struct incident *i)
 {
     for (size_t n = i->marks.n; n-- > 0;) {
@@ -442,7 +449,8 @@ void targets_bind_person(const struct global *g, struct incident *i, const struc
 
 bool targets_replace(const struct global *g, struct incident *i, struct str gone, struct str reason)
 {
-    struct mark was = *mark_find(i, gone, reason); /* its texts stay where they are */
+    /* Copy the mark, because adding marks may move the array. Its strings stay valid. */
+    struct mark was = *mark_find(i, gone, reason);
     struct named named = {0};
     bool any = false;
 
@@ -474,7 +482,7 @@ static void name_called(const struct global *g, const char *whom, struct str nam
 {
     const struct global_config *c = node_config(g);
 
-    if (!targets_exist(c, whom, name)) /* by this node's configuration */
+    if (!targets_exist(c, whom, name)) /* The name may be missing from this node's configuration. */
         return;
     if (strcmp(whom, "team") == 0) {
         const struct team *team = global_config_find_team(c, name);
@@ -538,7 +546,7 @@ void targets_again(const struct global *g, struct incident *i, const char *reaso
     named_clear(&named);
 }
 
-/* ---- for people ---- */
+/* ---- API output ---- */
 
 static bool is_same(const struct named_target *a, const struct named_target *b)
 {
@@ -557,7 +565,7 @@ void targets_put(struct json_writer *w, const char *key, const struct global *g,
 
         while (!is_same(first, t))
             first++;
-        if (first == t) /* whom two roles name is paged once */
+        if (first == t) /* List each recipient once, even if several roles resolve to them. */
             json_add_str(w, t->person != NULL ? t->person->user.name : t->text);
     }
     json_close_array(w);

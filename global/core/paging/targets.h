@@ -1,11 +1,17 @@
-/* Whom a step names, by the present configuration, and what follows from that: the marks of the
- * step, and who has been notified. */
+/* Resolves the targets of escalation steps and responder requests to recipients, using the current
+ * configuration and on-call schedules.
+ *
+ * The module maintains two lists in the incident. A mark records that one target must be paged for
+ * one reason, and whether that page was accepted. There is at most one mark per target and reason,
+ * and pages.c creates the pages from the marks. The `notified` list records the targets that have
+ * been paged in the current lap. */
 #pragma once
 
 #include "common/base/json/json.h"
 #include "common/base/json/json_view.h"
 
-/* Behind a reason, with a number: by their own rules the person hears of it there once more. */
+/* Appended to a page reason, followed by a number, when a person's notification rules use the same
+ * receiver more than once. */
 #define REMINDER ":reminder:"
 
 struct global;
@@ -18,67 +24,83 @@ struct position;
 struct receiver;
 struct team;
 
-/* Of several that are due at the same time, after an ack that has ended or a while without the
- * receiver, the last one will do. None is waited for where the page was refused for good. */
+/* Removes redundant reminders. If several reminders of one page are due together, for example after
+ * a receiver outage or after an acknowledgement has ended, only the last is kept. If a page was
+ * permanently rejected, its later reminders are marked as failed too. */
 void reminders_thin(const struct global *g, struct incident *i);
 
-/* A target is a receiver's name, or USER/RECEIVER for a person by one of their receivers. NULL: it
- * is not in that configuration any more. *ret_person (may be NULL) is NULL for a receiver. */
+/* Returns the receiver of a target, or NULL if it is not in the configuration. A target is either a
+ * receiver name or USER/RECEIVER. Unless `ret_person` is NULL, *ret_person is set to the user, or
+ * to NULL if the target has no user. */
 const struct receiver *target_receiver(const struct global_config *c, struct str target,
                                        const struct person **ret_person);
 
 void marks_clear(struct incident *i);
 void mark_remove(struct incident *i, size_t n);
-/* Removes the pages that an acknowledgement has canceled, so that they do not resume when it ends.
- * They are kept until then, because an acknowledgement that cannot be stored never counts. */
+/* Removes the pending marks of the policy when an acknowledgement ends, so that the pages that it
+ * canceled do not resume. They are not removed earlier, because paging must continue if the
+ * acknowledgement cannot be stored. */
 void marks_cancel_pending(struct incident *i);
-/* Another step is about to be taken: what people are still owed by their own rules stays, and
- * whoever was called besides the steps. The latter alone when the policy does not go on. */
+/* Removes the marks of the current step before the next step is taken. The marks of added
+ * responders are kept. If the policy continues, the marks for users' pending notification rules are
+ * kept too. */
 void marks_leave_step(const struct global *g, struct incident *i, bool goes_on);
-int64_t mark_due_mono(const struct global *g, struct mark *m);                    /* 0: at once */
-struct mark *mark_find(struct incident *i, struct str target, struct str reason); /* NULL */
-/* The one that is there, or a new one; own: this process owes it. NULL: no room. */
+/* Returns when the mark's page is due, or 0 if it has no delay. */
+int64_t mark_due_mono(const struct global *g, struct mark *m);
+/* Returns the mark for this target and reason, or NULL if there is none. */
+struct mark *mark_find(struct incident *i, struct str target, struct str reason);
+/* Returns the mark for this target and reason, and creates it if necessary. Returns NULL if the
+ * list is full. `own` means that this process is responsible for sending the page. */
 struct mark *mark_add(struct incident *i, struct str target, const char *reason, bool own);
 
 void notified_clear(struct notified *t);
 void notified_add(struct notified *t, struct str receiver, bool accepted);
-/* {"<receiver>":accepted}; reading adds to what is there. */
+/* Writes the list as the JSON object {"<receiver>": accepted, ...}. notified_read merges such an
+ * object into an existing list. */
 void notified_write(struct json_writer *w, const char *key, const struct notified *t);
 void notified_read(const struct json_view *o, struct notified *t);
 
-/* Would the steps taken so far have sent somebody else under the present owner, or leave nothing of
- * its policy? Else that one goes on where the last one was. */
+/* Returns whether the policy must restart after a change of owner. It must if the steps taken so
+ * far would have paged someone else under the new owner's policy, or if that policy would have no
+ * rounds left. Otherwise the new policy continues from the current position. */
 bool targets_owe_new_owner(const struct global *g, const struct incident *i);
-/* The step that is about to be claimed at `at` is the first one of an owner that came later. */
+/* Returns whether the step at `at`, which is about to be claimed, is the first step after a change
+ * of owner. */
 bool targets_handed_over(const struct incident *i, const struct position *at);
-/* Which step that is: those whose people all know are passed. */
+/* Returns the step at which a new owner's policy starts. Steps whose targets have all been reached
+ * already are skipped, except for the last step. */
 size_t targets_first_step(const struct global *g, const struct incident *i,
                           const struct team *team);
-/* Does any step of the team's policy name this receiver? */
+/* Returns whether any step of the team's policy currently pages this target. */
 bool targets_name(const struct global *g, const struct team *team, struct str target);
 /* Returns the first step that pages anyone other than `user`, or 0 if there is no such step. */
 size_t targets_first_step_without(const struct global *g, const struct team *team, struct str user);
-/* Starts the notification rules of one person. */
+/* Adds a mark for each of the person's notification rules. */
 void targets_bind_person(const struct global *g, struct incident *i, const struct person *p,
                          const char *reason);
-/* The marks of the present step. Handed over, those who have accepted a page before need none. */
+/* Adds the marks for the current step. If `handed_over` is true, this is the first step of a new
+ * owner, and targets that have already been reached are not paged again. */
 void targets_bind(const struct global *g, struct incident *i, const char *reason, bool handed_over);
-/* A receiver is owed a page of the present step and no longer there: whoever the step names instead
- * is notified. False: nobody who has not been. */
+/* Replaces a pending page whose receiver is no longer configured, by adding marks for the step's
+ * current targets. Returns false if all of those targets already have a mark. */
 bool targets_replace(const struct global *g, struct incident *i, struct str gone,
                      struct str reason);
-/* Whoever the present step names is owed another page, for this reason or, if they had one for it,
- * the other one. */
+/* Adds marks to page the targets of the current step again, without their delayed notification
+ * rules. The marks use `reason`, or `reason_again` for a target that already has a mark for
+ * `reason`. */
 void targets_again(const struct global *g, struct incident *i, const char *reason,
                    const char *reason_again);
-/* Whom somebody wants to be paged besides the steps: a `user`, whoever a `schedule` has on call, or
- * those whom the first step of a `team` names. False: nobody. reason NULL: it only looks. */
+/* Adds the marks for a responder request. `whom` is "user", "schedule" (the person on call) or
+ * "team" (the targets of its first step). Returns false if there is no one to page. If `reason` is
+ * NULL, it only performs that check and adds no marks. */
 bool targets_call(const struct global *g, struct incident *i, const char *whom, struct str name,
                   const char *reason, bool own);
-/* Returns whether the same request, made now, would page this target. */
+/* Returns whether a responder request for `whom` and `name` would page this target if it were made
+ * now. */
 bool targets_call_names(const struct global *g, const char *whom, struct str name,
                         struct str target);
 bool targets_exist(const struct global_config *c, const char *whom, struct str name);
-/* The names of those whom the step at `at` pages, as an array under this key. */
+/* Writes the names of the users and receivers that the step at `at` pages, as a JSON array under
+ * `key`. */
 void targets_put(struct json_writer *w, const char *key, const struct global *g,
                  const struct incident *i, const struct position *at);

@@ -18,9 +18,10 @@
 _Static_assert(sizeof(((struct undelivered *)0)->incident) == INCIDENT_ID_N + 1, "an id");
 _Static_assert(sizeof(((struct undelivered *)0)->page) == DEDUP_KEY_N + 1, "a key");
 
-/* ---- the next way to a person ---- */
+/* ---- falling back to the next contact method ---- */
 
-/* Does this node make the pages? The others hear of the marks from it. */
+/* Returns whether this node creates the incident's marks. The other nodes receive them through its
+ * mirror. */
 static bool pages_here(const struct global *g, const struct incident *i)
 {
     struct str winner;
@@ -28,7 +29,7 @@ static bool pages_here(const struct global *g, const struct incident *i)
     return i->claim >= CLAIM_TAKEN_OVER || escalate_pager(g, i, &winner) == PAGER_SELF;
 }
 
-/* The reason that a reminder or a redial repeats. */
+/* Returns the page reason without any reminder or redial suffix. */
 static struct str base_reason(struct str reason)
 {
     for (size_t n = 0; n < reason.n; n++) {
@@ -45,16 +46,18 @@ static bool is_firing_again(struct str reason)
     return str_starts(reason, STR(REASON_FIRING_AGAIN));
 }
 
-/* A page for an incident that fires again is followed by the remaining rules of the policy's page.
- */
+/* Returns whether the mark belongs to the same run of notification rules as a page with `reason`. A
+ * "firing_again" page has no delayed rules, so it shares the remaining rules of the policy's
+ * page. */
 static bool shares_rules(struct str reason, const struct mark *m)
 {
     return str_eq(base_reason(reason), base_reason(str_from(m->reason))) ||
            (is_firing_again(reason) && !is_responder_reason(m->reason));
 }
 
-/* True if the mark pages that person for the same reason and has not failed. *ret_wakes is set if
- * its contact method can wake the person. */
+/* Returns whether the mark is a usable contact method for `who`. It must belong to the same run of
+ * notification rules as `reason`, and must be neither failed nor outdated. Sets *ret_wakes to
+ * whether the method can wake the person. */
 static bool is_way(const struct global *g, const struct incident *i, const struct mark *m,
                    const struct person *who, struct str reason, bool *ret_wakes)
 {
@@ -79,7 +82,8 @@ static void make_due(struct global *g, struct incident *i, struct mark *m)
     }
 }
 
-/* Returns false if the person has no contact method left. */
+/* Makes the person's next contact method due, preferring one that can wake them, unless such a
+ * method is already due. Returns false if the person has no contact method left. */
 static bool use_next_method(struct global *g, struct incident *i, const struct person *who,
                             struct str target, struct str reason)
 {
@@ -116,16 +120,18 @@ void person_hurry(struct global *g, struct incident *i, struct str target, struc
     if (who == NULL || !pages_here(g, i) || use_next_method(g, i, who, target, reason) ||
         !is_firing_again(reason) || mark_find(i, target, reason) == NULL)
         return;
-    /* The person's rules had ended before the resolved notification, so they start again. */
+    /* The person's notification rules had all run before the resolved notification, so start them
+     * again. */
     base = xstrndup(reason.p, base_reason(reason).n);
     targets_bind_person(g, i, who, base);
     free(base);
     (void)use_next_method(g, i, who, target, reason);
 }
 
-/* ---- the step ---- */
+/* ---- deciding whether a step has failed ---- */
 
-/* True for a redial, and for the first rule of a person who has not been paged yet. */
+/* Returns whether a mark that is not due yet should delay the next step. This applies to a redial,
+ * and to the first notification rule of a person who has not been paged yet. */
 static bool is_worth_waiting_for(const struct global *g, const struct mark *m)
 {
     const struct person *person;
@@ -137,8 +143,8 @@ static bool is_worth_waiting_for(const struct global *g, const struct mark *m)
            strstr(m->reason, REMINDER) == NULL;
 }
 
-/* Reminders, and later rules of people from earlier steps, do not hold up the next step. They are
- * still sent when they are due. */
+/* Reminders, and the delayed notification rules of people from earlier steps, do not delay the next
+ * step. They are still sent when they are due. */
 bool step_reached_nobody(const struct global *g, const struct incident *i)
 {
     bool any = false;
@@ -164,10 +170,11 @@ bool round_reached_someone(const struct global *g, const struct incident *i)
     return deliveries_round_reached(i);
 }
 
-/* ---- reports ---- */
+/* ---- handling delivery reports ---- */
 
-/* Each entry of a receiver has its own redial. REDIAL goes before a reminder's number, or the
- * reminder itself would supersede it. */
+/* Schedules a second call to a busy line. Each integration of a receiver is redialed separately.
+ * REDIAL is inserted before any reminder suffix, because the reminder would otherwise supersede the
+ * redial. */
 static void redial(struct global *g, struct incident *i, const struct delivery *d, struct arena *a)
 {
     struct str base = base_reason(str_from(d->reason));
@@ -176,7 +183,9 @@ static void redial(struct global *g, struct incident *i, const struct delivery *
         arena_fmt(a, STR_FMT REDIAL "%s%s", STR_ARG(base), entry, d->reason + base.n);
     struct mark *m = mark_find(i, str_from(d->target), reason);
 
-    if (m != NULL && m->done) /* That redial belonged to the previous step, but left in this one. */
+    /* The existing mark is a redial from the previous step that was sent during this step, so use a
+     * different reason. */
+    if (m != NULL && m->done)
         reason =
             arena_fmt(a, STR_FMT REDIAL "%s:again%s", STR_ARG(base), entry, d->reason + base.n);
     if (mark_find(i, str_from(d->target), reason) != NULL)
@@ -184,7 +193,8 @@ static void redial(struct global *g, struct incident *i, const struct delivery *
     m = mark_add(i, str_from(d->target), reason.p, true);
     if (m == NULL)
         return;
-    if (d->accepted && d->integration < 64) /* the other entries must not page again */
+    /* Mark all other integrations as having accepted, so that only the busy one is called again. */
+    if (d->accepted && d->integration < 64)
         m->by = ~((uint64_t)1 << d->integration);
     m->due_mono_ms = max_i64(node_now(g).mono_ms, d->known_mono_ms + REDIAL_AFTER_MS);
     m->due_wall_ms = node_now(g).wall_ms + (m->due_mono_ms - node_now(g).mono_ms);
@@ -205,8 +215,9 @@ static void react(struct global *g, struct incident *i, const struct delivery *d
         redial(g, i, d, a);
 }
 
-/* A node that claimed the step and has lost paging duty since must leave a report to its successor,
- * which ignores a record that is marked as handled. */
+/* Returns whether this node should react to delivery failures. A node that claimed the step but has
+ * since lost paging duty must leave them to its successor, which would ignore a record that is
+ * marked as handled. */
 static bool handles_reports(const struct global *g, const struct incident *i)
 {
     struct str winner;
@@ -214,8 +225,8 @@ static bool handles_reports(const struct global *g, const struct incident *i)
     return pages_here(g, i) && escalate_pager(g, i, &winner) != PAGER_NONE;
 }
 
-/* During a network partition, the other node may have waited for a page that only this node knew
- * to have failed. */
+/* Rechecks a failure that another node has handled. During a network partition, that node may have
+ * relied on another contact method, which only this node knew had failed. */
 static void review_peer_reaction(struct global *g, struct incident *i, struct delivery *d)
 {
     const struct mark *m = mark_find(i, str_from(d->target), str_from(d->reason));

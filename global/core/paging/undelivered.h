@@ -1,6 +1,6 @@
-/* What follows when a page reaches nobody. The person's next contact method is used immediately, a
- * busy line is called once more, and a step that reached nobody does not wait for its full delay.
- * The facts that this is based on are in deliveries.h. */
+/* Reacts to pages that did not reach their recipient. The person's next contact method is used
+ * immediately, a busy line is called once more, and a step that reached no one does not wait for
+ * its full delay. These decisions are based on the delivery records in deliveries.h. */
 #pragma once
 
 #include "common/base/now.h"
@@ -8,32 +8,34 @@
 
 #include <stdbool.h>
 
-#define REDIAL ":redial" /* part of the reason of the second call to a busy line */
+#define REDIAL ":redial" /* Added to the page reason of the second call to a busy line. */
 #define REDIAL_AFTER_MS (30 * MS_PER_S)
 
 struct global;
 struct incident;
 struct out;
 
-/* A provider's report that a page reached nobody. */
+/* A provider's report that a page was not delivered. */
 struct undelivered {
     char incident[25];
-    char target[257], reason[65]; /* as a mark's */
-    char page[33];                /* its key */
+    char target[257], reason[65]; /* Target and reason of the page's mark. */
+    char page[33];                /* The page's deduplication key. */
     char why[161];
-    bool rang; /* the call was placed; only nodes of older releases read this */
+    bool rang; /* The call was placed. Only older releases read this field. */
     bool busy;
 };
 
-/* Records a report, whether it arrived at this node or at another. */
+/* Records a report of an undelivered page, which either this node or another node has received. */
 void undelivered_take(struct global *g, const struct undelivered *u, struct out *out);
-/* At the paging node, reacts to each recorded failure that no node has reacted to yet. */
+/* Reacts to each recorded delivery failure that no node has handled yet. Only the paging node
+ * reacts. */
 void undelivered_review(struct global *g, struct incident *i, struct out *out);
-/* True if every contact method that the current step could try has failed. */
+/* Returns whether every contact method that the current step could try has failed. */
 bool step_reached_nobody(const struct global *g, const struct incident *i);
-/* True if the current round has reached someone. An outdated delivery counts only until the current
- * step has failed, so that the page that replaces it has time to arrive. */
+/* Returns whether the current round has reached someone. An outdated delivery (deliveries.h) still
+ * counts until the current step has failed, so that the page that replaces it has time to
+ * arrive. */
 bool round_reached_someone(const struct global *g, const struct incident *i);
-/* After a failed page, makes the person's next contact method due, unless another method that can
- * wake them is already in use. It does nothing for a shared receiver. */
+/* Makes the person's next contact method due after a page has failed, unless another method that
+ * can wake them is already in use. Does nothing for a shared receiver. */
 void person_hurry(struct global *g, struct incident *i, struct str target, struct str reason);

@@ -15,12 +15,13 @@
 
 #include <stdio.h>
 
-/* While a site is not heard, the other nodes' duty and liveness are checked this often. */
+/* While a site is out of contact, the other nodes' paging duty and liveness are checked at this
+ * interval. */
 #define RECHECK_MS (2 * MS_PER_S)
 
 struct unreachable_sites {
     size_t n;
-    int64_t check_mono_ms; /* when unreachable_run has to check the sites again */
+    int64_t check_mono_ms; /* When unreachable_run has to check the sites again. */
 };
 
 struct unreachable_sites *unreachable_sites_new(void)
@@ -33,9 +34,10 @@ void unreachable_sites_free(struct global *g)
     free(node_unreachable_sites(g));
 }
 
-/* ---- sites ---- */
+/* ---- detecting unreachable sites ---- */
 
-/* The streams' deadlines already allow for a restart or a pause of this node. */
+/* Returns when the site becomes silent, which is the latest deadline of its live streams. Those
+ * deadlines already allow for a restart or a pause of this node. */
 static int64_t silent_mono(const struct site *site)
 {
     const struct stream *s;
@@ -48,7 +50,9 @@ static int64_t silent_mono(const struct site *site)
     return at;
 }
 
-/* A node that has just started waits for a term, so that it learns of acknowledgements first. */
+/* Returns when the site will have been out of contact for a whole term of paging duty. After
+ * startup, a node waits for at least one term, so that it learns of acknowledgements before it
+ * pages. */
 static int64_t unheard_mono(const struct global *g, const struct site *site)
 {
     int64_t earlier_ms = max_i64(0, silent_after_ms(g) - DUTY_LEASE_MS);
@@ -87,7 +91,8 @@ static struct str last_holder(const struct site *site)
     return last != NULL ? str_from(last->holder) : STR_EMPTY;
 }
 
-/* An empty `pager` means that the site is reachable. */
+/* Records which node pages for the unreachable site. An empty `pager` means that the site is
+ * reachable. */
 static void set_pager(struct global *g, struct site *site, struct str pager, struct out *out)
 {
     if (str_eq_c(pager, site->unreachable_pager))
@@ -125,7 +130,7 @@ int64_t unreachable_run(struct global *g, struct out *out)
     for (struct site *site = site_first(g); site != NULL; site = site_next(site)) {
         int64_t at = unheard_mono(g, site);
 
-        if (TAILQ_EMPTY(&site->streams)) { /* The site was retired. */
+        if (TAILQ_EMPTY(&site->streams)) { /* The site has been deleted. */
             set_pager(g, site, STR(""), out);
             continue;
         }
@@ -138,13 +143,14 @@ int64_t unreachable_run(struct global *g, struct out *out)
     return t->check_mono_ms;
 }
 
-/* Its edges may bring an acknowledgement, so nothing is sent until they grant paging duty. */
+/* Marks the site as reachable. Its edges may still have an acknowledgement to report, so no more
+ * pages are sent until they grant paging duty. */
 void unreachable_on_heard(struct global *g, struct site *site, struct out *out)
 {
     set_pager(g, site, STR(""), out);
 }
 
-/* ---- incidents ---- */
+/* ---- incidents at unreachable sites ---- */
 
 static bool has_unsuppressed(const struct first_holding *first)
 {
@@ -155,7 +161,8 @@ static bool has_unsuppressed(const struct first_holding *first)
     return false;
 }
 
-/* Returns the first site with unsuppressed alerts if all such sites are unreachable, else NULL. */
+/* Returns the incident's first site with unsuppressed alerts if all such sites are unreachable.
+ * Otherwise returns NULL. */
 static const struct site *first_site(const struct global *g, const struct incident *i)
 {
     const struct site *found = NULL;
@@ -177,8 +184,9 @@ bool incident_is_unreachable(const struct global *g, const struct incident *i)
     return first_site(g, i) != NULL;
 }
 
-/* A node that has restarted does not remember the last holder, but it knows whether it claimed the
- * current step. Without that, it and the other nodes could each leave the pages to the other. */
+/* After a restart, a node does not remember the last duty holder, but it knows whether it claimed
+ * the current step. If it did, it pages the incident itself. Otherwise this node and the others
+ * could each wait for the other to page. */
 struct str unreachable_pager(const struct global *g, const struct incident *i)
 {
     const struct site *site = first_site(g, i);

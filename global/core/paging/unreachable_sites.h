@@ -1,15 +1,18 @@
-/* Paging for sites that no global node can reach. The global tier cannot tell a network partition
- * from a power failure, so it cannot rely on the site's edges being on standby.
+/* Decides which node pages for a site that no global node can reach, and records that node in the
+ * site. The global tier cannot distinguish a network partition from a power failure, so it cannot
+ * rely on the site's edges being on standby.
  *
- * A site is unreachable when this node has not heard it for a whole term of paging duty, and no
- * other live node has its duty. The last duty holder, or else the first live node by name, then
- * sends requested pages and notification rules that have started. Once the site is silent, that
- * node also continues the policy, until it has run one round of root's policy. */
+ * A site is unreachable when this node has received nothing from it for a whole term of paging
+ * duty, and no other live node has its duty. The last duty holder, or else the first live node by
+ * name, then sends manually requested pages and continues notification rules that have started.
+ * After `silent_after`, that node also continues the policy, until it has run one round of the root
+ * team's policy. */
 #pragma once
 
 #include "common/base/str.h"
 
-#define SITE_SILENT_CAUSE "site_silent" /* the value of possible_duplicate in these pages */
+/* The value of possible_duplicate in pages for an unreachable site. */
+#define SITE_SILENT_CAUSE "site_silent"
 
 struct global;
 struct incident;
@@ -20,16 +23,19 @@ struct unreachable_sites;
 struct unreachable_sites *unreachable_sites_new(void);
 void unreachable_sites_free(struct global *g);
 
-/* Updates the sites' state. Returns the next wake-up (mono). */
+/* Updates which sites are unreachable. Returns the monotonic time at which to call it again. */
 int64_t unreachable_run(struct global *g, struct out *out);
 void unreachable_on_heard(struct global *g, struct site *site, struct out *out);
 
-/* Returns whether the incident has unsuppressed alerts, and all of them at unreachable sites. */
+/* Returns whether the incident has unsuppressed alerts and all of them are at unreachable sites. */
 bool incident_is_unreachable(const struct global *g, const struct incident *i);
-/* Returns the node that pages such an incident. The name is lent. */
+/* Returns the borrowed name of the node that pages the incident. Call it only if
+ * incident_is_unreachable returns true. */
 struct str unreachable_pager(const struct global *g, const struct incident *i);
-/* Returns when the last of the incident's sites becomes silent, which may be in the past. */
+/* Returns when the last of the incident's sites reaches `silent_after`. The time may be in the
+ * past. */
 int64_t unreachable_silent_mono(const struct incident *i);
-/* Returns whether the incident's mirror must go to all sites, because its own sites cannot relay it
- * and a live node is not in the cluster. */
+/* Returns whether the incident's mirror must be sent to all sites. This is necessary if the
+ * incident's own sites are unreachable and another live node can only be reached through edges, not
+ * through the cluster. */
 bool unreachable_needs_relay(const struct global *g, const struct incident *i);
