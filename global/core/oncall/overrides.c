@@ -18,16 +18,16 @@
 /* How long an override is kept after it ends, unless the table is full. Calendar feeds include the
  * previous month (api/calendar.c). If the override were removed earlier, a past shift that it had
  * shortened would change back to its full length in users' calendars. */
-#define SHOWN_MS (62 * MS_PER_DAY)
+#define RETENTION_MS (62 * MS_PER_DAY)
 /* Maximum difference between the start or end times of an override and a retry of the same
  * request. */
-#define REPEATS_MS (30 * MS_PER_S)
+#define RETRY_TOLERANCE_MS (30 * MS_PER_S)
 
 struct overrides {
     struct override *v; /* Sorted by (n, node). */
     size_t n, cap;
     int64_t next_wall_ms; /* When the next override ends or is due for removal. */
-    uint64_t refused;
+    uint64_t rejected;
 };
 
 static struct overrides *state_of(const struct global *g)
@@ -74,7 +74,7 @@ struct override_list overrides_all(const struct global *g)
 
 /* Publishes the override's mirror. An override that has ended gets the state "resolved", so that
  * edges do not keep it longer than necessary. */
-static void tell(struct global *g, const struct override *o, struct out *out)
+static void publish(struct global *g, const struct override *o, struct out *out)
 {
     struct json_writer w;
     struct buf b;
@@ -131,27 +131,27 @@ static bool has_room(const struct global *g)
 
 static enum merge_result merge(struct global *g, const struct mirror_update *u, struct out *out)
 {
-    struct override said = {.n = 0}, *o;
+    struct override received = {.n = 0}, *o;
 
     (void)out;
-    if (!read_override(u->body, &said) || !str_eq_c(u->id, said.id)) {
-        state_of(g)->refused++;
+    if (!read_override(u->body, &received) || !str_eq_c(u->id, received.id)) {
+        state_of(g)->rejected++;
         return MERGE_IGNORED;
     }
-    mirror_note_end(u, said.ends_wall_ms <= node_now(g).wall_ms ? said.ends_wall_ms : 0);
-    if (said.ends_wall_ms + SHOWN_MS <= node_now(g).wall_ms)
+    mirror_note_end(u, received.ends_wall_ms <= node_now(g).wall_ms ? received.ends_wall_ms : 0);
+    if (received.ends_wall_ms + RETENTION_MS <= node_now(g).wall_ms)
         return MERGE_IGNORED;
     o = find(g, u->id);
     if (o == NULL && !has_room(g)) {
-        state_of(g)->refused++;
+        state_of(g)->rejected++;
         return MERGE_IGNORED;
     }
     /* Clear the end time, so that the mirror is removed with the override instead of expiring like
      * a resolved incident. */
     mirror_note_end(u, 0);
     if (o == NULL) {
-        (void)insert(g, &said);
-    } else if (said.cancelled && !o->cancelled) {
+        (void)insert(g, &received);
+    } else if (received.cancelled && !o->cancelled) {
         o->cancelled = true;
         node_events(g)->on_overrides_changed(g);
     } else {
@@ -162,7 +162,7 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u, 
 
 static void republish(struct global *g, const struct mirror_update *u, struct out *out)
 {
-    tell(g, find(g, u->id), out);
+    publish(g, find(g, u->id), out);
 }
 
 /* ---- module state and expiry ---- */
@@ -207,19 +207,19 @@ int64_t overrides_step(struct global *g, struct out *out)
     for (size_t i = t->next_wall_ms <= now ? t->n : 0; i-- > 0;) {
         struct override *o = &t->v[i];
 
-        if (o->ends_wall_ms + SHOWN_MS <= now) {
+        if (o->ends_wall_ms + RETENTION_MS <= now) {
             forget(g, i, out);
         } else if (o->ends_wall_ms <= now && !o->over) {
             o->over = true;
             if (mirror_find_own(g, &override_mirror_kind, str_from(o->id)) != NULL)
-                tell(g, o, out);
+                publish(g, o, out);
         }
     }
     if (t->next_wall_ms <= now) {
         t->next_wall_ms = TIME_NEVER;
         VEC_EACH (t, const struct override, o)
-            t->next_wall_ms =
-                min_i64(t->next_wall_ms, o->over ? o->ends_wall_ms + SHOWN_MS : o->ends_wall_ms);
+            t->next_wall_ms = min_i64(t->next_wall_ms,
+                                      o->over ? o->ends_wall_ms + RETENTION_MS : o->ends_wall_ms);
     }
     return t->next_wall_ms == TIME_NEVER ? TIME_NEVER : node_now(g).mono_ms + t->next_wall_ms - now;
 }
@@ -235,34 +235,35 @@ const struct mirror_kind override_mirror_kind = {
 
 void overrides_metrics(const struct global *g, struct metrics *m)
 {
-    int64_t in_force = 0;
+    int64_t active = 0;
 
     VEC_EACH (state_of(g), const struct override, o)
-        in_force += !o->cancelled && o->starts_wall_ms <= node_now(g).wall_ms && !o->over;
-    metrics_gauge(m, "tocsin_global_overrides", "Overrides of schedules in force.", in_force);
+        active += !o->cancelled && o->starts_wall_ms <= node_now(g).wall_ms && !o->over;
+    metrics_gauge(m, "tocsin_global_overrides", "Overrides of schedules in force.", active);
     metrics_counter(m, "tocsin_global_overrides_refused_total",
                     "Overrides of other nodes that were not understood, or found no room.",
-                    state_of(g)->refused);
+                    state_of(g)->rejected);
 }
 
 /* ---- creating and canceling overrides ---- */
 
 /* Returns whether two times are close enough to count as equal. An override that starts "now" gets
  * a slightly later start time when its request is retried. */
-static bool near(int64_t a, int64_t b)
+static bool times_match(int64_t a, int64_t b)
 {
-    return max_i64(a, b) - min_i64(a, b) <= REPEATS_MS;
+    return max_i64(a, b) - min_i64(a, b) <= RETRY_TOLERANCE_MS;
 }
 
-static bool says_the_same(const struct override *a, const struct override *b)
+static bool is_equivalent(const struct override *a, const struct override *b)
 {
     return strcmp(a->schedule, b->schedule) == 0 && strcmp(a->user, b->user) == 0 &&
            strcmp(a->instead_of, b->instead_of) == 0 && a->swap == b->swap &&
-           near(a->starts_wall_ms, b->starts_wall_ms) && near(a->ends_wall_ms, b->ends_wall_ms);
+           times_match(a->starts_wall_ms, b->starts_wall_ms) &&
+           times_match(a->ends_wall_ms, b->ends_wall_ms);
 }
 
 /* Returns whether no later override of the same schedule overlaps `o`, ignoring canceled ones. */
-static bool is_last_word(const struct global *g, const struct override *o)
+static bool is_latest(const struct global *g, const struct override *o)
 {
     for (const struct override *v = o + 1; v < state_of(g)->v + state_of(g)->n; v++) {
         if (!v->cancelled && strcmp(v->schedule, o->schedule) == 0 &&
@@ -275,7 +276,7 @@ static bool is_last_word(const struct global *g, const struct override *o)
 const struct override *override_same(const struct global *g, const struct override *o)
 {
     VEC_EACH (state_of(g), const struct override, v) {
-        if (!v->cancelled && says_the_same(v, o) && is_last_word(g, v))
+        if (!v->cancelled && is_equivalent(v, o) && is_latest(g, v))
             return v;
     }
     return NULL;
@@ -294,7 +295,7 @@ bool override_make(struct global *g, struct override *o, struct out *out)
     o->made_wall_ms = node_now(g).wall_ms;
     hash = xxh64(o->node, strlen(o->node), hash_mix(o->n, (uint64_t)o->made_wall_ms));
     (void)snprintf(o->id, sizeof(o->id), "%016llx", (unsigned long long)hash);
-    tell(g, insert(g, o), out);
+    publish(g, insert(g, o), out);
     OUT_LOG(out, LOG_INFO, COMPONENT, "override", KV("schedule", o->schedule), KV("user", o->user),
             KV("instead_of", o->instead_of), KV_TIME("from", o->starts_wall_ms),
             KV_TIME("until", o->ends_wall_ms), KV("by", o->by), KV("id", o->id));
@@ -307,15 +308,16 @@ void override_cancel(struct global *g, struct str id, struct out *out)
 
     o->cancelled = true;
     node_events(g)->on_overrides_changed(g);
-    tell(g, o, out);
+    publish(g, o, out);
     OUT_LOG(out, LOG_INFO, COMPONENT, "override taken back", KV("schedule", o->schedule),
             KV("user", o->user), KV("id", o->id));
 }
 
 /* ---- determining who is on call ---- */
 
-struct schedule_overrides overrides_under(const struct global *g, const struct global_config *c,
-                                          const struct schedule *s, struct arena *a)
+struct schedule_overrides overrides_for_config(const struct global *g,
+                                               const struct global_config *c,
+                                               const struct schedule *s, struct arena *a)
 {
     struct schedule_override *v = ARENA_ARRAY(a, struct schedule_override, state_of(g)->n);
     size_t n = 0;
@@ -341,7 +343,7 @@ struct schedule_overrides overrides_under(const struct global *g, const struct g
 struct schedule_overrides overrides_of(const struct global *g, const struct schedule *s,
                                        struct arena *a)
 {
-    return overrides_under(g, node_config(g), s, a);
+    return overrides_for_config(g, node_config(g), s, a);
 }
 
 struct shift on_call(const struct global *g, const struct schedule *s)
@@ -355,7 +357,7 @@ struct shift on_call(const struct global *g, const struct schedule *s)
 }
 
 /* Returns whether the override names a user or schedule that has been removed or renamed. */
-static bool is_void(const struct global *g, const struct override *o)
+static bool has_unknown_names(const struct global *g, const struct override *o)
 {
     return global_config_find_schedule(node_config(g), str_from(o->schedule)) == NULL ||
            global_config_find_user(node_config(g), str_from(o->user)) == NULL ||
@@ -363,10 +365,10 @@ static bool is_void(const struct global *g, const struct override *o)
             global_config_find_user(node_config(g), str_from(o->instead_of)) == NULL);
 }
 
-void overrides_log_void(const struct global *g, struct out *out)
+void overrides_log_unknown_names(const struct global *g, struct out *out)
 {
     VEC_EACH (state_of(g), const struct override, o) {
-        if (!o->cancelled && !o->over && is_void(g, o))
+        if (!o->cancelled && !o->over && has_unknown_names(g, o))
             OUT_LOG(out, LOG_WARN, COMPONENT, "an override names what the configuration lacks",
                     KV("schedule", o->schedule), KV("user", o->user),
                     KV("instead_of", o->instead_of), KV_TIME("from", o->starts_wall_ms),

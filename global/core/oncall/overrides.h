@@ -58,14 +58,15 @@ void overrides_metrics(const struct global *g, struct metrics *m);
 struct schedule_overrides overrides_of(const struct global *g, const struct schedule *s,
                                        struct arena *a);
 /* Works like overrides_of for the configuration `c`, which `s` must belong to. */
-struct schedule_overrides overrides_under(const struct global *g, const struct global_config *c,
-                                          const struct schedule *s, struct arena *a);
+struct schedule_overrides overrides_for_config(const struct global *g,
+                                               const struct global_config *c,
+                                               const struct schedule *s, struct arena *a);
 /* Returns the schedule's current shift, with overrides applied. */
 struct shift on_call(const struct global *g, const struct schedule *s);
 
 /* Logs a warning for each current or future override that names a user or schedule that is not in
  * the configuration. */
-void overrides_log_void(const struct global *g, struct out *out);
+void overrides_log_unknown_names(const struct global *g, struct out *out);
 
 /* ---- functions for the API ---- */
 

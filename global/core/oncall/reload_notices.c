@@ -34,7 +34,7 @@ static struct rota rota_of(const struct global *g, const struct global_config *c
     struct rota ret = {.schedule = s, .person = person};
 
     if (s != NULL)
-        ret.overrides = overrides_under(g, c, s, a);
+        ret.overrides = overrides_for_config(g, c, s, a);
     return ret;
 }
 
@@ -68,11 +68,11 @@ static bool find_handover(const struct global *g, const struct comparison *c, in
     return false;
 }
 
-static struct str start_words(const struct global *g, const struct comparison *c,
-                              const struct handover *h, const struct person *reader,
-                              struct arena *a)
+static struct str format_start(const struct global *g, const struct comparison *c,
+                               const struct handover *h, const struct person *recipient,
+                               struct arena *a)
 {
-    struct str zone = reader->user.time_zone;
+    struct str zone = recipient->user.time_zone;
 
     if (h->starts_wall_ms <= node_now(g).wall_ms)
         return STR("now");
@@ -81,25 +81,25 @@ static struct str start_words(const struct global *g, const struct comparison *c
     return zone_format_readable(a, zone, h->starts_wall_ms, &node_context(g)->zones);
 }
 
-/* Sends `reader` a notice about the handover. If the reload removed that user, their contact
+/* Sends `recipient` a notice about the handover. If the reload removed that user, their contact
  * details from the old configuration are used. */
 static void notify(struct global *g, const struct comparison *c, const struct handover *h,
-                   const struct person *reader, struct out *out)
+                   const struct person *recipient, struct out *out)
 {
     struct arena *a = out_arena(out);
-    const struct person *current = global_config_find_user(node_config(g), reader->user.name);
-    struct reminder_text text = {
+    const struct person *current = global_config_find_user(node_config(g), recipient->user.name);
+    struct user_notice_content text = {
         .about = c->duty,
-        .reason = REMINDER_ON_CALL,
+        .reason = USER_NOTICE_ON_CALL,
         .title = arena_fmt(a, "You are %son call: " STR_FMT ", from " STR_FMT,
-                           reader == h->to ? "" : "not ", STR_ARG(c->duty),
-                           STR_ARG(start_words(g, c, h, reader, a))),
+                           recipient == h->to ? "" : "not ", STR_ARG(c->duty),
+                           STR_ARG(format_start(g, c, h, recipient, a))),
         .summary =
             arena_fmt(a, "A configuration change put " STR_FMT " on call instead of " STR_FMT ".",
                       STR_ARG(name_of(h->to)), STR_ARG(name_of(h->from))),
         .config = current == NULL ? c->old : NULL};
 
-    reminder_tell(g, &text, current != NULL ? current : reader, out);
+    user_notice_send(g, &text, current != NULL ? current : recipient, out);
 }
 
 static void announce(struct global *g, const struct comparison *c, const struct handover *h,
@@ -108,7 +108,7 @@ static void announce(struct global *g, const struct comparison *c, const struct 
     OUT_LOG(out, LOG_WARN, "schedule", "the new configuration puts somebody else on call",
             KV("schedule", c->duty), KV("before", name_of(h->from)), KV("now", name_of(h->to)),
             KV_TIME("from", h->starts_wall_ms));
-    if (!node_context(g)->started || !reminder_is_ours(g, c->duty))
+    if (!node_context(g)->started || !user_notice_is_sender(g, c->duty))
         return;
     if (h->from != NULL)
         notify(g, c, h, h->from, out);
@@ -184,7 +184,7 @@ void on_call_reloaded(struct global *g, struct global_config *old, struct out *o
     const struct global_config *c = node_config(g);
     struct arena *a CLEARED_ARENA = arena_new(0);
 
-    overrides_log_void(g, out);
+    overrides_log_unknown_names(g, out);
     for (size_t i = 0; old != NULL && i < c->schedules_n; i++) {
         compare_schedule(g, old, &c->schedules[i], a, out);
         arena_reset(a);

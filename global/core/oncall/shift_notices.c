@@ -10,10 +10,10 @@
 
 #define OTHERS_MAX 32
 
-struct news {
-    const struct override *of;
+struct override_event {
+    const struct override *override;
     struct str by;
-    bool back;
+    bool canceled;
 };
 
 /* A period in which a person gains or loses a shift. */
@@ -25,12 +25,13 @@ struct change {
 
 /* Formats the period in the reader's time zone, or in the schedule's zone if the reader has
  * none. */
-static struct str when(const struct global *g, const struct news *n, const struct person *reader,
-                       int64_t starts_wall_ms, int64_t ends_wall_ms, struct arena *a)
+static struct str format_period(const struct global *g, const struct override_event *n,
+                                const struct person *recipient, int64_t starts_wall_ms,
+                                int64_t ends_wall_ms, struct arena *a)
 {
     const struct schedule *s =
-        global_config_find_schedule(node_config(g), str_from(n->of->schedule));
-    struct str zone = reader->user.time_zone;
+        global_config_find_schedule(node_config(g), str_from(n->override->schedule));
+    struct str zone = recipient->user.time_zone;
 
     if (zone.n == 0 && s != NULL)
         zone = s->time_zone;
@@ -42,54 +43,56 @@ static struct str when(const struct global *g, const struct news *n, const struc
 
 /* Returns the title of the notice for one of the two users that the override names. `gains` is true
  * for the user who takes over the shifts. */
-static struct str title_of(const struct override *o, bool gains, bool back, struct arena *a)
+static struct str title_of(const struct override *o, bool gains, bool canceled, struct arena *a)
 {
     const char *other = gains ? o->instead_of : o->user;
 
     if (o->swap)
-        return arena_fmt(a, "You %s with %s", back ? "do not swap shifts" : "swap shifts", other);
+        return arena_fmt(a, "You %s with %s", canceled ? "do not swap shifts" : "swap shifts",
+                         other);
     if (!gains)
         return arena_fmt(
-            a, back ? "Your shifts are yours again, and not %s's" : "%s takes over your shifts",
+            a, canceled ? "Your shifts are yours again, and not %s's" : "%s takes over your shifts",
             other);
     if (other[0] == '\0')
-        return back ? STR("You need not take over") : STR("You are on call");
-    return arena_fmt(a, back ? "You do not take over %s's shifts" : "You take over %s's shifts",
+        return canceled ? STR("You need not take over") : STR("You are on call");
+    return arena_fmt(a, canceled ? "You do not take over %s's shifts" : "You take over %s's shifts",
                      other);
 }
 
-static void tell(struct global *g, const struct news *n, const struct change *c, struct str title,
-                 struct out *out)
+static void notify(struct global *g, const struct override_event *n, const struct change *c,
+                   struct str title, struct out *out)
 {
-    const struct override *o = n->of;
-    const char *comment = n->back ? "" : o->comment;
+    const struct override *o = n->override;
+    const char *comment = n->canceled ? "" : o->comment;
     struct arena *a = out_arena(out);
 
     if (str_eq(c->person->user.name, n->by))
         return;
-    reminder_tell(g,
-                  &(struct reminder_text){
-                      .about = str_from(o->id),
-                      .reason = REMINDER_ON_CALL,
-                      .title = arena_fmt(
-                          a, STR_FMT ": %s, " STR_FMT, STR_ARG(title), o->schedule,
-                          STR_ARG(when(g, n, c->person, c->starts_wall_ms, c->ends_wall_ms, a))),
-                      .summary = arena_fmt(a, STR_FMT " has %s.%s%s", STR_ARG(n->by),
-                                           n->back ? "taken that back" : "arranged that",
-                                           comment[0] != '\0' ? " " : "", comment)},
-                  c->person, out);
+    user_notice_send(
+        g,
+        &(struct user_notice_content){
+            .about = str_from(o->id),
+            .reason = USER_NOTICE_ON_CALL,
+            .title = arena_fmt(
+                a, STR_FMT ": %s, " STR_FMT, STR_ARG(title), o->schedule,
+                STR_ARG(format_period(g, n, c->person, c->starts_wall_ms, c->ends_wall_ms, a))),
+            .summary = arena_fmt(a, STR_FMT " has %s.%s%s", STR_ARG(n->by),
+                                 n->canceled ? "taken that back" : "arranged that",
+                                 comment[0] != '\0' ? " " : "", comment)},
+        c->person, out);
 }
 
-static void tell_named(struct global *g, const struct news *n, const char *name, bool gains,
-                       struct out *out)
+static void notify_named(struct global *g, const struct override_event *n, const char *name,
+                         bool gains, struct out *out)
 {
-    const struct override *o = n->of;
+    const struct override *o = n->override;
     struct change c = {.person = global_config_find_user(node_config(g), str_from(name)),
                        .starts_wall_ms = o->starts_wall_ms,
                        .ends_wall_ms = o->ends_wall_ms};
 
     if (c.person != NULL)
-        tell(g, n, &c, title_of(o, gains, n->back, out_arena(out)), out);
+        notify(g, n, &c, title_of(o, gains, n->canceled, out_arena(out)), out);
 }
 
 /* ---- affected people who are not named in the override ---- */
@@ -101,8 +104,8 @@ static bool is_named(const struct override *o, const struct person *p)
 
 /* Records that `p` gains or loses a shift. Only the first continuous period is kept for each
  * person, because one notice is enough to make them check the schedule. */
-static void note(const struct override *o, struct change v[OTHERS_MAX], size_t *n,
-                 const struct person *p, bool gains, int64_t from_ms, int64_t until_ms)
+static void record_change(const struct override *o, struct change v[OTHERS_MAX], size_t *n,
+                          const struct person *p, bool gains, int64_t from_ms, int64_t until_ms)
 {
     if (p == NULL || is_named(o, p))
         return;
@@ -134,8 +137,8 @@ static size_t find_others(const struct global *g, const struct override *o,
         int64_t until = min_i64(min_i64(was.until_wall_ms, is.until_wall_ms), o->ends_wall_ms);
 
         if (was.person != is.person) {
-            note(o, v, &n, was.person, false, at, until);
-            note(o, v, &n, is.person, true, at, until);
+            record_change(o, v, &n, was.person, false, at, until);
+            record_change(o, v, &n, is.person, true, at, until);
         }
         at = until;
     }
@@ -143,16 +146,16 @@ static size_t find_others(const struct global *g, const struct override *o,
 }
 
 void on_call_news(struct global *g, const struct override *o, struct schedule_overrides before,
-                  struct str by, bool back, struct out *out)
+                  struct str by, bool canceled, struct out *out)
 {
-    struct news news = {.of = o, .by = by, .back = back};
+    struct override_event event = {.override = o, .by = by, .canceled = canceled};
     struct change others[OTHERS_MAX];
     size_t n = find_others(g, o, before, others, out_arena(out));
 
-    tell_named(g, &news, o->user, true, out);
+    notify_named(g, &event, o->user, true, out);
     if (o->instead_of[0] != '\0')
-        tell_named(g, &news, o->instead_of, false, out);
+        notify_named(g, &event, o->instead_of, false, out);
     for (size_t i = 0; i < n; i++)
-        tell(g, &news, &others[i],
-             others[i].gains ? STR("You are on call") : STR("You are not on call"), out);
+        notify(g, &event, &others[i],
+               others[i].gains ? STR("You are on call") : STR("You are not on call"), out);
 }

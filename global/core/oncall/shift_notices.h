@@ -9,7 +9,7 @@ struct global;
 struct out;
 struct override;
 
-/* Notifies the people affected by the override `o`, which the user `by` has created, or has
- * canceled if `back` is true. `before` holds the schedule's overrides before that change. */
+/* Notifies the people affected by the override `o`, which the user `by` has just created or
+ * canceled. `before` holds the schedule's overrides before that change. */
 void on_call_news(struct global *g, const struct override *o, struct schedule_overrides before,
-                  struct str by, bool back, struct out *out);
+                  struct str by, bool canceled, struct out *out);

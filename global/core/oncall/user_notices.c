@@ -15,7 +15,7 @@
 #define COMPONENT "reminders"
 #define GIVE_UP_MS MS_PER_H
 
-struct reminder {
+struct user_notice {
     struct outbox_message outgoing;
     struct arena *arena; /* Owns the memory of `notice`. */
     const struct notice *notice;
@@ -34,7 +34,7 @@ void reminders_start(struct global *g)
 
 /* ---- choosing the sending node and the receiver ---- */
 
-bool reminder_is_ours(const struct global *g, struct str subject)
+bool user_notice_is_sender(const struct global *g, struct str subject)
 {
     uint64_t own = rendezvous_weight(str_from(node_name(g)), subject);
 
@@ -76,7 +76,7 @@ static const struct receiver *quiet_receiver(const struct person *p)
 
 /* ---- building notices ---- */
 
-static struct labels pairs_of(struct arena *a, struct label first, struct label second)
+static struct labels make_labels(struct arena *a, struct label first, struct label second)
 {
     struct label *v = ARENA_ARRAY(a, struct label, 2);
     size_t n = 0;
@@ -87,21 +87,24 @@ static struct labels pairs_of(struct arena *a, struct label first, struct label 
     return (struct labels){v, n};
 }
 
-static const struct notice *notice_of(const struct global *g, const struct reminder_text *t,
-                                      const struct person *p, const struct receiver *to,
-                                      struct arena *a)
+static const struct notice *build_notice(const struct global *g,
+                                         const struct user_notice_content *t,
+                                         const struct person *p, const struct receiver *to,
+                                         struct arena *a)
 {
-    struct labels labels = pairs_of(
-        a, (struct label){STR("alertname"), arena_str(a, t->title)},
-        (struct label){strcmp(t->reason, REMINDER_SILENCE) == 0 ? STR("silence") : STR("override"),
-                       arena_str(a, t->about)});
-    struct labels said = pairs_of(a, (struct label){STR("comment"), arena_str(a, t->comment)},
-                                  (struct label){STR("summary"), arena_str(a, t->summary)});
+    struct labels labels =
+        make_labels(a, (struct label){STR("alertname"), arena_str(a, t->title)},
+                    (struct label){strcmp(t->reason, USER_NOTICE_SILENCE) == 0 ? STR("silence")
+                                                                               : STR("override"),
+                                   arena_str(a, t->about)});
+    struct labels annotations =
+        make_labels(a, (struct label){STR("comment"), arena_str(a, t->comment)},
+                    (struct label){STR("summary"), arena_str(a, t->summary)});
     struct notice_alert *alert = ARENA_NEW(a, struct notice_alert);
     struct notice *n = ARENA_NEW(a, struct notice);
 
     *alert = (struct notice_alert){.labels = labels,
-                                   .annotations = said,
+                                   .annotations = annotations,
                                    .starts_wall_ms = node_now(g).wall_ms,
                                    .ends_wall_ms = WALL_ABSENT,
                                    .fp = labels_fingerprint(labels)};
@@ -110,7 +113,7 @@ static const struct notice *notice_of(const struct global *g, const struct remin
                          .group_key = arena_fmt(a, "%s/" STR_FMT, t->reason, STR_ARG(t->about)),
                          .group_labels = {labels.v, 1},
                          .common_labels = labels,
-                         .common_annotations = said,
+                         .common_annotations = annotations,
                          .alerts = alert,
                          .alerts_n = 1,
                          .external_url = str_from(node_context(g)->external_url),
@@ -118,14 +121,14 @@ static const struct notice *notice_of(const struct global *g, const struct remin
     return n;
 }
 
-static void add(struct global *g, const struct reminder_text *t, const struct person *p,
+static void add(struct global *g, const struct user_notice_content *t, const struct person *p,
                 const struct receiver *to, size_t entry)
 {
-    struct reminder *r = xcalloc(1, sizeof(*r));
+    struct user_notice *r = xcalloc(1, sizeof(*r));
     struct arena *a = arena_new(0);
 
     r->arena = a;
-    r->notice = notice_of(g, t, p, to, a);
+    r->notice = build_notice(g, t, p, to, a);
     outbox_add(outbox(g), &r->outgoing, arena_str(a, t->about));
     outbox_bind(outbox(g), &r->outgoing, t->config != NULL ? t->config : node_config(g),
                 arena_fmt(a, STR_FMT "/" STR_FMT, STR_ARG(p->user.name), STR_ARG(to->name)),
@@ -134,14 +137,14 @@ static void add(struct global *g, const struct reminder_text *t, const struct pe
     outbox_schedule(outbox(g), &r->outgoing, node_now(g).mono_ms);
 }
 
-void reminder_tell(struct global *g, const struct reminder_text *t, const struct person *p,
-                   struct out *out)
+void user_notice_send(struct global *g, const struct user_notice_content *t, const struct person *p,
+                      struct out *out)
 {
     const struct receiver *to = quiet_receiver(p);
 
     if (to == NULL)
         return;
-    if (outbox(g)->n + to->n > REMINDERS_MAX) {
+    if (outbox(g)->n + to->n > USER_NOTICES_MAX) {
         OUT_LOG(out, LOG_WARN, COMPONENT, "too many reminders: somebody is not told",
                 KV("id", t->about), KV("user", p->user.name));
         return;
@@ -155,33 +158,34 @@ void reminder_tell(struct global *g, const struct reminder_text *t, const struct
 static struct str summary(const struct global *g, const struct silence *s, size_t firing,
                           const struct person *p, struct arena *a)
 {
-    bool over = s->ends_wall_ms <= node_now(g).wall_ms;
+    bool ended = s->ends_wall_ms <= node_now(g).wall_ms;
     struct str zone = p->user.time_zone.n > 0 ? p->user.time_zone : node_config(g)->time_zone;
     struct buf matchers CLEARED = BUF_EMPTY;
 
     matchers_add_text(&matchers, &s->sets[0]);
     return arena_fmt(
         a, "your silence of %s %s " STR_FMT "; %zu alert%s that it silence%s %s%s", matchers.p,
-        over ? "has ended at" : "ends at",
+        ended ? "has ended at" : "ends at",
         STR_ARG(zone_format_readable(a, zone, s->ends_wall_ms, &node_context(g)->zones)), firing,
-        firing == 1 ? "" : "s", over ? "d" : "s", firing == 1 ? "fires" : "fire",
-        over && firing > 0 ? " and will be paged" : "");
+        firing == 1 ? "" : "s", ended ? "d" : "s", firing == 1 ? "fires" : "fire",
+        ended && firing > 0 ? " and will be paged" : "");
 }
 
 void reminder_add(struct global *g, const struct silence *s, size_t firing, struct out *out)
 {
     const struct person *p = global_config_find_user(node_config(g), s->created_by);
-    bool over = s->ends_wall_ms <= node_now(g).wall_ms;
+    bool ended = s->ends_wall_ms <= node_now(g).wall_ms;
 
-    if (p != NULL && reminder_is_ours(g, s->id))
-        reminder_tell(g,
-                      &(struct reminder_text){.about = s->id,
-                                              .reason = REMINDER_SILENCE,
-                                              .title = over ? STR("TocsinSilenceEnded")
-                                                            : STR("TocsinSilenceEnding"),
-                                              .summary = summary(g, s, firing, p, out_arena(out)),
-                                              .comment = s->comment},
-                      p, out);
+    if (p != NULL && user_notice_is_sender(g, s->id))
+        user_notice_send(
+            g,
+            &(struct user_notice_content){.about = s->id,
+                                          .reason = USER_NOTICE_SILENCE,
+                                          .title = ended ? STR("TocsinSilenceEnded")
+                                                         : STR("TocsinSilenceEnding"),
+                                          .summary = summary(g, s, firing, p, out_arena(out)),
+                                          .comment = s->comment},
+            p, out);
 }
 
 /* ---- sending notices ---- */
@@ -189,12 +193,12 @@ void reminder_add(struct global *g, const struct silence *s, size_t firing, stru
 static const struct notice *build(void *g UNUSED, struct outbox_message *m, struct now now UNUSED,
                                   struct out *out UNUSED)
 {
-    return CONTAINER_OF(m, struct reminder, outgoing)->notice;
+    return CONTAINER_OF(m, struct user_notice, outgoing)->notice;
 }
 
 static void discard(void *g, struct outbox_message *m)
 {
-    struct reminder *r = CONTAINER_OF(m, struct reminder, outgoing);
+    struct user_notice *r = CONTAINER_OF(m, struct user_notice, outgoing);
 
     outbox_remove(outbox(g), m, NULL);
     arena_free(r->arena);

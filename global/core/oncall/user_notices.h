@@ -10,21 +10,22 @@
 
 #include "common/core/notify/outbox.h"
 
-#define REMINDERS_MAX 1000 /* Limit on pending notices. Further notices are logged and dropped. */
+/* Limit on pending notices. Further notices are logged and dropped. */
+#define USER_NOTICES_MAX 1000
 
 /* The reasons for a notice, which templates see as the notification's reason. */
-#define REMINDER_SILENCE "silence"
-#define REMINDER_ON_CALL "on call"
+#define USER_NOTICE_SILENCE "silence"
+#define USER_NOTICE_ON_CALL "on call"
 
 struct global;
 struct global_config;
 struct person;
 struct silence;
 
-struct reminder_text {
+struct user_notice_content {
     /* ID of the silence or override, or name of the schedule or role, that the notice is about. */
     struct str about;
-    const char *reason;        /* REMINDER_SILENCE or REMINDER_ON_CALL. */
+    const char *reason;        /* USER_NOTICE_SILENCE or USER_NOTICE_ON_CALL. */
     struct str title, summary; /* Sent as the `alertname` label and the `summary` annotation. */
     struct str comment;        /* A user's comment, or "" if there is none. */
     /* The configuration that defines the recipient, or NULL for the current configuration. */
@@ -38,10 +39,10 @@ void reminders_start(struct global *g);
 
 /* Returns whether this node should send the notices about `subject`. Only one of the live nodes
  * returns true, so that each notice is sent once. */
-bool reminder_is_ours(const struct global *g, struct str subject);
+bool user_notice_is_sender(const struct global *g, struct str subject);
 /* Sends a notice to the person `p` from this node. */
-void reminder_tell(struct global *g, const struct reminder_text *t, const struct person *p,
-                   struct out *out);
+void user_notice_send(struct global *g, const struct user_notice_content *t, const struct person *p,
+                      struct out *out);
 
 /* Reminds the author of a silence that it will end soon or has ended. `firing` is the number of
  * firing alerts that the silence matches. */

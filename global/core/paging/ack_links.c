@@ -52,8 +52,8 @@ struct str link_comment(const struct global *g, struct str comment, struct out *
     return node_ack_links(g)->by_link ? ack_link_comment(out_arena(out), comment) : comment;
 }
 
-static void ask_to_wait(struct global *g, const struct engine_request *r, int64_t wait_ms,
-                        struct out *out)
+static void reply_rate_limited(struct global *g, const struct engine_request *r, int64_t wait_ms,
+                               struct out *out)
 {
     struct arena *a = out_arena(out);
 
@@ -73,26 +73,26 @@ bool link_admits(struct global *g, const struct engine_request *r, struct str in
     int64_t wait_ms =
         link_rate_limit_wait_ms(&node_ack_links(g)->tries, r->from, link_key(r), node_now(g));
     struct str user = STR_EMPTY;
-    enum ack_link_status is;
+    enum ack_link_status status;
 
     if (wait_ms > 0) {
-        ask_to_wait(g, r, wait_ms, out);
+        reply_rate_limited(g, r, wait_ms, out);
         return false;
     }
-    is = ack_link_check(out_arena(out), node_config(g)->secret, incident, link_key(r), node_now(g),
-                        &user);
-    link_rate_limit_record(&node_ack_links(g)->tries, r->from, link_key(r), is != ACK_LINK_INVALID,
-                           node_now(g));
-    if (is == ACK_LINK_VALID && global_config_find_user(node_config(g), user) != NULL) {
+    status = ack_link_check(out_arena(out), node_config(g)->secret, incident, link_key(r),
+                            node_now(g), &user);
+    link_rate_limit_record(&node_ack_links(g)->tries, r->from, link_key(r),
+                           status != ACK_LINK_INVALID, node_now(g));
+    if (status == ACK_LINK_VALID && global_config_find_user(node_config(g), user) != NULL) {
         *ret = *r;
         ret->who = (struct principal){.kind = PRINCIPAL_USER, .user = user};
         node_ack_links(g)->by_link = true;
         return true;
     }
     global_count_refusal(g, out, r, REFUSED_LINK);
-    if (is == ACK_LINK_INVALID)
+    if (status == ACK_LINK_INVALID)
         out_reply_error(out, r->id, 403, ACK_LINK_ERROR_INVALID);
-    else if (is == ACK_LINK_EXPIRED)
+    else if (status == ACK_LINK_EXPIRED)
         out_reply_error(out, r->id, 403, ACK_LINK_ERROR_EXPIRED);
     else
         out_reply_error(out, r->id, 403,

@@ -29,7 +29,7 @@ void incident_drop_ack(struct global *g, struct incident *i, struct str id, stru
 /* Returns the ID of the newest active acknowledgement, or "" if there is none. Several nodes may
  * revoke the same expired acknowledgement independently, so they use this ID to deduplicate their
  * timeline entries. */
-static struct str newest_that_holds(const struct incident *i)
+static struct str newest_active_ack_id(const struct incident *i)
 {
     const struct ack *newest = NULL;
 
@@ -43,7 +43,7 @@ static struct str newest_that_holds(const struct incident *i)
 void incident_revoke_acks(struct global *g, struct incident *i, struct str who, const char *why,
                           struct out *out)
 {
-    struct str key = newest_that_holds(i);
+    struct str key = newest_active_ack_id(i);
 
     if (incident_acked(i))
         marks_cancel_pending(i);
@@ -59,7 +59,7 @@ bool incident_revoke_foreign_acks(struct global *g, struct incident *i, struct s
                                   int64_t before_wall_ms, struct str who, const char *why,
                                   struct out *out)
 {
-    struct str key = newest_that_holds(i);
+    struct str key = newest_active_ack_id(i);
     bool any = false, was_acked = incident_acked(i);
 
     VEC_EACH (&i->acks, struct ack, a) {

@@ -121,9 +121,9 @@ static struct str email_problem(const struct email_config *c, const struct perso
     return STR_EMPTY;
 }
 
-static struct str entry_problem(const struct global *g, const struct receiver *r,
-                                const struct receiver_integration *entry,
-                                const struct person *person, struct arena *a)
+static struct str integration_problem(const struct global *g, const struct receiver *r,
+                                      const struct receiver_integration *entry,
+                                      const struct person *person, struct arena *a)
 {
     struct missing missing = {.person = person};
 
@@ -147,7 +147,7 @@ static void add_problems(const struct global *g, const struct receiver *r,
                          const struct person *person, struct problems *ret, struct arena *a)
 {
     for (size_t i = 0; i < r->n; i++) {
-        struct str problem = entry_problem(g, r, &r->v[i], person, a);
+        struct str problem = integration_problem(g, r, &r->v[i], person, a);
         struct str item =
             arena_fmt(a, STR_FMT " (" STR_FMT ")", STR_ARG(r->name), STR_ARG(problem));
 
@@ -158,7 +158,7 @@ static void add_problems(const struct global *g, const struct receiver *r,
     }
 }
 
-static struct str take_warning(struct problems *found, struct str name, struct arena *a)
+static struct str finish_warning(struct problems *found, struct str name, struct arena *a)
 {
     struct str list = buf_take(&found->list, a);
 
@@ -175,7 +175,7 @@ struct str person_contact_warning(const struct global *g, const struct person *p
 
     for (size_t i = 0; i < p->rules_n; i++)
         add_problems(g, p->rules[i].receiver, p, &found, a);
-    return take_warning(&found, p->user.name, a);
+    return finish_warning(&found, p->user.name, a);
 }
 
 struct str receiver_contact_warning(const struct global *g, const struct receiver *r,
@@ -184,5 +184,5 @@ struct str receiver_contact_warning(const struct global *g, const struct receive
     struct problems found = {.list = BUF_EMPTY};
 
     add_problems(g, r, NULL, &found, a);
-    return take_warning(&found, r->name, a);
+    return finish_warning(&found, r->name, a);
 }

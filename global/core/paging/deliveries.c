@@ -136,7 +136,7 @@ static struct round_flag this_round(const struct incident *i)
     return (struct round_flag){.set = true, .phase = i->at.phase, .round = i->at.round};
 }
 
-static bool may_report(const struct receiver *r)
+static bool sends_delivery_reports(const struct receiver *r)
 {
     for (size_t n = 0; r != NULL && n < r->n; n++) {
         if (r->v[n].integration == &integration_twilio)
@@ -149,7 +149,7 @@ void deliveries_accept(const struct global *g, struct incident *i, const struct 
 {
     struct delivery d;
 
-    if (!may_report(target_receiver(node_config(g), str_from(p->target), NULL))) {
+    if (!sends_delivery_reports(target_receiver(node_config(g), str_from(p->target), NULL))) {
         if (is_responder_reason(p->reason))
             return;
         i->deliveries.reached = this_round(i);
@@ -236,7 +236,8 @@ bool deliveries_entry_failed(const struct incident *i, const char *target, size_
 
 /* Returns whether the delivery record is for the mark's page. The step is not compared for an added
  * responder, because that mark is kept across steps and its reason is unique. */
-static bool is_of_mark(const struct incident *i, const struct delivery *d, const struct mark *m)
+static bool belongs_to_mark(const struct incident *i, const struct delivery *d,
+                            const struct mark *m)
 {
     return strcmp(d->target, m->target) == 0 && strcmp(d->reason, m->reason) == 0 &&
            (is_responder_reason(m->reason) || (is_in_round(i, d) && d->step == i->at.step));
@@ -249,7 +250,7 @@ bool mark_reached_nobody(const struct incident *i, const struct mark *m)
     if (!m->done)
         return m->failed;
     VEC_EACH (&i->deliveries, const struct delivery, d) {
-        if (!d->accepted || !is_of_mark(i, d, m))
+        if (!d->accepted || !belongs_to_mark(i, d, m))
             continue;
         if (!d->failed)
             return false;
@@ -277,8 +278,8 @@ bool deliveries_round_reached(const struct incident *i)
 
 bool target_is_in_policy(const struct global *g, const struct incident *i, struct str target)
 {
-    return i->at.to_acker || targets_name(g, i->team, target) ||
-           (i->at.phase > 0 && targets_name(g, node_config(g)->root, target));
+    return i->at.to_acker || targets_policy_includes(g, i->team, target) ||
+           (i->at.phase > 0 && targets_policy_includes(g, node_config(g)->root, target));
 }
 
 static bool is_off_call(const struct global *g, const struct incident *i, const char *target)
@@ -296,7 +297,7 @@ bool mark_is_outdated(const struct global *g, const struct incident *i, const st
     if (is_off_call(g, i, m->target))
         return true;
     VEC_EACH (&i->deliveries, const struct delivery, d) {
-        if (!d->outdated && is_of_mark(i, d, m))
+        if (!d->outdated && belongs_to_mark(i, d, m))
             return false;
     }
     return has_flag(i, i->deliveries.reopened);
@@ -309,7 +310,8 @@ static bool flag_still_counts(const struct global *g, const struct incident *i)
     if (!has_flag(i, i->deliveries.reached) || has_flag(i, i->deliveries.reopened))
         return false;
     VEC_EACH (&i->notified, const struct notified_receiver, r) {
-        if (r->accepted && !may_report(target_receiver(node_config(g), str_from(r->name), NULL)) &&
+        if (r->accepted &&
+            !sends_delivery_reports(target_receiver(node_config(g), str_from(r->name), NULL)) &&
             !is_off_call(g, i, r->name))
             return true;
     }

@@ -85,7 +85,7 @@ static bool woke_nobody(const struct global *g, const struct incident *i, const 
 }
 
 /* Returns whether every step of the round that has just finished had no one to page. */
-static bool found_nobody(const struct incident *i, const struct policy *p)
+static bool round_found_nobody(const struct incident *i, const struct policy *p)
 {
     return i->in_vain >= p->steps_n && i->at.step + 1 >= (int)p->steps_n;
 }
@@ -172,7 +172,7 @@ struct next_step escalate_after(const struct global *g, const struct incident *i
     struct next_step next = {.exists = true, .at = i->at};
     size_t step = i->at.step < 0 ? 0 : (size_t)i->at.step;
     unsigned rounds = i->at.round - i->at.first_round; /* Rounds completed in this phase. */
-    bool is_root = i->at.phase > 0 || i->team == node_config(g)->root, asleep;
+    bool is_root = i->at.phase > 0 || i->team == node_config(g)->root, nobody_woken;
 
     if (escalate_is_restarting(i))
         return restart_step(g, i);
@@ -182,18 +182,18 @@ struct next_step escalate_after(const struct global *g, const struct incident *i
     }
     next.delay_ms = p->steps[step < p->steps_n ? step : p->steps_n - 1].delay_ms;
     if (i->in_vain > 0) /* The current step had no one to page, so no response can come. */
-        next.delay_ms = found_nobody(i, p) ? FAILED_STEP_DELAY_MS : 0;
+        next.delay_ms = round_found_nobody(i, p) ? FAILED_STEP_DELAY_MS : 0;
     /* All pages of the current step failed, so do not wait for the full delay. */
     else if (step_reached_nobody(g, i))
         next.delay_ms = min_i64(next.delay_ms, FAILED_STEP_DELAY_MS);
-    asleep = woke_nobody(g, i, p);
+    nobody_woken = woke_nobody(g, i, p);
     next.at.step = 0;
     if (i->at.to_acker) {
         begin_policy(i, &next.at);
     } else if (step + 1 < p->steps_n) {
         next.at.step = (int)step + 1;
     } else if (rounds < p->repeat &&
-               !(asleep && p->steps_n == 1 &&
+               !(nobody_woken && p->steps_n == 1 &&
                  !is_root)) { /* NOLINT(bugprone-branch-clone): one branch per rule */
         next.at.round++;
     } else if (may_stop(g, i, p)) {
@@ -206,7 +206,7 @@ struct next_step escalate_after(const struct global *g, const struct incident *i
     }
     /* If the current step woke no one, move on to the next recipients early. A repeat of the policy
      * keeps the full delay, because it would only post the same message to the same chat again. */
-    if (asleep && (next.at.step > 0 || next.at.phase > i->at.phase))
+    if (nobody_woken && (next.at.step > 0 || next.at.phase > i->at.phase))
         next.delay_ms = min_i64(next.delay_ms, FAILED_STEP_DELAY_MS);
     return next;
 }
@@ -214,7 +214,7 @@ struct next_step escalate_after(const struct global *g, const struct incident *i
 /* Adjusts the delay of the next step for manual actions. An escalate request makes the step due
  * immediately. A reassignment to a user restarts the delay, so that the user has as much time to
  * respond as the step's own targets had. */
-static int64_t wished_delay(const struct incident *i, int64_t delay_ms)
+static int64_t delay_after_actions(const struct incident *i, int64_t delay_ms)
 {
     const struct deed *d = i->at.step >= 0 ? deeds_wish(i) : NULL;
 
@@ -229,9 +229,9 @@ static int64_t wished_delay(const struct incident *i, int64_t delay_ms)
 
 bool escalate_is_requested(const struct incident *i)
 {
-    const struct deed *wish = deeds_wish(i);
+    const struct deed *request = deeds_wish(i);
 
-    if (wish != NULL && deed_is(wish, DEED_ESCALATED))
+    if (request != NULL && deed_is(request, DEED_ESCALATED))
         return true;
     if (escalate_is_restarting(i))
         return i->restart.skip[0] != '\0';
@@ -266,7 +266,7 @@ struct next_step escalate_next(const struct global *g, const struct incident *i)
     struct next_step next = acked && i->new_alerts.n > 0 ? begin_lap(g, i) : escalate_after(g, i);
 
     if (!acked && !escalate_is_restarting(i))
-        next.delay_ms = wished_delay(i, next.delay_ms);
+        next.delay_ms = delay_after_actions(i, next.delay_ms);
     if (i->resolved || !next.exists || incident_suppressed(g, i))
         next.due_mono_ms = TIME_NEVER;
     else
@@ -298,7 +298,7 @@ int64_t escalate_ack_ends_mono(const struct global *g, const struct incident *i)
 /* Returns when the acknowledgements from before the incident reopened expire, or TIME_NEVER. The
  * user who acknowledged saw the incident resolve and may be asleep again, so their acknowledgement
  * lasts only for one more reopen_window. */
-static int64_t ack_outlived_mono(const struct global *g, const struct incident *i)
+static int64_t reopened_ack_expiry_mono(const struct global *g, const struct incident *i)
 {
     if (i->resolved || !incident_has_ack(i) || incident_suppressed(g, i) ||
         (i->rule != NULL && i->rule->ack_covers_all))
@@ -310,13 +310,13 @@ static int64_t ack_outlived_mono(const struct global *g, const struct incident *
     return reopen_ack_ends_mono(i->reopened_mono_ms, node_config(g)->reopen_window_ms);
 }
 
-bool escalate_is_long_over(const struct global *g, const struct incident *i)
+bool escalate_retries_expired(const struct global *g, const struct incident *i)
 {
     return i->terminal != NULL && node_now(g).mono_ms - i->step_mono_ms >=
-                                      max_i64(OWED_LAST_MS, escalate_after(g, i).delay_ms);
+                                      max_i64(FINAL_RETRY_MS, escalate_after(g, i).delay_ms);
 }
 
-static void note_terminal(struct global *g, struct incident *i, struct out *out)
+static void update_terminal(struct global *g, struct incident *i, struct out *out)
 {
     struct next_step next = escalate_after(g, i);
 
@@ -360,7 +360,7 @@ static int64_t takeover_mono(const struct global *g, const struct incident *i, i
 static int64_t next_due(const struct global *g, const struct incident *i)
 {
     return min_i64(min_i64(escalate_next(g, i).due_mono_ms, escalate_ack_ends_mono(g, i)),
-                   ack_outlived_mono(g, i));
+                   reopened_ack_expiry_mono(g, i));
 }
 
 /* Sets the position to a step that was claimed by another node or before a restart. The step's age
@@ -424,7 +424,7 @@ void escalate_schedule(struct global *g, struct incident *i)
  * incident that the previous one was already escalating. That process had the time from the first
  * alert until the restart, so it may have reached any step that this process reaches in the same
  * amount of time. */
-static bool is_relived(const struct global *g, const struct incident *i)
+static bool may_have_claimed_before_crash(const struct global *g, const struct incident *i)
 {
     int64_t started_wall_ms =
         node_now(g).wall_ms - (node_now(g).mono_ms - node_context(g)->started_mono_ms);
@@ -445,17 +445,17 @@ static bool is_relived(const struct global *g, const struct incident *i)
 /* Returns the kind of claim, which determines whether the step's pages are marked as possible
  * duplicates. A step that was already overdue when the incident was restored has the process's
  * start time as its due time. */
-static enum claim how_claimed(const struct global *g, const struct incident *i, enum pager who,
-                              int64_t due_mono_ms)
+static enum claim classify_claim(const struct global *g, const struct incident *i, enum pager who,
+                                 int64_t due_mono_ms)
 {
-    if (who == PAGER_OTHER || pager_came_blind(g, i, due_mono_ms) ||
+    if (who == PAGER_OTHER || pager_may_have_missed_claim(g, i, due_mono_ms) ||
         node_events(g)->standby_may_have_paged(g, i))
         return CLAIM_TAKEN_OVER;
     /* The previous step had no one to page, so this step inherits its kind of claim. */
     if (i->in_vain > 0 && (i->claim == CLAIM_TAKEN_OVER || i->claim == CLAIM_HERE_AGAIN))
         return i->claim;
-    return node_context(g)->crashed &&
-                   (due_mono_ms <= node_context(g)->started_mono_ms || is_relived(g, i))
+    return node_context(g)->crashed && (due_mono_ms <= node_context(g)->started_mono_ms ||
+                                        may_have_claimed_before_crash(g, i))
                ? CLAIM_HERE_AGAIN
                : CLAIM_HERE;
 }
@@ -466,13 +466,13 @@ static const char *claim_cause(enum claim how)
 }
 
 /* Returns the page reason, "new_alerts:K", of the latest lap that was started by new alerts. */
-static const char *news_reason(const struct incident *i, struct out *out)
+static const char *new_alerts_reason(const struct incident *i, struct out *out)
 {
     return arena_fmt(out_arena(out), "new_alerts:%u", i->new_alerts.rounds).p;
 }
 
 /* Records the start of a lap for new alerts that no acknowledgement covers. */
-static void begin_news(struct global *g, struct incident *i, struct out *out)
+static void begin_new_alerts_lap(struct global *g, struct incident *i, struct out *out)
 {
     size_t n = new_alerts_count(g, i);
 
@@ -486,10 +486,10 @@ static void begin_news(struct global *g, struct incident *i, struct out *out)
 /* Drops the marks and pages of the current step, and resets the step's start time. Pages for added
  * responders are kept. If the policy continues, so are the pending notification rules of users who
  * have already been paged. */
-static void leave_step(struct global *g, struct incident *i, bool goes_on, struct out *out)
+static void leave_step(struct global *g, struct incident *i, bool policy_continues, struct out *out)
 {
-    if (goes_on || responders_wait(i)) {
-        marks_leave_step(g, i, goes_on);
+    if (policy_continues || responders_wait(i)) {
+        marks_leave_step(g, i, policy_continues);
         pages_drop_done(g, i, out);
     } else {
         pages_drop(g, i, "superseded", out);
@@ -510,33 +510,34 @@ static bool is_last_silent_round(const struct global *g, const struct incident *
 }
 
 /* Advances the incident's position to the next step. Returns the reason for that step's pages. */
-static const char *take_step(struct global *g, struct incident *i, enum pager who,
-                             const struct next_step *next, bool handed_over, struct out *out)
+static const char *advance_position(struct global *g, struct incident *i, enum pager who,
+                                    const struct next_step *next, bool owner_changed,
+                                    struct out *out)
 {
     bool new_lap = next->at.lap > i->at.lap;
     bool restarted = escalate_is_restarting(i) && !incident_acked(i);
     /* A later lap that has not taken its first step, for example after the incident has
      * reopened. */
     bool reopened = i->at.step < 0 && i->at.lap > 0;
-    bool given = reopened && i->owner.lap == i->at.lap;
-    const char *reason = handed_over || given ? "owner" : reopened ? "reopened" : "step";
+    bool reassigned = reopened && i->owner.lap == i->at.lap;
+    const char *reason = owner_changed || reassigned ? "owner" : reopened ? "reopened" : "step";
 
     i->split = pager_may_be_duplicated(g, i) || (i->in_vain > 0 && i->split);
-    i->claim = how_claimed(g, i, who, next->due_mono_ms);
+    i->claim = classify_claim(g, i, who, next->due_mono_ms);
     if (new_lap)
         notified_clear(&i->notified);
     if (new_lap && !restarted)
-        begin_news(g, i, out);
+        begin_new_alerts_lap(g, i, out);
     if (restarted)
         reason = "ack_ended";
     /* The new-alerts reason applies both to the page to the user who had acknowledged and to the
      * step that follows it. */
     else if (new_lap || (i->at.to_acker && i->new_alerts.rounds > 0))
-        reason = news_reason(i, out);
-    leave_step(g, i, !new_lap && !handed_over, out);
+        reason = new_alerts_reason(i, out);
+    leave_step(g, i, !new_lap && !owner_changed, out);
     i->last_silent_round = is_last_silent_round(g, i, &next->at);
     i->at = next->at;
-    if (handed_over)
+    if (owner_changed)
         i->at.step = (int)targets_first_step(g, i, escalate_team(g, i, i->at.phase));
     incident_count_rounds(i, i->at.round);
     i->step_wall_ms = node_now(g).wall_ms;
@@ -548,7 +549,7 @@ static const char *take_step(struct global *g, struct incident *i, enum pager wh
     return reason;
 }
 
-static void tell_claimed(struct global *g, struct incident *i, struct out *out)
+static void record_claim(struct global *g, struct incident *i, struct out *out)
 {
     const struct policy *p = escalate_policy(g, i, i->at.phase);
 
@@ -567,7 +568,7 @@ static void tell_claimed(struct global *g, struct incident *i, struct out *out)
                                        STR_ARG(p->name), i->at.round - i->at.first_round + 1,
                                        i->at.step + 1));
     if (i->in_vain > 0) {
-        bool whole_round = found_nobody(i, p);
+        bool whole_round = round_found_nobody(i, p);
 
         node_escalate_state(g)->counts.in_vain += whole_round;
         incident_add_entry(g, i, out, "nobody", STR_EMPTY,
@@ -593,9 +594,9 @@ static bool must_wait(const struct global *g, const struct incident *i, enum pag
 /* Revokes the acknowledgements if they have expired, and restarts the policy. Returns true if it
  * did. The change causes the incident to be rescheduled, so the caller must not claim a step
  * now. */
-static bool end_acks(struct global *g, struct incident *i, struct out *out)
+static bool revoke_expired_acks(struct global *g, struct incident *i, struct out *out)
 {
-    if (ack_outlived_mono(g, i) <= node_now(g).mono_ms) {
+    if (reopened_ack_expiry_mono(g, i) <= node_now(g).mono_ms) {
         incident_revoke_acks(g, i, STR("reopen_window"), "it was over, and fires again", out);
         escalate_begin_lap(g, i, out);
         return true;
@@ -622,7 +623,7 @@ static bool may_claim(struct global *g, struct incident *i, enum pager who, stru
         escalate_schedule(g, i);
         return false;
     }
-    if (who != PAGER_NONE && end_acks(g, i, out))
+    if (who != PAGER_NONE && revoke_expired_acks(g, i, out))
         return false;
     *ret = escalate_next(g, i);
     if (ret->due_mono_ms > node_now(g).mono_ms || who == PAGER_NONE || !escalate_may_send(g, i)) {
@@ -651,17 +652,17 @@ void escalate_fire(struct global *g, struct incident *i, struct out *out)
     struct next_step next;
     const char *reason;
     int64_t previous_step_wall_ms = i->step_wall_ms;
-    bool handed_over, continues;
+    bool owner_changed, continues;
 
     if (!may_claim(g, i, who, winner, &next, out))
         return;
-    handed_over = targets_handed_over(i, &next.at);
+    owner_changed = targets_owner_changed(i, &next.at);
     continues = i->at.step >= 0 && next.at.lap == i->at.lap;
-    reason = take_step(g, i, who, &next, handed_over, out);
-    targets_bind(g, i, reason, handed_over);
+    reason = advance_position(g, i, who, &next, owner_changed, out);
+    targets_bind(g, i, reason, owner_changed);
     if (continues)
         shift_changes_apply(g, i, previous_step_wall_ms);
-    tell_claimed(g, i, out);
+    record_claim(g, i, out);
 }
 
 void escalate_begin_anew(struct global *g, struct incident *i, struct out *out)
@@ -691,7 +692,8 @@ void escalate_begin_lap(struct global *g, struct incident *i, struct out *out)
 static void page_again(struct global *g, struct incident *i, const char *reason, struct str which,
                        struct out *out)
 {
-    targets_again(g, i, reason, arena_fmt(out_arena(out), "%s:" STR_FMT, reason, STR_ARG(which)).p);
+    targets_page_again(g, i, reason,
+                       arena_fmt(out_arena(out), "%s:" STR_FMT, reason, STR_ARG(which)).p);
     incident_add_entry(g, i, out, reason, STR_EMPTY, which);
     incident_changed(g, i);
 }
@@ -726,7 +728,7 @@ void escalate_review(struct global *g, struct incident *i, struct out *out)
     undelivered_review(g, i, out);
     shift_changes_apply(g, i, i->step_wall_ms);
     /* Runs on every node, because the node that claimed the step may not be the preferred one. */
-    note_terminal(g, i, out);
+    update_terminal(g, i, out);
     if (incident_acked(i) || escalate_pager(g, i, &winner) != PAGER_SELF)
         return;
     severity = incident_severity(g, i);

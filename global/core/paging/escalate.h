@@ -21,7 +21,7 @@
 
 /* Minimum time for which pages are retried after the last step of a policy that stops. The step's
  * delay applies instead if it is longer. */
-#define OWED_LAST_MS MS_PER_H
+#define FINAL_RETRY_MS MS_PER_H
 
 struct escalate_state;
 struct global;
@@ -71,7 +71,7 @@ const struct team *escalate_team(const struct global *g, const struct incident *
 
 /* Returns whether the policy ended so long ago that pages that are still failing should no longer
  * be retried. */
-bool escalate_is_long_over(const struct global *g, const struct incident *i);
+bool escalate_retries_expired(const struct global *g, const struct incident *i);
 
 void escalate_schedule(struct global *g, struct incident *i);
 /* Handles the timer that escalate_schedule has set for the incident. */

@@ -29,9 +29,9 @@
 #define COMPONENT "paged"
 /* How long a follow-up is retried with the page's former service key, which may have been
  * revoked. */
-#define FORMER_KEY_MS MS_PER_MIN
+#define FORMER_KEY_RETRY_MS MS_PER_MIN
 
-struct paged_message {
+struct followup_message {
     struct incident *incident;
     struct paged *to;
     enum notice_event event; /* The event that this follow-up reports. */
@@ -45,7 +45,7 @@ struct paged_message {
 
 struct paged_state {
     struct {
-        uint64_t told[NOTICE_REOPENED + 1], given_up, forgotten;
+        uint64_t sent[NOTICE_REOPENED + 1], given_up, forgotten;
     } counts;
 };
 
@@ -64,14 +64,14 @@ static struct outbox *outbox(const struct global *g)
     return outbox_of(g, &followup_kind);
 }
 
-static struct paged_message *message_of(struct outbox_message *outgoing)
+static struct followup_message *message_of(struct outbox_message *outgoing)
 {
-    return CONTAINER_OF(outgoing, struct paged_message, outgoing);
+    return CONTAINER_OF(outgoing, struct followup_message, outgoing);
 }
 
 /* ---- the list of sent pages ---- */
 
-static struct paged *new_paged(struct str target, struct str entry, struct str key)
+static struct paged *new_sent_page(struct str target, struct str entry, struct str key)
 {
     struct paged *p = xcalloc(1, sizeof(*p));
 
@@ -81,7 +81,7 @@ static struct paged *new_paged(struct str target, struct str entry, struct str k
     return p;
 }
 
-static void free_paged(struct paged *p)
+static void free_sent_page(struct paged *p)
 {
     assert(p->message == NULL);
     free(p->target);
@@ -93,7 +93,7 @@ static void free_paged(struct paged *p)
 void paged_clear(struct paged_list *l)
 {
     VEC_EACH (l, struct paged *, p)
-        free_paged(*p);
+        free_sent_page(*p);
     VEC_CLEAR(l);
 }
 
@@ -110,7 +110,7 @@ static struct paged *find(const struct paged_list *l, const char *target, const 
     return NULL;
 }
 
-static void free_message(struct global *g, struct paged_message *m, struct out *out)
+static void free_message(struct global *g, struct followup_message *m, struct out *out)
 {
     outbox_remove(outbox(g), &m->outgoing, out);
     m->to->message = NULL;
@@ -126,7 +126,7 @@ void paged_drop(struct global *g, struct incident *i, struct out *out)
 }
 
 /* Evicts the oldest record whose page is already closed, or the oldest record if all are open. */
-static void make_room(struct global *g, struct incident *i, struct out *out)
+static void evict_record(struct global *g, struct incident *i, struct out *out)
 {
     size_t at = 0;
 
@@ -140,7 +140,7 @@ static void make_room(struct global *g, struct incident *i, struct out *out)
     }
     if (i->paged.v[at]->message != NULL)
         free_message(g, i->paged.v[at]->message, out);
-    free_paged(i->paged.v[at]);
+    free_sent_page(i->paged.v[at]);
     VEC_REMOVE(&i->paged, at);
 }
 
@@ -149,13 +149,13 @@ static struct paged *add(struct global *g, struct incident *i, struct str target
 {
     const char *name = arena_str(out_arena(out), target).p;
     const char *entry = arena_fmt(out_arena(out), "%s[%zu]", to->integration->name, to->index).p;
-    const char *kept = to->integration->keeps_pages ? arena_str(out_arena(out), key).p : "";
-    struct paged *p = find(&i->paged, name, entry, kept);
+    const char *stored_key = to->integration->keeps_pages ? arena_str(out_arena(out), key).p : "";
+    struct paged *p = find(&i->paged, name, entry, stored_key);
 
     if (p == NULL) {
-        if (i->paged.n >= PAGED_MAX)
-            make_room(g, i, out);
-        p = new_paged(str_from(name), str_from(entry), str_from(kept));
+        if (i->paged.n >= SENT_PAGES_MAX)
+            evict_record(g, i, out);
+        p = new_sent_page(str_from(name), str_from(entry), str_from(stored_key));
         *VEC_PUSH(&i->paged) = p;
     }
     (void)snprintf(p->by, sizeof(p->by), "%s", node_name(g));
@@ -166,13 +166,13 @@ static struct paged *add(struct global *g, struct incident *i, struct str target
     return p;
 }
 
-void paged_add(struct global *g, struct incident *i, struct str target,
-               const struct receiver_integration *to, struct str key, struct out *out)
+void sent_pages_add(struct global *g, struct incident *i, struct str target,
+                    const struct receiver_integration *to, struct str key, struct out *out)
 {
     (void)add(g, i, target, to, key, out);
 }
 
-void paged_add_sent(struct global *g, const struct page *page, struct out *out)
+void sent_pages_add_own(struct global *g, const struct page *page, struct out *out)
 {
     struct str key = page->outgoing.call.continues_open_page ? page->outgoing.call.notice->page->key
                                                              : str_from(page->dedup_key);
@@ -180,7 +180,7 @@ void paged_add_sent(struct global *g, const struct page *page, struct out *out)
         add(g, page->incident, str_from(page->target), page->outgoing.attempt.to, key, out);
 
     if (!page->outgoing.call.continues_open_page)
-        open_page_begin(g, page, p);
+        service_page_begin(g, page, p);
 }
 
 /* ---- serialization and merging ---- */
@@ -188,9 +188,9 @@ void paged_add_sent(struct global *g, const struct page *page, struct out *out)
 /* Writes one record as a JSON array: [target, integration, node, page count, last follow-up, owner,
  * key, reopened_n, open_until_s, level, address, triggered_wall_ms]. Trailing zeros and empty
  * strings are omitted, so that the mirror fits into one packet. */
-static void write_one(struct json_writer *w, const struct paged *p, bool for_mirror)
+static void write_record(struct json_writer *w, const struct paged *p, bool for_mirror)
 {
-    bool address = for_mirror ? open_page_address_is_encrypted(p) : p->address != NULL;
+    bool address = for_mirror ? service_page_address_is_encrypted(p) : p->address != NULL;
     bool from_address = address || p->triggered_wall_ms > 0;
     bool from_open = p->open_until_s > 0 || from_address;
     bool from_reopened = p->reopened_n > 0 || from_open;
@@ -227,11 +227,11 @@ void paged_write(struct json_writer *w, const struct paged_list *l, bool for_mir
         return;
     json_key_array(w, "paged");
     VEC_EACH (l, struct paged *, p)
-        write_one(w, *p, for_mirror);
+        write_record(w, *p, for_mirror);
     json_close_array(w);
 }
 
-static struct str text_at(const struct json_view *list, size_t i, size_t max)
+static struct str string_at(const struct json_view *list, size_t i, size_t max)
 {
     return i < list->n && list->v[i].kind == JSON_STRING ? str_sub(list->v[i].text, 0, max)
                                                          : STR_EMPTY;
@@ -250,14 +250,14 @@ void paged_read(const struct json_view *list, struct paged_list *ret)
         struct str target, entry, by, address;
         struct paged *p;
 
-        if (ret->n >= PAGED_MAX || !json_view_is(it, JSON_ARRAY))
+        if (ret->n >= SENT_PAGES_MAX || !json_view_is(it, JSON_ARRAY))
             continue;
-        target = text_at(it, 0, SIZE_MAX);
-        entry = text_at(it, 1, SIZE_MAX);
-        by = text_at(it, 2, IDENTITY_NAME_MAX);
+        target = string_at(it, 0, SIZE_MAX);
+        entry = string_at(it, 1, SIZE_MAX);
+        by = string_at(it, 2, IDENTITY_NAME_MAX);
         if (target.n == 0 || entry.n == 0 || number_at(it, 4) > NOTICE_RESOLVED)
             continue;
-        p = new_paged(target, entry, text_at(it, 6, DEDUP_KEY_N));
+        p = new_sent_page(target, entry, string_at(it, 6, DEDUP_KEY_N));
         memcpy(p->by, by.p, by.n);
         p->n = number_at(it, 3);
         p->heard = (unsigned)number_at(it, 4);
@@ -265,7 +265,7 @@ void paged_read(const struct json_view *list, struct paged_list *ret)
         p->reopened_n = number_at(it, 7);
         p->open_until_s = number_at(it, 8) & INT64_MAX;
         p->level = number_at(it, 9);
-        address = text_at(it, 10, (size_t)2 * PAGE_ADDRESS_MAX);
+        address = string_at(it, 10, (size_t)2 * PAGE_ADDRESS_MAX);
         p->address = address.n > 0 ? xstrndup(address.p, address.n) : NULL;
         p->triggered_wall_ms = (int64_t)(number_at(it, 11) & INT64_MAX);
         *VEC_PUSH(ret) = p;
@@ -274,48 +274,49 @@ void paged_read(const struct json_view *list, struct paged_list *ret)
 
 /* For each page, the record with the higher page count wins. If the counts are equal, the record
  * with the later follow-up in enum notice_event wins. */
-bool paged_merge(struct incident *i, const struct paged_list *said)
+bool paged_merge(struct incident *i, const struct paged_list *incoming)
 {
-    bool news = false;
+    bool changed = false;
 
-    VEC_EACH (said, struct paged *, it) {
-        const struct paged *theirs = *it;
-        struct paged *p = find(&i->paged, theirs->target, theirs->entry, theirs->key);
+    VEC_EACH (incoming, struct paged *, it) {
+        const struct paged *other = *it;
+        struct paged *p = find(&i->paged, other->target, other->entry, other->key);
 
-        if (p != NULL && theirs->reopened_n > p->reopened_n) {
-            p->reopened_n = theirs->reopened_n;
-            news = true;
+        if (p != NULL && other->reopened_n > p->reopened_n) {
+            p->reopened_n = other->reopened_n;
+            changed = true;
         }
-        if (p != NULL && theirs->triggered_wall_ms > p->triggered_wall_ms) {
-            p->triggered_wall_ms = theirs->triggered_wall_ms;
-            news = true;
+        if (p != NULL && other->triggered_wall_ms > p->triggered_wall_ms) {
+            p->triggered_wall_ms = other->triggered_wall_ms;
+            changed = true;
         }
-        if (p != NULL && (theirs->n < p->n || (theirs->n == p->n && theirs->heard <= p->heard)))
+        if (p != NULL && (other->n < p->n || (other->n == p->n && other->heard <= p->heard)))
             continue;
         if (p == NULL) {
-            if (i->paged.n >= PAGED_MAX)
+            if (i->paged.n >= SENT_PAGES_MAX)
                 continue;
-            p = new_paged(str_from(theirs->target), str_from(theirs->entry), str_from(theirs->key));
-            p->reopened_n = theirs->reopened_n;
-            p->triggered_wall_ms = theirs->triggered_wall_ms;
+            p = new_sent_page(str_from(other->target), str_from(other->entry),
+                              str_from(other->key));
+            p->reopened_n = other->reopened_n;
+            p->triggered_wall_ms = other->triggered_wall_ms;
             *VEC_PUSH(&i->paged) = p;
         }
-        memcpy(p->by, theirs->by, sizeof(p->by));
-        if (theirs->n > p->n) {
+        memcpy(p->by, other->by, sizeof(p->by));
+        if (other->n > p->n) {
             /* Older releases do not send these fields, so copy them only for a newer page. */
-            p->open_until_s = theirs->open_until_s;
-            p->level = theirs->level;
+            p->open_until_s = other->open_until_s;
+            p->level = other->level;
         }
-        if (theirs->address != NULL && (p->address == NULL || theirs->n > p->n)) {
+        if (other->address != NULL && (p->address == NULL || other->n > p->n)) {
             free(p->address);
-            p->address = xstrdup(theirs->address);
+            p->address = xstrdup(other->address);
         }
-        p->n = theirs->n;
-        p->owner = theirs->owner;
-        p->heard = theirs->heard;
-        news = true;
+        p->n = other->n;
+        p->owner = other->owner;
+        p->heard = other->heard;
+        changed = true;
     }
-    return news;
+    return changed;
 }
 
 /* ---- deciding which follow-up is due ---- */
@@ -362,44 +363,46 @@ static bool has_acked_last(const struct incident *i, const struct paged *p)
 }
 
 /* Returns whether the recipient is still responsible for the incident after a reassignment. */
-static bool has_it_still(const struct global *g, const struct incident *i, const struct paged *p)
+static bool is_still_responsible(const struct global *g, const struct incident *i,
+                                 const struct paged *p)
 {
     struct str user = str_sub(str_from(p->target), 0, str_find_char(str_from(p->target), '/'));
 
     return i->owner.user[0] != '\0' ? str_eq_c(user, i->owner.user)
-                                    : targets_name(g, i->team, str_from(p->target));
+                                    : targets_policy_includes(g, i->team, str_from(p->target));
 }
 
-static struct followup owed(const struct global *g, const struct incident *i, const struct paged *p)
+static struct followup due_followup(const struct global *g, const struct incident *i,
+                                    const struct paged *p)
 {
     int64_t reopened_mono_ms;
 
     if (i->past)
         return (struct followup){.event = NOTICE_PAGE};
-    reopened_mono_ms = firing_again_notice_mono(g, i, p);
+    reopened_mono_ms = reopen_notice_due_mono(g, i, p);
     return followup_next(&(struct followup_state){
         .last_sent = p->heard,
         .replaced = p->key[0] != '\0' && paged_is_replaced(i, p),
-        .reassigned = i->owner.n > p->owner && !has_it_still(g, i, p),
+        .reassigned = i->owner.n > p->owner && !is_still_responsible(g, i, p),
         .resolved = i->resolved,
         .resolved_mono_ms = i->resolved_mono_ms,
         .forced = i->forced,
         .flapping = i->resolved && incident_is_flapping(i),
-        .wants_resolved = i->resolved && paged_wants_resolved(g, p),
+        .wants_resolved = i->resolved && sent_page_wants_resolved(g, p),
         .reopen_window_ms = node_config(g)->reopen_window_ms,
-        .acknowledged =
-            incident_acked(i) && !responder_is_called(i, p->target) && !has_acked_last(i, p),
+        .acknowledged = incident_acked(i) && !responder_target_is_pending(i, p->target) &&
+                        !has_acked_last(i, p),
         .acknowledged_mono_ms = acked_mono_ms(i),
         .reopened = reopened_mono_ms != TIME_NEVER,
         .reopened_mono_ms = reopened_mono_ms});
 }
 
-static bool is_ours(const struct global *g, const struct paged *p)
+static bool was_paged_by_this_node(const struct global *g, const struct paged *p)
 {
     return strcmp(p->by, node_name(g)) == 0;
 }
 
-static bool is_first_of_the_living(const struct global *g, const struct incident *i)
+static bool is_preferred_live_node(const struct global *g, const struct incident *i)
 {
     uint64_t own = rendezvous_weight(str_from(node_name(g)), incident_id(i));
 
@@ -430,36 +433,36 @@ static bool has_lost_duty(const struct global *g, const struct incident *i, stru
 /* Returns the earliest time at which this node may send the follow-up. The node that sent the page
  * goes first. After startup, a node waits for DUTY_LEASE_MS, so that the other nodes can report the
  * follow-ups that they sent while it was down. */
-static int64_t turn_mono_ms(const struct global *g, const struct incident *i, const struct paged *p,
-                            int64_t due_mono_ms)
+static int64_t earliest_send_mono_ms(const struct global *g, const struct incident *i,
+                                     const struct paged *p, int64_t due_mono_ms)
 {
     struct str by = str_from(p->by);
 
     if (node_config(g)->nodes_n > 1 || i->recovered)
         due_mono_ms = max_i64(due_mono_ms, node_context(g)->started_mono_ms + DUTY_LEASE_MS);
-    if (is_ours(g, p))
+    if (was_paged_by_this_node(g, p))
         return due_mono_ms;
-    if (global_peer_alive(g, by) || !is_first_of_the_living(g, i))
-        return max_i64(due_mono_ms, node_now(g).mono_ms) + PAGED_TAKEOVER_MS;
+    if (global_peer_alive(g, by) || !is_preferred_live_node(g, i))
+        return max_i64(due_mono_ms, node_now(g).mono_ms) + FOLLOWUP_TAKEOVER_MS;
     if (global_node_gone(g, by) || has_lost_duty(g, i, by))
         return due_mono_ms + TAKEOVER_MS;
-    return due_mono_ms + PAGED_TAKEOVER_MS;
+    return due_mono_ms + FOLLOWUP_TAKEOVER_MS;
 }
 
 /* Returns when to check the follow-up again. It is checked periodically, because this node's turn
  * comes sooner if the node that sent the page fails, and no event reports that failure. */
-static int64_t wake_mono_ms(const struct global *g, const struct paged_message *m)
+static int64_t wake_mono_ms(const struct global *g, const struct followup_message *m)
 {
     int64_t recheck_mono_ms = max_i64(m->due_mono_ms, node_now(g).mono_ms) + TAKEOVER_MS;
 
-    return min_i64(turn_mono_ms(g, m->incident, m->to, m->due_mono_ms), recheck_mono_ms);
+    return min_i64(earliest_send_mono_ms(g, m->incident, m->to, m->due_mono_ms), recheck_mono_ms);
 }
 
 /* Records that the recipient's page is open again. A service such as PagerDuty has opened a new
  * alert, so it still needs a separate follow-up for any acknowledgement. The page count is
  * incremented, because paged_merge would otherwise prefer another node's record that still shows
  * the page as resolved. */
-static void note_reopened(const struct global *g, const struct incident *i, struct paged *p)
+static void record_reopened(const struct global *g, const struct incident *i, struct paged *p)
 {
     (void)snprintf(p->by, sizeof(p->by), "%s", node_name(g));
     p->reopened_n = p->n++;
@@ -467,9 +470,9 @@ static void note_reopened(const struct global *g, const struct incident *i, stru
     open_page_resume(g, i, p, 0);
 }
 
-static const char *cause_of(const struct global *g, const struct paged_message *m)
+static const char *duplicate_cause_of(const struct global *g, const struct followup_message *m)
 {
-    if (!is_ours(g, m->to))
+    if (!was_paged_by_this_node(g, m->to))
         return "takeover";
     return (node_context(g)->crashed || m->incident->recovered) &&
                    m->due_mono_ms <= node_context(g)->started_mono_ms
@@ -477,7 +480,7 @@ static const char *cause_of(const struct global *g, const struct paged_message *
                : "";
 }
 
-static bool is_outdated(const struct paged_message *m, struct followup o)
+static bool is_outdated(const struct followup_message *m, struct followup o)
 {
     return o.event != m->event ||
            (m->outgoing.attempt.tries == 0 && o.due_mono_ms < m->due_mono_ms);
@@ -485,7 +488,7 @@ static bool is_outdated(const struct paged_message *m, struct followup o)
 
 /* Cancels an outdated follow-up. If an attempt got no response, the follow-up may have arrived
  * anyway, so the record is updated as if the service had closed or reopened its alert. */
-static void withdraw(struct global *g, struct paged_message *m, enum notice_event next,
+static void withdraw(struct global *g, struct followup_message *m, enum notice_event next,
                      struct out *out)
 {
     struct paged *p = m->to;
@@ -495,7 +498,7 @@ static void withdraw(struct global *g, struct paged_message *m, enum notice_even
         p->heard = m->event;
         incident_changed(g, m->incident);
     } else if (attempt_may_have_arrived(&m->outgoing.attempt) && m->event == NOTICE_REOPENED) {
-        note_reopened(g, m->incident, p);
+        record_reopened(g, m->incident, p);
         incident_changed(g, m->incident);
     }
     free_message(g, m, out);
@@ -505,25 +508,25 @@ void paged_review(struct global *g, struct incident *i, struct out *out)
 {
     if (!node_context(g)->started)
         return;
-    firing_again_review(g, i, out);
+    reopen_pages_review(g, i, out);
     VEC_EACH (&i->paged, struct paged *, it) {
         struct paged *p = *it;
-        struct followup o = owed(g, i, p);
+        struct followup o = due_followup(g, i, p);
 
         if (p->message != NULL && outbox_is_in_flight(&p->message->outgoing))
             continue; /* Wait for the response before changing this follow-up. */
         if (p->message != NULL && is_outdated(p->message, o)) {
             withdraw(g, p->message, o.event, out);
-            o = owed(g, i, p);
+            o = due_followup(g, i, p);
         }
         if (o.event == NOTICE_PAGE || p->message != NULL)
             continue;
         p->message = xcalloc(1, sizeof(*p->message));
-        *p->message = (struct paged_message){
+        *p->message = (struct followup_message){
             .incident = i, .to = p, .event = o.event, .due_mono_ms = o.due_mono_ms};
         outbox_add(outbox(g), &p->message->outgoing, incident_id(i));
         p->message->outgoing.attempt.repeats = true;
-        p->message->outgoing.duplicate_cause = cause_of(g, p->message);
+        p->message->outgoing.duplicate_cause = duplicate_cause_of(g, p->message);
         outbox_schedule(outbox(g), &p->message->outgoing,
                         max_i64(node_now(g).mono_ms, wake_mono_ms(g, p->message)));
     }
@@ -532,12 +535,12 @@ void paged_review(struct global *g, struct incident *i, struct out *out)
 /* ---- sending follow-ups ---- */
 
 /* Records the follow-up as finished and frees it, whether it was accepted, skipped or given up. */
-static void done(struct global *g, struct paged_message *m, struct out *out)
+static void finish(struct global *g, struct followup_message *m, struct out *out)
 {
     struct incident *i = m->incident;
 
     if (m->event == NOTICE_REOPENED)
-        note_reopened(g, i, m->to);
+        record_reopened(g, i, m->to);
     /* The follow-up does not count if a page was sent since the last try, because that page may
      * have reopened the service's alert. */
     else if (m->to->key[0] == '\0' || m->to->n == m->pages_n)
@@ -546,11 +549,11 @@ static void done(struct global *g, struct paged_message *m, struct out *out)
     incident_changed(g, i); /* Triggers a review, which schedules the next follow-up. */
 }
 
-static void accepted(struct global *g, struct paged_message *m, struct out *out)
+static void on_accepted(struct global *g, struct followup_message *m, struct out *out)
 {
     struct str what = str_from(notice_event_name(m->event));
 
-    node_followups(g)->counts.told[m->event]++;
+    node_followups(g)->counts.sent[m->event]++;
     OUT_LOG(out, LOG_INFO, COMPONENT, "those who were paged have been told",
             KV("incident", incident_id(m->incident)), KV("target", str_from(m->to->target)),
             KV("what", what), KV("possible_duplicate", m->outgoing.duplicate_cause));
@@ -560,19 +563,19 @@ static void accepted(struct global *g, struct paged_message *m, struct out *out)
             arena_fmt(out_arena(out), STR_FMT "%s%s", STR_ARG(what),
                       m->outgoing.duplicate_cause[0] != '\0' ? ", perhaps before: " : "",
                       m->outgoing.duplicate_cause));
-    done(g, m, out);
+    finish(g, m, out);
 }
 
-static void give_up(struct global *g, struct paged_message *m, struct str why, struct out *out)
+static void give_up(struct global *g, struct followup_message *m, struct str why, struct out *out)
 {
     node_followups(g)->counts.given_up++;
     incident_add_entry(
         g, m->incident, out, "not told", str_from(m->to->target),
         arena_fmt(out_arena(out), "%s: " STR_FMT, notice_event_name(m->event), STR_ARG(why)));
-    done(g, m, out);
+    finish(g, m, out);
 }
 
-static bool goes_to_former_key(const struct paged_message *m)
+static bool goes_to_former_key(const struct followup_message *m)
 {
     return m->outgoing.call.to_former_key && !m->to_current_key;
 }
@@ -580,7 +583,8 @@ static bool goes_to_former_key(const struct paged_message *m)
 static bool is_expired(void *g UNUSED, const struct outbox_message *outgoing, struct now now)
 {
     return now.mono_ms - outgoing->first_try_mono_ms >
-           (goes_to_former_key(message_of(unconst(outgoing))) ? FORMER_KEY_MS : PAGED_LAST_MS);
+           (goes_to_former_key(message_of(unconst(outgoing))) ? FORMER_KEY_RETRY_MS
+                                                              : PAGED_LAST_MS);
 }
 
 /* Reviews the incident, because the follow-up may have become outdated while it was in flight. */
@@ -592,7 +596,7 @@ static void on_retrying(void *g, struct outbox_message *outgoing, struct out *ou
 static void on_finished(void *g, struct outbox_message *outgoing, enum attempt_state result,
                         struct now now, struct out *out)
 {
-    struct paged_message *m = message_of(outgoing);
+    struct followup_message *m = message_of(outgoing);
 
     if (goes_to_former_key(m)) {
         m->to_current_key = true;
@@ -601,7 +605,7 @@ static void on_finished(void *g, struct outbox_message *outgoing, enum attempt_s
         outbox_schedule(outbox(g), outgoing, now.mono_ms);
         paged_review(g, m->incident, out);
     } else if (result == ATTEMPT_ACCEPTED) {
-        accepted(g, m, out);
+        on_accepted(g, m, out);
     } else {
         attempt_log_lost(&outbox(g)->attempts, &m->outgoing.attempt,
                          "message to those who were paged given up", now, out);
@@ -609,7 +613,8 @@ static void on_finished(void *g, struct outbox_message *outgoing, enum attempt_s
     }
 }
 
-const struct receiver_integration *paged_integration(const struct global *g, const struct paged *p)
+const struct receiver_integration *sent_page_integration(const struct global *g,
+                                                         const struct paged *p)
 {
     const struct receiver *r = target_receiver(node_config(g), str_from(p->target), NULL);
 
@@ -623,9 +628,9 @@ const struct receiver_integration *paged_integration(const struct global *g, con
     return NULL;
 }
 
-bool paged_wants_resolved(const struct global *g, const struct paged *p)
+bool sent_page_wants_resolved(const struct global *g, const struct paged *p)
 {
-    const struct receiver_integration *to = paged_integration(g, p);
+    const struct receiver_integration *to = sent_page_integration(g, p);
 
     return to != NULL && notice_is_wanted(to, NOTICE_RESOLVED);
 }
@@ -633,7 +638,7 @@ bool paged_wants_resolved(const struct global *g, const struct paged *p)
 bool paged_await_end(const struct global *g, const struct paged_list *l)
 {
     VEC_EACH (l, struct paged *, p) {
-        if ((*p)->heard <= NOTICE_ACKNOWLEDGED && paged_wants_resolved(g, *p))
+        if ((*p)->heard <= NOTICE_ACKNOWLEDGED && sent_page_wants_resolved(g, *p))
             return true;
     }
     return false;
@@ -642,23 +647,23 @@ bool paged_await_end(const struct global *g, const struct paged_list *l)
 static const struct notice *build(void *g, struct outbox_message *outgoing, struct now now UNUSED,
                                   struct out *out UNUSED)
 {
-    const struct paged_message *m = message_of(outgoing);
+    const struct followup_message *m = message_of(outgoing);
 
-    return paged_notice(g, m->incident, m->to, m->event, m->outgoing.duplicate_cause,
-                        m->to_current_key, m->outgoing.call.arena);
+    return followup_notice(g, m->incident, m->to, m->event, m->outgoing.duplicate_cause,
+                           m->to_current_key, m->outgoing.call.arena);
 }
 
 static int64_t prepare(void *g, struct outbox_message *outgoing, struct now now, struct out *out)
 {
-    struct paged_message *m = message_of(outgoing);
-    int64_t at = turn_mono_ms(g, m->incident, m->to, m->due_mono_ms);
-    const struct receiver_integration *to = paged_integration(g, m->to);
+    struct followup_message *m = message_of(outgoing);
+    int64_t at = earliest_send_mono_ms(g, m->incident, m->to, m->due_mono_ms);
+    const struct receiver_integration *to = sent_page_integration(g, m->to);
 
     m->pages_n = m->to->n;
-    /* Call firing_again_may_notify before checking `at`, because it may page the current step
-     * again, and that page must not wait for this node's turn to send follow-ups. */
+    /* Call reopen_notice_may_send before checking `at`, because it may page the current step again,
+     * and that page must not wait for this node's turn to send follow-ups. */
     if (node_context(g)->stopping ||
-        (m->event == NOTICE_REOPENED && !firing_again_may_notify(g, m->incident, m->to, out)) ||
+        (m->event == NOTICE_REOPENED && !reopen_notice_may_send(g, m->incident, m->to, out)) ||
         at > now.mono_ms)
         return max_i64(wake_mono_ms(g, m), now.mono_ms + MS_PER_S);
     if (to == NULL) {
@@ -666,7 +671,7 @@ static int64_t prepare(void *g, struct outbox_message *outgoing, struct now now,
         return TIME_NEVER;
     }
     if (!notice_is_wanted(to, m->event)) {
-        done(g, m, out);
+        finish(g, m, out);
         return TIME_NEVER;
     }
     outbox_bind(outbox(g), outgoing, node_config(g), str_from(m->to->target), to, out_arena(out));
@@ -682,7 +687,7 @@ static void write_metrics(const void *g, struct metrics *m)
     for (enum notice_event e = NOTICE_ACKNOWLEDGED; e <= NOTICE_REOPENED; e++)
         metrics_u64(m, "tocsin_global_paged_told_total",
                     &(struct metric_label){"event", str_from(notice_event_name(e))}, 1,
-                    s->counts.told[e]);
+                    s->counts.sent[e]);
     metrics_counter(m, "tocsin_global_paged_not_told_total",
                     "Such messages that were refused, or that nobody took within an hour.",
                     s->counts.given_up);

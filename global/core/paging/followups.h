@@ -19,16 +19,16 @@
 #include "global/core/incident/incident.h"
 
 /* Limit per incident. Beyond it, the oldest record is dropped and gets no more follow-ups. */
-#define PAGED_MAX 128
+#define SENT_PAGES_MAX 128
 /* How long to wait before sending the follow-ups of another node that may only be partitioned from
  * this one. */
-#define PAGED_TAKEOVER_MS MS_PER_MIN
+#define FOLLOWUP_TAKEOVER_MS MS_PER_MIN
 /* How long a failing follow-up is retried before it is given up. */
 #define PAGED_LAST_MS MS_PER_H
 
 struct global;
 struct page;
-struct paged_message;
+struct followup_message;
 struct paged_state; /* The module's per-node state. */
 
 struct paged {
@@ -57,7 +57,7 @@ struct paged {
     /* Destination of the page as encoded by open_service_pages.c, or NULL if none is stored. */
     char *address;
     /* The follow-up that is scheduled or in flight, or NULL if there is none. */
-    struct paged_message *message;
+    struct followup_message *message;
 };
 
 extern const struct outbox_kind followup_kind;
@@ -66,21 +66,23 @@ struct paged_state *paged_state_new(void);
 void paged_state_free(struct global *g);
 
 /* Records that the integration `to` has accepted a page, or may have accepted it. */
-void paged_add(struct global *g, struct incident *i, struct str target,
-               const struct receiver_integration *to, struct str key, struct out *out);
-/* Works like paged_add for a page that this process has sent, and also records its destination. */
-void paged_add_sent(struct global *g, const struct page *page, struct out *out);
+void sent_pages_add(struct global *g, struct incident *i, struct str target,
+                    const struct receiver_integration *to, struct str key, struct out *out);
+/* Works like sent_pages_add for a page that this process has sent, and also records its
+ * destination. */
+void sent_pages_add_own(struct global *g, const struct page *page, struct out *out);
 /* Schedules the follow-ups that are needed, and cancels those that are outdated. Call it after any
  * change to the incident. */
 void paged_review(struct global *g, struct incident *i, struct out *out);
 /* Merges a list of sent pages from another node or from the database. Returns true if anything
  * changed. */
-bool paged_merge(struct incident *i, const struct paged_list *said);
+bool paged_merge(struct incident *i, const struct paged_list *incoming);
 /* Returns whether a later page to the same integration has replaced `p`. */
 bool paged_is_replaced(const struct incident *i, const struct paged *p);
 /* Returns the integration that `p` was sent to, or NULL if it is no longer in the configuration. */
-const struct receiver_integration *paged_integration(const struct global *g, const struct paged *p);
-bool paged_wants_resolved(const struct global *g, const struct paged *p);
+const struct receiver_integration *sent_page_integration(const struct global *g,
+                                                         const struct paged *p);
+bool sent_page_wants_resolved(const struct global *g, const struct paged *p);
 /* Returns whether any recipient in the list is still waiting for a resolved notification. */
 bool paged_await_end(const struct global *g, const struct paged_list *l);
 /* Cancels the incident's follow-ups that are scheduled or in flight. */

@@ -33,18 +33,18 @@ static void set_address(const struct global *g, struct paged *p, struct str addr
     p->address = xstrndup(b.p, b.n);
 }
 
-bool open_page_address_is_encrypted(const struct paged *p)
+bool service_page_address_is_encrypted(const struct paged *p)
 {
     return p->address != NULL && p->address[0] == ENCRYPTED;
 }
 
-struct str open_page_address(const struct global *g, const struct paged *p, struct arena *a)
+struct str service_page_address(const struct global *g, const struct paged *p, struct arena *a)
 {
     struct buf b CLEARED = BUF_EMPTY;
 
     if (p->address != NULL && p->address[0] == PLAIN)
         return arena_str(a, str_from(p->address + 1));
-    if (open_page_address_is_encrypted(p) &&
+    if (service_page_address_is_encrypted(p) &&
         aead_decrypt(&b, node_config(g)->secret, PURPOSE, str_from(p->address + 1)))
         return arena_str(a, buf_str(&b));
     return STR_EMPTY;
@@ -75,12 +75,13 @@ static bool is_open(const struct global *g, const struct incident *i, const stru
  * levels to decide whether the service needs a new page. */
 static bool is_plain_repeat(const struct page *page, const struct notice_page *notice)
 {
-    return strstr(page->reason, REMINDER) != NULL || strcmp(page->reason, "ack_ended") == 0 ||
+    return strstr(page->reason, REMINDER_SUFFIX) != NULL ||
+           strcmp(page->reason, "ack_ended") == 0 ||
            (strcmp(page->reason, "step") == 0 && notice->by.n == 0);
 }
 
-void open_page_continue(const struct global *g, const struct page *page, struct notice_page *ret,
-                        struct arena *a)
+void service_page_continue(const struct global *g, const struct page *page, struct notice_page *ret,
+                           struct arena *a)
 {
     const struct receiver_integration *to = page->outgoing.attempt.to;
     const struct paged *last = NULL;
@@ -97,26 +98,26 @@ void open_page_continue(const struct global *g, const struct page *page, struct 
         return;
     ret->repeats_open = true;
     ret->key = arena_str(a, str_from(last->key));
-    ret->address = open_page_address(g, last, a);
+    ret->address = service_page_address(g, last, a);
 }
 
-static void open_for(const struct global *g, struct paged *p, int64_t ms, uint64_t level)
+static void set_open_period(const struct global *g, struct paged *p, int64_t ms, uint64_t level)
 {
     p->open_until_s = ms > 0 ? (uint64_t)((node_now(g).wall_ms + ms) / MS_PER_S) : 0;
     p->level = ms > 0 ? level : 0;
 }
 
-void open_page_begin(const struct global *g, const struct page *page, struct paged *p)
+void service_page_begin(const struct global *g, const struct page *page, struct paged *p)
 {
     set_address(g, p, page->outgoing.call.address);
-    open_for(g, p, attempt_open_ms(&page->outgoing.attempt), level_of(page->incident));
+    set_open_period(g, p, attempt_open_ms(&page->outgoing.attempt), level_of(page->incident));
 }
 
 void open_page_resume(const struct global *g, const struct incident *i, struct paged *p,
                       unsigned laps_ahead)
 {
-    const struct receiver_integration *to = paged_integration(g, p);
+    const struct receiver_integration *to = sent_page_integration(g, p);
 
-    open_for(g, p, to != NULL && p->key[0] != '\0' ? to->retrigger_ms : 0,
-             level_of(i) + laps_ahead);
+    set_open_period(g, p, to != NULL && p->key[0] != '\0' ? to->retrigger_ms : 0,
+                    level_of(i) + laps_ahead);
 }

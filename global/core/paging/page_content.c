@@ -25,7 +25,8 @@
 /* Returns whether the member should be omitted because another edge of its site reports the same
  * alert. A firing member is preferred to a resolved one. If both have the same state, the member of
  * the earlier stream is preferred. */
-static bool is_told(const struct global *g, const struct incident *i, const struct member *m)
+static bool is_duplicate_member(const struct global *g, const struct incident *i,
+                                const struct member *m)
 {
     bool firing = member_holds_open(g, m), before = true;
     const struct stream *s;
@@ -44,7 +45,7 @@ static bool is_told(const struct global *g, const struct incident *i, const stru
 /* Appends alerts to `v`, which has `n` entries, and returns the new count. If `new_alerts` is true,
  * it adds only the alerts that no acknowledgement covers. Otherwise it adds only the other
  * alerts. */
-static size_t add_alerts(const struct global *g, const struct incident *i, bool over,
+static size_t add_alerts(const struct global *g, const struct incident *i, bool include_resolved,
                          bool new_alerts, struct arena *a, struct notice_alert *v, size_t n,
                          size_t *ret_truncated)
 {
@@ -53,7 +54,8 @@ static size_t add_alerts(const struct global *g, const struct incident *i, bool 
     TAILQ_FOREACH (m, &i->members, incident_link) {
         bool firing = member_holds_open(g, m);
 
-        if (m->new_alerts != new_alerts || (!firing && !over) || is_told(g, i, m))
+        if (m->new_alerts != new_alerts || (!firing && !include_resolved) ||
+            is_duplicate_member(g, i, m))
             continue;
         if (n == PAGE_ALERTS_MAX) {
             (*ret_truncated)++;
@@ -70,10 +72,10 @@ static size_t add_alerts(const struct global *g, const struct incident *i, bool 
     return n;
 }
 
-/* Lists the incident's alerts, including resolved ones if `over` is true. New alerts come first,
- * because they are the reason why a user who has acknowledged is paged again. All data is copied,
- * because members can change while the page is in flight. */
-static size_t notice_alerts(const struct global *g, const struct incident *i, bool over,
+/* Lists the incident's alerts, including resolved ones if `include_resolved` is true. New alerts
+ * come first, because they are the reason why a user who has acknowledged is paged again. All data
+ * is copied, because members can change while the page is in flight. */
+static size_t notice_alerts(const struct global *g, const struct incident *i, bool include_resolved,
                             struct arena *a, struct notice_alert **ret, size_t *ret_truncated)
 {
     size_t n = 0;
@@ -81,12 +83,13 @@ static size_t notice_alerts(const struct global *g, const struct incident *i, bo
     *ret_truncated = 0;
     *ret = ARENA_ARRAY(a, struct notice_alert, PAGE_ALERTS_MAX);
     if (i->new_alerts.n > 0)
-        n = add_alerts(g, i, over, true, a, *ret, n, ret_truncated);
-    return add_alerts(g, i, over, false, a, *ret, n, ret_truncated);
+        n = add_alerts(g, i, include_resolved, true, a, *ret, n, ret_truncated);
+    return add_alerts(g, i, include_resolved, false, a, *ret, n, ret_truncated);
 }
 
 /* Builds the single alert that represents a system incident, which has no members. */
-static size_t system_notice(const struct incident *i, struct arena *a, struct notice_alert **ret)
+static size_t system_incident_alert(const struct incident *i, struct arena *a,
+                                    struct notice_alert **ret)
 {
     struct notice_alert *v = ARENA_NEW(a, struct notice_alert);
     struct label *s = ARENA_ARRAY(a, struct label, 1);
@@ -104,8 +107,8 @@ static size_t system_notice(const struct incident *i, struct arena *a, struct no
 
 /* Builds a placeholder alert, because receivers expect at least one. It is used when all of the
  * incident's alerts have been removed, for example because their site was deleted. */
-static size_t forgotten_notice(const struct incident *i, const struct notice_page *page,
-                               struct arena *a, struct notice_alert **ret)
+static size_t placeholder_alert(const struct incident *i, const struct notice_page *page,
+                                struct arena *a, struct notice_alert **ret)
 {
     struct notice_alert *v = ARENA_NEW(a, struct notice_alert);
     struct label *l = ARENA_ARRAY(a, struct label, 2);
@@ -122,7 +125,8 @@ static size_t forgotten_notice(const struct incident *i, const struct notice_pag
 }
 
 /* Returns the incident details that do not depend on the recipient or the reason. */
-static struct notice_page *about(const struct global *g, const struct incident *i, struct arena *a)
+static struct notice_page *incident_details(const struct global *g, const struct incident *i,
+                                            struct arena *a)
 {
     struct str *sites = ARENA_ARRAY(a, struct str, i->sites.n + 1);
     struct notice_page *ret = ARENA_NEW(a, struct notice_page);
@@ -148,8 +152,8 @@ static struct notice_page *about(const struct global *g, const struct incident *
 
 /* Sets the time zone in which the message shows times. This is the recipient's zone if they have
  * one, and otherwise the configured default. */
-static void set_clock(const struct global *g, const struct person *to, struct notice_page *page,
-                      struct arena *a)
+static void set_time_zone(const struct global *g, const struct person *to, struct notice_page *page,
+                          struct arena *a)
 {
     struct str zone =
         to != NULL && to->user.time_zone.n > 0 ? to->user.time_zone : node_config(g)->time_zone;
@@ -164,29 +168,30 @@ static void set_clock(const struct global *g, const struct person *to, struct no
     page->clock = arena_str(a, name);
 }
 
-static const struct notice *notice_of(const struct global *g, const struct incident *i,
-                                      struct notice_page *page, struct arena *a)
+static const struct notice *build_notice(const struct global *g, const struct incident *i,
+                                         struct notice_page *page, struct arena *a)
 {
     struct label *group = ARENA_ARRAY(a, struct label, 1);
     struct notice *n = ARENA_NEW(a, struct notice);
-    bool over = page->event == NOTICE_RESOLVED;
+    bool include_resolved = page->event == NOTICE_RESOLVED;
     struct notice_alert *alerts;
     const struct person *person;
     const struct receiver *to = target_receiver(node_config(g), page->target, &person);
 
     page->url = link_url(g, i, person, a);
     page->stores_keys = node_config(g)->secret.n > 0;
-    set_clock(g, person, page, a);
+    set_time_zone(g, person, page, a);
     *n = (struct notice){.receiver = to != NULL ? to->name : page->target,
                          .user = person != NULL ? &person->user : NULL,
                          .external_url = str_from(node_context(g)->external_url),
                          .reason = page->reason,
                          .resolved = notice_event_closes(page->event),
                          .page = page};
-    n->alerts_n = i->system != NULL ? system_notice(i, a, &alerts)
-                                    : notice_alerts(g, i, over, a, &alerts, &n->truncated_alerts);
+    n->alerts_n = i->system != NULL
+                      ? system_incident_alert(i, a, &alerts)
+                      : notice_alerts(g, i, include_resolved, a, &alerts, &n->truncated_alerts);
     if (n->alerts_n == 0)
-        n->alerts_n = forgotten_notice(i, page, a, &alerts);
+        n->alerts_n = placeholder_alert(i, page, a, &alerts);
     n->alerts = alerts;
     group[0] = (struct label){STR("alertname"), arena_str(a, str_from(i->title))};
     n->group_labels = (struct labels){group, 1};
@@ -198,20 +203,20 @@ static const struct notice *notice_of(const struct global *g, const struct incid
 
 /* Returns the reason that the recipient sees. A user to whom the incident was reassigned is paged
  * internally as "responder:K", but sees "given:K" because they own the incident. */
-static struct str reason_said(const struct page *p, struct arena *a)
+static struct str displayed_reason(const struct page *p, struct arena *a)
 {
     VEC_EACH (&p->incident->deeds, const struct deed, d) {
-        struct str called = arena_fmt(a, "responder:%u", d->n);
+        struct str prefix = arena_fmt(a, "responder:%u", d->n);
 
         /* The number may be followed by a reminder suffix, but not by more digits. */
-        if (deed_is(d, DEED_REASSIGNED) && str_starts(str_from(p->reason), called) &&
-            strspn(p->reason + called.n, "0123456789") == 0)
-            return arena_fmt(a, "given:%u%s", d->n, p->reason + called.n);
+        if (deed_is(d, DEED_REASSIGNED) && str_starts(str_from(p->reason), prefix) &&
+            strspn(p->reason + prefix.n, "0123456789") == 0)
+            return arena_fmt(a, "given:%u%s", d->n, p->reason + prefix.n);
     }
     return str_from(p->reason);
 }
 
-static bool follows(const struct position *at, const struct deed *d)
+static bool is_step_after_action(const struct position *at, const struct deed *d)
 {
     if (at->lap != d->at.lap)
         return false;
@@ -221,18 +226,19 @@ static bool follows(const struct position *at, const struct deed *d)
            (at->phase == d->at.phase ? at->round == d->at.round + 1 : at->phase == d->at.phase + 1);
 }
 
-static bool is_cause(const struct page *p, const struct deed *d)
+static bool is_caused_by(const struct page *p, const struct deed *d)
 {
     if (strcmp(p->reason, "owner") == 0)
         return deed_is(d, DEED_REASSIGNED) && strcmp(d->name, p->incident->team_name) == 0;
-    return strcmp(p->reason, "step") == 0 && deed_is(d, DEED_ESCALATED) && follows(&p->at, d);
+    return strcmp(p->reason, "step") == 0 && deed_is(d, DEED_ESCALATED) &&
+           is_step_after_action(&p->at, d);
 }
 
 /* Adds the user and the comment of the escalate or reassign action that caused the page, if any. */
-static void escalation_say(const struct page *p, struct notice_page *page, struct arena *a)
+static void add_requester(const struct page *p, struct notice_page *page, struct arena *a)
 {
     VEC_EACH (&p->incident->deeds, const struct deed, d) {
-        if (!is_cause(p, d))
+        if (!is_caused_by(p, d))
             continue;
         page->by = arena_str(a, str_from(d->by));
         page->comment = arena_str(a, str_from(d->text));
@@ -241,7 +247,7 @@ static void escalation_say(const struct page *p, struct notice_page *page, struc
 
 const struct notice *page_notice(const struct global *g, const struct page *p, struct arena *a)
 {
-    struct notice_page *page = about(g, p->incident, a);
+    struct notice_page *page = incident_details(g, p->incident, a);
 
     page->generation = p->generation;
     page->phase = p->at.phase;
@@ -249,13 +255,13 @@ const struct notice *page_notice(const struct global *g, const struct page *p, s
     page->first_round = p->at.first_round;
     page->step = (unsigned)p->at.step;
     page->target = str_from(p->target);
-    page->reason = reason_said(p, a);
+    page->reason = displayed_reason(p, a);
     page->dedup_key = str_from(p->dedup_key);
     page->possible_duplicate = str_from(p->outgoing.duplicate_cause);
-    escalation_say(p, page, a);
-    responder_say(p->incident, p->reason, page, a);
-    open_page_continue(g, p, page, a);
-    return notice_of(g, p->incident, page, a);
+    add_requester(p, page, a);
+    responder_add_requester(p->incident, p->reason, page, a);
+    service_page_continue(g, p, page, a);
+    return build_notice(g, p->incident, page, a);
 }
 
 /* Adds the user who acknowledged, resolved or reassigned the incident, if any, and their
@@ -288,18 +294,18 @@ static void add_author(const struct incident *i, struct notice_page *page, struc
 
 /* Returns whether a later generation of the incident is open. A resolved notification can be late
  * because its receiver was down, and it must not suggest that nothing is firing. */
-static bool fires_again(const struct global *g, const struct incident *i)
+static bool has_open_successor(const struct global *g, const struct incident *i)
 {
     const struct dedup *d = dedup_find(g, str_from(i->dedup_key));
 
     return d != NULL && d->last != NULL && d->last != i && !d->last->resolved;
 }
 
-const struct notice *paged_notice(const struct global *g, const struct incident *i,
-                                  const struct paged *to, enum notice_event event,
-                                  const char *cause, bool to_current_key, struct arena *a)
+const struct notice *followup_notice(const struct global *g, const struct incident *i,
+                                     const struct paged *to, enum notice_event event,
+                                     const char *cause, bool to_current_key, struct arena *a)
 {
-    struct notice_page *page = about(g, i, a);
+    struct notice_page *page = incident_details(g, i, a);
     struct str tuple =
         arena_fmt(a, "%s|%s|%s|%s|%lu|%u", i->id, to->target, to->entry, to->key, to->n, event);
     char *hex = arena_alloc_raw(a, 2 * SHA256_BYTES + 1);
@@ -315,14 +321,14 @@ const struct notice *paged_notice(const struct global *g, const struct incident 
     page->step = (unsigned)max_i64(0, i->at.step);
     page->target = arena_str(a, str_from(to->target));
     page->reason = str_from(notice_event_name(event));
-    if (event == NOTICE_RESOLVED && fires_again(g, i))
+    if (event == NOTICE_RESOLVED && has_open_successor(g, i))
         page->reason = STR("fires_again");
     else if (event == NOTICE_REOPENED)
         page->reason = STR(REASON_FIRING_AGAIN);
     page->dedup_key = (struct str){hex, DEDUP_KEY_N};
     page->key = arena_str(a, str_from(to->key));
-    page->address = open_page_address(g, to, a);
+    page->address = service_page_address(g, to, a);
     page->to_current_key = to_current_key;
     page->possible_duplicate = str_from(cause);
-    return notice_of(g, i, page, a);
+    return build_notice(g, i, page, a);
 }

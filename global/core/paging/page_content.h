@@ -12,6 +12,6 @@ struct paged;
 /* Returns the content of a page. The result is allocated in the arena, except for the strings that
  * it borrows from `p`. */
 const struct notice *page_notice(const struct global *g, const struct page *p, struct arena *a);
-const struct notice *paged_notice(const struct global *g, const struct incident *i,
-                                  const struct paged *to, enum notice_event event,
-                                  const char *cause, bool to_current_key, struct arena *a);
+const struct notice *followup_notice(const struct global *g, const struct incident *i,
+                                     const struct paged *to, enum notice_event event,
+                                     const char *cause, bool to_current_key, struct arena *a);

@@ -14,7 +14,7 @@ void pagerduty_ack_id(struct str key, const char *event, char ret[PAGERDUTY_ACK_
                    (unsigned long long)xxh64(event, strlen(event), 0));
 }
 
-bool pagerduty_was_resolved_there(const struct incident *i, struct str key)
+bool pagerduty_page_was_resolved(const struct incident *i, struct str key)
 {
     char id[PAGERDUTY_ACK_PREFIX_N + 17];
 

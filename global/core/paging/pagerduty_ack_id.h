@@ -13,4 +13,4 @@ void pagerduty_ack_id(struct str key, const char *event, char ret[PAGERDUTY_ACK_
 
 /* Returns whether the incident is acknowledged because a person resolved this page in PagerDuty.
  * Older releases record such a page as NOTICE_RESOLVED. */
-bool pagerduty_was_resolved_there(const struct incident *i, struct str key);
+bool pagerduty_page_was_resolved(const struct incident *i, struct str key);

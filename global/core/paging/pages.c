@@ -42,8 +42,8 @@ static void free_page(struct global *g, struct page *p, struct out *out)
     free(p);
 }
 
-static void tell(struct out *out, enum ledger_verdict verdict, const struct page *p,
-                 const char *cause)
+static void add_ledger_row(struct out *out, enum ledger_verdict verdict, const struct page *p,
+                           const char *cause)
 {
     out_ledger(out, &(struct ledger_row){.verdict = verdict,
                                          .incident = incident_id(p->incident),
@@ -65,9 +65,9 @@ static void drop_page(struct global *g, struct page *p, const char *cause, struc
     if (m != NULL && (outbox_is_in_flight(&p->outgoing) || p->outgoing.duplicate_cause[0] != '\0'))
         m->unsure = true;
     if (out != NULL && attempt_may_have_arrived(&p->outgoing.attempt))
-        paged_add_sent(g, p, out);
+        sent_pages_add_own(g, p, out);
     if (out != NULL)
-        tell(out, LEDGER_PAGE_DROPPED, p, cause);
+        add_ledger_row(out, LEDGER_PAGE_DROPPED, p, cause);
     free_page(g, p, out);
 }
 
@@ -83,7 +83,8 @@ static uint64_t integration_bit(size_t integration)
     return integration < 64 ? (uint64_t)1 << integration : 0;
 }
 
-static void unmark(const struct global *g, struct incident *i, struct str entry, struct arena *a)
+static void reset_marks(const struct global *g, struct incident *i, struct str entry,
+                        struct arena *a)
 {
     VEC_EACH (&i->marks, struct mark, m) {
         const struct receiver *r = target_receiver(node_config(g), str_from(m->target), NULL);
@@ -101,13 +102,13 @@ static void unmark(const struct global *g, struct incident *i, struct str entry,
 /* Cancels the retries for email recipients that the mail server deferred, including those from
  * earlier steps. The affected marks become pending again, so the email is resent if paging
  * resumes. */
-static void forget_mail(struct global *g, struct incident *i, struct out *out)
+static void cancel_mail_retries(struct global *g, struct incident *i, struct out *out)
 {
     struct str entry;
 
     while ((entry = attempts_cancel_any_mail_retry(&outbox(g)->attempts, incident_id(i), out)).n >
            0)
-        unmark(g, i, entry, out_arena(out));
+        reset_marks(g, i, entry, out_arena(out));
 }
 
 /* Returns whether the incident is open, is not suppressed and has taken its first step. */
@@ -117,7 +118,7 @@ static bool is_live(const struct global *g, const struct incident *i)
 }
 
 /* Returns whether pages with this reason should still be sent. */
-static bool wanted(const struct global *g, const struct incident *i, const char *reason)
+static bool is_wanted(const struct global *g, const struct incident *i, const char *reason)
 {
     bool step_is_over = incident_acked(i) || escalate_is_restarting(i);
 
@@ -131,15 +132,15 @@ static bool wanted(const struct global *g, const struct incident *i, const char 
 void pages_drop(struct global *g, struct incident *i, const char *cause, struct out *out)
 {
     /* An acknowledgement does not cancel pages for responder requests that are still unanswered. */
-    bool spares = cause != NULL && strcmp(cause, "acked") == 0;
+    bool keep_responders = cause != NULL && strcmp(cause, "acked") == 0;
     struct page *p, *next;
 
     TAILQ_FOREACH_SAFE (p, &i->pages, link, next) {
-        if (!spares || !responder_waits(i, p->reason))
+        if (!keep_responders || !responder_waits(i, p->reason))
             drop_page(g, p, cause, out);
     }
     if (out != NULL && incident_acked(i) && !responders_wait(i))
-        forget_mail(g, i, out);
+        cancel_mail_retries(g, i, out);
 }
 
 void pages_drop_waiting(struct global *g, struct incident *i, const char *cause, struct out *out)
@@ -147,17 +148,18 @@ void pages_drop_waiting(struct global *g, struct incident *i, const char *cause,
     struct page *p, *next;
 
     TAILQ_FOREACH_SAFE (p, &i->pages, link, next) {
-        if (!outbox_is_in_flight(&p->outgoing) && !wanted(g, i, p->reason))
+        if (!outbox_is_in_flight(&p->outgoing) && !is_wanted(g, i, p->reason))
             drop_page(g, p, cause, out);
     }
     if (!responders_wait(i))
-        forget_mail(g, i, out);
+        cancel_mail_retries(g, i, out);
 }
 
 /* ---- creating pages ---- */
 
 /* Returns the reason why the page may be a duplicate, or "" if it cannot have been sent before. */
-static const char *cause_of(const struct global *g, const struct incident *i, struct mark *m)
+static const char *duplicate_cause_of(const struct global *g, const struct incident *i,
+                                      struct mark *m)
 {
     if (mark_due_mono(g, m) > node_now(g).mono_ms)
         return "";
@@ -202,7 +204,7 @@ static void make_page(struct global *g, struct incident *i, struct mark *m, size
     p->due_mono_ms = mark_due_mono(g, m);
     outbox_add(outbox(g), &p->outgoing, incident_id(i));
     outbox_bind(outbox(g), &p->outgoing, node_config(g), STR_EMPTY, NULL, a);
-    p->outgoing.duplicate_cause = cause_of(g, i, m);
+    p->outgoing.duplicate_cause = duplicate_cause_of(g, i, m);
     page_key(i, m, integration, a, p->dedup_key);
     TAILQ_INSERT_TAIL(&i->pages, p, link);
     outbox_schedule(outbox(g), &p->outgoing, max_i64(at, p->due_mono_ms));
@@ -232,7 +234,7 @@ void pages_drop_done(struct global *g, struct incident *i, struct out *out)
     }
 }
 
-static bool is_leaving(const struct incident *i, const struct mark *m)
+static bool was_attempted(const struct incident *i, const struct mark *m)
 {
     const struct page *p;
 
@@ -247,14 +249,14 @@ static bool is_leaving(const struct incident *i, const struct mark *m)
 /* Handles pages that this node claimed before a crash and that are no longer needed. They may have
  * been delivered before the crash, so they are recorded as sent and their recipients get the
  * follow-ups. */
-static void note_before_crash(struct global *g, struct incident *i, struct out *out)
+static void record_pages_before_crash(struct global *g, struct incident *i, struct out *out)
 {
     if (!node_context(g)->crashed || i->claim != CLAIM_RESTORED)
         return;
     VEC_EACH (&i->marks, struct mark, m) {
         const struct receiver *r = target_receiver(node_config(g), str_from(m->target), NULL);
 
-        if (m->own || m->done || m->failed || m->unsure || is_leaving(i, m) ||
+        if (m->own || m->done || m->failed || m->unsure || was_attempted(i, m) ||
             mark_due_mono(g, m) > node_context(g)->started_mono_ms)
             continue;
         for (size_t n = 0; r != NULL && n < r->n; n++) {
@@ -262,22 +264,22 @@ static void note_before_crash(struct global *g, struct incident *i, struct out *
 
             page_key(i, m, n, out_arena(out), key);
             if ((m->by & integration_bit(n)) == 0)
-                paged_add(g, i, str_from(m->target), &r->v[n], str_from(key), out);
+                sent_pages_add(g, i, str_from(m->target), &r->v[n], str_from(key), out);
         }
         m->unsure = true; /* If the page becomes due again, it is a possible duplicate. */
     }
 }
 
 /* Drops the pages that are no longer needed. Returns false if no new pages should be created. */
-static bool drop_needless(struct global *g, struct incident *i, struct out *out)
+static bool drop_unneeded(struct global *g, struct incident *i, struct out *out)
 {
     pages_drop_done(g, i, out);
     /* During startup, rows that are not restored yet may contain an acknowledgement. */
     if (!node_context(g)->started)
         return false;
-    if (wanted(g, i, "step"))
+    if (is_wanted(g, i, "step"))
         return true;
-    note_before_crash(g, i, out);
+    record_pages_before_crash(g, i, out);
     pages_drop_waiting(g, i,
                        i->resolved         ? "resolved"
                        : incident_acked(i) ? "acked"
@@ -320,7 +322,7 @@ void pages_review(struct global *g, struct incident *i, struct out *out)
     struct str winner;
     enum pager who;
 
-    if (!drop_needless(g, i, out))
+    if (!drop_unneeded(g, i, out))
         return;
     /* The node that claimed the step sends its pages. Other nodes with paging duty also create
      * them, but send them only if that node fails (see not_before). */
@@ -331,7 +333,7 @@ void pages_review(struct global *g, struct incident *i, struct out *out)
         struct mark *m = &i->marks.v[k];
         const struct receiver *r;
 
-        if (m->done || m->failed || has_pages(i, m) || !wanted(g, i, m->reason))
+        if (m->done || m->failed || has_pages(i, m) || !is_wanted(g, i, m->reason))
             continue;
         r = receiver_of(g, i, k, who, out);
         for (size_t n = 0; r != NULL && n < r->n; n++) {
@@ -348,7 +350,7 @@ static void give_up(struct global *g, struct page *p, const char *cause, struct 
     struct incident *i = p->incident;
     struct mark *m = mark_find(i, str_from(p->target), str_from(p->reason));
 
-    tell(out, LEDGER_PAGE_DROPPED, p, cause);
+    add_ledger_row(out, LEDGER_PAGE_DROPPED, p, cause);
     attempt_log_lost(&outbox(g)->attempts, &p->outgoing.attempt, "page given up", node_now(g), out);
     incident_add_entry(g, i, out, "page refused", str_from(p->target),
                        str_from(p->outgoing.attempt.error));
@@ -359,7 +361,7 @@ static void give_up(struct global *g, struct page *p, const char *cause, struct 
         m->failed = !m->done;
     }
     if (m != NULL && m->failed)
-        person_hurry(g, i, str_from(m->target), str_from(m->reason));
+        person_use_next_method(g, i, str_from(m->target), str_from(m->reason));
     incident_changed(g, i);
 }
 
@@ -395,7 +397,7 @@ static void accepted(struct global *g, struct page *p, struct out *out)
         p->outgoing.duplicate_cause[0] != '\0' ? ", perhaps sent before: " : "",
         p->outgoing.duplicate_cause);
 
-    tell(out, LEDGER_PAGED, p, p->outgoing.duplicate_cause);
+    add_ledger_row(out, LEDGER_PAGED, p, p->outgoing.duplicate_cause);
     OUT_LOG(out, LOG_INFO, COMPONENT, "paged", KV("incident", incident_id(i)),
             KV("target", str_from(p->target)), KV("step", p->at.step + 1),
             KV("round", p->at.round + 1), KV("reason", str_from(p->reason)),
@@ -404,7 +406,7 @@ static void accepted(struct global *g, struct page *p, struct out *out)
     i->page_accepted = true;
     deliveries_accept(g, i, p);
     notified_add(&i->notified, str_from(p->target), true);
-    paged_add_sent(g, p, out);
+    sent_pages_add_own(g, p, out);
     if (m != NULL && same_receiver(p->outgoing.config, node_config(g), str_from(p->target)))
         m->by |= integration_bit(p->integration);
     else if (m != NULL)
@@ -427,7 +429,7 @@ static bool is_expired(void *g, const struct outbox_message *m, struct now now U
 {
     const struct page *p = page_of(unconst(m));
 
-    return escalate_is_long_over(g, p->incident) && !is_responder_reason(p->reason);
+    return escalate_retries_expired(g, p->incident) && !is_responder_reason(p->reason);
 }
 
 static void on_finished(void *g, struct outbox_message *m, enum attempt_state result,
@@ -470,7 +472,7 @@ static int64_t not_before(struct global *g, struct page *p, struct out *out)
 /* Binds the page to its integration in the current configuration, so that a retry uses any settings
  * that a reload has fixed. Returns false if the receiver is gone or its list of integrations has
  * changed. */
-static bool bind(struct global *g, struct page *p, struct arena *a)
+static bool bind_integration(struct global *g, struct page *p, struct arena *a)
 {
     struct str target = str_from(p->target);
     const struct receiver *old = target_receiver(p->outgoing.config, target, NULL);
@@ -491,14 +493,14 @@ static int64_t prepare(void *g, struct outbox_message *m, struct now now, struct
     struct page *p = page_of(m);
     int64_t at;
 
-    if (!wanted(g, p->incident, p->reason)) {
+    if (!is_wanted(g, p->incident, p->reason)) {
         drop_page(g, p, incident_acked(p->incident) ? "acked" : "no longer due", out);
         return TIME_NEVER;
     }
     at = not_before(g, p, out);
     if (at > now.mono_ms)
         return at;
-    if (!bind(g, p, out_arena(out))) {
+    if (!bind_integration(g, p, out_arena(out))) {
         /* Triggers a review, which creates pages for the receiver's new integrations. */
         incident_changed(g, p->incident);
         drop_page(g, p, "another receiver", out);
@@ -518,7 +520,7 @@ static const struct notice *build(void *g, struct outbox_message *m, struct now 
 
 static void on_sent(void *g UNUSED, struct outbox_message *m, struct out *out)
 {
-    tell(out, LEDGER_PAGE_SENT, page_of(m), m->duplicate_cause);
+    add_ledger_row(out, LEDGER_PAGE_SENT, page_of(m), m->duplicate_cause);
 }
 
 /* When a shutdown stops waiting for responses, records that the pages in flight may have arrived.

@@ -20,7 +20,7 @@ struct choice {
     uint64_t weight;
 };
 
-static void consider(struct choice *c, struct str node)
+static void add_candidate(struct choice *c, struct str node)
 {
     uint64_t w = rendezvous_weight(node, c->incident);
 
@@ -30,15 +30,15 @@ static void consider(struct choice *c, struct str node)
     }
 }
 
-static bool counts(const struct global *g, const struct member *m)
+static bool needs_paging(const struct global *g, const struct member *m)
 {
     return member_holds_open(g, m) && !member_suppressed(m) && stream_live(m->stream);
 }
 
-static bool site_counts(const struct global *g, const struct first_holding *first)
+static bool site_needs_paging(const struct global *g, const struct first_holding *first)
 {
     for (const struct member *m = first->member; m != NULL; m = holding_next(m)) {
-        if (counts(g, m))
+        if (needs_paging(g, m))
             return true;
     }
     return false;
@@ -46,7 +46,7 @@ static bool site_counts(const struct global *g, const struct first_holding *firs
 
 /* Returns whether `node` reports that it has paging duty for the site, which implies that it can
  * reach the site. */
-static bool hears_site(const struct global *g, struct str node, struct str site)
+static bool peer_has_duty(const struct global *g, struct str node, struct str site)
 {
     const struct global_peer *f = NULL;
 
@@ -60,25 +60,26 @@ static bool hears_site(const struct global *g, struct str node, struct str site)
 /* Adds the candidates for paging a system incident: this node and every other live node. For a
  * TocsinSiteSilent incident, nodes that can still reach the site are excluded, because the site is
  * not silent for them. */
-static void consider_alive(const struct global *g, const struct incident *i, struct choice *c)
+static void add_live_candidates(const struct global *g, const struct incident *i, struct choice *c)
 {
     struct labels l = i->system->labels;
     bool is_silent = str_eq_c(labels_get(l, STR("alertname")), "TocsinSiteSilent");
     struct str site = is_silent ? labels_get(l, STR("site")) : STR_EMPTY;
 
-    consider(c, str_from(node_name(g)));
+    add_candidate(c, str_from(node_name(g)));
     for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
         struct str name = node_config(g)->nodes[n].name;
 
         if (!str_eq_c(name, node_name(g)) && global_peer_alive(g, name) &&
-            !hears_site(g, name, site))
-            consider(c, name);
+            !peer_has_duty(g, name, site))
+            add_candidate(c, name);
     }
 }
 
 /* Adds as candidates the nodes that also have the incident open, and that have paging duty for one
  * of its sites that this node cannot reach. */
-static void consider_unheard(const struct global *g, const struct incident *i, struct choice *c)
+static void add_remote_site_candidates(const struct global *g, const struct incident *i,
+                                       struct choice *c)
 {
     VEC_EACH (&i->sites, char *, name) {
         const struct global_peer *f = NULL;
@@ -89,7 +90,7 @@ static void consider_unheard(const struct global *g, const struct incident *i, s
             const struct mirror *m = mirror_find(g, global_peer_name(f), incident_id(i));
 
             if (m != NULL && m->over_wall_ms == 0)
-                consider(c, global_peer_name(f));
+                add_candidate(c, global_peer_name(f));
         }
     }
 }
@@ -106,31 +107,31 @@ enum pager escalate_pager(const struct global *g, const struct incident *i, stru
     if (i->system != NULL) {
         self = !node_context(g)->stopping;
         if (system_alert_local(i->system))
-            consider(&c, str_from(node_name(g)));
+            add_candidate(&c, str_from(node_name(g)));
         else
-            consider_alive(g, i, &c);
+            add_live_candidates(g, i, &c);
     }
     VEC_EACH (&i->firsts, const struct first_holding, first) {
         const struct stream *s;
 
-        if (!site_counts(g, first))
+        if (!site_needs_paging(g, first))
             continue;
         if (!self && duty_until(g, first->site) > node_now(g).mono_ms) {
             self = true;
-            consider(&c, str_from(node_name(g)));
+            add_candidate(&c, str_from(node_name(g)));
         }
         TAILQ_FOREACH (s, &first->site->streams, site_link) {
             struct str holder = duty_possible_holder(g, s);
 
             if (holder.n > 0 && !str_eq(holder, c.winner) && !str_eq_c(holder, node_name(g)))
-                consider(&c, holder);
+                add_candidate(&c, holder);
         }
     }
     if (self && i->system == NULL) {
-        consider_unheard(g, i, &c);
+        add_remote_site_candidates(g, i, &c);
     } else if (incident_is_unreachable(g, i)) {
         c.winner = STR_EMPTY;
-        consider_unheard(g, i, &c);
+        add_remote_site_candidates(g, i, &c);
         self = c.winner.n == 0 && !node_context(g)->stopping;
         if (self)
             c.winner = unreachable_pager(g, i);
@@ -145,7 +146,7 @@ enum pager escalate_pager(const struct global *g, const struct incident *i, stru
  * been acknowledged or resolved while the node was down. For other incidents, an edge grants paging
  * duty only after the node has received the other nodes' updates. System incidents need no paging
  * duty, so the node waits for DUTY_LEASE_MS after startup instead. */
-static bool may_have_heard(const struct global *g, const struct incident *i)
+static bool has_caught_up(const struct global *g, const struct incident *i)
 {
     return system_alert_local(i->system) || node_config(g)->nodes_n <= 1 ||
            node_now(g).mono_ms - node_context(g)->started_mono_ms >= DUTY_LEASE_MS;
@@ -154,10 +155,10 @@ static bool may_have_heard(const struct global *g, const struct incident *i)
 bool escalate_may_send(const struct global *g, const struct incident *i)
 {
     if (i->system != NULL)
-        return !node_context(g)->stopping && may_have_heard(g, i);
+        return !node_context(g)->stopping && has_caught_up(g, i);
     VEC_EACH (&i->firsts, const struct first_holding, first) {
         if (duty_until(g, first->site) > node_now(g).mono_ms + PAGE_TERM_MS &&
-            site_counts(g, first))
+            site_needs_paging(g, first))
             return true;
     }
     return !node_context(g)->stopping && incident_is_unreachable(g, i);
@@ -166,7 +167,7 @@ bool escalate_may_send(const struct global *g, const struct incident *i)
 /* Returns whether another node may be entitled to page the incident too. A system incident needs no
  * paging duty, and the sites of a multi-site incident may have granted their duty to different
  * nodes. */
-static bool is_paged_by_others(const struct global *g, const struct incident *i)
+static bool others_may_page(const struct global *g, const struct incident *i)
 {
     if (i->system != NULL)
         return !system_alert_local(i->system);
@@ -179,7 +180,7 @@ static bool is_paged_by_others(const struct global *g, const struct incident *i)
 
 /* Returns whether any other global node appears to be down. That node may only be partitioned, in
  * which case it does not receive acknowledgements and continues to page. */
-static bool is_any_unheard(const struct global *g)
+static bool is_any_node_down(const struct global *g)
 {
     for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
         struct str name = node_config(g)->nodes[n].name;
@@ -192,7 +193,7 @@ static bool is_any_unheard(const struct global *g)
 
 bool escalate_is_paged_apart(const struct global *g, const struct incident *i)
 {
-    return is_paged_by_others(g, i) && is_any_unheard(g);
+    return others_may_page(g, i) && is_any_node_down(g);
 }
 
 /* Returns whether the live edges in the stream's site and group disagree about who has paging duty,
@@ -230,13 +231,13 @@ static bool is_split(const struct global *g, const struct incident *i)
     if (alone)
         return false;
     VEC_EACH (&i->firsts, const struct first_holding, first) {
-        const struct stream *asked = NULL;
+        const struct stream *checked = NULL;
 
         for (const struct member *m = first->member; m != NULL; m = holding_next(m)) {
-            if (m->stream == asked || !counts(g, m))
+            if (m->stream == checked || !needs_paging(g, m))
                 continue;
-            asked = m->stream;
-            if (site_is_split(g, asked))
+            checked = m->stream;
+            if (site_is_split(g, checked))
                 return true;
         }
     }
@@ -246,7 +247,7 @@ static bool is_split(const struct global *g, const struct incident *i)
 /* Returns whether another node may be opening the same incident for a site that this node cannot
  * reach. Neither node would learn of the other before both have paged the first step, so the node
  * with the lower rendezvous weight marks its pages as possible duplicates. */
-static bool is_opened_apart(const struct global *g, const struct incident *i)
+static bool may_be_opened_elsewhere(const struct global *g, const struct incident *i)
 {
     uint64_t weight = rendezvous_weight(str_from(node_name(g)), incident_id(i));
     const struct global_peer *f = NULL;
@@ -264,9 +265,9 @@ static bool is_opened_apart(const struct global *g, const struct incident *i)
 /* Returns whether another node may have paged for an alert of this incident that has since
  * resolved, while that node had paging duty for the alert's site. Its mirror may still be in
  * transit, or may arrive late because the node is down. */
-static bool is_paged_unheard(const struct global *g, const struct incident *i)
+static bool may_have_unreported_page(const struct global *g, const struct incident *i)
 {
-    bool any_gone = is_any_unheard(g);
+    bool any_gone = is_any_node_down(g);
     const struct member *m;
 
     if (i->at.step >= 0 || node_config(g)->nodes_n <= 1)
@@ -287,20 +288,21 @@ static bool is_paged_unheard(const struct global *g, const struct incident *i)
  * before advancing the position, because two of the checks apply only before the first step. */
 bool pager_may_be_duplicated(const struct global *g, const struct incident *i)
 {
-    return is_opened_apart(g, i) || is_paged_unheard(g, i) || is_split(g, i) ||
+    return may_be_opened_elsewhere(g, i) || may_have_unreported_page(g, i) || is_split(g, i) ||
            escalate_is_paged_apart(g, i);
 }
 
 /* Returns whether the previous holder of paging duty may have claimed the step that was due at
  * `due_mono_ms`, without this node learning of it. */
-bool pager_came_blind(const struct global *g, const struct incident *i, int64_t due_mono_ms)
+bool pager_may_have_missed_claim(const struct global *g, const struct incident *i,
+                                 int64_t due_mono_ms)
 {
     /* If a step has already been claimed, the previous holder must have known of the alert. */
     int64_t known_mono_ms = i->at.step >= 0 ? 0 : i->heard_mono_ms;
     const struct member *m;
 
     TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (counts(g, m) &&
+        if (needs_paging(g, m) &&
             duty_may_have_unreported_page(g, m->stream->site, due_mono_ms, known_mono_ms))
             return true;
     }

@@ -27,4 +27,5 @@ bool escalate_is_paged_apart(const struct global *g, const struct incident *i);
  * PAGE_TERM_MS of its paging duty term is left. */
 bool escalate_may_send(const struct global *g, const struct incident *i);
 bool pager_may_be_duplicated(const struct global *g, const struct incident *i);
-bool pager_came_blind(const struct global *g, const struct incident *i, int64_t due_mono_ms);
+bool pager_may_have_missed_claim(const struct global *g, const struct incident *i,
+                                 int64_t due_mono_ms);

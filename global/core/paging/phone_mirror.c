@@ -10,29 +10,30 @@
 #include "global/core/replication/mirrors.h"
 
 /* A ring buffer of hashes. `n` counts all entries ever added, so the next slot is `n` modulo the
- * capacity. The rings in struct phone_news work the same way. */
-struct phone_known {
+ * capacity. The rings in struct phone_mirror_state work the same way. */
+struct hash_ring {
     uint64_t v[PHONE_KNOWN_MAX];
     size_t n;
 };
 
-struct phone_news {
+struct phone_mirror_state {
     /* Hashes of the processed replies and of the undelivered pages' keys, from all nodes. */
-    struct phone_known answers, pages;
-    uint64_t used[PHONE_USED_MAX]; /* Hashes of the replies that this node has processed. */
-    size_t used_n;
-    struct undelivered lost[PHONE_LOST_MAX];
-    size_t lost_n;
+    struct hash_ring replies, pages;
+    /* Hashes of the replies that this node has processed. */
+    uint64_t own_replies[PHONE_REPLIES_MAX];
+    size_t own_replies_n;
+    struct undelivered undelivered[PHONE_UNDELIVERED_MAX];
+    size_t undelivered_n;
 };
 
-static struct phone_news *state_of(const struct global *g)
+static struct phone_mirror_state *state_of(const struct global *g)
 {
     return mirror_kind_state(g, &phone_mirror_kind);
 }
 
 static void *new_state(void)
 {
-    return xcalloc(1, sizeof(struct phone_news));
+    return xcalloc(1, sizeof(struct phone_mirror_state));
 }
 
 static const struct json_field fields[] = {
@@ -45,7 +46,7 @@ static const struct json_field fields[] = {
     JSON_FIELD(struct undelivered, "busy", busy, .optional = true),
 };
 
-static bool is_known(const struct phone_known *t, uint64_t hash)
+static bool is_known(const struct hash_ring *t, uint64_t hash)
 {
     for (size_t i = 0; i < PHONE_KNOWN_MAX && i < t->n; i++) {
         if (t->v[i] == hash)
@@ -55,7 +56,7 @@ static bool is_known(const struct phone_known *t, uint64_t hash)
 }
 
 /* Adds the hash to the ring. Returns false if it was already there. */
-static bool note(struct phone_known *t, uint64_t hash)
+static bool add_hash(struct hash_ring *t, uint64_t hash)
 {
     if (is_known(t, hash))
         return false;
@@ -79,24 +80,24 @@ static struct str own_id(const struct global *g, struct arena *a)
 
 /* Returns the sequence number of the oldest entry left in a ring of capacity `max` after `n`
  * entries have been added. */
-static size_t first_of(size_t n, size_t max)
+static size_t oldest_index(size_t n, size_t max)
 {
     return n > max ? n - max : 0;
 }
 
-static void write_body(struct json_writer *w, const struct global *g, size_t first_lost)
+static void write_body(struct json_writer *w, const struct global *g, size_t first_undelivered)
 {
-    const struct phone_news *t = state_of(g);
+    const struct phone_mirror_state *t = state_of(g);
 
     json_open_object(w);
     json_key_array(w, "used");
-    for (size_t i = first_of(t->used_n, PHONE_USED_MAX); i < t->used_n; i++)
-        json_add_hex(w, t->used[i % PHONE_USED_MAX]);
+    for (size_t i = oldest_index(t->own_replies_n, PHONE_REPLIES_MAX); i < t->own_replies_n; i++)
+        json_add_hex(w, t->own_replies[i % PHONE_REPLIES_MAX]);
     json_close_array(w);
     json_key_array(w, "lost");
-    for (size_t i = first_lost; i < t->lost_n; i++) {
+    for (size_t i = first_undelivered; i < t->undelivered_n; i++) {
         json_open_object(w);
-        JSON_PUT_FIELDS(w, fields, &t->lost[i % PHONE_LOST_MAX]);
+        JSON_PUT_FIELDS(w, fields, &t->undelivered[i % PHONE_UNDELIVERED_MAX]);
         json_close_object(w);
     }
     json_close_array(w);
@@ -104,12 +105,12 @@ static void write_body(struct json_writer *w, const struct global *g, size_t fir
     json_close_object(w);
 }
 
-void phone_news_publish(struct global *g, struct out *out)
+void phone_mirror_publish(struct global *g, struct out *out)
 {
-    const struct phone_news *t = state_of(g);
+    const struct phone_mirror_state *t = state_of(g);
     bool fits = false;
 
-    for (size_t first = first_of(t->lost_n, PHONE_LOST_MAX); !fits; first++) {
+    for (size_t first = oldest_index(t->undelivered_n, PHONE_UNDELIVERED_MAX); !fits; first++) {
         struct json_writer w;
         struct buf b;
 
@@ -123,65 +124,65 @@ void phone_news_publish(struct global *g, struct out *out)
     }
 }
 
-static void add_used(struct phone_news *t, uint64_t hash)
+static void add_own_reply(struct phone_mirror_state *t, uint64_t hash)
 {
-    t->used[t->used_n++ % PHONE_USED_MAX] = hash;
+    t->own_replies[t->own_replies_n++ % PHONE_REPLIES_MAX] = hash;
 }
 
-static void add_lost(struct phone_news *t, const struct undelivered *u)
+static void add_own_undelivered(struct phone_mirror_state *t, const struct undelivered *u)
 {
-    t->lost[t->lost_n++ % PHONE_LOST_MAX] = *u;
+    t->undelivered[t->undelivered_n++ % PHONE_UNDELIVERED_MAX] = *u;
 }
 
 /* ---- merging mirrors ---- */
 
-static void take_used(struct phone_news *t, struct json_object *list, bool ours)
+static void merge_replies(struct phone_mirror_state *t, struct json_object *list, bool own_mirror)
 {
     JSON_EACH (list, it) {
         uint64_t hash;
 
         if (!json_object_is_type(it.o, json_type_string) ||
-            !str_to_hex_u64(json_str(it.o), &hash) || !note(&t->answers, hash))
+            !str_to_hex_u64(json_str(it.o), &hash) || !add_hash(&t->replies, hash))
             continue;
-        if (ours)
-            add_used(t, hash);
+        if (own_mirror)
+            add_own_reply(t, hash);
     }
 }
 
-static void take_lost(struct global *g, struct json_object *list, bool ours, bool act,
-                      struct out *out)
+static void merge_undelivered(struct global *g, struct json_object *list, bool own_mirror,
+                              bool apply, struct out *out)
 {
     JSON_EACH (list, it) {
         struct undelivered u = {.rang = false};
 
         if (!json_object_is_type(it.o, json_type_object) ||
             JSON_GET_FIELDS(it.o, fields, &u, NULL) < 0 ||
-            !note(&state_of(g)->pages, hash_of(u.page)))
+            !add_hash(&state_of(g)->pages, hash_of(u.page)))
             continue;
-        if (ours)
-            add_lost(state_of(g), &u);
-        if (act)
-            undelivered_take(g, &u, out);
+        if (own_mirror)
+            add_own_undelivered(state_of(g), &u);
+        if (apply)
+            undelivered_record(g, &u, out);
     }
 }
 
 static enum merge_result merge(struct global *g, const struct mirror_update *u, struct out *out)
 {
-    struct json_object *o = NULL, *used = NULL, *lost = NULL, *opt_outs = NULL;
+    struct json_object *o = NULL, *replies = NULL, *undelivered = NULL, *opt_outs = NULL;
     bool valid = json_parse_object(u->body, &o, NULL) == 0 &&
-                 JSON_GET(o, NULL, INTO_ARRAY("used", &used), INTO_ARRAY("lost", &lost),
+                 JSON_GET(o, NULL, INTO_ARRAY("used", &replies), INTO_ARRAY("lost", &undelivered),
                           INTO_ARRAY("opt_outs", &opt_outs)) == 0;
 
     if (valid) {
         bool opt_outs_changed = opt_outs_merge(g, opt_outs);
 
-        take_used(state_of(g), used, u->own);
+        merge_replies(state_of(g), replies, u->own);
         /* Reports in a mirror that is replayed from the database are not applied again, because the
          * incidents' rows already contain their effects. */
-        take_lost(g, lost, u->own, !u->replayed, out);
+        merge_undelivered(g, undelivered, u->own, !u->replayed, out);
         /* Republish, because every node's mirror lists the opt-outs of all nodes. */
         if (opt_outs_changed && !u->own && !u->replayed)
-            phone_news_publish(g, out);
+            phone_mirror_publish(g, out);
     }
     json_object_put(o);
     return valid ? MERGE_CHANGED : MERGE_IGNORED;
@@ -190,7 +191,7 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u, 
 static void republish(struct global *g, const struct mirror_update *u, struct out *out)
 {
     (void)u;
-    phone_news_publish(g, out);
+    phone_mirror_publish(g, out);
 }
 
 const struct mirror_kind phone_mirror_kind = {
@@ -205,40 +206,40 @@ const struct mirror_kind phone_mirror_kind = {
 
 /* Each call has two separate hashes, so that pressing 1 still acknowledges the incident after
  * another key has been pressed. */
-enum { SEED_ANSWER = 0, SEED_OTHER_KEY = 2 };
+enum { SEED_REPLY = 0, SEED_OTHER_KEY = 2 };
 
-static bool use(struct global *g, uint64_t hash, struct out *out)
+static bool record_reply(struct global *g, uint64_t hash, struct out *out)
 {
-    if (!note(&state_of(g)->answers, hash))
+    if (!add_hash(&state_of(g)->replies, hash))
         return false;
-    add_used(state_of(g), hash);
-    phone_news_publish(g, out);
+    add_own_reply(state_of(g), hash);
+    phone_mirror_publish(g, out);
     return true;
 }
 
 bool phone_use(struct global *g, struct str sid, struct out *out)
 {
-    return use(g, xxh64(sid.p, sid.n, SEED_ANSWER), out);
+    return record_reply(g, xxh64(sid.p, sid.n, SEED_REPLY), out);
 }
 
 void phone_note_other_key(struct global *g, struct str sid, struct out *out)
 {
-    (void)use(g, xxh64(sid.p, sid.n, SEED_OTHER_KEY), out);
+    (void)record_reply(g, xxh64(sid.p, sid.n, SEED_OTHER_KEY), out);
 }
 
 bool phone_key_was_pressed(const struct global *g, struct str sid)
 {
-    return is_known(&state_of(g)->answers, xxh64(sid.p, sid.n, SEED_ANSWER)) ||
-           is_known(&state_of(g)->answers, xxh64(sid.p, sid.n, SEED_OTHER_KEY));
+    return is_known(&state_of(g)->replies, xxh64(sid.p, sid.n, SEED_REPLY)) ||
+           is_known(&state_of(g)->replies, xxh64(sid.p, sid.n, SEED_OTHER_KEY));
 }
 
 bool phone_lose(struct global *g, const struct undelivered *u, struct out *out)
 {
-    if (!note(&state_of(g)->pages, hash_of(u->page)))
+    if (!add_hash(&state_of(g)->pages, hash_of(u->page)))
         return false;
-    add_lost(state_of(g), u);
+    add_own_undelivered(state_of(g), u);
     if (node_config(g)->nodes_n > 1)
-        phone_news_publish(g, out);
-    undelivered_take(g, u, out);
+        phone_mirror_publish(g, out);
+    undelivered_record(g, u, out);
     return true;
 }

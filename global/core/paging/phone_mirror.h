@@ -13,8 +13,8 @@
 /* Number of replies, and of undelivered pages, that are remembered from all nodes together. The
  * oldest are forgotten first. */
 #define PHONE_KNOWN_MAX 2048
-#define PHONE_USED_MAX 512 /* Maximum number of processed replies in one node's mirror. */
-#define PHONE_LOST_MAX 32
+#define PHONE_REPLIES_MAX 512 /* Maximum number of processed replies in one node's mirror. */
+#define PHONE_UNDELIVERED_MAX 32
 
 struct global;
 struct mirror_kind;
@@ -24,7 +24,7 @@ struct undelivered;
 extern const struct mirror_kind phone_mirror_kind;
 
 /* Stores this node's phone mirror and sends it to the other nodes. */
-void phone_news_publish(struct global *g, struct out *out);
+void phone_mirror_publish(struct global *g, struct out *out);
 /* Records that the reply to the call or text message with this Twilio SID has been processed.
  * Returns false if it had already been processed. */
 bool phone_use(struct global *g, struct str sid, struct out *out);

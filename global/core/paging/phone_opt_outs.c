@@ -127,8 +127,8 @@ bool opt_out_applies(const struct global *g, struct str name, struct str number)
 
 /* ---- matching numbers to users and receivers ---- */
 
-static bool receiver_texts(const struct receiver *r, const struct person *p, unsigned checksum,
-                           struct str number, struct arena *a)
+static bool receiver_texts_number(const struct receiver *r, const struct person *p,
+                                  unsigned checksum, struct str number, struct arena *a)
 {
     for (size_t i = 0; r != NULL && i < r->n; i++) {
         struct str to =
@@ -149,8 +149,8 @@ static bool person_is_texted(const struct person *p, unsigned checksum, struct s
     for (size_t i = 0; p != NULL && i < p->rules_n; i++) {
         const struct receiver *r = p->rules[i].receiver;
 
-        if (receiver_texts(r, p, checksum, number, a) &&
-            !receiver_texts(r, NULL, checksum, number, a))
+        if (receiver_texts_number(r, p, checksum, number, a) &&
+            !receiver_texts_number(r, NULL, checksum, number, a))
             return true;
     }
     return false;
@@ -162,8 +162,8 @@ static bool is_active(const struct global *g, const struct opt_out *o, struct ar
 
     return o->stopped && (person_is_texted(global_config_find_user(node_config(g), name),
                                            o->checksum, STR_EMPTY, a) ||
-                          receiver_texts(receivers_find(&node_config(g)->receivers, name), NULL,
-                                         o->checksum, STR_EMPTY, a));
+                          receiver_texts_number(receivers_find(&node_config(g)->receivers, name),
+                                                NULL, o->checksum, STR_EMPTY, a));
 }
 
 /* Ends the opt-outs of phones that are no longer in the configuration, so that their entries can be
@@ -213,11 +213,11 @@ void opt_outs_set(struct global *g, struct str number, bool stopped, struct out 
             changed |= set(g, c->users[i].user.name, checksum, stopped, out);
     }
     for (size_t i = 0; i < c->receivers.n && number.n > 0; i++) {
-        if (receiver_texts(&c->receivers.v[i], NULL, checksum, number, out_arena(out)))
+        if (receiver_texts_number(&c->receivers.v[i], NULL, checksum, number, out_arena(out)))
             changed |= set(g, c->receivers.v[i].name, checksum, stopped, out);
     }
     if (changed)
-        phone_news_publish(g, out);
+        phone_mirror_publish(g, out);
 }
 
 void opt_outs_on_delivery(struct global *g, struct str number, struct out *out)

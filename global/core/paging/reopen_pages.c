@@ -39,8 +39,8 @@ static bool is_known_to_fire(const struct global *g, const struct incident *i)
 static bool believes_resolved(const struct global *g, const struct incident *i,
                               const struct paged *p)
 {
-    return p->heard == NOTICE_RESOLVED && !paged_is_replaced(i, p) && paged_wants_resolved(g, p) &&
-           !pagerduty_was_resolved_there(i, str_from(p->key));
+    return p->heard == NOTICE_RESOLVED && !paged_is_replaced(i, p) &&
+           sent_page_wants_resolved(g, p) && !pagerduty_page_was_resolved(i, str_from(p->key));
 }
 
 static bool is_handled(const struct paged *p)
@@ -50,8 +50,8 @@ static bool is_handled(const struct paged *p)
 
 /* Returns whether any of the first `marks_n` marks has a pending page for the target that is due by
  * `by_mono_ms`. */
-static bool is_page_owed(const struct incident *i, size_t marks_n, const char *target,
-                         int64_t by_mono_ms)
+static bool has_pending_page(const struct incident *i, size_t marks_n, const char *target,
+                             int64_t by_mono_ms)
 {
     for (size_t n = 0; n < marks_n; n++) {
         const struct mark *m = &i->marks.v[n];
@@ -69,12 +69,12 @@ static void page_step_again(struct global *g, struct incident *i, uint64_t seria
 {
     size_t before = i->marks.n;
 
-    targets_again(g, i, REASON_FIRING_AGAIN,
-                  arena_fmt(out_arena(out), REASON_FIRING_AGAIN ":%lu", serial).p);
+    targets_page_again(g, i, REASON_FIRING_AGAIN,
+                       arena_fmt(out_arena(out), REASON_FIRING_AGAIN ":%lu", serial).p);
     for (size_t n = i->marks.n; n-- > before;) {
         struct mark *m = &i->marks.v[n];
 
-        if (!is_page_owed(i, before, m->target, node_now(g).mono_ms))
+        if (!has_pending_page(i, before, m->target, node_now(g).mono_ms))
             continue;
         free(m->target);
         free(m->reason);
@@ -82,7 +82,7 @@ static void page_step_again(struct global *g, struct incident *i, uint64_t seria
     }
 }
 
-void firing_again_review(struct global *g, struct incident *i, struct out *out)
+void reopen_pages_review(struct global *g, struct incident *i, struct out *out)
 {
     struct str winner;
     /* Total number of pages so far, which gives each reopening a distinct page reason. */
@@ -107,23 +107,23 @@ void firing_again_review(struct global *g, struct incident *i, struct out *out)
     incident_changed(g, i);
 }
 
-int64_t firing_again_notice_mono(const struct global *g, const struct incident *i,
-                                 const struct paged *p)
+int64_t reopen_notice_due_mono(const struct global *g, const struct incident *i,
+                               const struct paged *p)
 {
     if (i->resolved || !believes_resolved(g, i, p) || incident_suppressed(g, i))
         return TIME_NEVER;
     if (incident_acked(i))
         return i->reopened_mono_ms;
-    if (is_page_owed(i, i->marks.n, p->target, TIME_NEVER))
+    if (has_pending_page(i, i->marks.n, p->target, TIME_NEVER))
         return TIME_NEVER;
     return is_handled(p) ? i->reopened_mono_ms : node_now(g).mono_ms + PAGER_WAIT_MS;
 }
 
-bool firing_again_may_notify(struct global *g, struct incident *i, const struct paged *p,
-                             struct out *out)
+bool reopen_notice_may_send(struct global *g, struct incident *i, const struct paged *p,
+                            struct out *out)
 {
-    firing_again_review(g, i, out);
-    return is_known_to_fire(g, i) && firing_again_notice_mono(g, i, p) != TIME_NEVER;
+    reopen_pages_review(g, i, out);
+    return is_known_to_fire(g, i) && reopen_notice_due_mono(g, i, p) != TIME_NEVER;
 }
 
 bool incident_is_flapping(const struct incident *i)

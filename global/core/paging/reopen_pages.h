@@ -15,13 +15,13 @@ struct paged;
 
 /* Pages the current step again if the incident is unacknowledged and has reopened after its
  * resolved notification. Does nothing unless this node is the paging node. */
-void firing_again_review(struct global *g, struct incident *i, struct out *out);
+void reopen_pages_review(struct global *g, struct incident *i, struct out *out);
 /* Returns when the recipient of `p` should be sent NOTICE_REOPENED, or TIME_NEVER if that is not
  * needed. */
-int64_t firing_again_notice_mono(const struct global *g, const struct incident *i,
-                                 const struct paged *p);
+int64_t reopen_notice_due_mono(const struct global *g, const struct incident *i,
+                               const struct paged *p);
 /* Returns whether NOTICE_REOPENED may be sent now. If it returns false, the caller must check again
  * later, because no event reports that this node has caught up with an edge. */
-bool firing_again_may_notify(struct global *g, struct incident *i, const struct paged *p,
-                             struct out *out);
+bool reopen_notice_may_send(struct global *g, struct incident *i, const struct paged *p,
+                            struct out *out);
 bool incident_is_flapping(const struct incident *i);

@@ -46,7 +46,7 @@ static bool is_request(const struct deed *d)
 
 /* Returns whether the acknowledgement already existed when the request was made. `d->acks` is a
  * concatenation of the first DEED_ACK_N characters of each such acknowledgement's ID. */
-static bool has_known(const struct deed *d, const struct ack *a)
+static bool predates_request(const struct deed *d, const struct ack *a)
 {
     for (const char *at = d->acks; strlen(at) >= DEED_ACK_N; at += DEED_ACK_N) {
         if (strncmp(at, a->id, DEED_ACK_N) == 0)
@@ -66,7 +66,7 @@ static bool is_reason_of(const struct deed *d, const char *reason)
 }
 
 /* Returns whether the request pages the user, either by name or through a schedule or team. */
-static bool calls(const struct incident *i, const struct deed *d, struct str user)
+static bool request_pages_user(const struct incident *i, const struct deed *d, struct str user)
 {
     if (strcmp(d->whom, "user") == 0)
         return str_eq_c(user, d->name);
@@ -81,7 +81,7 @@ static bool calls(const struct incident *i, const struct deed *d, struct str use
 }
 
 /* Returns whether the incident has an action of this kind that is later than `at_wall_ms`. */
-static bool is_followed_by(const struct incident *i, int64_t at_wall_ms, enum deed_kind kind)
+static bool has_later_action(const struct incident *i, int64_t at_wall_ms, enum deed_kind kind)
 {
     VEC_EACH (&i->deeds, const struct deed, d) {
         if (d->at_wall_ms > at_wall_ms && deed_is(d, kind))
@@ -102,7 +102,8 @@ static bool is_in_schedule(const struct schedule *s, struct str user)
 }
 
 /* Returns whether the user belongs to the requested team or schedule. */
-static bool belongs(const struct global_config *c, const struct deed *d, struct str user)
+static bool belongs_to_requested_group(const struct global_config *c, const struct deed *d,
+                                       struct str user)
 {
     const struct schedule *s = global_config_find_schedule(c, str_from(d->name));
     const struct team *team = global_config_find_team(c, str_from(d->name));
@@ -126,25 +127,25 @@ static bool belongs(const struct global_config *c, const struct deed *d, struct 
  * person who was paged for the request can always answer it. Other members of the team or schedule
  * can too, unless they had acknowledged before the request, because they then bring no additional
  * help. Anyone can answer a reassignment. */
-static bool answers(const struct global *g, const struct incident *i, const struct deed *d,
-                    const struct ack *a)
+static bool answers_request(const struct global *g, const struct incident *i, const struct deed *d,
+                            const struct ack *a)
 {
-    if (has_known(d, a))
+    if (predates_request(d, a))
         return false;
-    if (deed_is(d, DEED_REASSIGNED) || calls(i, d, str_from(a->user)))
+    if (deed_is(d, DEED_REASSIGNED) || request_pages_user(i, d, str_from(a->user)))
         return true;
     VEC_EACH (&i->acks, const struct ack, b) {
-        if (has_known(d, b) && strcmp(a->user, b->user) == 0)
+        if (predates_request(d, b) && strcmp(a->user, b->user) == 0)
             return false;
     }
-    return belongs(node_config(g), d, str_from(a->user));
+    return belongs_to_requested_group(node_config(g), d, str_from(a->user));
 }
 
 void responders_note_answers(struct global *g, struct incident *i)
 {
     VEC_EACH (&i->deeds, struct deed, d) {
         VEC_EACH (&i->acks, const struct ack, a) {
-            if (!is_request(d) || d->answered || a->revoked || !answers(g, i, d, a))
+            if (!is_request(d) || d->answered || a->revoked || !answers_request(g, i, d, a))
                 continue;
             d->answered = true;
             incident_changed(g, i);
@@ -155,13 +156,13 @@ void responders_note_answers(struct global *g, struct incident *i)
 void responders_forget_answer(struct global *g, struct incident *i, const struct ack *a)
 {
     VEC_EACH (&i->deeds, struct deed, d)
-        d->answered = d->answered && !answers(g, i, d, a);
+        d->answered = d->answered && !answers_request(g, i, d, a);
 }
 
 bool responder_request_waits(const struct incident *i, const struct deed *d)
 {
     return is_request(d) && !d->answered && !i->resolved &&
-           !(deed_is(d, DEED_REASSIGNED) && is_followed_by(i, d->at_wall_ms, DEED_REASSIGNED));
+           !(deed_is(d, DEED_REASSIGNED) && has_later_action(i, d->at_wall_ms, DEED_REASSIGNED));
 }
 
 const struct deed *responder_request(const struct incident *i, const char *reason)
@@ -199,13 +200,13 @@ bool responders_wait(const struct incident *i)
 bool responders_await(const struct incident *i, struct str user)
 {
     VEC_EACH (&i->deeds, const struct deed, d) {
-        if (responder_request_waits(i, d) && calls(i, d, user))
+        if (responder_request_waits(i, d) && request_pages_user(i, d, user))
             return true;
     }
     return false;
 }
 
-bool responder_is_called(const struct incident *i, const char *target)
+bool responder_target_is_pending(const struct incident *i, const char *target)
 {
     VEC_EACH (&i->marks, const struct mark, m) {
         if (strcmp(m->target, target) == 0 && responder_waits(i, m->reason))
@@ -223,8 +224,8 @@ bool responder_failed(const struct incident *i, const struct deed *d)
     return d->paged;
 }
 
-void responder_say(const struct incident *i, const char *reason, struct notice_page *page,
-                   struct arena *a)
+void responder_add_requester(const struct incident *i, const char *reason, struct notice_page *page,
+                             struct arena *a)
 {
     VEC_EACH (&i->deeds, const struct deed, d) {
         if (!is_request(d) || !is_reason_of(d, reason))
@@ -265,7 +266,8 @@ void responder_prepare(const struct global *g, const struct incident *i, struct 
     }
 }
 
-static void call(struct global *g, struct incident *i, struct deed *d, bool own, struct out *out)
+static void add_request_marks(struct global *g, struct incident *i, struct deed *d, bool own,
+                              struct out *out)
 {
     const char *reason = arena_fmt(out_arena(out), RESPONDER_REASON "%u", d->n).p;
 
@@ -287,10 +289,10 @@ static void call(struct global *g, struct incident *i, struct deed *d, bool own,
 void responders_review(struct global *g, struct incident *i, struct out *out)
 {
     responders_note_answers(g, i);
-    reminders_thin(g, i);
+    marks_prune_reminders(g, i);
     for (size_t n = 0; n < i->deeds.n; n++) {
         struct deed *d = &i->deeds.v[n];
-        int64_t late = d->heard_mono_ms + TAKEOVER_MS;
+        int64_t takeover_mono_ms = d->heard_mono_ms + TAKEOVER_MS;
         struct str winner;
         bool own;
 
@@ -301,10 +303,10 @@ void responders_review(struct global *g, struct incident *i, struct out *out)
          * node. */
         if (!own && d->told)
             continue;
-        if (own || late <= node_now(g).mono_ms)
-            call(g, i, d, own, out);
+        if (own || takeover_mono_ms <= node_now(g).mono_ms)
+            add_request_marks(g, i, d, own, out);
         else
-            node_responders(g)->review_mono_ms = min_i64(responders_next_ms(g), late);
+            node_responders(g)->review_mono_ms = min_i64(responders_next_ms(g), takeover_mono_ms);
     }
 }
 

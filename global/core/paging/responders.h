@@ -45,15 +45,15 @@ bool responders_wait(const struct incident *i);
 bool responders_await(const struct incident *i, struct str user);
 /* Returns whether the target is paged by an unanswered request. Such a target is not notified of
  * other people's acknowledgements, because it is still expected to respond. */
-bool responder_is_called(const struct incident *i, const char *target);
+bool responder_target_is_pending(const struct incident *i, const char *target);
 
 /* Returns whether the request has been processed and all of its pages have failed. */
 bool responder_failed(const struct incident *i, const struct deed *d);
 
 /* Sets the requesting user and their comment in `page`, if `reason` belongs to a responder
  * request. */
-void responder_say(const struct incident *i, const char *reason, struct notice_page *page,
-                   struct arena *a);
+void responder_add_requester(const struct incident *i, const char *reason, struct notice_page *page,
+                             struct arena *a);
 
 /* Completes a new request by assigning its number and recording the existing acknowledgements,
  * which cannot answer it. */

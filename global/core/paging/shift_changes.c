@@ -96,7 +96,8 @@ static void observe(struct shift_change *c, const struct person *on_call, int64_
 }
 
 /* Updates the schedule's entry, and returns when the current shift ends. */
-static int64_t follow(const struct global *g, const struct schedule *s, struct shift_change *c)
+static int64_t update_schedule(const struct global *g, const struct schedule *s,
+                               struct shift_change *c)
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
     struct schedule_overrides overrides = overrides_of(g, s, a);
@@ -114,7 +115,7 @@ static int64_t follow(const struct global *g, const struct schedule *s, struct s
 
 /* Updates the entries of all schedules. Returns whether the on-call person changed in any of
  * them. */
-static bool follow_all(const struct global *g, struct shift_changes *t)
+static bool update_all_schedules(const struct global *g, struct shift_changes *t)
 {
     struct shift_changes updated = {.v = xcalloc(node_config(g)->schedules_n + 1, sizeof(*t->v)),
                                     .n = node_config(g)->schedules_n,
@@ -134,7 +135,7 @@ static bool follow_all(const struct global *g, struct shift_changes *t)
             c->schedule = xstrndup(s->name.p, s->name.n);
         }
         before = c->incoming;
-        updated.next_wall_ms = min_i64(updated.next_wall_ms, follow(g, s, c));
+        updated.next_wall_ms = min_i64(updated.next_wall_ms, update_schedule(g, s, c));
         updated.latest_wall_ms = max_i64(updated.latest_wall_ms, c->wall_ms);
         changed |= c->incoming != before && c->wall_ms != 0;
     }
@@ -152,7 +153,7 @@ int64_t shift_changes_run(struct global *g)
 
     t->started = true;
     if ((node_now(g).wall_ms >= t->next_wall_ms || node_now(g).wall_ms < t->checked_wall_ms) &&
-        follow_all(g, t) && !is_start) {
+        update_all_schedules(g, t) && !is_start) {
         for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
             if (!i->resolved)
                 incident_changed(g, i);
@@ -185,9 +186,9 @@ static bool is_still_named(const struct global *g, const struct incident *i, con
     struct str target = str_from(m->target);
 
     if (request != NULL)
-        return targets_call_names(g, request->whom, str_from(request->name), target);
-    return targets_name(g, i->team, target) ||
-           (i->at.phase > 0 && targets_name(g, node_config(g)->root, target));
+        return targets_request_includes(g, request->whom, str_from(request->name), target);
+    return targets_policy_includes(g, i->team, target) ||
+           (i->at.phase > 0 && targets_policy_includes(g, node_config(g)->root, target));
 }
 
 /* Returns whether the mark may belong to a person who has gone off call. Any user qualifies, not
@@ -216,7 +217,8 @@ static void cancel_outgoing(struct global *g, struct incident *i, const struct s
     }
 }
 
-static void bind(struct global *g, struct incident *i, const struct person *p, const char *reason)
+static void page_person(struct global *g, struct incident *i, const struct person *p,
+                        const char *reason)
 {
     size_t marks_n = i->marks.n;
     struct str winner;
@@ -245,9 +247,9 @@ static void page_incoming(struct global *g, struct incident *i, const struct shi
         /* The person was already paged in this step, so only their canceled notification rules are
          * restarted. This happens only once, at the moment of the change. */
         (void)snprintf(reason, sizeof(reason), "%s", m->reason);
-        if (m->done && m->due_wall_ms == 0 && strstr(reason, REMINDER) == NULL &&
+        if (m->done && m->due_wall_ms == 0 && strstr(reason, REMINDER_SUFFIX) == NULL &&
             c->wall_ms == node_now(g).wall_ms)
-            bind(g, i, p, reason);
+            page_person(g, i, p, reason);
         return;
     }
     /* If the change happened before the current step, the person may have been paged for it
@@ -260,7 +262,7 @@ static void page_incoming(struct global *g, struct incident *i, const struct shi
     }
     if (request != NULL)
         (void)snprintf(reason, sizeof(reason), RESPONDER_REASON "%u", request->n);
-    bind(g, i, p, reason);
+    page_person(g, i, p, reason);
 }
 
 /* Applies the shift changes of the schedules in `reach` to the incident, and then clears

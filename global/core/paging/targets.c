@@ -114,22 +114,22 @@ void notified_read(const struct json_view *o, struct notified *t)
 
 #define REASON_MAX 64
 
-struct named_target {
+struct resolved_target {
     struct str text; /* A receiver name, or USER/RECEIVER. */
     const struct person *person;
     int64_t after_ms;  /* Delay of the person's notification rule. */
     unsigned reminder; /* Number of the person's earlier rules that use the same receiver. */
 };
 
-struct named {
-    struct named_target *v;
+struct target_list {
+    struct resolved_target *v;
     size_t n, cap;
-    struct arena *texts; /* Holds the USER/RECEIVER strings. NULL if no target is a user. */
+    struct arena *strings; /* Holds the USER/RECEIVER strings. NULL if no target is a user. */
 };
 
-static void named_clear(struct named *t)
+static void target_list_clear(struct target_list *t)
 {
-    arena_free(t->texts);
+    arena_free(t->strings);
     VEC_CLEAR(t);
 }
 
@@ -144,21 +144,22 @@ static unsigned reminder_of(const struct person *p, size_t rule)
 
 /* Returns the page reason for the target. A reminder gets a suffix, because pages to the same
  * target are distinguished by their reason. */
-static const char *reason_of(const struct named_target *t, const char *reason, char ret[REASON_MAX])
+static const char *reason_of(const struct resolved_target *t, const char *reason,
+                             char ret[REASON_MAX])
 {
     if (t->reminder == 0)
         return reason;
-    (void)snprintf(ret, REASON_MAX, "%s" REMINDER "%u", reason, t->reminder);
+    (void)snprintf(ret, REASON_MAX, "%s" REMINDER_SUFFIX "%u", reason, t->reminder);
     return ret;
 }
 
-static void name_person(const struct person *p, struct named *ret)
+static void add_person(const struct person *p, struct target_list *ret)
 {
-    if (ret->texts == NULL)
-        ret->texts = arena_new(1024);
+    if (ret->strings == NULL)
+        ret->strings = arena_new(1024);
     for (size_t i = 0; i < p->rules_n; i++)
-        *VEC_PUSH(ret) = (struct named_target){
-            .text = arena_fmt(ret->texts, STR_FMT "/" STR_FMT, STR_ARG(p->user.name),
+        *VEC_PUSH(ret) = (struct resolved_target){
+            .text = arena_fmt(ret->strings, STR_FMT "/" STR_FMT, STR_ARG(p->user.name),
                               STR_ARG(p->rules[i].receiver->name)),
             .person = p,
             .after_ms = p->rules[i].after_ms,
@@ -167,20 +168,20 @@ static void name_person(const struct person *p, struct named *ret)
 
 /* Adds the targets for a receiver, a person or a schedule, of which at most one is not NULL. Adds
  * nothing if the schedule has no one on call. */
-static void name_holder(const struct global *g, const struct receiver *receiver,
-                        const struct person *person, const struct schedule *schedule,
-                        struct named *ret)
+static void add_recipient(const struct global *g, const struct receiver *receiver,
+                          const struct person *person, const struct schedule *schedule,
+                          struct target_list *ret)
 {
     if (schedule != NULL)
         person = on_call(g, schedule).person;
     if (receiver != NULL)
-        *VEC_PUSH(ret) = (struct named_target){.text = receiver->name};
+        *VEC_PUSH(ret) = (struct resolved_target){.text = receiver->name};
     else if (person != NULL)
-        name_person(person, ret);
+        add_person(person, ret);
 }
 
-static void name_targets(const struct global *g, const struct team *team,
-                         const struct policy_step *step, int depth, struct named *ret)
+static void add_step_targets(const struct global *g, const struct team *team,
+                             const struct policy_step *step, int depth, struct target_list *ret)
 {
     for (size_t n = 0; n < step->targets_n; n++) {
         const struct policy_target *t = &step->targets[n];
@@ -189,11 +190,11 @@ static void name_targets(const struct global *g, const struct team *team,
         /* A parent target pages the first step of the parent team's policy. That step may have a
          * parent target too, so the recursion depth is limited. */
         if (t->kind == TARGET_PARENT && depth < TEAM_DEPTH_MAX && team->parent != NULL)
-            name_targets(g, team->parent, &team->parent->policy->steps[0], depth + 1, ret);
+            add_step_targets(g, team->parent, &team->parent->policy->steps[0], depth + 1, ret);
         else if (role != NULL)
-            name_holder(g, role->receiver, role->person, role->schedule, ret);
+            add_recipient(g, role->receiver, role->person, role->schedule, ret);
         else
-            name_holder(g, t->receiver, t->person, t->schedule, ret);
+            add_recipient(g, t->receiver, t->person, t->schedule, ret);
     }
 }
 
@@ -210,8 +211,8 @@ const struct receiver *target_receiver(const struct global_config *c, struct str
     return p != NULL ? receivers_find(&c->receivers, str_sub(target, slash + 1, target.n)) : r;
 }
 
-static void name_at(const struct global *g, const struct incident *i, const struct position *at,
-                    struct named *ret)
+static void resolve_position(const struct global *g, const struct incident *i,
+                             const struct position *at, struct target_list *ret)
 {
     const struct team *team = escalate_team(g, i, at->phase);
     const struct person *acker = at->to_acker ? new_alerts_last_acker(g, i) : NULL;
@@ -219,35 +220,35 @@ static void name_at(const struct global *g, const struct incident *i, const stru
     size_t step = (size_t)max_i64(0, at->step);
 
     if (acker != NULL)
-        name_person(acker, ret);
+        add_person(acker, ret);
     if (at->to_acker)
         return;
-    name_targets(g, team, &p->steps[step < p->steps_n ? step : p->steps_n - 1], 0, ret);
+    add_step_targets(g, team, &p->steps[step < p->steps_n ? step : p->steps_n - 1], 0, ret);
 }
 
-bool targets_name(const struct global *g, const struct team *team, struct str target)
+bool targets_policy_includes(const struct global *g, const struct team *team, struct str target)
 {
-    struct named named = {0};
+    struct target_list targets = {0};
     bool any = false;
 
     for (size_t step = 0; step < team->policy->steps_n; step++)
-        name_targets(g, team, &team->policy->steps[step], 0, &named);
-    VEC_EACH (&named, const struct named_target, t)
+        add_step_targets(g, team, &team->policy->steps[step], 0, &targets);
+    VEC_EACH (&targets, const struct resolved_target, t)
         any |= str_eq(t->text, target);
-    named_clear(&named);
+    target_list_clear(&targets);
     return any;
 }
 
 size_t targets_first_step_without(const struct global *g, const struct team *team, struct str user)
 {
     for (size_t step = 0; user.n > 0 && step < team->policy->steps_n; step++) {
-        struct named named = {0};
+        struct target_list targets = {0};
         bool names_others = false;
 
-        name_targets(g, team, &team->policy->steps[step], 0, &named);
-        VEC_EACH (&named, const struct named_target, t)
+        add_step_targets(g, team, &team->policy->steps[step], 0, &targets);
+        VEC_EACH (&targets, const struct resolved_target, t)
             names_others |= t->person == NULL || !str_eq(t->person->user.name, user);
-        named_clear(&named);
+        target_list_clear(&targets);
         if (names_others)
             return step;
     }
@@ -263,19 +264,19 @@ static bool was_reached(const struct incident *i, const struct notified_receiver
 
 /* Returns whether the step immediately pages a target that has not been paged in this lap. If
  * `accepted` is true, a target that was paged but not reached also counts. */
-static bool any_new(const struct global *g, const struct incident *i, const struct team *team,
-                    size_t step, bool accepted)
+static bool step_has_new_target(const struct global *g, const struct incident *i,
+                                const struct team *team, size_t step, bool accepted)
 {
-    struct named named = {0};
+    struct target_list targets = {0};
     bool any = false;
 
-    name_targets(g, team, &team->policy->steps[step], 0, &named);
-    VEC_EACH (&named, const struct named_target, t) {
+    add_step_targets(g, team, &team->policy->steps[step], 0, &targets);
+    VEC_EACH (&targets, const struct resolved_target, t) {
         const struct notified_receiver *before = notified_find(&i->notified, t->text);
 
         any |= t->after_ms == 0 && (before == NULL || (accepted && !was_reached(i, before)));
     }
-    named_clear(&named);
+    target_list_clear(&targets);
     return any;
 }
 
@@ -286,7 +287,7 @@ bool targets_owe_new_owner(const struct global *g, const struct incident *i)
     size_t taken = whole ? p->steps_n : (size_t)(i->at.step + 1);
 
     for (size_t step = 0; step < taken && step < p->steps_n; step++) {
-        if (any_new(g, i, i->team, step, false))
+        if (step_has_new_target(g, i, i->team, step, false))
             return true;
     }
     /* The root team's policy repeats without limit, so an incident that comes from the root team
@@ -295,7 +296,7 @@ bool targets_owe_new_owner(const struct global *g, const struct incident *i)
                               i->at.round - i->at.first_round > p->repeat);
 }
 
-bool targets_handed_over(const struct incident *i, const struct position *at)
+bool targets_owner_changed(const struct incident *i, const struct position *at)
 {
     return i->at.step < 0 && at->lap == i->at.lap && i->notified.n > 0;
 }
@@ -304,7 +305,7 @@ size_t targets_first_step(const struct global *g, const struct incident *i, cons
 {
     size_t step = 0;
 
-    while (step + 1 < team->policy->steps_n && !any_new(g, i, team, step, true))
+    while (step + 1 < team->policy->steps_n && !step_has_new_target(g, i, team, step, true))
         step++;
     return step;
 }
@@ -313,8 +314,8 @@ size_t targets_first_step(const struct global *g, const struct incident *i, cons
 
 /* Adds a mark for the target, and returns it or NULL if the list is full. If a mark from an earlier
  * step is still pending, it keeps its due time, unless the new rule has no delay. */
-static struct mark *owe(const struct global *g, struct incident *i, const struct named_target *t,
-                        const char *step_reason)
+static struct mark *add_target_mark(const struct global *g, struct incident *i,
+                                    const struct resolved_target *t, const char *step_reason)
 {
     char text[REASON_MAX];
     const char *reason = reason_of(t, step_reason, text);
@@ -344,10 +345,10 @@ int64_t mark_due_mono(const struct global *g, struct mark *m)
 
 static unsigned reminder_number(const char *reason)
 {
-    const char *at = strstr(reason, REMINDER);
+    const char *at = strstr(reason, REMINDER_SUFFIX);
     uint64_t n = 0;
 
-    return at != NULL && str_to_u64(str_from(at + strlen(REMINDER)), &n) ? (unsigned)n : 0;
+    return at != NULL && str_to_u64(str_from(at + strlen(REMINDER_SUFFIX)), &n) ? (unsigned)n : 0;
 }
 
 static bool is_due(const struct global *g, struct mark *m)
@@ -356,22 +357,22 @@ static bool is_due(const struct global *g, struct mark *m)
 }
 
 /* Returns whether `b` is a later reminder of the same page as `a`. */
-static bool comes_after(const struct mark *a, const struct mark *b)
+static bool is_later_reminder(const struct mark *a, const struct mark *b)
 {
-    const char *end = strstr(a->reason, REMINDER);
+    const char *end = strstr(a->reason, REMINDER_SUFFIX);
     size_t n = end != NULL ? (size_t)(end - a->reason) : strlen(a->reason);
 
     return strcmp(a->target, b->target) == 0 && strncmp(a->reason, b->reason, n) == 0 &&
-           strncmp(b->reason + n, REMINDER, strlen(REMINDER)) == 0 &&
+           strncmp(b->reason + n, REMINDER_SUFFIX, strlen(REMINDER_SUFFIX)) == 0 &&
            reminder_number(b->reason) > reminder_number(a->reason);
 }
 
-static bool is_overtaken(const struct global *g, struct incident *i, struct mark *m)
+static bool is_superseded(const struct global *g, struct incident *i, struct mark *m)
 {
     if (m->done || !is_due(g, m))
         return false;
     VEC_EACH (&i->marks, struct mark, later) {
-        if (comes_after(m, later) && is_due(g, later))
+        if (is_later_reminder(m, later) && is_due(g, later))
             return true;
     }
     return false;
@@ -379,7 +380,7 @@ static bool is_overtaken(const struct global *g, struct incident *i, struct mark
 
 /* A superseded reminder is removed instead of being marked as done, because other nodes would take
  * "done" to mean that a page was accepted. */
-void reminders_thin(const struct global *g, struct incident *i)
+void marks_prune_reminders(const struct global *g, struct incident *i)
 {
     for (size_t n = i->marks.n; n-- > 0;) {
         struct mark *m = &i->marks.v[n];
@@ -387,14 +388,14 @@ void reminders_thin(const struct global *g, struct incident *i)
         for (size_t k = 0; k < i->marks.n && m->failed; k++) {
             struct mark *later = &i->marks.v[k];
 
-            later->failed = later->failed || (!later->done && comes_after(m, later));
+            later->failed = later->failed || (!later->done && is_later_reminder(m, later));
         }
-        if (is_overtaken(g, i, m))
+        if (is_superseded(g, i, m))
             mark_remove(i, n);
     }
 }
 
-void marks_leave_step(const struct global *g, struct incident *i, bool goes_on)
+void marks_leave_step(const struct global *g, struct incident *i, bool policy_continues)
 {
     size_t kept = 0;
 
@@ -404,7 +405,7 @@ void marks_leave_step(const struct global *g, struct incident *i, bool goes_on)
         (void)target_receiver(node_config(g), str_from(m->target), &p);
         if (responder_waits(i, m->reason) ||
             (!m->done && !m->failed &&
-             (is_responder_reason(m->reason) || (goes_on && p != NULL)))) {
+             (is_responder_reason(m->reason) || (policy_continues && p != NULL)))) {
             i->marks.v[kept++] = *m;
             continue;
         }
@@ -414,15 +415,16 @@ void marks_leave_step(const struct global *g, struct incident *i, bool goes_on)
     i->marks.n = kept;
 }
 
-void targets_bind(const struct global *g, struct incident *i, const char *reason, bool handed_over)
+void targets_bind(const struct global *g, struct incident *i, const char *reason,
+                  bool owner_changed)
 {
-    struct named named = {0};
+    struct target_list targets = {0};
 
-    name_at(g, i, &i->at, &named);
-    VEC_EACH (&named, const struct named_target, t) {
+    resolve_position(g, i, &i->at, &targets);
+    VEC_EACH (&targets, const struct resolved_target, t) {
         const struct notified_receiver *before =
-            handed_over ? notified_find(&i->notified, t->text) : NULL;
-        struct mark *m = owe(g, i, t, reason);
+            owner_changed ? notified_find(&i->notified, t->text) : NULL;
+        struct mark *m = add_target_mark(g, i, t, reason);
 
         if (m != NULL && before != NULL) {
             m->done = was_reached(i, before);
@@ -430,33 +432,34 @@ void targets_bind(const struct global *g, struct incident *i, const char *reason
         }
         notified_add(&i->notified, t->text, false);
     }
-    i->in_vain = named.n == 0 ? i->in_vain + 1 : 0;
-    named_clear(&named);
+    i->in_vain = targets.n == 0 ? i->in_vain + 1 : 0;
+    target_list_clear(&targets);
 }
 
 void targets_bind_person(const struct global *g, struct incident *i, const struct person *p,
                          const char *reason)
 {
-    struct named named = {0};
+    struct target_list targets = {0};
 
-    name_person(p, &named);
-    VEC_EACH (&named, const struct named_target, t) {
-        (void)owe(g, i, t, reason);
+    add_person(p, &targets);
+    VEC_EACH (&targets, const struct resolved_target, t) {
+        (void)add_target_mark(g, i, t, reason);
         notified_add(&i->notified, t->text, false);
     }
-    named_clear(&named);
+    target_list_clear(&targets);
 }
 
 bool targets_replace(const struct global *g, struct incident *i, struct str gone, struct str reason)
 {
     /* Copy the mark, because adding marks may move the array. Its strings stay valid. */
     struct mark was = *mark_find(i, gone, reason);
-    struct named named = {0};
+    struct target_list targets = {0};
     bool any = false;
 
-    name_at(g, i, &i->at, &named);
-    VEC_EACH (&named, const struct named_target, t) {
-        struct mark *m = mark_find(i, t->text, reason) == NULL ? owe(g, i, t, was.reason) : NULL;
+    resolve_position(g, i, &i->at, &targets);
+    VEC_EACH (&targets, const struct resolved_target, t) {
+        struct mark *m =
+            mark_find(i, t->text, reason) == NULL ? add_target_mark(g, i, t, was.reason) : NULL;
 
         if (m == NULL)
             continue;
@@ -464,7 +467,7 @@ bool targets_replace(const struct global *g, struct incident *i, struct str gone
         notified_add(&i->notified, t->text, false);
         any = true;
     }
-    named_clear(&named);
+    target_list_clear(&targets);
     return any;
 }
 
@@ -477,8 +480,8 @@ bool targets_exist(const struct global_config *c, const char *whom, struct str n
     return strcmp(whom, "team") == 0 && global_config_find_team(c, name) != NULL;
 }
 
-static void name_called(const struct global *g, const char *whom, struct str name,
-                        struct named *ret)
+static void resolve_request(const struct global *g, const char *whom, struct str name,
+                            struct target_list *ret)
 {
     const struct global_config *c = node_config(g);
 
@@ -487,68 +490,68 @@ static void name_called(const struct global *g, const char *whom, struct str nam
     if (strcmp(whom, "team") == 0) {
         const struct team *team = global_config_find_team(c, name);
 
-        name_targets(g, team, &team->policy->steps[0], 0, ret);
+        add_step_targets(g, team, &team->policy->steps[0], 0, ret);
     } else {
-        name_holder(g, NULL, global_config_find_user(c, name),
-                    strcmp(whom, "schedule") == 0 ? global_config_find_schedule(c, name) : NULL,
-                    ret);
+        add_recipient(g, NULL, global_config_find_user(c, name),
+                      strcmp(whom, "schedule") == 0 ? global_config_find_schedule(c, name) : NULL,
+                      ret);
     }
 }
 
-bool targets_call_names(const struct global *g, const char *whom, struct str name,
-                        struct str target)
+bool targets_request_includes(const struct global *g, const char *whom, struct str name,
+                              struct str target)
 {
-    struct named named = {0};
+    struct target_list targets = {0};
     bool any = false;
 
-    name_called(g, whom, name, &named);
-    VEC_EACH (&named, const struct named_target, t)
+    resolve_request(g, whom, name, &targets);
+    VEC_EACH (&targets, const struct resolved_target, t)
         any |= str_eq(t->text, target);
-    named_clear(&named);
+    target_list_clear(&targets);
     return any;
 }
 
 bool targets_call(const struct global *g, struct incident *i, const char *whom, struct str name,
                   const char *reason, bool own)
 {
-    struct named named = {0};
+    struct target_list targets = {0};
     bool any;
 
-    name_called(g, whom, name, &named);
-    any = named.n > 0;
-    VEC_EACH (&named, const struct named_target, t) {
+    resolve_request(g, whom, name, &targets);
+    any = targets.n > 0;
+    VEC_EACH (&targets, const struct resolved_target, t) {
         char text[REASON_MAX];
         struct mark *m;
 
         if (reason == NULL || mark_find(i, t->text, str_from(reason_of(t, reason, text))) != NULL)
             continue;
-        m = owe(g, i, t, reason);
+        m = add_target_mark(g, i, t, reason);
         if (m != NULL)
             m->own = own;
         notified_add(&i->notified, t->text, false);
     }
-    named_clear(&named);
+    target_list_clear(&targets);
     return any;
 }
 
-void targets_again(const struct global *g, struct incident *i, const char *reason,
-                   const char *reason_again)
+void targets_page_again(const struct global *g, struct incident *i, const char *reason,
+                        const char *reason_again)
 {
-    struct named named = {0};
+    struct target_list targets = {0};
 
-    name_at(g, i, &i->at, &named);
-    VEC_EACH (&named, const struct named_target, t) {
+    resolve_position(g, i, &i->at, &targets);
+    VEC_EACH (&targets, const struct resolved_target, t) {
         bool had_one = mark_find(i, t->text, str_from(reason)) != NULL;
 
         if (t->after_ms == 0 && t->reminder == 0)
             (void)mark_add(i, t->text, had_one ? reason_again : reason, true);
     }
-    named_clear(&named);
+    target_list_clear(&targets);
 }
 
 /* ---- API output ---- */
 
-static bool is_same(const struct named_target *a, const struct named_target *b)
+static bool is_same(const struct resolved_target *a, const struct resolved_target *b)
 {
     return a->person != NULL ? a->person == b->person : str_eq(a->text, b->text);
 }
@@ -556,12 +559,12 @@ static bool is_same(const struct named_target *a, const struct named_target *b)
 void targets_put(struct json_writer *w, const char *key, const struct global *g,
                  const struct incident *i, const struct position *at)
 {
-    struct named named = {0};
+    struct target_list targets = {0};
 
-    name_at(g, i, at, &named);
+    resolve_position(g, i, at, &targets);
     json_key_array(w, key);
-    VEC_EACH (&named, const struct named_target, t) {
-        const struct named_target *first = named.v;
+    VEC_EACH (&targets, const struct resolved_target, t) {
+        const struct resolved_target *first = targets.v;
 
         while (!is_same(first, t))
             first++;
@@ -569,5 +572,5 @@ void targets_put(struct json_writer *w, const char *key, const struct global *g,
             json_add_str(w, t->person != NULL ? t->person->user.name : t->text);
     }
     json_close_array(w);
-    named_clear(&named);
+    target_list_clear(&targets);
 }

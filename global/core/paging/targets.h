@@ -12,7 +12,7 @@
 
 /* Appended to a page reason, followed by a number, when a person's notification rules use the same
  * receiver more than once. */
-#define REMINDER ":reminder:"
+#define REMINDER_SUFFIX ":reminder:"
 
 struct global;
 struct global_config;
@@ -27,7 +27,7 @@ struct team;
 /* Removes redundant reminders. If several reminders of one page are due together, for example after
  * a receiver outage or after an acknowledgement has ended, only the last is kept. If a page was
  * permanently rejected, its later reminders are marked as failed too. */
-void reminders_thin(const struct global *g, struct incident *i);
+void marks_prune_reminders(const struct global *g, struct incident *i);
 
 /* Returns the receiver of a target, or NULL if it is not in the configuration. A target is either a
  * receiver name or USER/RECEIVER. Unless `ret_person` is NULL, *ret_person is set to the user, or
@@ -44,7 +44,7 @@ void marks_cancel_pending(struct incident *i);
 /* Removes the marks of the current step before the next step is taken. The marks of added
  * responders are kept. If the policy continues, the marks for users' pending notification rules are
  * kept too. */
-void marks_leave_step(const struct global *g, struct incident *i, bool goes_on);
+void marks_leave_step(const struct global *g, struct incident *i, bool policy_continues);
 /* Returns when the mark's page is due, or 0 if it has no delay. */
 int64_t mark_due_mono(const struct global *g, struct mark *m);
 /* Returns the mark for this target and reason, or NULL if there is none. */
@@ -66,21 +66,22 @@ void notified_read(const struct json_view *o, struct notified *t);
 bool targets_owe_new_owner(const struct global *g, const struct incident *i);
 /* Returns whether the step at `at`, which is about to be claimed, is the first step after a change
  * of owner. */
-bool targets_handed_over(const struct incident *i, const struct position *at);
+bool targets_owner_changed(const struct incident *i, const struct position *at);
 /* Returns the step at which a new owner's policy starts. Steps whose targets have all been reached
  * already are skipped, except for the last step. */
 size_t targets_first_step(const struct global *g, const struct incident *i,
                           const struct team *team);
 /* Returns whether any step of the team's policy currently pages this target. */
-bool targets_name(const struct global *g, const struct team *team, struct str target);
+bool targets_policy_includes(const struct global *g, const struct team *team, struct str target);
 /* Returns the first step that pages anyone other than `user`, or 0 if there is no such step. */
 size_t targets_first_step_without(const struct global *g, const struct team *team, struct str user);
 /* Adds a mark for each of the person's notification rules. */
 void targets_bind_person(const struct global *g, struct incident *i, const struct person *p,
                          const char *reason);
-/* Adds the marks for the current step. If `handed_over` is true, this is the first step of a new
+/* Adds the marks for the current step. If `owner_changed` is true, this is the first step of a new
  * owner, and targets that have already been reached are not paged again. */
-void targets_bind(const struct global *g, struct incident *i, const char *reason, bool handed_over);
+void targets_bind(const struct global *g, struct incident *i, const char *reason,
+                  bool owner_changed);
 /* Replaces a pending page whose receiver is no longer configured, by adding marks for the step's
  * current targets. Returns false if all of those targets already have a mark. */
 bool targets_replace(const struct global *g, struct incident *i, struct str gone,
@@ -88,8 +89,8 @@ bool targets_replace(const struct global *g, struct incident *i, struct str gone
 /* Adds marks to page the targets of the current step again, without their delayed notification
  * rules. The marks use `reason`, or `reason_again` for a target that already has a mark for
  * `reason`. */
-void targets_again(const struct global *g, struct incident *i, const char *reason,
-                   const char *reason_again);
+void targets_page_again(const struct global *g, struct incident *i, const char *reason,
+                        const char *reason_again);
 /* Adds the marks for a responder request. `whom` is "user", "schedule" (the person on call) or
  * "team" (the targets of its first step). Returns false if there is no one to page. If `reason` is
  * NULL, it only performs that check and adds no marks. */
@@ -97,8 +98,8 @@ bool targets_call(const struct global *g, struct incident *i, const char *whom, 
                   const char *reason, bool own);
 /* Returns whether a responder request for `whom` and `name` would page this target if it were made
  * now. */
-bool targets_call_names(const struct global *g, const char *whom, struct str name,
-                        struct str target);
+bool targets_request_includes(const struct global *g, const char *whom, struct str name,
+                              struct str target);
 bool targets_exist(const struct global_config *c, const char *whom, struct str name);
 /* Writes the names of the users and receivers that the step at `at` pages, as a JSON array under
  * `key`. */

@@ -22,7 +22,7 @@ _Static_assert(sizeof(((struct undelivered *)0)->page) == DEDUP_KEY_N + 1, "a ke
 
 /* Returns whether this node creates the incident's marks. The other nodes receive them through its
  * mirror. */
-static bool pages_here(const struct global *g, const struct incident *i)
+static bool is_paging_node(const struct global *g, const struct incident *i)
 {
     struct str winner;
 
@@ -35,7 +35,7 @@ static struct str base_reason(struct str reason)
     for (size_t n = 0; n < reason.n; n++) {
         struct str rest = str_sub(reason, n, reason.n);
 
-        if (str_starts(rest, STR(REMINDER)) || str_starts(rest, STR(REDIAL)))
+        if (str_starts(rest, STR(REMINDER_SUFFIX)) || str_starts(rest, STR(REDIAL_SUFFIX)))
             return str_sub(reason, 0, n);
     }
     return reason;
@@ -58,8 +58,8 @@ static bool shares_rules(struct str reason, const struct mark *m)
 /* Returns whether the mark is a usable contact method for `who`. It must belong to the same run of
  * notification rules as `reason`, and must be neither failed nor outdated. Sets *ret_wakes to
  * whether the method can wake the person. */
-static bool is_way(const struct global *g, const struct incident *i, const struct mark *m,
-                   const struct person *who, struct str reason, bool *ret_wakes)
+static bool is_usable_method(const struct global *g, const struct incident *i, const struct mark *m,
+                             const struct person *who, struct str reason, bool *ret_wakes)
 {
     const struct person *person = NULL;
     const struct receiver *r = target_receiver(node_config(g), str_from(m->target), &person);
@@ -91,7 +91,7 @@ static bool use_next_method(struct global *g, struct incident *i, const struct p
     bool next_wakes = false, wakes;
 
     VEC_EACH (&i->marks, struct mark, m) {
-        if (!is_way(g, i, m, who, reason, &wakes) || str_eq_c(target, m->target))
+        if (!is_usable_method(g, i, m, who, reason, &wakes) || str_eq_c(target, m->target))
             continue;
         if (mark_due_mono(g, m) <= node_now(g).mono_ms) {
             if (wakes)
@@ -111,13 +111,14 @@ static bool use_next_method(struct global *g, struct incident *i, const struct p
     return true;
 }
 
-void person_hurry(struct global *g, struct incident *i, struct str target, struct str reason)
+void person_use_next_method(struct global *g, struct incident *i, struct str target,
+                            struct str reason)
 {
     const struct person *who = NULL;
     char *base;
 
     (void)target_receiver(node_config(g), target, &who);
-    if (who == NULL || !pages_here(g, i) || use_next_method(g, i, who, target, reason) ||
+    if (who == NULL || !is_paging_node(g, i) || use_next_method(g, i, who, target, reason) ||
         !is_firing_again(reason) || mark_find(i, target, reason) == NULL)
         return;
     /* The person's notification rules had all run before the resolved notification, so start them
@@ -137,10 +138,10 @@ static bool is_worth_waiting_for(const struct global *g, const struct mark *m)
     const struct person *person;
     const struct receiver *r = target_receiver(node_config(g), str_from(m->target), &person);
 
-    if (strstr(m->reason, REDIAL) != NULL)
+    if (strstr(m->reason, REDIAL_SUFFIX) != NULL)
         return true;
     return person != NULL && person->rules_n > 0 && person->rules[0].receiver == r &&
-           strstr(m->reason, REMINDER) == NULL;
+           strstr(m->reason, REMINDER_SUFFIX) == NULL;
 }
 
 /* Reminders, and the delayed notification rules of people from earlier steps, do not delay the next
@@ -173,21 +174,21 @@ bool round_reached_someone(const struct global *g, const struct incident *i)
 /* ---- handling delivery reports ---- */
 
 /* Schedules a second call to a busy line. Each integration of a receiver is redialed separately.
- * REDIAL is inserted before any reminder suffix, because the reminder would otherwise supersede the
- * redial. */
+ * The redial suffix is inserted before any reminder suffix, because the reminder would otherwise
+ * supersede the redial. */
 static void redial(struct global *g, struct incident *i, const struct delivery *d, struct arena *a)
 {
     struct str base = base_reason(str_from(d->reason));
     const char *entry = d->integration > 0 ? arena_fmt(a, ":%u", d->integration).p : "";
     struct str reason =
-        arena_fmt(a, STR_FMT REDIAL "%s%s", STR_ARG(base), entry, d->reason + base.n);
+        arena_fmt(a, STR_FMT REDIAL_SUFFIX "%s%s", STR_ARG(base), entry, d->reason + base.n);
     struct mark *m = mark_find(i, str_from(d->target), reason);
 
     /* The existing mark is a redial from the previous step that was sent during this step, so use a
      * different reason. */
     if (m != NULL && m->done)
-        reason =
-            arena_fmt(a, STR_FMT REDIAL "%s:again%s", STR_ARG(base), entry, d->reason + base.n);
+        reason = arena_fmt(a, STR_FMT REDIAL_SUFFIX "%s:again%s", STR_ARG(base), entry,
+                           d->reason + base.n);
     if (mark_find(i, str_from(d->target), reason) != NULL)
         return;
     m = mark_add(i, str_from(d->target), reason.p, true);
@@ -210,8 +211,8 @@ static void react(struct global *g, struct incident *i, const struct delivery *d
 {
     if (!still_matters(i, d))
         return;
-    person_hurry(g, i, str_from(d->target), str_from(d->reason));
-    if (d->busy && strstr(d->reason, REDIAL) == NULL)
+    person_use_next_method(g, i, str_from(d->target), str_from(d->reason));
+    if (d->busy && strstr(d->reason, REDIAL_SUFFIX) == NULL)
         redial(g, i, d, a);
 }
 
@@ -222,7 +223,7 @@ static bool handles_reports(const struct global *g, const struct incident *i)
 {
     struct str winner;
 
-    return pages_here(g, i) && escalate_pager(g, i, &winner) != PAGER_NONE;
+    return is_paging_node(g, i) && escalate_pager(g, i, &winner) != PAGER_NONE;
 }
 
 /* Rechecks a failure that another node has handled. During a network partition, that node may have
@@ -233,7 +234,7 @@ static void review_peer_reaction(struct global *g, struct incident *i, struct de
 
     d->handled_by_peer = false;
     if (m != NULL && mark_reached_nobody(i, m) && still_matters(i, d) && handles_reports(g, i))
-        person_hurry(g, i, str_from(d->target), str_from(d->reason));
+        person_use_next_method(g, i, str_from(d->target), str_from(d->reason));
 }
 
 void undelivered_review(struct global *g, struct incident *i, struct out *out)
@@ -260,7 +261,7 @@ void undelivered_review(struct global *g, struct incident *i, struct out *out)
     }
 }
 
-void undelivered_take(struct global *g, const struct undelivered *u, struct out *out)
+void undelivered_record(struct global *g, const struct undelivered *u, struct out *out)
 {
     struct incident *i = incident_get(g, str_from(u->incident));
 

@@ -8,7 +8,7 @@
 
 #include <stdbool.h>
 
-#define REDIAL ":redial" /* Added to the page reason of the second call to a busy line. */
+#define REDIAL_SUFFIX ":redial" /* Added to the page reason of the second call to a busy line. */
 #define REDIAL_AFTER_MS (30 * MS_PER_S)
 
 struct global;
@@ -26,7 +26,7 @@ struct undelivered {
 };
 
 /* Records a report of an undelivered page, which either this node or another node has received. */
-void undelivered_take(struct global *g, const struct undelivered *u, struct out *out);
+void undelivered_record(struct global *g, const struct undelivered *u, struct out *out);
 /* Reacts to each recorded delivery failure that no node has handled yet. Only the paging node
  * reacts. */
 void undelivered_review(struct global *g, struct incident *i, struct out *out);
@@ -38,4 +38,5 @@ bool step_reached_nobody(const struct global *g, const struct incident *i);
 bool round_reached_someone(const struct global *g, const struct incident *i);
 /* Makes the person's next contact method due after a page has failed, unless another method that
  * can wake them is already in use. Does nothing for a shared receiver. */
-void person_hurry(struct global *g, struct incident *i, struct str target, struct str reason);
+void person_use_next_method(struct global *g, struct incident *i, struct str target,
+                            struct str reason);

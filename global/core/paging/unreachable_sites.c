@@ -53,7 +53,7 @@ static int64_t silent_mono(const struct site *site)
 /* Returns when the site will have been out of contact for a whole term of paging duty. After
  * startup, a node waits for at least one term, so that it learns of acknowledgements before it
  * pages. */
-static int64_t unheard_mono(const struct global *g, const struct site *site)
+static int64_t unreachable_mono(const struct global *g, const struct site *site)
 {
     int64_t earlier_ms = max_i64(0, silent_after_ms(g) - DUTY_LEASE_MS);
 
@@ -128,7 +128,7 @@ int64_t unreachable_run(struct global *g, struct out *out)
     fallback = first_live_node(g);
     t->check_mono_ms = node_now(g).mono_ms + min_i64(DUTY_LEASE_MS, silent_after_ms(g));
     for (struct site *site = site_first(g); site != NULL; site = site_next(site)) {
-        int64_t at = unheard_mono(g, site);
+        int64_t at = unreachable_mono(g, site);
 
         if (TAILQ_EMPTY(&site->streams)) { /* The site has been deleted. */
             set_pager(g, site, STR(""), out);
@@ -163,7 +163,7 @@ static bool has_unsuppressed(const struct first_holding *first)
 
 /* Returns the incident's first site with unsuppressed alerts if all such sites are unreachable.
  * Otherwise returns NULL. */
-static const struct site *first_site(const struct global *g, const struct incident *i)
+static const struct site *first_unreachable_site(const struct global *g, const struct incident *i)
 {
     const struct site *found = NULL;
 
@@ -181,7 +181,7 @@ static const struct site *first_site(const struct global *g, const struct incide
 
 bool incident_is_unreachable(const struct global *g, const struct incident *i)
 {
-    return first_site(g, i) != NULL;
+    return first_unreachable_site(g, i) != NULL;
 }
 
 /* After a restart, a node does not remember the last duty holder, but it knows whether it claimed
@@ -189,7 +189,7 @@ bool incident_is_unreachable(const struct global *g, const struct incident *i)
  * could each wait for the other to page. */
 struct str unreachable_pager(const struct global *g, const struct incident *i)
 {
-    const struct site *site = first_site(g, i);
+    const struct site *site = first_unreachable_site(g, i);
 
     return str_from(i->claim == CLAIM_RESTORED && last_holder(site).n == 0
                         ? node_name(g)
