@@ -50,7 +50,8 @@ static void put_register(struct json_writer *w, const struct member *m)
     json_close_array(w);
 }
 
-/* This node's firing registers in the buckets that differ, DIGEST_ANSWER_BUCKETS of them. */
+/* Writes the "have" object, which lists this node's firing alerts in up to DIGEST_ANSWER_BUCKETS of
+ * the buckets that differ. */
 static void put_have(struct json_writer *w, const struct stream *s,
                      const uint64_t theirs[DIGEST_BUCKETS], const uint64_t ours[DIGEST_BUCKETS])
 {

@@ -1,4 +1,6 @@
-/* POST /federation/v1/digests: compares the firing registers of a stream with what its edge has. */
+/* Handles POST /federation/v1/digests. An edge sends checksums of its firing alerts, grouped into
+ * buckets by fingerprint. This node compares them with its own copy of the stream and returns its
+ * alerts in the buckets that differ, so that the edge can repair the difference. */
 #pragma once
 
 #include "common/core/engine/engine.h"

@@ -1,4 +1,4 @@
-/* The metrics of the federation endpoints. */
+/* Owns the counters of the federation endpoints and exports them as metrics. */
 #pragma once
 
 #include "common/base/base.h"

@@ -16,11 +16,12 @@
 
 #define HEARTBEAT_BYTES_MAX KIB(64)
 
-#define HEARD_MAX_MS MS_PER_H /* of another node, ago: longer is never */
+/* An edge's contact with another global node is ignored if it is older than this. */
+#define HEARD_MAX_MS MS_PER_H
 
 struct heartbeat {
     uint64_t epoch, high, firing;
-    int64_t wall_ms, corrected_ms; /* 0: an edge of an earlier version */
+    int64_t wall_ms, corrected_ms; /* Both are 0 if the edge is too old to report its clock. */
     bool settled;
     struct str boot, holder, granter;
     struct {
@@ -49,7 +50,8 @@ static int read_echo(const struct json_view *o, struct heartbeat *h, struct err 
     return 0;
 }
 
-/* What is older than can be of use, or there are too many of, is left out. */
+/* Parses the list of other global nodes that have responded to the edge. Skips entries that are
+ * older than HEARD_MAX_MS or exceed STREAM_PEERS_MAX. */
 static int read_peers(const struct json_view *o, struct now now, struct heartbeat *h,
                       struct err *err)
 {
@@ -95,8 +97,8 @@ static int read_heartbeat(const struct json_view *o, struct now now, struct hear
     return 0;
 }
 
-/* An edge that has been restarted does not say whom it granted before, when its store has lost
- * that: the term goes on all the same. */
+/* Remembers the previous duty holder if the edge has restarted and reports no holder. The edge may
+ * have lost the holder's name from its database, but the term that it granted is still running. */
 static void keep_former(const struct global *g, struct stream *s, const struct heartbeat *h)
 {
     if (h->holder.n > 0 || s->holder[0] == '\0' || str_eq_c(h->boot, s->boot))
@@ -175,7 +177,8 @@ void heartbeat_request(struct global *g, const struct engine_request *r, struct 
         wire_bad_request(g, r, &err, out);
     } else {
         node_federation_counts(g)->heartbeats++;
-        /* A store with an older epoch is a copy: the answer's epoch tells it so. */
+        /* Ignore a heartbeat with an older epoch, because it comes from a copy or backup of the
+         * edge's database. The edge detects this from the epoch in the response. */
         if (h.epoch >= s->at.epoch) {
             take(g, s, &h);
             if (h.echo.given && duty_grant(g, s, h.echo.node, h.echo.boot, h.echo.mono_ms, out))

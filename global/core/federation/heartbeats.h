@@ -1,4 +1,6 @@
-/* POST /federation/v1/heartbeats: a token goes out, an echo comes in. */
+/* Handles POST /federation/v1/heartbeats. Each response contains a token with this node's current
+ * time. An edge grants paging duty by echoing that token in a later heartbeat (see
+ * sites/paging_duty.h). */
 #pragma once
 
 #include "common/core/engine/engine.h"

@@ -15,23 +15,27 @@
 #include <assert.h>
 #include <errno.h>
 
-#define JOBS_MAX 16 /* their bodies stay in memory; beyond, a batch is taken at once */
+/* Maximum number of queued batches, which stay in memory. When the queue is full, a batch is
+ * applied immediately without slicing. */
+#define JOBS_MAX 16
 #define SLICE_ROWS 200
 #define SLICE_ROWS_MIN 50
 #define SLICE_QUICK_MS 20
 #define SLICE_SLOW_MS 100
-#define SLICE_WAIT_MS MS_PER_S /* for a disk that hangs */
+/* Maximum wait for the previous slice to be committed, in case the disk hangs. */
+#define SLICE_WAIT_MS MS_PER_S
 
 struct ingest {
-    TAILQ_HEAD(ingest_jobs, ingest_job) jobs; /* batches that are taken in slices */
+    TAILQ_HEAD(ingest_jobs, ingest_job) jobs; /* Batches that are being applied in slices. */
     size_t jobs_n;
-    size_t rows;         /* of a slice: more where they are stored quickly */
-    uint64_t txn;        /* of the last one */
-    int64_t put_mono_ms; /* when it was taken */
+    size_t rows;  /* Rows per slice. Grows when commits are fast and shrinks when they are slow. */
+    uint64_t txn; /* Transaction of the last slice, or 0 if it wrote nothing. */
+    int64_t put_mono_ms; /* When the last slice was applied. */
 };
 
-/* What edges send up. A new kind is a row here and a function that takes it (false: it was known
- * already); an edge says it by spool_append; docs/formats/federation.md has what it means. */
+/* The kinds of rows that edges send. `apply` returns false if the row was already known. To add a
+ * kind, add an entry here, send it from the edge with spool_append, and describe it in
+ * docs/formats/federation.md. */
 static const struct row_kind {
     const char *name;
     bool (*apply)(struct global *g, struct stream *s, uint64_t fp, const struct member_state *row,
@@ -44,11 +48,12 @@ struct batch_row {
     const struct row_kind *kind;
     uint64_t fp;
     struct member_state state;
-    /* Its edge has a store that has lost rows: the version that said it first; 0: none. */
+    /* The version under which the edge originally sent this row, if it is resending the row after
+     * its database lost data. Both are 0 otherwise. */
     uint64_t was_epoch, was_seq;
 };
 
-/* A batch as it was read and checked; its texts lie in the job's arena. */
+/* A parsed and validated batch. Its strings are in the arena of its ingest_job. */
 struct batch {
     uint64_t epoch, from, to;
     bool live, start, settled;
@@ -56,11 +61,12 @@ struct batch {
     size_t rows_n;
     uint64_t (*voids)[2];
     size_t voids_n;
-    uint64_t unknown_seq; /* the first row of a kind that we do not know; 0: none */
+    /* Sequence number of the first row of an unknown kind, or 0 if there is none. */
+    uint64_t unknown_seq;
     struct member_row_limits limits;
 };
 
-/* ---- reading and checking ---- */
+/* ---- parsing and validation ---- */
 
 static int read_frame(const struct json_view *o, struct batch *b, struct err *err)
 {
@@ -167,7 +173,8 @@ static int read_voids(const struct json_view *o, struct arena *a, struct batch *
     return 0;
 }
 
-/* Rows and voids, both rising, cover [from, to] exactly once. */
+/* Checks that the rows and voids are in ascending order and together cover each sequence number in
+ * [from, to] exactly once. */
 static int check_cover(const struct batch *b, struct err *err)
 {
     uint64_t next = b->from;
@@ -196,17 +203,18 @@ static int read_batch(const struct json_view *o, struct str site, struct arena *
     return b->unknown_seq == 0 ? check_cover(b, err) : 0;
 }
 
-/* ---- lanes ---- */
+/* ---- stream positions ---- */
 
-/* Moves the position over the batch: on from the cursor, or on in the window that the live lane has
- * taken ahead of it, or with a new window. False: rows between are missing, and it stays. */
+/* Advances the stream's position past the batch. The batch either moves the cursor, extends the
+ * window of live rows ahead of the cursor, or starts a new window. Returns false and leaves the
+ * position unchanged if rows before the batch are missing. */
 static bool advance(const struct batch *b, struct stream_position *at)
 {
     if (b->from <= at->cursor + 1) {
         at->cursor = b->to > at->cursor ? b->to : at->cursor;
     } else if (b->live && at->live_to != 0 && at->live_from <= b->from &&
                b->from <= at->live_to + 1) {
-        /* also a start that comes twice: it must not shrink the window */
+        /* This branch also handles a repeated `start` batch, which must not shrink the window. */
         at->live_to = b->to > at->live_to ? b->to : at->live_to;
     } else if (b->live && b->start) {
         at->live_from = b->from;
@@ -214,14 +222,16 @@ static bool advance(const struct batch *b, struct stream_position *at)
     } else {
         return false;
     }
-    if (at->live_to != 0 && at->cursor + 1 >= at->live_from) { /* the lanes have met */
+    if (at->live_to != 0 && at->cursor + 1 >= at->live_from) {
+        /* The cursor has reached the live window, so merge the two. */
         at->cursor = at->live_to > at->cursor ? at->live_to : at->cursor;
         at->live_from = at->live_to = 0;
     }
     return true;
 }
 
-/* Already taken in, by position; register versions catch the rest. */
+/* Returns whether the position shows that the row was already received. Other duplicates are
+ * detected by the member's version when the row is applied. */
 static bool seen(const struct stream_position *at, uint64_t seq)
 {
     if (seq <= at->cursor)
@@ -229,7 +239,7 @@ static bool seen(const struct stream_position *at, uint64_t seq)
     return at->live_to != 0 && at->live_from <= seq && seq <= at->live_to;
 }
 
-/* ---- applying ---- */
+/* ---- limits and responses ---- */
 
 static void note_duplicate(struct global *g, const struct stream *s, const struct batch_row *row,
                            struct str cause, struct out *out)
@@ -244,15 +254,18 @@ static void note_duplicate(struct global *g, const struct stream *s, const struc
                                          .seq = row->state.seq});
 }
 
-/* Only what fires is refused: an end may be what makes room, or stand before those that do, and
- * ended alerts are forgotten as soon as the table fills. */
+/* Returns whether the member table has room for the batch. Normally only firing alerts count toward
+ * the limit. A resolved row may free space itself or precede rows that do, and resolved members are
+ * evicted as soon as the table fills up. */
 static bool room_for(const struct global *g, const struct stream *s, const struct batch *b)
 {
     size_t most = node_context(g)->limits.members_max, fresh = 0, firing = 0;
 
     if (member_count(g) + b->rows_n <= most)
         return true;
-    if (member_count(g) > 2 * most + BATCH_ROWS_MAX) /* some ends are kept, against another edge */
+    /* Resolved members cannot be evicted while another edge reports their alert as firing. If the
+     * table has grown this far, reject new resolved members too. */
+    if (member_count(g) > 2 * most + BATCH_ROWS_MAX)
         most = 0;
     for (size_t i = 0; i < b->rows_n; i++) {
         const struct batch_row *row = &b->rows[i];
@@ -307,10 +320,11 @@ static void refuse_unknown(struct global *g, const struct engine_request *r, uin
 
 /* ---- slices ---- */
 
-/* A batch on its way in. What is left of it is a batch itself: `from` and the rows move on. */
+/* A batch that is being applied. `b` holds the remaining part, so its `from` and `rows` advance
+ * with each slice. */
 struct ingest_job {
     TAILQ_ENTRY(ingest_job) link;
-    struct engine_request request; /* without its texts */
+    struct engine_request request; /* The request to respond to. Its body and query are not kept. */
     char stream[STREAM_UUID_MAX + 1];
     struct arena *arena;
     struct batch b;
@@ -322,8 +336,9 @@ static void job_free(struct ingest_job *j)
     free(j);
 }
 
-/* The edge says from an old backup that the alert fires. It has told us of the end since, and
- * forgotten that; or it has told another node, while we have an old backup, too. */
+/* Returns whether a firing row is outdated because the edge resent it from an old backup. This is
+ * the case if the edge later reported the alert as resolved, either to this node or to another
+ * node. The report to another node matters if this node was restored from a backup too. */
 static bool is_overruled(const struct global *g, struct stream *s, const struct batch_row *row,
                          struct arena *a)
 {
@@ -341,7 +356,8 @@ static bool is_overruled(const struct global *g, struct stream *s, const struct 
     return row->kind->apply == member_apply && incident_ended_since(g, &said, a);
 }
 
-/* False: it was refused, and answered. */
+/* Applies the rows of one slice and advances the stream's position. If the slice is rejected, sends
+ * the error response and returns false. */
 static bool take_slice(struct global *g, const struct engine_request *r, struct stream *s,
                        const struct batch *b, struct out *out)
 {
@@ -358,7 +374,7 @@ static bool take_slice(struct global *g, const struct engine_request *r, struct 
         return false;
     }
     if (!room_for(g, s, b)) {
-        members_note_change(g); /* who looks for room there looks again */
+        members_note_change(g); /* Make lifecycle/retention.c try again to evict members. */
         global_refuse(g, out, r, REFUSED_TOO_MANY_MEMBERS, 503, NULL);
         return false;
     }
@@ -382,7 +398,8 @@ static bool take_slice(struct global *g, const struct engine_request *r, struct 
     return true;
 }
 
-/* The next rows of the batch, and the voids before and between them. True when it is over. */
+/* Applies up to `rows` rows of the job's batch, and skips the voids around them. Returns true if
+ * the job is finished, because the batch is complete or was rejected. */
 static bool run_job(struct global *g, struct ingest_job *j, size_t rows, struct out *out)
 {
     struct stream *s = stream_find(g, str_from(j->stream));
@@ -408,14 +425,16 @@ static bool run_job(struct global *g, struct ingest_job *j, size_t rows, struct 
     return true;
 }
 
-static bool is_stored(const struct global *g) /* the last slice, or nothing is */
+/* Returns true if the last slice is committed, or if the database is failing so that waiting is
+ * pointless. */
+static bool is_stored(const struct global *g)
 {
     return node_context(g)->failing ||
            deferred_stored_txn(node_context(g)->deferred) >= node_ingest(g)->txn;
 }
 
-/* Many rows at once would hold up whatever else comes in, in this step and behind its transaction:
- * the next ones wait until those before are stored. */
+/* Each slice waits until the previous one is committed. Applying many rows at once would delay
+ * other requests, both during the step and while its transaction is being committed. */
 int64_t ingest_run(struct global *g, struct out *out)
 {
     struct ingest *t = node_ingest(g);
@@ -430,21 +449,23 @@ int64_t ingest_run(struct global *g, struct out *out)
         t->rows *= 2;
     else if (took_ms > SLICE_SLOW_MS && t->rows > SLICE_ROWS_MIN)
         t->rows /= 2;
-    TAILQ_REMOVE(&t->jobs, j, link); /* each stream in its turn */
+    TAILQ_REMOVE(&t->jobs, j, link); /* Rotate the queue so that the streams take turns. */
     if (run_job(g, j, t->rows, out)) {
         t->jobs_n--;
         job_free(j);
     } else {
         TAILQ_INSERT_TAIL(&t->jobs, j, link);
     }
-    t->txn = out_has_rows(out) ? out_txn(out) : 0; /* all of it may have been known */
+    /* A slice that contains only duplicates writes nothing. */
+    t->txn = out_has_rows(out) ? out_txn(out) : 0;
     t->put_mono_ms = node_now(g).mono_ms;
     if (TAILQ_EMPTY(&t->jobs))
         return TIME_NEVER;
     return is_stored(g) ? node_now(g).mono_ms : t->put_mono_ms + SLICE_WAIT_MS;
 }
 
-/* What has been taken of it stays: the edge sends it again, or hears of it by a heartbeat. */
+/* Slices that were already applied are not rolled back. The edge either sends the batch again or
+ * learns the new position from a heartbeat response. */
 void ingest_gone(struct global *g, uint64_t request_id)
 {
     struct ingest_job *j;
@@ -482,7 +503,7 @@ void ingest_free(struct global *g)
     free(node_ingest(g));
 }
 
-/* ---- a request ---- */
+/* ---- request handler ---- */
 
 void ingest_request(struct global *g, const struct engine_request *r, struct out *out)
 {
@@ -509,19 +530,22 @@ void ingest_request(struct global *g, const struct engine_request *r, struct out
         job_free(j);
         return;
     }
-    if (b->unknown_seq != 0) { /* nothing is taken: the edge leaves that row out, and comes again */
+    if (b->unknown_seq != 0) {
+        /* Reject the whole batch. The edge resends it without the unknown row. */
         refuse_unknown(g, r, b->unknown_seq, out);
         job_free(j);
         return;
     }
-    for (size_t i = 0; i < b->rows_n; i++) /* an edge's clock may be another one */
+    /* Convert the edge's timestamps to this node's clock, which may differ. */
+    for (size_t i = 0; i < b->rows_n; i++)
         b->rows[i].state.first_seen_wall_ms =
             clocks_translate(s, b->rows[i].state.first_seen_wall_ms);
     node_federation_counts(g)->batches++;
     node_federation_counts(g)->voids += b->voids_n;
     node_federation_counts(g)->texts_cut += b->limits.truncated;
     node_federation_counts(g)->site_overwritten += b->limits.site_overwritten;
-    if (b->rows_n > t->rows && t->jobs_n < JOBS_MAX) { /* in slices: ingest_run */
+    if (b->rows_n > t->rows && t->jobs_n < JOBS_MAX) {
+        /* Queue the batch, so that ingest_run applies it in slices. */
         TAILQ_INSERT_TAIL(&t->jobs, j, link);
         t->jobs_n++;
         return;

@@ -1,4 +1,3 @@
-/* Directives down by long polls, other nodes' mirrors in by the journal. */
 #include "global/core/federation/mirror_exchange.h"
 
 #include "common/base/vec.h"
@@ -21,9 +20,10 @@
 
 /* ---- long polls ---- */
 
-/* A new epoch means that our store is an older one, or new. What it says would replace what this
- * node has said since, at an edge that does not bring that back first: so it gets a while to do so.
- */
+/* Returns whether mirrors are being withheld from an older edge after an epoch change. A new epoch
+ * means that this node's database may have been restored or recreated, so its mirrors could
+ * overwrite more recent state at the edge. Older edges do not return that state before they poll,
+ * so they are given time to do so. */
 static bool waits_for_own(const struct global *g, const struct stream *s)
 {
     return !s->names_kinds && node_now(g).mono_ms < s->hold_polls_until_mono_ms;
@@ -62,7 +62,8 @@ static const struct mirror_link *first_after(const struct mirror_links *v, uint6
     return first;
 }
 
-/* What an edge gets, by ver: of two lists that are so. */
+/* An iterator over the mirrors for one edge, in version order. It merges the list for the edge's
+ * site with the list for all sites. */
 struct news {
     const struct mirror_link *site, *everywhere;
 };
@@ -81,7 +82,8 @@ static const struct mirror *next_of(struct news *n)
     return l->mirror;
 }
 
-/* Answers the stream's poll with everything durable that it has not, as far as one answer goes. */
+/* Responds to the stream's long poll with the committed mirrors that its edge does not have yet, as
+ * many as fit in one response. */
 static void answer_poll(struct global *g, struct stream *s, struct out *out)
 {
     bool nothing = waits_for_own(g, s);
@@ -120,7 +122,7 @@ static void answer_poll(struct global *g, struct stream *s, struct out *out)
     mirrors_add_step_bytes(g, bytes);
 }
 
-/* Streams whose polls wait for what has just become durable. */
+/* The streams whose long polls may be waiting for the mirrors that were just committed. */
 struct woken {
     struct stream **v;
     size_t n, cap;
@@ -157,7 +159,8 @@ static void answer_news(struct global *g, struct stream *s, struct out *out)
         stream_poll_set_due(g, s, node_now(g).mono_ms);
 }
 
-/* Those of the sites only, unless it is for every edge. */
+/* Responds to the long polls of the streams in `w` that have new mirrors. If `all` is set, a mirror
+ * for all sites has changed, so every stream is checked instead. */
 static void answer_woken(struct global *g, struct woken *w, bool all, struct out *out)
 {
     if (all) {
@@ -220,7 +223,7 @@ void mirrors_stop(struct global *g, struct out *out)
     }
 }
 
-/* "I have stored all up to since" */
+/* Records that the edge has stored all of this node's mirrors up to version `since`. */
 static void confirm(struct global *g, struct stream *s, uint64_t since, struct out *out)
 {
     uint64_t confirmed = since < mirrors_sent_ver(g) ? since : mirrors_sent_ver(g);
@@ -266,7 +269,7 @@ void directives_request(struct global *g, const struct engine_request *r, struct
     s->names_kinds = names_kinds;
     same_epoch = epoch == mirrors_epoch(g);
     if (s->poll_request != 0)
-        answer_poll(g, s, out); /* its client has gone on to this one */
+        answer_poll(g, s, out); /* End the previous poll, which the new one replaces. */
     s->poll_request = r->id;
     s->poll_since = same_epoch ? since : 0;
     if (same_epoch)
@@ -279,7 +282,7 @@ void directives_request(struct global *g, const struct engine_request *r, struct
                                                 : node_now(g).mono_ms + POLL_HOLD_MS);
 }
 
-/* ---- journal ---- */
+/* ---- journal requests ---- */
 
 static int read_journal(const struct global *g, const struct json_view *o, struct arena *a,
                         struct mirror_wire **ret, size_t *ret_n, struct err *err)
@@ -302,7 +305,8 @@ static int read_journal(const struct global *g, const struct json_view *o, struc
     return 0;
 }
 
-/* False when one found no room: the edge must keep it. */
+/* Passes the mirrors to mirror_receive. Returns false if any of them was rejected because the
+ * mirror table is full, in which case the edge must send it again. */
 static bool take_mirrors(struct global *g, const struct engine_request *r,
                          const struct mirror_wire *v, size_t n, struct out *out)
 {
@@ -324,7 +328,9 @@ static bool take_mirrors(struct global *g, const struct engine_request *r,
     return room;
 }
 
-/* It is rare, and some of it is kept as JSON: so it is read again, as objects. */
+/* Merges the request's "standby" records. The body is parsed a second time into json-c objects,
+ * because parts of the records are kept as JSON. The cost is acceptable because such records are
+ * rare. */
 static int take_standby(struct global *g, const struct stream *s, struct str text,
                         const struct json_view *body, struct err *err)
 {

@@ -1,4 +1,5 @@
-/* The federation listener: authenticates the edge and dispatches its request. */
+/* Routes requests on the federation listener. It checks that the client is authenticated as an edge
+ * and calls the handler for the path. */
 #pragma once
 
 #include "common/base/base.h"

@@ -10,9 +10,11 @@
 #include "global/core/replication/node_status.h"
 #include "global/core/sites/clock_skew.h"
 
-#define ROOM_EACH (MONITOR_NAME_MAX + 64) /* in a message: a name, a time, and the ends of it */
+/* Bytes reserved per heartbeat in the status mirror, for its name, its timestamp and the JSON
+ * syntax. */
+#define ROOM_EACH (MONITOR_NAME_MAX + 64)
 
-/* ---- life ---- */
+/* ---- setup and engine steps ---- */
 
 struct monitors *global_monitors_new(void)
 {
@@ -70,7 +72,7 @@ int64_t global_monitors_run(struct global *g, struct out *out)
     return wake;
 }
 
-/* ---- the other nodes ---- */
+/* ---- replication ---- */
 
 void global_monitors_tell(struct global *g, struct json_writer *w, size_t room)
 {
@@ -90,7 +92,8 @@ void global_monitors_tell(struct global *g, struct json_writer *w, size_t room)
     json_close_object(w);
 }
 
-/* Their clock may be behind ours without anybody's saying so: better late than a false alarm. */
+/* Each heartbeat's age is reduced by CLOCKS_AGREE_MS, because the other node's clock may be behind
+ * by that much without being detected. A late incident is better than a false alarm. */
 void global_monitors_take(struct global *g, struct json_object *heartbeats)
 {
     for (size_t i = 0; heartbeats != NULL && i < node_monitors(g)->n; i++) {
@@ -105,14 +108,16 @@ void global_monitors_take(struct global *g, struct json_object *heartbeats)
     }
 }
 
-/* Not each word of a job that speaks every second is written to the disks of all edges. */
+/* Schedules replication of a heartbeat, at most about eight times per interval unless the monitor
+ * was missing. Otherwise a job that reports every second would cause constant disk writes on all
+ * edges. */
 static void note(struct global *g, const struct monitor *m)
 {
     if (m->missing || m->own_mono_ms - m->reported_mono_ms >= m->every_ms / 8)
         global_peers_changed(g);
 }
 
-/* ---- the API ---- */
+/* ---- API ---- */
 
 void global_monitors_list(struct global *g, const struct engine_request *r, struct out *out)
 {
@@ -127,7 +132,8 @@ void global_monitors_list(struct global *g, const struct engine_request *r, stru
     buf_clear(&b);
 }
 
-/* 200 once it is on disk. It counts from now on even when the disk refuses it. */
+/* Records a heartbeat and responds with 200 after the commit. The heartbeat takes effect
+ * immediately, even if it cannot be stored. */
 void global_monitor_post(struct global *g, const struct engine_request *r, struct out *out)
 {
     struct str name = str_sub(r->path, strlen("/api/v1/heartbeats/"), r->path.n);

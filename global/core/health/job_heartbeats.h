@@ -1,6 +1,7 @@
-/* Heartbeats of the global tier (common/core/monitoring/heartbeat_monitors.h): jobs that say over
- * HTTP that they have run. Any node takes their word, and tells the others. Who was not heard of
- * for its interval is an incident, TocsinHeartbeatMissing NAME, on all nodes: one of them pages. */
+/* Owns the global tier's heartbeat monitors (see common/core/monitoring/heartbeat_monitors.h). A
+ * job reports each run with an HTTP request to any global node, which replicates the heartbeat to
+ * the others. If a job sends no heartbeat within its interval, all nodes open the incident
+ * "TocsinHeartbeatMissing NAME", and one of them pages. */
 #pragma once
 
 #include "common/core/engine/engine.h"
@@ -14,20 +15,25 @@ struct monitors;
 struct monitors *global_monitors_new(void);
 void global_monitors_free(struct global *g);
 
-void global_monitors_config(struct global *g); /* a new one is in node_config(g) */
+/* Applies the new configuration in node_config(g). */
+void global_monitors_config(struct global *g);
 bool global_monitors_restore(struct global *g, const struct row_op *row);
 void global_monitors_start(struct global *g);
-/* Restarts the deadlines, because this node was unable to receive heartbeats. */
+/* Restarts the deadlines of all monitors. Call it after this node was unable to receive
+ * heartbeats. */
 void global_monitors_give_time(struct global *g);
 void global_monitors_metrics(const struct global *g, struct metrics *m);
-/* In every step, before the incidents' part. Returns the next wake-up (mono). */
+/* Opens and resolves the incidents for missing heartbeats. Call it in every step, before incidents
+ * are escalated. Returns the next wake-up time (monotonic). */
 int64_t global_monitors_run(struct global *g, struct out *out);
 
-/* What this node has heard is a member of the register that tells the others of itself
- * (global_peers.h), and so reaches them through the edges, too. room: bytes. */
+/* Writes the heartbeats that this node has received into its status mirror
+ * (replication/node_status.h), which reaches the other nodes over the cluster and through the
+ * edges. Writes at most `room` bytes. */
 void global_monitors_tell(struct global *g, struct json_writer *w, size_t room);
-void global_monitors_take(struct global *g, struct json_object *heartbeats); /* NULL is fine */
+/* Merges the heartbeats from another node's status mirror. `heartbeats` may be NULL. */
+void global_monitors_take(struct global *g, struct json_object *heartbeats);
 
-/* GET /api/v1/heartbeats, POST /api/v1/heartbeats/NAME */
+/* Handle GET /api/v1/heartbeats and POST /api/v1/heartbeats/NAME. */
 void global_monitors_list(struct global *g, const struct engine_request *r, struct out *out);
 void global_monitor_post(struct global *g, const struct engine_request *r, struct out *out);

@@ -16,54 +16,59 @@
 
 #include <stdio.h>
 
-#define SETTLE_MS \
-    (2 * MS_PER_MIN) /* after a start, until other nodes have told their overrides \
-                      */
-#define BACK_MS \
-    (3 * MS_PER_DAY)             /* a gap that has begun is known by its beginning: long weekends \
-                                  */
-#define AHEAD_MS (50 * MS_PER_H) /* two days, one of them with 25 hours … */
-#define LOOK_AGAIN_MS MS_PER_H   /* … and until the next look */
-#define GAP_MS_MIN (5 * MS_PER_MIN) /* a schedule that ends at 23:59 alarms nobody */
+/* Delay before the first scan after startup, so that the other nodes' overrides can arrive. */
+#define SETTLE_MS (2 * MS_PER_MIN)
+/* How far back a scan starts. An ongoing gap is identified by the day on which it began, so this
+ * must cover a long weekend. */
+#define BACK_MS (3 * MS_PER_DAY)
+/* How far ahead a scan looks. This covers two days, one of which may have 25 hours, plus the hour
+ * until the next scan. */
+#define AHEAD_MS (50 * MS_PER_H)
+#define LOOK_AGAIN_MS MS_PER_H /* Maximum interval between scans. */
+/* Shorter gaps are ignored, so that a shift that ends at 23:59 does not open an incident. */
+#define GAP_MS_MIN (5 * MS_PER_MIN)
 #define DAY_BEGINS_MS (10 * MS_PER_H)
 #define SHIFTS_AT_ONCE 50
 #define TEAMS_AT_ONCE 50
 #define INCIDENTS_AT_ONCE 50
-#define DAYS_MAX 1000 /* that are told; beyond, the log says it */
+/* Maximum number of days with gaps to report, across all teams. Any excess is only logged. */
+#define DAYS_MAX 1000
 
-struct uncovered_day { /* that has an incident; it begins at 10:00 */
+/* A day for which a team has an open incident about a gap. Days begin at 10:00. */
+struct uncovered_day {
     char *team;
-    char day[11]; /* 2026-12-24 */
+    char day[11]; /* For example, "2026-12-24". */
 };
 
 struct uncovered {
-    int64_t look_mono_ms;        /* the next time */
-    struct uncovered_look *look; /* under way; NULL */
+    int64_t look_mono_ms;        /* When the next scan starts. */
+    struct uncovered_look *look; /* The scan in progress, or NULL. */
     struct {
         struct uncovered_day *v;
         size_t n, cap;
     } told;
 };
 
-/* A look goes through all schedules, then through all teams. */
+/* The state of a scan, which first finds the gaps in each schedule and then checks each team. */
 struct uncovered_look {
     int64_t from_ms, until_ms;
     size_t schedules_n, schedule;
-    int64_t at_ms;     /* in that schedule */
-    struct gaps *gaps; /* by schedule */
-    size_t team;       /* highest first */
-    int64_t again_ms;  /* what was found changes then */
-    size_t left_out;   /* found, and beyond DAYS_MAX */
+    int64_t at_ms;     /* How far the current schedule has been scanned. */
+    struct gaps *gaps; /* The gaps of each schedule, by schedule index. */
+    size_t team;       /* Number of teams checked so far, starting at the top of the team tree. */
+    int64_t again_ms;  /* When to scan again, because the result may change at that time. */
+    size_t left_out;   /* Number of results that were dropped because of DAYS_MAX. */
     struct {
         struct found {
             const struct team *team;
-            uint64_t schedules; /* a hash of them */
+            uint64_t schedules; /* Hash of the set of schedules that the team's policy uses. */
             char day[11];
             struct gap first;
-            size_t more;              /* gaps of that day */
-            const struct team *also;  /* has the same schedules; NULL: none */
-            size_t others;            /* beside that one */
-            const struct schedule *s; /* whose clock it goes by */
+            size_t more;             /* Number of further gaps on the same day. */
+            const struct team *also; /* Another team with the same schedules, or NULL. */
+            /* Number of further teams with the same schedules, not counting `also`. */
+            size_t others;
+            const struct schedule *s; /* The schedule whose time zone is used. */
         } * v;
         size_t n, cap;
     } found;
@@ -110,7 +115,7 @@ static bool is_short(const struct gap *gap)
     return gap->until_ms - gap->from_ms < GAP_MS_MIN;
 }
 
-/* Some shifts of the present schedule. */
+/* Scans up to SHIFTS_PER_STEP shifts of the current schedule for gaps. */
 static void look_at_schedule(struct global *g, struct uncovered_look *l, struct arena *a)
 {
     const struct schedule *s = &node_config(g)->schedules[l->schedule];
@@ -143,7 +148,8 @@ static void day_text(char ret[11], int64_t local_ms)
     (void)snprintf(ret, 11, "%04d-%02d-%02d", (int)(day.year % 10000), day.month, day.day);
 }
 
-/* A night belongs to the day before. */
+/* Returns midnight, in local time, of the day that `wall_ms` belongs to. Times before 10:00 belong
+ * to the previous day. */
 static int64_t day_of(const struct schedule *s, int64_t wall_ms, struct interval_zones zones)
 {
     int64_t local_ms = wall_ms + interval_offset_ms(s->time_zone, wall_ms, zones) - DAY_BEGINS_MS;
@@ -179,7 +185,8 @@ static void add_found(struct uncovered_look *l, const struct found *new)
 static void look_at_team(struct global *g, struct uncovered_look *l, const struct team *t)
 {
     struct interval_zones zones = zones_of_templates(&node_context(g)->zones);
-    struct reach r = {.wakes = true}; /* of no interest here */
+    /* Preset `wakes` to skip computing it, because it is not needed here. */
+    struct reach r = {.wakes = true};
     struct found found = {.team = t};
     struct gaps gaps;
 
@@ -264,7 +271,8 @@ static void add_told(struct uncovered *u, struct str team, struct str day)
     (void)snprintf(d->day, sizeof(d->day), STR_FMT, STR_ARG(day));
 }
 
-/* False: there is more to tell. */
+/* Resolves the incidents for gaps that have disappeared and opens incidents for new gaps, up to
+ * INCIDENTS_PER_STEP in total. Returns false if more remain. */
 static bool tell(struct global *g, const struct uncovered_look *l, struct out *out)
 {
     struct uncovered *u = node_uncovered(g);
@@ -292,7 +300,7 @@ static bool tell(struct global *g, const struct uncovered_look *l, struct out *o
     return true;
 }
 
-/* ---- life ---- */
+/* ---- setup and engine steps ---- */
 
 void uncovered_start(struct global *g)
 {

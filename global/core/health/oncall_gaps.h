@@ -1,12 +1,13 @@
-/* Hours to come in which a team's escalation policy finds nobody. Each is an incident of that team,
- * TocsinNobodyOnCall, opened one to two days ahead: at 10:00 by the clock of the schedule, so that
- * it wakes nobody. It ends when an override or another configuration fills the hour, or when that
- * has passed.
+/* Detects upcoming gaps in which a team's escalation policy has no one on call, and opens a
+ * TocsinNobodyOnCall incident for each affected team and day. The incident opens one to two days
+ * ahead, at 10:00 in the schedule's time zone, so that it does not wake anyone. It resolves when an
+ * override or a configuration change fills the gap, or when the gap has passed. Teams with the same
+ * schedules share one incident, which belongs to the highest of them in the team tree.
  *
- * All nodes find the same, as it follows from the configuration and the overrides. They look anew
- * when either changes, and when the next hour comes into sight; a little in each step of the
- * engine, so that no page waits for it. Teams that share their schedules have one incident, that of
- * the highest of them. */
+ * This module owns the state of the scan and the list of reported days. All nodes find the same
+ * gaps, because the result depends only on the configuration and the overrides. A new scan starts
+ * when either changes, and at least every hour. Each scan is spread over many engine steps, so that
+ * it does not delay pages. */
 #pragma once
 
 #include "common/core/engine/engine.h"
@@ -18,8 +19,10 @@ struct uncovered;
 struct uncovered *uncovered_new(void);
 void uncovered_free(struct global *g);
 
-void uncovered_start(struct global *g); /* incidents have been restored */
-void uncovered_changed(
-    struct global *g); /* the configuration or an override: before the next run */
-int64_t uncovered_run(struct global *g, struct out *out); /* once a step; the next wake-up, mono */
+void uncovered_start(struct global *g); /* Call this after the incidents have been restored. */
+/* Restarts the scan. Call it after the configuration or an override has changed, before the next
+ * run. */
+void uncovered_changed(struct global *g);
+/* Continues the scan. Call it once per step. Returns the next wake-up time (monotonic). */
+int64_t uncovered_run(struct global *g, struct out *out);
 void uncovered_metrics(const struct global *g, struct metrics *m);

@@ -1,6 +1,6 @@
-/* A global node's snitch (common/core/monitoring/snitch.h): it is told that all is well while the
- * store takes rows, receivers take pages, and some node has paging duty for each site that is
- * heard. */
+/* Sends a global node's pings to an external dead man's switch, or snitch (see
+ * common/core/monitoring/snitch.h). Pings are sent only while the database accepts writes,
+ * receivers accept pages, and some node has paging duty for every live site. */
 #pragma once
 
 #include "common/core/engine/engine.h"

@@ -1,5 +1,3 @@
-/* What becomes a system incident: a silent site or node, a wrong clock, a missing heartbeat, a full
- * table, a certificate of this node that ends, or an hour for which nobody is on call. */
 #include "global/core/health/system_incidents.h"
 
 #include "common/base/text/time_text.h"
@@ -44,7 +42,7 @@ void incident_on_site(struct global *g, struct site *site, bool silent, struct o
 void system_incidents_start(struct global *g, struct out *out)
 {
     for (struct site *s = site_first(g); s != NULL; s = site_next(s)) {
-        if (s->silent) /* nothing new where the incident is known */
+        if (s->silent) /* This has no effect if the incident already exists. */
             incident_on_site(g, s, true, out);
     }
 }
@@ -63,8 +61,9 @@ void incident_on_silent_node(struct global *g, struct str node, bool silent, str
 {
     struct arena *a = out_arena(out);
     struct str key = arena_fmt(a, "TocsinNodeSilent\xff" STR_FMT, STR_ARG(node));
+    /* The label is not called `node`, because that label names the reporting node. */
     struct label v[] = {{STR_INIT("alertname"), STR_INIT("TocsinNodeSilent")},
-                        {STR_INIT("global"), node}, /* `node` is who says it */
+                        {STR_INIT("global"), node},
                         {STR_INIT("severity"), STR_INIT("warning")}};
     struct system_alert alert = {
         .labels = {v, ARRAY_SIZE(v)},
@@ -104,7 +103,7 @@ void incident_on_clock(struct global *g, struct str site, struct str node, bool 
         .labels = {v, ARRAY_SIZE(v)}, .summary = clock_summary(a, clock, ahead_ms), .over = !wrong};
 
     if (!wrong && !was_told(g, key))
-        return; /* it was right all the time */
+        return; /* The clock was never reported as wrong, so there is nothing to resolve. */
     (void)incident_system(g, key, &alert, STR("clock-wrong"),
                           arena_fmt(a, "TocsinClockWrong " STR_FMT, STR_ARG(clock)),
                           "the clock is right", out);
@@ -187,7 +186,7 @@ void incident_on_opt_out(struct global *g, const struct opt_out *o, bool active,
                           "the phone receives text messages again, or its number was removed", out);
 }
 
-/* ---- room ---- */
+/* ---- full tables ---- */
 
 void incident_on_full(struct global *g, const char *what, bool full, struct out *out)
 {
@@ -210,11 +209,14 @@ void incident_on_full(struct global *g, const char *what, bool full, struct out 
 
 /* ---- certificates ---- */
 
-/* Each is an incident of its own, which ends when the next begins: whoever acknowledged the first
- * one weeks ago is told again while there is time. Nearest last. */
+/* The warning periods before a certificate expires, longest first. Each period has its own
+ * incident, which resolves when the next period begins. A person who acknowledged the first
+ * incident weeks ago is therefore paged again in time. */
 static const struct band {
     struct str within, severity;
-    const char *key; /* of the first, none: versions that knew one incident for all gave it none */
+    /* Suffix of the incident's key. It is empty for the first period, to match older versions that
+     * had only one incident. */
+    const char *key;
     int64_t ms;
 } bands[] = {
     {STR_INIT("30d"), STR_INIT("warning"), "", 30 * MS_PER_DAY},
@@ -231,7 +233,8 @@ static const struct band *band_of(int64_t left_ms)
     return NULL;
 }
 
-/* The files are named by flags, which the core does not see. */
+/* Returns the summary for an expiring certificate, CA or CRL. It names the command-line flag
+ * instead of the file, because the core does not know the path. */
 static struct str certificate_summary(const struct global *g, const char *what, int64_t left_ms,
                                       struct arena *a)
 {

@@ -1,4 +1,6 @@
-/* Opens and resolves system incidents, which report problems of tocsin itself. */
+/* Opens and resolves system incidents, which report problems with tocsin itself. Examples are a
+ * silent site or node, a wrong clock, a missing heartbeat, a full table, an expiring certificate
+ * and a gap in the on-call schedule. */
 #pragma once
 
 #include "common/base/str.h"
@@ -12,30 +14,36 @@ struct site;
 /* Opens the missing incidents for sites that were already silent before the node started. */
 void system_incidents_start(struct global *g, struct out *out);
 
-/* A site went silent or came back (not called for what was so before a restart already). */
+/* Opens or resolves the incident for a site that has become silent or has reconnected. Sites that
+ * were already silent before a restart raise no event, and are handled by
+ * system_incidents_start. */
 void incident_on_site(struct global *g, struct site *site, bool silent, struct out *out);
 
-/* Neither we nor any edge has heard that global node for a while; or it is back, or not expected.
- */
+/* Opens the incident for a global node with which neither this node nor any edge has contact. If
+ * `silent` is false, resolves it because the node is back or was removed from the configuration. */
 void incident_on_silent_node(struct global *g, struct str node, bool silent, struct out *out);
 
-/* A clock turned out to be wrong by so much, or right (again): that of an edge, or our own (site
- * ""). */
+/* Opens or resolves the incident for a clock that is off by `ahead_ms`. The clock belongs to an
+ * edge, or to this node if `site` is empty. */
 void incident_on_clock(struct global *g, struct str site, struct str node, bool wrong,
                        int64_t ahead_ms, struct out *out);
 
-/* A table of this node has refused edges for a while, or does so no longer. */
+/* Opens the incident for a full table that has caused edge requests to be rejected for a while.
+ * Resolves it if `full` is false. */
 void incident_on_full(struct global *g, const char *what, bool full, struct out *out);
 
-/* `active` is true while the phone receives no text messages because it replied STOP. */
+/* Opens or resolves the incident for a phone that has opted out. `active` is true while the phone
+ * receives no text messages because it replied STOP. */
 void incident_on_opt_out(struct global *g, const struct opt_out *o, bool active, struct out *out);
 
-/* The heartbeat is missing, or not any more. */
+/* Opens the incident for a missing job heartbeat, or resolves it if m->missing is false. */
 void incident_on_heartbeat(struct global *g, const struct monitor *m, struct out *out);
 
-/* Nobody is on call for the team in an hour of that day; summary "": that is over. */
+/* Opens the incident for a gap in the team's on-call coverage on the given day. Resolves it if
+ * `summary` is empty. */
 void incident_on_nobody(struct global *g, struct str team, const char *day, struct str summary,
                         struct out *out);
 
-/* node_context.health is new: the end of certificates. Only after the start. */
+/* Updates the incidents for expiring certificates and a rejected web configuration after
+ * node_context.health has changed. Call it only after the node has started. */
 void incident_on_health(struct global *g, struct out *out);

@@ -16,7 +16,7 @@ static const char *const refusal_names[CLUSTER_REFUSALS] = {[CLUSTER_REFUSED_FOR
                                                             [CLUSTER_REFUSED_SEAL] = "mac",
                                                             [CLUSTER_REFUSED_ROOM] = "room"};
 
-/* ---- the others ---- */
+/* ---- other nodes ---- */
 
 static struct cluster_node *node_find(const struct global *g, struct str name)
 {
@@ -27,7 +27,8 @@ static struct cluster_node *node_find(const struct global *g, struct str name)
     return NULL;
 }
 
-/* NULL: there is no room, or it says that it is us. */
+/* Returns the entry for the message's sender, and creates it if necessary. Returns NULL if the
+ * table is full, the sender's cluster name is too long, or the sender uses this node's name. */
 static struct cluster_node *node_of(struct global *g, const struct cluster_message *w)
 {
     struct global_cluster *m = node_cluster(g);
@@ -55,7 +56,7 @@ enum cluster_life global_cluster_life(const struct global *g, struct str node)
     if (node_cluster(g)->base.gossip == NULL)
         return CLUSTER_LIFE_UNKNOWN;
     m = gossip_find(node_cluster(g)->base.gossip, n != NULL ? str_from(n->peer) : node);
-    if (m == NULL) /* the dead are forgotten after a while */
+    if (m == NULL) /* Gossip forgets dead peers after a while. */
         return n != NULL ? CLUSTER_LIFE_GONE : CLUSTER_LIFE_UNKNOWN;
     if (m->state == GOSSIP_SUSPECT || !m->is_tocsin)
         return CLUSTER_LIFE_UNKNOWN;
@@ -104,7 +105,8 @@ static void look_who_is_gone(struct global *g, struct out *out)
             dead ? max_i64(peer_heard_mono(g, name), node_context(g)->started_mono_ms) : 0;
         bool gone = dead && node_now(g).mono_ms - heard > PEER_ALIVE_MS;
 
-        if (dead) /* edges may have heard it since, or not any more */
+        /* Keep checking a dead node, because the edges may regain or lose contact with it. */
+        if (dead)
             m->look_mono_ms = node_now(g).mono_ms + CLUSTER_LOOK_MS;
         if (gone == n->gone)
             continue;
@@ -152,13 +154,14 @@ void global_cluster_answer_ack(struct global *g, struct str node, struct str inc
         (void)send_about_ack(g, n, CLUSTER_MESSAGE_ACK_HOLDS, incident, ack);
 }
 
-/* ---- messages ---- */
+/* ---- incoming messages ---- */
 
 static void refuse(struct global *g, enum cluster_refusal why, const char *text, struct out *out)
 {
     uint64_t n = ++node_cluster(g)->count.refused[why];
 
-    if ((n & (n - 1)) == 0) /* 1, 2, 4, 8 …: it may come again and again */
+    /* The error may repeat often, so log it only when the count is a power of two. */
+    if ((n & (n - 1)) == 0)
         OUT_LOG(out, LOG_WARN, "cluster", "a word of a global node is refused",
                 KV("cause", refusal_names[why]), KV("err", text), KV("times", n));
 }
@@ -184,7 +187,7 @@ static void act_on_message(struct global *g, const struct cluster_message *w, st
     case CLUSTER_MESSAGE_ACK_HOLDS:
         node_events(g)->on_ack_holds(g, w->incident, w->ack);
         break;
-    default: /* of a later version */
+    default: /* Ignore message kinds that were added by a later version. */
         break;
     }
 }
@@ -237,7 +240,7 @@ static void take_events(struct global *g, struct out *out)
     }
 }
 
-/* ---- steps ---- */
+/* ---- engine steps ---- */
 
 void global_cluster_begin(struct global *g, struct out *out)
 {
@@ -273,11 +276,11 @@ int64_t global_cluster_end(struct global *g, struct out *out)
     if (node_cluster(g)->base.gossip == NULL)
         return TIME_NEVER;
     wake = min_i64(cluster_mirrors_send(g), node_cluster(g)->look_mono_ms);
-    take_events(g, out); /* of what the rest of the step has sent */
+    take_events(g, out); /* Handle the events caused by the messages that this step has sent. */
     return min_i64(wake, cluster_end(&node_cluster(g)->base, out));
 }
 
-/* ---- life ---- */
+/* ---- setup and teardown ---- */
 
 static char *copy(struct str s)
 {
@@ -293,7 +296,8 @@ void global_cluster_start(struct global *g, const struct engine_start *start, st
     if (o.name.n == 0 || !cluster_start(&m->base, &o, node_now(g), out))
         return;
     m->nodes = xcalloc(CLUSTER_NODES_MAX, sizeof(*m->nodes));
-    m->sent_epoch = mirrors_epoch(g); /* whoever has less of what was sent before will ask */
+    /* Do not resend stored mirrors at startup. A node that is missing some will request them. */
+    m->sent_epoch = mirrors_epoch(g);
     m->sent_ver = mirrors_sent_ver(g);
     m->have_mono_ms = node_now(g).mono_ms;
     m->retry_mono_ms = TIME_NEVER;

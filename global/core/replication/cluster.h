@@ -1,21 +1,32 @@
-/* This node among the other global nodes: a cluster that sends each change of a mirror at once,
- * says who is there, and carries the question whether an ack holds where the incident is paged.
+/* Connects this node to the other global nodes in a gossip cluster. The cluster replicates mirror
+ * changes immediately, reports which nodes are alive, and lets a node ask whether an ack has
+ * reached the paging node.
  *
- * It is the fast path and never the only one: mirrors also travel through the edges (directives.c),
- * the path that is tied to duty. What comes over the cluster is taken as from a journal: by its
- * seal. Each node sends its own registers only. How far another one's have been taken is known by
- * (epoch, ver); whoever has less than is there asks for the rest. */
+ * The cluster is only the fast path. Mirrors also travel through the edges
+ * (federation/mirror_exchange.c), and that is the path on which paging duty depends. On both paths
+ * a mirror is accepted only if its MAC is valid.
+ *
+ * This module owns the gossip state and the table of other nodes. Each node sends only its own
+ * mirrors. For every other node it records the (epoch, ver) up to which it has received that node's
+ * mirrors, and it requests the rest when it finds that it is behind. */
 #pragma once
 
 #include "common/core/engine/cluster_driver.h"
 
-#define CLUSTER_NODES_MAX 64            /* whose registers are followed */
-#define CLUSTER_HAVE_MS (10 * MS_PER_S) /* how far ours go is said so often */
-#define CLUSTER_CONFIRM_MS MS_PER_S     /* and so long after a change, whose packet may be lost */
-#define CLUSTER_ASK_MS MS_PER_S         /* between two questions that have brought nothing */
-#define CLUSTER_FULL_MS (60 * MS_PER_S) /* before more is asked for when there was no room */
-#define CLUSTER_RETRY_MS 100            /* when gossip had no room for what we said */
-#define CLUSTER_LOOK_MS MS_PER_S        /* between two looks at who is gone, while some are dead */
+#define CLUSTER_NODES_MAX 64 /* Maximum number of other nodes to replicate from. */
+/* Interval at which this node announces its latest mirror version. */
+#define CLUSTER_HAVE_MS (10 * MS_PER_S)
+/* Delay between sending a change and announcing the latest version again, in case the packet was
+ * lost. */
+#define CLUSTER_CONFIRM_MS MS_PER_S
+/* Delay before repeating a request for mirrors that made no progress. */
+#define CLUSTER_ASK_MS MS_PER_S
+/* Delay before requesting mirrors again after the local mirror table was found full. */
+#define CLUSTER_FULL_MS (60 * MS_PER_S)
+/* Delay before resending a message that did not fit in the gossip queue. */
+#define CLUSTER_RETRY_MS 100
+/* Interval between checks for nodes that are gone, while the cluster reports a dead node. */
+#define CLUSTER_LOOK_MS MS_PER_S
 #define CLUSTER_PEER_MAX 255
 
 struct api_status;
@@ -27,32 +38,35 @@ void global_cluster_free(struct global *g);
 
 void global_cluster_start(struct global *g, const struct engine_start *start, struct out *out);
 
-/* Around each step, as in common/core/engine/cluster_driver.h. What has become durable is sent at
- * the end of the step in which that is heard: the one in which a claim's pages leave. */
+/* The next four functions are called during each engine step, in the order described in
+ * common/core/engine/cluster_driver.h. A mirror is sent at the end of the step in which its commit
+ * is reported, which is also when the pages of a claimed escalation step are sent. */
 void global_cluster_begin(struct global *g, struct out *out);
 void global_cluster_input(struct global *g, const struct engine_cluster_input *in);
-void global_cluster_run(struct global *g, struct out *out); /* before the incidents' part */
+/* Processes cluster events. Call it before incidents are escalated. */
+void global_cluster_run(struct global *g, struct out *out);
 int64_t global_cluster_end(struct global *g, struct out *out);
 
-/* What the cluster knows of a global node, by its certificate's name. */
+/* The state of a global node according to the cluster. Nodes are identified by the name in their
+ * certificate. */
 enum cluster_life { CLUSTER_LIFE_UNKNOWN, CLUSTER_LIFE_ALIVE, CLUSTER_LIFE_GONE };
 enum cluster_life global_cluster_life(const struct global *g, struct str node);
-/* Is this other global node alive to the cluster, or does some live edge report that it was
- * answered by it within PEER_ALIVE_MS? */
+/* Returns whether another global node is alive according to the cluster, or has responded to a live
+ * edge within PEER_ALIVE_MS. */
 bool global_peer_alive(const struct global *g, struct str name);
-/* Dead to the cluster, and no edge has been answered by it for PEER_ALIVE_MS: nobody waits for it.
- * The cluster alone does not say so much, for both of us may reach the edges while a cut is between
- * us. */
+/* Returns whether the node is dead according to the cluster and has not responded to any edge for
+ * PEER_ALIVE_MS. There is no need to wait for such a node. The cluster's view alone is not enough,
+ * because two nodes that are partitioned from each other may both still reach the edges. */
 bool global_node_gone(const struct global *g, struct str node);
 /* Returns whether this node runs the cluster protocol. */
 bool global_cluster_enabled(const struct global *g);
 /* Returns the number of other global nodes that have sent a message over the cluster. */
 size_t global_cluster_node_count(const struct global *g);
-/* Fills in the cluster's part of GET /api/v2/status. */
+/* Fills in the cluster section of the GET /api/v2/status response. */
 void global_cluster_status(const struct global *g, struct arena *a, struct api_status *s);
 
-/* Asks the others whether the ack holds: the one that pages will say so, whichever that is. False:
- * nobody is there. */
+/* Asks all other nodes whether the ack has taken effect. The node that pages for the incident
+ * replies. Returns false if the request could not be sent to any node. */
 bool global_cluster_ask_ack(struct global *g, struct str incident, struct str ack);
 void global_cluster_answer_ack(struct global *g, struct str node, struct str incident,
                                struct str ack);

@@ -1,4 +1,4 @@
-/* The state of the cluster, which only cluster.c and cluster_mirrors.c may access. */
+/* The private state of the cluster. Only cluster.c and cluster_mirrors.c may access it. */
 #pragma once
 
 #include "global/core/replication/cluster.h"
@@ -6,31 +6,38 @@
 enum cluster_refusal {
     CLUSTER_REFUSED_FORM,
     CLUSTER_REFUSED_SEAL,
-    CLUSTER_REFUSED_ROOM, /* for a node, or for its mirrors */
+    CLUSTER_REFUSED_ROOM, /* The node table or the mirror table is full. */
     CLUSTER_REFUSALS
 };
 
-struct cluster_node { /* another global node, as it speaks of itself */
+struct cluster_node { /* Another global node, as described by its own messages. */
     char name[IDENTITY_NAME_MAX + 1];
     char peer[CLUSTER_PEER_MAX + 1];
-    uint64_t epoch, upto;    /* of its registers that we have taken over the cluster */
-    bool asking;             /* there is more, or it has less than it had */
-    int64_t ask_mono_ms;     /* not before */
-    bool gone;               /* see global_node_gone */
-    uint64_t answered_since; /* of its last question; asked again, it waits */
+    /* This node has received the other node's mirrors over the cluster up to this epoch and
+     * version. */
+    uint64_t epoch, upto;
+    /* True if the node's mirrors must be requested, because its latest version may differ from
+     * (epoch, upto). The node is either ahead or has lost data. */
+    bool asking;
+    int64_t ask_mono_ms; /* Earliest time for the next request to the node. */
+    bool gone;           /* Cached result of global_node_gone. */
+    /* The `since` value of the node's last answered request. A repeat of that request is ignored
+     * until `answer_mono_ms`. */
+    uint64_t answered_since;
     int64_t answer_mono_ms;
 };
 
 struct global_cluster {
-    struct cluster_options options; /* its strings point to `name` and `label` */
+    struct cluster_options options; /* The strings in the options point to `name` and `label`. */
     char *name, *label;
-    struct cluster base; /* its gossip is NULL without a cluster */
+    struct cluster base; /* base.gossip is NULL if clustering is disabled. */
     struct cluster_node *nodes;
     size_t nodes_n;
-    uint64_t sent_epoch, sent_ver; /* our registers, up to there, have been sent */
-    int64_t have_mono_ms;          /* when to say how far ours go */
+    /* This node's mirrors have been broadcast up to this epoch and version. */
+    uint64_t sent_epoch, sent_ver;
+    int64_t have_mono_ms; /* When to announce this node's latest mirror version. */
     int64_t retry_mono_ms;
-    int64_t look_mono_ms; /* who is gone */
+    int64_t look_mono_ms; /* When to check again which nodes are gone. */
     struct {
         uint64_t messages_in, messages_out, questions_in, questions_out;
         uint64_t mirrors_sent, mirrors_taken;

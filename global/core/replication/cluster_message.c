@@ -24,7 +24,9 @@ enum {
 
 enum { MIRROR_ORIGIN = 1, MIRROR_INCIDENT, MIRROR_EPOCH, MIRROR_VER, MIRROR_BODY, MIRROR_SEAL };
 
-/* The second line of a mirror's text is a number: one can't stand for the other. */
+/* Appends the text that a message's MAC is computed over. Its second line is "mesh", whereas the
+ * second line of a mirror's signed text is a number, so the MAC of one can never be valid for the
+ * other. */
 static void add_sealed_text(struct buf *b, const struct cluster_message *w)
 {
     const uint64_t numbers[] = {w->kind, w->epoch, w->since, w->upto, w->last};
@@ -42,7 +44,7 @@ static void add_sealed_text(struct buf *b, const struct cluster_message *w)
     }
 }
 
-/* ---- writing ---- */
+/* ---- encoding ---- */
 
 void cluster_message_add(const struct global *g, struct buf *b, const struct cluster_message *w)
 {
@@ -76,7 +78,7 @@ void cluster_message_add_mirror(struct buf *b, const struct mirror *m)
     pb_close(b, opened);
 }
 
-/* ---- reading ---- */
+/* ---- decoding ---- */
 
 static struct mirror_wire read_mirror(struct pb_reader r)
 {
@@ -167,7 +169,7 @@ int cluster_message_read_mirrors(struct str data, struct arena *a, struct cluste
     while (pb_next(&r, &f)) {
         if (f.number != MESSAGE_MIRROR || f.type != PB_BYTES)
             continue;
-        assert(n < w->mirrors_n); /* as counted */
+        assert(n < w->mirrors_n); /* cluster_message_read counted the same fields. */
         v[n] = read_mirror(pb_within(&r, &f));
         if (fault.why == NULL && mirror_check(&v[n], err) < 0)
             return -EINVAL;

@@ -1,5 +1,6 @@
-/* What global nodes say to each other over their cluster (docs/formats/gossip.md, "Among global
- * nodes"): mirrors as they are sealed, how far a node's own go, and questions about both. */
+/* Encodes and decodes the messages that global nodes exchange over their cluster. A message carries
+ * signed mirrors and the sender's latest version, requests missing mirrors, or asks about or
+ * confirms an ack. See "Among global nodes" in docs/formats/gossip.md. */
 #pragma once
 
 #include "common/base/arena.h"
@@ -13,17 +14,19 @@ struct mirror;
 struct mirror_wire;
 
 enum cluster_message_kind {
-    CLUSTER_MESSAGE_HAVE =
-        1, /* the node's registers changed in (since, upto]; it has given up to last */
-    CLUSTER_MESSAGE_ASK,      /* what comes after (epoch, since) of the reader's registers? */
-    CLUSTER_MESSAGE_ACK_ASK,  /* does this ack hold where the incident is paged? */
-    CLUSTER_MESSAGE_ACK_HOLDS /* it does */
+    /* Carries the sender's mirrors with versions in (since, upto]. `last` is the sender's latest
+     * committed version. */
+    CLUSTER_MESSAGE_HAVE = 1,
+    CLUSTER_MESSAGE_ASK, /* Requests the recipient's mirrors that are newer than (epoch, since). */
+    /* Asks whether an ack has taken effect on the node that pages for the incident. */
+    CLUSTER_MESSAGE_ACK_ASK,
+    CLUSTER_MESSAGE_ACK_HOLDS /* Confirms that an ack has taken effect on the paging node. */
 };
 
 struct cluster_message {
-    struct str node; /* who speaks, as in its certificate */
-    struct str peer; /* its name in the cluster */
-    uint64_t kind;   /* others than those above are of a later version */
+    struct str node; /* The sender's name in its certificate. */
+    struct str peer; /* The sender's name in the gossip cluster. */
+    uint64_t kind; /* A cluster_message_kind. Unknown values come from a later version of tocsin. */
     uint64_t epoch, since, upto, last;
     struct str incident, ack;
     struct str seal;
@@ -31,15 +34,18 @@ struct cluster_message {
     size_t mirrors_n;
 };
 
-/* What it says but for the mirrors, of which it only counts how many there are. -EINVAL for what is
- * not understood. Lends. */
+/* Parses all fields of a message except its mirrors, which are only counted. The strings are
+ * borrowed from `data`. Returns -EINVAL if the message is malformed. */
 MUST_CHECK int cluster_message_read(struct str data, struct cluster_message *ret, struct err *err);
-/* Whether a global node has said that: one with the shared key. */
+/* Returns whether the message has a valid MAC, which proves that its sender has the global nodes'
+ * shared key. */
 bool cluster_message_is_sealed(const struct global *g, const struct cluster_message *w);
-/* Then the mirrors; the array lies in the arena. They have seals of their own. */
+/* Parses the mirrors of a message that cluster_message_read has already parsed into `w`. The array
+ * is allocated in the arena. Each mirror has its own MAC, which this function does not verify. */
 MUST_CHECK int cluster_message_read_mirrors(struct str data, struct arena *a,
                                             struct cluster_message *w, struct err *err);
 
-/* All but the mirrors, which cluster_message_add_mirror adds behind it; the seal is made here. */
+/* Signs the message and appends it to `b`, without its mirrors. Call cluster_message_add_mirror
+ * afterwards to append each mirror. */
 void cluster_message_add(const struct global *g, struct buf *b, const struct cluster_message *w);
 void cluster_message_add_mirror(struct buf *b, const struct mirror *m);

@@ -1,4 +1,3 @@
-/* Mirrors over the cluster: each global node sends its own registers, and takes others'. */
 #include "global/core/replication/cluster_mirrors.h"
 
 #include "common/core/gossip/wire/parts.h"
@@ -24,7 +23,8 @@ static struct cluster_message message_of(const struct global *g, enum cluster_me
 
 /* ---- sending ---- */
 
-/* Our durable registers after w->since, as many as one message takes; sets w->upto. */
+/* Appends this node's committed mirrors that are newer than w->since, as many as fit in one
+ * message. Sets w->upto and w->mirrors_n. */
 static void add_mirrors(const struct global *g, struct cluster_message *w, struct buf *b)
 {
     size_t n = 0;
@@ -42,7 +42,8 @@ static void add_mirrors(const struct global *g, struct cluster_message *w, struc
     w->mirrors_n = n;
 }
 
-/* What came after `since`, or only that nothing did. */
+/* Appends a HAVE message with this node's mirrors that are newer than `since`. If there are none,
+ * the message only announces the latest version. Returns the message's header fields. */
 static struct cluster_message mirrors_since(const struct global *g, uint64_t since, struct buf *b)
 {
     struct cluster_message w = message_of(g, CLUSTER_MESSAGE_HAVE);
@@ -55,8 +56,9 @@ static struct cluster_message mirrors_since(const struct global *g, uint64_t sin
     return w;
 }
 
-/* Long messages go one after the other over connections: what changes meanwhile goes with the
- * next. */
+/* Broadcasts a message, and returns false if it cannot be queued. Messages that are too long for a
+ * packet are sent over connections, one at a time, so that changes made in the meantime are
+ * combined into the next message. */
 static bool send_all(struct global_cluster *m, struct str data)
 {
     if (data.n > GOSSIP_SINGLE_PACKET_MAX && gossip_stats(m->base.gossip).oversize_waiting > 0)
@@ -71,12 +73,14 @@ static void send_changes(struct global *g, bool changed)
     struct cluster_message w;
     struct buf data CLEARED = BUF_EMPTY;
 
-    /* Of a new epoch only that there is one: the others ask for all of it. */
+    /* After an epoch change, announce only the new epoch. The other nodes then request all of its
+     * mirrors. */
     w = mirrors_since(g, mirrors_epoch(g) == m->sent_epoch ? m->sent_ver : mirrors_sent_ver(g),
                       &data);
     if (send_all(m, buf_str(&data))) {
         m->sent_epoch = mirrors_epoch(g);
-        m->sent_ver = mirrors_sent_ver(g); /* of what was too much for one message they ask, too */
+        /* If some mirrors did not fit in the message, the other nodes will request them. */
+        m->sent_ver = mirrors_sent_ver(g);
         m->count.messages_out++;
         m->count.mirrors_sent += w.mirrors_n;
         m->have_mono_ms = now + (changed ? CLUSTER_CONFIRM_MS : CLUSTER_HAVE_MS);
@@ -100,7 +104,7 @@ void cluster_mirrors_answer(struct global *g, struct cluster_node *n,
         return;
     since = w->epoch == mirrors_epoch(g) ? w->since : 0;
     if (node_now(g).mono_ms < n->answer_mono_ms && since == n->answered_since)
-        return; /* it has that answer, or its question came twice */
+        return; /* The same request was answered a moment ago. */
     n->answered_since = since;
     n->answer_mono_ms = node_now(g).mono_ms + CLUSTER_ASK_MS / 2;
     m->count.mirrors_sent += mirrors_since(g, since, &data).mirrors_n;
@@ -108,7 +112,7 @@ void cluster_mirrors_answer(struct global *g, struct cluster_node *n,
         cluster_send(&m->base, str_from(n->peer), STR(PART_MIRRORS), buf_str(&data));
 }
 
-/* ---- hearing ---- */
+/* ---- receiving ---- */
 
 static void ask_after(struct global *g, struct str peer, uint64_t epoch, uint64_t since)
 {
@@ -123,7 +127,8 @@ static void ask_after(struct global *g, struct str peer, uint64_t epoch, uint64_
         cluster_send(&node_cluster(g)->base, peer, STR(PART_MIRRORS), buf_str(&data));
 }
 
-/* Until what is missing has come. Returns when to come again. */
+/* Repeats the request to each node whose mirrors are still missing, unless the cluster reports that
+ * node as dead. Returns the next wake-up time. */
 static int64_t ask_on(struct global *g)
 {
     int64_t now = node_now(g).mono_ms, wake = TIME_NEVER;
@@ -153,7 +158,8 @@ void cluster_mirrors_joined(struct global *g, struct str peer)
     ask_after(g, peer, 0, 0);
 }
 
-/* False when one found no room. */
+/* Passes the message's mirrors to mirror_receive. Returns false if any of them was rejected because
+ * the mirror table is full. */
 static bool take(struct global *g, const struct cluster_message *w, struct out *out)
 {
     bool room = true;
@@ -165,7 +171,8 @@ static bool take(struct global *g, const struct cluster_message *w, struct out *
             break;
         case MIRROR_OLD:
             break;
-        case MIRROR_FORGED: /* sealed by an older key, perhaps: asking again would not help */
+        /* The mirror may be signed with an older key, so requesting it again would not help. */
+        case MIRROR_FORGED:
             node_cluster(g)->count.refused[CLUSTER_REFUSED_SEAL]++;
             break;
         case MIRROR_NO_ROOM:
@@ -176,7 +183,8 @@ static bool take(struct global *g, const struct cluster_message *w, struct out *
     return room;
 }
 
-/* Whether nothing is missing between what we had and what the message tells. */
+/* Returns whether the message continues from the versions already received from the node, without a
+ * gap. */
 static bool follows(const struct cluster_node *n, const struct cluster_message *w)
 {
     return w->epoch == n->epoch ? w->since <= n->upto : w->epoch > n->epoch && w->since == 0;
@@ -197,11 +205,12 @@ void cluster_mirrors_take(struct global *g, struct cluster_node *n, const struct
         n->upto = w->upto;
         n->ask_mono_ms = node_now(g).mono_ms;
     }
-    /* One that has less than we have of it may have lost its store: our question tells it so. */
+    /* Send a request even if the node is behind the versions received from it. It may have lost its
+     * database, and the request lets it detect that. */
     n->asking = w->epoch != n->epoch || w->last != n->upto;
 }
 
-/* ---- at the end of a step ---- */
+/* ---- end of the engine step ---- */
 
 int64_t cluster_mirrors_send(struct global *g)
 {
@@ -210,7 +219,9 @@ int64_t cluster_mirrors_send(struct global *g)
     bool changed = mirrors_epoch(g) != m->sent_epoch || mirrors_sent_ver(g) != m->sent_ver;
     bool may = m->retry_mono_ms == TIME_NEVER || now >= m->retry_mono_ms;
 
-    if (gossip_present_tocsin(m->base.gossip) <= 1) /* whoever joins is notified, and asks */
+    /* This node is alone. A node that joins later receives an announcement and requests what it
+     * needs. */
+    if (gossip_present_tocsin(m->base.gossip) <= 1)
         return TIME_NEVER;
     if ((changed && may) || now >= m->have_mono_ms)
         send_changes(g, changed);

@@ -1,5 +1,5 @@
-/* Replicates mirrors over the cluster. Each global node sends only its own mirrors, and asks the
- * other nodes for the versions that it has missed. */
+/* Replicates mirrors over the cluster. Each global node sends only its own mirrors, and requests
+ * the versions that it has missed from the other nodes. */
 #pragma once
 
 #include "common/base/str.h"
@@ -9,10 +9,13 @@ struct cluster_node;
 struct global;
 struct out;
 
-/* Whoever has joined may have sent things meanwhile, or we are the one who was away. */
+/* Requests mirrors from a peer that has joined the cluster, because this node may have missed
+ * changes while the two were disconnected. */
 void cluster_mirrors_joined(struct global *g, struct str peer);
 void cluster_mirrors_take(struct global *g, struct cluster_node *n, const struct cluster_message *w,
                           struct out *out);
 void cluster_mirrors_answer(struct global *g, struct cluster_node *n,
                             const struct cluster_message *w, struct out *out);
-int64_t cluster_mirrors_send(struct global *g); /* at the end of a step; when to come again */
+/* Sends the changes, announcements and requests that are due. Call it at the end of each step.
+ * Returns the next wake-up time. */
+int64_t cluster_mirrors_send(struct global *g);

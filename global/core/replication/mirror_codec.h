@@ -1,4 +1,5 @@
-/* A mirror on the wire and in the store: the same JSON fields, and its MAC. */
+/* Encodes, validates and signs mirrors. A mirror has the same JSON fields on the wire and in the
+ * database, including its MAC. */
 #pragma once
 
 #include "common/base/json/json.h"
@@ -7,21 +8,25 @@
 
 struct global;
 
-struct mirror_wire { /* lent by the JSON */
+struct mirror_wire { /* A parsed mirror. Its strings are borrowed from the input. */
     struct str incident, origin, body, mac;
     uint64_t epoch, ver;
 };
 
-/* -EINVAL for a field that is missing, of a wrong type or out of bounds. */
+/* Parses a mirror from a JSON object, without validating its body. Returns -EINVAL if a field is
+ * missing, has the wrong type or is out of range. */
 MUST_CHECK int mirror_read(const struct json_view *o, struct mirror_wire *ret, struct err *err);
-/* The same bounds, and that the body is a JSON object. Does not check the MAC. */
+/* Checks that the mirror's fields are within their limits and that its body is a JSON object. Does
+ * not verify the MAC. */
 MUST_CHECK int mirror_check(const struct mirror_wire *w, struct err *err);
-void mirror_write(struct json_writer *w, const struct mirror *m); /* into an open object */
-void mirror_sign(const struct global *g, struct mirror *m);       /* sets m->mac */
-/* False too when this node has no key: without one, nothing from elsewhere can be believed. */
+/* Writes the mirror's fields into a JSON object that the caller has opened. */
+void mirror_write(struct json_writer *w, const struct mirror *m);
+void mirror_sign(const struct global *g, struct mirror *m); /* Computes and sets m->mac. */
+/* Returns whether the mirror's MAC is valid. Always returns false if this node has no shared key,
+ * because it then cannot authenticate any mirror. */
 bool mirror_authentic(const struct global *g, const struct mirror_wire *w);
 
-/* The seal of other things that global nodes say to each other: an HMAC, in hex, under their key.
- * It never holds without one. */
+/* Compute and verify the MAC of any text that global nodes exchange. The MAC is a hex-encoded HMAC
+ * under their shared key. Verification always fails if this node has no key. */
 void global_seal(const struct global *g, struct str text, char ret[MIRROR_MAC_HEX + 1]);
 bool global_seal_holds(const struct global *g, struct str text, struct str seal);

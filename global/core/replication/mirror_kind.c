@@ -12,7 +12,7 @@
 
 struct mirror_kind_states {
     size_t n;
-    void *v[]; /* in the order of the table */
+    void *v[]; /* The state of each kind, in the order of the mirror_kinds table. */
 };
 
 static const struct mirror_kind *kind_at(const struct global *g, size_t i)
@@ -63,7 +63,7 @@ const struct mirror_kind *mirror_kind_of(const struct global *g, struct str name
     for (size_t i = 0;; i++) {
         const struct mirror_kind *kind = kind_at(g, i);
 
-        assert(kind != NULL); /* The last kind has the empty prefix. */
+        assert(kind != NULL); /* The last kind has an empty prefix, so it matches every name. */
         if (kind->singleton ? str_eq_c(name, kind->prefix)
                             : str_starts(name, str_from(kind->prefix)))
             return kind;
@@ -83,7 +83,8 @@ struct str mirror_name(const struct mirror_kind *kind, struct str id, struct are
 const struct mirror *mirror_find_own(const struct global *g, const struct mirror_kind *kind,
                                      struct str id)
 {
-    char name[MIRROR_INCIDENT_MAX + 2]; /* A truncated name is still too long to be found. */
+    /* The extra byte keeps a truncated name too long to match any mirror. */
+    char name[MIRROR_INCIDENT_MAX + 2];
 
     (void)snprintf(name, sizeof(name), "%s" STR_FMT, kind->prefix, STR_ARG(id));
     return mirror_find(g, str_from(node_name(g)), str_from(name));
@@ -220,8 +221,9 @@ static int64_t expire_others(struct global *g, struct out *out)
     return done < EXPIRE_AT_ONCE ? wake : min_i64(wake, node_now(g).mono_ms + MS_PER_S);
 }
 
-/* After a database loss, one of this node's mirrors may come back although its subject never does.
- */
+/* Deletes this node's own mirrors whose object, such as an incident, has been missing for longer
+ * than `retention`. This can happen after a database loss, when a mirror is sent back to this node
+ * but its object is never recreated. */
 static void expire_own(struct global *g, struct out *out)
 {
     for (struct mirror *m = mirror_own_first(g), *next; m != NULL; m = next) {

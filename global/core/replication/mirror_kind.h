@@ -1,6 +1,7 @@
-/* Runs the rules that all kinds of mirrors share: dispatch by name, replay at startup, republishing
- * after a database loss, and expiry. A kind supplies its JSON body and its merge rule in a
- * `struct mirror_kind`, and is listed in global/core/mirror_kinds.c.
+/* Implements the rules that all kinds of mirrors share: dispatch by name, replay at startup,
+ * republishing after a database loss, and expiry. Each kind supplies its JSON body and its merge
+ * rule in a `struct mirror_kind`, and is listed in global/core/mirror_kinds.c. The "subject" of a
+ * mirror is the object that it describes, such as an incident.
  *
  * This module owns the private state of each kind. Every mirror belongs to exactly one kind, which
  * is determined by its name alone. Edges receive all bodies in clear text, so no kind may carry a
@@ -17,14 +18,17 @@ struct mirror;
 struct mirror_kind_states;
 struct out;
 
-/* One version of a mirror. It is authenticated, and its body is valid JSON but otherwise unchecked.
- * The strings are valid until the mirror is published again. */
+/* One version of a mirror, as passed to the callbacks of its kind. The MAC has been verified, and
+ * the body is valid JSON but otherwise unchecked. The strings are valid until the mirror is
+ * published again. */
 struct mirror_update {
     struct str origin, name, body;
-    struct str id;         /* the name without the kind's prefix */
-    bool own;              /* This node is the origin. */
-    bool replayed;         /* The version comes from this node's database, at startup. */
-    struct mirror *stored; /* NULL if this node's own mirror has come back and is not stored */
+    struct str id; /* The name without the kind's prefix. */
+    bool own;      /* True if this node is the origin. */
+    bool replayed; /* True if the version was loaded from this node's database at startup. */
+    /* The mirror in this node's table. NULL if the update is one of this node's own mirrors that
+     * was sent back to it and is missing from the table. */
+    struct mirror *stored;
 };
 
 enum merge_result {
@@ -33,78 +37,88 @@ enum merge_result {
     MERGE_CHANGED,
 };
 
-/* Only `prefix` and `merge` are required. */
+/* Describes one kind of mirror. Only `prefix` and `merge` are required. */
 struct mirror_kind {
-    const char *prefix; /* of the names */
-    /* The prefix is the whole name, and the mirror describes its origin. No other mirror can stand
-     * in for it, so it is never evicted. */
+    const char *prefix; /* Common prefix of the names of these mirrors. */
+    /* True if each node has exactly one such mirror, which describes the node itself and is named
+     * `prefix`. It is never evicted, because no other mirror contains the same information. */
     bool singleton;
-    /* The ID is that of an incident. The mirrors of other nodes are replayed only when the
-     * incidents have been restored. */
+    /* True if the ID in the mirror's name is an incident ID. At startup, such mirrors from other
+     * nodes are replayed only after the incidents have been restored. */
     bool per_incident;
-    /* The state is restored from other rows, so this node's own mirrors are not replayed. */
+    /* True if the kind restores its state from separate database rows. This node's own mirrors are
+     * then not replayed at startup. */
     bool has_rows;
 
-    /* Create and free the result of mirror_kind_state. */
+    /* Create and free the kind's private state, which mirror_kind_state returns. */
     void *(*new_state)(void);
     void (*free_state)(void *state);
 
     /* Merges an update into the state. Updates may be repeated and may arrive in any order. */
     enum merge_result (*merge)(struct global *g, const struct mirror_update *u, struct out *out);
-    /* Publishes the state for u->id. It is called after `merge` if the update is this node's own,
-     * which restores a mirror that the database has lost. It is also called if the update changed
-     * the state and this node has a mirror of that name, because other nodes' mirrors may be
-     * evicted. */
+    /* Publishes this node's mirror for u->id from the current state. It is called after `merge` in
+     * two cases. If the update is this node's own, republishing restores a mirror that the database
+     * has lost. If the update changed the state and this node has a mirror of the same name,
+     * republishing preserves the change, because other nodes' mirrors may be evicted. */
     void (*republish)(struct global *g, const struct mirror_update *u, struct out *out);
-    /* The origin has started a new epoch, and `body` is about to replace the mirror's body. */
+    /* Called when the origin of `m` has started a new epoch, just before `body` replaces the
+     * mirror's body. */
     void (*on_reset)(struct global *g, const struct mirror *m, struct str body, struct out *out);
 
-    /* Called at startup, after the replay in mirror_kinds_start. */
+    /* Called at startup, after mirror_kinds_start has replayed the kind's stored mirrors. */
     void (*start)(struct global *g, struct out *out);
-    /* Called once per step, before any page is decided. Returns the next wake-up (mono). */
+    /* Called once per engine step, before any paging decision. Returns the next wake-up time
+     * (monotonic). */
     int64_t (*step)(struct global *g, struct out *out);
 
-    /* Returns whether this node has the subject of the mirrors, which keeps them from expiring. If
-     * this callback is set, this node's own mirror also expires, `retention` after its subject. */
+    /* Returns whether this node still has the object that the mirrors with this ID describe, such
+     * as an incident. The mirrors do not expire while it does. If this callback is set, this node's
+     * own mirror also expires, `retention` after the object has been deleted. */
     bool (*has_subject)(const struct global *g, struct str id);
-    /* Called for another node's mirror that has ended, has no subject here and has not expired,
-     * until the callback sets m->past. Returns how long to wait before the next call, or 0. */
+    /* Lets the kind recreate an object that this node does not have, such as a resolved incident,
+     * from another node's mirror. It is called for mirrors that have ended but not expired, until
+     * it sets m->past. Returns the delay in milliseconds before the next call, or 0 if it is
+     * done. */
     int64_t (*recover)(struct global *g, struct mirror *m, struct out *out);
 };
 
 struct mirror_kind_states *mirror_kind_states_new(const struct global *g);
 void mirror_kind_states_free(struct global *g);
 
-/* ---- for the kinds ---- */
+/* ---- functions that the kinds call ---- */
 
-/* Returns the result of kind->new_state. */
+/* Returns the private state that kind->new_state created. */
 __attribute__((pure, returns_nonnull)) void *mirror_kind_state(const struct global *g,
                                                                const struct mirror_kind *kind);
 struct str mirror_name(const struct mirror_kind *kind, struct str id, struct arena *a);
-/* Returns this node's own mirror, or NULL. */
+/* Returns this node's own mirror with the given kind and ID, or NULL if there is none. */
 const struct mirror *mirror_find_own(const struct global *g, const struct mirror_kind *kind,
                                      struct str id);
 /* Sets this node's own mirror and sends it to every edge (see mirror_touch). */
 void mirror_publish(struct global *g, const struct mirror_kind *kind, struct str id,
                     struct str body, struct out *out);
-/* Records when the subject of another node's mirror ended, or 0 if it has not. A mirror that has
- * ended is evicted first, and expires after `retention`. */
+/* Records when the object in another node's mirror ended, for example when the incident was
+ * resolved. Pass 0 if it has not ended. A mirror that has ended is evicted first, and expires after
+ * `retention`. */
 void mirror_note_end(const struct mirror_update *u, int64_t ended_wall_ms);
 /* Returns `resolved_at_ms` if the body's `state` is "resolved", and 0 otherwise. */
 int64_t mirror_read_end(const struct json_view *body);
 
-/* ---- for the node ---- */
+/* ---- functions that the node calls ---- */
 
 const struct mirror_kind *mirror_kind_of(const struct global *g, struct str name);
-/* Merges a version of a mirror with the rule of its kind, and republishes it if necessary. */
+/* Passes a version of a mirror to the `merge` callback of its kind, and republishes this node's own
+ * mirror if necessary. */
 void mirror_dispatch(struct global *g, struct str origin, struct str name, struct str body,
                      struct out *out);
 
-/* Replays the stored mirrors kind by kind, this node's own first, and starts each kind. */
+/* Replays the stored mirrors of each kind, beginning with this node's own, and then calls the
+ * kind's `start` callback. */
 void mirror_kinds_start(struct global *g, struct out *out);
-/* Replays what mirror_kinds_start leaves out: other nodes' mirrors of the `per_incident` kinds. */
+/* Replays other nodes' mirrors of the `per_incident` kinds, which mirror_kinds_start skips. */
 void mirror_kinds_replay_incidents(struct global *g, struct out *out);
-/* Returns the next wake-up (mono). */
+/* Calls the `step` callback of each kind. Returns the next wake-up time (monotonic). */
 int64_t mirror_kinds_step(struct global *g, struct out *out);
-/* Deletes a batch of expired mirrors. Returns when it must be called again at the latest (mono). */
+/* Deletes a batch of expired mirrors. Returns the monotonic time by which it must be called
+ * again. */
 int64_t mirror_kinds_expire(struct global *g, struct out *out);

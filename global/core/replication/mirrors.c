@@ -15,26 +15,31 @@
 
 #include <assert.h>
 
-/* An edge that knows a newer epoch of ours than we do has seen a store that we have lost. One that
- * claims more than this has not. */
+/* Maximum amount by which a reported epoch may exceed this node's own. A higher epoch normally
+ * means that this node has lost its database, but a jump beyond this limit is rejected as
+ * invalid. */
 #define EPOCH_JUMP_MAX 1000000
 
 struct mirrors {
     struct mirror *by_key;
     struct mirror_group *by_incident;
     struct mirror_list own, others;
-    struct mirror_links everywhere; /* own that go to every edge, by ver */
+    /* This node's mirrors that are sent to every edge, ordered by version. */
+    struct mirror_links everywhere;
     size_t n, others_n;
-    uint64_t key_hash;    /* of the key that our registers are sealed with; 0: not looked at yet */
-    int64_t room_mono_ms; /* when to look again for some that can go: there were none */
-    uint64_t epoch;       /* directive epoch of this node, from 1 */
-    uint64_t ver;         /* the last one given */
-    uint64_t sent_ver;    /* durable, polls were woken for it */
-    bool counted_on;      /* in this step */
-    size_t step_bytes;    /* of the bodies that polls were answered with in it */
+    /* Hash of the key that this node's mirrors are signed with, or 0 before the first check. */
+    uint64_t key_hash;
+    /* Earliest time for the next eviction attempt, after an attempt that found nothing to evict. */
+    int64_t room_mono_ms;
+    uint64_t epoch; /* Epoch of this node's mirrors. Starts at 1. */
+    uint64_t ver;   /* The most recently assigned version. */
+    /* The highest committed version. Waiting long polls have been woken for it. */
+    uint64_t sent_ver;
+    bool counted_on;   /* True if `epoch` or `ver` changed in this step and must be stored. */
+    size_t step_bytes; /* Bytes of mirror bodies sent in long poll responses during this step. */
     struct {
         uint64_t set, received, duplicate;
-        uint64_t dropped; /* mirrors of other nodes that were evicted to make room */
+        uint64_t dropped; /* Mirrors of other nodes that were evicted to make room. */
         uint64_t bad_bodies;
     } counts;
 };
@@ -146,7 +151,7 @@ struct mirror *mirror_other_of_next(const struct mirror *m)
     return TAILQ_NEXT(m, group_link);
 }
 
-/* Another node's register has a new version. */
+/* Appends another node's mirror to the `others` list and to the group for its incident. */
 static void file_other(struct mirrors *t, struct mirror *m)
 {
     struct mirror_group *group;
@@ -174,7 +179,7 @@ static void unfile_other(struct mirrors *t, struct mirror *m)
     m->group = NULL;
 }
 
-/* NULL: that site is retired. */
+/* Returns the list that m->links[i] belongs in, or NULL if that site was deleted. */
 static struct mirror_links *links_at(struct mirrors *t, const struct mirror *m, size_t i)
 {
     if (m->all_sites)
@@ -187,7 +192,8 @@ static size_t links_n(const struct mirror *m)
     return m->all_sites ? 1 : m->sites_n;
 }
 
-/* One of ours has a new version, and so has every edge that gets it. */
+/* Appends one of this node's mirrors to the `own` list and to the list of each site that receives
+ * it. */
 static void file_own(struct mirrors *t, struct mirror *m)
 {
     TAILQ_INSERT_TAIL(&t->own, m, link);
@@ -245,7 +251,7 @@ static void set_body(struct mirror *m, struct str body)
     m->body = (struct str){.p = m->text, .n = body.n};
 }
 
-/* n 0: every site */
+/* Sets the sites that receive the mirror. If `n` is 0, all sites receive it. */
 static void set_sites(struct mirrors *t, struct mirror *m, struct site *const *sites, size_t n)
 {
     unfile_own(t, m);
@@ -270,7 +276,7 @@ static bool same_sites(const struct mirror *m, struct site *const *sites, size_t
            (n == 0 || memcmp(m->sites, sites, n * sizeof(struct site *)) == 0);
 }
 
-/* ---- rows ---- */
+/* ---- database rows ---- */
 
 void mirrors_end_step(struct global *g, struct out *out)
 {
@@ -322,7 +328,8 @@ static bool restore_sites(struct global *g, struct mirror *m, const struct json_
         if (site != NULL)
             sites[known++] = site;
     }
-    /* When no site of it is known any more, every edge is the safe choice. */
+    /* If none of the mirror's sites exists anymore, `known` is 0 and the mirror is sent to every
+     * edge, which is the safe default. */
     set_sites(node_mirrors(g), m, sites, known);
     free((void *)sites);
     return true;
@@ -355,15 +362,16 @@ bool mirrors_restore_counters(struct global *g, struct json_object *row)
     struct mirrors *t = node_mirrors(g);
     bool ok = JSON_GET(row, NULL, INTO("epoch", &t->epoch), INTO("ver", &t->ver)) == 0;
 
-    t->sent_ver = t->ver; /* an earlier version did not say */
+    /* Default for rows from older versions of tocsin, which lack the "told" field. */
+    t->sent_ver = t->ver;
     return ok && json_get_u64(row, "told", &t->sent_ver, NULL) == 0;
 }
 
-/* ---- our own registers ---- */
+/* ---- this node's mirrors ---- */
 
-/* A new version of a register of ours. It is pending, and told to nobody, until this step's
- * transaction is stored: after a crash the same number would else stand for something else, and
- * whoever had heard of it would not listen again. */
+/* Assigns the next version to one of this node's mirrors, then signs and stores it. The mirror is
+ * not sent until this step's transaction is committed. Otherwise a crash could cause the version
+ * number to be reused for different content, which receivers would ignore as a duplicate. */
 static void issue(struct global *g, struct mirror *m, struct out *out)
 {
     struct mirrors *t = node_mirrors(g);
@@ -468,7 +476,8 @@ void mirror_forget(struct global *g, struct str incident, struct out *out)
     }
 }
 
-/* What came after that version once more, under new ones. */
+/* Assigns new versions to all of this node's mirrors that are newer than `ver`, so that they are
+ * sent again. */
 static void issue_after(struct global *g, uint64_t ver, struct out *out)
 {
     struct mirrors *t = node_mirrors(g);
@@ -477,15 +486,18 @@ static void issue_after(struct global *g, uint64_t ver, struct out *out)
     TAILQ_FOREACH_SAFE (m, &t->own, link, next) {
         if (m->ver > ver)
             issue(g, m, out);
-        if (m == last) /* issue moves to the end */
+        /* Stop at the original tail, because reissued mirrors move to the end of the list. */
+        if (m == last)
             break;
     }
     t->counted_on = true;
-    mirrors_end_step(g, out); /* a new epoch may have no row besides */
+    /* Store the counters right away, because they may be the only row that records a new epoch. */
+    mirrors_end_step(g, out);
 }
 
-/* The numbers can't go on: the store has lost some, or the key is another one. Under a higher epoch
- * all of ours are told again, and whoever has heard of later numbers takes them all the same. */
+/* A new epoch is needed when the database has lost versions or the shared key has changed.
+ * Receivers compare epochs first, so they accept the republished mirrors even if they have seen
+ * higher version numbers. */
 void mirrors_new_epoch(struct global *g, uint64_t epoch, struct out *out)
 {
     struct mirrors *t = node_mirrors(g);
@@ -533,7 +545,7 @@ static int by_ver(const void *a, const void *b)
     return x->ver < y->ver ? -1 : x->ver > y->ver;
 }
 
-/* Rows come by key: the list has to be by ver. */
+/* Sorts this node's mirrors by version, because the database returns them in key order. */
 static void sort_own(struct mirrors *t)
 {
     struct mirror **v, *m;
@@ -565,7 +577,8 @@ static bool is_sealed(const struct global *g, const struct mirror *m)
     return mirror_authentic(g, &w);
 }
 
-/* Another key: what we have said under the old one would be refused when it comes back. */
+/* After a key change, mirrors signed with the old key would be rejected when edges return them, so
+ * they must be signed again. */
 void mirrors_follow_key(struct global *g, struct out *out)
 {
     struct str key = node_config(g) != NULL ? node_config(g)->secret : STR_EMPTY;
@@ -579,9 +592,10 @@ void mirrors_follow_key(struct global *g, struct out *out)
         mirrors_new_epoch(g, node_mirrors(g)->epoch + 1, out);
 }
 
-/* Of a register that changes while its last version is on its way to the disk only the new one is
- * told. If a crash takes that, the one before is back, and those who had heard of later ones would
- * never ask for it. */
+/* Republishes the mirrors that may not have been sent before the restart. If a mirror changes again
+ * while its previous version is being committed, only the newer version is sent. If a crash then
+ * loses the newer version, the restored one has never been sent. Receivers that have already seen
+ * higher versions of other mirrors would never request it. */
 void mirrors_start(struct global *g, const struct engine_start *start, struct out *out)
 {
     struct mirrors *t = node_mirrors(g);
@@ -596,17 +610,20 @@ void mirrors_start(struct global *g, const struct engine_start *start, struct ou
     mirrors_follow_key(g, out);
 }
 
-/* ---- another node's register ---- */
+/* ---- received mirrors ---- */
 
-/* What is over there goes first; then what this node says itself, for another's word is merged into
- * our own register. Not what a node says of itself. */
+/* Returns whether another node's mirror may be evicted. Mirrors of resolved incidents and other
+ * ended objects always may. Unless `only_ended` is set, so may a mirror for which this node has its
+ * own mirror of the same name, because the content has been merged into that one. A node's status
+ * mirror is never evicted. */
 static bool may_go(const struct global *g, const struct mirror *m, bool only_over)
 {
     return m->over_wall_ms != 0 || (!only_over && !m->kind->singleton &&
                                     mirror_find(g, str_from(node_name(g)), m->incident) != NULL);
 }
 
-/* Some at a time, as each look goes through all of them. */
+/* Evicts mirrors of other nodes, and returns whether it evicted any. It evicts a batch at a time,
+ * because each call may have to scan the whole list. */
 static bool drop_others(struct global *g, bool only_over, struct out *out)
 {
     size_t most = node_context(g)->limits.mirrors_max / 16 + 1, n = 0;
@@ -638,8 +655,11 @@ static bool has_room(struct global *g, struct out *out)
     return false;
 }
 
-/* Of our own an earlier epoch may have what a lost store forgot: another register that came back,
- * or an alert, may have made us begin this one anew before. */
+/* Returns whether `w` is no newer than the stored mirror `m`, which may be NULL.
+ *
+ * This node's own mirror from an earlier epoch is never considered old, because it may contain
+ * state that was lost with the database. An alert or another returned mirror may have caused this
+ * node to recreate `m` in the new epoch without that state. */
 static bool is_old(const struct mirror *m, const struct mirror_wire *w)
 {
     return m != NULL && (w->epoch != m->epoch ? w->epoch < m->epoch && !m->own : w->ver <= m->ver);
@@ -655,13 +675,16 @@ static enum mirror_verdict receive(struct global *g, const struct mirror_wire *w
     struct mirror *m = mirror_find(g, w->origin, w->incident);
     bool own = str_eq_c(w->origin, node_name(g));
 
-    if (is_old(m, w)) /* most are: each comes over the cluster, and by every edge of its sites */
+    /* Most mirrors are duplicates, because each one arrives over the cluster and from every edge of
+     * its sites. */
+    if (is_old(m, w))
         return MIRROR_OLD;
     if (!mirror_authentic(g, w))
         return MIRROR_FORGED;
     if (own) {
-        /* What we have said before our store lost it. We are its one writer: take the position in,
-         * and say it again under a version of our own. */
+        /* This node published the mirror earlier and has since lost it from its database. Merge its
+         * content and republish it under a new version, because only this node may write the
+         * mirror. */
         if (w->epoch > node_mirrors(g)->epoch ||
             (w->epoch == node_mirrors(g)->epoch && w->ver > node_mirrors(g)->ver))
             mirrors_new_epoch(g, w->epoch + 1, out);

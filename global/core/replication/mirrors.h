@@ -1,7 +1,15 @@
-/* Mirrors: registers (incident, origin) that carry each incident's position as one global node last
- * decided it, ordered by (epoch, ver). Ours are made by mirror_touch and go down to the edges as
- * directives, which carry them to the other nodes; those of other nodes come in by the journal.
- * Each has a MAC under the key that the global nodes share. */
+/* Owns the table of mirrors, which replicate state between global nodes. A mirror is a signed JSON
+ * body that one node, its origin, publishes under a name. Most mirrors are named after an incident
+ * and hold its escalation state. The field `incident` holds the name for all other kinds as well
+ * (see mirror_kind.h).
+ *
+ * This node publishes its own mirrors with mirror_touch. They reach the other nodes over the
+ * cluster (cluster.h) and through the edges, which fetch them as directives and forward them in
+ * journal requests (federation/mirror_exchange.h).
+ *
+ * Only the origin writes a mirror, and its versions are ordered by (epoch, ver). A version is never
+ * sent before it has been committed. A received mirror is accepted only if it has a valid MAC under
+ * the key that the global nodes share. */
 #pragma once
 
 #include "common/base/map.h"
@@ -10,8 +18,10 @@
 #define MIRROR_INCIDENT_MAX 64
 #define MIRROR_BODY_MAX KIB(64)
 #define MIRROR_MAC_HEX 64
-#define OWN_WAIT_MS (5 * MS_PER_S) /* for edges to bring back what we said before a restore */
-#define POLL_ANSWER_MAX MIB(1)     /* bytes of bodies in one answer; the next poll gets the rest */
+/* How long older edges are given to return this node's earlier mirrors after a database restore. */
+#define OWN_WAIT_MS (5 * MS_PER_S)
+/* Maximum bytes of mirror bodies in one poll response. The next poll fetches the rest. */
+#define POLL_ANSWER_MAX MIB(1)
 
 struct arena;
 struct engine_start;
@@ -26,39 +36,50 @@ struct out;
 struct row_op;
 struct site;
 
-/* Others' registers of one incident. */
+/* The mirrors that other nodes have published under the same name. */
 struct mirror_group {
     char incident[MIRROR_INCIDENT_MAX];
-    TAILQ_HEAD(, mirror) list; /* in the order of `others` */
+    TAILQ_HEAD(, mirror) list; /* Ordered by when each mirror was last updated, oldest first. */
     UT_hash_handle hh;
 };
 
-/* A register of ours in the list of a site that gets it. */
+/* Links one of this node's mirrors into the list of a site that receives it. */
 struct mirror_link {
     struct mirror *mirror;
     TAILQ_ENTRY(mirror_link) link;
 };
 
 struct mirror {
-    char *key; /* origin "\n" incident */
+    char *key; /* The origin and the incident, separated by a newline. */
     size_t key_n;
-    struct str origin, incident; /* lent by key */
+    struct str origin, incident; /* Both point into `key`. */
     const struct mirror_kind *kind;
     uint64_t epoch, ver;
-    struct str body; /* lent by text */
+    struct str body; /* Points into `text`. */
     char *text;
     char mac[MIRROR_MAC_HEX + 1];
     bool own;
-    bool past;           /* others: it was looked at when its incident had been over for long */
-    bool all_sites;      /* own: for every edge */
-    struct site **sites; /* NULL for one that is retired */
-    struct mirror_link *links; /* in the lists of those; for every edge one, in `everywhere` */
+    /* True if the kind's `recover` callback has finished with this mirror. Only used for other
+     * nodes' mirrors. */
+    bool past;
+    bool all_sites; /* True if this node's own mirror is sent to every edge. */
+    /* The sites that receive the mirror. An entry is NULL if its site was deleted. */
+    struct site **sites;
+    /* One list entry for each element of `sites`. If `all_sites` is set, there is a single entry in
+     * the list of mirrors for all sites. */
+    struct mirror_link *links;
     size_t sites_n;
-    int64_t over_wall_ms;       /* others: when its incident was resolved there; 0: it is open */
-    bool pending;               /* own: not known to be durable, so it may not be told */
-    uint64_t txn;               /* own: of its last version */
-    TAILQ_ENTRY(mirror) link;   /* own: by ver. Others: by the arrival of their last version */
-    struct mirror_group *group; /* others */
+    /* For another node's mirror, when its incident or other object ended on that node. For this
+     * node's own mirror, when the object was first found missing. 0 if neither applies. */
+    int64_t over_wall_ms;
+    /* True if this node's own mirror must not be sent yet, because its latest version is not
+     * committed. */
+    bool pending;
+    uint64_t txn; /* The transaction that stores the latest version of this node's own mirror. */
+    /* Entry in the list of this node's mirrors (ordered by version) or of other nodes' mirrors
+     * (ordered by last update). */
+    TAILQ_ENTRY(mirror) link;
+    struct mirror_group *group; /* NULL for this node's own mirrors. */
     TAILQ_ENTRY(mirror) group_link;
     UT_hash_handle hh;
 };
@@ -68,28 +89,36 @@ TAILQ_HEAD(mirror_list, mirror);
 struct mirrors *mirrors_new(void);
 void mirrors_free(struct global *g);
 
-/* Sets this node's register of the incident: a new ver, written in this step's transaction, sent to
- * the edges once that is stored. sites: those that had a member; none (sites_n 0) means every edge.
- * body: JSON text, ≤ MIRROR_BODY_MAX (asserted). No-op when body and sites are as they were. */
+/* Publishes a new version of this node's mirror of the incident. The version is written in this
+ * step's transaction and is sent to the edges after the commit. Does nothing if the body and the
+ * sites are unchanged.
+ *
+ * `sites` lists the sites that receive the mirror, which are those that have had an alert in the
+ * incident. If `sites_n` is 0, every edge receives it. `body` must be JSON of at most
+ * MIRROR_BODY_MAX bytes. */
 void mirror_touch(struct global *g, struct str incident, struct site *const *sites, size_t sites_n,
                   struct str body, struct out *out);
 
-/* Has every live stream of the incident's sites that grants duty to this node, or would if the edge
- * that does were gone, confirmed our register of it? Vacuously true without such a stream; false
- * without a register. */
+/* Returns whether this node's mirror of the incident has been confirmed by every live edge that
+ * receives it and considers this node the duty holder. That includes edges that would only grant
+ * the duty if the granting edge failed. Returns true if there is no such edge, and false if there
+ * is no mirror. */
 bool mirror_confirmed(const struct global *g, struct str incident);
 
-/* Has any edge that is there confirmed our register of it? */
+/* Returns whether at least one live edge has confirmed the latest version of this node's mirror of
+ * the incident. */
 bool mirror_is_elsewhere(const struct global *g, struct str incident);
-/* Has any edge of the site, though it may be silent by now? */
+/* Returns whether any edge of the site has confirmed the latest version of this node's mirror of
+ * the incident. Edges that have since become silent also count. */
 bool mirror_reached(const struct global *g, struct str incident, const struct site *site);
 
-/* The site is forgotten next: nothing goes to it any more. */
+/* Stops sending mirrors to a site. Call it before deleting the site. */
 void mirrors_forget_site(struct site *site);
 
-/* Forgets the incident's registers of all origins (purge). */
+/* Deletes every node's mirror of the incident from this node's memory and database. */
 void mirror_forget(struct global *g, struct str incident, struct out *out);
-void mirror_drop(struct global *g, struct mirror *m, struct out *out); /* this one only */
+/* Deletes a single mirror. */
+void mirror_drop(struct global *g, struct mirror *m, struct out *out);
 
 struct mirror *mirror_find(const struct global *g, struct str origin, struct str incident);
 /* Iterates over the mirrors of all nodes, in order of creation. */
@@ -100,45 +129,54 @@ struct mirror *mirror_own_first(const struct global *g);
 struct mirror *mirror_own_last(const struct global *g);
 /* Returns this node's mirrors that go to every edge, ordered by version. */
 const struct mirror_links *mirrors_for_all_sites(const struct global *g);
-/* Registers of other nodes, oldest arrival first. */
+/* Iterates over the mirrors of other nodes, least recently updated first. */
 struct mirror *mirror_other_first(const struct global *g);
 struct mirror *mirror_other_next(const struct mirror *m);
-/* The same, of one incident only. */
+/* Iterates over other nodes' mirrors of one incident, least recently updated first. */
 struct mirror *mirror_other_of(const struct global *g, struct str incident);
 struct mirror *mirror_other_of_next(const struct mirror *m);
 
 bool mirror_restore(struct global *g, const struct row_op *row, struct arena *a);
-/* Restores the row that mirrors_end_step writes. */
+/* Restores the epoch and version counters from the row that mirrors_end_step writes. */
 bool mirrors_restore_counters(struct global *g, struct json_object *row);
-bool mirror_is_old(const struct global *g, const struct mirror_wire *w); /* it would not be taken */
+/* Returns whether mirror_receive would ignore `w` as a duplicate or an outdated version. */
+bool mirror_is_old(const struct global *g, const struct mirror_wire *w);
 
-void mirrors_end_step(struct global *g, struct out *out); /* the row of its counters */
+/* Stores the epoch and version counters if this step has changed them, and resets the step's byte
+ * count. */
+void mirrors_end_step(struct global *g, struct out *out);
 void mirrors_start(struct global *g, const struct engine_start *start, struct out *out);
-/* The configuration may have another key. */
+/* Checks whether the shared key in the configuration has changed. If so, signs and publishes this
+ * node's mirrors again under a new epoch. */
 void mirrors_follow_key(struct global *g, struct out *out);
 
 enum mirror_verdict { MIRROR_NEW, MIRROR_OLD, MIRROR_FORGED, MIRROR_NO_ROOM };
 
 enum mirror_verdict mirror_receive(struct global *g, const struct mirror_wire *w, struct out *out);
-bool mirror_for_site(const struct mirror *m, const struct site *site); /* does it get it? */
-/* Our first register after `since`; NULL: there is none. The list is by ver and news is short. */
+/* Returns whether the site's edges receive this node's mirror `m`. */
+bool mirror_for_site(const struct mirror *m, const struct site *site);
+/* Returns this node's first mirror with a version above `since`, or NULL if there is none. The
+ * search runs backward from the newest version, because usually only a few mirrors are newer. */
 const struct mirror *mirror_own_after(const struct global *g, uint64_t since);
-/* Somebody has our registers up to there. If this node has not said as much, its store is an older
- * one or new: then all go out again under a newer epoch. False: that can be no epoch of ours. */
+/* Handles a report that an edge or another node has this node's mirrors up to (epoch, since). If
+ * this node has not reached that version, its database was restored or recreated, so it republishes
+ * all of its mirrors under a higher epoch. Returns false if `epoch` is implausibly high. */
 bool mirrors_known_elsewhere(struct global *g, uint64_t epoch, uint64_t since, struct out *out);
-/* All of ours once more, under a new epoch: an older one is known out there. */
+/* Switches to a higher epoch and republishes all of this node's mirrors, so that they supersede
+ * every version that edges and other nodes already have. */
 void mirrors_new_epoch(struct global *g, uint64_t epoch, struct out *out);
 
 size_t mirror_count(const struct global *g);
 uint64_t mirrors_epoch(const struct global *g);
-/* Returns the highest version of this node's mirrors that is stored and may therefore be sent. */
+/* Returns the highest version of this node's mirrors that is committed and may therefore be
+ * sent. */
 uint64_t mirrors_sent_ver(const struct global *g);
 /* Records that the transaction of a pending mirror has been committed. */
 void mirror_note_stored(struct global *g, struct mirror *m);
-/* Counts the bytes of mirror bodies that long polls have been answered with in this step. */
+/* Track the bytes of mirror bodies that were sent in long poll responses during this step. */
 void mirrors_add_step_bytes(struct global *g, size_t bytes);
 size_t mirrors_step_bytes(const struct global *g);
-/* Counts the mirrors whose body could not be parsed. */
+/* Track the number of mirrors whose body could not be parsed. */
 void mirrors_note_bad_body(struct global *g);
 uint64_t mirrors_bad_body_count(const struct global *g);
 void mirrors_metrics(const struct global *g, struct metrics *m);

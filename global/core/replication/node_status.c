@@ -18,18 +18,21 @@
 
 struct global_peer {
     char name[IDENTITY_NAME_MAX + 1];
-    uint64_t owners;       /* global_config.ownership_hash; 0: not told */
-    char *duty;            /* "\nfra1\nams1\n" */
-    bool apart;            /* one of them is not heard here */
-    int64_t look_mono_ms;  /* when to look for that again */
-    int64_t heard_mono_ms; /* by us or an edge; when we began to listen, if that is later */
-    bool silent, judged;   /* judged: since our start */
+    uint64_t owners;      /* The node's global_config.ownership_hash, or 0 if it reported none. */
+    char *duty;           /* The sites for which the node has duty, in the form "\nfra1\nams1\n". */
+    bool apart;           /* True if this node has no contact with one of the sites in `duty`. */
+    int64_t look_mono_ms; /* When to recompute `has_unheard_site`. */
+    /* Last contact of this node or any edge with the node, or the start of the silence timer if
+     * that is later. */
+    int64_t heard_mono_ms;
+    /* `reported` is true once `silent` has been reported since this process started. */
+    bool silent, judged;
 };
 
 struct global_peers {
     struct global_peer *v;
     size_t n, cap;
-    bool changed; /* there is something to tell */
+    bool changed; /* True if this node's status must be published again. */
     int64_t told_mono_ms, watch_mono_ms;
 };
 
@@ -67,7 +70,7 @@ struct str global_peer_name(const struct global_peer *f)
     return str_from(f->name);
 }
 
-/* ---- hearing ---- */
+/* ---- receiving statuses ---- */
 
 static void take(struct global_peer *f, struct json_object *o)
 {
@@ -88,7 +91,8 @@ static void take(struct global_peer *f, struct json_object *o)
     f->look_mono_ms = 0;
 }
 
-/* The status is derived from the running node, so this node's own mirror is never merged. */
+/* Records the status of another node. This node's own mirror is ignored, because its status is
+ * always derived from the running process. */
 static enum merge_result merge(struct global *g, const struct mirror_update *u, struct out *out)
 {
     struct json_object *o = NULL, *heartbeats = NULL;
@@ -118,7 +122,7 @@ const struct mirror_kind node_status_mirror_kind = {
     .merge = merge,
 };
 
-/* ---- telling ---- */
+/* ---- publishing this node's status ---- */
 
 static void add_body(struct buf *b, struct global *g)
 {
@@ -157,7 +161,7 @@ void global_peers_changed(struct global *g)
     state_of(g)->changed = true;
 }
 
-/* ---- silence ---- */
+/* ---- detecting silent nodes ---- */
 
 static bool is_expected(const struct global *g, struct str name)
 {
@@ -168,7 +172,9 @@ static bool is_expected(const struct global *g, struct str name)
     return false;
 }
 
-/* After a restart an incident of before is over only when the node is heard. */
+/* Reports when the node becomes silent or comes back. After a restart, nothing is reported until
+ * there is contact with the node or silent_after has passed, so an incident from before the restart
+ * stays open. */
 static void watch(struct global *g, struct global_peer *f, struct out *out)
 {
     struct str name = str_from(f->name);
@@ -178,7 +184,8 @@ static void watch(struct global *g, struct global_peer *f, struct out *out)
 
     if (life == CLUSTER_LIFE_ALIVE || !is_expected(g, name))
         heard = node_now(g).mono_ms;
-    if (life == CLUSTER_LIFE_UNKNOWN && heard < 0) { /* there is nobody who could know */
+    if (life == CLUSTER_LIFE_UNKNOWN && heard < 0) {
+        /* Neither the cluster nor any edge has information about the node. */
         f->heard_mono_ms = node_now(g).mono_ms;
         return;
     }
@@ -217,7 +224,7 @@ void global_peers_give_time(struct global *g)
         f->heard_mono_ms = node_now(g).mono_ms;
 }
 
-/* ---- asking ---- */
+/* ---- queries ---- */
 
 bool global_peers_agree(const struct global *g)
 {
@@ -273,7 +280,9 @@ const struct global_peer *global_peer_apart(const struct global *g, const struct
         after != NULL ? state_of(g)->v + (after - state_of(g)->v) + 1 : state_of(g)->v;
 
     for (; f != NULL && f < state_of(g)->v + state_of(g)->n; f++) {
-        if (node_now(g).mono_ms >= f->look_mono_ms) { /* in a storm of incidents not for each */
+        if (node_now(g).mono_ms >= f->look_mono_ms) {
+            /* Cache the result for a second, so that it is not recomputed for every incident in a
+             * burst. */
             f->apart = has_unshared(g, f);
             f->look_mono_ms = node_now(g).mono_ms + MS_PER_S;
         }

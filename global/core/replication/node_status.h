@@ -1,14 +1,17 @@
-/* What each global node tells the others of itself: by which configuration it finds the owner of an
- * alert, and for which sites it has duty. A register like an incident's position (mirrors.h), under
- * the name GLOBAL_PEER_KEY, so it travels as those do. Released nodes tell nothing. */
+/* Publishes this node's status to the other global nodes, and owns the table of their statuses. A
+ * status contains the hash of the node's teams and rules, the sites for which it has paging duty,
+ * and the job heartbeats that it has received. It is replicated as a mirror (mirrors.h) named
+ * GLOBAL_PEER_KEY. Older versions of tocsin publish no status.
+ *
+ * This module also detects global nodes that have become silent. */
 #pragma once
 
 #include "common/core/engine/engine.h"
 
 #define GLOBAL_PEER_KEY "node"
-#define GLOBAL_PEER_APART_MS \
-    (10 * MS_PER_S) /* between two messages: at a start duty comes site by site \
-                     */
+/* Minimum interval between status updates. It combines the many changes at startup, when duty is
+ * granted one site at a time. */
+#define GLOBAL_PEER_APART_MS (10 * MS_PER_S)
 
 struct global;
 struct global_peer;
@@ -16,24 +19,31 @@ struct mirror_kind;
 
 extern const struct mirror_kind node_status_mirror_kind;
 
-/* Ours, when it has changed; the next wake-up. */
+/* Publishes this node's status if it has changed. Returns the next wake-up time. */
 int64_t global_peers_send(struct global *g, struct out *out);
-/* Has this node's status sent again, because something in it has changed. */
+/* Marks this node's status as changed, so that it is published again. */
 void global_peers_changed(struct global *g);
 
-/* One that has told something, and is configured, becomes an incident when neither this node nor
- * any edge has heard it for silent_after. The next wake-up. */
+/* Raises the on_silent_node event, which opens an incident, when neither this node nor any edge has
+ * had contact with another global node for silent_after. Only nodes that are configured and have
+ * published a status are reported. Returns the next wake-up time. */
 int64_t global_peers_watch(struct global *g, struct out *out);
-void global_peers_give_time(struct global *g); /* it was we who heard nobody */
+/* Restarts the silence timers of all other nodes. Call it after this process was paused and could
+ * not receive anything. */
+void global_peers_give_time(struct global *g);
 
-/* Do all live nodes find owners as this one does? */
+/* Returns whether all live global nodes have the same teams and rules as this node, and therefore
+ * assign alerts to the same owners. */
 bool global_peers_agree(const struct global *g);
-/* The next live node, after that one, that has duty for the site by its own word; NULL: none. */
+/* Iterates over the other live nodes whose status says that they have duty for the site. Pass NULL
+ * as `after` to start. Returns NULL at the end. */
 const struct global_peer *global_peer_on_duty(const struct global *g, struct str site,
                                               const struct global_peer *after);
 struct str global_peer_name(const struct global_peer *f);
-/* The next one, after that one, that has duty for a site which this node does not hear. */
+/* Iterates over the other live nodes that have duty for a site with which this node has no contact.
+ * Pass NULL as `after` to start. Returns NULL at the end. */
 const struct global_peer *global_peer_apart(const struct global *g,
                                             const struct global_peer *after);
-/* Does this node hear the site itself? Otherwise only the others know who has duty there. */
+/* Returns whether this node has received a request from the site within the last lease period. If
+ * not, only the other nodes know which node has the site's duty. */
 bool global_peers_share_site(const struct global *g, struct str site);

@@ -11,10 +11,10 @@
 
 struct silence_told {
     char id[ID_N + 1];
-    struct arena *a; /* of the below */
+    struct arena *a; /* Holds `sets` and `gone`. */
     struct matchers *sets;
     size_t sets_n;
-    struct str *gone; /* ids of plain silences */
+    struct str *gone; /* IDs of obsolete copies, which the edges must expire. */
     size_t gone_n;
     bool whole;
     UT_hash_handle hh;
@@ -90,7 +90,8 @@ static bool is_in(const struct str *v, size_t n, struct str id)
     return false;
 }
 
-/* What has been told before and is not said any more. */
+/* Fills now->gone with the IDs of all earlier copies of the silence that are not among the current
+ * `ids`. */
 static void note_gone(struct silence_told *now, const struct silence_told *old, struct str id,
                       const struct str *ids)
 {
@@ -116,7 +117,8 @@ static bool same(const struct silence_told *old, struct str id, const struct str
     return true;
 }
 
-/* False if the sets would be too many or too large for the edges. */
+/* Computes the matcher sets for the edges. Returns false if there would be too many or they would
+ * be too large. */
 static bool make_sets(const struct global_config *c, const struct silence *s,
                       struct silence_told *k)
 {
@@ -157,7 +159,7 @@ bool silences_edges_confirm_teams(const struct silences_edges *t, const struct g
 
     if (old == NULL)
         return false;
-    /* A restriction to teams would have added matchers. */
+    /* A restriction to teams would have added matchers, so this copy is unrestricted. */
     if (old->sets_n == 1 && has_only_matchers_of(&old->sets[0], &s->sets[0]))
         return true;
     if (!make_sets(c, s, &now))
@@ -194,7 +196,7 @@ bool silences_edges_whole(const struct silences_edges *t, struct str id)
     return k != NULL && k->whole;
 }
 
-/* ---- registers ---- */
+/* ---- fields in the mirror body ---- */
 
 void silences_edges_write(const struct silences_edges *t, struct str id, struct json_writer *w)
 {

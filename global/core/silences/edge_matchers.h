@@ -1,11 +1,14 @@
-/* What the edges are told of each silence: the matcher sets that say what it may silence
- * (silence_scope.h), and the ids of those that said so before and are to end. */
+/* Owns the table of matcher sets that are sent to the edges for each global silence. An edge
+ * creates an ordinary silence, called a copy, from each set (see silence_scope.h). When the sets
+ * change, the table also keeps the IDs of the obsolete copies, so that the edges can expire
+ * them. */
 #pragma once
 
 #include "common/base/json/json.h"
 #include "common/core/mute/silence.h"
 
-#define SILENCE_TOLD_MAX 128 /* sets that a silence has ever had */
+/* Maximum number of current and obsolete matcher sets per silence. */
+#define SILENCE_TOLD_MAX 128
 #define SILENCE_TOLD_BYTES_MAX KIB(24)
 
 struct global_config;
@@ -15,14 +18,17 @@ struct silences_edges {
     struct silence_told *by_id;
 };
 
-/* By the present configuration. False: as it was. */
+/* Recomputes the silence's matcher sets from the configuration `c`. Returns false if they are
+ * unchanged. */
 bool silences_edges_compile(struct silences_edges *t, const struct global_config *c,
                             const struct silence *s);
-/* Whether the copies at the edges show that the silence covers no more teams under `c` than it did
- * when the copies were made: they are either unrestricted or the same as `c` would produce. */
+/* Returns whether the edges' copies prove that the silence covers no more teams under `c` than when
+ * it was last compiled. This is the case if the copies are not restricted to any teams, or if `c`
+ * produces the same copies. */
 bool silences_edges_confirm_teams(const struct silences_edges *t, const struct global_config *c,
                                   const struct silence *s, struct arena *a);
-/* Do the edges silence all that this node does? */
+/* Returns whether the edges silence the same alerts as this node. They do not if the matcher sets
+ * exceeded a limit, because no sets are sent then. */
 bool silences_edges_whole(const struct silences_edges *t, struct str id);
 void silences_edges_write(const struct silences_edges *t, struct str id, struct json_writer *w);
 void silences_edges_read(struct silences_edges *t, struct str id, struct str body);

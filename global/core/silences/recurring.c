@@ -16,7 +16,8 @@ bool silence_repeats(const struct silence *s)
     return every_ms(s) > 0;
 }
 
-/* What the clock of its zone was to show at its start. */
+/* Returns the local time at which the silence was meant to start, before any delay recorded in
+ * `repeat_late`. */
 static int64_t local_start_ms(const struct silence *s, struct str zone, struct interval_zones zones)
 {
     int64_t local_ms = s->starts_wall_ms + interval_offset_ms(zone, s->starts_wall_ms, zones);
@@ -24,11 +25,12 @@ static int64_t local_start_ms(const struct silence *s, struct str zone, struct i
 
     if (duration_parse(labels_get(s->annotations, STR(REPEAT_LATE)), &late_ms, NULL) < 0 ||
         zone_instant_of_local(zone, local_ms - late_ms, zones) != s->starts_wall_ms)
-        return local_ms; /* nobody was late, or somebody has chosen another start since */
+        return local_ms; /* There was no delay, or a user has since changed the start time. */
     return local_ms - late_ms;
 }
 
-/* The time after so many others, by the clock of its zone. */
+/* Sets `next` to start `by_ms` after `s` in local time. Records the delay in `repeat_late` if a
+ * clock change skips that time. */
 static void put_off(struct silence *next, const struct silence *s, int64_t by_ms, struct str zone,
                     struct interval_zones zones, struct arena *a)
 {
@@ -69,7 +71,9 @@ struct silence silence_repeat_next(const struct silence *s, const struct templat
     struct str zone = labels_get(s->annotations, STR(REPEAT_ZONE));
     struct silence next = *s;
 
-    do { /* a clock that changes may take an hour of it */
+    /* Loop because a daylight saving change can make an occurrence end an hour earlier, which may
+     * be in the past. */
+    do {
         next.starts_wall_ms = s->starts_wall_ms + ++times * every;
         if (every % MS_PER_DAY == 0)
             put_off(&next, s, times * every, zone, zones_of_templates(z), a);

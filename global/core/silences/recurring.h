@@ -1,8 +1,13 @@
-/* Silences that come back: planned work every Tuesday night. Two annotations say so, which any
- * client of Alertmanager's API can send: `repeat_every: 1w`, and `repeat_zone: Europe/Berlin` for
- * those that keep the hour of the day there when the clocks change; without it UTC's. An hour that
- * the clock leaves out begins when it changes, and `repeat_late: 30m` remembers by how much too
- * late that is. Pure. */
+/* Computes the occurrences of recurring silences, for example for maintenance every Tuesday night.
+ * The recurrence is stored in annotations, so any Alertmanager API client can set it.
+ *
+ *   repeat_every: 1w            The interval.
+ *   repeat_zone: Europe/Berlin  Keeps the local start time across daylight saving changes.
+ *                               The default is UTC.
+ *   repeat_late: 30m            Set by this module if a clock change skips the start time. The
+ *                               silence then starts at the change, and this records the delay.
+ *
+ * The functions depend only on their arguments. */
 #pragma once
 
 #include "common/core/mute/silence.h"
@@ -14,12 +19,12 @@
 #define REPEAT_MS_MIN MS_PER_H
 #define REPEAT_MS_MAX (366 * MS_PER_DAY)
 
-/* Whether the annotations can be followed; those of a silence without them can. */
+/* Validates the recurrence annotations. A silence without them is valid. */
 MUST_CHECK int silence_repeat_check(const struct silence *s, const struct template_zones *z,
                                     struct err *err);
 bool silence_repeats(const struct silence *s);
-/* The same silence the next time, that is one which ends after now; its update is as much later as
- * there are times between, so that all who make it make the same. Texts are lent, or in the arena.
- */
+/* Returns the next occurrence of the silence that ends after `now`. Its update time advances by one
+ * microsecond per interval, so that all nodes compute an identical version. Its strings are
+ * borrowed from `s` or allocated in the arena. */
 struct silence silence_repeat_next(const struct silence *s, const struct template_zones *z,
                                    struct now now, struct arena *a);

@@ -3,44 +3,44 @@
 #include "common/core/model/matcher_disjoint.h"
 #include "global/core/config/config.h"
 
-#define SETS_MAX 256      /* before they are joined */
-#define TERMS_MAX 64      /* in a set */
-#define WORK_MAX 50000    /* sets compared with a team */
-#define JOINED_MAX KIB(4) /* bytes of an expression that stands for several values */
+#define SETS_MAX 256      /* Maximum number of sets before they are merged. */
+#define TERMS_MAX 64      /* Maximum number of matchers in a set. */
+#define WORK_MAX 50000    /* Maximum number of comparisons between a set and a team. */
+#define JOINED_MAX KIB(4) /* Size limit for merging several values into one regular expression. */
 
 struct term {
-    struct matcher m; /* lends its regex; NULL in those that join made */
+    struct matcher m; /* The compiled regex is borrowed. It is NULL in terms that join() created. */
     struct matcher_forms forms;
-    bool joined; /* alternatives of ours, in m.value */
+    bool joined; /* True if m.value is an alternation that join() built and already escaped. */
 };
 
 struct set {
-    struct term *v; /* TERMS_MAX */
+    struct term *v; /* Has room for TERMS_MAX terms. */
     size_t n;
 };
 
 struct sets {
-    struct set *v; /* SETS_MAX */
+    struct set *v; /* Has room for SETS_MAX sets. */
     size_t n;
     bool too_many;
 };
 
-/* What a team owns, and the opposite of each of its matchers. */
+/* A team's `owns` matchers, and the negation of each one. */
 struct owned {
     struct term *holds, *fails;
     size_t n;
-    bool possible; /* some alert that the silence matches may be the team's */
+    bool possible; /* True if the team could own an alert that the silence matches. */
 };
 
 struct work {
     const struct global_config *c;
     const bool *mine;
-    struct owned *teams; /* by index, as `mine` */
+    struct owned *teams; /* Indexed by team index, like `covered`. */
     struct arena *a;
     size_t left;
 };
 
-/* ---- one set ---- */
+/* ---- operations on one matcher set ---- */
 
 static struct matcher negated(const struct matcher *m)
 {
@@ -80,7 +80,8 @@ static bool has(const struct set *s, const struct matcher *m)
 
 enum narrowed { NARROWED, UNCHANGED, IMPOSSIBLE, TOO_LONG };
 
-/* The set, and t besides; `not` is its opposite. */
+/* Adds the term `t` to the set, unless the set already implies or contradicts it. `inverse` is the
+ * negation of `t`. */
 static enum narrowed narrow(struct set *s, const struct term *t, const struct term * not )
 {
     if (has(s, &not ->m) || contradicts(s, t))
@@ -93,7 +94,7 @@ static enum narrowed narrow(struct set *s, const struct term *t, const struct te
     return NARROWED;
 }
 
-/* None of what the set matches is that team's. */
+/* Returns true if the set cannot match any alert that the team's matchers match. */
 static bool apart(const struct set *s, const struct owned *o)
 {
     for (size_t i = 0; i < o->n; i++) {
@@ -111,7 +112,7 @@ static struct set copy(const struct set *s, struct arena *a)
     return to;
 }
 
-/* ---- several ---- */
+/* ---- operations on lists of sets ---- */
 
 static void add(struct sets *to, struct set s)
 {
@@ -126,7 +127,8 @@ static struct sets sets_new(struct arena *a)
     return (struct sets){.v = ARENA_ARRAY(a, struct set, SETS_MAX)};
 }
 
-/* The set without what that team owns: of its matchers one must not hold. */
+/* Adds sets that match the same alerts as `s`, except for those that the team owns. Each new set
+ * negates one of the team's matchers. */
 static void add_without(struct sets *to, const struct set *s, const struct owned *o,
                         struct arena *a)
 {
@@ -153,7 +155,8 @@ static bool all_apart(const struct sets *s, const struct owned *o)
     return true;
 }
 
-/* Takes what the deeper teams of others own out of `now`. */
+/* Removes from `now` the alerts owned by teams that are deeper than `t` and not covered by the
+ * silence. */
 static void leave_to_others(struct sets *now, const struct team *t, struct work *w)
 {
     const struct team *const *deeper = w->c->deepest_first;
@@ -175,7 +178,7 @@ static void leave_to_others(struct sets *now, const struct team *t, struct work 
     }
 }
 
-/* What matches and is the team's. */
+/* Adds the sets for the alerts that match the silence and belong to team `t`. */
 static void add_team(struct sets *to, const struct team *t, const struct set *matching,
                      struct work *w)
 {
@@ -197,7 +200,7 @@ static void add_team(struct sets *to, const struct team *t, const struct set *ma
         add(to, now.v[i]);
 }
 
-/* ---- fewer of them ---- */
+/* ---- reducing the number of sets ---- */
 
 static bool contains(const struct set *narrow_one, const struct set *wide)
 {
@@ -224,7 +227,8 @@ static bool may_join(const struct term *t)
     return t->joined || (t->m.op == MATCH_EQ && memchr(t->m.value.p, '\0', t->m.value.n) == NULL);
 }
 
-/* Two sets that differ in one value of one label are one with both values. */
+/* Merges `s` into `to` if the two sets differ only in the value of one label. The merged set
+ * matches both values with a regular expression. Returns whether the sets were merged. */
 static bool join(struct set *to, const struct set *s, struct arena *a)
 {
     struct term *mine = NULL;
@@ -263,7 +267,8 @@ static void drop(struct sets *s, size_t at)
     s->v[at] = s->v[--s->n];
 }
 
-/* What another one says already. */
+/* Removes the sets that are redundant because the set at index `wide` matches all of their
+ * alerts. */
 static void drop_contained(struct sets *s, size_t wide)
 {
     for (size_t k = 0; k < s->n;) {
@@ -272,7 +277,7 @@ static void drop_contained(struct sets *s, size_t wide)
             continue;
         }
         drop(s, k);
-        if (wide == s->n) /* it has moved there */
+        if (wide == s->n) /* drop() has moved the wide set from the end to index k. */
             wide = k;
     }
 }
@@ -291,7 +296,7 @@ static void reduce(struct sets *s, struct arena *a)
     }
 }
 
-/* ---- all of it ---- */
+/* ---- computing the scope ---- */
 
 static struct owned owned_by(const struct team *t, const struct set *matching, struct arena *a)
 {

@@ -1,7 +1,9 @@
-/* What a person's silence may silence, said without teams. An alert's owner is the deepest team
- * whose `owns` holds, so "what my teams own" becomes: the silence's matchers and those of one of my
- * teams, and of each deeper team of others one matcher must not hold. Edges, and the Alertmanagers
- * in their clusters, apply such sets as they are. Pure. */
+/* Converts a silence that is limited to certain teams into plain matcher sets. Edges, and any
+ * Alertmanagers in their clusters, can apply these sets without knowing about teams.
+ *
+ * An alert belongs to the deepest team whose `owns` matchers match it. Each set therefore combines
+ * the silence's matchers, the matchers of one covered team, and one negated matcher of each deeper
+ * team that is not covered. The result depends only on the arguments. */
 #pragma once
 
 #include "common/base/base.h"
@@ -12,9 +14,10 @@ struct arena;
 struct global_config;
 struct matchers;
 
-/* Sets, of which one holds for just those alerts that match `m` and belong to one of `teams` (by
- * index); none (*ret_n 0): there are no such alerts. They lie in the arena and lend texts;
- * regular expressions are not compiled. False: it takes more than SILENCE_PLAIN_MAX of them, or is
- * too much work. */
+/* Computes matcher sets such that an alert matches at least one set exactly if it matches `m` and
+ * belongs to one of `teams`. `teams` has one flag per team index. *ret_n is 0 if no such alert can
+ * exist. The sets are allocated in the arena, and their regular expressions are not compiled.
+ * Returns false if more than SILENCE_PLAIN_MAX sets are needed or the computation is too
+ * expensive. */
 bool silence_scope(const struct global_config *c, const bool *teams, const struct matchers *m,
                    struct arena *a, struct matchers **ret, size_t *ret_n);

@@ -1,16 +1,19 @@
-/* The teams that a global silence covers: those recorded when it was created, as far as its author
- * still has authority over them. Pure.
+/* Determines which teams a global silence covers. These are the teams that were recorded when it
+ * was created and for which its author is still authorized. The functions depend only on their
+ * arguments.
  *
- * The record is an annotation with comma-separated team names, because every version of tocsin
- * keeps annotations when it stores, replicates or repeats a silence. A silence that was created for
- * all teams has no record. */
+ * The team record is an annotation with comma-separated team names, because every version of tocsin
+ * preserves annotations when it stores, replicates or repeats a silence. A silence that was created
+ * for all teams has no record. */
 #pragma once
 
 #include "common/base/json/json.h"
 #include "common/core/mute/silence.h"
 
 #define SILENCE_TEAMS "covered_teams"
-#define SILENCE_TEAMS_NONE "(none)" /* not a valid team name; an annotation cannot be empty */
+/* Marks a silence that covers no team, because an annotation cannot be empty. It is not a valid
+ * team name. */
+#define SILENCE_TEAMS_NONE "(none)"
 
 struct global_config;
 struct team;
@@ -18,14 +21,17 @@ struct team;
 bool silence_has_team_record(const struct silence *s);
 bool silence_covers_team(const struct global_config *c, const struct silence *s,
                          const struct team *t);
-/* The same for all teams, by index. The array is in the arena. */
+/* Returns an array that says for each team index whether the silence covers that team. The array is
+ * allocated in the arena. */
 const bool *silence_teams(const struct global_config *c, const struct silence *s, struct arena *a);
 
-/* Writes "teams", the names of the covered teams. Writes nothing if all teams are covered. */
+/* Writes the "teams" array with the names of the covered teams. Writes nothing if all teams are
+ * covered. */
 void silence_teams_write(struct json_writer *w, const struct global_config *c,
                          const struct silence *s);
 
-/* Records the teams that `s` covers now. If `edited` is not NULL, teams that are missing from its
- * record are left out. The new annotations are in the arena. */
+/* Stores the teams that `s` currently covers in its annotations, which are reallocated in the
+ * arena. If `s` is an edit of an existing silence, pass that silence as `edited`, and teams that
+ * are missing from its record are left out. Otherwise pass NULL. */
 void silence_record_teams(struct silence *s, const struct silence *edited,
                           const struct global_config *c, struct arena *a);

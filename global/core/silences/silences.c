@@ -20,8 +20,12 @@
 #define COMPONENT "silence"
 #define ID_N 36
 #define RESTART_MS (10 * MS_PER_MIN)
-#define LOOKS_MAX 16      /* changes in a step for each of which all alerts are looked at */
-#define COMPILE_AT_ONCE 8 /* silences in a step: a millisecond each with thousands of teams */
+/* If more silences than this change in one step, all alerts are reevaluated instead of only the
+ * matching ones. */
+#define LOOKS_MAX 16
+/* Maximum number of silences to compile per step. With thousands of teams, each takes about a
+ * millisecond. */
+#define COMPILE_AT_ONCE 8
 
 struct silence_name {
     char id[ID_N + 1];
@@ -35,13 +39,20 @@ struct silence_names {
 struct global_silences {
     struct silence_set *set;
     struct rand rand;
-    struct silence_names changed;       /* begun, ended or edited since the last look */
-    const struct global_config *config; /* by which members were looked at; only compared */
+    /* Silences that have started, expired or been edited since the alerts were last reevaluated. */
+    struct silence_names changed;
+    /* The configuration under which the alerts were last evaluated. The pointer is only compared,
+     * never dereferenced. */
+    const struct global_config *config;
     struct silences_edges edges;
-    struct silence_names compile; /* still to be compiled for the edges … */
-    uint64_t compiled;            /* … by this global_config.ownership_hash */
-    int64_t reminded_wall_ms;     /* whose last day had begun by then has been told … */
-    int64_t remind_wall_ms;       /* … and when the next one's does */
+    /* Silences whose matcher sets for the edges must be recomputed. */
+    struct silence_names compile;
+    /* The global_config.ownership_hash for which all silences were last queued for compilation. */
+    uint64_t compiled;
+    /* Silences that entered their last day before this time have already been handled by
+     * remind(). */
+    int64_t reminded_wall_ms;
+    int64_t remind_wall_ms; /* When the next silence enters its last day. */
     struct {
         uint64_t refused;
     } count;
@@ -65,7 +76,7 @@ static void queue_compile(struct global_silences *t, struct str id)
     if (t->compile.n < GLOBAL_SILENCES_MAX)
         add_name(&t->compile, id);
     else
-        t->compiled = 0; /* compile all of them instead */
+        t->compiled = 0; /* The queue is full, so recompile all silences instead. */
 }
 
 static void on_change(const struct silence *s, void *arg)
@@ -98,10 +109,11 @@ bool global_silence_too_large(const struct silence *s)
     return b.overflow;
 }
 
-/* ---- registers ---- */
+/* ---- replication ---- */
 
-/* The silence, and what edges make of it (docs/formats/federation.md). Edges keep what is
- * `resolved` no longer than they have to. */
+/* Publishes the silence and its matcher sets for the edges as a mirror (see
+ * docs/formats/federation.md). An expired silence is marked as "resolved", so that the edges can
+ * discard its mirror. */
 static void tell(struct global *g, const struct silence *s, struct out *out)
 {
     struct json_writer w;
@@ -117,7 +129,8 @@ static void tell(struct global *g, const struct silence *s, struct out *out)
     buf_clear(&b);
 }
 
-/* Puts another version in the place of the one that is there. */
+/* Replaces a silence with a newer version and publishes it. Returns the stored silence, or NULL if
+ * the version was not accepted. */
 static const struct silence *replace(struct global *g, const struct silence *with, struct out *out)
 {
     struct str id = arena_str(out_arena(out), with->id);
@@ -131,9 +144,9 @@ static const struct silence *replace(struct global *g, const struct silence *wit
     return s;
 }
 
-/* A silence without a team record was either created for all teams or by an older version. If it
- * cannot be shown that the author's teams have not grown since, it covers no team, because an extra
- * page is better than a missed one. */
+/* Adds a team record to a silence that needs one. A silence without a record was either created for
+ * all teams or by an older version of tocsin. If its author may have gained teams since then, the
+ * silence is set to cover no team, because an extra page is better than a missed one. */
 static void add_team_record(struct global *g, struct str id, struct out *out)
 {
     const struct silence *s = silence_set_find(state_of(g)->set, id);
@@ -160,7 +173,7 @@ static void add_team_record(struct global *g, struct str id, struct out *out)
     (void)replace(g, &next, out);
 }
 
-/* Whether the node that wrote the mirror respects team records. */
+/* Returns whether the node that wrote the mirror supports team records (see silence_teams.h). */
 static bool is_scoped(struct str body, struct arena *a)
 {
     const struct json_view *o = NULL;
@@ -185,10 +198,12 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u, 
     switch (silence_set_merge(t->set, &s, node_now(g), &err)) {
     case SILENCE_MERGED:
         silences_edges_read(&t->edges, s.id, u->body);
-        /* During a replay, `start` adds the team records once all versions have been merged. */
+        /* During the replay at startup, start() adds the team records after all versions have been
+         * merged. */
         if (!u->replayed && !is_scoped(u->body, out_arena(out))) {
             add_team_record(g, u->id, out);
-            queue_compile(t, u->id); /* an older node may have widened the edges' copies */
+            /* An older node may have sent the edges matcher sets that cover too many teams. */
+            queue_compile(t, u->id);
         }
         return MERGE_CHANGED;
     case SILENCE_OLD:
@@ -215,9 +230,9 @@ static void on_gone(const struct silence *s, void *arg)
     add_name(gone, s->id);
 }
 
-/* ---- what they silence ---- */
+/* ---- matching alerts ---- */
 
-/* Nobody silences what another team owns. */
+/* A silence applies only if it covers the team that owns the alert. */
 size_t global_silences_match(const struct global *g, struct labels l, struct arena *a,
                              const struct silence *const **ret)
 {
@@ -262,8 +277,9 @@ static bool matches_any(const struct global_silences *t, struct labels l)
     return false;
 }
 
-/* Alerts that are silenced from now on, or no longer: those that a changed silence matches, or all
- * when that is less work or the configuration is another one. */
+/* Raises an event for each alert that has become silenced or unsilenced. Normally only alerts that
+ * match a changed silence are checked. All alerts are checked if many silences have changed or the
+ * configuration was reloaded. */
 static void review(struct global *g, struct out *out)
 {
     struct global_silences *t = state_of(g);
@@ -278,7 +294,7 @@ static void review(struct global *g, struct out *out)
     node_events(g)->on_silences_changed(g);
 }
 
-/* ---- the end ---- */
+/* ---- expiry and reminders ---- */
 
 const struct silence *global_silences_end(struct global *g, struct str id, struct out *out)
 {
@@ -314,7 +330,8 @@ size_t global_silences_count(const struct global *g, const struct silence *s, si
     return mine;
 }
 
-/* Returns how many alerts it silences. */
+/* Logs that the silence has ended or is about to end. Returns the number of firing alerts that it
+ * covers. */
 static size_t log_end(const struct global *g, const struct silence *s, const char *what,
                       struct out *out)
 {
@@ -328,19 +345,22 @@ static size_t log_end(const struct global *g, const struct silence *s, const cha
     return firing;
 }
 
-/* For more than a day, and up to the end that its author gave it. */
+/* Returns whether the author should be reminded when the silence ends. This applies to nonrecurring
+ * silences that last more than a day and were not expired manually. */
 static bool is_forgotten(const struct silence *s)
 {
     return !silence_repeats(s) && s->ends_wall_ms - s->starts_wall_ms > MS_PER_DAY &&
            s->updated_wall_us < s->ends_wall_ms * 1000;
 }
 
-/* What is over comes back, or its register says that it is over. */
+/* Handles the silences that have just expired. A recurring silence is replaced by its next
+ * occurrence. For any other silence, this node's mirror is updated to show that it has expired. */
 static void follow_ends(struct global *g, struct out *out)
 {
     const struct silence_names *changed = &state_of(g)->changed;
 
-    for (size_t i = 0, n = changed->n; i < n; i++) { /* more are added on the way */
+    for (size_t i = 0, n = changed->n; i < n; i++) {
+        /* Fix the count up front, because the loop appends to the list. */
         struct str id = arena_str(out_arena(out), str_from(changed->v[i].id));
         const struct silence *s = silence_set_find(state_of(g)->set, id);
         struct silence next;
@@ -354,14 +374,16 @@ static void follow_ends(struct global *g, struct out *out)
         if (silence_repeats(s)) {
             next = silence_repeat_next(s, &node_context(g)->zones, node_now(g), out_arena(out));
             (void)replace(g, &next, out);
-            queue_compile(state_of(g), id); /* the teams may have changed while it was expired */
+            /* The teams may have changed while the silence was expired. */
+            queue_compile(state_of(g), id);
         } else if (mirror_find_own(g, &silence_mirror_kind, id) != NULL) {
             tell(g, s, out);
         }
     }
 }
 
-/* Whoever has silenced something for days may have forgotten it. */
+/* Reminds the author one day before a silence of more than a day ends, because the author may have
+ * forgotten about it. */
 static void remind(struct global *g, struct out *out)
 {
     static const struct silence_query active = {.states = BIT(SILENCE_ACTIVE)};
@@ -383,16 +405,19 @@ static void remind(struct global *g, struct out *out)
 
         size_t firing = log_end(g, v[i], "silence ends within a day", out);
 
-        if (is_forgotten(v[i]) && at > started_wall_ms - RESTART_MS) /* else it was told before */
+        /* Skip reminders that were due well before this process started, because the previous
+         * process has sent them. */
+        if (is_forgotten(v[i]) && at > started_wall_ms - RESTART_MS)
             reminder_add(g, v[i], firing, out);
     }
     state_of(g)->reminded_wall_ms = node_now(g).wall_ms;
     state_of(g)->remind_wall_ms = next;
 }
 
-/* ---- life ---- */
+/* ---- startup and state changes ---- */
 
-/* Those that should have come back while this node was away. */
+/* Marks the recurring silences that expired while this node was down as changed, so that their next
+ * occurrence is created. */
 static void note_missed(struct global *g, struct out *out)
 {
     static const struct silence_query over = {.states = BIT(SILENCE_EXPIRED)};
@@ -413,7 +438,8 @@ static void add_team_records(struct global *g, struct out *out)
     size_t n = silence_set_query(state_of(g)->set, &all, node_now(g), out_arena(out), &v);
     struct str *ids = ARENA_ARRAY(out_arena(out), struct str, n);
 
-    for (size_t i = 0; i < n; i++) /* a change to the set invalidates v */
+    /* Copy the IDs first, because changing the set invalidates `v`. */
+    for (size_t i = 0; i < n; i++)
         ids[i] = arena_str(out_arena(out), v[i]->id);
     for (size_t i = 0; i < n; i++)
         add_team_record(g, ids[i], out);
@@ -456,11 +482,12 @@ static void free_state(void *state)
 }
 
 struct new_silence {
-    struct pending_write write; /* first */
+    struct pending_write write; /* Must be the first member. */
     char id[ID_N + 1];
 };
 
-/* A client that received 503 does not know the ID, so it could not expire the silence itself. */
+/* Expires a new silence that could not be stored. The client received a 503 without the ID, so it
+ * cannot expire the silence itself. */
 static void undo_create(struct global *g, const struct pending_write *write, struct out *out)
 {
     struct str id = str_from(((const struct new_silence *)write)->id);
@@ -502,9 +529,11 @@ static void follow_time(struct global *g, struct out *out)
     VEC_CLEAR(&gone);
 }
 
-/* ---- other teams, other members ---- */
+/* ---- recompiling after team changes ---- */
 
-/* Once all live nodes have the same teams: else two would take turns. */
+/* Queues all pending and active silences for compilation after the teams or rules have changed. It
+ * waits until all live nodes have the same teams and rules, because otherwise the nodes would keep
+ * overwriting each other's matcher sets. */
 static void begin_compiling(struct global *g, struct out *out)
 {
     static const struct silence_query open = {.states = BIT(SILENCE_PENDING) | BIT(SILENCE_ACTIVE)};
@@ -521,8 +550,9 @@ static void begin_compiling(struct global *g, struct out *out)
         add_name(&t->compile, v[i]->id);
 }
 
-/* What edges are told of a silence is another thing: a version of its own, which all nodes make
- * alike. Whatever a person does later is newer. */
+/* Recomputes the silence's matcher sets for the edges, and publishes a new version if they have
+ * changed. The update time advances by only one microsecond, so all nodes produce the same version
+ * and any later edit by a user takes precedence. */
 static void compile(struct global *g, struct str id, struct out *out)
 {
     const struct silence *s;
@@ -543,7 +573,7 @@ static void compile(struct global *g, struct str id, struct out *out)
             KV("id", id));
 }
 
-/* False: there are more. */
+/* Compiles a batch of queued silences. Returns false if more are ready to be compiled. */
 static bool compile_some(struct global *g, struct out *out)
 {
     struct silence_names *t = &state_of(g)->compile;

@@ -1,7 +1,9 @@
-/* The silences of the organisation: made at any global node, in force at all of them. Each is a
- * register like an incident's position (mirrors.h), under the name "silence/ID", so it travels and
- * is stored as those are; of two versions the later update counts, as in Alertmanager. What one
- * silences is paged by nobody while it lasts (member_suppressed, incident_suppressed). */
+/* Owns the global silences, which can be created on any global node and apply on all of them. While
+ * a silence is active, the alerts that it covers do not page (see member_suppressed and
+ * incident_suppressed).
+ *
+ * Each silence is stored and replicated as a mirror named "silence/ID" (see replication/mirrors.h).
+ * If two versions conflict, the one with the later update time wins, as in Alertmanager. */
 #pragma once
 
 #include "common/base/json/json.h"
@@ -10,34 +12,40 @@
 #include "common/core/mute/silence.h"
 
 #define GLOBAL_SILENCE_KEY "silence/"
-#define GLOBAL_SILENCES_MAX 5000 /* those that are over included */
+#define GLOBAL_SILENCES_MAX 5000 /* Maximum number of silences, including expired ones. */
 #define GLOBAL_SILENCE_BYTES_MAX KIB(16)
-#define GLOBAL_SILENCE_TEXT_MAX KIB(32)          /* … and as JSON */
-#define GLOBAL_SILENCES_KEPT_MS (5 * MS_PER_DAY) /* after their end, as Alertmanager does */
+#define GLOBAL_SILENCE_TEXT_MAX KIB(32) /* Maximum size of one silence when encoded as JSON. */
+/* How long expired silences are kept. Alertmanager uses the same period. */
+#define GLOBAL_SILENCES_KEPT_MS (5 * MS_PER_DAY)
 
 struct global;
 struct mirror_kind;
 
 extern const struct mirror_kind silence_mirror_kind;
 
-/* The silences in force that match, in the arena. */
+/* Finds the active silences that match the labels and cover the team that owns them. Returns their
+ * number, and allocates the array in the arena. */
 size_t global_silences_match(const struct global *g, struct labels l, struct arena *a,
                              const struct silence *const **ret);
 bool global_silences_mute(const struct global *g, struct labels l);
 
 void global_silences_metrics(const struct global *g, struct metrics *m);
 
-/* For the API: the set, and what follows from a change by a request. created: it is taken back
- * should the store refuse it. */
+/* Give the API access to the silence set and to the generator for silence IDs. After changing the
+ * set, call global_silences_changed to replicate the change. If its `created` argument is true, the
+ * silence is expired again if it cannot be stored. */
 struct silence_set *global_silences_set(const struct global *g);
 struct rand *global_silences_rand(const struct global *g);
-/* Whether its JSON would exceed GLOBAL_SILENCE_TEXT_MAX. */
+/* Returns whether the silence's JSON encoding would exceed GLOBAL_SILENCE_TEXT_MAX. */
 bool global_silence_too_large(const struct silence *s);
-/* Do the edges silence all that this node does? */
+/* Returns whether the edges apply the silence to the same alerts as this node. They do not if its
+ * matcher sets exceed the limits in edge_matchers.h or silence_scope.h. */
 bool global_silences_whole(const struct global *g, const struct silence *s);
 void global_silences_changed(struct global *g, const struct silence *s, bool created,
                              struct out *out);
-/* Ends it now, and for good. NULL: there is none, or it had ended. Lent until the next change. */
+/* Expires the silence immediately and cancels any recurrence. Returns the silence, which is valid
+ * until the set changes, or NULL if it does not exist or has already ended permanently. */
 const struct silence *global_silences_end(struct global *g, struct str id, struct out *out);
-/* Firing alerts that its matchers match, in the teams that it covers and in the others. */
+/* Returns the number of firing alerts that match the silence and belong to a team that it covers.
+ * If `ret_others` is not NULL, it receives the number of matching alerts of other teams. */
 size_t global_silences_count(const struct global *g, const struct silence *s, size_t *ret_others);
