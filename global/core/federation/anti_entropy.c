@@ -38,7 +38,7 @@ static void sum_buckets(const struct stream *s, uint64_t ret[DIGEST_BUCKETS])
     }
 }
 
-static void put_register(struct json_writer *w, const struct member *m)
+static void put_member(struct json_writer *w, const struct member *m)
 {
     struct buf fp CLEARED = BUF_EMPTY;
 
@@ -53,49 +53,51 @@ static void put_register(struct json_writer *w, const struct member *m)
 /* Writes the "have" object, which lists this node's firing alerts in up to DIGEST_ANSWER_BUCKETS of
  * the buckets that differ. */
 static void put_have(struct json_writer *w, const struct stream *s,
-                     const uint64_t theirs[DIGEST_BUCKETS], const uint64_t ours[DIGEST_BUCKETS])
+                     const uint64_t edge_sums[DIGEST_BUCKETS],
+                     const uint64_t local_sums[DIGEST_BUCKETS])
 {
-    size_t given = 0;
+    size_t written = 0;
 
     json_key_object(w, "have");
-    for (size_t i = 0; i < DIGEST_BUCKETS && given < DIGEST_ANSWER_BUCKETS; i++) {
+    for (size_t i = 0; i < DIGEST_BUCKETS && written < DIGEST_ANSWER_BUCKETS; i++) {
         const struct member *m;
         char key[8];
 
-        if (theirs[i] == ours[i])
+        if (edge_sums[i] == local_sums[i])
             continue;
-        given++;
+        written++;
         (void)snprintf(key, sizeof(key), "%zu", i);
         json_key_array(w, key);
         TAILQ_FOREACH (m, &s->members, stream_link) {
             if (m->s.firing && m->fp % DIGEST_BUCKETS == i)
-                put_register(w, m);
+                put_member(w, m);
         }
         json_close_array(w);
     }
     json_close_object(w);
 }
 
-static void answer(struct global *g, const struct engine_request *r, const struct stream *s,
-                   bool comparable, const uint64_t theirs[DIGEST_BUCKETS], struct out *out)
+static void send_response(struct global *g, const struct engine_request *r, const struct stream *s,
+                          bool comparable, const uint64_t edge_sums[DIGEST_BUCKETS],
+                          struct out *out)
 {
-    uint64_t ours[DIGEST_BUCKETS];
+    uint64_t local_sums[DIGEST_BUCKETS];
     struct json_writer w;
     struct buf b;
 
-    sum_buckets(s, ours);
+    sum_buckets(s, local_sums);
     wire_open(&w, &b);
     json_key(&w, "match");
     if (!comparable) {
-        node_federation_counts(g)->digests_later++;
+        node_federation_counts(g)->digests_deferred++;
         json_add_null(&w);
-    } else if (memcmp(ours, theirs, sizeof(ours)) == 0) {
+    } else if (memcmp(local_sums, edge_sums, sizeof(local_sums)) == 0) {
         node_federation_counts(g)->digests_matched++;
         json_add_bool(&w, true);
     } else {
         node_federation_counts(g)->digests_differed++;
         json_add_bool(&w, false);
-        put_have(&w, s, theirs, ours);
+        put_have(&w, s, edge_sums, local_sums);
     }
     out_reply_json(out, r->id, 200, wire_close(&w, &b, out));
 }
@@ -104,18 +106,18 @@ void digest_request(struct global *g, const struct engine_request *r, struct out
 {
     const struct json_view *body = NULL;
     struct stream *s = wire_request(g, r, DIGEST_BYTES_MAX, out_arena(out), &body, out);
-    uint64_t theirs[DIGEST_BUCKETS], epoch = 0, high = 0;
+    uint64_t edge_sums[DIGEST_BUCKETS], epoch = 0, high = 0;
     struct err err;
 
     if (s == NULL)
         return;
     if (JSON_GET(body, &err, INTO("epoch", &epoch), INTO("high", &high)) < 0 ||
-        read_buckets(body, theirs, &err) < 0) {
+        read_buckets(body, edge_sums, &err) < 0) {
         wire_bad_request(g, r, &err, out);
     } else {
         bool comparable = s->at.live_to == 0 && ((s->at.epoch == epoch && s->at.cursor == high) ||
                                                  (s->at.epoch < epoch && high == 0));
 
-        answer(g, r, s, comparable, theirs, out);
+        send_response(g, r, s, comparable, edge_sums, out);
     }
 }

@@ -5,10 +5,11 @@
 
 struct federation_counts {
     uint64_t batches, rows_applied, rows_duplicate, voids;
-    uint64_t texts_cut; /* Labels and annotations that were truncated to their size limit. */
+    uint64_t
+        strings_truncated; /* Labels and annotations that were truncated to their size limit. */
     /* Rows whose `site` label was replaced because it did not match the certificate. */
     uint64_t site_overwritten;
     uint64_t heartbeats, grants;
-    uint64_t digests_matched, digests_differed, digests_later;
+    uint64_t digests_matched, digests_differed, digests_deferred;
     uint64_t journals, polls;
 };

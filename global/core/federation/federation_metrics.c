@@ -19,8 +19,8 @@ void federation_counts_free(struct global *g)
     free(node_federation_counts(g));
 }
 
-static void labelled(struct metrics *m, const char *name, const char *label, const char *value,
-                     uint64_t v)
+static void write_labeled(struct metrics *m, const char *name, const char *label, const char *value,
+                          uint64_t v)
 {
     metrics_u64(m, name, &(struct metric_label){.name = label, .value = str_from(value)}, 1, v);
 }
@@ -31,15 +31,15 @@ static void ingest_metrics(const struct global *g, struct metrics *m)
 
     metrics_counter(m, NAME("batches_total"), "Batches taken in.", c->batches);
     metrics_family(m, NAME("rows_total"), "counter", "Rows of batches by what became of them.");
-    labelled(m, NAME("rows_total"), "result", "applied", c->rows_applied);
-    labelled(m, NAME("rows_total"), "result", "duplicate", c->rows_duplicate);
+    write_labeled(m, NAME("rows_total"), "result", "applied", c->rows_applied);
+    write_labeled(m, NAME("rows_total"), "result", "duplicate", c->rows_duplicate);
     metrics_counter(m, NAME("voids_total"), "Void ranges taken in.", c->voids);
     metrics_family(m, NAME("refused_total"), "counter",
                    "Requests, echoes and mirrors refused, by cause.");
     for (enum refusal why = 0; why < REFUSALS; why++)
-        labelled(m, NAME("refused_total"), "cause", refusal_name(why), refusal_count(g, why));
+        write_labeled(m, NAME("refused_total"), "cause", refusal_name(why), refusal_count(g, why));
     metrics_counter(m, NAME("texts_cut_total"), "Labels and annotations cut to their bound.",
-                    c->texts_cut);
+                    c->strings_truncated);
     metrics_counter(m, NAME("site_overwritten_total"),
                     "Rows whose site label was not the certificate's.", c->site_overwritten);
 }
@@ -49,9 +49,9 @@ static void mirror_metrics(const struct global *g, struct metrics *m)
     const struct federation_counts *c = node_federation_counts(g);
 
     metrics_family(m, NAME("digests_total"), "counter", "Digests compared, by result.");
-    labelled(m, NAME("digests_total"), "result", "match", c->digests_matched);
-    labelled(m, NAME("digests_total"), "result", "differ", c->digests_differed);
-    labelled(m, NAME("digests_total"), "result", "later", c->digests_later);
+    write_labeled(m, NAME("digests_total"), "result", "match", c->digests_matched);
+    write_labeled(m, NAME("digests_total"), "result", "differ", c->digests_differed);
+    write_labeled(m, NAME("digests_total"), "result", "later", c->digests_deferred);
     mirrors_metrics(g, m);
     metrics_counter(m, NAME("journals_total"), "Journal requests taken in.", c->journals);
     metrics_counter(m, NAME("directive_polls_total"), "Directive polls.", c->polls);

@@ -25,7 +25,7 @@ struct heartbeat {
     bool settled;
     struct str boot, holder, granter;
     struct {
-        bool given;
+        bool present;
         struct str node, boot;
         int64_t mono_ms;
     } echo;
@@ -39,7 +39,7 @@ static int read_echo(const struct json_view *o, struct heartbeat *h, struct err 
 
     if (JSON_GET(o, err, INTO_OBJECT("echo", &echo)) < 0)
         return -EINVAL;
-    h->echo.given = echo != NULL;
+    h->echo.present = echo != NULL;
     h->echo.mono_ms = -1;
     h->echo.node = h->echo.boot = STR_EMPTY;
     if (echo == NULL)
@@ -99,7 +99,8 @@ static int read_heartbeat(const struct json_view *o, struct now now, struct hear
 
 /* Remembers the previous duty holder if the edge has restarted and reports no holder. The edge may
  * have lost the holder's name from its database, but the term that it granted is still running. */
-static void keep_former(const struct global *g, struct stream *s, const struct heartbeat *h)
+static void remember_former_holder(const struct global *g, struct stream *s,
+                                   const struct heartbeat *h)
 {
     if (h->holder.n > 0 || s->holder[0] == '\0' || str_eq_c(h->boot, s->boot))
         return;
@@ -107,9 +108,9 @@ static void keep_former(const struct global *g, struct stream *s, const struct h
     s->former_until_mono_ms = node_now(g).mono_ms + DUTY_LEASE_MS;
 }
 
-static void take(const struct global *g, struct stream *s, const struct heartbeat *h)
+static void apply_heartbeat(const struct global *g, struct stream *s, const struct heartbeat *h)
 {
-    keep_former(g, s, h);
+    remember_former_holder(g, s, h);
     memset(s->boot, 0, sizeof(s->boot));
     memcpy(s->boot, h->boot.p, h->boot.n);
     memset(s->holder, 0, sizeof(s->holder));
@@ -143,8 +144,8 @@ static void put_streams(struct json_writer *w, const struct global *g, const str
     json_close_array(w);
 }
 
-static void answer(struct global *g, const struct engine_request *r, const struct stream *s,
-                   uint64_t epoch, struct out *out)
+static void send_response(struct global *g, const struct engine_request *r, const struct stream *s,
+                          uint64_t epoch, struct out *out)
 {
     struct json_writer w;
     struct buf b;
@@ -180,13 +181,13 @@ void heartbeat_request(struct global *g, const struct engine_request *r, struct 
         /* Ignore a heartbeat with an older epoch, because it comes from a copy or backup of the
          * edge's database. The edge detects this from the epoch in the response. */
         if (h.epoch >= s->at.epoch) {
-            take(g, s, &h);
-            if (h.echo.given && duty_grant(g, s, h.echo.node, h.echo.boot, h.echo.mono_ms, out))
+            apply_heartbeat(g, s, &h);
+            if (h.echo.present && duty_grant(g, s, h.echo.node, h.echo.boot, h.echo.mono_ms, out))
                 node_federation_counts(g)->grants++;
-            else if (h.echo.given && !node_context(g)->stopping)
+            else if (h.echo.present && !node_context(g)->stopping)
                 global_count_refusal(g, out, r, REFUSED_ECHO);
             members_review_site(g, s->site, out);
         }
-        answer(g, r, s, h.epoch, out);
+        send_response(g, r, s, h.epoch, out);
     }
 }

@@ -20,7 +20,7 @@
 #define JOBS_MAX 16
 #define SLICE_ROWS 200
 #define SLICE_ROWS_MIN 50
-#define SLICE_QUICK_MS 20
+#define SLICE_FAST_MS 20
 #define SLICE_SLOW_MS 100
 /* Maximum wait for the previous slice to be committed, in case the disk hangs. */
 #define SLICE_WAIT_MS MS_PER_S
@@ -30,7 +30,7 @@ struct ingest {
     size_t jobs_n;
     size_t rows;  /* Rows per slice. Grows when commits are fast and shrinks when they are slow. */
     uint64_t txn; /* Transaction of the last slice, or 0 if it wrote nothing. */
-    int64_t put_mono_ms; /* When the last slice was applied. */
+    int64_t applied_mono_ms; /* When the last slice was applied. */
 };
 
 /* The kinds of rows that edges send. `apply` returns false if the row was already known. To add a
@@ -68,7 +68,7 @@ struct batch {
 
 /* ---- parsing and validation ---- */
 
-static int read_frame(const struct json_view *o, struct batch *b, struct err *err)
+static int read_header(const struct json_view *o, struct batch *b, struct err *err)
 {
     struct str lane = STR_EMPTY;
 
@@ -175,7 +175,7 @@ static int read_voids(const struct json_view *o, struct arena *a, struct batch *
 
 /* Checks that the rows and voids are in ascending order and together cover each sequence number in
  * [from, to] exactly once. */
-static int check_cover(const struct batch *b, struct err *err)
+static int check_coverage(const struct batch *b, struct err *err)
 {
     uint64_t next = b->from;
     size_t r = 0, v = 0;
@@ -197,10 +197,10 @@ static int check_cover(const struct batch *b, struct err *err)
 static int read_batch(const struct json_view *o, struct str site, struct arena *a, struct batch *b,
                       struct err *err)
 {
-    if (read_frame(o, b, err) < 0 || read_rows(o, site, a, b, err) < 0 ||
+    if (read_header(o, b, err) < 0 || read_rows(o, site, a, b, err) < 0 ||
         read_voids(o, a, b, err) < 0)
         return -EINVAL;
-    return b->unknown_seq == 0 ? check_cover(b, err) : 0;
+    return b->unknown_seq == 0 ? check_coverage(b, err) : 0;
 }
 
 /* ---- stream positions ---- */
@@ -208,7 +208,7 @@ static int read_batch(const struct json_view *o, struct str site, struct arena *
 /* Advances the stream's position past the batch. The batch either moves the cursor, extends the
  * window of live rows ahead of the cursor, or starts a new window. Returns false and leaves the
  * position unchanged if rows before the batch are missing. */
-static bool advance(const struct batch *b, struct stream_position *at)
+static bool advance_position(const struct batch *b, struct stream_position *at)
 {
     if (b->from <= at->cursor + 1) {
         at->cursor = b->to > at->cursor ? b->to : at->cursor;
@@ -232,7 +232,7 @@ static bool advance(const struct batch *b, struct stream_position *at)
 
 /* Returns whether the position shows that the row was already received. Other duplicates are
  * detected by the member's version when the row is applied. */
-static bool seen(const struct stream_position *at, uint64_t seq)
+static bool was_received(const struct stream_position *at, uint64_t seq)
 {
     if (seq <= at->cursor)
         return true;
@@ -257,29 +257,29 @@ static void note_duplicate(struct global *g, const struct stream *s, const struc
 /* Returns whether the member table has room for the batch. Normally only firing alerts count toward
  * the limit. A resolved row may free space itself or precede rows that do, and resolved members are
  * evicted as soon as the table fills up. */
-static bool room_for(const struct global *g, const struct stream *s, const struct batch *b)
+static bool has_room_for(const struct global *g, const struct stream *s, const struct batch *b)
 {
-    size_t most = node_context(g)->limits.members_max, fresh = 0, firing = 0;
+    size_t limit = node_context(g)->limits.members_max, added = 0, firing = 0;
 
-    if (member_count(g) + b->rows_n <= most)
+    if (member_count(g) + b->rows_n <= limit)
         return true;
     /* Resolved members cannot be evicted while another edge reports their alert as firing. If the
      * table has grown this far, reject new resolved members too. */
-    if (member_count(g) > 2 * most + BATCH_ROWS_MAX)
-        most = 0;
+    if (member_count(g) > 2 * limit + BATCH_ROWS_MAX)
+        limit = 0;
     for (size_t i = 0; i < b->rows_n; i++) {
         const struct batch_row *row = &b->rows[i];
 
-        fresh += row->kind->apply == member_apply && (row->state.firing || most == 0) &&
+        added += row->kind->apply == member_apply && (row->state.firing || limit == 0) &&
                  member_find(g, s, row->fp) == NULL;
     }
-    for (const struct stream *it = stream_first(g); it != NULL && fresh > 0; it = stream_next(it))
+    for (const struct stream *it = stream_first(g); it != NULL && added > 0; it = stream_next(it))
         firing += it->firing_n;
-    return firing + fresh <= most;
+    return firing + added <= limit;
 }
 
-static void answer_position(struct global *g, const struct engine_request *r,
-                            const struct stream_position *at, struct out *out)
+static void send_receipt(struct global *g, const struct engine_request *r,
+                         const struct stream_position *at, struct out *out)
 {
     struct engine_reply reply = {
         .request_id = r->id, .status = 200, .content_type = "application/json"};
@@ -293,8 +293,8 @@ static void answer_position(struct global *g, const struct engine_request *r,
     global_reply_stored(g, out, &reply);
 }
 
-static void refuse_position(struct global *g, const struct engine_request *r, enum refusal why,
-                            uint64_t epoch, uint64_t cursor, struct out *out)
+static void reject_with_position(struct global *g, const struct engine_request *r, enum refusal why,
+                                 uint64_t epoch, uint64_t cursor, struct out *out)
 {
     struct json_writer w;
     struct buf b;
@@ -305,8 +305,8 @@ static void refuse_position(struct global *g, const struct engine_request *r, en
     out_reply_json(out, r->id, 409, wire_close(&w, &b, out));
 }
 
-static void refuse_unknown(struct global *g, const struct engine_request *r, uint64_t seq,
-                           struct out *out)
+static void reject_unknown_kind(struct global *g, const struct engine_request *r, uint64_t seq,
+                                struct out *out)
 {
     struct json_writer w;
     struct buf b;
@@ -339,11 +339,11 @@ static void job_free(struct ingest_job *j)
 /* Returns whether a firing row is outdated because the edge resent it from an old backup. This is
  * the case if the edge later reported the alert as resolved, either to this node or to another
  * node. The report to another node matters if this node was restored from a backup too. */
-static bool is_overruled(const struct global *g, struct stream *s, const struct batch_row *row,
-                         struct arena *a)
+static bool is_outdated_resend(const struct global *g, struct stream *s,
+                               const struct batch_row *row, struct arena *a)
 {
     const struct member *m;
-    struct member said = {.stream = s, .fp = row->fp, .s = row->state};
+    struct member reported = {.stream = s, .fp = row->fp, .s = row->state};
 
     if (row->was_epoch == 0 || !row->state.firing)
         return false;
@@ -353,27 +353,27 @@ static bool is_overruled(const struct global *g, struct stream *s, const struct 
     if (m != NULL &&
         (m->s.epoch != row->was_epoch ? m->s.epoch > row->was_epoch : m->s.seq > row->was_seq))
         return true;
-    return row->kind->apply == member_apply && incident_ended_since(g, &said, a);
+    return row->kind->apply == member_apply && incident_ended_since(g, &reported, a);
 }
 
 /* Applies the rows of one slice and advances the stream's position. If the slice is rejected, sends
  * the error response and returns false. */
-static bool take_slice(struct global *g, const struct engine_request *r, struct stream *s,
-                       const struct batch *b, struct out *out)
+static bool apply_slice(struct global *g, const struct engine_request *r, struct stream *s,
+                        const struct batch *b, struct out *out)
 {
     struct stream_position before =
         b->epoch == s->at.epoch ? s->at : (struct stream_position){.epoch = b->epoch};
     struct stream_position at = before;
 
     if (b->epoch < s->at.epoch) {
-        refuse_position(g, r, REFUSED_FENCED, s->at.epoch, 0, out);
+        reject_with_position(g, r, REFUSED_FENCED, s->at.epoch, 0, out);
         return false;
     }
-    if (!advance(b, &at)) {
-        refuse_position(g, r, REFUSED_NEED_BASE, b->epoch, at.cursor, out);
+    if (!advance_position(b, &at)) {
+        reject_with_position(g, r, REFUSED_NEED_BASE, b->epoch, at.cursor, out);
         return false;
     }
-    if (!room_for(g, s, b)) {
+    if (!has_room_for(g, s, b)) {
         members_note_change(g); /* Make lifecycle/retention.c try again to evict members. */
         global_refuse(g, out, r, REFUSED_TOO_MANY_MEMBERS, 503, NULL);
         return false;
@@ -385,9 +385,9 @@ static bool take_slice(struct global *g, const struct engine_request *r, struct 
     }
     for (size_t i = 0; i < b->rows_n; i++) {
         const struct batch_row *row = &b->rows[i];
-        bool unseen = !seen(&before, row->state.seq);
+        bool unseen = !was_received(&before, row->state.seq);
 
-        if (unseen && is_overruled(g, s, row, out_arena(out)))
+        if (unseen && is_outdated_resend(g, s, row, out_arena(out)))
             note_duplicate(g, s, row, STR("overruled"), out);
         else if (unseen && row->kind->apply(g, s, row->fp, &row->state, out))
             node_federation_counts(g)->rows_applied++;
@@ -413,7 +413,7 @@ static bool run_job(struct global *g, struct ingest_job *j, size_t rows, struct 
         slice.rows_n = rows;
         slice.to = b->rows[rows].state.seq - 1;
     }
-    if (!take_slice(g, &j->request, s, &slice, out))
+    if (!apply_slice(g, &j->request, s, &slice, out))
         return true;
     b->rows += slice.rows_n;
     b->rows_n -= slice.rows_n;
@@ -421,13 +421,13 @@ static bool run_job(struct global *g, struct ingest_job *j, size_t rows, struct 
     b->start = false;
     if (b->from <= b->to)
         return false;
-    answer_position(g, &j->request, &s->at, out);
+    send_receipt(g, &j->request, &s->at, out);
     return true;
 }
 
 /* Returns true if the last slice is committed, or if the database is failing so that waiting is
  * pointless. */
-static bool is_stored(const struct global *g)
+static bool last_slice_settled(const struct global *g)
 {
     return node_context(g)->failing ||
            deferred_stored_txn(node_context(g)->deferred) >= node_ingest(g)->txn;
@@ -439,13 +439,13 @@ int64_t ingest_run(struct global *g, struct out *out)
 {
     struct ingest *t = node_ingest(g);
     struct ingest_job *j = TAILQ_FIRST(&t->jobs);
-    int64_t took_ms = node_now(g).mono_ms - t->put_mono_ms;
+    int64_t took_ms = node_now(g).mono_ms - t->applied_mono_ms;
 
     if (j == NULL)
         return TIME_NEVER;
-    if (!is_stored(g) && took_ms < SLICE_WAIT_MS)
-        return t->put_mono_ms + SLICE_WAIT_MS;
-    if (took_ms < SLICE_QUICK_MS && t->rows < BATCH_ROWS_MAX)
+    if (!last_slice_settled(g) && took_ms < SLICE_WAIT_MS)
+        return t->applied_mono_ms + SLICE_WAIT_MS;
+    if (took_ms < SLICE_FAST_MS && t->rows < BATCH_ROWS_MAX)
         t->rows *= 2;
     else if (took_ms > SLICE_SLOW_MS && t->rows > SLICE_ROWS_MIN)
         t->rows /= 2;
@@ -458,10 +458,10 @@ int64_t ingest_run(struct global *g, struct out *out)
     }
     /* A slice that contains only duplicates writes nothing. */
     t->txn = out_has_rows(out) ? out_txn(out) : 0;
-    t->put_mono_ms = node_now(g).mono_ms;
+    t->applied_mono_ms = node_now(g).mono_ms;
     if (TAILQ_EMPTY(&t->jobs))
         return TIME_NEVER;
-    return is_stored(g) ? node_now(g).mono_ms : t->put_mono_ms + SLICE_WAIT_MS;
+    return last_slice_settled(g) ? node_now(g).mono_ms : t->applied_mono_ms + SLICE_WAIT_MS;
 }
 
 /* Slices that were already applied are not rolled back. The edge either sends the batch again or
@@ -532,7 +532,7 @@ void ingest_request(struct global *g, const struct engine_request *r, struct out
     }
     if (b->unknown_seq != 0) {
         /* Reject the whole batch. The edge resends it without the unknown row. */
-        refuse_unknown(g, r, b->unknown_seq, out);
+        reject_unknown_kind(g, r, b->unknown_seq, out);
         job_free(j);
         return;
     }
@@ -542,7 +542,7 @@ void ingest_request(struct global *g, const struct engine_request *r, struct out
             clocks_translate(s, b->rows[i].state.first_seen_wall_ms);
     node_federation_counts(g)->batches++;
     node_federation_counts(g)->voids += b->voids_n;
-    node_federation_counts(g)->texts_cut += b->limits.truncated;
+    node_federation_counts(g)->strings_truncated += b->limits.truncated;
     node_federation_counts(g)->site_overwritten += b->limits.site_overwritten;
     if (b->rows_n > t->rows && t->jobs_n < JOBS_MAX) {
         /* Queue the batch, so that ingest_run applies it in slices. */

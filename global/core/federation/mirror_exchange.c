@@ -24,12 +24,12 @@
  * means that this node's database may have been restored or recreated, so its mirrors could
  * overwrite more recent state at the edge. Older edges do not return that state before they poll,
  * so they are given time to do so. */
-static bool waits_for_own(const struct global *g, const struct stream *s)
+static bool is_poll_held(const struct global *g, const struct stream *s)
 {
     return !s->names_kinds && node_now(g).mono_ms < s->hold_polls_until_mono_ms;
 }
 
-static bool is_newer(const struct mirror_links *v, uint64_t since)
+static bool has_committed_after(const struct mirror_links *v, uint64_t since)
 {
     const struct mirror_link *l;
 
@@ -43,10 +43,10 @@ static bool is_newer(const struct mirror_links *v, uint64_t since)
     return false;
 }
 
-static bool has_news(const struct global *g, const struct stream *s)
+static bool has_new_mirrors(const struct global *g, const struct stream *s)
 {
-    return !waits_for_own(g, s) && (is_newer(&s->site->mirrors, s->poll_since) ||
-                                    is_newer(mirrors_for_all_sites(g), s->poll_since));
+    return !is_poll_held(g, s) && (has_committed_after(&s->site->mirrors, s->poll_since) ||
+                                   has_committed_after(mirrors_for_all_sites(g), s->poll_since));
 }
 
 static const struct mirror_link *first_after(const struct mirror_links *v, uint64_t since)
@@ -64,11 +64,11 @@ static const struct mirror_link *first_after(const struct mirror_links *v, uint6
 
 /* An iterator over the mirrors for one edge, in version order. It merges the list for the edge's
  * site with the list for all sites. */
-struct news {
+struct mirror_iter {
     const struct mirror_link *site, *everywhere;
 };
 
-static const struct mirror *next_of(struct news *n)
+static const struct mirror *next_mirror(struct mirror_iter *n)
 {
     const struct mirror_link **from = &n->site, *l;
 
@@ -86,10 +86,10 @@ static const struct mirror *next_of(struct news *n)
  * many as fit in one response. */
 static void answer_poll(struct global *g, struct stream *s, struct out *out)
 {
-    bool nothing = waits_for_own(g, s);
-    struct news news = {.site = NULL};
+    bool held = is_poll_held(g, s);
+    struct mirror_iter iter = {.site = NULL};
     const struct mirror *m;
-    uint64_t upto = nothing ? 0 : mirrors_sent_ver(g);
+    uint64_t upto = held ? 0 : mirrors_sent_ver(g);
     size_t bytes = 0;
     struct json_writer w;
     struct buf b;
@@ -98,10 +98,10 @@ static void answer_poll(struct global *g, struct stream *s, struct out *out)
     standby_write_key(g, s->site, &w);
     json_put_u64(&w, "epoch", mirrors_epoch(g));
     json_key_array(&w, "mirrors");
-    if (!nothing)
-        news = (struct news){first_after(&s->site->mirrors, s->poll_since),
-                             first_after(mirrors_for_all_sites(g), s->poll_since)};
-    while ((m = next_of(&news)) != NULL && !m->pending) {
+    if (!held)
+        iter = (struct mirror_iter){first_after(&s->site->mirrors, s->poll_since),
+                                    first_after(mirrors_for_all_sites(g), s->poll_since)};
+    while ((m = next_mirror(&iter)) != NULL && !m->pending) {
         if (bytes > 0 && bytes + m->body.n > POLL_ANSWER_MAX) {
             upto = TAILQ_PREV(m, mirror_list, link)->ver;
             break;
@@ -141,7 +141,7 @@ static void wake_site(const struct global *g, struct site *site, struct woken *w
     }
 }
 
-static int by_number(const void *a, const void *b)
+static int compare_stream_numbers(const void *a, const void *b)
 {
     const struct stream *x = *(const struct stream *const *)a;
     const struct stream *y = *(const struct stream *const *)b;
@@ -149,9 +149,9 @@ static int by_number(const void *a, const void *b)
     return x->number < y->number ? -1 : x->number > y->number;
 }
 
-static void answer_news(struct global *g, struct stream *s, struct out *out)
+static void answer_if_new(struct global *g, struct stream *s, struct out *out)
 {
-    if (s->poll_request == 0 || !has_news(g, s))
+    if (s->poll_request == 0 || !has_new_mirrors(g, s))
         return;
     if (mirrors_step_bytes(g) < POLL_STEP_BYTES)
         answer_poll(g, s, out);
@@ -165,13 +165,13 @@ static void answer_woken(struct global *g, struct woken *w, bool all, struct out
 {
     if (all) {
         for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s))
-            answer_news(g, s, out);
+            answer_if_new(g, s, out);
         return;
     }
     if (w->n > 1)
-        qsort((void *)w->v, w->n, sizeof(struct stream *), by_number);
+        qsort((void *)w->v, w->n, sizeof(struct stream *), compare_stream_numbers);
     for (size_t i = 0; i < w->n; i++)
-        answer_news(g, w->v[i], out);
+        answer_if_new(g, w->v[i], out);
 }
 
 void mirrors_on_stored(struct global *g, struct out *out)
@@ -200,7 +200,7 @@ void mirrors_tick(struct global *g, struct out *out)
 {
     struct stream *s;
 
-    mirrors_follow_key(g, out);
+    mirrors_check_key(g, out);
     while ((s = stream_poll_first_due(g)) != NULL && mirrors_step_bytes(g) < POLL_STEP_BYTES)
         answer_poll(g, s, out);
 }
@@ -224,7 +224,7 @@ void mirrors_stop(struct global *g, struct out *out)
 }
 
 /* Records that the edge has stored all of this node's mirrors up to version `since`. */
-static void confirm(struct global *g, struct stream *s, uint64_t since, struct out *out)
+static void record_confirmation(struct global *g, struct stream *s, uint64_t since, struct out *out)
 {
     uint64_t confirmed = since < mirrors_sent_ver(g) ? since : mirrors_sent_ver(g);
 
@@ -261,7 +261,7 @@ void directives_request(struct global *g, const struct engine_request *r, struct
     s = stream_open(g, r, uuid, out);
     if (s == NULL)
         return;
-    if (!mirrors_known_elsewhere(g, epoch, since, out)) {
+    if (!mirrors_check_reported_version(g, epoch, since, out)) {
         global_refuse(g, out, r, REFUSED_BAD_REQUEST, 400, "no epoch of this node");
         return;
     }
@@ -273,13 +273,13 @@ void directives_request(struct global *g, const struct engine_request *r, struct
     s->poll_request = r->id;
     s->poll_since = same_epoch ? since : 0;
     if (same_epoch)
-        confirm(g, s, since, out);
-    if (!same_epoch || node_context(g)->handed_over || has_news(g, s))
+        record_confirmation(g, s, since, out);
+    if (!same_epoch || node_context(g)->handed_over || has_new_mirrors(g, s))
         answer_poll(g, s, out);
     else
         stream_poll_set_due(g, s,
-                            waits_for_own(g, s) ? s->hold_polls_until_mono_ms
-                                                : node_now(g).mono_ms + POLL_HOLD_MS);
+                            is_poll_held(g, s) ? s->hold_polls_until_mono_ms
+                                               : node_now(g).mono_ms + POLL_HOLD_MS);
 }
 
 /* ---- journal requests ---- */
@@ -307,8 +307,8 @@ static int read_journal(const struct global *g, const struct json_view *o, struc
 
 /* Passes the mirrors to mirror_receive. Returns false if any of them was rejected because the
  * mirror table is full, in which case the edge must send it again. */
-static bool take_mirrors(struct global *g, const struct engine_request *r,
-                         const struct mirror_wire *v, size_t n, struct out *out)
+static bool receive_mirrors(struct global *g, const struct engine_request *r,
+                            const struct mirror_wire *v, size_t n, struct out *out)
 {
     bool room = true;
 
@@ -331,8 +331,8 @@ static bool take_mirrors(struct global *g, const struct engine_request *r,
 /* Merges the request's "standby" records. The body is parsed a second time into json-c objects,
  * because parts of the records are kept as JSON. The cost is acceptable because such records are
  * rare. */
-static int take_standby(struct global *g, const struct stream *s, struct str text,
-                        const struct json_view *body, struct err *err)
+static int merge_standby_records(struct global *g, const struct stream *s, struct str text,
+                                 const struct json_view *body, struct err *err)
 {
     const struct json_view *records = NULL;
     struct json_object *o = NULL;
@@ -358,9 +358,9 @@ void journal_request(struct global *g, const struct engine_request *r, struct ou
     if (s == NULL)
         return;
     if (read_journal(g, body, out_arena(out), &v, &n, &err) < 0 ||
-        take_standby(g, s, r->body, body, &err) < 0) {
+        merge_standby_records(g, s, r->body, body, &err) < 0) {
         wire_bad_request(g, r, &err, out);
-    } else if (!take_mirrors(g, r, v, n, out)) {
+    } else if (!receive_mirrors(g, r, v, n, out)) {
         global_refuse(g, out, r, REFUSED_TOO_MANY_MIRRORS, 503, NULL);
     } else {
         node_federation_counts(g)->journals++;

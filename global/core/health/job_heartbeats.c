@@ -12,7 +12,7 @@
 
 /* Bytes reserved per heartbeat in the status mirror, for its name, its timestamp and the JSON
  * syntax. */
-#define ROOM_EACH (MONITOR_NAME_MAX + 64)
+#define BYTES_PER_HEARTBEAT (MONITOR_NAME_MAX + 64)
 
 /* ---- setup and engine steps ---- */
 
@@ -83,9 +83,9 @@ void global_monitors_tell(struct global *g, struct json_writer *w, size_t room)
         struct monitor *m = &node_monitors(g)->v[i];
 
         if (m->own_mono_ms == TIME_NEVER || node_now(g).mono_ms - m->own_mono_ms >= m->every_ms ||
-            room < ROOM_EACH)
+            room < BYTES_PER_HEARTBEAT)
             continue;
-        room -= ROOM_EACH;
+        room -= BYTES_PER_HEARTBEAT;
         m->reported_mono_ms = m->own_mono_ms;
         json_put_i64(w, m->name, node_now(g).wall_ms - (node_now(g).mono_ms - m->own_mono_ms));
     }
@@ -111,7 +111,7 @@ void global_monitors_take(struct global *g, struct json_object *heartbeats)
 /* Schedules replication of a heartbeat, at most about eight times per interval unless the monitor
  * was missing. Otherwise a job that reports every second would cause constant disk writes on all
  * edges. */
-static void note(struct global *g, const struct monitor *m)
+static void schedule_replication(struct global *g, const struct monitor *m)
 {
     if (m->missing || m->own_mono_ms - m->reported_mono_ms >= m->every_ms / 8)
         global_peers_changed(g);
@@ -148,7 +148,7 @@ void global_monitor_post(struct global *g, const struct engine_request *r, struc
         return;
     }
     monitors_record_heartbeat(node_monitors(g), m, node_now(g));
-    note(g, m);
+    schedule_replication(g, m);
     OUT_LOG(out, LOG_DEBUG, "heartbeat", "heard", KV("name", name), KV("user", r->who.user),
             KV("from", r->from));
     global_reply_stored(g, out,

@@ -17,47 +17,47 @@
 #include <stdio.h>
 
 /* Delay before the first scan after startup, so that the other nodes' overrides can arrive. */
-#define SETTLE_MS (2 * MS_PER_MIN)
+#define STARTUP_DELAY_MS (2 * MS_PER_MIN)
 /* How far back a scan starts. An ongoing gap is identified by the day on which it began, so this
  * must cover a long weekend. */
-#define BACK_MS (3 * MS_PER_DAY)
+#define LOOKBACK_MS (3 * MS_PER_DAY)
 /* How far ahead a scan looks. This covers two days, one of which may have 25 hours, plus the hour
  * until the next scan. */
-#define AHEAD_MS (50 * MS_PER_H)
-#define LOOK_AGAIN_MS MS_PER_H /* Maximum interval between scans. */
+#define LOOKAHEAD_MS (50 * MS_PER_H)
+#define RESCAN_MS MS_PER_H /* Maximum interval between scans. */
 /* Shorter gaps are ignored, so that a shift that ends at 23:59 does not open an incident. */
 #define GAP_MS_MIN (5 * MS_PER_MIN)
 #define DAY_BEGINS_MS (10 * MS_PER_H)
-#define SHIFTS_AT_ONCE 50
-#define TEAMS_AT_ONCE 50
-#define INCIDENTS_AT_ONCE 50
+#define SHIFTS_PER_STEP 50
+#define TEAMS_PER_STEP 50
+#define INCIDENTS_PER_STEP 50
 /* Maximum number of days with gaps to report, across all teams. Any excess is only logged. */
 #define DAYS_MAX 1000
 
 /* A day for which a team has an open incident about a gap. Days begin at 10:00. */
-struct uncovered_day {
+struct reported_day {
     char *team;
     char day[11]; /* For example, "2026-12-24". */
 };
 
 struct uncovered {
-    int64_t look_mono_ms;        /* When the next scan starts. */
-    struct uncovered_look *look; /* The scan in progress, or NULL. */
+    int64_t scan_mono_ms;  /* When the next scan starts. */
+    struct gap_scan *scan; /* The scan in progress, or NULL. */
     struct {
-        struct uncovered_day *v;
+        struct reported_day *v;
         size_t n, cap;
-    } told;
+    } reported;
 };
 
 /* The state of a scan, which first finds the gaps in each schedule and then checks each team. */
-struct uncovered_look {
+struct gap_scan {
     int64_t from_ms, until_ms;
     size_t schedules_n, schedule;
     int64_t at_ms;     /* How far the current schedule has been scanned. */
     struct gaps *gaps; /* The gaps of each schedule, by schedule index. */
     size_t team;       /* Number of teams checked so far, starting at the top of the team tree. */
-    int64_t again_ms;  /* When to scan again, because the result may change at that time. */
-    size_t left_out;   /* Number of results that were dropped because of DAYS_MAX. */
+    int64_t rescan_ms; /* When to scan again, because the result may change at that time. */
+    size_t dropped;    /* Number of results that were dropped because of DAYS_MAX. */
     struct {
         struct found {
             const struct team *team;
@@ -74,9 +74,9 @@ struct uncovered_look {
     } found;
 };
 
-static void end_look(struct global *g)
+static void end_scan(struct global *g)
 {
-    struct uncovered_look *l = node_uncovered(g)->look;
+    struct gap_scan *l = node_uncovered(g)->scan;
 
     if (l == NULL)
         return;
@@ -85,19 +85,19 @@ static void end_look(struct global *g)
     free(l->gaps);
     VEC_CLEAR(&l->found);
     free(l);
-    node_uncovered(g)->look = NULL;
+    node_uncovered(g)->scan = NULL;
 }
 
-static void begin_look(struct global *g)
+static void begin_scan(struct global *g)
 {
-    struct uncovered_look *l = xcalloc(1, sizeof(*l));
+    struct gap_scan *l = xcalloc(1, sizeof(*l));
 
-    l->from_ms = l->at_ms = node_now(g).wall_ms - BACK_MS;
-    l->until_ms = node_now(g).wall_ms + AHEAD_MS;
-    l->again_ms = node_now(g).wall_ms + LOOK_AGAIN_MS;
+    l->from_ms = l->at_ms = node_now(g).wall_ms - LOOKBACK_MS;
+    l->until_ms = node_now(g).wall_ms + LOOKAHEAD_MS;
+    l->rescan_ms = node_now(g).wall_ms + RESCAN_MS;
     l->schedules_n = node_config(g)->schedules_n;
     l->gaps = xcalloc(l->schedules_n + 1, sizeof(*l->gaps));
-    node_uncovered(g)->look = l;
+    node_uncovered(g)->scan = l;
 }
 
 /* ---- schedules ---- */
@@ -116,14 +116,14 @@ static bool is_short(const struct gap *gap)
 }
 
 /* Scans up to SHIFTS_PER_STEP shifts of the current schedule for gaps. */
-static void look_at_schedule(struct global *g, struct uncovered_look *l, struct arena *a)
+static void scan_schedule(struct global *g, struct gap_scan *l, struct arena *a)
 {
     const struct schedule *s = &node_config(g)->schedules[l->schedule];
     struct schedule_overrides overrides = overrides_of(g, s, a);
     struct interval_zones zones = zones_of_templates(&node_context(g)->zones);
     struct gaps *gaps = &l->gaps[l->schedule];
 
-    for (size_t n = 0; n < SHIFTS_AT_ONCE && l->at_ms < l->until_ms; n++) {
+    for (size_t n = 0; n < SHIFTS_PER_STEP && l->at_ms < l->until_ms; n++) {
         struct shift shift = schedule_at(s, overrides, l->at_ms, zones);
         int64_t end_ms = min_i64(shift.until_wall_ms, l->until_ms);
 
@@ -157,7 +157,7 @@ static int64_t day_of(const struct schedule *s, int64_t wall_ms, struct interval
     return local_ms - local_ms % MS_PER_DAY;
 }
 
-static struct found *find_found(struct uncovered_look *l, uint64_t schedules, const char *day)
+static struct found *find_result(struct gap_scan *l, uint64_t schedules, const char *day)
 {
     VEC_EACH (&l->found, struct found, f) {
         if (f->schedules == schedules && strcmp(f->day, day) == 0)
@@ -166,12 +166,12 @@ static struct found *find_found(struct uncovered_look *l, uint64_t schedules, co
     return NULL;
 }
 
-static void add_found(struct uncovered_look *l, const struct found *new)
+static void add_result(struct gap_scan *l, const struct found *new)
 {
-    struct found *f = find_found(l, new->schedules, new->day);
+    struct found *f = find_result(l, new->schedules, new->day);
 
     if (f == NULL && l->found.n >= DAYS_MAX)
-        l->left_out++;
+        l->dropped++;
     else if (f == NULL)
         *VEC_PUSH(&l->found) = *new;
     else if (f->team == new->team)
@@ -182,7 +182,7 @@ static void add_found(struct uncovered_look *l, const struct found *new)
         f->others += f->also != new->team;
 }
 
-static void look_at_team(struct global *g, struct uncovered_look *l, const struct team *t)
+static void scan_team(struct global *g, struct gap_scan *l, const struct team *t)
 {
     struct interval_zones zones = zones_of_templates(&node_context(g)->zones);
     /* Preset `wakes` to skip computing it, because it is not needed here. */
@@ -195,19 +195,20 @@ static void look_at_team(struct global *g, struct uncovered_look *l, const struc
     VEC_EACH (&r.schedules, const struct schedule *, s)
         found.schedules += hash_mix(0, (uint64_t)(*s - node_config(g)->schedules) + 1);
     VEC_EACH (&gaps, const struct gap, gap) {
-        int64_t day_ms, told_ms;
+        int64_t day_ms, report_ms;
 
         if (is_short(gap) || gap->until_ms <= node_now(g).wall_ms)
             continue;
         found.s = r.schedules.v[0];
         found.first = *gap;
         day_ms = day_of(found.s, gap->from_ms, zones);
-        told_ms =
+        report_ms =
             zone_instant_of_local(found.s->time_zone, day_ms - MS_PER_DAY + DAY_BEGINS_MS, zones);
-        l->again_ms = min_i64(l->again_ms, told_ms > node_now(g).wall_ms ? told_ms : gap->until_ms);
+        l->rescan_ms =
+            min_i64(l->rescan_ms, report_ms > node_now(g).wall_ms ? report_ms : gap->until_ms);
         day_text(found.day, day_ms);
-        if (told_ms <= node_now(g).wall_ms)
-            add_found(l, &found);
+        if (report_ms <= node_now(g).wall_ms)
+            add_result(l, &found);
     }
     VEC_CLEAR(&gaps);
     reach_clear(&r);
@@ -215,7 +216,7 @@ static void look_at_team(struct global *g, struct uncovered_look *l, const struc
 
 /* ---- incidents ---- */
 
-static struct str summary_of(const struct global *g, const struct uncovered_look *l,
+static struct str summary_of(const struct global *g, const struct gap_scan *l,
                              const struct found *f, struct arena *a)
 {
     struct str zone = f->s->time_zone;
@@ -245,7 +246,7 @@ static struct str summary_of(const struct global *g, const struct uncovered_look
                      STR_ARG(f->s->name), STR_ARG(also));
 }
 
-static bool is_found(const struct uncovered_look *l, const struct uncovered_day *d)
+static bool is_in_results(const struct gap_scan *l, const struct reported_day *d)
 {
     VEC_EACH (&l->found, const struct found, f) {
         if (str_eq_c(f->team->name, d->team) && strcmp(f->day, d->day) == 0)
@@ -254,18 +255,18 @@ static bool is_found(const struct uncovered_look *l, const struct uncovered_day 
     return false;
 }
 
-static bool is_told(const struct uncovered *u, const struct found *f)
+static bool is_reported(const struct uncovered *u, const struct found *f)
 {
-    VEC_EACH (&u->told, const struct uncovered_day, d) {
+    VEC_EACH (&u->reported, const struct reported_day, d) {
         if (str_eq_c(f->team->name, d->team) && strcmp(f->day, d->day) == 0)
             return true;
     }
     return false;
 }
 
-static void add_told(struct uncovered *u, struct str team, struct str day)
+static void add_reported(struct uncovered *u, struct str team, struct str day)
 {
-    struct uncovered_day *d = VEC_PUSH(&u->told);
+    struct reported_day *d = VEC_PUSH(&u->reported);
 
     d->team = xstrndup(team.p, team.n);
     (void)snprintf(d->day, sizeof(d->day), STR_FMT, STR_ARG(day));
@@ -273,29 +274,29 @@ static void add_told(struct uncovered *u, struct str team, struct str day)
 
 /* Resolves the incidents for gaps that have disappeared and opens incidents for new gaps, up to
  * INCIDENTS_PER_STEP in total. Returns false if more remain. */
-static bool tell(struct global *g, const struct uncovered_look *l, struct out *out)
+static bool update_incidents(struct global *g, const struct gap_scan *l, struct out *out)
 {
     struct uncovered *u = node_uncovered(g);
     size_t n = 0;
 
-    for (size_t i = u->told.n; i-- > 0;) {
-        struct uncovered_day *d = &u->told.v[i];
+    for (size_t i = u->reported.n; i-- > 0;) {
+        struct reported_day *d = &u->reported.v[i];
 
-        if (is_found(l, d))
+        if (is_in_results(l, d))
             continue;
-        if (n++ >= INCIDENTS_AT_ONCE)
+        if (n++ >= INCIDENTS_PER_STEP)
             return false;
-        incident_on_nobody(g, str_from(d->team), d->day, STR_EMPTY, out);
+        incident_on_oncall_gap(g, str_from(d->team), d->day, STR_EMPTY, out);
         free(d->team);
-        VEC_REMOVE(&u->told, i);
+        VEC_REMOVE(&u->reported, i);
     }
     VEC_EACH (&l->found, const struct found, f) {
-        if (is_told(u, f))
+        if (is_reported(u, f))
             continue;
-        if (n++ >= INCIDENTS_AT_ONCE)
+        if (n++ >= INCIDENTS_PER_STEP)
             return false;
-        add_told(u, f->team->name, str_from(f->day));
-        incident_on_nobody(g, f->team->name, f->day, summary_of(g, l, f, out_arena(out)), out);
+        add_reported(u, f->team->name, str_from(f->day));
+        incident_on_oncall_gap(g, f->team->name, f->day, summary_of(g, l, f, out_arena(out)), out);
     }
     return true;
 }
@@ -304,12 +305,12 @@ static bool tell(struct global *g, const struct uncovered_look *l, struct out *o
 
 void uncovered_start(struct global *g)
 {
-    node_uncovered(g)->look_mono_ms = node_now(g).mono_ms + SETTLE_MS;
+    node_uncovered(g)->scan_mono_ms = node_now(g).mono_ms + STARTUP_DELAY_MS;
     for (const struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         if (i->system != NULL && !i->system->over &&
             str_eq(labels_get(i->system->labels, STR("alertname")), STR(NOBODY_ALERTNAME)))
-            add_told(node_uncovered(g), labels_get(i->system->labels, STR("team")),
-                     labels_get(i->system->labels, STR("day")));
+            add_reported(node_uncovered(g), labels_get(i->system->labels, STR("team")),
+                         labels_get(i->system->labels, STR("day")));
     }
 }
 
@@ -320,53 +321,53 @@ struct uncovered *uncovered_new(void)
 
 void uncovered_free(struct global *g)
 {
-    end_look(g);
-    VEC_EACH (&node_uncovered(g)->told, struct uncovered_day, d)
+    end_scan(g);
+    VEC_EACH (&node_uncovered(g)->reported, struct reported_day, d)
         free(d->team);
-    VEC_CLEAR(&node_uncovered(g)->told);
+    VEC_CLEAR(&node_uncovered(g)->reported);
     free(node_uncovered(g));
 }
 
 void uncovered_changed(struct global *g)
 {
-    end_look(g);
+    end_scan(g);
     if (node_context(g)->started)
-        node_uncovered(g)->look_mono_ms =
-            max_i64(node_now(g).mono_ms, node_context(g)->started_mono_ms + SETTLE_MS);
+        node_uncovered(g)->scan_mono_ms =
+            max_i64(node_now(g).mono_ms, node_context(g)->started_mono_ms + STARTUP_DELAY_MS);
 }
 
 int64_t uncovered_run(struct global *g, struct out *out)
 {
     struct uncovered *u = node_uncovered(g);
-    struct uncovered_look *l;
+    struct gap_scan *l;
 
-    if (node_config(g)->schedules_n == 0 && u->told.n == 0)
+    if (node_config(g)->schedules_n == 0 && u->reported.n == 0)
         return TIME_NEVER;
-    if (node_now(g).mono_ms < u->look_mono_ms)
-        return u->look_mono_ms;
-    if (u->look == NULL)
-        begin_look(g);
-    l = u->look;
+    if (node_now(g).mono_ms < u->scan_mono_ms)
+        return u->scan_mono_ms;
+    if (u->scan == NULL)
+        begin_scan(g);
+    l = u->scan;
     if (l->schedule < l->schedules_n) {
-        look_at_schedule(g, l, out_arena(out));
+        scan_schedule(g, l, out_arena(out));
         return node_now(g).mono_ms;
     }
-    for (size_t n = 0; n < TEAMS_AT_ONCE && l->team < node_config(g)->teams_n; n++)
-        look_at_team(g, l, node_config(g)->deepest_first[node_config(g)->teams_n - ++l->team]);
-    if (l->team < node_config(g)->teams_n || !tell(g, l, out))
+    for (size_t n = 0; n < TEAMS_PER_STEP && l->team < node_config(g)->teams_n; n++)
+        scan_team(g, l, node_config(g)->deepest_first[node_config(g)->teams_n - ++l->team]);
+    if (l->team < node_config(g)->teams_n || !update_incidents(g, l, out))
         return node_now(g).mono_ms;
-    if (l->left_out > 0)
+    if (l->dropped > 0)
         OUT_LOG(out, LOG_ERROR, "schedule",
                 "too many hours without anybody on call: not all are told", KV("told", l->found.n),
-                KV("left_out", l->left_out));
-    u->look_mono_ms = node_now(g).mono_ms + max_i64(MS_PER_S, l->again_ms - node_now(g).wall_ms);
-    end_look(g);
-    return u->look_mono_ms;
+                KV("left_out", l->dropped));
+    u->scan_mono_ms = node_now(g).mono_ms + max_i64(MS_PER_S, l->rescan_ms - node_now(g).wall_ms);
+    end_scan(g);
+    return u->scan_mono_ms;
 }
 
 void uncovered_metrics(const struct global *g, struct metrics *m)
 {
     metrics_gauge(m, "tocsin_global_nobody_on_call",
                   "Days, of all teams, with an hour for which nobody is on call; told a day ahead.",
-                  (int64_t)node_uncovered(g)->told.n);
+                  (int64_t)node_uncovered(g)->reported.n);
 }

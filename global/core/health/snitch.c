@@ -17,22 +17,22 @@ void global_snitch_free(struct global *g)
     free(node_snitch(g));
 }
 
-static bool is_unheld(const struct global *g, const struct site *s)
+static bool lacks_duty_holder(const struct global *g, const struct site *s)
 {
     return !s->silent && s->last_heard_mono_ms >= 0 && duty_until(g, s) <= node_now(g).mono_ms &&
            duty_holder(g, s).n == 0;
 }
 
-static bool any_unheld(const struct global *g)
+static bool any_site_lacks_duty_holder(const struct global *g)
 {
     bool any = false;
 
     for (const struct site *s = site_first(g); s != NULL && !any; s = site_next(s))
-        any = is_unheld(g, s);
+        any = lacks_duty_holder(g, s);
     return any;
 }
 
-static const char *what_is_wrong(const struct global *g)
+static const char *unhealthy_reason(const struct global *g)
 {
     if (node_context(g)->stopping)
         return "stopping";
@@ -40,7 +40,7 @@ static const char *what_is_wrong(const struct global *g)
         return "the store fails";
     if (pages_reach_nobody(g))
         return "no receiver accepts anything";
-    if (any_unheld(g))
+    if (any_site_lacks_duty_holder(g))
         return "no global node may page for a site";
     return NULL;
 }
@@ -51,7 +51,7 @@ int64_t global_snitch_run(struct global *g, struct out *out)
 
     if (node_now(g).mono_ms < snitch_next_ms(node_snitch(g), c))
         return snitch_next_ms(node_snitch(g), c);
-    return snitch_run(node_snitch(g), c, node_config(g)->global.http_config, what_is_wrong(g),
+    return snitch_run(node_snitch(g), c, node_config(g)->global.http_config, unhealthy_reason(g),
                       node_now(g), out);
 }
 

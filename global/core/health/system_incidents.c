@@ -49,7 +49,7 @@ void system_incidents_start(struct global *g, struct out *out)
 
 /* ---- global nodes ---- */
 
-static bool was_told(const struct global *g, struct str key)
+static bool was_reported(const struct global *g, struct str key)
 {
     char hex[2 * SHA256_BYTES + 1];
 
@@ -71,7 +71,7 @@ void incident_on_silent_node(struct global *g, struct str node, bool silent, str
                              STR_ARG(node)),
         .over = !silent};
 
-    if (silent || was_told(g, key))
+    if (silent || was_reported(g, key))
         (void)incident_system(g, key, &alert, STR("node-silent"),
                               arena_fmt(a, "TocsinNodeSilent " STR_FMT, STR_ARG(node)),
                               "the node is back, or not expected any more", out);
@@ -91,18 +91,19 @@ void incident_on_clock(struct global *g, struct str site, struct str node, bool 
                        int64_t ahead_ms, struct out *out)
 {
     struct arena *a = out_arena(out);
-    bool ours = site.n == 0;
+    bool is_local = site.n == 0;
     struct str clock =
-        ours ? node : arena_fmt(a, STR_FMT "/" STR_FMT, STR_ARG(site), STR_ARG(node));
+        is_local ? node : arena_fmt(a, STR_FMT "/" STR_FMT, STR_ARG(site), STR_ARG(node));
     struct str key = arena_fmt(a, "TocsinClockWrong\xff" STR_FMT, STR_ARG(clock));
-    struct label v[] = {{STR_INIT("alertname"), STR_INIT("TocsinClockWrong")},
-                        {STR_INIT("clock"), clock},
-                        {ours ? STR("node") : STR("severity"), ours ? node : STR("warning")},
-                        {ours ? STR("severity") : STR("site"), ours ? STR("warning") : site}};
+    struct label v[] = {
+        {STR_INIT("alertname"), STR_INIT("TocsinClockWrong")},
+        {STR_INIT("clock"), clock},
+        {is_local ? STR("node") : STR("severity"), is_local ? node : STR("warning")},
+        {is_local ? STR("severity") : STR("site"), is_local ? STR("warning") : site}};
     struct system_alert alert = {
         .labels = {v, ARRAY_SIZE(v)}, .summary = clock_summary(a, clock, ahead_ms), .over = !wrong};
 
-    if (!wrong && !was_told(g, key))
+    if (!wrong && !was_reported(g, key))
         return; /* The clock was never reported as wrong, so there is nothing to resolve. */
     (void)incident_system(g, key, &alert, STR("clock-wrong"),
                           arena_fmt(a, "TocsinClockWrong " STR_FMT, STR_ARG(clock)),
@@ -147,8 +148,8 @@ void incident_on_heartbeat(struct global *g, const struct monitor *m, struct out
 
 /* ---- schedules ---- */
 
-void incident_on_nobody(struct global *g, struct str team, const char *day, struct str summary,
-                        struct out *out)
+void incident_on_oncall_gap(struct global *g, struct str team, const char *day, struct str summary,
+                            struct out *out)
 {
     struct arena *a = out_arena(out);
     struct label v[] = {{STR_INIT("alertname"), STR_INIT(NOBODY_ALERTNAME)},
@@ -250,8 +251,8 @@ static struct str certificate_summary(const struct global *g, const char *what, 
                      strcmp(what, "crl") == 0 ? "a week later" : "from then on");
 }
 
-static void on_band(struct global *g, const char *what, const struct band *band, int64_t left_ms,
-                    struct out *out)
+static void update_band_incident(struct global *g, const char *what, const struct band *band,
+                                 int64_t left_ms, struct out *out)
 {
     struct arena *a = out_arena(out);
     struct label v[] = {{STR_INIT("alertname"), STR_INIT("TocsinCertificateExpiring")},
@@ -272,16 +273,16 @@ static void on_band(struct global *g, const char *what, const struct band *band,
         now == NULL ? "renewed" : "told anew, as it ends within another time", out);
 }
 
-static void on_certificate(struct global *g, const char *what, int64_t ends_wall_ms,
-                           struct out *out)
+static void check_certificate(struct global *g, const char *what, int64_t ends_wall_ms,
+                              struct out *out)
 {
     int64_t left_ms = ends_wall_ms == TIME_NEVER ? TIME_NEVER : ends_wall_ms - node_now(g).wall_ms;
 
     for (size_t n = 0; n < ARRAY_SIZE(bands); n++)
-        on_band(g, what, &bands[n], left_ms, out);
+        update_band_incident(g, what, &bands[n], left_ms, out);
 }
 
-static void on_web_config(struct global *g, struct out *out)
+static void check_web_config(struct global *g, struct out *out)
 {
     struct arena *a = out_arena(out);
     struct label v[] = {{STR_INIT("alertname"), STR_INIT("TocsinWebConfigRejected")},
@@ -302,8 +303,8 @@ static void on_web_config(struct global *g, struct out *out)
 
 void incident_on_health(struct global *g, struct out *out)
 {
-    on_web_config(g, out);
-    on_certificate(g, "certificate", node_context(g)->health.cert_ends_wall_ms, out);
-    on_certificate(g, "ca", node_context(g)->health.ca_ends_wall_ms, out);
-    on_certificate(g, "crl", node_context(g)->health.crl_ends_wall_ms, out);
+    check_web_config(g, out);
+    check_certificate(g, "certificate", node_context(g)->health.cert_ends_wall_ms, out);
+    check_certificate(g, "ca", node_context(g)->health.ca_ends_wall_ms, out);
+    check_certificate(g, "crl", node_context(g)->health.crl_ends_wall_ms, out);
 }

@@ -41,8 +41,8 @@ void incident_on_heartbeat(struct global *g, const struct monitor *m, struct out
 
 /* Opens the incident for a gap in the team's on-call coverage on the given day. Resolves it if
  * `summary` is empty. */
-void incident_on_nobody(struct global *g, struct str team, const char *day, struct str summary,
-                        struct out *out);
+void incident_on_oncall_gap(struct global *g, struct str team, const char *day, struct str summary,
+                            struct out *out);
 
 /* Updates the incidents for expiring certificates and a rejected web configuration after
  * node_context.health has changed. Call it only after the node has started. */

@@ -12,9 +12,9 @@
 #include "global/core/replication/mirrors.h"
 #include "global/core/sites/paging_duty.h"
 
-static const char *const refusal_names[CLUSTER_REFUSALS] = {[CLUSTER_REFUSED_FORM] = "form",
-                                                            [CLUSTER_REFUSED_SEAL] = "mac",
-                                                            [CLUSTER_REFUSED_ROOM] = "room"};
+static const char *const rejection_names[CLUSTER_REJECTIONS] = {[CLUSTER_REFUSED_FORM] = "form",
+                                                                [CLUSTER_REFUSED_SEAL] = "mac",
+                                                                [CLUSTER_REFUSED_ROOM] = "room"};
 
 /* ---- other nodes ---- */
 
@@ -29,7 +29,7 @@ static struct cluster_node *node_find(const struct global *g, struct str name)
 
 /* Returns the entry for the message's sender, and creates it if necessary. Returns NULL if the
  * table is full, the sender's cluster name is too long, or the sender uses this node's name. */
-static struct cluster_node *node_of(struct global *g, const struct cluster_message *w)
+static struct cluster_node *sender_node(struct global *g, const struct cluster_message *w)
 {
     struct global_cluster *m = node_cluster(g);
     struct cluster_node *n = node_find(g, w->node);
@@ -41,14 +41,14 @@ static struct cluster_node *node_of(struct global *g, const struct cluster_messa
     if (n == NULL) {
         n = &m->nodes[m->nodes_n++];
         memcpy(n->name, w->node.p, w->node.n);
-        n->ask_mono_ms = n->answer_mono_ms = node_now(g).mono_ms;
+        n->request_mono_ms = n->answer_mono_ms = node_now(g).mono_ms;
     }
     memcpy(n->peer, w->peer.p, w->peer.n);
     n->peer[w->peer.n] = '\0';
     return n;
 }
 
-enum cluster_life global_cluster_life(const struct global *g, struct str node)
+enum cluster_liveness global_cluster_life(const struct global *g, struct str node)
 {
     const struct cluster_node *n = node_find(g, node);
     const struct gossip_peer *m;
@@ -90,13 +90,13 @@ void global_cluster_status(const struct global *g, struct arena *a, struct api_s
     cluster_status(&node_cluster(g)->base, a, s);
 }
 
-static void look_who_is_gone(struct global *g, struct out *out)
+static void check_gone_nodes(struct global *g, struct out *out)
 {
     struct global_cluster *m = node_cluster(g);
 
-    if (node_now(g).mono_ms < m->look_mono_ms)
+    if (node_now(g).mono_ms < m->check_mono_ms)
         return;
-    m->look_mono_ms = TIME_NEVER;
+    m->check_mono_ms = TIME_NEVER;
     for (size_t i = 0; i < m->nodes_n; i++) {
         struct cluster_node *n = &m->nodes[i];
         struct str name = str_from(n->name);
@@ -107,7 +107,7 @@ static void look_who_is_gone(struct global *g, struct out *out)
 
         /* Keep checking a dead node, because the edges may regain or lose contact with it. */
         if (dead)
-            m->look_mono_ms = node_now(g).mono_ms + CLUSTER_LOOK_MS;
+            m->check_mono_ms = node_now(g).mono_ms + CLUSTER_CHECK_MS;
         if (gone == n->gone)
             continue;
         n->gone = gone;
@@ -120,8 +120,8 @@ static void look_who_is_gone(struct global *g, struct out *out)
 
 /* ---- acks ---- */
 
-static bool send_about_ack(struct global *g, const struct cluster_node *n,
-                           enum cluster_message_kind kind, struct str incident, struct str ack)
+static bool send_ack_message(struct global *g, const struct cluster_node *n,
+                             enum cluster_message_kind kind, struct str incident, struct str ack)
 {
     struct cluster_message w = {.node = str_from(node_name(g)),
                                 .peer = gossip_self(node_cluster(g)->base.gossip)->name,
@@ -141,7 +141,7 @@ bool global_cluster_ask_ack(struct global *g, struct str incident, struct str ac
 
     for (size_t i = 0; i < node_cluster(g)->nodes_n; i++)
         asked |=
-            send_about_ack(g, &node_cluster(g)->nodes[i], CLUSTER_MESSAGE_ACK_ASK, incident, ack);
+            send_ack_message(g, &node_cluster(g)->nodes[i], CLUSTER_MESSAGE_ACK_ASK, incident, ack);
     return asked;
 }
 
@@ -151,32 +151,33 @@ void global_cluster_answer_ack(struct global *g, struct str node, struct str inc
     const struct cluster_node *n = node_find(g, node);
 
     if (n != NULL)
-        (void)send_about_ack(g, n, CLUSTER_MESSAGE_ACK_HOLDS, incident, ack);
+        (void)send_ack_message(g, n, CLUSTER_MESSAGE_ACK_CONFIRM, incident, ack);
 }
 
 /* ---- incoming messages ---- */
 
-static void refuse(struct global *g, enum cluster_refusal why, const char *text, struct out *out)
+static void reject_message(struct global *g, enum cluster_rejection why, const char *text,
+                           struct out *out)
 {
     uint64_t n = ++node_cluster(g)->count.refused[why];
 
     /* The error may repeat often, so log it only when the count is a power of two. */
     if ((n & (n - 1)) == 0)
         OUT_LOG(out, LOG_WARN, "cluster", "a word of a global node is refused",
-                KV("cause", refusal_names[why]), KV("err", text), KV("times", n));
+                KV("cause", rejection_names[why]), KV("err", text), KV("times", n));
 }
 
-static void act_on_message(struct global *g, const struct cluster_message *w, struct out *out)
+static void dispatch_message(struct global *g, const struct cluster_message *w, struct out *out)
 {
-    struct cluster_node *n = node_of(g, w);
+    struct cluster_node *n = sender_node(g, w);
 
     if (n == NULL) {
-        refuse(g, CLUSTER_REFUSED_ROOM, "too many nodes, or one that has our name", out);
+        reject_message(g, CLUSTER_REFUSED_ROOM, "too many nodes, or one that has our name", out);
         return;
     }
     switch (w->kind) {
     case CLUSTER_MESSAGE_HAVE:
-        cluster_mirrors_take(g, n, w, out);
+        cluster_mirrors_receive(g, n, w, out);
         break;
     case CLUSTER_MESSAGE_ASK:
         cluster_mirrors_answer(g, n, w, out);
@@ -184,7 +185,7 @@ static void act_on_message(struct global *g, const struct cluster_message *w, st
     case CLUSTER_MESSAGE_ACK_ASK:
         node_events(g)->on_ack_asked(g, w->node, w->incident, w->ack);
         break;
-    case CLUSTER_MESSAGE_ACK_HOLDS:
+    case CLUSTER_MESSAGE_ACK_CONFIRM:
         node_events(g)->on_ack_holds(g, w->incident, w->ack);
         break;
     default: /* Ignore message kinds that were added by a later version. */
@@ -192,49 +193,49 @@ static void act_on_message(struct global *g, const struct cluster_message *w, st
     }
 }
 
-static void take_data(struct global *g, struct str data, struct out *out)
+static void receive_mirrors_part(struct global *g, struct str data, struct out *out)
 {
     struct arena *a = arena_new(0);
     struct cluster_message w;
     struct err err;
 
     if (cluster_message_read(data, &w, &err) < 0)
-        refuse(g, CLUSTER_REFUSED_FORM, err.text, out);
-    else if (!cluster_message_is_sealed(g, &w))
-        refuse(g, CLUSTER_REFUSED_SEAL, "not sealed by our cluster.secret_file", out);
+        reject_message(g, CLUSTER_REFUSED_FORM, err.text, out);
+    else if (!cluster_message_authentic(g, &w))
+        reject_message(g, CLUSTER_REFUSED_SEAL, "not sealed by our cluster.secret_file", out);
     else if (cluster_message_read_mirrors(data, a, &w, &err) < 0)
-        refuse(g, CLUSTER_REFUSED_FORM, err.text, out);
+        reject_message(g, CLUSTER_REFUSED_FORM, err.text, out);
     else
-        act_on_message(g, &w, out);
+        dispatch_message(g, &w, out);
     arena_free(a);
 }
 
-static void take_message(struct global *g, struct str bytes, struct out *out)
+static void receive_message(struct global *g, struct str bytes, struct out *out)
 {
     struct part p;
     struct err err;
 
     if (part_read(bytes, &p, &err) < 0)
-        refuse(g, CLUSTER_REFUSED_FORM, err.text, out);
+        reject_message(g, CLUSTER_REFUSED_FORM, err.text, out);
     else if (str_eq_c(p.key, PART_MIRRORS))
-        take_data(g, p.data, out);
+        receive_mirrors_part(g, p.data, out);
     else
         node_cluster(g)->count.unknown_parts++;
 }
 
-static void take_events(struct global *g, struct out *out)
+static void process_events(struct global *g, struct out *out)
 {
     struct gossip_event ev;
 
     while (cluster_next_event(&node_cluster(g)->base, &ev, out)) {
         if (ev.kind == GOSSIP_MESSAGE)
-            take_message(g, ev.bytes, out);
+            receive_message(g, ev.bytes, out);
         if (ev.kind == GOSSIP_JOINED && ev.peer.is_tocsin) {
-            node_cluster(g)->have_mono_ms = node_now(g).mono_ms;
+            node_cluster(g)->announce_mono_ms = node_now(g).mono_ms;
             cluster_mirrors_joined(g, ev.peer.name);
         }
         if (ev.kind == GOSSIP_JOINED || ev.kind == GOSSIP_GONE)
-            node_cluster(g)->look_mono_ms = node_now(g).mono_ms;
+            node_cluster(g)->check_mono_ms = node_now(g).mono_ms;
         if (ev.kind == GOSSIP_PROCESS_PAUSED)
             OUT_LOG(out, LOG_WARN, "cluster", "this process stood still for seconds");
     }
@@ -262,11 +263,11 @@ void global_cluster_run(struct global *g, struct out *out)
     cluster_run(m);
     if (node_context(g)->handed_over)
         cluster_leave(m);
-    take_events(g, out);
+    process_events(g, out);
     if (cluster_has_settled(m))
         OUT_LOG(out, LOG_INFO, "cluster", "the cluster has settled",
                 KV("members", gossip_present(m->gossip)));
-    look_who_is_gone(g, out);
+    check_gone_nodes(g, out);
 }
 
 int64_t global_cluster_end(struct global *g, struct out *out)
@@ -275,14 +276,14 @@ int64_t global_cluster_end(struct global *g, struct out *out)
 
     if (node_cluster(g)->base.gossip == NULL)
         return TIME_NEVER;
-    wake = min_i64(cluster_mirrors_send(g), node_cluster(g)->look_mono_ms);
-    take_events(g, out); /* Handle the events caused by the messages that this step has sent. */
+    wake = min_i64(cluster_mirrors_send(g), node_cluster(g)->check_mono_ms);
+    process_events(g, out); /* Handle the events caused by the messages that this step has sent. */
     return min_i64(wake, cluster_end(&node_cluster(g)->base, out));
 }
 
 /* ---- setup and teardown ---- */
 
-static char *copy(struct str s)
+static char *copy_string(struct str s)
 {
     return xstrndup(s.n > 0 ? s.p : "", s.n);
 }
@@ -299,7 +300,7 @@ void global_cluster_start(struct global *g, const struct engine_start *start, st
     /* Do not resend stored mirrors at startup. A node that is missing some will request them. */
     m->sent_epoch = mirrors_epoch(g);
     m->sent_ver = mirrors_sent_ver(g);
-    m->have_mono_ms = node_now(g).mono_ms;
+    m->announce_mono_ms = node_now(g).mono_ms;
     m->retry_mono_ms = TIME_NEVER;
 }
 
@@ -307,8 +308,8 @@ struct global_cluster *global_cluster_new(const struct cluster_options *options)
 {
     struct global_cluster *t = xcalloc(1, sizeof(*t));
 
-    t->name = copy(options->name);
-    t->label = copy(options->label);
+    t->name = copy_string(options->name);
+    t->label = copy_string(options->label);
     t->options = *options;
     t->options.name = str_from(t->name);
     t->options.label = str_from(t->label);
@@ -328,8 +329,8 @@ void global_cluster_free(struct global *g)
 
 /* ---- metrics ---- */
 
-static void by(struct metrics *m, const char *name, const char *label, const char *value,
-               uint64_t v)
+static void write_labeled(struct metrics *m, const char *name, const char *label, const char *value,
+                          uint64_t v)
 {
     metrics_u64(m, name, &(struct metric_label){.name = label, .value = str_from(value)}, 1, v);
 }
@@ -345,22 +346,22 @@ void global_cluster_metrics(const struct global *g, struct metrics *m)
     if (cluster->base.gossip == NULL)
         return;
     metrics_family(m, name, "counter", "Words about mirrors among global nodes.");
-    by(m, name, "direction", "out", cluster->count.messages_out);
-    by(m, name, "direction", "in", cluster->count.messages_in);
+    write_labeled(m, name, "direction", "out", cluster->count.messages_out);
+    write_labeled(m, name, "direction", "in", cluster->count.messages_in);
     name = "tocsin_global_mesh_questions_total";
     metrics_family(m, name, "counter", "Questions for mirrors that a node has missed.");
-    by(m, name, "direction", "out", cluster->count.questions_out);
-    by(m, name, "direction", "in", cluster->count.questions_in);
+    write_labeled(m, name, "direction", "out", cluster->count.requests_out);
+    write_labeled(m, name, "direction", "in", cluster->count.requests_in);
     name = "tocsin_global_mesh_mirrors_total";
     metrics_family(m, name, "counter",
                    "Mirrors told over the mesh (out), and those that it brought first (in).");
-    by(m, name, "direction", "out", cluster->count.mirrors_sent);
-    by(m, name, "direction", "in", cluster->count.mirrors_taken);
+    write_labeled(m, name, "direction", "out", cluster->count.mirrors_sent);
+    write_labeled(m, name, "direction", "in", cluster->count.mirrors_accepted);
     name = "tocsin_global_mesh_refused_total";
     metrics_family(m, name, "counter",
                    "Words and mirrors of the mesh that were refused, by cause.");
-    for (enum cluster_refusal why = 0; why < CLUSTER_REFUSALS; why++)
-        by(m, name, "cause", refusal_names[why], cluster->count.refused[why]);
+    for (enum cluster_rejection why = 0; why < CLUSTER_REJECTIONS; why++)
+        write_labeled(m, name, "cause", rejection_names[why], cluster->count.refused[why]);
     metrics_counter(m, "tocsin_global_mesh_untold_total",
                     "Words that found no room in the queue of gossip; they are said again.",
                     cluster->count.unsent);

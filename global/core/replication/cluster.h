@@ -18,15 +18,15 @@
 #define CLUSTER_HAVE_MS (10 * MS_PER_S)
 /* Delay between sending a change and announcing the latest version again, in case the packet was
  * lost. */
-#define CLUSTER_CONFIRM_MS MS_PER_S
+#define CLUSTER_REANNOUNCE_MS MS_PER_S
 /* Delay before repeating a request for mirrors that made no progress. */
-#define CLUSTER_ASK_MS MS_PER_S
+#define CLUSTER_REQUEST_MS MS_PER_S
 /* Delay before requesting mirrors again after the local mirror table was found full. */
 #define CLUSTER_FULL_MS (60 * MS_PER_S)
 /* Delay before resending a message that did not fit in the gossip queue. */
 #define CLUSTER_RETRY_MS 100
 /* Interval between checks for nodes that are gone, while the cluster reports a dead node. */
-#define CLUSTER_LOOK_MS MS_PER_S
+#define CLUSTER_CHECK_MS MS_PER_S
 #define CLUSTER_PEER_MAX 255
 
 struct api_status;
@@ -49,8 +49,8 @@ int64_t global_cluster_end(struct global *g, struct out *out);
 
 /* The state of a global node according to the cluster. Nodes are identified by the name in their
  * certificate. */
-enum cluster_life { CLUSTER_LIFE_UNKNOWN, CLUSTER_LIFE_ALIVE, CLUSTER_LIFE_GONE };
-enum cluster_life global_cluster_life(const struct global *g, struct str node);
+enum cluster_liveness { CLUSTER_LIFE_UNKNOWN, CLUSTER_LIFE_ALIVE, CLUSTER_LIFE_GONE };
+enum cluster_liveness global_cluster_life(const struct global *g, struct str node);
 /* Returns whether another global node is alive according to the cluster, or has responded to a live
  * edge within PEER_ALIVE_MS. */
 bool global_peer_alive(const struct global *g, struct str name);

@@ -3,11 +3,11 @@
 
 #include "global/core/replication/cluster.h"
 
-enum cluster_refusal {
+enum cluster_rejection {
     CLUSTER_REFUSED_FORM,
     CLUSTER_REFUSED_SEAL,
     CLUSTER_REFUSED_ROOM, /* The node table or the mirror table is full. */
-    CLUSTER_REFUSALS
+    CLUSTER_REJECTIONS
 };
 
 struct cluster_node { /* Another global node, as described by its own messages. */
@@ -18,9 +18,9 @@ struct cluster_node { /* Another global node, as described by its own messages. 
     uint64_t epoch, upto;
     /* True if the node's mirrors must be requested, because its latest version may differ from
      * (epoch, upto). The node is either ahead or has lost data. */
-    bool asking;
-    int64_t ask_mono_ms; /* Earliest time for the next request to the node. */
-    bool gone;           /* Cached result of global_node_gone. */
+    bool needs_request;
+    int64_t request_mono_ms; /* Earliest time for the next request to the node. */
+    bool gone;               /* Cached result of global_node_gone. */
     /* The `since` value of the node's last answered request. A repeat of that request is ignored
      * until `answer_mono_ms`. */
     uint64_t answered_since;
@@ -35,12 +35,12 @@ struct global_cluster {
     size_t nodes_n;
     /* This node's mirrors have been broadcast up to this epoch and version. */
     uint64_t sent_epoch, sent_ver;
-    int64_t have_mono_ms; /* When to announce this node's latest mirror version. */
+    int64_t announce_mono_ms; /* When to announce this node's latest mirror version. */
     int64_t retry_mono_ms;
-    int64_t look_mono_ms; /* When to check again which nodes are gone. */
+    int64_t check_mono_ms; /* When to check again which nodes are gone. */
     struct {
-        uint64_t messages_in, messages_out, questions_in, questions_out;
-        uint64_t mirrors_sent, mirrors_taken;
-        uint64_t refused[CLUSTER_REFUSALS], unknown_parts, unsent;
+        uint64_t messages_in, messages_out, requests_in, requests_out;
+        uint64_t mirrors_sent, mirrors_accepted;
+        uint64_t refused[CLUSTER_REJECTIONS], unknown_parts, unsent;
     } count;
 };

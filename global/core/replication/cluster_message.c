@@ -18,16 +18,16 @@ enum {
     MESSAGE_LAST = 7,
     MESSAGE_INCIDENT = 8,
     MESSAGE_ACK = 9,
-    MESSAGE_SEAL = 10,
+    MESSAGE_MAC = 10,
     MESSAGE_MIRROR = 11
 };
 
-enum { MIRROR_ORIGIN = 1, MIRROR_INCIDENT, MIRROR_EPOCH, MIRROR_VER, MIRROR_BODY, MIRROR_SEAL };
+enum { MIRROR_ORIGIN = 1, MIRROR_INCIDENT, MIRROR_EPOCH, MIRROR_VER, MIRROR_BODY, MIRROR_MAC };
 
 /* Appends the text that a message's MAC is computed over. Its second line is "mesh", whereas the
  * second line of a mirror's signed text is a number, so the MAC of one can never be valid for the
  * other. */
-static void add_sealed_text(struct buf *b, const struct cluster_message *w)
+static void add_signed_text(struct buf *b, const struct cluster_message *w)
 {
     const uint64_t numbers[] = {w->kind, w->epoch, w->since, w->upto, w->last};
     const struct str texts[] = {w->peer, w->incident, w->ack};
@@ -48,11 +48,11 @@ static void add_sealed_text(struct buf *b, const struct cluster_message *w)
 
 void cluster_message_add(const struct global *g, struct buf *b, const struct cluster_message *w)
 {
-    char seal[MIRROR_MAC_HEX + 1];
+    char mac[MIRROR_MAC_HEX + 1];
     struct buf text CLEARED = BUF_EMPTY;
 
-    add_sealed_text(&text, w);
-    global_seal(g, buf_str(&text), seal);
+    add_signed_text(&text, w);
+    global_seal(g, buf_str(&text), mac);
     pb_put_bytes(b, MESSAGE_NODE, w->node);
     pb_put_bytes(b, MESSAGE_PEER, w->peer);
     pb_put_u64(b, MESSAGE_KIND, w->kind);
@@ -62,7 +62,7 @@ void cluster_message_add(const struct global *g, struct buf *b, const struct clu
     pb_put_u64(b, MESSAGE_LAST, w->last);
     pb_put_bytes(b, MESSAGE_INCIDENT, w->incident);
     pb_put_bytes(b, MESSAGE_ACK, w->ack);
-    pb_put_bytes(b, MESSAGE_SEAL, str_from(seal));
+    pb_put_bytes(b, MESSAGE_MAC, str_from(mac));
 }
 
 void cluster_message_add_mirror(struct buf *b, const struct mirror *m)
@@ -74,7 +74,7 @@ void cluster_message_add_mirror(struct buf *b, const struct mirror *m)
     pb_put_u64(b, MIRROR_EPOCH, m->epoch);
     pb_put_u64(b, MIRROR_VER, m->ver);
     pb_put_bytes(b, MIRROR_BODY, m->body);
-    pb_put_bytes(b, MIRROR_SEAL, (struct str){.p = m->mac, .n = MIRROR_MAC_HEX});
+    pb_put_bytes(b, MIRROR_MAC, (struct str){.p = m->mac, .n = MIRROR_MAC_HEX});
     pb_close(b, opened);
 }
 
@@ -97,7 +97,7 @@ static struct mirror_wire read_mirror(struct pb_reader r)
             (void)pb_get_u64(&f, &w.ver);
         else if (f.number == MIRROR_BODY)
             (void)pb_get_text(&r, &f, &w.body);
-        else if (f.number == MIRROR_SEAL)
+        else if (f.number == MIRROR_MAC)
             (void)pb_get_text(&r, &f, &w.mac);
     }
     return w;
@@ -114,7 +114,7 @@ static void read_field(struct pb_reader *r, const struct pb_field *f, struct clu
                                  [MESSAGE_PEER] = &w->peer,
                                  [MESSAGE_INCIDENT] = &w->incident,
                                  [MESSAGE_ACK] = &w->ack,
-                                 [MESSAGE_SEAL] = &w->seal};
+                                 [MESSAGE_MAC] = &w->mac};
 
     if (f->number < ARRAY_SIZE(numbers) && numbers[f->number] != NULL)
         (void)pb_get_u64(f, numbers[f->number]);
@@ -128,7 +128,7 @@ int cluster_message_read(struct str data, struct cluster_message *ret, struct er
                                 .peer = STR_EMPTY,
                                 .incident = STR_EMPTY,
                                 .ack = STR_EMPTY,
-                                .seal = STR_EMPTY};
+                                .mac = STR_EMPTY};
     struct pb_error fault = {0};
     struct pb_reader r = pb_reader(data, 0, &fault);
     struct pb_field f;
@@ -149,12 +149,12 @@ int cluster_message_read(struct str data, struct cluster_message *ret, struct er
     return 0;
 }
 
-bool cluster_message_is_sealed(const struct global *g, const struct cluster_message *w)
+bool cluster_message_authentic(const struct global *g, const struct cluster_message *w)
 {
     struct buf text CLEARED = BUF_EMPTY;
 
-    add_sealed_text(&text, w);
-    return global_seal_holds(g, buf_str(&text), w->seal);
+    add_signed_text(&text, w);
+    return global_mac_verify(g, buf_str(&text), w->mac);
 }
 
 int cluster_message_read_mirrors(struct str data, struct arena *a, struct cluster_message *w,

@@ -20,7 +20,7 @@ enum cluster_message_kind {
     CLUSTER_MESSAGE_ASK, /* Requests the recipient's mirrors that are newer than (epoch, since). */
     /* Asks whether an ack has taken effect on the node that pages for the incident. */
     CLUSTER_MESSAGE_ACK_ASK,
-    CLUSTER_MESSAGE_ACK_HOLDS /* Confirms that an ack has taken effect on the paging node. */
+    CLUSTER_MESSAGE_ACK_CONFIRM /* Confirms that an ack has taken effect on the paging node. */
 };
 
 struct cluster_message {
@@ -29,7 +29,7 @@ struct cluster_message {
     uint64_t kind; /* A cluster_message_kind. Unknown values come from a later version of tocsin. */
     uint64_t epoch, since, upto, last;
     struct str incident, ack;
-    struct str seal;
+    struct str mac;
     const struct mirror_wire *mirrors;
     size_t mirrors_n;
 };
@@ -39,7 +39,7 @@ struct cluster_message {
 MUST_CHECK int cluster_message_read(struct str data, struct cluster_message *ret, struct err *err);
 /* Returns whether the message has a valid MAC, which proves that its sender has the global nodes'
  * shared key. */
-bool cluster_message_is_sealed(const struct global *g, const struct cluster_message *w);
+bool cluster_message_authentic(const struct global *g, const struct cluster_message *w);
 /* Parses the mirrors of a message that cluster_message_read has already parsed into `w`. The array
  * is allocated in the arena. Each mirror has its own MAC, which this function does not verify. */
 MUST_CHECK int cluster_message_read_mirrors(struct str data, struct arena *a,

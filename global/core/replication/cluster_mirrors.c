@@ -10,7 +10,7 @@
 
 #define MESSAGE_BYTES_MAX POLL_ANSWER_MAX
 
-static struct cluster_message message_of(const struct global *g, enum cluster_message_kind kind)
+static struct cluster_message new_message(const struct global *g, enum cluster_message_kind kind)
 {
     return (struct cluster_message){.node = str_from(node_name(g)),
                                     .peer = gossip_self(node_cluster(g)->base.gossip)->name,
@@ -44,9 +44,10 @@ static void add_mirrors(const struct global *g, struct cluster_message *w, struc
 
 /* Appends a HAVE message with this node's mirrors that are newer than `since`. If there are none,
  * the message only announces the latest version. Returns the message's header fields. */
-static struct cluster_message mirrors_since(const struct global *g, uint64_t since, struct buf *b)
+static struct cluster_message build_have_message(const struct global *g, uint64_t since,
+                                                 struct buf *b)
 {
-    struct cluster_message w = message_of(g, CLUSTER_MESSAGE_HAVE);
+    struct cluster_message w = new_message(g, CLUSTER_MESSAGE_HAVE);
     struct buf mirrors CLEARED = BUF_EMPTY;
 
     w.since = since;
@@ -59,7 +60,7 @@ static struct cluster_message mirrors_since(const struct global *g, uint64_t sin
 /* Broadcasts a message, and returns false if it cannot be queued. Messages that are too long for a
  * packet are sent over connections, one at a time, so that changes made in the meantime are
  * combined into the next message. */
-static bool send_all(struct global_cluster *m, struct str data)
+static bool broadcast(struct global_cluster *m, struct str data)
 {
     if (data.n > GOSSIP_SINGLE_PACKET_MAX && gossip_stats(m->base.gossip).oversize_waiting > 0)
         return false;
@@ -75,19 +76,19 @@ static void send_changes(struct global *g, bool changed)
 
     /* After an epoch change, announce only the new epoch. The other nodes then request all of its
      * mirrors. */
-    w = mirrors_since(g, mirrors_epoch(g) == m->sent_epoch ? m->sent_ver : mirrors_sent_ver(g),
-                      &data);
-    if (send_all(m, buf_str(&data))) {
+    w = build_have_message(g, mirrors_epoch(g) == m->sent_epoch ? m->sent_ver : mirrors_sent_ver(g),
+                           &data);
+    if (broadcast(m, buf_str(&data))) {
         m->sent_epoch = mirrors_epoch(g);
         /* If some mirrors did not fit in the message, the other nodes will request them. */
         m->sent_ver = mirrors_sent_ver(g);
         m->count.messages_out++;
         m->count.mirrors_sent += w.mirrors_n;
-        m->have_mono_ms = now + (changed ? CLUSTER_CONFIRM_MS : CLUSTER_HAVE_MS);
+        m->announce_mono_ms = now + (changed ? CLUSTER_REANNOUNCE_MS : CLUSTER_HAVE_MS);
         m->retry_mono_ms = TIME_NEVER;
     } else {
         m->count.unsent++;
-        m->have_mono_ms = now + CLUSTER_HAVE_MS;
+        m->announce_mono_ms = now + CLUSTER_HAVE_MS;
         m->retry_mono_ms = now + CLUSTER_RETRY_MS;
     }
 }
@@ -99,50 +100,50 @@ void cluster_mirrors_answer(struct global *g, struct cluster_node *n,
     uint64_t since;
     struct buf data CLEARED = BUF_EMPTY;
 
-    m->count.questions_in++;
-    if (!mirrors_known_elsewhere(g, w->epoch, w->since, out))
+    m->count.requests_in++;
+    if (!mirrors_check_reported_version(g, w->epoch, w->since, out))
         return;
     since = w->epoch == mirrors_epoch(g) ? w->since : 0;
     if (node_now(g).mono_ms < n->answer_mono_ms && since == n->answered_since)
         return; /* The same request was answered a moment ago. */
     n->answered_since = since;
-    n->answer_mono_ms = node_now(g).mono_ms + CLUSTER_ASK_MS / 2;
-    m->count.mirrors_sent += mirrors_since(g, since, &data).mirrors_n;
+    n->answer_mono_ms = node_now(g).mono_ms + CLUSTER_REQUEST_MS / 2;
+    m->count.mirrors_sent += build_have_message(g, since, &data).mirrors_n;
     m->count.messages_out +=
         cluster_send(&m->base, str_from(n->peer), STR(PART_MIRRORS), buf_str(&data));
 }
 
 /* ---- receiving ---- */
 
-static void ask_after(struct global *g, struct str peer, uint64_t epoch, uint64_t since)
+static void request_mirrors(struct global *g, struct str peer, uint64_t epoch, uint64_t since)
 {
-    struct cluster_message w = message_of(g, CLUSTER_MESSAGE_ASK);
+    struct cluster_message w = new_message(g, CLUSTER_MESSAGE_ASK);
     struct buf data CLEARED = BUF_EMPTY;
 
     w.epoch = epoch;
     w.since = since;
     w.last = 0;
     cluster_message_add(g, &data, &w);
-    node_cluster(g)->count.questions_out +=
+    node_cluster(g)->count.requests_out +=
         cluster_send(&node_cluster(g)->base, peer, STR(PART_MIRRORS), buf_str(&data));
 }
 
 /* Repeats the request to each node whose mirrors are still missing, unless the cluster reports that
  * node as dead. Returns the next wake-up time. */
-static int64_t ask_on(struct global *g)
+static int64_t repeat_requests(struct global *g)
 {
     int64_t now = node_now(g).mono_ms, wake = TIME_NEVER;
 
     for (size_t i = 0; i < node_cluster(g)->nodes_n; i++) {
         struct cluster_node *n = &node_cluster(g)->nodes[i];
 
-        if (!n->asking || global_cluster_life(g, str_from(n->name)) == CLUSTER_LIFE_GONE)
+        if (!n->needs_request || global_cluster_life(g, str_from(n->name)) == CLUSTER_LIFE_GONE)
             continue;
-        if (now >= n->ask_mono_ms) {
-            n->ask_mono_ms = now + CLUSTER_ASK_MS;
-            ask_after(g, str_from(n->peer), n->epoch, n->upto);
+        if (now >= n->request_mono_ms) {
+            n->request_mono_ms = now + CLUSTER_REQUEST_MS;
+            request_mirrors(g, str_from(n->peer), n->epoch, n->upto);
         }
-        wake = min_i64(wake, n->ask_mono_ms);
+        wake = min_i64(wake, n->request_mono_ms);
     }
     return wake;
 }
@@ -151,23 +152,23 @@ void cluster_mirrors_joined(struct global *g, struct str peer)
 {
     for (size_t i = 0; i < node_cluster(g)->nodes_n; i++) {
         if (str_eq_c(peer, node_cluster(g)->nodes[i].peer)) {
-            node_cluster(g)->nodes[i].asking = true;
+            node_cluster(g)->nodes[i].needs_request = true;
             return;
         }
     }
-    ask_after(g, peer, 0, 0);
+    request_mirrors(g, peer, 0, 0);
 }
 
 /* Passes the message's mirrors to mirror_receive. Returns false if any of them was rejected because
  * the mirror table is full. */
-static bool take(struct global *g, const struct cluster_message *w, struct out *out)
+static bool receive_mirrors(struct global *g, const struct cluster_message *w, struct out *out)
 {
     bool room = true;
 
     for (size_t i = 0; i < w->mirrors_n; i++) {
         switch (mirror_receive(g, &w->mirrors[i], out)) {
         case MIRROR_NEW:
-            node_cluster(g)->count.mirrors_taken++;
+            node_cluster(g)->count.mirrors_accepted++;
             break;
         case MIRROR_OLD:
             break;
@@ -185,29 +186,29 @@ static bool take(struct global *g, const struct cluster_message *w, struct out *
 
 /* Returns whether the message continues from the versions already received from the node, without a
  * gap. */
-static bool follows(const struct cluster_node *n, const struct cluster_message *w)
+static bool is_contiguous(const struct cluster_node *n, const struct cluster_message *w)
 {
     return w->epoch == n->epoch ? w->since <= n->upto : w->epoch > n->epoch && w->since == 0;
 }
 
-void cluster_mirrors_take(struct global *g, struct cluster_node *n, const struct cluster_message *w,
-                          struct out *out)
+void cluster_mirrors_receive(struct global *g, struct cluster_node *n,
+                             const struct cluster_message *w, struct out *out)
 {
     node_cluster(g)->count.messages_in++;
-    if (!take(g, w, out)) {
+    if (!receive_mirrors(g, w, out)) {
         node_cluster(g)->count.refused[CLUSTER_REFUSED_ROOM]++;
-        n->asking = true;
-        n->ask_mono_ms = node_now(g).mono_ms + CLUSTER_FULL_MS;
+        n->needs_request = true;
+        n->request_mono_ms = node_now(g).mono_ms + CLUSTER_FULL_MS;
         return;
     }
-    if (follows(n, w) && (w->epoch > n->epoch || w->upto > n->upto)) {
+    if (is_contiguous(n, w) && (w->epoch > n->epoch || w->upto > n->upto)) {
         n->epoch = w->epoch;
         n->upto = w->upto;
-        n->ask_mono_ms = node_now(g).mono_ms;
+        n->request_mono_ms = node_now(g).mono_ms;
     }
     /* Send a request even if the node is behind the versions received from it. It may have lost its
      * database, and the request lets it detect that. */
-    n->asking = w->epoch != n->epoch || w->last != n->upto;
+    n->needs_request = w->epoch != n->epoch || w->last != n->upto;
 }
 
 /* ---- end of the engine step ---- */
@@ -217,13 +218,13 @@ int64_t cluster_mirrors_send(struct global *g)
     struct global_cluster *m = node_cluster(g);
     int64_t now = node_now(g).mono_ms;
     bool changed = mirrors_epoch(g) != m->sent_epoch || mirrors_sent_ver(g) != m->sent_ver;
-    bool may = m->retry_mono_ms == TIME_NEVER || now >= m->retry_mono_ms;
+    bool may_send = m->retry_mono_ms == TIME_NEVER || now >= m->retry_mono_ms;
 
     /* This node is alone. A node that joins later receives an announcement and requests what it
      * needs. */
     if (gossip_present_tocsin(m->base.gossip) <= 1)
         return TIME_NEVER;
-    if ((changed && may) || now >= m->have_mono_ms)
+    if ((changed && may_send) || now >= m->announce_mono_ms)
         send_changes(g, changed);
-    return min_i64(ask_on(g), min_i64(m->have_mono_ms, m->retry_mono_ms));
+    return min_i64(repeat_requests(g), min_i64(m->announce_mono_ms, m->retry_mono_ms));
 }

@@ -12,8 +12,8 @@ struct out;
 /* Requests mirrors from a peer that has joined the cluster, because this node may have missed
  * changes while the two were disconnected. */
 void cluster_mirrors_joined(struct global *g, struct str peer);
-void cluster_mirrors_take(struct global *g, struct cluster_node *n, const struct cluster_message *w,
-                          struct out *out);
+void cluster_mirrors_receive(struct global *g, struct cluster_node *n,
+                             const struct cluster_message *w, struct out *out);
 void cluster_mirrors_answer(struct global *g, struct cluster_node *n,
                             const struct cluster_message *w, struct out *out);
 /* Sends the changes, announcements and requests that are due. Call it at the end of each step.

@@ -35,7 +35,7 @@ static int check_body(struct str body, struct err *err)
     return is_object ? 0 : err_set(err, -EINVAL, "mirrors: body is not an object");
 }
 
-static int check_head(const struct mirror_wire *w, struct err *err)
+static int check_header(const struct mirror_wire *w, struct err *err)
 {
     if (!incident_name_valid(w->incident) || !identity_name_valid(w->origin) || w->epoch == 0 ||
         w->ver == 0 || w->mac.n != MIRROR_MAC_HEX)
@@ -45,7 +45,7 @@ static int check_head(const struct mirror_wire *w, struct err *err)
 
 int mirror_check(const struct mirror_wire *w, struct err *err)
 {
-    return check_head(w, err) < 0 ? -EINVAL : check_body(w->body, err);
+    return check_header(w, err) < 0 ? -EINVAL : check_body(w->body, err);
 }
 
 int mirror_read(const struct json_view *o, struct mirror_wire *ret, struct err *err)
@@ -59,7 +59,7 @@ int mirror_read(const struct json_view *o, struct mirror_wire *ret, struct err *
                  INTO("epoch", &w.epoch), INTO("ver", &w.ver), INTO("body", &w.body),
                  INTO("mac", &w.mac)) < 0)
         return -EINVAL;
-    if (check_head(&w, err) < 0)
+    if (check_header(&w, err) < 0)
         return -EINVAL;
     *ret = w;
     return 0;
@@ -85,17 +85,17 @@ void global_seal(const struct global *g, struct str text, char ret[MIRROR_MAC_HE
     hex_text(mac, sizeof(mac), ret);
 }
 
-bool global_seal_holds(const struct global *g, struct str text, struct str seal)
+bool global_mac_verify(const struct global *g, struct str text, struct str mac_hex)
 {
     char want[MIRROR_MAC_HEX + 1];
 
-    if (secret(g).n == 0 || seal.n != MIRROR_MAC_HEX)
+    if (secret(g).n == 0 || mac_hex.n != MIRROR_MAC_HEX)
         return false;
     global_seal(g, text, want);
-    return bytes_eq_const_time(want, seal.p, MIRROR_MAC_HEX);
+    return bytes_eq_const_time(want, mac_hex.p, MIRROR_MAC_HEX);
 }
 
-static void add_sealed_text(struct buf *b, const struct mirror_wire *w)
+static void add_signed_text(struct buf *b, const struct mirror_wire *w)
 {
 
     buf_add_str(b, w->origin);
@@ -118,7 +118,7 @@ void mirror_sign(const struct global *g, struct mirror *m)
                             .ver = m->ver};
     struct buf b CLEARED = BUF_EMPTY;
 
-    add_sealed_text(&b, &w);
+    add_signed_text(&b, &w);
     global_seal(g, buf_str(&b), m->mac);
 }
 
@@ -126,6 +126,6 @@ bool mirror_authentic(const struct global *g, const struct mirror_wire *w)
 {
     struct buf b CLEARED = BUF_EMPTY;
 
-    add_sealed_text(&b, w);
-    return global_seal_holds(g, buf_str(&b), w->mac);
+    add_signed_text(&b, w);
+    return global_mac_verify(g, buf_str(&b), w->mac);
 }

@@ -8,7 +8,7 @@
 #include <assert.h>
 #include <stdio.h>
 
-#define EXPIRE_AT_ONCE 100
+#define EXPIRE_BATCH_MAX 100
 
 struct mirror_kind_states {
     size_t n;
@@ -203,7 +203,7 @@ static int64_t expire_others(struct global *g, struct out *out)
     int64_t wake = TIME_NEVER;
     size_t done = 0;
 
-    for (; m != NULL && done < EXPIRE_AT_ONCE; m = next) {
+    for (; m != NULL && done < EXPIRE_BATCH_MAX; m = next) {
         next = mirror_other_next(m);
         if (m->over_wall_ms == 0 || has_subject(g, m))
             continue;
@@ -218,7 +218,7 @@ static int64_t expire_others(struct global *g, struct out *out)
                 wake = min_i64(wake, node_now(g).mono_ms + wait_ms);
         }
     }
-    return done < EXPIRE_AT_ONCE ? wake : min_i64(wake, node_now(g).mono_ms + MS_PER_S);
+    return done < EXPIRE_BATCH_MAX ? wake : min_i64(wake, node_now(g).mono_ms + MS_PER_S);
 }
 
 /* Deletes this node's own mirrors whose object, such as an incident, has been missing for longer

@@ -30,12 +30,12 @@ struct mirrors {
     /* Hash of the key that this node's mirrors are signed with, or 0 before the first check. */
     uint64_t key_hash;
     /* Earliest time for the next eviction attempt, after an attempt that found nothing to evict. */
-    int64_t room_mono_ms;
+    int64_t evict_mono_ms;
     uint64_t epoch; /* Epoch of this node's mirrors. Starts at 1. */
     uint64_t ver;   /* The most recently assigned version. */
     /* The highest committed version. Waiting long polls have been woken for it. */
     uint64_t sent_ver;
-    bool counted_on;   /* True if `epoch` or `ver` changed in this step and must be stored. */
+    bool counters_changed; /* True if `epoch` or `ver` changed in this step and must be stored. */
     size_t step_bytes; /* Bytes of mirror bodies sent in long poll responses during this step. */
     struct {
         uint64_t set, received, duplicate;
@@ -152,7 +152,7 @@ struct mirror *mirror_other_of_next(const struct mirror *m)
 }
 
 /* Appends another node's mirror to the `others` list and to the group for its incident. */
-static void file_other(struct mirrors *t, struct mirror *m)
+static void link_other(struct mirrors *t, struct mirror *m)
 {
     struct mirror_group *group;
 
@@ -168,7 +168,7 @@ static void file_other(struct mirrors *t, struct mirror *m)
     m->group = group;
 }
 
-static void unfile_other(struct mirrors *t, struct mirror *m)
+static void unlink_other(struct mirrors *t, struct mirror *m)
 {
     TAILQ_REMOVE(&t->others, m, link);
     TAILQ_REMOVE(&m->group->list, m, group_link);
@@ -180,7 +180,7 @@ static void unfile_other(struct mirrors *t, struct mirror *m)
 }
 
 /* Returns the list that m->links[i] belongs in, or NULL if that site was deleted. */
-static struct mirror_links *links_at(struct mirrors *t, const struct mirror *m, size_t i)
+static struct mirror_links *list_for_link(struct mirrors *t, const struct mirror *m, size_t i)
 {
     if (m->all_sites)
         return &t->everywhere;
@@ -194,21 +194,21 @@ static size_t links_n(const struct mirror *m)
 
 /* Appends one of this node's mirrors to the `own` list and to the list of each site that receives
  * it. */
-static void file_own(struct mirrors *t, struct mirror *m)
+static void link_own(struct mirrors *t, struct mirror *m)
 {
     TAILQ_INSERT_TAIL(&t->own, m, link);
     for (size_t i = 0; i < links_n(m); i++) {
-        if (links_at(t, m, i) != NULL)
-            TAILQ_INSERT_TAIL(links_at(t, m, i), &m->links[i], link);
+        if (list_for_link(t, m, i) != NULL)
+            TAILQ_INSERT_TAIL(list_for_link(t, m, i), &m->links[i], link);
     }
 }
 
-static void unfile_own(struct mirrors *t, struct mirror *m)
+static void unlink_own(struct mirrors *t, struct mirror *m)
 {
     TAILQ_REMOVE(&t->own, m, link);
     for (size_t i = 0; i < links_n(m); i++) {
-        if (links_at(t, m, i) != NULL)
-            TAILQ_REMOVE(links_at(t, m, i), &m->links[i], link);
+        if (list_for_link(t, m, i) != NULL)
+            TAILQ_REMOVE(list_for_link(t, m, i), &m->links[i], link);
     }
 }
 
@@ -222,7 +222,7 @@ void mirrors_forget_site(struct site *site)
     }
 }
 
-static struct mirror *mirror_make(struct global *g, struct str origin, struct str incident)
+static struct mirror *mirror_create(struct global *g, struct str origin, struct str incident)
 {
     struct mirror *m = xcalloc(1, sizeof(*m));
     char text[MIRROR_KEY_SIZE];
@@ -235,9 +235,9 @@ static struct mirror *mirror_make(struct global *g, struct str origin, struct st
     m->kind = mirror_kind_of(g, incident);
     m->own = str_eq_c(origin, node_name(g));
     if (m->own)
-        file_own(node_mirrors(g), m);
+        link_own(node_mirrors(g), m);
     else
-        file_other(node_mirrors(g), m);
+        link_other(node_mirrors(g), m);
     HASH_ADD_KEYPTR(hh, node_mirrors(g)->by_key, m->key, m->key_n, m);
     node_mirrors(g)->n++;
     node_mirrors(g)->others_n += !m->own;
@@ -254,7 +254,7 @@ static void set_body(struct mirror *m, struct str body)
 /* Sets the sites that receive the mirror. If `n` is 0, all sites receive it. */
 static void set_sites(struct mirrors *t, struct mirror *m, struct site *const *sites, size_t n)
 {
-    unfile_own(t, m);
+    unlink_own(t, m);
     free(m->sites);
     free(m->links);
     m->sites = NULL;
@@ -267,7 +267,7 @@ static void set_sites(struct mirrors *t, struct mirror *m, struct site *const *s
     m->links = xcalloc(links_n(m), sizeof(*m->links));
     for (size_t i = 0; i < links_n(m); i++)
         m->links[i].mirror = m;
-    file_own(t, m);
+    link_own(t, m);
 }
 
 static bool same_sites(const struct mirror *m, struct site *const *sites, size_t n)
@@ -285,9 +285,9 @@ void mirrors_end_step(struct global *g, struct out *out)
     struct mirrors *t = node_mirrors(g);
 
     t->step_bytes = 0;
-    if (!t->counted_on)
+    if (!t->counters_changed)
         return;
-    t->counted_on = false;
+    t->counters_changed = false;
     JSON_OBJECT(&w, KV("epoch", t->epoch), KV("ver", t->ver), KV("told", t->sent_ver));
     out_put(out, GLOBAL_ROW_META, STR("directives"), buf_str(&b));
 }
@@ -342,7 +342,7 @@ static bool restore(struct global *g, const struct json_view *o)
 
     if (mirror_read(o, &w, NULL) < 0 || mirror_find(g, w.origin, w.incident) != NULL)
         return false;
-    m = mirror_make(g, w.origin, w.incident);
+    m = mirror_create(g, w.origin, w.incident);
     m->epoch = w.epoch;
     m->ver = w.ver;
     set_body(m, w.body);
@@ -372,7 +372,7 @@ bool mirrors_restore_counters(struct global *g, struct json_object *row)
 /* Assigns the next version to one of this node's mirrors, then signs and stores it. The mirror is
  * not sent until this step's transaction is committed. Otherwise a crash could cause the version
  * number to be reused for different content, which receivers would ignore as a duplicate. */
-static void issue(struct global *g, struct mirror *m, struct out *out)
+static void issue_version(struct global *g, struct mirror *m, struct out *out)
 {
     struct mirrors *t = node_mirrors(g);
 
@@ -381,8 +381,8 @@ static void issue(struct global *g, struct mirror *m, struct out *out)
     mirror_sign(g, m);
     m->pending = true;
     m->txn = out_txn(out);
-    unfile_own(t, m);
-    file_own(t, m);
+    unlink_own(t, m);
+    link_own(t, m);
     mirror_put(m, out);
 }
 
@@ -395,11 +395,11 @@ void mirror_touch(struct global *g, struct str incident, struct site *const *sit
     if (m != NULL && str_eq(m->body, body) && same_sites(m, sites, sites_n))
         return;
     if (m == NULL)
-        m = mirror_make(g, str_from(node_name(g)), incident);
+        m = mirror_create(g, str_from(node_name(g)), incident);
     set_body(m, body);
     set_sites(node_mirrors(g), m, sites, sites_n);
-    issue(g, m, out);
-    node_mirrors(g)->counted_on = true;
+    issue_version(g, m, out);
+    node_mirrors(g)->counters_changed = true;
     node_mirrors(g)->counts.set++;
 }
 
@@ -455,9 +455,9 @@ void mirror_drop(struct global *g, struct mirror *m, struct out *out)
 {
     out_delete(out, GLOBAL_ROW_MIRROR, (struct str){.p = m->key, .n = m->key_n});
     if (m->own)
-        unfile_own(node_mirrors(g), m);
+        unlink_own(node_mirrors(g), m);
     else
-        unfile_other(node_mirrors(g), m);
+        unlink_other(node_mirrors(g), m);
     HASH_DEL(node_mirrors(g)->by_key, m);
     node_mirrors(g)->n--;
     node_mirrors(g)->others_n -= !m->own;
@@ -478,19 +478,19 @@ void mirror_forget(struct global *g, struct str incident, struct out *out)
 
 /* Assigns new versions to all of this node's mirrors that are newer than `ver`, so that they are
  * sent again. */
-static void issue_after(struct global *g, uint64_t ver, struct out *out)
+static void reissue_after(struct global *g, uint64_t ver, struct out *out)
 {
     struct mirrors *t = node_mirrors(g);
     struct mirror *last = TAILQ_LAST(&t->own, mirror_list), *m, *next;
 
     TAILQ_FOREACH_SAFE (m, &t->own, link, next) {
         if (m->ver > ver)
-            issue(g, m, out);
+            issue_version(g, m, out);
         /* Stop at the original tail, because reissued mirrors move to the end of the list. */
         if (m == last)
             break;
     }
-    t->counted_on = true;
+    t->counters_changed = true;
     /* Store the counters right away, because they may be the only row that records a new epoch. */
     mirrors_end_step(g, out);
 }
@@ -510,7 +510,7 @@ void mirrors_new_epoch(struct global *g, uint64_t epoch, struct out *out)
         if (s->poll_request != 0 && !s->names_kinds && s->poll.at_ms > s->hold_polls_until_mono_ms)
             stream_poll_set_due(g, s, s->hold_polls_until_mono_ms);
     }
-    issue_after(g, 0, out);
+    reissue_after(g, 0, out);
 }
 
 const struct mirror *mirror_own_after(const struct global *g, uint64_t since)
@@ -526,7 +526,8 @@ const struct mirror *mirror_own_after(const struct global *g, uint64_t since)
     return first;
 }
 
-bool mirrors_known_elsewhere(struct global *g, uint64_t epoch, uint64_t since, struct out *out)
+bool mirrors_check_reported_version(struct global *g, uint64_t epoch, uint64_t since,
+                                    struct out *out)
 {
     const struct mirrors *t = node_mirrors(g);
 
@@ -537,7 +538,7 @@ bool mirrors_known_elsewhere(struct global *g, uint64_t epoch, uint64_t since, s
     return true;
 }
 
-static int by_ver(const void *a, const void *b)
+static int compare_versions(const void *a, const void *b)
 {
     const struct mirror *x = *(const struct mirror *const *)a;
     const struct mirror *y = *(const struct mirror *const *)b;
@@ -553,19 +554,19 @@ static void sort_own(struct mirrors *t)
 
     v = xcalloc(t->n + 1, sizeof(struct mirror *));
     while ((m = TAILQ_FIRST(&t->own)) != NULL) {
-        unfile_own(t, m);
+        unlink_own(t, m);
         v[n++] = m;
     }
-    qsort((void *)v, n, sizeof(struct mirror *), by_ver);
+    qsort((void *)v, n, sizeof(struct mirror *), compare_versions);
     for (size_t i = 0; i < n; i++) {
-        file_own(t, v[i]);
+        link_own(t, v[i]);
         if (v[i]->ver > t->ver)
             t->ver = v[i]->ver;
     }
     free((void *)v);
 }
 
-static bool is_sealed(const struct global *g, const struct mirror *m)
+static bool has_valid_mac(const struct global *g, const struct mirror *m)
 {
     struct mirror_wire w = {.incident = m->incident,
                             .origin = m->origin,
@@ -579,7 +580,7 @@ static bool is_sealed(const struct global *g, const struct mirror *m)
 
 /* After a key change, mirrors signed with the old key would be rejected when edges return them, so
  * they must be signed again. */
-void mirrors_follow_key(struct global *g, struct out *out)
+void mirrors_check_key(struct global *g, struct out *out)
 {
     struct str key = node_config(g) != NULL ? node_config(g)->secret : STR_EMPTY;
     uint64_t hash = fnv1a_64(FNV1A_64_BASIS, key.p, key.n);
@@ -588,7 +589,7 @@ void mirrors_follow_key(struct global *g, struct out *out)
     if (hash == node_mirrors(g)->key_hash)
         return;
     node_mirrors(g)->key_hash = hash;
-    if (key.n > 0 && m != NULL && !is_sealed(g, m))
+    if (key.n > 0 && m != NULL && !has_valid_mac(g, m))
         mirrors_new_epoch(g, node_mirrors(g)->epoch + 1, out);
 }
 
@@ -606,8 +607,8 @@ void mirrors_start(struct global *g, const struct engine_start *start, struct ou
     if (start->regressed)
         mirrors_new_epoch(g, t->epoch + epoch_step(start), out);
     else if (start->fresh || sent < t->ver)
-        issue_after(g, sent, out);
-    mirrors_follow_key(g, out);
+        reissue_after(g, sent, out);
+    mirrors_check_key(g, out);
 }
 
 /* ---- received mirrors ---- */
@@ -616,23 +617,23 @@ void mirrors_start(struct global *g, const struct engine_start *start, struct ou
  * ended objects always may. Unless `only_ended` is set, so may a mirror for which this node has its
  * own mirror of the same name, because the content has been merged into that one. A node's status
  * mirror is never evicted. */
-static bool may_go(const struct global *g, const struct mirror *m, bool only_over)
+static bool is_evictable(const struct global *g, const struct mirror *m, bool only_ended)
 {
-    return m->over_wall_ms != 0 || (!only_over && !m->kind->singleton &&
+    return m->over_wall_ms != 0 || (!only_ended && !m->kind->singleton &&
                                     mirror_find(g, str_from(node_name(g)), m->incident) != NULL);
 }
 
 /* Evicts mirrors of other nodes, and returns whether it evicted any. It evicts a batch at a time,
  * because each call may have to scan the whole list. */
-static bool drop_others(struct global *g, bool only_over, struct out *out)
+static bool evict_others(struct global *g, bool only_ended, struct out *out)
 {
-    size_t most = node_context(g)->limits.mirrors_max / 16 + 1, n = 0;
+    size_t limit = node_context(g)->limits.mirrors_max / 16 + 1, n = 0;
     struct mirror *m, *next;
 
     TAILQ_FOREACH_SAFE (m, &node_mirrors(g)->others, link, next) {
-        if (n == most)
+        if (n == limit)
             break;
-        if (!may_go(g, m, only_over))
+        if (!is_evictable(g, m, only_ended))
             continue;
         mirror_drop(g, m, out);
         n++;
@@ -641,17 +642,17 @@ static bool drop_others(struct global *g, bool only_over, struct out *out)
     return n > 0;
 }
 
-static bool has_room(struct global *g, struct out *out)
+static bool make_room(struct global *g, struct out *out)
 {
     struct mirrors *t = node_mirrors(g);
 
     if (t->others_n < node_context(g)->limits.mirrors_max)
         return true;
-    if (node_now(g).mono_ms < t->room_mono_ms)
+    if (node_now(g).mono_ms < t->evict_mono_ms)
         return false;
-    if (drop_others(g, true, out) || drop_others(g, false, out))
+    if (evict_others(g, true, out) || evict_others(g, false, out))
         return true;
-    t->room_mono_ms = node_now(g).mono_ms + MS_PER_S;
+    t->evict_mono_ms = node_now(g).mono_ms + MS_PER_S;
     return false;
 }
 
@@ -670,7 +671,8 @@ bool mirror_is_old(const struct global *g, const struct mirror_wire *w)
     return is_old(mirror_find(g, w->origin, w->incident), w);
 }
 
-static enum mirror_verdict receive(struct global *g, const struct mirror_wire *w, struct out *out)
+static enum mirror_receive_result receive(struct global *g, const struct mirror_wire *w,
+                                          struct out *out)
 {
     struct mirror *m = mirror_find(g, w->origin, w->incident);
     bool own = str_eq_c(w->origin, node_name(g));
@@ -691,12 +693,12 @@ static enum mirror_verdict receive(struct global *g, const struct mirror_wire *w
         mirror_dispatch(g, w->origin, w->incident, w->body, out);
         return MIRROR_NEW;
     }
-    if (m == NULL && !has_room(g, out))
+    if (m == NULL && !make_room(g, out))
         return MIRROR_NO_ROOM;
     if (m == NULL)
-        m = mirror_make(g, w->origin, w->incident);
-    unfile_other(node_mirrors(g), m);
-    file_other(node_mirrors(g), m);
+        m = mirror_create(g, w->origin, w->incident);
+    unlink_other(node_mirrors(g), m);
+    link_other(node_mirrors(g), m);
     if (m->body.n > 0 && w->epoch > m->epoch && m->kind->on_reset != NULL)
         m->kind->on_reset(g, m, w->body, out);
     m->epoch = w->epoch;
@@ -708,10 +710,11 @@ static enum mirror_verdict receive(struct global *g, const struct mirror_wire *w
     return MIRROR_NEW;
 }
 
-enum mirror_verdict mirror_receive(struct global *g, const struct mirror_wire *w, struct out *out)
+enum mirror_receive_result mirror_receive(struct global *g, const struct mirror_wire *w,
+                                          struct out *out)
 {
     struct mirrors *t = node_mirrors(g);
-    enum mirror_verdict verdict = receive(g, w, out);
+    enum mirror_receive_result verdict = receive(g, w, out);
 
     t->counts.received += verdict == MIRROR_NEW;
     t->counts.duplicate += verdict == MIRROR_OLD;

@@ -148,11 +148,12 @@ void mirrors_end_step(struct global *g, struct out *out);
 void mirrors_start(struct global *g, const struct engine_start *start, struct out *out);
 /* Checks whether the shared key in the configuration has changed. If so, signs and publishes this
  * node's mirrors again under a new epoch. */
-void mirrors_follow_key(struct global *g, struct out *out);
+void mirrors_check_key(struct global *g, struct out *out);
 
-enum mirror_verdict { MIRROR_NEW, MIRROR_OLD, MIRROR_FORGED, MIRROR_NO_ROOM };
+enum mirror_receive_result { MIRROR_NEW, MIRROR_OLD, MIRROR_FORGED, MIRROR_NO_ROOM };
 
-enum mirror_verdict mirror_receive(struct global *g, const struct mirror_wire *w, struct out *out);
+enum mirror_receive_result mirror_receive(struct global *g, const struct mirror_wire *w,
+                                          struct out *out);
 /* Returns whether the site's edges receive this node's mirror `m`. */
 bool mirror_for_site(const struct mirror *m, const struct site *site);
 /* Returns this node's first mirror with a version above `since`, or NULL if there is none. The
@@ -161,7 +162,8 @@ const struct mirror *mirror_own_after(const struct global *g, uint64_t since);
 /* Handles a report that an edge or another node has this node's mirrors up to (epoch, since). If
  * this node has not reached that version, its database was restored or recreated, so it republishes
  * all of its mirrors under a higher epoch. Returns false if `epoch` is implausibly high. */
-bool mirrors_known_elsewhere(struct global *g, uint64_t epoch, uint64_t since, struct out *out);
+bool mirrors_check_reported_version(struct global *g, uint64_t epoch, uint64_t since,
+                                    struct out *out);
 /* Switches to a higher epoch and republishes all of this node's mirrors, so that they supersede
  * every version that edges and other nodes already have. */
 void mirrors_new_epoch(struct global *g, uint64_t epoch, struct out *out);

@@ -18,37 +18,38 @@
 
 struct global_peer {
     char name[IDENTITY_NAME_MAX + 1];
-    uint64_t owners;      /* The node's global_config.ownership_hash, or 0 if it reported none. */
-    char *duty;           /* The sites for which the node has duty, in the form "\nfra1\nams1\n". */
-    bool apart;           /* True if this node has no contact with one of the sites in `duty`. */
-    int64_t look_mono_ms; /* When to recompute `has_unheard_site`. */
+    uint64_t
+        ownership_hash; /* The node's global_config.ownership_hash, or 0 if it reported none. */
+    char *duty;         /* The sites for which the node has duty, in the form "\nfra1\nams1\n". */
+    bool has_unheard_site;   /* True if this node has no contact with one of the sites in `duty`. */
+    int64_t recheck_mono_ms; /* When to recompute `has_unheard_site`. */
     /* Last contact of this node or any edge with the node, or the start of the silence timer if
      * that is later. */
     int64_t heard_mono_ms;
     /* `reported` is true once `silent` has been reported since this process started. */
-    bool silent, judged;
+    bool silent, reported;
 };
 
-struct global_peers {
+struct node_statuses {
     struct global_peer *v;
     size_t n, cap;
     bool changed; /* True if this node's status must be published again. */
-    int64_t told_mono_ms, watch_mono_ms;
+    int64_t published_mono_ms, watch_mono_ms;
 };
 
-static struct global_peers *state_of(const struct global *g)
+static struct node_statuses *state_of(const struct global *g)
 {
     return mirror_kind_state(g, &node_status_mirror_kind);
 }
 
 static void *new_state(void)
 {
-    return xcalloc(1, sizeof(struct global_peers));
+    return xcalloc(1, sizeof(struct node_statuses));
 }
 
 static void free_state(void *state)
 {
-    struct global_peers *t = state;
+    struct node_statuses *t = state;
 
     VEC_EACH (t, struct global_peer, f)
         free(f->duty);
@@ -56,7 +57,7 @@ static void free_state(void *state)
     free(t);
 }
 
-static struct global_peer *find(const struct global *g, struct str name)
+static struct global_peer *find_status(const struct global *g, struct str name)
 {
     VEC_EACH (state_of(g), struct global_peer, f) {
         if (str_eq_c(name, f->name))
@@ -72,13 +73,13 @@ struct str global_peer_name(const struct global_peer *f)
 
 /* ---- receiving statuses ---- */
 
-static void take(struct global_peer *f, struct json_object *o)
+static void parse_status(struct global_peer *f, struct json_object *o)
 {
     struct json_object *duty = NULL;
     struct buf b CLEARED = BUF_EMPTY;
 
-    f->owners = 0;
-    (void)!JSON_GET(o, NULL, INTO_HEX("owners", &f->owners), INTO_ARRAY("duty", &duty));
+    f->ownership_hash = 0;
+    (void)!JSON_GET(o, NULL, INTO_HEX("owners", &f->ownership_hash), INTO_ARRAY("duty", &duty));
     buf_add_char(&b, '\n');
     JSON_EACH (duty, site) {
         if (json_object_is_type(site.o, json_type_string)) {
@@ -88,7 +89,7 @@ static void take(struct global_peer *f, struct json_object *o)
     }
     free(f->duty);
     f->duty = xstrndup(b.p, b.n);
-    f->look_mono_ms = 0;
+    f->recheck_mono_ms = 0;
 }
 
 /* Records the status of another node. This node's own mirror is ignored, because its status is
@@ -96,7 +97,7 @@ static void take(struct global_peer *f, struct json_object *o)
 static enum merge_result merge(struct global *g, const struct mirror_update *u, struct out *out)
 {
     struct json_object *o = NULL, *heartbeats = NULL;
-    struct global_peer *f = find(g, u->origin);
+    struct global_peer *f = find_status(g, u->origin);
 
     (void)out;
     if (u->own || !identity_name_valid(u->origin) || json_parse_object(u->body, &o, NULL) < 0)
@@ -107,7 +108,7 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u, 
         memcpy(f->name, u->origin.p, u->origin.n);
     }
     if (f != NULL)
-        take(f, o);
+        parse_status(f, o);
     if (JSON_GET(o, NULL, INTO_OBJECT("heartbeats", &heartbeats)) == 0)
         node_events(g)->on_job_heartbeats(g, heartbeats);
     json_object_put(o);
@@ -142,15 +143,16 @@ static void add_body(struct buf *b, struct global *g)
 
 int64_t global_peers_send(struct global *g, struct out *out)
 {
-    struct global_peers *t = state_of(g);
+    struct node_statuses *t = state_of(g);
     struct buf b CLEARED = BUF_UP_TO(MIRROR_BODY_MAX);
 
     if (!t->changed || node_config(g)->nodes_n <= 1)
         return TIME_NEVER;
-    if (t->told_mono_ms > 0 && node_now(g).mono_ms < t->told_mono_ms + GLOBAL_PEER_APART_MS)
-        return t->told_mono_ms + GLOBAL_PEER_APART_MS;
+    if (t->published_mono_ms > 0 &&
+        node_now(g).mono_ms < t->published_mono_ms + GLOBAL_PEER_APART_MS)
+        return t->published_mono_ms + GLOBAL_PEER_APART_MS;
     t->changed = false;
-    t->told_mono_ms = node_now(g).mono_ms;
+    t->published_mono_ms = node_now(g).mono_ms;
     add_body(&b, g);
     mirror_publish(g, &node_status_mirror_kind, STR_EMPTY, buf_str(&b), out);
     return TIME_NEVER;
@@ -163,7 +165,7 @@ void global_peers_changed(struct global *g)
 
 /* ---- detecting silent nodes ---- */
 
-static bool is_expected(const struct global *g, struct str name)
+static bool is_configured(const struct global *g, struct str name)
 {
     for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
         if (str_eq(node_config(g)->nodes[n].name, name))
@@ -175,14 +177,14 @@ static bool is_expected(const struct global *g, struct str name)
 /* Reports when the node becomes silent or comes back. After a restart, nothing is reported until
  * there is contact with the node or silent_after has passed, so an incident from before the restart
  * stays open. */
-static void watch(struct global *g, struct global_peer *f, struct out *out)
+static void check_silent(struct global *g, struct global_peer *f, struct out *out)
 {
     struct str name = str_from(f->name);
-    enum cluster_life life = global_cluster_life(g, name);
+    enum cluster_liveness life = global_cluster_life(g, name);
     int64_t heard = peer_heard_mono(g, name);
     bool silent;
 
-    if (life == CLUSTER_LIFE_ALIVE || !is_expected(g, name))
+    if (life == CLUSTER_LIFE_ALIVE || !is_configured(g, name))
         heard = node_now(g).mono_ms;
     if (life == CLUSTER_LIFE_UNKNOWN && heard < 0) {
         /* Neither the cluster nor any edge has information about the node. */
@@ -194,16 +196,16 @@ static void watch(struct global *g, struct global_peer *f, struct out *out)
     else if (node_now(g).mono_ms - f->heard_mono_ms < silent_after_ms(g))
         return;
     silent = node_now(g).mono_ms - f->heard_mono_ms >= silent_after_ms(g);
-    if (f->judged && silent == f->silent)
+    if (f->reported && silent == f->silent)
         return;
-    f->judged = true;
+    f->reported = true;
     f->silent = silent;
     node_events(g)->on_silent_node(g, name, silent, out);
 }
 
 int64_t global_peers_watch(struct global *g, struct out *out)
 {
-    struct global_peers *t = state_of(g);
+    struct node_statuses *t = state_of(g);
 
     if (t->n == 0)
         return TIME_NEVER;
@@ -211,7 +213,7 @@ int64_t global_peers_watch(struct global *g, struct out *out)
         return t->watch_mono_ms;
     t->watch_mono_ms = node_now(g).mono_ms + WATCH_MS;
     VEC_EACH (t, struct global_peer, f) {
-        watch(g, f, out);
+        check_silent(g, f, out);
         if (!f->silent)
             t->watch_mono_ms = min_i64(t->watch_mono_ms, f->heard_mono_ms + silent_after_ms(g));
     }
@@ -230,10 +232,10 @@ bool global_peers_agree(const struct global *g)
 {
     for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
         struct str name = node_config(g)->nodes[n].name;
-        const struct global_peer *f = find(g, name);
+        const struct global_peer *f = find_status(g, name);
 
         if (!str_eq_c(name, node_name(g)) && global_peer_alive(g, name) &&
-            (f == NULL || f->owners != node_config(g)->ownership_hash))
+            (f == NULL || f->ownership_hash != node_config(g)->ownership_hash))
             return false;
     }
     return true;
@@ -242,14 +244,14 @@ bool global_peers_agree(const struct global *g)
 const struct global_peer *global_peer_on_duty(const struct global *g, struct str site,
                                               const struct global_peer *after)
 {
-    char word[IDENTITY_NAME_MAX + 3];
+    char needle[IDENTITY_NAME_MAX + 3];
     const struct global_peer *f = after != NULL ? after + 1 : state_of(g)->v;
 
     if (site.n > IDENTITY_NAME_MAX)
         return NULL;
-    (void)snprintf(word, sizeof(word), "\n" STR_FMT "\n", STR_ARG(site));
+    (void)snprintf(needle, sizeof(needle), "\n" STR_FMT "\n", STR_ARG(site));
     for (; f != NULL && f < state_of(g)->v + state_of(g)->n; f++) {
-        if (strstr(f->duty, word) != NULL && global_peer_alive(g, str_from(f->name)))
+        if (strstr(f->duty, needle) != NULL && global_peer_alive(g, str_from(f->name)))
             return f;
     }
     return NULL;
@@ -263,7 +265,7 @@ bool global_peers_share_site(const struct global *g, struct str site)
            node_now(g).mono_ms - s->last_heard_mono_ms < DUTY_LEASE_MS;
 }
 
-static bool has_unshared(const struct global *g, const struct global_peer *f)
+static bool has_duty_for_unheard_site(const struct global *g, const struct global_peer *f)
 {
     const char *p = f->duty + 1;
 
@@ -280,13 +282,13 @@ const struct global_peer *global_peer_apart(const struct global *g, const struct
         after != NULL ? state_of(g)->v + (after - state_of(g)->v) + 1 : state_of(g)->v;
 
     for (; f != NULL && f < state_of(g)->v + state_of(g)->n; f++) {
-        if (node_now(g).mono_ms >= f->look_mono_ms) {
+        if (node_now(g).mono_ms >= f->recheck_mono_ms) {
             /* Cache the result for a second, so that it is not recomputed for every incident in a
              * burst. */
-            f->apart = has_unshared(g, f);
-            f->look_mono_ms = node_now(g).mono_ms + MS_PER_S;
+            f->has_unheard_site = has_duty_for_unheard_site(g, f);
+            f->recheck_mono_ms = node_now(g).mono_ms + MS_PER_S;
         }
-        if (f->apart && global_peer_alive(g, str_from(f->name)))
+        if (f->has_unheard_site && global_peer_alive(g, str_from(f->name)))
             return f;
     }
     return NULL;

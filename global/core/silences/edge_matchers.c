@@ -9,7 +9,7 @@
 
 #define ID_N 36
 
-struct silence_told {
+struct edge_matchers_entry {
     char id[ID_N + 1];
     struct arena *a; /* Holds `sets` and `gone`. */
     struct matchers *sets;
@@ -20,28 +20,28 @@ struct silence_told {
     UT_hash_handle hh;
 };
 
-static struct silence_told *find(const struct silences_edges *t, struct str id)
+static struct edge_matchers_entry *find(const struct edge_matchers *t, struct str id)
 {
-    struct silence_told *k = NULL;
+    struct edge_matchers_entry *k = NULL;
 
     HASH_FIND(hh, t->by_id, id.p, id.n, k);
     return k;
 }
 
-static void put(struct silences_edges *t, struct str id, const struct silence_told *what)
+static void put(struct edge_matchers *t, struct str id, const struct edge_matchers_entry *entry)
 {
-    struct silence_told *k = xmalloc(sizeof(*k));
+    struct edge_matchers_entry *k = xmalloc(sizeof(*k));
 
-    silences_edges_drop(t, id);
-    *k = *what;
+    edge_matchers_drop(t, id);
+    *k = *entry;
     memcpy(k->id, id.p, ID_N);
     k->id[ID_N] = '\0';
     HASH_ADD_KEYPTR(hh, t->by_id, k->id, ID_N, k);
 }
 
-void silences_edges_drop(struct silences_edges *t, struct str id)
+void edge_matchers_drop(struct edge_matchers *t, struct str id)
 {
-    struct silence_told *k = find(t, id);
+    struct edge_matchers_entry *k = find(t, id);
 
     if (k == NULL)
         return;
@@ -50,17 +50,17 @@ void silences_edges_drop(struct silences_edges *t, struct str id)
     free(k);
 }
 
-void silences_edges_clear(struct silences_edges *t)
+void edge_matchers_clear(struct edge_matchers *t)
 {
-    struct silence_told *k, *next;
+    struct edge_matchers_entry *k, *next;
 
     HASH_ITER (hh, t->by_id, k, next)
-        silences_edges_drop(t, str_from(k->id));
+        edge_matchers_drop(t, str_from(k->id));
 }
 
 /* ---- compiling ---- */
 
-static struct str plain_id(struct str id, const struct matchers *set, struct arena *a)
+static struct str copy_id(struct str id, const struct matchers *set, struct arena *a)
 {
     char text[ID_N + 1];
 
@@ -81,7 +81,7 @@ static size_t sets_bytes(const struct matchers *sets, size_t n)
     return bytes;
 }
 
-static bool is_in(const struct str *v, size_t n, struct str id)
+static bool contains_id(const struct str *v, size_t n, struct str id)
 {
     for (size_t i = 0; i < n; i++) {
         if (str_eq(v[i], id))
@@ -92,26 +92,27 @@ static bool is_in(const struct str *v, size_t n, struct str id)
 
 /* Fills now->gone with the IDs of all earlier copies of the silence that are not among the current
  * `ids`. */
-static void note_gone(struct silence_told *now, const struct silence_told *old, struct str id,
-                      const struct str *ids)
+static void collect_obsolete_ids(struct edge_matchers_entry *now,
+                                 const struct edge_matchers_entry *old, struct str id,
+                                 const struct str *ids)
 {
     now->gone = ARENA_ARRAY(now->a, struct str, old->gone_n + old->sets_n);
     for (size_t i = 0; i < old->gone_n + old->sets_n; i++) {
-        struct str was = i < old->gone_n ? arena_str(now->a, old->gone[i])
-                                         : plain_id(id, &old->sets[i - old->gone_n], now->a);
+        struct str old_id = i < old->gone_n ? arena_str(now->a, old->gone[i])
+                                            : copy_id(id, &old->sets[i - old->gone_n], now->a);
 
-        if (!is_in(ids, now->sets_n, was))
-            now->gone[now->gone_n++] = was;
+        if (!contains_id(ids, now->sets_n, old_id))
+            now->gone[now->gone_n++] = old_id;
     }
 }
 
-static bool same(const struct silence_told *old, struct str id, const struct str *ids, size_t n,
-                 struct arena *a)
+static bool has_same_copies(const struct edge_matchers_entry *old, struct str id,
+                            const struct str *ids, size_t n, struct arena *a)
 {
     if (old == NULL || old->sets_n != n)
         return false;
     for (size_t i = 0; i < n; i++) {
-        if (!is_in(ids, n, plain_id(id, &old->sets[i], a)))
+        if (!contains_id(ids, n, copy_id(id, &old->sets[i], a)))
             return false;
     }
     return true;
@@ -120,21 +121,21 @@ static bool same(const struct silence_told *old, struct str id, const struct str
 /* Computes the matcher sets for the edges. Returns false if there would be too many or they would
  * be too large. */
 static bool make_sets(const struct global_config *c, const struct silence *s,
-                      struct silence_told *k)
+                      struct edge_matchers_entry *k)
 {
     struct arena *scratch CLEARED_ARENA = arena_new(0);
 
     return silence_scope(c, silence_teams(c, s, scratch), &s->sets[0], k->a, &k->sets,
                          &k->sets_n) &&
-           sets_bytes(k->sets, k->sets_n) <= SILENCE_TOLD_BYTES_MAX;
+           sets_bytes(k->sets, k->sets_n) <= EDGE_MATCHERS_BYTES_MAX;
 }
 
-static const struct str *plain_ids(const struct silence_told *k, struct str id)
+static const struct str *copy_ids(const struct edge_matchers_entry *k, struct str id)
 {
     struct str *ids = ARENA_ARRAY(k->a, struct str, k->sets_n);
 
     for (size_t i = 0; i < k->sets_n; i++)
-        ids[i] = plain_id(id, &k->sets[i], k->a);
+        ids[i] = copy_id(id, &k->sets[i], k->a);
     return ids;
 }
 
@@ -151,11 +152,11 @@ static bool has_only_matchers_of(const struct matchers *set, const struct matche
     return true;
 }
 
-bool silences_edges_confirm_teams(const struct silences_edges *t, const struct global_config *c,
-                                  const struct silence *s, struct arena *a)
+bool edge_matchers_confirm_teams(const struct edge_matchers *t, const struct global_config *c,
+                                 const struct silence *s, struct arena *a)
 {
-    const struct silence_told *old = find(t, s->id);
-    struct silence_told now = {.a = a};
+    const struct edge_matchers_entry *old = find(t, s->id);
+    struct edge_matchers_entry now = {.a = a};
 
     if (old == NULL)
         return false;
@@ -164,43 +165,43 @@ bool silences_edges_confirm_teams(const struct silences_edges *t, const struct g
         return true;
     if (!make_sets(c, s, &now))
         return !old->whole;
-    return old->whole && same(old, s->id, plain_ids(&now, s->id), now.sets_n, a);
+    return old->whole && has_same_copies(old, s->id, copy_ids(&now, s->id), now.sets_n, a);
 }
 
-bool silences_edges_compile(struct silences_edges *t, const struct global_config *c,
-                            const struct silence *s)
+bool edge_matchers_compile(struct edge_matchers *t, const struct global_config *c,
+                           const struct silence *s)
 {
-    struct silence_told now = {.a = arena_new(1024)}, *old = find(t, s->id);
+    struct edge_matchers_entry now = {.a = arena_new(1024)}, *old = find(t, s->id);
     const struct str *ids;
 
     now.whole = make_sets(c, s, &now) &&
-                (old == NULL || now.sets_n + old->sets_n + old->gone_n <= SILENCE_TOLD_MAX);
+                (old == NULL || now.sets_n + old->sets_n + old->gone_n <= EDGE_MATCHERS_SETS_MAX);
     if (!now.whole)
         now.sets_n = 0;
-    ids = plain_ids(&now, s->id);
-    if (same(old, s->id, ids, now.sets_n, now.a)) {
+    ids = copy_ids(&now, s->id);
+    if (has_same_copies(old, s->id, ids, now.sets_n, now.a)) {
         old->whole = now.whole;
         arena_free(now.a);
         return false;
     }
     if (old != NULL)
-        note_gone(&now, old, s->id, ids);
+        collect_obsolete_ids(&now, old, s->id, ids);
     put(t, s->id, &now);
     return true;
 }
 
-bool silences_edges_whole(const struct silences_edges *t, struct str id)
+bool edge_matchers_complete(const struct edge_matchers *t, struct str id)
 {
-    const struct silence_told *k = find(t, id);
+    const struct edge_matchers_entry *k = find(t, id);
 
     return k != NULL && k->whole;
 }
 
 /* ---- fields in the mirror body ---- */
 
-void silences_edges_write(const struct silences_edges *t, struct str id, struct json_writer *w)
+void edge_matchers_write(const struct edge_matchers *t, struct str id, struct json_writer *w)
 {
-    const struct silence_told *k = find(t, id);
+    const struct edge_matchers_entry *k = find(t, id);
 
     if (k == NULL)
         return;
@@ -212,9 +213,9 @@ void silences_edges_write(const struct silences_edges *t, struct str id, struct 
     json_close_array(w);
 }
 
-void silences_edges_read(struct silences_edges *t, struct str id, struct str body)
+void edge_matchers_read(struct edge_matchers *t, struct str id, struct str body)
 {
-    struct silence_told now = {.a = arena_new(1024)};
+    struct edge_matchers_entry now = {.a = arena_new(1024)};
     struct json_object *o = NULL, *gone = NULL;
 
     if (json_parse_object(body, &o, NULL) < 0 ||

@@ -8,29 +8,29 @@
 #include "common/core/mute/silence.h"
 
 /* Maximum number of current and obsolete matcher sets per silence. */
-#define SILENCE_TOLD_MAX 128
-#define SILENCE_TOLD_BYTES_MAX KIB(24)
+#define EDGE_MATCHERS_SETS_MAX 128
+#define EDGE_MATCHERS_BYTES_MAX KIB(24)
 
 struct global_config;
-struct silence_told;
+struct edge_matchers_entry;
 
-struct silences_edges {
-    struct silence_told *by_id;
+struct edge_matchers {
+    struct edge_matchers_entry *by_id;
 };
 
 /* Recomputes the silence's matcher sets from the configuration `c`. Returns false if they are
  * unchanged. */
-bool silences_edges_compile(struct silences_edges *t, const struct global_config *c,
-                            const struct silence *s);
+bool edge_matchers_compile(struct edge_matchers *t, const struct global_config *c,
+                           const struct silence *s);
 /* Returns whether the edges' copies prove that the silence covers no more teams under `c` than when
  * it was last compiled. This is the case if the copies are not restricted to any teams, or if `c`
  * produces the same copies. */
-bool silences_edges_confirm_teams(const struct silences_edges *t, const struct global_config *c,
-                                  const struct silence *s, struct arena *a);
+bool edge_matchers_confirm_teams(const struct edge_matchers *t, const struct global_config *c,
+                                 const struct silence *s, struct arena *a);
 /* Returns whether the edges silence the same alerts as this node. They do not if the matcher sets
  * exceeded a limit, because no sets are sent then. */
-bool silences_edges_whole(const struct silences_edges *t, struct str id);
-void silences_edges_write(const struct silences_edges *t, struct str id, struct json_writer *w);
-void silences_edges_read(struct silences_edges *t, struct str id, struct str body);
-void silences_edges_drop(struct silences_edges *t, struct str id);
-void silences_edges_clear(struct silences_edges *t);
+bool edge_matchers_complete(const struct edge_matchers *t, struct str id);
+void edge_matchers_write(const struct edge_matchers *t, struct str id, struct json_writer *w);
+void edge_matchers_read(struct edge_matchers *t, struct str id, struct str body);
+void edge_matchers_drop(struct edge_matchers *t, struct str id);
+void edge_matchers_clear(struct edge_matchers *t);

@@ -31,8 +31,8 @@ static int64_t local_start_ms(const struct silence *s, struct str zone, struct i
 
 /* Sets `next` to start `by_ms` after `s` in local time. Records the delay in `repeat_late` if a
  * clock change skips that time. */
-static void put_off(struct silence *next, const struct silence *s, int64_t by_ms, struct str zone,
-                    struct interval_zones zones, struct arena *a)
+static void shift_local_start(struct silence *next, const struct silence *s, int64_t by_ms,
+                              struct str zone, struct interval_zones zones, struct arena *a)
 {
     int64_t local_ms = local_start_ms(s, zone, zones) + by_ms, late_ms;
     struct buf late = BUF_EMPTY;
@@ -76,7 +76,7 @@ struct silence silence_repeat_next(const struct silence *s, const struct templat
     do {
         next.starts_wall_ms = s->starts_wall_ms + ++times * every;
         if (every % MS_PER_DAY == 0)
-            put_off(&next, s, times * every, zone, zones_of_templates(z), a);
+            shift_local_start(&next, s, times * every, zone, zones_of_templates(z), a);
         next.ends_wall_ms = next.starts_wall_ms + length;
     } while (next.ends_wall_ms <= now.wall_ms);
     next.expires_wall_ms = WALL_ABSENT;

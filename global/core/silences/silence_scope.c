@@ -26,16 +26,16 @@ struct sets {
 };
 
 /* A team's `owns` matchers, and the negation of each one. */
-struct owned {
-    struct term *holds, *fails;
+struct team_terms {
+    struct term *terms, *negations;
     size_t n;
     bool possible; /* True if the team could own an alert that the silence matches. */
 };
 
 struct work {
     const struct global_config *c;
-    const bool *mine;
-    struct owned *teams; /* Indexed by team index, like `covered`. */
+    const bool *covered;
+    struct team_terms *teams; /* Indexed by team index, like `covered`. */
     struct arena *a;
     size_t left;
 };
@@ -48,10 +48,10 @@ static struct matcher negated(const struct matcher *m)
                                           [MATCH_NE] = MATCH_EQ,
                                           [MATCH_RE] = MATCH_NRE,
                                           [MATCH_NRE] = MATCH_RE};
-    struct matcher not = *m;
+    struct matcher inverse = *m;
 
-    not .op = ops[m->op];
-    return not ;
+    inverse.op = ops[m->op];
+    return inverse;
 }
 
 static struct term term_of(struct arena *a, struct matcher m)
@@ -69,7 +69,7 @@ static bool contradicts(const struct set *s, const struct term *t)
     return false;
 }
 
-static bool has(const struct set *s, const struct matcher *m)
+static bool has_matcher(const struct set *s, const struct matcher *m)
 {
     for (size_t i = 0; i < s->n; i++) {
         if (matcher_eq(&s->v[i].m, m))
@@ -78,15 +78,15 @@ static bool has(const struct set *s, const struct matcher *m)
     return false;
 }
 
-enum narrowed { NARROWED, UNCHANGED, IMPOSSIBLE, TOO_LONG };
+enum narrow_result { NARROWED, UNCHANGED, IMPOSSIBLE, TOO_LONG };
 
 /* Adds the term `t` to the set, unless the set already implies or contradicts it. `inverse` is the
  * negation of `t`. */
-static enum narrowed narrow(struct set *s, const struct term *t, const struct term * not )
+static enum narrow_result narrow(struct set *s, const struct term *t, const struct term *inverse)
 {
-    if (has(s, &not ->m) || contradicts(s, t))
+    if (has_matcher(s, &inverse->m) || contradicts(s, t))
         return IMPOSSIBLE;
-    if (has(s, &t->m) || contradicts(s, not ))
+    if (has_matcher(s, &t->m) || contradicts(s, inverse))
         return UNCHANGED;
     if (s->n == TERMS_MAX)
         return TOO_LONG;
@@ -95,10 +95,10 @@ static enum narrowed narrow(struct set *s, const struct term *t, const struct te
 }
 
 /* Returns true if the set cannot match any alert that the team's matchers match. */
-static bool apart(const struct set *s, const struct owned *o)
+static bool is_disjoint(const struct set *s, const struct team_terms *o)
 {
     for (size_t i = 0; i < o->n; i++) {
-        if (has(s, &o->fails[i].m) || contradicts(s, &o->holds[i]))
+        if (has_matcher(s, &o->negations[i].m) || contradicts(s, &o->terms[i]))
             return true;
     }
     return false;
@@ -129,27 +129,27 @@ static struct sets sets_new(struct arena *a)
 
 /* Adds sets that match the same alerts as `s`, except for those that the team owns. Each new set
  * negates one of the team's matchers. */
-static void add_without(struct sets *to, const struct set *s, const struct owned *o,
-                        struct arena *a)
+static void add_difference(struct sets *to, const struct set *s, const struct team_terms *o,
+                           struct arena *a)
 {
-    if (apart(s, o)) {
+    if (is_disjoint(s, o)) {
         add(to, *s);
         return;
     }
     for (size_t i = 0; i < o->n; i++) {
         struct set part = copy(s, a);
-        enum narrowed how = narrow(&part, &o->fails[i], &o->holds[i]);
+        enum narrow_result result = narrow(&part, &o->negations[i], &o->terms[i]);
 
-        if (how == NARROWED)
+        if (result == NARROWED)
             add(to, part);
-        to->too_many = to->too_many || how == TOO_LONG;
+        to->too_many = to->too_many || result == TOO_LONG;
     }
 }
 
-static bool all_apart(const struct sets *s, const struct owned *o)
+static bool all_disjoint(const struct sets *s, const struct team_terms *o)
 {
     for (size_t i = 0; i < s->n; i++) {
-        if (!apart(&s->v[i], o))
+        if (!is_disjoint(&s->v[i], o))
             return false;
     }
     return true;
@@ -157,23 +157,23 @@ static bool all_apart(const struct sets *s, const struct owned *o)
 
 /* Removes from `now` the alerts owned by teams that are deeper than `t` and not covered by the
  * silence. */
-static void leave_to_others(struct sets *now, const struct team *t, struct work *w)
+static void subtract_deeper_teams(struct sets *now, const struct team *t, struct work *w)
 {
     const struct team *const *deeper = w->c->deepest_first;
 
     for (; (*deeper)->depth > t->depth && !now->too_many; deeper++) {
-        const struct owned *o = &w->teams[(*deeper)->index];
+        const struct team_terms *o = &w->teams[(*deeper)->index];
         struct sets next;
 
-        if (w->mine[(*deeper)->index] || !o->possible)
+        if (w->covered[(*deeper)->index] || !o->possible)
             continue;
         now->too_many = w->left < now->n;
         w->left -= now->too_many ? 0 : now->n;
-        if (now->too_many || all_apart(now, o))
+        if (now->too_many || all_disjoint(now, o))
             continue;
         next = sets_new(w->a);
         for (size_t k = 0; k < now->n; k++)
-            add_without(&next, &now->v[k], o, w->a);
+            add_difference(&next, &now->v[k], o, w->a);
         *now = next;
     }
 }
@@ -182,19 +182,19 @@ static void leave_to_others(struct sets *now, const struct team *t, struct work 
 static void add_team(struct sets *to, const struct team *t, const struct set *matching,
                      struct work *w)
 {
-    const struct owned *o = &w->teams[t->index];
+    const struct team_terms *o = &w->teams[t->index];
     struct sets now = sets_new(w->a);
     struct set s = copy(matching, w->a);
 
     for (size_t i = 0; i < o->n; i++) {
-        enum narrowed how = narrow(&s, &o->holds[i], &o->fails[i]);
+        enum narrow_result result = narrow(&s, &o->terms[i], &o->negations[i]);
 
-        if (how == IMPOSSIBLE)
+        if (result == IMPOSSIBLE)
             return;
-        to->too_many = to->too_many || how == TOO_LONG;
+        to->too_many = to->too_many || result == TOO_LONG;
     }
     add(&now, s);
-    leave_to_others(&now, t, w);
+    subtract_deeper_teams(&now, t, w);
     to->too_many = to->too_many || now.too_many;
     for (size_t i = 0; i < now.n; i++)
         add(to, now.v[i]);
@@ -202,10 +202,10 @@ static void add_team(struct sets *to, const struct team *t, const struct set *ma
 
 /* ---- reducing the number of sets ---- */
 
-static bool contains(const struct set *narrow_one, const struct set *wide)
+static bool has_all_matchers_of(const struct set *narrower, const struct set *wide)
 {
     for (size_t i = 0; i < wide->n; i++) {
-        if (!has(narrow_one, &wide->v[i].m))
+        if (!has_matcher(narrower, &wide->v[i].m))
             return false;
     }
     return true;
@@ -231,32 +231,32 @@ static bool may_join(const struct term *t)
  * matches both values with a regular expression. Returns whether the sets were merged. */
 static bool join(struct set *to, const struct set *s, struct arena *a)
 {
-    struct term *mine = NULL;
+    struct term *target = NULL;
     const struct term *other = NULL;
     struct buf b;
 
     if (to->n != s->n)
         return false;
     for (size_t i = 0; i < to->n; i++) {
-        if (has(s, &to->v[i].m))
+        if (has_matcher(s, &to->v[i].m))
             continue;
-        if (mine != NULL)
+        if (target != NULL)
             return false;
-        mine = &to->v[i];
+        target = &to->v[i];
     }
     for (size_t i = 0; i < s->n; i++) {
-        if (!has(to, &s->v[i].m))
+        if (!has_matcher(to, &s->v[i].m))
             other = &s->v[i];
     }
-    if (mine == NULL || other == NULL || !str_eq(mine->m.name, other->m.name) || !may_join(mine) ||
-        !may_join(other) || mine->m.value.n + other->m.value.n > JOINED_MAX)
+    if (target == NULL || other == NULL || !str_eq(target->m.name, other->m.name) ||
+        !may_join(target) || !may_join(other) || target->m.value.n + other->m.value.n > JOINED_MAX)
         return false;
     buf_init(&b, 0);
-    add_literal(&b, mine);
+    add_literal(&b, target);
     buf_add_char(&b, '|');
     add_literal(&b, other);
-    *mine = (struct term){
-        .m = {.op = MATCH_RE, .name = mine->m.name, .value = arena_str(a, buf_str(&b))},
+    *target = (struct term){
+        .m = {.op = MATCH_RE, .name = target->m.name, .value = arena_str(a, buf_str(&b))},
         .joined = true};
     buf_clear(&b);
     return true;
@@ -272,7 +272,7 @@ static void drop(struct sets *s, size_t at)
 static void drop_contained(struct sets *s, size_t wide)
 {
     for (size_t k = 0; k < s->n;) {
-        if (k == wide || !contains(&s->v[k], &s->v[wide])) {
+        if (k == wide || !has_all_matchers_of(&s->v[k], &s->v[wide])) {
             k++;
             continue;
         }
@@ -298,30 +298,31 @@ static void reduce(struct sets *s, struct arena *a)
 
 /* ---- computing the scope ---- */
 
-static struct owned owned_by(const struct team *t, const struct set *matching, struct arena *a)
+static struct team_terms team_terms_of(const struct team *t, const struct set *matching,
+                                       struct arena *a)
 {
-    struct owned o = {.holds = ARENA_ARRAY(a, struct term, t->owns.n),
-                      .fails = ARENA_ARRAY(a, struct term, t->owns.n),
-                      .n = t->owns.n};
+    struct team_terms o = {.terms = ARENA_ARRAY(a, struct term, t->owns.n),
+                           .negations = ARENA_ARRAY(a, struct term, t->owns.n),
+                           .n = t->owns.n};
 
     for (size_t i = 0; i < o.n; i++) {
-        o.holds[i] = term_of(a, t->owns.v[i]);
-        o.fails[i] = term_of(a, negated(&t->owns.v[i]));
+        o.terms[i] = term_of(a, t->owns.v[i]);
+        o.negations[i] = term_of(a, negated(&t->owns.v[i]));
     }
-    o.possible = !apart(matching, &o);
+    o.possible = !is_disjoint(matching, &o);
     return o;
 }
 
 static bool covers_all_teams(const struct work *w)
 {
     for (size_t i = 0; i < w->c->teams_n; i++) {
-        if (!w->mine[i])
+        if (!w->covered[i])
             return false;
     }
     return true;
 }
 
-static void find(struct sets *to, const struct matchers *m, struct work *w)
+static void compute_sets(struct sets *to, const struct matchers *m, struct work *w)
 {
     struct set matching = {.v = ARENA_ARRAY(w->a, struct term, TERMS_MAX)};
 
@@ -332,18 +333,18 @@ static void find(struct sets *to, const struct matchers *m, struct work *w)
         add(to, matching);
         return;
     }
-    w->teams = ARENA_ARRAY(w->a, struct owned, w->c->teams_n);
+    w->teams = ARENA_ARRAY(w->a, struct team_terms, w->c->teams_n);
     for (size_t i = 0; i < w->c->teams_n; i++)
-        w->teams[i] = owned_by(&w->c->teams[i], &matching, w->a);
+        w->teams[i] = team_terms_of(&w->c->teams[i], &matching, w->a);
     for (size_t i = 0; i < w->c->teams_n && !to->too_many; i++) {
-        if (w->mine[i] && w->teams[i].possible)
+        if (w->covered[i] && w->teams[i].possible)
             add_team(to, &w->c->teams[i], &matching, w);
     }
     if (!to->too_many)
         reduce(to, w->a);
 }
 
-static struct matchers plain(const struct set *s, struct arena *a)
+static struct matchers to_matchers(const struct set *s, struct arena *a)
 {
     struct matchers m = {0};
 
@@ -360,16 +361,16 @@ static struct matchers plain(const struct set *s, struct arena *a)
 bool silence_scope(const struct global_config *c, const bool *teams, const struct matchers *m,
                    struct arena *a, struct matchers **ret, size_t *ret_n)
 {
-    struct work w = {.c = c, .mine = teams, .a = arena_new(KIB(64)), .left = WORK_MAX};
+    struct work w = {.c = c, .covered = teams, .a = arena_new(KIB(64)), .left = WORK_MAX};
     struct sets s = sets_new(w.a);
     bool fits;
 
-    find(&s, m, &w);
+    compute_sets(&s, m, &w);
     fits = !s.too_many && s.n <= SILENCE_PLAIN_MAX;
     *ret_n = fits ? s.n : 0;
     *ret = ARENA_ARRAY(a, struct matchers, *ret_n);
     for (size_t i = 0; i < *ret_n; i++)
-        (*ret)[i] = plain(&s.v[i], a);
+        (*ret)[i] = to_matchers(&s.v[i], a);
     arena_free(w.a);
     return fits;
 }

@@ -19,20 +19,20 @@
 
 #define COMPONENT "silence"
 #define ID_N 36
-#define RESTART_MS (10 * MS_PER_MIN)
+#define REMINDER_GRACE_MS (10 * MS_PER_MIN)
 /* If more silences than this change in one step, all alerts are reevaluated instead of only the
  * matching ones. */
-#define LOOKS_MAX 16
+#define TARGETED_REVIEW_MAX 16
 /* Maximum number of silences to compile per step. With thousands of teams, each takes about a
  * millisecond. */
-#define COMPILE_AT_ONCE 8
+#define COMPILES_PER_STEP 8
 
-struct silence_name {
+struct silence_id {
     char id[ID_N + 1];
 };
 
-struct silence_names {
-    struct silence_name *v;
+struct silence_ids {
+    struct silence_id *v;
     size_t n, cap;
 };
 
@@ -40,21 +40,21 @@ struct global_silences {
     struct silence_set *set;
     struct rand rand;
     /* Silences that have started, expired or been edited since the alerts were last reevaluated. */
-    struct silence_names changed;
+    struct silence_ids changed;
     /* The configuration under which the alerts were last evaluated. The pointer is only compared,
      * never dereferenced. */
     const struct global_config *config;
-    struct silences_edges edges;
+    struct edge_matchers edges;
     /* Silences whose matcher sets for the edges must be recomputed. */
-    struct silence_names compile;
+    struct silence_ids compile;
     /* The global_config.ownership_hash for which all silences were last queued for compilation. */
-    uint64_t compiled;
+    uint64_t compiled_hash;
     /* Silences that entered their last day before this time have already been handled by
      * remind(). */
     int64_t reminded_wall_ms;
     int64_t remind_wall_ms; /* When the next silence enters its last day. */
     struct {
-        uint64_t refused;
+        uint64_t rejected;
     } count;
 };
 
@@ -63,27 +63,27 @@ static struct global_silences *state_of(const struct global *g)
     return mirror_kind_state(g, &silence_mirror_kind);
 }
 
-static void add_name(struct silence_names *to, struct str id)
+static void add_id(struct silence_ids *to, struct str id)
 {
-    struct silence_name *n = VEC_PUSH(to);
+    struct silence_id *n = VEC_PUSH(to);
 
-    *n = (struct silence_name){0};
+    *n = (struct silence_id){0};
     memcpy(n->id, id.p, id.n < ID_N ? id.n : ID_N);
 }
 
 static void queue_compile(struct global_silences *t, struct str id)
 {
     if (t->compile.n < GLOBAL_SILENCES_MAX)
-        add_name(&t->compile, id);
+        add_id(&t->compile, id);
     else
-        t->compiled = 0; /* The queue is full, so recompile all silences instead. */
+        t->compiled_hash = 0; /* The queue is full, so recompile all silences instead. */
 }
 
 static void on_change(const struct silence *s, void *arg)
 {
     struct global_silences *t = arg;
 
-    add_name(&t->changed, s->id);
+    add_id(&t->changed, s->id);
 }
 
 struct silence_set *global_silences_set(const struct global *g)
@@ -98,12 +98,12 @@ struct rand *global_silences_rand(const struct global *g)
 
 bool global_silences_whole(const struct global *g, const struct silence *s)
 {
-    return silences_edges_whole(&state_of(g)->edges, s->id);
+    return edge_matchers_complete(&state_of(g)->edges, s->id);
 }
 
 bool global_silence_too_large(const struct silence *s)
 {
-    struct buf b CLEARED = BUF_UP_TO(GLOBAL_SILENCE_TEXT_MAX);
+    struct buf b CLEARED = BUF_UP_TO(GLOBAL_SILENCE_JSON_MAX);
 
     silence_row_add(&b, s);
     return b.overflow;
@@ -114,14 +114,14 @@ bool global_silence_too_large(const struct silence *s)
 /* Publishes the silence and its matcher sets for the edges as a mirror (see
  * docs/formats/federation.md). An expired silence is marked as "resolved", so that the edges can
  * discard its mirror. */
-static void tell(struct global *g, const struct silence *s, struct out *out)
+static void publish(struct global *g, const struct silence *s, struct out *out)
 {
     struct json_writer w;
     struct buf b;
 
     json_begin(&w, &b);
     silence_row_write(&w, s);
-    silences_edges_write(&state_of(g)->edges, s->id, &w);
+    edge_matchers_write(&state_of(g)->edges, s->id, &w);
     json_put_bool(&w, "scoped", true);
     if (silence_state(s, node_now(g)) == SILENCE_EXPIRED)
         JSON_PUT(&w, KV("state", "resolved"), KV("resolved_at_ms", s->ends_wall_ms));
@@ -140,7 +140,7 @@ static const struct silence *replace(struct global *g, const struct silence *wit
     if (silence_set_merge(state_of(g)->set, with, node_now(g), &err) != SILENCE_MERGED)
         return NULL;
     s = silence_set_find(state_of(g)->set, id);
-    tell(g, s, out);
+    publish(g, s, out);
     return s;
 }
 
@@ -158,7 +158,7 @@ static void add_team_record(struct global *g, struct str id, struct out *out)
         return;
     next = *s;
     silence_record_teams(&next, NULL, node_config(g), a);
-    if (!silences_edges_confirm_teams(&state_of(g)->edges, node_config(g), s, a) ||
+    if (!edge_matchers_confirm_teams(&state_of(g)->edges, node_config(g), s, a) ||
         global_silence_too_large(&next)) {
         next.annotations =
             labels_with(a, s->annotations, STR(SILENCE_TEAMS), STR(SILENCE_TEAMS_NONE));
@@ -169,7 +169,7 @@ static void add_team_record(struct global *g, struct str id, struct out *out)
     if (!silence_has_team_record(&next))
         return;
     next.updated_wall_us++;
-    (void)silences_edges_compile(&state_of(g)->edges, node_config(g), &next);
+    (void)edge_matchers_compile(&state_of(g)->edges, node_config(g), &next);
     (void)replace(g, &next, out);
 }
 
@@ -191,13 +191,13 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u, 
 
     if (silence_row_parse(u->body, out_arena(out), &s, &err) < 0 || s.id.n != ID_N ||
         !str_eq(s.id, u->id)) {
-        t->count.refused++;
+        t->count.rejected++;
         return MERGE_IGNORED;
     }
     mirror_note_end(u, silence_state(&s, node_now(g)) == SILENCE_EXPIRED ? s.ends_wall_ms : 0);
     switch (silence_set_merge(t->set, &s, node_now(g), &err)) {
     case SILENCE_MERGED:
-        silences_edges_read(&t->edges, s.id, u->body);
+        edge_matchers_read(&t->edges, s.id, u->body);
         /* During the replay at startup, start() adds the team records after all versions have been
          * merged. */
         if (!u->replayed && !is_scoped(u->body, out_arena(out))) {
@@ -210,7 +210,7 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u, 
         return MERGE_UNCHANGED;
     case SILENCE_INVALID:
     case SILENCE_FULL:
-        t->count.refused++;
+        t->count.rejected++;
         break;
     case SILENCE_GONE:
         break;
@@ -220,14 +220,14 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u, 
 
 static void republish(struct global *g, const struct mirror_update *u, struct out *out)
 {
-    tell(g, silence_set_find(state_of(g)->set, u->id), out);
+    publish(g, silence_set_find(state_of(g)->set, u->id), out);
 }
 
 static void on_gone(const struct silence *s, void *arg)
 {
-    struct silence_names *gone = arg;
+    struct silence_ids *gone = arg;
 
-    add_name(gone, s->id);
+    add_id(gone, s->id);
 }
 
 /* ---- matching alerts ---- */
@@ -237,17 +237,17 @@ size_t global_silences_match(const struct global *g, struct labels l, struct are
                              const struct silence *const **ret)
 {
     const struct silence *const *v = NULL;
-    const struct silence **mine;
+    const struct silence **covered;
     size_t n = silence_set_match(state_of(g)->set, l, node_now(g), a, &v);
-    size_t mine_n = 0;
+    size_t covered_n = 0;
 
-    mine = ARENA_ARRAY(a, const struct silence *, n);
+    covered = ARENA_ARRAY(a, const struct silence *, n);
     for (size_t i = 0; i < n; i++) {
         if (silence_covers_team(node_config(g), v[i], team_owner(node_config(g), l)))
-            mine[mine_n++] = v[i];
+            covered[covered_n++] = v[i];
     }
-    *ret = mine;
-    return mine_n;
+    *ret = covered;
+    return covered_n;
 }
 
 bool global_silences_mute(const struct global *g, struct labels l)
@@ -264,9 +264,9 @@ bool global_silences_mute(const struct global *g, struct labels l)
     return silenced;
 }
 
-static bool matches_any(const struct global_silences *t, struct labels l)
+static bool matches_changed_silence(const struct global_silences *t, struct labels l)
 {
-    VEC_EACH (&t->changed, const struct silence_name, n) {
+    VEC_EACH (&t->changed, const struct silence_id, n) {
         const struct silence *s = silence_set_find(t->set, str_from(n->id));
 
         for (size_t i = 0; s != NULL && i < s->sets_n; i++) {
@@ -280,13 +280,13 @@ static bool matches_any(const struct global_silences *t, struct labels l)
 /* Raises an event for each alert that has become silenced or unsilenced. Normally only alerts that
  * match a changed silence are checked. All alerts are checked if many silences have changed or the
  * configuration was reloaded. */
-static void review(struct global *g, struct out *out)
+static void review_members(struct global *g, struct out *out)
 {
     struct global_silences *t = state_of(g);
-    bool all = t->changed.n > LOOKS_MAX || t->config != node_config(g);
+    bool all = t->changed.n > TARGETED_REVIEW_MAX || t->config != node_config(g);
 
     for (struct member *m = member_first(g); m != NULL; m = member_next(m)) {
-        if (!member_holds_open(g, m) || (!all && !matches_any(t, m->s.labels)) ||
+        if (!member_holds_open(g, m) || (!all && !matches_changed_silence(t, m->s.labels)) ||
             global_silences_mute(g, m->s.labels) == m->silenced)
             continue;
         node_events(g)->on_member(g, m, m->silenced ? MEMBER_UNSUPPRESSED : MEMBER_SUPPRESSED, out);
@@ -314,20 +314,20 @@ const struct silence *global_silences_end(struct global *g, struct str id, struc
 
 size_t global_silences_count(const struct global *g, const struct silence *s, size_t *ret_others)
 {
-    size_t mine = 0, others = 0;
+    size_t covered = 0, others = 0;
 
     for (const struct member *m = member_first(g); m != NULL; m = member_next(m)) {
         if (!matchers_match(&s->sets[0], m->s.labels) || !member_holds_open(g, m) ||
             member_is_duplicate(g, m, NULL))
             continue;
         if (silence_covers_team(node_config(g), s, team_owner(node_config(g), m->s.labels)))
-            mine++;
+            covered++;
         else
             others++;
     }
     if (ret_others != NULL)
         *ret_others = others;
-    return mine;
+    return covered;
 }
 
 /* Logs that the silence has ended or is about to end. Returns the number of firing alerts that it
@@ -347,7 +347,7 @@ static size_t log_end(const struct global *g, const struct silence *s, const cha
 
 /* Returns whether the author should be reminded when the silence ends. This applies to nonrecurring
  * silences that last more than a day and were not expired manually. */
-static bool is_forgotten(const struct silence *s)
+static bool needs_reminder(const struct silence *s)
 {
     return !silence_repeats(s) && s->ends_wall_ms - s->starts_wall_ms > MS_PER_DAY &&
            s->updated_wall_us < s->ends_wall_ms * 1000;
@@ -355,9 +355,9 @@ static bool is_forgotten(const struct silence *s)
 
 /* Handles the silences that have just expired. A recurring silence is replaced by its next
  * occurrence. For any other silence, this node's mirror is updated to show that it has expired. */
-static void follow_ends(struct global *g, struct out *out)
+static void handle_expired(struct global *g, struct out *out)
 {
-    const struct silence_names *changed = &state_of(g)->changed;
+    const struct silence_ids *changed = &state_of(g)->changed;
 
     for (size_t i = 0, n = changed->n; i < n; i++) {
         /* Fix the count up front, because the loop appends to the list. */
@@ -369,7 +369,7 @@ static void follow_ends(struct global *g, struct out *out)
         if (s == NULL || silence_state(s, node_now(g)) != SILENCE_EXPIRED)
             continue;
         firing = log_end(g, s, "silence has ended", out);
-        if (is_forgotten(s))
+        if (needs_reminder(s))
             reminder_add(g, s, firing, out);
         if (silence_repeats(s)) {
             next = silence_repeat_next(s, &node_context(g)->zones, node_now(g), out_arena(out));
@@ -377,7 +377,7 @@ static void follow_ends(struct global *g, struct out *out)
             /* The teams may have changed while the silence was expired. */
             queue_compile(state_of(g), id);
         } else if (mirror_find_own(g, &silence_mirror_kind, id) != NULL) {
-            tell(g, s, out);
+            publish(g, s, out);
         }
     }
 }
@@ -407,7 +407,7 @@ static void remind(struct global *g, struct out *out)
 
         /* Skip reminders that were due well before this process started, because the previous
          * process has sent them. */
-        if (is_forgotten(v[i]) && at > started_wall_ms - RESTART_MS)
+        if (needs_reminder(v[i]) && at > started_wall_ms - REMINDER_GRACE_MS)
             reminder_add(g, v[i], firing, out);
     }
     state_of(g)->reminded_wall_ms = node_now(g).wall_ms;
@@ -418,15 +418,15 @@ static void remind(struct global *g, struct out *out)
 
 /* Marks the recurring silences that expired while this node was down as changed, so that their next
  * occurrence is created. */
-static void note_missed(struct global *g, struct out *out)
+static void queue_missed_recurrences(struct global *g, struct out *out)
 {
-    static const struct silence_query over = {.states = BIT(SILENCE_EXPIRED)};
+    static const struct silence_query expired = {.states = BIT(SILENCE_EXPIRED)};
     const struct silence *const *v;
-    size_t n = silence_set_query(state_of(g)->set, &over, node_now(g), out_arena(out), &v);
+    size_t n = silence_set_query(state_of(g)->set, &expired, node_now(g), out_arena(out), &v);
 
     for (size_t i = 0; i < n; i++) {
         if (silence_repeats(v[i]))
-            add_name(&state_of(g)->changed, v[i]->id);
+            add_id(&state_of(g)->changed, v[i]->id);
     }
 }
 
@@ -457,16 +457,17 @@ static void start(struct global *g, struct out *out)
         member_set_silenced(a, global_silences_mute(g, a->s.labels));
     t->config = node_config(g);
     t->reminded_wall_ms = node_now(g).wall_ms - MS_PER_DAY;
-    note_missed(g, out);
+    queue_missed_recurrences(g, out);
 }
 
 static void *new_state(void)
 {
     struct global_silences *t = xcalloc(1, sizeof(*t));
 
-    t->set = silence_set_new((struct silence_options){.silences_max = GLOBAL_SILENCES_MAX,
-                                                      .silence_bytes_max = GLOBAL_SILENCE_BYTES_MAX,
-                                                      .retention_ms = GLOBAL_SILENCES_KEPT_MS});
+    t->set =
+        silence_set_new((struct silence_options){.silences_max = GLOBAL_SILENCES_MAX,
+                                                 .silence_bytes_max = GLOBAL_SILENCE_BYTES_MAX,
+                                                 .retention_ms = GLOBAL_SILENCES_RETENTION_MS});
     return t;
 }
 
@@ -477,7 +478,7 @@ static void free_state(void *state)
     silence_set_free(t->set);
     VEC_CLEAR(&t->changed);
     VEC_CLEAR(&t->compile);
-    silences_edges_clear(&t->edges);
+    edge_matchers_clear(&t->edges);
     free(t);
 }
 
@@ -511,20 +512,20 @@ void global_silences_changed(struct global *g, const struct silence *s, bool cre
                              struct out *out)
 {
     if (silence_state(s, node_now(g)) != SILENCE_EXPIRED)
-        (void)silences_edges_compile(&state_of(g)->edges, node_config(g), s);
-    tell(g, s, out);
+        (void)edge_matchers_compile(&state_of(g)->edges, node_config(g), s);
+    publish(g, s, out);
     if (created)
         note_created(g, s->id, out);
 }
 
-static void follow_time(struct global *g, struct out *out)
+static void tick_silences(struct global *g, struct out *out)
 {
-    struct silence_names gone = {0};
+    struct silence_ids gone = {0};
 
     silence_set_tick(state_of(g)->set, node_now(g), on_gone, &gone);
-    VEC_EACH (&gone, const struct silence_name, n) {
+    VEC_EACH (&gone, const struct silence_id, n) {
         mirror_forget(g, mirror_name(&silence_mirror_kind, str_from(n->id), out_arena(out)), out);
-        silences_edges_drop(&state_of(g)->edges, str_from(n->id));
+        edge_matchers_drop(&state_of(g)->edges, str_from(n->id));
     }
     VEC_CLEAR(&gone);
 }
@@ -534,20 +535,20 @@ static void follow_time(struct global *g, struct out *out)
 /* Queues all pending and active silences for compilation after the teams or rules have changed. It
  * waits until all live nodes have the same teams and rules, because otherwise the nodes would keep
  * overwriting each other's matcher sets. */
-static void begin_compiling(struct global *g, struct out *out)
+static void queue_all_if_teams_changed(struct global *g, struct out *out)
 {
     static const struct silence_query open = {.states = BIT(SILENCE_PENDING) | BIT(SILENCE_ACTIVE)};
     struct global_silences *t = state_of(g);
     const struct silence *const *v;
     size_t n;
 
-    if (t->compiled == node_config(g)->ownership_hash || !global_peers_agree(g))
+    if (t->compiled_hash == node_config(g)->ownership_hash || !global_peers_agree(g))
         return;
-    t->compiled = node_config(g)->ownership_hash;
+    t->compiled_hash = node_config(g)->ownership_hash;
     t->compile.n = 0;
     n = silence_set_query(t->set, &open, node_now(g), out_arena(out), &v);
     for (size_t i = 0; i < n; i++)
-        add_name(&t->compile, v[i]->id);
+        add_id(&t->compile, v[i]->id);
 }
 
 /* Recomputes the silence's matcher sets for the edges, and publishes a new version if they have
@@ -562,26 +563,26 @@ static void compile(struct global *g, struct str id, struct out *out)
     add_team_record(g, id, out);
     s = silence_set_find(state_of(g)->set, id);
     if (s == NULL || silence_state(s, node_now(g)) == SILENCE_EXPIRED ||
-        !silences_edges_compile(&state_of(g)->edges, node_config(g), s))
+        !edge_matchers_compile(&state_of(g)->edges, node_config(g), s))
         return;
     next = *s;
     next.updated_wall_us++;
     if (silence_set_merge(state_of(g)->set, &next, node_now(g), &err) != SILENCE_MERGED)
         return;
-    tell(g, silence_set_find(state_of(g)->set, id), out);
+    publish(g, silence_set_find(state_of(g)->set, id), out);
     OUT_LOG(out, LOG_INFO, COMPONENT, "teams have changed, and what a silence means at the edges",
             KV("id", id));
 }
 
 /* Compiles a batch of queued silences. Returns false if more are ready to be compiled. */
-static bool compile_some(struct global *g, struct out *out)
+static bool compile_batch(struct global *g, struct out *out)
 {
-    struct silence_names *t = &state_of(g)->compile;
+    struct silence_ids *t = &state_of(g)->compile;
 
     if (t->n == 0 || !global_peers_agree(g))
         return true;
-    for (size_t i = 0; i < COMPILE_AT_ONCE && t->n > 0; i++) {
-        struct silence_name n = t->v[--t->n];
+    for (size_t i = 0; i < COMPILES_PER_STEP && t->n > 0; i++) {
+        struct silence_id n = t->v[--t->n];
 
         compile(g, str_from(n.id), out);
     }
@@ -593,18 +594,18 @@ static int64_t step(struct global *g, struct out *out)
     struct global_silences *t = state_of(g);
     int64_t next;
 
-    follow_time(g, out);
-    begin_compiling(g, out);
+    tick_silences(g, out);
+    queue_all_if_teams_changed(g, out);
     if (t->changed.n > 0 || t->config != node_config(g)) {
-        follow_ends(g, out);
-        review(g, out);
+        handle_expired(g, out);
+        review_members(g, out);
         t->changed.n = 0;
         t->config = node_config(g);
         t->remind_wall_ms = 0;
     }
     if (t->remind_wall_ms <= node_now(g).wall_ms)
         remind(g, out);
-    if (!compile_some(g, out) || t->changed.n > 0)
+    if (!compile_batch(g, out) || t->changed.n > 0)
         return node_now(g).mono_ms;
     next = min_i64(silence_set_next_wall_ms(t->set), t->remind_wall_ms);
     return next == TIME_NEVER ? next : node_now(g).mono_ms + max_i64(next - node_now(g).wall_ms, 0);
@@ -639,5 +640,5 @@ void global_silences_metrics(const struct global *g, struct metrics *m)
                   silenced);
     metrics_counter(m, "tocsin_global_silences_refused_total",
                     "Silences of other nodes that were not understood, or found no room.",
-                    state_of(g)->count.refused);
+                    state_of(g)->count.rejected);
 }

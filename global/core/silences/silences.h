@@ -14,9 +14,9 @@
 #define GLOBAL_SILENCE_KEY "silence/"
 #define GLOBAL_SILENCES_MAX 5000 /* Maximum number of silences, including expired ones. */
 #define GLOBAL_SILENCE_BYTES_MAX KIB(16)
-#define GLOBAL_SILENCE_TEXT_MAX KIB(32) /* Maximum size of one silence when encoded as JSON. */
+#define GLOBAL_SILENCE_JSON_MAX KIB(32) /* Maximum size of one silence when encoded as JSON. */
 /* How long expired silences are kept. Alertmanager uses the same period. */
-#define GLOBAL_SILENCES_KEPT_MS (5 * MS_PER_DAY)
+#define GLOBAL_SILENCES_RETENTION_MS (5 * MS_PER_DAY)
 
 struct global;
 struct mirror_kind;
@@ -36,7 +36,7 @@ void global_silences_metrics(const struct global *g, struct metrics *m);
  * silence is expired again if it cannot be stored. */
 struct silence_set *global_silences_set(const struct global *g);
 struct rand *global_silences_rand(const struct global *g);
-/* Returns whether the silence's JSON encoding would exceed GLOBAL_SILENCE_TEXT_MAX. */
+/* Returns whether the silence's JSON encoding would exceed GLOBAL_SILENCE_JSON_MAX. */
 bool global_silence_too_large(const struct silence *s);
 /* Returns whether the edges apply the silence to the same alerts as this node. They do not if its
  * matcher sets exceed the limits in edge_matchers.h or silence_scope.h. */
