@@ -21,7 +21,8 @@
 
 struct heartbeat {
     uint64_t epoch, high, firing;
-    int64_t wall_ms, corrected_ms; /* Both are 0 if the edge is too old to report its clock. */
+    /* Both are 0 if the edge runs an older version that does not report its clock. */
+    int64_t wall_ms, corrected_ms;
     bool settled;
     struct str boot, holder, granter;
     struct {

@@ -185,7 +185,7 @@ static void add_result(struct gap_scan *l, const struct found *new)
 static void scan_team(struct global *g, struct gap_scan *l, const struct team *t)
 {
     struct interval_zones zones = zones_of_templates(&node_context(g)->zones);
-    /* Preset `wakes` to skip computing it, because it is not needed here. */
+    /* `wakes` is not needed here, and setting it in advance skips its computation. */
     struct reach r = {.wakes = true};
     struct found found = {.team = t};
     struct gaps gaps;

@@ -19,7 +19,9 @@ struct uncovered;
 struct uncovered *uncovered_new(void);
 void uncovered_free(struct global *g);
 
-void uncovered_start(struct global *g); /* Call this after the incidents have been restored. */
+/* Finds the open gap incidents and schedules the first scan. Call it after the incidents have been
+ * restored. */
+void uncovered_start(struct global *g);
 /* Restarts the scan. Call it after the configuration or an override has changed, before the next
  * run. */
 void uncovered_changed(struct global *g);

@@ -360,7 +360,7 @@ static void handle_expired(struct global *g, struct out *out)
     const struct silence_ids *changed = &state_of(g)->changed;
 
     for (size_t i = 0, n = changed->n; i < n; i++) {
-        /* Fix the count up front, because the loop appends to the list. */
+        /* Read the count only once, because the loop appends to the list. */
         struct str id = arena_str(out_arena(out), str_from(changed->v[i].id));
         const struct silence *s = silence_set_find(state_of(g)->set, id);
         struct silence next;
