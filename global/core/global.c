@@ -69,7 +69,8 @@
 #include <assert.h>
 #include <stdio.h>
 
-#define STOOD_STILL_MS (10 * MS_PER_S) /* beyond the wake-up that was asked for */
+/* If an engine step runs this much later than the requested wake-up, the process was stalled. */
+#define STOOD_STILL_MS (10 * MS_PER_S)
 
 static struct global *from_engine(struct engine *e)
 {
@@ -223,7 +224,7 @@ static void on_stored(struct global *g, uint64_t txn, enum store_result result, 
     mirrors_on_stored(g, out);
 }
 
-/* Offers the result to each module that sends, until one of them recognizes it. */
+/* Passes a delivery result to each module that sends requests, until one of them recognizes it. */
 static void on_delivered(struct global *g, const struct engine_delivery *d, struct out *out)
 {
     if (!global_snitch_delivered(g, d, out) && !pagerduty_delivered(g, d, out))
@@ -241,20 +242,20 @@ static void on_gone(struct global *g, uint64_t request_id)
     overview_members_gone(g, request_id);
 }
 
-/* ---- the step ---- */
+/* ---- the engine step ---- */
 
-/* What the last step has left, and what is due by now: a term that has lapsed must not serve the
- * input. */
+/* Cleans up after the previous engine step and runs expired timers. This comes before the input is
+ * handled, so that the input is never processed under an expired term of paging duty. */
 static void begin_step(struct global *g, struct now now, struct out *out)
 {
     g->context.now = now;
     g->context.now.wall_ms += clocks_corrected_ms(g);
-    release_retired(g); /* the last step's output has been carried out */
+    release_retired(g); /* The previous step's output has been processed by now. */
     global_cluster_begin(g, out);
     if (!g->context.started)
         return;
-    if (g->context.now.mono_ms - g->wake_mono_ms >
-        STOOD_STILL_MS) { /* it was we who heard nobody */
+    /* This process was stalled, so restart the silence timers instead of blaming the senders. */
+    if (g->context.now.mono_ms - g->wake_mono_ms > STOOD_STILL_MS) {
         sites_watch_all(g);
         global_monitors_give_time(g);
         global_peers_give_time(g);
@@ -264,19 +265,20 @@ static void begin_step(struct global *g, struct now now, struct out *out)
     mirrors_tick(g, out);
 }
 
-/* What comes besides the input: the rest of long batches, the acks and claims of other nodes, heard
- * before this one claims the same step, and what it watches itself. */
+/* Runs the background work, which includes the remaining slices of large batches, cluster messages
+ * and health checks. Acks and claims from other nodes are received here, before this node could
+ * claim the same escalation step. */
 static int64_t run_others(struct global *g, struct out *out)
 {
     int64_t wake = ingest_run(g, out);
 
-    /* Before pages run: it may end their wait for answers. */
+    /* This must run before the outboxes, because it may stop the wait for responses to pages. */
     if (g->context.stopping && !g->context.handed_over)
         wake = min_i64(wake, hand_over(g, out));
     global_cluster_run(g, out);
     wake = min_i64(wake, members_tick(g, out));
     wake = min_i64(wake, unreachable_run(g, out));
-    /* These open incidents of their own. */
+    /* These checks can open system incidents. */
     wake = min_i64(wake, global_monitors_run(g, out));
     wake = min_i64(wake, global_peers_watch(g, out));
     wake = min_i64(wake, clocks_run(g, out));
@@ -284,8 +286,8 @@ static int64_t run_others(struct global *g, struct out *out)
     return min_i64(wake, full_run(g, out));
 }
 
-/* What people did, whom they silence, who owns what, and what is forgotten: before any step is
- * claimed by it. */
+/* Applies user changes, silences, owner changes and retention. These must take effect before any
+ * escalation step is claimed. */
 static int64_t run_decisions(struct global *g, struct out *out)
 {
     int64_t wake;
@@ -310,12 +312,12 @@ static int64_t run_incidents(struct global *g, struct out *out)
     responders_tick(g);
     pace_tick(g);
     incidents_escalate(g, out);
-    /* Before pages leave: a claim's row has to be in this step's transaction, as its pages wait for
-     * that. */
+    /* Flush before sending pages. Pages wait for this engine step's transaction, so it must contain
+     * the row that records their claim. */
     incidents_flush(g, out);
     outboxes_run(g, out);
     wake = min_i64(wake, incidents_review_restored(g));
-    incidents_flush(g, out); /* what a page's end changed */
+    incidents_flush(g, out); /* Write the changes caused by pages that have just finished. */
     wake = min_i64(wake, pending_writes_confirm(g, out));
     wake = min_i64(wake, responders_next_ms(g));
     wake = min_i64(wake, pagerduty_lookups_step(g, out));
@@ -324,26 +326,26 @@ static int64_t run_incidents(struct global *g, struct out *out)
     return min_i64(wake, outboxes_next_ms(g));
 }
 
-/* What others are told of the step: a snitch outside, the other nodes, and those who wait for an
- * answer. */
+/* Reports the results of the engine step to the external snitch, the other nodes and waiting
+ * clients. */
 static int64_t end_step(struct global *g, struct out *out)
 {
     int64_t wake = global_snitch_run(g, out);
 
     wake = min_i64(wake, global_cluster_end(g, out));
     mirrors_end_step(g, out);
-    /* Last: a reply waits for the transaction of this step, and only now it is known whether there
-     * is one. */
+    /* Replies come last because they wait for this step's transaction, and only at this point is it
+     * known whether there is one. */
     for (size_t i = 0; i < g->replies.n; i++)
         deferred_reply(g->context.deferred, out, global_txn(g, out), &g->replies.v[i]);
     g->replies.n = 0;
     many_collect(g, out);
-    /* What begin_step does when its time has come. */
+    /* Wake up in time for the timers that begin_step runs. */
     return min_i64(wake, streams_next_ms(g));
 }
 
-/* What happens at a global node, once for each input. Whatever can end or change an incident comes
- * before run_incidents, which claims steps and pages: no page can be taken back. */
+/* Processes one input. Everything that can resolve or change an incident runs before run_incidents,
+ * which claims escalation steps and sends pages, because a page cannot be recalled. */
 static int64_t step(struct engine *e, const struct engine_input *in, struct out *out)
 {
     struct global *g = from_engine(e);
@@ -395,7 +397,7 @@ static int64_t step(struct engine *e, const struct engine_input *in, struct out 
     case ENGINE_CLUSTER:
         global_cluster_input(g, &in->cluster);
         break;
-    case ENGINE_IMPORT: /* an edge's */
+    case ENGINE_IMPORT: /* Only edges handle this input. */
     case ENGINE_TICK:
         break;
     }
@@ -408,7 +410,7 @@ static int64_t step(struct engine *e, const struct engine_input *in, struct out 
     return wake;
 }
 
-/* ---- assembly ---- */
+/* ---- construction and destruction ---- */
 
 static const struct global_events events = {
     .on_full = incident_on_full,
@@ -476,7 +478,8 @@ static void new_modules(struct global *g, const struct global_options *options)
     g->alerts_view = alerts_view_new();
 }
 
-/* A module may use those that are freed after it. */
+/* Frees the modules. The order matters, because a module's cleanup may use the modules that are
+ * freed after it. */
 static void free_modules(struct global *g)
 {
     incident_free_all(g);
@@ -539,7 +542,8 @@ static void free_global(struct engine *e)
 
 static uint64_t digest(const struct engine *e)
 {
-    return global_digest((const struct global *)(const void *)e); /* e is its first member */
+    /* The engine is the first member of struct global. */
+    return global_digest((const struct global *)(const void *)e);
 }
 
 static const struct engine_ops ops = {.step = step, .free = free_global, .digest = digest};

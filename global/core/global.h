@@ -1,9 +1,12 @@
-/* tocsin-global's deciding part. Daemon and simulator use it through common/core/engine/engine.h.
+/* The engine of tocsin-global, which makes all decisions and performs no I/O. The daemon and the
+ * simulator drive it through common/core/engine/engine.h.
  *
- * Inputs it expects, in order: ENGINE_CONFIG, ENGINE_RESTORE for each row, ENGINE_START, then
- * anything. LISTENER_FEDERATION speaks docs/formats/federation.md, LISTENER_WEB the API. After
- * ENGINE_STOP it starts no page, answers heartbeats with `released` and ends long polls; the daemon
- * may go once the edges had a heartbeat's time to hear it. */
+ * It expects ENGINE_CONFIG first, then ENGINE_RESTORE for each row, then ENGINE_START, and then any
+ * other input. LISTENER_FEDERATION serves the protocol in docs/formats/federation.md, and
+ * LISTENER_WEB serves the API.
+ *
+ * After ENGINE_STOP, it sends no new pages, answers heartbeats with `released` and completes the
+ * long polls. The daemon may exit once the edges have had one heartbeat interval to learn this. */
 #pragma once
 
 #include "common/core/engine/cluster_driver.h"
@@ -12,17 +15,18 @@
 
 struct aws_environment;
 
-struct global_options {       /* copied */
-    const char *node;         /* as in this node's certificate */
-    const char *external_url; /* of the web listener, for links and 421 answers */
+struct global_options {       /* global_new copies these options. */
+    const char *node;         /* The node's name, as in its certificate. */
+    const char *external_url; /* Public URL of the web listener, used in links and 421 responses. */
     const char *version;
-    const char *host;                  /* this machine's name, for Message-Id */
-    struct template_zones zones;       /* the tz database; without it every location is UTC */
-    const struct aws_environment *aws; /* NULL: none; outlives the engine */
+    const char *host;            /* This machine's host name, used in Message-Id headers. */
+    struct template_zones zones; /* The time zone database. Without it, every location is UTC. */
+    const struct aws_environment *aws; /* May be NULL. Otherwise it must outlive the engine. */
     struct global_limits limits;
-    struct cluster_options cluster; /* of the global nodes; name "": none. The engine sets seed,
-                                 expected, local_state */
+    /* Options for the cluster of global nodes. An empty name disables the cluster. The engine sets
+     * seed, expected and local_state itself. */
+    struct cluster_options cluster;
 };
 
-/* Released by engine_free. */
+/* Creates the engine. Free it with engine_free. */
 struct engine *global_new(const struct global_options *options);

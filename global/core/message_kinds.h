@@ -1,8 +1,8 @@
-/* The table of the kinds of message that a global node sends to receivers. To add a kind, define
- * its struct outbox_kind in a new file and add a row in message_kinds.c. */
+/* Lists the kinds of messages that a global node sends to receivers. To add a kind, define its
+ * struct outbox_kind in a new file and add an entry in message_kinds.c. */
 #pragma once
 
 struct outbox_kind;
 
-/* Within a step, messages are sent in this order. The list ends with NULL. */
+/* Within an engine step, messages are sent in this order. The list is terminated by NULL. */
 extern const struct outbox_kind *const global_message_kinds[];

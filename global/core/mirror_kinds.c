@@ -8,8 +8,8 @@
 #include "global/core/replication/node_status.h"
 #include "global/core/silences/silences.h"
 
-/* The kinds are started and stepped in this order. A mirror belongs to the first kind that matches
- * its name. docs/formats/federation.md specifies the bodies. */
+/* The `start` and `step` callbacks of the kinds run in this order. A mirror belongs to the first
+ * kind that matches its name. docs/formats/federation.md specifies the mirror bodies. */
 const struct mirror_kind *const mirror_kinds[] = {
     &override_mirror_kind,
     &silence_mirror_kind,
@@ -17,6 +17,7 @@ const struct mirror_kind *const mirror_kinds[] = {
     &node_status_mirror_kind,
     &action_mirror_kind,
     &timeline_mirror_kind,
-    &incident_mirror_kind, /* This row must be last, because its empty prefix matches every name. */
+    /* This entry must be last, because its empty prefix matches every name. */
+    &incident_mirror_kind,
     NULL,
 };

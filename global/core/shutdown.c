@@ -16,7 +16,7 @@ static int64_t answers_until(const struct global *g)
     return g->stop_mono_ms + HAND_OVER_MS;
 }
 
-/* Is there anything of ours that the other nodes could not hear yet? */
+/* Returns whether this node has changes that are not yet available to the other nodes. */
 static bool is_unsent(const struct global *g)
 {
     const struct mirror *last = mirror_own_last(g);
@@ -25,7 +25,8 @@ static bool is_unsent(const struct global *g)
            (last != NULL && last->pending);
 }
 
-/* An edge that grants us hears of the end by the answer to its poll: that has to be there. */
+/* Returns whether an edge that grants paging duty to this node has no long poll open. The edge
+ * learns of the shutdown from the response to its poll, so the node must wait for one. */
 static bool is_unheard(const struct global *g)
 {
     for (const struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
@@ -35,12 +36,14 @@ static bool is_unheard(const struct global *g)
     return false;
 }
 
-/* Whether there is a reason to stay, with time left for it. */
+/* Returns whether the node must keep waiting before it releases paging duty. Each wait has a
+ * deadline. */
 static bool must_stay(struct global *g)
 {
     if (pages_in_flight(g) && !g->context.answers_over) {
-        g->context.answers_over =
-            g->context.now.mono_ms >= answers_until(g); /* in this step pages.c marks them */
+        /* Once this is set, paging/pages.c marks the pages in flight as possibly delivered, later
+         * in this engine step. */
+        g->context.answers_over = g->context.now.mono_ms >= answers_until(g);
         return true;
     }
     if (g->send_until_mono_ms == 0)

@@ -1,16 +1,20 @@
-/* An orderly stop. Nothing leaves any more, and what is on its way to a receiver gets HAND_OVER_MS
- * for its answer. Only when the other nodes can know what has come of it is paging duty given up:
- * else the next one would send it again. What is still open then goes over as a page that may have
- * arrived. */
+/* Implements graceful shutdown.
+ *
+ * The node sends no new pages, and waits up to HAND_OVER_MS for responses to the pages in flight.
+ * It releases paging duty only after their results are available to the other nodes, because the
+ * next paging node would otherwise send them again. A page that still has no response is handed
+ * over as possibly delivered. */
 #pragma once
 
 #include "common/base/base.h"
 
 #define HAND_OVER_MS (8 * MS_PER_S)
-#define HAND_OVER_SEND_MS MS_PER_S /* for the last message: a disk that hangs holds up no stop */
+/* Time limit for sending the final mirrors, so that a hung disk cannot block the shutdown. */
+#define HAND_OVER_SEND_MS MS_PER_S
 
 struct global;
 struct out;
 
-/* In each step of a node that stops, until `handed_over` is set; the next wake-up (mono). */
+/* Advances the shutdown. Call it in every engine step while the node is stopping, until
+ * `handed_over` is set. Returns the next wake-up time on the monotonic clock. */
 int64_t hand_over(struct global *g, struct out *out);

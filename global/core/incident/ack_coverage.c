@@ -14,7 +14,7 @@
 #include "global/core/sites/members.h"
 #include "global/core/sites/stream_cursors.h"
 
-/* ---- what is covered ---- */
+/* ---- coverage ---- */
 
 bool new_alerts_covers_all(const struct incident *i, const struct ack *a)
 {
@@ -50,7 +50,8 @@ static void count(struct global *g, struct incident *i, struct member *m)
         i->new_alerts.since_mono_ms = node_now(g).mono_ms;
 }
 
-/* What one edge of a site has told, and an ack covers, is the same alert at the others. */
+/* Extends the coverage of `m` to the members that represent the same alert at the site's other
+ * edges. */
 static void cover_same(struct global *g, struct incident *i, const struct member *m)
 {
     const struct stream *s;
@@ -165,7 +166,7 @@ bool new_alerts_merge_ack(struct ack *a, const struct ack *said)
     return true;
 }
 
-/* ---- when ---- */
+/* ---- laps for new alerts ---- */
 
 static int64_t apart_ms(unsigned rounds)
 {
@@ -176,7 +177,8 @@ static int64_t apart_ms(unsigned rounds)
     return min_i64(ms, NEW_ALERTS_APART_MS_MAX);
 }
 
-/* What is worse than anything that was paged does not wait for the last lap's sake. */
+/* The minimum interval between laps does not apply if the incident has become more severe than in
+ * any earlier page. */
 int64_t new_alerts_due_mono(const struct global *g, const struct incident *i)
 {
     int64_t due = i->new_alerts.since_mono_ms + NEW_ALERTS_GATHER_MS;
@@ -205,8 +207,8 @@ void new_alerts_merge(const struct global *g, struct incident *i, uint64_t round
                                                             apart_ms(i->new_alerts.rounds));
 }
 
-/* Every node has to find the same one. One that was taken back counts when no other is left: its
- * user may be being paged. */
+/* Returns the most recent ack, using an order that is the same on every node. A revoked ack is
+ * returned only if no active ack is left, because its user may still be receiving pages. */
 static const struct ack *last_ack(const struct incident *i)
 {
     const struct ack *last = NULL;
@@ -227,7 +229,7 @@ const struct person *new_alerts_last_acker(const struct global *g, const struct 
     return last != NULL ? global_config_find_user(node_config(g), str_from(last->user)) : NULL;
 }
 
-/* On call at that time, by any of the schedules. */
+/* Returns whether any of the schedules in `by` has the person on call at `wall_ms`. */
 static bool was_on_call(const struct global *g, const struct reach *by, const struct person *p,
                         int64_t wall_ms, struct arena *a)
 {
@@ -251,7 +253,7 @@ const struct person *new_alerts_acker(const struct global *g, const struct incid
         return NULL;
     a = arena_new(0);
     reach_add_policy(&by, i->team);
-    reach_add_policy(&by, node_config(g)->root); /* which follows it */
+    reach_add_policy(&by, node_config(g)->root); /* Root's policy runs after the team's policy. */
     relieved = was_on_call(g, &by, p, last_ack(i)->at_wall_ms, a) &&
                !was_on_call(g, &by, p, node_now(g).wall_ms, a);
     reach_clear(&by);

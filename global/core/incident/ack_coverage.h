@@ -1,18 +1,22 @@
-/* New alerts in an acknowledged incident. An ack covers the alerts that its node knew, and those
- * that people had been paged for: an alert is (site, fingerprint), and stays covered while the
- * incident is open. What no ack covers is gathered for NEW_ALERTS_GATHER_MS; then a lap begins
- * (escalate.c), unless the last such lap began a short while ago: whoever has acknowledged is
- * paged, in a round of their own, then the policy is begun anew. An ack that was given in an
- * earlier lap holds again when what is new has ended.
+/* Decides which alerts an acknowledgement (ack) covers, and when new alerts in an acknowledged
+ * incident page again.
  *
- * Acks of nodes that recorded no positions cover everything, and so do all where the rule says so.
- */
+ * An ack covers the alerts that the accepting node had received, and the alerts that people had
+ * already been paged for. An alert is identified by (site, fingerprint), and stays covered for as
+ * long as the incident is open. An ack that has no recorded stream positions covers every alert,
+ * and so does any ack if the rule sets `ack_covers: incident`.
+ *
+ * Alerts that no ack covers are collected for NEW_ALERTS_GATHER_MS. Then paging/escalate.c starts a
+ * new lap, unless the previous lap for new alerts was too recent. The first round of that lap pages
+ * only the user who acknowledged, and then the policy restarts. Once the new alerts have resolved,
+ * an ack from an earlier lap applies again. */
 #pragma once
 
 #include "common/base/base.h"
 
 #define NEW_ALERTS_GATHER_MS (30 * MS_PER_S)
-#define NEW_ALERTS_APART_MS (5 * MS_PER_MIN) /* doubles with each lap */
+/* Minimum interval between laps for new alerts. It doubles with each lap. */
+#define NEW_ALERTS_APART_MS (5 * MS_PER_MIN)
 #define NEW_ALERTS_APART_MS_MAX (60 * MS_PER_MIN)
 
 struct ack;
@@ -22,41 +26,52 @@ struct member;
 struct person;
 struct stream;
 
-/* m has come to i. */
+/* Determines whether an ack covers member `m`, which has just joined incident `i`. */
 void new_alerts_join(struct global *g, struct incident *i, struct member *m);
-void new_alerts_leave(struct member *m); /* … goes from its incident */
-/* m fires or does so no longer, or is suppressed. */
+/* Clears the member's coverage state. Call it before the member leaves its incident. */
+void new_alerts_leave(struct member *m);
+/* Updates the incident's count of uncovered alerts after the member has started or stopped firing,
+ * or its suppression has changed. */
 void new_alerts_note(struct global *g, struct member *m);
-/* The incident's acks, or its rule, have changed. */
+/* Recomputes the coverage of all members. Call it when the incident's acks or its rule have
+ * changed. */
 void new_alerts_review(struct global *g, struct incident *i);
-/* The ack is taken here and now. */
+/* Sets the coverage of an ack that this node is accepting now. It covers all alerts that this node
+ * has received for the incident. */
 void new_alerts_cover(const struct incident *i, struct ack *a);
-/* It was given elsewhere, a while ago: for what people had been paged for. */
+/* Limits the coverage of an ack to the alerts that people have been paged for. Use it for an ack
+ * that was given elsewhere some time ago, because its user has not seen newer alerts. */
 void new_alerts_cover_paged(const struct incident *i, struct ack *a);
 
-/* Another node tells of the ack; false: that is no news. One that says nothing of what it covers
- * never replaces one that does. */
+/* Merges another node's copy of an ack into `a`, and returns whether `a` changed. A copy without
+ * recorded coverage never overrides one that has it. */
 bool new_alerts_merge_ack(struct ack *a, const struct ack *said);
 
-/* Whatever joins the incident. */
+/* Returns whether the ack covers every alert of the incident, including alerts that join later. */
 bool new_alerts_covers_all(const struct incident *i, const struct ack *a);
 
-/* When the next lap begins for what is new, TIME_NEVER: there is nothing. */
+/* Returns when the next lap for uncovered alerts is due, or TIME_NEVER if there are no such
+ * alerts. */
 int64_t new_alerts_due_mono(const struct global *g, const struct incident *i);
-/* It does, claimed here. */
+/* Records that this node is starting a lap for uncovered alerts. */
 void new_alerts_begin(struct global *g, struct incident *i);
-/* Another node tells of that many laps for new alerts, the last one at that time by its clock. */
+/* Merges another node's count of laps for uncovered alerts. `wall_ms` is when the last of these
+ * laps began, by that node's clock. */
 void new_alerts_merge(const struct global *g, struct incident *i, uint64_t rounds, int64_t wall_ms);
-/* Whom a lap begins with: the user who has acknowledged last. NULL: global.yml has no such user, so
- * the policy is all there is; or they were on call, and their shift has ended since. Then whoever
- * has taken over is woken, and not who has gone to bed. */
+/* Returns the user to page first for new alerts, which is the user who acknowledged last. Returns
+ * NULL if the lap should start directly with the policy. That is the case if global.yml has no such
+ * user, or if the user was on call when acknowledging and the shift has since ended, so that the
+ * current on-call engineer is woken instead. */
 const struct person *new_alerts_acker(const struct global *g, const struct incident *i);
-/* The same once the lap has begun, whatever shift ends meanwhile. */
+/* Returns the user who acknowledged last, or NULL if there is no such user. It ignores shift
+ * changes, so use it once the lap for new alerts has begun. */
 const struct person *new_alerts_last_acker(const struct global *g, const struct incident *i);
-/* Alerts, each once, that fire and that no ack covers. */
+/* Returns the number of firing alerts that no ack covers. An alert that several edges of a site
+ * report counts once. */
 size_t new_alerts_count(const struct global *g, const struct incident *i);
 
-/* m's stream is forgotten next. What people know of m they know of that episode of `heir`, which
- * goes on with the same alert. */
+/* Transfers the state of member `m` to the given episode of stream `heir`, which continues the same
+ * alert. If `m` was acknowledged or paged for, that episode counts as acknowledged or paged for
+ * too. Called just before the stream of `m` is evicted. */
 void incident_on_heir(struct global *g, struct member *m, const struct stream *heir, uint64_t epoch,
                       uint64_t episode);

@@ -8,7 +8,7 @@
 #include "global/core/sites/members.h"
 #include "global/core/sites/stream_cursors.h"
 
-/* It was given when the alert fired as it does now. */
+/* Returns whether the ack was given during the current firing of `m`. */
 static bool is_since(const struct ack *a, const struct member *m)
 {
     return a->bounded && known_has(&a->known, m->stream->uuid, m->s.epoch, m->s.episode);

@@ -1,7 +1,11 @@
-/* Acks and alerts that fire again: one that was given before the incident's end holds for another
- * reopen_window (common/core/escalation/reopen.h, escalate.c). Whether it was is not always what
- * this node has seen: after a cut one edge of the site tells of an end, and of the new beginning,
- * before another one does, and the ack of an edge may come with a beginning that it is for. */
+/* Decides which acks predate the last resolution of an incident that is firing again. Such an ack
+ * is marked `outlived` and lasts for only one more reopen_window (see
+ * common/core/escalation/reopen.h and paging/escalate.c).
+ *
+ * The order in which this node receives updates is not enough to decide this. After a network
+ * partition, one edge of a site may report both the resolution and the new firing before another
+ * edge reports either. An ack from an edge may also arrive together with the new firing that it was
+ * given for. */
 #pragma once
 
 #include "common/base/base.h"
@@ -10,7 +14,9 @@ struct global;
 struct incident;
 struct member;
 
-/* The incident was over, and m has it go on. */
+/* Marks the acks as outlived after member `m` has reopened the incident, except those that were
+ * given for the current firing of `m`. */
 void ack_again_reopened(struct incident *i, const struct member *m);
-/* An end is told late: was the incident over before all that fires? */
+/* Handles a resolution that is reported late. If it shows that the incident was resolved before all
+ * of its firing alerts began, marks the acks from before that pause as outlived. */
 void ack_again_review(struct global *g, struct incident *i);

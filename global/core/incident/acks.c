@@ -29,8 +29,8 @@ void comment_set(char **to, struct str comment)
     *to = comment.n > 0 ? xstrndup(comment.p, comment.n) : NULL;
 }
 
-/* A revoked one may go: whoever was notified of it was notified of its end, or will be by another
- * node. */
+/* Removes one revoked ack to make room. This is safe because anyone who was notified of the ack has
+ * also been notified of its revocation, or will be by another node. */
 static void forget_revoked(struct incident *i)
 {
     for (size_t n = 0; n < i->acks.n; n++) {
@@ -48,8 +48,9 @@ int ack_cmp(int64_t at_wall_ms, struct str id, const struct ack *b)
                                        : str_cmp(id, str_from(b->id));
 }
 
-/* All hold. The oldest one goes, and the next covers what it did; all nodes keep the same ones.
- * False: the new one is older than those. */
+/* Makes room in a list that is full of active acks. Removes the oldest ack and adds its coverage to
+ * another one, so all nodes keep the same acks. Returns false, and removes nothing, if the new ack
+ * is older than all existing ones. */
 static bool fold_oldest(struct incident *i, struct str id, int64_t at_wall_ms)
 {
     size_t oldest = 0, next;

@@ -54,7 +54,8 @@ static const struct json_field fields[] = {
 
 static const struct {
     const char *word;
-    int64_t repeats_ms; /* the same by the same user within is that one */
+    /* Within this time, an identical action by the same user counts as a duplicate. */
+    int64_t repeats_ms;
 } kinds[DEED_KINDS] = {
     [DEED_NOTE] = {"note", 30 * MS_PER_S},
     [DEED_ESCALATED] = {"escalated", 10 * MS_PER_S},
@@ -67,7 +68,8 @@ const char *deed_word(enum deed_kind kind)
     return kinds[kind].word;
 }
 
-static enum deed_kind kind_of(const struct deed *d) /* DEED_KINDS: a later version's */
+/* Returns the action's kind, or DEED_KINDS for a kind that only a newer version knows. */
+static enum deed_kind kind_of(const struct deed *d)
 {
     enum deed_kind k = 0;
 
@@ -90,7 +92,7 @@ static struct str name_of(const struct incident *i, struct arena *a)
     return mirror_name(&action_mirror_kind, incident_id(i), a);
 }
 
-/* ---- the list ---- */
+/* ---- the list of actions ---- */
 
 static int compare(const struct deed *a, const struct deed *b)
 {
@@ -98,7 +100,8 @@ static int compare(const struct deed *a, const struct deed *b)
                                           : strcmp(a->id, b->id);
 }
 
-/* Whoever is paged by a deed would be forgotten with it. */
+/* Returns the index of the action to evict. It prefers the oldest action that pages no one, because
+ * evicting a request for responders would also cancel its pages. */
 static size_t find_victim(const struct incident *i)
 {
     for (size_t n = 0; n < i->deeds.n; n++) {
@@ -108,7 +111,8 @@ static size_t find_victim(const struct incident *i)
     return 0;
 }
 
-/* False: it is there already, or there is no room for one so old. */
+/* Inserts the action in time order. Returns false if it is already in the list, or if the list is
+ * full and the action is too old to keep. */
 static bool insert(struct incident *i, const struct deed *d)
 {
     size_t at = i->deeds.n;
@@ -174,7 +178,7 @@ bool deed_do(struct global *g, struct incident *i, struct deed *d, struct out *o
     sha256_hex(text.p, text.n, hex);
     memcpy(d->id, hex, sizeof(d->id) - 1);
     d->at_wall_ms = node_now(g).wall_ms;
-    if (i->deeds.n > 0) /* whatever the clocks were */
+    if (i->deeds.n > 0) /* Sort after all known actions, even if the clocks disagree. */
         d->at_wall_ms = max_i64(d->at_wall_ms, i->deeds.v[i->deeds.n - 1].at_wall_ms + 1);
     d->heard_mono_ms = node_now(g).mono_ms;
     (void)insert(i, d);
@@ -206,9 +210,10 @@ const struct deed *deeds_wish(const struct incident *i)
     return wish;
 }
 
-/* ---- the register ---- */
+/* ---- replication ---- */
 
-/* Edges keep what is `resolved` no longer than they have to. */
+/* Writes the mirror body with the actions from index `first` on. The body includes the incident's
+ * state, so that edges can expire the mirror once the incident is resolved. */
 static void write_body(struct json_writer *w, const struct incident *i, size_t first)
 {
     JSON_PUT(w, KV("state", i->resolved ? STR("resolved") : STR("open")));
@@ -227,7 +232,9 @@ void deeds_tell(struct global *g, const struct incident *i, struct out *out)
 {
     bool fits = i->deeds.n == 0;
 
-    for (size_t first = 0; !fits; first++) { /* only texts full of quotes need so much */
+    for (size_t first = 0; !fits; first++) {
+        /* Omit the oldest actions until the body fits. Only texts with many escaped characters can
+         * overflow it. */
         struct json_writer w;
         struct buf b;
 
@@ -271,7 +278,8 @@ static bool merge_list(struct global *g, struct incident *i, struct json_object 
             continue;
         }
         d.heard_mono_ms = node_now(g).mono_ms;
-        if (shown) /* by the process before */
+        /* The action was received before the restart, so estimate its age from the wall clock. */
+        if (shown)
             d.heard_mono_ms -= max_i64(0, node_now(g).wall_ms - d.at_wall_ms);
         if (!insert(i, &d)) {
             news |= note_paged(i, &d);
@@ -300,7 +308,8 @@ static int64_t ended_wall_ms(struct str body)
     return json_view_parse_object(body, a, &o, NULL) == 0 ? mirror_read_end(o) : 0;
 }
 
-/* News marks the incident as changed, and deeds_tell publishes it at the end of the step. */
+/* Merges the actions in a mirror. Any change marks the incident as changed, so deeds_tell publishes
+ * the result at the end of the engine step. */
 static enum merge_result merge(struct global *g, const struct mirror_update *u, struct out *out)
 {
     struct incident *i = incident_get(g, u->id);
@@ -312,7 +321,8 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u, 
     return u->replayed ? MERGE_IGNORED : MERGE_UNCHANGED;
 }
 
-/* If the incident has not come back yet, the body is stored as it is, for deeds_join. */
+/* Republishes this node's mirror after a database loss. If the incident has not been recreated yet,
+ * the body is stored unchanged so that deeds_join can merge it later. */
 static void republish(struct global *g, const struct mirror_update *u, struct out *out)
 {
     struct incident *i = incident_get(g, u->id);

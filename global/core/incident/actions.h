@@ -1,10 +1,13 @@
-/* What people do to an incident, besides acks and resolves: notes, as edges on standby take them,
- * the next step at once, more people to be paged, another team or user. Any node takes such a deed
- * and all have it. It never changes, but for `paged`, `told` and `answered`.
+/* Records and replicates user actions on an incident, other than acknowledging and resolving. The
+ * actions are adding a note (which edges on standby also accept), escalating to the next step,
+ * adding a responder, and reassigning to another team or user.
  *
- * A node tells all deeds of an incident that it knows in one register like the incident's position
- * (mirrors.h), under the name "deeds/ID": it travels and is stored as those are. What two nodes say
- * adds up. */
+ * Any node can accept an action, and it is replicated to all nodes. An action is immutable, except
+ * for its flags `paged`, `told` and `answered`.
+ *
+ * Each node publishes all actions that it knows for an incident in one mirror named "deeds/ID",
+ * which is stored and replicated like the incident's own mirror (replication/mirrors.h). Merging
+ * two such mirrors takes the union of their actions. */
 #pragma once
 
 #include "common/base/str.h"
@@ -14,9 +17,12 @@
 #include <stdint.h>
 
 #define DEEDS_KEY "deeds/"
-#define DEEDS_MAX 40       /* of an incident; then the oldest goes, but from timelines */
-#define DEED_TEXT_MAX 1000 /* as at an edge */
-#define DEED_ACK_N 16      /* of an ack's id */
+/* Maximum number of actions per incident. Older actions are dropped, but stay in the timeline. */
+#define DEEDS_MAX 40
+/* Maximum bytes in an action's text. Edges apply the same limit to notes. */
+#define DEED_TEXT_MAX 1000
+/* Number of leading characters of an ack's ID that an action stores in `acks`. */
+#define DEED_ACK_N 16
 
 struct global;
 struct incident;
@@ -28,26 +34,30 @@ enum deed_kind { DEED_NOTE, DEED_ESCALATED, DEED_RESPONDER, DEED_REASSIGNED, DEE
 
 struct deed {
     char id[17];
-    char what[16]; /* deed_word of its kind */
+    char what[16]; /* Name of the action's kind, as returned by deed_word. */
     char by[129], text[DEED_TEXT_MAX + 1];
     int64_t at_wall_ms;
-    int64_t heard_mono_ms; /* when this process did */
+    int64_t heard_mono_ms; /* When this process accepted or received the action. */
     struct {
         unsigned lap, phase, round;
         int step;
-    } at; /* DEED_ESCALATED, DEED_REASSIGNED: they speak of what follows this step */
+    } at; /* Escalation position when the action was taken. DEED_ESCALATED and DEED_REASSIGNED
+             affect only the step that follows this position. */
 
-    /* DEED_RESPONDER, DEED_REASSIGNED (responders.h) */
-    char whom[9]; /* user, schedule, team */
+    /* The remaining members describe whom to page for DEED_RESPONDER and DEED_REASSIGNED. See
+     * paging/responders.h. */
+    char whom[9]; /* What `name` refers to: "user", "schedule" or "team". */
     char name[129];
     unsigned n;
-    bool paged;    /* the node that pages has made their marks */
-    bool told;     /* another one has, so that an older version hears of them */
+    bool paged; /* The paging node has scheduled the pages for the requested people. */
+    /* A node other than the paging node has scheduled the pages, so that a paging node that runs an
+     * older version receives them in the incident's mirror. */
+    bool told;
     bool answered; /* One of the requested people has acknowledged. */
     char acks[64 * DEED_ACK_N + 1];
 };
 
-struct deeds { /* oldest first */
+struct deeds { /* Sorted from oldest to newest. */
     struct deed *v;
     size_t n, cap;
 };
@@ -59,27 +69,30 @@ extern const struct mirror_kind action_mirror_kind;
 uint64_t actions_next_number(struct global *g);
 
 const char *deed_word(enum deed_kind kind);
-const struct deed *deed_find(const struct incident *i, struct str id); /* NULL */
+/* Returns the action with this ID, or NULL. */
+const struct deed *deed_find(const struct incident *i, struct str id);
 
-/* Completes d, which has what, by and text, and has it in force. Whoever asks again soon adds
- * nothing: *d is that one then, and it is false. */
+/* Records a new action. The caller sets `what`, `by` and `text`, and this function fills in the ID
+ * and the times. If the same user has just taken an identical action, it copies that action to *d
+ * and returns false without adding anything. */
 bool deed_do(struct global *g, struct incident *i, struct deed *d, struct out *out);
 
 bool deed_is(const struct deed *d, enum deed_kind kind);
-/* As it stands in a timeline. */
+/* Returns the timeline entry that describes the action. */
 struct new_entry deed_entry(const struct deed *d, struct arena *a);
 
-/* What people want last about the step that follows the present one: at once, or, as they have
- * given the incident to a user, later. NULL: nothing. */
+/* Returns the latest action that changes when the next escalation step is due, or NULL. An
+ * escalation makes the step due immediately, and a reassignment to a user postpones it. */
 const struct deed *deeds_wish(const struct incident *i);
 
-/* The register, once the incident has changed. */
+/* Publishes the mirror with the incident's actions. Call it after the incident has changed. */
 void deeds_tell(struct global *g, const struct incident *i, struct out *out);
-/* What was told of it before it existed here. */
+/* Merges the actions from mirrors that arrived before the incident existed on this node. */
 void deeds_join(struct global *g, struct incident *i, struct out *out);
 void deeds_forget(struct global *g, const struct incident *i, struct out *out);
 
-/* The deed is on this node's disk, and told: what another one asks. */
+/* Returns whether the action is stored on this node's disk and published. Another node that asks
+ * for a confirmation of the action waits for this. */
 bool deed_is_kept(const struct global *g, const struct incident *i, struct str id);
 
 void deeds_metrics(const struct global *g, struct metrics *m);

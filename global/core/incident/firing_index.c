@@ -4,7 +4,7 @@
 #include "global/core/incident/incident.h"
 #include "global/core/sites/members.h"
 
-/* Of the site among `firsts`, or where it would go. */
+/* Returns the index of the site in `firsts`, or the index at which to insert it. */
 static size_t place_of(const struct incident *i, const struct site *site)
 {
     size_t low = 0, high = i->firsts.n;

@@ -1,5 +1,5 @@
-/* The alerts that hold an incident open, site by site: of a hundred thousand from hundreds of sites
- * most questions need one of each site, or those of one. */
+/* Indexes by site the members that hold an incident open. An incident can have 100,000 members from
+ * hundreds of sites, but most queries need only one member per site, or the members of one site. */
 #pragma once
 
 #include "common/base/base.h"
@@ -10,5 +10,7 @@ struct site;
 
 void holding_set(struct incident *i, struct member *m, bool held);
 
-const struct member *holding_at(const struct incident *i, const struct site *site); /* NULL: none */
-const struct member *holding_next(const struct member *m); /* of its site; NULL: no more */
+/* Returns the site's first member that holds the incident open, or NULL if there is none. */
+const struct member *holding_at(const struct incident *i, const struct site *site);
+/* Returns the next member of the same site that holds the incident open, or NULL. */
+const struct member *holding_next(const struct member *m);

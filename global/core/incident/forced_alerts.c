@@ -12,7 +12,7 @@ static uint64_t name_of(const struct member *m)
     return standby_site_firing_id(str_from(m->stream->site->name), m->fp, m->s.starts_wall_ms);
 }
 
-/* Returns t->n if the name is not in the list. */
+/* Returns the index of the alert in the list, or t->n if it is not there. */
 static size_t find(const struct forced_alerts *t, uint64_t name)
 {
     size_t n = 0;
@@ -42,7 +42,8 @@ void forced_alerts_merge(struct forced_alerts *t, const struct forced_alerts *ot
         add(t, *name);
 }
 
-/* With anti_entropy, the edge only reports that it does not know the alert. */
+/* The reason anti_entropy does not count as resolved, because it only means that the edge does not
+ * know the alert. */
 void forced_alerts_note_end(struct incident *i, const struct member *m)
 {
     size_t at = i->forced_alerts.n > 0 ? find(&i->forced_alerts, name_of(m)) : 0;
@@ -51,8 +52,8 @@ void forced_alerts_note_end(struct incident *i, const struct member *m)
         VEC_REMOVE(&i->forced_alerts, at);
 }
 
-/* A sender may reuse startsAt. An edge that has not lost data knows whether the alert fires again,
- * so its numbering takes precedence. */
+/* A sender may reuse startsAt for a new firing. An edge that has not lost data knows whether the
+ * alert is firing again, so its episode numbers take precedence. */
 bool forced_alerts_have(const struct incident *i, const struct member *m)
 {
     const struct known *known = &i->notified_known;

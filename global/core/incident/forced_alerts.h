@@ -1,14 +1,15 @@
-/* The alerts that were firing when a person resolved an incident by force. The incident stays
- * resolved for them, even if a node that was restored from a backup reports them as new.
+/* Records the alerts that were firing when a user resolved an incident by force. The incident stays
+ * resolved for these alerts, even if a node that was restored from a backup reports them as new.
  *
- * Positions in the edges' streams (known.h) do not survive a restore, so these alerts are also
- * identified by their site, labels and startsAt. */
+ * Positions in the edges' streams (sites/stream_cursors.h) do not survive a restore, so these
+ * alerts are also identified by their site, labels and startsAt. */
 #pragma once
 
 #include "common/base/json/json.h"
 #include "common/base/json/json_view.h"
 
-#define FORCED_ALERTS_MAX 500 /* per incident; further alerts page again after a restore */
+#define FORCED_ALERTS_MAX 500 /* Limit per incident. Alerts beyond it page again after a restore. \
+                               */
 
 struct incident;
 struct member;
@@ -18,12 +19,14 @@ struct forced_alerts {
     size_t n, cap;
 };
 
-/* Adds the alerts that hold the incident open now. */
+/* Records the alerts that currently hold the incident open. */
 void forced_alerts_note(struct incident *i);
 void forced_alerts_merge(struct forced_alerts *t, const struct forced_alerts *other);
-/* Forgets the member's alert if it has really ended, so that it pages when it fires again. */
+/* Removes the member's alert from the list if it has really resolved, so that it pages when it
+ * fires again. */
 void forced_alerts_note_end(struct incident *i, const struct member *m);
-/* Returns whether the member is the same firing that the incident was resolved for. */
+/* Returns whether the member's current firing is one for which the incident was resolved by
+ * force. */
 bool forced_alerts_have(const struct incident *i, const struct member *m);
 
 void forced_alerts_write(struct json_writer *w, const struct forced_alerts *t);

@@ -18,8 +18,8 @@ struct str title_with(struct str title, const struct member *m, struct arena *a)
                          labels_get(m->s.labels, STR("name")), a);
 }
 
-/* It follows from the alert's labels and the configuration alone, so that every node finds the same
- * one without asking. */
+/* The subject depends only on the alert's labels and the configuration, so every node computes the
+ * same one without coordination. */
 struct subject subject_of(const struct global *g, const struct member *m, struct arena *a)
 {
     const struct rule *rule = rule_for(node_config(g), m->s.labels);

@@ -8,18 +8,21 @@ struct global;
 struct member;
 struct team;
 
-/* What an incident is about. */
+/* The properties that an alert determines for its incident. */
 struct subject {
-    struct str key; /* H(owning team, rule, values of rule.by), plus the site (per-site) or the
-                     * member itself (dedup: false) */
+    /* Dedup key. It is a hash of the owning team, the rule and the values of the rule's `by`
+     * labels. It also includes the site with `mode: per-site`, and the site and fingerprint with
+     * `dedup: false`. */
+    struct str key;
     const struct team *team;
     struct str rule, title;
 };
 
-/* The strings are allocated in the arena or borrowed from the alert and the configuration. */
+/* Returns the subject of the incident that the member belongs to. The strings are allocated in the
+ * arena or borrowed from the alert and the configuration. */
 struct subject subject_of(const struct global *g, const struct member *m, struct arena *a);
 /* Returns the title that an incident has once the member has joined it. */
 struct str title_with(struct str title, const struct member *m, struct arena *a);
 
-/* The dedup key of m by the present configuration; in the arena. */
+/* Returns the member's dedup key under the current configuration, allocated in the arena. */
 struct str incident_key_of(const struct global *g, const struct member *m, struct arena *a);

@@ -15,7 +15,7 @@
 
 #define COMPONENT "incident"
 
-/* ---- small things ---- */
+/* ---- state, severity and sites ---- */
 
 const char *severity_name(unsigned severity)
 {
@@ -39,7 +39,8 @@ unsigned severity_of(struct str label)
         if (str_eq_nocase(label, str_from(words[i].text)))
             return words[i].severity;
     }
-    return SEVERITY_INFO; /* forwarded, so it is not nothing */
+    /* An edge forwarded the alert, so an unknown severity must rank above SEVERITY_NONE. */
+    return SEVERITY_INFO;
 }
 
 struct str incident_id(const struct incident *i)
@@ -87,7 +88,7 @@ unsigned incident_severity(const struct global *g, const struct incident *i)
         if (s > max)
             max = s;
         if (max == SEVERITY_CRITICAL)
-            break; /* of thousands of members the first one usually is */
+            break; /* Even with thousands of members, the first one is usually critical. */
     }
     return max;
 }
@@ -105,7 +106,8 @@ bool incident_suppressed(const struct global *g, const struct incident *i)
     return true;
 }
 
-/* Whether it is there; *ret: where, or where it would go. */
+/* Returns whether the site is in the list. Sets *ret to its index, or to the index at which to
+ * insert it. */
 static bool find_site(const struct incident *i, struct str site, size_t *ret)
 {
     size_t low = 0, high = i->sites.n;
@@ -159,7 +161,8 @@ void incident_log(struct global *g, const struct incident *i, struct out *out, c
 
 void incident_note_known(const struct incident *i, struct known *k)
 {
-    const struct stream *last = NULL; /* thousands of members come from few streams */
+    /* Avoids adding a stream repeatedly, because thousands of members come from a few streams. */
+    const struct stream *last = NULL;
     const struct member *m;
 
     TAILQ_FOREACH (m, &i->members, incident_link) {
@@ -230,7 +233,7 @@ static const struct rule *rule_named(const struct global_config *c, const char *
     return NULL;
 }
 
-/* Of what fires. NULL: nothing does. */
+/* Returns the rule that matches the first firing member, or NULL if no member is firing. */
 static const struct rule *rule_now(const struct global *g, const struct incident *i)
 {
     const struct member *m;
@@ -242,7 +245,8 @@ static const struct rule *rule_now(const struct global *g, const struct incident
     return NULL;
 }
 
-/* A name may be gone, and the same team or rule there under another one. */
+/* A team or rule may have been renamed, so fall back to the firing alerts if a name is not
+ * found. */
 void incident_bind(struct global *g, struct incident *i)
 {
     i->team = global_config_find_team(node_config(g), str_from(i->team_name));

@@ -1,24 +1,31 @@
-/* Incidents: what people are notified of. One for each (owning team, rule, values of the rule's
- * labels), over all sites, in generations.
+/* Defines an incident, which is the unit that people are paged for, and the functions that derive
+ * its state.
+ *
+ * Alerts from all sites belong to the same incident if they have the same dedup key, which is a
+ * hash of the owning team, the rule and the values of the rule's labels. Successive incidents with
+ * the same key are called generations.
  *
  *   opened ──▶ triggered ─────────────── ack ──────────────▶ acknowledged
  *               │      ▲                                      │       │
- *               │      └── un-ack, ack_timeout, fires again ──┘       │
- *               │          for reopen_window, or new alerts           │
- *               └──── nothing fires, or by hand ──▶ resolved ◀────────┘
+ *               │      └─ unack, ack_timeout, new alerts, or ─┘       │
+ *               │         firing again for reopen_window              │
+ *               └─ no alert fires, or forced ──────▶ resolved ◀───────┘
  *
- * A resolved one goes on as it was when an alert of its key fires within reopen_window. After that,
- * or when a person has resolved it, a new incident is opened: the next generation of the key.
+ * If an alert with the same key fires within reopen_window, a resolved incident reopens with its
+ * acks and its escalation step. After that window, or if a user resolved the incident by force, the
+ * alert opens the next generation.
  *
- * The state is derived, never queued: resolved is what no member holds open; acknowledged, what has
- * an ack that is not revoked. New alerts, which no ack covers, end that once somebody is paged for
- * them, and until they are over (new_alerts.h).
+ * The state is always derived from the incident's data, and transitions are never queued. An
+ * incident is resolved if no member holds it open, and acknowledged if it has an ack that is not
+ * revoked. New alerts that no ack covers make it triggered again from the time they are paged until
+ * they resolve (ack_coverage.h).
  *
- * Position is the last step that was claimed, by whichever node: (lap, phase, round, step), phase 0
- * the owner's policy and phase 1 root's. A lap begins when the policy is begun anew; rounds are
- * counted on over laps, so that no two pages are of one name. What is due next follows from it
- * (escalate.h); a mirror carries it to the other nodes (incident_mirror.c). Marks are the pages of
- * that step and whether each was accepted. */
+ * The escalation position (lap, phase, round, step) is the last step that any node has claimed.
+ * Phase 0 is the owning team's policy, and phase 1 is root's policy. A new lap begins whenever the
+ * policy restarts. Round numbers keep increasing across laps, so that every page has a unique key.
+ * The position determines what is due next (paging/escalate.h), and is replicated in the incident's
+ * mirror (lifecycle/incident_mirror.c). The marks list the pages of the current step, and whether
+ * each was accepted. */
 #pragma once
 
 #include "common/base/heap.h"
@@ -34,17 +41,19 @@
 
 #define INCIDENT_ID_N 24
 #define DEDUP_KEY_N 32
-#define INCIDENT_ACKS_MAX 64 /* beyond, a revoked one is forgotten, else the oldest */
+#define INCIDENT_ACKS_MAX 64 /* At this limit, a revoked ack is dropped, or else the oldest ack. \
+                              */
 #define ACK_USER_MAX 128
-#define MIRROR_COMMENT_MAX 200 /* of a comment that the other nodes are sent */
+#define MIRROR_COMMENT_MAX 200 /* Maximum bytes in a comment that is replicated to other nodes. */
 #define INCIDENT_MARKS_MAX 256
-#define NOTIFIED_MAX 256 /* beyond, they are not remembered, and perhaps notified again */
+/* Receivers beyond this limit are not recorded, so they may be notified again. */
+#define NOTIFIED_MAX 256
 #define INCIDENT_SITES_MAX 4096
 #define INCIDENT_NAMES_MAX 64
 
 struct global;
 struct member;
-struct paged; /* who was paged, and what they have heard since: paged.h */
+struct paged; /* A recipient of a page and the follow-ups sent to it. See paging/followups.h. */
 struct rule;
 struct system_alert;
 struct team;
@@ -57,21 +66,28 @@ enum severity {
     SEVERITY_CRITICAL
 };
 
-/* One page of the present step. */
+/* Tracks one page that the current escalation step has to send. */
 struct mark {
-    char *target; /* receiver, or USER/RECEIVER (targets.h) */
-    char *reason; /* step, reopened, owner, new_alerts:K, threshold, severity */
-    bool done;    /* its receiver accepted it */
-    bool failed;  /* every integration of the receiver refused finally */
-    bool own;     /* this process made it: nobody can have sent it before */
-    bool some;    /* one of the receiver's integrations accepted it (this process only) */
-    uint64_t by;  /* … which ones, a bit each for the first 64 */
-    bool unsure;  /* a send was called off on its way, it may have arrived; not stored */
-    int64_t due_wall_ms, due_mono_ms; /* by a user's own rules, not before; 0: at once */
+    char *target; /* Name of a receiver, or USER/RECEIVER (paging/targets.h). */
+    /* Why the page is sent, for example step, reopened, owner, new_alerts:K, threshold or
+     * severity. */
+    char *reason;
+    bool done;   /* The receiver has accepted the page. */
+    bool failed; /* Every integration of the receiver has permanently rejected the page. */
+    bool own;    /* This process created the mark, so the page cannot have been sent before. */
+    /* At least one integration of the receiver has accepted the page from this process. */
+    bool some;
+    /* Bit mask of the integrations that have accepted the page. Covers the first 64. */
+    uint64_t by;
+    bool unsure; /* A request was canceled in flight, so the page may have arrived. Not stored. */
+    /* Earliest time to send the page under the user's notification rules, or 0 to send it
+     * immediately. */
+    int64_t due_wall_ms, due_mono_ms;
 };
 
-/* The receivers that the steps have named since the lap began, whoever owned the incident then, and
- * which of them have accepted a page. An owner that comes later tells the others. */
+/* The receivers that escalation steps have named in the current lap, under any owner, and whether
+ * each has accepted a page. After a change of owner, the new team's policy pages only the receivers
+ * that have not accepted one. */
 struct notified {
     struct notified_receiver {
         char *name;
@@ -83,62 +99,72 @@ struct notified {
 struct ack {
     char id[33];
     char *user;
-    char *comment; /* NULL: none */
+    char *comment; /* NULL if there is no comment. */
     int64_t at_wall_ms;
-    int64_t at_mono_ms; /* the same on our clock, as far as it is known */
+    int64_t at_mono_ms; /* Estimate of at_wall_ms on this node's monotonic clock. */
     bool revoked;
-    bool outlived;      /* the incident was over since, and has reopened */
-    bool bounded;       /* it covers what was known, else everything: a released node's */
-    struct known known; /* … by the node that took it, then */
-    unsigned lap;       /* in which it was given */
+    bool outlived; /* The incident has resolved and reopened since the ack was given. */
+    /* The ack covers only the alerts in `known`. If false, for example because an older version
+     * accepted the ack, it covers the whole incident. */
+    bool bounded;
+    struct known known; /* The rows that the accepting node had received when the ack was given. */
+    unsigned lap;       /* The lap in which the ack was given. */
 };
 
 struct paged_list {
-    struct paged **v; /* owned; in the order of their first pages */
+    struct paged **v; /* The entries are owned, and sorted by the time of their first page. */
     size_t n, cap;
 };
 
-/* Who claimed the present step, as far as it matters for the pages still owed: those of a step that
- * this process claimed are new, the others may have been sent before. So may those that were due
- * before a crash: pages do not wait for a disk that takes no claim. */
+/* How the current escalation step was claimed, which determines whether its pending pages may be
+ * duplicates. The pages of a step that this process claimed normally (CLAIM_HERE) are new. Pages
+ * may have been sent before if the step was claimed by another node or before a restart, or was
+ * taken over. The same applies to a step that was due before a crash (CLAIM_HERE_AGAIN), because
+ * pages are sent even if the disk fails to store the claim. */
 enum claim { CLAIM_OTHER, CLAIM_RESTORED, CLAIM_TAKEN_OVER, CLAIM_HERE, CLAIM_HERE_AGAIN };
 
-/* The members are grouped by the file that maintains them. Restoring a row and merging a mirror
- * (lifecycle/) write to most groups. */
+/* The fields are grouped by the file that maintains them. In addition, the code in lifecycle/
+ * writes to most groups when it restores a row or merges a mirror. */
 struct incident {
-    /* incident/incident_table.c: the identity, the indexes and the queues */
+    /* incident/incident_table.c: identity, indexes and queues */
     char id[INCIDENT_ID_N + 1];
     char dedup_key[DEDUP_KEY_N + 1];
     uint64_t generation;
-    struct heap_node due; /* in incidents.due */
-    bool dirty;           /* row and mirror are to be written at the end of the step */
-    bool as_restored;     /* nothing has changed since the start read it: writing it can wait */
-    TAILQ_ENTRY(incident) dirty_link, list_link; /* the former: in `dirty`, or else in `restored` */
+    struct heap_node due; /* Entry in the heap `incidents.due`. */
+    bool dirty; /* The row and the mirror must be written at the end of the engine step. */
+    /* The incident is unchanged since it was restored at startup, so writing it can wait. */
+    bool as_restored;
+    /* dirty_link is in the `dirty` queue if `dirty` is set, and otherwise may be in the `restored`
+     * queue. list_link is in the list of all incidents. */
+    TAILQ_ENTRY(incident) dirty_link, list_link;
     UT_hash_handle hh;
 
-    /* incident/incident.c: the affected sites and the links to the configuration */
-    const struct team *team; /* of the present configuration; whoever owns its alerts when the name
-                                is gone, else root */
-    const struct rule *rule; /* NULL when the name is gone and nothing fires */
+    /* incident/incident.c: affected sites and pointers into the configuration */
+    /* The owning team in the current configuration. If `team_name` is not configured, this is the
+     * team that owns the incident's alerts, or else root. */
+    const struct team *team;
+    const struct rule *rule; /* NULL if `rule_name` is not configured and no alert is firing. */
     struct {
         char **v;
         size_t n, cap;
-    } sites; /* every site that had a member in this generation, sorted */
+    } sites; /* Sorted names of all sites that have had a member in this generation. */
 
     /* incident/firing_index.c: an index, so that resolving an alert does not scan all members */
-    TAILQ_HEAD(, member) holding; /* those that hold it open, by site: holding.h */
+    TAILQ_HEAD(, member) holding; /* The members that hold the incident open, grouped by site. */
     struct {
         struct first_holding {
             const struct site *site;
             struct member *member;
         } * v;
         size_t n, cap;
-    } firsts; /* of each site there, by its name */
+    } firsts; /* The first member of each site in `holding`, sorted by site name. */
 
     /* incident/refire.c: when the last alert was resolved */
-    const struct site *ended_site; /* whose alert was the last to end; NULL: nobody said when */
-    int64_t ended_wall_ms;         /* when, by the clock of that site's sources */
-    int64_t ended_mono_ms;         /* not before that, by ours */
+    /* Site of the alert that resolved last, or NULL if the time of that resolution is unknown. */
+    const struct site *ended_site;
+    int64_t ended_wall_ms; /* When the last alert resolved, by the clock of that site's senders. */
+    /* Earliest time at which the last alert can have resolved, on this node's clock. */
+    int64_t ended_mono_ms;
 
     /* incident/acks.c and incident/ack_coverage.c */
     struct {
@@ -146,11 +172,12 @@ struct incident {
         size_t n, cap;
     } acks;
     struct {
-        size_t n;              /* members that fire and that no ack covers, while there are acks */
-        int64_t since_mono_ms; /* that there are any; 0: there are none */
-        unsigned rounds;       /* how often such have begun a lap */
-        int64_t wall_ms;       /* when they did so last, by the claimer's clock */
-        int64_t mono_ms;       /* the same on ours */
+        size_t n; /* Number of firing members that no ack covers. 0 if the incident has no ack. */
+        int64_t since_mono_ms; /* When `n` became nonzero, or 0 if there are no uncovered alerts. */
+        unsigned rounds;       /* Number of laps that were started for uncovered alerts. */
+        /* When the last lap for uncovered alerts began, by the claiming node's clock. */
+        int64_t wall_ms;
+        int64_t mono_ms; /* `wall_ms` converted to this node's monotonic clock. */
     } new_alerts;
 
     /* incident/timeline.c, incident/actions.c and incident/throttle.c */
@@ -160,25 +187,32 @@ struct incident {
 
     /* paging/escalate.c: the position in the escalation policy */
     struct position at;
-    unsigned rounds;             /* the highest so far, in either phase */
-    int64_t step_wall_ms;        /* when that step was claimed, by the claimer's clock; 0 before */
-    int64_t step_mono_ms;        /* the same on ours */
-    int64_t heard_mono_ms;       /* when this node learned of that step; never from a wall clock */
-    int64_t other_since_mono_ms; /* since when something is due that another node comes first for;
-                                    0: nothing is */
+    unsigned rounds; /* Highest round number so far, in either phase. */
+    /* When the current step was claimed, by the claiming node's clock. 0 before the first step. */
+    int64_t step_wall_ms;
+    int64_t step_mono_ms; /* `step_wall_ms` converted to this node's monotonic clock. */
+    /* When this node learned of the current step. Never derived from a wall clock. */
+    int64_t heard_mono_ms;
+    /* When this node began to wait for another node to claim a step that is due, or 0 if it is not
+     * waiting. */
+    int64_t other_since_mono_ms;
     enum claim claim;
-    bool split; /* at the claim another node may have had duty too: it may have claimed as well */
-    struct known notified_known; /* what those who claimed steps knew then: people know of it */
-    struct {                     /* An acknowledgement has ended, so the policy must start again. */
-        unsigned lap;            /* The restart is pending until `at.lap` reaches this lap. */
+    /* Another node may also have had paging duty when the step was claimed, so it may have claimed
+     * the same step. */
+    bool split;
+    /* The rows that the claiming nodes had received when they claimed steps. People have been paged
+     * for these alerts. */
+    struct known notified_known;
+    struct {          /* An acknowledgement has ended, so the policy must start again. */
+        unsigned lap; /* The restart is pending until `at.lap` reaches this lap. */
         char skip[ACK_USER_MAX + 1]; /* The user who unacknowledged, or "" after a timeout. */
-        int64_t mono_ms;             /* When this node learned of it. */
+        int64_t mono_ms;             /* When this node learned of the restart. */
     } restart;
     bool
         last_silent_round; /* This round of root's policy began while the sites were unreachable. */
-    unsigned severity_paged; /* of the last page */
+    unsigned severity_paged; /* Highest severity that has been paged. */
     uint64_t sites_paged;
-    char *terminal; /* why there is no next step; NULL: there is one */
+    char *terminal; /* Why the policy has no next step, or NULL if it has one. */
 
     /* paging/targets.c: the recipients of the current step and of earlier steps */
     struct {
@@ -186,83 +220,115 @@ struct incident {
         size_t n, cap;
     } marks;
     struct notified notified;
-    unsigned in_vain; /* steps in a row that have found nobody, up to the present one */
+    /* Number of consecutive steps, ending with the current one, that found no one on call. */
+    unsigned in_vain;
 
     /* paging/pages.c */
     TAILQ_HEAD(, page) pages;
-    bool page_accepted; /* somebody has accepted a page of this generation */
+    bool page_accepted; /* A receiver has accepted a page for this generation. */
 
     /* paging/deliveries.c, paging/followups.c and paging/responders.c */
     struct deliveries deliveries;
     struct paged_list paged;
-    bool review_later; /* A page is left to another node for now: responders_review_later. */
+    /* A page is left to another node for now, so the incident must be reviewed again. See
+     * responders_review_later. */
+    bool review_later;
 
-    /* lifecycle/lifecycle.c: the subject, the members and the state */
+    /* lifecycle/lifecycle.c: subject, members and state */
     char *team_name, *rule_name, *title;
-    struct system_alert *system; /* not NULL: owned; the incident has no members */
+    struct system_alert *system; /* Owned. Set only for a system incident, which has no members. */
     TAILQ_HEAD(, member) members;
     size_t members_n;
-    int64_t started_wall_ms; /* none has begun later, by its source's clock */
+    int64_t started_wall_ms; /* Latest start time of any member, by its sender's clock. */
     bool resolved;
     int64_t opened_wall_ms, resolved_wall_ms;
-    int64_t
-        resolved_mono_ms; /* decides whether it reopens: a clock that steps splits no incident */
-    int64_t reopened_mono_ms; /* after its last end; 0: it was not over */
-    int64_t begun_mono_ms;    /* opened or reopened by this process; 0: before */
+    /* Start of the reopen window. It is monotonic so that a jump of the wall clock cannot split an
+     * incident in two. */
+    int64_t resolved_mono_ms;
+    /* When the incident last reopened, or 0 if it has not. Restored incidents use the time of the
+     * restart. */
+    int64_t reopened_mono_ms;
+    /* When this process opened or reopened the incident, or 0 if that happened before the process
+     * started. */
+    int64_t begun_mono_ms;
 
     /* lifecycle/force_resolve.c and incident/forced_alerts.c */
     bool forced;
-    char *forced_by, *forced_comment; /* NULL: nobody, nothing */
+    /* The user who forced the resolve, and the user's comment. Each may be NULL. */
+    char *forced_by, *forced_comment;
     struct forced_alerts forced_alerts;
 
     /* lifecycle/reassign.c */
     struct {
-        uint64_t n;                     /* how often it has changed: the greater one holds */
-        char by[IDENTITY_NAME_MAX + 1]; /* the node that changed it */
-        unsigned lap;   /* that somebody began by giving it to the team; 0: nobody */
-        char user[129]; /* whom somebody has given it to since; "": nobody */
-        uint64_t under; /* global_config.ownership_hash by which it was found last */
-        bool linked;    /* other keys lead here */
-    } owner;            /* owner.h */
+        uint64_t n; /* Number of owner changes. In a merge, the higher count wins. */
+        char by[IDENTITY_NAME_MAX + 1]; /* The node that made the last change. */
+        /* The lap that began when a user reassigned the incident to the team, or 0 if the
+         * configuration chose the team. */
+        unsigned lap;
+        /* The user to whom the incident has been reassigned within the team, or "". */
+        char user[129];
+        /* The global_config.ownership_hash under which the owner was last determined. */
+        uint64_t under;
+        bool linked; /* Other dedup keys are linked to this incident (see dedup_link). */
+    } owner;         /* See lifecycle/reassign.h. */
 
     /* lifecycle/recovery.c */
-    bool recovered; /* over when this process heard of it: recovered.h */
-    bool past;      /* … and nobody is to hear anything of it any more */
+    /* The incident was already resolved when this process recreated it from a mirror. */
+    bool recovered;
+    /* The incident was recovered only for the history, so no follow-ups are sent for it. */
+    bool past;
 
     /* lifecycle/review.c, lifecycle/incident_rows.c and lifecycle/incident_mirror.c */
-    uint64_t reviewed; /* stamp of the last walk that saw it */
-    uint64_t row_hash; /* of what the store has; 0: it is to be written, whatever it says */
-    int64_t mirrored_ack_timeout_ms; /* as last sent, so that a reload updates the edges */
+    /* Stamp of the last traversal that visited the incident, to avoid visiting it twice. */
+    uint64_t reviewed;
+    /* Hash of the stored row. Set it to 0 to force a write even if the row is unchanged. */
+    uint64_t row_hash;
+    /* The ack_timeout in the last mirror, so that a reload that changes it updates the edges. */
+    int64_t mirrored_ack_timeout_ms;
 
     /* standby/journal_timeline.c */
     struct {
         char **v;
         size_t n, cap;
-    } known_as; /* other ids in the pages of edges that stood by */
+    } known_as; /* Other IDs that edges on standby have used for this incident in their pages. */
 };
 
-/* The same on all nodes; dedup_key has DEDUP_KEY_N bytes. */
+/* Computes an incident ID, which is the same on all nodes. `dedup_key` must be DEDUP_KEY_N bytes
+ * long. */
 void incident_make_id(char ret[INCIDENT_ID_N + 1], struct str dedup_key, uint64_t generation);
-struct str incident_id(const struct incident *i); /* lent; "" for NULL */
-bool incident_acked(const struct incident *i);    /* nobody is to be paged */
-bool incident_has_ack(const struct incident *i);  /* … but for alerts that it does not cover */
-const char *incident_state(const struct incident *i); /* triggered acknowledged resolved */
-unsigned incident_severity(const struct global *g,
-                           const struct incident *i); /* of its unsuppressed members */
+/* Returns the ID, borrowed from the incident, or "" if `i` is NULL. */
+struct str incident_id(const struct incident *i);
+/* Returns whether the incident is in the acknowledged state, in which its policy does not page. */
+bool incident_acked(const struct incident *i);
+/* Returns whether the incident has an ack that is not revoked. It may still be paging for alerts
+ * that the ack does not cover. */
+bool incident_has_ack(const struct incident *i);
+/* Returns "triggered", "acknowledged" or "resolved". */
+const char *incident_state(const struct incident *i);
+/* Returns the highest severity among the firing members that are not suppressed. */
+unsigned incident_severity(const struct global *g, const struct incident *i);
 unsigned severity_of(struct str label);
 const char *severity_name(unsigned severity);
-bool incident_suppressed(const struct global *g,
-                         const struct incident *i); /* every holding member is */
+/* Returns whether every member that holds the incident open is suppressed. For a system incident,
+ * returns whether a global silence matches it. */
+bool incident_suppressed(const struct global *g, const struct incident *i);
 bool incident_has_site(const struct incident *i, struct str site);
-bool incident_add_site(struct incident *i, struct str site); /* true: it is new */
-void incident_bind(struct global *g, struct incident *i); /* names to the configuration's structs */
+/* Adds a site to the affected sites. Returns false if it is already listed or the list is full. */
+bool incident_add_site(struct incident *i, struct str site);
+/* Looks up the incident's team and rule by name in the current configuration, and updates `team`
+ * and `rule`. */
+void incident_bind(struct global *g, struct incident *i);
 void incident_log(struct global *g, const struct incident *i, struct out *out, const char *cause);
-void incident_count_rounds(struct incident *i, uint64_t rounds); /* there were as many */
+/* Raises the incident's highest round number to `rounds` if it is lower. */
+void incident_count_rounds(struct incident *i, uint64_t rounds);
 
-/* What this node has of the streams with a member in the incident: of some of its alerts the rows
- * before them may still wait. */
+/* Adds to `k` the rows that this node has received from each stream that has a member in the
+ * incident. A member's own row is added separately if it has overtaken earlier rows of its
+ * stream. */
 void incident_note_known(const struct incident *i, struct known *k);
 
-/* By the present configuration: the team that it has while any alert is still that one's; else
- * whoever owns them all, or the nearest team above those that do. NULL: nothing fires. */
+/* Returns the team that should own the incident under the current configuration, or NULL if no
+ * alert is firing. The current owner keeps the incident as long as it owns any firing alert.
+ * Otherwise the result is the team that owns all firing alerts, or the nearest common ancestor of
+ * their teams. */
 const struct team *owner_wanted(const struct global *g, const struct incident *i);

@@ -7,13 +7,14 @@
 
 #include <assert.h>
 
-/* Nodes forget an incident within minutes of each other: the number is known for longer. */
+/* How long an entry outlives its last incident. Nodes delete an incident at slightly different
+ * times, so its generation number must be remembered for longer. */
 #define DEDUP_KEPT_MS MS_PER_DAY
 
 struct incidents {
     struct incident *by_id;
     struct dedup *by_key;
-    struct incident_list list; /* oldest first */
+    struct incident_list list; /* All incidents, oldest first. */
     struct incident_list dirty, restored;
     struct heap due;
     size_t n;
@@ -63,7 +64,9 @@ bool incident_exists(const struct global *g, struct str id)
     return incident_get(g, id) != NULL;
 }
 
-/* By an id that an edge gave it, which the alert's next incident may have as well: the newest. */
+/* Finds an incident by a prefix of an ID that an edge on standby used for it. Several generations
+ * may share that ID, so the newest is returned. Returns NULL if the prefix is unknown or
+ * ambiguous. */
 static struct incident *find_known_as(const struct global *g, struct str id)
 {
     struct incident *i, *found = NULL;
@@ -130,7 +133,7 @@ void incident_unlink(struct global *g, struct incident *i)
     d->incidents_n--;
     d->idle_mono_ms = node_now(g).mono_ms;
     if (d->last == i)
-        d->last = NULL; /* its generation stays known for a while */
+        d->last = NULL; /* d->generation is kept until the entry is purged. */
     heap_remove(&t->due, &i->due);
     if (i->dirty)
         TAILQ_REMOVE(&t->dirty, i, dirty_link);
@@ -262,10 +265,10 @@ struct incident *incident_first_restored(const struct global *g)
     return TAILQ_FIRST(&node_incidents(g)->restored);
 }
 
-/* ---- by key ---- */
+/* ---- by dedup key ---- */
 
-/* What is known of the dedup keys: the newest incident of each here, and what other nodes told of
- * it. All nodes number the incidents of a key alike as long as they remember the same. */
+/* Each entry records the key's newest incident on this node, and the newest one that mirrors have
+ * reported. Nodes that have the same entry assign the same generation numbers. */
 struct dedup *dedup_find(const struct global *g, struct str key)
 {
     struct dedup *d;
@@ -323,7 +326,8 @@ struct dedup *dedup_lead(struct global *g, struct str key)
     return to != NULL ? to : d;
 }
 
-/* What another node has open is remembered, and what it closed for as long as incidents are. */
+/* Returns whether the entry can be deleted. It is kept while another node has the incident open,
+ * and for the retention period after that node has resolved it. */
 static bool is_idle(const struct global *g, const struct dedup *d)
 {
     if (d->incidents_n > 0 || node_now(g).mono_ms - d->idle_mono_ms < DEDUP_KEPT_MS ||

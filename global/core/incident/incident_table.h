@@ -1,5 +1,5 @@
-/* The node's incidents, indexed by ID and by dedup key, and the queues of incidents that need
- * work. */
+/* Owns the table of the node's incidents, which is indexed by ID and by dedup key, and the queues
+ * of incidents that need work. */
 #pragma once
 
 #include "global/core/incident/incident.h"
@@ -7,38 +7,47 @@
 struct global;
 struct incidents;
 
-/* What is known of a dedup key beyond its present incident. */
+/* The state of one dedup key across its generations. It outlives the incidents themselves. */
 struct dedup {
     char key[DEDUP_KEY_N + 1];
-    size_t incidents_n;         /* that are kept here */
-    int64_t idle_mono_ms;       /* since when it is none */
-    struct incident *last;      /* the newest generation here; NULL: none yet */
-    uint64_t generation;        /* of that */
-    uint64_t mirror_generation; /* the newest that another node reported */
+    size_t incidents_n; /* Number of incidents with this key on this node. */
+    /* When the entry was created or an incident with this key was last deleted. */
+    int64_t idle_mono_ms;
+    struct incident *last; /* The newest generation on this node, or NULL if there is none. */
+    /* Generation number of `last`. It is kept after that incident is deleted. */
+    uint64_t generation;
+    /* The newest generation that a mirror has reported. The other mirror_* fields describe that
+     * generation. */
+    uint64_t mirror_generation;
     bool mirror_open, mirror_forced;
-    char leads_to[DEDUP_KEY_N + 1];  /* the key under which its alerts have an incident open; "" */
-    bool mirror_own;                 /* only this node reported it, before it lost its store */
-    int64_t mirror_resolved_wall_ms; /* by its node's clock */
+    /* Another key whose open incident receives the alerts of this key, or "". */
+    char leads_to[DEDUP_KEY_N + 1];
+    bool mirror_own; /* The only report is this node's own mirror from before a database loss. */
+    /* When the reported generation resolved, by the reporting node's clock. */
+    int64_t mirror_resolved_wall_ms;
     UT_hash_handle hh;
 };
 
 TAILQ_HEAD(incident_list, incident);
 
 struct incidents *incidents_new(void);
-void incidents_free(struct global *g); /* The table must be empty (incident_free_all). */
+/* Frees the table, which must be empty (see incident_free_all). */
+void incidents_free(struct global *g);
 
-struct incident *incident_find(const struct global *g,
-                               struct str id); /* or an unambiguous prefix of ≥ 6, or the newest of
-                                                  another name; NULL */
-struct incident *incident_get(const struct global *g, struct str id); /* exact; NULL */
+/* Finds an incident by its ID or by an unambiguous prefix of at least 6 characters. Falls back to
+ * the newest incident with a matching ID in `known_as`. Returns NULL if there is no match. */
+struct incident *incident_find(const struct global *g, struct str id);
+/* Returns the incident with exactly this ID, or NULL. */
+struct incident *incident_get(const struct global *g, struct str id);
 bool incident_exists(const struct global *g, struct str id);
 
 struct incident *incident_new(struct global *g, struct dedup *d, uint64_t generation);
 /* Removes the incident from the indexes and the queues. The caller frees it. */
 void incident_unlink(struct global *g, struct incident *i);
-/* Sorts the incidents by age, because their rows are restored in order of ID. */
+/* Sorts the incidents by age. This is needed at startup, because their rows are not restored in
+ * that order. */
 void incidents_sort(struct global *g);
-/* Makes the incident the newest one. */
+/* Moves the incident to the end of the list, as the newest one. */
 void incident_move_last(struct global *g, struct incident *i);
 size_t incident_count(const struct global *g);
 /* Iterates over the incidents by age, starting with the oldest or the newest. */
@@ -55,29 +64,37 @@ static inline struct incident *incident_prev(const struct incident *i)
     return TAILQ_PREV(i, incident_list, list_link);
 }
 
-void incident_changed(
-    struct global *g,
-    struct incident *i); /* row, mirror and due are brought up to date at the step's end */
-/* The same, when no more than its alerts and their sites are otherwise: it may wait (pace.h). */
+/* Marks the incident as changed. Its row, its mirror and its next due time are updated at the end
+ * of the engine step. */
+void incident_changed(struct global *g, struct incident *i);
+/* Marks the incident as changed when only its alerts or their sites have changed. Unlike with
+ * incident_changed, the update may be delayed (throttle.h). */
 void incident_alerts_changed(struct global *g, struct incident *i);
 
-void incident_due(struct global *g, struct incident *i,
-                  int64_t at_mono_ms); /* TIME_NEVER: not at all */
-/* Removes and returns an incident whose time (incident_due) has come, or returns NULL. */
+/* Schedules the incident's next wake-up. TIME_NEVER cancels it. */
+void incident_due(struct global *g, struct incident *i, int64_t at_mono_ms);
+/* Removes and returns an incident whose wake-up (see incident_due) is due, or returns NULL. */
 struct incident *incident_pop_due(struct global *g);
 int64_t incidents_next_due_ms(const struct global *g);
 /* Removes and returns the first incident in the queue of changed incidents, or returns NULL. */
 struct incident *incident_pop_dirty(struct global *g);
 bool incidents_have_dirty(const struct global *g);
-/* Queues an incident with `as_restored` set, to be written later. Any change removes it again. */
+/* Queues an incident that has `as_restored` set, so that it is written later. Any change to the
+ * incident removes it from this queue. */
 void incident_queue_restored(struct global *g, struct incident *i);
 struct incident *incident_first_restored(const struct global *g);
 
-struct dedup *dedup_find(const struct global *g, struct str key); /* NULL when unknown */
-struct dedup *dedup_get(struct global *g, struct str key);        /* made when unknown */
-/* Alerts of `key` belong to the incident of `to` while that is open, or may reopen. False: it is
- * the same key. */
+/* Returns the entry for the key, or NULL if the key is unknown. */
+struct dedup *dedup_find(const struct global *g, struct str key);
+/* Returns the entry for the key, and creates it if necessary. */
+struct dedup *dedup_get(struct global *g, struct str key);
+/* Sends alerts with dedup key `key` to the incident of key `to`, for as long as that incident is
+ * open or can reopen. Returns false if both keys are the same. */
 bool dedup_link(struct global *g, struct str key, struct str to);
-struct dedup *dedup_lead(struct global *g, struct str key); /* there, else the key's own */
-void dedups_purge(struct global *g); /* those of which nothing is left to be known */
+/* Returns the entry whose incident receives the alerts of `key`. That is the linked entry (see
+ * dedup_link) if the link is still valid and the key has no open incident, and otherwise the key's
+ * own entry. */
+struct dedup *dedup_lead(struct global *g, struct str key);
+/* Deletes the entries that have no incident and whose generation number is not needed anymore. */
+void dedups_purge(struct global *g);
 size_t dedup_count(const struct global *g);

@@ -1,6 +1,7 @@
-/* What this node said of incidents before it lost its store, or got an older one. An edge that has
- * kept it may bring it back before the alerts: it waits here for its incident, which then goes on
- * with its acks and its step. */
+/* Buffers this node's own mirrors from before its database was lost or restored from a backup. An
+ * edge may return such a mirror before it has resent the alerts. The mirror then waits here until
+ * its incident is recreated, so that the incident continues with its acks and its escalation
+ * step. */
 #pragma once
 
 #include "common/base/str.h"
@@ -13,8 +14,11 @@ struct recovery_buffer;
 struct recovery_buffer *recovery_buffer_new(void);
 void recovery_buffer_free(struct global *g);
 
-/* name: the mirror's. Of two words of one the later holds: that with the greater `when`. */
+/* Buffers a copy of the mirror called `name`. If there are two versions of a mirror, the one with
+ * the greater `when` is kept. */
 void former_keep(struct global *g, struct str name, struct str body, int64_t when);
-/* The incident is here. */
+/* Merges and removes the buffered mirrors of an incident that has just been recreated. */
 void former_tell(struct global *g, const struct incident *i, struct out *out);
-void former_purge(struct global *g); /* a day after the start nobody comes for them any more */
+/* Empties the buffer once the node has run for a day, because the remaining incidents are not
+ * expected to return. */
+void former_purge(struct global *g);

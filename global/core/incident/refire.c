@@ -8,14 +8,16 @@
 #include "global/core/sites/sites.h"
 #include "global/core/sites/stream_cursors.h"
 
-/* After an outage the end of an alert and a new beginning may come at once, hours after they
- * happened. Then the pause between them counts, as the sources saw it: an ack that was given before
- * does not hold for what began long after. */
+/* Records when the incident's last alert resolved, by the sender's clock. After an outage, a
+ * resolution and a new firing may arrive together, hours after they happened. The senders'
+ * timestamps must then decide, so that an earlier ack does not apply to an alert that began long
+ * afterwards. */
 static void note_end(const struct global *g, struct incident *i, const struct site *site,
                      int64_t ended_wall_ms)
 {
+    /* A reconnected edge is reporting a resolution that is not newer than the recorded one. */
     if (ended_wall_ms > 0 && i->ended_site != NULL && ended_wall_ms <= i->ended_wall_ms)
-        return; /* no news: an edge that is back says what it knew */
+        return;
     i->ended_site = ended_wall_ms > 0 ? site : NULL;
     i->ended_wall_ms = ended_wall_ms;
     i->ended_mono_ms = site_backlog_since(g, site);
@@ -46,15 +48,17 @@ bool incident_is_told(const struct incident *i, const struct member *m)
     return false;
 }
 
-/* A node that was away may have the incident's name from the others, and only then hear of the end
- * before: that was the end of an earlier one. */
+/* There is no pause if `m` has already been paged or acknowledged as part of this incident. A node
+ * that was offline may learn of the incident from other nodes, and only then receive a resolution
+ * that belongs to an earlier generation. */
 int64_t incident_pause_ms(const struct global *g, const struct incident *i, const struct member *m)
 {
     int64_t most = node_config(g)->reopen_window_ms;
 
     if (i->ended_site == NULL || m->s.starts_wall_ms <= i->ended_wall_ms || incident_is_told(i, m))
         return 0;
-    if (i->ended_site != m->stream->site) /* two clocks, of which one may be wrong */
+    /* The timestamps come from two clocks, and one may be wrong. */
+    if (i->ended_site != m->stream->site)
         most = min_i64(most, node_now(g).mono_ms - i->ended_mono_ms);
     return min_i64(m->s.starts_wall_ms - i->ended_wall_ms, most);
 }
@@ -72,8 +76,6 @@ static bool is_outdated(const struct global *g, const struct member *m, const st
     return member_resolved_elsewhere(g, m);
 }
 
-/* An alert fires anew after such a pause. Edges that have not reported the end yet keep open what
- * was over. */
 bool incident_was_over(const struct global *g, const struct incident *i, const struct member *m)
 {
     const struct member *other;
@@ -87,7 +89,8 @@ bool incident_was_over(const struct global *g, const struct incident *i, const s
     return true;
 }
 
-/* Has nobody been notified of the incident since then, nor acknowledged it, and will nobody be? */
+/* Returns whether there has been no page or ack since `mono_ms`, and no further page will follow
+ * because the incident is acknowledged or its policy has ended. */
 static bool is_quiet_since(const struct incident *i, int64_t mono_ms)
 {
     if (i->terminal == NULL && !incident_acked(i))
@@ -99,7 +102,8 @@ static bool is_quiet_since(const struct incident *i, int64_t mono_ms)
     return i->at.step < 0 || i->step_mono_ms < mono_ms;
 }
 
-/* The same when the end is reported after the new beginning, which went on under the old ack. */
+/* This handles a resolution that arrives after the new firing, which has so far been treated as
+ * part of the old incident and covered by its ack. */
 bool incident_began_anew(const struct global *g, const struct incident *i)
 {
     int64_t first = TIME_NEVER, window_ms = node_config(g)->reopen_window_ms;

@@ -1,5 +1,5 @@
-/* Measures the pause between the resolution of an incident and an alert that fires again, by the
- * clocks of the alert sources. The pause decides whether the incident continues or a new one
+/* Measures the pause between the resolution of an incident and an alert that fires again, using the
+ * timestamps of the alerts' senders. The pause decides whether the incident continues or a new one
  * opens. */
 #pragma once
 
@@ -10,22 +10,28 @@ struct incident;
 struct member;
 struct site;
 
-/* m is news: does anything of the incident fire, or when did the last one end? */
+/* Updates the time at which the incident's last alert resolved, after member `m` has changed. If
+ * `m` is firing and no other edge has reported it as resolved, the time becomes unknown. */
 void incident_note_end(const struct global *g, struct incident *i, const struct member *m);
-/* The same of an end that is reported after the alert fires again. */
+/* Records when an alert resolved, for a report that arrives after the alert has started firing
+ * again. */
 void incident_note_past_end(const struct global *g, struct incident *i, const struct site *site,
                             int64_t ended_wall_ms);
-/* Has anybody been paged for the present firing of m, or acknowledged it, as part of i? */
+/* Returns whether the current firing of `m` has been paged or acknowledged as part of incident
+ * `i`. */
 bool incident_is_told(const struct incident *i, const struct member *m);
-/* How long nothing of the incident fired before the episode of m, as far as the sources say both;
- * at most reopen_window. Of two sites, no longer than ours can have been without word of the end.
- */
+/* Returns how long no alert of the incident was firing before the current episode of `m` began,
+ * according to the senders' timestamps. The result is 0 if that is unknown, and at most
+ * reopen_window. If the two timestamps come from different sites, it is also limited to the time
+ * that can have passed since the resolution on this node's clock. */
 int64_t incident_pause_ms(const struct global *g, const struct incident *i, const struct member *m);
-/* May that be so long, more than 0, for any of its alerts? */
+/* Returns whether incident_pause_ms could be at least `ms` for any member, without scanning the
+ * members. `ms` must be positive. */
 bool incident_may_pause(const struct incident *i, int64_t ms);
-/* The alert of m fires anew after a whole reopen_window, and only what other edges have not sent
- * yet keeps the incident open. */
+/* Returns whether `m` is firing again after a pause of a whole reopen_window, and the incident is
+ * only still open because other edges have not yet reported the resolution. */
 bool incident_was_over(const struct global *g, const struct incident *i, const struct member *m);
-/* An end was reported that late: all that fires began a whole reopen_window after it, and nobody
- * has been notified or has acknowledged since. */
+/* Returns whether a late report shows that the firing alerts belong to a new incident. That is the
+ * case if all of them began at least reopen_window after the last resolution, and there has been no
+ * page or ack since they began. */
 bool incident_began_anew(const struct global *g, const struct incident *i);

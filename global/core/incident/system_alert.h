@@ -1,4 +1,4 @@
-/* The alert behind a system incident, which is an incident about tocsin itself. */
+/* Defines the alert behind a system incident, which is an incident about tocsin itself. */
 #pragma once
 
 #include "common/core/model/labels.h"
@@ -8,17 +8,20 @@
 struct global_config;
 struct team;
 
-/* What a system incident stands for: one about the hierarchy itself, such as a site's silence. With
- * a label `node` it is that node's own affair: no other knows of it, and that one pages. */
+/* An alert about tocsin itself, for example about a silent site. If it has a `node` label, it is
+ * local to that node. It is then not replicated, and that node pages for it. */
 struct system_alert {
-    struct arena *arena; /* labels and summary lie in it */
+    struct arena *arena; /* Holds the labels and the summary. */
     struct labels labels;
     struct str summary;
     bool over;
 };
 
-struct system_alert *system_alert_new(struct labels labels, struct str summary); /* copies */
+/* Creates an alert with copies of the labels and the summary. */
+struct system_alert *system_alert_new(struct labels labels, struct str summary);
 void system_alert_free(struct system_alert *s);
-bool system_alert_local(const struct system_alert *s); /* this node's own affair */
-/* Whose it is: the team that it speaks of, else whoever owns these labels. */
+/* Returns whether the alert is local to this node, and therefore not replicated. */
+bool system_alert_local(const struct system_alert *s);
+/* Returns the team that owns a system alert. For TocsinNobodyOnCall, that is the team named in the
+ * alert if it exists. Otherwise it is the team that owns these labels. */
 const struct team *system_alert_team(const struct global_config *c, struct labels labels);

@@ -3,10 +3,12 @@
 #include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"
 
-#define SITES_SQUARED_A_MS 25 /* 100 sites: 0.4 s; 500: 10 s */
+/* The delay in ms is the number of sites squared, divided by this. That gives 0.4 s for 100 sites
+ * and 10 s for 500. */
+#define SITES_SQUARED_A_MS 25
 
 struct throttle {
-    struct heap paced; /* incidents with a change that has to wait */
+    struct heap paced; /* Incidents with a delayed update, ordered by due time. */
 };
 
 struct throttle *throttle_new(void)

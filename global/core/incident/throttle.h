@@ -1,7 +1,10 @@
-/* An incident of many sites changes with each alert of each of them, and looking at it or telling
- * it goes through all sites again: unpaced, a storm would cost the square of the sites, and the
- * cube in bytes. So what its alerts alone have changed is gathered. After a calm nothing waits, nor
- * ever does a step, an ack or the incident's end (incident_changed). */
+/* Throttles the work for incidents that span many sites.
+ *
+ * Such an incident changes with every alert from every site, and each review or mirror update
+ * processes all of its sites again. Without throttling, an alert storm would cost CPU time
+ * quadratic in the number of sites, and network traffic cubic in it. Changes that affect only the
+ * alerts are therefore batched. The first change after a quiet period is never delayed, and neither
+ * is an escalation step, an ack or a resolution (see incident_changed). */
 #pragma once
 
 #include "common/base/heap.h"
@@ -15,25 +18,32 @@ struct incident;
 struct throttle;
 
 struct pace {
-    bool urgent;                          /* more than its alerts has changed in this step */
-    int64_t review_mono_ms, tell_mono_ms; /* not before */
-    struct heap_node due;                 /* in throttle.paced, while something waits */
+    /* Something other than the alerts has changed in this engine step, so the update must not be
+     * delayed. */
+    bool urgent;
+    /* Earliest times for the next review and the next mirror update. */
+    int64_t review_mono_ms, tell_mono_ms;
+    struct heap_node due; /* Entry in the throttle's heap while an update is delayed. */
 };
 
 struct pace_turn {
-    bool review; /* pages and the next step are worked out anew */
-    bool tell;   /* its mirror goes to edges and nodes */
+    bool review; /* Recompute the incident's pages and its next escalation step. */
+    bool tell;   /* Publish the incident's mirror to the edges and the other nodes. */
 };
 
 struct throttle *throttle_new(void);
 void throttle_free(struct global *g);
 
 bool pace_applies(const struct incident *i);
-/* What is to be done about a dirty incident now. For the rest it becomes dirty again. */
+/* Returns which work to do now for a changed incident. If any work is delayed, pace_tick marks the
+ * incident as changed again when that work is due. */
 struct pace_turn pace_take_turn(struct global *g, struct incident *i);
-void pace_tick(struct global *g); /* makes those dirty that have waited; at a stop all of them */
+/* Marks incidents as changed when their delay has passed. During shutdown, it marks all delayed
+ * incidents. */
+void pace_tick(struct global *g);
 
-/* Returns when the next waiting change is due (mono), or TIME_NEVER if there is none. */
+/* Returns when the next delayed update is due on the monotonic clock, or TIME_NEVER if there is
+ * none. */
 int64_t pace_next_ms(const struct global *g);
-/* Call it before an incident is freed. */
+/* Cancels the incident's delayed update. Call it before the incident is freed. */
 void pace_forget(struct global *g, struct incident *i);

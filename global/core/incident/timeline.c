@@ -11,7 +11,7 @@
 #include "global/core/replication/mirrors.h"
 
 #define TEXTS 7
-#define ROOM 16 /* entries that go together */
+#define ROOM 16 /* Number of entries that are evicted at a time. */
 
 bool timeline_is_milestone(struct str what)
 {
@@ -25,7 +25,7 @@ bool timeline_is_milestone(struct str what)
     return false;
 }
 
-/* ---- texts ---- */
+/* ---- packed strings ---- */
 
 static char *pack(const struct new_entry *e)
 {
@@ -106,7 +106,7 @@ static void put_row(const struct global *g, const struct incident *i,
     buf_clear(&b);
 }
 
-/* Room for one more at its place by order: mostly the end. */
+/* Inserts an entry in sort order, which is usually at the end. */
 static struct timeline_entry *insert(struct timeline *t, const struct timeline_entry *e)
 {
     size_t at = t->n;
@@ -178,10 +178,11 @@ void timeline_forget(struct global *g, struct incident *i, struct out *out)
     mirror_forget(g, arena_fmt(out_arena(out), TIMELINE_KEY "%s", i->id), out);
 }
 
-/* ---- writing ---- */
+/* ---- adding entries ---- */
 
-/* The newer half stays whole; of the older one the first that is no milestone goes. Without one it
- * is the oldest but for how it began. */
+/* Evicts the oldest entry that is not a milestone, considering only the older half of the timeline.
+ * If that half has only milestones, evicts the second entry, because the first shows how the
+ * incident began. */
 static void drop_one(struct incident *i, struct out *out)
 {
     size_t at = 0, half = i->timeline.n / 2;
@@ -191,7 +192,8 @@ static void drop_one(struct incident *i, struct out *out)
     drop(i, at < half ? at : i->timeline.n > 1, out);
 }
 
-/* Several at once, and then the other nodes are told: what they have of it is the same. */
+/* Entries are evicted in batches because each eviction republishes the full timeline, so that the
+ * other nodes have the same entries. */
 void timeline_make_room(struct incident *i, struct out *out)
 {
     for (size_t n = 0; n < ROOM && i->timeline.n > 0; n++)
@@ -209,7 +211,9 @@ void timeline_add(struct global *g, struct incident *i, const struct new_entry *
     if (t->n >= TIMELINE_MAX)
         timeline_make_room(i, out);
     put_row(g, i, insert(t, &e), out);
-    i->row_hash = 0; /* the history takes the incident's name from the row beside the entry's */
+    /* Write the incident's row too, because the history export reads the incident's details from
+     * the same transaction. */
+    i->row_hash = 0;
     incident_changed(g, i);
 }
 

@@ -1,13 +1,17 @@
-/* What happened to an incident, in order: one timeline at all nodes. Each node writes down what it
- * does and learns, and its mirrors of the incident carry that to the others (timeline_mirror.c).
- * Whoever asks is shown all of it together (timeline_view.c). */
+/* Records the timeline of an incident, which is the ordered list of its events.
+ *
+ * Each node stores the events that it causes or observes, and replicates them in its mirrors
+ * (timeline_mirror.c). The API merges the entries of all nodes (api/timeline_view.c), so every node
+ * shows the same timeline. */
 #pragma once
 
 #include "common/base/arena.h"
 #include "common/base/json/json.h"
 #include "common/base/json/json_view.h"
 
-#define TIMELINE_MAX 400 /* entries kept of each node, and shown; old ones make room */
+/* Maximum number of entries that each node keeps, and that are shown. Old entries are evicted
+ * first. */
+#define TIMELINE_MAX 400
 #define TIMELINE_TEXT_MAX 1024
 
 struct global;
@@ -16,53 +20,64 @@ struct out;
 struct row_op;
 
 struct timeline_entry {
-    uint64_t n;         /* of its row */
-    int64_t order_ms;   /* when it happened, and after all that its node knew of by then */
-    int64_t at_wall_ms; /* by the clock of whoever saw it */
-    char *texts;        /* those of new_entry, each with its NUL */
+    uint64_t n; /* Sequence number, which is part of the row's key. */
+    /* Sort key. It is the time of the event, raised if necessary to follow all entries that its
+     * node knew then. */
+    int64_t order_ms;
+    int64_t at_wall_ms; /* Time of the event, by the clock of the node that observed it. */
+    char *texts; /* The strings of `struct new_entry`, concatenated and each terminated by NUL. */
 };
 
 struct timeline {
-    struct timeline_entry *v; /* this node's own, by order */
+    struct timeline_entry *v; /* This node's entries, sorted by order_ms. */
     size_t n, cap;
-    uint64_t next;     /* the number of the next one */
-    int64_t order_ms;  /* the last that is known, of any node */
-    uint64_t archived; /* `next` when the whole of it was mirrored last; 0: not by this process */
+    uint64_t next;    /* Sequence number for the next entry. */
+    int64_t order_ms; /* Highest order_ms known from any node. */
+    /* Value of `next` when the full timeline was last published, or 0 if this process has yet to
+     * publish it. */
+    uint64_t archived;
     bool archived_over;
-    bool cut; /* the incident's mirror had no room for the newest ones */
+    bool cut; /* The incident's mirror had no room for the newest entries. */
 };
 
-/* "": there is none. */
+/* The contents of a timeline entry. Unused strings are empty. */
 struct new_entry {
-    int64_t at_wall_ms; /* 0: now */
+    int64_t at_wall_ms; /* Time of the event, or 0 for the current time. */
     struct str what, who, text;
-    struct str id; /* by which it is known to people's programs */
-    struct str as; /* the incident's id in a page, if that was another */
-    /* What several nodes see, and write down under the same key, has happened once. */
+    struct str id; /* ID by which API clients know the event, for example the ID of a note. */
+    struct str as; /* The incident ID that a page showed, if it differs from the real ID. */
+    /* Deduplication key. Entries that several nodes record with the same key are shown as one
+     * event. */
     struct str key;
-    struct str node; /* another one, which has forgotten it */
+    /* Set if this node keeps the entry on behalf of the named node, which has lost it. */
+    struct str node;
 };
 
 void incident_add_entry(struct global *g, struct incident *i, struct out *out, const char *what,
                         struct str who, struct str text);
-/* What other nodes see as well. */
+/* Adds an entry for an event that other nodes record too. Entries with the same `key` are shown
+ * once. */
 void incident_add_entry_once(struct global *g, struct incident *i, struct out *out,
                              const char *what, struct str who, struct str text, struct str key);
 void incident_add_entry_of(struct global *g, struct incident *i, struct out *out,
                            const struct new_entry *entry);
 
-struct new_entry timeline_read_entry(const struct timeline_entry *e); /* lends */
-/* Has this node an entry of that id, or key? */
+/* Unpacks an entry. The strings in the result are borrowed from `e`. */
+struct new_entry timeline_read_entry(const struct timeline_entry *e);
+/* Returns whether this node has an entry whose ID or key equals `id`. */
 bool timeline_has(const struct incident *i, struct str id);
-/* What people look for: how it began, what others did, how it ended. */
+/* Returns whether entries of this type are important enough to be evicted last. These are state
+ * changes, acks and notes. */
 bool timeline_is_milestone(struct str what);
 
-/* For the next ones: some old ones go. */
+/* Evicts a batch of old entries to make room for new ones. */
 void timeline_make_room(struct incident *i, struct out *out);
-/* At its place among the others. */
+/* Inserts an entry at the position given by `order_ms`, stores it and marks the incident as
+ * changed. */
 void timeline_add(struct global *g, struct incident *i, const struct new_entry *entry,
                   int64_t order_ms, struct out *out);
 bool timeline_restore_row(const struct global *g, struct incident *i, const struct row_op *row,
                           struct arena *a);
-void timeline_forget(struct global *g, struct incident *i, struct out *out); /* rows and mirrors */
+/* Deletes the timeline's rows and mirrors. */
+void timeline_forget(struct global *g, struct incident *i, struct out *out);
 void timeline_clear(struct timeline *t);

@@ -1,6 +1,6 @@
-/* What this node has written down of an incident, on its way to the others: the newest entries in
- * the incident's mirror, which leaves then anyway, and all of a long timeline in a mirror of its
- * own, now and then (docs/formats/federation.md). */
+/* The newest entries are sent in the incident's mirror, because that mirror is published on every
+ * change anyway. A long timeline is also published in full from time to time.
+ * docs/formats/federation.md specifies the format. */
 #include "global/core/incident/timeline_mirror.h"
 
 #include "common/base/json/json_fields.h"
@@ -20,11 +20,12 @@
 #define ARCHIVE_EVERY (NEWEST / 2)
 #define FAR_MS (INT64_C(1) << 53)
 
-/* ---- entries ---- */
+/* ---- encoding ---- */
 
-/* [order, order - at, what, who, text, id, incident, key, node], without "" at the end. The order
- * is that from the one before, and 0 is left out of the second: most say little, and leave in one
- * packet with what nodes wait for. */
+/* Writes an entry as [order, order - at, what, who, text, id, incident, key, node]. `order` is
+ * relative to the previous entry. The second number is omitted if it is 0, and so are trailing
+ * empty strings. The encoding is compact so that the entries fit in one packet with the urgent
+ * parts of the mirror. */
 static void add_entry(struct json_writer *w, const struct timeline_entry *e, int64_t last_ms)
 {
     struct new_entry said = timeline_read_entry(e);
@@ -51,7 +52,8 @@ static void write_log(struct json_writer *w, const struct timeline *t, size_t fi
     json_close_array(w);
 }
 
-/* order_ms: of the one before. */
+/* Parses one entry. *order_ms must be the order of the previous entry, and is updated to that of
+ * this entry. */
 static bool read_entry(const struct json_view *o, int64_t *order_ms, struct told_entry *ret)
 {
     struct new_entry *e = &ret->said;
@@ -73,7 +75,7 @@ static bool read_entry(const struct json_view *o, int64_t *order_ms, struct told
         } else if (json_view_is(it, JSON_STRING) && n < ARRAY_SIZE(texts)) {
             *texts[n++] = it->text;
         } else {
-            break; /* of a later version */
+            break; /* Ignore fields that a newer version has added. */
         }
     }
     ret->order_ms = *order_ms;
@@ -81,7 +83,7 @@ static bool read_entry(const struct json_view *o, int64_t *order_ms, struct told
     return numbers > 0 && e->what.n > 0;
 }
 
-/* ---- telling ---- */
+/* ---- publishing ---- */
 
 void timeline_write_mirrored(struct json_writer *w, const struct incident *i)
 {
@@ -99,7 +101,8 @@ static bool is_due(const struct incident *i)
            t->archived_over != i->resolved;
 }
 
-/* Edges keep what is `resolved` no longer than they have to. */
+/* Writes the mirror body with all entries, and returns false if it is too large. The body includes
+ * the incident's state, so that edges can expire the mirror once the incident is resolved. */
 static bool write_all(struct buf *b, const struct incident *i)
 {
     struct json_writer w;
@@ -122,7 +125,9 @@ void timeline_tell(struct global *g, struct incident *i, struct out *out)
 
     if (!is_due(i))
         return;
-    while (!write_all(&b, i)) { /* of long texts there are fewer, here as elsewhere */
+    while (!write_all(&b, i)) {
+        /* Long texts can overflow the body. Evict entries locally too, so that all nodes show the
+         * same ones. */
         buf_clear(&b);
         timeline_make_room(i, out);
     }
@@ -132,7 +137,7 @@ void timeline_tell(struct global *g, struct incident *i, struct out *out)
     t->archived_over = i->resolved;
 }
 
-/* ---- hearing ---- */
+/* ---- receiving ---- */
 
 void timeline_read_mirrored(const struct json_view *o, struct incident *said)
 {
@@ -148,7 +153,8 @@ void timeline_read_mirrored(const struct json_view *o, struct incident *said)
     }
 }
 
-/* By the ms, for no two that a node has written of an incident are of the same. */
+/* Returns whether the timeline already has the entry. Entries are matched by order_ms, which is
+ * unique among one node's entries for an incident. */
 static bool is_known(const struct timeline *t, const struct told_entry *e)
 {
     VEC_EACH (t, const struct timeline_entry, own) {
@@ -161,7 +167,8 @@ static bool is_known(const struct timeline *t, const struct told_entry *e)
     return false;
 }
 
-/* What is in the log and not in the timeline; node: whose it is, "": this one's. */
+/* Adds the entries from a mirror's `log` that the timeline lacks. `node` is the node that recorded
+ * them, or "" for this node. */
 static void take_missing(struct global *g, struct incident *i, const struct json_view *log,
                          struct str node, struct out *out)
 {
@@ -201,8 +208,9 @@ void timeline_keep(struct global *g, const struct mirror *before, struct str now
         take_missing(g, i, log, before->origin, out);
 }
 
-/* The entries of other nodes stay in their mirrors, where timeline_gather reads them. This node's
- * recovered entries are published by timeline_tell. */
+/* Merges a timeline mirror. The entries of other nodes stay in their mirrors, where timeline_gather
+ * reads them. Entries that this node recovers from its own mirror are published later by
+ * timeline_tell. */
 static enum merge_result merge(struct global *g, const struct mirror_update *u, struct out *out)
 {
     struct incident *i = incident_get(g, u->id);
@@ -214,8 +222,9 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u, 
     mirror_note_end(u, mirror_read_end(o));
     if (u->own && i != NULL)
         timeline_take_back(g, i, o, out);
+    /* A timeline only grows, so the longer body is the newer one. */
     else if (u->own)
-        former_keep(g, u->name, u->body, (int64_t)u->body.n); /* it only grows */
+        former_keep(g, u->name, u->body, (int64_t)u->body.n);
     return MERGE_CHANGED;
 }
 
@@ -227,7 +236,7 @@ const struct mirror_kind timeline_mirror_kind = {
     .has_subject = incident_exists,
 };
 
-/* ---- all together ---- */
+/* ---- combining the entries of all nodes ---- */
 
 static bool is_told(const struct told_entries *all, size_t from, const struct told_entry *e)
 {
@@ -238,7 +247,8 @@ static bool is_told(const struct told_entries *all, size_t from, const struct to
     return false;
 }
 
-/* Returns how many entries the node has written. */
+/* Appends the mirror's entries to `all`, skipping those already present from index `from` on.
+ * Returns the total number of entries that the mirror's node has recorded. */
 static uint64_t add_mirror(const struct mirror *m, struct arena *a, size_t from,
                            struct told_entries *all)
 {

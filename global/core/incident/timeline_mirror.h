@@ -1,10 +1,11 @@
-/* Replicates timelines. An incident's mirror carries its newest entries, and a long timeline has
- * a separate mirror. */
+/* Replicates timelines. An incident's mirror carries its newest entries, and a long timeline also
+ * has a separate mirror with all entries. */
 #pragma once
 
 #include "global/core/incident/timeline.h"
 
-#define TIMELINE_KEY "timeline/" /* before the incident's id: the mirror of all of a long one */
+/* Followed by an incident ID, this names the mirror that holds a full timeline. */
+#define TIMELINE_KEY "timeline/"
 
 struct global;
 struct incident;
@@ -14,7 +15,7 @@ struct out;
 
 extern const struct mirror_kind timeline_mirror_kind;
 
-/* One that a node has told of. */
+/* A timeline entry together with the node that recorded it. */
 struct told_entry {
     struct new_entry said;
     int64_t order_ms;
@@ -24,21 +25,27 @@ struct told_entry {
 struct told_entries {
     struct told_entry *v;
     size_t n, cap;
-    uint64_t left_out; /* that made room for others at their nodes */
+    /* Number of entries that are missing because their nodes have evicted them. */
+    uint64_t left_out;
 };
 
-/* Fields of the incident's mirror: the newest ones, and how many there were. */
+/* Writes the timeline fields of the incident's mirror, which are the newest entries and the total
+ * number of entries. */
 void timeline_write_mirrored(struct json_writer *w, const struct incident *i);
-/* Into an incident as another node tells it: only how far it goes. */
+/* Reads the timeline fields of another node's incident mirror. Only the highest order_ms is kept,
+ * not the entries. */
 void timeline_read_mirrored(const struct json_view *o, struct incident *said);
-/* Brings the mirror of a long one up to date, now and then. */
+/* Publishes the full timeline in its separate mirror if an update is due. Short timelines do not
+ * need that mirror. */
 void timeline_tell(struct global *g, struct incident *i, struct out *out);
-/* What this node said before it lost its store. */
+/* Restores missing entries from a mirror that this node published before it lost its database. */
 void timeline_take_back(struct global *g, struct incident *i, const struct json_view *mirror,
                         struct out *out);
-/* Another node has begun anew, with `now` in place of `before`: what is missing there stays here.
- */
+/* Preserves the entries of another node that has lost its database. If that node's new mirror body
+ * `now` has fewer entries than its previous mirror `before`, copies the previous entries into this
+ * node's timeline. */
 void timeline_keep(struct global *g, const struct mirror *before, struct str now, struct out *out);
-/* All that the nodes have told; texts lie in the arena or in i. */
+/* Collects the entries of all nodes. Their strings are allocated in the arena or borrowed from the
+ * incident. */
 void timeline_gather(const struct global *g, const struct incident *i, struct arena *a,
                      struct told_entries *ret);

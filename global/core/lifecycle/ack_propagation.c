@@ -14,7 +14,8 @@ static bool may_page(const struct global *g, const struct incident *i, const str
            global_peer_on_duty(g, str_from(site->name), NULL) == NULL;
 }
 
-/* The next member, after that one, whose site's edges may page on. */
+/* Returns the next firing member after `after` whose site may keep paging on standby, or NULL. Pass
+ * NULL to start. */
 static const struct member *next(const struct global *g, const struct incident *i,
                                  const struct member *after)
 {
@@ -24,7 +25,8 @@ static const struct member *next(const struct global *g, const struct incident *
     for (; m != NULL; m = TAILQ_NEXT(m, incident_link)) {
         if (m->stream->site == seen || !member_holds_open(g, m) || member_suppressed(m))
             continue;
-        seen = m->stream->site; /* thousands of members come from few sites */
+        /* Skip further members of this site, because thousands of members come from a few sites. */
+        seen = m->stream->site;
         if (may_page(g, i, seen))
             return m;
     }

@@ -1,5 +1,6 @@
-/* Sites with an alert of an incident whose edges have not heard of an ack that was given here, and
- * that no other global node pages for: cut off, they page by themselves, and go on. */
+/* Determines whether an ack or a forced resolve on this node has reached all sites of an incident.
+ * If a site's edges have not received it and no other global node has paging duty for the site,
+ * those edges may keep paging on standby. */
 #pragma once
 
 #include "common/base/base.h"
@@ -9,13 +10,14 @@ struct incident;
 struct json_writer;
 
 enum reach {
-    REACH_ALL,     /* every site's edges know of the ack, or of a node that does */
-    REACH_WAITING, /* some do not yet */
-    REACH_CUT      /* some do not, and are silent */
+    REACH_ALL,     /* Every site has received the change, or another global node pages for it. */
+    REACH_WAITING, /* A site that is not silent has yet to receive the change. */
+    REACH_CUT      /* Only silent sites have not received the change. */
 };
 
 enum reach cut_off_reach(const struct global *g, const struct incident *i);
-/* `"cut_off":[…]`, the names of those that do not know, or of the silent ones among them. False:
- * there are none, and nothing was written. */
+/* Writes `"cut_off":[…]` with the names of the sites that have not received the change. If `silent`
+ * is set, only silent sites are listed. Returns false, and writes nothing, if there are no such
+ * sites. */
 bool cut_off_write(const struct global *g, const struct incident *i, bool silent,
                    struct json_writer *w);

@@ -13,7 +13,7 @@
 #include "global/core/paging/pages.h"
 #include "global/core/paging/responders.h"
 
-/* What follows from a new ack; cause: the ledger's word for where it came from. */
+/* Applies the effects of a new ack. `cause` is the origin of the ack, as recorded in the ledger. */
 static void ack_taken(struct global *g, struct incident *i, const struct ack *a, struct str comment,
                       const char *cause, struct out *out)
 {
@@ -59,14 +59,17 @@ void incident_take_ack(struct global *g, struct incident *i, struct str user, st
     int64_t at_wall_ms = node_now(g).wall_ms;
     struct ack *a;
 
-    VEC_EACH (&i->acks, const struct ack, other) { /* the newest, whatever the clock was */
+    VEC_EACH (&i->acks, const struct ack, other) {
+        /* A full list evicts its oldest ack, so make this one the newest even if the clocks
+         * disagree. */
         if (i->acks.n >= INCIDENT_ACKS_MAX)
             at_wall_ms = max_i64(at_wall_ms, other->at_wall_ms + (other->at_wall_ms < INT64_MAX));
     }
     sha256_hex(text.p, text.n, hex);
     a = ack_add(g, i, (struct str){hex, 16}, user, at_wall_ms);
+    /* Only possible if the existing acks have timestamps that no real clock produces. */
     if (a == NULL)
-        return; /* no clock says what those do that it has */
+        return;
     comment_set(&a->comment, comment);
     new_alerts_cover(i, a);
     ack_taken(g, i, a, comment, "api", out);

@@ -1,4 +1,4 @@
-/* Acknowledges an incident for a user of this node or of an external service. */
+/* Acknowledges an incident on behalf of a user of this node or of an external service. */
 #pragma once
 
 #include "common/base/str.h"
@@ -7,11 +7,13 @@ struct global;
 struct incident;
 struct out;
 
-/* One that was given elsewhere, and has its id from there. */
+/* An ack that was given in an external service, which also determines its ID. */
 struct foreign_ack {
     struct str id, user, comment;
     int64_t at_wall_ms;
-    bool late; /* it covers what people had been paged for, not what is known by now */
+    /* The ack is reported late, so it covers only the alerts that people have been paged for, not
+     * all alerts received so far. */
+    bool late;
 };
 
 void incident_take_ack(struct global *g, struct incident *i, struct str user, struct str comment,

@@ -22,14 +22,16 @@
 #include <stdio.h>
 
 struct incident_write {
-    struct pending_write write; /* first */
+    struct pending_write write; /* Must be the first member. */
     char incident[INCIDENT_ID_N + 1];
-    char id[sizeof(((struct ack *)0)->id)]; /* of the acknowledgement or the action, or "" */
-    char asker[IDENTITY_NAME_MAX + 1];      /* the node that waits for this node's confirmation */
-    ack_answer_fn answer;                   /* NULL for a JSON response */
-    bool here;  /* this node paged when it was taken: its duty may be renewed yet */
+    char id[sizeof(((struct ack *)0)->id)]; /* ID of the acknowledgement or the action, or "". */
+    char asker[IDENTITY_NAME_MAX + 1];      /* The node that waits for this node's confirmation. */
+    ack_answer_fn answer;                   /* NULL for a JSON response. */
+    /* This node was the paging node when it accepted the ack, so a lapsed paging duty may still be
+     * renewed. */
+    bool here;
     bool asked; /* The other nodes have been asked for a confirmation. */
-    bool holds; /* The paging node has confirmed. */
+    bool holds; /* The paging node has confirmed the change. */
 };
 
 _Static_assert(sizeof(((struct deed *)0)->id) <= sizeof(((struct ack *)0)->id),
@@ -68,7 +70,8 @@ static struct incident *incident_of(const struct global *g, const struct pending
 
 /* ---- responses ---- */
 
-/* 200 {"effective":true}; or 202, with the node that pages. */
+/* Responds with 200 and {"effective":true} if the change is confirmed. Otherwise responds with 202,
+ * and names the paging node and the sites that have not received the change. */
 static void answer_json(struct global *g, const struct pending_write *write,
                         enum write_outcome outcome, struct out *out)
 {
@@ -95,7 +98,8 @@ static void answer_json(struct global *g, const struct pending_write *write,
     out_reply_json(out, write->request_id, holds ? 200 : 202, wire_close(&json, &b, out));
 }
 
-/* What was closed by hand is paged on where nobody has heard of it. */
+/* Responds to a manual resolve. The status is 202 if a silent site has not received the resolve,
+ * because its edges may keep paging. */
 static void answer_resolve(struct global *g, const struct pending_write *write,
                            enum write_outcome outcome, struct out *out)
 {
@@ -164,7 +168,7 @@ static void note(struct global *g, const struct pending_write_ops *ops, struct i
 {
     struct pending_write write = {.ops = ops, .txn = out_txn(out), .request_id = request_id};
 
-    i->row_hash = 0; /* there has to be that transaction */
+    i->row_hash = 0; /* Force a write of the row, so that the transaction to wait for exists. */
     (void)add(g, write, incident_id(i), id);
 }
 
@@ -187,23 +191,25 @@ void confirmation_note_resolve(struct global *g, struct incident *i, uint64_t re
 
 /* ---- requests that wait for an acknowledgement to be confirmed ---- */
 
-/* There are no others. A node whose configuration names none may meet them all the same. */
+/* Returns whether this is the only global node. The configuration alone cannot prove that, because
+ * a node may meet others that it does not list. */
 static bool is_alone(const struct global *g, struct str winner)
 {
     return node_config(g)->nodes_n <= 1 && global_cluster_node_count(g) == 0 &&
            (winner.n == 0 || str_eq_c(winner, node_name(g)));
 }
 
-/* Has the ack reached whoever could page next? The streams that grant us duty have it; it is no
- * longer this node's to say so when they grant it to another one meanwhile. That nobody is there to
- * have it, as just after a start, is no yes: with this node's store it would be gone. */
+/* Returns whether the ack has reached the edges from which the next paging node would learn of it.
+ * These are the edges that grant this node paging duty, so the result is false if the duty has
+ * moved to another node. At least one edge must have the ack, even if none is connected yet after a
+ * start, because the ack would otherwise be lost with this node's database. */
 static bool mirrored(const struct global *g, const struct incident *i)
 {
     struct str winner;
     enum pager who = escalate_pager(g, i, &winner);
 
     if (i->system != NULL && system_alert_local(i->system))
-        return true; /* no other node knows of it */
+        return true; /* A local system incident is not replicated. */
     return mirror_is_elsewhere(g, incident_id(i)) &&
            (is_alone(g, winner) ||
             (who == PAGER_SELF && duty_count(g) > 0 && mirror_confirmed(g, incident_id(i)) &&
@@ -218,7 +224,7 @@ static bool ask(struct global *g, struct incident_write *w)
     return w->asked;
 }
 
-/* Whether there is hope that it will be known to hold, here or where the incident is paged. */
+/* Returns whether a confirmation can still arrive, either on this node or from the paging node. */
 static bool has_hope(struct global *g, struct incident_write *w, const struct incident *i)
 {
     struct str winner = STR_EMPTY;
@@ -226,7 +232,7 @@ static bool has_hope(struct global *g, struct incident_write *w, const struct in
     if (i == NULL || incident_is_unreachable(g, i))
         return false;
     if (escalate_pager(g, i, &winner) == PAGER_SELF || is_alone(g, winner))
-        return true; /* an edge may be on its way to us */
+        return true; /* An edge may be about to connect and confirm the mirror. */
     return ask(g, w) || w->here;
 }
 
@@ -261,7 +267,7 @@ static const struct ack *ack_of(const struct incident *i, struct str user)
             return a;
         any = any != NULL ? any : a;
     }
-    return any; /* there was no room for one more */
+    return any; /* The list had no room for this user's ack, so use another active one. */
 }
 
 /* Returns the transaction that will store the acknowledgement, or 0 if it is already stored. */
@@ -276,8 +282,8 @@ static uint64_t txn_of_ack(const struct global *g, struct str ack)
     return txn;
 }
 
-/* The request waits for the transaction of the acknowledgement, even if an earlier request made
- * it, so both succeed or fail together. */
+/* The request waits for the transaction that stores the acknowledgement, even if an earlier request
+ * created it, so both requests succeed or fail together. */
 void ack_answer_later(struct global *g, uint64_t request_id, const struct incident *i,
                       struct str user, ack_answer_fn answer)
 {
@@ -293,7 +299,7 @@ void ack_answer_later(struct global *g, uint64_t request_id, const struct incide
 
 /* ---- requests that wait for an action to be confirmed ---- */
 
-/* Nobody else is to hear of it before it counts. */
+/* Returns whether an action takes effect without having to reach another node. */
 static bool is_ours(const struct global *g, const struct incident *i)
 {
     struct str winner;
@@ -303,7 +309,7 @@ static bool is_ours(const struct global *g, const struct incident *i)
 }
 
 /* An action is stored only in its mirror, and a repeated request writes nothing. The entry
- * therefore waits for the mirror instead of the transaction of its own step. */
+ * therefore waits for the mirror to be stored, not for the transaction of its own engine step. */
 static enum write_outcome action_confirmed(struct global *g, struct pending_write *write, bool late,
                                            struct out *out)
 {
@@ -331,7 +337,7 @@ void deed_answer_later(struct global *g, uint64_t request_id, const struct incid
     (void)add(g, write, incident_id(i), str_from(d->id));
 }
 
-/* ---- between nodes ---- */
+/* ---- confirmations between nodes ---- */
 
 /* Returns whether this node can confirm an acknowledgement or an action that another node accepted.
  * The mirror that contains it must be stored. */
@@ -346,7 +352,8 @@ static bool holds_here(const struct global *g, const struct incident_write *w)
     return a != NULL && !a->revoked && m != NULL && !m->pending && mirrored(g, i);
 }
 
-/* The asking node receives only a positive answer, and otherwise runs into its own deadline. */
+/* Replies to the asking node once the change is confirmed. There is no negative reply, so the
+ * asking node otherwise times out. */
 static enum write_outcome question_confirmed(struct global *g, struct pending_write *write,
                                              bool late, struct out *out)
 {

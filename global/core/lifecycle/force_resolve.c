@@ -22,7 +22,7 @@ void incident_force(struct global *g, struct incident *i, struct str user, struc
     incident_changed(g, i);
 }
 
-/* By the word of any edge of its site. */
+/* Returns whether `known` includes the member's alert, as reported by any edge of its site. */
 static bool was_known(const struct global *g, const struct member *m, const struct known *known)
 {
     const struct stream *s;
@@ -80,5 +80,6 @@ void incident_unforce(struct global *g, struct incident *i, struct out *out)
         incident_review(g, i, "members resolved", out);
         return;
     }
-    incident_leave_forced(g, i, NULL, INT64_MIN, out); /* the next generation is there */
+    /* The next generation already exists, so move all firing alerts to it. */
+    incident_leave_forced(g, i, NULL, INT64_MIN, out);
 }

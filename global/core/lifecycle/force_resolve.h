@@ -1,4 +1,4 @@
-/* Resolves an incident by hand, even if its alerts are still firing. */
+/* Resolves an incident at a user's request, even if its alerts are still firing. */
 #pragma once
 
 #include "common/base/str.h"
@@ -10,12 +10,15 @@ struct out;
 
 void incident_force(struct global *g, struct incident *i, struct str user, struct str comment,
                     struct out *out);
-/* What fires and was not known to the node that closed it goes over to the next generation; known
- * NULL: what began after since_wall_ms. */
+/* Moves firing alerts to the next generation if the node that forced the resolve had not received
+ * them. `known` holds the rows that that node had received. If it is NULL, the alerts first seen
+ * after `since_wall_ms` are moved. */
 void incident_leave_forced(struct global *g, struct incident *i, const struct known *known,
                            int64_t since_wall_ms, struct out *out);
-/* Moves the alerts that i was resolved for out of an earlier generation that is still open. */
+/* Moves the alerts for which `i` was resolved by force out of the generation `earlier`. If no other
+ * alert holds `earlier` open, it is resolved as superseded. */
 void incident_take_forced(struct global *g, struct incident *i, struct incident *earlier,
                           struct out *out);
-/* The store did not take that: what fires is open again. */
+/* Undoes a forced resolve that could not be stored, so that the firing alerts have an open incident
+ * again. */
 void incident_unforce(struct global *g, struct incident *i, struct out *out);

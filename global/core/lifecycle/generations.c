@@ -9,7 +9,8 @@
 #include "global/core/node/node.h"
 #include "global/core/sites/members.h"
 
-/* It closed at that time: does it go on when its alert fires now? */
+/* Returns whether an incident that resolved at `resolved_wall_ms` would reopen if its alert fired
+ * now. */
 static bool reopens(const struct global *g, int64_t resolved_wall_ms, bool forced)
 {
     int64_t age = node_now(g).wall_ms - resolved_wall_ms;
@@ -17,8 +18,8 @@ static bool reopens(const struct global *g, int64_t resolved_wall_ms, bool force
     return !forced && age >= 0 && age < node_config(g)->reopen_window_ms;
 }
 
-/* Past every closed one that we or another node know of, unless that closed a moment ago and would
- * go on there; the one that another node has open, if it is ahead of us. */
+/* If another node is at a later generation that is open or can still reopen, use that generation.
+ * Otherwise use the number after the highest one that this node or any other has used. */
 uint64_t generation_next(const struct global *g, const struct dedup *d)
 {
     if (d->mirror_generation <= d->generation)
@@ -37,8 +38,8 @@ bool incident_ended_since(const struct global *g, const struct member *m, struct
            d->mirror_resolved_wall_ms > m->s.first_seen_wall_ms;
 }
 
-/* With several sites, the other node may have resolved the incident without ever hearing this one.
- */
+/* This applies only to incidents with a single site. With several sites, the other node may have
+ * resolved the incident without ever receiving this site's alerts. */
 bool incident_resolved_elsewhere(const struct global *g, const struct member *m, struct arena *a)
 {
     return m->incident != NULL && m->incident->sites.n == 1 && incident_ended_since(g, m, a);
@@ -50,7 +51,7 @@ bool generation_is_unused(const struct global *g, const struct incident *i)
 
     return node_config(g)->nodes_n > 1 && i->system == NULL && i->at.step < 0 && i->at.lap == 0 &&
            i->acks.n == 0 && i->owner.n == 0 && i->deeds.n == 0 && i->paged.n == 0 && !i->forced &&
-           i->known_as.n == 0 && /* a site's edges have told nobody, either */
+           i->known_as.n == 0 && /* No edge on standby has paged for it either. */
            !i->recovered && d != NULL && d->last == i && d->mirror_generation < i->generation;
 }
 

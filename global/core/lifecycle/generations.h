@@ -1,8 +1,10 @@
-/* The number of an incident among those of its key, from which its id follows. Global nodes give
- * the same one without asking each other: the next after all that people were told of. What only
- * one node has had, as another was away, and nobody was told of, uses up none: else the two would
- * speak of different incidents for ever after, and an ack of one of them would not hold for the
- * other. */
+/* Assigns generation numbers. The generation distinguishes incidents with the same dedup key, and
+ * determines the incident ID together with that key.
+ *
+ * All global nodes must choose the same number without coordination, so they use the number after
+ * the last incident that people were notified of. An incident that notified no one does not use up
+ * its number, because a node that was offline may never have seen it. Otherwise the nodes would
+ * permanently use different IDs, and an ack on one node would not apply on the other. */
 #pragma once
 
 #include "common/base/base.h"
@@ -13,19 +15,22 @@ struct global;
 struct incident;
 struct member;
 
-/* Of a new incident. */
+/* Returns the generation number for a new incident with this key. */
 uint64_t generation_next(const struct global *g, const struct dedup *d);
-/* Nobody has been told of i, nor has another node said anything of that number. */
+/* Returns whether the incident's generation number can be reused, because no one has been notified
+ * of the incident and no other node has reported that number. */
 bool generation_is_unused(const struct global *g, const struct incident *i);
-/* i was over; another incident begins under its number. */
+/* Resets a resolved incident so that a new incident can reuse its generation number. */
 void generation_use_again(struct global *g, struct incident *i);
-/* The last incident of the key is over here, and m fires: since when was it, in that alert's eyes?
- * What the others have told of this very firing goes on. */
+/* Adjusts when the key's last incident counts as resolved, now that member `m` is firing. If the
+ * senders' timestamps show a longer pause than this node observed, the time moves back. If this
+ * firing has already been paged or acknowledged as part of that incident, the time moves to the
+ * present, so the incident reopens. */
 void generation_note_pause(const struct global *g, struct incident *last, const struct member *m);
 
-/* m fires by the word of an edge that has an old backup, and is in no list. Has its incident ended
- * since, by what any node has told? */
+/* Returns whether a mirror shows that the incident for `m` resolved after the alert was first seen.
+ * This detects an outdated firing report from an edge that was restored from a backup. `m` does not
+ * have to be in the member table. */
 bool incident_ended_since(const struct global *g, const struct member *m, struct arena *a);
-/* Returns whether another node has seen this alert resolve while this node did not hear its site.
- */
+/* Returns whether another node saw this alert resolve while this node could not reach its site. */
 bool incident_resolved_elsewhere(const struct global *g, const struct member *m, struct arena *a);

@@ -14,7 +14,7 @@
 #include "global/core/paging/targets.h"
 #include "global/core/sites/stream_cursors.h"
 
-/* Runs of fields that both have, in their order. */
+/* These tables list groups of fields that the row and the mirror share, in output order. */
 #define FIELD(name, member, ...) JSON_FIELD(struct incident, name, member, __VA_ARGS__)
 
 static const struct json_field whose[] = {
@@ -53,7 +53,7 @@ static const struct json_field position[] = {
     FIELD("to_acker", at.to_acker, .optional = true),
 };
 
-/* Only in the row. */
+/* Fields that appear only in the row. */
 static const struct json_field found_by[] = {
     JSON_FIELD_HEX(struct incident, "owners", owner.under),
     FIELD("linked", owner.linked),
@@ -68,7 +68,7 @@ static const struct json_field paged[] = {
     FIELD("terminal", terminal, .optional = true),
 };
 
-/* An ack in the row; the others are sent some of it. */
+/* The fields of an ack in the row. The mirror contains a subset of them. */
 static const struct json_field ack_fields[] = {
     JSON_FIELD(struct ack, "id", id),
     JSON_FIELD(struct ack, "user", user, .max = ACK_USER_MAX),
@@ -83,7 +83,8 @@ static const struct json_field mark_fields[] = {
     JSON_FIELD(struct mark, "done", done),
     JSON_FIELD(struct mark, "due_at_ms", due_wall_ms, .optional = true),
 };
-/* Nodes that do not know `refused` are done with it, too. */
+/* Fields of a mark that appear only in the mirror. A rejected page is also sent as `done`, so older
+ * nodes that ignore `refused` do not retry it. */
 static const struct json_field told_mark_fields[] = {
     JSON_FIELD(struct mark, "refused", failed, .optional = true),
     JSON_FIELD(struct mark, "unsure", unsure, .optional = true),
@@ -109,7 +110,8 @@ void incident_write_names(struct json_writer *w, const struct incident *i)
     json_close_array(w);
 }
 
-/* Then both are taken back together. */
+/* Returns whether another active ack covers everything that `a` covers. The coverage of `a` is then
+ * redundant, because acks are always revoked together. */
 static bool is_within_another(const struct incident *i, const struct ack *a)
 {
     VEC_EACH (&i->acks, const struct ack, b) {
@@ -120,7 +122,8 @@ static bool is_within_another(const struct incident *i, const struct ack *a)
     return false;
 }
 
-/* What it covers. One that another ack covers as well is written with nothing. */
+/* Writes the ack's coverage and lap. To save space, the coverage is empty if the ack is revoked or
+ * another ack includes it. */
 static void put_covered(struct json_writer *w, const struct incident *i, const struct ack *a)
 {
     static const struct known nothing;
@@ -234,7 +237,8 @@ void incident_write_mirrored(struct json_writer *w, const struct incident *i, en
         tell_pages(w, i);
     if (brevity < NO_PAGED && (i->paged.n > 0 || i->forced_alerts.n > 0)) {
         paged_write(w, &i->paged, true);
-        JSON_PUT(w, KV("title", i->title)); /* for whoever has only this to tell them the end */
+        /* A node that has only this mirror needs the title for the resolved notification. */
+        JSON_PUT(w, KV("title", i->title));
     }
     JSON_PUT(w, KV("severity", i->severity_paged), KV("sites_paged", i->sites_paged));
     if (brevity < NO_NOTIFIED) {
@@ -277,7 +281,7 @@ static bool read_system(const struct json_view *o, struct incident *i)
     return ok;
 }
 
-/* False: one was not understood, and is passed over. */
+/* Parses a list of acks. Skips invalid entries, and returns false if there were any. */
 static bool read_acks(const struct json_view *list, struct incident *i)
 {
     bool all = true;
@@ -319,7 +323,8 @@ static bool read_marks(const struct json_view *list, struct incident *i)
     return all;
 }
 
-/* What both have; of lists each element by itself. */
+/* Parses the fields that the row and the mirror share. Invalid acks and marks are skipped
+ * individually, and *ret_all is set to false if there were any. */
 static bool read_common(const struct json_view *o, const char *known_name, struct incident *i,
                         bool *ret_all)
 {

@@ -1,5 +1,5 @@
-/* An incident as JSON: in its row (docs/formats/global-store.md), and as the other nodes are sent
- * of it (docs/formats/federation.md). */
+/* Converts an incident to and from JSON, both for its database row (docs/formats/global-store.md)
+ * and for its mirror (docs/formats/federation.md). */
 #pragma once
 
 #include "common/base/json/json.h"
@@ -7,19 +7,24 @@
 
 struct incident;
 
-/* What a body leaves out to stay within its bound, step by step: the timeline then goes
- * by itself; the sites are for people; those
- * who were paged may hear nothing of the end from another node; people may be notified once more of
- * alerts that another node's pages named; a page that is not reported is sent again by another
- * node; an ack without what was known covers the whole incident there. Acks are bounded and always
- * sent. */
+/* How much a mirror body omits in order to fit its size limit. Each level also omits everything
+ * that the previous levels do. The acks themselves are limited in number and are always sent.
+ *
+ *   NO_TIMELINE  The timeline is sent in a separate mirror.
+ *   NO_SITES     Sites and comments are omitted. They only inform people.
+ *   NO_PAGED     Another node may not send the resolved notification to people who were paged.
+ *   NO_NOTIFIED  Another node may page again for alerts that were already paged.
+ *   NO_PAGES     Another node may resend the pages of the current step.
+ *   NO_KNOWN     On other nodes, each ack covers the whole incident. */
 enum brevity { WHOLE, NO_TIMELINE, NO_SITES, NO_PAGED, NO_NOTIFIED, NO_PAGES, NO_KNOWN, BREVITIES };
 
-void incident_write_names(struct json_writer *w, const struct incident *i); /* `known_as` */
+/* Writes the `known_as` array, unless it is empty. */
+void incident_write_names(struct json_writer *w, const struct incident *i);
 void incident_write_row(struct json_writer *w, const struct incident *i);
 void incident_write_mirrored(struct json_writer *w, const struct incident *i, enum brevity brevity);
 
-/* Into an incident that has nothing yet; times by our own clock are the caller's to set. False: it
- * is not understood; what was read is the caller's to free all the same. */
+/* Parse a row or a mirror body into an empty incident. The caller must set the monotonic times.
+ * Both functions return false if the JSON is invalid, and the caller must then still free the
+ * partly filled incident. */
 bool incident_read_row(const struct json_view *o, struct incident *i);
 bool incident_read_mirrored(const struct json_view *o, struct incident *said);

@@ -1,4 +1,4 @@
-/* The metrics about incidents, their escalation and their acknowledgements. */
+/* Exports the metrics about incidents, their escalation and their acknowledgements. */
 #pragma once
 
 #include "common/base/base.h"

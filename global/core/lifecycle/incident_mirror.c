@@ -1,5 +1,5 @@
-/* An incident's position as it travels to the other nodes, and what they tell of it
- * (docs/formats/federation.md). */
+/* docs/formats/federation.md specifies the body of an incident's mirror and the merge rule for each
+ * field. */
 #include "global/core/lifecycle/incident_mirror.h"
 
 #include "common/base/vec.h"
@@ -38,7 +38,8 @@
 
 /* ---- sending ---- */
 
-/* Every site that had a member: what ended there may have been forgotten. */
+/* Returns the sites that receive the incident's mirror. This uses every site that has ever had a
+ * member, because resolved members may already have been evicted. */
 static size_t mirror_sites(const struct global *g, const struct incident *i, struct arena *a,
                            struct site ***ret)
 {
@@ -68,7 +69,7 @@ void incident_send_mirror(struct global *g, struct incident *i, struct out *out)
     bool fits = false;
 
     i->mirrored_ack_timeout_ms = escalate_policy(g, i, i->at.phase)->ack_timeout_ms;
-    /* Nothing to send yet: every node opens the incident by itself. */
+    /* There is nothing to replicate yet, because every node opens the incident independently. */
     if (i->at.step < 0 && i->acks.n == 0 && !i->forced && i->owner.n == 0)
         return;
     if (i->system != NULL ? system_alert_local(i->system) : n == 0)
@@ -90,9 +91,9 @@ void incident_send_mirror(struct global *g, struct incident *i, struct out *out)
     assert(fits);
 }
 
-/* ---- hearing ---- */
+/* ---- merging ---- */
 
-/* `said` is the incident as the other node reported it. False: no news. */
+/* Merges one ack from another node's mirror. Returns whether the incident changed. */
 static bool merge_ack(struct global *g, struct incident *i, const struct ack *said, struct out *out)
 {
     struct str id = str_from(said->id), user = str_from(said->user);
@@ -141,8 +142,10 @@ static bool merge_acks(struct global *g, struct incident *i, const struct incide
     return changed;
 }
 
-/* With `responders_only`, the other node is at an earlier position. The pages of added responders
- * belong to no position, and that node may be the only one that has them. */
+/* Merges the marks from another node's mirror, and returns whether the incident changed.
+ * `responders_only` is set if that node is at an earlier escalation position. Pages for added
+ * responders are still merged then, because they belong to no position and that node may be the
+ * only one that has them. */
 static bool merge_marks(struct incident *i, const struct incident *said, bool responders_only)
 {
     bool changed = false;
@@ -177,9 +180,11 @@ static bool merge_marks(struct incident *i, const struct incident *said, bool re
     return changed;
 }
 
-/* The owner goes before the position: steps of another team's policy cannot be compared. A later
- * step ends the pages of the one before. It is claimed there, so what is left of its pages leaves
- * from here only after OWED_WAIT_MS without word of them. */
+/* Merges the owner and the escalation position, and returns whether the position or its marks
+ * changed. The owner is merged first, because positions in different teams' policies are not
+ * comparable. A later position cancels the pages of the current step. The other node has claimed
+ * the later step, so this node sends its remaining pages only if no result is reported within
+ * OWED_WAIT_MS. */
 static bool merge_position(struct global *g, struct incident *i, const struct incident *said,
                            struct out *out)
 {
@@ -193,12 +198,13 @@ static bool merge_position(struct global *g, struct incident *i, const struct in
             notified_add(&i->notified, str_from(r->name), r->accepted);
     }
     if (said->owner.n > 0 && said->team_name[0] != '\0' && owner_merge(g, i, said, out)) {
-        i->at = said->at; /* whatever the last owner had come to */
+        i->at = said->at; /* Discard the position that was reached under the previous owner. */
         i->at.step = -1;
     }
+    /* The position belongs to an earlier owner, or to one that lost a concurrent reassignment. */
     if (said->owner.n < i->owner.n || (said->owner.n > 0 && said->owner.n == i->owner.n &&
                                        strcmp(said->team_name, i->team_name) != 0))
-        return false; /* of an owner before this one, or of whom it was given to at the same time */
+        return false;
     order = position_cmp(&said->at, &i->at);
     if (said->at.step < 0)
         return false;
@@ -226,7 +232,8 @@ static bool merge_position(struct global *g, struct incident *i, const struct in
     return merge_marks(i, said, false) || order > 0;
 }
 
-/* What was not known there joined here what was over there. */
+/* Applies a forced resolve from another node. Alerts that the other node had not received were not
+ * resolved by the user, so they move to the next generation. */
 static void merge_forced(struct global *g, struct incident *i, const struct incident *said,
                          struct out *out)
 {
@@ -236,12 +243,14 @@ static void merge_forced(struct global *g, struct incident *i, const struct inci
     forced_alerts_merge(&i->forced_alerts, &said->forced_alerts);
     incident_force(g, i, said->forced_by != NULL ? str_from(said->forced_by) : STR("another node"),
                    str_from(said->forced_comment), out);
-    if (known != NULL || said->resolved_wall_ms > 0) /* released nodes tell the time only */
+    /* Older versions report only the time of the resolve. */
+    if (known != NULL || said->resolved_wall_ms > 0)
         incident_leave_forced(g, i, known, said->resolved_wall_ms, out);
 }
 
-/* Whatever two nodes did without hearing of each other, both come to the same: acks and sites add
- * up, of two positions the later one holds, and what a person has resolved is over. */
+/* Merges another node's copy of the incident. Two nodes converge whatever each did in isolation,
+ * because acks and sites are combined, the later position wins, and a forced resolve on either node
+ * applies to both. */
 static void merge(struct global *g, struct incident *i, const struct incident *said,
                   struct out *out)
 {
@@ -250,7 +259,8 @@ static void merge(struct global *g, struct incident *i, const struct incident *s
     i->timeline.order_ms = max_i64(i->timeline.order_ms, said->timeline.order_ms);
     changed = merge_acks(g, i, said, out);
     changed = merge_position(g, i, said, out) || changed;
-    VEC_EACH (&said->sites, char *, site) { /* this node may not hear it: no page hides it */
+    VEC_EACH (&said->sites, char *, site) {
+        /* Pages must list every affected site, even one that this node cannot reach. */
         if (identity_name_valid(str_from(*site)))
             incident_affect_site(g, i, str_from(*site), out);
     }
@@ -262,8 +272,9 @@ static void merge(struct global *g, struct incident *i, const struct incident *s
         merge_forced(g, i, said, out);
         changed = true;
     }
+    /* A larger difference means that a clock was wrong. */
     if (said->opened_wall_ms < i->opened_wall_ms &&
-        said->opened_wall_ms > i->opened_wall_ms - MS_PER_DAY) { /* else a clock was off */
+        said->opened_wall_ms > i->opened_wall_ms - MS_PER_DAY) {
         i->opened_wall_ms = said->opened_wall_ms;
         changed = true;
     }
@@ -271,17 +282,19 @@ static void merge(struct global *g, struct incident *i, const struct incident *s
         incident_changed(g, i);
 }
 
-/* What is long over elsewhere has the same name as what is open here only when this node has
- * forgotten the generations in between (a purge, a lost store): its acks are not for this one. */
+/* Returns whether the mirror describes a much older, resolved incident that only shares its ID with
+ * the open incident `i`. This happens if this node has forgotten the key's generations, after a
+ * purge or a database loss. The old incident's acks must not apply to the new one. */
 static bool is_namesake(const struct incident *i, const struct incident *said)
 {
     return !i->resolved && said->resolved && said->opened_wall_ms + MS_PER_DAY < i->opened_wall_ms;
 }
 
-/* Does it say more of the newest generation than what is known? What this node said before it lost
- * its store is the oldest word: another node's stands against it, and of its own versions, which
- * come in any order, the one that closes. What a node said that has not lived to see the end does
- * not open again what another one closed. */
+/* Returns whether the mirror should replace what `d` records about the newest generation. A higher
+ * generation always does. For the same generation, this node's own mirrors from before a database
+ * loss rank below those of other nodes. They arrive in any order, so among them the resolved
+ * version wins. An open version from a dead node does not override another node's resolved
+ * version. */
 static bool is_news(const struct global *g, const struct dedup *d, const struct incident *said,
                     struct str origin)
 {
@@ -307,7 +320,8 @@ static struct dedup *note_generation(struct global *g, const struct incident *sa
     return d;
 }
 
-/* When the node last did something about the incident, by its clock. */
+/* Returns when the reporting node last opened, escalated or acknowledged the incident, by that
+ * node's clock. */
 static int64_t last_deed(const struct incident *said)
 {
     int64_t last = max_i64(said->opened_wall_ms, said->step_wall_ms);
@@ -328,9 +342,10 @@ static bool fires_since(const struct incident *i, int64_t wall_ms)
     return false;
 }
 
-/* Edges carry for ever what a node had open when it went, or when this one lost its store. Once all
- * others may have forgotten that incident, its name can be that of a new one, unless something has
- * been firing since. */
+/* Returns whether the mirror is an abandoned one that must be ignored. Edges keep the mirror of an
+ * open incident forever if its node has died or has lost its database. After the retention period,
+ * the other nodes may have forgotten that incident and reused its ID. The mirror is then valid only
+ * if an alert has been firing ever since. */
 static bool is_left_behind(const struct global *g, const struct incident *i,
                            const struct incident *said, struct str origin)
 {
@@ -347,16 +362,18 @@ static bool is_of(const struct incident *said, struct str incident)
     return str_eq_c(incident, id);
 }
 
-/* News marks the incident as changed, and incident_send_mirror publishes it at the end of the step.
- */
+/* Merges an incident mirror. Any change marks the incident as changed, so incident_send_mirror
+ * publishes the result at the end of the engine step. */
 static enum merge_result merge_mirror(struct global *g, const struct mirror_update *u,
                                       struct out *out)
 {
     struct incident *i = incident_get(g, u->id), *said;
-    struct arena *a CLEARED_ARENA = arena_new(0); /* a step may hear of thousands */
+    /* Use a temporary arena, because one engine step may merge thousands of mirrors. */
+    struct arena *a CLEARED_ARENA = arena_new(0);
     const struct json_view *o = NULL;
 
-    if (node_context(g)->fresh && u->own) /* there was a store before */
+    /* This node's own mirror proves that it has lost an earlier database. */
+    if (node_context(g)->fresh && u->own)
         node_note_crash(g);
     said = xcalloc(1, sizeof(*said));
     if (json_view_parse_object(u->body, a, &o, NULL) < 0 || !incident_read_mirrored(o, said) ||
@@ -371,7 +388,7 @@ static enum merge_result merge_mirror(struct global *g, const struct mirror_upda
             incident_follow(g, d, out);
             i = recover_ended(g, d, said, out);
             if (i == NULL && u->own)
-                i = incident_get(g, u->id); /* it was opened by that */
+                i = incident_get(g, u->id); /* incident_follow may have opened the incident. */
             if (i == NULL && u->own) {
                 recovered_note(g, u->id, said, u->body);
                 former_keep(g, u->id, u->body, last_deed(said));

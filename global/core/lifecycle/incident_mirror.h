@@ -12,5 +12,5 @@ struct out;
 extern const struct mirror_kind incident_mirror_kind;
 
 void incident_send_mirror(struct global *g, struct incident *i, struct out *out);
-void incident_merge_mirrors(struct global *g, struct incident *i,
-                            struct out *out); /* what others told before it existed here */
+/* Merges the mirrors that arrived before the incident existed on this node. */
+void incident_merge_mirrors(struct global *g, struct incident *i, struct out *out);

@@ -1,4 +1,5 @@
-/* Incidents on disk: GLOBAL_ROW_INCIDENT (key: id); docs/formats/global-store.md. */
+/* Each incident is stored as a GLOBAL_ROW_INCIDENT row with its ID as the key.
+ * docs/formats/global-store.md specifies the format. */
 #include "global/core/lifecycle/incident_rows.h"
 
 #include "common/base/json/json_fields.h"
@@ -33,7 +34,8 @@ void incident_put_row(struct incident *i, struct out *out)
     json_begin(&w, &b);
     incident_write_row(&w, i);
     hash = row_hash(json_end(&w));
-    if (hash != i->row_hash) /* an alert that joins, or is repeated, mostly changes nothing */
+    /* An alert that joins or is repeated usually leaves the row unchanged. */
+    if (hash != i->row_hash)
         out_put(out, GLOBAL_ROW_INCIDENT, incident_id(i), buf_str(&b));
     i->row_hash = hash;
     buf_clear(&b);
@@ -49,7 +51,7 @@ void incident_put(struct global *g, struct incident *i, struct out *out)
 
 /* ---- reading ---- */
 
-/* What the row does not say: times by our own clock. */
+/* Derives the monotonic times, which are not stored, from the wall times in the row. */
 static void read_times(const struct global *g, struct incident *i)
 {
     unsigned rounds = i->new_alerts.rounds;
@@ -81,11 +83,12 @@ static bool restore_incident(struct global *g, const struct row_op *row, struct 
             read_times(g, i);
             if (i->at.step < 0)
                 marks_clear(i);
-            VEC_EACH (&i->marks, const struct mark, m) /* an earlier version had nothing else */
+            /* Rows from older versions record the notified receivers only in the marks. */
+            VEC_EACH (&i->marks, const struct mark, m)
                 notified_add(&i->notified, str_from(m->target), m->done);
             incident_bind(g, i);
             node_lifecycle(g)->open_n += !i->resolved;
-        } else { /* what fires gets a new one; its generation is taken */
+        } else { /* Firing alerts will open a new incident. The generation number stays used. */
             incident_unlink(g, i);
             incident_free(i);
         }

@@ -8,10 +8,13 @@ struct incident;
 struct out;
 struct row_op;
 
-/* Its row, and its mirror for the other nodes, which leaves once that is stored. */
+/* Writes the incident's row and updates its mirrors. The mirrors are sent once the transaction is
+ * committed. */
 void incident_put(struct global *g, struct incident *i, struct out *out);
-void incident_put_row(struct incident *i, struct out *out); /* the row alone */
+/* Writes only the incident's row, and only if it has changed. */
+void incident_put_row(struct incident *i, struct out *out);
 
-/* ENGINE_RESTORE of kinds from GLOBAL_ROW_INCIDENT on. All streams, sites, members and mirrors are
- * there already. false: the row is damaged or unknown; it is counted and logged by the caller. */
+/* Restores a row of kind GLOBAL_ROW_INCIDENT or higher. All streams, sites, members and mirrors
+ * must have been restored already. Returns false if the row is damaged or of an unknown kind, and
+ * the caller then counts and logs it. */
 bool incident_restore_row(struct global *g, const struct row_op *row, struct out *out);

@@ -38,7 +38,8 @@ void lifecycle_free(struct global *g)
 
 /* ---- opening and resolving ---- */
 
-/* What has become of it, for people, and in the ledger and the log. */
+/* Records a state change in the timeline, the ledger and the log, and marks the incident as
+ * changed. */
 static void tell(struct global *g, struct incident *i, const char *change, struct str who,
                  struct str text, struct out *out)
 {
@@ -76,13 +77,15 @@ void lifecycle_reopen(struct global *g, struct incident *i, struct out *out)
     node_lifecycle(g)->counts.reopened++;
     if (i->terminal != NULL && !incident_has_ack(i) &&
         i->step_mono_ms + escalate_after(g, i).delay_ms <= node_now(g).mono_ms) {
-        /* Who was notified last has had their time, and nobody would be notified of this. */
+        /* The policy has ended and its last delay has passed, so restart it. Otherwise no one would
+         * be paged for the reopened incident. */
         escalate_begin_lap(g, i, out);
     }
     tell(g, i, "reopened", STR_EMPTY, STR_EMPTY, out);
 }
 
-/* The last one is over for good. */
+/* Opens a new incident for a key whose last incident cannot reopen. Reuses the last generation
+ * number if it is unused. */
 static struct incident *next_incident(struct global *g, struct dedup *d,
                                       const struct subject *about, struct out *out)
 {
@@ -91,13 +94,15 @@ static struct incident *next_incident(struct global *g, struct dedup *d,
     if (i == NULL || !i->resolved || !generation_is_unused(g, i))
         return open_incident(g, d, about, out);
     generation_use_again(g, i);
-    incident_log(g, i, out, "begun anew"); /* the earlier one is none of its history */
+    /* This is not added to the timeline, because the earlier incident is not part of the new one's
+     * history. */
+    incident_log(g, i, out, "begun anew");
     lifecycle_reopen(g, i, out);
     return i;
 }
 
-/* The incident of the key that a firing member joins: the open one, the one that closed a moment
- * ago, or a new one. */
+/* Returns the incident that a firing member with this key joins. That is the open incident, a
+ * recently resolved one that reopens, or a new one. */
 static struct incident *incident_for(struct global *g, struct dedup *d, const struct subject *about,
                                      struct out *out)
 {
@@ -105,7 +110,8 @@ static struct incident *incident_for(struct global *g, struct dedup *d, const st
 
     if (i != NULL && !i->resolved)
         return i;
-    /* Not when another node has a later one open: all nodes speak of one incident. */
+    /* Do not reopen if another node has a later generation open, because all nodes must use the
+     * same incident. */
     if (i != NULL && !i->forced &&
         reopen_within_window(i->resolved_mono_ms, node_config(g)->reopen_window_ms, node_now(g)) &&
         !(d->mirror_open && d->mirror_generation > i->generation)) {
@@ -115,7 +121,7 @@ static struct incident *incident_for(struct global *g, struct dedup *d, const st
         return i;
     }
     i = next_incident(g, d, about, out);
-    /* Another node may have paged it already, and somebody acknowledged there. */
+    /* Another node may already have paged for this generation or accepted an ack for it. */
     if (d->mirror_generation >= i->generation)
         incident_merge_mirrors(g, i, out);
     return i;
@@ -135,7 +141,7 @@ void lifecycle_resolve(struct global *g, struct incident *i, const char *word, c
 
 /* ---- members ---- */
 
-/* What m says has changed. */
+/* Updates the incident's firing index and latest start time after the member has changed. */
 static void note_member(struct incident *i, struct member *m)
 {
     holding_set(i, m, m->holds_open);
@@ -164,8 +170,8 @@ void incident_unfile(struct member *m)
     m->carried_over = false;
 }
 
-/* Somebody has acknowledged the incident: does that cover m, too? What no ack covers may also end,
- * or come back, after it was paged. */
+/* Updates the ack coverage for `m` in an incident that has an ack. This can change the incident's
+ * state, because an uncovered alert may resolve or fire again after it has been paged. */
 static void review_coverage(struct global *g, struct member *m, bool joined, struct out *out)
 {
     struct incident *i = m->incident;
@@ -187,12 +193,14 @@ void incident_affect_site(struct global *g, struct incident *i, struct str site,
 
     if (incident_add_site(i, site)) {
         incident_add_entry(g, i, out, "site affected", site, STR_EMPTY);
-        i->pace.urgent = urgent; /* unlike other entries */
+        /* Unlike other timeline entries, a new site does not bypass the throttle. */
+        i->pace.urgent = urgent;
         incident_log(g, i, out, "joined");
     }
 }
 
-/* m comes to i, from another incident or from none. */
+/* Adds `m` to the incident, and updates the title, the ack coverage and the affected sites. `m`
+ * must not be in an incident. */
 static void take_member(struct global *g, struct incident *i, struct member *m, struct out *out)
 {
     struct str title = title_with(str_from(i->title), m, out_arena(out));
@@ -209,7 +217,7 @@ static void take_member(struct global *g, struct incident *i, struct member *m, 
     incident_affect_site(g, i, member_site(m), out);
 }
 
-/* What still says that it fires goes over from the incident before. */
+/* Moves the members that hold `old` open to its successor `i`. */
 static void take_holding(struct global *g, struct incident *i, struct incident *old,
                          struct out *out)
 {
@@ -233,14 +241,15 @@ static struct subject subject_again(const struct incident *i)
                             .title = str_from(i->title)};
 }
 
-/* The incident was over for longer than it reopens, as was reported only now. */
+/* Replaces the incident with the next generation, because a late report shows that it was resolved
+ * for longer than reopen_window. */
 static void begin_anew(struct global *g, struct incident *old, struct out *out)
 {
     struct subject about = subject_again(old);
     struct incident *i;
 
     if (generation_is_unused(g, old))
-        return; /* it is the new one */
+        return; /* The generation is unused, so `old` can serve as the new incident. */
     lifecycle_resolve(g, old, "superseded", "it was over for long before it fired again", STR_EMPTY,
                       out);
     old->resolved_mono_ms -= node_config(g)->reopen_window_ms;
@@ -265,7 +274,8 @@ void lifecycle_join(struct global *g, struct member *m, struct out *out)
     i = stays_resolved ? last : incident_for(g, d, &about, out);
     if (over && i == last && !stays_resolved)
         ack_again_reopened(i, m);
-    /* The incident has begun anew since, under the old number, or without this alert. */
+    /* Remove and re-add the member if it stays resolved by force, or if the incident has restarted
+     * since the member joined, either under a reused generation number or without this alert. */
     if (m->incident == i &&
         (stays_resolved || !incident_has_site(i, member_site(m)) || m->carried_over))
         incident_unfile(m);
@@ -300,7 +310,8 @@ struct incident *incident_of_past(struct global *g, struct member *m, struct out
     return i;
 }
 
-/* Is what fires now another incident, or do the acks of the one before end? */
+/* Checks for a pause before the firing alerts began. A long pause starts a new incident, and a
+ * short one marks the earlier acks as outlived. */
 static void review_pause(struct global *g, struct incident *i, struct out *out)
 {
     if (incident_began_anew(g, i))
@@ -309,8 +320,8 @@ static void review_pause(struct global *g, struct incident *i, struct out *out)
         ack_again_review(g, i);
 }
 
-/* An alert of the incident has ended, or something else was said of it: is that the incident's end,
- * or was it over before? */
+/* Checks, after a member has changed, whether the incident is now resolved or had already been
+ * resolved for a while. */
 static void review_end(struct global *g, struct member *m, enum member_change change,
                        struct out *out)
 {
@@ -355,7 +366,8 @@ void incident_on_member(struct global *g, struct member *m, enum member_change c
         if (m->incident == NULL && member_holds_open(g, m))
             lifecycle_join(g, m, out);
         break;
-    case MEMBER_RESOLVED: /* perhaps the first thing heard of it: history without a page */
+    /* If this is the first report of the alert, it is only recorded and does not page. */
+    case MEMBER_RESOLVED:
     case MEMBER_RELEASED:
         break;
     }
@@ -365,7 +377,8 @@ void incident_on_member(struct global *g, struct member *m, enum member_change c
         review_coverage(g, m, false, out);
     incident_alerts_changed(g, m->incident);
     review_end(g, m, change, out);
-    /* Should it fire again, that is news to whoever has acknowledged the incident. */
+    /* Remove a carried-over member once it resolves, so that a later firing counts as a new alert
+     * that no existing ack covers. */
     if (change == MEMBER_RESOLVED && m->carried_over)
         incident_unfile(m);
 }
@@ -374,7 +387,8 @@ void incident_review(struct global *g, struct incident *i, const char *cause, st
 {
     if (i->resolved || (i->system != NULL && !i->system->over))
         return;
-    if (TAILQ_EMPTY(&i->holding)) /* a system incident has no member at all */
+    /* This is always true for a system incident, which has no members. */
+    if (TAILQ_EMPTY(&i->holding))
         lifecycle_resolve(g, i, "resolved", cause, STR_EMPTY, out);
 }
 
@@ -394,7 +408,8 @@ void incident_follow(struct global *g, struct dedup *d, struct out *out)
         i->system = system_alert_new(old->system->labels, old->system->summary);
         old->system->over = true;
     }
-    for (size_t n = 0; n < old->sites.n; n++) /* never fewer than people were notified of */
+    /* Keep every site that people have already been notified of. */
+    for (size_t n = 0; n < old->sites.n; n++)
         (void)incident_add_site(i, str_from(old->sites.v[n]));
     take_holding(g, i, old, out);
     incident_merge_mirrors(g, i, out);

@@ -15,31 +15,35 @@ struct system_alert;
 struct lifecycle *lifecycle_new(void);
 void lifecycle_free(struct global *g);
 
-/* m is over, and has no incident: the one that it would have belonged to, perhaps a new one that is
- * over, too. */
+/* Adds a resolved member that has no incident to the incident that it would have belonged to, and
+ * returns that incident. If there is none, creates one that is already resolved. */
 struct incident *incident_of_past(struct global *g, struct member *m, struct out *out);
 
-/* The state of what key_text names: opens the incident, raises its severity, ends it. Nothing
- * happens while it stays as it was, also after a person has resolved it by hand. */
+/* Updates the system incident identified by `key_text` to match `alert`, by opening it, changing
+ * its severity or resolving it. Does nothing if the alert's state is unchanged, even if a user has
+ * resolved the incident manually. */
 struct incident *incident_system(struct global *g, struct str key_text,
                                  const struct system_alert *alert, struct str rule,
                                  struct str title, const char *over_cause, struct out *out);
-void incident_review(struct global *g, struct incident *i, const char *cause,
-                     struct out *out); /* resolved or not? */
+/* Resolves the incident if no member or system alert holds it open. */
+void incident_review(struct global *g, struct incident *i, const char *cause, struct out *out);
 
-/* Another node has a later generation of the key open while ours is: its members go over, so that
- * all nodes speak of one incident again. */
+/* Switches to a later generation of the key if another node has one open. The open incident on this
+ * node is superseded and its firing members move over, so that all nodes use the same incident
+ * again. */
 void incident_follow(struct global *g, struct dedup *d, struct out *out);
 
-void incident_unfile(struct member *m); /* it has no incident then */
-/* A site has a member in the incident, by this node's word or another's. */
+void incident_unfile(struct member *m); /* Removes the member from its incident. */
+/* Records that the site has an alert in the incident, as seen by this node or reported by
+ * another. */
 void incident_affect_site(struct global *g, struct incident *i, struct str site, struct out *out);
 
-/* m is up to date, labels and all. The hook files m under an incident (m->incident,
- * m->incident_link) when it wants to. The member's row is written after it. */
+/* Handles a change to a member, whose fields and labels are already up to date. Adds the member to
+ * an incident if necessary. The caller writes the member's row afterwards. */
 void incident_on_member(struct global *g, struct member *m, enum member_change change,
                         struct out *out);
 
-/* Before it fired as it does now it had ended then, by its sources: only now is that reported. */
+/* Handles a late report that the member's alert resolved at `ended_wall_ms`, by its sender's clock,
+ * before its current episode began. */
 void incident_on_past_end(struct global *g, struct member *m, int64_t ended_wall_ms,
                           struct out *out);

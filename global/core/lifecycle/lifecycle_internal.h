@@ -1,4 +1,4 @@
-/* Declarations that only the files in lifecycle/ share. */
+/* Declares the state and the functions that only the files in lifecycle/ share. */
 #pragma once
 
 #include "common/base/str.h"
@@ -9,8 +9,8 @@ struct member;
 struct out;
 
 struct lifecycle {
-    size_t open_n; /* incidents that are not resolved */
-    uint64_t walk; /* the stamp of the latest walk, for incident.reviewed */
+    size_t open_n; /* Number of incidents that are not resolved. */
+    uint64_t walk; /* Stamp of the latest traversal, which is compared with incident.reviewed. */
     struct {
         uint64_t opened, resolved, reopened, superseded;
         uint64_t acks, acks_in_transit;
@@ -19,7 +19,8 @@ struct lifecycle {
 };
 
 void lifecycle_reopen(struct global *g, struct incident *i, struct out *out);
-/* `word` is the change that the ledger records: "resolved" or "superseded". */
+/* Resolves the incident. `word` is the change that the ledger records, either "resolved" or
+ * "superseded". */
 void lifecycle_resolve(struct global *g, struct incident *i, const char *word, const char *cause,
                        struct str who, struct out *out);
 /* Adds a firing member to the incident that it belongs to, which is opened if necessary. */

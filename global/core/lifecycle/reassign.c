@@ -19,10 +19,11 @@
 
 #include <stdio.h>
 
-#define LOOK_MS MS_PER_S /* whether the other nodes have the same configuration by now */
+/* Interval between checks of whether the other nodes have the same configuration. */
+#define LOOK_MS MS_PER_S
 
 struct owners {
-    uint64_t agreed; /* global_config.ownership_hash that all live nodes had */
+    uint64_t agreed; /* The last global_config.ownership_hash that all live nodes agreed on. */
     int64_t look_mono_ms;
 };
 
@@ -36,7 +37,7 @@ void owners_free(struct global *g)
     free(node_owners(g));
 }
 
-/* ---- keys ---- */
+/* ---- dedup keys ---- */
 
 static bool may_reopen(const struct global *g, const struct incident *i)
 {
@@ -60,7 +61,7 @@ void owner_link(struct global *g, struct incident *i, struct out *out)
     }
 }
 
-/* ---- the register ---- */
+/* ---- changing the owner ---- */
 
 static void set_owner(struct global *g, struct incident *i, uint64_t n, struct str team,
                       struct str by, unsigned lap, struct out *out)
@@ -102,8 +103,8 @@ void owner_give_user(struct global *g, struct incident *i, struct str user, stru
     (void)snprintf(i->owner.user, sizeof(i->owner.user), STR_FMT, STR_ARG(user));
 }
 
-/* Did this target's user ask for the next step? An acknowledgement has already canceled its rules.
- */
+/* Returns whether the target belongs to the user who requested the escalation. That user's pending
+ * pages are not needed, and those of a user who acknowledged are already canceled. */
 static bool is_awake(const struct deed *wish, struct str target)
 {
     size_t slash = str_find_char(target, '/');
@@ -111,10 +112,11 @@ static bool is_awake(const struct deed *wish, struct str target)
     return slash < target.n && str_eq_c(str_sub(target, 0, slash), wish->by);
 }
 
-/* Somebody has given it to a user: those whom the present step has called have heard so, and what
- * their own rules would still send them later is not for them any more. What is due already stays:
- * it has not reached them yet. Or somebody wants the next step: then nothing more is for those who
- * have seen to it so far. The steps that follow name people anew. */
+/* Cancels the pending pages that a user's action has made obsolete. After a reassignment to a user,
+ * it cancels the delayed notification rules of the people whom the current step paged, but keeps
+ * pages that are already due because they have not been delivered yet. After an escalation, it
+ * cancels the pending pages of the user who escalated. Later steps can page the same people
+ * again. */
 static void end_other_rules(const struct global *g, struct incident *i)
 {
     const struct deed *wish = deeds_wish(i);
@@ -156,7 +158,8 @@ void owner_review(struct global *g, struct incident *i, struct out *out)
         escalate_begin_anew(g, i, out);
 }
 
-/* A node that has just started knows only after a while who lives. */
+/* Returns whether all live nodes agree on the ownership configuration. A node that has just started
+ * waits for one lease period, because it does not know yet which nodes are alive. */
 static bool may_decide(const struct global *g)
 {
     return node_config(g)->nodes_n <= 1 ||
@@ -201,11 +204,12 @@ bool owner_merge(struct global *g, struct incident *i, const struct incident *sa
     memcpy(i->owner.user, said->owner.user, sizeof(i->owner.user));
     if (same)
         return false;
-    escalate_begin_anew(g, i, out); /* what that node has come to follows */
+    /* Reset the position. The caller then merges the other node's position. */
+    escalate_begin_anew(g, i, out);
     return true;
 }
 
-/* ---- why ---- */
+/* ---- explanation for users ---- */
 
 struct str owner_reason(const struct global *g, const struct incident *i, struct arena *a)
 {

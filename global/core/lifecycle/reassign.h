@@ -1,14 +1,17 @@
-/* The owner of an incident follows the configuration. Its id and its keys stay for life; the owner
- * is a register with a counter, ordered before the position, which the node that pages changes once
- * all live global nodes find owners by the same configuration. It keeps its ack; without one the
- * new team's first step is due.
+/* Changes the owner of an incident, after a configuration change or at a user's request. The
+ * incident always keeps its ID and its dedup key.
  *
- * Somebody may give it to another team. Then it stays there while there is such a team, and that
- * one's policy begins as if nobody had been notified. Or to a user: the team stays, and so does the
- * position.
+ * The owner is replicated with a change counter, which takes precedence over the escalation
+ * position in a merge. After a configuration change, the paging node changes the owner once all
+ * live global nodes have the same ownership configuration. An acknowledged incident stays
+ * acknowledged. Otherwise the new team's first step is due.
  *
- * While it is open, the key that its alerts have by the new configuration leads to it, on every
- * node and from that node's own reload on. */
+ * If a user reassigns the incident to another team, it stays with that team for as long as the team
+ * exists, and that team's policy starts as if no one had been notified. Reassigning it to a user
+ * changes neither the team nor the position.
+ *
+ * A new configuration may give the incident's alerts a different dedup key. While the incident is
+ * open, each node links that key to the incident, starting with its own reload. */
 #pragma once
 
 #include "common/base/str.h"
@@ -22,20 +25,27 @@ struct owners;
 struct owners *owners_new(void);
 void owners_free(struct global *g);
 
-/* Its alerts have other keys by the present configuration: those lead to it. */
+/* Links the dedup keys that the incident's alerts have under the current configuration to the
+ * incident. */
 void owner_link(struct global *g, struct incident *i, struct out *out);
-/* Has another team become the owner? No-op while that is not this node's to decide. */
+/* Changes the owner if the configuration assigns the incident to another team. Only the paging node
+ * does this, and only once all live nodes agree on the configuration. Also cancels the pending
+ * pages that an escalation or a reassignment has made obsolete. */
 void owner_review(struct global *g, struct incident *i, struct out *out);
-/* The same for all open incidents, after a change of the configuration, once the live nodes agree;
- * the next wake-up. */
+/* Runs owner_review for all incidents after a configuration change, once the live nodes agree on
+ * the configuration. Returns the next wake-up time. */
 int64_t owners_step(struct global *g, struct out *out);
-/* Call it after a reload, so that owners_step checks the other nodes immediately. */
+/* Makes owners_step check the other nodes' configurations immediately. Call it after a reload. */
 void owners_on_config(struct global *g);
-/* Somebody gives it to a team, or to a user. Acks end. */
+/* Reassign the incident to a team or to a user, at a user's request. The caller revokes the
+ * acks. */
 void owner_give_team(struct global *g, struct incident *i, struct str team, struct out *out);
 void owner_give_user(struct global *g, struct incident *i, struct str user, struct out *out);
-/* Another node tells of an owner. False: that is no news, or the position stays. */
+/* Merges the owner from another node's mirror. Returns true if the owner changed and the escalation
+ * position was reset. Returns false if the owner is not newer, or if the incident was only
+ * reassigned to a user. */
 bool owner_merge(struct global *g, struct incident *i, const struct incident *said,
                  struct out *out);
-/* Why the team that it has is the owner, or is no longer; in the arena. */
+/* Returns a sentence that explains why the current team owns the incident, or why it should not
+ * anymore. The string is static or allocated in the arena. */
 struct str owner_reason(const struct global *g, const struct incident *i, struct arena *a);

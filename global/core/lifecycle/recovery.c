@@ -19,11 +19,14 @@
 
 #include <stdio.h>
 
-#define OF_USE_MS MS_PER_H       /* after the end: then nobody is told of it any more */
-#define PAST_MS (10 * MS_PER_S)  /* after reopen_window: what edges still tell of it has come */
-#define LOOK_AFTER_MS MS_PER_MIN /* until edges have brought back what fires */
+/* How long after reopen_window a resolved notification is still worth sending. */
+#define OF_USE_MS MS_PER_H
+/* Extra wait after reopen_window, so that late updates from the edges have arrived. */
+#define PAST_MS (10 * MS_PER_S)
+/* Delay before the first check, so that the edges can resend their firing alerts. */
+#define LOOK_AFTER_MS MS_PER_MIN
 #define LOOK_EVERY_MS MS_PER_MIN
-#define LOOK_LAST_MS MS_PER_DAY /* after the start */
+#define LOOK_LAST_MS MS_PER_DAY /* The checks stop this long after the node has started. */
 #define LOST_MAX 1000
 #define LOST_BYTES_MAX MIB(16)
 
@@ -112,9 +115,10 @@ int64_t recover_past(struct global *g, struct mirror *m, struct out *out)
     return 0;
 }
 
-/* ---- what ended while nobody looked ---- */
+/* ---- incidents that resolved while this node was down ---- */
 
-/* An edge of the site speaks, and what it has is here. */
+/* Returns whether the site has a live edge, and this node has received all alerts from each of its
+ * live edges. */
 static bool is_heard(const struct global *g, const char *name)
 {
     const struct site *site = site_find(g, str_from(name));
@@ -142,7 +146,8 @@ static bool are_heard(const struct global *g, const struct incident *said)
     return said->sites.n > 0;
 }
 
-/* False: it is still to be looked at. */
+/* Checks whether a lost incident has returned or has resolved, and recreates it if it has resolved.
+ * Returns false if it must be checked again later. */
 static bool look(struct global *g, const struct lost_incident *l, struct out *out)
 {
     struct incident *said = xcalloc(1, sizeof(*said));
@@ -159,7 +164,8 @@ static bool look(struct global *g, const struct lost_incident *l, struct out *ou
             (void)recover(g, d, said, node_now(g).wall_ms, out);
         done = true;
     }
-    if (incident_get(g, str_from(l->id)) != NULL) /* who was paged */
+    /* Merge the mirror, which records who was paged. */
+    if (incident_get(g, str_from(l->id)) != NULL)
         mirror_dispatch(g, str_from(node_name(g)), str_from(l->id), str_from(l->body), out);
     incident_free(said);
     return done;

@@ -1,10 +1,12 @@
-/* Incidents that this node does not have, because it has lost its store or was away. Other nodes
- * and the edges have kept what was said of them (mirrors.h):
+/* Recovers incidents that this node does not have because it lost its database or was offline. They
+ * are recreated from the mirrors that other nodes and edges have kept (replication/mirrors.h).
  *
- *   over there    it comes back as it is, and the end is told when it was to be; or an hour later,
- *                 for people who look for it
- *   open there    it ended meanwhile, if no alert of it comes from sites that are wholly heard
- */
+ * If the mirror is resolved, the incident is recreated as resolved. That happens immediately if a
+ * resolved notification is still owed, which is the case for up to an hour after reopen_window.
+ * Otherwise it happens later, only so that users can look the incident up.
+ *
+ * If the mirror is open, but all of its sites have caught up without reporting any of its alerts,
+ * the incident must have resolved in the meantime. It is then also recreated as resolved. */
 #pragma once
 
 #include "common/base/str.h"
@@ -19,15 +21,21 @@ struct recovery;
 struct recovery *recovery_new(void);
 void recovery_free(struct global *g);
 
-/* Another node's word, or ours from before, of an incident that is not here. NULL: nobody is to
- * hear anything. */
+/* Recreates a resolved incident from a mirror, which may be this node's own from before a database
+ * loss. Does so only if a resolved notification is still owed, or if the incident was resolved by
+ * force and its alerts may still be firing. Returns NULL otherwise. */
 struct incident *recover_ended(struct global *g, struct dedup *d, const struct incident *said,
                                struct out *out);
-/* Another node's word of one that is over and is not here: recover_past looks at it in time. */
+/* Schedules a call of recover_past for the mirror of a resolved incident that this node does not
+ * have. */
 void recover_later(struct global *g, const struct incident *said);
-/* Returns how long it is to wait; 0: it is done. */
+/* Recreates a resolved incident from its mirror for the history only, without notifying anyone.
+ * Returns how long to wait if it is too early for that, or 0 when done. */
 int64_t recover_past(struct global *g, struct mirror *m, struct out *out);
-/* What this node said before, of one that was open then and is not here. */
+/* Records this node's own earlier mirror of an open incident that this node does not have anymore.
+ * recovered_step later checks whether the incident has resolved in the meantime. */
 void recovered_note(struct global *g, struct str incident, const struct incident *said,
                     struct str body);
-int64_t recovered_step(struct global *g, struct out *out); /* once a step; the next wake-up, mono */
+/* Recreates the recorded incidents that have turned out to be resolved. Call it once per engine
+ * step. Returns the next wake-up time on the monotonic clock. */
+int64_t recovered_step(struct global *g, struct out *out);

@@ -34,11 +34,14 @@
 #define PURGE_MEMBERS_AT_ONCE 1000
 
 struct retention {
-    size_t full_n;          /* up to so many there is no use in looking for room; 0: there is */
-    uint64_t members_order; /* of the last change when a look for members to forget was in vain */
+    /* After an eviction that did not free enough room, the next attempt waits until there are more
+     * incidents than this. Otherwise 0. */
+    size_t full_n;
+    /* The members_version at the last search that found no member to evict, or 0. */
+    uint64_t members_order;
     int64_t purge_mono_ms;
-    int64_t evicted_wall_ms;     /* the latest opening time of an incident deleted for room, or 0 */
-    int64_t evicted_log_mono_ms; /* when the next warning about that may be logged */
+    int64_t evicted_wall_ms; /* Latest opening time of any incident that was evicted early, or 0. */
+    int64_t evicted_log_mono_ms; /* Earliest time for the next warning about early evictions. */
 };
 
 struct retention *retention_new(void)
@@ -107,20 +110,24 @@ void incident_forget(struct global *g, struct incident *i, struct out *out)
     incident_free(i);
 }
 
-/* Resolved by force, and an alert of it fires still. What only an edge that is gone says, and
- * another one denies, is no reason to keep it. */
+/* Returns whether an alert of the incident is still firing, which is possible after a forced
+ * resolve. An alert does not count if only a silent edge reports it as firing and another edge has
+ * reported it as resolved. */
 static bool has_firing(const struct incident *i)
 {
     return (i->system != NULL && !i->system->over) || !TAILQ_EMPTY(&i->holding);
 }
 
-/* A full table would refuse what fires now: alerts that are over make room, the oldest first, also
- * those of incidents that are kept; then what an edge says anew with another store. */
+/* Evicts members once the table is three quarters full, because a full table would reject new
+ * alerts. Resolved members go first, oldest first, even if their incident is retained. If there are
+ * none, it evicts a stream whose edge has resent its alerts from a new database. */
 static void purge_members(struct global *g, struct out *out)
 {
     size_t most = node_context(g)->limits.members_max - node_context(g)->limits.members_max / 4,
            was = member_count(g);
-    struct member *m, *kept = NULL; /* the first one: all have been looked at when it is back */
+    /* `kept` is the first member that was requeued. When it comes up again, the whole queue has
+     * been checked. */
+    struct member *m, *kept = NULL;
 
     if (member_count(g) <= most || members_version(g) == node_retention(g)->members_order)
         return;
@@ -175,8 +182,9 @@ static void note_eviction(struct global *g, const struct incident *i, struct out
             KV("retention", buf_str(&configured)), KV("effective_retention", buf_str(&effective)));
 }
 
-/* Those that are over and old; and, the oldest first, others that are over while there are more
- * than `most`. False: more of them are left. */
+/* Deletes resolved incidents whose retention has ended. While there are more than `most` incidents,
+ * it also deletes other resolved ones, oldest first. Returns false if it stopped at the batch
+ * limit, so more may be left. */
 static bool forget_incidents(struct global *g, size_t most, struct out *out)
 {
     struct incident *i, *next;
@@ -197,8 +205,9 @@ static bool forget_incidents(struct global *g, size_t most, struct out *out)
     return true;
 }
 
-/* A look may go through all incidents, so it must not be one for each that opens: it makes room for
- * many, and after one in vain there have to be many more. */
+/* Evicts resolved incidents when the table is over its limit. A search may scan all incidents, so
+ * it must not run for every new incident. It therefore frees 1/64 of the table at a time, and if
+ * that fails, it waits until the table has grown by that much. */
 static void make_room(struct global *g, struct out *out)
 {
     struct retention *t = node_retention(g);

@@ -12,16 +12,21 @@ struct retention;
 struct retention *retention_new(void);
 void retention_free(struct global *g);
 
-void incident_forget(struct global *g, struct incident *i,
-                     struct out *out);                      /* purge: rows, members, mirrors */
-int64_t incidents_purge(struct global *g, struct out *out); /* past retention; next time, mono */
-/* Has the next purge run no later than this time. */
+/* Deletes the incident with its rows, members and mirrors, and frees it. */
+void incident_forget(struct global *g, struct incident *i, struct out *out);
+/* Deletes data whose retention has ended, and makes room in full tables. Returns the next wake-up
+ * time on the monotonic clock. */
+int64_t incidents_purge(struct global *g, struct out *out);
+/* Schedules the next purge for no later than `at_mono_ms`. */
 void incidents_purge_by(struct global *g, int64_t at_mono_ms);
 void incident_free(struct incident *i);
-/* The configured retention, or less if the limit on the number of incidents has shortened it. */
+/* Returns the effective retention. It is shorter than the configured one if the incident limit has
+ * forced early deletions. */
 int64_t incidents_retention_ms(const struct global *g);
 
-/* A member that holds nothing open leaves its incident, and is forgotten. */
+/* Removes a member from its incident and deletes it. The member must not hold the incident open. */
 void incident_drop_member(struct global *g, struct member *m, struct out *out);
 
-void incident_free_all(struct global *g); /* members still point at incidents; do not touch them */
+/* Frees all incidents when the engine is freed. The members keep dangling pointers to them, which
+ * must not be used afterwards. */
+void incident_free_all(struct global *g);

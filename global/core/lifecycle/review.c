@@ -33,11 +33,14 @@ void incident_on_duty_change(struct global *g, struct site *site, struct out *ou
                 continue;
             i->reviewed = walk;
             if (pace_applies(i) && (site->duty || TAILQ_EMPTY(&i->pages))) {
-                incident_alerts_changed(g, i); /* the duty of its other sites moves, too */
+                /* Throttle the review, because paging duty is probably moving for the incident's
+                 * other sites too. */
+                incident_alerts_changed(g, i);
                 continue;
             }
             owner_review(g, i, out);
-            escalate_review(g, i, out); /* what nobody could tell meanwhile */
+            /* Catch up on the pages that no node could send in the meantime. */
+            escalate_review(g, i, out);
             pages_review(g, i, out);
             paged_review(g, i, out);
             escalate_schedule(g, i);
@@ -53,8 +56,9 @@ void incident_on_config(struct global *g, const struct global_config *old, struc
         if (node_context(g)->started && old->ownership_hash != node_config(g)->ownership_hash)
             owner_link(g, i, out);
         if (node_context(g)->started && !i->resolved) {
+            /* The new policy ends at this step although the old one continued, or the reverse. */
             if (escalate_after(g, i).exists == (i->terminal != NULL))
-                incident_changed(g, i); /* another policy ends here, or goes on */
+                incident_changed(g, i);
             if (escalate_policy(g, i, i->at.phase)->ack_timeout_ms != i->mirrored_ack_timeout_ms)
                 incident_changed(g, i);
             escalate_schedule(g, i);
@@ -64,7 +68,8 @@ void incident_on_config(struct global *g, const struct global_config *old, struc
     owners_on_config(g);
 }
 
-/* Rare, so all of them: what another node comes first for may be this one's now, or its again. */
+/* This event is rare, so it is acceptable to visit all incidents. This node may now have to take
+ * over steps from another node, or leave them to that node again. */
 void incident_on_node_gone(struct global *g)
 {
 
@@ -82,7 +87,7 @@ void incident_on_silences_changed(struct global *g)
     }
 }
 
-/* ---- in every step ---- */
+/* ---- work in every engine step ---- */
 
 void incidents_escalate(struct global *g, struct out *out)
 {
@@ -92,18 +97,19 @@ void incidents_escalate(struct global *g, struct out *out)
         escalate_fire(g, i, out);
 }
 
-/* Each line needs what those above it have decided. */
+/* Recomputes the incident's pages and its next step. The order matters, because each call depends
+ * on the results of the previous ones. */
 static void review(struct global *g, struct incident *i, struct out *out)
 {
-    owner_review(g, i, out);    /* whose policy it is */
-    escalate_review(g, i, out); /* who is owed a page besides the steps */
-    pages_review(g, i, out);    /* the pages themselves */
-    paged_review(g, i, out);    /* what those who had one are to hear */
-    escalate_schedule(g, i);    /* when the next step is due: sooner if nobody can be reached */
+    owner_review(g, i, out);    /* Decide whose policy applies. */
+    escalate_review(g, i, out); /* Add pages that are not part of a step. */
+    pages_review(g, i, out);    /* Queue or cancel the pages. */
+    paged_review(g, i, out);    /* Queue follow-ups for earlier recipients. */
+    escalate_schedule(g, i); /* Schedule the next step, which is sooner if no one can be reached. */
 }
 
-/* What follows from a change, once for all changes of the step. What changes the incident again
- * files it anew, behind the others. */
+/* Each incident is processed once for all of its changes in this engine step. If processing changes
+ * it again, it goes back to the end of the queue. */
 void incidents_flush(struct global *g, struct out *out)
 {
     struct incident *i;
@@ -119,13 +125,15 @@ void incidents_flush(struct global *g, struct out *out)
         }
         i->as_restored = false;
         if (turn.tell)
-            incident_put(g, i, out); /* one row for all of it, and the same for the other nodes */
-        else if (turn.review || i->row_hash == 0) /* a new site is stored with its alert */
+            incident_put(g, i, out); /* Write one row and one mirror update for all changes. */
+        /* A new site must be stored in the same transaction as its alert. */
+        else if (turn.review || i->row_hash == 0)
             incident_put_row(i, out);
     }
 }
 
-/* Another version or configuration may write of them otherwise. A start does not wait for that. */
+/* Restored incidents are rewritten because a different version or configuration may serialize them
+ * differently. This happens in batches so that it does not delay startup. */
 int64_t incidents_review_restored(struct global *g)
 {
     struct incident *i;

@@ -27,8 +27,9 @@ static void start_members(struct global *g)
     }
 }
 
-/* When it ended its alerts say, if all do: what fires anew long after is another incident, however
- * late that end was heard of. */
+/* Derives when a resolved incident ended from its members, provided that all of them have an end
+ * time. An alert that fires long after that time then opens a new incident, however late this node
+ * learned of the resolution. */
 static void start_end(const struct global *g, struct incident *i)
 {
     const struct member *m;
@@ -40,7 +41,8 @@ static void start_end(const struct global *g, struct incident *i)
     }
 }
 
-/* What fires and whose incident was lost is reported anew: rather twice than never. */
+/* Opens incidents for firing members whose incident was lost. This may page again, but a duplicate
+ * page is better than a missed one. */
 static void start_lost(struct global *g, struct out *out)
 {
     for (struct member *m = member_first(g); m != NULL; m = member_next(m)) {

@@ -6,6 +6,6 @@
 struct global;
 struct out;
 
-/* ENGINE_START: all rows were given. Members carry the id of their incident in restored_incident;
- * mirrors of other nodes can be walked (mirrors.h). */
+/* Handles ENGINE_START, after all rows have been restored. Links each member to the incident named
+ * in its `restored_incident`, and replays the mirrors of other nodes (replication/mirrors.h). */
 void incident_start(struct global *g, struct out *out);

@@ -1,7 +1,7 @@
-/* Calls from a directory to one that is listed after it, which the order of directories does not
- * allow directly. global.c fills in the table.
+/* Declares the callbacks through which a lower layer of global/core notifies a higher one, because
+ * a directory may not call directly into a directory above it. global.c fills in the table.
  *
- * Every callback is synchronous and runs within the current step, after the state that it
+ * Every callback is synchronous and runs within the current engine step, after the state that it
  * reports has changed. A callback must not free its arguments unless its comment says so. */
 #pragma once
 
@@ -19,35 +19,42 @@ struct site;
 struct stream;
 
 enum member_change {
-    MEMBER_OPENED,     /* firing begins; also a new episode in place of one whose end was skipped */
-    MEMBER_RESOLVED,   /* its stream says resolved (perhaps as the first thing heard of it) */
-    MEMBER_REFRESHED,  /* the same state under a newer row; texts may have changed */
-    MEMBER_SUPPRESSED, /* firing, now suppressed (m->suppressed has the cause) */
-    MEMBER_UNSUPPRESSED, /* firing, no longer suppressed */
-    MEMBER_RELEASED,     /* member_holds_open became false without a word from its own stream */
-    MEMBER_HELD          /* … and true again: its stream is back */
+    /* The alert started firing, or a new episode replaced one whose resolution was never
+     * received. */
+    MEMBER_OPENED,
+    /* The stream reports the alert as resolved. This may be the first report of the alert. */
+    MEMBER_RESOLVED,
+    MEMBER_REFRESHED,    /* A newer row has the same state, but its strings may have changed. */
+    MEMBER_SUPPRESSED,   /* The firing alert became suppressed. m->s.suppressed has the cause. */
+    MEMBER_UNSUPPRESSED, /* The firing alert stopped being suppressed. */
+    /* member_holds_open became false, although the member's stream has not reported a
+     * resolution. */
+    MEMBER_RELEASED,
+    /* member_holds_open became true again, because the member's stream has reconnected. */
+    MEMBER_HELD
 };
 
 struct global_events {
     /* ---- from node/ ---- */
 
-    /* A table has rejected requests from edges for a while, or has stopped doing so. */
+    /* A table has been full long enough to raise an alarm, or has stopped rejecting requests from
+     * edges. */
     void (*on_full)(struct global *g, const char *what, bool full, struct out *out);
 
     /* ---- from sites/ ---- */
 
-    /* The member is up to date, and its row is written afterwards. The callback may add it to an
-     * incident. silences/ raises this event too. */
+    /* A member has changed. Its fields are up to date, and its row is written after the callback,
+     * which may add it to an incident. silences/ raises this event too. */
     void (*on_member)(struct global *g, struct member *m, enum member_change change,
                       struct out *out);
     /* A late report shows that the alert was resolved before its current episode began. */
     void (*on_past_end)(struct global *g, struct member *m, int64_t ended_wall_ms, struct out *out);
-    /* The member's stream is about to be evicted, and this episode of `heir` continues the alert.
-     */
+    /* The member's stream is about to be evicted, and the given episode of stream `heir` continues
+     * the same alert. */
     void (*on_heir)(struct global *g, struct member *m, const struct stream *heir, uint64_t epoch,
                     uint64_t episode);
-    /* Removes a member that holds nothing open from its incident, and frees it. lifecycle/ also
-     * evicts members through this callback. */
+    /* Removes a member from its incident and frees it. The member must not hold the incident open.
+     * lifecycle/ also evicts members through this callback. */
     void (*drop_member)(struct global *g, struct member *m, struct out *out);
     /* Returns whether another node saw the alert resolve while this node could not reach its site.
      */
@@ -66,15 +73,16 @@ struct global_events {
 
     /* The result of global_node_gone has changed for some node. */
     void (*on_node_gone)(struct global *g);
-    /* A global node has become unreachable for this node and all edges, or is no longer so. */
+    /* A global node has become unreachable for this node and all edges, or is reachable again. */
     void (*on_silent_node)(struct global *g, struct str node, bool silent, struct out *out);
     /* Another node asks whether its acknowledgement has reached the paging node. */
     void (*on_ack_asked)(struct global *g, struct str node, struct str incident, struct str ack);
     /* The paging node confirms an acknowledgement that this node asked about. */
     void (*on_ack_holds)(struct global *g, struct str incident, struct str ack);
-    /* Adds at most `room` bytes of job heartbeats to this node's status mirror. */
+    /* Writes at most `room` bytes of job heartbeats into this node's status mirror. */
     void (*write_job_heartbeats)(struct global *g, struct json_writer *w, size_t room);
-    /* Another node's status mirror has arrived with these job heartbeats, which may be NULL. */
+    /* Another node's status mirror has arrived. `heartbeats` holds its job heartbeats, and may be
+     * NULL. */
     void (*on_job_heartbeats)(struct global *g, struct json_object *heartbeats);
 
     /* ---- from oncall/ and silences/ ---- */
@@ -86,11 +94,11 @@ struct global_events {
 
     /* ---- from paging/ ---- */
 
-    /* Reports the state of an opt-out after the table of opt-outs or the configuration has changed.
-     */
+    /* Reports whether a phone's opt-out from text messages is active, after the table of opt-outs
+     * or the configuration has changed. */
     void (*on_opt_out)(struct global *g, const struct opt_out *o, bool active, struct out *out);
-    /* Returns true if a step that is due must wait, because edges on standby have paged for the
-     * incident or acknowledged it. */
+    /* Returns true if an escalation step that is due must wait, because edges on standby have paged
+     * for the incident or acknowledged it. */
     bool (*standby_delays_step)(struct global *g, struct incident *i, struct out *out);
     /* Returns whether an edge on standby may already have delivered a page for the incident. */
     bool (*standby_may_have_paged)(const struct global *g, const struct incident *i);

@@ -1,4 +1,4 @@
-/* The bounds of a global node's tables. */
+/* Defines the size limits of a global node's tables. */
 #pragma once
 
 #include "common/base/base.h"
@@ -8,14 +8,16 @@
 #define GLOBAL_STREAMS_MAX 4096
 #define GLOBAL_MIRRORS_MAX 100000
 
-struct global_limits {    /* 0: the default above */
-    size_t members_max;   /* registers of all sites together */
-    size_t incidents_max; /* beyond, those that are over go early */
+struct global_limits {  /* A field that is 0 selects the corresponding GLOBAL_*_MAX default. */
+    size_t members_max; /* Maximum number of members, summed over all sites. */
+    /* Above this number, resolved incidents are deleted before their retention ends. */
+    size_t incidents_max;
     size_t streams_max;
     size_t mirrors_max;
 };
 
-/* For --alerts.max. */
+/* Returns the limits for a value of --alerts.max. The mirror limit grows by as much as that value
+ * exceeds the default. */
 static inline struct global_limits global_limits_for(size_t members_max)
 {
     size_t more = members_max > GLOBAL_MEMBERS_MAX ? members_max - GLOBAL_MEMBERS_MAX : 0;

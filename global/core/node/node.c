@@ -11,7 +11,8 @@ _Static_assert(offsetof(struct global, context) == offsetof(struct node_head, co
 
 uint64_t global_txn(struct global *g, struct out *out)
 {
-    /* The fate of every transaction so far may have been told: only a new one will be reported. */
+    /* The results of all earlier transactions may have been reported already, so start a new one to
+     * wait for. */
     if (g->context.failing && !out_has_rows(out))
         out_put(out, GLOBAL_ROW_META, STR("probe"), STR("{}"));
     return out_has_rows(out) ? out_txn(out) : out_txn(out) - 1;
@@ -44,7 +45,7 @@ void node_note_crash(struct global *g)
     g->context.crashed = true;
 }
 
-/* ---- the state of each module ---- */
+/* ---- module state ---- */
 
 struct table_limits *node_table_limits(const struct global *g)
 {

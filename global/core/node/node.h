@@ -1,6 +1,6 @@
-/* What every module of a global node may use: the context of the current step, the store's
- * transactions and the accessor for its own state. `struct global` itself is opaque
- * (node/state.h). */
+/* Provides what every module of a global node may use: the context of the current engine step, the
+ * database transactions, and an accessor for the module's own state. `struct global` is opaque to
+ * the modules, and is defined in node/state.h. */
 #pragma once
 
 #include "common/core/engine/engine.h"
@@ -52,13 +52,15 @@ struct unreachable_sites;
 
 /* The part of the node that all modules may read. Only global.c, shutdown.c and node.c write it. */
 struct node_context {
-    struct now now;               /* of this step; sites/clock_skew.h corrects the wall time */
-    struct global_config *config; /* owned; NULL before the first ENGINE_CONFIG */
-    uint64_t configs;             /* the number of configurations loaded so far */
-    struct secret_files *files;   /* NULL before the first ENGINE_FILES */
+    /* Time of the current engine step. The wall time includes the correction from
+     * sites/clock_skew.h. */
+    struct now now;
+    struct global_config *config; /* Owned. NULL before the first ENGINE_CONFIG. */
+    uint64_t configs;             /* Number of configurations loaded so far. */
+    struct secret_files *files;   /* NULL before the first ENGINE_FILES. */
     struct engine_health health;
     const struct global_events *events;
-    const struct mirror_kind *const *mirror_kinds; /* the table in mirror_kinds.c */
+    const struct mirror_kind *const *mirror_kinds; /* The table defined in mirror_kinds.c. */
 
     /* Copied from `struct global_options`. */
     char name[IDENTITY_NAME_MAX + 1];
@@ -67,27 +69,31 @@ struct node_context {
     const struct aws_environment *aws;
     struct global_limits limits;
 
-    /* The life of this process. */
+    /* Startup and shutdown state of this process. */
     char boot[17];
     int64_t started_mono_ms;
     bool started, stopping;
-    bool fresh;   /* the process started with an empty database */
-    bool crashed; /* the previous process did not shut down cleanly, or its database was lost */
-    bool answers_over; /* stopping, and no longer waiting for receivers */
-    bool handed_over; /* stopping, and the next paging node has been sent everything (shutdown.h) */
+    bool fresh;   /* The process started with an empty database. */
+    bool crashed; /* The previous process did not shut down cleanly, or its database was lost. */
+    /* The node is shutting down and has stopped waiting for responses from receivers. */
+    bool answers_over;
+    /* The node is shutting down and has released paging duty to the next node (shutdown.h). */
+    bool handed_over;
 
-    /* The store. */
-    struct deferred *deferred; /* replies and sends that wait for a transaction */
-    /* A transaction has failed and none has been stored since, so memory is ahead of the disk. The
-     * store retries by itself. Until it succeeds, replies wait for a later transaction. */
+    /* State of the database. */
+    /* Replies and outgoing requests that wait for a transaction to commit. */
+    struct deferred *deferred;
+    /* A transaction has failed and none has committed since, so the state in memory is ahead of the
+     * disk. The store retries automatically. Until it succeeds, replies wait for a later
+     * transaction. */
     bool failing;
     uint64_t store_failures;
-    uint64_t rows_damaged; /* rows that were skipped at the start */
+    uint64_t rows_damaged; /* Number of rows that could not be restored at startup. */
 };
 
 /* `struct global` starts with these members, which lets the accessors below be inline. */
 struct node_head {
-    struct engine engine; /* first */
+    struct engine engine; /* Must be the first member. */
     struct node_context context;
 };
 
@@ -116,24 +122,28 @@ static inline const struct global_events *node_events(const struct global *g)
     return node_context(g)->events;
 }
 
-/* The transaction that a reply or a send must wait for: this step's if it has rows, else the newest
- * one. While the store fails it makes sure that there is one whose fate is yet to be told. */
+/* Returns the transaction that a reply or an outgoing request must wait for. That is the
+ * transaction of this engine step if it has written rows, and otherwise the most recent one. While
+ * the database is failing, writes a probe row if necessary, so that there is a transaction whose
+ * result is still to be reported. */
 uint64_t global_txn(struct global *g, struct out *out);
-/* A reply that promises durability of everything that this step does: after the commit, or 503.
- * Its texts must live until the end of the step. */
+/* Sends the reply once all changes of this engine step are committed, or sends 503 if the commit
+ * fails. The reply's strings must stay valid until the end of the step. */
 void global_reply_stored(struct global *g, struct out *out, const struct engine_reply *reply);
 
-/* Gives up a reference, once what goes out in this step has gone. */
+/* Releases a reference to a configuration after the output of this engine step has been processed,
+ * because the output may borrow from it. */
 void global_retire(struct global *g, struct global_config *c);
 
-/* Returns true while the transaction is not stored yet, unless the database is failing. */
+/* Returns true if the transaction is not committed yet and the database is not failing. */
 bool node_is_committing(const struct global *g, uint64_t txn);
-/* Returns the number of the next transaction. It changes whenever a step has written rows. */
+/* Returns the number of the next transaction. It changes whenever an engine step has written
+ * rows. */
 uint64_t node_next_txn(const struct global *g);
-/* Sets `crashed`, because a mirror shows that this node had a database before. */
+/* Sets `crashed`. Call it when a mirror shows that this node has lost an earlier database. */
 void node_note_crash(struct global *g);
 
-/* ---- the state of each module ---- */
+/* ---- module state ---- */
 
 /* Each type is defined by the module that owns it, so only that module can use the result. The
  * pointers are never NULL and do not change while the node exists. */

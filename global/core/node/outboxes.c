@@ -5,9 +5,9 @@
 
 #include <assert.h>
 
-/* With more messages than this in one outbox, delivery results are committed in batches. A commit
- * for every few results would take a sixth of the time and delay the remaining pages. The cost is
- * that a crash repeats the messages of the last STORM_COMMIT_DELAY_MS. */
+/* If an outbox has more messages than this, delivery results are committed in batches. Committing
+ * every few results would use a sixth of the time and delay the remaining pages. The cost is that
+ * the messages of the last STORM_COMMIT_DELAY_MS are sent again after a crash. */
 #define STORM_MESSAGES 200
 #define STORM_COMMIT_DELAY_MS 4
 

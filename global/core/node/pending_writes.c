@@ -4,7 +4,7 @@
 #include "global/core/node/node.h"
 
 struct pending_writes {
-    TAILQ_HEAD(pending_write_list, pending_write) list; /* oldest first */
+    TAILQ_HEAD(pending_write_list, pending_write) list; /* Oldest entry first. */
     size_t n;
 };
 

@@ -18,39 +18,41 @@ struct pending_writes;
 
 enum write_outcome {
     WRITE_WAITING,    /* The outcome is not known yet. */
-    WRITE_CONFIRMED,  /* 200 */
-    WRITE_IN_TRANSIT, /* 202: stored on this node, but not confirmed */
-    WRITE_NOT_STORED, /* 503 */
+    WRITE_CONFIRMED,  /* Answered with 200. */
+    WRITE_IN_TRANSIT, /* Answered with 202. The change is stored on this node, but not confirmed. */
+    WRITE_NOT_STORED, /* Answered with 503. */
 };
 
 /* Every callback is optional. A callback may add entries, but must not call the other functions
  * that change the list. */
 struct pending_write_ops {
-    /* Called after the commit, at least once per step, until the result is not WRITE_WAITING.
-     * `late` is set once the entry's deadline has passed. Without this callback, the commit alone
-     * confirms the entry. */
+    /* Checks whether the change is confirmed. It is called after the commit, at least once per
+     * engine step, until the result is not WRITE_WAITING. `late` is set once the entry's deadline
+     * has passed. Without this callback, the commit alone confirms the entry. */
     enum write_outcome (*confirmed)(struct global *g, struct pending_write *w, bool late,
                                     struct out *out);
     /* Reverts the change, because its transaction has failed. */
     void (*undo)(struct global *g, const struct pending_write *w, struct out *out);
-    /* Sends the response. It is required if the entry has a request. */
+    /* Sends the response. This callback is required if the entry has a request. */
     void (*answer)(struct global *g, const struct pending_write *w, enum write_outcome outcome,
                    struct out *out);
 };
 
-/* A module that needs more fields embeds this as the first member of its own struct. */
+/* A change that waits for its commit or confirmation. A module that needs more fields embeds this
+ * as the first member of its own struct. */
 struct pending_write {
     const struct pending_write_ops *ops;
-    uint64_t txn;          /* 0 if there is no commit left to wait for */
-    uint64_t request_id;   /* 0 if no client waits for a response */
-    int64_t until_mono_ms; /* the deadline for `confirmed` */
+    uint64_t txn;          /* The transaction to wait for, or 0 if there is none left. */
+    uint64_t request_id;   /* The request to answer, or 0 if no client is waiting. */
+    int64_t until_mono_ms; /* Deadline for the confirmation. */
     TAILQ_ENTRY(pending_write) link;
 };
 
 struct pending_writes *pending_writes_new(void);
 void pending_writes_free(struct global *g);
 
-/* Returns false, and answers the request with 503, while the database is failing. */
+/* Returns whether a change can be accepted. While the database is failing, it answers the request
+ * with 503 and returns false. */
 bool pending_write_may_begin(struct global *g, const struct engine_request *r, struct out *out);
 /* Sends the 503 response for WRITE_NOT_STORED. */
 void pending_write_reject(uint64_t request_id, struct out *out);
@@ -63,10 +65,12 @@ struct pending_write *pending_write_next(const struct global *g,
                                          const struct pending_write *after);
 size_t pending_writes_count(const struct global *g);
 
-/* Applies the results of the transactions. Call it in every step before any page is decided and
- * before incidents are written, because an undo changes them. */
+/* Applies the results of finished transactions. Call it in every engine step before any page is
+ * decided and before incidents are written, because undoing a change modifies its incident. */
 void pending_writes_settle(struct global *g, struct out *out);
-/* Answers the committed entries whose outcome is known. Returns the next wake-up (mono). */
+/* Answers the committed entries whose outcome is known. Returns the next wake-up time on the
+ * monotonic clock. */
 int64_t pending_writes_confirm(struct global *g, struct out *out);
-/* The client has disconnected. Its change stays, and is still undone if the transaction fails. */
+/* Handles a client that has disconnected. Its change stays in effect, and is still undone if the
+ * transaction fails. */
 void pending_writes_gone(struct global *g, uint64_t request_id);

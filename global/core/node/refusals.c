@@ -48,7 +48,8 @@ uint64_t refusal_count(const struct global *g, enum refusal why)
     return node_refusals(g)->counts[why];
 }
 
-/* What an honest edge runs into in the ordinary course of things is no warning. */
+/* Returns whether the rejection also occurs in normal operation, and therefore does not deserve a
+ * warning. */
 static bool refusal_ordinary(enum refusal why)
 {
     return why == REFUSED_NEED_BASE || why == REFUSED_ECHO || why == REFUSED_LINK;

@@ -1,4 +1,4 @@
-/* Rejected requests: their causes, their counters and the error response. */
+/* Counts and logs rejected requests by cause, and sends their error responses. */
 #pragma once
 
 #include "common/base/base.h"
@@ -29,10 +29,12 @@ enum refusal {
 struct refusals *refusals_new(void);
 void refusals_free(struct global *g);
 
-/* Counts, writes LEDGER_REJECTED and answers {"error":"<word>"} with the status. */
+/* Rejects a request. Counts the rejection, records LEDGER_REJECTED, and responds with `status` and
+ * {"error":"<cause>"}. */
 void global_refuse(struct global *g, struct out *out, const struct engine_request *r,
                    enum refusal why, int status, const char *detail);
+/* Counts and logs a rejection without sending a response. */
 void global_count_refusal(struct global *g, struct out *out, const struct engine_request *r,
-                          enum refusal why); /* without the answer */
+                          enum refusal why);
 const char *refusal_name(enum refusal why);
 uint64_t refusal_count(const struct global *g, enum refusal why);

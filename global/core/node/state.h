@@ -1,5 +1,5 @@
-/* The definition of `struct global`. Only global.c, shutdown.c and node/node.c include this
- * header; all other files use node/node.h. */
+/* Defines `struct global`, which owns the state of all modules. Only global.c, shutdown.c and
+ * node/node.c include this header. All other files use node/node.h. */
 #pragma once
 
 #include "global/core/node/node.h"
@@ -43,20 +43,24 @@ struct uncovered;
 struct unreachable_sites;
 
 struct global {
-    struct engine engine;        /* first */
-    struct node_context context; /* second, as in `struct node_head` */
+    struct engine engine;        /* Must be the first member. */
+    struct node_context context; /* Must be the second member, as in `struct node_head`. */
 
-    char uuid[37];                            /* of this node's store */
-    int64_t wake_mono_ms;                     /* the wake-up that the previous step asked for */
-    int64_t stop_mono_ms, send_until_mono_ms; /* the latter: 0 while answers are waited for */
+    char uuid[37];        /* Identifies this node's database. */
+    int64_t wake_mono_ms; /* The wake-up time that the previous engine step requested. */
+    /* When the shutdown began, and the deadline for sending the final mirrors. The deadline is 0
+     * while the node still waits for responses from receivers. */
+    int64_t stop_mono_ms, send_until_mono_ms;
     struct {
         struct global_config **v;
         size_t n, cap;
-    } retired; /* released when the next step begins: what goes out may lend from them */
+    } retired; /* Configurations to release when the next engine step begins, because this step's
+                  output may borrow from them. */
     struct {
         struct engine_reply *v;
         size_t n, cap;
-    } replies; /* of this step, that wait for its transaction; texts lent until its end */
+    } replies; /* Replies that wait for the transaction of this engine step. Their strings are
+                  borrowed until the step ends. */
 
     /* node/ */
     struct table_limits *table_limits;

@@ -5,11 +5,15 @@
 
 #include <stdlib.h>
 
-#define TELL_MS MS_PER_MIN       /* room is often made within seconds */
-#define OVER_MS (5 * MS_PER_MIN) /* edges ask again each minute */
+/* How long rejections must continue before the alarm is raised, because room often frees up within
+ * seconds. */
+#define TELL_MS MS_PER_MIN
+/* How long without rejections before the alarm is cleared. Edges retry every minute. */
+#define OVER_MS (5 * MS_PER_MIN)
 
 struct full {
-    int64_t since_mono_ms, last_mono_ms; /* of refusals; 0: there are none */
+    /* Times of the first and the latest rejection. since_mono_ms is 0 if the table is not full. */
+    int64_t since_mono_ms, last_mono_ms;
     bool logged;
 };
 

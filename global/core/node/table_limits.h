@@ -1,5 +1,5 @@
-/* Tables that have been full for a while: an edge waits with its alerts, and somebody has to make
- * room. The edge raises an alarm of its own. */
+/* Raises an alarm when a table stays full. Edges then have to hold back their alerts until an
+ * operator makes room. An affected edge also raises its own alarm. */
 #pragma once
 
 #include <stdbool.h>
@@ -15,4 +15,6 @@ struct table_limits *table_limits_new(void);
 void table_limits_free(struct global *g);
 
 void full_refused(struct global *g, enum full_table table);
-int64_t full_run(struct global *g, struct out *out); /* the next time (mono) */
+/* Raises or clears the alarm for each table. Returns the next wake-up time on the monotonic
+ * clock. */
+int64_t full_run(struct global *g, struct out *out);
