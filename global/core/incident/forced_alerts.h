@@ -8,8 +8,8 @@
 #include "common/base/json/json.h"
 #include "common/base/json/json_view.h"
 
-#define FORCED_ALERTS_MAX 500 /* Limit per incident. Alerts beyond it page again after a restore. \
-                               */
+/* Limit per incident. Alerts beyond it page again after a restore. */
+#define FORCED_ALERTS_MAX 500
 
 struct incident;
 struct member;

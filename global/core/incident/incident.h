@@ -41,8 +41,8 @@
 
 #define INCIDENT_ID_N 24
 #define DEDUP_KEY_N 32
-#define INCIDENT_ACKS_MAX 64 /* At this limit, a revoked ack is dropped, or else the oldest ack. \
-                              */
+/* Maximum number of acks. At the limit, a revoked ack is dropped, or else the oldest ack. */
+#define INCIDENT_ACKS_MAX 64
 #define ACK_USER_MAX 128
 #define MIRROR_COMMENT_MAX 200 /* Maximum bytes in a comment that is replicated to other nodes. */
 #define INCIDENT_MARKS_MAX 256
@@ -126,7 +126,7 @@ enum claim { CLAIM_OTHER, CLAIM_RESTORED, CLAIM_TAKEN_OVER, CLAIM_HERE, CLAIM_HE
 /* The fields are grouped by the file that maintains them. In addition, the code in lifecycle/
  * writes to most groups when it restores a row or merges a mirror. */
 struct incident {
-    /* incident/incident_table.c: identity, indexes and queues */
+    /* ---- incident/incident_table.c: identity, indexes and queues ---- */
     char id[INCIDENT_ID_N + 1];
     char dedup_key[DEDUP_KEY_N + 1];
     uint64_t generation;
@@ -139,7 +139,7 @@ struct incident {
     TAILQ_ENTRY(incident) dirty_link, list_link;
     UT_hash_handle hh;
 
-    /* incident/incident.c: affected sites and pointers into the configuration */
+    /* ---- incident/incident.c: affected sites and pointers into the configuration ---- */
     /* The owning team in the current configuration. If `team_name` is not configured, this is the
      * team that owns the incident's alerts, or else root. */
     const struct team *team;
@@ -149,7 +149,7 @@ struct incident {
         size_t n, cap;
     } sites; /* Sorted names of all sites that have had a member in this generation. */
 
-    /* incident/firing_index.c: an index, so that resolving an alert does not scan all members */
+    /* ---- incident/firing_index.c: the firing members, indexed by site ---- */
     TAILQ_HEAD(, member) holding; /* The members that hold the incident open, grouped by site. */
     struct {
         struct first_holding {
@@ -159,14 +159,14 @@ struct incident {
         size_t n, cap;
     } firsts; /* The first member of each site in `holding`, sorted by site name. */
 
-    /* incident/refire.c: when the last alert was resolved */
+    /* ---- incident/refire.c: when the last alert was resolved ---- */
     /* Site of the alert that resolved last, or NULL if the time of that resolution is unknown. */
     const struct site *ended_site;
     int64_t ended_wall_ms; /* When the last alert resolved, by the clock of that site's senders. */
     /* Earliest time at which the last alert can have resolved, on this node's clock. */
     int64_t ended_mono_ms;
 
-    /* incident/acks.c and incident/ack_coverage.c */
+    /* ---- incident/acks.c and incident/ack_coverage.c ---- */
     struct {
         struct ack *v;
         size_t n, cap;
@@ -180,12 +180,12 @@ struct incident {
         int64_t mono_ms; /* `wall_ms` converted to this node's monotonic clock. */
     } new_alerts;
 
-    /* incident/timeline.c, incident/actions.c and incident/throttle.c */
+    /* ---- incident/timeline.c, incident/actions.c and incident/throttle.c ---- */
     struct timeline timeline;
     struct deeds deeds;
     struct pace pace;
 
-    /* paging/escalate.c: the position in the escalation policy */
+    /* ---- paging/escalate.c: the position in the escalation policy ---- */
     struct position at;
     unsigned rounds; /* Highest round number so far, in either phase. */
     /* When the current step was claimed, by the claiming node's clock. 0 before the first step. */
@@ -214,7 +214,7 @@ struct incident {
     uint64_t sites_paged;
     char *terminal; /* Why the policy has no next step, or NULL if it has one. */
 
-    /* paging/targets.c: the recipients of the current step and of earlier steps */
+    /* ---- paging/targets.c: the recipients of the current step and of earlier steps ---- */
     struct {
         struct mark *v;
         size_t n, cap;
@@ -223,18 +223,18 @@ struct incident {
     /* Number of consecutive steps, ending with the current one, that found no one on call. */
     unsigned in_vain;
 
-    /* paging/pages.c */
+    /* ---- paging/pages.c ---- */
     TAILQ_HEAD(, page) pages;
     bool page_accepted; /* A receiver has accepted a page for this generation. */
 
-    /* paging/deliveries.c, paging/followups.c and paging/responders.c */
+    /* ---- paging/deliveries.c, paging/followups.c and paging/responders.c ---- */
     struct deliveries deliveries;
     struct paged_list paged;
     /* A page is left to another node for now, so the incident must be reviewed again. See
      * responders_review_later. */
     bool review_later;
 
-    /* lifecycle/lifecycle.c: subject, members and state */
+    /* ---- lifecycle/lifecycle.c: subject, members and state ---- */
     char *team_name, *rule_name, *title;
     struct system_alert *system; /* Owned. Set only for a system incident, which has no members. */
     TAILQ_HEAD(, member) members;
@@ -252,13 +252,13 @@ struct incident {
      * started. */
     int64_t begun_mono_ms;
 
-    /* lifecycle/force_resolve.c and incident/forced_alerts.c */
+    /* ---- lifecycle/force_resolve.c and incident/forced_alerts.c ---- */
     bool forced;
     /* The user who forced the resolve, and the user's comment. Each may be NULL. */
     char *forced_by, *forced_comment;
     struct forced_alerts forced_alerts;
 
-    /* lifecycle/reassign.c */
+    /* ---- lifecycle/reassign.c ---- */
     struct {
         uint64_t n; /* Number of owner changes. In a merge, the higher count wins. */
         char by[IDENTITY_NAME_MAX + 1]; /* The node that made the last change. */
@@ -270,15 +270,15 @@ struct incident {
         /* The global_config.ownership_hash under which the owner was last determined. */
         uint64_t under;
         bool linked; /* Other dedup keys are linked to this incident (see dedup_link). */
-    } owner;         /* See lifecycle/reassign.h. */
+    } owner;
 
-    /* lifecycle/recovery.c */
+    /* ---- lifecycle/recovery.c ---- */
     /* The incident was already resolved when this process recreated it from a mirror. */
     bool recovered;
     /* The incident was recovered only for the history, so no follow-ups are sent for it. */
     bool past;
 
-    /* lifecycle/review.c, lifecycle/incident_rows.c and lifecycle/incident_mirror.c */
+    /* ---- lifecycle/review.c, incident_rows.c and incident_mirror.c ---- */
     /* Stamp of the last traversal that visited the incident, to avoid visiting it twice. */
     uint64_t reviewed;
     /* Hash of the stored row. Set it to 0 to force a write even if the row is unchanged. */
@@ -286,7 +286,7 @@ struct incident {
     /* The ack_timeout in the last mirror, so that a reload that changes it updates the edges. */
     int64_t mirrored_ack_timeout_ms;
 
-    /* standby/journal_timeline.c */
+    /* ---- standby/journal_timeline.c ---- */
     struct {
         char **v;
         size_t n, cap;

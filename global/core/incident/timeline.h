@@ -21,8 +21,8 @@ struct row_op;
 
 struct timeline_entry {
     uint64_t n; /* Sequence number, which is part of the row's key. */
-    /* Sort key. It is the time of the event, raised if necessary to follow all entries that its
-     * node knew then. */
+    /* Sort key, based on the time of the event. An event that is recorded as it happens sorts after
+     * all entries that its node knew then, even if the clocks disagree. */
     int64_t order_ms;
     int64_t at_wall_ms; /* Time of the event, by the clock of the node that observed it. */
     char *texts; /* The strings of `struct new_entry`, concatenated and each terminated by NUL. */

@@ -153,8 +153,8 @@ void timeline_read_mirrored(const struct json_view *o, struct incident *said)
     }
 }
 
-/* Returns whether the timeline already has the entry. Entries are matched by order_ms, which is
- * unique among one node's entries for an incident. */
+/* Returns whether the timeline already has the entry. It compares order_ms, the type and the node,
+ * because a node does not record two such entries in the same millisecond. */
 static bool is_known(const struct timeline *t, const struct told_entry *e)
 {
     VEC_EACH (t, const struct timeline_entry, own) {

@@ -119,8 +119,8 @@ static bool has_firing(const struct incident *i)
 }
 
 /* Evicts members once the table is three quarters full, because a full table would reject new
- * alerts. Resolved members go first, oldest first, even if their incident is retained. If there are
- * none, it evicts a stream whose edge has resent its alerts from a new database. */
+ * alerts. Resolved members go first, oldest first, even if their incident is retained. If none can
+ * be evicted, it evicts a stream whose edge has resent its alerts from a new database. */
 static void purge_members(struct global *g, struct out *out)
 {
     size_t most = node_context(g)->limits.members_max - node_context(g)->limits.members_max / 4,
