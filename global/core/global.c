@@ -70,7 +70,7 @@
 #include <stdio.h>
 
 /* If an engine step runs this much later than the requested wake-up, the process was stalled. */
-#define STOOD_STILL_MS (10 * MS_PER_S)
+#define STALL_MS (10 * MS_PER_S)
 
 static struct global *from_engine(struct engine *e)
 {
@@ -150,7 +150,7 @@ static void put_node(struct global *g, const struct engine_start *start, struct 
     buf_clear(&b);
 }
 
-static void tell_config(const struct global *g, const char *cause, struct out *out)
+static void record_config(const struct global *g, const char *cause, struct out *out)
 {
     char hash[17];
 
@@ -178,7 +178,7 @@ static void on_start(struct global *g, const struct engine_start *start, struct 
     uncovered_start(g);
     global_monitors_start(g);
     global_cluster_start(g, start, out);
-    tell_config(g, "start", out);
+    record_config(g, "start", out);
     OUT_LOG(out, LOG_INFO, "global", "started", KV("node", g->context.name),
             KV("members", member_count(g)), KV("streams", stream_count(g)),
             KV("mirrors", mirror_count(g)));
@@ -207,9 +207,9 @@ static void on_config(struct global *g, struct global_config *config, struct out
     incident_on_config(g, old, out);
     on_schedules_changed(g);
     global_monitors_config(g);
-    global_retire(g, old);
+    global_retire_config(g, old);
     if (g->context.started)
-        tell_config(g, "reload", out);
+        record_config(g, "reload", out);
 }
 
 static void on_stored(struct global *g, uint64_t txn, enum store_result result, struct out *out)
@@ -231,13 +231,13 @@ static void on_delivered(struct global *g, const struct engine_delivery *d, stru
         outboxes_delivered(g, d, out);
 }
 
-static void on_gone(struct global *g, uint64_t request_id)
+static void on_client_gone(struct global *g, uint64_t request_id)
 {
     deferred_gone(g->context.deferred, request_id);
     ingest_gone(g, request_id);
     mirrors_on_gone(g, request_id);
     alerts_list_gone(g, request_id);
-    pending_writes_gone(g, request_id);
+    pending_writes_client_gone(g, request_id);
     many_gone(g, request_id);
     overview_members_gone(g, request_id);
 }
@@ -255,7 +255,7 @@ static void begin_step(struct global *g, struct now now, struct out *out)
     if (!g->context.started)
         return;
     /* This process was stalled, so restart the silence timers instead of blaming the senders. */
-    if (g->context.now.mono_ms - g->wake_mono_ms > STOOD_STILL_MS) {
+    if (g->context.now.mono_ms - g->wake_mono_ms > STALL_MS) {
         sites_watch_all(g);
         global_monitors_give_time(g);
         global_peers_give_time(g);
@@ -268,13 +268,13 @@ static void begin_step(struct global *g, struct now now, struct out *out)
 /* Runs the background work, which includes the remaining slices of large batches, cluster messages
  * and health checks. Acks and claims from other nodes are received here, before this node could
  * claim the same escalation step. */
-static int64_t run_others(struct global *g, struct out *out)
+static int64_t run_background(struct global *g, struct out *out)
 {
     int64_t wake = ingest_run(g, out);
 
     /* This must run before the outboxes, because it may stop the wait for responses to pages. */
     if (g->context.stopping && !g->context.handed_over)
-        wake = min_i64(wake, hand_over(g, out));
+        wake = min_i64(wake, shutdown_run(g, out));
     global_cluster_run(g, out);
     wake = min_i64(wake, members_tick(g, out));
     wake = min_i64(wake, unreachable_run(g, out));
@@ -283,7 +283,7 @@ static int64_t run_others(struct global *g, struct out *out)
     wake = min_i64(wake, global_peers_watch(g, out));
     wake = min_i64(wake, clocks_run(g, out));
     wake = min_i64(wake, overview_members_run(g, out));
-    return min_i64(wake, full_run(g, out));
+    return min_i64(wake, table_limits_run(g, out));
 }
 
 /* Applies user changes, silences, owner changes and retention. These must take effect before any
@@ -297,7 +297,7 @@ static int64_t run_decisions(struct global *g, struct out *out)
     wake = min_i64(wake, standby_timeline_run(g, out));
     wake = min_i64(wake, owners_step(g, out));
     wake = min_i64(wake, incidents_purge(g, out));
-    wake = min_i64(wake, recovered_step(g, out));
+    wake = min_i64(wake, recovery_step(g, out));
     wake = min_i64(wake, uncovered_run(g, out));
     wake = min_i64(wake, shift_changes_run(g));
     opt_outs_step(g, out);
@@ -310,7 +310,7 @@ static int64_t run_incidents(struct global *g, struct out *out)
     int64_t wake = run_decisions(g, out);
 
     responders_tick(g);
-    pace_tick(g);
+    throttle_tick(g);
     incidents_escalate(g, out);
     /* Flush before sending pages. Pages wait for this engine step's transaction, so it must contain
      * the row that records their claim. */
@@ -372,7 +372,7 @@ static int64_t step(struct engine *e, const struct engine_input *in, struct out 
         alerts_list_more(g, in->request_id, out);
         break;
     case ENGINE_CLIENT_GONE:
-        on_gone(g, in->request_id);
+        on_client_gone(g, in->request_id);
         break;
     case ENGINE_STORED:
         on_stored(g, in->stored.txn, in->stored.result, out);
@@ -403,7 +403,7 @@ static int64_t step(struct engine *e, const struct engine_input *in, struct out 
     }
     if (!g->context.started)
         return TIME_NEVER;
-    wake = run_others(g, out);
+    wake = run_background(g, out);
     wake = min_i64(wake, run_incidents(g, out));
     wake = min_i64(wake, end_step(g, out));
     g->wake_mono_ms = max_i64(wake, g->context.now.mono_ms);
@@ -413,7 +413,7 @@ static int64_t step(struct engine *e, const struct engine_input *in, struct out 
 /* ---- construction and destruction ---- */
 
 static const struct global_events events = {
-    .on_full = incident_on_full,
+    .on_table_full = incident_on_full,
     .on_member = incident_on_member,
     .on_past_end = incident_on_past_end,
     .on_heir = incident_on_heir,
@@ -426,7 +426,7 @@ static const struct global_events events = {
     .on_node_gone = incident_on_node_gone,
     .on_silent_node = incident_on_silent_node,
     .on_ack_asked = incident_on_ack_asked,
-    .on_ack_holds = incident_on_ack_holds,
+    .on_ack_holds = incident_on_ack_confirmed,
     .write_job_heartbeats = global_monitors_tell,
     .on_job_heartbeats = global_monitors_take,
     .on_overrides_changed = on_schedules_changed,
@@ -465,7 +465,7 @@ static void new_modules(struct global *g, const struct global_options *options)
     g->recovery = recovery_new();
     g->owners = owners_new();
     g->standby_timeline = standby_timeline_new();
-    g->monitors = global_monitors_new();
+    g->job_heartbeats = global_monitors_new();
     g->snitch = global_snitch_new();
     g->uncovered = uncovered_new();
     g->ingest = ingest_new();

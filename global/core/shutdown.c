@@ -9,15 +9,15 @@
 #include "global/core/sites/paging_duty.h"
 #include "global/core/sites/streams.h"
 
-#define LOOK_AGAIN_MS 20
+#define RECHECK_MS 20
 
-static int64_t answers_until(const struct global *g)
+static int64_t drain_deadline(const struct global *g)
 {
     return g->stop_mono_ms + HAND_OVER_MS;
 }
 
 /* Returns whether this node has changes that are not yet available to the other nodes. */
-static bool is_unsent(const struct global *g)
+static bool has_unsent_changes(const struct global *g)
 {
     const struct mirror *last = mirror_own_last(g);
 
@@ -27,7 +27,7 @@ static bool is_unsent(const struct global *g)
 
 /* Returns whether an edge that grants paging duty to this node has no long poll open. The edge
  * learns of the shutdown from the response to its poll, so the node must wait for one. */
-static bool is_unheard(const struct global *g)
+static bool has_edge_without_poll(const struct global *g)
 {
     for (const struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
         if (s->duty_until_mono_ms > g->context.now.mono_ms && s->poll_request == 0)
@@ -38,26 +38,27 @@ static bool is_unheard(const struct global *g)
 
 /* Returns whether the node must keep waiting before it releases paging duty. Each wait has a
  * deadline. */
-static bool must_stay(struct global *g)
+static bool must_wait(struct global *g)
 {
     if (pages_in_flight(g) && !g->context.answers_over) {
         /* Once this is set, paging/pages.c marks the pages in flight as possibly delivered, later
          * in this engine step. */
-        g->context.answers_over = g->context.now.mono_ms >= answers_until(g);
+        g->context.answers_over = g->context.now.mono_ms >= drain_deadline(g);
         return true;
     }
     if (g->send_until_mono_ms == 0)
         g->send_until_mono_ms = g->context.now.mono_ms + HAND_OVER_SEND_MS;
-    return (is_unsent(g) || is_unheard(g)) && g->context.now.mono_ms < g->send_until_mono_ms;
+    return (has_unsent_changes(g) || has_edge_without_poll(g)) &&
+           g->context.now.mono_ms < g->send_until_mono_ms;
 }
 
-int64_t hand_over(struct global *g, struct out *out)
+int64_t shutdown_run(struct global *g, struct out *out)
 {
-    if (must_stay(g)) {
+    if (must_wait(g)) {
         out_keep_http(out);
         return g->send_until_mono_ms == 0 && !g->context.answers_over
-                   ? answers_until(g)
-                   : g->context.now.mono_ms + LOOK_AGAIN_MS;
+                   ? drain_deadline(g)
+                   : g->context.now.mono_ms + RECHECK_MS;
     }
     g->context.handed_over = true;
     duty_release(g, out);

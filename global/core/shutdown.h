@@ -17,4 +17,4 @@ struct out;
 
 /* Advances the shutdown. Call it in every engine step while the node is stopping, until
  * `handed_over` is set. Returns the next wake-up time on the monotonic clock. */
-int64_t hand_over(struct global *g, struct out *out);
+int64_t shutdown_run(struct global *g, struct out *out);

@@ -21,7 +21,7 @@ bool new_alerts_covers_all(const struct incident *i, const struct ack *a)
     return !a->bounded || (i->rule != NULL && i->rule->ack_covers_all);
 }
 
-static bool is_known(const struct incident *i, const struct member *m)
+static bool is_covered_by_ack(const struct incident *i, const struct member *m)
 {
     VEC_EACH (&i->acks, const struct ack, a) {
         if (!a->revoked &&
@@ -32,7 +32,7 @@ static bool is_known(const struct incident *i, const struct member *m)
     return false;
 }
 
-static void count(struct global *g, struct incident *i, struct member *m)
+static void update_uncovered_count(struct global *g, struct incident *i, struct member *m)
 {
     bool new_alerts =
         !m->covered && member_holds_open(g, m) && !member_suppressed(m) && incident_has_ack(i);
@@ -52,7 +52,7 @@ static void count(struct global *g, struct incident *i, struct member *m)
 
 /* Extends the coverage of `m` to the members that represent the same alert at the site's other
  * edges. */
-static void cover_same(struct global *g, struct incident *i, const struct member *m)
+static void cover_at_other_edges(struct global *g, struct incident *i, const struct member *m)
 {
     const struct stream *s;
 
@@ -61,13 +61,13 @@ static void cover_same(struct global *g, struct incident *i, const struct member
 
         if (same != NULL && same->incident == i && !same->covered) {
             same->covered = true;
-            count(g, i, same);
+            update_uncovered_count(g, i, same);
         }
     }
 }
 
-static bool same_is_covered(const struct global *g, const struct incident *i,
-                            const struct member *m)
+static bool is_covered_at_other_edge(const struct global *g, const struct incident *i,
+                                     const struct member *m)
 {
     const struct stream *s;
 
@@ -80,17 +80,17 @@ static bool same_is_covered(const struct global *g, const struct incident *i,
     return false;
 }
 
-void new_alerts_join(struct global *g, struct incident *i, struct member *m)
+void ack_coverage_join(struct global *g, struct incident *i, struct member *m)
 {
-    m->covered = is_known(i, m);
+    m->covered = is_covered_by_ack(i, m);
     if (m->covered)
-        cover_same(g, i, m);
+        cover_at_other_edges(g, i, m);
     else
-        m->covered = same_is_covered(g, i, m);
-    count(g, i, m);
+        m->covered = is_covered_at_other_edge(g, i, m);
+    update_uncovered_count(g, i, m);
 }
 
-void new_alerts_leave(struct member *m)
+void ack_coverage_leave(struct member *m)
 {
     struct incident *i = m->incident;
 
@@ -102,9 +102,9 @@ void new_alerts_leave(struct member *m)
         i->new_alerts.since_mono_ms = 0;
 }
 
-void new_alerts_note(struct global *g, struct member *m)
+void ack_coverage_update_member(struct global *g, struct member *m)
 {
-    count(g, m->incident, m);
+    update_uncovered_count(g, m->incident, m);
 }
 
 void new_alerts_review(struct global *g, struct incident *i)
@@ -113,15 +113,15 @@ void new_alerts_review(struct global *g, struct incident *i)
     struct member *m;
 
     TAILQ_FOREACH (m, &i->members, incident_link)
-        m->covered = acks && is_known(i, m);
+        m->covered = acks && is_covered_by_ack(i, m);
     TAILQ_FOREACH (m, &i->members, incident_link) {
         if (m->covered)
-            cover_same(g, i, m);
-        count(g, i, m);
+            cover_at_other_edges(g, i, m);
+        update_uncovered_count(g, i, m);
     }
 }
 
-void new_alerts_cover_paged(const struct incident *i, struct ack *a)
+void ack_coverage_set_paged(const struct incident *i, struct ack *a)
 {
     a->bounded = i->system == NULL;
     a->lap = i->at.lap;
@@ -130,10 +130,10 @@ void new_alerts_cover_paged(const struct incident *i, struct ack *a)
         a->bounded = false;
 }
 
-void new_alerts_cover(const struct incident *i, struct ack *a)
+void ack_coverage_set_received(const struct incident *i, struct ack *a)
 {
     incident_note_known(i, &a->known);
-    new_alerts_cover_paged(i, a);
+    ack_coverage_set_paged(i, a);
 }
 
 void incident_on_heir(struct global *g, struct member *m, const struct stream *heir, uint64_t epoch,
@@ -153,40 +153,40 @@ void incident_on_heir(struct global *g, struct member *m, const struct stream *h
     incident_changed(g, i);
 }
 
-bool new_alerts_merge_ack(struct ack *a, const struct ack *said)
+bool ack_coverage_merge(struct ack *a, const struct ack *remote)
 {
-    bool new_alerts = said->lap > a->lap;
+    bool new_alerts = remote->lap > a->lap;
 
     if (new_alerts)
-        a->lap = said->lap;
-    if (!said->bounded || (a->bounded && known_has_all(&a->known, &said->known)))
+        a->lap = remote->lap;
+    if (!remote->bounded || (a->bounded && known_has_all(&a->known, &remote->known)))
         return new_alerts;
-    known_add_all(&a->known, &said->known);
+    known_add_all(&a->known, &remote->known);
     a->bounded = true;
     return true;
 }
 
 /* ---- laps for new alerts ---- */
 
-static int64_t apart_ms(unsigned rounds)
+static int64_t lap_interval_ms(unsigned rounds)
 {
-    int64_t ms = NEW_ALERTS_APART_MS;
+    int64_t ms = NEW_ALERTS_INTERVAL_MS;
 
-    for (unsigned n = 1; n < rounds && ms < NEW_ALERTS_APART_MS_MAX; n++)
+    for (unsigned n = 1; n < rounds && ms < NEW_ALERTS_INTERVAL_MAX_MS; n++)
         ms *= 2;
-    return min_i64(ms, NEW_ALERTS_APART_MS_MAX);
+    return min_i64(ms, NEW_ALERTS_INTERVAL_MAX_MS);
 }
 
 /* The minimum interval between laps does not apply if the incident has become more severe than in
  * any earlier page. */
 int64_t new_alerts_due_mono(const struct global *g, const struct incident *i)
 {
-    int64_t due = i->new_alerts.since_mono_ms + NEW_ALERTS_GATHER_MS;
+    int64_t due = i->new_alerts.since_mono_ms + NEW_ALERTS_WAIT_MS;
 
     if (i->new_alerts.n == 0)
         return TIME_NEVER;
     if (i->new_alerts.rounds > 0 && incident_severity(g, i) <= i->severity_paged)
-        due = max_i64(due, i->new_alerts.mono_ms + apart_ms(i->new_alerts.rounds));
+        due = max_i64(due, i->new_alerts.mono_ms + lap_interval_ms(i->new_alerts.rounds));
     return due;
 }
 
@@ -197,14 +197,15 @@ void new_alerts_begin(struct global *g, struct incident *i)
     i->new_alerts.mono_ms = node_now(g).mono_ms;
 }
 
-void new_alerts_merge(const struct global *g, struct incident *i, uint64_t rounds, int64_t wall_ms)
+void ack_coverage_merge_laps(const struct global *g, struct incident *i, uint64_t rounds,
+                             int64_t wall_ms)
 {
     if (rounds <= i->new_alerts.rounds || rounds > UINT32_MAX)
         return;
     i->new_alerts.rounds = (unsigned)rounds;
     i->new_alerts.wall_ms = wall_ms;
     i->new_alerts.mono_ms = node_now(g).mono_ms - clamp_i64(node_now(g).wall_ms - wall_ms, 0,
-                                                            apart_ms(i->new_alerts.rounds));
+                                                            lap_interval_ms(i->new_alerts.rounds));
 }
 
 /* Returns the most recent ack, using an order that is the same on every node. A revoked ack is
@@ -247,18 +248,18 @@ const struct person *new_alerts_acker(const struct global *g, const struct incid
     const struct person *p = new_alerts_last_acker(g, i);
     struct reach by = {0};
     struct arena *a;
-    bool relieved;
+    bool shift_ended;
 
     if (p == NULL)
         return NULL;
     a = arena_new(0);
     reach_add_policy(&by, i->team);
     reach_add_policy(&by, node_config(g)->root); /* Root's policy runs after the team's policy. */
-    relieved = was_on_call(g, &by, p, last_ack(i)->at_wall_ms, a) &&
-               !was_on_call(g, &by, p, node_now(g).wall_ms, a);
+    shift_ended = was_on_call(g, &by, p, last_ack(i)->at_wall_ms, a) &&
+                  !was_on_call(g, &by, p, node_now(g).wall_ms, a);
     reach_clear(&by);
     arena_free(a);
-    return relieved ? NULL : p;
+    return shift_ended ? NULL : p;
 }
 
 size_t new_alerts_count(const struct global *g, const struct incident *i)

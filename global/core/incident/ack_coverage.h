@@ -6,7 +6,7 @@
  * long as the incident is open. An ack that has no recorded stream positions covers every alert,
  * and so does any ack if the rule sets `ack_covers: incident`.
  *
- * Alerts that no ack covers are collected for NEW_ALERTS_GATHER_MS. Then paging/escalate.c starts a
+ * Alerts that no ack covers are collected for NEW_ALERTS_WAIT_MS. Then paging/escalate.c starts a
  * new lap, unless the previous lap for new alerts was too recent. The first round of that lap pages
  * only the user who acknowledged, and then the policy restarts. Once the new alerts have resolved,
  * an ack from an earlier lap applies again. */
@@ -14,10 +14,10 @@
 
 #include "common/base/base.h"
 
-#define NEW_ALERTS_GATHER_MS (30 * MS_PER_S)
+#define NEW_ALERTS_WAIT_MS (30 * MS_PER_S)
 /* Minimum interval between laps for new alerts. It doubles with each lap. */
-#define NEW_ALERTS_APART_MS (5 * MS_PER_MIN)
-#define NEW_ALERTS_APART_MS_MAX (60 * MS_PER_MIN)
+#define NEW_ALERTS_INTERVAL_MS (5 * MS_PER_MIN)
+#define NEW_ALERTS_INTERVAL_MAX_MS (60 * MS_PER_MIN)
 
 struct ack;
 struct global;
@@ -27,25 +27,25 @@ struct person;
 struct stream;
 
 /* Determines whether an ack covers member `m`, which has just joined incident `i`. */
-void new_alerts_join(struct global *g, struct incident *i, struct member *m);
+void ack_coverage_join(struct global *g, struct incident *i, struct member *m);
 /* Clears the member's coverage state. Call it before the member leaves its incident. */
-void new_alerts_leave(struct member *m);
+void ack_coverage_leave(struct member *m);
 /* Updates the incident's count of uncovered alerts after the member has started or stopped firing,
  * or its suppression has changed. */
-void new_alerts_note(struct global *g, struct member *m);
+void ack_coverage_update_member(struct global *g, struct member *m);
 /* Recomputes the coverage of all members. Call it when the incident's acks or its rule have
  * changed. */
 void new_alerts_review(struct global *g, struct incident *i);
 /* Sets the coverage of an ack that this node is accepting now. It covers all alerts that this node
  * has received for the incident. */
-void new_alerts_cover(const struct incident *i, struct ack *a);
+void ack_coverage_set_received(const struct incident *i, struct ack *a);
 /* Limits the coverage of an ack to the alerts that people have been paged for. Use it for an ack
  * that was given elsewhere some time ago, because its user has not seen newer alerts. */
-void new_alerts_cover_paged(const struct incident *i, struct ack *a);
+void ack_coverage_set_paged(const struct incident *i, struct ack *a);
 
 /* Merges another node's copy of an ack into `a`, and returns whether `a` changed. A copy without
  * recorded coverage never overrides one that has it. */
-bool new_alerts_merge_ack(struct ack *a, const struct ack *said);
+bool ack_coverage_merge(struct ack *a, const struct ack *remote);
 
 /* Returns whether the ack covers every alert of the incident, including alerts that join later. */
 bool new_alerts_covers_all(const struct incident *i, const struct ack *a);
@@ -57,7 +57,8 @@ int64_t new_alerts_due_mono(const struct global *g, const struct incident *i);
 void new_alerts_begin(struct global *g, struct incident *i);
 /* Merges another node's count of laps for uncovered alerts. `wall_ms` is when the last of these
  * laps began, by that node's clock. */
-void new_alerts_merge(const struct global *g, struct incident *i, uint64_t rounds, int64_t wall_ms);
+void ack_coverage_merge_laps(const struct global *g, struct incident *i, uint64_t rounds,
+                             int64_t wall_ms);
 /* Returns the user to page first for new alerts, which is the user who acknowledged last. Returns
  * NULL if the lap should start directly with the policy. That is the case if global.yml has no such
  * user, or if the user was on call when acknowledging and the shift has since ended, so that the

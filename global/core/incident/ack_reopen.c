@@ -9,18 +9,18 @@
 #include "global/core/sites/stream_cursors.h"
 
 /* Returns whether the ack was given during the current firing of `m`. */
-static bool is_since(const struct ack *a, const struct member *m)
+static bool is_for_current_firing(const struct ack *a, const struct member *m)
 {
     return a->bounded && known_has(&a->known, m->stream->uuid, m->s.epoch, m->s.episode);
 }
 
-void ack_again_reopened(struct incident *i, const struct member *m)
+void ack_reopen_mark_outlived(struct incident *i, const struct member *m)
 {
     VEC_EACH (&i->acks, struct ack, a)
-        a->outlived = !is_since(a, m);
+        a->outlived = !is_for_current_firing(a, m);
 }
 
-static bool was_over(const struct global *g, const struct incident *i)
+static bool paused_before_firing(const struct global *g, const struct incident *i)
 {
     const struct member *m;
     bool fires = false;
@@ -35,29 +35,30 @@ static bool was_over(const struct global *g, const struct incident *i)
     return fires;
 }
 
-static bool is_since_any(const struct incident *i, const struct ack *a)
+static bool is_for_any_current_firing(const struct incident *i, const struct ack *a)
 {
     const struct member *m;
 
     TAILQ_FOREACH (m, &i->holding, holding_link) {
-        if (is_since(a, m))
+        if (is_for_current_firing(a, m))
             return true;
     }
     return false;
 }
 
-void ack_again_review(struct global *g, struct incident *i)
+void ack_reopen_review(struct global *g, struct incident *i)
 {
-    bool news = false;
+    bool changed = false;
 
-    if (i->resolved || !incident_has_ack(i) || !incident_may_pause(i, 1) || !was_over(g, i))
+    if (i->resolved || !incident_has_ack(i) || !incident_may_pause(i, 1) ||
+        !paused_before_firing(g, i))
         return;
     VEC_EACH (&i->acks, struct ack, a) {
-        if (a->revoked || a->outlived || is_since_any(i, a))
+        if (a->revoked || a->outlived || is_for_any_current_firing(i, a))
             continue;
-        a->outlived = news = true;
+        a->outlived = changed = true;
     }
-    if (!news)
+    if (!changed)
         return;
     i->reopened_mono_ms = node_now(g).mono_ms;
     incident_changed(g, i);

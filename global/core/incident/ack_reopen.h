@@ -16,7 +16,7 @@ struct member;
 
 /* Marks the acks as outlived after member `m` has reopened the incident, except those that were
  * given for the current firing of `m`. */
-void ack_again_reopened(struct incident *i, const struct member *m);
+void ack_reopen_mark_outlived(struct incident *i, const struct member *m);
 /* Handles a resolution that is reported late. If it shows that the incident was resolved before all
  * of its firing alerts began, marks the acks from before that pause as outlived. */
-void ack_again_review(struct global *g, struct incident *i);
+void ack_reopen_review(struct global *g, struct incident *i);

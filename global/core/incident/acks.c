@@ -31,7 +31,7 @@ void comment_set(char **to, struct str comment)
 
 /* Removes one revoked ack to make room. This is safe because anyone who was notified of the ack has
  * also been notified of its revocation, or will be by another node. */
-static void forget_revoked(struct incident *i)
+static void evict_revoked(struct incident *i)
 {
     for (size_t n = 0; n < i->acks.n; n++) {
         if (i->acks.v[n].revoked) {
@@ -51,9 +51,9 @@ int ack_cmp(int64_t at_wall_ms, struct str id, const struct ack *b)
 /* Makes room in a list that is full of active acks. Removes the oldest ack and adds its coverage to
  * another one, so all nodes keep the same acks. Returns false, and removes nothing, if the new ack
  * is older than all existing ones. */
-static bool fold_oldest(struct incident *i, struct str id, int64_t at_wall_ms)
+static bool evict_oldest(struct incident *i, struct str id, int64_t at_wall_ms)
 {
-    size_t oldest = 0, next;
+    size_t oldest = 0, successor;
 
     for (size_t n = 1; n < i->acks.n; n++) {
         const struct ack *a = &i->acks.v[n];
@@ -63,9 +63,9 @@ static bool fold_oldest(struct incident *i, struct str id, int64_t at_wall_ms)
     }
     if (ack_cmp(at_wall_ms, id, &i->acks.v[oldest]) <= 0)
         return false;
-    next = oldest > 0 ? 0 : 1;
-    known_add_all(&i->acks.v[next].known, &i->acks.v[oldest].known);
-    i->acks.v[next].bounded &= i->acks.v[oldest].bounded;
+    successor = oldest > 0 ? 0 : 1;
+    known_add_all(&i->acks.v[successor].known, &i->acks.v[oldest].known);
+    i->acks.v[successor].bounded &= i->acks.v[oldest].bounded;
     ack_clear(&i->acks.v[oldest]);
     VEC_REMOVE(&i->acks, oldest);
     return true;
@@ -79,8 +79,8 @@ struct ack *ack_add(const struct global *g, struct incident *i, struct str id, s
     if (id.n == 0 || id.n >= sizeof(a->id))
         return NULL;
     if (i->acks.n >= INCIDENT_ACKS_MAX)
-        forget_revoked(i);
-    if (i->acks.n >= INCIDENT_ACKS_MAX && !fold_oldest(i, id, at_wall_ms))
+        evict_revoked(i);
+    if (i->acks.n >= INCIDENT_ACKS_MAX && !evict_oldest(i, id, at_wall_ms))
         return NULL;
     user = str_sub(user, 0, ACK_USER_MAX);
     a = VEC_PUSH(&i->acks);

@@ -15,7 +15,7 @@
 
 struct actions {
     uint64_t last_number;
-    uint64_t counts[DEED_KINDS];
+    uint64_t counts[ACTION_KINDS];
 };
 
 static struct actions *state_of(const struct global *g)
@@ -53,10 +53,10 @@ static const struct json_field fields[] = {
 };
 
 static const struct {
-    const char *word;
+    const char *name;
     /* Within this time, an identical action by the same user counts as a duplicate. */
-    int64_t repeats_ms;
-} kinds[DEED_KINDS] = {
+    int64_t duplicate_window_ms;
+} kinds[ACTION_KINDS] = {
     [DEED_NOTE] = {"note", 30 * MS_PER_S},
     [DEED_ESCALATED] = {"escalated", 10 * MS_PER_S},
     [DEED_RESPONDER] = {"responder", 30 * MS_PER_S},
@@ -65,20 +65,20 @@ static const struct {
 
 const char *deed_word(enum deed_kind kind)
 {
-    return kinds[kind].word;
+    return kinds[kind].name;
 }
 
-/* Returns the action's kind, or DEED_KINDS for a kind that only a newer version knows. */
+/* Returns the action's kind, or ACTION_KINDS for a kind that only a newer version knows. */
 static enum deed_kind kind_of(const struct deed *d)
 {
     enum deed_kind k = 0;
 
-    while (k < DEED_KINDS && strcmp(d->what, kinds[k].word) != 0)
+    while (k < ACTION_KINDS && strcmp(d->what, kinds[k].name) != 0)
         k++;
     return k;
 }
 
-const struct deed *deed_find(const struct incident *i, struct str id)
+const struct deed *action_find(const struct incident *i, struct str id)
 {
     VEC_EACH (&i->deeds, const struct deed, d) {
         if (str_eq_c(id, d->id))
@@ -87,7 +87,7 @@ const struct deed *deed_find(const struct incident *i, struct str id)
     return NULL;
 }
 
-static struct str name_of(const struct incident *i, struct arena *a)
+static struct str mirror_name_of(const struct incident *i, struct arena *a)
 {
     return mirror_name(&action_mirror_kind, incident_id(i), a);
 }
@@ -102,7 +102,7 @@ static int compare(const struct deed *a, const struct deed *b)
 
 /* Returns the index of the action to evict. It prefers the oldest action that pages no one, because
  * evicting a request for responders would also cancel its pages. */
-static size_t find_victim(const struct incident *i)
+static size_t eviction_index(const struct incident *i)
 {
     for (size_t n = 0; n < i->deeds.n; n++) {
         if (i->deeds.v[n].n == 0)
@@ -117,12 +117,12 @@ static bool insert(struct incident *i, const struct deed *d)
 {
     size_t at = i->deeds.n;
 
-    if (deed_find(i, str_from(d->id)) != NULL)
+    if (action_find(i, str_from(d->id)) != NULL)
         return false;
     while (at > 0 && compare(&i->deeds.v[at - 1], d) > 0)
         at--;
     if (i->deeds.n >= DEEDS_MAX) {
-        size_t victim = find_victim(i);
+        size_t victim = eviction_index(i);
 
         if (at <= victim && d->n == 0)
             return false;
@@ -148,10 +148,10 @@ struct new_entry deed_entry(const struct deed *d, struct arena *a)
                               .id = str_from(d->id)};
 }
 
-static const struct deed *find_same(const struct global *g, const struct incident *i,
-                                    const struct deed *d)
+static const struct deed *find_duplicate(const struct global *g, const struct incident *i,
+                                         const struct deed *d)
 {
-    int64_t since_mono_ms = node_now(g).mono_ms - kinds[kind_of(d)].repeats_ms;
+    int64_t since_mono_ms = node_now(g).mono_ms - kinds[kind_of(d)].duplicate_window_ms;
 
     VEC_EACH (&i->deeds, const struct deed, other) {
         if (strcmp(other->what, d->what) == 0 && strcmp(other->by, d->by) == 0 &&
@@ -164,13 +164,13 @@ static const struct deed *find_same(const struct global *g, const struct inciden
 
 bool deed_do(struct global *g, struct incident *i, struct deed *d, struct out *out)
 {
-    const struct deed *same = find_same(g, i, d);
-    struct new_entry said;
+    const struct deed *duplicate = find_duplicate(g, i, d);
+    struct new_entry event;
     char hex[2 * SHA256_BYTES + 1];
     struct str text;
 
-    if (same != NULL) {
-        *d = *same;
+    if (duplicate != NULL) {
+        *d = *duplicate;
         return false;
     }
     text = arena_fmt(out_arena(out), "%s\n%s\n%s\n%lu\ndeed", i->id, node_name(g),
@@ -183,8 +183,8 @@ bool deed_do(struct global *g, struct incident *i, struct deed *d, struct out *o
     d->heard_mono_ms = node_now(g).mono_ms;
     (void)insert(i, d);
     state_of(g)->counts[kind_of(d)]++;
-    said = deed_entry(d, out_arena(out));
-    timeline_add(g, i, &said, max_i64(d->at_wall_ms, i->timeline.order_ms + 1), out);
+    event = deed_entry(d, out_arena(out));
+    timeline_add(g, i, &event, max_i64(d->at_wall_ms, i->timeline.order_ms + 1), out);
     OUT_LOG(out, LOG_INFO, "incident", "somebody has acted", KV("incident", incident_id(i)),
             KV("what", d->what), KV("by", d->by));
     incident_changed(g, i);
@@ -198,16 +198,16 @@ bool deed_is(const struct deed *d, enum deed_kind kind)
 
 const struct deed *deeds_wish(const struct incident *i)
 {
-    const struct deed *wish = NULL;
+    const struct deed *latest = NULL;
 
     VEC_EACH (&i->deeds, const struct deed, d) {
         if (d->at.lap == i->at.lap && d->at.phase == i->at.phase && d->at.round == i->at.round &&
             d->at.step == i->at.step &&
             (deed_is(d, DEED_ESCALATED) ||
              (deed_is(d, DEED_REASSIGNED) && strcmp(d->whom, "user") == 0)))
-            wish = d;
+            latest = d;
     }
-    return wish;
+    return latest;
 }
 
 /* ---- replication ---- */
@@ -228,7 +228,7 @@ static void write_body(struct json_writer *w, const struct incident *i, size_t f
     json_close_array(w);
 }
 
-void deeds_tell(struct global *g, const struct incident *i, struct out *out)
+void actions_publish(struct global *g, const struct incident *i, struct out *out)
 {
     bool fits = i->deeds.n == 0;
 
@@ -250,23 +250,24 @@ void deeds_tell(struct global *g, const struct incident *i, struct out *out)
     }
 }
 
-static bool note_paged(struct incident *i, const struct deed *said)
+static bool merge_flags(struct incident *i, const struct deed *other)
 {
     VEC_EACH (&i->deeds, struct deed, d) {
-        if (strcmp(d->id, said->id) != 0 ||
-            (d->paged >= said->paged && d->told >= said->told && d->answered >= said->answered))
+        if (strcmp(d->id, other->id) != 0 ||
+            (d->paged >= other->paged && d->told >= other->told && d->answered >= other->answered))
             continue;
-        d->answered |= said->answered;
-        d->paged |= said->paged;
-        d->told |= said->told;
+        d->answered |= other->answered;
+        d->paged |= other->paged;
+        d->told |= other->told;
         return true;
     }
     return false;
 }
 
-static bool merge_list(struct global *g, struct incident *i, struct json_object *list, bool shown)
+static bool merge_list(struct global *g, struct incident *i, struct json_object *list,
+                       bool replayed)
 {
-    bool news = false;
+    bool changed = false;
 
     JSON_EACH (list, it) {
         struct deed d = {.at_wall_ms = 0};
@@ -279,23 +280,23 @@ static bool merge_list(struct global *g, struct incident *i, struct json_object 
         }
         d.heard_mono_ms = node_now(g).mono_ms;
         /* The action was received before the restart, so estimate its age from the wall clock. */
-        if (shown)
+        if (replayed)
             d.heard_mono_ms -= max_i64(0, node_now(g).wall_ms - d.at_wall_ms);
         if (!insert(i, &d)) {
-            news |= note_paged(i, &d);
+            changed |= merge_flags(i, &d);
             continue;
         }
-        news = true;
+        changed = true;
     }
-    return news;
+    return changed;
 }
 
-static void take(struct global *g, struct incident *i, struct str body, bool shown)
+static void merge_body(struct global *g, struct incident *i, struct str body, bool replayed)
 {
     struct json_object *o = NULL, *list = NULL;
 
     if (json_parse_object(body, &o, NULL) == 0 && json_get_array(o, "deeds", &list, NULL) == 0 &&
-        merge_list(g, i, list, shown) && !shown)
+        merge_list(g, i, list, replayed) && !replayed)
         incident_changed(g, i);
     json_object_put(o);
 }
@@ -308,8 +309,8 @@ static int64_t ended_wall_ms(struct str body)
     return json_view_parse_object(body, a, &o, NULL) == 0 ? mirror_read_end(o) : 0;
 }
 
-/* Merges the actions in a mirror. Any change marks the incident as changed, so deeds_tell publishes
- * the result at the end of the engine step. */
+/* Merges the actions in a mirror. Any change marks the incident as changed, so actions_publish
+ * publishes the result at the end of the engine step. */
 static enum merge_result merge(struct global *g, const struct mirror_update *u, struct out *out)
 {
     struct incident *i = incident_get(g, u->id);
@@ -317,12 +318,12 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u, 
     (void)out;
     mirror_note_end(u, ended_wall_ms(u->body));
     if (i != NULL)
-        take(g, i, u->body, u->own && u->replayed);
+        merge_body(g, i, u->body, u->own && u->replayed);
     return u->replayed ? MERGE_IGNORED : MERGE_UNCHANGED;
 }
 
 /* Republishes this node's mirror after a database loss. If the incident has not been recreated yet,
- * the body is stored unchanged so that deeds_join can merge it later. */
+ * the body is stored unchanged so that actions_merge_mirrors can merge it later. */
 static void republish(struct global *g, const struct mirror_update *u, struct out *out)
 {
     struct incident *i = incident_get(g, u->id);
@@ -343,38 +344,38 @@ const struct mirror_kind action_mirror_kind = {
     .has_subject = incident_exists,
 };
 
-void deeds_join(struct global *g, struct incident *i, struct out *out)
+void actions_merge_mirrors(struct global *g, struct incident *i, struct out *out)
 {
-    struct str name = name_of(i, out_arena(out));
+    struct str name = mirror_name_of(i, out_arena(out));
     const struct mirror *m = mirror_find(g, str_from(node_name(g)), name);
 
     if (m != NULL)
-        take(g, i, m->body, false);
+        merge_body(g, i, m->body, false);
     for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
         m = mirror_find(g, node_config(g)->nodes[n].name, name);
         if (m != NULL && !m->own)
-            take(g, i, m->body, false);
+            merge_body(g, i, m->body, false);
     }
 }
 
-void deeds_forget(struct global *g, const struct incident *i, struct out *out)
+void actions_forget(struct global *g, const struct incident *i, struct out *out)
 {
     if (i->deeds.n > 0)
-        mirror_forget(g, name_of(i, out_arena(out)), out);
+        mirror_forget(g, mirror_name_of(i, out_arena(out)), out);
 }
 
-bool deed_is_kept(const struct global *g, const struct incident *i, struct str id)
+bool action_is_stored(const struct global *g, const struct incident *i, struct str id)
 {
     const struct mirror *m = mirror_find_own(g, &action_mirror_kind, incident_id(i));
 
-    return deed_find(i, id) != NULL && m != NULL && !m->pending;
+    return action_find(i, id) != NULL && m != NULL && !m->pending;
 }
 
 void deeds_metrics(const struct global *g, struct metrics *m)
 {
     metrics_family(m, "tocsin_global_acts_total", "counter",
                    "What people did to incidents at this node, besides acks and resolves.");
-    for (enum deed_kind k = 0; k < DEED_KINDS; k++)
+    for (enum deed_kind k = 0; k < ACTION_KINDS; k++)
         metrics_u64(m, "tocsin_global_acts_total",
                     &(struct metric_label){"what", str_from(deed_word(k))}, 1,
                     state_of(g)->counts[k]);

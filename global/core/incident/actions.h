@@ -30,7 +30,7 @@ struct metrics;
 struct mirror_kind;
 struct out;
 
-enum deed_kind { DEED_NOTE, DEED_ESCALATED, DEED_RESPONDER, DEED_REASSIGNED, DEED_KINDS };
+enum deed_kind { DEED_NOTE, DEED_ESCALATED, DEED_RESPONDER, DEED_REASSIGNED, ACTION_KINDS };
 
 struct deed {
     char id[17];
@@ -70,7 +70,7 @@ uint64_t actions_next_number(struct global *g);
 
 const char *deed_word(enum deed_kind kind);
 /* Returns the action with this ID, or NULL. */
-const struct deed *deed_find(const struct incident *i, struct str id);
+const struct deed *action_find(const struct incident *i, struct str id);
 
 /* Records a new action. The caller sets `what`, `by` and `text`, and this function fills in the ID
  * and the times. If the same user has just taken an identical action, it copies that action to *d
@@ -86,13 +86,13 @@ struct new_entry deed_entry(const struct deed *d, struct arena *a);
 const struct deed *deeds_wish(const struct incident *i);
 
 /* Publishes the mirror with the incident's actions. Call it after the incident has changed. */
-void deeds_tell(struct global *g, const struct incident *i, struct out *out);
+void actions_publish(struct global *g, const struct incident *i, struct out *out);
 /* Merges the actions from mirrors that arrived before the incident existed on this node. */
-void deeds_join(struct global *g, struct incident *i, struct out *out);
-void deeds_forget(struct global *g, const struct incident *i, struct out *out);
+void actions_merge_mirrors(struct global *g, struct incident *i, struct out *out);
+void actions_forget(struct global *g, const struct incident *i, struct out *out);
 
 /* Returns whether the action is stored on this node's disk and published. Another node that asks
  * for a confirmation of the action waits for this. */
-bool deed_is_kept(const struct global *g, const struct incident *i, struct str id);
+bool action_is_stored(const struct global *g, const struct incident *i, struct str id);
 
 void deeds_metrics(const struct global *g, struct metrics *m);

@@ -5,7 +5,7 @@
 #include "global/core/sites/members.h"
 
 /* Returns the index of the site in `firsts`, or the index at which to insert it. */
-static size_t place_of(const struct incident *i, const struct site *site)
+static size_t site_index(const struct incident *i, const struct site *site)
 {
     size_t low = 0, high = i->firsts.n;
 
@@ -22,16 +22,16 @@ static size_t place_of(const struct incident *i, const struct site *site)
     return low;
 }
 
-static bool is_at(const struct incident *i, size_t at, const struct site *site)
+static bool is_site_at(const struct incident *i, size_t at, const struct site *site)
 {
     return at < i->firsts.n && i->firsts.v[at].site == site;
 }
 
 const struct member *holding_at(const struct incident *i, const struct site *site)
 {
-    size_t at = place_of(i, site);
+    size_t at = site_index(i, site);
 
-    return is_at(i, at, site) ? i->firsts.v[at].member : NULL;
+    return is_site_at(i, at, site) ? i->firsts.v[at].member : NULL;
 }
 
 const struct member *holding_next(const struct member *m)
@@ -41,9 +41,9 @@ const struct member *holding_next(const struct member *m)
     return next != NULL && next->stream->site == m->stream->site ? next : NULL;
 }
 
-static void add(struct incident *i, struct member *m, size_t at)
+static void add_member(struct incident *i, struct member *m, size_t at)
 {
-    if (!is_at(i, at, m->stream->site)) {
+    if (!is_site_at(i, at, m->stream->site)) {
         (void)VEC_PUSH(&i->firsts);
         memmove(&i->firsts.v[at + 1], &i->firsts.v[at],
                 (i->firsts.n - 1 - at) * sizeof(i->firsts.v[0]));
@@ -55,7 +55,7 @@ static void add(struct incident *i, struct member *m, size_t at)
         TAILQ_INSERT_TAIL(&i->holding, m, holding_link);
 }
 
-static void take_out(struct incident *i, struct member *m, size_t at)
+static void remove_member(struct incident *i, struct member *m, size_t at)
 {
     if (i->firsts.v[at].member == m && holding_next(m) != NULL)
         i->firsts.v[at].member = TAILQ_NEXT(m, holding_link);
@@ -67,6 +67,6 @@ static void take_out(struct incident *i, struct member *m, size_t at)
 void holding_set(struct incident *i, struct member *m, bool held)
 {
     if (held != m->held)
-        (held ? add : take_out)(i, m, place_of(i, m->stream->site));
+        (held ? add_member : remove_member)(i, m, site_index(i, m->stream->site));
     m->held = held;
 }

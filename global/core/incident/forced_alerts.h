@@ -24,10 +24,10 @@ void forced_alerts_note(struct incident *i);
 void forced_alerts_merge(struct forced_alerts *t, const struct forced_alerts *other);
 /* Removes the member's alert from the list if it has really resolved, so that it pages when it
  * fires again. */
-void forced_alerts_note_end(struct incident *i, const struct member *m);
+void forced_alerts_remove_resolved(struct incident *i, const struct member *m);
 /* Returns whether the member's current firing is one for which the incident was resolved by
  * force. */
-bool forced_alerts_have(const struct incident *i, const struct member *m);
+bool forced_alerts_contain(const struct incident *i, const struct member *m);
 
 void forced_alerts_write(struct json_writer *w, const struct forced_alerts *t);
 void forced_alerts_read(const struct json_view *o, struct forced_alerts *t);

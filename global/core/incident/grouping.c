@@ -6,7 +6,7 @@
 #include "global/core/node/node.h"
 #include "global/core/sites/members.h"
 
-static void key_part(struct buf *b, struct str s)
+static void add_key_part(struct buf *b, struct str s)
 {
     buf_add_str(b, s);
     buf_add_char(b, (char)0xff);
@@ -23,31 +23,31 @@ struct str title_with(struct str title, const struct member *m, struct arena *a)
 struct subject subject_of(const struct global *g, const struct member *m, struct arena *a)
 {
     const struct rule *rule = rule_for(node_config(g), m->s.labels);
-    struct subject about = {.team = team_owner(node_config(g), m->s.labels),
-                            .rule = rule->name,
-                            .title = title_with(STR_EMPTY, m, a)};
+    struct subject subject = {.team = team_owner(node_config(g), m->s.labels),
+                              .rule = rule->name,
+                              .title = title_with(STR_EMPTY, m, a)};
     char hex[2 * SHA256_BYTES + 1];
     struct buf b;
 
-    if (about.title.n == 0)
-        about.title = labels_get(m->s.labels, STR("service"));
-    if (about.title.n == 0)
-        about.title = STR("alert without a name");
+    if (subject.title.n == 0)
+        subject.title = labels_get(m->s.labels, STR("service"));
+    if (subject.title.n == 0)
+        subject.title = STR("alert without a name");
     buf_init(&b, 0);
-    key_part(&b, about.team->name);
-    key_part(&b, rule->name);
+    add_key_part(&b, subject.team->name);
+    add_key_part(&b, rule->name);
     for (size_t n = 0; n < rule->by_n; n++) {
-        key_part(&b, rule->by[n]);
-        key_part(&b, labels_get(m->s.labels, rule->by[n]));
+        add_key_part(&b, rule->by[n]);
+        add_key_part(&b, labels_get(m->s.labels, rule->by[n]));
     }
     if (rule->mode == RULE_PER_SITE || !rule->dedup)
-        key_part(&b, member_site(m));
+        add_key_part(&b, member_site(m));
     if (!rule->dedup)
         buf_add_hex_u64(&b, m->fp);
     sha256_hex(b.p, b.n, hex);
     buf_clear(&b);
-    about.key = arena_str(a, (struct str){hex, DEDUP_KEY_N});
-    return about;
+    subject.key = arena_str(a, (struct str){hex, DEDUP_KEY_N});
+    return subject;
 }
 
 struct str incident_key_of(const struct global *g, const struct member *m, struct arena *a)

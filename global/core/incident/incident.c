@@ -192,7 +192,7 @@ void incident_count_rounds(struct incident *i, uint64_t rounds)
         i->rounds = (unsigned)rounds;
 }
 
-static const struct team *common_team(const struct team *a, const struct team *b)
+static const struct team *common_ancestor(const struct team *a, const struct team *b)
 {
     while (a != b) {
         if (a->depth >= b->depth)
@@ -203,9 +203,9 @@ static const struct team *common_team(const struct team *a, const struct team *b
     return a;
 }
 
-const struct team *owner_wanted(const struct global *g, const struct incident *i)
+const struct team *incident_expected_owner(const struct global *g, const struct incident *i)
 {
-    const struct team *present = global_config_find_team(node_config(g), str_from(i->team_name));
+    const struct team *current = global_config_find_team(node_config(g), str_from(i->team_name));
     const struct team *all = NULL;
     const struct member *m;
 
@@ -217,14 +217,14 @@ const struct team *owner_wanted(const struct global *g, const struct incident *i
         if (!member_holds_open(g, m))
             continue;
         t = team_owner(node_config(g), m->s.labels);
-        if (t == present)
-            return present;
-        all = all == NULL ? t : common_team(all, t);
+        if (t == current)
+            return current;
+        all = all == NULL ? t : common_ancestor(all, t);
     }
     return all;
 }
 
-static const struct rule *rule_named(const struct global_config *c, const char *name)
+static const struct rule *find_rule(const struct global_config *c, const char *name)
 {
     for (size_t n = 0; n < c->rules_n; n++) {
         if (str_eq_c(c->rules[n].name, name))
@@ -234,7 +234,7 @@ static const struct rule *rule_named(const struct global_config *c, const char *
 }
 
 /* Returns the rule that matches the first firing member, or NULL if no member is firing. */
-static const struct rule *rule_now(const struct global *g, const struct incident *i)
+static const struct rule *rule_of_firing(const struct global *g, const struct incident *i)
 {
     const struct member *m;
 
@@ -251,11 +251,11 @@ void incident_bind(struct global *g, struct incident *i)
 {
     i->team = global_config_find_team(node_config(g), str_from(i->team_name));
     if (i->team == NULL)
-        i->team = owner_wanted(g, i);
+        i->team = incident_expected_owner(g, i);
     if (i->team == NULL)
         i->team = node_config(g)->root;
-    i->rule = rule_named(node_config(g), i->rule_name);
+    i->rule = find_rule(node_config(g), i->rule_name);
     if (i->rule == NULL)
-        i->rule = rule_now(g, i);
+        i->rule = rule_of_firing(g, i);
     new_alerts_review(g, i);
 }

@@ -183,7 +183,7 @@ struct incident {
     /* ---- incident/timeline.c, incident/actions.c and incident/throttle.c ---- */
     struct timeline timeline;
     struct deeds deeds;
-    struct pace pace;
+    struct incident_throttle throttle;
 
     /* ---- paging/escalate.c: the position in the escalation policy ---- */
     struct position at;
@@ -268,7 +268,7 @@ struct incident {
         /* The user to whom the incident has been reassigned within the team, or "". */
         char user[129];
         /* The global_config.ownership_hash under which the owner was last determined. */
-        uint64_t under;
+        uint64_t config_hash;
         bool linked; /* Other dedup keys are linked to this incident (see dedup_link). */
     } owner;
 
@@ -331,4 +331,4 @@ void incident_note_known(const struct incident *i, struct known *k);
  * alert is firing. The current owner keeps the incident as long as it owns any firing alert.
  * Otherwise the result is the team that owns all firing alerts, or the nearest common ancestor of
  * their teams. */
-const struct team *owner_wanted(const struct global *g, const struct incident *i);
+const struct team *incident_expected_owner(const struct global *g, const struct incident *i);

@@ -70,16 +70,16 @@ bool incident_exists(const struct global *g, struct str id)
 static struct incident *find_known_as(const struct global *g, struct str id)
 {
     struct incident *i, *found = NULL;
-    const char *called = NULL;
+    const char *matched = NULL;
 
     TAILQ_FOREACH_REVERSE(i, &node_incidents(g)->list, incident_list, list_link)
     {
         VEC_EACH (&i->known_as, char *const, name) {
             if (!str_starts(str_from(*name), id))
                 continue;
-            if (called != NULL && strcmp(*name, called) != 0)
+            if (matched != NULL && strcmp(*name, matched) != 0)
                 return NULL;
-            called = *name;
+            matched = *name;
             found = found != NULL ? found : i;
         }
     }
@@ -199,7 +199,7 @@ struct incident *incident_last(const struct global *g)
 
 void incident_changed(struct global *g, struct incident *i)
 {
-    i->pace.urgent = true;
+    i->throttle.urgent = true;
     incident_alerts_changed(g, i);
 }
 
@@ -295,11 +295,11 @@ bool dedup_link(struct global *g, struct str key, struct str to)
 {
     if (str_eq(key, to))
         return false;
-    memcpy(dedup_get(g, key)->leads_to, to.p, DEDUP_KEY_N);
+    memcpy(dedup_get(g, key)->linked_key, to.p, DEDUP_KEY_N);
     return true;
 }
 
-static bool goes_on(const struct global *g, const struct dedup *d)
+static bool is_open_or_may_reopen(const struct global *g, const struct dedup *d)
 {
     const struct incident *i = d != NULL ? d->last : NULL;
 
@@ -307,22 +307,22 @@ static bool goes_on(const struct global *g, const struct dedup *d)
                                                             node_config(g)->reopen_window_ms));
 }
 
-static struct dedup *led_to(const struct global *g, const struct dedup *d)
+static struct dedup *linked_entry(const struct global *g, const struct dedup *d)
 {
-    struct dedup *to = d->leads_to[0] != '\0' ? dedup_find(g, str_from(d->leads_to)) : NULL;
+    struct dedup *to = d->linked_key[0] != '\0' ? dedup_find(g, str_from(d->linked_key)) : NULL;
 
-    return goes_on(g, to) ? to : NULL;
+    return is_open_or_may_reopen(g, to) ? to : NULL;
 }
 
-struct dedup *dedup_lead(struct global *g, struct str key)
+struct dedup *dedup_follow_link(struct global *g, struct str key)
 {
     struct dedup *d = dedup_get(g, key), *to;
 
     if (d->last != NULL && !d->last->resolved)
         return d;
-    to = led_to(g, d);
+    to = linked_entry(g, d);
     if (to == NULL)
-        d->leads_to[0] = '\0';
+        d->linked_key[0] = '\0';
     return to != NULL ? to : d;
 }
 
@@ -331,7 +331,7 @@ struct dedup *dedup_lead(struct global *g, struct str key)
 static bool is_idle(const struct global *g, const struct dedup *d)
 {
     if (d->incidents_n > 0 || node_now(g).mono_ms - d->idle_mono_ms < DEDUP_KEPT_MS ||
-        led_to(g, d) != NULL)
+        linked_entry(g, d) != NULL)
         return false;
     return d->mirror_generation == 0 ||
            (!d->mirror_open && node_now(g).wall_ms - d->mirror_resolved_wall_ms >

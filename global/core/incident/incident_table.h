@@ -21,7 +21,7 @@ struct dedup {
     uint64_t mirror_generation;
     bool mirror_open, mirror_forced;
     /* Another key whose open incident receives the alerts of this key, or "". */
-    char leads_to[DEDUP_KEY_N + 1];
+    char linked_key[DEDUP_KEY_N + 1];
     bool mirror_own; /* The only report is this node's own mirror from before a database loss. */
     /* When the reported generation resolved, by the reporting node's clock. */
     int64_t mirror_resolved_wall_ms;
@@ -94,7 +94,7 @@ bool dedup_link(struct global *g, struct str key, struct str to);
 /* Returns the entry whose incident receives the alerts of `key`. That is the linked entry (see
  * dedup_link) if the link is still valid and the key has no open incident, and otherwise the key's
  * own entry. */
-struct dedup *dedup_lead(struct global *g, struct str key);
+struct dedup *dedup_follow_link(struct global *g, struct str key);
 /* Deletes the entries that have no incident and whose generation number is not needed anymore. */
 void dedups_purge(struct global *g);
 size_t dedup_count(const struct global *g);

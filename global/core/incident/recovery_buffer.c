@@ -5,27 +5,27 @@
 #include "global/core/node/node.h"
 #include "global/core/replication/mirror_kind.h"
 
-#define LAST_MS MS_PER_DAY
+#define BUFFER_LIFETIME_MS MS_PER_DAY
 
-struct former {
+struct buffered_mirror {
     char *name, *body;
-    int64_t when;
+    int64_t version;
     UT_hash_handle hh;
 };
 
 struct recovery_buffer {
-    struct former *by_name;
+    struct buffered_mirror *by_name;
 };
 
-static struct former *find(const struct global *g, struct str name)
+static struct buffered_mirror *find(const struct global *g, struct str name)
 {
-    struct former *f;
+    struct buffered_mirror *f;
 
     HASH_FIND(hh, node_recovery_buffer(g)->by_name, name.p, name.n, f);
     return f;
 }
 
-static void drop(struct global *g, struct former *f)
+static void drop(struct global *g, struct buffered_mirror *f)
 {
     HASH_DEL(node_recovery_buffer(g)->by_name, f);
     free(f->name);
@@ -50,12 +50,12 @@ void recovery_buffer_free(struct global *g)
     free(node_recovery_buffer(g));
 }
 
-void former_keep(struct global *g, struct str name, struct str body, int64_t when)
+void recovery_buffer_add(struct global *g, struct str name, struct str body, int64_t version)
 {
-    struct former *f = find(g, name);
+    struct buffered_mirror *f = find(g, name);
 
     if (f != NULL
-            ? when <= f->when
+            ? version <= f->version
             : HASH_COUNT(node_recovery_buffer(g)->by_name) >= node_context(g)->limits.mirrors_max)
         return;
     if (f == NULL) {
@@ -65,12 +65,12 @@ void former_keep(struct global *g, struct str name, struct str body, int64_t whe
     }
     free(f->body);
     f->body = xstrndup(body.p, body.n);
-    f->when = when;
+    f->version = version;
 }
 
-static void tell(struct global *g, struct str name, struct out *out)
+static void replay(struct global *g, struct str name, struct out *out)
 {
-    struct former *f = find(g, name);
+    struct buffered_mirror *f = find(g, name);
     struct str body;
 
     if (f == NULL)
@@ -80,16 +80,16 @@ static void tell(struct global *g, struct str name, struct out *out)
     mirror_dispatch(g, str_from(node_name(g)), name, body, out);
 }
 
-void former_tell(struct global *g, const struct incident *i, struct out *out)
+void recovery_buffer_replay(struct global *g, const struct incident *i, struct out *out)
 {
     if (node_recovery_buffer(g)->by_name == NULL)
         return;
-    tell(g, incident_id(i), out);
-    tell(g, arena_fmt(out_arena(out), TIMELINE_KEY "%s", i->id), out);
+    replay(g, incident_id(i), out);
+    replay(g, arena_fmt(out_arena(out), TIMELINE_KEY "%s", i->id), out);
 }
 
-void former_purge(struct global *g)
+void recovery_buffer_purge(struct global *g)
 {
-    if (node_now(g).mono_ms - node_context(g)->started_mono_ms > LAST_MS)
+    if (node_now(g).mono_ms - node_context(g)->started_mono_ms > BUFFER_LIFETIME_MS)
         drop_all(g);
 }

@@ -15,10 +15,10 @@ struct recovery_buffer *recovery_buffer_new(void);
 void recovery_buffer_free(struct global *g);
 
 /* Buffers a copy of the mirror called `name`. If there are two versions of a mirror, the one with
- * the greater `when` is kept. */
-void former_keep(struct global *g, struct str name, struct str body, int64_t when);
+ * the greater `version` is kept. */
+void recovery_buffer_add(struct global *g, struct str name, struct str body, int64_t version);
 /* Merges and removes the buffered mirrors of an incident that has just been recreated. */
-void former_tell(struct global *g, const struct incident *i, struct out *out);
+void recovery_buffer_replay(struct global *g, const struct incident *i, struct out *out);
 /* Empties the buffer once the node has run for a day, because the remaining incidents are not
  * expected to return. */
-void former_purge(struct global *g);
+void recovery_buffer_purge(struct global *g);

@@ -12,8 +12,8 @@
  * resolution and a new firing may arrive together, hours after they happened. The senders'
  * timestamps must then decide, so that an earlier ack does not apply to an alert that began long
  * afterwards. */
-static void note_end(const struct global *g, struct incident *i, const struct site *site,
-                     int64_t ended_wall_ms)
+static void record_end(const struct global *g, struct incident *i, const struct site *site,
+                       int64_t ended_wall_ms)
 {
     /* A reconnected edge is reporting a resolution that is not newer than the recorded one. */
     if (ended_wall_ms > 0 && i->ended_site != NULL && ended_wall_ms <= i->ended_wall_ms)
@@ -23,21 +23,21 @@ static void note_end(const struct global *g, struct incident *i, const struct si
     i->ended_mono_ms = site_backlog_since(g, site);
 }
 
-void incident_note_end(const struct global *g, struct incident *i, const struct member *m)
+void incident_record_end(const struct global *g, struct incident *i, const struct member *m)
 {
     const struct member *ended = m->s.firing ? member_resolved_elsewhere(g, m) : m;
 
-    note_end(g, i, m->stream->site, ended != NULL ? ended->s.ends_wall_ms : 0);
+    record_end(g, i, m->stream->site, ended != NULL ? ended->s.ends_wall_ms : 0);
 }
 
-void incident_note_past_end(const struct global *g, struct incident *i, const struct site *site,
-                            int64_t ended_wall_ms)
+void incident_record_late_end(const struct global *g, struct incident *i, const struct site *site,
+                              int64_t ended_wall_ms)
 {
     if (ended_wall_ms > 0)
-        note_end(g, i, site, ended_wall_ms);
+        record_end(g, i, site, ended_wall_ms);
 }
 
-bool incident_is_told(const struct incident *i, const struct member *m)
+bool incident_has_paged_or_acked(const struct incident *i, const struct member *m)
 {
     if (known_has(&i->notified_known, m->stream->uuid, m->s.epoch, m->s.episode))
         return true;
@@ -53,14 +53,15 @@ bool incident_is_told(const struct incident *i, const struct member *m)
  * that belongs to an earlier generation. */
 int64_t incident_pause_ms(const struct global *g, const struct incident *i, const struct member *m)
 {
-    int64_t most = node_config(g)->reopen_window_ms;
+    int64_t limit = node_config(g)->reopen_window_ms;
 
-    if (i->ended_site == NULL || m->s.starts_wall_ms <= i->ended_wall_ms || incident_is_told(i, m))
+    if (i->ended_site == NULL || m->s.starts_wall_ms <= i->ended_wall_ms ||
+        incident_has_paged_or_acked(i, m))
         return 0;
     /* The timestamps come from two clocks, and one may be wrong. */
     if (i->ended_site != m->stream->site)
-        most = min_i64(most, node_now(g).mono_ms - i->ended_mono_ms);
-    return min_i64(m->s.starts_wall_ms - i->ended_wall_ms, most);
+        limit = min_i64(limit, node_now(g).mono_ms - i->ended_mono_ms);
+    return min_i64(m->s.starts_wall_ms - i->ended_wall_ms, limit);
 }
 
 bool incident_may_pause(const struct incident *i, int64_t ms)
@@ -68,15 +69,16 @@ bool incident_may_pause(const struct incident *i, int64_t ms)
     return i->ended_site != NULL && i->started_wall_ms - i->ended_wall_ms >= ms;
 }
 
-static bool is_outdated(const struct global *g, const struct member *m, const struct member *anew,
-                        int64_t ended_wall_ms)
+static bool is_outdated(const struct global *g, const struct member *m,
+                        const struct member *refired, int64_t ended_wall_ms)
 {
-    if (m->fp == anew->fp && m->stream->site == anew->stream->site)
+    if (m->fp == refired->fp && m->stream->site == refired->stream->site)
         return m->s.starts_wall_ms <= ended_wall_ms;
     return member_resolved_elsewhere(g, m);
 }
 
-bool incident_was_over(const struct global *g, const struct incident *i, const struct member *m)
+bool incident_has_unreported_end(const struct global *g, const struct incident *i,
+                                 const struct member *m)
 {
     const struct member *other;
 
@@ -104,7 +106,7 @@ static bool is_quiet_since(const struct incident *i, int64_t mono_ms)
 
 /* This handles a resolution that arrives after the new firing, which has so far been treated as
  * part of the old incident and covered by its ack. */
-bool incident_began_anew(const struct global *g, const struct incident *i)
+bool incident_is_new_after_late_end(const struct global *g, const struct incident *i)
 {
     int64_t first = TIME_NEVER, window_ms = node_config(g)->reopen_window_ms;
     const struct member *m;

@@ -12,14 +12,14 @@ struct site;
 
 /* Updates the time at which the incident's last alert resolved, after member `m` has changed. If
  * `m` is firing and no other edge has reported it as resolved, the time becomes unknown. */
-void incident_note_end(const struct global *g, struct incident *i, const struct member *m);
+void incident_record_end(const struct global *g, struct incident *i, const struct member *m);
 /* Records when an alert resolved, for a report that arrives after the alert has started firing
  * again. */
-void incident_note_past_end(const struct global *g, struct incident *i, const struct site *site,
-                            int64_t ended_wall_ms);
+void incident_record_late_end(const struct global *g, struct incident *i, const struct site *site,
+                              int64_t ended_wall_ms);
 /* Returns whether the current firing of `m` has been paged or acknowledged as part of incident
  * `i`. */
-bool incident_is_told(const struct incident *i, const struct member *m);
+bool incident_has_paged_or_acked(const struct incident *i, const struct member *m);
 /* Returns how long no alert of the incident was firing before the current episode of `m` began,
  * according to the senders' timestamps. The result is 0 if that is unknown, and at most
  * reopen_window. If the two timestamps come from different sites, it is also limited to the time
@@ -30,8 +30,9 @@ int64_t incident_pause_ms(const struct global *g, const struct incident *i, cons
 bool incident_may_pause(const struct incident *i, int64_t ms);
 /* Returns whether `m` is firing again after a pause of a whole reopen_window, and the incident is
  * only still open because other edges have not yet reported the resolution. */
-bool incident_was_over(const struct global *g, const struct incident *i, const struct member *m);
+bool incident_has_unreported_end(const struct global *g, const struct incident *i,
+                                 const struct member *m);
 /* Returns whether a late report shows that the firing alerts belong to a new incident. That is the
  * case if all of them began at least reopen_window after the last resolution, and there has been no
  * page or ack since they began. */
-bool incident_began_anew(const struct global *g, const struct incident *i);
+bool incident_is_new_after_late_end(const struct global *g, const struct incident *i);

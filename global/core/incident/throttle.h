@@ -17,33 +17,33 @@ struct global;
 struct incident;
 struct throttle;
 
-struct pace {
+struct incident_throttle {
     /* Something other than the alerts has changed in this engine step, so the update must not be
      * delayed. */
     bool urgent;
     /* Earliest times for the next review and the next mirror update. */
-    int64_t review_mono_ms, tell_mono_ms;
+    int64_t review_mono_ms, publish_mono_ms;
     struct heap_node due; /* Entry in the throttle's heap while an update is delayed. */
 };
 
-struct pace_turn {
-    bool review; /* Recompute the incident's pages and its next escalation step. */
-    bool tell;   /* Publish the incident's mirror to the edges and the other nodes. */
+struct throttle_decision {
+    bool review;  /* Recompute the incident's pages and its next escalation step. */
+    bool publish; /* Publish the incident's mirror to the edges and the other nodes. */
 };
 
 struct throttle *throttle_new(void);
 void throttle_free(struct global *g);
 
-bool pace_applies(const struct incident *i);
-/* Returns which work to do now for a changed incident. If any work is delayed, pace_tick marks the
- * incident as changed again when that work is due. */
-struct pace_turn pace_take_turn(struct global *g, struct incident *i);
+bool throttle_applies(const struct incident *i);
+/* Returns which work to do now for a changed incident. If any work is delayed, throttle_tick marks
+ * the incident as changed again when that work is due. */
+struct throttle_decision throttle_decide(struct global *g, struct incident *i);
 /* Marks incidents as changed when their delay has passed. During shutdown, it marks all delayed
  * incidents. */
-void pace_tick(struct global *g);
+void throttle_tick(struct global *g);
 
 /* Returns when the next delayed update is due on the monotonic clock, or TIME_NEVER if there is
  * none. */
 int64_t pace_next_ms(const struct global *g);
 /* Cancels the incident's delayed update. Call it before the incident is freed. */
-void pace_forget(struct global *g, struct incident *i);
+void throttle_forget(struct global *g, struct incident *i);

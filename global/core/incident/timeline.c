@@ -10,16 +10,16 @@
 #include "global/core/node/rows.h"
 #include "global/core/replication/mirrors.h"
 
-#define TEXTS 7
-#define ROOM 16 /* Number of entries that are evicted at a time. */
+#define ENTRY_STRINGS 7
+#define EVICT_BATCH 16 /* Number of entries that are evicted at a time. */
 
 bool timeline_is_milestone(struct str what)
 {
-    static const char *const words[] = {"opened",   "reopened",   "acknowledged", "unacknowledged",
-                                        "resolved", "superseded", "note"};
+    static const char *const milestones[] = {
+        "opened", "reopened", "acknowledged", "unacknowledged", "resolved", "superseded", "note"};
 
-    for (size_t n = 0; n < ARRAY_SIZE(words); n++) {
-        if (str_eq_c(what, words[n]))
+    for (size_t n = 0; n < ARRAY_SIZE(milestones); n++) {
+        if (str_eq_c(what, milestones[n]))
             return true;
     }
     return false;
@@ -29,17 +29,17 @@ bool timeline_is_milestone(struct str what)
 
 static char *pack(const struct new_entry *e)
 {
-    struct str texts[TEXTS] = {
+    struct str texts[ENTRY_STRINGS] = {
         e->what, e->who, str_sub(e->text, 0, TIMELINE_TEXT_MAX), e->id, e->as, e->key, e->node};
-    size_t n = TEXTS;
+    size_t n = ENTRY_STRINGS;
     char *ret, *to;
 
-    for (size_t i = 0; i < TEXTS; i++) {
+    for (size_t i = 0; i < ENTRY_STRINGS; i++) {
         texts[i].n = strnlen(texts[i].p != NULL ? texts[i].p : "", texts[i].n);
         n += texts[i].n;
     }
     ret = to = xmalloc(n);
-    for (size_t i = 0; i < TEXTS; i++) {
+    for (size_t i = 0; i < ENTRY_STRINGS; i++) {
         if (texts[i].n > 0)
             memcpy(to, texts[i].p, texts[i].n);
         to[texts[i].n] = '\0';
@@ -51,11 +51,11 @@ static char *pack(const struct new_entry *e)
 struct new_entry timeline_read_entry(const struct timeline_entry *e)
 {
     struct new_entry ret = {.at_wall_ms = e->at_wall_ms};
-    struct str *const texts[TEXTS] = {&ret.what, &ret.who, &ret.text, &ret.id,
-                                      &ret.as,   &ret.key, &ret.node};
+    struct str *const texts[ENTRY_STRINGS] = {&ret.what, &ret.who, &ret.text, &ret.id,
+                                              &ret.as,   &ret.key, &ret.node};
     const char *at = e->texts;
 
-    for (size_t i = 0; i < TEXTS; i++) {
+    for (size_t i = 0; i < ENTRY_STRINGS; i++) {
         *texts[i] = str_from(at);
         at += texts[i]->n + 1;
     }
@@ -65,9 +65,9 @@ struct new_entry timeline_read_entry(const struct timeline_entry *e)
 bool timeline_has(const struct incident *i, struct str id)
 {
     VEC_EACH (&i->timeline, const struct timeline_entry, e) {
-        struct new_entry said = timeline_read_entry(e);
+        struct new_entry event = timeline_read_entry(e);
 
-        if (str_eq(said.id, id) || str_eq(said.key, id))
+        if (str_eq(event.id, id) || str_eq(event.key, id))
             return true;
     }
     return false;
@@ -83,23 +83,23 @@ static struct str row_key(struct arena *a, const struct incident *i, uint64_t n)
 static void put_row(const struct global *g, const struct incident *i,
                     const struct timeline_entry *e, struct out *out)
 {
-    struct new_entry said = timeline_read_entry(e);
+    struct new_entry event = timeline_read_entry(e);
     struct json_writer w;
     struct buf b;
 
     json_begin(&w, &b);
-    JSON_PUT(&w, KV_TIME("at", e->at_wall_ms), KV("what", said.what));
-    if (said.who.n > 0)
-        json_put_str(&w, "who", said.who);
-    if (said.text.n > 0)
-        json_put_str(&w, "text", said.text);
-    if (said.id.n > 0)
-        json_put_str(&w, "id", said.id);
-    if (said.as.n > 0)
-        json_put_str(&w, "incident", said.as);
-    json_put_str(&w, "node", said.node.n > 0 ? said.node : str_from(node_name(g)));
-    if (said.key.n > 0)
-        json_put_str(&w, "key", said.key);
+    JSON_PUT(&w, KV_TIME("at", e->at_wall_ms), KV("what", event.what));
+    if (event.who.n > 0)
+        json_put_str(&w, "who", event.who);
+    if (event.text.n > 0)
+        json_put_str(&w, "text", event.text);
+    if (event.id.n > 0)
+        json_put_str(&w, "id", event.id);
+    if (event.as.n > 0)
+        json_put_str(&w, "incident", event.as);
+    json_put_str(&w, "node", event.node.n > 0 ? event.node : str_from(node_name(g)));
+    if (event.key.n > 0)
+        json_put_str(&w, "key", event.key);
     if (e->order_ms != e->at_wall_ms)
         json_put_i64(&w, "order_ms", e->order_ms);
     out_put(out, GLOBAL_ROW_TIMELINE, row_key(out_arena(out), i, e->n), json_end(&w));
@@ -125,20 +125,20 @@ static bool restore(const struct global *g, struct incident *i, const struct jso
                     uint64_t n)
 {
     struct timeline_entry e = {.n = n};
-    struct new_entry said = {.at_wall_ms = 0};
+    struct new_entry event = {.at_wall_ms = 0};
     struct str at = STR_EMPTY;
 
-    if (JSON_GET(o, NULL, INTO("at", &at), INTO("what", &said.what), INTO("who", &said.who),
-                 INTO("text", &said.text), INTO("id", &said.id), INTO("incident", &said.as),
-                 INTO("key", &said.key), INTO("node", &said.node),
+    if (JSON_GET(o, NULL, INTO("at", &at), INTO("what", &event.what), INTO("who", &event.who),
+                 INTO("text", &event.text), INTO("id", &event.id), INTO("incident", &event.as),
+                 INTO("key", &event.key), INTO("node", &event.node),
                  INTO("order_ms", &e.order_ms)) < 0 ||
-        time_parse(at, &e.at_wall_ms, NULL) < 0 || said.what.n == 0)
+        time_parse(at, &e.at_wall_ms, NULL) < 0 || event.what.n == 0)
         return false;
     if (e.order_ms == 0)
         e.order_ms = e.at_wall_ms;
-    if (str_eq_c(said.node, node_name(g)))
-        said.node = STR_EMPTY;
-    e.texts = pack(&said);
+    if (str_eq_c(event.node, node_name(g)))
+        event.node = STR_EMPTY;
+    e.texts = pack(&event);
     (void)insert(&i->timeline, &e);
     if (i->timeline.next <= n)
         i->timeline.next = n + 1;
@@ -183,7 +183,7 @@ void timeline_forget(struct global *g, struct incident *i, struct out *out)
 /* Evicts the oldest entry that is not a milestone, considering only the older half of the timeline.
  * If that half has only milestones, evicts the second entry, because the first shows how the
  * incident began. */
-static void drop_one(struct incident *i, struct out *out)
+static void evict_one(struct incident *i, struct out *out)
 {
     size_t at = 0, half = i->timeline.n / 2;
 
@@ -196,9 +196,9 @@ static void drop_one(struct incident *i, struct out *out)
  * other nodes have the same entries. */
 void timeline_make_room(struct incident *i, struct out *out)
 {
-    for (size_t n = 0; n < ROOM && i->timeline.n > 0; n++)
-        drop_one(i, out);
-    i->timeline.archived = 0;
+    for (size_t n = 0; n < EVICT_BATCH && i->timeline.n > 0; n++)
+        evict_one(i, out);
+    i->timeline.published = 0;
 }
 
 void timeline_add(struct global *g, struct incident *i, const struct new_entry *entry,

@@ -35,9 +35,9 @@ struct timeline {
     int64_t order_ms; /* Highest order_ms known from any node. */
     /* Value of `next` when the full timeline was last published, or 0 if this process has yet to
      * publish it. */
-    uint64_t archived;
-    bool archived_over;
-    bool cut; /* The incident's mirror had no room for the newest entries. */
+    uint64_t published;
+    bool published_resolved;
+    bool omitted_from_mirror; /* The incident's mirror had no room for the newest entries. */
 };
 
 /* The contents of a timeline entry. Unused strings are empty. */

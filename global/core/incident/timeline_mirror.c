@@ -16,9 +16,9 @@
 
 #include <assert.h>
 
-#define NEWEST 32
-#define ARCHIVE_EVERY (NEWEST / 2)
-#define FAR_MS (INT64_C(1) << 53)
+#define MIRRORED_ENTRIES 32
+#define PUBLISH_EVERY (MIRRORED_ENTRIES / 2)
+#define ORDER_MAX_MS (INT64_C(1) << 53)
 
 /* ---- encoding ---- */
 
@@ -28,8 +28,9 @@
  * parts of the mirror. */
 static void add_entry(struct json_writer *w, const struct timeline_entry *e, int64_t last_ms)
 {
-    struct new_entry said = timeline_read_entry(e);
-    struct str texts[] = {said.what, said.who, said.text, said.id, said.as, said.key, said.node};
+    struct new_entry event = timeline_read_entry(e);
+    struct str texts[] = {event.what, event.who, event.text, event.id,
+                          event.as,   event.key, event.node};
     size_t n = ARRAY_SIZE(texts);
 
     while (n > 0 && texts[n - 1].n == 0)
@@ -67,9 +68,9 @@ static bool read_entry(const struct json_view *o, int64_t *order_ms, struct told
         int64_t v;
 
         if (n == 0 && numbers < 2 && json_view_i64(it, &v)) {
-            v = clamp_i64(v, -FAR_MS, FAR_MS);
+            v = clamp_i64(v, -ORDER_MAX_MS, ORDER_MAX_MS);
             if (numbers++ == 0)
-                *order_ms = clamp_i64(*order_ms + v, -FAR_MS, FAR_MS);
+                *order_ms = clamp_i64(*order_ms + v, -ORDER_MAX_MS, ORDER_MAX_MS);
             else
                 e->at_wall_ms = -v;
         } else if (json_view_is(it, JSON_STRING) && n < ARRAY_SIZE(texts)) {
@@ -88,17 +89,18 @@ static bool read_entry(const struct json_view *o, int64_t *order_ms, struct told
 void timeline_write_mirrored(struct json_writer *w, const struct incident *i)
 {
     if (i->timeline.n > 0)
-        write_log(w, &i->timeline, i->timeline.n > NEWEST ? i->timeline.n - NEWEST : 0);
+        write_log(w, &i->timeline,
+                  i->timeline.n > MIRRORED_ENTRIES ? i->timeline.n - MIRRORED_ENTRIES : 0);
 }
 
 static bool is_due(const struct incident *i)
 {
     const struct timeline *t = &i->timeline;
 
-    if (t->n <= NEWEST && !t->cut)
+    if (t->n <= MIRRORED_ENTRIES && !t->omitted_from_mirror)
         return false;
-    return t->archived == 0 || t->next - t->archived >= ARCHIVE_EVERY || t->cut ||
-           t->archived_over != i->resolved;
+    return t->published == 0 || t->next - t->published >= PUBLISH_EVERY || t->omitted_from_mirror ||
+           t->published_resolved != i->resolved;
 }
 
 /* Writes the mirror body with all entries, and returns false if it is too large. The body includes
@@ -118,7 +120,7 @@ static bool write_all(struct buf *b, const struct incident *i)
     return !b->overflow;
 }
 
-void timeline_tell(struct global *g, struct incident *i, struct out *out)
+void timeline_publish(struct global *g, struct incident *i, struct out *out)
 {
     struct timeline *t = &i->timeline;
     struct buf b;
@@ -133,13 +135,13 @@ void timeline_tell(struct global *g, struct incident *i, struct out *out)
     }
     mirror_publish(g, &timeline_mirror_kind, incident_id(i), buf_str(&b), out);
     buf_clear(&b);
-    t->archived = t->next;
-    t->archived_over = i->resolved;
+    t->published = t->next;
+    t->published_resolved = i->resolved;
 }
 
 /* ---- receiving ---- */
 
-void timeline_read_mirrored(const struct json_view *o, struct incident *said)
+void timeline_read_mirrored(const struct json_view *o, struct incident *remote)
 {
     const struct json_view *log = NULL;
     int64_t order_ms = 0;
@@ -149,19 +151,19 @@ void timeline_read_mirrored(const struct json_view *o, struct incident *said)
         return;
     JSON_VIEW_EACH (log, it) {
         if (read_entry(it, &order_ms, &e))
-            said->timeline.order_ms = max_i64(said->timeline.order_ms, e.order_ms);
+            remote->timeline.order_ms = max_i64(remote->timeline.order_ms, e.order_ms);
     }
 }
 
 /* Returns whether the timeline already has the entry. It compares order_ms, the type and the node,
  * because a node does not record two such entries in the same millisecond. */
-static bool is_known(const struct timeline *t, const struct told_entry *e)
+static bool has_entry(const struct timeline *t, const struct told_entry *e)
 {
     VEC_EACH (t, const struct timeline_entry, own) {
-        struct new_entry said = timeline_read_entry(own);
+        struct new_entry event = timeline_read_entry(own);
 
-        if (own->order_ms == e->order_ms && str_eq(said.what, e->said.what) &&
-            str_eq(said.node, e->said.node))
+        if (own->order_ms == e->order_ms && str_eq(event.what, e->said.what) &&
+            str_eq(event.node, e->said.node))
             return true;
     }
     return false;
@@ -169,8 +171,8 @@ static bool is_known(const struct timeline *t, const struct told_entry *e)
 
 /* Adds the entries from a mirror's `log` that the timeline lacks. `node` is the node that recorded
  * them, or "" for this node. */
-static void take_missing(struct global *g, struct incident *i, const struct json_view *log,
-                         struct str node, struct out *out)
+static void add_missing(struct global *g, struct incident *i, const struct json_view *log,
+                        struct str node, struct out *out)
 {
     int64_t order_ms = 0;
     struct told_entry e;
@@ -180,37 +182,38 @@ static void take_missing(struct global *g, struct incident *i, const struct json
             continue;
         if (e.said.node.n == 0)
             e.said.node = node;
-        if (!is_known(&i->timeline, &e))
+        if (!has_entry(&i->timeline, &e))
             timeline_add(g, i, &e.said, e.order_ms, out);
     }
 }
 
-void timeline_take_back(struct global *g, struct incident *i, const struct json_view *mirror,
-                        struct out *out)
+void timeline_recover_own(struct global *g, struct incident *i, const struct json_view *mirror,
+                          struct out *out)
 {
     const struct json_view *log = NULL;
 
     if (JSON_GET(mirror, NULL, INTO_ARRAY("log", &log)) == 0)
-        take_missing(g, i, log, STR_EMPTY, out);
+        add_missing(g, i, log, STR_EMPTY, out);
 }
 
-void timeline_keep(struct global *g, const struct mirror *before, struct str now, struct out *out)
+void timeline_preserve_lost(struct global *g, const struct mirror *before, struct str now,
+                            struct out *out)
 {
     struct incident *i = incident_get(g, before->incident);
-    const struct json_view *was = NULL, *is = NULL, *log = NULL;
+    const struct json_view *old_body = NULL, *new_body = NULL, *log = NULL;
     struct arena *a CLEARED_ARENA = arena_new(0);
-    uint64_t had = 0, has = 0;
+    uint64_t old_count = 0, new_count = 0;
 
-    if (i != NULL && json_view_parse_object(before->body, a, &was, NULL) == 0 &&
-        json_view_parse_object(now, a, &is, NULL) == 0 &&
-        JSON_GET(was, NULL, INTO("entries", &had), INTO_ARRAY("log", &log)) == 0 &&
-        JSON_GET(is, NULL, INTO("entries", &has)) == 0 && has < had)
-        take_missing(g, i, log, before->origin, out);
+    if (i != NULL && json_view_parse_object(before->body, a, &old_body, NULL) == 0 &&
+        json_view_parse_object(now, a, &new_body, NULL) == 0 &&
+        JSON_GET(old_body, NULL, INTO("entries", &old_count), INTO_ARRAY("log", &log)) == 0 &&
+        JSON_GET(new_body, NULL, INTO("entries", &new_count)) == 0 && new_count < old_count)
+        add_missing(g, i, log, before->origin, out);
 }
 
 /* Merges a timeline mirror. The entries of other nodes stay in their mirrors, where timeline_gather
  * reads them. Entries that this node recovers from its own mirror are published later by
- * timeline_tell. */
+ * timeline_publish. */
 static enum merge_result merge(struct global *g, const struct mirror_update *u, struct out *out)
 {
     struct incident *i = incident_get(g, u->id);
@@ -221,10 +224,10 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u, 
         return MERGE_IGNORED;
     mirror_note_end(u, mirror_read_end(o));
     if (u->own && i != NULL)
-        timeline_take_back(g, i, o, out);
+        timeline_recover_own(g, i, o, out);
     /* A timeline only grows, so the longer body is the newer one. */
     else if (u->own)
-        former_keep(g, u->name, u->body, (int64_t)u->body.n);
+        recovery_buffer_add(g, u->name, u->body, (int64_t)u->body.n);
     return MERGE_CHANGED;
 }
 
@@ -238,7 +241,7 @@ const struct mirror_kind timeline_mirror_kind = {
 
 /* ---- combining the entries of all nodes ---- */
 
-static bool is_told(const struct told_entries *all, size_t from, const struct told_entry *e)
+static bool is_gathered(const struct told_entries *all, size_t from, const struct told_entry *e)
 {
     for (size_t n = from; n < all->n; n++) {
         if (all->v[n].order_ms == e->order_ms && str_eq(all->v[n].said.what, e->said.what))
@@ -262,7 +265,7 @@ static uint64_t add_mirror(const struct mirror *m, struct arena *a, size_t from,
     if (JSON_GET(o, NULL, INTO("entries", &entries), INTO_ARRAY("log", &log)) < 0)
         entries = 0;
     JSON_VIEW_EACH (log, it) {
-        if (!read_entry(it, &order_ms, &e) || is_told(all, from, &e))
+        if (!read_entry(it, &order_ms, &e) || is_gathered(all, from, &e))
             continue;
         e.node = e.said.node.n > 0 ? e.said.node : m->origin;
         e.said.node = STR_EMPTY;
@@ -275,12 +278,12 @@ static void gather_node(const struct global *g, const struct incident *i, struct
                         struct arena *a, struct told_entries *all)
 {
     size_t from = all->n;
-    uint64_t archived =
+    uint64_t published =
         add_mirror(mirror_find(g, node, arena_fmt(a, TIMELINE_KEY "%s", i->id)), a, from, all);
     uint64_t entries = add_mirror(mirror_find(g, node, incident_id(i)), a, from, all);
 
-    if (archived > entries)
-        entries = archived;
+    if (published > entries)
+        entries = published;
     all->left_out += entries > all->n - from ? entries - (all->n - from) : 0;
 }
 
@@ -290,12 +293,12 @@ void timeline_gather(const struct global *g, const struct incident *i, struct ar
     const struct timeline *t = &i->timeline;
 
     VEC_EACH (t, const struct timeline_entry, e) {
-        struct new_entry said = timeline_read_entry(e);
+        struct new_entry event = timeline_read_entry(e);
 
         *VEC_PUSH(ret) =
-            (struct told_entry){.said = said,
+            (struct told_entry){.said = event,
                                 .order_ms = e->order_ms,
-                                .node = said.node.n > 0 ? said.node : str_from(node_name(g))};
+                                .node = event.node.n > 0 ? event.node : str_from(node_name(g))};
     }
     ret->left_out = t->next > t->n ? t->next - t->n : 0;
     for (size_t n = 0; n < node_config(g)->nodes_n; n++) {

@@ -34,17 +34,18 @@ struct told_entries {
 void timeline_write_mirrored(struct json_writer *w, const struct incident *i);
 /* Reads the timeline fields of another node's incident mirror. Only the highest order_ms is kept,
  * not the entries. */
-void timeline_read_mirrored(const struct json_view *o, struct incident *said);
+void timeline_read_mirrored(const struct json_view *o, struct incident *remote);
 /* Publishes the full timeline in its separate mirror if an update is due. Short timelines do not
  * need that mirror. */
-void timeline_tell(struct global *g, struct incident *i, struct out *out);
+void timeline_publish(struct global *g, struct incident *i, struct out *out);
 /* Restores missing entries from a mirror that this node published before it lost its database. */
-void timeline_take_back(struct global *g, struct incident *i, const struct json_view *mirror,
-                        struct out *out);
+void timeline_recover_own(struct global *g, struct incident *i, const struct json_view *mirror,
+                          struct out *out);
 /* Preserves the entries of another node that has lost its database. If that node's new mirror body
  * `now` has fewer entries than its previous mirror `before`, copies the previous entries into this
  * node's timeline. */
-void timeline_keep(struct global *g, const struct mirror *before, struct str now, struct out *out);
+void timeline_preserve_lost(struct global *g, const struct mirror *before, struct str now,
+                            struct out *out);
 /* Collects the entries of all nodes. Their strings are allocated in the arena or borrowed from the
  * incident. */
 void timeline_gather(const struct global *g, const struct incident *i, struct arena *a,

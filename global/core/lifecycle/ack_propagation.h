@@ -9,15 +9,15 @@ struct global;
 struct incident;
 struct json_writer;
 
-enum reach {
-    REACH_ALL,     /* Every site has received the change, or another global node pages for it. */
-    REACH_WAITING, /* A site that is not silent has yet to receive the change. */
-    REACH_CUT      /* Only silent sites have not received the change. */
+enum propagation {
+    REACH_ALL, /* Every site has received the change, or another global node pages for it. */
+    PROPAGATION_PENDING, /* A site that is not silent has yet to receive the change. */
+    PROPAGATION_CUT_OFF  /* Only silent sites have not received the change. */
 };
 
-enum reach cut_off_reach(const struct global *g, const struct incident *i);
+enum propagation cut_off_reach(const struct global *g, const struct incident *i);
 /* Writes `"cut_off":[…]` with the names of the sites that have not received the change. If `silent`
  * is set, only silent sites are listed. Returns false, and writes nothing, if there are no such
  * sites. */
-bool cut_off_write(const struct global *g, const struct incident *i, bool silent,
-                   struct json_writer *w);
+bool ack_propagation_write_sites(const struct global *g, const struct incident *i, bool silent,
+                                 struct json_writer *w);

@@ -14,8 +14,8 @@
 #include "global/core/paging/responders.h"
 
 /* Applies the effects of a new ack. `cause` is the origin of the ack, as recorded in the ledger. */
-static void ack_taken(struct global *g, struct incident *i, const struct ack *a, struct str comment,
-                      const char *cause, struct out *out)
+static void apply_new_ack(struct global *g, struct incident *i, const struct ack *a,
+                          struct str comment, const char *cause, struct out *out)
 {
     struct str id = str_from(a->id), user = str_from(a->user);
 
@@ -44,10 +44,10 @@ void incident_take_foreign_ack(struct global *g, struct incident *i, const struc
         return;
     comment_set(&a->comment, f->comment);
     if (f->late)
-        new_alerts_cover_paged(i, a);
+        ack_coverage_set_paged(i, a);
     else
-        new_alerts_cover(i, a);
-    ack_taken(g, i, a, f->comment, "service", out);
+        ack_coverage_set_received(i, a);
+    apply_new_ack(g, i, a, f->comment, "service", out);
 }
 
 void incident_take_ack(struct global *g, struct incident *i, struct str user, struct str comment,
@@ -71,6 +71,6 @@ void incident_take_ack(struct global *g, struct incident *i, struct str user, st
     if (a == NULL)
         return;
     comment_set(&a->comment, comment);
-    new_alerts_cover(i, a);
-    ack_taken(g, i, a, comment, "api", out);
+    ack_coverage_set_received(i, a);
+    apply_new_ack(g, i, a, comment, "api", out);
 }

@@ -29,9 +29,9 @@ struct incident_write {
     ack_answer_fn answer;                   /* NULL for a JSON response. */
     /* This node was the paging node when it accepted the ack, so a lapsed paging duty may still be
      * renewed. */
-    bool here;
-    bool asked; /* The other nodes have been asked for a confirmation. */
-    bool holds; /* The paging node has confirmed the change. */
+    bool was_paging_node;
+    bool asked;     /* The other nodes have been asked for a confirmation. */
+    bool confirmed; /* The paging node has confirmed the change. */
 };
 
 _Static_assert(sizeof(((struct deed *)0)->id) <= sizeof(((struct ack *)0)->id),
@@ -76,7 +76,7 @@ static void answer_json(struct global *g, const struct pending_write *write,
                         enum write_outcome outcome, struct out *out)
 {
     const struct incident *i = incident_of(g, write);
-    bool holds = outcome == WRITE_CONFIRMED;
+    bool confirmed = outcome == WRITE_CONFIRMED;
     const struct config_node *pager = NULL;
     struct str winner = STR_EMPTY;
     struct json_writer json;
@@ -87,15 +87,15 @@ static void answer_json(struct global *g, const struct pending_write *write,
         return;
     }
     wire_open(&json, &b);
-    json_put_bool(&json, "effective", holds);
-    if (!holds && i != NULL && escalate_pager(g, i, &winner) != PAGER_SELF)
+    json_put_bool(&json, "effective", confirmed);
+    if (!confirmed && i != NULL && escalate_pager(g, i, &winner) != PAGER_SELF)
         pager = global_config_find_node(node_config(g), winner);
     if (pager != NULL) {
         JSON_PUT(&json, KV("node", pager->name), KV("url", pager->url));
     }
-    if (!holds && i != NULL)
-        (void)cut_off_write(g, i, false, &json);
-    out_reply_json(out, write->request_id, holds ? 200 : 202, wire_close(&json, &b, out));
+    if (!confirmed && i != NULL)
+        (void)ack_propagation_write_sites(g, i, false, &json);
+    out_reply_json(out, write->request_id, confirmed ? 200 : 202, wire_close(&json, &b, out));
 }
 
 /* Responds to a manual resolve. The status is 202 if a silent site has not received the resolve,
@@ -106,16 +106,16 @@ static void answer_resolve(struct global *g, const struct pending_write *write,
     const struct incident *i = incident_of(g, write);
     struct json_writer json;
     struct buf b;
-    bool cut;
+    bool cut_off;
 
     if (outcome == WRITE_NOT_STORED) {
         pending_write_reject(write->request_id, out);
         return;
     }
     wire_open(&json, &b);
-    cut = i != NULL && cut_off_write(g, i, true, &json);
-    json_put_bool(&json, "effective", !cut);
-    out_reply_json(out, write->request_id, cut ? 202 : 200, wire_close(&json, &b, out));
+    cut_off = i != NULL && ack_propagation_write_sites(g, i, true, &json);
+    json_put_bool(&json, "effective", !cut_off);
+    out_reply_json(out, write->request_id, cut_off ? 202 : 200, wire_close(&json, &b, out));
 }
 
 static void answer_ack(struct global *g, const struct pending_write *write,
@@ -155,7 +155,7 @@ static void undo_resolve(struct global *g, const struct pending_write *write, st
     if (i == NULL)
         return;
     log_undo(i, "resolve", out);
-    incident_unforce(g, i, out);
+    incident_undo_force_resolve(g, i, out);
 }
 
 static const struct pending_write_ops ack_ops = {.undo = undo_ack};
@@ -163,8 +163,8 @@ static const struct pending_write_ops unack_ops = {.answer = answer_json};
 static const struct pending_write_ops resolve_ops = {.undo = undo_resolve,
                                                      .answer = answer_resolve};
 
-static void note(struct global *g, const struct pending_write_ops *ops, struct incident *i,
-                 struct str id, uint64_t request_id, struct out *out)
+static void track_change(struct global *g, const struct pending_write_ops *ops, struct incident *i,
+                         struct str id, uint64_t request_id, struct out *out)
 {
     struct pending_write write = {.ops = ops, .txn = out_txn(out), .request_id = request_id};
 
@@ -174,19 +174,19 @@ static void note(struct global *g, const struct pending_write_ops *ops, struct i
 
 void confirmation_note_ack(struct global *g, struct incident *i, struct str ack, struct out *out)
 {
-    note(g, &ack_ops, i, ack, 0, out);
+    track_change(g, &ack_ops, i, ack, 0, out);
 }
 
 void confirmation_note_unack(struct global *g, struct incident *i, uint64_t request_id,
                              struct out *out)
 {
-    note(g, &unack_ops, i, STR_EMPTY, request_id, out);
+    track_change(g, &unack_ops, i, STR_EMPTY, request_id, out);
 }
 
 void confirmation_note_resolve(struct global *g, struct incident *i, uint64_t request_id,
                                struct out *out)
 {
-    note(g, &resolve_ops, i, STR_EMPTY, request_id, out);
+    track_change(g, &resolve_ops, i, STR_EMPTY, request_id, out);
 }
 
 /* ---- requests that wait for an acknowledgement to be confirmed ---- */
@@ -203,7 +203,7 @@ static bool is_alone(const struct global *g, struct str winner)
  * These are the edges that grant this node paging duty, so the result is false if the duty has
  * moved to another node. At least one edge must have the ack, even if none is connected yet after a
  * start, because the ack would otherwise be lost with this node's database. */
-static bool mirrored(const struct global *g, const struct incident *i)
+static bool is_replicated(const struct global *g, const struct incident *i)
 {
     struct str winner;
     enum pager who = escalate_pager(g, i, &winner);
@@ -217,7 +217,7 @@ static bool mirrored(const struct global *g, const struct incident *i)
 }
 
 /* Asks the other nodes for a confirmation, once. Returns false if none of them can be asked. */
-static bool ask(struct global *g, struct incident_write *w)
+static bool request_confirmation(struct global *g, struct incident_write *w)
 {
     if (!w->asked)
         w->asked = global_cluster_ask_ack(g, str_from(w->incident), str_from(w->id));
@@ -225,7 +225,7 @@ static bool ask(struct global *g, struct incident_write *w)
 }
 
 /* Returns whether a confirmation can still arrive, either on this node or from the paging node. */
-static bool has_hope(struct global *g, struct incident_write *w, const struct incident *i)
+static bool may_be_confirmed(struct global *g, struct incident_write *w, const struct incident *i)
 {
     struct str winner = STR_EMPTY;
 
@@ -233,7 +233,7 @@ static bool has_hope(struct global *g, struct incident_write *w, const struct in
         return false;
     if (escalate_pager(g, i, &winner) == PAGER_SELF || is_alone(g, winner))
         return true; /* An edge may be about to connect and confirm the mirror. */
-    return ask(g, w) || w->here;
+    return request_confirmation(g, w) || w->was_paging_node;
 }
 
 static enum write_outcome ack_confirmed(struct global *g, struct pending_write *write, bool late,
@@ -241,14 +241,14 @@ static enum write_outcome ack_confirmed(struct global *g, struct pending_write *
 {
     struct incident_write *w = (struct incident_write *)write;
     const struct incident *i = incident_of(g, write);
-    enum reach reach = i != NULL ? cut_off_reach(g, i) : REACH_ALL;
+    enum propagation propagation = i != NULL ? cut_off_reach(g, i) : REACH_ALL;
 
-    if (w->holds)
+    if (w->confirmed)
         OUT_LOG(out, LOG_DEBUG, "api", "an ack holds at the node that pages",
                 KV("incident", str_from(w->incident)));
-    if (reach != REACH_WAITING && (w->holds || (i != NULL && mirrored(g, i))))
-        return reach == REACH_ALL ? WRITE_CONFIRMED : WRITE_IN_TRANSIT;
-    return late || !has_hope(g, w, i) ? WRITE_IN_TRANSIT : WRITE_WAITING;
+    if (propagation != PROPAGATION_PENDING && (w->confirmed || (i != NULL && is_replicated(g, i))))
+        return propagation == REACH_ALL ? WRITE_CONFIRMED : WRITE_IN_TRANSIT;
+    return late || !may_be_confirmed(g, w, i) ? WRITE_IN_TRANSIT : WRITE_WAITING;
 }
 
 static const struct pending_write_ops ack_request_ops = {.confirmed = ack_confirmed,
@@ -294,13 +294,13 @@ void ack_answer_later(struct global *g, uint64_t request_id, const struct incide
     struct incident_write *w = add(g, write, incident_id(i), id);
 
     w->answer = answer;
-    w->here = escalate_pager(g, i, &winner) == PAGER_SELF;
+    w->was_paging_node = escalate_pager(g, i, &winner) == PAGER_SELF;
 }
 
 /* ---- requests that wait for an action to be confirmed ---- */
 
 /* Returns whether an action takes effect without having to reach another node. */
-static bool is_ours(const struct global *g, const struct incident *i)
+static bool is_effective_locally(const struct global *g, const struct incident *i)
 {
     struct str winner;
     enum pager who = escalate_pager(g, i, &winner);
@@ -319,11 +319,12 @@ static enum write_outcome action_confirmed(struct global *g, struct pending_writ
     (void)out;
     if (node_context(g)->failing)
         return WRITE_NOT_STORED;
-    if (i != NULL && deed_find(i, str_from(w->id)) != NULL && !deed_is_kept(g, i, str_from(w->id)))
+    if (i != NULL && action_find(i, str_from(w->id)) != NULL &&
+        !action_is_stored(g, i, str_from(w->id)))
         return WRITE_WAITING;
-    if (i == NULL || w->holds || is_ours(g, i))
+    if (i == NULL || w->confirmed || is_effective_locally(g, i))
         return WRITE_CONFIRMED;
-    return late || !ask(g, w) ? WRITE_IN_TRANSIT : WRITE_WAITING;
+    return late || !request_confirmation(g, w) ? WRITE_IN_TRANSIT : WRITE_WAITING;
 }
 
 static const struct pending_write_ops action_request_ops = {.confirmed = action_confirmed,
@@ -341,43 +342,43 @@ void deed_answer_later(struct global *g, uint64_t request_id, const struct incid
 
 /* Returns whether this node can confirm an acknowledgement or an action that another node accepted.
  * The mirror that contains it must be stored. */
-static bool holds_here(const struct global *g, const struct incident_write *w)
+static bool is_confirmed_here(const struct global *g, const struct incident_write *w)
 {
     struct incident *i = incident_of(g, &w->write);
     const struct ack *a = i != NULL ? ack_find(i, str_from(w->id)) : NULL;
     const struct mirror *m = mirror_find(g, str_from(node_name(g)), str_from(w->incident));
 
-    if (i != NULL && deed_is_kept(g, i, str_from(w->id)))
+    if (i != NULL && action_is_stored(g, i, str_from(w->id)))
         return true;
-    return a != NULL && !a->revoked && m != NULL && !m->pending && mirrored(g, i);
+    return a != NULL && !a->revoked && m != NULL && !m->pending && is_replicated(g, i);
 }
 
 /* Replies to the asking node once the change is confirmed. There is no negative reply, so the
  * asking node otherwise times out. */
-static enum write_outcome question_confirmed(struct global *g, struct pending_write *write,
-                                             bool late, struct out *out)
+static enum write_outcome peer_request_confirmed(struct global *g, struct pending_write *write,
+                                                 bool late, struct out *out)
 {
     const struct incident_write *w = (struct incident_write *)write;
 
     (void)out;
-    if (!holds_here(g, w))
+    if (!is_confirmed_here(g, w))
         return late ? WRITE_IN_TRANSIT : WRITE_WAITING;
     global_cluster_answer_ack(g, str_from(w->asker), str_from(w->incident), str_from(w->id));
     return WRITE_CONFIRMED;
 }
 
-static const struct pending_write_ops question_ops = {.confirmed = question_confirmed};
+static const struct pending_write_ops peer_request_ops = {.confirmed = peer_request_confirmed};
 
 void incident_on_ack_asked(struct global *g, struct str node, struct str incident, struct str ack)
 {
     struct incident_write *w = NULL;
     size_t asked = 0;
 
-    while ((w = next(g, &question_ops, w)) != NULL)
+    while ((w = next(g, &peer_request_ops, w)) != NULL)
         asked++;
     if (asked >= ACKS_ASKED_MAX || incident.n != INCIDENT_ID_N || ack.n >= sizeof(w->id))
         return;
-    w = add(g, (struct pending_write){.ops = &question_ops}, incident, ack);
+    w = add(g, (struct pending_write){.ops = &peer_request_ops}, incident, ack);
     copy(w->asker, sizeof(w->asker), node);
 }
 
@@ -385,10 +386,10 @@ static void note_confirmation(struct global *g, const struct pending_write_ops *
                               struct str incident, struct str id)
 {
     for (struct incident_write *w = NULL; (w = next(g, ops, w)) != NULL;)
-        w->holds |= w->asked && str_eq_c(incident, w->incident) && str_eq_c(id, w->id);
+        w->confirmed |= w->asked && str_eq_c(incident, w->incident) && str_eq_c(id, w->id);
 }
 
-void incident_on_ack_holds(struct global *g, struct str incident, struct str ack)
+void incident_on_ack_confirmed(struct global *g, struct str incident, struct str ack)
 {
     note_confirmation(g, &ack_request_ops, incident, ack);
     note_confirmation(g, &action_request_ops, incident, ack);

@@ -49,6 +49,6 @@ void deed_answer_later(struct global *g, uint64_t request_id, const struct incid
 
 /* Handle confirmations between nodes. incident_on_ack_asked receives another node's request to
  * confirm that its ack has reached the paging node, and replies with global_cluster_answer_ack.
- * incident_on_ack_holds receives such a reply. */
+ * incident_on_ack_confirmed receives such a reply. */
 void incident_on_ack_asked(struct global *g, struct str node, struct str incident, struct str ack);
-void incident_on_ack_holds(struct global *g, struct str incident, struct str ack);
+void incident_on_ack_confirmed(struct global *g, struct str incident, struct str ack);

@@ -37,8 +37,8 @@ static bool was_known(const struct global *g, const struct member *m, const stru
     return false;
 }
 
-void incident_leave_forced(struct global *g, struct incident *i, const struct known *known,
-                           int64_t since_wall_ms, struct out *out)
+void incident_move_unforced_alerts(struct global *g, struct incident *i, const struct known *known,
+                                   int64_t since_wall_ms, struct out *out)
 {
     struct member *m, *next;
 
@@ -51,35 +51,35 @@ void incident_leave_forced(struct global *g, struct incident *i, const struct kn
     }
 }
 
-void incident_take_forced(struct global *g, struct incident *i, struct incident *earlier,
-                          struct out *out)
+void incident_adopt_forced_alerts(struct global *g, struct incident *i, struct incident *earlier,
+                                  struct out *out)
 {
     struct member *m, *next;
-    bool takes_all = !TAILQ_EMPTY(&earlier->holding);
+    bool all_forced = !TAILQ_EMPTY(&earlier->holding);
 
     TAILQ_FOREACH (m, &earlier->holding, holding_link)
-        takes_all = takes_all && forced_alerts_have(i, m);
-    if (takes_all && !earlier->resolved)
+        all_forced = all_forced && forced_alerts_contain(i, m);
+    if (all_forced && !earlier->resolved)
         lifecycle_resolve(g, earlier, "superseded", "a later generation was resolved by force",
                           STR_EMPTY, out);
     TAILQ_FOREACH_SAFE (m, &earlier->members, incident_link, next) {
-        if (!member_holds_open(g, m) || !forced_alerts_have(i, m))
+        if (!member_holds_open(g, m) || !forced_alerts_contain(i, m))
             continue;
         lifecycle_join(g, m, out);
         member_put(m, out);
     }
 }
 
-void incident_unforce(struct global *g, struct incident *i, struct out *out)
+void incident_undo_force_resolve(struct global *g, struct incident *i, struct out *out)
 {
     i->forced = false;
     i->forced_alerts.n = 0;
     incident_changed(g, i);
     if (i->resolved && dedup_get(g, str_from(i->dedup_key))->last == i) {
         lifecycle_reopen(g, i, out);
-        incident_review(g, i, "members resolved", out);
+        incident_resolve_if_idle(g, i, "members resolved", out);
         return;
     }
     /* The next generation already exists, so move all firing alerts to it. */
-    incident_leave_forced(g, i, NULL, INT64_MIN, out);
+    incident_move_unforced_alerts(g, i, NULL, INT64_MIN, out);
 }

@@ -13,12 +13,12 @@ void incident_force(struct global *g, struct incident *i, struct str user, struc
 /* Moves firing alerts to the next generation if the node that forced the resolve had not received
  * them. `known` holds the rows that that node had received. If it is NULL, the alerts first seen
  * after `since_wall_ms` are moved. */
-void incident_leave_forced(struct global *g, struct incident *i, const struct known *known,
-                           int64_t since_wall_ms, struct out *out);
+void incident_move_unforced_alerts(struct global *g, struct incident *i, const struct known *known,
+                                   int64_t since_wall_ms, struct out *out);
 /* Moves the alerts for which `i` was resolved by force out of the generation `earlier`. If no other
  * alert holds `earlier` open, it is resolved as superseded. */
-void incident_take_forced(struct global *g, struct incident *i, struct incident *earlier,
-                          struct out *out);
+void incident_adopt_forced_alerts(struct global *g, struct incident *i, struct incident *earlier,
+                                  struct out *out);
 /* Undoes a forced resolve that could not be stored, so that the firing alerts have an open incident
  * again. */
-void incident_unforce(struct global *g, struct incident *i, struct out *out);
+void incident_undo_force_resolve(struct global *g, struct incident *i, struct out *out);

@@ -55,7 +55,7 @@ bool generation_is_unused(const struct global *g, const struct incident *i)
            !i->recovered && d != NULL && d->last == i && d->mirror_generation < i->generation;
 }
 
-void generation_use_again(struct global *g, struct incident *i)
+void generation_reuse(struct global *g, struct incident *i)
 {
     VEC_EACH (&i->sites, char *, site)
         free(*site);
@@ -65,9 +65,10 @@ void generation_use_again(struct global *g, struct incident *i)
     incident_move_last(g, i);
 }
 
-void generation_note_pause(const struct global *g, struct incident *last, const struct member *m)
+void generation_adjust_resolved_time(const struct global *g, struct incident *last,
+                                     const struct member *m)
 {
-    if (incident_is_told(last, m))
+    if (incident_has_paged_or_acked(last, m))
         last->resolved_mono_ms = node_now(g).mono_ms;
     else
         last->resolved_mono_ms =

@@ -21,12 +21,13 @@ uint64_t generation_next(const struct global *g, const struct dedup *d);
  * of the incident and no other node has reported that number. */
 bool generation_is_unused(const struct global *g, const struct incident *i);
 /* Resets a resolved incident so that a new incident can reuse its generation number. */
-void generation_use_again(struct global *g, struct incident *i);
+void generation_reuse(struct global *g, struct incident *i);
 /* Adjusts when the key's last incident counts as resolved, now that member `m` is firing. If the
  * senders' timestamps show a longer pause than this node observed, the time moves back. If this
  * firing has already been paged or acknowledged as part of that incident, the time moves to the
  * present, so the incident reopens. */
-void generation_note_pause(const struct global *g, struct incident *last, const struct member *m);
+void generation_adjust_resolved_time(const struct global *g, struct incident *last,
+                                     const struct member *m);
 
 /* Returns whether a mirror shows that the incident for `m` resolved after the alert was first seen.
  * This detects an outdated firing report from an edge that was restored from a backup. `m` does not

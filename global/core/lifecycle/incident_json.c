@@ -17,7 +17,7 @@
 /* These tables list groups of fields that the row and the mirror share, in output order. */
 #define FIELD(name, member, ...) JSON_FIELD(struct incident, name, member, __VA_ARGS__)
 
-static const struct json_field whose[] = {
+static const struct json_field identity_fields[] = {
     FIELD("dedup_key", dedup_key),
     FIELD("generation", generation),
     FIELD("team", team_name),
@@ -54,8 +54,8 @@ static const struct json_field position[] = {
 };
 
 /* Fields that appear only in the row. */
-static const struct json_field found_by[] = {
-    JSON_FIELD_HEX(struct incident, "owners", owner.under),
+static const struct json_field row_only_fields[] = {
+    JSON_FIELD_HEX(struct incident, "owners", owner.config_hash),
     FIELD("linked", owner.linked),
     FIELD("past", past, .optional = true),
     FIELD("rule", rule_name),
@@ -85,7 +85,7 @@ static const struct json_field mark_fields[] = {
 };
 /* Fields of a mark that appear only in the mirror. A rejected page is also sent as `done`, so older
  * nodes that ignore `refused` do not retry it. */
-static const struct json_field told_mark_fields[] = {
+static const struct json_field mirror_mark_fields[] = {
     JSON_FIELD(struct mark, "refused", failed, .optional = true),
     JSON_FIELD(struct mark, "unsure", unsure, .optional = true),
 };
@@ -112,7 +112,7 @@ void incident_write_names(struct json_writer *w, const struct incident *i)
 
 /* Returns whether another active ack covers everything that `a` covers. The coverage of `a` is then
  * redundant, because acks are always revoked together. */
-static bool is_within_another(const struct incident *i, const struct ack *a)
+static bool is_covered_by_other_ack(const struct incident *i, const struct ack *a)
 {
     VEC_EACH (&i->acks, const struct ack, b) {
         if (b != a && !b->revoked && b->bounded && known_has_all(&b->known, &a->known) &&
@@ -124,12 +124,12 @@ static bool is_within_another(const struct incident *i, const struct ack *a)
 
 /* Writes the ack's coverage and lap. To save space, the coverage is empty if the ack is revoked or
  * another ack includes it. */
-static void put_covered(struct json_writer *w, const struct incident *i, const struct ack *a)
+static void put_coverage(struct json_writer *w, const struct incident *i, const struct ack *a)
 {
     static const struct known nothing;
 
     if (a->bounded)
-        known_write(w, "known", a->revoked || is_within_another(i, a) ? &nothing : &a->known);
+        known_write(w, "known", a->revoked || is_covered_by_other_ack(i, a) ? &nothing : &a->known);
     if (a->lap > 0)
         JSON_PUT(w, KV("lap", a->lap));
 }
@@ -137,8 +137,8 @@ static void put_covered(struct json_writer *w, const struct incident *i, const s
 void incident_write_row(struct json_writer *w, const struct incident *i)
 {
     JSON_PUT(w, KV("v", 1));
-    JSON_PUT_FIELDS(w, whose, i);
-    JSON_PUT_FIELDS(w, found_by, i);
+    JSON_PUT_FIELDS(w, identity_fields, i);
+    JSON_PUT_FIELDS(w, row_only_fields, i);
     if (i->system != NULL) {
         labels_put_json(w, "system", i->system->labels);
         JSON_PUT(w, KV("system_summary", i->system->summary), KV("system_over", i->system->over));
@@ -153,7 +153,7 @@ void incident_write_row(struct json_writer *w, const struct incident *i)
     VEC_EACH (&i->acks, const struct ack, a) {
         json_open_object(w);
         JSON_PUT_FIELDS(w, ack_fields, a);
-        put_covered(w, i, a);
+        put_coverage(w, i, a);
         json_close_object(w);
     }
     json_close_array(w);
@@ -178,7 +178,7 @@ void incident_write_row(struct json_writer *w, const struct incident *i)
     deliveries_write(w, i, true);
 }
 
-static void tell_pages(struct json_writer *w, const struct incident *i)
+static void put_mirror_pages(struct json_writer *w, const struct incident *i)
 {
     json_key_array(w, "pages");
     VEC_EACH (&i->marks, const struct mark, m) {
@@ -188,13 +188,13 @@ static void tell_pages(struct json_writer *w, const struct incident *i)
         sent.unsure = m->unsure && !m->done;
         json_open_object(w);
         JSON_PUT_FIELDS(w, mark_fields, &sent);
-        JSON_PUT_FIELDS(w, told_mark_fields, &sent);
+        JSON_PUT_FIELDS(w, mirror_mark_fields, &sent);
         json_close_object(w);
     }
     json_close_array(w);
 }
 
-static void tell_acks(struct json_writer *w, const struct incident *i, enum brevity brevity)
+static void put_mirror_acks(struct json_writer *w, const struct incident *i, enum brevity brevity)
 {
     json_key_array(w, "acks");
     VEC_EACH (&i->acks, const struct ack, a) {
@@ -203,7 +203,7 @@ static void tell_acks(struct json_writer *w, const struct incident *i, enum brev
         if (brevity < NO_SITES && a->comment != NULL)
             JSON_PUT(w, KV("comment", a->comment));
         if (brevity < NO_KNOWN)
-            put_covered(w, i, a);
+            put_coverage(w, i, a);
         json_close_object(w);
     }
     json_close_array(w);
@@ -221,7 +221,7 @@ void incident_write_mirrored(struct json_writer *w, const struct incident *i, en
 
     if (brevity >= NO_SITES)
         brief.forced_comment = NULL;
-    JSON_PUT_FIELDS(w, whose, i);
+    JSON_PUT_FIELDS(w, identity_fields, i);
     JSON_PUT(w, KV("opened_at_ms", i->opened_wall_ms), KV("state", incident_state(i)),
              KV("resolved_at_ms", i->resolved ? i->resolved_wall_ms : 0));
     put_sites(w, i, brevity < NO_SITES);
@@ -234,7 +234,7 @@ void incident_write_mirrored(struct json_writer *w, const struct incident *i, en
     JSON_PUT_FIELDS(w, position, i);
     JSON_PUT_FIELDS(w, restart, i);
     if (brevity < NO_PAGES)
-        tell_pages(w, i);
+        put_mirror_pages(w, i);
     if (brevity < NO_PAGED && (i->paged.n > 0 || i->forced_alerts.n > 0)) {
         paged_write(w, &i->paged, true);
         /* A node that has only this mirror needs the title for the resolved notification. */
@@ -245,7 +245,7 @@ void incident_write_mirrored(struct json_writer *w, const struct incident *i, en
         notified_write(w, "told_to", &i->notified);
         known_write(w, "known", &i->notified_known);
     }
-    tell_acks(w, i, brevity);
+    put_mirror_acks(w, i, brevity);
     if (!i->resolved && i->mirrored_ack_timeout_ms > 0)
         JSON_PUT(w, KV("ack_timeout_ms", i->mirrored_ack_timeout_ms));
     JSON_PUT_FIELDS(w, forced, &brief);
@@ -311,7 +311,7 @@ static bool read_marks(const struct json_view *list, struct incident *i)
         struct mark m = {.target = NULL};
 
         if (JSON_GET_FIELDS(it, mark_fields, &m, NULL) == 0 &&
-            JSON_GET_FIELDS(it, told_mark_fields, &m, NULL) == 0 &&
+            JSON_GET_FIELDS(it, mirror_mark_fields, &m, NULL) == 0 &&
             JSON_GET(it, NULL, INTO("failed", &m.failed)) == 0) {
             *VEC_PUSH(&i->marks) = m;
             continue;
@@ -329,14 +329,15 @@ static bool read_common(const struct json_view *o, const char *known_name, struc
                         bool *ret_all)
 {
     const struct json_view *sites = NULL, *acks = NULL, *marks = NULL, *notified = NULL,
-                           *known = NULL, *were_paged = NULL;
+                           *known = NULL, *sent_pages = NULL;
 
-    if (JSON_GET_FIELDS(o, whose, i, NULL) < 0 || JSON_GET_FIELDS(o, forced, i, NULL) < 0 ||
-        JSON_GET_FIELDS(o, lap, i, NULL) < 0 || JSON_GET_FIELDS(o, new_alerts, i, NULL) < 0 ||
-        JSON_GET_FIELDS(o, position, i, NULL) < 0 || JSON_GET_FIELDS(o, restart, i, NULL) < 0 ||
+    if (JSON_GET_FIELDS(o, identity_fields, i, NULL) < 0 ||
+        JSON_GET_FIELDS(o, forced, i, NULL) < 0 || JSON_GET_FIELDS(o, lap, i, NULL) < 0 ||
+        JSON_GET_FIELDS(o, new_alerts, i, NULL) < 0 || JSON_GET_FIELDS(o, position, i, NULL) < 0 ||
+        JSON_GET_FIELDS(o, restart, i, NULL) < 0 ||
         JSON_GET(o, NULL, INTO("rounds", &i->rounds), INTO_ARRAY("sites", &sites),
                  INTO_ARRAY("acks", &acks), INTO_ARRAY("pages", &marks),
-                 INTO_ARRAY("paged", &were_paged), INTO_OBJECT("told_to", &notified),
+                 INTO_ARRAY("paged", &sent_pages), INTO_OBJECT("told_to", &notified),
                  INTO_OBJECT(known_name, &known)) < 0 ||
         i->at.phase > 1 || i->at.step < -1 || i->at.step >= POLICY_STEPS_MAX ||
         i->at.first_round > i->at.round)
@@ -346,7 +347,7 @@ static bool read_common(const struct json_view *o, const char *known_name, struc
             (void)incident_add_site(i, it->text);
     }
     notified_read(notified, &i->notified);
-    paged_read(were_paged, &i->paged);
+    paged_read(sent_pages, &i->paged);
     known_read(known, &i->notified_known);
     forced_alerts_read(o, &i->forced_alerts);
     *ret_all = read_acks(acks, i);
@@ -360,7 +361,8 @@ bool incident_read_row(const struct json_view *o, struct incident *i)
     bool claimed_here = false, all;
 
     if (!read_common(o, "told_known", i, &all) || !all || !read_system(o, i) ||
-        JSON_GET_FIELDS(o, found_by, i, NULL) < 0 || JSON_GET_FIELDS(o, paged, i, NULL) < 0 ||
+        JSON_GET_FIELDS(o, row_only_fields, i, NULL) < 0 ||
+        JSON_GET_FIELDS(o, paged, i, NULL) < 0 ||
         JSON_GET(o, NULL, INTO("resolved", &i->resolved), INTO("opened_ms", &i->opened_wall_ms),
                  INTO("resolved_ms", &i->resolved_wall_ms), INTO("claimed_here", &claimed_here),
                  INTO_ARRAY("known_as", &names)) < 0)
@@ -374,28 +376,28 @@ bool incident_read_row(const struct json_view *o, struct incident *i)
     return true;
 }
 
-bool incident_read_mirrored(const struct json_view *o, struct incident *said)
+bool incident_read_mirrored(const struct json_view *o, struct incident *remote)
 {
     const struct json_view *revoked = NULL;
     struct str state = STR_EMPTY;
     bool all;
 
-    said->at.step = -1;
-    if (!read_common(o, "known", said, &all) ||
-        JSON_GET(o, NULL, INTO("opened_at_ms", &said->opened_wall_ms), INTO("state", &state),
-                 INTO("resolved_at_ms", &said->resolved_wall_ms),
-                 INTO("severity", &said->severity_paged), INTO("sites_paged", &said->sites_paged),
-                 INTO("told", &said->page_accepted), INTO("title", &said->title),
-                 INTO_ARRAY("revoked", &revoked)) < 0)
+    remote->at.step = -1;
+    if (!read_common(o, "known", remote, &all) ||
+        JSON_GET(o, NULL, INTO("opened_at_ms", &remote->opened_wall_ms), INTO("state", &state),
+                 INTO("resolved_at_ms", &remote->resolved_wall_ms),
+                 INTO("severity", &remote->severity_paged),
+                 INTO("sites_paged", &remote->sites_paged), INTO("told", &remote->page_accepted),
+                 INTO("title", &remote->title), INTO_ARRAY("revoked", &revoked)) < 0)
         return false;
-    timeline_read_mirrored(o, said);
-    deliveries_read(o, said);
-    said->resolved = str_eq_c(state, "resolved");
+    timeline_read_mirrored(o, remote);
+    deliveries_read(o, remote);
+    remote->resolved = str_eq_c(state, "resolved");
     JSON_VIEW_EACH (revoked, it) {
-        struct ack *a = json_view_is(it, JSON_STRING) ? ack_find(said, it->text) : NULL;
+        struct ack *a = json_view_is(it, JSON_STRING) ? ack_find(remote, it->text) : NULL;
 
         if (a != NULL)
             a->revoked = true;
     }
-    return said->generation > 0 && strlen(said->dedup_key) == DEDUP_KEY_N;
+    return remote->generation > 0 && strlen(remote->dedup_key) == DEDUP_KEY_N;
 }

@@ -16,7 +16,16 @@ struct incident;
  *   NO_NOTIFIED  Another node may page again for alerts that were already paged.
  *   NO_PAGES     Another node may resend the pages of the current step.
  *   NO_KNOWN     On other nodes, each ack covers the whole incident. */
-enum brevity { WHOLE, NO_TIMELINE, NO_SITES, NO_PAGED, NO_NOTIFIED, NO_PAGES, NO_KNOWN, BREVITIES };
+enum brevity {
+    FULL_BODY,
+    NO_TIMELINE,
+    NO_SITES,
+    NO_PAGED,
+    NO_NOTIFIED,
+    NO_PAGES,
+    NO_KNOWN,
+    BREVITY_LEVELS
+};
 
 /* Writes the `known_as` array, unless it is empty. */
 void incident_write_names(struct json_writer *w, const struct incident *i);
@@ -27,4 +36,4 @@ void incident_write_mirrored(struct json_writer *w, const struct incident *i, en
  * Both functions return false if the JSON is invalid, and the caller must then still free the
  * partly filled incident. */
 bool incident_read_row(const struct json_view *o, struct incident *i);
-bool incident_read_mirrored(const struct json_view *o, struct incident *said);
+bool incident_read_mirrored(const struct json_view *o, struct incident *remote);

@@ -74,14 +74,14 @@ void incident_send_mirror(struct global *g, struct incident *i, struct out *out)
         return;
     if (i->system != NULL ? system_alert_local(i->system) : n == 0)
         return;
-    for (enum brevity brevity = WHOLE; !fits && brevity < BREVITIES; brevity++) {
+    for (enum brevity brevity = FULL_BODY; !fits && brevity < BREVITY_LEVELS; brevity++) {
         buf_init(&b, MIRROR_BODY_MAX);
         json_writer_init(&w, &b);
         json_open_object(&w);
         incident_write_mirrored(&w, i, brevity);
         json_close_object(&w);
         fits = !b.overflow;
-        i->timeline.cut = fits && brevity > WHOLE;
+        i->timeline.omitted_from_mirror = fits && brevity > FULL_BODY;
         if (fits)
             mirror_touch(g, incident_id(i), sites, to_all ? 0 : n, buf_str(&b), out);
         else
@@ -94,18 +94,19 @@ void incident_send_mirror(struct global *g, struct incident *i, struct out *out)
 /* ---- merging ---- */
 
 /* Merges one ack from another node's mirror. Returns whether the incident changed. */
-static bool merge_ack(struct global *g, struct incident *i, const struct ack *said, struct out *out)
+static bool merge_ack(struct global *g, struct incident *i, const struct ack *remote,
+                      struct out *out)
 {
-    struct str id = str_from(said->id), user = str_from(said->user);
+    struct str id = str_from(remote->id), user = str_from(remote->user);
     struct ack *a = ack_find(i, id);
 
     if (a != NULL)
-        return new_alerts_merge_ack(a, said);
-    a = ack_add(g, i, id, user, said->at_wall_ms);
+        return ack_coverage_merge(a, remote);
+    a = ack_add(g, i, id, user, remote->at_wall_ms);
     if (a == NULL)
         return false;
-    comment_set(&a->comment, str_from(said->comment));
-    (void)new_alerts_merge_ack(a, said);
+    comment_set(&a->comment, str_from(remote->comment));
+    (void)ack_coverage_merge(a, remote);
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_ACK,
                                          .incident = incident_id(i),
                                          .generation = i->generation,
@@ -115,14 +116,14 @@ static bool merge_ack(struct global *g, struct incident *i, const struct ack *sa
     return true;
 }
 
-static bool merge_acks(struct global *g, struct incident *i, const struct incident *said,
+static bool merge_acks(struct global *g, struct incident *i, const struct incident *remote,
                        struct out *out)
 {
-    bool changed = false, was = incident_acked(i);
+    bool changed = false, was_acked = incident_acked(i);
 
-    VEC_EACH (&said->acks, const struct ack, a)
+    VEC_EACH (&remote->acks, const struct ack, a)
         changed |= merge_ack(g, i, a, out);
-    VEC_EACH (&said->acks, const struct ack, revoked) {
+    VEC_EACH (&remote->acks, const struct ack, revoked) {
         struct ack *a = revoked->revoked ? ack_find(i, str_from(revoked->id)) : NULL;
 
         if (a != NULL && !a->revoked)
@@ -130,12 +131,12 @@ static bool merge_acks(struct global *g, struct incident *i, const struct incide
     }
     if (changed)
         new_alerts_review(g, i);
-    if (!was && incident_acked(i))
+    if (!was_acked && incident_acked(i))
         pages_drop(g, i, "acked", out);
-    if (was && !incident_has_ack(i))
+    if (was_acked && !incident_has_ack(i))
         marks_cancel_pending(i);
-    if (said->restart.lap > i->restart.lap) {
-        i->restart = said->restart;
+    if (remote->restart.lap > i->restart.lap) {
+        i->restart = remote->restart;
         i->restart.mono_ms = node_now(g).mono_ms;
         changed = true;
     }
@@ -146,32 +147,34 @@ static bool merge_acks(struct global *g, struct incident *i, const struct incide
  * `responders_only` is set if that node is at an earlier escalation position. Pages for added
  * responders are still merged then, because they belong to no position and that node may be the
  * only one that has them. */
-static bool merge_marks(struct incident *i, const struct incident *said, bool responders_only)
+static bool merge_marks(struct incident *i, const struct incident *remote, bool responders_only)
 {
     bool changed = false;
 
-    VEC_EACH (&said->marks, const struct mark, theirs) {
+    VEC_EACH (&remote->marks, const struct mark, remote_mark) {
         struct mark *m;
 
-        if (theirs->target[0] == '\0' ||
-            (responders_only &&
-             (!is_responder_reason(theirs->reason) || responder_is_done(i, theirs->reason))))
+        if (remote_mark->target[0] == '\0' ||
+            (responders_only && (!is_responder_reason(remote_mark->reason) ||
+                                 responder_is_done(i, remote_mark->reason))))
             continue;
         if (responders_only)
-            changed |= mark_find(i, str_from(theirs->target), str_from(theirs->reason)) == NULL;
+            changed |=
+                mark_find(i, str_from(remote_mark->target), str_from(remote_mark->reason)) == NULL;
         else
-            notified_add(&i->notified, str_from(theirs->target), theirs->done && !theirs->failed);
-        m = mark_add(i, str_from(theirs->target), theirs->reason, false);
+            notified_add(&i->notified, str_from(remote_mark->target),
+                         remote_mark->done && !remote_mark->failed);
+        m = mark_add(i, str_from(remote_mark->target), remote_mark->reason, false);
         if (m == NULL || m->done || m->failed)
             continue;
-        m->unsure = m->unsure || theirs->unsure;
-        if (!m->own && m->due_wall_ms != theirs->due_wall_ms) {
-            m->due_wall_ms = theirs->due_wall_ms;
+        m->unsure = m->unsure || remote_mark->unsure;
+        if (!m->own && m->due_wall_ms != remote_mark->due_wall_ms) {
+            m->due_wall_ms = remote_mark->due_wall_ms;
             m->due_mono_ms = 0;
         }
-        if (!theirs->done)
+        if (!remote_mark->done)
             continue;
-        if (theirs->failed)
+        if (remote_mark->failed)
             m->failed = true;
         else
             m->done = i->page_accepted = true;
@@ -185,31 +188,31 @@ static bool merge_marks(struct incident *i, const struct incident *said, bool re
  * comparable. A later position cancels the pages of the current step. The other node has claimed
  * the later step, so this node sends its remaining pages only if no result is reported within
  * OWED_WAIT_MS. */
-static bool merge_position(struct global *g, struct incident *i, const struct incident *said,
+static bool merge_position(struct global *g, struct incident *i, const struct incident *remote,
                            struct out *out)
 {
     int order;
 
-    incident_count_rounds(i, said->rounds);
-    if (said->at.lap > i->at.lap)
+    incident_count_rounds(i, remote->rounds);
+    if (remote->at.lap > i->at.lap)
         notified_clear(&i->notified);
-    if (said->at.lap >= i->at.lap) {
-        VEC_EACH (&said->notified, const struct notified_receiver, r)
+    if (remote->at.lap >= i->at.lap) {
+        VEC_EACH (&remote->notified, const struct notified_receiver, r)
             notified_add(&i->notified, str_from(r->name), r->accepted);
     }
-    if (said->owner.n > 0 && said->team_name[0] != '\0' && owner_merge(g, i, said, out)) {
-        i->at = said->at; /* Discard the position that was reached under the previous owner. */
+    if (remote->owner.n > 0 && remote->team_name[0] != '\0' && owner_merge(g, i, remote, out)) {
+        i->at = remote->at; /* Discard the position that was reached under the previous owner. */
         i->at.step = -1;
     }
     /* The position belongs to an earlier owner, or to one that lost a concurrent reassignment. */
-    if (said->owner.n < i->owner.n || (said->owner.n > 0 && said->owner.n == i->owner.n &&
-                                       strcmp(said->team_name, i->team_name) != 0))
+    if (remote->owner.n < i->owner.n || (remote->owner.n > 0 && remote->owner.n == i->owner.n &&
+                                         strcmp(remote->team_name, i->team_name) != 0))
         return false;
-    order = position_cmp(&said->at, &i->at);
-    if (said->at.step < 0)
+    order = position_cmp(&remote->at, &i->at);
+    if (remote->at.step < 0)
         return false;
     if (order < 0)
-        return merge_marks(i, said, true);
+        return merge_marks(i, remote, true);
     if (order > 0) {
         if (responders_wait(i)) {
             marks_leave_step(g, i, false);
@@ -219,63 +222,64 @@ static bool merge_position(struct global *g, struct incident *i, const struct in
             marks_clear(i);
         }
         i->claim = CLAIM_OTHER;
-        incident_adopt_step(g, i, said->at, said->step_wall_ms);
-        i->in_vain = said->in_vain;
-        i->last_silent_round = said->last_silent_round;
+        incident_adopt_step(g, i, remote->at, remote->step_wall_ms);
+        i->in_vain = remote->in_vain;
+        i->last_silent_round = remote->last_silent_round;
     }
-    known_add_all(&i->notified_known, &said->notified_known);
-    new_alerts_merge(g, i, said->new_alerts.rounds, said->new_alerts.wall_ms);
-    if (said->severity_paged > i->severity_paged)
-        i->severity_paged = said->severity_paged;
-    if (said->sites_paged > i->sites_paged)
-        i->sites_paged = said->sites_paged;
-    return merge_marks(i, said, false) || order > 0;
+    known_add_all(&i->notified_known, &remote->notified_known);
+    ack_coverage_merge_laps(g, i, remote->new_alerts.rounds, remote->new_alerts.wall_ms);
+    if (remote->severity_paged > i->severity_paged)
+        i->severity_paged = remote->severity_paged;
+    if (remote->sites_paged > i->sites_paged)
+        i->sites_paged = remote->sites_paged;
+    return merge_marks(i, remote, false) || order > 0;
 }
 
 /* Applies a forced resolve from another node. Alerts that the other node had not received were not
  * resolved by the user, so they move to the next generation. */
-static void merge_forced(struct global *g, struct incident *i, const struct incident *said,
+static void merge_forced(struct global *g, struct incident *i, const struct incident *remote,
                          struct out *out)
 {
-    const struct known *known = said->notified_known.n > 0 ? &said->notified_known : NULL;
+    const struct known *known = remote->notified_known.n > 0 ? &remote->notified_known : NULL;
 
-    known_add_all(&i->notified_known, &said->notified_known);
-    forced_alerts_merge(&i->forced_alerts, &said->forced_alerts);
-    incident_force(g, i, said->forced_by != NULL ? str_from(said->forced_by) : STR("another node"),
-                   str_from(said->forced_comment), out);
+    known_add_all(&i->notified_known, &remote->notified_known);
+    forced_alerts_merge(&i->forced_alerts, &remote->forced_alerts);
+    incident_force(g, i,
+                   remote->forced_by != NULL ? str_from(remote->forced_by) : STR("another node"),
+                   str_from(remote->forced_comment), out);
     /* Older versions report only the time of the resolve. */
-    if (known != NULL || said->resolved_wall_ms > 0)
-        incident_leave_forced(g, i, known, said->resolved_wall_ms, out);
+    if (known != NULL || remote->resolved_wall_ms > 0)
+        incident_move_unforced_alerts(g, i, known, remote->resolved_wall_ms, out);
 }
 
 /* Merges another node's copy of the incident. Two nodes converge whatever each did in isolation,
  * because acks and sites are combined, the later position wins, and a forced resolve on either node
  * applies to both. */
-static void merge(struct global *g, struct incident *i, const struct incident *said,
+static void merge(struct global *g, struct incident *i, const struct incident *remote,
                   struct out *out)
 {
     bool changed;
 
-    i->timeline.order_ms = max_i64(i->timeline.order_ms, said->timeline.order_ms);
-    changed = merge_acks(g, i, said, out);
-    changed = merge_position(g, i, said, out) || changed;
-    VEC_EACH (&said->sites, char *, site) {
+    i->timeline.order_ms = max_i64(i->timeline.order_ms, remote->timeline.order_ms);
+    changed = merge_acks(g, i, remote, out);
+    changed = merge_position(g, i, remote, out) || changed;
+    VEC_EACH (&remote->sites, char *, site) {
         /* Pages must list every affected site, even one that this node cannot reach. */
         if (identity_name_valid(str_from(*site)))
             incident_affect_site(g, i, str_from(*site), out);
     }
-    changed = paged_merge(i, &said->paged) || changed;
-    changed = deliveries_merge(i, said) || changed;
-    if (said->page_accepted && !i->page_accepted)
+    changed = paged_merge(i, &remote->paged) || changed;
+    changed = deliveries_merge(i, remote) || changed;
+    if (remote->page_accepted && !i->page_accepted)
         changed = i->page_accepted = true;
-    if (said->forced && !i->forced) {
-        merge_forced(g, i, said, out);
+    if (remote->forced && !i->forced) {
+        merge_forced(g, i, remote, out);
         changed = true;
     }
     /* A larger difference means that a clock was wrong. */
-    if (said->opened_wall_ms < i->opened_wall_ms &&
-        said->opened_wall_ms > i->opened_wall_ms - MS_PER_DAY) {
-        i->opened_wall_ms = said->opened_wall_ms;
+    if (remote->opened_wall_ms < i->opened_wall_ms &&
+        remote->opened_wall_ms > i->opened_wall_ms - MS_PER_DAY) {
+        i->opened_wall_ms = remote->opened_wall_ms;
         changed = true;
     }
     if (changed)
@@ -285,9 +289,10 @@ static void merge(struct global *g, struct incident *i, const struct incident *s
 /* Returns whether the mirror describes a much older, resolved incident that only shares its ID with
  * the open incident `i`. This happens if this node has forgotten the key's generations, after a
  * purge or a database loss. The old incident's acks must not apply to the new one. */
-static bool is_namesake(const struct incident *i, const struct incident *said)
+static bool is_older_with_same_id(const struct incident *i, const struct incident *remote)
 {
-    return !i->resolved && said->resolved && said->opened_wall_ms + MS_PER_DAY < i->opened_wall_ms;
+    return !i->resolved && remote->resolved &&
+           remote->opened_wall_ms + MS_PER_DAY < i->opened_wall_ms;
 }
 
 /* Returns whether the mirror should replace what `d` records about the newest generation. A higher
@@ -295,38 +300,38 @@ static bool is_namesake(const struct incident *i, const struct incident *said)
  * loss rank below those of other nodes. They arrive in any order, so among them the resolved
  * version wins. An open version from a dead node does not override another node's resolved
  * version. */
-static bool is_news(const struct global *g, const struct dedup *d, const struct incident *said,
-                    struct str origin)
+static bool is_newer_report(const struct global *g, const struct dedup *d,
+                            const struct incident *remote, struct str origin)
 {
-    if (said->generation != d->mirror_generation)
-        return said->generation > d->mirror_generation;
+    if (remote->generation != d->mirror_generation)
+        return remote->generation > d->mirror_generation;
     if (str_eq_c(origin, node_name(g)))
-        return d->mirror_own && said->resolved;
-    return said->resolved || d->mirror_open || d->mirror_own || global_peer_alive(g, origin);
+        return d->mirror_own && remote->resolved;
+    return remote->resolved || d->mirror_open || d->mirror_own || global_peer_alive(g, origin);
 }
 
-static struct dedup *note_generation(struct global *g, const struct incident *said,
-                                     struct str origin)
+static struct dedup *record_generation(struct global *g, const struct incident *remote,
+                                       struct str origin)
 {
-    struct dedup *d = dedup_get(g, str_from(said->dedup_key));
+    struct dedup *d = dedup_get(g, str_from(remote->dedup_key));
 
-    if (is_news(g, d, said, origin)) {
-        d->mirror_generation = said->generation;
+    if (is_newer_report(g, d, remote, origin)) {
+        d->mirror_generation = remote->generation;
         d->mirror_own = str_eq_c(origin, node_name(g));
-        d->mirror_open = !said->resolved;
-        d->mirror_forced = said->forced;
-        d->mirror_resolved_wall_ms = said->resolved_wall_ms;
+        d->mirror_open = !remote->resolved;
+        d->mirror_forced = remote->forced;
+        d->mirror_resolved_wall_ms = remote->resolved_wall_ms;
     }
     return d;
 }
 
 /* Returns when the reporting node last opened, escalated or acknowledged the incident, by that
  * node's clock. */
-static int64_t last_deed(const struct incident *said)
+static int64_t last_activity_wall_ms(const struct incident *remote)
 {
-    int64_t last = max_i64(said->opened_wall_ms, said->step_wall_ms);
+    int64_t last = max_i64(remote->opened_wall_ms, remote->step_wall_ms);
 
-    VEC_EACH (&said->acks, const struct ack, a)
+    VEC_EACH (&remote->acks, const struct ack, a)
         last = max_i64(last, a->at_wall_ms);
     return last;
 }
@@ -346,19 +351,19 @@ static bool fires_since(const struct incident *i, int64_t wall_ms)
  * open incident forever if its node has died or has lost its database. After the retention period,
  * the other nodes may have forgotten that incident and reused its ID. The mirror is then valid only
  * if an alert has been firing ever since. */
-static bool is_left_behind(const struct global *g, const struct incident *i,
-                           const struct incident *said, struct str origin)
+static bool is_abandoned(const struct global *g, const struct incident *i,
+                         const struct incident *remote, struct str origin)
 {
-    return !said->resolved && !global_peer_alive(g, origin) &&
-           node_now(g).wall_ms - last_deed(said) > node_config(g)->retention_ms &&
-           (i == NULL || !fires_since(i, last_deed(said)));
+    return !remote->resolved && !global_peer_alive(g, origin) &&
+           node_now(g).wall_ms - last_activity_wall_ms(remote) > node_config(g)->retention_ms &&
+           (i == NULL || !fires_since(i, last_activity_wall_ms(remote)));
 }
 
-static bool is_of(const struct incident *said, struct str incident)
+static bool matches_id(const struct incident *remote, struct str incident)
 {
     char id[INCIDENT_ID_N + 1];
 
-    incident_make_id(id, str_from(said->dedup_key), said->generation);
+    incident_make_id(id, str_from(remote->dedup_key), remote->generation);
     return str_eq_c(incident, id);
 }
 
@@ -367,7 +372,7 @@ static bool is_of(const struct incident *said, struct str incident)
 static enum merge_result merge_mirror(struct global *g, const struct mirror_update *u,
                                       struct out *out)
 {
-    struct incident *i = incident_get(g, u->id), *said;
+    struct incident *i = incident_get(g, u->id), *remote;
     /* Use a temporary arena, because one engine step may merge thousands of mirrors. */
     struct arena *a CLEARED_ARENA = arena_new(0);
     const struct json_view *o = NULL;
@@ -375,38 +380,39 @@ static enum merge_result merge_mirror(struct global *g, const struct mirror_upda
     /* This node's own mirror proves that it has lost an earlier database. */
     if (node_context(g)->fresh && u->own)
         node_note_crash(g);
-    said = xcalloc(1, sizeof(*said));
-    if (json_view_parse_object(u->body, a, &o, NULL) < 0 || !incident_read_mirrored(o, said) ||
-        !is_of(said, u->id)) {
+    remote = xcalloc(1, sizeof(*remote));
+    if (json_view_parse_object(u->body, a, &o, NULL) < 0 || !incident_read_mirrored(o, remote) ||
+        !matches_id(remote, u->id)) {
         mirrors_note_bad_body(g);
-    } else if (!is_left_behind(g, i, said, u->origin)) {
-        struct dedup *d = note_generation(g, said, u->origin);
+    } else if (!is_abandoned(g, i, remote, u->origin)) {
+        struct dedup *d = record_generation(g, remote, u->origin);
         struct incident *last = d->last;
 
-        mirror_note_end(u, said->resolved ? said->resolved_wall_ms : 0);
+        mirror_note_end(u, remote->resolved ? remote->resolved_wall_ms : 0);
         if (i == NULL) {
-            incident_follow(g, d, out);
-            i = recover_ended(g, d, said, out);
+            incident_follow_generation(g, d, out);
+            i = recovery_restore_resolved(g, d, remote, out);
             if (i == NULL && u->own)
-                i = incident_get(g, u->id); /* incident_follow may have opened the incident. */
+                i = incident_get(
+                    g, u->id); /* incident_follow_generation may have opened the incident. */
             if (i == NULL && u->own) {
-                recovered_note(g, u->id, said, u->body);
-                former_keep(g, u->id, u->body, last_deed(said));
+                recovery_track_lost(g, u->id, remote, u->body);
+                recovery_buffer_add(g, u->id, u->body, last_activity_wall_ms(remote));
             }
         }
-        if (i == NULL && said->resolved)
-            recover_later(g, said);
-        if (i != NULL && !is_namesake(i, said)) {
-            merge(g, i, said, out);
-            if (said->resolved && i->firsts.n == 1 && i->firsts.v[0].site->silent)
+        if (i == NULL && remote->resolved)
+            recovery_schedule_history(g, remote);
+        if (i != NULL && !is_older_with_same_id(i, remote)) {
+            merge(g, i, remote, out);
+            if (remote->resolved && i->firsts.n == 1 && i->firsts.v[0].site->silent)
                 members_review_site(g, site_find(g, str_from(i->firsts.v[0].site->name)), out);
             if (i->forced && last != NULL && last->generation < i->generation)
-                incident_take_forced(g, i, last, out);
+                incident_adopt_forced_alerts(g, i, last, out);
             if (u->own)
-                timeline_take_back(g, i, o, out);
+                timeline_recover_own(g, i, o, out);
         }
     }
-    incident_free(said);
+    incident_free(remote);
     return MERGE_CHANGED;
 }
 
@@ -415,14 +421,14 @@ const struct mirror_kind incident_mirror_kind = {
     .per_incident = true,
     .has_rows = true,
     .merge = merge_mirror,
-    .on_reset = timeline_keep,
+    .on_reset = timeline_preserve_lost,
     .has_subject = incident_exists,
-    .recover = recover_past,
+    .recover = recovery_restore_history,
 };
 
 void incident_merge_mirrors(struct global *g, struct incident *i, struct out *out)
 {
-    former_tell(g, i, out);
+    recovery_buffer_replay(g, i, out);
     for (struct mirror *m = mirror_other_of(g, incident_id(i)); m != NULL;
          m = mirror_other_of_next(m))
         mirror_dispatch(g, m->origin, m->incident, m->body, out);

@@ -45,8 +45,8 @@ void incident_put(struct global *g, struct incident *i, struct out *out)
 {
     incident_put_row(i, out);
     incident_send_mirror(g, i, out);
-    timeline_tell(g, i, out);
-    deeds_tell(g, i, out);
+    timeline_publish(g, i, out);
+    actions_publish(g, i, out);
 }
 
 /* ---- reading ---- */
@@ -59,7 +59,7 @@ static void read_times(const struct global *g, struct incident *i)
     VEC_EACH (&i->acks, struct ack, a)
         a->at_mono_ms = node_now(g).mono_ms - max_i64(0, node_now(g).wall_ms - a->at_wall_ms);
     i->new_alerts.rounds = 0;
-    new_alerts_merge(g, i, rounds, i->new_alerts.wall_ms);
+    ack_coverage_merge_laps(g, i, rounds, i->new_alerts.wall_ms);
 }
 
 static bool restore_incident(struct global *g, const struct row_op *row, struct arena *a)

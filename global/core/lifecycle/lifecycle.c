@@ -40,8 +40,8 @@ void lifecycle_free(struct global *g)
 
 /* Records a state change in the timeline, the ledger and the log, and marks the incident as
  * changed. */
-static void tell(struct global *g, struct incident *i, const char *change, struct str who,
-                 struct str text, struct out *out)
+static void record_change(struct global *g, struct incident *i, const char *change, struct str who,
+                          struct str text, struct out *out)
 {
     incident_add_entry(g, i, out, change, who, text);
     incident_log(g, i, out, change);
@@ -49,22 +49,22 @@ static void tell(struct global *g, struct incident *i, const char *change, struc
 }
 
 static struct incident *open_incident(struct global *g, struct dedup *d,
-                                      const struct subject *about, struct out *out)
+                                      const struct subject *subject, struct out *out)
 {
     struct incident *i = incident_new(g, d, generation_next(g, d));
 
-    i->team = about->team;
-    i->team_name = xstrndup(about->team->name.p, about->team->name.n);
-    i->rule_name = xstrndup(about->rule.p, about->rule.n);
-    i->title = xstrndup(about->title.p, about->title.n);
-    i->owner.under = node_config(g)->ownership_hash;
+    i->team = subject->team;
+    i->team_name = xstrndup(subject->team->name.p, subject->team->name.n);
+    i->rule_name = xstrndup(subject->rule.p, subject->rule.n);
+    i->title = xstrndup(subject->title.p, subject->title.n);
+    i->owner.config_hash = node_config(g)->ownership_hash;
     i->opened_wall_ms = node_now(g).wall_ms;
     i->begun_mono_ms = i->step_mono_ms = i->heard_mono_ms = node_now(g).mono_ms;
     incident_bind(g, i);
     node_lifecycle(g)->open_n++;
     node_lifecycle(g)->counts.opened++;
-    tell(g, i, "opened", STR_EMPTY, about->title, out);
-    deeds_join(g, i, out);
+    record_change(g, i, "opened", STR_EMPTY, subject->title, out);
+    actions_merge_mirrors(g, i, out);
     return i;
 }
 
@@ -81,19 +81,19 @@ void lifecycle_reopen(struct global *g, struct incident *i, struct out *out)
          * be paged for the reopened incident. */
         escalate_begin_lap(g, i, out);
     }
-    tell(g, i, "reopened", STR_EMPTY, STR_EMPTY, out);
+    record_change(g, i, "reopened", STR_EMPTY, STR_EMPTY, out);
 }
 
 /* Opens a new incident for a key whose last incident cannot reopen. Reuses the last generation
  * number if it is unused. */
 static struct incident *next_incident(struct global *g, struct dedup *d,
-                                      const struct subject *about, struct out *out)
+                                      const struct subject *subject, struct out *out)
 {
     struct incident *i = d->last;
 
     if (i == NULL || !i->resolved || !generation_is_unused(g, i))
-        return open_incident(g, d, about, out);
-    generation_use_again(g, i);
+        return open_incident(g, d, subject, out);
+    generation_reuse(g, i);
     /* This is not added to the timeline, because the earlier incident is not part of the new one's
      * history. */
     incident_log(g, i, out, "begun anew");
@@ -103,8 +103,8 @@ static struct incident *next_incident(struct global *g, struct dedup *d,
 
 /* Returns the incident that a firing member with this key joins. That is the open incident, a
  * recently resolved one that reopens, or a new one. */
-static struct incident *incident_for(struct global *g, struct dedup *d, const struct subject *about,
-                                     struct out *out)
+static struct incident *incident_for(struct global *g, struct dedup *d,
+                                     const struct subject *subject, struct out *out)
 {
     struct incident *i = d->last;
 
@@ -120,14 +120,14 @@ static struct incident *incident_for(struct global *g, struct dedup *d, const st
         lifecycle_reopen(g, i, out);
         return i;
     }
-    i = next_incident(g, d, about, out);
+    i = next_incident(g, d, subject, out);
     /* Another node may already have paged for this generation or accepted an ack for it. */
     if (d->mirror_generation >= i->generation)
         incident_merge_mirrors(g, i, out);
     return i;
 }
 
-void lifecycle_resolve(struct global *g, struct incident *i, const char *word, const char *cause,
+void lifecycle_resolve(struct global *g, struct incident *i, const char *change, const char *cause,
                        struct str who, struct out *out)
 {
     i->resolved = true;
@@ -135,34 +135,34 @@ void lifecycle_resolve(struct global *g, struct incident *i, const char *word, c
     i->resolved_mono_ms = node_now(g).mono_ms;
     node_lifecycle(g)->open_n--;
     node_lifecycle(g)->counts.resolved++;
-    tell(g, i, word, who, str_from(cause), out);
+    record_change(g, i, change, who, str_from(cause), out);
     pages_drop_waiting(g, i, "resolved", out);
 }
 
 /* ---- members ---- */
 
 /* Updates the incident's firing index and latest start time after the member has changed. */
-static void note_member(struct incident *i, struct member *m)
+static void index_member(struct incident *i, struct member *m)
 {
     holding_set(i, m, m->holds_open);
     i->started_wall_ms = max_i64(i->started_wall_ms, m->s.starts_wall_ms);
 }
 
-void lifecycle_file_member(struct incident *i, struct member *m)
+void lifecycle_link_member(struct incident *i, struct member *m)
 {
     assert(m->incident == NULL);
     m->incident = i;
     m->incident_id = i->id;
     TAILQ_INSERT_TAIL(&i->members, m, incident_link);
     i->members_n++;
-    note_member(i, m);
+    index_member(i, m);
 }
 
-void incident_unfile(struct member *m)
+void incident_remove_member(struct member *m)
 {
     struct incident *i = m->incident;
 
-    new_alerts_leave(m);
+    ack_coverage_leave(m);
     holding_set(i, m, false);
     TAILQ_REMOVE(&i->members, m, incident_link);
     i->members_n--;
@@ -178,9 +178,9 @@ static void review_coverage(struct global *g, struct member *m, bool joined, str
     bool was_acked = incident_acked(i);
 
     if (joined)
-        new_alerts_join(g, i, m);
+        ack_coverage_join(g, i, m);
     else
-        new_alerts_note(g, m);
+        ack_coverage_update_member(g, m);
     if (was_acked != incident_acked(i) && !i->resolved) {
         incident_log(g, i, out, was_acked ? "uncovered" : "covered");
         incident_changed(g, i);
@@ -189,19 +189,19 @@ static void review_coverage(struct global *g, struct member *m, bool joined, str
 
 void incident_affect_site(struct global *g, struct incident *i, struct str site, struct out *out)
 {
-    bool urgent = i->pace.urgent;
+    bool urgent = i->throttle.urgent;
 
     if (incident_add_site(i, site)) {
         incident_add_entry(g, i, out, "site affected", site, STR_EMPTY);
         /* Unlike other timeline entries, a new site does not bypass the throttle. */
-        i->pace.urgent = urgent;
+        i->throttle.urgent = urgent;
         incident_log(g, i, out, "joined");
     }
 }
 
 /* Adds `m` to the incident, and updates the title, the ack coverage and the affected sites. `m`
  * must not be in an incident. */
-static void take_member(struct global *g, struct incident *i, struct member *m, struct out *out)
+static void add_member(struct global *g, struct incident *i, struct member *m, struct out *out)
 {
     struct str title = title_with(str_from(i->title), m, out_arena(out));
 
@@ -211,29 +211,29 @@ static void take_member(struct global *g, struct incident *i, struct member *m, 
     }
     m->joined.epoch = m->s.epoch;
     m->joined.episode = m->s.episode;
-    lifecycle_file_member(i, m);
+    lifecycle_link_member(i, m);
     if (incident_has_ack(i))
         review_coverage(g, m, true, out);
     incident_affect_site(g, i, member_site(m), out);
 }
 
 /* Moves the members that hold `old` open to its successor `i`. */
-static void take_holding(struct global *g, struct incident *i, struct incident *old,
-                         struct out *out)
+static void move_firing_members(struct global *g, struct incident *i, struct incident *old,
+                                struct out *out)
 {
     struct member *m, *next;
 
     TAILQ_FOREACH_SAFE (m, &old->members, incident_link, next) {
         if (!member_holds_open(g, m))
             continue;
-        incident_unfile(m);
-        take_member(g, i, m, out);
+        incident_remove_member(m);
+        add_member(g, i, m, out);
         m->carried_over = member_resolved_elsewhere(g, m) != NULL;
         member_put(m, out);
     }
 }
 
-static struct subject subject_again(const struct incident *i)
+static struct subject subject_of_incident(const struct incident *i)
 {
     return (struct subject){.key = str_from(i->dedup_key),
                             .team = i->team,
@@ -243,9 +243,9 @@ static struct subject subject_again(const struct incident *i)
 
 /* Replaces the incident with the next generation, because a late report shows that it was resolved
  * for longer than reopen_window. */
-static void begin_anew(struct global *g, struct incident *old, struct out *out)
+static void replace_with_next_generation(struct global *g, struct incident *old, struct out *out)
 {
-    struct subject about = subject_again(old);
+    struct subject subject = subject_of_incident(old);
     struct incident *i;
 
     if (generation_is_unused(g, old))
@@ -253,60 +253,60 @@ static void begin_anew(struct global *g, struct incident *old, struct out *out)
     lifecycle_resolve(g, old, "superseded", "it was over for long before it fired again", STR_EMPTY,
                       out);
     old->resolved_mono_ms -= node_config(g)->reopen_window_ms;
-    i = incident_for(g, dedup_get(g, about.key), &about, out);
-    take_holding(g, i, old, out);
+    i = incident_for(g, dedup_get(g, subject.key), &subject, out);
+    move_firing_members(g, i, old, out);
     incident_changed(g, i);
 }
 
 void lifecycle_join(struct global *g, struct member *m, struct out *out)
 {
-    struct subject about = subject_of(g, m, out_arena(out));
-    struct dedup *d = dedup_lead(g, about.key);
+    struct subject subject = subject_of(g, m, out_arena(out));
+    struct dedup *d = dedup_follow_link(g, subject.key);
     struct incident *last = d->last, *old, *i;
     bool over = last != NULL && last->resolved;
     bool stays_resolved =
-        over && d->mirror_generation <= last->generation && forced_alerts_have(last, m);
+        over && d->mirror_generation <= last->generation && forced_alerts_contain(last, m);
 
-    if (last != NULL && incident_was_over(g, last, m))
-        begin_anew(g, last, out);
+    if (last != NULL && incident_has_unreported_end(g, last, m))
+        replace_with_next_generation(g, last, out);
     else if (last != NULL && last->resolved)
-        generation_note_pause(g, last, m);
-    i = stays_resolved ? last : incident_for(g, d, &about, out);
+        generation_adjust_resolved_time(g, last, m);
+    i = stays_resolved ? last : incident_for(g, d, &subject, out);
     if (over && i == last && !stays_resolved)
-        ack_again_reopened(i, m);
+        ack_reopen_mark_outlived(i, m);
     /* Remove and re-add the member if it stays resolved by force, or if the incident has restarted
      * since the member joined, either under a reused generation number or without this alert. */
     if (m->incident == i &&
         (stays_resolved || !incident_has_site(i, member_site(m)) || m->carried_over))
-        incident_unfile(m);
+        incident_remove_member(m);
     old = m->incident;
     if (old != i) {
         if (old != NULL) {
-            incident_unfile(m);
+            incident_remove_member(m);
             incident_changed(g, old);
-            incident_review(g, old, "members went over to another incident", out);
+            incident_resolve_if_idle(g, old, "members went over to another incident", out);
         }
-        take_member(g, i, m, out);
+        add_member(g, i, m, out);
     }
     incident_alerts_changed(g, i);
 }
 
 struct incident *incident_of_past(struct global *g, struct member *m, struct out *out)
 {
-    struct subject about = subject_of(g, m, out_arena(out));
-    struct dedup *d = dedup_lead(g, about.key);
+    struct subject subject = subject_of(g, m, out_arena(out));
+    struct dedup *d = dedup_follow_link(g, subject.key);
     struct incident *i = d->last;
 
     if (i == NULL || (i->resolved && m->s.first_seen_wall_ms >
                                          i->resolved_wall_ms + node_config(g)->reopen_window_ms)) {
-        i = next_incident(g, d, &about, out);
+        i = next_incident(g, d, &subject, out);
         i->opened_wall_ms = clamp_i64(m->s.first_seen_wall_ms, 0, node_now(g).wall_ms);
     }
-    take_member(g, i, m, out);
-    incident_note_end(g, i, m);
+    add_member(g, i, m, out);
+    incident_record_end(g, i, m);
     member_put(m, out);
     incident_changed(g, i);
-    incident_review(g, i, "it was over before its site was back", out);
+    incident_resolve_if_idle(g, i, "it was over before its site was back", out);
     return i;
 }
 
@@ -314,10 +314,10 @@ struct incident *incident_of_past(struct global *g, struct member *m, struct out
  * short one marks the earlier acks as outlived. */
 static void review_pause(struct global *g, struct incident *i, struct out *out)
 {
-    if (incident_began_anew(g, i))
-        begin_anew(g, i, out);
+    if (incident_is_new_after_late_end(g, i))
+        replace_with_next_generation(g, i, out);
     else
-        ack_again_review(g, i);
+        ack_reopen_review(g, i);
 }
 
 /* Checks, after a member has changed, whether the incident is now resolved or had already been
@@ -326,13 +326,13 @@ static void review_end(struct global *g, struct member *m, enum member_change ch
                        struct out *out)
 {
     if (!m->incident->resolved)
-        incident_note_end(g, m->incident, m);
+        incident_record_end(g, m->incident, m);
     if (change == MEMBER_RESOLVED) {
-        forced_alerts_note_end(m->incident, m);
+        forced_alerts_remove_resolved(m->incident, m);
         review_pause(g, m->incident, out);
     }
-    incident_review(g, m->incident, change == MEMBER_RELEASED ? "released" : "members resolved",
-                    out);
+    incident_resolve_if_idle(g, m->incident,
+                             change == MEMBER_RELEASED ? "released" : "members resolved", out);
 }
 
 void incident_on_past_end(struct global *g, struct member *m, int64_t ended_wall_ms,
@@ -342,7 +342,7 @@ void incident_on_past_end(struct global *g, struct member *m, int64_t ended_wall
 
     if (i == NULL || i->resolved)
         return;
-    incident_note_past_end(g, i, m->stream->site, ended_wall_ms);
+    incident_record_late_end(g, i, m->stream->site, ended_wall_ms);
     review_pause(g, i, out);
 }
 
@@ -351,7 +351,7 @@ void incident_on_member(struct global *g, struct member *m, enum member_change c
 {
     member_set_silenced(m, global_silences_mute(g, m->s.labels));
     if (m->incident != NULL)
-        note_member(m->incident, m);
+        index_member(m->incident, m);
     switch (change) {
     case MEMBER_OPENED:
         lifecycle_join(g, m, out);
@@ -380,10 +380,11 @@ void incident_on_member(struct global *g, struct member *m, enum member_change c
     /* Remove a carried-over member once it resolves, so that a later firing counts as a new alert
      * that no existing ack covers. */
     if (change == MEMBER_RESOLVED && m->carried_over)
-        incident_unfile(m);
+        incident_remove_member(m);
 }
 
-void incident_review(struct global *g, struct incident *i, const char *cause, struct out *out)
+void incident_resolve_if_idle(struct global *g, struct incident *i, const char *cause,
+                              struct out *out)
 {
     if (i->resolved || (i->system != NULL && !i->system->over))
         return;
@@ -392,18 +393,18 @@ void incident_review(struct global *g, struct incident *i, const char *cause, st
         lifecycle_resolve(g, i, "resolved", cause, STR_EMPTY, out);
 }
 
-void incident_follow(struct global *g, struct dedup *d, struct out *out)
+void incident_follow_generation(struct global *g, struct dedup *d, struct out *out)
 {
     struct incident *old = d->last, *i;
-    struct subject about;
+    struct subject subject;
 
     if (!node_context(g)->started || old == NULL || old->resolved || !d->mirror_open ||
         d->mirror_generation <= old->generation)
         return;
     node_lifecycle(g)->counts.superseded++;
     lifecycle_resolve(g, old, "superseded", "a later generation is open", STR_EMPTY, out);
-    about = subject_again(old);
-    i = open_incident(g, d, &about, out);
+    subject = subject_of_incident(old);
+    i = open_incident(g, d, &subject, out);
     if (old->system != NULL) {
         i->system = system_alert_new(old->system->labels, old->system->summary);
         old->system->over = true;
@@ -411,7 +412,7 @@ void incident_follow(struct global *g, struct dedup *d, struct out *out)
     /* Keep every site that people have already been notified of. */
     for (size_t n = 0; n < old->sites.n; n++)
         (void)incident_add_site(i, str_from(old->sites.v[n]));
-    take_holding(g, i, old, out);
+    move_firing_members(g, i, old, out);
     incident_merge_mirrors(g, i, out);
     incident_changed(g, i);
 }
@@ -425,11 +426,11 @@ static bool same_severity(const struct system_alert *a, const struct system_aler
 
 struct incident *incident_system(struct global *g, struct str key_text,
                                  const struct system_alert *alert, struct str rule,
-                                 struct str title, const char *over_cause, struct out *out)
+                                 struct str title, const char *resolve_cause, struct out *out)
 {
     char hex[2 * SHA256_BYTES + 1];
     struct system_alert *now;
-    struct subject about;
+    struct subject subject;
     struct incident *i;
     struct dedup *d;
 
@@ -440,14 +441,14 @@ struct incident *incident_system(struct global *g, struct str key_text,
     if (now != NULL && !now->over && alert->over) {
         now->over = true;
         incident_changed(g, i);
-        incident_review(g, i, over_cause, out);
+        incident_resolve_if_idle(g, i, resolve_cause, out);
         return i;
     }
     if (alert->over || (now != NULL && !now->over && same_severity(now, alert)))
         return i;
-    about = (struct subject){
+    subject = (struct subject){
         .team = system_alert_team(node_config(g), alert->labels), .rule = rule, .title = title};
-    i = incident_for(g, d, &about, out);
+    i = incident_for(g, d, &subject, out);
     system_alert_free(i->system);
     i->system = system_alert_new(alert->labels, alert->summary);
     incident_changed(g, i);

@@ -24,16 +24,17 @@ struct incident *incident_of_past(struct global *g, struct member *m, struct out
  * resolved the incident manually. */
 struct incident *incident_system(struct global *g, struct str key_text,
                                  const struct system_alert *alert, struct str rule,
-                                 struct str title, const char *over_cause, struct out *out);
+                                 struct str title, const char *resolve_cause, struct out *out);
 /* Resolves the incident if no member or system alert holds it open. */
-void incident_review(struct global *g, struct incident *i, const char *cause, struct out *out);
+void incident_resolve_if_idle(struct global *g, struct incident *i, const char *cause,
+                              struct out *out);
 
 /* Switches to a later generation of the key if another node has one open. The open incident on this
  * node is superseded and its firing members move over, so that all nodes use the same incident
  * again. */
-void incident_follow(struct global *g, struct dedup *d, struct out *out);
+void incident_follow_generation(struct global *g, struct dedup *d, struct out *out);
 
-void incident_unfile(struct member *m); /* Removes the member from its incident. */
+void incident_remove_member(struct member *m); /* Removes the member from its incident. */
 /* Records that the site has an alert in the incident, as seen by this node or reported by
  * another. */
 void incident_affect_site(struct global *g, struct incident *i, struct str site, struct out *out);

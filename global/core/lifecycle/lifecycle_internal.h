@@ -19,11 +19,11 @@ struct lifecycle {
 };
 
 void lifecycle_reopen(struct global *g, struct incident *i, struct out *out);
-/* Resolves the incident. `word` is the change that the ledger records, either "resolved" or
+/* Resolves the incident. `change` is the change that the ledger records, either "resolved" or
  * "superseded". */
-void lifecycle_resolve(struct global *g, struct incident *i, const char *word, const char *cause,
+void lifecycle_resolve(struct global *g, struct incident *i, const char *change, const char *cause,
                        struct str who, struct out *out);
 /* Adds a firing member to the incident that it belongs to, which is opened if necessary. */
 void lifecycle_join(struct global *g, struct member *m, struct out *out);
 /* Links a member that has no incident to `i`, without any further effect. */
-void lifecycle_file_member(struct incident *i, struct member *m);
+void lifecycle_link_member(struct incident *i, struct member *m);

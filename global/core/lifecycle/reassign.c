@@ -20,11 +20,11 @@
 #include <stdio.h>
 
 /* Interval between checks of whether the other nodes have the same configuration. */
-#define LOOK_MS MS_PER_S
+#define CHECK_INTERVAL_MS MS_PER_S
 
 struct owners {
     uint64_t agreed; /* The last global_config.ownership_hash that all live nodes agreed on. */
-    int64_t look_mono_ms;
+    int64_t check_mono_ms;
 };
 
 struct owners *owners_new(void)
@@ -45,14 +45,14 @@ static bool may_reopen(const struct global *g, const struct incident *i)
            node_now(g).mono_ms - i->resolved_mono_ms < node_config(g)->reopen_window_ms;
 }
 
-void owner_link(struct global *g, struct incident *i, struct out *out)
+void owner_link_keys(struct global *g, struct incident *i, struct out *out)
 {
     const struct team *owner;
     struct member *m;
 
     if (i->system != NULL || (i->resolved && !may_reopen(g, i)))
         return;
-    owner = owner_wanted(g, i);
+    owner = incident_expected_owner(g, i);
     i->owner.linked = false;
     TAILQ_FOREACH (m, &i->members, incident_link) {
         if (i->resolved || team_owner(node_config(g), m->s.labels) == owner)
@@ -83,7 +83,7 @@ static void set_owner(struct global *g, struct incident *i, uint64_t n, struct s
     incident_changed(g, i);
 }
 
-static bool is_given(const struct global *g, const struct incident *i)
+static bool is_manually_assigned(const struct global *g, const struct incident *i)
 {
     return i->owner.lap > 0 &&
            global_config_find_team(node_config(g), str_from(i->team_name)) != NULL;
@@ -105,11 +105,11 @@ void owner_give_user(struct global *g, struct incident *i, struct str user, stru
 
 /* Returns whether the target belongs to the user who requested the escalation. That user's pending
  * pages are not needed, and those of a user who acknowledged are already canceled. */
-static bool is_awake(const struct deed *wish, struct str target)
+static bool is_requester(const struct deed *action, struct str target)
 {
     size_t slash = str_find_char(target, '/');
 
-    return slash < target.n && str_eq_c(str_sub(target, 0, slash), wish->by);
+    return slash < target.n && str_eq_c(str_sub(target, 0, slash), action->by);
 }
 
 /* Cancels the pending pages that a user's action has made obsolete. After a reassignment to a user,
@@ -117,17 +117,17 @@ static bool is_awake(const struct deed *wish, struct str target)
  * pages that are already due because they have not been delivered yet. After an escalation, it
  * cancels the pending pages of the user who escalated. Later steps can page the same people
  * again. */
-static void end_other_rules(const struct global *g, struct incident *i)
+static void cancel_obsolete_pages(const struct global *g, struct incident *i)
 {
-    const struct deed *wish = deeds_wish(i);
+    const struct deed *action = deeds_wish(i);
     size_t kept = 0;
 
-    if (wish == NULL)
+    if (action == NULL)
         return;
     VEC_EACH (&i->marks, struct mark, m) {
         if (m->done || m->failed || is_responder_reason(m->reason) ||
-            (deed_is(wish, DEED_ESCALATED) ? !is_awake(wish, str_from(m->target))
-                                           : mark_due_mono(g, m) <= node_now(g).mono_ms)) {
+            (deed_is(action, DEED_ESCALATED) ? !is_requester(action, str_from(m->target))
+                                             : mark_due_mono(g, m) <= node_now(g).mono_ms)) {
             i->marks.v[kept++] = *m;
             continue;
         }
@@ -143,14 +143,14 @@ void owner_review(struct global *g, struct incident *i, struct out *out)
     struct str winner;
 
     if (!i->resolved)
-        end_other_rules(g, i);
-    if (i->resolved || i->owner.under == node_config(g)->ownership_hash ||
+        cancel_obsolete_pages(g, i);
+    if (i->resolved || i->owner.config_hash == node_config(g)->ownership_hash ||
         node_owners(g)->agreed != node_config(g)->ownership_hash ||
         escalate_pager(g, i, &winner) != PAGER_SELF)
         return;
-    owner = owner_wanted(g, i);
-    i->owner.under = node_config(g)->ownership_hash;
-    if (owner == NULL || str_eq_c(owner->name, i->team_name) || is_given(g, i))
+    owner = incident_expected_owner(g, i);
+    i->owner.config_hash = node_config(g)->ownership_hash;
+    if (owner == NULL || str_eq_c(owner->name, i->team_name) || is_manually_assigned(g, i))
         return;
     node_lifecycle(g)->counts.owners_changed++;
     set_owner(g, i, i->owner.n + 1, owner->name, str_from(node_name(g)), 0, out);
@@ -160,7 +160,7 @@ void owner_review(struct global *g, struct incident *i, struct out *out)
 
 /* Returns whether all live nodes agree on the ownership configuration. A node that has just started
  * waits for one lease period, because it does not know yet which nodes are alive. */
-static bool may_decide(const struct global *g)
+static bool nodes_agree(const struct global *g)
 {
     return node_config(g)->nodes_n <= 1 ||
            (node_now(g).mono_ms - node_context(g)->started_mono_ms >= DUTY_LEASE_MS &&
@@ -174,11 +174,11 @@ int64_t owners_step(struct global *g, struct out *out)
 
     if (t->agreed == node_config(g)->ownership_hash)
         return TIME_NEVER;
-    if (node_now(g).mono_ms < t->look_mono_ms)
-        return t->look_mono_ms;
-    if (!may_decide(g)) {
-        t->look_mono_ms = node_now(g).mono_ms + LOOK_MS;
-        return t->look_mono_ms;
+    if (node_now(g).mono_ms < t->check_mono_ms)
+        return t->check_mono_ms;
+    if (!nodes_agree(g)) {
+        t->check_mono_ms = node_now(g).mono_ms + CHECK_INTERVAL_MS;
+        return t->check_mono_ms;
     }
     t->agreed = node_config(g)->ownership_hash;
     for (i = incident_first(g); i != NULL; i = incident_next(i))
@@ -188,20 +188,21 @@ int64_t owners_step(struct global *g, struct out *out)
 
 void owners_on_config(struct global *g)
 {
-    node_owners(g)->look_mono_ms = 0;
+    node_owners(g)->check_mono_ms = 0;
 }
 
-bool owner_merge(struct global *g, struct incident *i, const struct incident *said, struct out *out)
+bool owner_merge(struct global *g, struct incident *i, const struct incident *remote,
+                 struct out *out)
 {
-    struct str team = str_from(said->team_name), by = str_from(said->owner.by);
-    bool same = str_eq_c(team, i->team_name) && strcmp(said->owner.user, i->owner.user) == 0;
+    struct str team = str_from(remote->team_name), by = str_from(remote->owner.by);
+    bool same = str_eq_c(team, i->team_name) && strcmp(remote->owner.user, i->owner.user) == 0;
 
-    if (said->owner.n < i->owner.n ||
-        (said->owner.n == i->owner.n && (same || str_cmp(by, str_from(i->owner.by)) <= 0)))
+    if (remote->owner.n < i->owner.n ||
+        (remote->owner.n == i->owner.n && (same || str_cmp(by, str_from(i->owner.by)) <= 0)))
         return false;
-    same = str_eq_c(team, i->team_name) && said->owner.user[0] != '\0';
-    set_owner(g, i, said->owner.n, team, by, said->owner.lap, out);
-    memcpy(i->owner.user, said->owner.user, sizeof(i->owner.user));
+    same = str_eq_c(team, i->team_name) && remote->owner.user[0] != '\0';
+    set_owner(g, i, remote->owner.n, team, by, remote->owner.lap, out);
+    memcpy(i->owner.user, remote->owner.user, sizeof(i->owner.user));
     if (same)
         return false;
     /* Reset the position. The caller then merges the other node's position. */
@@ -213,26 +214,26 @@ bool owner_merge(struct global *g, struct incident *i, const struct incident *sa
 
 struct str owner_reason(const struct global *g, const struct incident *i, struct arena *a)
 {
-    const struct team *present = global_config_find_team(node_config(g), str_from(i->team_name));
-    const struct team *owner = owner_wanted(g, i);
+    const struct team *current = global_config_find_team(node_config(g), str_from(i->team_name));
+    const struct team *owner = incident_expected_owner(g, i);
     struct str reason;
     struct buf b;
 
-    if (is_given(g, i))
+    if (is_manually_assigned(g, i))
         return STR("somebody has given it to them");
-    if (owner != NULL && owner != present)
+    if (owner != NULL && owner != current)
         return arena_fmt(a,
                          "%s: its alerts are " STR_FMT
                          "'s by this node's configuration, which not all global nodes have yet",
-                         present != NULL ? "was the owner" : "no such team any more",
+                         current != NULL ? "was the owner" : "no such team any more",
                          STR_ARG(owner->name));
-    if (present == NULL)
+    if (current == NULL)
         return STR("no such team any more");
-    if (present->owns.n == 0)
+    if (current->owns.n == 0)
         return STR("no team owns its alerts");
     buf_init(&b, 0);
     buf_add_str(&b, STR("owns "));
-    matchers_add_text(&b, &present->owns);
+    matchers_add_text(&b, &current->owns);
     reason = arena_str(a, buf_str(&b));
     buf_clear(&b);
     return reason;

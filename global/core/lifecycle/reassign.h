@@ -27,7 +27,7 @@ void owners_free(struct global *g);
 
 /* Links the dedup keys that the incident's alerts have under the current configuration to the
  * incident. */
-void owner_link(struct global *g, struct incident *i, struct out *out);
+void owner_link_keys(struct global *g, struct incident *i, struct out *out);
 /* Changes the owner if the configuration assigns the incident to another team. Only the paging node
  * does this, and only once all live nodes agree on the configuration. Also cancels the pending
  * pages that an escalation or a reassignment has made obsolete. */
@@ -44,7 +44,7 @@ void owner_give_user(struct global *g, struct incident *i, struct str user, stru
 /* Merges the owner from another node's mirror. Returns true if the owner changed and the escalation
  * position was reset. Returns false if the owner is not newer, or if the incident was only
  * reassigned to a user. */
-bool owner_merge(struct global *g, struct incident *i, const struct incident *said,
+bool owner_merge(struct global *g, struct incident *i, const struct incident *remote,
                  struct out *out);
 /* Returns a sentence that explains why the current team owns the incident, or why it should not
  * anymore. The string is static or allocated in the arena. */

@@ -20,13 +20,13 @@
 #include <stdio.h>
 
 /* How long after reopen_window a resolved notification is still worth sending. */
-#define OF_USE_MS MS_PER_H
+#define NOTIFY_WITHIN_MS MS_PER_H
 /* Extra wait after reopen_window, so that late updates from the edges have arrived. */
-#define PAST_MS (10 * MS_PER_S)
+#define HISTORY_DELAY_MS (10 * MS_PER_S)
 /* Delay before the first check, so that the edges can resend their firing alerts. */
-#define LOOK_AFTER_MS MS_PER_MIN
-#define LOOK_EVERY_MS MS_PER_MIN
-#define LOOK_LAST_MS MS_PER_DAY /* The checks stop this long after the node has started. */
+#define FIRST_CHECK_MS MS_PER_MIN
+#define CHECK_INTERVAL_MS MS_PER_MIN
+#define CHECK_UNTIL_MS MS_PER_DAY /* The checks stop this long after the node has started. */
 #define LOST_MAX 1000
 #define LOST_BYTES_MAX MIB(16)
 
@@ -35,25 +35,26 @@ struct lost_incident {
     char *body;
 };
 
-/* The incidents that recovered_note has recorded. */
+/* The incidents that recovery_track_lost has recorded. */
 struct recovery {
     struct lost_incident *v;
     size_t n, cap, bytes;
-    int64_t look_mono_ms;
+    int64_t check_mono_ms;
 };
 
-static struct incident *recover(struct global *g, struct dedup *d, const struct incident *said,
+static struct incident *recover(struct global *g, struct dedup *d, const struct incident *remote,
                                 int64_t resolved_wall_ms, struct out *out)
 {
-    struct incident *i = incident_new(g, d, said->generation);
-    const char *title = said->title != NULL && said->title[0] != '\0' ? said->title : "an incident";
+    struct incident *i = incident_new(g, d, remote->generation);
+    const char *title =
+        remote->title != NULL && remote->title[0] != '\0' ? remote->title : "an incident";
 
-    i->team_name = xstrdup(said->team_name);
+    i->team_name = xstrdup(remote->team_name);
     i->rule_name = xstrdup("");
     i->title = xstrdup(title);
-    i->owner.n = said->owner.n;
-    memcpy(i->owner.by, said->owner.by, sizeof(i->owner.by));
-    i->opened_wall_ms = said->opened_wall_ms;
+    i->owner.n = remote->owner.n;
+    memcpy(i->owner.by, remote->owner.by, sizeof(i->owner.by));
+    i->opened_wall_ms = remote->opened_wall_ms;
     i->step_mono_ms = i->heard_mono_ms = node_now(g).mono_ms;
     i->resolved = i->recovered = true;
     i->resolved_wall_ms = resolved_wall_ms;
@@ -67,51 +68,52 @@ static struct incident *recover(struct global *g, struct dedup *d, const struct 
     return i;
 }
 
-struct incident *recover_ended(struct global *g, struct dedup *d, const struct incident *said,
-                               struct out *out)
+struct incident *recovery_restore_resolved(struct global *g, struct dedup *d,
+                                           const struct incident *remote, struct out *out)
 {
-    bool is_recent = node_now(g).wall_ms - said->resolved_wall_ms <=
-                     node_config(g)->reopen_window_ms + OF_USE_MS;
-    bool may_still_fire = said->forced && said->forced_alerts.n > 0;
+    bool is_recent = node_now(g).wall_ms - remote->resolved_wall_ms <=
+                     node_config(g)->reopen_window_ms + NOTIFY_WITHIN_MS;
+    bool may_still_fire = remote->forced && remote->forced_alerts.n > 0;
 
-    if (!said->resolved || d->generation >= said->generation ||
-        !(may_still_fire || (is_recent && paged_await_end(g, &said->paged))))
+    if (!remote->resolved || d->generation >= remote->generation ||
+        !(may_still_fire || (is_recent && paged_await_end(g, &remote->paged))))
         return NULL;
-    return recover(g, d, said, said->resolved_wall_ms, out);
+    return recover(g, d, remote, remote->resolved_wall_ms, out);
 }
 
 static int64_t wait_ms(const struct global *g, int64_t over_wall_ms)
 {
-    return node_config(g)->reopen_window_ms + PAST_MS - (node_now(g).wall_ms - over_wall_ms);
+    return node_config(g)->reopen_window_ms + HISTORY_DELAY_MS -
+           (node_now(g).wall_ms - over_wall_ms);
 }
 
-void recover_later(struct global *g, const struct incident *said)
+void recovery_schedule_history(struct global *g, const struct incident *remote)
 {
-    int64_t at = node_now(g).mono_ms + max_i64(wait_ms(g, said->resolved_wall_ms), MS_PER_S);
+    int64_t at = node_now(g).mono_ms + max_i64(wait_ms(g, remote->resolved_wall_ms), MS_PER_S);
 
     incidents_purge_by(g, at);
 }
 
-int64_t recover_past(struct global *g, struct mirror *m, struct out *out)
+int64_t recovery_restore_history(struct global *g, struct mirror *m, struct out *out)
 {
-    struct incident *said, *i;
+    struct incident *remote, *i;
     const struct json_view *o = NULL;
     struct dedup *d;
 
     if (wait_ms(g, m->over_wall_ms) > 0)
         return wait_ms(g, m->over_wall_ms);
     m->past = true;
-    said = xcalloc(1, sizeof(*said));
+    remote = xcalloc(1, sizeof(*remote));
     if (json_view_parse_object(m->body, out_arena(out), &o, NULL) == 0 &&
-        incident_read_mirrored(o, said)) {
-        d = dedup_get(g, str_from(said->dedup_key));
-        if (d->generation < said->generation) {
-            i = recover(g, d, said, said->resolved_wall_ms, out);
+        incident_read_mirrored(o, remote)) {
+        d = dedup_get(g, str_from(remote->dedup_key));
+        if (d->generation < remote->generation) {
+            i = recover(g, d, remote, remote->resolved_wall_ms, out);
             i->past = true;
             mirror_dispatch(g, m->origin, m->incident, m->body, out);
         }
     }
-    incident_free(said);
+    incident_free(remote);
     return 0;
 }
 
@@ -119,7 +121,7 @@ int64_t recover_past(struct global *g, struct mirror *m, struct out *out)
 
 /* Returns whether the site has a live edge, and this node has received all alerts from each of its
  * live edges. */
-static bool is_heard(const struct global *g, const char *name)
+static bool site_is_caught_up(const struct global *g, const char *name)
 {
     const struct site *site = site_find(g, str_from(name));
     const struct stream *s;
@@ -137,37 +139,37 @@ static bool is_heard(const struct global *g, const char *name)
     return any;
 }
 
-static bool are_heard(const struct global *g, const struct incident *said)
+static bool sites_are_caught_up(const struct global *g, const struct incident *remote)
 {
-    VEC_EACH (&said->sites, char *, site) {
-        if (!is_heard(g, *site))
+    VEC_EACH (&remote->sites, char *, site) {
+        if (!site_is_caught_up(g, *site))
             return false;
     }
-    return said->sites.n > 0;
+    return remote->sites.n > 0;
 }
 
 /* Checks whether a lost incident has returned or has resolved, and recreates it if it has resolved.
  * Returns false if it must be checked again later. */
-static bool look(struct global *g, const struct lost_incident *l, struct out *out)
+static bool check_lost(struct global *g, const struct lost_incident *l, struct out *out)
 {
-    struct incident *said = xcalloc(1, sizeof(*said));
+    struct incident *remote = xcalloc(1, sizeof(*remote));
     struct arena *a CLEARED_ARENA = arena_new(0);
     const struct json_view *o = NULL;
     bool done = incident_get(g, str_from(l->id)) != NULL ||
                 json_view_parse_object(str_from(l->body), a, &o, NULL) < 0 ||
-                !incident_read_mirrored(o, said);
+                !incident_read_mirrored(o, remote);
 
-    if (!done && are_heard(g, said)) {
-        struct dedup *d = dedup_get(g, str_from(said->dedup_key));
+    if (!done && sites_are_caught_up(g, remote)) {
+        struct dedup *d = dedup_get(g, str_from(remote->dedup_key));
 
-        if (d->generation < said->generation)
-            (void)recover(g, d, said, node_now(g).wall_ms, out);
+        if (d->generation < remote->generation)
+            (void)recover(g, d, remote, node_now(g).wall_ms, out);
         done = true;
     }
     /* Merge the mirror, which records who was paged. */
     if (incident_get(g, str_from(l->id)) != NULL)
         mirror_dispatch(g, str_from(node_name(g)), str_from(l->id), str_from(l->body), out);
-    incident_free(said);
+    incident_free(remote);
     return done;
 }
 
@@ -180,39 +182,39 @@ static void forget(struct global *g, size_t at)
     VEC_REMOVE(node_recovery(g), at);
 }
 
-void recovered_note(struct global *g, struct str incident, const struct incident *said,
-                    struct str body)
+void recovery_track_lost(struct global *g, struct str incident, const struct incident *remote,
+                         struct str body)
 {
     struct recovery *t = node_recovery(g);
     struct lost_incident *l;
 
-    if (said->resolved || t->n >= LOST_MAX || t->bytes + body.n > LOST_BYTES_MAX ||
-        node_now(g).wall_ms - said->opened_wall_ms > node_config(g)->retention_ms ||
-        !paged_await_end(g, &said->paged))
+    if (remote->resolved || t->n >= LOST_MAX || t->bytes + body.n > LOST_BYTES_MAX ||
+        node_now(g).wall_ms - remote->opened_wall_ms > node_config(g)->retention_ms ||
+        !paged_await_end(g, &remote->paged))
         return;
     l = VEC_PUSH(t);
     (void)snprintf(l->id, sizeof(l->id), STR_FMT, STR_ARG(incident));
     l->body = xstrndup(body.p, body.n);
     t->bytes += body.n;
-    t->look_mono_ms =
-        max_i64(node_now(g).mono_ms, node_context(g)->started_mono_ms) + LOOK_AFTER_MS;
+    t->check_mono_ms =
+        max_i64(node_now(g).mono_ms, node_context(g)->started_mono_ms) + FIRST_CHECK_MS;
 }
 
-int64_t recovered_step(struct global *g, struct out *out)
+int64_t recovery_step(struct global *g, struct out *out)
 {
     struct recovery *t = node_recovery(g);
 
     if (t->n == 0)
         return TIME_NEVER;
-    if (node_now(g).mono_ms < t->look_mono_ms)
-        return t->look_mono_ms;
+    if (node_now(g).mono_ms < t->check_mono_ms)
+        return t->check_mono_ms;
     for (size_t i = t->n; i-- > 0;) {
-        if (look(g, &t->v[i], out) ||
-            node_now(g).mono_ms - node_context(g)->started_mono_ms > LOOK_LAST_MS)
+        if (check_lost(g, &t->v[i], out) ||
+            node_now(g).mono_ms - node_context(g)->started_mono_ms > CHECK_UNTIL_MS)
             forget(g, i);
     }
-    t->look_mono_ms = node_now(g).mono_ms + LOOK_EVERY_MS;
-    return t->n > 0 ? t->look_mono_ms : TIME_NEVER;
+    t->check_mono_ms = node_now(g).mono_ms + CHECK_INTERVAL_MS;
+    return t->n > 0 ? t->check_mono_ms : TIME_NEVER;
 }
 
 struct recovery *recovery_new(void)

@@ -24,18 +24,18 @@ void recovery_free(struct global *g);
 /* Recreates a resolved incident from a mirror, which may be this node's own from before a database
  * loss. Does so only if a resolved notification is still owed, or if the incident was resolved by
  * force and its alerts may still be firing. Returns NULL otherwise. */
-struct incident *recover_ended(struct global *g, struct dedup *d, const struct incident *said,
-                               struct out *out);
-/* Schedules a call of recover_past for the mirror of a resolved incident that this node does not
- * have. */
-void recover_later(struct global *g, const struct incident *said);
+struct incident *recovery_restore_resolved(struct global *g, struct dedup *d,
+                                           const struct incident *remote, struct out *out);
+/* Schedules a call of recovery_restore_history for the mirror of a resolved incident that this node
+ * does not have. */
+void recovery_schedule_history(struct global *g, const struct incident *remote);
 /* Recreates a resolved incident from its mirror for the history only, without notifying anyone.
  * Returns how long to wait if it is too early for that, or 0 when done. */
-int64_t recover_past(struct global *g, struct mirror *m, struct out *out);
+int64_t recovery_restore_history(struct global *g, struct mirror *m, struct out *out);
 /* Records this node's own earlier mirror of an open incident that this node does not have anymore.
- * recovered_step later checks whether the incident has resolved in the meantime. */
-void recovered_note(struct global *g, struct str incident, const struct incident *said,
-                    struct str body);
+ * recovery_step later checks whether the incident has resolved in the meantime. */
+void recovery_track_lost(struct global *g, struct str incident, const struct incident *remote,
+                         struct str body);
 /* Recreates the recorded incidents that have turned out to be resolved. Call it once per engine
  * step. Returns the next wake-up time on the monotonic clock. */
-int64_t recovered_step(struct global *g, struct out *out);
+int64_t recovery_step(struct global *g, struct out *out);

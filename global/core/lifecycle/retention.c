@@ -30,15 +30,15 @@
 
 #define PURGE_EVERY_MS (10 * MS_PER_MIN)
 #define EVICTED_LOG_EVERY_MS MS_PER_H
-#define PURGE_AT_ONCE 100
-#define PURGE_MEMBERS_AT_ONCE 1000
+#define PURGE_BATCH 100
+#define PURGE_MEMBERS_BATCH 1000
 
 struct retention {
     /* After an eviction that did not free enough room, the next attempt waits until there are more
      * incidents than this. Otherwise 0. */
-    size_t full_n;
+    size_t retry_above_n;
     /* The members_version at the last search that found no member to evict, or 0. */
-    uint64_t members_order;
+    uint64_t searched_version;
     int64_t purge_mono_ms;
     int64_t evicted_wall_ms; /* Latest opening time of any incident that was evicted early, or 0. */
     int64_t evicted_log_mono_ms; /* Earliest time for the next warning about early evictions. */
@@ -89,7 +89,7 @@ void incident_drop_member(struct global *g, struct member *m, struct out *out)
 {
     assert(!m->holds_open);
     if (m->incident != NULL)
-        incident_unfile(m);
+        incident_remove_member(m);
     member_delete(g, m, out);
 }
 
@@ -102,10 +102,10 @@ void incident_forget(struct global *g, struct incident *i, struct out *out)
     timeline_forget(g, i, out);
     out_delete(out, GLOBAL_ROW_INCIDENT, incident_id(i));
     mirror_forget(g, incident_id(i), out);
-    deeds_forget(g, i, out);
+    actions_forget(g, i, out);
     pages_drop(g, i, "forgotten", out);
     paged_drop(g, i, out);
-    pace_forget(g, i);
+    throttle_forget(g, i);
     incident_unlink(g, i);
     incident_free(i);
 }
@@ -123,15 +123,15 @@ static bool has_firing(const struct incident *i)
  * be evicted, it evicts a stream whose edge has resent its alerts from a new database. */
 static void purge_members(struct global *g, struct out *out)
 {
-    size_t most = node_context(g)->limits.members_max - node_context(g)->limits.members_max / 4,
-           was = member_count(g);
+    size_t limit = node_context(g)->limits.members_max - node_context(g)->limits.members_max / 4,
+           count_before = member_count(g);
     /* `kept` is the first member that was requeued. When it comes up again, the whole queue has
      * been checked. */
     struct member *m, *kept = NULL;
 
-    if (member_count(g) <= most || members_version(g) == node_retention(g)->members_order)
+    if (member_count(g) <= limit || members_version(g) == node_retention(g)->searched_version)
         return;
-    for (size_t k = 0; k < PURGE_MEMBERS_AT_ONCE && member_count(g) > most; k++) {
+    for (size_t k = 0; k < PURGE_MEMBERS_BATCH && member_count(g) > limit; k++) {
         m = member_first_resolved(g);
         if (m == NULL || m == kept)
             break;
@@ -143,10 +143,10 @@ static void purge_members(struct global *g, struct out *out)
             node_events(g)->drop_member(g, m, out);
         }
     }
-    if (member_count(g) == was)
+    if (member_count(g) == count_before)
         streams_evict_superseded(g, out);
-    node_lifecycle(g)->counts.members_forgotten += was - member_count(g);
-    node_retention(g)->members_order = member_count(g) == was ? members_version(g) : 0;
+    node_lifecycle(g)->counts.members_forgotten += count_before - member_count(g);
+    node_retention(g)->searched_version = member_count(g) == count_before ? members_version(g) : 0;
 }
 
 /* Incidents are evicted in the order in which they opened, so the node still has every incident
@@ -182,23 +182,23 @@ static void note_eviction(struct global *g, const struct incident *i, struct out
             KV("retention", buf_str(&configured)), KV("effective_retention", buf_str(&effective)));
 }
 
-/* Deletes resolved incidents whose retention has ended. While there are more than `most` incidents,
- * it also deletes other resolved ones, oldest first. Returns false if it stopped at the batch
- * limit, so more may be left. */
-static bool forget_incidents(struct global *g, size_t most, struct out *out)
+/* Deletes resolved incidents whose retention has ended. While there are more than `limit`
+ * incidents, it also deletes other resolved ones, oldest first. Returns false if it stopped at the
+ * batch limit, so more may be left. */
+static bool forget_incidents(struct global *g, size_t limit, struct out *out)
 {
     struct incident *i, *next;
     size_t done = 0;
 
     for (i = incident_first(g); i != NULL; i = next) {
-        bool old = node_now(g).wall_ms - i->resolved_wall_ms > node_config(g)->retention_ms;
+        bool expired = node_now(g).wall_ms - i->resolved_wall_ms > node_config(g)->retention_ms;
 
         next = incident_next(i);
-        if (i->resolved && (old || incident_count(g) > most) && !has_firing(i)) {
-            if (!old)
+        if (i->resolved && (expired || incident_count(g) > limit) && !has_firing(i)) {
+            if (!expired)
                 note_eviction(g, i, out);
             incident_forget(g, i, out);
-            if (++done == PURGE_AT_ONCE)
+            if (++done == PURGE_BATCH)
                 return false;
         }
     }
@@ -211,14 +211,14 @@ static bool forget_incidents(struct global *g, size_t most, struct out *out)
 static void make_room(struct global *g, struct out *out)
 {
     struct retention *t = node_retention(g);
-    size_t most = node_context(g)->limits.incidents_max, many = most / 64;
+    size_t limit = node_context(g)->limits.incidents_max, batch = limit / 64;
 
-    if (incident_count(g) <= most || incident_count(g) <= t->full_n ||
+    if (incident_count(g) <= limit || incident_count(g) <= t->retry_above_n ||
         incident_count(g) == node_lifecycle(g)->open_n)
         return;
-    t->full_n = forget_incidents(g, most - many, out) && incident_count(g) > most
-                    ? incident_count(g) + many
-                    : 0;
+    t->retry_above_n = forget_incidents(g, limit - batch, out) && incident_count(g) > limit
+                           ? incident_count(g) + batch
+                           : 0;
 }
 
 int64_t incidents_purge(struct global *g, struct out *out)
@@ -229,12 +229,12 @@ int64_t incidents_purge(struct global *g, struct out *out)
     make_room(g, out);
     if (node_now(g).mono_ms < t->purge_mono_ms)
         return t->purge_mono_ms;
-    t->full_n = 0;
+    t->retry_above_n = 0;
     if (!forget_incidents(g, node_context(g)->limits.incidents_max, out))
         return t->purge_mono_ms = node_now(g).mono_ms + MS_PER_S;
     t->purge_mono_ms = node_now(g).mono_ms + PURGE_EVERY_MS;
     incidents_purge_by(g, mirror_kinds_expire(g, out));
-    former_purge(g);
+    recovery_buffer_purge(g);
     dedups_purge(g);
     return t->purge_mono_ms;
 }
@@ -253,7 +253,7 @@ void incident_free_all(struct global *g)
     while ((i = incident_first(g)) != NULL) {
         pages_drop(g, i, NULL, NULL);
         paged_drop(g, i, NULL);
-        pace_forget(g, i);
+        throttle_forget(g, i);
         incident_unlink(g, i);
         incident_free(i);
     }

@@ -14,7 +14,7 @@
 #include "global/core/replication/node_status.h"
 #include "global/core/sites/members.h"
 
-#define RESTORED_SLICE 200
+#define RESTORED_BATCH 200
 
 /* ---- changes that affect many incidents ---- */
 
@@ -32,7 +32,7 @@ void incident_on_duty_change(struct global *g, struct site *site, struct out *ou
             if (i == NULL || i->resolved || i->reviewed == walk)
                 continue;
             i->reviewed = walk;
-            if (pace_applies(i) && (site->duty || TAILQ_EMPTY(&i->pages))) {
+            if (throttle_applies(i) && (site->duty || TAILQ_EMPTY(&i->pages))) {
                 /* Throttle the review, because paging duty is probably moving for the incident's
                  * other sites too. */
                 incident_alerts_changed(g, i);
@@ -54,7 +54,7 @@ void incident_on_config(struct global *g, const struct global_config *old, struc
         incident_bind(g, i);
         pages_on_config(g, i, old);
         if (node_context(g)->started && old->ownership_hash != node_config(g)->ownership_hash)
-            owner_link(g, i, out);
+            owner_link_keys(g, i, out);
         if (node_context(g)->started && !i->resolved) {
             /* The new policy ends at this step although the old one continued, or the reverse. */
             if (escalate_after(g, i).exists == (i->terminal != NULL))
@@ -115,19 +115,19 @@ void incidents_flush(struct global *g, struct out *out)
     struct incident *i;
 
     while ((i = incident_pop_dirty(g)) != NULL) {
-        struct pace_turn turn = pace_take_turn(g, i);
+        struct throttle_decision decision = throttle_decide(g, i);
 
-        if (turn.review)
+        if (decision.review)
             review(g, i, out);
         if (i->as_restored && TAILQ_EMPTY(&i->pages)) {
             incident_queue_restored(g, i);
             continue;
         }
         i->as_restored = false;
-        if (turn.tell)
+        if (decision.publish)
             incident_put(g, i, out); /* Write one row and one mirror update for all changes. */
         /* A new site must be stored in the same transaction as its alert. */
-        else if (turn.review || i->row_hash == 0)
+        else if (decision.review || i->row_hash == 0)
             incident_put_row(i, out);
     }
 }
@@ -139,7 +139,7 @@ int64_t incidents_review_restored(struct global *g)
     struct incident *i;
 
     for (size_t n = 0; (i = incident_first_restored(g)) != NULL; n++) {
-        if (n == RESTORED_SLICE)
+        if (n == RESTORED_BATCH)
             return node_now(g).mono_ms;
         incident_changed(g, i);
     }

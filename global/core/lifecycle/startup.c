@@ -13,7 +13,7 @@
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/sites/members.h"
 
-static void start_members(struct global *g)
+static void link_members(struct global *g)
 {
     for (struct member *m = member_first(g); m != NULL; m = member_next(m)) {
         if (m->restored_incident == NULL || m->incident != NULL)
@@ -21,7 +21,7 @@ static void start_members(struct global *g)
         struct incident *i = incident_get(g, str_from(m->restored_incident));
 
         if (i != NULL)
-            lifecycle_file_member(i, m);
+            lifecycle_link_member(i, m);
         free(m->restored_incident);
         m->restored_incident = NULL;
     }
@@ -30,12 +30,12 @@ static void start_members(struct global *g)
 /* Derives when a resolved incident ended from its members, provided that all of them have an end
  * time. An alert that fires long after that time then opens a new incident, however late this node
  * learned of the resolution. */
-static void start_end(const struct global *g, struct incident *i)
+static void restore_end_time(const struct global *g, struct incident *i)
 {
     const struct member *m;
 
     TAILQ_FOREACH (m, &i->members, incident_link) {
-        incident_note_end(g, i, m);
+        incident_record_end(g, i, m);
         if (i->ended_site == NULL)
             return;
     }
@@ -43,7 +43,7 @@ static void start_end(const struct global *g, struct incident *i)
 
 /* Opens incidents for firing members whose incident was lost. This may page again, but a duplicate
  * page is better than a missed one. */
-static void start_lost(struct global *g, struct out *out)
+static void reopen_lost_incidents(struct global *g, struct out *out)
 {
     for (struct member *m = member_first(g); m != NULL; m = member_next(m)) {
         if (m->incident == NULL && member_holds_open(g, m)) {
@@ -56,7 +56,7 @@ static void start_lost(struct global *g, struct out *out)
 void incident_start(struct global *g, struct out *out)
 {
     incidents_sort(g);
-    start_members(g);
+    link_members(g);
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         incident_bind(g, i);
         i->reopened_mono_ms = node_now(g).mono_ms;
@@ -68,22 +68,22 @@ void incident_start(struct global *g, struct out *out)
             node_now(g).mono_ms - clamp_i64(node_now(g).wall_ms - i->resolved_wall_ms, 0,
                                             node_config(g)->reopen_window_ms);
         if (i->resolved)
-            start_end(g, i);
+            restore_end_time(g, i);
     }
     mirror_kinds_replay_incidents(g, out);
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
-        if (i->owner.linked || i->owner.under != node_config(g)->ownership_hash)
-            owner_link(g, i, out);
+        if (i->owner.linked || i->owner.config_hash != node_config(g)->ownership_hash)
+            owner_link_keys(g, i, out);
         if (i->resolved) {
             paged_review(g, i, out);
         } else {
             bool changed;
 
-            incident_review(g, i, "members resolved", out);
+            incident_resolve_if_idle(g, i, "members resolved", out);
             changed = i->dirty;
             incident_changed(g, i);
             i->as_restored = !changed;
         }
     }
-    start_lost(g, out);
+    reopen_lost_incidents(g, out);
 }

@@ -39,7 +39,7 @@ struct global_events {
 
     /* A table has been full long enough to raise an alarm, or has stopped rejecting requests from
      * edges. */
-    void (*on_full)(struct global *g, const char *what, bool full, struct out *out);
+    void (*on_table_full)(struct global *g, const char *what, bool full, struct out *out);
 
     /* ---- from sites/ ---- */
 

@@ -24,7 +24,7 @@ void global_reply_stored(struct global *g, struct out *out, const struct engine_
     *VEC_PUSH(&g->replies) = *reply;
 }
 
-void global_retire(struct global *g, struct global_config *c)
+void global_retire_config(struct global *g, struct global_config *c)
 {
     if (c != NULL)
         *VEC_PUSH(&g->retired) = c;
@@ -174,7 +174,7 @@ struct standby_timeline *node_standby_timeline(const struct global *g)
 
 struct monitors *node_monitors(const struct global *g)
 {
-    return g->monitors;
+    return g->job_heartbeats;
 }
 
 struct snitch *node_snitch(const struct global *g)

@@ -133,7 +133,7 @@ void global_reply_stored(struct global *g, struct out *out, const struct engine_
 
 /* Releases a reference to a configuration after the output of this engine step has been processed,
  * because the output may borrow from it. */
-void global_retire(struct global *g, struct global_config *c);
+void global_retire_config(struct global *g, struct global_config *c);
 
 /* Returns true if the transaction is not committed yet and the database is not failing. */
 bool node_is_committing(const struct global *g, uint64_t txn);

@@ -36,7 +36,7 @@ static void ref_config(void *config)
 
 static void retire_config(void *g, void *config)
 {
-    global_retire(g, config);
+    global_retire_config(g, config);
 }
 
 static struct integration_env env(const void *g, const void *config)

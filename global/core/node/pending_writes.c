@@ -125,7 +125,7 @@ int64_t pending_writes_confirm(struct global *g, struct out *out)
     return wake;
 }
 
-void pending_writes_gone(struct global *g, uint64_t request_id)
+void pending_writes_client_gone(struct global *g, uint64_t request_id)
 {
     struct pending_write *w, *next;
 

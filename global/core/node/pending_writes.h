@@ -73,4 +73,4 @@ void pending_writes_settle(struct global *g, struct out *out);
 int64_t pending_writes_confirm(struct global *g, struct out *out);
 /* Handles a client that has disconnected. Its change stays in effect, and is still undone if the
  * transaction fails. */
-void pending_writes_gone(struct global *g, uint64_t request_id);
+void pending_writes_client_gone(struct global *g, uint64_t request_id);

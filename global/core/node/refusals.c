@@ -50,7 +50,7 @@ uint64_t refusal_count(const struct global *g, enum refusal why)
 
 /* Returns whether the rejection also occurs in normal operation, and therefore does not deserve a
  * warning. */
-static bool refusal_ordinary(enum refusal why)
+static bool is_routine(enum refusal why)
 {
     return why == REFUSED_NEED_BASE || why == REFUSED_ECHO || why == REFUSED_LINK;
 }
@@ -62,12 +62,13 @@ void global_count_refusal(struct global *g, struct out *out, const struct engine
 
     node_refusals(g)->counts[why]++;
     if (why == REFUSED_TOO_MANY_STREAMS || why == REFUSED_TOO_MANY_MEMBERS)
-        full_refused(g, why == REFUSED_TOO_MANY_STREAMS ? FULL_STREAMS : FULL_MEMBERS);
+        table_limits_note_rejection(g, why == REFUSED_TOO_MANY_STREAMS ? LIMITED_STREAMS
+                                                                       : LIMITED_MEMBERS);
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_REJECTED,
                                          .site = str_from(id->site),
                                          .node = str_from(id->node),
                                          .cause = str_from(refusal_name(why))});
-    OUT_LOG(out, refusal_ordinary(why) ? LOG_DEBUG : LOG_WARN, "federation", "refused",
+    OUT_LOG(out, is_routine(why) ? LOG_DEBUG : LOG_WARN, "federation", "refused",
             KV("cause", refusal_name(why)), KV("site", id->site), KV("node", id->node),
             KV("path", r->path));
 }

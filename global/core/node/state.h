@@ -102,7 +102,7 @@ struct global {
     struct standby_timeline *standby_timeline;
 
     /* health/ */
-    struct monitors *monitors;
+    struct monitors *job_heartbeats;
     struct snitch *snitch;
     struct uncovered *uncovered;
 

@@ -9,12 +9,12 @@ struct global;
 struct out;
 struct table_limits;
 
-enum full_table { FULL_STREAMS, FULL_MEMBERS, FULL_TABLES };
+enum limited_table { LIMITED_STREAMS, LIMITED_MEMBERS, LIMITED_TABLES };
 
 struct table_limits *table_limits_new(void);
 void table_limits_free(struct global *g);
 
-void full_refused(struct global *g, enum full_table table);
+void table_limits_note_rejection(struct global *g, enum limited_table table);
 /* Raises or clears the alarm for each table. Returns the next wake-up time on the monotonic
  * clock. */
-int64_t full_run(struct global *g, struct out *out);
+int64_t table_limits_run(struct global *g, struct out *out);
