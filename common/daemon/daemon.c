@@ -450,13 +450,13 @@ static int listen_federation(struct daemon *d, struct err *err)
 
 static int load_web_config(struct daemon *d, struct err *err)
 {
-    struct error_list mistakes;
+    struct error_list errors;
     int r;
 
-    error_list_init(&mistakes);
-    r = web_config_new(d->loop, d->settings->web_config_file, &d->web, &mistakes, err);
-    daemon_log_errors(d->settings->web_config_file, &mistakes);
-    error_list_clear(&mistakes);
+    error_list_init(&errors);
+    r = web_config_new(d->loop, d->settings->web_config_file, &d->web, &errors, err);
+    daemon_log_errors(d->settings->web_config_file, &errors);
+    error_list_clear(&errors);
     if (r < 0)
         return err_wrap(err, "--web.config.file");
     web_config_set_anonymous_rejected(d->web, d->program->requires_login);

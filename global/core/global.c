@@ -123,7 +123,7 @@ static void on_restore(struct global *g, const struct row_op *row, struct out *o
         ok = mirror_restore(g, row, out_arena(out));
         break;
     case GLOBAL_ROW_MONITOR:
-        ok = global_monitors_restore(g, row);
+        ok = job_heartbeats_restore(g, row);
         break;
     default:
         ok = incident_restore_row(g, row, out);
@@ -168,15 +168,15 @@ static void on_start(struct global *g, const struct engine_start *start, struct 
     g->context.crashed = !start->clean && !start->fresh;
     memcpy(g->context.boot, start->boot, sizeof(g->context.boot));
     put_node(g, start, out);
-    reminders_start(g);
+    user_notices_start(g);
     streams_start(g);
     members_start(g);
     mirrors_start(g, start, out);
     mirror_kinds_start(g, out);
     incident_start(g, out);
     system_incidents_start(g, out);
-    uncovered_start(g);
-    global_monitors_start(g);
+    oncall_gaps_start(g);
+    job_heartbeats_start(g);
     global_cluster_start(g, start, out);
     record_config(g, "start", out);
     OUT_LOG(out, LOG_INFO, "global", "started", KV("node", g->context.name),
@@ -193,7 +193,7 @@ static void release_retired(struct global *g)
 
 static void on_schedules_changed(struct global *g)
 {
-    uncovered_changed(g);
+    oncall_gaps_rescan(g);
     shift_changes_recheck(g);
 }
 
@@ -203,10 +203,10 @@ static void on_config(struct global *g, struct global_config *config, struct out
 
     g->context.config = config;
     g->context.configs++;
-    on_call_reloaded(g, old, out);
+    reload_notices_send(g, old, out);
     incident_on_config(g, old, out);
     on_schedules_changed(g);
-    global_monitors_config(g);
+    job_heartbeats_config(g);
     global_retire_config(g, old);
     if (g->context.started)
         record_config(g, "reload", out);
@@ -227,19 +227,19 @@ static void on_stored(struct global *g, uint64_t txn, enum store_result result, 
 /* Passes a delivery result to each module that sends requests, until one of them recognizes it. */
 static void on_delivered(struct global *g, const struct engine_delivery *d, struct out *out)
 {
-    if (!global_snitch_delivered(g, d, out) && !pagerduty_delivered(g, d, out))
+    if (!global_snitch_delivered(g, d, out) && !pagerduty_lookup_on_response(g, d, out))
         outboxes_delivered(g, d, out);
 }
 
 static void on_client_gone(struct global *g, uint64_t request_id)
 {
     deferred_gone(g->context.deferred, request_id);
-    ingest_gone(g, request_id);
-    mirrors_on_gone(g, request_id);
-    alerts_list_gone(g, request_id);
+    ingest_on_client_gone(g, request_id);
+    mirrors_on_client_gone(g, request_id);
+    alerts_list_client_gone(g, request_id);
     pending_writes_client_gone(g, request_id);
-    many_gone(g, request_id);
-    overview_members_gone(g, request_id);
+    bulk_actions_client_gone(g, request_id);
+    alerts_view_client_gone(g, request_id);
 }
 
 /* ---- the engine step ---- */
@@ -257,8 +257,8 @@ static void begin_step(struct global *g, struct now now, struct out *out)
     /* This process was stalled, so restart the silence timers instead of blaming the senders. */
     if (g->context.now.mono_ms - g->wake_mono_ms > STALL_MS) {
         sites_watch_all(g);
-        global_monitors_give_time(g);
-        global_peers_give_time(g);
+        job_heartbeats_restart_timers(g);
+        node_status_restart_timers(g);
     }
     sites_tick(g, out);
     duty_tick(g, out);
@@ -279,10 +279,10 @@ static int64_t run_background(struct global *g, struct out *out)
     wake = min_i64(wake, members_tick(g, out));
     wake = min_i64(wake, unreachable_run(g, out));
     /* These checks can open system incidents. */
-    wake = min_i64(wake, global_monitors_run(g, out));
-    wake = min_i64(wake, global_peers_watch(g, out));
+    wake = min_i64(wake, job_heartbeats_run(g, out));
+    wake = min_i64(wake, node_status_check_silent(g, out));
     wake = min_i64(wake, clocks_run(g, out));
-    wake = min_i64(wake, overview_members_run(g, out));
+    wake = min_i64(wake, alerts_view_run(g, out));
     return min_i64(wake, table_limits_run(g, out));
 }
 
@@ -298,10 +298,10 @@ static int64_t run_decisions(struct global *g, struct out *out)
     wake = min_i64(wake, owners_step(g, out));
     wake = min_i64(wake, incidents_purge(g, out));
     wake = min_i64(wake, recovery_step(g, out));
-    wake = min_i64(wake, uncovered_run(g, out));
+    wake = min_i64(wake, oncall_gaps_run(g, out));
     wake = min_i64(wake, shift_changes_run(g));
     opt_outs_step(g, out);
-    return min_i64(wake, global_peers_send(g, out));
+    return min_i64(wake, node_status_publish(g, out));
 }
 
 /* Claims escalation steps, sends pages and answers the requests that wait for them. */
@@ -321,7 +321,7 @@ static int64_t run_incidents(struct global *g, struct out *out)
     wake = min_i64(wake, pending_writes_confirm(g, out));
     wake = min_i64(wake, responders_next_ms(g));
     wake = min_i64(wake, pagerduty_lookups_step(g, out));
-    wake = min_i64(wake, pace_next_ms(g));
+    wake = min_i64(wake, throttle_next_ms(g));
     wake = min_i64(wake, incidents_next_due_ms(g));
     return min_i64(wake, outboxes_next_ms(g));
 }
@@ -339,7 +339,7 @@ static int64_t end_step(struct global *g, struct out *out)
     for (size_t i = 0; i < g->replies.n; i++)
         deferred_reply(g->context.deferred, out, global_txn(g, out), &g->replies.v[i]);
     g->replies.n = 0;
-    many_collect(g, out);
+    bulk_actions_collect(g, out);
     /* Wake up in time for the timers that begin_step runs. */
     return min_i64(wake, streams_next_ms(g));
 }
@@ -366,7 +366,7 @@ static int64_t step(struct engine *e, const struct engine_input *in, struct out 
         if (in->request.listener == LISTENER_FEDERATION)
             federation_request(g, &in->request, out);
         else
-            global_polled_request(g, &in->request, out);
+            global_web_request(g, &in->request, out);
         break;
     case ENGINE_MORE:
         alerts_list_more(g, in->request_id, out);
@@ -391,7 +391,7 @@ static int64_t step(struct engine *e, const struct engine_input *in, struct out 
         break;
     case ENGINE_STOP:
         g->context.stopping = true;
-        overview_members_stop(g, out);
+        alerts_view_stop(g, out);
         g->stop_mono_ms = g->context.now.mono_ms;
         break;
     case ENGINE_CLUSTER:
@@ -413,22 +413,22 @@ static int64_t step(struct engine *e, const struct engine_input *in, struct out 
 /* ---- construction and destruction ---- */
 
 static const struct global_events events = {
-    .on_table_full = incident_on_full,
+    .on_table_full = incident_on_table_full,
     .on_member = incident_on_member,
     .on_past_end = incident_on_past_end,
     .on_heir = incident_on_heir,
     .drop_member = incident_drop_member,
     .resolved_elsewhere = incident_resolved_elsewhere,
     .on_site = incident_on_site,
-    .on_site_heard = unreachable_on_heard,
+    .on_site_heard = unreachable_on_contact,
     .on_duty_change = incident_on_duty_change,
     .on_clock = incident_on_clock,
     .on_node_gone = incident_on_node_gone,
     .on_silent_node = incident_on_silent_node,
     .on_ack_asked = incident_on_ack_asked,
     .on_ack_holds = incident_on_ack_confirmed,
-    .write_job_heartbeats = global_monitors_tell,
-    .on_job_heartbeats = global_monitors_take,
+    .write_job_heartbeats = job_heartbeats_write,
+    .on_job_heartbeats = job_heartbeats_merge,
     .on_overrides_changed = on_schedules_changed,
     .on_silences_changed = incident_on_silences_changed,
     .on_opt_out = incident_on_opt_out,
@@ -443,7 +443,7 @@ static void new_modules(struct global *g, const struct global_options *options)
     g->table_limits = table_limits_new();
     g->outboxes = outboxes_new(g, global_message_kinds, seed);
     g->pending_writes = pending_writes_new();
-    g->refusals = refusals_new();
+    g->rejections = rejections_new();
     g->streams = streams_new();
     g->members = members_new();
     g->clocks = clocks_new();
@@ -453,7 +453,7 @@ static void new_modules(struct global *g, const struct global_options *options)
     g->incidents = incidents_new();
     g->throttle = throttle_new();
     g->recovery_buffer = recovery_buffer_new();
-    g->followups = paged_state_new();
+    g->followups = global_followups_new();
     g->escalate_state = escalate_state_new();
     g->responders = responders_new();
     g->shift_changes = shift_changes_new();
@@ -465,15 +465,15 @@ static void new_modules(struct global *g, const struct global_options *options)
     g->recovery = recovery_new();
     g->owners = owners_new();
     g->standby_timeline = standby_timeline_new();
-    g->job_heartbeats = global_monitors_new();
+    g->job_heartbeats = job_heartbeats_new();
     g->snitch = global_snitch_new();
-    g->uncovered = uncovered_new();
+    g->oncall_gaps = oncall_gaps_new();
     g->ingest = ingest_new();
     g->federation_counts = federation_counts_new();
     g->pagerduty_lookups = pagerduty_lookups_new();
     g->pagerduty_acks = pagerduty_acks_new();
-    g->phone_answers = phone_answers_new();
-    g->manies = manies_new();
+    g->twilio_acks = twilio_acks_new();
+    g->bulk_actions = bulk_actions_new();
     g->alerts_api = alerts_api_new();
     g->alerts_view = alerts_view_new();
 }
@@ -487,15 +487,15 @@ static void free_modules(struct global *g)
         standby_reports_clear(s);
     alerts_view_free(g);
     alerts_api_free(g);
-    manies_free(g);
-    phone_answers_free(g);
+    bulk_actions_free(g);
+    twilio_acks_free(g);
     pagerduty_acks_free(g);
     pagerduty_lookups_free(g);
     federation_counts_free(g);
     ingest_free(g);
-    uncovered_free(g);
+    oncall_gaps_free(g);
     global_snitch_free(g);
-    global_monitors_free(g);
+    job_heartbeats_free(g);
     standby_timeline_free(g);
     owners_free(g);
     recovery_free(g);
@@ -507,7 +507,7 @@ static void free_modules(struct global *g)
     shift_changes_free(g);
     responders_free(g);
     escalate_state_free(g);
-    paged_state_free(g);
+    global_followups_free(g);
     recovery_buffer_free(g);
     throttle_free(g);
     incidents_free(g);
@@ -517,7 +517,7 @@ static void free_modules(struct global *g)
     clocks_free(g);
     members_free(g);
     streams_free(g);
-    refusals_free(g);
+    rejections_free(g);
     pending_writes_free(g);
     outboxes_free(g);
     table_limits_free(g);

@@ -13,7 +13,7 @@
 
 static int64_t drain_deadline(const struct global *g)
 {
-    return g->stop_mono_ms + HAND_OVER_MS;
+    return g->stop_mono_ms + SHUTDOWN_DRAIN_MS;
 }
 
 /* Returns whether this node has changes that are not yet available to the other nodes. */
@@ -21,7 +21,7 @@ static bool has_unsent_changes(const struct global *g)
 {
     const struct mirror *last = mirror_own_last(g);
 
-    return incidents_have_dirty(g) || pace_next_ms(g) != TIME_NEVER ||
+    return incidents_have_dirty(g) || throttle_next_ms(g) != TIME_NEVER ||
            (last != NULL && last->pending);
 }
 
@@ -40,14 +40,14 @@ static bool has_edge_without_poll(const struct global *g)
  * deadline. */
 static bool must_wait(struct global *g)
 {
-    if (pages_in_flight(g) && !g->context.answers_over) {
+    if (pages_in_flight(g) && !g->context.drain_expired) {
         /* Once this is set, paging/pages.c marks the pages in flight as possibly delivered, later
          * in this engine step. */
-        g->context.answers_over = g->context.now.mono_ms >= drain_deadline(g);
+        g->context.drain_expired = g->context.now.mono_ms >= drain_deadline(g);
         return true;
     }
     if (g->send_until_mono_ms == 0)
-        g->send_until_mono_ms = g->context.now.mono_ms + HAND_OVER_SEND_MS;
+        g->send_until_mono_ms = g->context.now.mono_ms + SHUTDOWN_FLUSH_MS;
     return (has_unsent_changes(g) || has_edge_without_poll(g)) &&
            g->context.now.mono_ms < g->send_until_mono_ms;
 }
@@ -56,7 +56,7 @@ int64_t shutdown_run(struct global *g, struct out *out)
 {
     if (must_wait(g)) {
         out_keep_http(out);
-        return g->send_until_mono_ms == 0 && !g->context.answers_over
+        return g->send_until_mono_ms == 0 && !g->context.drain_expired
                    ? drain_deadline(g)
                    : g->context.now.mono_ms + RECHECK_MS;
     }

@@ -510,7 +510,7 @@ static void part_wide(void *arg)
 
     for (p->alerts.edge = 0; p->alerts.edge < p->node->sites; p->alerts.edge++)
         send_alerts(p->node, &p->alerts);
-    advance_time(p->node, PACE_TELL_MAX_MS);
+    advance_time(p->node, THROTTLE_PUBLISH_MAX_MS);
 }
 
 static void run_wide(size_t size, size_t sites)

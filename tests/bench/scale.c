@@ -208,8 +208,8 @@ static void storm(struct net *net, struct load *l)
 
         printf(
             "%-8s %zu alerts, %zu mirrors; refused for want of room: %lu batches, %lu journals\n",
-            name, member_count(g), mirror_count(g), refusal_count(g, REFUSED_TOO_MANY_MEMBERS),
-            refusal_count(g, REFUSED_TOO_MANY_MIRRORS));
+            name, member_count(g), mirror_count(g), rejection_count(g, REJECTED_TOO_MANY_MEMBERS),
+            rejection_count(g, REJECTED_TOO_MANY_MIRRORS));
         report_node(name, &net->nodes[i], (double)s);
     }
     report_node("an edge", &net->nodes[net->globals_n], (double)s);

@@ -11,7 +11,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     assert(phone_number(text, a).n <= text.n);
     (void)phone_number_error(text, a);
-    if (phone_text_is_ack(text, a, &id))
+    if (sms_reply_is_ack(text, a, &id))
         assert(id.n <= text.n);
     arena_free(a);
     return 0;

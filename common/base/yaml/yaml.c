@@ -62,7 +62,7 @@ enum mode {
 struct loader {
     struct arena *arena;
     struct arena *scratch; /* Holds map entries and anchors until parsing ends. */
-    struct error_list *mistakes;
+    struct error_list *errors;
     enum mode mode;
     size_t depth_max, nodes_max;
     struct frame stack[YAML_DEPTH_MAX];
@@ -74,7 +74,7 @@ struct loader {
 
 static int error_count(const struct loader *l)
 {
-    return (int)(l->mistakes->n + l->mistakes->left_out);
+    return (int)(l->errors->n + l->errors->left_out);
 }
 
 /* Allocates a node. Records an error and returns NULL if the node limit is reached. */
@@ -83,7 +83,7 @@ static struct yaml_node *node_new(struct loader *l, enum yaml_kind kind, int lin
     struct yaml_node *node;
 
     if (l->nodes >= l->nodes_max) {
-        error_list_add(l->mistakes, line, "more than %zu values, aliases counted in full",
+        error_list_add(l->errors, line, "more than %zu values, aliases counted in full",
                        l->nodes_max);
         return NULL;
     }
@@ -170,14 +170,14 @@ static struct yaml_node *alias_resolve(struct loader *l, struct str name, int li
     struct yaml_node *node;
 
     if (anchor == NULL || anchor->open) {
-        error_list_add(l->mistakes, line,
+        error_list_add(l->errors, line,
                        anchor == NULL ? "unknown anchor \"" STR_FMT "\""
                                       : "anchor \"" STR_FMT "\" contains itself",
                        STR_ARG(str_sub(name, 0, 128)));
         return node_new(l, YAML_NULL, line);
     }
     if (l->depth + height(anchor->node) > l->depth_max) {
-        error_list_add(l->mistakes, line, "nested deeper than %zu by aliases", l->depth_max);
+        error_list_add(l->errors, line, "nested deeper than %zu by aliases", l->depth_max);
         return NULL;
     }
     node = node_copy(l, anchor->node);
@@ -222,7 +222,7 @@ static void pair_set(struct loader *l, struct frame *f, struct pair pair)
         pair_replace(l, f, entry->index, pair);
         entry->merged = false;
     } else {
-        error_list_add(l->mistakes, pair.line, "key \"" STR_FMT "\" already set in map, on line %d",
+        error_list_add(l->errors, pair.line, "key \"" STR_FMT "\" already set in map, on line %d",
                        STR_ARG(str_sub(pair.key, 0, 128)), f->pairs.v[entry->index].line);
     }
 }
@@ -253,8 +253,7 @@ static void merge(struct loader *l, struct frame *f, const struct yaml_node *sou
     for (size_t i = 0; source->kind == YAML_LIST && i < source->n; i++)
         good = good && source->items[i]->kind == YAML_MAP;
     if (!good)
-        error_list_add(l->mistakes, line,
-                       "map merge requires a map or a list of maps as the value");
+        error_list_add(l->errors, line, "map merge requires a map or a list of maps as the value");
     else if (source->kind == YAML_MAP)
         merge_map(l, f, source);
     else
@@ -281,7 +280,7 @@ static void attach_node(struct loader *l, struct yaml_node *node)
     }
     if (f->key == NULL) {
         if (node->kind == YAML_LIST || node->kind == YAML_MAP)
-            error_list_add(l->mistakes, node->line, "a key must be a scalar");
+            error_list_add(l->errors, node->line, "a key must be a scalar");
         f->key = node;
         return;
     }
@@ -312,9 +311,9 @@ static bool is_null(struct str text)
 static void decode_binary(struct loader *l, struct yaml_node *node)
 {
     if (!yaml_decode_binary(node->text, l->arena, &node->text))
-        error_list_add(l->mistakes, node->line, "!!binary value contains invalid base64 data");
+        error_list_add(l->errors, node->line, "!!binary value contains invalid base64 data");
     else if (l->mode != MODE_LOOSE && !utf8_valid(node->text))
-        error_list_add(l->mistakes, node->line, "a !!binary value must be UTF-8 text");
+        error_list_add(l->errors, node->line, "a !!binary value must be UTF-8 text");
     node->kind = YAML_SCALAR;
     node->quoted = true;
     node->tag = NULL;
@@ -327,10 +326,10 @@ static void check_loose_scalar(struct loader *l, struct yaml_node *node, bool pl
     struct yaml_value resolved;
 
     if (!yaml_resolve(node, &resolved))
-        error_list_add(l->mistakes, node->line, "a value contradicts its tag %s", node->tag);
+        error_list_add(l->errors, node->line, "a value contradicts its tag %s", node->tag);
     if (plain && l->depth > 0 && l->stack[l->depth - 1].flow &&
         str_find_char(node->text, '?') < node->text.n)
-        error_list_add(l->mistakes, node->line, "a \"?\" in a flow collection starts a key");
+        error_list_add(l->errors, node->line, "a \"?\" in a flow collection starts a key");
 }
 
 static bool on_scalar(struct loader *l, const yaml_event_t *e, int line)
@@ -361,7 +360,7 @@ static bool on_start(struct loader *l, enum yaml_kind kind, const yaml_char_t *a
     struct yaml_node *node;
 
     if (l->depth == l->depth_max) {
-        error_list_add(l->mistakes, line, "nested deeper than %zu", l->depth_max);
+        error_list_add(l->errors, line, "nested deeper than %zu", l->depth_max);
         return false;
     }
     node = node_new(l, kind, line);
@@ -548,10 +547,10 @@ static void add_syntax_error(struct loader *l, const yaml_parser_t *p, struct st
     else
         (void)snprintf(hint_prefix, sizeof(hint_prefix), ": there is, in line %d, ", at);
     if (p->context != NULL)
-        error_list_add(l->mistakes, line, "%s %s (line %d)%s%s", problem, p->context,
+        error_list_add(l->errors, line, "%s %s (line %d)%s%s", problem, p->context,
                        (int)p->context_mark.line + 1, hint_prefix, hint);
     else
-        error_list_add(l->mistakes, line, "%s%s%s", problem, hint_prefix, hint);
+        error_list_add(l->errors, line, "%s%s%s", problem, hint_prefix, hint);
 }
 
 /* Input is passed to libyaml in chunks of the size that Go's library reads. Invalid bytes after the
@@ -652,7 +651,7 @@ static int parse(struct str text, enum mode mode, size_t depth_max, struct arena
     l = xcalloc(1, sizeof(*l));
     l->arena = a;
     l->scratch = arena_new(0);
-    l->mistakes = m;
+    l->errors = m;
     l->mode = mode;
     l->depth_max = depth_max;
     l->nodes_max = mode == MODE_LOOSE ? YAML_LOOSE_NODES_MAX : YAML_NODES_MAX;

@@ -300,9 +300,9 @@ void discovery_event(struct discovery *p, struct now now, const struct gossip_ev
 
 /* ---- settling and timers ---- */
 
-void discovery_expect(struct discovery *p, size_t ours)
+void discovery_expect(struct discovery *p, size_t tocsin_peers)
 {
-    p->expected = ours;
+    p->expected = tocsin_peers;
 }
 
 /* Returns whether the initial state sync is done, meaning that a peer has sent the silences and

@@ -48,7 +48,7 @@ void discovery_event(struct discovery *p, struct now now, const struct gossip_ev
 /* Sets the number of tocsin nodes, including this one, that must be present for the cluster to
  * settle. 0 means any number. This does not apply when settling again after a process pause, so
  * that a missing node cannot block the surviving ones. */
-void discovery_expect(struct discovery *p, size_t ours);
+void discovery_expect(struct discovery *p, size_t tocsin_peers);
 
 /* Returns whether the cluster has settled. That happens when the peer count is the same in four
  * consecutive checks with all expected nodes present, or when the settle timeout expires. The

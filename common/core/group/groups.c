@@ -221,7 +221,7 @@ static struct group *group_for(struct groups *g, const struct route *r, const st
     if (group != NULL)
         return group;
     if (g->n >= g->max) {
-        g->refused++;
+        g->rejected++;
         return NULL;
     }
     buf_reserve(&key, 256);
@@ -305,7 +305,7 @@ int groups_drain(struct groups *g, const struct route *r, struct str key, struct
 
     if (group == NULL) {
         if (g->n >= g->max) {
-            g->refused++;
+            g->rejected++;
             return -ENOSPC;
         }
         group = group_new(g, r, labels, key, &id);
@@ -536,7 +536,7 @@ size_t groups_count(const struct groups *g)
 
 uint64_t groups_rejected(const struct groups *g)
 {
-    return g->refused;
+    return g->rejected;
 }
 
 uint64_t groups_digest(const struct groups *g)

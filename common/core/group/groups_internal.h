@@ -76,7 +76,7 @@ struct groups {
     struct heap timers;
     size_t n, max;
     size_t draining_n;
-    uint64_t refused;
+    uint64_t rejected;
     size_t states[COUNTED_STATES]; /* counts of firing alerts, indexed by alert.counted */
     const struct route *root;      /* the routing tree that `places` describes */
     struct place *places;          /* sorted by stable route ID */

@@ -15,7 +15,7 @@ struct template_set {
     struct {
         struct template_warning *v;
         size_t n, cap;
-    } doubts;
+    } warnings;
 };
 
 struct template

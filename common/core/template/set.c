@@ -39,14 +39,14 @@ void template_set_free(struct template_set *s)
     if (s == NULL)
         return;
     VEC_CLEAR(&s->trees);
-    VEC_CLEAR(&s->doubts);
+    VEC_CLEAR(&s->warnings);
     arena_free(s->arena);
     free(s);
 }
 
 void template_set_add_warning(struct template_set *s, const struct template_warning *d)
 {
-    struct template_warning *copy = VEC_PUSH(&s->doubts);
+    struct template_warning *copy = VEC_PUSH(&s->warnings);
 
     *copy = *d;
     copy->text = arena_str(s->arena, d->text);
@@ -54,8 +54,8 @@ void template_set_add_warning(struct template_set *s, const struct template_warn
 
 const struct template_warning *template_set_warnings(const struct template_set *s, size_t *ret_n)
 {
-    *ret_n = s->doubts.n;
-    return s->doubts.v;
+    *ret_n = s->warnings.n;
+    return s->warnings.v;
 }
 
 static int text_parse(struct tree **ret, struct str name, struct str text, struct arena *a,

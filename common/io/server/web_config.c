@@ -517,7 +517,7 @@ static int web_config_start(struct web_config *w, struct error_list *m, struct e
 }
 
 int web_config_new(struct loop *loop, const char *path, struct web_config **ret,
-                   struct error_list *mistakes, struct err *err)
+                   struct error_list *errors, struct err *err)
 {
     struct web_config *w = xcalloc(1, sizeof(*w));
     const char *slash = path != NULL ? strrchr(path, '/') : NULL;
@@ -536,7 +536,7 @@ int web_config_new(struct loop *loop, const char *path, struct web_config **ret,
     TAILQ_INIT(&w->logins);
     loop_timer_init(&w->poll, loop, on_poll, w);
     entropy_fill(w->secret, sizeof(w->secret));
-    r = web_config_start(w, mistakes, err);
+    r = web_config_start(w, errors, err);
     if (r < 0) {
         web_config_free(w);
         return r;
@@ -610,11 +610,11 @@ bool web_config_has_file(const struct web_config *w)
     return w->path != NULL;
 }
 
-int web_config_check(struct str text, bool *ret_authenticates, struct error_list *mistakes)
+int web_config_check(struct str text, bool *ret_authenticates, struct error_list *errors)
 {
     struct arena *a = arena_new(0);
     struct web_file file;
-    int r = web_file_parse(text, STR_EMPTY, a, &file, mistakes);
+    int r = web_file_parse(text, STR_EMPTY, a, &file, errors);
 
     if (r == 0)
         *ret_authenticates = protection_of(&file, file.tls.client_auth) != PROTECTION_NONE;

@@ -31,7 +31,7 @@ struct web_config;
 /* Loads the file. If path is NULL or empty, there is no TLS and no authentication. Fails if the
  * file is invalid, in which case `mistakes` lists all errors and err holds the first one. */
 MUST_CHECK int web_config_new(struct loop *loop, const char *path, struct web_config **ret,
-                              struct error_list *mistakes, struct err *err);
+                              struct error_list *errors, struct err *err);
 void web_config_free(struct web_config *w); /* Call this after freeing the http_server. */
 
 /* The results of these two functions are borrowed and valid until the web_config is freed. */
@@ -78,4 +78,4 @@ bool web_config_has_file(const struct web_config *w);
 /* Validates the content of a file without loading its certificates, for `check-config`.
  * *ret_authenticates has the same meaning as the result of web_config_authenticates. */
 MUST_CHECK int web_config_check(struct str text, bool *ret_authenticates,
-                                struct error_list *mistakes);
+                                struct error_list *errors);

@@ -28,51 +28,52 @@ static void copy_str(char *to, size_t size, struct str from)
  * body is invalid, or if the comment is shorter than `min` bytes or too long. The error message
  * matches the one that an edge on standby returns. */
 static bool read_comment(const struct global *g, const struct engine_request *r, size_t min,
-                         struct deed *ret, struct out *out)
+                         struct incident_action *ret, struct out *out)
 {
     struct json_object *o = NULL;
     struct str comment = STR_EMPTY;
     bool ok = r->body.n == 0 || (json_parse_object(r->body, &o, NULL) == 0 &&
                                  json_get_str(o, "comment", &comment, NULL) == 0);
 
-    ok = ok && comment.n >= min && comment.n <= DEED_TEXT_MAX;
+    ok = ok && comment.n >= min && comment.n <= ACTION_TEXT_MAX;
     if (ok)
         copy_str(ret->text, sizeof(ret->text), link_comment(g, comment, out));
     else
         out_reply_error(out, r->id, 400, "the body is no object with a comment of %zu to %d bytes",
-                        min, DEED_TEXT_MAX);
+                        min, ACTION_TEXT_MAX);
     json_object_put(o);
     return ok;
 }
 
-static struct deed init_action(const struct engine_request *r, enum deed_kind kind)
+static struct incident_action init_action(const struct engine_request *r,
+                                          enum incident_action_kind kind)
 {
-    struct deed d = {.at_wall_ms = 0};
+    struct incident_action d = {.at_wall_ms = 0};
 
-    copy_str(d.what, sizeof(d.what), str_from(deed_word(kind)));
+    copy_str(d.what, sizeof(d.what), str_from(action_kind_name(kind)));
     copy_str(d.by, sizeof(d.by), r->who.user);
     return d;
 }
 
 static bool apply_and_respond(struct global *g, const struct engine_request *r, struct incident *i,
-                              struct deed *d, struct out *out)
+                              struct incident_action *d, struct out *out)
 {
-    bool is_new = deed_do(g, i, d, out);
+    bool is_new = action_record(g, i, d, out);
 
-    deed_answer_later(g, r->id, i, d);
+    action_answer_later(g, r->id, i, d);
     return is_new;
 }
 
 void action_post_note(struct global *g, const struct engine_request *r, struct incident *i,
                       struct out *out)
 {
-    struct deed d = init_action(r, DEED_NOTE);
+    struct incident_action d = init_action(r, ACTION_NOTE);
 
     if (read_comment(g, r, 1, &d, out) && pending_write_may_begin(g, r, out))
         (void)apply_and_respond(g, r, i, &d, out);
 }
 
-static void record_position(const struct incident *i, struct deed *d)
+static void record_position(const struct incident *i, struct incident_action *d)
 {
     d->at.lap = i->at.lap;
     d->at.phase = i->at.phase;
@@ -85,7 +86,7 @@ static void record_position(const struct incident *i, struct deed *d)
 void action_post_escalate(struct global *g, const struct engine_request *r, struct incident *i,
                           struct out *out)
 {
-    struct deed d = init_action(r, DEED_ESCALATED);
+    struct incident_action d = init_action(r, ACTION_ESCALATED);
     bool is_exhausted = !escalate_after(g, i).exists;
 
     record_position(i, &d);
@@ -110,8 +111,8 @@ void action_post_escalate(struct global *g, const struct engine_request *r, stru
 
 /* Parses the action's target, which must be exactly one configured user, schedule or team. Responds
  * with 400 and returns false otherwise. */
-static bool read_target(const struct global *g, const struct engine_request *r, struct deed *ret,
-                        struct out *out)
+static bool read_target(const struct global *g, const struct engine_request *r,
+                        struct incident_action *ret, struct out *out)
 {
     struct json_object *o = NULL;
     struct str names[3] = {STR_EMPTY, STR_EMPTY, STR_EMPTY};
@@ -125,7 +126,7 @@ static bool read_target(const struct global *g, const struct engine_request *r, 
         if (names[n].n == 0)
             continue;
         given++;
-        copy_str(ret->whom, sizeof(ret->whom), str_from(kinds[n]));
+        copy_str(ret->target_kind, sizeof(ret->target_kind), str_from(kinds[n]));
         copy_str(ret->name, sizeof(ret->name), names[n]);
         ok = names[n].n < sizeof(ret->name);
     }
@@ -134,16 +135,16 @@ static bool read_target(const struct global *g, const struct engine_request *r, 
         out_reply_error(out, r->id, 400, "the body names a user, a schedule or a team");
         return false;
     }
-    if (targets_exist(node_config(g), ret->whom, str_from(ret->name)))
+    if (targets_exist(node_config(g), ret->target_kind, str_from(ret->name)))
         return true;
-    out_reply_error(out, r->id, 400, "no %s %s in global.yml", ret->whom, ret->name);
+    out_reply_error(out, r->id, 400, "no %s %s in global.yml", ret->target_kind, ret->name);
     return false;
 }
 
 void action_post_responder(struct global *g, const struct engine_request *r, struct incident *i,
                            struct out *out)
 {
-    struct deed d = init_action(r, DEED_RESPONDER);
+    struct incident_action d = init_action(r, ACTION_RESPONDER);
 
     if (!read_comment(g, r, 0, &d, out) || !read_target(g, r, &d, out))
         return;
@@ -153,8 +154,8 @@ void action_post_responder(struct global *g, const struct engine_request *r, str
     else if (incident_suppressed(g, i))
         out_reply_error(out, r->id, 409,
                         "its alerts are silenced, inhibited or muted: nobody is paged");
-    else if (!targets_call(g, i, d.whom, str_from(d.name), NULL, false))
-        out_reply_error(out, r->id, 409, "%s %s has nobody on call", d.whom, d.name);
+    else if (!targets_bind_request(g, i, d.target_kind, str_from(d.name), NULL, false))
+        out_reply_error(out, r->id, 409, "%s %s has nobody on call", d.target_kind, d.name);
     else if (pending_write_may_begin(g, r, out))
         (void)apply_and_respond(g, r, i, &d, out);
 }
@@ -163,9 +164,9 @@ void action_post_responder(struct global *g, const struct engine_request *r, str
  * user must be authorized for the current team or for the new team, or must be assigning the
  * incident to themselves. */
 static bool may_reassign(const struct global *g, const struct engine_request *r,
-                         const struct incident *i, const struct deed *d, struct out *out)
+                         const struct incident *i, const struct incident_action *d, struct out *out)
 {
-    const struct team *to = strcmp(d->whom, "team") == 0
+    const struct team *to = strcmp(d->target_kind, "team") == 0
                                 ? global_config_find_team(node_config(g), str_from(d->name))
                                 : NULL;
 
@@ -179,34 +180,34 @@ static bool may_reassign(const struct global *g, const struct engine_request *r,
 }
 
 static void reassign(struct global *g, const struct engine_request *r, struct incident *i,
-                     struct deed *d, struct out *out)
+                     struct incident_action *d, struct out *out)
 {
-    bool to_team = strcmp(d->whom, "team") == 0;
+    bool to_team = strcmp(d->target_kind, "team") == 0;
 
     if (!apply_and_respond(g, r, i, d, out))
         return;
     if (incident_has_ack(i))
         incident_revoke_acks(g, i, r->who.user, "somebody else has it now", out);
     if (to_team)
-        owner_give_team(g, i, str_from(d->name), out);
+        owner_reassign_to_team(g, i, str_from(d->name), out);
     else
-        owner_give_user(g, i, str_from(d->name), out);
+        owner_reassign_to_user(g, i, str_from(d->name), out);
 }
 
 void action_post_reassign(struct global *g, const struct engine_request *r, struct incident *i,
                           struct out *out)
 {
-    struct deed d = init_action(r, DEED_REASSIGNED);
+    struct incident_action d = init_action(r, ACTION_REASSIGNED);
 
     record_position(i, &d);
     if (!read_comment(g, r, 0, &d, out) || !read_target(g, r, &d, out))
         return;
-    if (strcmp(d.whom, "schedule") == 0)
+    if (strcmp(d.target_kind, "schedule") == 0)
         out_reply_error(out, r->id, 400, "an incident is a team's or a user's, not a schedule's");
     else if (i->resolved)
         out_reply_error(out, r->id, 409, "the incident is resolved");
     else if (may_reassign(g, r, i, &d, out) && pending_write_may_begin(g, r, out)) {
-        if (strcmp(d.whom, "user") == 0) {
+        if (strcmp(d.target_kind, "user") == 0) {
             responder_prepare(g, i, &d);
             /* Reassignment revokes the existing acknowledgements, so there are none to exclude when
              * checking whether the new assignee has responded. */

@@ -50,7 +50,7 @@ static void listing_free(struct global *g, struct listing *l)
     free(l);
 }
 
-void alerts_list_gone(struct global *g, uint64_t request_id)
+void alerts_list_client_gone(struct global *g, uint64_t request_id)
 {
     struct listing *l = listing_find(g, request_id);
 

@@ -18,4 +18,4 @@ void alerts_api_free(struct global *g);
 void alerts_list(struct global *g, const struct engine_request *r, struct out *out);
 
 void alerts_list_more(struct global *g, uint64_t request_id, struct out *out);
-void alerts_list_gone(struct global *g, uint64_t request_id);
+void alerts_list_client_gone(struct global *g, uint64_t request_id);

@@ -195,13 +195,13 @@ static bool serve_alert_list(struct global *g, const struct engine_request *r, s
     return true;
 }
 
-void overview_members_gone(struct global *g, uint64_t request_id)
+void alerts_view_client_gone(struct global *g, uint64_t request_id)
 {
     if (node_alerts_view(g)->overviews != NULL)
         overviews_gone(node_alerts_view(g)->overviews, request_id);
 }
 
-void overview_members_stop(struct global *g, struct out *out)
+void alerts_view_stop(struct global *g, struct out *out)
 {
     if (node_alerts_view(g)->overviews != NULL)
         overviews_stop(node_alerts_view(g)->overviews, out);
@@ -218,7 +218,7 @@ void alerts_view_free(struct global *g)
     free(node_alerts_view(g));
 }
 
-int64_t overview_members_run(struct global *g, struct out *out)
+int64_t alerts_view_run(struct global *g, struct out *out)
 {
     return node_alerts_view(g)->overviews != NULL
                ? overviews_run(node_alerts_view(g)->overviews, str_from(node_context(g)->boot),
@@ -241,7 +241,7 @@ static bool is_polled(const struct engine_request *r)
     return false;
 }
 
-void global_polled_request(struct global *g, const struct engine_request *r, struct out *out)
+void global_web_request(struct global *g, const struct engine_request *r, struct out *out)
 {
     struct str tag;
 

@@ -13,7 +13,7 @@
 #include "global/core/sites/members.h"
 #include "global/core/sites/request_codec.h"
 
-struct manies {
+struct bulk_actions {
     TAILQ_HEAD(, bulk_request) list;
     size_t n;
     uint64_t next_id;
@@ -68,42 +68,42 @@ static void bulk_request_free(struct global *g, struct bulk_request *m)
     for (size_t n = 0; n < m->n; n++)
         free(m->v[n].response);
     free(m->v);
-    TAILQ_REMOVE(&node_manies(g)->list, m, link);
-    node_manies(g)->n--;
+    TAILQ_REMOVE(&node_bulk_actions(g)->list, m, link);
+    node_bulk_actions(g)->n--;
     free(m);
 }
 
-struct manies *manies_new(void)
+struct bulk_actions *bulk_actions_new(void)
 {
-    struct manies *t = xcalloc(1, sizeof(*t));
+    struct bulk_actions *t = xcalloc(1, sizeof(*t));
 
     TAILQ_INIT(&t->list);
     t->next_id = BULK_FIRST_REQUEST_ID;
     return t;
 }
 
-void manies_free(struct global *g)
+void bulk_actions_free(struct global *g)
 {
     struct bulk_request *m;
 
-    while ((m = TAILQ_FIRST(&node_manies(g)->list)) != NULL)
+    while ((m = TAILQ_FIRST(&node_bulk_actions(g)->list)) != NULL)
         bulk_request_free(g, m);
-    free(node_manies(g));
+    free(node_bulk_actions(g));
 }
 
-void many_gone(struct global *g, uint64_t request_id)
+void bulk_actions_client_gone(struct global *g, uint64_t request_id)
 {
     struct bulk_request *m;
 
-    TAILQ_FOREACH (m, &node_manies(g)->list, link) {
+    TAILQ_FOREACH (m, &node_bulk_actions(g)->list, link) {
         if (m->request_id == request_id)
             m->request_id = 0; /* Actions that have already started still complete. */
     }
 }
 
-size_t many_count(const struct global *g)
+size_t bulk_actions_count(const struct global *g)
 {
-    return node_manies(g)->n;
+    return node_bulk_actions(g)->n;
 }
 
 /* ---- Selecting incidents ---- */
@@ -197,13 +197,13 @@ static void send_internal_requests(struct global *g, const struct engine_request
     struct engine_request internal = *r;
 
     *m = (struct bulk_request){.request_id = r->id,
-                               .first_id = node_manies(g)->next_id,
+                               .first_id = node_bulk_actions(g)->next_id,
                                .v = xcalloc(n + 1, sizeof(*m->v)),
                                .n = n,
                                .waiting = n};
-    node_manies(g)->next_id += n;
-    node_manies(g)->n++;
-    TAILQ_INSERT_TAIL(&node_manies(g)->list, m, link);
+    node_bulk_actions(g)->next_id += n;
+    node_bulk_actions(g)->n++;
+    TAILQ_INSERT_TAIL(&node_bulk_actions(g)->list, m, link);
     if (params->with != NULL)
         internal.body = arena_str(out_arena(out), str_from(json_object_to_json_string_ext(
                                                       params->with, JSON_C_TO_STRING_PLAIN)));
@@ -243,7 +243,7 @@ static void run_bulk_action(struct global *g, const struct engine_request *r,
         out_reply_error(out, r->id, 409, "%zu incidents match, more than %lu", n, w->most);
     else if (w->dry_run || n == 0)
         reply_incident_list(g, v, n, r->id, out);
-    else if (node_manies(g)->n >= BULK_REQUESTS_MAX)
+    else if (node_bulk_actions(g)->n >= BULK_REQUESTS_MAX)
         out_reply_error(out, r->id, 503, "%d such requests are under way", BULK_REQUESTS_MAX);
     else
         send_internal_requests(g, r, w, v, n, out);
@@ -326,7 +326,7 @@ static void record_reply(struct global *g, const struct engine_reply *reply)
 {
     struct bulk_request *m;
 
-    TAILQ_FOREACH (m, &node_manies(g)->list, link) {
+    TAILQ_FOREACH (m, &node_bulk_actions(g)->list, link) {
         uint64_t at = reply->request_id - m->first_id;
 
         if (reply->request_id < m->first_id || at >= m->n || m->v[at].status != 0)
@@ -363,18 +363,18 @@ static void reply_combined(const struct bulk_request *m, struct out *out)
     out_reply_json(out, m->request_id, status, wire_close(&w, &b, out));
 }
 
-void many_collect(struct global *g, struct out *out)
+void bulk_actions_collect(struct global *g, struct out *out)
 {
     const struct engine_reply *v;
     struct bulk_request *m, *next;
     size_t n;
 
-    if (node_manies(g)->n == 0)
+    if (node_bulk_actions(g)->n == 0)
         return;
     n = out_take_replies(out, BULK_FIRST_REQUEST_ID, &v);
     for (size_t k = 0; k < n; k++)
         record_reply(g, &v[k]);
-    TAILQ_FOREACH_SAFE (m, &node_manies(g)->list, link, next) {
+    TAILQ_FOREACH_SAFE (m, &node_bulk_actions(g)->list, link, next) {
         if (m->waiting > 0)
             continue;
         if (m->request_id != 0)

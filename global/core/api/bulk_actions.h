@@ -18,16 +18,16 @@
 #define BULK_FIRST_REQUEST_ID ((uint64_t)1 << 63)
 
 struct global;
-struct manies;
+struct bulk_actions;
 
-struct manies *manies_new(void);
-void manies_free(struct global *g);
+struct bulk_actions *bulk_actions_new(void);
+void bulk_actions_free(struct global *g);
 
 void bulk_actions_post(struct global *g, const struct engine_request *r, struct out *out);
 /* Removes the responses to internal requests from `out`, and responds to the bulk requests that are
  * complete. Call it after all other code that responds in this engine step, because internal
  * responses have no client to be sent to. */
-void many_collect(struct global *g, struct out *out);
-void many_gone(struct global *g, uint64_t request_id);
+void bulk_actions_collect(struct global *g, struct out *out);
+void bulk_actions_client_gone(struct global *g, uint64_t request_id);
 /* Returns the number of bulk requests that are in progress. */
-size_t many_count(const struct global *g);
+size_t bulk_actions_count(const struct global *g);

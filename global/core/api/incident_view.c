@@ -105,7 +105,7 @@ void incident_view_fields(struct json_writer *w, const struct global *g, const s
              KV("team", i->team_name), KV("generation", i->generation),
              KV("dedup_key", i->dedup_key));
     add_names(w, "affected_sites", i->sites.v, i->sites.n);
-    incident_write_names(w, i);
+    incident_write_aliases(w, i);
     JSON_PUT(w, KV("stale_members", stale), KV_TIME("opened_at", i->opened_wall_ms));
     if (i->resolved)
         json_put_time(w, "resolved_at", i->resolved_wall_ms);
@@ -113,7 +113,7 @@ void incident_view_fields(struct json_writer *w, const struct global *g, const s
         json_put_str(w, "acked_by", acked_by(i));
     JSON_PUT(w, KV("phase", i->at.phase), KV("round", i->at.round), KV("step", i->at.step));
     if (i->new_alerts.n > 0)
-        json_put_u64(w, "new_alerts", new_alerts_count(g, i));
+        json_put_u64(w, "new_alerts", ack_coverage_uncovered_count(g, i));
     if (due != TIME_NEVER) {
         due = max_i64(max_i64(due, standby_delay_until_mono(g, i)), node_now(g).mono_ms);
         json_put_time(w, "next_step_at", node_now(g).wall_ms + due - node_now(g).mono_ms);
@@ -205,7 +205,7 @@ static void add_acks(struct json_writer *w, const struct incident *i)
     VEC_EACH (&i->acks, const struct ack, a) {
         JSON_OBJECT(w, KV("user", a->user), KV_TIME("at", a->at_wall_ms),
                     kv_bool("holds", !a->revoked),
-                    KV("covers", new_alerts_covers_all(i, a) ? STR("incident") : STR("alerts")));
+                    KV("covers", ack_coverage_is_total(i, a) ? STR("incident") : STR("alerts")));
     }
     json_close_array(w);
 }

@@ -100,8 +100,8 @@ void incident_show(struct global *g, const struct engine_request *r, struct inci
     incident_view_fields(&b.w, g, i);
     incident_view_details(&b.w, g, i);
     json_put_str(&b.w, "you", r->who.user);
-    json_put_bool(&b.w, "by_link", link_is_used(g));
-    json_put_bool(&b.w, "called", responders_await(i, r->who.user));
+    json_put_bool(&b.w, "by_link", link_authenticated_request(g));
+    json_put_bool(&b.w, "called", responders_await_user(i, r->who.user));
     body_reply(&b, out, r->id, 200);
 }
 
@@ -165,7 +165,7 @@ bool incident_request_parse(const struct engine_request *r, struct incident_requ
  * responder. */
 static bool is_ack_retry(const struct global *g, const struct incident *i, struct str user)
 {
-    if (i->new_alerts.n > 0 || responders_await(i, user))
+    if (i->new_alerts.n > 0 || responders_await_user(i, user))
         return false;
     VEC_EACH (&i->acks, struct ack, a) {
         if (!a->revoked && !a->outlived &&
@@ -196,7 +196,7 @@ void incident_post_ack(struct global *g, const struct engine_request *r, struct 
     if (!is_ack_retry(g, i, r->who.user) || a->comment.n > 0) {
         if (!pending_write_may_begin(g, r, out))
             return;
-        incident_take_ack(g, i, r->who.user, link_comment(g, a->comment, out), out);
+        incident_acknowledge(g, i, r->who.user, link_comment(g, a->comment, out), out);
     }
     ack_answer_later(g, r->id, i, r->who.user, NULL);
 }
@@ -211,7 +211,7 @@ static bool check_paging_node_reachable(struct global *g, const struct engine_re
 
     if (escalate_pager(g, i, &paging_node) == PAGER_SELF || paging_node.n == 0 ||
         str_eq_c(paging_node, node_name(g)) ||
-        global_cluster_life(g, paging_node) == CLUSTER_LIFE_ALIVE)
+        global_cluster_liveness(g, paging_node) == CLUSTER_NODE_ALIVE)
         return true;
     reply_misdirected(g, r, 503, paging_node, out);
     return false;
@@ -255,8 +255,8 @@ void incident_post_resolve(struct global *g, const struct engine_request *r, str
     if (!pending_write_may_begin(g, r, out))
         return;
     /* Record which alerts this node knows, because the manual resolve applies to those alerts. */
-    incident_note_known(i, &i->notified_known);
-    forced_alerts_note(i);
-    incident_force(g, i, r->who.user, a->comment, out);
+    incident_snapshot_cursors(i, &i->notified_known);
+    forced_alerts_record(i);
+    incident_force_resolve(g, i, r->who.user, a->comment, out);
     confirmation_note_resolve(g, i, r->id, out);
 }

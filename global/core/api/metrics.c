@@ -50,16 +50,16 @@ static void site_metrics(const struct global *g, struct metrics *m)
 
 static void alerting_metrics(const struct global *g, struct metrics *m)
 {
-    global_monitors_metrics(g, m);
+    job_heartbeats_metrics(g, m);
     twilio_acks_metrics(g, m);
     global_snitch_metrics(g, m);
     pagerduty_metrics(g, m);
-    uncovered_metrics(g, m);
+    oncall_gaps_metrics(g, m);
     incident_metrics(g, m);
     outboxes_metrics(g, m);
     global_silences_metrics(g, m);
     overrides_metrics(g, m);
-    deeds_metrics(g, m);
+    actions_metrics(g, m);
 }
 
 void global_metrics(const struct global *g, struct buf *b)

@@ -65,7 +65,7 @@ static void reply_unauthorized(const struct engine_request *r, struct out *out)
  * incidents. */
 static void reject_machine_cert(struct global *g, const struct engine_request *r, struct out *out)
 {
-    global_count_refusal(g, out, r, REFUSED_IDENTITY);
+    global_count_rejection(g, out, r, REJECTED_IDENTITY);
     out_reply_error(out, r->id, 403,
                     "the client certificate is no person's: its URI SAN must be "
                     "spiffe://TRUST-DOMAIN/user/NAME");
@@ -98,8 +98,8 @@ static const struct endpoint {
     {"POST", "/api/v1/incidents/{id}/escalate", LINK, .on_action = action_post_escalate},
     {"POST", "/api/v1/incidents/{id}/reassign", PERSON, .on_action = action_post_reassign},
     {"POST", "/api/v1/incidents/{id}/responders", PERSON, .on_action = action_post_responder},
-    {"GET", "/api/v1/heartbeats", PERSON, global_monitors_list},
-    {"POST", "/api/v1/heartbeats/{name}", PERSON, global_monitor_post},
+    {"GET", "/api/v1/heartbeats", PERSON, job_heartbeats_list},
+    {"POST", "/api/v1/heartbeats/{name}", PERSON, job_heartbeats_post},
     {"POST", "/api/v1/pagerduty", ANYBODY,
      pagerduty_webhook_post}, /* Authenticated by its signature. */
     {"GET", "/api/v1/oncall", PERSON, on_call_list},
@@ -202,7 +202,7 @@ void global_api_request(struct global *g, const struct engine_request *r, struct
 
     link_reset(g);
     if (e != NULL && e->who == LINK && r->who.kind == PRINCIPAL_NONE && link_key(r).n > 0) {
-        if (!link_admits(g, r, id, &by_link, out))
+        if (!link_authenticate(g, r, id, &by_link, out))
             return;
         r = &by_link;
     }

@@ -586,8 +586,8 @@ static int read_override(const struct global *g, const struct engine_request *r,
         copy_str(o->comment, sizeof(o->comment), w.comment);
         copy_str(o->by, sizeof(o->by), r->who.user);
         o->swap = w.swap;
-        if (override_same(g, o) != NULL)
-            *o = *override_same(g, o);
+        if (override_find_equivalent(g, o) != NULL)
+            *o = *override_find_equivalent(g, o);
         else if (!has_effect(g, s, o, a))
             rc = set_no_effect_error(o, err);
     }
@@ -655,12 +655,12 @@ void override_post(struct global *g, const struct engine_request *r, struct out 
         return;
     before = overrides_of(g, s, out_arena(out));
     exists = o.n > 0;
-    if (!exists && !override_make(g, &o, out)) {
+    if (!exists && !override_create(g, &o, out)) {
         out_reply_error(out, r->id, 409, "there are %d overrides already", OVERRIDES_MAX);
         return;
     }
     if (!exists)
-        on_call_news(g, &o, before, r->who.user, false, out);
+        shift_notices_send(g, &o, before, r->who.user, false, out);
     reply_stored(g, r, s, &o, out);
 }
 
@@ -671,7 +671,7 @@ void override_delete(struct global *g, const struct engine_request *r, struct ou
     struct schedule_overrides before = {0};
     const struct schedule *s;
 
-    if (o == NULL || o->cancelled || o->over) {
+    if (o == NULL || o->cancelled || o->ended) {
         out_reply_error(out, r->id, 404, "no override " STR_FMT " that is in force or to come",
                         STR_ARG(str_sub(id, 0, 100)));
         return;
@@ -682,6 +682,6 @@ void override_delete(struct global *g, const struct engine_request *r, struct ou
     if (s != NULL)
         before = overrides_of(g, s, out_arena(out));
     override_cancel(g, id, out);
-    on_call_news(g, o, before, r->who.user, true, out);
+    shift_notices_send(g, o, before, r->who.user, true, out);
     reply_stored(g, r, s, o, out);
 }

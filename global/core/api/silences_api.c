@@ -246,7 +246,7 @@ static struct str collect_warnings(const struct global *g, const struct silence 
     struct str warning =
         join_warnings(other_teams_warning(g, s, a), silence_match_warning(g, s, a), a);
 
-    if (global_silences_whole(g, s))
+    if (global_silence_applies_at_edges(g, s))
         return warning;
     return join_warnings(
         warning,
@@ -325,7 +325,7 @@ void global_silences_post(struct global *g, const struct engine_request *r, stru
         global_silences_changed(g, change.expired, false, out);
     global_silences_changed(g, change.silence, change.created && change.expired == NULL, out);
     if (change.expired != NULL) /* Make sure that the replaced silence does not recur. */
-        (void)global_silences_end(g, arena_str(a, change.expired->id), out);
+        (void)global_silences_expire(g, arena_str(a, change.expired->id), out);
     stored = silence_set_find(global_silences_set(g), id);
     warning = collect_warnings(g, stored, a);
     if (recurs)
@@ -343,7 +343,7 @@ void global_silence_delete(struct global *g, const struct engine_request *r, str
         api_reply_empty(out, r, 404);
         return;
     }
-    s = global_silences_end(g, id_from_path(r), out);
+    s = global_silences_expire(g, id_from_path(r), out);
     if (s != NULL) {
         OUT_LOG(out, LOG_INFO, COMPONENT, "silence expired", KV("id", s->id),
                 KV("created_by", s->created_by), KV("by", r->who.user));

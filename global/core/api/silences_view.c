@@ -49,7 +49,7 @@ static void add_silence(struct json_writer *w, const struct global *g, const str
         json_put_str(w, "every", labels_get(s->annotations, STR(REPEAT_EVERY)));
     if (count)
         json_put_u64(w, "alerts", global_silences_count(g, s, NULL));
-    json_put_bool(w, "at_edges", global_silences_whole(g, s));
+    json_put_bool(w, "at_edges", global_silence_applies_at_edges(g, s));
     silence_teams_write(w, node_config(g), s);
     json_close_object(w);
     buf_clear(&b);

@@ -15,55 +15,55 @@ static int cmp(int64_t a, int64_t b)
 
 static int by_order(const void *a, const void *b)
 {
-    const struct told_entry *x = a, *y = b;
+    const struct gathered_entry *x = a, *y = b;
     int c = cmp(x->order_ms, y->order_ms);
 
     if (c == 0)
         c = str_cmp(x->node, y->node);
     if (c == 0)
-        c = str_cmp(x->said.what, y->said.what);
-    return c != 0 ? c : str_cmp(x->said.text, y->said.text);
+        c = str_cmp(x->event.what, y->event.what);
+    return c != 0 ? c : str_cmp(x->event.text, y->event.text);
 }
 
 /* ---- Removing duplicate entries ---- */
 
-static struct str key_of(const struct told_entry *e)
+static struct str key_of(const struct gathered_entry *e)
 {
-    if (str_eq_c(e->said.what, "site affected"))
-        return e->said.who;
-    return e->said.id.n > 0 ? e->said.id : e->said.key;
+    if (str_eq_c(e->event.what, "site affected"))
+        return e->event.who;
+    return e->event.id.n > 0 ? e->event.id : e->event.key;
 }
 
 static int by_key(const void *a, const void *b)
 {
-    const struct told_entry *x = *(const struct told_entry *const *)a;
-    const struct told_entry *y = *(const struct told_entry *const *)b;
-    int c = str_cmp(x->said.what, y->said.what);
+    const struct gathered_entry *x = *(const struct gathered_entry *const *)a;
+    const struct gathered_entry *y = *(const struct gathered_entry *const *)b;
+    int c = str_cmp(x->event.what, y->event.what);
 
     if (c == 0)
         c = str_cmp(key_of(x), key_of(y));
     return c != 0 ? c : by_order(x, y);
 }
 
-static void drop(struct told_entry *e)
+static void drop(struct gathered_entry *e)
 {
-    e->said.what = STR_EMPTY;
+    e->event.what = STR_EMPTY;
 }
 
 /* Drops events that several nodes recorded. Among entries with the same type and key, only the
  * earliest is kept. */
-static void drop_duplicate_events(const struct told_entries *all, struct arena *a)
+static void drop_duplicate_events(const struct gathered_entries *all, struct arena *a)
 {
-    struct told_entry **v = ARENA_ARRAY(a, struct told_entry *, all->n + 1), *last = NULL;
+    struct gathered_entry **v = ARENA_ARRAY(a, struct gathered_entry *, all->n + 1), *last = NULL;
     size_t n = 0;
 
-    VEC_EACH (all, struct told_entry, e) {
+    VEC_EACH (all, struct gathered_entry, e) {
         if (key_of(e).n > 0)
             v[n++] = e;
     }
-    qsort((void *)v, n, sizeof(struct told_entry *), by_key);
+    qsort((void *)v, n, sizeof(struct gathered_entry *), by_key);
     for (size_t i = 0; i < n; i++) {
-        if (last != NULL && str_eq(last->said.what, v[i]->said.what) &&
+        if (last != NULL && str_eq(last->event.what, v[i]->event.what) &&
             str_eq(key_of(last), key_of(v[i])))
             drop(v[i]);
         else
@@ -73,26 +73,26 @@ static void drop_duplicate_events(const struct told_entries *all, struct arena *
 
 /* Drops identical copies of one node's entry. When a node loses its entries, each of the other
  * nodes keeps its own copy. The list must be sorted, so that the copies are adjacent. */
-static void drop_duplicate_copies(const struct told_entries *all)
+static void drop_duplicate_copies(const struct gathered_entries *all)
 {
     for (size_t n = 1; n < all->n; n++) {
-        struct told_entry *a = &all->v[n - 1], *b = &all->v[n];
+        struct gathered_entry *a = &all->v[n - 1], *b = &all->v[n];
 
         if (a->order_ms == b->order_ms && str_eq(a->node, b->node) &&
-            str_eq(a->said.what, b->said.what))
+            str_eq(a->event.what, b->event.what))
             drop(a);
     }
 }
 
 /* Drops entries that repeat the current open or resolved state, because each node records these
  * transitions independently. A manual resolve is kept unless it repeats one by the same user. */
-static void drop_repeated_states(const struct told_entries *all)
+static void drop_repeated_states(const struct gathered_entries *all)
 {
     enum { UNKNOWN, OPEN, RESOLVED } state = UNKNOWN, next;
     struct str who = STR_EMPTY;
 
-    VEC_EACH (all, struct told_entry, e) {
-        struct str what = e->said.what;
+    VEC_EACH (all, struct gathered_entry, e) {
+        struct str what = e->event.what;
 
         if (str_eq_c(what, "resolved") || str_eq_c(what, "superseded"))
             next = RESOLVED;
@@ -100,20 +100,20 @@ static void drop_repeated_states(const struct told_entries *all)
             next = OPEN;
         else
             continue;
-        if (next == state && (e->said.who.n == 0 || str_eq(e->said.who, who)))
+        if (next == state && (e->event.who.n == 0 || str_eq(e->event.who, who)))
             drop(e);
         else
-            who = e->said.who;
+            who = e->event.who;
         state = next;
     }
 }
 
-static void remove_dropped(struct told_entries *all)
+static void remove_dropped(struct gathered_entries *all)
 {
     size_t n = 0;
 
-    VEC_EACH (all, struct told_entry, e) {
-        if (e->said.what.n > 0)
+    VEC_EACH (all, struct gathered_entry, e) {
+        if (e->event.what.n > 0)
             all->v[n++] = *e;
     }
     all->n = n;
@@ -122,19 +122,19 @@ static void remove_dropped(struct told_entries *all)
 /* Truncates the list to TIMELINE_MAX entries in the same way as a node truncates its own timeline.
  * Entries in the older half that are not milestones are dropped first, and then the oldest entries
  * except the very first. */
-static void truncate_entries(struct told_entries *all)
+static void truncate_entries(struct gathered_entries *all)
 {
     size_t excess = all->n > TIMELINE_MAX ? all->n - TIMELINE_MAX : 0, older = all->n / 2;
 
     all->left_out += excess;
     for (size_t n = 0; n < older && excess > 0; n++) {
-        if (timeline_is_milestone(all->v[n].said.what))
+        if (timeline_is_milestone(all->v[n].event.what))
             continue;
         drop(&all->v[n]);
         excess--;
     }
     for (size_t n = 1; excess > 0; n++) {
-        if (all->v[n].said.what.n == 0)
+        if (all->v[n].event.what.n == 0)
             continue;
         drop(&all->v[n]);
         excess--;
@@ -144,10 +144,10 @@ static void truncate_entries(struct told_entries *all)
 
 /* ---- Actions recorded by older versions ---- */
 
-static bool has_action(const struct told_entries *all, struct str id)
+static bool has_action(const struct gathered_entries *all, struct str id)
 {
-    VEC_EACH (all, const struct told_entry, e) {
-        if (str_eq(e->said.id, id))
+    VEC_EACH (all, const struct gathered_entry, e) {
+        if (str_eq(e->event.id, id))
             return true;
     }
     return false;
@@ -155,12 +155,12 @@ static bool has_action(const struct told_entries *all, struct str id)
 
 /* Returns whether the timeline has an entry for the acknowledgement. Entries from older versions
  * have no acknowledgement ID, so they are matched by user. */
-static bool has_ack(const struct told_entries *all, const struct ack *a)
+static bool has_ack(const struct gathered_entries *all, const struct ack *a)
 {
-    VEC_EACH (all, const struct told_entry, e) {
-        if (str_eq_c(e->said.what, "acknowledged") &&
-            (str_eq_c(e->said.key, a->id) ||
-             (e->said.key.n == 0 && str_eq_c(e->said.who, a->user))))
+    VEC_EACH (all, const struct gathered_entry, e) {
+        if (str_eq_c(e->event.what, "acknowledged") &&
+            (str_eq_c(e->event.key, a->id) ||
+             (e->event.key.n == 0 && str_eq_c(e->event.who, a->user))))
             return true;
     }
     return false;
@@ -168,21 +168,22 @@ static bool has_ack(const struct told_entries *all, const struct ack *a)
 
 /* Adds entries for actions and acknowledgements that are missing from the timeline. Nodes that run
  * an older version replicate these without replicating their timeline entries. */
-static void add_missing_actions(const struct incident *i, struct arena *a, struct told_entries *all)
+static void add_missing_actions(const struct incident *i, struct arena *a,
+                                struct gathered_entries *all)
 {
-    VEC_EACH (&i->deeds, const struct deed, d) {
+    VEC_EACH (&i->actions, const struct incident_action, d) {
         if (!has_action(all, str_from(d->id)))
-            *VEC_PUSH(all) = (struct told_entry){
-                .said = deed_entry(d, a), .order_ms = d->at_wall_ms, .node = STR_EMPTY};
+            *VEC_PUSH(all) = (struct gathered_entry){
+                .event = action_timeline_entry(d, a), .order_ms = d->at_wall_ms, .node = STR_EMPTY};
     }
     VEC_EACH (&i->acks, const struct ack, k) {
         if (!has_ack(all, k))
-            *VEC_PUSH(all) = (struct told_entry){.said = {.at_wall_ms = k->at_wall_ms,
-                                                          .what = STR("acknowledged"),
-                                                          .who = str_from(k->user),
-                                                          .text = str_from(k->comment)},
-                                                 .order_ms = k->at_wall_ms,
-                                                 .node = STR_EMPTY};
+            *VEC_PUSH(all) = (struct gathered_entry){.event = {.at_wall_ms = k->at_wall_ms,
+                                                               .what = STR("acknowledged"),
+                                                               .who = str_from(k->user),
+                                                               .text = str_from(k->comment)},
+                                                     .order_ms = k->at_wall_ms,
+                                                     .node = STR_EMPTY};
     }
 }
 
@@ -190,14 +191,14 @@ static void add_missing_actions(const struct incident *i, struct arena *a, struc
 
 /* Moves the "opened" entry to the front. A global node records it on learning of the incident,
  * which is later than any action that an edge took on standby. */
-static void move_opened_first(const struct incident *i, const struct told_entries *all)
+static void move_opened_first(const struct incident *i, const struct gathered_entries *all)
 {
-    for (size_t n = 1; n < all->n && !str_eq_c(all->v[0].said.what, "opened"); n++) {
-        struct told_entry opened = all->v[n];
+    for (size_t n = 1; n < all->n && !str_eq_c(all->v[0].event.what, "opened"); n++) {
+        struct gathered_entry opened = all->v[n];
 
-        if (!str_eq_c(opened.said.what, "opened"))
+        if (!str_eq_c(opened.event.what, "opened"))
             continue;
-        opened.said.at_wall_ms = min_i64(i->opened_wall_ms, all->v[0].said.at_wall_ms);
+        opened.event.at_wall_ms = min_i64(i->opened_wall_ms, all->v[0].event.at_wall_ms);
         memmove(all->v + 1, all->v, n * sizeof(*all->v));
         all->v[0] = opened;
     }
@@ -209,21 +210,21 @@ static void put_if_set(struct json_writer *w, const char *name, struct str text)
         json_put_str(w, name, text);
 }
 
-static void add_entry(struct json_writer *w, const struct told_entry *e)
+static void add_entry(struct json_writer *w, const struct gathered_entry *e)
 {
     json_open_object(w);
-    JSON_PUT(w, KV_TIME("at", e->said.at_wall_ms), KV("what", e->said.what));
-    put_if_set(w, "who", e->said.who);
-    put_if_set(w, "text", e->said.text);
-    put_if_set(w, "id", e->said.id);
-    put_if_set(w, "incident", e->said.as);
+    JSON_PUT(w, KV_TIME("at", e->event.at_wall_ms), KV("what", e->event.what));
+    put_if_set(w, "who", e->event.who);
+    put_if_set(w, "text", e->event.text);
+    put_if_set(w, "id", e->event.id);
+    put_if_set(w, "incident", e->event.shown_id);
     put_if_set(w, "node", e->node);
     json_close_object(w);
 }
 
 void timeline_view(struct json_writer *w, const struct global *g, const struct incident *i)
 {
-    struct told_entries all = {0};
+    struct gathered_entries all = {0};
     struct arena *a = arena_new(0);
 
     timeline_gather(g, i, a, &all);
@@ -238,7 +239,7 @@ void timeline_view(struct json_writer *w, const struct global *g, const struct i
     move_opened_first(i, &all);
     truncate_entries(&all);
     json_key_array(w, "timeline");
-    VEC_EACH (&all, const struct told_entry, e)
+    VEC_EACH (&all, const struct gathered_entry, e)
         add_entry(w, e);
     json_close_array(w);
     json_put_u64(w, "timeline_left_out", all.left_out);

@@ -36,8 +36,9 @@ static void ingest_metrics(const struct global *g, struct metrics *m)
     metrics_counter(m, NAME("voids_total"), "Void ranges taken in.", c->voids);
     metrics_family(m, NAME("refused_total"), "counter",
                    "Requests, echoes and mirrors refused, by cause.");
-    for (enum refusal why = 0; why < REFUSALS; why++)
-        write_labeled(m, NAME("refused_total"), "cause", refusal_name(why), refusal_count(g, why));
+    for (enum rejection_cause why = 0; why < REJECTION_CAUSES; why++)
+        write_labeled(m, NAME("refused_total"), "cause", rejection_name(why),
+                      rejection_count(g, why));
     metrics_counter(m, NAME("texts_cut_total"), "Labels and annotations cut to their bound.",
                     c->strings_truncated);
     metrics_counter(m, NAME("site_overwritten_total"),

@@ -186,7 +186,7 @@ void heartbeat_request(struct global *g, const struct engine_request *r, struct 
             if (h.echo.present && duty_grant(g, s, h.echo.node, h.echo.boot, h.echo.mono_ms, out))
                 node_federation_counts(g)->grants++;
             else if (h.echo.present && !node_context(g)->stopping)
-                global_count_refusal(g, out, r, REFUSED_ECHO);
+                global_count_rejection(g, out, r, REJECTED_ECHO);
             members_review_site(g, s->site, out);
         }
         send_response(g, r, s, h.epoch, out);

@@ -293,15 +293,16 @@ static void send_receipt(struct global *g, const struct engine_request *r,
     global_reply_stored(g, out, &reply);
 }
 
-static void reject_with_position(struct global *g, const struct engine_request *r, enum refusal why,
-                                 uint64_t epoch, uint64_t cursor, struct out *out)
+static void reject_with_position(struct global *g, const struct engine_request *r,
+                                 enum rejection_cause why, uint64_t epoch, uint64_t cursor,
+                                 struct out *out)
 {
     struct json_writer w;
     struct buf b;
 
-    global_count_refusal(g, out, r, why);
+    global_count_rejection(g, out, r, why);
     wire_open(&w, &b);
-    JSON_PUT(&w, KV("error", refusal_name(why)), KV("epoch", epoch), KV("cursor", cursor));
+    JSON_PUT(&w, KV("error", rejection_name(why)), KV("epoch", epoch), KV("cursor", cursor));
     out_reply_json(out, r->id, 409, wire_close(&w, &b, out));
 }
 
@@ -311,7 +312,7 @@ static void reject_unknown_kind(struct global *g, const struct engine_request *r
     struct json_writer w;
     struct buf b;
 
-    global_count_refusal(g, out, r, REFUSED_UNKNOWN_KIND);
+    global_count_rejection(g, out, r, REJECTED_UNKNOWN_KIND);
     wire_open(&w, &b);
     JSON_PUT(&w, KV("error", STR("unknown_kind")), KV("seq", seq));
     ingest_put_kinds(&w);
@@ -366,16 +367,16 @@ static bool apply_slice(struct global *g, const struct engine_request *r, struct
     struct stream_position at = before;
 
     if (b->epoch < s->at.epoch) {
-        reject_with_position(g, r, REFUSED_FENCED, s->at.epoch, 0, out);
+        reject_with_position(g, r, REJECTED_FENCED, s->at.epoch, 0, out);
         return false;
     }
     if (!advance_position(b, &at)) {
-        reject_with_position(g, r, REFUSED_NEED_BASE, b->epoch, at.cursor, out);
+        reject_with_position(g, r, REJECTED_NEED_BASE, b->epoch, at.cursor, out);
         return false;
     }
     if (!has_room_for(g, s, b)) {
         members_note_change(g); /* Make lifecycle/retention.c try again to evict members. */
-        global_refuse(g, out, r, REFUSED_TOO_MANY_MEMBERS, 503, NULL);
+        global_reject(g, out, r, REJECTED_TOO_MANY_MEMBERS, 503, NULL);
         return false;
     }
     s->settled = b->settled;
@@ -406,7 +407,7 @@ static bool run_job(struct global *g, struct ingest_job *j, size_t rows, struct 
     struct batch *b = &j->b, slice = *b;
 
     if (s == NULL) {
-        global_refuse(g, out, &j->request, REFUSED_TOO_MANY_STREAMS, 503, NULL);
+        global_reject(g, out, &j->request, REJECTED_TOO_MANY_STREAMS, 503, NULL);
         return true;
     }
     if (rows < b->rows_n) {
@@ -466,7 +467,7 @@ int64_t ingest_run(struct global *g, struct out *out)
 
 /* Slices that were already applied are not rolled back. The edge either sends the batch again or
  * learns the new position from a heartbeat response. */
-void ingest_gone(struct global *g, uint64_t request_id)
+void ingest_on_client_gone(struct global *g, uint64_t request_id)
 {
     struct ingest_job *j;
 

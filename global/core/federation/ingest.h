@@ -26,7 +26,7 @@ void ingest_free(struct global *g);
  * (monotonic). */
 int64_t ingest_run(struct global *g, struct out *out);
 /* Drops the queued batch of a client that has disconnected. */
-void ingest_gone(struct global *g, uint64_t request_id);
+void ingest_on_client_gone(struct global *g, uint64_t request_id);
 /* Returns the number of batches that are being applied in slices. */
 size_t ingest_job_count(const struct global *g);
 

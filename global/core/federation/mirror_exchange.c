@@ -205,7 +205,7 @@ void mirrors_tick(struct global *g, struct out *out)
         answer_poll(g, s, out);
 }
 
-void mirrors_on_gone(struct global *g, uint64_t request_id)
+void mirrors_on_client_gone(struct global *g, uint64_t request_id)
 {
     for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
         if (s->poll_request != request_id)
@@ -255,14 +255,14 @@ void directives_request(struct global *g, const struct engine_request *r, struct
     bool same_epoch, names_kinds;
 
     if (!read_poll(r->query, &uuid, &epoch, &since, &names_kinds)) {
-        global_refuse(g, out, r, REFUSED_BAD_REQUEST, 400, "epoch and since are numbers");
+        global_reject(g, out, r, REJECTED_BAD_REQUEST, 400, "epoch and since are numbers");
         return;
     }
     s = stream_open(g, r, uuid, out);
     if (s == NULL)
         return;
     if (!mirrors_check_reported_version(g, epoch, since, out)) {
-        global_refuse(g, out, r, REFUSED_BAD_REQUEST, 400, "no epoch of this node");
+        global_reject(g, out, r, REJECTED_BAD_REQUEST, 400, "no epoch of this node");
         return;
     }
     node_federation_counts(g)->polls++;
@@ -318,7 +318,7 @@ static bool receive_mirrors(struct global *g, const struct engine_request *r,
         case MIRROR_OLD:
             break;
         case MIRROR_FORGED:
-            global_count_refusal(g, out, r, REFUSED_MAC);
+            global_count_rejection(g, out, r, REJECTED_MAC);
             break;
         case MIRROR_NO_ROOM:
             room = false;
@@ -361,7 +361,7 @@ void journal_request(struct global *g, const struct engine_request *r, struct ou
         merge_standby_records(g, s, r->body, body, &err) < 0) {
         wire_bad_request(g, r, &err, out);
     } else if (!receive_mirrors(g, r, v, n, out)) {
-        global_refuse(g, out, r, REFUSED_TOO_MANY_MIRRORS, 503, NULL);
+        global_reject(g, out, r, REJECTED_TOO_MANY_MIRRORS, 503, NULL);
     } else {
         node_federation_counts(g)->journals++;
         standby_apply_acks(g, s->site, out);

@@ -19,7 +19,7 @@ struct out;
 void mirrors_on_stored(struct global *g, struct out *out);
 /* Checks for a changed shared key, and responds to the long polls that are due. */
 void mirrors_tick(struct global *g, struct out *out);
-void mirrors_on_gone(struct global *g, uint64_t request_id);
+void mirrors_on_client_gone(struct global *g, uint64_t request_id);
 void mirrors_stop(struct global *g, struct out *out); /* Responds to all pending long polls. */
 
 /* Handle GET /federation/v1/directives and POST /federation/v1/journal. */

@@ -20,7 +20,8 @@ static const struct route {
 void federation_request(struct global *g, const struct engine_request *r, struct out *out)
 {
     if (r->who.kind != PRINCIPAL_PEER || r->who.identity.kind != IDENTITY_EDGE) {
-        global_refuse(g, out, r, REFUSED_IDENTITY, r->who.kind == PRINCIPAL_NONE ? 401 : 403, NULL);
+        global_reject(g, out, r, REJECTED_IDENTITY, r->who.kind == PRINCIPAL_NONE ? 401 : 403,
+                      NULL);
         return;
     }
     for (size_t i = 0; i < ARRAY_SIZE(routes); i++) {
@@ -32,5 +33,5 @@ void federation_request(struct global *g, const struct engine_request *r, struct
             out_reply_error(out, r->id, 405, "method_not_allowed");
         return;
     }
-    global_refuse(g, out, r, REFUSED_NOT_FOUND, 404, NULL);
+    global_reject(g, out, r, REJECTED_NOT_FOUND, 404, NULL);
 }

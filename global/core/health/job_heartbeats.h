@@ -12,28 +12,28 @@ struct json_writer;
 struct metrics;
 struct monitors;
 
-struct monitors *global_monitors_new(void);
-void global_monitors_free(struct global *g);
+struct monitors *job_heartbeats_new(void);
+void job_heartbeats_free(struct global *g);
 
 /* Applies the new configuration in node_config(g). */
-void global_monitors_config(struct global *g);
-bool global_monitors_restore(struct global *g, const struct row_op *row);
-void global_monitors_start(struct global *g);
+void job_heartbeats_config(struct global *g);
+bool job_heartbeats_restore(struct global *g, const struct row_op *row);
+void job_heartbeats_start(struct global *g);
 /* Restarts the deadlines of all monitors. Call it after this node was unable to receive
  * heartbeats. */
-void global_monitors_give_time(struct global *g);
-void global_monitors_metrics(const struct global *g, struct metrics *m);
+void job_heartbeats_restart_timers(struct global *g);
+void job_heartbeats_metrics(const struct global *g, struct metrics *m);
 /* Opens and resolves the incidents for missing heartbeats. Call it in every step, before incidents
  * are escalated. Returns the next wake-up time (monotonic). */
-int64_t global_monitors_run(struct global *g, struct out *out);
+int64_t job_heartbeats_run(struct global *g, struct out *out);
 
 /* Writes the heartbeats that this node has received into its status mirror
  * (replication/node_status.h), which reaches the other nodes over the cluster and through the
  * edges. Writes at most `room` bytes. */
-void global_monitors_tell(struct global *g, struct json_writer *w, size_t room);
+void job_heartbeats_write(struct global *g, struct json_writer *w, size_t room);
 /* Merges the heartbeats from another node's status mirror. `heartbeats` may be NULL. */
-void global_monitors_take(struct global *g, struct json_object *heartbeats);
+void job_heartbeats_merge(struct global *g, struct json_object *heartbeats);
 
 /* Handle GET /api/v1/heartbeats and POST /api/v1/heartbeats/NAME. */
-void global_monitors_list(struct global *g, const struct engine_request *r, struct out *out);
-void global_monitor_post(struct global *g, const struct engine_request *r, struct out *out);
+void job_heartbeats_list(struct global *g, const struct engine_request *r, struct out *out);
+void job_heartbeats_post(struct global *g, const struct engine_request *r, struct out *out);

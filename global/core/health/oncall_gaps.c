@@ -40,7 +40,7 @@ struct reported_day {
     char day[11]; /* For example, "2026-12-24". */
 };
 
-struct uncovered {
+struct oncall_gaps {
     int64_t scan_mono_ms;  /* When the next scan starts. */
     struct gap_scan *scan; /* The scan in progress, or NULL. */
     struct {
@@ -76,7 +76,7 @@ struct gap_scan {
 
 static void end_scan(struct global *g)
 {
-    struct gap_scan *l = node_uncovered(g)->scan;
+    struct gap_scan *l = node_oncall_gaps(g)->scan;
 
     if (l == NULL)
         return;
@@ -85,7 +85,7 @@ static void end_scan(struct global *g)
     free(l->gaps);
     VEC_CLEAR(&l->found);
     free(l);
-    node_uncovered(g)->scan = NULL;
+    node_oncall_gaps(g)->scan = NULL;
 }
 
 static void begin_scan(struct global *g)
@@ -97,7 +97,7 @@ static void begin_scan(struct global *g)
     l->rescan_ms = node_now(g).wall_ms + RESCAN_MS;
     l->schedules_n = node_config(g)->schedules_n;
     l->gaps = xcalloc(l->schedules_n + 1, sizeof(*l->gaps));
-    node_uncovered(g)->scan = l;
+    node_oncall_gaps(g)->scan = l;
 }
 
 /* ---- schedules ---- */
@@ -255,7 +255,7 @@ static bool is_in_results(const struct gap_scan *l, const struct reported_day *d
     return false;
 }
 
-static bool is_reported(const struct uncovered *u, const struct found *f)
+static bool is_reported(const struct oncall_gaps *u, const struct found *f)
 {
     VEC_EACH (&u->reported, const struct reported_day, d) {
         if (str_eq_c(f->team->name, d->team) && strcmp(f->day, d->day) == 0)
@@ -264,7 +264,7 @@ static bool is_reported(const struct uncovered *u, const struct found *f)
     return false;
 }
 
-static void add_reported(struct uncovered *u, struct str team, struct str day)
+static void add_reported(struct oncall_gaps *u, struct str team, struct str day)
 {
     struct reported_day *d = VEC_PUSH(&u->reported);
 
@@ -276,7 +276,7 @@ static void add_reported(struct uncovered *u, struct str team, struct str day)
  * INCIDENTS_PER_STEP in total. Returns false if more remain. */
 static bool update_incidents(struct global *g, const struct gap_scan *l, struct out *out)
 {
-    struct uncovered *u = node_uncovered(g);
+    struct oncall_gaps *u = node_oncall_gaps(g);
     size_t n = 0;
 
     for (size_t i = u->reported.n; i-- > 0;) {
@@ -303,42 +303,42 @@ static bool update_incidents(struct global *g, const struct gap_scan *l, struct 
 
 /* ---- setup and engine steps ---- */
 
-void uncovered_start(struct global *g)
+void oncall_gaps_start(struct global *g)
 {
-    node_uncovered(g)->scan_mono_ms = node_now(g).mono_ms + STARTUP_DELAY_MS;
+    node_oncall_gaps(g)->scan_mono_ms = node_now(g).mono_ms + STARTUP_DELAY_MS;
     for (const struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
-        if (i->system != NULL && !i->system->over &&
-            str_eq(labels_get(i->system->labels, STR("alertname")), STR(NOBODY_ALERTNAME)))
-            add_reported(node_uncovered(g), labels_get(i->system->labels, STR("team")),
+        if (i->system != NULL && !i->system->resolved &&
+            str_eq(labels_get(i->system->labels, STR("alertname")), STR(ONCALL_GAP_ALERTNAME)))
+            add_reported(node_oncall_gaps(g), labels_get(i->system->labels, STR("team")),
                          labels_get(i->system->labels, STR("day")));
     }
 }
 
-struct uncovered *uncovered_new(void)
+struct oncall_gaps *oncall_gaps_new(void)
 {
-    return xcalloc(1, sizeof(struct uncovered));
+    return xcalloc(1, sizeof(struct oncall_gaps));
 }
 
-void uncovered_free(struct global *g)
+void oncall_gaps_free(struct global *g)
 {
     end_scan(g);
-    VEC_EACH (&node_uncovered(g)->reported, struct reported_day, d)
+    VEC_EACH (&node_oncall_gaps(g)->reported, struct reported_day, d)
         free(d->team);
-    VEC_CLEAR(&node_uncovered(g)->reported);
-    free(node_uncovered(g));
+    VEC_CLEAR(&node_oncall_gaps(g)->reported);
+    free(node_oncall_gaps(g));
 }
 
-void uncovered_changed(struct global *g)
+void oncall_gaps_rescan(struct global *g)
 {
     end_scan(g);
     if (node_context(g)->started)
-        node_uncovered(g)->scan_mono_ms =
+        node_oncall_gaps(g)->scan_mono_ms =
             max_i64(node_now(g).mono_ms, node_context(g)->started_mono_ms + STARTUP_DELAY_MS);
 }
 
-int64_t uncovered_run(struct global *g, struct out *out)
+int64_t oncall_gaps_run(struct global *g, struct out *out)
 {
-    struct uncovered *u = node_uncovered(g);
+    struct oncall_gaps *u = node_oncall_gaps(g);
     struct gap_scan *l;
 
     if (node_config(g)->schedules_n == 0 && u->reported.n == 0)
@@ -365,9 +365,9 @@ int64_t uncovered_run(struct global *g, struct out *out)
     return u->scan_mono_ms;
 }
 
-void uncovered_metrics(const struct global *g, struct metrics *m)
+void oncall_gaps_metrics(const struct global *g, struct metrics *m)
 {
     metrics_gauge(m, "tocsin_global_nobody_on_call",
                   "Days, of all teams, with an hour for which nobody is on call; told a day ahead.",
-                  (int64_t)node_uncovered(g)->reported.n);
+                  (int64_t)node_oncall_gaps(g)->reported.n);
 }

@@ -14,17 +14,17 @@
 #include "common/core/metrics/metrics.h"
 
 struct global;
-struct uncovered;
+struct oncall_gaps;
 
-struct uncovered *uncovered_new(void);
-void uncovered_free(struct global *g);
+struct oncall_gaps *oncall_gaps_new(void);
+void oncall_gaps_free(struct global *g);
 
 /* Finds the open gap incidents and schedules the first scan. Call it after the incidents have been
  * restored. */
-void uncovered_start(struct global *g);
+void oncall_gaps_start(struct global *g);
 /* Restarts the scan. Call it after the configuration or an override has changed, before the next
  * run. */
-void uncovered_changed(struct global *g);
+void oncall_gaps_rescan(struct global *g);
 /* Continues the scan. Call it once per step. Returns the next wake-up time (monotonic). */
-int64_t uncovered_run(struct global *g, struct out *out);
-void uncovered_metrics(const struct global *g, struct metrics *m);
+int64_t oncall_gaps_run(struct global *g, struct out *out);
+void oncall_gaps_metrics(const struct global *g, struct metrics *m);

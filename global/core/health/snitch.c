@@ -38,7 +38,7 @@ static const char *unhealthy_reason(const struct global *g)
         return "stopping";
     if (node_context(g)->failing || node_context(g)->health.store_failing)
         return "the store fails";
-    if (pages_reach_nobody(g))
+    if (pages_all_integrations_down(g))
         return "no receiver accepts anything";
     if (any_site_lacks_duty_holder(g))
         return "no global node may page for a site";

@@ -29,8 +29,8 @@ void incident_on_site(struct global *g, struct site *site, bool silent, struct o
         .labels = {v, ARRAY_SIZE(v)},
         .summary = arena_fmt(a, "no edge of site %s has been heard by %s%s" STR_FMT, site->name,
                              node_name(g), open.n > 0 ? "; open there: " : "", STR_ARG(open)),
-        .over = !silent};
-    struct incident *i = incident_system(
+        .resolved = !silent};
+    struct incident *i = incident_update_system(
         g, arena_fmt(a, "TocsinSiteSilent\xff%s", site->name), &alert, STR("site-silent"),
         arena_fmt(a, "TocsinSiteSilent %s", site->name),
         TAILQ_EMPTY(&site->streams) ? "the site was retired" : "the site is back", out);
@@ -69,12 +69,12 @@ void incident_on_silent_node(struct global *g, struct str node, bool silent, str
         .labels = {v, ARRAY_SIZE(v)},
         .summary = arena_fmt(a, "neither %s nor any edge hears global node " STR_FMT, node_name(g),
                              STR_ARG(node)),
-        .over = !silent};
+        .resolved = !silent};
 
     if (silent || was_reported(g, key))
-        (void)incident_system(g, key, &alert, STR("node-silent"),
-                              arena_fmt(a, "TocsinNodeSilent " STR_FMT, STR_ARG(node)),
-                              "the node is back, or not expected any more", out);
+        (void)incident_update_system(g, key, &alert, STR("node-silent"),
+                                     arena_fmt(a, "TocsinNodeSilent " STR_FMT, STR_ARG(node)),
+                                     "the node is back, or not expected any more", out);
 }
 
 /* ---- clocks ---- */
@@ -100,14 +100,15 @@ void incident_on_clock(struct global *g, struct str site, struct str node, bool 
         {STR_INIT("clock"), clock},
         {is_local ? STR("node") : STR("severity"), is_local ? node : STR("warning")},
         {is_local ? STR("severity") : STR("site"), is_local ? STR("warning") : site}};
-    struct system_alert alert = {
-        .labels = {v, ARRAY_SIZE(v)}, .summary = clock_summary(a, clock, ahead_ms), .over = !wrong};
+    struct system_alert alert = {.labels = {v, ARRAY_SIZE(v)},
+                                 .summary = clock_summary(a, clock, ahead_ms),
+                                 .resolved = !wrong};
 
     if (!wrong && !was_reported(g, key))
         return; /* The clock was never reported as wrong, so there is nothing to resolve. */
-    (void)incident_system(g, key, &alert, STR("clock-wrong"),
-                          arena_fmt(a, "TocsinClockWrong " STR_FMT, STR_ARG(clock)),
-                          "the clock is right", out);
+    (void)incident_update_system(g, key, &alert, STR("clock-wrong"),
+                                 arena_fmt(a, "TocsinClockWrong " STR_FMT, STR_ARG(clock)),
+                                 "the clock is right", out);
 }
 
 /* ---- heartbeats ---- */
@@ -137,13 +138,14 @@ static struct str heartbeat_summary(const struct monitor *m, struct arena *a)
 void incident_on_heartbeat(struct global *g, const struct monitor *m, struct out *out)
 {
     struct arena *a = out_arena(out);
-    struct system_alert alert = {
-        .labels = heartbeat_labels(m, a), .summary = heartbeat_summary(m, a), .over = !m->missing};
+    struct system_alert alert = {.labels = heartbeat_labels(m, a),
+                                 .summary = heartbeat_summary(m, a),
+                                 .resolved = !m->missing};
 
-    (void)incident_system(g, arena_fmt(a, MONITOR_ALERTNAME "\xff%s", m->name), &alert,
-                          STR("heartbeat-missing"), arena_fmt(a, MONITOR_ALERTNAME " %s", m->name),
-                          m->rule != NULL ? "the heartbeat is back" : "it is not expected any more",
-                          out);
+    (void)incident_update_system(
+        g, arena_fmt(a, MONITOR_ALERTNAME "\xff%s", m->name), &alert, STR("heartbeat-missing"),
+        arena_fmt(a, MONITOR_ALERTNAME " %s", m->name),
+        m->rule != NULL ? "the heartbeat is back" : "it is not expected any more", out);
 }
 
 /* ---- schedules ---- */
@@ -152,16 +154,17 @@ void incident_on_oncall_gap(struct global *g, struct str team, const char *day, 
                             struct out *out)
 {
     struct arena *a = out_arena(out);
-    struct label v[] = {{STR_INIT("alertname"), STR_INIT(NOBODY_ALERTNAME)},
+    struct label v[] = {{STR_INIT("alertname"), STR_INIT(ONCALL_GAP_ALERTNAME)},
                         {STR_INIT("day"), str_from(day)},
                         {STR_INIT("severity"), STR_INIT("warning")},
                         {STR_INIT("team"), team}};
     struct system_alert alert = {
-        .labels = {v, ARRAY_SIZE(v)}, .summary = summary, .over = summary.n == 0};
+        .labels = {v, ARRAY_SIZE(v)}, .summary = summary, .resolved = summary.n == 0};
 
-    (void)incident_system(
-        g, arena_fmt(a, NOBODY_ALERTNAME "\xff" STR_FMT "\xff%s", STR_ARG(team), day), &alert,
-        STR("nobody-on-call"), arena_fmt(a, NOBODY_ALERTNAME " " STR_FMT " %s", STR_ARG(team), day),
+    (void)incident_update_system(
+        g, arena_fmt(a, ONCALL_GAP_ALERTNAME "\xff" STR_FMT "\xff%s", STR_ARG(team), day), &alert,
+        STR("nobody-on-call"),
+        arena_fmt(a, ONCALL_GAP_ALERTNAME " " STR_FMT " %s", STR_ARG(team), day),
         "somebody is on call then, or the hour has passed", out);
 }
 
@@ -179,17 +182,17 @@ void incident_on_opt_out(struct global *g, const struct opt_out *o, bool active,
                              "%s replied STOP, so Twilio sends no text messages to that phone, "
                              "including pages. Reply START from the phone to receive them again.",
                              o->name),
-        .over = !active};
+        .resolved = !active};
 
-    (void)incident_system(g, arena_fmt(a, OPT_OUT_ALERTNAME "\xff%s\xff%u", o->name, o->checksum),
-                          &alert, STR("contact-unreachable"),
-                          arena_fmt(a, OPT_OUT_ALERTNAME " %s", o->name),
-                          "the phone receives text messages again, or its number was removed", out);
+    (void)incident_update_system(
+        g, arena_fmt(a, OPT_OUT_ALERTNAME "\xff%s\xff%u", o->name, o->checksum), &alert,
+        STR("contact-unreachable"), arena_fmt(a, OPT_OUT_ALERTNAME " %s", o->name),
+        "the phone receives text messages again, or its number was removed", out);
 }
 
 /* ---- full tables ---- */
 
-void incident_on_full(struct global *g, const char *what, bool full, struct out *out)
+void incident_on_table_full(struct global *g, const char *what, bool full, struct out *out)
 {
     struct arena *a = out_arena(out);
     struct label v[] = {{STR_INIT("alertname"), STR_INIT("TocsinTableFull")},
@@ -200,12 +203,12 @@ void incident_on_full(struct global *g, const char *what, bool full, struct out 
         .labels = {v, ARRAY_SIZE(v)},
         .summary = arena_fmt(a, "global node %s has no room for more %s: edges wait with theirs",
                              node_name(g), what),
-        .over = !full};
+        .resolved = !full};
 
-    (void)incident_system(g, arena_fmt(a, "TocsinTableFull\xff%s\xff%s", node_name(g), what),
-                          &alert, STR("table-full"),
-                          arena_fmt(a, "TocsinTableFull %s %s", node_name(g), what),
-                          "nobody was refused for a while", out);
+    (void)incident_update_system(g, arena_fmt(a, "TocsinTableFull\xff%s\xff%s", node_name(g), what),
+                                 &alert, STR("table-full"),
+                                 arena_fmt(a, "TocsinTableFull %s %s", node_name(g), what),
+                                 "nobody was refused for a while", out);
 }
 
 /* ---- certificates ---- */
@@ -263,9 +266,9 @@ static void update_band_incident(struct global *g, const char *what, const struc
     const struct band *now = band_of(left_ms);
     struct system_alert alert = {.labels = {v, ARRAY_SIZE(v)},
                                  .summary = certificate_summary(g, what, left_ms, a),
-                                 .over = now != band};
+                                 .resolved = now != band};
 
-    (void)incident_system(
+    (void)incident_update_system(
         g, arena_fmt(a, "TocsinCertificateExpiring\xff%s\xff%s%s", node_name(g), what, band->key),
         &alert, STR("certificate-expiring"),
         arena_fmt(a, "TocsinCertificateExpiring %s %s " STR_FMT, node_name(g), what,
@@ -293,12 +296,12 @@ static void check_web_config(struct global *g, struct out *out)
         .summary = STR("The new --web.config.file has no logins, so the previous file and its "
                        "users stay active. Keep at least one user, or restart the node to apply "
                        "the change."),
-        .over = !node_context(g)->health.authentication_removed};
+        .resolved = !node_context(g)->health.authentication_removed};
 
-    (void)incident_system(g, arena_fmt(a, "TocsinWebConfigRejected\xff%s", node_name(g)), &alert,
-                          STR("web-config-rejected"),
-                          arena_fmt(a, "TocsinWebConfigRejected %s", node_name(g)),
-                          "the file was reloaded", out);
+    (void)incident_update_system(g, arena_fmt(a, "TocsinWebConfigRejected\xff%s", node_name(g)),
+                                 &alert, STR("web-config-rejected"),
+                                 arena_fmt(a, "TocsinWebConfigRejected %s", node_name(g)),
+                                 "the file was reloaded", out);
 }
 
 void incident_on_health(struct global *g, struct out *out)

@@ -30,7 +30,7 @@ void incident_on_clock(struct global *g, struct str site, struct str node, bool 
 
 /* Opens the incident for a full table that has caused edge requests to be rejected for a while.
  * Resolves it if `full` is false. */
-void incident_on_full(struct global *g, const char *what, bool full, struct out *out);
+void incident_on_table_full(struct global *g, const char *what, bool full, struct out *out);
 
 /* Opens or resolves the incident for a phone that has opted out. `active` is true while the phone
  * receives no text messages because it replied STOP. */

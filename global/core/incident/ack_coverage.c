@@ -16,7 +16,7 @@
 
 /* ---- coverage ---- */
 
-bool new_alerts_covers_all(const struct incident *i, const struct ack *a)
+bool ack_coverage_is_total(const struct incident *i, const struct ack *a)
 {
     return !a->bounded || (i->rule != NULL && i->rule->ack_covers_all);
 }
@@ -25,8 +25,8 @@ static bool is_covered_by_ack(const struct incident *i, const struct member *m)
 {
     VEC_EACH (&i->acks, const struct ack, a) {
         if (!a->revoked &&
-            (new_alerts_covers_all(i, a) ||
-             known_has(&a->known, m->stream->uuid, m->joined.epoch, m->joined.episode)))
+            (ack_coverage_is_total(i, a) ||
+             stream_cursors_has(&a->known, m->stream->uuid, m->joined.epoch, m->joined.episode)))
             return true;
     }
     return false;
@@ -107,7 +107,7 @@ void ack_coverage_update_member(struct global *g, struct member *m)
     update_uncovered_count(g, m->incident, m);
 }
 
-void new_alerts_review(struct global *g, struct incident *i)
+void ack_coverage_review(struct global *g, struct incident *i)
 {
     bool acks = incident_has_ack(i);
     struct member *m;
@@ -125,14 +125,14 @@ void ack_coverage_set_paged(const struct incident *i, struct ack *a)
 {
     a->bounded = i->system == NULL;
     a->lap = i->at.lap;
-    known_add_all(&a->known, &i->notified_known);
-    if (a->known.n >= KNOWN_STREAMS_MAX)
+    stream_cursors_add_all(&a->known, &i->notified_known);
+    if (a->known.n >= CURSORS_MAX)
         a->bounded = false;
 }
 
 void ack_coverage_set_received(const struct incident *i, struct ack *a)
 {
-    incident_note_known(i, &a->known);
+    incident_snapshot_cursors(i, &a->known);
     ack_coverage_set_paged(i, a);
 }
 
@@ -145,11 +145,11 @@ void incident_on_heir(struct global *g, struct member *m, const struct stream *h
     if (i == NULL)
         return;
     VEC_EACH (&i->acks, struct ack, a) {
-        if (known_has(&a->known, m->stream->uuid, m->joined.epoch, m->joined.episode))
-            known_add_row(&a->known, uuid, epoch, episode);
+        if (stream_cursors_has(&a->known, m->stream->uuid, m->joined.epoch, m->joined.episode))
+            stream_cursors_add_row(&a->known, uuid, epoch, episode);
     }
-    if (known_has(&i->notified_known, m->stream->uuid, m->joined.epoch, m->joined.episode))
-        known_add_row(&i->notified_known, uuid, epoch, episode);
+    if (stream_cursors_has(&i->notified_known, m->stream->uuid, m->joined.epoch, m->joined.episode))
+        stream_cursors_add_row(&i->notified_known, uuid, epoch, episode);
     incident_changed(g, i);
 }
 
@@ -159,9 +159,9 @@ bool ack_coverage_merge(struct ack *a, const struct ack *remote)
 
     if (new_alerts)
         a->lap = remote->lap;
-    if (!remote->bounded || (a->bounded && known_has_all(&a->known, &remote->known)))
+    if (!remote->bounded || (a->bounded && stream_cursors_has_all(&a->known, &remote->known)))
         return new_alerts;
-    known_add_all(&a->known, &remote->known);
+    stream_cursors_add_all(&a->known, &remote->known);
     a->bounded = true;
     return true;
 }
@@ -179,7 +179,7 @@ static int64_t lap_interval_ms(unsigned rounds)
 
 /* The minimum interval between laps does not apply if the incident has become more severe than in
  * any earlier page. */
-int64_t new_alerts_due_mono(const struct global *g, const struct incident *i)
+int64_t ack_coverage_lap_due_mono(const struct global *g, const struct incident *i)
 {
     int64_t due = i->new_alerts.since_mono_ms + NEW_ALERTS_WAIT_MS;
 
@@ -190,7 +190,7 @@ int64_t new_alerts_due_mono(const struct global *g, const struct incident *i)
     return due;
 }
 
-void new_alerts_begin(struct global *g, struct incident *i)
+void ack_coverage_begin_lap(struct global *g, struct incident *i)
 {
     i->new_alerts.rounds++;
     i->new_alerts.wall_ms = node_now(g).wall_ms;
@@ -223,7 +223,7 @@ static const struct ack *last_ack(const struct incident *i)
     return last;
 }
 
-const struct person *new_alerts_last_acker(const struct global *g, const struct incident *i)
+const struct person *ack_coverage_last_user(const struct global *g, const struct incident *i)
 {
     const struct ack *last = last_ack(i);
 
@@ -243,9 +243,9 @@ static bool was_on_call(const struct global *g, const struct reach *by, const st
     return false;
 }
 
-const struct person *new_alerts_acker(const struct global *g, const struct incident *i)
+const struct person *ack_coverage_user_to_page(const struct global *g, const struct incident *i)
 {
-    const struct person *p = new_alerts_last_acker(g, i);
+    const struct person *p = ack_coverage_last_user(g, i);
     struct reach by = {0};
     struct arena *a;
     bool shift_ended;
@@ -262,7 +262,7 @@ const struct person *new_alerts_acker(const struct global *g, const struct incid
     return shift_ended ? NULL : p;
 }
 
-size_t new_alerts_count(const struct global *g, const struct incident *i)
+size_t ack_coverage_uncovered_count(const struct global *g, const struct incident *i)
 {
     const struct member *m;
     size_t n = 0;

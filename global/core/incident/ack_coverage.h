@@ -35,7 +35,7 @@ void ack_coverage_leave(struct member *m);
 void ack_coverage_update_member(struct global *g, struct member *m);
 /* Recomputes the coverage of all members. Call it when the incident's acks or its rule have
  * changed. */
-void new_alerts_review(struct global *g, struct incident *i);
+void ack_coverage_review(struct global *g, struct incident *i);
 /* Sets the coverage of an ack that this node is accepting now. It covers all alerts that this node
  * has received for the incident. */
 void ack_coverage_set_received(const struct incident *i, struct ack *a);
@@ -48,13 +48,13 @@ void ack_coverage_set_paged(const struct incident *i, struct ack *a);
 bool ack_coverage_merge(struct ack *a, const struct ack *remote);
 
 /* Returns whether the ack covers every alert of the incident, including alerts that join later. */
-bool new_alerts_covers_all(const struct incident *i, const struct ack *a);
+bool ack_coverage_is_total(const struct incident *i, const struct ack *a);
 
 /* Returns when the next lap for uncovered alerts is due, or TIME_NEVER if there are no such
  * alerts. */
-int64_t new_alerts_due_mono(const struct global *g, const struct incident *i);
+int64_t ack_coverage_lap_due_mono(const struct global *g, const struct incident *i);
 /* Records that this node is starting a lap for uncovered alerts. */
-void new_alerts_begin(struct global *g, struct incident *i);
+void ack_coverage_begin_lap(struct global *g, struct incident *i);
 /* Merges another node's count of laps for uncovered alerts. `wall_ms` is when the last of these
  * laps began, by that node's clock. */
 void ack_coverage_merge_laps(const struct global *g, struct incident *i, uint64_t rounds,
@@ -63,13 +63,13 @@ void ack_coverage_merge_laps(const struct global *g, struct incident *i, uint64_
  * NULL if the lap should start directly with the policy. That is the case if global.yml has no such
  * user, or if the user was on call when acknowledging and the shift has since ended, so that the
  * current on-call engineer is woken instead. */
-const struct person *new_alerts_acker(const struct global *g, const struct incident *i);
+const struct person *ack_coverage_user_to_page(const struct global *g, const struct incident *i);
 /* Returns the user who acknowledged last, or NULL if there is no such user. It ignores shift
  * changes, so use it once the lap for new alerts has begun. */
-const struct person *new_alerts_last_acker(const struct global *g, const struct incident *i);
+const struct person *ack_coverage_last_user(const struct global *g, const struct incident *i);
 /* Returns the number of firing alerts that no ack covers. An alert that several edges of a site
  * report counts once. */
-size_t new_alerts_count(const struct global *g, const struct incident *i);
+size_t ack_coverage_uncovered_count(const struct global *g, const struct incident *i);
 
 /* Transfers the state of member `m` to the given episode of stream `heir`, which continues the same
  * alert. If `m` was acknowledged or paged for, that episode counts as acknowledged or paged for

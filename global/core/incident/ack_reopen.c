@@ -11,7 +11,7 @@
 /* Returns whether the ack was given during the current firing of `m`. */
 static bool is_for_current_firing(const struct ack *a, const struct member *m)
 {
-    return a->bounded && known_has(&a->known, m->stream->uuid, m->s.epoch, m->s.episode);
+    return a->bounded && stream_cursors_has(&a->known, m->stream->uuid, m->s.epoch, m->s.episode);
 }
 
 void ack_reopen_mark_outlived(struct incident *i, const struct member *m)

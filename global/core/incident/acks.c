@@ -17,7 +17,7 @@ struct ack *ack_find(struct incident *i, struct str id)
 
 void ack_clear(struct ack *a)
 {
-    known_clear(&a->known);
+    stream_cursors_clear(&a->known);
     free(a->comment);
     free(a->user);
 }
@@ -64,7 +64,7 @@ static bool evict_oldest(struct incident *i, struct str id, int64_t at_wall_ms)
     if (ack_cmp(at_wall_ms, id, &i->acks.v[oldest]) <= 0)
         return false;
     successor = oldest > 0 ? 0 : 1;
-    known_add_all(&i->acks.v[successor].known, &i->acks.v[oldest].known);
+    stream_cursors_add_all(&i->acks.v[successor].known, &i->acks.v[oldest].known);
     i->acks.v[successor].bounded &= i->acks.v[oldest].bounded;
     ack_clear(&i->acks.v[oldest]);
     VEC_REMOVE(&i->acks, oldest);

@@ -34,22 +34,22 @@ uint64_t actions_next_number(struct global *g)
 }
 
 static const struct json_field fields[] = {
-    JSON_FIELD(struct deed, "id", id),
-    JSON_FIELD(struct deed, "what", what),
-    JSON_FIELD(struct deed, "by", by),
-    JSON_FIELD(struct deed, "at_ms", at_wall_ms),
-    JSON_FIELD(struct deed, "text", text, .optional = true),
-    JSON_FIELD(struct deed, "lap", at.lap, .optional = true),
-    JSON_FIELD(struct deed, "phase", at.phase, .optional = true),
-    JSON_FIELD(struct deed, "round", at.round, .optional = true),
-    JSON_FIELD(struct deed, "step", at.step, .optional = true),
-    JSON_FIELD(struct deed, "whom", whom, .optional = true),
-    JSON_FIELD(struct deed, "name", name, .optional = true),
-    JSON_FIELD(struct deed, "n", n, .optional = true),
-    JSON_FIELD(struct deed, "paged", paged, .optional = true),
-    JSON_FIELD(struct deed, "told", told, .optional = true),
-    JSON_FIELD(struct deed, "answered", answered, .optional = true),
-    JSON_FIELD(struct deed, "acks", acks, .optional = true),
+    JSON_FIELD(struct incident_action, "id", id),
+    JSON_FIELD(struct incident_action, "what", what),
+    JSON_FIELD(struct incident_action, "by", by),
+    JSON_FIELD(struct incident_action, "at_ms", at_wall_ms),
+    JSON_FIELD(struct incident_action, "text", text, .optional = true),
+    JSON_FIELD(struct incident_action, "lap", at.lap, .optional = true),
+    JSON_FIELD(struct incident_action, "phase", at.phase, .optional = true),
+    JSON_FIELD(struct incident_action, "round", at.round, .optional = true),
+    JSON_FIELD(struct incident_action, "step", at.step, .optional = true),
+    JSON_FIELD(struct incident_action, "whom", target_kind, .optional = true),
+    JSON_FIELD(struct incident_action, "name", name, .optional = true),
+    JSON_FIELD(struct incident_action, "n", n, .optional = true),
+    JSON_FIELD(struct incident_action, "paged", paged, .optional = true),
+    JSON_FIELD(struct incident_action, "told", announced, .optional = true),
+    JSON_FIELD(struct incident_action, "answered", answered, .optional = true),
+    JSON_FIELD(struct incident_action, "acks", acks, .optional = true),
 };
 
 static const struct {
@@ -57,30 +57,30 @@ static const struct {
     /* Within this time, an identical action by the same user counts as a duplicate. */
     int64_t duplicate_window_ms;
 } kinds[ACTION_KINDS] = {
-    [DEED_NOTE] = {"note", 30 * MS_PER_S},
-    [DEED_ESCALATED] = {"escalated", 10 * MS_PER_S},
-    [DEED_RESPONDER] = {"responder", 30 * MS_PER_S},
-    [DEED_REASSIGNED] = {"reassigned", 10 * MS_PER_S},
+    [ACTION_NOTE] = {"note", 30 * MS_PER_S},
+    [ACTION_ESCALATED] = {"escalated", 10 * MS_PER_S},
+    [ACTION_RESPONDER] = {"responder", 30 * MS_PER_S},
+    [ACTION_REASSIGNED] = {"reassigned", 10 * MS_PER_S},
 };
 
-const char *deed_word(enum deed_kind kind)
+const char *action_kind_name(enum incident_action_kind kind)
 {
     return kinds[kind].name;
 }
 
 /* Returns the action's kind, or ACTION_KINDS for a kind that only a newer version knows. */
-static enum deed_kind kind_of(const struct deed *d)
+static enum incident_action_kind kind_of(const struct incident_action *d)
 {
-    enum deed_kind k = 0;
+    enum incident_action_kind k = 0;
 
     while (k < ACTION_KINDS && strcmp(d->what, kinds[k].name) != 0)
         k++;
     return k;
 }
 
-const struct deed *action_find(const struct incident *i, struct str id)
+const struct incident_action *action_find(const struct incident *i, struct str id)
 {
-    VEC_EACH (&i->deeds, const struct deed, d) {
+    VEC_EACH (&i->actions, const struct incident_action, d) {
         if (str_eq_c(id, d->id))
             return d;
     }
@@ -94,7 +94,7 @@ static struct str mirror_name_of(const struct incident *i, struct arena *a)
 
 /* ---- the list of actions ---- */
 
-static int compare(const struct deed *a, const struct deed *b)
+static int compare(const struct incident_action *a, const struct incident_action *b)
 {
     return a->at_wall_ms != b->at_wall_ms ? (a->at_wall_ms > b->at_wall_ms ? 1 : -1)
                                           : strcmp(a->id, b->id);
@@ -104,8 +104,8 @@ static int compare(const struct deed *a, const struct deed *b)
  * evicting a request for responders would also cancel its pages. */
 static size_t eviction_index(const struct incident *i)
 {
-    for (size_t n = 0; n < i->deeds.n; n++) {
-        if (i->deeds.v[n].n == 0)
+    for (size_t n = 0; n < i->actions.n; n++) {
+        if (i->actions.v[n].n == 0)
             return n;
     }
     return 0;
@@ -113,59 +113,59 @@ static size_t eviction_index(const struct incident *i)
 
 /* Inserts the action in time order. Returns false if it is already in the list, or if the list is
  * full and the action is too old to keep. */
-static bool insert(struct incident *i, const struct deed *d)
+static bool insert(struct incident *i, const struct incident_action *d)
 {
-    size_t at = i->deeds.n;
+    size_t at = i->actions.n;
 
     if (action_find(i, str_from(d->id)) != NULL)
         return false;
-    while (at > 0 && compare(&i->deeds.v[at - 1], d) > 0)
+    while (at > 0 && compare(&i->actions.v[at - 1], d) > 0)
         at--;
-    if (i->deeds.n >= DEEDS_MAX) {
+    if (i->actions.n >= INCIDENT_ACTIONS_MAX) {
         size_t victim = eviction_index(i);
 
         if (at <= victim && d->n == 0)
             return false;
-        VEC_REMOVE(&i->deeds, victim);
+        VEC_REMOVE(&i->actions, victim);
         at -= victim < at;
     }
-    (void)VEC_PUSH(&i->deeds);
-    memmove(&i->deeds.v[at + 1], &i->deeds.v[at], (i->deeds.n - 1 - at) * sizeof(*d));
-    i->deeds.v[at] = *d;
+    (void)VEC_PUSH(&i->actions);
+    memmove(&i->actions.v[at + 1], &i->actions.v[at], (i->actions.n - 1 - at) * sizeof(*d));
+    i->actions.v[at] = *d;
     return true;
 }
 
-struct new_entry deed_entry(const struct deed *d, struct arena *a)
+struct timeline_event action_timeline_entry(const struct incident_action *d, struct arena *a)
 {
     struct str text = str_from(d->text);
 
     if (d->name[0] != '\0')
-        text = arena_fmt(a, "%s %s%s%s", d->whom, d->name, text.n > 0 ? ": " : "", d->text);
-    return (struct new_entry){.at_wall_ms = d->at_wall_ms,
-                              .what = str_from(d->what),
-                              .who = str_from(d->by),
-                              .text = text,
-                              .id = str_from(d->id)};
+        text = arena_fmt(a, "%s %s%s%s", d->target_kind, d->name, text.n > 0 ? ": " : "", d->text);
+    return (struct timeline_event){.at_wall_ms = d->at_wall_ms,
+                                   .what = str_from(d->what),
+                                   .who = str_from(d->by),
+                                   .text = text,
+                                   .id = str_from(d->id)};
 }
 
-static const struct deed *find_duplicate(const struct global *g, const struct incident *i,
-                                         const struct deed *d)
+static const struct incident_action *
+find_duplicate(const struct global *g, const struct incident *i, const struct incident_action *d)
 {
     int64_t since_mono_ms = node_now(g).mono_ms - kinds[kind_of(d)].duplicate_window_ms;
 
-    VEC_EACH (&i->deeds, const struct deed, other) {
+    VEC_EACH (&i->actions, const struct incident_action, other) {
         if (strcmp(other->what, d->what) == 0 && strcmp(other->by, d->by) == 0 &&
-            strcmp(other->text, d->text) == 0 && strcmp(other->whom, d->whom) == 0 &&
-            strcmp(other->name, d->name) == 0 && other->heard_mono_ms > since_mono_ms)
+            strcmp(other->text, d->text) == 0 && strcmp(other->target_kind, d->target_kind) == 0 &&
+            strcmp(other->name, d->name) == 0 && other->received_mono_ms > since_mono_ms)
             return other;
     }
     return NULL;
 }
 
-bool deed_do(struct global *g, struct incident *i, struct deed *d, struct out *out)
+bool action_record(struct global *g, struct incident *i, struct incident_action *d, struct out *out)
 {
-    const struct deed *duplicate = find_duplicate(g, i, d);
-    struct new_entry event;
+    const struct incident_action *duplicate = find_duplicate(g, i, d);
+    struct timeline_event event;
     char hex[2 * SHA256_BYTES + 1];
     struct str text;
 
@@ -178,12 +178,12 @@ bool deed_do(struct global *g, struct incident *i, struct deed *d, struct out *o
     sha256_hex(text.p, text.n, hex);
     memcpy(d->id, hex, sizeof(d->id) - 1);
     d->at_wall_ms = node_now(g).wall_ms;
-    if (i->deeds.n > 0) /* Sort after all known actions, even if the clocks disagree. */
-        d->at_wall_ms = max_i64(d->at_wall_ms, i->deeds.v[i->deeds.n - 1].at_wall_ms + 1);
-    d->heard_mono_ms = node_now(g).mono_ms;
+    if (i->actions.n > 0) /* Sort after all known actions, even if the clocks disagree. */
+        d->at_wall_ms = max_i64(d->at_wall_ms, i->actions.v[i->actions.n - 1].at_wall_ms + 1);
+    d->received_mono_ms = node_now(g).mono_ms;
     (void)insert(i, d);
     state_of(g)->counts[kind_of(d)]++;
-    event = deed_entry(d, out_arena(out));
+    event = action_timeline_entry(d, out_arena(out));
     timeline_add(g, i, &event, max_i64(d->at_wall_ms, i->timeline.order_ms + 1), out);
     OUT_LOG(out, LOG_INFO, "incident", "somebody has acted", KV("incident", incident_id(i)),
             KV("what", d->what), KV("by", d->by));
@@ -191,20 +191,20 @@ bool deed_do(struct global *g, struct incident *i, struct deed *d, struct out *o
     return true;
 }
 
-bool deed_is(const struct deed *d, enum deed_kind kind)
+bool action_is(const struct incident_action *d, enum incident_action_kind kind)
 {
     return kind_of(d) == kind;
 }
 
-const struct deed *deeds_wish(const struct incident *i)
+const struct incident_action *actions_step_override(const struct incident *i)
 {
-    const struct deed *latest = NULL;
+    const struct incident_action *latest = NULL;
 
-    VEC_EACH (&i->deeds, const struct deed, d) {
+    VEC_EACH (&i->actions, const struct incident_action, d) {
         if (d->at.lap == i->at.lap && d->at.phase == i->at.phase && d->at.round == i->at.round &&
             d->at.step == i->at.step &&
-            (deed_is(d, DEED_ESCALATED) ||
-             (deed_is(d, DEED_REASSIGNED) && strcmp(d->whom, "user") == 0)))
+            (action_is(d, ACTION_ESCALATED) ||
+             (action_is(d, ACTION_REASSIGNED) && strcmp(d->target_kind, "user") == 0)))
             latest = d;
     }
     return latest;
@@ -220,9 +220,9 @@ static void write_body(struct json_writer *w, const struct incident *i, size_t f
     if (i->resolved)
         JSON_PUT(w, KV("resolved_at_ms", i->resolved_wall_ms));
     json_key_array(w, "deeds");
-    for (size_t n = first; n < i->deeds.n; n++) {
+    for (size_t n = first; n < i->actions.n; n++) {
         json_open_object(w);
-        JSON_PUT_FIELDS(w, fields, &i->deeds.v[n]);
+        JSON_PUT_FIELDS(w, fields, &i->actions.v[n]);
         json_close_object(w);
     }
     json_close_array(w);
@@ -230,7 +230,7 @@ static void write_body(struct json_writer *w, const struct incident *i, size_t f
 
 void actions_publish(struct global *g, const struct incident *i, struct out *out)
 {
-    bool fits = i->deeds.n == 0;
+    bool fits = i->actions.n == 0;
 
     for (size_t first = 0; !fits; first++) {
         /* Omit the oldest actions until the body fits. Only texts with many escaped characters can
@@ -250,15 +250,16 @@ void actions_publish(struct global *g, const struct incident *i, struct out *out
     }
 }
 
-static bool merge_flags(struct incident *i, const struct deed *other)
+static bool merge_flags(struct incident *i, const struct incident_action *other)
 {
-    VEC_EACH (&i->deeds, struct deed, d) {
+    VEC_EACH (&i->actions, struct incident_action, d) {
         if (strcmp(d->id, other->id) != 0 ||
-            (d->paged >= other->paged && d->told >= other->told && d->answered >= other->answered))
+            (d->paged >= other->paged && d->announced >= other->announced &&
+             d->answered >= other->answered))
             continue;
         d->answered |= other->answered;
         d->paged |= other->paged;
-        d->told |= other->told;
+        d->announced |= other->announced;
         return true;
     }
     return false;
@@ -270,7 +271,7 @@ static bool merge_list(struct global *g, struct incident *i, struct json_object 
     bool changed = false;
 
     JSON_EACH (list, it) {
-        struct deed d = {.at_wall_ms = 0};
+        struct incident_action d = {.at_wall_ms = 0};
 
         if (!json_object_is_type(it.o, json_type_object) ||
             JSON_GET_FIELDS(it.o, fields, &d, NULL) < 0 || strlen(d.id) != sizeof(d.id) - 1 ||
@@ -278,10 +279,10 @@ static bool merge_list(struct global *g, struct incident *i, struct json_object 
             mirrors_note_bad_body(g);
             continue;
         }
-        d.heard_mono_ms = node_now(g).mono_ms;
+        d.received_mono_ms = node_now(g).mono_ms;
         /* The action was received before the restart, so estimate its age from the wall clock. */
         if (replayed)
-            d.heard_mono_ms -= max_i64(0, node_now(g).wall_ms - d.at_wall_ms);
+            d.received_mono_ms -= max_i64(0, node_now(g).wall_ms - d.at_wall_ms);
         if (!insert(i, &d)) {
             changed |= merge_flags(i, &d);
             continue;
@@ -335,7 +336,7 @@ static void republish(struct global *g, const struct mirror_update *u, struct ou
 }
 
 const struct mirror_kind action_mirror_kind = {
-    .prefix = DEEDS_KEY,
+    .prefix = ACTIONS_KEY,
     .per_incident = true,
     .new_state = new_state,
     .free_state = free,
@@ -360,7 +361,7 @@ void actions_merge_mirrors(struct global *g, struct incident *i, struct out *out
 
 void actions_forget(struct global *g, const struct incident *i, struct out *out)
 {
-    if (i->deeds.n > 0)
+    if (i->actions.n > 0)
         mirror_forget(g, mirror_name_of(i, out_arena(out)), out);
 }
 
@@ -371,12 +372,12 @@ bool action_is_stored(const struct global *g, const struct incident *i, struct s
     return action_find(i, id) != NULL && m != NULL && !m->pending;
 }
 
-void deeds_metrics(const struct global *g, struct metrics *m)
+void actions_metrics(const struct global *g, struct metrics *m)
 {
     metrics_family(m, "tocsin_global_acts_total", "counter",
                    "What people did to incidents at this node, besides acks and resolves.");
-    for (enum deed_kind k = 0; k < ACTION_KINDS; k++)
+    for (enum incident_action_kind k = 0; k < ACTION_KINDS; k++)
         metrics_u64(m, "tocsin_global_acts_total",
-                    &(struct metric_label){"what", str_from(deed_word(k))}, 1,
+                    &(struct metric_label){"what", str_from(action_kind_name(k))}, 1,
                     state_of(g)->counts[k]);
 }

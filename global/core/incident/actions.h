@@ -3,7 +3,7 @@
  * adding a responder, and reassigning to another team or user.
  *
  * Any node can accept an action, and it is replicated to all nodes. An action is immutable, except
- * for its flags `paged`, `told` and `answered`.
+ * for its flags `paged`, `announced` and `answered`.
  *
  * Each node publishes all actions that it knows for an incident in one mirror named "deeds/ID",
  * which is stored and replicated like the incident's own mirror (replication/mirrors.h). Merging
@@ -16,13 +16,13 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define DEEDS_KEY "deeds/"
+#define ACTIONS_KEY "deeds/"
 /* Maximum number of actions per incident. Older actions are dropped, but stay in the timeline. */
-#define DEEDS_MAX 40
+#define INCIDENT_ACTIONS_MAX 40
 /* Maximum bytes in an action's text. Edges apply the same limit to notes. */
-#define DEED_TEXT_MAX 1000
+#define ACTION_TEXT_MAX 1000
 /* Number of leading characters of an ack's ID that an action stores in `acks`. */
-#define DEED_ACK_N 16
+#define ACTION_ACK_ID_N 16
 
 struct global;
 struct incident;
@@ -30,35 +30,41 @@ struct metrics;
 struct mirror_kind;
 struct out;
 
-enum deed_kind { DEED_NOTE, DEED_ESCALATED, DEED_RESPONDER, DEED_REASSIGNED, ACTION_KINDS };
+enum incident_action_kind {
+    ACTION_NOTE,
+    ACTION_ESCALATED,
+    ACTION_RESPONDER,
+    ACTION_REASSIGNED,
+    ACTION_KINDS
+};
 
-struct deed {
+struct incident_action {
     char id[17];
-    char what[16]; /* Name of the action's kind, as returned by deed_word. */
-    char by[129], text[DEED_TEXT_MAX + 1];
+    char what[16]; /* Name of the action's kind, as returned by action_kind_name. */
+    char by[129], text[ACTION_TEXT_MAX + 1];
     int64_t at_wall_ms;
-    int64_t heard_mono_ms; /* When this process accepted or received the action. */
+    int64_t received_mono_ms; /* When this process accepted or received the action. */
     struct {
         unsigned lap, phase, round;
         int step;
-    } at; /* Escalation position when the action was taken. DEED_ESCALATED and DEED_REASSIGNED
+    } at; /* Escalation position when the action was taken. ACTION_ESCALATED and ACTION_REASSIGNED
              affect only the step that follows this position. */
 
-    /* The remaining members describe whom to page for DEED_RESPONDER and DEED_REASSIGNED. See
+    /* The remaining members describe whom to page for ACTION_RESPONDER and ACTION_REASSIGNED. See
      * paging/responders.h. */
-    char whom[9]; /* What `name` refers to: "user", "schedule" or "team". */
+    char target_kind[9]; /* What `name` refers to: "user", "schedule" or "team". */
     char name[129];
     unsigned n;
     bool paged; /* The paging node has scheduled the pages for the requested people. */
     /* A node other than the paging node has scheduled the pages, so that a paging node that runs an
      * older version receives them in the incident's mirror. */
-    bool told;
+    bool announced;
     bool answered; /* One of the requested people has acknowledged. */
-    char acks[64 * DEED_ACK_N + 1];
+    char acks[64 * ACTION_ACK_ID_N + 1];
 };
 
-struct deeds { /* Sorted from oldest to newest. */
-    struct deed *v;
+struct incident_actions { /* Sorted from oldest to newest. */
+    struct incident_action *v;
     size_t n, cap;
 };
 
@@ -68,22 +74,23 @@ extern const struct mirror_kind action_mirror_kind;
  * acknowledgement. */
 uint64_t actions_next_number(struct global *g);
 
-const char *deed_word(enum deed_kind kind);
+const char *action_kind_name(enum incident_action_kind kind);
 /* Returns the action with this ID, or NULL. */
-const struct deed *action_find(const struct incident *i, struct str id);
+const struct incident_action *action_find(const struct incident *i, struct str id);
 
 /* Records a new action. The caller sets `what`, `by` and `text`, and this function fills in the ID
  * and the times. If the same user has just taken an identical action, it copies that action to *d
  * and returns false without adding anything. */
-bool deed_do(struct global *g, struct incident *i, struct deed *d, struct out *out);
+bool action_record(struct global *g, struct incident *i, struct incident_action *d,
+                   struct out *out);
 
-bool deed_is(const struct deed *d, enum deed_kind kind);
+bool action_is(const struct incident_action *d, enum incident_action_kind kind);
 /* Returns the timeline entry that describes the action. */
-struct new_entry deed_entry(const struct deed *d, struct arena *a);
+struct timeline_event action_timeline_entry(const struct incident_action *d, struct arena *a);
 
 /* Returns the latest action that changes when the next escalation step is due, or NULL. An
  * escalation makes the step due immediately, and a reassignment to a user postpones it. */
-const struct deed *deeds_wish(const struct incident *i);
+const struct incident_action *actions_step_override(const struct incident *i);
 
 /* Publishes the mirror with the incident's actions. Call it after the incident has changed. */
 void actions_publish(struct global *g, const struct incident *i, struct out *out);
@@ -95,4 +102,4 @@ void actions_forget(struct global *g, const struct incident *i, struct out *out)
  * for a confirmation of the action waits for this. */
 bool action_is_stored(const struct global *g, const struct incident *i, struct str id);
 
-void deeds_metrics(const struct global *g, struct metrics *m);
+void actions_metrics(const struct global *g, struct metrics *m);

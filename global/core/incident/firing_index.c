@@ -7,14 +7,14 @@
 /* Returns the index of the site in `firsts`, or the index at which to insert it. */
 static size_t site_index(const struct incident *i, const struct site *site)
 {
-    size_t low = 0, high = i->firsts.n;
+    size_t low = 0, high = i->firing_sites.n;
 
     while (low < high) {
         size_t mid = low + (high - low) / 2;
 
-        if (i->firsts.v[mid].site == site)
+        if (i->firing_sites.v[mid].site == site)
             return mid;
-        if (strcmp(i->firsts.v[mid].site->name, site->name) < 0)
+        if (strcmp(i->firing_sites.v[mid].site->name, site->name) < 0)
             low = mid + 1;
         else
             high = mid;
@@ -24,17 +24,17 @@ static size_t site_index(const struct incident *i, const struct site *site)
 
 static bool is_site_at(const struct incident *i, size_t at, const struct site *site)
 {
-    return at < i->firsts.n && i->firsts.v[at].site == site;
+    return at < i->firing_sites.n && i->firing_sites.v[at].site == site;
 }
 
-const struct member *holding_at(const struct incident *i, const struct site *site)
+const struct member *firing_index_first(const struct incident *i, const struct site *site)
 {
     size_t at = site_index(i, site);
 
-    return is_site_at(i, at, site) ? i->firsts.v[at].member : NULL;
+    return is_site_at(i, at, site) ? i->firing_sites.v[at].member : NULL;
 }
 
-const struct member *holding_next(const struct member *m)
+const struct member *firing_index_next(const struct member *m)
 {
     const struct member *next = TAILQ_NEXT(m, holding_link);
 
@@ -44,27 +44,27 @@ const struct member *holding_next(const struct member *m)
 static void add_member(struct incident *i, struct member *m, size_t at)
 {
     if (!is_site_at(i, at, m->stream->site)) {
-        (void)VEC_PUSH(&i->firsts);
-        memmove(&i->firsts.v[at + 1], &i->firsts.v[at],
-                (i->firsts.n - 1 - at) * sizeof(i->firsts.v[0]));
-        i->firsts.v[at] = (struct first_holding){m->stream->site, m};
+        (void)VEC_PUSH(&i->firing_sites);
+        memmove(&i->firing_sites.v[at + 1], &i->firing_sites.v[at],
+                (i->firing_sites.n - 1 - at) * sizeof(i->firing_sites.v[0]));
+        i->firing_sites.v[at] = (struct firing_site){m->stream->site, m};
     }
-    if (at + 1 < i->firsts.n)
-        TAILQ_INSERT_BEFORE(i->firsts.v[at + 1].member, m, holding_link);
+    if (at + 1 < i->firing_sites.n)
+        TAILQ_INSERT_BEFORE(i->firing_sites.v[at + 1].member, m, holding_link);
     else
         TAILQ_INSERT_TAIL(&i->holding, m, holding_link);
 }
 
 static void remove_member(struct incident *i, struct member *m, size_t at)
 {
-    if (i->firsts.v[at].member == m && holding_next(m) != NULL)
-        i->firsts.v[at].member = TAILQ_NEXT(m, holding_link);
-    else if (i->firsts.v[at].member == m)
-        VEC_REMOVE(&i->firsts, at);
+    if (i->firing_sites.v[at].member == m && firing_index_next(m) != NULL)
+        i->firing_sites.v[at].member = TAILQ_NEXT(m, holding_link);
+    else if (i->firing_sites.v[at].member == m)
+        VEC_REMOVE(&i->firing_sites, at);
     TAILQ_REMOVE(&i->holding, m, holding_link);
 }
 
-void holding_set(struct incident *i, struct member *m, bool held)
+void firing_index_set(struct incident *i, struct member *m, bool held)
 {
     if (held != m->held)
         (held ? add_member : remove_member)(i, m, site_index(i, m->stream->site));

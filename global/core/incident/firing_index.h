@@ -8,9 +8,9 @@ struct incident;
 struct member;
 struct site;
 
-void holding_set(struct incident *i, struct member *m, bool held);
+void firing_index_set(struct incident *i, struct member *m, bool held);
 
 /* Returns the site's first member that holds the incident open, or NULL if there is none. */
-const struct member *holding_at(const struct incident *i, const struct site *site);
+const struct member *firing_index_first(const struct incident *i, const struct site *site);
 /* Returns the next member of the same site that holds the incident open, or NULL. */
-const struct member *holding_next(const struct member *m);
+const struct member *firing_index_next(const struct member *m);

@@ -28,7 +28,7 @@ static void add(struct forced_alerts *t, uint64_t id)
         *VEC_PUSH(t) = id;
 }
 
-void forced_alerts_note(struct incident *i)
+void forced_alerts_record(struct incident *i)
 {
     const struct member *m;
 
@@ -56,14 +56,14 @@ void forced_alerts_remove_resolved(struct incident *i, const struct member *m)
  * alert is firing again, so its episode numbers take precedence. */
 bool forced_alerts_contain(const struct incident *i, const struct member *m)
 {
-    const struct known *known = &i->notified_known;
+    const struct stream_cursors *known = &i->notified_known;
 
     if (!i->forced || find(&i->forced_alerts, firing_id(m)) == i->forced_alerts.n)
         return false;
     if (m->incident == i && m->joined.epoch == m->s.epoch && m->joined.episode != m->s.episode)
         return false;
-    return known_has(known, m->stream->uuid, m->s.epoch, m->s.episode) ||
-           !known_has(known, m->stream->uuid, m->s.epoch, 0);
+    return stream_cursors_has(known, m->stream->uuid, m->s.epoch, m->s.episode) ||
+           !stream_cursors_has(known, m->stream->uuid, m->s.epoch, 0);
 }
 
 void forced_alerts_write(struct json_writer *w, const struct forced_alerts *t)

@@ -20,7 +20,7 @@ struct forced_alerts {
 };
 
 /* Records the alerts that currently hold the incident open. */
-void forced_alerts_note(struct incident *i);
+void forced_alerts_record(struct incident *i);
 void forced_alerts_merge(struct forced_alerts *t, const struct forced_alerts *other);
 /* Removes the member's alert from the list if it has really resolved, so that it pages when it
  * fires again. */

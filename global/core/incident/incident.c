@@ -159,7 +159,7 @@ void incident_log(struct global *g, const struct incident *i, struct out *out, c
             KV("sites", i->sites.n));
 }
 
-void incident_note_known(const struct incident *i, struct known *k)
+void incident_snapshot_cursors(const struct incident *i, struct stream_cursors *k)
 {
     /* Avoids adding a stream repeatedly, because thousands of members come from a few streams. */
     const struct stream *last = NULL;
@@ -167,10 +167,10 @@ void incident_note_known(const struct incident *i, struct known *k)
 
     TAILQ_FOREACH (m, &i->members, incident_link) {
         if (m->stream != last)
-            known_add(k, str_from(m->stream->uuid), &m->stream->at);
+            stream_cursors_add(k, str_from(m->stream->uuid), &m->stream->at);
         last = m->stream;
         if (m->joined.epoch == last->at.epoch && m->joined.episode > last->at.cursor)
-            known_add_row(k, str_from(last->uuid), m->joined.epoch, m->joined.episode);
+            stream_cursors_add_row(k, str_from(last->uuid), m->joined.epoch, m->joined.episode);
     }
 }
 
@@ -186,7 +186,7 @@ void incident_make_id(char ret[INCIDENT_ID_N + 1], struct str dedup_key, uint64_
     ret[INCIDENT_ID_N] = '\0';
 }
 
-void incident_count_rounds(struct incident *i, uint64_t rounds)
+void incident_raise_rounds(struct incident *i, uint64_t rounds)
 {
     if (rounds > i->rounds && rounds < UINT32_MAX)
         i->rounds = (unsigned)rounds;
@@ -257,5 +257,5 @@ void incident_bind(struct global *g, struct incident *i)
     i->rule = find_rule(node_config(g), i->rule_name);
     if (i->rule == NULL)
         i->rule = rule_of_firing(g, i);
-    new_alerts_review(g, i);
+    ack_coverage_review(g, i);
 }

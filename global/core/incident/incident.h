@@ -53,7 +53,7 @@
 
 struct global;
 struct member;
-struct paged; /* A recipient of a page and the follow-ups sent to it. See paging/followups.h. */
+struct sent_page; /* A recipient of a page and the follow-ups sent to it. See paging/followups.h. */
 struct rule;
 struct system_alert;
 struct team;
@@ -76,10 +76,11 @@ struct mark {
     bool failed; /* Every integration of the receiver has permanently rejected the page. */
     bool own;    /* This process created the mark, so the page cannot have been sent before. */
     /* At least one integration of the receiver has accepted the page from this process. */
-    bool some;
+    bool partly_accepted;
     /* Bit mask of the integrations that have accepted the page. Covers the first 64. */
-    uint64_t by;
-    bool unsure; /* A request was canceled in flight, so the page may have arrived. Not stored. */
+    uint64_t accepted_by;
+    bool maybe_sent; /* A request was canceled in flight, so the page may have arrived. Not stored.
+                      */
     /* Earliest time to send the page under the user's notification rules, or 0 to send it
      * immediately. */
     int64_t due_wall_ms, due_mono_ms;
@@ -107,12 +108,13 @@ struct ack {
     /* The ack covers only the alerts in `known`. If false, for example because an older version
      * accepted the ack, it covers the whole incident. */
     bool bounded;
-    struct known known; /* The rows that the accepting node had received when the ack was given. */
-    unsigned lap;       /* The lap in which the ack was given. */
+    struct stream_cursors
+        known;    /* The rows that the accepting node had received when the ack was given. */
+    unsigned lap; /* The lap in which the ack was given. */
 };
 
-struct paged_list {
-    struct paged **v; /* The entries are owned, and sorted by the time of their first page. */
+struct sent_page_list {
+    struct sent_page **v; /* The entries are owned, and sorted by the time of their first page. */
     size_t n, cap;
 };
 
@@ -152,12 +154,12 @@ struct incident {
     /* ---- incident/firing_index.c: the firing members, indexed by site ---- */
     TAILQ_HEAD(, member) holding; /* The members that hold the incident open, grouped by site. */
     struct {
-        struct first_holding {
+        struct firing_site {
             const struct site *site;
             struct member *member;
         } * v;
         size_t n, cap;
-    } firsts; /* The first member of each site in `holding`, sorted by site name. */
+    } firing_sites; /* The first member of each site in `holding`, sorted by site name. */
 
     /* ---- incident/refire.c: when the last alert was resolved ---- */
     /* Site of the alert that resolved last, or NULL if the time of that resolution is unknown. */
@@ -182,7 +184,7 @@ struct incident {
 
     /* ---- incident/timeline.c, incident/actions.c and incident/throttle.c ---- */
     struct timeline timeline;
-    struct deeds deeds;
+    struct incident_actions actions;
     struct incident_throttle throttle;
 
     /* ---- paging/escalate.c: the position in the escalation policy ---- */
@@ -192,7 +194,7 @@ struct incident {
     int64_t step_wall_ms;
     int64_t step_mono_ms; /* `step_wall_ms` converted to this node's monotonic clock. */
     /* When this node learned of the current step. Never derived from a wall clock. */
-    int64_t heard_mono_ms;
+    int64_t step_received_mono_ms;
     /* When this node began to wait for another node to claim a step that is due, or 0 if it is not
      * waiting. */
     int64_t other_since_mono_ms;
@@ -202,7 +204,7 @@ struct incident {
     bool split;
     /* The rows that the claiming nodes had received when they claimed steps. People have been paged
      * for these alerts. */
-    struct known notified_known;
+    struct stream_cursors notified_known;
     struct {          /* An acknowledgement has ended, so the policy must start again. */
         unsigned lap; /* The restart is pending until `at.lap` reaches this lap. */
         char skip[ACK_USER_MAX + 1]; /* The user who unacknowledged, or "" after a timeout. */
@@ -221,7 +223,7 @@ struct incident {
     } marks;
     struct notified notified;
     /* Number of consecutive steps, ending with the current one, that found no one on call. */
-    unsigned in_vain;
+    unsigned empty_steps;
 
     /* ---- paging/pages.c ---- */
     TAILQ_HEAD(, page) pages;
@@ -229,7 +231,7 @@ struct incident {
 
     /* ---- paging/deliveries.c, paging/followups.c and paging/responders.c ---- */
     struct deliveries deliveries;
-    struct paged_list paged;
+    struct sent_page_list paged;
     /* A page is left to another node for now, so the incident must be reviewed again. See
      * responders_review_later. */
     bool review_later;
@@ -276,7 +278,7 @@ struct incident {
     /* The incident was already resolved when this process recreated it from a mirror. */
     bool recovered;
     /* The incident was recovered only for the history, so no follow-ups are sent for it. */
-    bool past;
+    bool history_only;
 
     /* ---- lifecycle/review.c, incident_rows.c and incident_mirror.c ---- */
     /* Stamp of the last traversal that visited the incident, to avoid visiting it twice. */
@@ -320,12 +322,12 @@ bool incident_add_site(struct incident *i, struct str site);
 void incident_bind(struct global *g, struct incident *i);
 void incident_log(struct global *g, const struct incident *i, struct out *out, const char *cause);
 /* Raises the incident's highest round number to `rounds` if it is lower. */
-void incident_count_rounds(struct incident *i, uint64_t rounds);
+void incident_raise_rounds(struct incident *i, uint64_t rounds);
 
 /* Adds to `k` the rows that this node has received from each stream that has a member in the
  * incident. A member's own row is added separately if it has overtaken earlier rows of its
  * stream. */
-void incident_note_known(const struct incident *i, struct known *k);
+void incident_snapshot_cursors(const struct incident *i, struct stream_cursors *k);
 
 /* Returns the team that should own the incident under the current configuration, or NULL if no
  * alert is firing. The current owner keeps the incident as long as it owns any firing alert.

@@ -39,10 +39,10 @@ void incident_record_late_end(const struct global *g, struct incident *i, const 
 
 bool incident_has_paged_or_acked(const struct incident *i, const struct member *m)
 {
-    if (known_has(&i->notified_known, m->stream->uuid, m->s.epoch, m->s.episode))
+    if (stream_cursors_has(&i->notified_known, m->stream->uuid, m->s.epoch, m->s.episode))
         return true;
     VEC_EACH (&i->acks, const struct ack, a) {
-        if (known_has(&a->known, m->stream->uuid, m->s.epoch, m->s.episode))
+        if (stream_cursors_has(&a->known, m->stream->uuid, m->s.epoch, m->s.episode))
             return true;
     }
     return false;

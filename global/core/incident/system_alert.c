@@ -27,7 +27,7 @@ bool system_alert_local(const struct system_alert *s)
 
 const struct team *system_alert_team(const struct global_config *c, struct labels labels)
 {
-    bool is_gap = str_eq(labels_get(labels, STR("alertname")), STR(NOBODY_ALERTNAME));
+    bool is_gap = str_eq(labels_get(labels, STR("alertname")), STR(ONCALL_GAP_ALERTNAME));
     const struct team *t =
         is_gap ? global_config_find_team(c, labels_get(labels, STR("team"))) : NULL;
 

@@ -3,7 +3,7 @@
 
 #include "common/core/model/labels.h"
 
-#define NOBODY_ALERTNAME "TocsinNobodyOnCall"
+#define ONCALL_GAP_ALERTNAME "TocsinNobodyOnCall"
 
 struct global_config;
 struct team;
@@ -14,7 +14,7 @@ struct system_alert {
     struct arena *arena; /* Holds the labels and the summary. */
     struct labels labels;
     struct str summary;
-    bool over;
+    bool resolved;
 };
 
 /* Creates an alert with copies of the labels and the summary. */

@@ -27,7 +27,7 @@ void throttle_free(struct global *g)
 
 bool throttle_applies(const struct incident *i)
 {
-    return i->sites.n >= PACE_SITES_MIN;
+    return i->sites.n >= THROTTLE_SITES_MIN;
 }
 
 struct throttle_decision throttle_decide(struct global *g, struct incident *i)
@@ -41,9 +41,9 @@ struct throttle_decision throttle_decide(struct global *g, struct incident *i)
     decision.review = decision.publish || now >= p->review_mono_ms;
     p->urgent = false;
     if (decision.review)
-        p->review_mono_ms = now + min_i64(wait_ms, PACE_REVIEW_MAX_MS);
+        p->review_mono_ms = now + min_i64(wait_ms, THROTTLE_REVIEW_MAX_MS);
     if (decision.publish) {
-        p->publish_mono_ms = now + min_i64(wait_ms, PACE_TELL_MAX_MS);
+        p->publish_mono_ms = now + min_i64(wait_ms, THROTTLE_PUBLISH_MAX_MS);
         heap_remove(&node_throttle(g)->delayed, &p->due);
     } else {
         heap_set(&node_throttle(g)->delayed, &p->due,
@@ -65,7 +65,7 @@ void throttle_tick(struct global *g)
     }
 }
 
-int64_t pace_next_ms(const struct global *g)
+int64_t throttle_next_ms(const struct global *g)
 {
     return heap_next_ms(&node_throttle(g)->delayed);
 }

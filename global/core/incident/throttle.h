@@ -9,9 +9,9 @@
 
 #include "common/base/heap.h"
 
-#define PACE_SITES_MIN 16
-#define PACE_REVIEW_MAX_MS MS_PER_S
-#define PACE_TELL_MAX_MS (10 * MS_PER_S)
+#define THROTTLE_SITES_MIN 16
+#define THROTTLE_REVIEW_MAX_MS MS_PER_S
+#define THROTTLE_PUBLISH_MAX_MS (10 * MS_PER_S)
 
 struct global;
 struct incident;
@@ -44,6 +44,6 @@ void throttle_tick(struct global *g);
 
 /* Returns when the next delayed update is due on the monotonic clock, or TIME_NEVER if there is
  * none. */
-int64_t pace_next_ms(const struct global *g);
+int64_t throttle_next_ms(const struct global *g);
 /* Cancels the incident's delayed update. Call it before the incident is freed. */
 void throttle_forget(struct global *g, struct incident *i);

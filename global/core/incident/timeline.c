@@ -27,10 +27,11 @@ bool timeline_is_milestone(struct str what)
 
 /* ---- packed strings ---- */
 
-static char *pack(const struct new_entry *e)
+static char *pack(const struct timeline_event *e)
 {
-    struct str texts[ENTRY_STRINGS] = {
-        e->what, e->who, str_sub(e->text, 0, TIMELINE_TEXT_MAX), e->id, e->as, e->key, e->node};
+    struct str texts[ENTRY_STRINGS] = {e->what, e->who,      str_sub(e->text, 0, TIMELINE_TEXT_MAX),
+                                       e->id,   e->shown_id, e->key,
+                                       e->node};
     size_t n = ENTRY_STRINGS;
     char *ret, *to;
 
@@ -48,11 +49,11 @@ static char *pack(const struct new_entry *e)
     return ret;
 }
 
-struct new_entry timeline_read_entry(const struct timeline_entry *e)
+struct timeline_event timeline_read_entry(const struct timeline_entry *e)
 {
-    struct new_entry ret = {.at_wall_ms = e->at_wall_ms};
-    struct str *const texts[ENTRY_STRINGS] = {&ret.what, &ret.who, &ret.text, &ret.id,
-                                              &ret.as,   &ret.key, &ret.node};
+    struct timeline_event ret = {.at_wall_ms = e->at_wall_ms};
+    struct str *const texts[ENTRY_STRINGS] = {&ret.what,     &ret.who, &ret.text, &ret.id,
+                                              &ret.shown_id, &ret.key, &ret.node};
     const char *at = e->texts;
 
     for (size_t i = 0; i < ENTRY_STRINGS; i++) {
@@ -65,7 +66,7 @@ struct new_entry timeline_read_entry(const struct timeline_entry *e)
 bool timeline_has(const struct incident *i, struct str id)
 {
     VEC_EACH (&i->timeline, const struct timeline_entry, e) {
-        struct new_entry event = timeline_read_entry(e);
+        struct timeline_event event = timeline_read_entry(e);
 
         if (str_eq(event.id, id) || str_eq(event.key, id))
             return true;
@@ -83,7 +84,7 @@ static struct str row_key(struct arena *a, const struct incident *i, uint64_t n)
 static void put_row(const struct global *g, const struct incident *i,
                     const struct timeline_entry *e, struct out *out)
 {
-    struct new_entry event = timeline_read_entry(e);
+    struct timeline_event event = timeline_read_entry(e);
     struct json_writer w;
     struct buf b;
 
@@ -95,8 +96,8 @@ static void put_row(const struct global *g, const struct incident *i,
         json_put_str(&w, "text", event.text);
     if (event.id.n > 0)
         json_put_str(&w, "id", event.id);
-    if (event.as.n > 0)
-        json_put_str(&w, "incident", event.as);
+    if (event.shown_id.n > 0)
+        json_put_str(&w, "incident", event.shown_id);
     json_put_str(&w, "node", event.node.n > 0 ? event.node : str_from(node_name(g)));
     if (event.key.n > 0)
         json_put_str(&w, "key", event.key);
@@ -125,13 +126,13 @@ static bool restore(const struct global *g, struct incident *i, const struct jso
                     uint64_t n)
 {
     struct timeline_entry e = {.n = n};
-    struct new_entry event = {.at_wall_ms = 0};
+    struct timeline_event event = {.at_wall_ms = 0};
     struct str at = STR_EMPTY;
 
     if (JSON_GET(o, NULL, INTO("at", &at), INTO("what", &event.what), INTO("who", &event.who),
-                 INTO("text", &event.text), INTO("id", &event.id), INTO("incident", &event.as),
-                 INTO("key", &event.key), INTO("node", &event.node),
-                 INTO("order_ms", &e.order_ms)) < 0 ||
+                 INTO("text", &event.text), INTO("id", &event.id),
+                 INTO("incident", &event.shown_id), INTO("key", &event.key),
+                 INTO("node", &event.node), INTO("order_ms", &e.order_ms)) < 0 ||
         time_parse(at, &e.at_wall_ms, NULL) < 0 || event.what.n == 0)
         return false;
     if (e.order_ms == 0)
@@ -201,7 +202,7 @@ void timeline_make_room(struct incident *i, struct out *out)
     i->timeline.published = 0;
 }
 
-void timeline_add(struct global *g, struct incident *i, const struct new_entry *entry,
+void timeline_add(struct global *g, struct incident *i, const struct timeline_event *entry,
                   int64_t order_ms, struct out *out)
 {
     struct timeline *t = &i->timeline;
@@ -217,8 +218,8 @@ void timeline_add(struct global *g, struct incident *i, const struct new_entry *
     incident_changed(g, i);
 }
 
-void incident_add_entry_of(struct global *g, struct incident *i, struct out *out,
-                           const struct new_entry *entry)
+void incident_add_event(struct global *g, struct incident *i, struct out *out,
+                        const struct timeline_event *entry)
 {
     timeline_add(g, i, entry,
                  entry->at_wall_ms != 0 ? min_i64(entry->at_wall_ms, node_now(g).wall_ms)
@@ -229,14 +230,14 @@ void incident_add_entry_of(struct global *g, struct incident *i, struct out *out
 void incident_add_entry(struct global *g, struct incident *i, struct out *out, const char *what,
                         struct str who, struct str text)
 {
-    incident_add_entry_of(g, i, out,
-                          &(struct new_entry){.what = str_from(what), .who = who, .text = text});
+    incident_add_event(g, i, out,
+                       &(struct timeline_event){.what = str_from(what), .who = who, .text = text});
 }
 
 void incident_add_entry_once(struct global *g, struct incident *i, struct out *out,
                              const char *what, struct str who, struct str text, struct str key)
 {
-    incident_add_entry_of(
+    incident_add_event(
         g, i, out,
-        &(struct new_entry){.what = str_from(what), .who = who, .text = text, .key = key});
+        &(struct timeline_event){.what = str_from(what), .who = who, .text = text, .key = key});
 }

@@ -25,7 +25,8 @@ struct timeline_entry {
      * all entries that its node knew then, even if the clocks disagree. */
     int64_t order_ms;
     int64_t at_wall_ms; /* Time of the event, by the clock of the node that observed it. */
-    char *texts; /* The strings of `struct new_entry`, concatenated and each terminated by NUL. */
+    char *texts; /* The strings of `struct timeline_event`, concatenated and each terminated by NUL.
+                  */
 };
 
 struct timeline {
@@ -41,11 +42,11 @@ struct timeline {
 };
 
 /* The contents of a timeline entry. Unused strings are empty. */
-struct new_entry {
+struct timeline_event {
     int64_t at_wall_ms; /* Time of the event, or 0 for the current time. */
     struct str what, who, text;
-    struct str id; /* ID by which API clients know the event, for example the ID of a note. */
-    struct str as; /* The incident ID that a page showed, if it differs from the real ID. */
+    struct str id;       /* ID by which API clients know the event, for example the ID of a note. */
+    struct str shown_id; /* The incident ID that a page showed, if it differs from the real ID. */
     /* Deduplication key. Entries that several nodes record with the same key are shown as one
      * event. */
     struct str key;
@@ -59,11 +60,11 @@ void incident_add_entry(struct global *g, struct incident *i, struct out *out, c
  * once. */
 void incident_add_entry_once(struct global *g, struct incident *i, struct out *out,
                              const char *what, struct str who, struct str text, struct str key);
-void incident_add_entry_of(struct global *g, struct incident *i, struct out *out,
-                           const struct new_entry *entry);
+void incident_add_event(struct global *g, struct incident *i, struct out *out,
+                        const struct timeline_event *entry);
 
 /* Unpacks an entry. The strings in the result are borrowed from `e`. */
-struct new_entry timeline_read_entry(const struct timeline_entry *e);
+struct timeline_event timeline_read_entry(const struct timeline_entry *e);
 /* Returns whether this node has an entry whose ID or key equals `id`. */
 bool timeline_has(const struct incident *i, struct str id);
 /* Returns whether entries of this type are important enough to be evicted last. These are state
@@ -74,7 +75,7 @@ bool timeline_is_milestone(struct str what);
 void timeline_make_room(struct incident *i, struct out *out);
 /* Inserts an entry at the position given by `order_ms`, stores it and marks the incident as
  * changed. */
-void timeline_add(struct global *g, struct incident *i, const struct new_entry *entry,
+void timeline_add(struct global *g, struct incident *i, const struct timeline_event *entry,
                   int64_t order_ms, struct out *out);
 bool timeline_restore_row(const struct global *g, struct incident *i, const struct row_op *row,
                           struct arena *a);

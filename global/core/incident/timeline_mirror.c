@@ -28,9 +28,9 @@
  * parts of the mirror. */
 static void add_entry(struct json_writer *w, const struct timeline_entry *e, int64_t last_ms)
 {
-    struct new_entry event = timeline_read_entry(e);
-    struct str texts[] = {event.what, event.who, event.text, event.id,
-                          event.as,   event.key, event.node};
+    struct timeline_event event = timeline_read_entry(e);
+    struct str texts[] = {event.what,     event.who, event.text, event.id,
+                          event.shown_id, event.key, event.node};
     size_t n = ARRAY_SIZE(texts);
 
     while (n > 0 && texts[n - 1].n == 0)
@@ -55,13 +55,14 @@ static void write_log(struct json_writer *w, const struct timeline *t, size_t fi
 
 /* Parses one entry. *order_ms must be the order of the previous entry, and is updated to that of
  * this entry. */
-static bool read_entry(const struct json_view *o, int64_t *order_ms, struct told_entry *ret)
+static bool read_entry(const struct json_view *o, int64_t *order_ms, struct gathered_entry *ret)
 {
-    struct new_entry *e = &ret->said;
-    struct str *const texts[] = {&e->what, &e->who, &e->text, &e->id, &e->as, &e->key, &e->node};
+    struct timeline_event *e = &ret->event;
+    struct str *const texts[] = {&e->what,     &e->who, &e->text, &e->id,
+                                 &e->shown_id, &e->key, &e->node};
     size_t numbers = 0, n = 0;
 
-    *ret = (struct told_entry){.order_ms = 0};
+    *ret = (struct gathered_entry){.order_ms = 0};
     if (!json_view_is(o, JSON_ARRAY))
         return false;
     JSON_VIEW_EACH (o, it) {
@@ -145,7 +146,7 @@ void timeline_read_mirrored(const struct json_view *o, struct incident *remote)
 {
     const struct json_view *log = NULL;
     int64_t order_ms = 0;
-    struct told_entry e;
+    struct gathered_entry e;
 
     if (JSON_GET(o, NULL, INTO_ARRAY("log", &log)) < 0)
         return;
@@ -157,13 +158,13 @@ void timeline_read_mirrored(const struct json_view *o, struct incident *remote)
 
 /* Returns whether the timeline already has the entry. It compares order_ms, the type and the node,
  * because a node does not record two such entries in the same millisecond. */
-static bool has_entry(const struct timeline *t, const struct told_entry *e)
+static bool has_entry(const struct timeline *t, const struct gathered_entry *e)
 {
     VEC_EACH (t, const struct timeline_entry, own) {
-        struct new_entry event = timeline_read_entry(own);
+        struct timeline_event event = timeline_read_entry(own);
 
-        if (own->order_ms == e->order_ms && str_eq(event.what, e->said.what) &&
-            str_eq(event.node, e->said.node))
+        if (own->order_ms == e->order_ms && str_eq(event.what, e->event.what) &&
+            str_eq(event.node, e->event.node))
             return true;
     }
     return false;
@@ -175,15 +176,15 @@ static void add_missing(struct global *g, struct incident *i, const struct json_
                         struct str node, struct out *out)
 {
     int64_t order_ms = 0;
-    struct told_entry e;
+    struct gathered_entry e;
 
     JSON_VIEW_EACH (log, it) {
         if (!read_entry(it, &order_ms, &e))
             continue;
-        if (e.said.node.n == 0)
-            e.said.node = node;
+        if (e.event.node.n == 0)
+            e.event.node = node;
         if (!has_entry(&i->timeline, &e))
-            timeline_add(g, i, &e.said, e.order_ms, out);
+            timeline_add(g, i, &e.event, e.order_ms, out);
     }
 }
 
@@ -241,10 +242,11 @@ const struct mirror_kind timeline_mirror_kind = {
 
 /* ---- combining the entries of all nodes ---- */
 
-static bool is_gathered(const struct told_entries *all, size_t from, const struct told_entry *e)
+static bool is_gathered(const struct gathered_entries *all, size_t from,
+                        const struct gathered_entry *e)
 {
     for (size_t n = from; n < all->n; n++) {
-        if (all->v[n].order_ms == e->order_ms && str_eq(all->v[n].said.what, e->said.what))
+        if (all->v[n].order_ms == e->order_ms && str_eq(all->v[n].event.what, e->event.what))
             return true;
     }
     return false;
@@ -253,12 +255,12 @@ static bool is_gathered(const struct told_entries *all, size_t from, const struc
 /* Appends the mirror's entries to `all`, skipping those already present from index `from` on.
  * Returns the total number of entries that the mirror's node has recorded. */
 static uint64_t add_mirror(const struct mirror *m, struct arena *a, size_t from,
-                           struct told_entries *all)
+                           struct gathered_entries *all)
 {
     const struct json_view *o = NULL, *log = NULL;
     uint64_t entries = 0;
     int64_t order_ms = 0;
-    struct told_entry e;
+    struct gathered_entry e;
 
     if (m == NULL || json_view_parse_object(m->body, a, &o, NULL) < 0)
         return 0;
@@ -267,15 +269,15 @@ static uint64_t add_mirror(const struct mirror *m, struct arena *a, size_t from,
     JSON_VIEW_EACH (log, it) {
         if (!read_entry(it, &order_ms, &e) || is_gathered(all, from, &e))
             continue;
-        e.node = e.said.node.n > 0 ? e.said.node : m->origin;
-        e.said.node = STR_EMPTY;
+        e.node = e.event.node.n > 0 ? e.event.node : m->origin;
+        e.event.node = STR_EMPTY;
         *VEC_PUSH(all) = e;
     }
     return entries;
 }
 
 static void gather_node(const struct global *g, const struct incident *i, struct str node,
-                        struct arena *a, struct told_entries *all)
+                        struct arena *a, struct gathered_entries *all)
 {
     size_t from = all->n;
     uint64_t published =
@@ -288,17 +290,17 @@ static void gather_node(const struct global *g, const struct incident *i, struct
 }
 
 void timeline_gather(const struct global *g, const struct incident *i, struct arena *a,
-                     struct told_entries *ret)
+                     struct gathered_entries *ret)
 {
     const struct timeline *t = &i->timeline;
 
     VEC_EACH (t, const struct timeline_entry, e) {
-        struct new_entry event = timeline_read_entry(e);
+        struct timeline_event event = timeline_read_entry(e);
 
         *VEC_PUSH(ret) =
-            (struct told_entry){.said = event,
-                                .order_ms = e->order_ms,
-                                .node = event.node.n > 0 ? event.node : str_from(node_name(g))};
+            (struct gathered_entry){.event = event,
+                                    .order_ms = e->order_ms,
+                                    .node = event.node.n > 0 ? event.node : str_from(node_name(g))};
     }
     ret->left_out = t->next > t->n ? t->next - t->n : 0;
     for (size_t n = 0; n < node_config(g)->nodes_n; n++) {

@@ -16,14 +16,14 @@ struct out;
 extern const struct mirror_kind timeline_mirror_kind;
 
 /* A timeline entry together with the node that recorded it. */
-struct told_entry {
-    struct new_entry said;
+struct gathered_entry {
+    struct timeline_event event;
     int64_t order_ms;
     struct str node;
 };
 
-struct told_entries {
-    struct told_entry *v;
+struct gathered_entries {
+    struct gathered_entry *v;
     size_t n, cap;
     /* Number of entries that are missing because their nodes have evicted them. */
     uint64_t left_out;
@@ -49,4 +49,4 @@ void timeline_preserve_lost(struct global *g, const struct mirror *before, struc
 /* Collects the entries of all nodes. Their strings are allocated in the arena or borrowed from the
  * incident. */
 void timeline_gather(const struct global *g, const struct incident *i, struct arena *a,
-                     struct told_entries *ret);
+                     struct gathered_entries *ret);

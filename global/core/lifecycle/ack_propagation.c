@@ -11,8 +11,8 @@
 static bool may_page_on_standby(const struct global *g, const struct incident *i,
                                 const struct site *site)
 {
-    return !mirror_reached(g, incident_id(i), site) &&
-           global_peer_on_duty(g, str_from(site->name), NULL) == NULL;
+    return !mirror_confirmed_by_site(g, incident_id(i), site) &&
+           node_status_next_on_duty(g, str_from(site->name), NULL) == NULL;
 }
 
 /* Returns the next firing member after `after` whose site may keep paging on standby, or NULL. Pass
@@ -34,9 +34,9 @@ static const struct member *next_unreached(const struct global *g, const struct 
     return NULL;
 }
 
-enum propagation cut_off_reach(const struct global *g, const struct incident *i)
+enum propagation ack_propagation_status(const struct global *g, const struct incident *i)
 {
-    enum propagation ret = REACH_ALL;
+    enum propagation ret = PROPAGATION_COMPLETE;
 
     for (const struct member *m = next_unreached(g, i, NULL); m != NULL;
          m = next_unreached(g, i, m)) {

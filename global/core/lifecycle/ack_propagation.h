@@ -10,12 +10,13 @@ struct incident;
 struct json_writer;
 
 enum propagation {
-    REACH_ALL, /* Every site has received the change, or another global node pages for it. */
-    PROPAGATION_PENDING, /* A site that is not silent has yet to receive the change. */
-    PROPAGATION_CUT_OFF  /* Only silent sites have not received the change. */
+    PROPAGATION_COMPLETE, /* Every site has received the change, or another global node pages for
+                             it. */
+    PROPAGATION_PENDING,  /* A site that is not silent has yet to receive the change. */
+    PROPAGATION_CUT_OFF   /* Only silent sites have not received the change. */
 };
 
-enum propagation cut_off_reach(const struct global *g, const struct incident *i);
+enum propagation ack_propagation_status(const struct global *g, const struct incident *i);
 /* Writes `"cut_off":[…]` with the names of the sites that have not received the change. If `silent`
  * is set, only silent sites are listed. Returns false, and writes nothing, if there are no such
  * sites. */

@@ -19,8 +19,8 @@ static void apply_new_ack(struct global *g, struct incident *i, const struct ack
 {
     struct str id = str_from(a->id), user = str_from(a->user);
 
-    new_alerts_review(g, i);
-    responders_note_answers(g, i);
+    ack_coverage_review(g, i);
+    responders_record_answers(g, i);
     confirmation_note_ack(g, i, id, out);
     node_lifecycle(g)->counts.acks++;
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_ACK,
@@ -35,8 +35,8 @@ static void apply_new_ack(struct global *g, struct incident *i, const struct ack
     incident_changed(g, i);
 }
 
-void incident_take_foreign_ack(struct global *g, struct incident *i, const struct foreign_ack *f,
-                               struct out *out)
+void incident_acknowledge_external(struct global *g, struct incident *i,
+                                   const struct external_ack *f, struct out *out)
 {
     struct ack *a = ack_add(g, i, f->id, f->user, f->at_wall_ms);
 
@@ -50,8 +50,8 @@ void incident_take_foreign_ack(struct global *g, struct incident *i, const struc
     apply_new_ack(g, i, a, f->comment, "service", out);
 }
 
-void incident_take_ack(struct global *g, struct incident *i, struct str user, struct str comment,
-                       struct out *out)
+void incident_acknowledge(struct global *g, struct incident *i, struct str user, struct str comment,
+                          struct out *out)
 {
     char hex[2 * SHA256_BYTES + 1];
     struct str text = arena_fmt(out_arena(out), "%s\n%s\n%s\n%lu", i->id, node_name(g),

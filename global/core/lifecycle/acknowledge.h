@@ -8,7 +8,7 @@ struct incident;
 struct out;
 
 /* An ack that was given in an external service, which also determines its ID. */
-struct foreign_ack {
+struct external_ack {
     struct str id, user, comment;
     int64_t at_wall_ms;
     /* The ack is reported late, so it covers only the alerts that people have been paged for, not
@@ -16,7 +16,7 @@ struct foreign_ack {
     bool late;
 };
 
-void incident_take_ack(struct global *g, struct incident *i, struct str user, struct str comment,
-                       struct out *out);
-void incident_take_foreign_ack(struct global *g, struct incident *i, const struct foreign_ack *f,
-                               struct out *out);
+void incident_acknowledge(struct global *g, struct incident *i, struct str user, struct str comment,
+                          struct out *out);
+void incident_acknowledge_external(struct global *g, struct incident *i,
+                                   const struct external_ack *f, struct out *out);

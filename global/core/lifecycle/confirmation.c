@@ -34,7 +34,7 @@ struct incident_write {
     bool confirmed; /* The paging node has confirmed the change. */
 };
 
-_Static_assert(sizeof(((struct deed *)0)->id) <= sizeof(((struct ack *)0)->id),
+_Static_assert(sizeof(((struct incident_action *)0)->id) <= sizeof(((struct ack *)0)->id),
                "incident_write.id must hold the ID of an action");
 
 static void copy(char *to, size_t size, struct str from)
@@ -52,7 +52,7 @@ static struct incident_write *add(struct global *g, struct pending_write write, 
         w->write.until_mono_ms = node_now(g).mono_ms + ACK_WAIT_MS;
     copy(w->incident, sizeof(w->incident), incident);
     copy(w->id, sizeof(w->id), id);
-    pending_write_take(g, &w->write);
+    pending_write_add(g, &w->write);
     return w;
 }
 
@@ -210,10 +210,10 @@ static bool is_replicated(const struct global *g, const struct incident *i)
 
     if (i->system != NULL && system_alert_local(i->system))
         return true; /* A local system incident is not replicated. */
-    return mirror_is_elsewhere(g, incident_id(i)) &&
+    return mirror_confirmed_by_any_edge(g, incident_id(i)) &&
            (is_alone(g, winner) ||
             (who == PAGER_SELF && duty_count(g) > 0 && mirror_confirmed(g, incident_id(i)) &&
-             !escalate_is_paged_apart(g, i)));
+             !pager_may_be_partitioned(g, i)));
 }
 
 /* Asks the other nodes for a confirmation, once. Returns false if none of them can be asked. */
@@ -241,13 +241,13 @@ static enum write_outcome ack_confirmed(struct global *g, struct pending_write *
 {
     struct incident_write *w = (struct incident_write *)write;
     const struct incident *i = incident_of(g, write);
-    enum propagation propagation = i != NULL ? cut_off_reach(g, i) : REACH_ALL;
+    enum propagation propagation = i != NULL ? ack_propagation_status(g, i) : PROPAGATION_COMPLETE;
 
     if (w->confirmed)
         OUT_LOG(out, LOG_DEBUG, "api", "an ack holds at the node that pages",
                 KV("incident", str_from(w->incident)));
     if (propagation != PROPAGATION_PENDING && (w->confirmed || (i != NULL && is_replicated(g, i))))
-        return propagation == REACH_ALL ? WRITE_CONFIRMED : WRITE_IN_TRANSIT;
+        return propagation == PROPAGATION_COMPLETE ? WRITE_CONFIRMED : WRITE_IN_TRANSIT;
     return late || !may_be_confirmed(g, w, i) ? WRITE_IN_TRANSIT : WRITE_WAITING;
 }
 
@@ -330,8 +330,8 @@ static enum write_outcome action_confirmed(struct global *g, struct pending_writ
 static const struct pending_write_ops action_request_ops = {.confirmed = action_confirmed,
                                                             .answer = answer_json};
 
-void deed_answer_later(struct global *g, uint64_t request_id, const struct incident *i,
-                       const struct deed *d)
+void action_answer_later(struct global *g, uint64_t request_id, const struct incident *i,
+                         const struct incident_action *d)
 {
     struct pending_write write = {.ops = &action_request_ops, .request_id = request_id};
 

@@ -20,7 +20,7 @@
  * so those nodes respond with 202. */
 #define ACKS_ASKED_MAX 1024
 
-struct deed;
+struct incident_action;
 struct global;
 struct incident;
 struct out;
@@ -44,8 +44,8 @@ typedef void (*ack_answer_fn)(struct global *g, uint64_t request_id, const struc
 void ack_answer_later(struct global *g, uint64_t request_id, const struct incident *i,
                       struct str user, ack_answer_fn answer);
 /* Answers the request once the action is stored and has reached the paging node. */
-void deed_answer_later(struct global *g, uint64_t request_id, const struct incident *i,
-                       const struct deed *d);
+void action_answer_later(struct global *g, uint64_t request_id, const struct incident *i,
+                         const struct incident_action *d);
 
 /* Handle confirmations between nodes. incident_on_ack_asked receives another node's request to
  * confirm that its ack has reached the paging node, and replies with global_cluster_answer_ack.

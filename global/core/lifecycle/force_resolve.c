@@ -8,8 +8,8 @@
 #include "global/core/sites/members.h"
 #include "global/core/sites/stream_cursors.h"
 
-void incident_force(struct global *g, struct incident *i, struct str user, struct str comment,
-                    struct out *out)
+void incident_force_resolve(struct global *g, struct incident *i, struct str user,
+                            struct str comment, struct out *out)
 {
     i->forced = true;
     comment_set(&i->forced_by, user);
@@ -23,7 +23,8 @@ void incident_force(struct global *g, struct incident *i, struct str user, struc
 }
 
 /* Returns whether `known` includes the member's alert, as reported by any edge of its site. */
-static bool was_known(const struct global *g, const struct member *m, const struct known *known)
+static bool was_known(const struct global *g, const struct member *m,
+                      const struct stream_cursors *known)
 {
     const struct stream *s;
 
@@ -31,14 +32,15 @@ static bool was_known(const struct global *g, const struct member *m, const stru
         const struct member *same = member_find(g, s, m->fp);
 
         if (same != NULL && same->incident == m->incident &&
-            known_has(known, s->uuid, same->joined.epoch, same->joined.episode))
+            stream_cursors_has(known, s->uuid, same->joined.epoch, same->joined.episode))
             return true;
     }
     return false;
 }
 
-void incident_move_unforced_alerts(struct global *g, struct incident *i, const struct known *known,
-                                   int64_t since_wall_ms, struct out *out)
+void incident_move_unforced_alerts(struct global *g, struct incident *i,
+                                   const struct stream_cursors *known, int64_t since_wall_ms,
+                                   struct out *out)
 {
     struct member *m, *next;
 

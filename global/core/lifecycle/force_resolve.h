@@ -5,16 +5,17 @@
 
 struct global;
 struct incident;
-struct known;
+struct stream_cursors;
 struct out;
 
-void incident_force(struct global *g, struct incident *i, struct str user, struct str comment,
-                    struct out *out);
+void incident_force_resolve(struct global *g, struct incident *i, struct str user,
+                            struct str comment, struct out *out);
 /* Moves firing alerts to the next generation if the node that forced the resolve had not received
  * them. `known` holds the rows that that node had received. If it is NULL, the alerts first seen
  * after `since_wall_ms` are moved. */
-void incident_move_unforced_alerts(struct global *g, struct incident *i, const struct known *known,
-                                   int64_t since_wall_ms, struct out *out);
+void incident_move_unforced_alerts(struct global *g, struct incident *i,
+                                   const struct stream_cursors *known, int64_t since_wall_ms,
+                                   struct out *out);
 /* Moves the alerts for which `i` was resolved by force out of the generation `earlier`. If no other
  * alert holds `earlier` open, it is resolved as superseded. */
 void incident_adopt_forced_alerts(struct global *g, struct incident *i, struct incident *earlier,

@@ -50,8 +50,8 @@ bool generation_is_unused(const struct global *g, const struct incident *i)
     const struct dedup *d = dedup_find(g, str_from(i->dedup_key));
 
     return node_config(g)->nodes_n > 1 && i->system == NULL && i->at.step < 0 && i->at.lap == 0 &&
-           i->acks.n == 0 && i->owner.n == 0 && i->deeds.n == 0 && i->paged.n == 0 && !i->forced &&
-           i->known_as.n == 0 && /* No edge on standby has paged for it either. */
+           i->acks.n == 0 && i->owner.n == 0 && i->actions.n == 0 && i->paged.n == 0 &&
+           !i->forced && i->known_as.n == 0 && /* No edge on standby has paged for it either. */
            !i->recovered && d != NULL && d->last == i && d->mirror_generation < i->generation;
 }
 

@@ -48,7 +48,7 @@ static const struct json_field position[] = {
     FIELD("round", at.round),
     FIELD("step", at.step),
     FIELD("step_at_ms", step_wall_ms),
-    FIELD("in_vain", in_vain, .optional = true),
+    FIELD("in_vain", empty_steps, .optional = true),
     FIELD("last_silent_round", last_silent_round, .optional = true),
     FIELD("to_acker", at.to_acker, .optional = true),
 };
@@ -57,7 +57,7 @@ static const struct json_field position[] = {
 static const struct json_field row_only_fields[] = {
     JSON_FIELD_HEX(struct incident, "owners", owner.config_hash),
     FIELD("linked", owner.linked),
-    FIELD("past", past, .optional = true),
+    FIELD("past", history_only, .optional = true),
     FIELD("rule", rule_name),
     FIELD("title", title),
 };
@@ -87,7 +87,7 @@ static const struct json_field mark_fields[] = {
  * nodes that ignore `refused` do not retry it. */
 static const struct json_field mirror_mark_fields[] = {
     JSON_FIELD(struct mark, "refused", failed, .optional = true),
-    JSON_FIELD(struct mark, "unsure", unsure, .optional = true),
+    JSON_FIELD(struct mark, "unsure", maybe_sent, .optional = true),
 };
 
 /* ---- writing ---- */
@@ -100,7 +100,7 @@ static void put_sites(struct json_writer *w, const struct incident *i, bool all)
     json_close_array(w);
 }
 
-void incident_write_names(struct json_writer *w, const struct incident *i)
+void incident_write_aliases(struct json_writer *w, const struct incident *i)
 {
     if (i->known_as.n == 0)
         return;
@@ -115,8 +115,8 @@ void incident_write_names(struct json_writer *w, const struct incident *i)
 static bool is_covered_by_other_ack(const struct incident *i, const struct ack *a)
 {
     VEC_EACH (&i->acks, const struct ack, b) {
-        if (b != a && !b->revoked && b->bounded && known_has_all(&b->known, &a->known) &&
-            (b > a || !known_has_all(&a->known, &b->known)))
+        if (b != a && !b->revoked && b->bounded && stream_cursors_has_all(&b->known, &a->known) &&
+            (b > a || !stream_cursors_has_all(&a->known, &b->known)))
             return true;
     }
     return false;
@@ -126,10 +126,11 @@ static bool is_covered_by_other_ack(const struct incident *i, const struct ack *
  * another ack includes it. */
 static void put_coverage(struct json_writer *w, const struct incident *i, const struct ack *a)
 {
-    static const struct known nothing;
+    static const struct stream_cursors nothing;
 
     if (a->bounded)
-        known_write(w, "known", a->revoked || is_covered_by_other_ack(i, a) ? &nothing : &a->known);
+        stream_cursors_write(w, "known",
+                             a->revoked || is_covered_by_other_ack(i, a) ? &nothing : &a->known);
     if (a->lap > 0)
         JSON_PUT(w, KV("lap", a->lap));
 }
@@ -141,10 +142,11 @@ void incident_write_row(struct json_writer *w, const struct incident *i)
     JSON_PUT_FIELDS(w, row_only_fields, i);
     if (i->system != NULL) {
         labels_put_json(w, "system", i->system->labels);
-        JSON_PUT(w, KV("system_summary", i->system->summary), KV("system_over", i->system->over));
+        JSON_PUT(w, KV("system_summary", i->system->summary),
+                 KV("system_over", i->system->resolved));
     }
     put_sites(w, i, true);
-    incident_write_names(w, i);
+    incident_write_aliases(w, i);
     JSON_PUT(w, KV("resolved", i->resolved));
     JSON_PUT_FIELDS(w, forced, i);
     forced_alerts_write(w, &i->forced_alerts);
@@ -171,8 +173,8 @@ void incident_write_row(struct json_writer *w, const struct incident *i)
     }
     json_close_array(w);
     notified_write(w, "told_to", &i->notified);
-    paged_write(w, &i->paged, false);
-    known_write(w, "told_known", &i->notified_known);
+    sent_pages_write(w, &i->paged, false);
+    stream_cursors_write(w, "told_known", &i->notified_known);
     JSON_PUT_FIELDS(w, new_alerts, i);
     JSON_PUT_FIELDS(w, paged, i);
     deliveries_write(w, i, true);
@@ -185,7 +187,7 @@ static void put_mirror_pages(struct json_writer *w, const struct incident *i)
         struct mark sent = *m;
 
         sent.done = m->done || m->failed;
-        sent.unsure = m->unsure && !m->done;
+        sent.maybe_sent = m->maybe_sent && !m->done;
         json_open_object(w);
         JSON_PUT_FIELDS(w, mark_fields, &sent);
         JSON_PUT_FIELDS(w, mirror_mark_fields, &sent);
@@ -236,14 +238,14 @@ void incident_write_mirrored(struct json_writer *w, const struct incident *i, en
     if (brevity < NO_PAGES)
         put_mirror_pages(w, i);
     if (brevity < NO_PAGED && (i->paged.n > 0 || i->forced_alerts.n > 0)) {
-        paged_write(w, &i->paged, true);
+        sent_pages_write(w, &i->paged, true);
         /* A node that has only this mirror needs the title for the resolved notification. */
         JSON_PUT(w, KV("title", i->title));
     }
     JSON_PUT(w, KV("severity", i->severity_paged), KV("sites_paged", i->sites_paged));
     if (brevity < NO_NOTIFIED) {
         notified_write(w, "told_to", &i->notified);
-        known_write(w, "known", &i->notified_known);
+        stream_cursors_write(w, "known", &i->notified_known);
     }
     put_mirror_acks(w, i, brevity);
     if (!i->resolved && i->mirrored_ack_timeout_ms > 0)
@@ -267,7 +269,7 @@ static bool read_system(const struct json_view *o, struct incident *i)
     bool ok;
 
     if (JSON_GET(o, NULL, INTO_OBJECT("system", &labels), INTO("system_summary", &s.summary),
-                 INTO("system_over", &s.over)) < 0)
+                 INTO("system_over", &s.resolved)) < 0)
         return false;
     if (labels == NULL)
         return true;
@@ -275,7 +277,7 @@ static bool read_system(const struct json_view *o, struct incident *i)
     ok = labels_read_view(labels, a, &s.labels);
     if (ok) {
         i->system = system_alert_new(s.labels, s.summary);
-        i->system->over = s.over;
+        i->system->resolved = s.resolved;
     }
     arena_free(a);
     return ok;
@@ -297,7 +299,7 @@ static bool read_acks(const struct json_view *list, struct incident *i)
             continue;
         }
         a.bounded = known != NULL;
-        known_read(known, &a.known);
+        stream_cursors_read(known, &a.known);
         *VEC_PUSH(&i->acks) = a;
     }
     return all;
@@ -347,8 +349,8 @@ static bool read_common(const struct json_view *o, const char *known_name, struc
             (void)incident_add_site(i, it->text);
     }
     notified_read(notified, &i->notified);
-    paged_read(sent_pages, &i->paged);
-    known_read(known, &i->notified_known);
+    sent_pages_read(sent_pages, &i->paged);
+    stream_cursors_read(known, &i->notified_known);
     forced_alerts_read(o, &i->forced_alerts);
     *ret_all = read_acks(acks, i);
     *ret_all = read_marks(marks, i) && *ret_all;

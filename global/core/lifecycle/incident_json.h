@@ -28,7 +28,7 @@ enum brevity {
 };
 
 /* Writes the `known_as` array, unless it is empty. */
-void incident_write_names(struct json_writer *w, const struct incident *i);
+void incident_write_aliases(struct json_writer *w, const struct incident *i);
 void incident_write_row(struct json_writer *w, const struct incident *i);
 void incident_write_mirrored(struct json_writer *w, const struct incident *i, enum brevity brevity);
 

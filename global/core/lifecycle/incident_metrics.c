@@ -32,7 +32,7 @@ void incident_metrics(const struct global *g, struct metrics *m)
                     "Open incidents whose owner followed the configuration.",
                     t->counts.owners_changed);
     metrics_counter(m, "tocsin_global_rounds_in_vain_total",
-                    "Rounds of a policy in which nobody was on call.", steps->in_vain);
+                    "Rounds of a policy in which nobody was on call.", steps->empty_rounds);
     metrics_counter(m, "tocsin_global_takeovers_total", "Steps claimed because their node did not.",
                     steps->takeovers);
     metrics_counter(m, "tocsin_global_acks_total", "Acks taken by this node.", t->counts.acks);

@@ -83,7 +83,7 @@ void incident_send_mirror(struct global *g, struct incident *i, struct out *out)
         fits = !b.overflow;
         i->timeline.omitted_from_mirror = fits && brevity > FULL_BODY;
         if (fits)
-            mirror_touch(g, incident_id(i), sites, to_all ? 0 : n, buf_str(&b), out);
+            mirror_publish_to_sites(g, incident_id(i), sites, to_all ? 0 : n, buf_str(&b), out);
         else
             node_lifecycle(g)->counts.mirrors_cut++;
         buf_clear(&b);
@@ -130,7 +130,7 @@ static bool merge_acks(struct global *g, struct incident *i, const struct incide
             a->revoked = changed = true;
     }
     if (changed)
-        new_alerts_review(g, i);
+        ack_coverage_review(g, i);
     if (!was_acked && incident_acked(i))
         pages_drop(g, i, "acked", out);
     if (was_acked && !incident_has_ack(i))
@@ -167,7 +167,7 @@ static bool merge_marks(struct incident *i, const struct incident *remote, bool 
         m = mark_add(i, str_from(remote_mark->target), remote_mark->reason, false);
         if (m == NULL || m->done || m->failed)
             continue;
-        m->unsure = m->unsure || remote_mark->unsure;
+        m->maybe_sent = m->maybe_sent || remote_mark->maybe_sent;
         if (!m->own && m->due_wall_ms != remote_mark->due_wall_ms) {
             m->due_wall_ms = remote_mark->due_wall_ms;
             m->due_mono_ms = 0;
@@ -187,13 +187,13 @@ static bool merge_marks(struct incident *i, const struct incident *remote, bool 
  * changed. The owner is merged first, because positions in different teams' policies are not
  * comparable. A later position cancels the pages of the current step. The other node has claimed
  * the later step, so this node sends its remaining pages only if no result is reported within
- * OWED_WAIT_MS. */
+ * PAGE_TAKEOVER_WAIT_MS. */
 static bool merge_position(struct global *g, struct incident *i, const struct incident *remote,
                            struct out *out)
 {
     int order;
 
-    incident_count_rounds(i, remote->rounds);
+    incident_raise_rounds(i, remote->rounds);
     if (remote->at.lap > i->at.lap)
         notified_clear(&i->notified);
     if (remote->at.lap >= i->at.lap) {
@@ -223,10 +223,10 @@ static bool merge_position(struct global *g, struct incident *i, const struct in
         }
         i->claim = CLAIM_OTHER;
         incident_adopt_step(g, i, remote->at, remote->step_wall_ms);
-        i->in_vain = remote->in_vain;
+        i->empty_steps = remote->empty_steps;
         i->last_silent_round = remote->last_silent_round;
     }
-    known_add_all(&i->notified_known, &remote->notified_known);
+    stream_cursors_add_all(&i->notified_known, &remote->notified_known);
     ack_coverage_merge_laps(g, i, remote->new_alerts.rounds, remote->new_alerts.wall_ms);
     if (remote->severity_paged > i->severity_paged)
         i->severity_paged = remote->severity_paged;
@@ -240,13 +240,14 @@ static bool merge_position(struct global *g, struct incident *i, const struct in
 static void merge_forced(struct global *g, struct incident *i, const struct incident *remote,
                          struct out *out)
 {
-    const struct known *known = remote->notified_known.n > 0 ? &remote->notified_known : NULL;
+    const struct stream_cursors *known =
+        remote->notified_known.n > 0 ? &remote->notified_known : NULL;
 
-    known_add_all(&i->notified_known, &remote->notified_known);
+    stream_cursors_add_all(&i->notified_known, &remote->notified_known);
     forced_alerts_merge(&i->forced_alerts, &remote->forced_alerts);
-    incident_force(g, i,
-                   remote->forced_by != NULL ? str_from(remote->forced_by) : STR("another node"),
-                   str_from(remote->forced_comment), out);
+    incident_force_resolve(
+        g, i, remote->forced_by != NULL ? str_from(remote->forced_by) : STR("another node"),
+        str_from(remote->forced_comment), out);
     /* Older versions report only the time of the resolve. */
     if (known != NULL || remote->resolved_wall_ms > 0)
         incident_move_unforced_alerts(g, i, known, remote->resolved_wall_ms, out);
@@ -268,7 +269,7 @@ static void merge(struct global *g, struct incident *i, const struct incident *r
         if (identity_name_valid(str_from(*site)))
             incident_affect_site(g, i, str_from(*site), out);
     }
-    changed = paged_merge(i, &remote->paged) || changed;
+    changed = sent_pages_merge(i, &remote->paged) || changed;
     changed = deliveries_merge(i, remote) || changed;
     if (remote->page_accepted && !i->page_accepted)
         changed = i->page_accepted = true;
@@ -404,8 +405,9 @@ static enum merge_result merge_mirror(struct global *g, const struct mirror_upda
             recovery_schedule_history(g, remote);
         if (i != NULL && !is_older_with_same_id(i, remote)) {
             merge(g, i, remote, out);
-            if (remote->resolved && i->firsts.n == 1 && i->firsts.v[0].site->silent)
-                members_review_site(g, site_find(g, str_from(i->firsts.v[0].site->name)), out);
+            if (remote->resolved && i->firing_sites.n == 1 && i->firing_sites.v[0].site->silent)
+                members_review_site(g, site_find(g, str_from(i->firing_sites.v[0].site->name)),
+                                    out);
             if (i->forced && last != NULL && last->generation < i->generation)
                 incident_adopt_forced_alerts(g, i, last, out);
             if (u->own)

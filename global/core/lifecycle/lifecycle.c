@@ -59,7 +59,7 @@ static struct incident *open_incident(struct global *g, struct dedup *d,
     i->title = xstrndup(subject->title.p, subject->title.n);
     i->owner.config_hash = node_config(g)->ownership_hash;
     i->opened_wall_ms = node_now(g).wall_ms;
-    i->begun_mono_ms = i->step_mono_ms = i->heard_mono_ms = node_now(g).mono_ms;
+    i->begun_mono_ms = i->step_mono_ms = i->step_received_mono_ms = node_now(g).mono_ms;
     incident_bind(g, i);
     node_lifecycle(g)->open_n++;
     node_lifecycle(g)->counts.opened++;
@@ -70,7 +70,7 @@ static struct incident *open_incident(struct global *g, struct dedup *d,
 
 void lifecycle_reopen(struct global *g, struct incident *i, struct out *out)
 {
-    i->resolved = i->past = false;
+    i->resolved = i->history_only = false;
     i->resolved_wall_ms = 0;
     i->begun_mono_ms = i->reopened_mono_ms = node_now(g).mono_ms;
     node_lifecycle(g)->open_n++;
@@ -144,7 +144,7 @@ void lifecycle_resolve(struct global *g, struct incident *i, const char *change,
 /* Updates the incident's firing index and latest start time after the member has changed. */
 static void index_member(struct incident *i, struct member *m)
 {
-    holding_set(i, m, m->holds_open);
+    firing_index_set(i, m, m->holds_open);
     i->started_wall_ms = max_i64(i->started_wall_ms, m->s.starts_wall_ms);
 }
 
@@ -163,7 +163,7 @@ void incident_remove_member(struct member *m)
     struct incident *i = m->incident;
 
     ack_coverage_leave(m);
-    holding_set(i, m, false);
+    firing_index_set(i, m, false);
     TAILQ_REMOVE(&i->members, m, incident_link);
     i->members_n--;
     m->incident = NULL;
@@ -291,7 +291,7 @@ void lifecycle_join(struct global *g, struct member *m, struct out *out)
     incident_alerts_changed(g, i);
 }
 
-struct incident *incident_of_past(struct global *g, struct member *m, struct out *out)
+struct incident *incident_for_resolved_member(struct global *g, struct member *m, struct out *out)
 {
     struct subject subject = subject_of(g, m, out_arena(out));
     struct dedup *d = dedup_follow_link(g, subject.key);
@@ -386,7 +386,7 @@ void incident_on_member(struct global *g, struct member *m, enum member_change c
 void incident_resolve_if_idle(struct global *g, struct incident *i, const char *cause,
                               struct out *out)
 {
-    if (i->resolved || (i->system != NULL && !i->system->over))
+    if (i->resolved || (i->system != NULL && !i->system->resolved))
         return;
     /* This is always true for a system incident, which has no members. */
     if (TAILQ_EMPTY(&i->holding))
@@ -407,7 +407,7 @@ void incident_follow_generation(struct global *g, struct dedup *d, struct out *o
     i = open_incident(g, d, &subject, out);
     if (old->system != NULL) {
         i->system = system_alert_new(old->system->labels, old->system->summary);
-        old->system->over = true;
+        old->system->resolved = true;
     }
     /* Keep every site that people have already been notified of. */
     for (size_t n = 0; n < old->sites.n; n++)
@@ -424,9 +424,10 @@ static bool same_severity(const struct system_alert *a, const struct system_aler
     return str_eq(labels_get(a->labels, STR("severity")), labels_get(b->labels, STR("severity")));
 }
 
-struct incident *incident_system(struct global *g, struct str key_text,
-                                 const struct system_alert *alert, struct str rule,
-                                 struct str title, const char *resolve_cause, struct out *out)
+struct incident *incident_update_system(struct global *g, struct str key_text,
+                                        const struct system_alert *alert, struct str rule,
+                                        struct str title, const char *resolve_cause,
+                                        struct out *out)
 {
     char hex[2 * SHA256_BYTES + 1];
     struct system_alert *now;
@@ -438,13 +439,13 @@ struct incident *incident_system(struct global *g, struct str key_text,
     d = dedup_get(g, (struct str){hex, DEDUP_KEY_N});
     i = d->last;
     now = i != NULL ? i->system : NULL;
-    if (now != NULL && !now->over && alert->over) {
-        now->over = true;
+    if (now != NULL && !now->resolved && alert->resolved) {
+        now->resolved = true;
         incident_changed(g, i);
         incident_resolve_if_idle(g, i, resolve_cause, out);
         return i;
     }
-    if (alert->over || (now != NULL && !now->over && same_severity(now, alert)))
+    if (alert->resolved || (now != NULL && !now->resolved && same_severity(now, alert)))
         return i;
     subject = (struct subject){
         .team = system_alert_team(node_config(g), alert->labels), .rule = rule, .title = title};

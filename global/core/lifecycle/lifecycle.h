@@ -17,14 +17,15 @@ void lifecycle_free(struct global *g);
 
 /* Adds a resolved member that has no incident to the incident that it would have belonged to, and
  * returns that incident. If there is none, creates one that is already resolved. */
-struct incident *incident_of_past(struct global *g, struct member *m, struct out *out);
+struct incident *incident_for_resolved_member(struct global *g, struct member *m, struct out *out);
 
 /* Updates the system incident identified by `key_text` to match `alert`, by opening it, changing
  * its severity or resolving it. Does nothing if the alert's state is unchanged, even if a user has
  * resolved the incident manually. */
-struct incident *incident_system(struct global *g, struct str key_text,
-                                 const struct system_alert *alert, struct str rule,
-                                 struct str title, const char *resolve_cause, struct out *out);
+struct incident *incident_update_system(struct global *g, struct str key_text,
+                                        const struct system_alert *alert, struct str rule,
+                                        struct str title, const char *resolve_cause,
+                                        struct out *out);
 /* Resolves the incident if no member or system alert holds it open. */
 void incident_resolve_if_idle(struct global *g, struct incident *i, const char *cause,
                               struct out *out);

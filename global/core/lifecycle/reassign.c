@@ -89,13 +89,13 @@ static bool is_manually_assigned(const struct global *g, const struct incident *
            global_config_find_team(node_config(g), str_from(i->team_name)) != NULL;
 }
 
-void owner_give_team(struct global *g, struct incident *i, struct str team, struct out *out)
+void owner_reassign_to_team(struct global *g, struct incident *i, struct str team, struct out *out)
 {
     escalate_begin_lap(g, i, out);
     set_owner(g, i, i->owner.n + 1, team, str_from(node_name(g)), i->at.lap, out);
 }
 
-void owner_give_user(struct global *g, struct incident *i, struct str user, struct out *out)
+void owner_reassign_to_user(struct global *g, struct incident *i, struct str user, struct out *out)
 {
     struct str team = arena_str(out_arena(out), str_from(i->team_name));
 
@@ -105,7 +105,7 @@ void owner_give_user(struct global *g, struct incident *i, struct str user, stru
 
 /* Returns whether the target belongs to the user who requested the escalation. That user's pending
  * pages are not needed, and those of a user who acknowledged are already canceled. */
-static bool is_requester(const struct deed *action, struct str target)
+static bool is_requester(const struct incident_action *action, struct str target)
 {
     size_t slash = str_find_char(target, '/');
 
@@ -119,15 +119,15 @@ static bool is_requester(const struct deed *action, struct str target)
  * again. */
 static void cancel_obsolete_pages(const struct global *g, struct incident *i)
 {
-    const struct deed *action = deeds_wish(i);
+    const struct incident_action *action = actions_step_override(i);
     size_t kept = 0;
 
     if (action == NULL)
         return;
     VEC_EACH (&i->marks, struct mark, m) {
         if (m->done || m->failed || is_responder_reason(m->reason) ||
-            (deed_is(action, DEED_ESCALATED) ? !is_requester(action, str_from(m->target))
-                                             : mark_due_mono(g, m) <= node_now(g).mono_ms)) {
+            (action_is(action, ACTION_ESCALATED) ? !is_requester(action, str_from(m->target))
+                                                 : mark_due_mono(g, m) <= node_now(g).mono_ms)) {
             i->marks.v[kept++] = *m;
             continue;
         }
@@ -154,8 +154,8 @@ void owner_review(struct global *g, struct incident *i, struct out *out)
         return;
     node_lifecycle(g)->counts.owners_changed++;
     set_owner(g, i, i->owner.n + 1, owner->name, str_from(node_name(g)), 0, out);
-    if (targets_owe_new_owner(g, i))
-        escalate_begin_anew(g, i, out);
+    if (targets_new_owner_needs_restart(g, i))
+        escalate_reset_position(g, i, out);
 }
 
 /* Returns whether all live nodes agree on the ownership configuration. A node that has just started
@@ -164,7 +164,7 @@ static bool nodes_agree(const struct global *g)
 {
     return node_config(g)->nodes_n <= 1 ||
            (node_now(g).mono_ms - node_context(g)->started_mono_ms >= DUTY_LEASE_MS &&
-            global_peers_agree(g));
+            node_status_configs_agree(g));
 }
 
 int64_t owners_step(struct global *g, struct out *out)
@@ -206,7 +206,7 @@ bool owner_merge(struct global *g, struct incident *i, const struct incident *re
     if (same)
         return false;
     /* Reset the position. The caller then merges the other node's position. */
-    escalate_begin_anew(g, i, out);
+    escalate_reset_position(g, i, out);
     return true;
 }
 

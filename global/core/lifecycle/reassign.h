@@ -39,8 +39,8 @@ int64_t owners_step(struct global *g, struct out *out);
 void owners_on_config(struct global *g);
 /* Reassign the incident to a team or to a user, at a user's request. The caller revokes the
  * acks. */
-void owner_give_team(struct global *g, struct incident *i, struct str team, struct out *out);
-void owner_give_user(struct global *g, struct incident *i, struct str user, struct out *out);
+void owner_reassign_to_team(struct global *g, struct incident *i, struct str team, struct out *out);
+void owner_reassign_to_user(struct global *g, struct incident *i, struct str user, struct out *out);
 /* Merges the owner from another node's mirror. Returns true if the owner changed and the escalation
  * position was reset. Returns false if the owner is not newer, or if the incident was only
  * reassigned to a user. */

@@ -55,7 +55,7 @@ static struct incident *recover(struct global *g, struct dedup *d, const struct 
     i->owner.n = remote->owner.n;
     memcpy(i->owner.by, remote->owner.by, sizeof(i->owner.by));
     i->opened_wall_ms = remote->opened_wall_ms;
-    i->step_mono_ms = i->heard_mono_ms = node_now(g).mono_ms;
+    i->step_mono_ms = i->step_received_mono_ms = node_now(g).mono_ms;
     i->resolved = i->recovered = true;
     i->resolved_wall_ms = resolved_wall_ms;
     i->resolved_mono_ms = node_now(g).mono_ms - clamp_i64(node_now(g).wall_ms - resolved_wall_ms, 0,
@@ -76,7 +76,7 @@ struct incident *recovery_restore_resolved(struct global *g, struct dedup *d,
     bool may_still_fire = remote->forced && remote->forced_alerts.n > 0;
 
     if (!remote->resolved || d->generation >= remote->generation ||
-        !(may_still_fire || (is_recent && paged_await_end(g, &remote->paged))))
+        !(may_still_fire || (is_recent && sent_pages_await_resolved(g, &remote->paged))))
         return NULL;
     return recover(g, d, remote, remote->resolved_wall_ms, out);
 }
@@ -100,16 +100,16 @@ int64_t recovery_restore_history(struct global *g, struct mirror *m, struct out 
     const struct json_view *o = NULL;
     struct dedup *d;
 
-    if (wait_ms(g, m->over_wall_ms) > 0)
-        return wait_ms(g, m->over_wall_ms);
-    m->past = true;
+    if (wait_ms(g, m->ended_wall_ms) > 0)
+        return wait_ms(g, m->ended_wall_ms);
+    m->recovery_done = true;
     remote = xcalloc(1, sizeof(*remote));
     if (json_view_parse_object(m->body, out_arena(out), &o, NULL) == 0 &&
         incident_read_mirrored(o, remote)) {
         d = dedup_get(g, str_from(remote->dedup_key));
         if (d->generation < remote->generation) {
             i = recover(g, d, remote, remote->resolved_wall_ms, out);
-            i->past = true;
+            i->history_only = true;
             mirror_dispatch(g, m->origin, m->incident, m->body, out);
         }
     }
@@ -190,7 +190,7 @@ void recovery_track_lost(struct global *g, struct str incident, const struct inc
 
     if (remote->resolved || t->n >= LOST_MAX || t->bytes + body.n > LOST_BYTES_MAX ||
         node_now(g).wall_ms - remote->opened_wall_ms > node_config(g)->retention_ms ||
-        !paged_await_end(g, &remote->paged))
+        !sent_pages_await_resolved(g, &remote->paged))
         return;
     l = VEC_PUSH(t);
     (void)snprintf(l->id, sizeof(l->id), STR_FMT, STR_ARG(incident));

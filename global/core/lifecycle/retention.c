@@ -61,9 +61,9 @@ void incident_free(struct incident *i)
     VEC_EACH (&i->acks, struct ack, a)
         ack_clear(a);
     VEC_CLEAR(&i->acks);
-    known_clear(&i->notified_known);
+    stream_cursors_clear(&i->notified_known);
     notified_clear(&i->notified);
-    paged_clear(&i->paged);
+    sent_pages_clear(&i->paged);
     deliveries_clear(&i->deliveries);
     VEC_EACH (&i->sites, char *, s)
         free(*s);
@@ -72,8 +72,8 @@ void incident_free(struct incident *i)
         free(*name);
     VEC_CLEAR(&i->known_as);
     timeline_clear(&i->timeline);
-    VEC_CLEAR(&i->deeds);
-    VEC_CLEAR(&i->firsts);
+    VEC_CLEAR(&i->actions);
+    VEC_CLEAR(&i->firing_sites);
     free(i->team_name);
     free(i->rule_name);
     free(i->title);
@@ -104,7 +104,7 @@ void incident_forget(struct global *g, struct incident *i, struct out *out)
     mirror_forget(g, incident_id(i), out);
     actions_forget(g, i, out);
     pages_drop(g, i, "forgotten", out);
-    paged_drop(g, i, out);
+    followups_cancel(g, i, out);
     throttle_forget(g, i);
     incident_unlink(g, i);
     incident_free(i);
@@ -115,7 +115,7 @@ void incident_forget(struct global *g, struct incident *i, struct out *out)
  * reported it as resolved. */
 static bool has_firing(const struct incident *i)
 {
-    return (i->system != NULL && !i->system->over) || !TAILQ_EMPTY(&i->holding);
+    return (i->system != NULL && !i->system->resolved) || !TAILQ_EMPTY(&i->holding);
 }
 
 /* Evicts members once the table is three quarters full, because a full table would reject new
@@ -252,7 +252,7 @@ void incident_free_all(struct global *g)
 
     while ((i = incident_first(g)) != NULL) {
         pages_drop(g, i, NULL, NULL);
-        paged_drop(g, i, NULL);
+        followups_cancel(g, i, NULL);
         throttle_forget(g, i);
         incident_unlink(g, i);
         incident_free(i);

@@ -24,7 +24,7 @@ void incident_on_duty_change(struct global *g, struct site *site, struct out *ou
     struct stream *s;
     struct member *m;
 
-    global_peers_changed(g);
+    node_status_changed(g);
     TAILQ_FOREACH (s, &site->streams, site_link) {
         TAILQ_FOREACH (m, &s->members, stream_link) {
             struct incident *i = m->incident;
@@ -42,7 +42,7 @@ void incident_on_duty_change(struct global *g, struct site *site, struct out *ou
             /* Catch up on the pages that no node could send in the meantime. */
             escalate_review(g, i, out);
             pages_review(g, i, out);
-            paged_review(g, i, out);
+            followups_review(g, i, out);
             escalate_schedule(g, i);
         }
     }
@@ -64,7 +64,7 @@ void incident_on_config(struct global *g, const struct global_config *old, struc
             escalate_schedule(g, i);
         }
     }
-    global_peers_changed(g);
+    node_status_changed(g);
     owners_on_config(g);
 }
 
@@ -101,10 +101,10 @@ void incidents_escalate(struct global *g, struct out *out)
  * on the results of the previous ones. */
 static void review(struct global *g, struct incident *i, struct out *out)
 {
-    owner_review(g, i, out);    /* Decide whose policy applies. */
-    escalate_review(g, i, out); /* Add pages that are not part of a step. */
-    pages_review(g, i, out);    /* Queue or cancel the pages. */
-    paged_review(g, i, out);    /* Queue follow-ups for earlier recipients. */
+    owner_review(g, i, out);     /* Decide whose policy applies. */
+    escalate_review(g, i, out);  /* Add pages that are not part of a step. */
+    pages_review(g, i, out);     /* Queue or cancel the pages. */
+    followups_review(g, i, out); /* Queue follow-ups for earlier recipients. */
     escalate_schedule(g, i); /* Schedule the next step, which is sooner if no one can be reached. */
 }
 

@@ -63,7 +63,7 @@ void incident_start(struct global *g, struct out *out)
         if (i->at.step >= 0)
             incident_adopt_step(g, i, i->at, i->step_wall_ms);
         else
-            i->step_mono_ms = i->heard_mono_ms = node_now(g).mono_ms;
+            i->step_mono_ms = i->step_received_mono_ms = node_now(g).mono_ms;
         i->resolved_mono_ms =
             node_now(g).mono_ms - clamp_i64(node_now(g).wall_ms - i->resolved_wall_ms, 0,
                                             node_config(g)->reopen_window_ms);
@@ -75,7 +75,7 @@ void incident_start(struct global *g, struct out *out)
         if (i->owner.linked || i->owner.config_hash != node_config(g)->ownership_hash)
             owner_link_keys(g, i, out);
         if (i->resolved) {
-            paged_review(g, i, out);
+            followups_review(g, i, out);
         } else {
             bool changed;
 

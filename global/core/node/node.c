@@ -62,9 +62,9 @@ struct pending_writes *node_pending_writes(const struct global *g)
     return g->pending_writes;
 }
 
-struct refusals *node_refusals(const struct global *g)
+struct global_rejections *node_rejections(const struct global *g)
 {
-    return g->refusals;
+    return g->rejections;
 }
 
 struct streams *node_streams(const struct global *g)
@@ -112,7 +112,7 @@ struct recovery_buffer *node_recovery_buffer(const struct global *g)
     return g->recovery_buffer;
 }
 
-struct paged_state *node_followups(const struct global *g)
+struct global_followups *node_followups(const struct global *g)
 {
     return g->followups;
 }
@@ -172,7 +172,7 @@ struct standby_timeline *node_standby_timeline(const struct global *g)
     return g->standby_timeline;
 }
 
-struct monitors *node_monitors(const struct global *g)
+struct monitors *node_job_heartbeats(const struct global *g)
 {
     return g->job_heartbeats;
 }
@@ -182,9 +182,9 @@ struct snitch *node_snitch(const struct global *g)
     return g->snitch;
 }
 
-struct uncovered *node_uncovered(const struct global *g)
+struct oncall_gaps *node_oncall_gaps(const struct global *g)
 {
-    return g->uncovered;
+    return g->oncall_gaps;
 }
 
 struct ingest *node_ingest(const struct global *g)
@@ -207,14 +207,14 @@ struct pagerduty_acks *node_pagerduty_acks(const struct global *g)
     return g->pagerduty_acks;
 }
 
-struct phone_answers *node_phone_answers(const struct global *g)
+struct twilio_acks *node_twilio_acks(const struct global *g)
 {
-    return g->phone_answers;
+    return g->twilio_acks;
 }
 
-struct manies *node_manies(const struct global *g)
+struct bulk_actions *node_bulk_actions(const struct global *g)
 {
-    return g->manies;
+    return g->bulk_actions;
 }
 
 struct alerts_api *node_alerts_api(const struct global *g)

@@ -22,7 +22,7 @@ struct global_events;
 struct incidents;
 struct ingest;
 struct lifecycle;
-struct manies;
+struct bulk_actions;
 struct members;
 struct mirror_kind;
 struct mirror_kind_states;
@@ -31,14 +31,14 @@ struct monitors;
 struct opt_outs;
 struct outboxes;
 struct owners;
-struct paged_state;
+struct global_followups;
 struct pagerduty_acks;
 struct pagerduty_lookups;
 struct pending_writes;
-struct phone_answers;
+struct twilio_acks;
 struct recovery;
 struct recovery_buffer;
-struct refusals;
+struct global_rejections;
 struct responders;
 struct retention;
 struct shift_changes;
@@ -47,7 +47,7 @@ struct standby_timeline;
 struct streams;
 struct table_limits;
 struct throttle;
-struct uncovered;
+struct oncall_gaps;
 struct unreachable_sites;
 
 /* The part of the node that all modules may read. Only global.c, shutdown.c and node.c write it. */
@@ -76,7 +76,7 @@ struct node_context {
     bool fresh;   /* The process started with an empty database. */
     bool crashed; /* The previous process did not shut down cleanly, or its database was lost. */
     /* The node is shutting down and has stopped waiting for responses from receivers. */
-    bool answers_over;
+    bool drain_expired;
     /* The node is shutting down and has released paging duty to the next node (shutdown.h). */
     bool handed_over;
 
@@ -153,7 +153,7 @@ void node_note_crash(struct global *g);
 NODE_STATE struct table_limits *node_table_limits(const struct global *g);
 NODE_STATE struct outboxes *node_outboxes(const struct global *g);
 NODE_STATE struct pending_writes *node_pending_writes(const struct global *g);
-NODE_STATE struct refusals *node_refusals(const struct global *g);
+NODE_STATE struct global_rejections *node_rejections(const struct global *g);
 
 /* sites/ */
 NODE_STATE struct streams *node_streams(const struct global *g);
@@ -171,7 +171,7 @@ NODE_STATE struct throttle *node_throttle(const struct global *g);
 NODE_STATE struct recovery_buffer *node_recovery_buffer(const struct global *g);
 
 /* paging/ */
-NODE_STATE struct paged_state *node_followups(const struct global *g);
+NODE_STATE struct global_followups *node_followups(const struct global *g);
 NODE_STATE struct escalate_state *node_escalate_state(const struct global *g);
 NODE_STATE struct responders *node_responders(const struct global *g);
 NODE_STATE struct shift_changes *node_shift_changes(const struct global *g);
@@ -189,9 +189,9 @@ NODE_STATE struct owners *node_owners(const struct global *g);
 NODE_STATE struct standby_timeline *node_standby_timeline(const struct global *g);
 
 /* health/ */
-NODE_STATE struct monitors *node_monitors(const struct global *g);
+NODE_STATE struct monitors *node_job_heartbeats(const struct global *g);
 NODE_STATE struct snitch *node_snitch(const struct global *g);
-NODE_STATE struct uncovered *node_uncovered(const struct global *g);
+NODE_STATE struct oncall_gaps *node_oncall_gaps(const struct global *g);
 
 /* federation/ */
 NODE_STATE struct ingest *node_ingest(const struct global *g);
@@ -200,9 +200,9 @@ NODE_STATE struct federation_counts *node_federation_counts(const struct global 
 /* webhooks/ */
 NODE_STATE struct pagerduty_lookups *node_pagerduty_lookups(const struct global *g);
 NODE_STATE struct pagerduty_acks *node_pagerduty_acks(const struct global *g);
-NODE_STATE struct phone_answers *node_phone_answers(const struct global *g);
+NODE_STATE struct twilio_acks *node_twilio_acks(const struct global *g);
 
 /* api/ */
-NODE_STATE struct manies *node_manies(const struct global *g);
+NODE_STATE struct bulk_actions *node_bulk_actions(const struct global *g);
 NODE_STATE struct alerts_api *node_alerts_api(const struct global *g);
 NODE_STATE struct alerts_view *node_alerts_view(const struct global *g);

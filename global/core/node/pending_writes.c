@@ -46,7 +46,7 @@ bool pending_write_may_begin(struct global *g, const struct engine_request *r, s
     return false;
 }
 
-void pending_write_take(struct global *g, struct pending_write *w)
+void pending_write_add(struct global *g, struct pending_write *w)
 {
     TAILQ_INSERT_TAIL(&node_pending_writes(g)->list, w, link);
     node_pending_writes(g)->n++;

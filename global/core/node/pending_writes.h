@@ -58,7 +58,7 @@ bool pending_write_may_begin(struct global *g, const struct engine_request *r, s
 void pending_write_reject(uint64_t request_id, struct out *out);
 
 /* Appends an entry and takes ownership of it. It must have been allocated with xcalloc. */
-void pending_write_take(struct global *g, struct pending_write *w);
+void pending_write_add(struct global *g, struct pending_write *w);
 /* Iterates over the entries that have these callbacks, oldest first. Start with `after` NULL. */
 struct pending_write *pending_write_next(const struct global *g,
                                          const struct pending_write_ops *ops,

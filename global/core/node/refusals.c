@@ -6,84 +6,84 @@
 
 #include <assert.h>
 
-struct refusals {
-    uint64_t counts[REFUSALS];
+struct global_rejections {
+    uint64_t counts[REJECTION_CAUSES];
 };
 
-struct refusals *refusals_new(void)
+struct global_rejections *rejections_new(void)
 {
-    return xcalloc(1, sizeof(struct refusals));
+    return xcalloc(1, sizeof(struct global_rejections));
 }
 
-void refusals_free(struct global *g)
+void rejections_free(struct global *g)
 {
-    free(node_refusals(g));
+    free(node_rejections(g));
 }
 
-const char *refusal_name(enum refusal why)
+const char *rejection_name(enum rejection_cause why)
 {
-    static const char *const names[REFUSALS] = {
-        [REFUSED_IDENTITY] = "identity",
-        [REFUSED_BAD_REQUEST] = "bad_request",
-        [REFUSED_NOT_FOUND] = "not_found",
-        [REFUSED_FOREIGN_STREAM] = "foreign_stream",
-        [REFUSED_TOO_MANY_STREAMS] = "too_many_streams",
-        [REFUSED_TOO_MANY_MEMBERS] = "too_many_members",
-        [REFUSED_FENCED] = "fenced",
-        [REFUSED_NEED_BASE] = "need_base",
-        [REFUSED_UNKNOWN_KIND] = "unknown_kind",
-        [REFUSED_TOO_LARGE] = "too_large",
-        [REFUSED_ECHO] = "echo",
-        [REFUSED_MAC] = "mac",
-        [REFUSED_LINK] = "link",
-        [REFUSED_TOO_MANY_MIRRORS] = "too_many_mirrors",
+    static const char *const names[REJECTION_CAUSES] = {
+        [REJECTED_IDENTITY] = "identity",
+        [REJECTED_BAD_REQUEST] = "bad_request",
+        [REJECTED_NOT_FOUND] = "not_found",
+        [REJECTED_FOREIGN_STREAM] = "foreign_stream",
+        [REJECTED_TOO_MANY_STREAMS] = "too_many_streams",
+        [REJECTED_TOO_MANY_MEMBERS] = "too_many_members",
+        [REJECTED_FENCED] = "fenced",
+        [REJECTED_NEED_BASE] = "need_base",
+        [REJECTED_UNKNOWN_KIND] = "unknown_kind",
+        [REJECTED_TOO_LARGE] = "too_large",
+        [REJECTED_ECHO] = "echo",
+        [REJECTED_MAC] = "mac",
+        [REJECTED_LINK] = "link",
+        [REJECTED_TOO_MANY_MIRRORS] = "too_many_mirrors",
     };
 
-    assert(why < REFUSALS);
+    assert(why < REJECTION_CAUSES);
     return names[why];
 }
 
-uint64_t refusal_count(const struct global *g, enum refusal why)
+uint64_t rejection_count(const struct global *g, enum rejection_cause why)
 {
-    return node_refusals(g)->counts[why];
+    return node_rejections(g)->counts[why];
 }
 
 /* Returns whether the rejection also occurs in normal operation, and therefore does not deserve a
  * warning. */
-static bool is_routine(enum refusal why)
+static bool is_routine(enum rejection_cause why)
 {
-    return why == REFUSED_NEED_BASE || why == REFUSED_ECHO || why == REFUSED_LINK;
+    return why == REJECTED_NEED_BASE || why == REJECTED_ECHO || why == REJECTED_LINK;
 }
 
-void global_count_refusal(struct global *g, struct out *out, const struct engine_request *r,
-                          enum refusal why)
+void global_count_rejection(struct global *g, struct out *out, const struct engine_request *r,
+                            enum rejection_cause why)
 {
     const struct identity *id = &r->who.identity;
 
-    node_refusals(g)->counts[why]++;
-    if (why == REFUSED_TOO_MANY_STREAMS || why == REFUSED_TOO_MANY_MEMBERS)
-        table_limits_note_rejection(g, why == REFUSED_TOO_MANY_STREAMS ? LIMITED_STREAMS
-                                                                       : LIMITED_MEMBERS);
+    node_rejections(g)->counts[why]++;
+    if (why == REJECTED_TOO_MANY_STREAMS || why == REJECTED_TOO_MANY_MEMBERS)
+        table_limits_note_rejection(g, why == REJECTED_TOO_MANY_STREAMS ? LIMITED_STREAMS
+                                                                        : LIMITED_MEMBERS);
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_REJECTED,
                                          .site = str_from(id->site),
                                          .node = str_from(id->node),
-                                         .cause = str_from(refusal_name(why))});
+                                         .cause = str_from(rejection_name(why))});
     OUT_LOG(out, is_routine(why) ? LOG_DEBUG : LOG_WARN, "federation", "refused",
-            KV("cause", refusal_name(why)), KV("site", id->site), KV("node", id->node),
+            KV("cause", rejection_name(why)), KV("site", id->site), KV("node", id->node),
             KV("path", r->path));
 }
 
-void global_refuse(struct global *g, struct out *out, const struct engine_request *r,
-                   enum refusal why, int status, const char *detail)
+void global_reject(struct global *g, struct out *out, const struct engine_request *r,
+                   enum rejection_cause why, int status, const char *detail)
 {
     struct engine_reply reply = {
         .request_id = r->id, .status = status, .content_type = "application/json"};
     struct json_writer w;
     struct buf b;
 
-    global_count_refusal(g, out, r, why);
+    global_count_rejection(g, out, r, why);
     json_begin(&w, &b);
-    json_put_str(&w, "error", str_from(refusal_name(why)));
+    json_put_str(&w, "error", str_from(rejection_name(why)));
     if (detail != NULL)
         json_put_str(&w, "detail", str_from(detail));
     reply.body = arena_str(out_arena(out), json_end(&w));

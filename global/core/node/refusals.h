@@ -6,35 +6,35 @@
 struct engine_request;
 struct global;
 struct out;
-struct refusals;
+struct global_rejections;
 
-enum refusal {
-    REFUSED_IDENTITY,
-    REFUSED_BAD_REQUEST,
-    REFUSED_NOT_FOUND,
-    REFUSED_FOREIGN_STREAM,
-    REFUSED_TOO_MANY_STREAMS,
-    REFUSED_TOO_MANY_MEMBERS,
-    REFUSED_FENCED,
-    REFUSED_NEED_BASE,
-    REFUSED_UNKNOWN_KIND,
-    REFUSED_TOO_LARGE,
-    REFUSED_ECHO,
-    REFUSED_MAC,
-    REFUSED_LINK,
-    REFUSED_TOO_MANY_MIRRORS,
-    REFUSALS
+enum rejection_cause {
+    REJECTED_IDENTITY,
+    REJECTED_BAD_REQUEST,
+    REJECTED_NOT_FOUND,
+    REJECTED_FOREIGN_STREAM,
+    REJECTED_TOO_MANY_STREAMS,
+    REJECTED_TOO_MANY_MEMBERS,
+    REJECTED_FENCED,
+    REJECTED_NEED_BASE,
+    REJECTED_UNKNOWN_KIND,
+    REJECTED_TOO_LARGE,
+    REJECTED_ECHO,
+    REJECTED_MAC,
+    REJECTED_LINK,
+    REJECTED_TOO_MANY_MIRRORS,
+    REJECTION_CAUSES
 };
 
-struct refusals *refusals_new(void);
-void refusals_free(struct global *g);
+struct global_rejections *rejections_new(void);
+void rejections_free(struct global *g);
 
 /* Rejects a request. Counts the rejection, records LEDGER_REJECTED, and responds with `status` and
  * {"error":"<cause>"}. */
-void global_refuse(struct global *g, struct out *out, const struct engine_request *r,
-                   enum refusal why, int status, const char *detail);
+void global_reject(struct global *g, struct out *out, const struct engine_request *r,
+                   enum rejection_cause why, int status, const char *detail);
 /* Counts and logs a rejection without sending a response. */
-void global_count_refusal(struct global *g, struct out *out, const struct engine_request *r,
-                          enum refusal why);
-const char *refusal_name(enum refusal why);
-uint64_t refusal_count(const struct global *g, enum refusal why);
+void global_count_rejection(struct global *g, struct out *out, const struct engine_request *r,
+                            enum rejection_cause why);
+const char *rejection_name(enum rejection_cause why);
+uint64_t rejection_count(const struct global *g, enum rejection_cause why);

@@ -15,7 +15,7 @@ struct global_config;
 struct incidents;
 struct ingest;
 struct lifecycle;
-struct manies;
+struct bulk_actions;
 struct members;
 struct mirror_kind_states;
 struct mirrors;
@@ -23,14 +23,14 @@ struct monitors;
 struct opt_outs;
 struct outboxes;
 struct owners;
-struct paged_state;
+struct global_followups;
 struct pagerduty_acks;
 struct pagerduty_lookups;
 struct pending_writes;
-struct phone_answers;
+struct twilio_acks;
 struct recovery;
 struct recovery_buffer;
-struct refusals;
+struct global_rejections;
 struct responders;
 struct retention;
 struct shift_changes;
@@ -39,7 +39,7 @@ struct standby_timeline;
 struct streams;
 struct table_limits;
 struct throttle;
-struct uncovered;
+struct oncall_gaps;
 struct unreachable_sites;
 
 struct global {
@@ -66,7 +66,7 @@ struct global {
     struct table_limits *table_limits;
     struct outboxes *outboxes;
     struct pending_writes *pending_writes;
-    struct refusals *refusals;
+    struct global_rejections *rejections;
 
     /* sites/ */
     struct streams *streams;
@@ -84,7 +84,7 @@ struct global {
     struct recovery_buffer *recovery_buffer;
 
     /* paging/ */
-    struct paged_state *followups;
+    struct global_followups *followups;
     struct escalate_state *escalate_state;
     struct responders *responders;
     struct shift_changes *shift_changes;
@@ -104,7 +104,7 @@ struct global {
     /* health/ */
     struct monitors *job_heartbeats;
     struct snitch *snitch;
-    struct uncovered *uncovered;
+    struct oncall_gaps *oncall_gaps;
 
     /* federation/ */
     struct ingest *ingest;
@@ -113,10 +113,10 @@ struct global {
     /* webhooks/ */
     struct pagerduty_lookups *pagerduty_lookups;
     struct pagerduty_acks *pagerduty_acks;
-    struct phone_answers *phone_answers;
+    struct twilio_acks *twilio_acks;
 
     /* api/ */
-    struct manies *manies;
+    struct bulk_actions *bulk_actions;
     struct alerts_api *alerts_api;
     struct alerts_view *alerts_view;
 };

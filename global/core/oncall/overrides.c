@@ -81,7 +81,7 @@ static void publish(struct global *g, const struct override *o, struct out *out)
 
     json_begin(&w, &b);
     JSON_PUT_FIELDS(&w, fields, o);
-    if (o->over)
+    if (o->ended)
         JSON_PUT(&w, KV("state", "resolved"), KV("resolved_at_ms", o->ends_wall_ms));
     mirror_publish(g, &override_mirror_kind, str_from(o->id), json_end(&w), out);
     buf_clear(&b);
@@ -209,8 +209,8 @@ int64_t overrides_step(struct global *g, struct out *out)
 
         if (o->ends_wall_ms + RETENTION_MS <= now) {
             forget(g, i, out);
-        } else if (o->ends_wall_ms <= now && !o->over) {
-            o->over = true;
+        } else if (o->ends_wall_ms <= now && !o->ended) {
+            o->ended = true;
             if (mirror_find_own(g, &override_mirror_kind, str_from(o->id)) != NULL)
                 publish(g, o, out);
         }
@@ -219,7 +219,7 @@ int64_t overrides_step(struct global *g, struct out *out)
         t->next_wall_ms = TIME_NEVER;
         VEC_EACH (t, const struct override, o)
             t->next_wall_ms = min_i64(t->next_wall_ms,
-                                      o->over ? o->ends_wall_ms + RETENTION_MS : o->ends_wall_ms);
+                                      o->ended ? o->ends_wall_ms + RETENTION_MS : o->ends_wall_ms);
     }
     return t->next_wall_ms == TIME_NEVER ? TIME_NEVER : node_now(g).mono_ms + t->next_wall_ms - now;
 }
@@ -238,7 +238,7 @@ void overrides_metrics(const struct global *g, struct metrics *m)
     int64_t active = 0;
 
     VEC_EACH (state_of(g), const struct override, o)
-        active += !o->cancelled && o->starts_wall_ms <= node_now(g).wall_ms && !o->over;
+        active += !o->cancelled && o->starts_wall_ms <= node_now(g).wall_ms && !o->ended;
     metrics_gauge(m, "tocsin_global_overrides", "Overrides of schedules in force.", active);
     metrics_counter(m, "tocsin_global_overrides_refused_total",
                     "Overrides of other nodes that were not understood, or found no room.",
@@ -273,7 +273,7 @@ static bool is_latest(const struct global *g, const struct override *o)
     return true;
 }
 
-const struct override *override_same(const struct global *g, const struct override *o)
+const struct override *override_find_equivalent(const struct global *g, const struct override *o)
 {
     VEC_EACH (state_of(g), const struct override, v) {
         if (!v->cancelled && is_equivalent(v, o) && is_latest(g, v))
@@ -282,7 +282,7 @@ const struct override *override_same(const struct global *g, const struct overri
     return NULL;
 }
 
-bool override_make(struct global *g, struct override *o, struct out *out)
+bool override_create(struct global *g, struct override *o, struct out *out)
 {
     uint64_t n = 0, hash;
 
@@ -368,7 +368,7 @@ static bool has_unknown_names(const struct global *g, const struct override *o)
 void overrides_log_unknown_names(const struct global *g, struct out *out)
 {
     VEC_EACH (state_of(g), const struct override, o) {
-        if (!o->cancelled && !o->over && has_unknown_names(g, o))
+        if (!o->cancelled && !o->ended && has_unknown_names(g, o))
             OUT_LOG(out, LOG_WARN, COMPONENT, "an override names what the configuration lacks",
                     KV("schedule", o->schedule), KV("user", o->user),
                     KV("instead_of", o->instead_of), KV_TIME("from", o->starts_wall_ms),

@@ -38,7 +38,7 @@ struct override {
     uint64_t n;
     char node[IDENTITY_NAME_MAX + 1];
     bool cancelled;
-    bool over; /* True once overrides_step has processed the end of the override. */
+    bool ended; /* True once overrides_step has processed the end of the override. */
 };
 
 struct override_list {
@@ -72,10 +72,10 @@ void overrides_log_unknown_names(const struct global *g, struct out *out);
 
 /* Returns an existing override that is equivalent to `o` and has not been canceled or superseded,
  * or NULL if there is none. This prevents a retried request from creating a duplicate. */
-const struct override *override_same(const struct global *g, const struct override *o);
+const struct override *override_find_equivalent(const struct global *g, const struct override *o);
 /* Assigns an ID and a sequence number to `o`, adds it and replicates it. Returns false if the table
  * is full. */
-bool override_make(struct global *g, struct override *o, struct out *out);
+bool override_create(struct global *g, struct override *o, struct out *out);
 /* Returns the override with this ID, or NULL if there is none. */
 const struct override *override_find(const struct global *g, struct str id);
 /* Returns all overrides in the order in which they apply. The list is valid until the overrides

@@ -179,7 +179,7 @@ static void compare_role(struct global *g, struct global_config *old, const stru
     compare_now(g, &c, out);
 }
 
-void on_call_reloaded(struct global *g, struct global_config *old, struct out *out)
+void reload_notices_send(struct global *g, struct global_config *old, struct out *out)
 {
     const struct global_config *c = node_config(g);
     struct arena *a CLEARED_ARENA = arena_new(0);

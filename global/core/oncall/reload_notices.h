@@ -12,4 +12,4 @@ struct out;
 
 /* Compares who is on call under the current configuration and under `old`, and reports the
  * differences. `old` is NULL at startup. */
-void on_call_reloaded(struct global *g, struct global_config *old, struct out *out);
+void reload_notices_send(struct global *g, struct global_config *old, struct out *out);

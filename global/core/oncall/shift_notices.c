@@ -145,8 +145,9 @@ static size_t find_others(const struct global *g, const struct override *o,
     return n;
 }
 
-void on_call_news(struct global *g, const struct override *o, struct schedule_overrides before,
-                  struct str by, bool canceled, struct out *out)
+void shift_notices_send(struct global *g, const struct override *o,
+                        struct schedule_overrides before, struct str by, bool canceled,
+                        struct out *out)
 {
     struct override_event event = {.override = o, .by = by, .canceled = canceled};
     struct change others[OTHERS_MAX];

@@ -11,5 +11,6 @@ struct override;
 
 /* Notifies the people affected by the override `o`, which the user `by` has just created or
  * canceled. `before` holds the schedule's overrides before that change. */
-void on_call_news(struct global *g, const struct override *o, struct schedule_overrides before,
-                  struct str by, bool canceled, struct out *out);
+void shift_notices_send(struct global *g, const struct override *o,
+                        struct schedule_overrides before, struct str by, bool canceled,
+                        struct out *out);

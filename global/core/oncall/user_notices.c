@@ -26,7 +26,7 @@ static struct outbox *outbox(const struct global *g)
     return outbox_of(g, &user_notice_kind);
 }
 
-void reminders_start(struct global *g)
+void user_notices_start(struct global *g)
 {
     rand_seed(outbox(g)->attempts.rand,
               fnv1a_64(FNV1A_64_BASIS, node_context(g)->boot, strlen(node_context(g)->boot)));
@@ -171,7 +171,8 @@ static struct str summary(const struct global *g, const struct silence *s, size_
         ended && firing > 0 ? " and will be paged" : "");
 }
 
-void reminder_add(struct global *g, const struct silence *s, size_t firing, struct out *out)
+void user_notice_remind_silence(struct global *g, const struct silence *s, size_t firing,
+                                struct out *out)
 {
     const struct person *p = global_config_find_user(node_config(g), s->created_by);
     bool ended = s->ends_wall_ms <= node_now(g).wall_ms;

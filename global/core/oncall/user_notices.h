@@ -35,7 +35,7 @@ struct user_notice_content {
 extern const struct outbox_kind user_notice_kind;
 
 /* Seeds the retry jitter from the boot ID. Call it before sending the first notice. */
-void reminders_start(struct global *g);
+void user_notices_start(struct global *g);
 
 /* Returns whether this node should send the notices about `subject`. Only one of the live nodes
  * returns true, so that each notice is sent once. */
@@ -46,4 +46,5 @@ void user_notice_send(struct global *g, const struct user_notice_content *t, con
 
 /* Reminds the author of a silence that it will end soon or has ended. `firing` is the number of
  * firing alerts that the silence matches. */
-void reminder_add(struct global *g, const struct silence *s, size_t firing, struct out *out);
+void user_notice_remind_silence(struct global *g, const struct silence *s, size_t firing,
+                                struct out *out);

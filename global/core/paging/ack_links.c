@@ -57,7 +57,7 @@ static void reply_rate_limited(struct global *g, const struct engine_request *r,
 {
     struct arena *a = out_arena(out);
 
-    global_count_refusal(g, out, r, REFUSED_LINK);
+    global_count_rejection(g, out, r, REJECTED_LINK);
     out_reply(out, &(struct engine_reply){
                        .request_id = r->id,
                        .status = 429,
@@ -67,8 +67,8 @@ static void reply_rate_limited(struct global *g, const struct engine_request *r,
                        .body = STR("{\"error\":\"" ACK_LINK_ERROR_RATE_LIMITED "\"}")});
 }
 
-bool link_admits(struct global *g, const struct engine_request *r, struct str incident,
-                 struct engine_request *ret, struct out *out)
+bool link_authenticate(struct global *g, const struct engine_request *r, struct str incident,
+                       struct engine_request *ret, struct out *out)
 {
     int64_t wait_ms =
         link_rate_limit_wait_ms(&node_ack_links(g)->tries, r->from, link_key(r), node_now(g));
@@ -89,7 +89,7 @@ bool link_admits(struct global *g, const struct engine_request *r, struct str in
         node_ack_links(g)->by_link = true;
         return true;
     }
-    global_count_refusal(g, out, r, REFUSED_LINK);
+    global_count_rejection(g, out, r, REJECTED_LINK);
     if (status == ACK_LINK_INVALID)
         out_reply_error(out, r->id, 403, ACK_LINK_ERROR_INVALID);
     else if (status == ACK_LINK_EXPIRED)
@@ -106,7 +106,7 @@ void link_reset(struct global *g)
     node_ack_links(g)->by_link = false;
 }
 
-bool link_is_used(const struct global *g)
+bool link_authenticated_request(const struct global *g)
 {
     return node_ack_links(g)->by_link;
 }

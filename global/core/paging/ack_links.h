@@ -27,14 +27,16 @@ struct str link_url(const struct global *g, const struct incident *i, const stru
 /* Returns the link key from the request's query string, or "" if there is none. */
 struct str link_key(const struct engine_request *r);
 /* Checks the request's link key for the incident. If the key is valid, sets *ret to a copy of the
- * request that is authenticated as the key's user, and link_is_used then returns true. Otherwise
- * replies with an error message written for the page's recipient, and returns false. */
-bool link_admits(struct global *g, const struct engine_request *r, struct str incident,
-                 struct engine_request *ret, struct out *out);
-/* Resets the result of link_is_used. Call it at the start of every request to the web listener. */
+ * request that is authenticated as the key's user, and link_authenticated_request then returns
+ * true. Otherwise replies with an error message written for the page's recipient, and returns
+ * false. */
+bool link_authenticate(struct global *g, const struct engine_request *r, struct str incident,
+                       struct engine_request *ret, struct out *out);
+/* Resets the result of link_authenticated_request. Call it at the start of every request to the web
+ * listener. */
 void link_reset(struct global *g);
 /* Returns whether the current request was authenticated by a link key. */
-bool link_is_used(const struct global *g);
+bool link_authenticated_request(const struct global *g);
 /* Returns the comment to record with an action. If the request was authenticated by a link key, a
  * note about that is added. */
 struct str link_comment(const struct global *g, struct str comment, struct out *out);

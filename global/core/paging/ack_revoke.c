@@ -18,7 +18,7 @@ void incident_drop_ack(struct global *g, struct incident *i, struct str id, stru
         return;
     responders_forget_answer(g, i, a);
     a->revoked = true;
-    new_alerts_review(g, i);
+    ack_coverage_review(g, i);
     incident_add_entry_once(g, i, out, "unacknowledged", str_from(a->user),
                             STR("it could not be stored"), id);
     if (!incident_acked(i))
@@ -49,7 +49,7 @@ void incident_revoke_acks(struct global *g, struct incident *i, struct str who, 
         marks_cancel_pending(i);
     VEC_EACH (&i->acks, struct ack, a)
         a->revoked = true;
-    new_alerts_review(g, i);
+    ack_coverage_review(g, i);
     incident_add_entry_once(g, i, out, "unacknowledged", who, str_from(why), key);
     incident_log(g, i, out, "unacked");
     incident_changed(g, i);
@@ -69,7 +69,7 @@ bool incident_revoke_foreign_acks(struct global *g, struct incident *i, struct s
     }
     if (!any)
         return false;
-    new_alerts_review(g, i);
+    ack_coverage_review(g, i);
     if (was_acked && !incident_has_ack(i))
         escalate_restart(g, i, STR_EMPTY);
     incident_add_entry_once(g, i, out, "unacknowledged", who, str_from(why), key);

@@ -58,14 +58,14 @@ static struct str address_of(struct str template, const struct person *person)
     return STR_EMPTY;
 }
 
-bool entry_sends_texts(const struct receiver_integration *entry)
+bool integration_sends_sms(const struct receiver_integration *entry)
 {
     return entry->integration == &integration_twilio &&
            ((const struct twilio_config *)entry->config)->way == TWILIO_SMS;
 }
 
-struct str entry_phone_number(const struct receiver_integration *entry, const struct person *person,
-                              struct arena *a)
+struct str integration_phone_number(const struct receiver_integration *entry,
+                                    const struct person *person, struct arena *a)
 {
     return phone_number(address_of(((const struct twilio_config *)entry->config)->to, person), a);
 }
@@ -96,12 +96,12 @@ static struct str phone_problem(const struct global *g, const struct receiver *r
                                 const struct receiver_integration *entry,
                                 const struct person *person, struct arena *a)
 {
-    struct str number = entry_phone_number(entry, person, a);
+    struct str number = integration_phone_number(entry, person, a);
     const char *error = number.n > 0 ? phone_number_error(number, a) : NULL;
 
     if (error != NULL)
         return arena_fmt(a, "the number %s", error);
-    if (entry_sends_texts(entry) &&
+    if (integration_sends_sms(entry) &&
         (opt_out_applies(g, r->name, number) ||
          (person != NULL && opt_out_applies(g, person->user.name, number))))
         return STR("the phone replied STOP and must reply START");

@@ -17,11 +17,11 @@ bool contact_is_used(struct str template, struct str name);
 bool contact_is_address(struct str template, struct str name);
 
 /* Returns whether this is a Twilio integration that sends text messages. */
-bool entry_sends_texts(const struct receiver_integration *entry);
+bool integration_sends_sms(const struct receiver_integration *entry);
 /* Returns the phone number that a Twilio integration sends to, or "" if the number is only known
  * after rendering a template. `person` is NULL for a shared receiver. */
-struct str entry_phone_number(const struct receiver_integration *entry, const struct person *person,
-                              struct arena *a);
+struct str integration_phone_number(const struct receiver_integration *entry,
+                                    const struct person *person, struct arena *a);
 
 /* Returns a warning that lists the contact methods that cannot work, or "" if there are none. */
 struct str person_contact_warning(const struct global *g, const struct person *p, struct arena *a);

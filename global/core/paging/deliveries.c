@@ -220,7 +220,7 @@ bool deliveries_target_failed(const struct incident *i, struct str target)
     return any;
 }
 
-bool deliveries_entry_failed(const struct incident *i, const char *target, size_t integration)
+bool deliveries_integration_failed(const struct incident *i, const char *target, size_t integration)
 {
     bool any = false;
 

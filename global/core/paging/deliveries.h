@@ -45,7 +45,8 @@ bool mark_is_outdated(const struct global *g, const struct incident *i, const st
 bool deliveries_target_failed(const struct incident *i, struct str target);
 /* Returns whether pages were sent to this integration of the target and all of them were reported
  * as undelivered. */
-bool deliveries_entry_failed(const struct incident *i, const char *target, size_t integration);
+bool deliveries_integration_failed(const struct incident *i, const char *target,
+                                   size_t integration);
 /* Returns whether any page in the policy's current round has reached its recipient. */
 bool deliveries_round_reached(const struct incident *i);
 /* Works like deliveries_round_reached, but ignores outdated deliveries. */

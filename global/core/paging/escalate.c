@@ -87,7 +87,7 @@ static bool woke_nobody(const struct global *g, const struct incident *i, const 
 /* Returns whether every step of the round that has just finished had no one to page. */
 static bool round_found_nobody(const struct incident *i, const struct policy *p)
 {
-    return i->in_vain >= p->steps_n && i->at.step + 1 >= (int)p->steps_n;
+    return i->empty_steps >= p->steps_n && i->at.step + 1 >= (int)p->steps_n;
 }
 
 /* Returns whether an escalate request ended an acknowledgement in the current round. When an
@@ -98,8 +98,8 @@ static bool was_escalated_after_ack(const struct incident *i)
 
     VEC_EACH (&i->acks, const struct ack, a)
         ended |= a->revoked && a->lap == i->at.lap;
-    VEC_EACH (&i->deeds, const struct deed, d)
-        escalated |= deed_is(d, DEED_ESCALATED) && d->at.lap == i->at.lap &&
+    VEC_EACH (&i->actions, const struct incident_action, d)
+        escalated |= action_is(d, ACTION_ESCALATED) && d->at.lap == i->at.lap &&
                      d->at.phase == i->at.phase && d->at.round == i->at.round;
     return ended && escalated;
 }
@@ -128,7 +128,7 @@ static struct next_step begin_lap(const struct global *g, const struct incident 
     struct next_step next = {.exists = true, .at = i->at};
 
     next.at.lap++;
-    next.at.to_acker = new_alerts_acker(g, i) != NULL;
+    next.at.to_acker = ack_coverage_user_to_page(g, i) != NULL;
     begin_phase(i, &next.at, 0);
     return next;
 }
@@ -181,7 +181,7 @@ struct next_step escalate_after(const struct global *g, const struct incident *i
         return next;
     }
     next.delay_ms = p->steps[step < p->steps_n ? step : p->steps_n - 1].delay_ms;
-    if (i->in_vain > 0) /* The current step had no one to page, so no response can come. */
+    if (i->empty_steps > 0) /* The current step had no one to page, so no response can come. */
         next.delay_ms = round_found_nobody(i, p) ? FAILED_STEP_DELAY_MS : 0;
     /* All pages of the current step failed, so do not wait for the full delay. */
     else if (step_reached_nobody(g, i))
@@ -216,22 +216,22 @@ struct next_step escalate_after(const struct global *g, const struct incident *i
  * respond as the step's own targets had. */
 static int64_t delay_after_actions(const struct incident *i, int64_t delay_ms)
 {
-    const struct deed *d = i->at.step >= 0 ? deeds_wish(i) : NULL;
+    const struct incident_action *d = i->at.step >= 0 ? actions_step_override(i) : NULL;
 
     if (d == NULL)
         return delay_ms;
-    if (deed_is(d, DEED_REASSIGNED) && responder_failed(i, d))
+    if (action_is(d, ACTION_REASSIGNED) && responder_failed(i, d))
         delay_ms = min_i64(delay_ms, FAILED_STEP_DELAY_MS);
-    if (deed_is(d, DEED_REASSIGNED))
-        return max_i64(0, d->heard_mono_ms - i->step_mono_ms) + delay_ms;
-    return clamp_i64(d->heard_mono_ms - i->heard_mono_ms, 0, delay_ms);
+    if (action_is(d, ACTION_REASSIGNED))
+        return max_i64(0, d->received_mono_ms - i->step_mono_ms) + delay_ms;
+    return clamp_i64(d->received_mono_ms - i->step_received_mono_ms, 0, delay_ms);
 }
 
 bool escalate_is_requested(const struct incident *i)
 {
-    const struct deed *request = deeds_wish(i);
+    const struct incident_action *request = actions_step_override(i);
 
-    if (request != NULL && deed_is(request, DEED_ESCALATED))
+    if (request != NULL && action_is(request, ACTION_ESCALATED))
         return true;
     if (escalate_is_restarting(i))
         return i->restart.skip[0] != '\0';
@@ -270,7 +270,8 @@ struct next_step escalate_next(const struct global *g, const struct incident *i)
     if (i->resolved || !next.exists || incident_suppressed(g, i))
         next.due_mono_ms = TIME_NEVER;
     else
-        next.due_mono_ms = acked ? new_alerts_due_mono(g, i) : i->step_mono_ms + next.delay_ms;
+        next.due_mono_ms =
+            acked ? ack_coverage_lap_due_mono(g, i) : i->step_mono_ms + next.delay_ms;
     if (next.due_mono_ms == TIME_NEVER || (!acked && escalate_is_requested(i)))
         return next;
     if (incident_is_unreachable(g, i))
@@ -351,7 +352,7 @@ static int64_t takeover_mono(const struct global *g, const struct incident *i, i
                              struct str winner)
 {
     if (i->at.step >= 0)
-        due = max_i64(due, i->heard_mono_ms + escalate_next(g, i).delay_ms);
+        due = max_i64(due, i->step_received_mono_ms + escalate_next(g, i).delay_ms);
     if (global_node_gone(g, winner))
         return due;
     return max_i64(due, i->other_since_mono_ms) + TAKEOVER_MS;
@@ -373,10 +374,10 @@ void incident_adopt_step(struct global *g, struct incident *i, struct position a
     int64_t age, delay;
 
     i->at = at;
-    incident_count_rounds(i, at.round);
+    incident_raise_rounds(i, at.round);
     /* Count the owning team's rounds too, because older releases do not report them. */
     if (at.phase > 0 && i->team != NULL)
-        incident_count_rounds(i, i->team->policy->repeat);
+        incident_raise_rounds(i, i->team->policy->repeat);
     i->step_wall_ms = step_wall_ms;
     delay = escalate_after(g, i).delay_ms;
     /* Allow for the step's configured delay. The shorter delay of a step that reached no one stops
@@ -386,7 +387,7 @@ void incident_adopt_step(struct global *g, struct incident *i, struct position a
         delay = max_i64(delay, p->steps[at.step].delay_ms);
     age = clamp_i64(node_now(g).wall_ms - step_wall_ms, 0, delay);
     i->step_mono_ms = node_now(g).mono_ms - age;
-    i->heard_mono_ms = node_now(g).mono_ms;
+    i->step_received_mono_ms = node_now(g).mono_ms;
     i->other_since_mono_ms = 0;
 }
 
@@ -452,7 +453,7 @@ static enum claim classify_claim(const struct global *g, const struct incident *
         node_events(g)->standby_may_have_paged(g, i))
         return CLAIM_TAKEN_OVER;
     /* The previous step had no one to page, so this step inherits its kind of claim. */
-    if (i->in_vain > 0 && (i->claim == CLAIM_TAKEN_OVER || i->claim == CLAIM_HERE_AGAIN))
+    if (i->empty_steps > 0 && (i->claim == CLAIM_TAKEN_OVER || i->claim == CLAIM_HERE_AGAIN))
         return i->claim;
     return node_context(g)->crashed && (due_mono_ms <= node_context(g)->started_mono_ms ||
                                         may_have_claimed_before_crash(g, i))
@@ -474,9 +475,9 @@ static const char *new_alerts_reason(const struct incident *i, struct out *out)
 /* Records the start of a lap for new alerts that no acknowledgement covers. */
 static void begin_new_alerts_lap(struct global *g, struct incident *i, struct out *out)
 {
-    size_t n = new_alerts_count(g, i);
+    size_t n = ack_coverage_uncovered_count(g, i);
 
-    new_alerts_begin(g, i);
+    ack_coverage_begin_lap(g, i);
     node_escalate_state(g)->counts.new_alerts_laps++;
     incident_log(g, i, out, "uncovered");
     incident_add_entry(g, i, out, "new alerts", STR_EMPTY,
@@ -495,7 +496,7 @@ static void leave_step(struct global *g, struct incident *i, bool policy_continu
         pages_drop(g, i, "superseded", out);
         marks_clear(i);
     }
-    i->step_mono_ms = i->heard_mono_ms = node_now(g).mono_ms;
+    i->step_mono_ms = i->step_received_mono_ms = node_now(g).mono_ms;
     i->other_since_mono_ms = 0;
 }
 
@@ -522,7 +523,7 @@ static const char *advance_position(struct global *g, struct incident *i, enum p
     bool reassigned = reopened && i->owner.lap == i->at.lap;
     const char *reason = owner_changed || reassigned ? "owner" : reopened ? "reopened" : "step";
 
-    i->split = pager_may_be_duplicated(g, i) || (i->in_vain > 0 && i->split);
+    i->split = pager_may_be_duplicated(g, i) || (i->empty_steps > 0 && i->split);
     i->claim = classify_claim(g, i, who, next->due_mono_ms);
     if (new_lap)
         notified_clear(&i->notified);
@@ -539,9 +540,9 @@ static const char *advance_position(struct global *g, struct incident *i, enum p
     i->at = next->at;
     if (owner_changed)
         i->at.step = (int)targets_first_step(g, i, escalate_team(g, i, i->at.phase));
-    incident_count_rounds(i, i->at.round);
+    incident_raise_rounds(i, i->at.round);
     i->step_wall_ms = node_now(g).wall_ms;
-    incident_note_known(i, &i->notified_known);
+    incident_snapshot_cursors(i, &i->notified_known);
     if (incident_severity(g, i) > i->severity_paged)
         i->severity_paged = incident_severity(g, i);
     if (i->sites.n > i->sites_paged)
@@ -567,10 +568,10 @@ static void record_claim(struct global *g, struct incident *i, struct out *out)
                            : arena_fmt(out_arena(out), "policy " STR_FMT ", round %u, step %d",
                                        STR_ARG(p->name), i->at.round - i->at.first_round + 1,
                                        i->at.step + 1));
-    if (i->in_vain > 0) {
+    if (i->empty_steps > 0) {
         bool whole_round = round_found_nobody(i, p);
 
-        node_escalate_state(g)->counts.in_vain += whole_round;
+        node_escalate_state(g)->counts.empty_rounds += whole_round;
         incident_add_entry(g, i, out, "nobody", STR_EMPTY,
                            whole_round ? STR("a whole round has found nobody")
                                        : STR("the step has found nobody"));
@@ -665,7 +666,7 @@ void escalate_fire(struct global *g, struct incident *i, struct out *out)
     record_claim(g, i, out);
 }
 
-void escalate_begin_anew(struct global *g, struct incident *i, struct out *out)
+void escalate_reset_position(struct global *g, struct incident *i, struct out *out)
 {
     leave_step(g, i, false, out);
     if (i->at.step >= 0)
@@ -682,7 +683,7 @@ void escalate_begin_lap(struct global *g, struct incident *i, struct out *out)
 {
     i->at.lap++;
     notified_clear(&i->notified);
-    escalate_begin_anew(g, i, out);
+    escalate_reset_position(g, i, out);
 }
 
 /* ---- pages between steps ---- */
@@ -707,7 +708,7 @@ static void claim_before_policy(struct global *g, struct incident *i)
     i->at.to_acker = true;
     i->claim = CLAIM_HERE;
     i->step_wall_ms = node_now(g).wall_ms;
-    i->step_mono_ms = i->heard_mono_ms = node_now(g).mono_ms;
+    i->step_mono_ms = i->step_received_mono_ms = node_now(g).mono_ms;
     incident_changed(g, i);
 }
 

@@ -40,7 +40,7 @@ struct next_step {
 };
 
 struct escalation_counts {
-    uint64_t claims, takeovers, terminal, new_alerts_laps, in_vain;
+    uint64_t claims, takeovers, terminal, new_alerts_laps, empty_rounds;
 };
 
 struct escalate_state *escalate_state_new(void);
@@ -78,8 +78,9 @@ void escalate_schedule(struct global *g, struct incident *i);
 void escalate_fire(struct global *g, struct incident *i, struct out *out);
 /* Resets the position, so that the next step is the first step of the owning team's policy, in a
  * new round. The lap and the list of notified recipients do not change. */
-void escalate_begin_anew(struct global *g, struct incident *i, struct out *out);
-/* Works like escalate_begin_anew, but also starts a new lap and forgets who has been notified. */
+void escalate_reset_position(struct global *g, struct incident *i, struct out *out);
+/* Works like escalate_reset_position, but also starts a new lap and forgets who has been notified.
+ */
 void escalate_begin_lap(struct global *g, struct incident *i, struct out *out);
 /* Handles changes between steps. Records whether the policy has ended, and pages again if the
  * severity has risen or the number of affected sites has crossed a threshold. */

@@ -33,7 +33,7 @@
 
 struct followup_message {
     struct incident *incident;
-    struct paged *to;
+    struct sent_page *to;
     enum notice_event event; /* The event that this follow-up reports. */
     uint64_t pages_n;        /* The recipient's page count at the last try. */
     int64_t due_mono_ms;
@@ -43,18 +43,18 @@ struct followup_message {
     struct outbox_message outgoing;
 };
 
-struct paged_state {
+struct global_followups {
     struct {
         uint64_t sent[NOTICE_REOPENED + 1], given_up, forgotten;
     } counts;
 };
 
-struct paged_state *paged_state_new(void)
+struct global_followups *global_followups_new(void)
 {
-    return xcalloc(1, sizeof(struct paged_state));
+    return xcalloc(1, sizeof(struct global_followups));
 }
 
-void paged_state_free(struct global *g)
+void global_followups_free(struct global *g)
 {
     free(node_followups(g));
 }
@@ -71,39 +71,39 @@ static struct followup_message *message_of(struct outbox_message *outgoing)
 
 /* ---- the list of sent pages ---- */
 
-static struct paged *new_sent_page(struct str target, struct str entry, struct str key)
+static struct sent_page *new_sent_page(struct str target, struct str entry, struct str key)
 {
-    struct paged *p = xcalloc(1, sizeof(*p));
+    struct sent_page *p = xcalloc(1, sizeof(*p));
 
     p->target = xstrndup(target.p, target.n);
-    p->entry = xstrndup(entry.p, entry.n);
+    p->integration = xstrndup(entry.p, entry.n);
     (void)snprintf(p->key, sizeof(p->key), STR_FMT, STR_ARG(key));
     return p;
 }
 
-static void free_sent_page(struct paged *p)
+static void free_sent_page(struct sent_page *p)
 {
     assert(p->message == NULL);
     free(p->target);
-    free(p->entry);
+    free(p->integration);
     free(p->address);
     free(p);
 }
 
-void paged_clear(struct paged_list *l)
+void sent_pages_clear(struct sent_page_list *l)
 {
-    VEC_EACH (l, struct paged *, p)
+    VEC_EACH (l, struct sent_page *, p)
         free_sent_page(*p);
     VEC_CLEAR(l);
 }
 
-static struct paged *find(const struct paged_list *l, const char *target, const char *entry,
-                          const char *key)
+static struct sent_page *find(const struct sent_page_list *l, const char *target, const char *entry,
+                              const char *key)
 {
-    VEC_EACH (l, struct paged *, it) {
-        struct paged *p = *it;
+    VEC_EACH (l, struct sent_page *, it) {
+        struct sent_page *p = *it;
 
-        if (strcmp(p->target, target) == 0 && strcmp(p->entry, entry) == 0 &&
+        if (strcmp(p->target, target) == 0 && strcmp(p->integration, entry) == 0 &&
             strcmp(p->key, key) == 0)
             return p;
     }
@@ -117,9 +117,9 @@ static void free_message(struct global *g, struct followup_message *m, struct ou
     free(m);
 }
 
-void paged_drop(struct global *g, struct incident *i, struct out *out)
+void followups_cancel(struct global *g, struct incident *i, struct out *out)
 {
-    VEC_EACH (&i->paged, struct paged *, p) {
+    VEC_EACH (&i->paged, struct sent_page *, p) {
         if ((*p)->message != NULL)
             free_message(g, (*p)->message, out);
     }
@@ -130,7 +130,7 @@ static void evict_record(struct global *g, struct incident *i, struct out *out)
 {
     size_t at = 0;
 
-    while (at < i->paged.n && i->paged.v[at]->heard <= NOTICE_ACKNOWLEDGED)
+    while (at < i->paged.n && i->paged.v[at]->last_sent <= NOTICE_ACKNOWLEDGED)
         at++;
     if (at == i->paged.n) {
         at = 0;
@@ -144,13 +144,13 @@ static void evict_record(struct global *g, struct incident *i, struct out *out)
     VEC_REMOVE(&i->paged, at);
 }
 
-static struct paged *add(struct global *g, struct incident *i, struct str target,
-                         const struct receiver_integration *to, struct str key, struct out *out)
+static struct sent_page *add(struct global *g, struct incident *i, struct str target,
+                             const struct receiver_integration *to, struct str key, struct out *out)
 {
     const char *name = arena_str(out_arena(out), target).p;
     const char *entry = arena_fmt(out_arena(out), "%s[%zu]", to->integration->name, to->index).p;
     const char *stored_key = to->integration->keeps_pages ? arena_str(out_arena(out), key).p : "";
-    struct paged *p = find(&i->paged, name, entry, stored_key);
+    struct sent_page *p = find(&i->paged, name, entry, stored_key);
 
     if (p == NULL) {
         if (i->paged.n >= SENT_PAGES_MAX)
@@ -159,9 +159,9 @@ static struct paged *add(struct global *g, struct incident *i, struct str target
         *VEC_PUSH(&i->paged) = p;
     }
     (void)snprintf(p->by, sizeof(p->by), "%s", node_name(g));
-    p->n++;
+    p->page_count++;
     p->owner = i->owner.n;
-    p->heard = NOTICE_PAGE;
+    p->last_sent = NOTICE_PAGE;
     incident_changed(g, i);
     return p;
 }
@@ -176,7 +176,7 @@ void sent_pages_add_own(struct global *g, const struct page *page, struct out *o
 {
     struct str key = page->outgoing.call.continues_open_page ? page->outgoing.call.notice->page->key
                                                              : str_from(page->dedup_key);
-    struct paged *p =
+    struct sent_page *p =
         add(g, page->incident, str_from(page->target), page->outgoing.attempt.to, key, out);
 
     if (!page->outgoing.call.continues_open_page)
@@ -188,7 +188,7 @@ void sent_pages_add_own(struct global *g, const struct page *page, struct out *o
 /* Writes one record as a JSON array: [target, integration, node, page count, last follow-up, owner,
  * key, reopened_n, open_until_s, level, address, triggered_wall_ms]. Trailing zeros and empty
  * strings are omitted, so that the mirror fits into one packet. */
-static void write_record(struct json_writer *w, const struct paged *p, bool for_mirror)
+static void write_record(struct json_writer *w, const struct sent_page *p, bool for_mirror)
 {
     bool address = for_mirror ? service_page_address_is_encrypted(p) : p->address != NULL;
     bool from_address = address || p->triggered_wall_ms > 0;
@@ -199,11 +199,11 @@ static void write_record(struct json_writer *w, const struct paged *p, bool for_
 
     json_open_array(w);
     json_add_str(w, str_from(p->target));
-    json_add_str(w, str_from(p->entry));
+    json_add_str(w, str_from(p->integration));
     json_add_str(w, str_from(p->by));
-    json_add_u64(w, p->n);
-    if (p->heard > 0 || from_owner)
-        json_add_u64(w, p->heard);
+    json_add_u64(w, p->page_count);
+    if (p->last_sent > 0 || from_owner)
+        json_add_u64(w, p->last_sent);
     if (from_owner)
         json_add_u64(w, p->owner);
     if (from_key)
@@ -221,12 +221,12 @@ static void write_record(struct json_writer *w, const struct paged *p, bool for_
     json_close_array(w);
 }
 
-void paged_write(struct json_writer *w, const struct paged_list *l, bool for_mirror)
+void sent_pages_write(struct json_writer *w, const struct sent_page_list *l, bool for_mirror)
 {
     if (l->n == 0)
         return;
     json_key_array(w, "paged");
-    VEC_EACH (l, struct paged *, p)
+    VEC_EACH (l, struct sent_page *, p)
         write_record(w, *p, for_mirror);
     json_close_array(w);
 }
@@ -244,11 +244,11 @@ static uint64_t number_at(const struct json_view *list, size_t i)
     return i < list->n && json_view_u64(&list->v[i], &v) ? v : 0;
 }
 
-void paged_read(const struct json_view *list, struct paged_list *ret)
+void sent_pages_read(const struct json_view *list, struct sent_page_list *ret)
 {
     JSON_VIEW_EACH (list, it) {
         struct str target, entry, by, address;
-        struct paged *p;
+        struct sent_page *p;
 
         if (ret->n >= SENT_PAGES_MAX || !json_view_is(it, JSON_ARRAY))
             continue;
@@ -259,8 +259,8 @@ void paged_read(const struct json_view *list, struct paged_list *ret)
             continue;
         p = new_sent_page(target, entry, string_at(it, 6, DEDUP_KEY_N));
         memcpy(p->by, by.p, by.n);
-        p->n = number_at(it, 3);
-        p->heard = (unsigned)number_at(it, 4);
+        p->page_count = number_at(it, 3);
+        p->last_sent = (unsigned)number_at(it, 4);
         p->owner = number_at(it, 5);
         p->reopened_n = number_at(it, 7);
         p->open_until_s = number_at(it, 8) & INT64_MAX;
@@ -274,13 +274,13 @@ void paged_read(const struct json_view *list, struct paged_list *ret)
 
 /* For each page, the record with the higher page count wins. If the counts are equal, the record
  * with the later follow-up in enum notice_event wins. */
-bool paged_merge(struct incident *i, const struct paged_list *incoming)
+bool sent_pages_merge(struct incident *i, const struct sent_page_list *incoming)
 {
     bool changed = false;
 
-    VEC_EACH (incoming, struct paged *, it) {
-        const struct paged *other = *it;
-        struct paged *p = find(&i->paged, other->target, other->entry, other->key);
+    VEC_EACH (incoming, struct sent_page *, it) {
+        const struct sent_page *other = *it;
+        struct sent_page *p = find(&i->paged, other->target, other->integration, other->key);
 
         if (p != NULL && other->reopened_n > p->reopened_n) {
             p->reopened_n = other->reopened_n;
@@ -290,30 +290,31 @@ bool paged_merge(struct incident *i, const struct paged_list *incoming)
             p->triggered_wall_ms = other->triggered_wall_ms;
             changed = true;
         }
-        if (p != NULL && (other->n < p->n || (other->n == p->n && other->heard <= p->heard)))
+        if (p != NULL && (other->page_count < p->page_count ||
+                          (other->page_count == p->page_count && other->last_sent <= p->last_sent)))
             continue;
         if (p == NULL) {
             if (i->paged.n >= SENT_PAGES_MAX)
                 continue;
-            p = new_sent_page(str_from(other->target), str_from(other->entry),
+            p = new_sent_page(str_from(other->target), str_from(other->integration),
                               str_from(other->key));
             p->reopened_n = other->reopened_n;
             p->triggered_wall_ms = other->triggered_wall_ms;
             *VEC_PUSH(&i->paged) = p;
         }
         memcpy(p->by, other->by, sizeof(p->by));
-        if (other->n > p->n) {
+        if (other->page_count > p->page_count) {
             /* Older releases do not send these fields, so copy them only for a newer page. */
             p->open_until_s = other->open_until_s;
             p->level = other->level;
         }
-        if (other->address != NULL && (p->address == NULL || other->n > p->n)) {
+        if (other->address != NULL && (p->address == NULL || other->page_count > p->page_count)) {
             free(p->address);
             p->address = xstrdup(other->address);
         }
-        p->n = other->n;
+        p->page_count = other->page_count;
         p->owner = other->owner;
-        p->heard = other->heard;
+        p->last_sent = other->last_sent;
         changed = true;
     }
     return changed;
@@ -321,14 +322,15 @@ bool paged_merge(struct incident *i, const struct paged_list *incoming)
 
 /* ---- deciding which follow-up is due ---- */
 
-bool paged_is_replaced(const struct incident *i, const struct paged *p)
+bool sent_page_is_replaced(const struct incident *i, const struct sent_page *p)
 {
     bool later = false;
 
-    VEC_EACH (&i->paged, struct paged *, it) {
-        const struct paged *q = *it;
+    VEC_EACH (&i->paged, struct sent_page *, it) {
+        const struct sent_page *q = *it;
 
-        if (later && strcmp(q->target, p->target) == 0 && strcmp(q->entry, p->entry) == 0)
+        if (later && strcmp(q->target, p->target) == 0 &&
+            strcmp(q->integration, p->integration) == 0)
             return true;
         later |= q == p;
     }
@@ -349,7 +351,7 @@ static int64_t acked_mono_ms(const struct incident *i)
 /* Returns whether the recipient gave the latest acknowledgement and so does not need to be notified
  * of it. Always returns false for a service that keeps the page open, because the service must be
  * updated. */
-static bool has_acked_last(const struct incident *i, const struct paged *p)
+static bool has_acked_last(const struct incident *i, const struct sent_page *p)
 {
     size_t user_n = str_find_char(str_from(p->target), '/');
     const struct ack *last = NULL;
@@ -364,7 +366,7 @@ static bool has_acked_last(const struct incident *i, const struct paged *p)
 
 /* Returns whether the recipient is still responsible for the incident after a reassignment. */
 static bool is_still_responsible(const struct global *g, const struct incident *i,
-                                 const struct paged *p)
+                                 const struct sent_page *p)
 {
     struct str user = str_sub(str_from(p->target), 0, str_find_char(str_from(p->target), '/'));
 
@@ -373,16 +375,16 @@ static bool is_still_responsible(const struct global *g, const struct incident *
 }
 
 static struct followup due_followup(const struct global *g, const struct incident *i,
-                                    const struct paged *p)
+                                    const struct sent_page *p)
 {
     int64_t reopened_mono_ms;
 
-    if (i->past)
+    if (i->history_only)
         return (struct followup){.event = NOTICE_PAGE};
     reopened_mono_ms = reopen_notice_due_mono(g, i, p);
     return followup_next(&(struct followup_state){
-        .last_sent = p->heard,
-        .replaced = p->key[0] != '\0' && paged_is_replaced(i, p),
+        .last_sent = p->last_sent,
+        .replaced = p->key[0] != '\0' && sent_page_is_replaced(i, p),
         .reassigned = i->owner.n > p->owner && !is_still_responsible(g, i, p),
         .resolved = i->resolved,
         .resolved_mono_ms = i->resolved_mono_ms,
@@ -397,7 +399,7 @@ static struct followup due_followup(const struct global *g, const struct inciden
         .reopened_mono_ms = reopened_mono_ms});
 }
 
-static bool was_paged_by_this_node(const struct global *g, const struct paged *p)
+static bool was_paged_by_this_node(const struct global *g, const struct sent_page *p)
 {
     return strcmp(p->by, node_name(g)) == 0;
 }
@@ -434,7 +436,7 @@ static bool has_lost_duty(const struct global *g, const struct incident *i, stru
  * goes first. After startup, a node waits for DUTY_LEASE_MS, so that the other nodes can report the
  * follow-ups that they sent while it was down. */
 static int64_t earliest_send_mono_ms(const struct global *g, const struct incident *i,
-                                     const struct paged *p, int64_t due_mono_ms)
+                                     const struct sent_page *p, int64_t due_mono_ms)
 {
     struct str by = str_from(p->by);
 
@@ -460,14 +462,14 @@ static int64_t wake_mono_ms(const struct global *g, const struct followup_messag
 
 /* Records that the recipient's page is open again. A service such as PagerDuty has opened a new
  * alert, so it still needs a separate follow-up for any acknowledgement. The page count is
- * incremented, because paged_merge would otherwise prefer another node's record that still shows
- * the page as resolved. */
-static void record_reopened(const struct global *g, const struct incident *i, struct paged *p)
+ * incremented, because sent_pages_merge would otherwise prefer another node's record that still
+ * shows the page as resolved. */
+static void record_reopened(const struct global *g, const struct incident *i, struct sent_page *p)
 {
     (void)snprintf(p->by, sizeof(p->by), "%s", node_name(g));
-    p->reopened_n = p->n++;
-    p->heard = followup_after_reopened(incident_acked(i), p->key[0] != '\0');
-    open_page_resume(g, i, p, 0);
+    p->reopened_n = p->page_count++;
+    p->last_sent = followup_after_reopened(incident_acked(i), p->key[0] != '\0');
+    service_page_resume(g, i, p, 0);
 }
 
 static const char *duplicate_cause_of(const struct global *g, const struct followup_message *m)
@@ -491,11 +493,11 @@ static bool is_outdated(const struct followup_message *m, struct followup o)
 static void withdraw(struct global *g, struct followup_message *m, enum notice_event next,
                      struct out *out)
 {
-    struct paged *p = m->to;
+    struct sent_page *p = m->to;
 
     if (attempt_may_have_arrived(&m->outgoing.attempt) && m->event == NOTICE_RESOLVED &&
         !notice_event_closes(next)) {
-        p->heard = m->event;
+        p->last_sent = m->event;
         incident_changed(g, m->incident);
     } else if (attempt_may_have_arrived(&m->outgoing.attempt) && m->event == NOTICE_REOPENED) {
         record_reopened(g, m->incident, p);
@@ -504,13 +506,13 @@ static void withdraw(struct global *g, struct followup_message *m, enum notice_e
     free_message(g, m, out);
 }
 
-void paged_review(struct global *g, struct incident *i, struct out *out)
+void followups_review(struct global *g, struct incident *i, struct out *out)
 {
     if (!node_context(g)->started)
         return;
     reopen_pages_review(g, i, out);
-    VEC_EACH (&i->paged, struct paged *, it) {
-        struct paged *p = *it;
+    VEC_EACH (&i->paged, struct sent_page *, it) {
+        struct sent_page *p = *it;
         struct followup o = due_followup(g, i, p);
 
         if (p->message != NULL && outbox_is_in_flight(&p->message->outgoing))
@@ -543,8 +545,8 @@ static void finish(struct global *g, struct followup_message *m, struct out *out
         record_reopened(g, i, m->to);
     /* The follow-up does not count if a page was sent since the last try, because that page may
      * have reopened the service's alert. */
-    else if (m->to->key[0] == '\0' || m->to->n == m->pages_n)
-        m->to->heard = m->event;
+    else if (m->to->key[0] == '\0' || m->to->page_count == m->pages_n)
+        m->to->last_sent = m->event;
     free_message(g, m, out);
     incident_changed(g, i); /* Triggers a review, which schedules the next follow-up. */
 }
@@ -584,13 +586,13 @@ static bool is_expired(void *g UNUSED, const struct outbox_message *outgoing, st
 {
     return now.mono_ms - outgoing->first_try_mono_ms >
            (goes_to_former_key(message_of(unconst(outgoing))) ? FORMER_KEY_RETRY_MS
-                                                              : PAGED_LAST_MS);
+                                                              : FOLLOWUP_RETRY_MS);
 }
 
 /* Reviews the incident, because the follow-up may have become outdated while it was in flight. */
 static void on_retrying(void *g, struct outbox_message *outgoing, struct out *out)
 {
-    paged_review(g, message_of(outgoing)->incident, out);
+    followups_review(g, message_of(outgoing)->incident, out);
 }
 
 static void on_finished(void *g, struct outbox_message *outgoing, enum attempt_state result,
@@ -603,7 +605,7 @@ static void on_finished(void *g, struct outbox_message *outgoing, enum attempt_s
         /* Lets withdraw() know that the follow-up has arrived under the former key. */
         m->outgoing.attempt.maybe_delivered |= result == ATTEMPT_ACCEPTED;
         outbox_schedule(outbox(g), outgoing, now.mono_ms);
-        paged_review(g, m->incident, out);
+        followups_review(g, m->incident, out);
     } else if (result == ATTEMPT_ACCEPTED) {
         on_accepted(g, m, out);
     } else {
@@ -614,7 +616,7 @@ static void on_finished(void *g, struct outbox_message *outgoing, enum attempt_s
 }
 
 const struct receiver_integration *sent_page_integration(const struct global *g,
-                                                         const struct paged *p)
+                                                         const struct sent_page *p)
 {
     const struct receiver *r = target_receiver(node_config(g), str_from(p->target), NULL);
 
@@ -622,23 +624,23 @@ const struct receiver_integration *sent_page_integration(const struct global *g,
         char entry[64];
 
         (void)snprintf(entry, sizeof(entry), "%s[%zu]", r->v[n].integration->name, r->v[n].index);
-        if (strcmp(entry, p->entry) == 0)
+        if (strcmp(entry, p->integration) == 0)
             return &r->v[n];
     }
     return NULL;
 }
 
-bool sent_page_wants_resolved(const struct global *g, const struct paged *p)
+bool sent_page_wants_resolved(const struct global *g, const struct sent_page *p)
 {
     const struct receiver_integration *to = sent_page_integration(g, p);
 
     return to != NULL && notice_is_wanted(to, NOTICE_RESOLVED);
 }
 
-bool paged_await_end(const struct global *g, const struct paged_list *l)
+bool sent_pages_await_resolved(const struct global *g, const struct sent_page_list *l)
 {
-    VEC_EACH (l, struct paged *, p) {
-        if ((*p)->heard <= NOTICE_ACKNOWLEDGED && sent_page_wants_resolved(g, *p))
+    VEC_EACH (l, struct sent_page *, p) {
+        if ((*p)->last_sent <= NOTICE_ACKNOWLEDGED && sent_page_wants_resolved(g, *p))
             return true;
     }
     return false;
@@ -659,7 +661,7 @@ static int64_t prepare(void *g, struct outbox_message *outgoing, struct now now,
     int64_t at = earliest_send_mono_ms(g, m->incident, m->to, m->due_mono_ms);
     const struct receiver_integration *to = sent_page_integration(g, m->to);
 
-    m->pages_n = m->to->n;
+    m->pages_n = m->to->page_count;
     /* Call reopen_notice_may_send before checking `at`, because it may page the current step again,
      * and that page must not wait for this node's turn to send follow-ups. */
     if (node_context(g)->stopping ||
@@ -680,7 +682,7 @@ static int64_t prepare(void *g, struct outbox_message *outgoing, struct now now,
 
 static void write_metrics(const void *g, struct metrics *m)
 {
-    const struct paged_state *s = node_followups(g);
+    const struct global_followups *s = node_followups(g);
 
     metrics_family(m, "tocsin_global_paged_told_total", "counter",
                    "Messages that those who were paged have got since, by what has become of it.");

@@ -24,25 +24,25 @@
  * this one. */
 #define FOLLOWUP_TAKEOVER_MS MS_PER_MIN
 /* How long a failing follow-up is retried before it is given up. */
-#define PAGED_LAST_MS MS_PER_H
+#define FOLLOWUP_RETRY_MS MS_PER_H
 
 struct global;
 struct page;
 struct followup_message;
-struct paged_state; /* The module's per-node state. */
+struct global_followups; /* The module's per-node state. */
 
-struct paged {
-    char *target; /* Receiver name or USER/RECEIVER, as in struct mark. */
-    char *entry;  /* The receiver's integration, such as "webhook[0]". */
+struct sent_page {
+    char *target;      /* Receiver name or USER/RECEIVER, as in struct mark. */
+    char *integration; /* The receiver's integration, such as "webhook[0]". */
     /* Key under which the service keeps the page open, or "" if the integration keeps no pages open
      * and one follow-up covers all of them. */
     char key[DEDUP_KEY_N + 1];
     char by[IDENTITY_NAME_MAX + 1]; /* The node that sent the page. */
-    uint64_t n;                     /* Number of pages that the integration has accepted. */
+    uint64_t page_count;            /* Number of pages that the integration has accepted. */
     uint64_t owner;                 /* Value of incident.owner.n at the last page. */
     /* The last follow-up (an enum notice_event) sent since the last page, or NOTICE_PAGE if there
      * was none. */
-    unsigned heard;
+    unsigned last_sent;
     /* The page count when the incident last reopened after NOTICE_RESOLVED, or 0 if it never
      * did. */
     uint64_t reopened_n;
@@ -62,8 +62,8 @@ struct paged {
 
 extern const struct outbox_kind followup_kind;
 
-struct paged_state *paged_state_new(void);
-void paged_state_free(struct global *g);
+struct global_followups *global_followups_new(void);
+void global_followups_free(struct global *g);
 
 /* Records that the integration `to` has accepted a page, or may have accepted it. */
 void sent_pages_add(struct global *g, struct incident *i, struct str target,
@@ -73,22 +73,23 @@ void sent_pages_add(struct global *g, struct incident *i, struct str target,
 void sent_pages_add_own(struct global *g, const struct page *page, struct out *out);
 /* Schedules the follow-ups that are needed, and cancels those that are outdated. Call it after any
  * change to the incident. */
-void paged_review(struct global *g, struct incident *i, struct out *out);
+void followups_review(struct global *g, struct incident *i, struct out *out);
 /* Merges a list of sent pages from another node or from the database. Returns true if anything
  * changed. */
-bool paged_merge(struct incident *i, const struct paged_list *incoming);
+bool sent_pages_merge(struct incident *i, const struct sent_page_list *incoming);
 /* Returns whether a later page to the same integration has replaced `p`. */
-bool paged_is_replaced(const struct incident *i, const struct paged *p);
+bool sent_page_is_replaced(const struct incident *i, const struct sent_page *p);
 /* Returns the integration that `p` was sent to, or NULL if it is no longer in the configuration. */
 const struct receiver_integration *sent_page_integration(const struct global *g,
-                                                         const struct paged *p);
-bool sent_page_wants_resolved(const struct global *g, const struct paged *p);
+                                                         const struct sent_page *p);
+bool sent_page_wants_resolved(const struct global *g, const struct sent_page *p);
 /* Returns whether any recipient in the list is still waiting for a resolved notification. */
-bool paged_await_end(const struct global *g, const struct paged_list *l);
+bool sent_pages_await_resolved(const struct global *g, const struct sent_page_list *l);
 /* Cancels the incident's follow-ups that are scheduled or in flight. */
-void paged_drop(struct global *g, struct incident *i, struct out *out);
-void paged_clear(struct paged_list *l); /* Frees the list's records. Call paged_drop first. */
+void followups_cancel(struct global *g, struct incident *i, struct out *out);
+void sent_pages_clear(
+    struct sent_page_list *l); /* Frees the list's records. Call followups_cancel first. */
 
 /* Writes the list as the JSON array "paged". Writes nothing if the list is empty. */
-void paged_write(struct json_writer *w, const struct paged_list *l, bool for_mirror);
-void paged_read(const struct json_view *list, struct paged_list *ret);
+void sent_pages_write(struct json_writer *w, const struct sent_page_list *l, bool for_mirror);
+void sent_pages_read(const struct json_view *list, struct sent_page_list *ret);

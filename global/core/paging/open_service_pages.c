@@ -15,7 +15,7 @@
 
 /* ---- storing the page's address ---- */
 
-static void set_address(const struct global *g, struct paged *p, struct str address)
+static void set_address(const struct global *g, struct sent_page *p, struct str address)
 {
     struct buf b CLEARED = BUF_EMPTY;
 
@@ -33,12 +33,12 @@ static void set_address(const struct global *g, struct paged *p, struct str addr
     p->address = xstrndup(b.p, b.n);
 }
 
-bool service_page_address_is_encrypted(const struct paged *p)
+bool service_page_address_is_encrypted(const struct sent_page *p)
 {
     return p->address != NULL && p->address[0] == ENCRYPTED;
 }
 
-struct str service_page_address(const struct global *g, const struct paged *p, struct arena *a)
+struct str service_page_address(const struct global *g, const struct sent_page *p, struct arena *a)
 {
     struct buf b CLEARED = BUF_EMPTY;
 
@@ -59,14 +59,14 @@ static uint64_t level_of(const struct incident *i)
     return (uint64_t)i->at.lap + i->severity_paged;
 }
 
-static bool is_open(const struct global *g, const struct incident *i, const struct paged *p,
+static bool is_open(const struct global *g, const struct incident *i, const struct sent_page *p,
                     const struct receiver_integration *to)
 {
     int64_t left_s = (int64_t)p->open_until_s - node_now(g).wall_ms / MS_PER_S;
 
     /* The remaining time can exceed retrigger_after if a clock was set back or the setting was
      * lowered. The page is not reused in that case. */
-    return p->heard == NOTICE_PAGE && p->owner == i->owner.n && p->level >= level_of(i) &&
+    return p->last_sent == NOTICE_PAGE && p->owner == i->owner.n && p->level >= level_of(i) &&
            left_s > 0 && left_s <= (to->retrigger_ms + MS_PER_MIN) / MS_PER_S;
 }
 
@@ -84,14 +84,14 @@ void service_page_continue(const struct global *g, const struct page *page, stru
                            struct arena *a)
 {
     const struct receiver_integration *to = page->outgoing.attempt.to;
-    const struct paged *last = NULL;
+    const struct sent_page *last = NULL;
     struct str entry;
 
     if (to == NULL || to->retrigger_ms == 0 || !is_plain_repeat(page, ret))
         return;
     entry = arena_fmt(a, "%s[%zu]", to->integration->name, to->index);
-    VEC_EACH (&page->incident->paged, struct paged *, p) {
-        if (strcmp((*p)->target, page->target) == 0 && str_eq_c(entry, (*p)->entry))
+    VEC_EACH (&page->incident->paged, struct sent_page *, p) {
+        if (strcmp((*p)->target, page->target) == 0 && str_eq_c(entry, (*p)->integration))
             last = *p;
     }
     if (last == NULL || !is_open(g, page->incident, last, to))
@@ -101,20 +101,20 @@ void service_page_continue(const struct global *g, const struct page *page, stru
     ret->address = service_page_address(g, last, a);
 }
 
-static void set_open_period(const struct global *g, struct paged *p, int64_t ms, uint64_t level)
+static void set_open_period(const struct global *g, struct sent_page *p, int64_t ms, uint64_t level)
 {
     p->open_until_s = ms > 0 ? (uint64_t)((node_now(g).wall_ms + ms) / MS_PER_S) : 0;
     p->level = ms > 0 ? level : 0;
 }
 
-void service_page_begin(const struct global *g, const struct page *page, struct paged *p)
+void service_page_begin(const struct global *g, const struct page *page, struct sent_page *p)
 {
     set_address(g, p, page->outgoing.call.address);
     set_open_period(g, p, attempt_open_ms(&page->outgoing.attempt), level_of(page->incident));
 }
 
-void open_page_resume(const struct global *g, const struct incident *i, struct paged *p,
-                      unsigned laps_ahead)
+void service_page_resume(const struct global *g, const struct incident *i, struct sent_page *p,
+                         unsigned laps_ahead)
 {
     const struct receiver_integration *to = sent_page_integration(g, p);
 

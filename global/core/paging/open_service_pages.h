@@ -17,20 +17,20 @@ struct global;
 struct incident;
 struct notice_page;
 struct page;
-struct paged;
+struct sent_page;
 
 /* Sets `key`, `address` and `repeats_open` in *ret if the page only repeats a page that is still
  * open at the service. */
 void service_page_continue(const struct global *g, const struct page *page, struct notice_page *ret,
                            struct arena *a);
 /* Records in `p` that the service has opened a new page, or may have opened one. */
-void service_page_begin(const struct global *g, const struct page *page, struct paged *p);
+void service_page_begin(const struct global *g, const struct page *page, struct sent_page *p);
 /* Records that the service has resumed its own escalation of `p`. Pass 1 for `laps_ahead` if this
  * ended the acknowledgement, so that the lap that follows does not restart the service's
  * escalation. */
-void open_page_resume(const struct global *g, const struct incident *i, struct paged *p,
-                      unsigned laps_ahead);
+void service_page_resume(const struct global *g, const struct incident *i, struct sent_page *p,
+                         unsigned laps_ahead);
 /* Returns the stored address of the page, or "" if there is none or it was encrypted with a
  * different cluster secret. */
-struct str service_page_address(const struct global *g, const struct paged *p, struct arena *a);
-bool service_page_address_is_encrypted(const struct paged *p);
+struct str service_page_address(const struct global *g, const struct sent_page *p, struct arena *a);
+bool service_page_address_is_encrypted(const struct sent_page *p);

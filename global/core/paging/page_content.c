@@ -205,18 +205,18 @@ static const struct notice *build_notice(const struct global *g, const struct in
  * internally as "responder:K", but sees "given:K" because they own the incident. */
 static struct str displayed_reason(const struct page *p, struct arena *a)
 {
-    VEC_EACH (&p->incident->deeds, const struct deed, d) {
+    VEC_EACH (&p->incident->actions, const struct incident_action, d) {
         struct str prefix = arena_fmt(a, "responder:%u", d->n);
 
         /* The number may be followed by a reminder suffix, but not by more digits. */
-        if (deed_is(d, DEED_REASSIGNED) && str_starts(str_from(p->reason), prefix) &&
+        if (action_is(d, ACTION_REASSIGNED) && str_starts(str_from(p->reason), prefix) &&
             strspn(p->reason + prefix.n, "0123456789") == 0)
             return arena_fmt(a, "given:%u%s", d->n, p->reason + prefix.n);
     }
     return str_from(p->reason);
 }
 
-static bool is_step_after_action(const struct position *at, const struct deed *d)
+static bool is_step_after_action(const struct position *at, const struct incident_action *d)
 {
     if (at->lap != d->at.lap)
         return false;
@@ -226,18 +226,18 @@ static bool is_step_after_action(const struct position *at, const struct deed *d
            (at->phase == d->at.phase ? at->round == d->at.round + 1 : at->phase == d->at.phase + 1);
 }
 
-static bool is_caused_by(const struct page *p, const struct deed *d)
+static bool is_caused_by(const struct page *p, const struct incident_action *d)
 {
     if (strcmp(p->reason, "owner") == 0)
-        return deed_is(d, DEED_REASSIGNED) && strcmp(d->name, p->incident->team_name) == 0;
-    return strcmp(p->reason, "step") == 0 && deed_is(d, DEED_ESCALATED) &&
+        return action_is(d, ACTION_REASSIGNED) && strcmp(d->name, p->incident->team_name) == 0;
+    return strcmp(p->reason, "step") == 0 && action_is(d, ACTION_ESCALATED) &&
            is_step_after_action(&p->at, d);
 }
 
 /* Adds the user and the comment of the escalate or reassign action that caused the page, if any. */
 static void add_requester(const struct page *p, struct notice_page *page, struct arena *a)
 {
-    VEC_EACH (&p->incident->deeds, const struct deed, d) {
+    VEC_EACH (&p->incident->actions, const struct incident_action, d) {
         if (!is_caused_by(p, d))
             continue;
         page->by = arena_str(a, str_from(d->by));
@@ -282,8 +282,8 @@ static void add_author(const struct incident *i, struct notice_page *page, struc
         if (page->event == NOTICE_REOPENED && !ack->revoked && incident_acked(i))
             by = ack->user;
     }
-    VEC_EACH (&i->deeds, const struct deed, d) {
-        if (page->event == NOTICE_REASSIGNED && deed_is(d, DEED_REASSIGNED)) {
+    VEC_EACH (&i->actions, const struct incident_action, d) {
+        if (page->event == NOTICE_REASSIGNED && action_is(d, ACTION_REASSIGNED)) {
             by = d->by;
             comment = d->text;
         }
@@ -302,12 +302,12 @@ static bool has_open_successor(const struct global *g, const struct incident *i)
 }
 
 const struct notice *followup_notice(const struct global *g, const struct incident *i,
-                                     const struct paged *to, enum notice_event event,
+                                     const struct sent_page *to, enum notice_event event,
                                      const char *cause, bool to_current_key, struct arena *a)
 {
     struct notice_page *page = incident_details(g, i, a);
-    struct str tuple =
-        arena_fmt(a, "%s|%s|%s|%s|%lu|%u", i->id, to->target, to->entry, to->key, to->n, event);
+    struct str tuple = arena_fmt(a, "%s|%s|%s|%s|%lu|%u", i->id, to->target, to->integration,
+                                 to->key, to->page_count, event);
     char *hex = arena_alloc_raw(a, 2 * SHA256_BYTES + 1);
 
     sha256_hex(tuple.p, tuple.n, hex);

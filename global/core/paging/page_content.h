@@ -7,11 +7,11 @@
 struct global;
 struct incident;
 struct page;
-struct paged;
+struct sent_page;
 
 /* Returns the content of a page. The result is allocated in the arena, except for the strings that
  * it borrows from `p`. */
 const struct notice *page_notice(const struct global *g, const struct page *p, struct arena *a);
 const struct notice *followup_notice(const struct global *g, const struct incident *i,
-                                     const struct paged *to, enum notice_event event,
+                                     const struct sent_page *to, enum notice_event event,
                                      const char *cause, bool to_current_key, struct arena *a);

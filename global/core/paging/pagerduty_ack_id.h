@@ -5,7 +5,7 @@
 #include "common/base/str.h"
 
 #define PAGERDUTY_ACK_PREFIX_N 11 /* Length of "pd-" plus the hash of the page's key. */
-#define PAGERDUTY_RESOLVED_THERE "resolved at PagerDuty"
+#define PAGERDUTY_RESOLVED_COMMENT "resolved at PagerDuty"
 
 struct incident;
 

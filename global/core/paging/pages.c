@@ -63,7 +63,7 @@ static void drop_page(struct global *g, struct page *p, const char *cause, struc
     struct mark *m = mark_find(p->incident, str_from(p->target), str_from(p->reason));
 
     if (m != NULL && (outbox_is_in_flight(&p->outgoing) || p->outgoing.duplicate_cause[0] != '\0'))
-        m->unsure = true;
+        m->maybe_sent = true;
     if (out != NULL && attempt_may_have_arrived(&p->outgoing.attempt))
         sent_pages_add_own(g, p, out);
     if (out != NULL)
@@ -92,9 +92,9 @@ static void reset_marks(const struct global *g, struct incident *i, struct str e
         for (size_t n = 0; r != NULL && n < r->n; n++) {
             if (!str_eq(entry_name(m->target, &r->v[n], a), entry))
                 continue;
-            m->by &= ~integration_bit(n);
+            m->accepted_by &= ~integration_bit(n);
             m->done = false;
-            m->unsure = true;
+            m->maybe_sent = true;
         }
     }
 }
@@ -163,7 +163,7 @@ static const char *duplicate_cause_of(const struct global *g, const struct incid
 {
     if (mark_due_mono(g, m) > node_now(g).mono_ms)
         return "";
-    if (m->unsure)
+    if (m->maybe_sent)
         return "ambiguous_send";
     if (i->claim == CLAIM_TAKEN_OVER || (!m->own && i->claim != CLAIM_RESTORED))
         return "takeover";
@@ -194,7 +194,8 @@ static void make_page(struct global *g, struct incident *i, struct mark *m, size
     /* Another node claimed the step and is probably sending this page, so wait to avoid a
      * duplicate. */
     if (!m->own && i->claim == CLAIM_OTHER)
-        at = max_i64(at, max_i64(i->heard_mono_ms, mark_due_mono(g, m)) + OWED_WAIT_MS);
+        at = max_i64(at, max_i64(i->step_received_mono_ms, mark_due_mono(g, m)) +
+                             PAGE_TAKEOVER_WAIT_MS);
     p->incident = i;
     p->generation = i->generation;
     p->at = i->at;
@@ -256,17 +257,17 @@ static void record_pages_before_crash(struct global *g, struct incident *i, stru
     VEC_EACH (&i->marks, struct mark, m) {
         const struct receiver *r = target_receiver(node_config(g), str_from(m->target), NULL);
 
-        if (m->own || m->done || m->failed || m->unsure || was_attempted(i, m) ||
+        if (m->own || m->done || m->failed || m->maybe_sent || was_attempted(i, m) ||
             mark_due_mono(g, m) > node_context(g)->started_mono_ms)
             continue;
         for (size_t n = 0; r != NULL && n < r->n; n++) {
             char key[DEDUP_KEY_N + 1];
 
             page_key(i, m, n, out_arena(out), key);
-            if ((m->by & integration_bit(n)) == 0)
+            if ((m->accepted_by & integration_bit(n)) == 0)
                 sent_pages_add(g, i, str_from(m->target), &r->v[n], str_from(key), out);
         }
-        m->unsure = true; /* If the page becomes due again, it is a possible duplicate. */
+        m->maybe_sent = true; /* If the page becomes due again, it is a possible duplicate. */
     }
 }
 
@@ -337,7 +338,7 @@ void pages_review(struct global *g, struct incident *i, struct out *out)
             continue;
         r = receiver_of(g, i, k, who, out);
         for (size_t n = 0; r != NULL && n < r->n; n++) {
-            if ((m->by & integration_bit(n)) == 0)
+            if ((m->accepted_by & integration_bit(n)) == 0)
                 make_page(g, i, m, n, out_arena(out));
         }
     }
@@ -357,7 +358,7 @@ static void give_up(struct global *g, struct page *p, const char *cause, struct 
     opt_outs_on_rejection(g, p, out);
     free_page(g, p, out);
     if (m != NULL && !has_pages(i, m)) {
-        m->done = m->done || m->some;
+        m->done = m->done || m->partly_accepted;
         m->failed = !m->done;
     }
     if (m != NULL && m->failed)
@@ -379,10 +380,10 @@ static bool same_receiver(const struct global_config *a, const struct global_con
 void pages_on_config(const struct global *g, struct incident *i, const struct global_config *old)
 {
     VEC_EACH (&i->marks, struct mark, m) {
-        if (m->by == 0 || same_receiver(old, node_config(g), str_from(m->target)))
+        if (m->accepted_by == 0 || same_receiver(old, node_config(g), str_from(m->target)))
             continue;
-        m->by = 0;
-        m->unsure = true;
+        m->accepted_by = 0;
+        m->maybe_sent = true;
     }
 }
 
@@ -408,12 +409,12 @@ static void accepted(struct global *g, struct page *p, struct out *out)
     notified_add(&i->notified, str_from(p->target), true);
     sent_pages_add_own(g, p, out);
     if (m != NULL && same_receiver(p->outgoing.config, node_config(g), str_from(p->target)))
-        m->by |= integration_bit(p->integration);
+        m->accepted_by |= integration_bit(p->integration);
     else if (m != NULL)
-        m->unsure = true;
+        m->maybe_sent = true;
     free_page(g, p, out);
     if (m != NULL) {
-        m->some = true;
+        m->partly_accepted = true;
         m->done = !has_pages(i, m);
     }
     incident_changed(g, i);
@@ -458,7 +459,7 @@ static int64_t not_before(struct global *g, struct page *p, struct out *out)
     /* The preferred node is sending the page, or its failure has not been detected yet. */
     if (p->incident->claim < CLAIM_TAKEN_OVER &&
         escalate_pager(g, p->incident, &winner) == PAGER_OTHER && !global_node_gone(g, winner))
-        return node_now(g).mono_ms + OWED_WAIT_MS;
+        return node_now(g).mono_ms + PAGE_TAKEOVER_WAIT_MS;
     if (!escalate_may_send(g, p->incident))
         return node_now(g).mono_ms + DUTY_RECHECK_MS;
     if (p->txn != 0)
@@ -529,14 +530,14 @@ static int64_t review_shutdown(void *g, struct now now UNUSED, struct out *out U
 {
     struct outbox_message *sent = NULL;
 
-    while (node_context(g)->answers_over &&
+    while (node_context(g)->drain_expired &&
            (sent = outbox_next_in_flight(outbox(g), sent)) != NULL) {
         const struct page *p = page_of(sent);
         struct mark *m = mark_find(p->incident, str_from(p->target), str_from(p->reason));
 
-        if (m == NULL || m->unsure)
+        if (m == NULL || m->maybe_sent)
             continue;
-        m->unsure = true;
+        m->maybe_sent = true;
         incident_changed(g, p->incident);
     }
     return TIME_NEVER;
@@ -553,7 +554,7 @@ bool pages_in_flight(const struct global *g)
     return outbox_next_in_flight(outbox(g), NULL) != NULL;
 }
 
-bool pages_reach_nobody(const struct global *g)
+bool pages_all_integrations_down(const struct global *g)
 {
     return slots_all_down(&outbox(g)->attempts.slots);
 }

@@ -25,7 +25,7 @@
 
 /* If another node claimed the step, this node waits this long after learning of the step before it
  * sends a page that is still outstanding. */
-#define OWED_WAIT_MS TAKEOVER_MS
+#define PAGE_TAKEOVER_WAIT_MS TAKEOVER_MS
 
 struct global;
 struct global_config;
@@ -73,4 +73,4 @@ void page_make_due(struct global *g, struct page *p);
 /* Returns whether any page has been sent and is still waiting for the receiver's response. */
 bool pages_in_flight(const struct global *g);
 /* Returns whether all integrations appear to be down, as defined by slots_all_down. */
-bool pages_reach_nobody(const struct global *g);
+bool pages_all_integrations_down(const struct global *g);

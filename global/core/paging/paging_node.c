@@ -35,9 +35,9 @@ static bool needs_paging(const struct global *g, const struct member *m)
     return member_holds_open(g, m) && !member_suppressed(m) && stream_live(m->stream);
 }
 
-static bool site_needs_paging(const struct global *g, const struct first_holding *first)
+static bool site_needs_paging(const struct global *g, const struct firing_site *first)
 {
-    for (const struct member *m = first->member; m != NULL; m = holding_next(m)) {
+    for (const struct member *m = first->member; m != NULL; m = firing_index_next(m)) {
         if (needs_paging(g, m))
             return true;
     }
@@ -48,10 +48,10 @@ static bool site_needs_paging(const struct global *g, const struct first_holding
  * reach the site. */
 static bool peer_has_duty(const struct global *g, struct str node, struct str site)
 {
-    const struct global_peer *f = NULL;
+    const struct node_status *f = NULL;
 
-    while ((f = global_peer_on_duty(g, site, f)) != NULL) {
-        if (str_eq(global_peer_name(f), node))
+    while ((f = node_status_next_on_duty(g, site, f)) != NULL) {
+        if (str_eq(node_status_name(f), node))
             return true;
     }
     return false;
@@ -82,15 +82,15 @@ static void add_remote_site_candidates(const struct global *g, const struct inci
                                        struct choice *c)
 {
     VEC_EACH (&i->sites, char *, name) {
-        const struct global_peer *f = NULL;
+        const struct node_status *f = NULL;
 
-        if (global_peers_share_site(g, str_from(*name)))
+        if (node_hears_site(g, str_from(*name)))
             continue;
-        while ((f = global_peer_on_duty(g, str_from(*name), f)) != NULL) {
-            const struct mirror *m = mirror_find(g, global_peer_name(f), incident_id(i));
+        while ((f = node_status_next_on_duty(g, str_from(*name), f)) != NULL) {
+            const struct mirror *m = mirror_find(g, node_status_name(f), incident_id(i));
 
-            if (m != NULL && m->over_wall_ms == 0)
-                add_candidate(c, global_peer_name(f));
+            if (m != NULL && m->ended_wall_ms == 0)
+                add_candidate(c, node_status_name(f));
         }
     }
 }
@@ -111,7 +111,7 @@ enum pager escalate_pager(const struct global *g, const struct incident *i, stru
         else
             add_live_candidates(g, i, &c);
     }
-    VEC_EACH (&i->firsts, const struct first_holding, first) {
+    VEC_EACH (&i->firing_sites, const struct firing_site, first) {
         const struct stream *s;
 
         if (!site_needs_paging(g, first))
@@ -156,7 +156,7 @@ bool escalate_may_send(const struct global *g, const struct incident *i)
 {
     if (i->system != NULL)
         return !node_context(g)->stopping && has_caught_up(g, i);
-    VEC_EACH (&i->firsts, const struct first_holding, first) {
+    VEC_EACH (&i->firing_sites, const struct firing_site, first) {
         if (duty_until(g, first->site) > node_now(g).mono_ms + PAGE_TERM_MS &&
             site_needs_paging(g, first))
             return true;
@@ -171,7 +171,7 @@ static bool others_may_page(const struct global *g, const struct incident *i)
 {
     if (i->system != NULL)
         return !system_alert_local(i->system);
-    VEC_EACH (&i->firsts, const struct first_holding, first) {
+    VEC_EACH (&i->firing_sites, const struct firing_site, first) {
         if (duty_until(g, first->site) <= node_now(g).mono_ms)
             return true;
     }
@@ -191,7 +191,7 @@ static bool is_any_node_down(const struct global *g)
     return false;
 }
 
-bool escalate_is_paged_apart(const struct global *g, const struct incident *i)
+bool pager_may_be_partitioned(const struct global *g, const struct incident *i)
 {
     return others_may_page(g, i) && is_any_node_down(g);
 }
@@ -230,10 +230,10 @@ static bool is_split(const struct global *g, const struct incident *i)
     }
     if (alone)
         return false;
-    VEC_EACH (&i->firsts, const struct first_holding, first) {
+    VEC_EACH (&i->firing_sites, const struct firing_site, first) {
         const struct stream *checked = NULL;
 
-        for (const struct member *m = first->member; m != NULL; m = holding_next(m)) {
+        for (const struct member *m = first->member; m != NULL; m = firing_index_next(m)) {
             if (m->stream == checked || !needs_paging(g, m))
                 continue;
             checked = m->stream;
@@ -250,13 +250,13 @@ static bool is_split(const struct global *g, const struct incident *i)
 static bool may_be_opened_elsewhere(const struct global *g, const struct incident *i)
 {
     uint64_t weight = rendezvous_weight(str_from(node_name(g)), incident_id(i));
-    const struct global_peer *f = NULL;
+    const struct node_status *f = NULL;
 
     if (i->at.step >= 0 || i->system != NULL || i->rule == NULL || i->rule->mode != RULE_MERGE ||
         !i->rule->dedup)
         return false;
-    while ((f = global_peer_apart(g, f)) != NULL) {
-        if (rendezvous_weight(global_peer_name(f), incident_id(i)) > weight)
+    while ((f = node_status_next_with_unheard_site(g, f)) != NULL) {
+        if (rendezvous_weight(node_status_name(f), incident_id(i)) > weight)
             return true;
     }
     return false;
@@ -289,7 +289,7 @@ static bool may_have_unreported_page(const struct global *g, const struct incide
 bool pager_may_be_duplicated(const struct global *g, const struct incident *i)
 {
     return may_be_opened_elsewhere(g, i) || may_have_unreported_page(g, i) || is_split(g, i) ||
-           escalate_is_paged_apart(g, i);
+           pager_may_be_partitioned(g, i);
 }
 
 /* Returns whether the previous holder of paging duty may have claimed the step that was due at
@@ -298,7 +298,7 @@ bool pager_may_have_missed_claim(const struct global *g, const struct incident *
                                  int64_t due_mono_ms)
 {
     /* If a step has already been claimed, the previous holder must have known of the alert. */
-    int64_t known_mono_ms = i->at.step >= 0 ? 0 : i->heard_mono_ms;
+    int64_t known_mono_ms = i->at.step >= 0 ? 0 : i->step_received_mono_ms;
     const struct member *m;
 
     TAILQ_FOREACH (m, &i->holding, holding_link) {

@@ -22,7 +22,7 @@ enum pager {
 enum pager escalate_pager(const struct global *g, const struct incident *i, struct str *ret_winner);
 /* Returns whether another node may also be paging the incident without receiving this node's claims
  * and acknowledgements. */
-bool escalate_is_paged_apart(const struct global *g, const struct incident *i);
+bool pager_may_be_partitioned(const struct global *g, const struct incident *i);
 /* Returns whether this node may start sending a page now. This normally requires that more than
  * PAGE_TERM_MS of its paging duty term is left. */
 bool escalate_may_send(const struct global *g, const struct incident *i);

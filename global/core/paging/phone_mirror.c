@@ -217,12 +217,12 @@ static bool record_reply(struct global *g, uint64_t hash, struct out *out)
     return true;
 }
 
-bool phone_use(struct global *g, struct str sid, struct out *out)
+bool phone_record_reply(struct global *g, struct str sid, struct out *out)
 {
     return record_reply(g, xxh64(sid.p, sid.n, SEED_REPLY), out);
 }
 
-void phone_note_other_key(struct global *g, struct str sid, struct out *out)
+void phone_record_other_key(struct global *g, struct str sid, struct out *out)
 {
     (void)record_reply(g, xxh64(sid.p, sid.n, SEED_OTHER_KEY), out);
 }
@@ -233,7 +233,7 @@ bool phone_key_was_pressed(const struct global *g, struct str sid)
            is_known(&state_of(g)->replies, xxh64(sid.p, sid.n, SEED_OTHER_KEY));
 }
 
-bool phone_lose(struct global *g, const struct undelivered *u, struct out *out)
+bool phone_record_undelivered(struct global *g, const struct undelivered *u, struct out *out)
 {
     if (!add_hash(&state_of(g)->pages, hash_of(u->page)))
         return false;

@@ -27,11 +27,11 @@ extern const struct mirror_kind phone_mirror_kind;
 void phone_mirror_publish(struct global *g, struct out *out);
 /* Records that the reply to the call or text message with this Twilio SID has been processed.
  * Returns false if it had already been processed. */
-bool phone_use(struct global *g, struct str sid, struct out *out);
+bool phone_record_reply(struct global *g, struct str sid, struct out *out);
 /* Records that a key other than 1 was pressed during the call. This does not acknowledge the
  * incident, but it shows that a person answered. */
-void phone_note_other_key(struct global *g, struct str sid, struct out *out);
+void phone_record_other_key(struct global *g, struct str sid, struct out *out);
 bool phone_key_was_pressed(const struct global *g, struct str sid);
 /* Records a report of an undelivered page and replicates it, so that every node applies it once.
  * Returns false if the page had already been reported. */
-bool phone_lose(struct global *g, const struct undelivered *u, struct out *out);
+bool phone_record_undelivered(struct global *g, const struct undelivered *u, struct out *out);

@@ -132,7 +132,7 @@ static bool receiver_texts_number(const struct receiver *r, const struct person 
 {
     for (size_t i = 0; r != NULL && i < r->n; i++) {
         struct str to =
-            entry_sends_texts(&r->v[i]) ? entry_phone_number(&r->v[i], p, a) : STR_EMPTY;
+            integration_sends_sms(&r->v[i]) ? integration_phone_number(&r->v[i], p, a) : STR_EMPTY;
 
         if (to.n > 0 && checksum_of(to) == checksum && (number.n == 0 || str_eq(to, number)))
             return true;
@@ -239,12 +239,12 @@ void opt_outs_on_rejection(struct global *g, const struct page *p, struct out *o
     const struct receiver_integration *to = p->outgoing.attempt.to;
     const struct person *person;
 
-    if (to == NULL || !entry_sends_texts(to) ||
+    if (to == NULL || !integration_sends_sms(to) ||
         ((const struct twilio_config *)to->config)->answer_url.n == 0 ||
         !str_contains(str_from(p->outgoing.attempt.error), STR("error " TWILIO_OPTED_OUT ")")))
         return;
     (void)target_receiver(node_config(g), str_from(p->target), &person);
-    opt_outs_set(g, entry_phone_number(to, person, out_arena(out)), true, out);
+    opt_outs_set(g, integration_phone_number(to, person, out_arena(out)), true, out);
 }
 
 /* ---- TocsinContactUnreachable incidents ---- */

@@ -37,15 +37,15 @@ static bool is_known_to_fire(const struct global *g, const struct incident *i)
 }
 
 static bool believes_resolved(const struct global *g, const struct incident *i,
-                              const struct paged *p)
+                              const struct sent_page *p)
 {
-    return p->heard == NOTICE_RESOLVED && !paged_is_replaced(i, p) &&
+    return p->last_sent == NOTICE_RESOLVED && !sent_page_is_replaced(i, p) &&
            sent_page_wants_resolved(g, p) && !pagerduty_page_was_resolved(i, str_from(p->key));
 }
 
-static bool is_handled(const struct paged *p)
+static bool is_handled(const struct sent_page *p)
 {
-    return p->reopened_n >= p->n;
+    return p->reopened_n >= p->page_count;
 }
 
 /* Returns whether any of the first `marks_n` marks has a pending page for the target that is due by
@@ -91,16 +91,16 @@ void reopen_pages_review(struct global *g, struct incident *i, struct out *out)
 
     if (i->resolved || i->at.step < 0)
         return;
-    VEC_EACH (&i->paged, struct paged *, p) {
+    VEC_EACH (&i->paged, struct sent_page *, p) {
         needed |= !is_handled(*p) && believes_resolved(g, i, *p);
-        serial += (*p)->n;
+        serial += (*p)->page_count;
     }
     if (!needed || incident_acked(i) || !is_known_to_fire(g, i) ||
         escalate_pager(g, i, &winner) != PAGER_SELF)
         return;
-    VEC_EACH (&i->paged, struct paged *, p) {
+    VEC_EACH (&i->paged, struct sent_page *, p) {
         if (believes_resolved(g, i, *p))
-            (*p)->reopened_n = (*p)->n;
+            (*p)->reopened_n = (*p)->page_count;
     }
     deliveries_outdate(i);
     page_step_again(g, i, serial, out);
@@ -108,7 +108,7 @@ void reopen_pages_review(struct global *g, struct incident *i, struct out *out)
 }
 
 int64_t reopen_notice_due_mono(const struct global *g, const struct incident *i,
-                               const struct paged *p)
+                               const struct sent_page *p)
 {
     if (i->resolved || !believes_resolved(g, i, p) || incident_suppressed(g, i))
         return TIME_NEVER;
@@ -119,7 +119,7 @@ int64_t reopen_notice_due_mono(const struct global *g, const struct incident *i,
     return is_handled(p) ? i->reopened_mono_ms : node_now(g).mono_ms + PAGER_WAIT_MS;
 }
 
-bool reopen_notice_may_send(struct global *g, struct incident *i, const struct paged *p,
+bool reopen_notice_may_send(struct global *g, struct incident *i, const struct sent_page *p,
                             struct out *out)
 {
     reopen_pages_review(g, i, out);
@@ -128,7 +128,7 @@ bool reopen_notice_may_send(struct global *g, struct incident *i, const struct p
 
 bool incident_is_flapping(const struct incident *i)
 {
-    VEC_EACH (&i->paged, struct paged *, p) {
+    VEC_EACH (&i->paged, struct sent_page *, p) {
         if ((*p)->reopened_n > 0)
             return true;
     }

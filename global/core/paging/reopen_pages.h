@@ -11,7 +11,7 @@
 struct global;
 struct incident;
 struct out;
-struct paged;
+struct sent_page;
 
 /* Pages the current step again if the incident is unacknowledged and has reopened after its
  * resolved notification. Does nothing unless this node is the paging node. */
@@ -19,9 +19,9 @@ void reopen_pages_review(struct global *g, struct incident *i, struct out *out);
 /* Returns when the recipient of `p` should be sent NOTICE_REOPENED, or TIME_NEVER if that is not
  * needed. */
 int64_t reopen_notice_due_mono(const struct global *g, const struct incident *i,
-                               const struct paged *p);
+                               const struct sent_page *p);
 /* Returns whether NOTICE_REOPENED may be sent now. If it returns false, the caller must check again
  * later, because no event reports that this node has caught up with an edge. */
-bool reopen_notice_may_send(struct global *g, struct incident *i, const struct paged *p,
+bool reopen_notice_may_send(struct global *g, struct incident *i, const struct sent_page *p,
                             struct out *out);
 bool incident_is_flapping(const struct incident *i);

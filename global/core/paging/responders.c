@@ -37,7 +37,7 @@ bool is_responder_reason(const char *reason)
     return strncmp(reason, RESPONDER_REASON, strlen(RESPONDER_REASON)) == 0;
 }
 
-static bool is_request(const struct deed *d)
+static bool is_request(const struct incident_action *d)
 {
     return d->n > 0;
 }
@@ -45,17 +45,17 @@ static bool is_request(const struct deed *d)
 /* ---- deciding whether a request is answered ---- */
 
 /* Returns whether the acknowledgement already existed when the request was made. `d->acks` is a
- * concatenation of the first DEED_ACK_N characters of each such acknowledgement's ID. */
-static bool predates_request(const struct deed *d, const struct ack *a)
+ * concatenation of the first ACTION_ACK_ID_N characters of each such acknowledgement's ID. */
+static bool predates_request(const struct incident_action *d, const struct ack *a)
 {
-    for (const char *at = d->acks; strlen(at) >= DEED_ACK_N; at += DEED_ACK_N) {
-        if (strncmp(at, a->id, DEED_ACK_N) == 0)
+    for (const char *at = d->acks; strlen(at) >= ACTION_ACK_ID_N; at += ACTION_ACK_ID_N) {
+        if (strncmp(at, a->id, ACTION_ACK_ID_N) == 0)
             return true;
     }
     return false;
 }
 
-static bool is_reason_of(const struct deed *d, const char *reason)
+static bool is_reason_of(const struct incident_action *d, const char *reason)
 {
     char text[32];
 
@@ -66,9 +66,10 @@ static bool is_reason_of(const struct deed *d, const char *reason)
 }
 
 /* Returns whether the request pages the user, either by name or through a schedule or team. */
-static bool request_pages_user(const struct incident *i, const struct deed *d, struct str user)
+static bool request_pages_user(const struct incident *i, const struct incident_action *d,
+                               struct str user)
 {
-    if (strcmp(d->whom, "user") == 0)
+    if (strcmp(d->target_kind, "user") == 0)
         return str_eq_c(user, d->name);
     VEC_EACH (&i->marks, const struct mark, m) {
         struct str target = str_from(m->target);
@@ -81,10 +82,11 @@ static bool request_pages_user(const struct incident *i, const struct deed *d, s
 }
 
 /* Returns whether the incident has an action of this kind that is later than `at_wall_ms`. */
-static bool has_later_action(const struct incident *i, int64_t at_wall_ms, enum deed_kind kind)
+static bool has_later_action(const struct incident *i, int64_t at_wall_ms,
+                             enum incident_action_kind kind)
 {
-    VEC_EACH (&i->deeds, const struct deed, d) {
-        if (d->at_wall_ms > at_wall_ms && deed_is(d, kind))
+    VEC_EACH (&i->actions, const struct incident_action, d) {
+        if (d->at_wall_ms > at_wall_ms && action_is(d, kind))
             return true;
     }
     return false;
@@ -102,17 +104,17 @@ static bool is_in_schedule(const struct schedule *s, struct str user)
 }
 
 /* Returns whether the user belongs to the requested team or schedule. */
-static bool belongs_to_requested_group(const struct global_config *c, const struct deed *d,
-                                       struct str user)
+static bool belongs_to_requested_group(const struct global_config *c,
+                                       const struct incident_action *d, struct str user)
 {
     const struct schedule *s = global_config_find_schedule(c, str_from(d->name));
     const struct team *team = global_config_find_team(c, str_from(d->name));
     struct reach reach = {0};
     bool found = false;
 
-    if (strcmp(d->whom, "schedule") == 0)
+    if (strcmp(d->target_kind, "schedule") == 0)
         return s != NULL && is_in_schedule(s, user);
-    if (strcmp(d->whom, "team") != 0 || team == NULL)
+    if (strcmp(d->target_kind, "team") != 0 || team == NULL)
         return false;
     for (size_t n = 0; n < team->members.n; n++)
         found |= str_eq(team->members.v[n], user);
@@ -127,12 +129,12 @@ static bool belongs_to_requested_group(const struct global_config *c, const stru
  * person who was paged for the request can always answer it. Other members of the team or schedule
  * can too, unless they had acknowledged before the request, because they then bring no additional
  * help. Anyone can answer a reassignment. */
-static bool answers_request(const struct global *g, const struct incident *i, const struct deed *d,
-                            const struct ack *a)
+static bool answers_request(const struct global *g, const struct incident *i,
+                            const struct incident_action *d, const struct ack *a)
 {
     if (predates_request(d, a))
         return false;
-    if (deed_is(d, DEED_REASSIGNED) || request_pages_user(i, d, str_from(a->user)))
+    if (action_is(d, ACTION_REASSIGNED) || request_pages_user(i, d, str_from(a->user)))
         return true;
     VEC_EACH (&i->acks, const struct ack, b) {
         if (predates_request(d, b) && strcmp(a->user, b->user) == 0)
@@ -141,9 +143,9 @@ static bool answers_request(const struct global *g, const struct incident *i, co
     return belongs_to_requested_group(node_config(g), d, str_from(a->user));
 }
 
-void responders_note_answers(struct global *g, struct incident *i)
+void responders_record_answers(struct global *g, struct incident *i)
 {
-    VEC_EACH (&i->deeds, struct deed, d) {
+    VEC_EACH (&i->actions, struct incident_action, d) {
         VEC_EACH (&i->acks, const struct ack, a) {
             if (!is_request(d) || d->answered || a->revoked || !answers_request(g, i, d, a))
                 continue;
@@ -155,19 +157,20 @@ void responders_note_answers(struct global *g, struct incident *i)
 
 void responders_forget_answer(struct global *g, struct incident *i, const struct ack *a)
 {
-    VEC_EACH (&i->deeds, struct deed, d)
+    VEC_EACH (&i->actions, struct incident_action, d)
         d->answered = d->answered && !answers_request(g, i, d, a);
 }
 
-bool responder_request_waits(const struct incident *i, const struct deed *d)
+bool responder_request_waits(const struct incident *i, const struct incident_action *d)
 {
     return is_request(d) && !d->answered && !i->resolved &&
-           !(deed_is(d, DEED_REASSIGNED) && has_later_action(i, d->at_wall_ms, DEED_REASSIGNED));
+           !(action_is(d, ACTION_REASSIGNED) &&
+             has_later_action(i, d->at_wall_ms, ACTION_REASSIGNED));
 }
 
-const struct deed *responder_request(const struct incident *i, const char *reason)
+const struct incident_action *responder_request(const struct incident *i, const char *reason)
 {
-    VEC_EACH (&i->deeds, const struct deed, d) {
+    VEC_EACH (&i->actions, const struct incident_action, d) {
         if (is_reason_of(d, reason) && responder_request_waits(i, d))
             return d;
     }
@@ -183,23 +186,23 @@ bool responder_is_done(const struct incident *i, const char *reason)
 {
     bool is_known = false;
 
-    VEC_EACH (&i->deeds, const struct deed, d)
+    VEC_EACH (&i->actions, const struct incident_action, d)
         is_known |= is_request(d) && is_reason_of(d, reason);
     return is_known && !responder_waits(i, reason);
 }
 
 bool responders_wait(const struct incident *i)
 {
-    VEC_EACH (&i->deeds, const struct deed, d) {
+    VEC_EACH (&i->actions, const struct incident_action, d) {
         if (responder_request_waits(i, d))
             return true;
     }
     return false;
 }
 
-bool responders_await(const struct incident *i, struct str user)
+bool responders_await_user(const struct incident *i, struct str user)
 {
-    VEC_EACH (&i->deeds, const struct deed, d) {
+    VEC_EACH (&i->actions, const struct incident_action, d) {
         if (responder_request_waits(i, d) && request_pages_user(i, d, user))
             return true;
     }
@@ -215,7 +218,7 @@ bool responder_target_is_pending(const struct incident *i, const char *target)
     return false;
 }
 
-bool responder_failed(const struct incident *i, const struct deed *d)
+bool responder_failed(const struct incident *i, const struct incident_action *d)
 {
     VEC_EACH (&i->marks, const struct mark, m) {
         if (is_reason_of(d, m->reason) && !mark_reached_nobody(i, m))
@@ -227,7 +230,7 @@ bool responder_failed(const struct incident *i, const struct deed *d)
 void responder_add_requester(const struct incident *i, const char *reason, struct notice_page *page,
                              struct arena *a)
 {
-    VEC_EACH (&i->deeds, const struct deed, d) {
+    VEC_EACH (&i->actions, const struct incident_action, d) {
         if (!is_request(d) || !is_reason_of(d, reason))
             continue;
         page->by = arena_str(a, str_from(d->by));
@@ -249,50 +252,51 @@ static unsigned next_number(const struct global *g, unsigned last)
     return last + 1 + (rank + nodes - last % nodes) % nodes;
 }
 
-void responder_prepare(const struct global *g, const struct incident *i, struct deed *d)
+void responder_prepare(const struct global *g, const struct incident *i, struct incident_action *d)
 {
     size_t at = 0;
 
-    VEC_EACH (&i->deeds, const struct deed, other) {
+    VEC_EACH (&i->actions, const struct incident_action, other) {
         if (is_request(other) && other->n > d->n)
             d->n = other->n;
     }
     d->n = next_number(g, d->n);
     VEC_EACH (&i->acks, const struct ack, a) {
-        if (a->revoked || strlen(a->id) < DEED_ACK_N || at + DEED_ACK_N >= sizeof(d->acks))
+        if (a->revoked || strlen(a->id) < ACTION_ACK_ID_N ||
+            at + ACTION_ACK_ID_N >= sizeof(d->acks))
             continue;
-        memcpy(d->acks + at, a->id, DEED_ACK_N);
-        at += DEED_ACK_N;
+        memcpy(d->acks + at, a->id, ACTION_ACK_ID_N);
+        at += ACTION_ACK_ID_N;
     }
 }
 
-static void add_request_marks(struct global *g, struct incident *i, struct deed *d, bool own,
-                              struct out *out)
+static void add_request_marks(struct global *g, struct incident *i, struct incident_action *d,
+                              bool own, struct out *out)
 {
     const char *reason = arena_fmt(out_arena(out), RESPONDER_REASON "%u", d->n).p;
 
     if (own)
         d->paged = true;
     else
-        d->told = true;
-    if (!targets_call(g, i, d->whom, str_from(d->name), reason, own)) {
+        d->announced = true;
+    if (!targets_bind_request(g, i, d->target_kind, str_from(d->name), reason, own)) {
         incident_add_entry_once(
             g, i, out, "nobody", STR_EMPTY,
-            arena_fmt(out_arena(out), "%s %s has nobody on call", d->whom, d->name),
+            arena_fmt(out_arena(out), "%s %s has nobody on call", d->target_kind, d->name),
             str_from(d->id));
         OUT_LOG(out, LOG_WARN, "escalate", "nobody is there who could respond",
-                KV("incident", incident_id(i)), KV("whom", d->whom), KV("name", d->name));
+                KV("incident", incident_id(i)), KV("whom", d->target_kind), KV("name", d->name));
     }
     incident_changed(g, i);
 }
 
 void responders_review(struct global *g, struct incident *i, struct out *out)
 {
-    responders_note_answers(g, i);
+    responders_record_answers(g, i);
     marks_prune_reminders(g, i);
-    for (size_t n = 0; n < i->deeds.n; n++) {
-        struct deed *d = &i->deeds.v[n];
-        int64_t takeover_mono_ms = d->heard_mono_ms + TAKEOVER_MS;
+    for (size_t n = 0; n < i->actions.n; n++) {
+        struct incident_action *d = &i->actions.v[n];
+        int64_t takeover_mono_ms = d->received_mono_ms + TAKEOVER_MS;
         struct str winner;
         bool own;
 
@@ -301,7 +305,7 @@ void responders_review(struct global *g, struct incident *i, struct out *out)
         own = escalate_pager(g, i, &winner) == PAGER_SELF;
         /* This node has already added the marks to its mirror. The rest is up to the paging
          * node. */
-        if (!own && d->told)
+        if (!own && d->announced)
             continue;
         if (own || takeover_mono_ms <= node_now(g).mono_ms)
             add_request_marks(g, i, d, own, out);
@@ -331,7 +335,7 @@ void responders_tick(struct global *g)
         return;
     node_responders(g)->review_mono_ms = 0;
     for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
-        if ((i->deeds.n > 0 || i->review_later) && !i->resolved)
+        if ((i->actions.n > 0 || i->review_later) && !i->resolved)
             incident_changed(g, i);
         i->review_later = false;
     }
@@ -342,9 +346,9 @@ void responders_tick(struct global *g)
 void responders_view(struct json_writer *w, const struct incident *i)
 {
     json_key_array(w, "responders");
-    VEC_EACH (&i->deeds, const struct deed, d) {
+    VEC_EACH (&i->actions, const struct incident_action, d) {
         if (is_request(d))
-            JSON_OBJECT(w, KV("whom", d->whom), KV("name", d->name), KV("by", d->by),
+            JSON_OBJECT(w, KV("whom", d->target_kind), KV("name", d->name), KV("by", d->by),
                         KV_TIME("at", d->at_wall_ms), KV("paged", d->paged),
                         kv_bool("waits", responder_request_waits(i, d)));
     }

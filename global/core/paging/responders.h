@@ -12,7 +12,7 @@
 #define RESPONDER_REASON "responder:"
 
 struct ack;
-struct deed;
+struct incident_action;
 struct global;
 struct incident;
 struct notice_page;
@@ -24,15 +24,15 @@ void responders_free(struct global *g);
 
 bool is_responder_reason(const char *reason);
 /* Returns whether the action is a responder request that is still unanswered. */
-bool responder_request_waits(const struct incident *i, const struct deed *d);
+bool responder_request_waits(const struct incident *i, const struct incident_action *d);
 /* Returns whether the page reason belongs to an unanswered responder request. Such a page is sent
  * even if the incident is acknowledged. */
 bool responder_waits(const struct incident *i, const char *reason);
 /* Returns the unanswered request that a page with this reason belongs to, or NULL if there is
  * none. */
-const struct deed *responder_request(const struct incident *i, const char *reason);
+const struct incident_action *responder_request(const struct incident *i, const char *reason);
 /* Marks the requests that an active acknowledgement answers as answered. */
-void responders_note_answers(struct global *g, struct incident *i);
+void responders_record_answers(struct global *g, struct incident *i);
 /* Reopens the requests that `a` answered, because that acknowledgement could not be stored. */
 void responders_forget_answer(struct global *g, struct incident *i, const struct ack *a);
 /* Returns whether the page reason belongs to a responder request that is closed, even if the
@@ -42,13 +42,13 @@ bool responder_is_done(const struct incident *i, const char *reason);
 bool responders_wait(const struct incident *i);
 /* Returns whether the user is paged by an unanswered request, which their acknowledgement would
  * answer. */
-bool responders_await(const struct incident *i, struct str user);
+bool responders_await_user(const struct incident *i, struct str user);
 /* Returns whether the target is paged by an unanswered request. Such a target is not notified of
  * other people's acknowledgements, because it is still expected to respond. */
 bool responder_target_is_pending(const struct incident *i, const char *target);
 
 /* Returns whether the request has been processed and all of its pages have failed. */
-bool responder_failed(const struct incident *i, const struct deed *d);
+bool responder_failed(const struct incident *i, const struct incident_action *d);
 
 /* Sets the requesting user and their comment in `page`, if `reason` belongs to a responder
  * request. */
@@ -57,7 +57,7 @@ void responder_add_requester(const struct incident *i, const char *reason, struc
 
 /* Completes a new request by assigning its number and recording the existing acknowledgements,
  * which cannot answer it. */
-void responder_prepare(const struct global *g, const struct incident *i, struct deed *d);
+void responder_prepare(const struct global *g, const struct incident *i, struct incident_action *d);
 /* Creates the marks for requests that have none yet. The paging node does this immediately. Other
  * nodes do it after TAKEOVER_MS, because the paging node may run an older release that only learns
  * of the marks through the incident's mirror. */

@@ -174,19 +174,20 @@ static struct str user_of(const char *target_text)
 
 /* Returns whether the mark belongs to `request`. Throughout this file, `request` is a responder
  * request, or NULL for the escalation policy. */
-static bool belongs_to(const struct incident *i, const struct mark *m, const struct deed *request)
+static bool belongs_to(const struct incident *i, const struct mark *m,
+                       const struct incident_action *request)
 {
     return request != NULL ? responder_request(i, m->reason) == request
                            : !is_responder_reason(m->reason);
 }
 
 static bool is_still_named(const struct global *g, const struct incident *i, const struct mark *m,
-                           const struct deed *request)
+                           const struct incident_action *request)
 {
     struct str target = str_from(m->target);
 
     if (request != NULL)
-        return targets_request_includes(g, request->whom, str_from(request->name), target);
+        return targets_request_includes(g, request->target_kind, str_from(request->name), target);
     return targets_policy_includes(g, i->team, target) ||
            (i->at.phase > 0 && targets_policy_includes(g, node_config(g)->root, target));
 }
@@ -204,7 +205,7 @@ static bool may_be_outgoing(const struct mark *m, const struct shift_change *c)
 }
 
 static void cancel_outgoing(struct global *g, struct incident *i, const struct shift_change *c,
-                            const struct deed *request)
+                            const struct incident_action *request)
 {
     for (size_t n = i->marks.n; c->wall_ms != 0 && n-- > 0;) {
         const struct mark *m = &i->marks.v[n];
@@ -234,7 +235,7 @@ static void page_person(struct global *g, struct incident *i, const struct perso
 }
 
 static void page_incoming(struct global *g, struct incident *i, const struct shift_change *c,
-                          const struct deed *request)
+                          const struct incident_action *request)
 {
     const struct person *p = global_config_find_user(node_config(g), str_from(c->incoming));
     char reason[64] = "shift_change";
@@ -268,7 +269,7 @@ static void page_incoming(struct global *g, struct incident *i, const struct shi
 /* Applies the shift changes of the schedules in `reach` to the incident, and then clears
  * `reach`. */
 static void apply(struct global *g, struct incident *i, struct reach *reach,
-                  const struct deed *request, int64_t since_wall_ms)
+                  const struct incident_action *request, int64_t since_wall_ms)
 {
     VEC_EACH (&reach->schedules, const struct schedule *, s) {
         const struct shift_change *c = find(g, *s);
@@ -300,15 +301,15 @@ static void apply_to_policy(struct global *g, struct incident *i, int64_t since_
     apply(g, i, &reached, NULL, since_wall_ms);
 }
 
-static void apply_to_request(struct global *g, struct incident *i, const struct deed *d)
+static void apply_to_request(struct global *g, struct incident *i, const struct incident_action *d)
 {
     const struct schedule *s = global_config_find_schedule(node_config(g), str_from(d->name));
     const struct team *team = global_config_find_team(node_config(g), str_from(d->name));
     struct reach reach = {0};
 
-    if (strcmp(d->whom, "schedule") == 0 && s != NULL)
+    if (strcmp(d->target_kind, "schedule") == 0 && s != NULL)
         *VEC_PUSH(&reach.schedules) = s;
-    else if (strcmp(d->whom, "team") == 0 && team != NULL)
+    else if (strcmp(d->target_kind, "team") == 0 && team != NULL)
         reach_add_step(&reach, team, &team->policy->steps[0]);
     apply(g, i, &reach, d, d->at_wall_ms);
 }
@@ -322,10 +323,10 @@ void shift_changes_apply(struct global *g, struct incident *i, int64_t since_wal
     /* Skip the policy if the incident is acknowledged, if the policy is restarting, after a manual
      * action, and after a step that had no one to page. In these cases the next step looks up the
      * schedules itself. */
-    if (!incident_acked(i) && !escalate_is_restarting(i) && deeds_wish(i) == NULL &&
-        i->in_vain == 0)
+    if (!incident_acked(i) && !escalate_is_restarting(i) && actions_step_override(i) == NULL &&
+        i->empty_steps == 0)
         apply_to_policy(g, i, since_wall_ms);
-    VEC_EACH (&i->deeds, const struct deed, d) {
+    VEC_EACH (&i->actions, const struct incident_action, d) {
         if (d->paged && responder_request_waits(i, d))
             apply_to_request(g, i, d);
     }

@@ -215,7 +215,7 @@ static void resolve_position(const struct global *g, const struct incident *i,
                              const struct position *at, struct target_list *ret)
 {
     const struct team *team = escalate_team(g, i, at->phase);
-    const struct person *acker = at->to_acker ? new_alerts_last_acker(g, i) : NULL;
+    const struct person *acker = at->to_acker ? ack_coverage_last_user(g, i) : NULL;
     const struct policy *p = team->policy;
     size_t step = (size_t)max_i64(0, at->step);
 
@@ -280,7 +280,7 @@ static bool step_has_new_target(const struct global *g, const struct incident *i
     return any;
 }
 
-bool targets_owe_new_owner(const struct global *g, const struct incident *i)
+bool targets_new_owner_needs_restart(const struct global *g, const struct incident *i)
 {
     const struct policy *p = i->team->policy;
     bool whole = i->at.phase > 0 || i->at.round > i->at.first_round;
@@ -428,11 +428,11 @@ void targets_bind(const struct global *g, struct incident *i, const char *reason
 
         if (m != NULL && before != NULL) {
             m->done = was_reached(i, before);
-            m->unsure = !m->done;
+            m->maybe_sent = !m->done;
         }
         notified_add(&i->notified, t->text, false);
     }
-    i->in_vain = targets.n == 0 ? i->in_vain + 1 : 0;
+    i->empty_steps = targets.n == 0 ? i->empty_steps + 1 : 0;
     target_list_clear(&targets);
 }
 
@@ -463,7 +463,7 @@ bool targets_replace(const struct global *g, struct incident *i, struct str gone
 
         if (m == NULL)
             continue;
-        m->unsure = was.unsure;
+        m->maybe_sent = was.maybe_sent;
         notified_add(&i->notified, t->text, false);
         any = true;
     }
@@ -471,53 +471,55 @@ bool targets_replace(const struct global *g, struct incident *i, struct str gone
     return any;
 }
 
-bool targets_exist(const struct global_config *c, const char *whom, struct str name)
+bool targets_exist(const struct global_config *c, const char *target_kind, struct str name)
 {
-    if (strcmp(whom, "user") == 0)
+    if (strcmp(target_kind, "user") == 0)
         return global_config_find_user(c, name) != NULL;
-    if (strcmp(whom, "schedule") == 0)
+    if (strcmp(target_kind, "schedule") == 0)
         return global_config_find_schedule(c, name) != NULL;
-    return strcmp(whom, "team") == 0 && global_config_find_team(c, name) != NULL;
+    return strcmp(target_kind, "team") == 0 && global_config_find_team(c, name) != NULL;
 }
 
-static void resolve_request(const struct global *g, const char *whom, struct str name,
+static void resolve_request(const struct global *g, const char *target_kind, struct str name,
                             struct target_list *ret)
 {
     const struct global_config *c = node_config(g);
 
-    if (!targets_exist(c, whom, name)) /* The name may be missing from this node's configuration. */
+    if (!targets_exist(c, target_kind,
+                       name)) /* The name may be missing from this node's configuration. */
         return;
-    if (strcmp(whom, "team") == 0) {
+    if (strcmp(target_kind, "team") == 0) {
         const struct team *team = global_config_find_team(c, name);
 
         add_step_targets(g, team, &team->policy->steps[0], 0, ret);
     } else {
         add_recipient(g, NULL, global_config_find_user(c, name),
-                      strcmp(whom, "schedule") == 0 ? global_config_find_schedule(c, name) : NULL,
+                      strcmp(target_kind, "schedule") == 0 ? global_config_find_schedule(c, name)
+                                                           : NULL,
                       ret);
     }
 }
 
-bool targets_request_includes(const struct global *g, const char *whom, struct str name,
+bool targets_request_includes(const struct global *g, const char *target_kind, struct str name,
                               struct str target)
 {
     struct target_list targets = {0};
     bool any = false;
 
-    resolve_request(g, whom, name, &targets);
+    resolve_request(g, target_kind, name, &targets);
     VEC_EACH (&targets, const struct resolved_target, t)
         any |= str_eq(t->text, target);
     target_list_clear(&targets);
     return any;
 }
 
-bool targets_call(const struct global *g, struct incident *i, const char *whom, struct str name,
-                  const char *reason, bool own)
+bool targets_bind_request(const struct global *g, struct incident *i, const char *target_kind,
+                          struct str name, const char *reason, bool own)
 {
     struct target_list targets = {0};
     bool any;
 
-    resolve_request(g, whom, name, &targets);
+    resolve_request(g, target_kind, name, &targets);
     any = targets.n > 0;
     VEC_EACH (&targets, const struct resolved_target, t) {
         char text[REASON_MAX];

@@ -63,7 +63,7 @@ void notified_read(const struct json_view *o, struct notified *t);
 /* Returns whether the policy must restart after a change of owner. It must if the steps taken so
  * far would have paged someone else under the new owner's policy, or if that policy would have no
  * rounds left. Otherwise the new policy continues from the current position. */
-bool targets_owe_new_owner(const struct global *g, const struct incident *i);
+bool targets_new_owner_needs_restart(const struct global *g, const struct incident *i);
 /* Returns whether the step at `at`, which is about to be claimed, is the first step after a change
  * of owner. */
 bool targets_owner_changed(const struct incident *i, const struct position *at);
@@ -94,13 +94,13 @@ void targets_page_again(const struct global *g, struct incident *i, const char *
 /* Adds the marks for a responder request. `whom` is "user", "schedule" (the person on call) or
  * "team" (the targets of its first step). Returns false if there is no one to page. If `reason` is
  * NULL, it only performs that check and adds no marks. */
-bool targets_call(const struct global *g, struct incident *i, const char *whom, struct str name,
-                  const char *reason, bool own);
+bool targets_bind_request(const struct global *g, struct incident *i, const char *target_kind,
+                          struct str name, const char *reason, bool own);
 /* Returns whether a responder request for `whom` and `name` would page this target if it were made
  * now. */
-bool targets_request_includes(const struct global *g, const char *whom, struct str name,
+bool targets_request_includes(const struct global *g, const char *target_kind, struct str name,
                               struct str target);
-bool targets_exist(const struct global_config *c, const char *whom, struct str name);
+bool targets_exist(const struct global_config *c, const char *target_kind, struct str name);
 /* Writes the names of the users and receivers that the step at `at` pages, as a JSON array under
  * `key`. */
 void targets_put(struct json_writer *w, const char *key, const struct global *g,

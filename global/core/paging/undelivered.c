@@ -166,7 +166,7 @@ bool step_reached_nobody(const struct global *g, const struct incident *i)
 
 bool round_reached_someone(const struct global *g, const struct incident *i)
 {
-    if (i->in_vain > 0 || step_reached_nobody(g, i))
+    if (i->empty_steps > 0 || step_reached_nobody(g, i))
         return deliveries_round_still_reached(g, i);
     return deliveries_round_reached(i);
 }
@@ -196,7 +196,7 @@ static void redial(struct global *g, struct incident *i, const struct delivery *
         return;
     /* Mark all other integrations as having accepted, so that only the busy one is called again. */
     if (d->accepted && d->integration < 64)
-        m->by = ~((uint64_t)1 << d->integration);
+        m->accepted_by = ~((uint64_t)1 << d->integration);
     m->due_mono_ms = max_i64(node_now(g).mono_ms, d->known_mono_ms + REDIAL_AFTER_MS);
     m->due_wall_ms = node_now(g).wall_ms + (m->due_mono_ms - node_now(g).mono_ms);
 }

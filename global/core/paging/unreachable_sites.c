@@ -111,7 +111,7 @@ static struct str choose_pager(const struct global *g, const struct site *site, 
 {
     struct str holder = last_holder(site);
 
-    if (global_peer_on_duty(g, str_from(site->name), NULL) != NULL)
+    if (node_status_next_on_duty(g, str_from(site->name), NULL) != NULL)
         return STR("");
     return holder.n > 0 && is_live(g, holder) ? holder : fallback;
 }
@@ -145,16 +145,16 @@ int64_t unreachable_run(struct global *g, struct out *out)
 
 /* Marks the site as reachable. Its edges may still have an acknowledgement to report, so no more
  * pages are sent until they grant paging duty. */
-void unreachable_on_heard(struct global *g, struct site *site, struct out *out)
+void unreachable_on_contact(struct global *g, struct site *site, struct out *out)
 {
     set_pager(g, site, STR(""), out);
 }
 
 /* ---- incidents at unreachable sites ---- */
 
-static bool has_unsuppressed(const struct first_holding *first)
+static bool has_unsuppressed(const struct firing_site *first)
 {
-    for (const struct member *m = first->member; m != NULL; m = holding_next(m)) {
+    for (const struct member *m = first->member; m != NULL; m = firing_index_next(m)) {
         if (!member_suppressed(m))
             return true;
     }
@@ -169,7 +169,7 @@ static const struct site *first_unreachable_site(const struct global *g, const s
 
     if (node_unreachable_sites(g)->n == 0)
         return NULL;
-    VEC_EACH (&i->firsts, const struct first_holding, first) {
+    VEC_EACH (&i->firing_sites, const struct firing_site, first) {
         if (!has_unsuppressed(first))
             continue;
         if (first->site->unreachable_pager[0] == '\0')
@@ -200,7 +200,7 @@ int64_t unreachable_silent_mono(const struct incident *i)
 {
     int64_t at = 0;
 
-    VEC_EACH (&i->firsts, const struct first_holding, first) {
+    VEC_EACH (&i->firing_sites, const struct firing_site, first) {
         if (has_unsuppressed(first))
             at = max_i64(at, silent_mono(first->site));
     }
@@ -214,8 +214,8 @@ bool unreachable_needs_relay(const struct global *g, const struct incident *i)
     for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
         struct str name = node_config(g)->nodes[n].name;
 
-        if (!str_eq_c(name, node_name(g)) && global_cluster_life(g, name) != CLUSTER_LIFE_ALIVE &&
-            global_peer_alive(g, name))
+        if (!str_eq_c(name, node_name(g)) &&
+            global_cluster_liveness(g, name) != CLUSTER_NODE_ALIVE && global_peer_alive(g, name))
             return true;
     }
     return false;

@@ -25,7 +25,7 @@ void unreachable_sites_free(struct global *g);
 
 /* Updates which sites are unreachable. Returns the monotonic time at which to call it again. */
 int64_t unreachable_run(struct global *g, struct out *out);
-void unreachable_on_heard(struct global *g, struct site *site, struct out *out);
+void unreachable_on_contact(struct global *g, struct site *site, struct out *out);
 
 /* Returns whether the incident has unsuppressed alerts and all of them are at unreachable sites. */
 bool incident_is_unreachable(const struct global *g, const struct incident *i);

@@ -12,9 +12,10 @@
 #include "global/core/replication/mirrors.h"
 #include "global/core/sites/paging_duty.h"
 
-static const char *const rejection_names[CLUSTER_REJECTIONS] = {[CLUSTER_REFUSED_FORM] = "form",
-                                                                [CLUSTER_REFUSED_SEAL] = "mac",
-                                                                [CLUSTER_REFUSED_ROOM] = "room"};
+static const char *const rejection_names[CLUSTER_REJECTIONS] = {[CLUSTER_REJECTED_MALFORMED] =
+                                                                    "form",
+                                                                [CLUSTER_REJECTED_MAC] = "mac",
+                                                                [CLUSTER_REJECTED_FULL] = "room"};
 
 /* ---- other nodes ---- */
 
@@ -48,24 +49,24 @@ static struct cluster_node *sender_node(struct global *g, const struct cluster_m
     return n;
 }
 
-enum cluster_liveness global_cluster_life(const struct global *g, struct str node)
+enum cluster_liveness global_cluster_liveness(const struct global *g, struct str node)
 {
     const struct cluster_node *n = node_find(g, node);
     const struct gossip_peer *m;
 
     if (node_cluster(g)->base.gossip == NULL)
-        return CLUSTER_LIFE_UNKNOWN;
+        return CLUSTER_NODE_UNKNOWN;
     m = gossip_find(node_cluster(g)->base.gossip, n != NULL ? str_from(n->peer) : node);
     if (m == NULL) /* Gossip forgets dead peers after a while. */
-        return n != NULL ? CLUSTER_LIFE_GONE : CLUSTER_LIFE_UNKNOWN;
+        return n != NULL ? CLUSTER_NODE_DEAD : CLUSTER_NODE_UNKNOWN;
     if (m->state == GOSSIP_SUSPECT || !m->is_tocsin)
-        return CLUSTER_LIFE_UNKNOWN;
-    return m->state == GOSSIP_ALIVE ? CLUSTER_LIFE_ALIVE : CLUSTER_LIFE_GONE;
+        return CLUSTER_NODE_UNKNOWN;
+    return m->state == GOSSIP_ALIVE ? CLUSTER_NODE_ALIVE : CLUSTER_NODE_DEAD;
 }
 
 bool global_peer_alive(const struct global *g, struct str name)
 {
-    return global_cluster_life(g, name) == CLUSTER_LIFE_ALIVE || peer_heard_lately(g, name);
+    return global_cluster_liveness(g, name) == CLUSTER_NODE_ALIVE || peer_heard_lately(g, name);
 }
 
 bool global_node_gone(const struct global *g, struct str node)
@@ -100,7 +101,7 @@ static void check_gone_nodes(struct global *g, struct out *out)
     for (size_t i = 0; i < m->nodes_n; i++) {
         struct cluster_node *n = &m->nodes[i];
         struct str name = str_from(n->name);
-        bool dead = global_cluster_life(g, name) == CLUSTER_LIFE_GONE;
+        bool dead = global_cluster_liveness(g, name) == CLUSTER_NODE_DEAD;
         int64_t heard =
             dead ? max_i64(peer_heard_mono(g, name), node_context(g)->started_mono_ms) : 0;
         bool gone = dead && node_now(g).mono_ms - heard > PEER_ALIVE_MS;
@@ -159,7 +160,7 @@ void global_cluster_answer_ack(struct global *g, struct str node, struct str inc
 static void reject_message(struct global *g, enum cluster_rejection why, const char *text,
                            struct out *out)
 {
-    uint64_t n = ++node_cluster(g)->count.refused[why];
+    uint64_t n = ++node_cluster(g)->count.rejected[why];
 
     /* The error may repeat often, so log it only when the count is a power of two. */
     if ((n & (n - 1)) == 0)
@@ -172,7 +173,7 @@ static void dispatch_message(struct global *g, const struct cluster_message *w, 
     struct cluster_node *n = sender_node(g, w);
 
     if (n == NULL) {
-        reject_message(g, CLUSTER_REFUSED_ROOM, "too many nodes, or one that has our name", out);
+        reject_message(g, CLUSTER_REJECTED_FULL, "too many nodes, or one that has our name", out);
         return;
     }
     switch (w->kind) {
@@ -200,11 +201,11 @@ static void receive_mirrors_part(struct global *g, struct str data, struct out *
     struct err err;
 
     if (cluster_message_read(data, &w, &err) < 0)
-        reject_message(g, CLUSTER_REFUSED_FORM, err.text, out);
+        reject_message(g, CLUSTER_REJECTED_MALFORMED, err.text, out);
     else if (!cluster_message_authentic(g, &w))
-        reject_message(g, CLUSTER_REFUSED_SEAL, "not sealed by our cluster.secret_file", out);
+        reject_message(g, CLUSTER_REJECTED_MAC, "not sealed by our cluster.secret_file", out);
     else if (cluster_message_read_mirrors(data, a, &w, &err) < 0)
-        reject_message(g, CLUSTER_REFUSED_FORM, err.text, out);
+        reject_message(g, CLUSTER_REJECTED_MALFORMED, err.text, out);
     else
         dispatch_message(g, &w, out);
     arena_free(a);
@@ -216,7 +217,7 @@ static void receive_message(struct global *g, struct str bytes, struct out *out)
     struct err err;
 
     if (part_read(bytes, &p, &err) < 0)
-        reject_message(g, CLUSTER_REFUSED_FORM, err.text, out);
+        reject_message(g, CLUSTER_REJECTED_MALFORMED, err.text, out);
     else if (str_eq_c(p.key, PART_MIRRORS))
         receive_mirrors_part(g, p.data, out);
     else
@@ -361,7 +362,7 @@ void global_cluster_metrics(const struct global *g, struct metrics *m)
     metrics_family(m, name, "counter",
                    "Words and mirrors of the mesh that were refused, by cause.");
     for (enum cluster_rejection why = 0; why < CLUSTER_REJECTIONS; why++)
-        write_labeled(m, name, "cause", rejection_names[why], cluster->count.refused[why]);
+        write_labeled(m, name, "cause", rejection_names[why], cluster->count.rejected[why]);
     metrics_counter(m, "tocsin_global_mesh_untold_total",
                     "Words that found no room in the queue of gossip; they are said again.",
                     cluster->count.unsent);

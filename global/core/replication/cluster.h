@@ -15,7 +15,7 @@
 
 #define CLUSTER_NODES_MAX 64 /* Maximum number of other nodes to replicate from. */
 /* Interval at which this node announces its latest mirror version. */
-#define CLUSTER_HAVE_MS (10 * MS_PER_S)
+#define CLUSTER_ANNOUNCE_MS (10 * MS_PER_S)
 /* Delay between sending a change and announcing the latest version again, in case the packet was
  * lost. */
 #define CLUSTER_REANNOUNCE_MS MS_PER_S
@@ -49,8 +49,8 @@ int64_t global_cluster_end(struct global *g, struct out *out);
 
 /* The state of a global node according to the cluster. Nodes are identified by the name in their
  * certificate. */
-enum cluster_liveness { CLUSTER_LIFE_UNKNOWN, CLUSTER_LIFE_ALIVE, CLUSTER_LIFE_GONE };
-enum cluster_liveness global_cluster_life(const struct global *g, struct str node);
+enum cluster_liveness { CLUSTER_NODE_UNKNOWN, CLUSTER_NODE_ALIVE, CLUSTER_NODE_DEAD };
+enum cluster_liveness global_cluster_liveness(const struct global *g, struct str node);
 /* Returns whether another global node is alive according to the cluster, or has responded to a live
  * edge within PEER_ALIVE_MS. */
 bool global_peer_alive(const struct global *g, struct str name);

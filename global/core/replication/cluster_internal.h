@@ -4,9 +4,9 @@
 #include "global/core/replication/cluster.h"
 
 enum cluster_rejection {
-    CLUSTER_REFUSED_FORM,
-    CLUSTER_REFUSED_SEAL,
-    CLUSTER_REFUSED_ROOM, /* The node table or the mirror table is full. */
+    CLUSTER_REJECTED_MALFORMED,
+    CLUSTER_REJECTED_MAC,
+    CLUSTER_REJECTED_FULL, /* The node table or the mirror table is full. */
     CLUSTER_REJECTIONS
 };
 
@@ -41,6 +41,6 @@ struct global_cluster {
     struct {
         uint64_t messages_in, messages_out, requests_in, requests_out;
         uint64_t mirrors_sent, mirrors_accepted;
-        uint64_t refused[CLUSTER_REJECTIONS], unknown_parts, unsent;
+        uint64_t rejected[CLUSTER_REJECTIONS], unknown_parts, unsent;
     } count;
 };

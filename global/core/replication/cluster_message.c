@@ -52,7 +52,7 @@ void cluster_message_add(const struct global *g, struct buf *b, const struct clu
     struct buf text CLEARED = BUF_EMPTY;
 
     add_signed_text(&text, w);
-    global_seal(g, buf_str(&text), mac);
+    global_mac_compute(g, buf_str(&text), mac);
     pb_put_bytes(b, MESSAGE_NODE, w->node);
     pb_put_bytes(b, MESSAGE_PEER, w->peer);
     pb_put_u64(b, MESSAGE_KIND, w->kind);

@@ -84,11 +84,11 @@ static void send_changes(struct global *g, bool changed)
         m->sent_ver = mirrors_sent_ver(g);
         m->count.messages_out++;
         m->count.mirrors_sent += w.mirrors_n;
-        m->announce_mono_ms = now + (changed ? CLUSTER_REANNOUNCE_MS : CLUSTER_HAVE_MS);
+        m->announce_mono_ms = now + (changed ? CLUSTER_REANNOUNCE_MS : CLUSTER_ANNOUNCE_MS);
         m->retry_mono_ms = TIME_NEVER;
     } else {
         m->count.unsent++;
-        m->announce_mono_ms = now + CLUSTER_HAVE_MS;
+        m->announce_mono_ms = now + CLUSTER_ANNOUNCE_MS;
         m->retry_mono_ms = now + CLUSTER_RETRY_MS;
     }
 }
@@ -137,7 +137,7 @@ static int64_t repeat_requests(struct global *g)
     for (size_t i = 0; i < node_cluster(g)->nodes_n; i++) {
         struct cluster_node *n = &node_cluster(g)->nodes[i];
 
-        if (!n->needs_request || global_cluster_life(g, str_from(n->name)) == CLUSTER_LIFE_GONE)
+        if (!n->needs_request || global_cluster_liveness(g, str_from(n->name)) == CLUSTER_NODE_DEAD)
             continue;
         if (now >= n->request_mono_ms) {
             n->request_mono_ms = now + CLUSTER_REQUEST_MS;
@@ -174,7 +174,7 @@ static bool receive_mirrors(struct global *g, const struct cluster_message *w, s
             break;
         /* The mirror may be signed with an older key, so requesting it again would not help. */
         case MIRROR_FORGED:
-            node_cluster(g)->count.refused[CLUSTER_REFUSED_SEAL]++;
+            node_cluster(g)->count.rejected[CLUSTER_REJECTED_MAC]++;
             break;
         case MIRROR_NO_ROOM:
             room = false;
@@ -196,7 +196,7 @@ void cluster_mirrors_receive(struct global *g, struct cluster_node *n,
 {
     node_cluster(g)->count.messages_in++;
     if (!receive_mirrors(g, w, out)) {
-        node_cluster(g)->count.refused[CLUSTER_REFUSED_ROOM]++;
+        node_cluster(g)->count.rejected[CLUSTER_REJECTED_FULL]++;
         n->needs_request = true;
         n->request_mono_ms = node_now(g).mono_ms + CLUSTER_FULL_MS;
         return;

@@ -77,7 +77,7 @@ static struct str secret(const struct global *g)
     return node_config(g) != NULL ? node_config(g)->secret : STR_EMPTY;
 }
 
-void global_seal(const struct global *g, struct str text, char ret[MIRROR_MAC_HEX + 1])
+void global_mac_compute(const struct global *g, struct str text, char ret[MIRROR_MAC_HEX + 1])
 {
     uint8_t mac[SHA256_BYTES];
 
@@ -91,7 +91,7 @@ bool global_mac_verify(const struct global *g, struct str text, struct str mac_h
 
     if (secret(g).n == 0 || mac_hex.n != MIRROR_MAC_HEX)
         return false;
-    global_seal(g, text, want);
+    global_mac_compute(g, text, want);
     return bytes_eq_const_time(want, mac_hex.p, MIRROR_MAC_HEX);
 }
 
@@ -119,7 +119,7 @@ void mirror_sign(const struct global *g, struct mirror *m)
     struct buf b CLEARED = BUF_EMPTY;
 
     add_signed_text(&b, &w);
-    global_seal(g, buf_str(&b), m->mac);
+    global_mac_compute(g, buf_str(&b), m->mac);
 }
 
 bool mirror_authentic(const struct global *g, const struct mirror_wire *w)

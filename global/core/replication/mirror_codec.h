@@ -28,5 +28,5 @@ bool mirror_authentic(const struct global *g, const struct mirror_wire *w);
 
 /* Compute and verify the MAC of any text that global nodes exchange. The MAC is a hex-encoded HMAC
  * under their shared key. Verification always fails if this node has no key. */
-void global_seal(const struct global *g, struct str text, char ret[MIRROR_MAC_HEX + 1]);
+void global_mac_compute(const struct global *g, struct str text, char ret[MIRROR_MAC_HEX + 1]);
 bool global_mac_verify(const struct global *g, struct str text, struct str mac_hex);

@@ -93,13 +93,13 @@ const struct mirror *mirror_find_own(const struct global *g, const struct mirror
 void mirror_publish(struct global *g, const struct mirror_kind *kind, struct str id,
                     struct str body, struct out *out)
 {
-    mirror_touch(g, mirror_name(kind, id, out_arena(out)), NULL, 0, body, out);
+    mirror_publish_to_sites(g, mirror_name(kind, id, out_arena(out)), NULL, 0, body, out);
 }
 
 void mirror_note_end(const struct mirror_update *u, int64_t ended_wall_ms)
 {
     if (u->stored != NULL && !u->own)
-        u->stored->over_wall_ms = ended_wall_ms;
+        u->stored->ended_wall_ms = ended_wall_ms;
 }
 
 int64_t mirror_read_end(const struct json_view *body)
@@ -194,7 +194,7 @@ static bool has_subject(const struct global *g, const struct mirror *m)
 
 static bool is_expired(const struct global *g, const struct mirror *m)
 {
-    return node_now(g).wall_ms - m->over_wall_ms > node_config(g)->retention_ms;
+    return node_now(g).wall_ms - m->ended_wall_ms > node_config(g)->retention_ms;
 }
 
 static int64_t expire_others(struct global *g, struct out *out)
@@ -205,12 +205,12 @@ static int64_t expire_others(struct global *g, struct out *out)
 
     for (; m != NULL && done < EXPIRE_BATCH_MAX; m = next) {
         next = mirror_other_next(m);
-        if (m->over_wall_ms == 0 || has_subject(g, m))
+        if (m->ended_wall_ms == 0 || has_subject(g, m))
             continue;
         if (is_expired(g, m)) {
             mirror_drop(g, m, out);
             done++;
-        } else if (!m->past && m->kind->recover != NULL) {
+        } else if (!m->recovery_done && m->kind->recover != NULL) {
             int64_t wait_ms = m->kind->recover(g, m, out);
 
             done += wait_ms == 0;
@@ -229,9 +229,9 @@ static void expire_own(struct global *g, struct out *out)
     for (struct mirror *m = mirror_own_first(g), *next; m != NULL; m = next) {
         next = TAILQ_NEXT(m, link);
         if (m->kind->has_subject == NULL || has_subject(g, m))
-            m->over_wall_ms = 0;
-        else if (m->over_wall_ms == 0)
-            m->over_wall_ms = node_now(g).wall_ms;
+            m->ended_wall_ms = 0;
+        else if (m->ended_wall_ms == 0)
+            m->ended_wall_ms = node_now(g).wall_ms;
         else if (is_expired(g, m))
             mirror_drop(g, m, out);
     }

@@ -94,7 +94,7 @@ struct str mirror_name(const struct mirror_kind *kind, struct str id, struct are
 /* Returns this node's own mirror with the given kind and ID, or NULL if there is none. */
 const struct mirror *mirror_find_own(const struct global *g, const struct mirror_kind *kind,
                                      struct str id);
-/* Sets this node's own mirror and sends it to every edge (see mirror_touch). */
+/* Sets this node's own mirror and sends it to every edge (see mirror_publish_to_sites). */
 void mirror_publish(struct global *g, const struct mirror_kind *kind, struct str id,
                     struct str body, struct out *out);
 /* Records when the object in another node's mirror ended, for example when the incident was

@@ -386,8 +386,8 @@ static void issue_version(struct global *g, struct mirror *m, struct out *out)
     mirror_put(m, out);
 }
 
-void mirror_touch(struct global *g, struct str incident, struct site *const *sites, size_t sites_n,
-                  struct str body, struct out *out)
+void mirror_publish_to_sites(struct global *g, struct str incident, struct site *const *sites,
+                             size_t sites_n, struct str body, struct out *out)
 {
     struct mirror *m = mirror_find(g, str_from(node_name(g)), incident);
 
@@ -428,7 +428,7 @@ bool mirror_confirmed(const struct global *g, struct str incident)
     return true;
 }
 
-bool mirror_is_elsewhere(const struct global *g, struct str incident)
+bool mirror_confirmed_by_any_edge(const struct global *g, struct str incident)
 {
     const struct mirror *m = mirror_find(g, str_from(node_name(g)), incident);
 
@@ -439,7 +439,7 @@ bool mirror_is_elsewhere(const struct global *g, struct str incident)
     return false;
 }
 
-bool mirror_reached(const struct global *g, struct str incident, const struct site *site)
+bool mirror_confirmed_by_site(const struct global *g, struct str incident, const struct site *site)
 {
     const struct mirror *m = mirror_find(g, str_from(node_name(g)), incident);
     const struct stream *s;
@@ -506,7 +506,7 @@ void mirrors_new_epoch(struct global *g, uint64_t epoch, struct out *out)
     t->sent_ver = 0;
     for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
         s->confirmed_ver = 0;
-        s->hold_polls_until_mono_ms = node_now(g).mono_ms + OWN_WAIT_MS;
+        s->hold_polls_until_mono_ms = node_now(g).mono_ms + POLL_HOLD_AFTER_EPOCH_MS;
         if (s->poll_request != 0 && !s->names_kinds && s->poll.at_ms > s->hold_polls_until_mono_ms)
             stream_poll_set_due(g, s, s->hold_polls_until_mono_ms);
     }
@@ -619,8 +619,8 @@ void mirrors_start(struct global *g, const struct engine_start *start, struct ou
  * mirror is never evicted. */
 static bool is_evictable(const struct global *g, const struct mirror *m, bool only_ended)
 {
-    return m->over_wall_ms != 0 || (!only_ended && !m->kind->singleton &&
-                                    mirror_find(g, str_from(node_name(g)), m->incident) != NULL);
+    return m->ended_wall_ms != 0 || (!only_ended && !m->kind->singleton &&
+                                     mirror_find(g, str_from(node_name(g)), m->incident) != NULL);
 }
 
 /* Evicts mirrors of other nodes, and returns whether it evicted any. It evicts a batch at a time,

@@ -3,8 +3,8 @@
  * and hold its escalation state. The field `incident` holds the name for all other kinds as well
  * (see mirror_kind.h).
  *
- * This node publishes its own mirrors with mirror_touch. They reach the other nodes over the
- * cluster (cluster.h) and through the edges, which fetch them as directives and forward them in
+ * This node publishes its own mirrors with mirror_publish_to_sites. They reach the other nodes over
+ * the cluster (cluster.h) and through the edges, which fetch them as directives and forward them in
  * journal requests (federation/mirror_exchange.h).
  *
  * Only the origin writes a mirror, and its versions are ordered by (epoch, ver). A version is never
@@ -19,7 +19,7 @@
 #define MIRROR_BODY_MAX KIB(64)
 #define MIRROR_MAC_HEX 64
 /* How long older edges are given to return this node's earlier mirrors after a database restore. */
-#define OWN_WAIT_MS (5 * MS_PER_S)
+#define POLL_HOLD_AFTER_EPOCH_MS (5 * MS_PER_S)
 /* Maximum bytes of mirror bodies in one poll response. The next poll fetches the rest. */
 #define POLL_ANSWER_MAX MIB(1)
 
@@ -61,7 +61,7 @@ struct mirror {
     bool own;
     /* True if the kind's `recover` callback has finished with this mirror. Only used for other
      * nodes' mirrors. */
-    bool past;
+    bool recovery_done;
     bool all_sites; /* True if this node's own mirror is sent to every edge. */
     /* The sites that receive the mirror. An entry is NULL if its site was deleted. */
     struct site **sites;
@@ -71,7 +71,7 @@ struct mirror {
     size_t sites_n;
     /* For another node's mirror, when its incident or other object ended on that node. For this
      * node's own mirror, when the object was first found missing. 0 if neither applies. */
-    int64_t over_wall_ms;
+    int64_t ended_wall_ms;
     /* True if this node's own mirror must not be sent yet, because its latest version is not
      * committed. */
     bool pending;
@@ -96,8 +96,8 @@ void mirrors_free(struct global *g);
  * `sites` lists the sites that receive the mirror, which are those that have had an alert in the
  * incident. If `sites_n` is 0, every edge receives it. `body` must be JSON of at most
  * MIRROR_BODY_MAX bytes. */
-void mirror_touch(struct global *g, struct str incident, struct site *const *sites, size_t sites_n,
-                  struct str body, struct out *out);
+void mirror_publish_to_sites(struct global *g, struct str incident, struct site *const *sites,
+                             size_t sites_n, struct str body, struct out *out);
 
 /* Returns whether this node's mirror of the incident has been confirmed by every live edge that
  * receives it and considers this node the duty holder. That includes edges that would only grant
@@ -107,10 +107,10 @@ bool mirror_confirmed(const struct global *g, struct str incident);
 
 /* Returns whether at least one live edge has confirmed the latest version of this node's mirror of
  * the incident. */
-bool mirror_is_elsewhere(const struct global *g, struct str incident);
+bool mirror_confirmed_by_any_edge(const struct global *g, struct str incident);
 /* Returns whether any edge of the site has confirmed the latest version of this node's mirror of
  * the incident. Edges that have since become silent also count. */
-bool mirror_reached(const struct global *g, struct str incident, const struct site *site);
+bool mirror_confirmed_by_site(const struct global *g, struct str incident, const struct site *site);
 
 /* Stops sending mirrors to a site. Call it before deleting the site. */
 void mirrors_forget_site(struct site *site);

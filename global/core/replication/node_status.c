@@ -16,7 +16,7 @@
 
 #define WATCH_MS (10 * MS_PER_S)
 
-struct global_peer {
+struct node_status {
     char name[IDENTITY_NAME_MAX + 1];
     uint64_t
         ownership_hash; /* The node's global_config.ownership_hash, or 0 if it reported none. */
@@ -31,7 +31,7 @@ struct global_peer {
 };
 
 struct node_statuses {
-    struct global_peer *v;
+    struct node_status *v;
     size_t n, cap;
     bool changed; /* True if this node's status must be published again. */
     int64_t published_mono_ms, watch_mono_ms;
@@ -51,29 +51,29 @@ static void free_state(void *state)
 {
     struct node_statuses *t = state;
 
-    VEC_EACH (t, struct global_peer, f)
+    VEC_EACH (t, struct node_status, f)
         free(f->duty);
     VEC_CLEAR(t);
     free(t);
 }
 
-static struct global_peer *find_status(const struct global *g, struct str name)
+static struct node_status *find_status(const struct global *g, struct str name)
 {
-    VEC_EACH (state_of(g), struct global_peer, f) {
+    VEC_EACH (state_of(g), struct node_status, f) {
         if (str_eq_c(name, f->name))
             return f;
     }
     return NULL;
 }
 
-struct str global_peer_name(const struct global_peer *f)
+struct str node_status_name(const struct node_status *f)
 {
     return str_from(f->name);
 }
 
 /* ---- receiving statuses ---- */
 
-static void parse_status(struct global_peer *f, struct json_object *o)
+static void parse_status(struct node_status *f, struct json_object *o)
 {
     struct json_object *duty = NULL;
     struct buf b CLEARED = BUF_EMPTY;
@@ -97,14 +97,14 @@ static void parse_status(struct global_peer *f, struct json_object *o)
 static enum merge_result merge(struct global *g, const struct mirror_update *u, struct out *out)
 {
     struct json_object *o = NULL, *heartbeats = NULL;
-    struct global_peer *f = find_status(g, u->origin);
+    struct node_status *f = find_status(g, u->origin);
 
     (void)out;
     if (u->own || !identity_name_valid(u->origin) || json_parse_object(u->body, &o, NULL) < 0)
         return MERGE_IGNORED;
     if (f == NULL && state_of(g)->n < CONFIG_NODES_MAX) {
         f = VEC_PUSH(state_of(g));
-        *f = (struct global_peer){.heard_mono_ms = node_now(g).mono_ms};
+        *f = (struct node_status){.heard_mono_ms = node_now(g).mono_ms};
         memcpy(f->name, u->origin.p, u->origin.n);
     }
     if (f != NULL)
@@ -116,7 +116,7 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u, 
 }
 
 const struct mirror_kind node_status_mirror_kind = {
-    .prefix = GLOBAL_PEER_KEY,
+    .prefix = NODE_STATUS_KEY,
     .singleton = true,
     .new_state = new_state,
     .free_state = free_state,
@@ -141,7 +141,7 @@ static void add_body(struct buf *b, struct global *g)
     json_close_object(&w);
 }
 
-int64_t global_peers_send(struct global *g, struct out *out)
+int64_t node_status_publish(struct global *g, struct out *out)
 {
     struct node_statuses *t = state_of(g);
     struct buf b CLEARED = BUF_UP_TO(MIRROR_BODY_MAX);
@@ -149,8 +149,8 @@ int64_t global_peers_send(struct global *g, struct out *out)
     if (!t->changed || node_config(g)->nodes_n <= 1)
         return TIME_NEVER;
     if (t->published_mono_ms > 0 &&
-        node_now(g).mono_ms < t->published_mono_ms + GLOBAL_PEER_APART_MS)
-        return t->published_mono_ms + GLOBAL_PEER_APART_MS;
+        node_now(g).mono_ms < t->published_mono_ms + NODE_STATUS_INTERVAL_MS)
+        return t->published_mono_ms + NODE_STATUS_INTERVAL_MS;
     t->changed = false;
     t->published_mono_ms = node_now(g).mono_ms;
     add_body(&b, g);
@@ -158,7 +158,7 @@ int64_t global_peers_send(struct global *g, struct out *out)
     return TIME_NEVER;
 }
 
-void global_peers_changed(struct global *g)
+void node_status_changed(struct global *g)
 {
     state_of(g)->changed = true;
 }
@@ -177,16 +177,16 @@ static bool is_configured(const struct global *g, struct str name)
 /* Reports when the node becomes silent or comes back. After a restart, nothing is reported until
  * there is contact with the node or silent_after has passed, so an incident from before the restart
  * stays open. */
-static void check_silent(struct global *g, struct global_peer *f, struct out *out)
+static void check_silent(struct global *g, struct node_status *f, struct out *out)
 {
     struct str name = str_from(f->name);
-    enum cluster_liveness life = global_cluster_life(g, name);
+    enum cluster_liveness life = global_cluster_liveness(g, name);
     int64_t heard = peer_heard_mono(g, name);
     bool silent;
 
-    if (life == CLUSTER_LIFE_ALIVE || !is_configured(g, name))
+    if (life == CLUSTER_NODE_ALIVE || !is_configured(g, name))
         heard = node_now(g).mono_ms;
-    if (life == CLUSTER_LIFE_UNKNOWN && heard < 0) {
+    if (life == CLUSTER_NODE_UNKNOWN && heard < 0) {
         /* Neither the cluster nor any edge has information about the node. */
         f->heard_mono_ms = node_now(g).mono_ms;
         return;
@@ -203,7 +203,7 @@ static void check_silent(struct global *g, struct global_peer *f, struct out *ou
     node_events(g)->on_silent_node(g, name, silent, out);
 }
 
-int64_t global_peers_watch(struct global *g, struct out *out)
+int64_t node_status_check_silent(struct global *g, struct out *out)
 {
     struct node_statuses *t = state_of(g);
 
@@ -212,7 +212,7 @@ int64_t global_peers_watch(struct global *g, struct out *out)
     if (node_now(g).mono_ms < t->watch_mono_ms)
         return t->watch_mono_ms;
     t->watch_mono_ms = node_now(g).mono_ms + WATCH_MS;
-    VEC_EACH (t, struct global_peer, f) {
+    VEC_EACH (t, struct node_status, f) {
         check_silent(g, f, out);
         if (!f->silent)
             t->watch_mono_ms = min_i64(t->watch_mono_ms, f->heard_mono_ms + silent_after_ms(g));
@@ -220,19 +220,19 @@ int64_t global_peers_watch(struct global *g, struct out *out)
     return t->watch_mono_ms;
 }
 
-void global_peers_give_time(struct global *g)
+void node_status_restart_timers(struct global *g)
 {
-    VEC_EACH (state_of(g), struct global_peer, f)
+    VEC_EACH (state_of(g), struct node_status, f)
         f->heard_mono_ms = node_now(g).mono_ms;
 }
 
 /* ---- queries ---- */
 
-bool global_peers_agree(const struct global *g)
+bool node_status_configs_agree(const struct global *g)
 {
     for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
         struct str name = node_config(g)->nodes[n].name;
-        const struct global_peer *f = find_status(g, name);
+        const struct node_status *f = find_status(g, name);
 
         if (!str_eq_c(name, node_name(g)) && global_peer_alive(g, name) &&
             (f == NULL || f->ownership_hash != node_config(g)->ownership_hash))
@@ -241,11 +241,11 @@ bool global_peers_agree(const struct global *g)
     return true;
 }
 
-const struct global_peer *global_peer_on_duty(const struct global *g, struct str site,
-                                              const struct global_peer *after)
+const struct node_status *node_status_next_on_duty(const struct global *g, struct str site,
+                                                   const struct node_status *after)
 {
     char needle[IDENTITY_NAME_MAX + 3];
-    const struct global_peer *f = after != NULL ? after + 1 : state_of(g)->v;
+    const struct node_status *f = after != NULL ? after + 1 : state_of(g)->v;
 
     if (site.n > IDENTITY_NAME_MAX)
         return NULL;
@@ -257,7 +257,7 @@ const struct global_peer *global_peer_on_duty(const struct global *g, struct str
     return NULL;
 }
 
-bool global_peers_share_site(const struct global *g, struct str site)
+bool node_hears_site(const struct global *g, struct str site)
 {
     const struct site *s = site_find(g, site);
 
@@ -265,20 +265,21 @@ bool global_peers_share_site(const struct global *g, struct str site)
            node_now(g).mono_ms - s->last_heard_mono_ms < DUTY_LEASE_MS;
 }
 
-static bool has_duty_for_unheard_site(const struct global *g, const struct global_peer *f)
+static bool has_duty_for_unheard_site(const struct global *g, const struct node_status *f)
 {
     const char *p = f->duty + 1;
 
     for (const char *end; (end = strchr(p, '\n')) != NULL; p = end + 1) {
-        if (!global_peers_share_site(g, (struct str){p, (size_t)(end - p)}))
+        if (!node_hears_site(g, (struct str){p, (size_t)(end - p)}))
             return true;
     }
     return false;
 }
 
-const struct global_peer *global_peer_apart(const struct global *g, const struct global_peer *after)
+const struct node_status *node_status_next_with_unheard_site(const struct global *g,
+                                                             const struct node_status *after)
 {
-    struct global_peer *f =
+    struct node_status *f =
         after != NULL ? state_of(g)->v + (after - state_of(g)->v) + 1 : state_of(g)->v;
 
     for (; f != NULL && f < state_of(g)->v + state_of(g)->n; f++) {

@@ -1,49 +1,49 @@
 /* Publishes this node's status to the other global nodes, and owns the table of their statuses. A
  * status contains the hash of the node's teams and rules, the sites for which it has paging duty,
  * and the job heartbeats that it has received. It is replicated as a mirror (mirrors.h) named
- * GLOBAL_PEER_KEY. Older versions of tocsin publish no status.
+ * NODE_STATUS_KEY. Older versions of tocsin publish no status.
  *
  * This module also detects global nodes that have become silent. */
 #pragma once
 
 #include "common/core/engine/engine.h"
 
-#define GLOBAL_PEER_KEY "node"
+#define NODE_STATUS_KEY "node"
 /* Minimum interval between status updates. It combines the many changes at startup, when duty is
  * granted one site at a time. */
-#define GLOBAL_PEER_APART_MS (10 * MS_PER_S)
+#define NODE_STATUS_INTERVAL_MS (10 * MS_PER_S)
 
 struct global;
-struct global_peer;
+struct node_status;
 struct mirror_kind;
 
 extern const struct mirror_kind node_status_mirror_kind;
 
 /* Publishes this node's status if it has changed. Returns the next wake-up time. */
-int64_t global_peers_send(struct global *g, struct out *out);
+int64_t node_status_publish(struct global *g, struct out *out);
 /* Marks this node's status as changed, so that it is published again. */
-void global_peers_changed(struct global *g);
+void node_status_changed(struct global *g);
 
 /* Raises the on_silent_node event, which opens an incident, when neither this node nor any edge has
  * had contact with another global node for silent_after. Only nodes that are configured and have
  * published a status are reported. Returns the next wake-up time. */
-int64_t global_peers_watch(struct global *g, struct out *out);
+int64_t node_status_check_silent(struct global *g, struct out *out);
 /* Restarts the silence timers of all other nodes. Call it after this process was paused and could
  * not receive anything. */
-void global_peers_give_time(struct global *g);
+void node_status_restart_timers(struct global *g);
 
 /* Returns whether all live global nodes have the same teams and rules as this node, and therefore
  * assign alerts to the same owners. */
-bool global_peers_agree(const struct global *g);
+bool node_status_configs_agree(const struct global *g);
 /* Iterates over the other live nodes whose status says that they have duty for the site. Pass NULL
  * as `after` to start. Returns NULL at the end. */
-const struct global_peer *global_peer_on_duty(const struct global *g, struct str site,
-                                              const struct global_peer *after);
-struct str global_peer_name(const struct global_peer *f);
+const struct node_status *node_status_next_on_duty(const struct global *g, struct str site,
+                                                   const struct node_status *after);
+struct str node_status_name(const struct node_status *f);
 /* Iterates over the other live nodes that have duty for a site with which this node has no contact.
  * Pass NULL as `after` to start. Returns NULL at the end. */
-const struct global_peer *global_peer_apart(const struct global *g,
-                                            const struct global_peer *after);
+const struct node_status *node_status_next_with_unheard_site(const struct global *g,
+                                                             const struct node_status *after);
 /* Returns whether this node has received a request from the site within the last lease period. If
  * not, only the other nodes know which node has the site's duty. */
-bool global_peers_share_site(const struct global *g, struct str site);
+bool node_hears_site(const struct global *g, struct str site);

@@ -366,7 +366,7 @@ bool silence_scope(const struct global_config *c, const bool *teams, const struc
     bool fits;
 
     compute_sets(&s, m, &w);
-    fits = !s.too_many && s.n <= SILENCE_PLAIN_MAX;
+    fits = !s.too_many && s.n <= SILENCE_SCOPE_SETS_MAX;
     *ret_n = fits ? s.n : 0;
     *ret = ARENA_ARRAY(a, struct matchers, *ret_n);
     for (size_t i = 0; i < *ret_n; i++)

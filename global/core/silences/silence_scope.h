@@ -8,7 +8,7 @@
 
 #include "common/base/base.h"
 
-#define SILENCE_PLAIN_MAX 32
+#define SILENCE_SCOPE_SETS_MAX 32
 
 struct arena;
 struct global_config;
@@ -17,7 +17,7 @@ struct matchers;
 /* Computes matcher sets such that an alert matches at least one set exactly if it matches `m` and
  * belongs to one of `teams`. `teams` has one flag per team index. *ret_n is 0 if no such alert can
  * exist. The sets are allocated in the arena, and their regular expressions are not compiled.
- * Returns false if more than SILENCE_PLAIN_MAX sets are needed or the computation is too
+ * Returns false if more than SILENCE_SCOPE_SETS_MAX sets are needed or the computation is too
  * expensive. */
 bool silence_scope(const struct global_config *c, const bool *teams, const struct matchers *m,
                    struct arena *a, struct matchers **ret, size_t *ret_n);

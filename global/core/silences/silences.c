@@ -96,7 +96,7 @@ struct rand *global_silences_rand(const struct global *g)
     return &state_of(g)->rand;
 }
 
-bool global_silences_whole(const struct global *g, const struct silence *s)
+bool global_silence_applies_at_edges(const struct global *g, const struct silence *s)
 {
     return edge_matchers_complete(&state_of(g)->edges, s->id);
 }
@@ -296,7 +296,7 @@ static void review_members(struct global *g, struct out *out)
 
 /* ---- expiry and reminders ---- */
 
-const struct silence *global_silences_end(struct global *g, struct str id, struct out *out)
+const struct silence *global_silences_expire(struct global *g, struct str id, struct out *out)
 {
     const struct silence *s = silence_set_find(state_of(g)->set, id);
     struct silence last;
@@ -370,7 +370,7 @@ static void handle_expired(struct global *g, struct out *out)
             continue;
         firing = log_end(g, s, "silence has ended", out);
         if (needs_reminder(s))
-            reminder_add(g, s, firing, out);
+            user_notice_remind_silence(g, s, firing, out);
         if (silence_repeats(s)) {
             next = silence_repeat_next(s, &node_context(g)->zones, node_now(g), out_arena(out));
             (void)replace(g, &next, out);
@@ -408,7 +408,7 @@ static void remind(struct global *g, struct out *out)
         /* Skip reminders that were due well before this process started, because the previous
          * process has sent them. */
         if (needs_reminder(v[i]) && at > started_wall_ms - REMINDER_GRACE_MS)
-            reminder_add(g, v[i], firing, out);
+            user_notice_remind_silence(g, v[i], firing, out);
     }
     state_of(g)->reminded_wall_ms = node_now(g).wall_ms;
     state_of(g)->remind_wall_ms = next;
@@ -493,7 +493,7 @@ static void undo_create(struct global *g, const struct pending_write *write, str
 {
     struct str id = str_from(((const struct new_silence *)write)->id);
 
-    if (global_silences_end(g, id, out) != NULL)
+    if (global_silences_expire(g, id, out) != NULL)
         OUT_LOG(out, LOG_WARN, COMPONENT, "silence ended, as the store did not take it",
                 KV("id", id));
 }
@@ -505,7 +505,7 @@ static void note_created(struct global *g, struct str id, struct out *out)
 
     w->write = (struct pending_write){.ops = &ops, .txn = out_txn(out)};
     memcpy(w->id, id.p, id.n < ID_N ? id.n : ID_N);
-    pending_write_take(g, &w->write);
+    pending_write_add(g, &w->write);
 }
 
 void global_silences_changed(struct global *g, const struct silence *s, bool created,
@@ -542,7 +542,7 @@ static void queue_all_if_teams_changed(struct global *g, struct out *out)
     const struct silence *const *v;
     size_t n;
 
-    if (t->compiled_hash == node_config(g)->ownership_hash || !global_peers_agree(g))
+    if (t->compiled_hash == node_config(g)->ownership_hash || !node_status_configs_agree(g))
         return;
     t->compiled_hash = node_config(g)->ownership_hash;
     t->compile.n = 0;
@@ -579,7 +579,7 @@ static bool compile_batch(struct global *g, struct out *out)
 {
     struct silence_ids *t = &state_of(g)->compile;
 
-    if (t->n == 0 || !global_peers_agree(g))
+    if (t->n == 0 || !node_status_configs_agree(g))
         return true;
     for (size_t i = 0; i < COMPILES_PER_STEP && t->n > 0; i++) {
         struct silence_id n = t->v[--t->n];

@@ -40,12 +40,12 @@ struct rand *global_silences_rand(const struct global *g);
 bool global_silence_too_large(const struct silence *s);
 /* Returns whether the edges apply the silence to the same alerts as this node. They do not if its
  * matcher sets exceed the limits in edge_matchers.h or silence_scope.h. */
-bool global_silences_whole(const struct global *g, const struct silence *s);
+bool global_silence_applies_at_edges(const struct global *g, const struct silence *s);
 void global_silences_changed(struct global *g, const struct silence *s, bool created,
                              struct out *out);
 /* Expires the silence immediately and cancels any recurrence. Returns the silence, which is valid
  * until the set changes, or NULL if it does not exist or has already ended permanently. */
-const struct silence *global_silences_end(struct global *g, struct str id, struct out *out);
+const struct silence *global_silences_expire(struct global *g, struct str id, struct out *out);
 /* Returns the number of firing alerts that match the silence and belong to a team that it covers.
  * If `ret_others` is not NULL, it receives the number of matching alerts of other teams. */
 size_t global_silences_count(const struct global *g, const struct silence *s, size_t *ret_others);

@@ -11,7 +11,7 @@ static struct stream *open_named_stream(struct global *g, const struct engine_re
     int64_t v = 0;
 
     if (!json_view_is(body, JSON_OBJECT) || JSON_GET(body, NULL, INTO("v", &v)) < 0 || v != 1) {
-        global_refuse(g, out, r, REFUSED_BAD_REQUEST, 400, "not an object with \"v\": 1");
+        global_reject(g, out, r, REJECTED_BAD_REQUEST, 400, "not an object with \"v\": 1");
         return NULL;
     }
     if (JSON_GET(body, &err, INTO("stream", &uuid)) < 0) {
@@ -29,7 +29,7 @@ struct stream *wire_request(struct global *g, const struct engine_request *r, si
     struct err err;
 
     if (r->body.n > bytes_max) {
-        global_refuse(g, out, r, REFUSED_TOO_LARGE, 413, NULL);
+        global_reject(g, out, r, REJECTED_TOO_LARGE, 413, NULL);
         return NULL;
     }
     if (json_view_parse(r->body, a, &body, &err) < 0) {
@@ -45,7 +45,7 @@ struct stream *wire_request(struct global *g, const struct engine_request *r, si
 void wire_bad_request(struct global *g, const struct engine_request *r, const struct err *err,
                       struct out *out)
 {
-    global_refuse(g, out, r, REFUSED_BAD_REQUEST, 400, err->text);
+    global_reject(g, out, r, REJECTED_BAD_REQUEST, 400, err->text);
 }
 
 void wire_open(struct json_writer *w, struct buf *b)

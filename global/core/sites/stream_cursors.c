@@ -3,15 +3,15 @@
 #include "common/base/vec.h"
 #include "global/core/sites/streams.h"
 
-void known_clear(struct known *k)
+void stream_cursors_clear(struct stream_cursors *k)
 {
-    VEC_EACH (k, struct known_stream, s)
+    VEC_EACH (k, struct stream_cursor, s)
         VEC_CLEAR(&s->windows);
     VEC_CLEAR(k);
 }
 
 /* Returns the index of the stream, or the index at which it would be inserted. */
-static size_t lower_bound(const struct known *k, struct str uuid)
+static size_t lower_bound(const struct stream_cursors *k, struct str uuid)
 {
     size_t low = 0, high = k->n;
 
@@ -26,18 +26,18 @@ static size_t lower_bound(const struct known *k, struct str uuid)
     return low;
 }
 
-static struct known_stream *find(const struct known *k, struct str uuid)
+static struct stream_cursor *find(const struct stream_cursors *k, struct str uuid)
 {
     size_t at = lower_bound(k, uuid);
 
     return at < k->n && str_eq_c(uuid, k->v[at].uuid) ? &k->v[at] : NULL;
 }
 
-static bool has_rows(const struct known_stream *s, uint64_t epoch, struct known_window rows)
+static bool has_rows(const struct stream_cursor *s, uint64_t epoch, struct cursor_window rows)
 {
     if (s->epoch != epoch)
         return s->epoch > epoch; /* A newer epoch repeats the state of the earlier ones. */
-    VEC_EACH (&s->windows, const struct known_window, w) {
+    VEC_EACH (&s->windows, const struct cursor_window, w) {
         if (rows.from >= w->from && rows.to <= w->to)
             return true;
     }
@@ -47,7 +47,7 @@ static bool has_rows(const struct known_stream *s, uint64_t epoch, struct known_
 /* ---- adding rows ---- */
 
 /* Advances the cursor and merges into it the windows that it reaches. */
-static void raise_cursor(struct known_stream *s, uint64_t cursor)
+static void raise_cursor(struct stream_cursor *s, uint64_t cursor)
 {
     if (cursor > s->cursor)
         s->cursor = cursor;
@@ -58,7 +58,7 @@ static void raise_cursor(struct known_stream *s, uint64_t cursor)
     }
 }
 
-static void add_window(struct known_stream *s, struct known_window w)
+static void add_window(struct stream_cursor *s, struct cursor_window w)
 {
     size_t at = 0;
 
@@ -77,18 +77,19 @@ static void add_window(struct known_stream *s, struct known_window w)
     (void)VEC_PUSH(&s->windows);
     memmove(&s->windows.v[at + 1], &s->windows.v[at], (s->windows.n - 1 - at) * sizeof(w));
     s->windows.v[at] = w;
-    if (s->windows.n > KNOWN_WINDOWS_MAX)
+    if (s->windows.n > CURSOR_WINDOWS_MAX)
         VEC_REMOVE(&s->windows, 0);
     raise_cursor(s, 0);
 }
 
 /* Returns the stream's entry for the epoch, creating or resetting it if necessary. Returns NULL if
  * a newer epoch is known or if there is no room for the stream. */
-static struct known_stream *entry_for_epoch(struct known *k, struct str uuid, uint64_t epoch)
+static struct stream_cursor *entry_for_epoch(struct stream_cursors *k, struct str uuid,
+                                             uint64_t epoch)
 {
-    struct known_stream *s = find(k, uuid);
+    struct stream_cursor *s = find(k, uuid);
 
-    if (s == NULL && (uuid.n > STREAM_UUID_MAX || k->n >= KNOWN_STREAMS_MAX))
+    if (s == NULL && (uuid.n > STREAM_UUID_MAX || k->n >= CURSORS_MAX))
         return NULL;
     if (s == NULL) {
         size_t at = lower_bound(k, uuid);
@@ -96,7 +97,7 @@ static struct known_stream *entry_for_epoch(struct known *k, struct str uuid, ui
         (void)VEC_PUSH(k);
         s = &k->v[at];
         memmove(s + 1, s, (k->n - 1 - at) * sizeof(*s));
-        *s = (struct known_stream){.epoch = epoch};
+        *s = (struct stream_cursor){.epoch = epoch};
         memcpy(s->uuid, uuid.p, uuid.n);
     } else if (epoch > s->epoch) {
         s->epoch = epoch;
@@ -105,68 +106,69 @@ static struct known_stream *entry_for_epoch(struct known *k, struct str uuid, ui
     return epoch == s->epoch ? s : NULL;
 }
 
-void known_add(struct known *k, struct str uuid, const struct stream_position *at)
+void stream_cursors_add(struct stream_cursors *k, struct str uuid, const struct stream_position *at)
 {
-    struct known_stream *s = entry_for_epoch(k, uuid, at->epoch);
+    struct stream_cursor *s = entry_for_epoch(k, uuid, at->epoch);
 
     if (s == NULL)
         return;
     raise_cursor(s, at->cursor);
     if (at->live_to > 0)
-        add_window(s, (struct known_window){at->live_from, at->live_to});
+        add_window(s, (struct cursor_window){at->live_from, at->live_to});
 }
 
-void known_add_row(struct known *k, struct str uuid, uint64_t epoch, uint64_t seq)
+void stream_cursors_add_row(struct stream_cursors *k, struct str uuid, uint64_t epoch, uint64_t seq)
 {
-    struct known_stream *s = entry_for_epoch(k, uuid, epoch);
+    struct stream_cursor *s = entry_for_epoch(k, uuid, epoch);
 
     if (s != NULL)
-        add_window(s, (struct known_window){seq, seq});
+        add_window(s, (struct cursor_window){seq, seq});
 }
 
-bool known_is_full(const struct known *k, struct str uuid)
+bool stream_cursors_is_full(const struct stream_cursors *k, struct str uuid)
 {
-    const struct known_stream *s = find(k, uuid);
+    const struct stream_cursor *s = find(k, uuid);
 
-    return s != NULL ? s->windows.n >= KNOWN_WINDOWS_MAX : k->n >= KNOWN_STREAMS_MAX;
+    return s != NULL ? s->windows.n >= CURSOR_WINDOWS_MAX : k->n >= CURSORS_MAX;
 }
 
-void known_add_all(struct known *k, const struct known *more)
+void stream_cursors_add_all(struct stream_cursors *k, const struct stream_cursors *more)
 {
-    VEC_EACH (more, const struct known_stream, m) {
-        struct known_stream *s = entry_for_epoch(k, str_from(m->uuid), m->epoch);
+    VEC_EACH (more, const struct stream_cursor, m) {
+        struct stream_cursor *s = entry_for_epoch(k, str_from(m->uuid), m->epoch);
 
         if (s == NULL)
             continue;
         raise_cursor(s, m->cursor);
-        VEC_EACH (&m->windows, const struct known_window, w)
+        VEC_EACH (&m->windows, const struct cursor_window, w)
             add_window(s, *w);
     }
 }
 
 /* ---- queries ---- */
 
-bool known_has(const struct known *k, const char *uuid, uint64_t epoch, uint64_t seq)
+bool stream_cursors_has(const struct stream_cursors *k, const char *uuid, uint64_t epoch,
+                        uint64_t seq)
 {
-    const struct known_stream *s = find(k, str_from(uuid));
+    const struct stream_cursor *s = find(k, str_from(uuid));
 
-    return s != NULL && has_rows(s, epoch, (struct known_window){seq, seq});
+    return s != NULL && has_rows(s, epoch, (struct cursor_window){seq, seq});
 }
 
-static bool stream_has_all(const struct known_stream *s, const struct known_stream *subset)
+static bool stream_has_all(const struct stream_cursor *s, const struct stream_cursor *subset)
 {
-    if (s == NULL || !has_rows(s, subset->epoch, (struct known_window){1, subset->cursor}))
+    if (s == NULL || !has_rows(s, subset->epoch, (struct cursor_window){1, subset->cursor}))
         return false;
-    VEC_EACH (&subset->windows, const struct known_window, w) {
+    VEC_EACH (&subset->windows, const struct cursor_window, w) {
         if (!has_rows(s, subset->epoch, *w))
             return false;
     }
     return true;
 }
 
-bool known_has_all(const struct known *k, const struct known *subset)
+bool stream_cursors_has_all(const struct stream_cursors *k, const struct stream_cursors *subset)
 {
-    VEC_EACH (subset, const struct known_stream, s) {
+    VEC_EACH (subset, const struct stream_cursor, s) {
         if (!stream_has_all(find(k, str_from(s->uuid)), s))
             return false;
     }
@@ -175,15 +177,15 @@ bool known_has_all(const struct known *k, const struct known *subset)
 
 /* ---- JSON ---- */
 
-void known_write(struct json_writer *w, const char *key, const struct known *k)
+void stream_cursors_write(struct json_writer *w, const char *key, const struct stream_cursors *k)
 {
     json_key_object(w, key);
-    VEC_EACH (k, const struct known_stream, s) {
+    VEC_EACH (k, const struct stream_cursor, s) {
         json_key(w, s->uuid);
         json_open_array(w);
         json_add_u64(w, s->epoch);
         json_add_u64(w, s->cursor);
-        VEC_EACH (&s->windows, const struct known_window, it) {
+        VEC_EACH (&s->windows, const struct cursor_window, it) {
             json_add_u64(w, it->from);
             json_add_u64(w, it->to);
         }
@@ -194,11 +196,11 @@ void known_write(struct json_writer *w, const char *key, const struct known *k)
 
 /* Reads an array of numbers into `v` and returns its length. Returns 0 if the array is malformed,
  * too long or of odd length. */
-static size_t read_numbers(const struct json_view *o, uint64_t v[2 + 2 * KNOWN_WINDOWS_MAX])
+static size_t read_numbers(const struct json_view *o, uint64_t v[2 + 2 * CURSOR_WINDOWS_MAX])
 {
     size_t n = json_view_is(o, JSON_ARRAY) ? o->n : 0;
 
-    if (n % 2 != 0 || n > 2 + 2 * KNOWN_WINDOWS_MAX)
+    if (n % 2 != 0 || n > 2 + 2 * CURSOR_WINDOWS_MAX)
         return 0;
     for (size_t i = 0; i < n; i++) {
         if (!json_view_u64(&o->v[i], &v[i]))
@@ -207,19 +209,19 @@ static size_t read_numbers(const struct json_view *o, uint64_t v[2 + 2 * KNOWN_W
     return n;
 }
 
-void known_read(const struct json_view *o, struct known *k)
+void stream_cursors_read(const struct json_view *o, struct stream_cursors *k)
 {
     if (!json_view_is(o, JSON_OBJECT))
         return;
     JSON_VIEW_EACH (o, it) {
-        uint64_t v[2 + 2 * KNOWN_WINDOWS_MAX];
+        uint64_t v[2 + 2 * CURSOR_WINDOWS_MAX];
         size_t n = read_numbers(it, v);
-        struct known_stream *s = n > 0 ? entry_for_epoch(k, it->key, v[0]) : NULL;
+        struct stream_cursor *s = n > 0 ? entry_for_epoch(k, it->key, v[0]) : NULL;
 
         if (s == NULL)
             continue;
         raise_cursor(s, v[1]);
         for (size_t i = 2; i < n; i += 2)
-            add_window(s, (struct known_window){v[i], v[i + 1]});
+            add_window(s, (struct cursor_window){v[i], v[i + 1]});
     }
 }

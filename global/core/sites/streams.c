@@ -189,7 +189,7 @@ static struct stream *bind_stream(struct global *g, const struct engine_request 
     struct stream *s;
 
     if (!stream_make_room(g, id, out)) {
-        global_refuse(g, out, r, REFUSED_TOO_MANY_STREAMS, 503, NULL);
+        global_reject(g, out, r, REJECTED_TOO_MANY_STREAMS, 503, NULL);
         return NULL;
     }
     site = site_make(g, str_from(id->site));
@@ -207,7 +207,7 @@ struct stream *stream_open(struct global *g, const struct engine_request *r, str
     struct stream *s;
 
     if (!uuid_valid(uuid)) {
-        global_refuse(g, out, r, REFUSED_BAD_REQUEST, 400, "no stream named");
+        global_reject(g, out, r, REJECTED_BAD_REQUEST, 400, "no stream named");
         return NULL;
     }
     s = stream_find(g, uuid);
@@ -217,7 +217,7 @@ struct stream *stream_open(struct global *g, const struct engine_request *r, str
         return NULL;
     if (strcmp(s->site->name, id->site) != 0 || strcmp(s->group, id->group) != 0 ||
         strcmp(s->node, id->node) != 0) {
-        global_refuse(g, out, r, REFUSED_FOREIGN_STREAM, 403, NULL);
+        global_reject(g, out, r, REJECTED_FOREIGN_STREAM, 403, NULL);
         return NULL;
     }
     site_heard(g, s, out);

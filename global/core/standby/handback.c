@@ -66,7 +66,8 @@ static void write_alerts(const struct global *g, const struct incident *i, const
     size_t n = 0;
 
     json_key_array(w, "alerts");
-    for (const struct member *m = holding_at(i, s->site); m != NULL; m = holding_next(m)) {
+    for (const struct member *m = firing_index_first(i, s->site); m != NULL;
+         m = firing_index_next(m)) {
         if (m->stream != s || !member_holds_open(g, m))
             continue;
         if (n++ == HINT_IDS_MAX)
@@ -90,7 +91,8 @@ static void write_hint_fields(const struct global *g, const struct incident *i,
     if (i->at.step >= 0 && i->claim >= CLAIM_TAKEN_OVER)
         json_put_i64(w, "step_ago_ms", node_now(g).mono_ms - i->step_mono_ms);
     json_key_array(w, "standby");
-    for (const struct member *m = holding_at(i, site); m != NULL; m = holding_next(m)) {
+    for (const struct member *m = firing_index_first(i, site); m != NULL;
+         m = firing_index_next(m)) {
         struct standby_key x = key_of(m);
         char id[STANDBY_ID_N + 1];
 
@@ -204,7 +206,7 @@ static struct ack *add_standby_ack(struct global *g, struct incident *i,
     comment_set(&a->comment, str_from(d->r.ack.comment));
     a->bounded = true;
     a->lap = i->at.lap;
-    known_add(&a->known, str_from(d->r.ack.stream), &at);
+    stream_cursors_add(&a->known, str_from(d->r.ack.stream), &at);
     out_ledger(out, &(struct ledger_row){.verdict = LEDGER_ACK,
                                          .incident = incident_id(i),
                                          .generation = i->generation,
@@ -235,10 +237,10 @@ static bool cover_member(struct global *g, struct incident *i, const struct memb
         a = add_standby_ack(g, i, d, out);
     if (a == NULL)
         return false;
-    if (a->revoked || !a->bounded || known_is_full(&a->known, uuid) ||
-        known_has(&a->known, m->stream->uuid, m->joined.epoch, m->joined.episode))
+    if (a->revoked || !a->bounded || stream_cursors_is_full(&a->known, uuid) ||
+        stream_cursors_has(&a->known, m->stream->uuid, m->joined.epoch, m->joined.episode))
         return changed;
-    known_add_row(&a->known, uuid, m->joined.epoch, m->joined.episode);
+    stream_cursors_add_row(&a->known, uuid, m->joined.epoch, m->joined.episode);
     return true;
 }
 
@@ -309,12 +311,13 @@ void standby_timeline_add_notes(struct global *g, struct incident *i, const stru
             id.n == NOTE_ID_N &&
             (m == NULL || was_firing_at(g, m, standby_clamp_time(at_wall_ms))) &&
             !standby_timeline_has(g, i, id))
-            incident_add_entry_of(g, i, out,
-                                  &(struct new_entry){.at_wall_ms = at_wall_ms,
-                                                      .what = str_from(deed_word(DEED_NOTE)),
-                                                      .who = str_sub(by, 0, ACK_USER_MAX),
-                                                      .text = text,
-                                                      .id = id});
+            incident_add_event(
+                g, i, out,
+                &(struct timeline_event){.at_wall_ms = at_wall_ms,
+                                         .what = str_from(action_kind_name(ACTION_NOTE)),
+                                         .who = str_sub(by, 0, ACK_USER_MAX),
+                                         .text = text,
+                                         .id = id});
     }
     json_object_put(list);
 }
@@ -361,7 +364,7 @@ static bool acknowledge(struct global *g, struct incident *i, struct out *out)
 {
     if (!apply_reports(g, i, out))
         return false;
-    new_alerts_review(g, i);
+    ack_coverage_review(g, i);
     if (incident_acked(i))
         pages_drop(g, i, "acked", out);
     incident_changed(g, i);

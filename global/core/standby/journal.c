@@ -172,6 +172,6 @@ void standby_write_key(const struct global *g, const struct site *site, struct j
     if (node_config(g)->secret.n == 0)
         return;
     (void)snprintf(text, sizeof(text), "site key %s", site->name);
-    global_seal(g, str_from(text), key);
+    global_mac_compute(g, str_from(text), key);
     json_put_str(w, "site_key", str_from(key));
 }

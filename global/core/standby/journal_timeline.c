@@ -77,15 +77,16 @@ static void add_page_entry(struct global *g, struct incident *i, struct standby_
         return;
     if (p->page.shown_id[0] != '\0')
         add_alias(i, p->page.shown_id);
-    incident_add_entry_of(
+    incident_add_event(
         g, i, out,
-        &(struct new_entry){
+        &(struct timeline_event){
             .at_wall_ms = p->page.at_wall_ms,
             .what = p->page.rejected ? STR("page refused") : STR("paged"),
             .who = str_from(p->page.receiver),
             .text = arena_fmt(out_arena(out), "standby, step %lu, by %s", p->page.step, p->edge),
             .id = str_from(p->page.id),
-            .as = strcmp(p->page.shown_id, i->id) == 0 ? STR_EMPTY : str_from(p->page.shown_id)});
+            .shown_id =
+                strcmp(p->page.shown_id, i->id) == 0 ? STR_EMPTY : str_from(p->page.shown_id)});
     incident_changed(g, i);
 }
 
@@ -102,14 +103,15 @@ void standby_timeline_add_ack(struct global *g, struct incident *i, const struct
                               struct out *out)
 {
     backdate(g, i, d->r.ack.at_wall_ms);
-    incident_add_entry_of(g, i, out,
-                          &(struct new_entry){.at_wall_ms = d->r.ack.at_wall_ms,
-                                              .what = STR("acknowledged"),
-                                              .who = str_from(d->r.ack.by),
-                                              .text = d->r.ack.comment[0] != '\0'
-                                                          ? str_from(d->r.ack.comment)
-                                                          : STR("at the site while it was cut off"),
-                                              .key = str_from(d->r.ack.id)});
+    incident_add_event(
+        g, i, out,
+        &(struct timeline_event){.at_wall_ms = d->r.ack.at_wall_ms,
+                                 .what = STR("acknowledged"),
+                                 .who = str_from(d->r.ack.by),
+                                 .text = d->r.ack.comment[0] != '\0'
+                                             ? str_from(d->r.ack.comment)
+                                             : STR("at the site while it was cut off"),
+                                 .key = str_from(d->r.ack.id)});
 }
 
 /* Adds the notes and the acknowledgement of a standby report to a resolved incident's timeline, as
@@ -132,7 +134,7 @@ static void add_report_pages(struct global *g, struct standby_report *d, struct 
         struct incident *i = incident_get(g, str_from(p->page.shown_id));
 
         if (i == NULL && !p->in_timeline && m != NULL)
-            i = m->incident != NULL ? m->incident : incident_of_past(g, m, out);
+            i = m->incident != NULL ? m->incident : incident_for_resolved_member(g, m, out);
         if (i != NULL && !p->in_timeline)
             add_page_entry(g, i, p, out);
         last = i != NULL ? i : last;

@@ -71,9 +71,9 @@ static void mark_notified(struct incident *i, struct str key, const struct pager
 {
     unsigned notice = event->action == PAGERDUTY_RESOLVE ? NOTICE_REPLACED : NOTICE_ACKNOWLEDGED;
 
-    VEC_EACH (&i->paged, struct paged *, p) {
-        if (str_eq_c(key, (*p)->key) && (*p)->heard < notice)
-            (*p)->heard = notice;
+    VEC_EACH (&i->paged, struct sent_page *, p) {
+        if (str_eq_c(key, (*p)->key) && (*p)->last_sent < notice)
+            (*p)->last_sent = notice;
     }
 }
 
@@ -82,17 +82,17 @@ static void mark_notified(struct incident *i, struct str key, const struct pager
 static int64_t last_escalation_request_wall_ms(const struct global *g, const struct incident *i)
 {
     struct arena *a CLEARED_ARENA = arena_new(0);
-    struct told_entries entries = {0};
+    struct gathered_entries entries = {0};
     int64_t last = 0;
 
-    VEC_EACH (&i->deeds, const struct deed, d) {
-        if (deed_is(d, DEED_ESCALATED) || deed_is(d, DEED_REASSIGNED))
+    VEC_EACH (&i->actions, const struct incident_action, d) {
+        if (action_is(d, ACTION_ESCALATED) || action_is(d, ACTION_REASSIGNED))
             last = max_i64(last, d->at_wall_ms);
     }
     timeline_gather(g, i, a, &entries);
-    VEC_EACH (&entries, const struct told_entry, e) {
-        if (str_eq_c(e->said.what, "unacknowledged") && !str_eq_c(e->said.text, VIA_PAGERDUTY))
-            last = max_i64(last, e->said.at_wall_ms);
+    VEC_EACH (&entries, const struct gathered_entry, e) {
+        if (str_eq_c(e->event.what, "unacknowledged") && !str_eq_c(e->event.text, VIA_PAGERDUTY))
+            last = max_i64(last, e->event.at_wall_ms);
     }
     VEC_CLEAR(&entries);
     return last;
@@ -100,7 +100,7 @@ static int64_t last_escalation_request_wall_ms(const struct global *g, const str
 
 static bool is_ack_already_ended(const struct incident *i, struct str key, int64_t ack_wall_ms)
 {
-    VEC_EACH (&i->paged, struct paged *, p) {
+    VEC_EACH (&i->paged, struct sent_page *, p) {
         if (str_eq_c(key, (*p)->key) && ack_wall_ms < (*p)->triggered_wall_ms)
             return true;
     }
@@ -112,7 +112,7 @@ static bool is_ack_already_ended(const struct incident *i, struct str key, int64
 static void record_ack_end(struct global *g, struct incident *i, struct str key, int64_t at_wall_ms)
 {
     at_wall_ms = min_i64(at_wall_ms, node_now(g).wall_ms);
-    VEC_EACH (&i->paged, struct paged *, p) {
+    VEC_EACH (&i->paged, struct sent_page *, p) {
         if (!str_eq_c(key, (*p)->key) || at_wall_ms <= (*p)->triggered_wall_ms)
             continue;
         (*p)->triggered_wall_ms = at_wall_ms;
@@ -124,12 +124,12 @@ static void record_ack_end(struct global *g, struct incident *i, struct str key,
  * tocsin, so a repeat with the same key would not notify anyone. */
 static void stop_reusing_page(struct global *g, struct incident *i, struct str key)
 {
-    VEC_EACH (&i->paged, struct paged *, it) {
-        struct paged *p = *it;
+    VEC_EACH (&i->paged, struct sent_page *, it) {
+        struct sent_page *p = *it;
 
-        if (!str_eq_c(key, p->key) || p->heard != NOTICE_PAGE || p->open_until_s == 0)
+        if (!str_eq_c(key, p->key) || p->last_sent != NOTICE_PAGE || p->open_until_s == 0)
             continue;
-        p->n++; /* The higher count makes this record win when other nodes merge it. */
+        p->page_count++; /* The higher count makes this record win when other nodes merge it. */
         p->open_until_s = 0;
         incident_changed(g, i);
     }
@@ -153,15 +153,15 @@ static enum pagerduty_result apply_ack(struct global *g, struct incident *i, str
         stop_reusing_page(g, i, key);
         return PAGERDUTY_OLD;
     }
-    incident_take_foreign_ack(
+    incident_acknowledge_external(
         g, i,
-        &(struct foreign_ack){.id = str_from(id),
-                              .user = str_from(event->who),
-                              .comment = event->action == PAGERDUTY_RESOLVE
-                                             ? STR(PAGERDUTY_RESOLVED_THERE)
-                                             : STR(VIA_PAGERDUTY),
-                              .at_wall_ms = min_i64(event->at_wall_ms, node_now(g).wall_ms),
-                              .late = node_now(g).wall_ms - event->at_wall_ms > LATE_ACK_MS},
+        &(struct external_ack){.id = str_from(id),
+                               .user = str_from(event->who),
+                               .comment = event->action == PAGERDUTY_RESOLVE
+                                              ? STR(PAGERDUTY_RESOLVED_COMMENT)
+                                              : STR(VIA_PAGERDUTY),
+                               .at_wall_ms = min_i64(event->at_wall_ms, node_now(g).wall_ms),
+                               .late = node_now(g).wall_ms - event->at_wall_ms > LATE_ACK_MS},
         out);
     mark_notified(i, key, event);
     return PAGERDUTY_APPLIED;
@@ -172,14 +172,14 @@ static enum pagerduty_result apply_ack(struct global *g, struct incident *i, str
  * sent to PagerDuty. */
 static void record_retriggered(const struct global *g, struct incident *i, struct str key)
 {
-    VEC_EACH (&i->paged, struct paged *, it) {
-        struct paged *p = *it;
+    VEC_EACH (&i->paged, struct sent_page *, it) {
+        struct sent_page *p = *it;
 
-        if (!str_eq_c(key, p->key) || paged_is_replaced(i, p))
+        if (!str_eq_c(key, p->key) || sent_page_is_replaced(i, p))
             continue;
-        p->n++;
-        p->heard = NOTICE_PAGE;
-        open_page_resume(g, i, p, 1);
+        p->page_count++;
+        p->last_sent = NOTICE_PAGE;
+        service_page_resume(g, i, p, 1);
     }
 }
 
@@ -208,7 +208,7 @@ static bool has_page(const struct incident *i, struct str key)
 {
     const struct page *p;
 
-    VEC_EACH (&i->paged, struct paged *, it) {
+    VEC_EACH (&i->paged, struct sent_page *, it) {
         if (str_eq_c(key, (*it)->key))
             return true;
     }

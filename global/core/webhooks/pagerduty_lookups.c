@@ -297,7 +297,8 @@ static void on_response(struct global *g, const struct engine_delivery *d,
     finish(g, l, out);
 }
 
-bool pagerduty_delivered(struct global *g, const struct engine_delivery *d, struct out *out)
+bool pagerduty_lookup_on_response(struct global *g, const struct engine_delivery *d,
+                                  struct out *out)
 {
     VEC_EACH (&node_pagerduty_lookups(g)->lookups, struct pagerduty_lookup, l) {
         if (l->send_id != 0 && l->send_id == d->send_id) {

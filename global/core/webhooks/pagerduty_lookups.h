@@ -32,4 +32,5 @@ int64_t pagerduty_lookups_step(struct global *g, struct out *out);
 
 /* Handles the result of an outgoing request. Returns false if the request does not belong to a
  * lookup. */
-bool pagerduty_delivered(struct global *g, const struct engine_delivery *d, struct out *out);
+bool pagerduty_lookup_on_response(struct global *g, const struct engine_delivery *d,
+                                  struct out *out);

@@ -60,7 +60,7 @@ static bool may_be_mistyped_id(struct str word)
 /* Allows any text after a command such as "1" or "ack". After "ok" or "yes", only a few filler
  * words are allowed, because a reply such as "ok but I can't" must not acknowledge the incident and
  * stop its pages. */
-bool phone_text_is_ack(struct str text, struct arena *a, struct str *ret_id)
+bool sms_reply_is_ack(struct str text, struct arena *a, struct str *ret_id)
 {
     static const char *const commands[] = {"1",           "ack",          "acked",
                                            "acknowledge", "acknowledged", NULL};

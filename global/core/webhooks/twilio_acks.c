@@ -37,7 +37,7 @@
 /* How long after a text message a reply to it is expected. */
 #define RECENT_TEXT_MS (15 * MS_PER_MIN)
 
-struct phone_answers { /* In-memory state that is neither stored nor replicated. */
+struct twilio_acks { /* In-memory state that is neither stored nor replicated. */
     uint64_t counts[PHONE_RESULTS];
     uint64_t undelivered; /* Number of pages that Twilio could not deliver. */
     struct {
@@ -47,19 +47,19 @@ struct phone_answers { /* In-memory state that is neither stored nor replicated.
     size_t hints_n;           /* Total number of hints sent. */
 };
 
-struct phone_answers *phone_answers_new(void)
+struct twilio_acks *twilio_acks_new(void)
 {
-    return xcalloc(1, sizeof(struct phone_answers));
+    return xcalloc(1, sizeof(struct twilio_acks));
 }
 
-void phone_answers_free(struct global *g)
+void twilio_acks_free(struct global *g)
 {
-    free(node_phone_answers(g));
+    free(node_twilio_acks(g));
 }
 
 void twilio_count_undelivered(struct global *g)
 {
-    node_phone_answers(g)->undelivered++;
+    node_twilio_acks(g)->undelivered++;
 }
 
 /* The users and receivers that are paged at one phone number. */
@@ -135,7 +135,7 @@ static void reply_text(struct global *g, uint64_t request_id, bool call, struct 
 static void finish_request(struct global *g, const struct twilio_request *a,
                            enum phone_result result, struct str text, struct out *out)
 {
-    node_phone_answers(g)->counts[result]++;
+    node_twilio_acks(g)->counts[result]++;
     reply_text(g, a->request_id, a->call, text, out);
 }
 
@@ -146,7 +146,8 @@ static void reply_ack_outcome(struct global *g, uint64_t request_id, bool call,
 
     if (outcome == WRITE_NOT_STORED)
         more = " It could not be stored. Try again, or use the web page.";
-    else if (outcome == WRITE_IN_TRANSIT && i != NULL && cut_off_reach(g, i) != REACH_ALL)
+    else if (outcome == WRITE_IN_TRANSIT && i != NULL &&
+             ack_propagation_status(g, i) != PROPAGATION_COMPLETE)
         more = " A site has not received this yet, so more pages may follow.";
     else if (outcome == WRITE_IN_TRANSIT)
         more = " The paging node has not received this yet, so one more page may follow.";
@@ -204,7 +205,7 @@ static struct incident *find_ack_by_sid(const struct global *g, struct str sid, 
  * incident. */
 static bool reject_if_replayed(struct global *g, const struct twilio_request *a, struct out *out)
 {
-    if (phone_use(g, a->sid, out))
+    if (phone_record_reply(g, a->sid, out))
         return false;
     finish_request(g, a, PHONE_REPEATED, STR("This answer has been counted before."), out);
     return true;
@@ -219,7 +220,7 @@ static void reply_to_duplicate(struct global *g, const struct twilio_request *a,
             arena_fmt(out_arena(out), "%s: this answer has been counted before.", i->title), out);
         return;
     }
-    node_phone_answers(g)->counts[PHONE_REPEATED]++;
+    node_twilio_acks(g)->counts[PHONE_REPEATED]++;
     ack_answer_later(g, a->request_id, i, str_from(ack->user),
                      a->call ? reply_call_outcome : reply_message_outcome);
 }
@@ -235,7 +236,7 @@ static void acknowledge(struct global *g, const struct twilio_request *a, struct
         finish_request(
             g, a, PHONE_NOTHING_TO_ACK,
             arena_fmt(out_arena(out), "%s is over. There is nothing left to do.", i->title), out);
-    } else if (incident_acked(i) && !responders_await(i, user)) {
+    } else if (incident_acked(i) && !responders_await_user(i, user)) {
         finish_request(
             g, a, PHONE_NOTHING_TO_ACK,
             arena_fmt(out_arena(out), "%s: %s has acknowledged it already.", i->title, who), out);
@@ -245,11 +246,11 @@ static void acknowledge(struct global *g, const struct twilio_request *a, struct
         (void)global_txn(g, out);
         reply_ack_outcome(g, a->request_id, a->call, i, WRITE_NOT_STORED, out);
     } else {
-        node_phone_answers(g)->counts[PHONE_ACKED]++;
-        incident_take_ack(g, i, user,
-                          arena_fmt(out_arena(out), "by %s " STR_FMT,
-                                    a->call ? "phone call" : "text message", STR_ARG(a->sid)),
-                          out);
+        node_twilio_acks(g)->counts[PHONE_ACKED]++;
+        incident_acknowledge(g, i, user,
+                             arena_fmt(out_arena(out), "by %s " STR_FMT,
+                                       a->call ? "phone call" : "text message", STR_ARG(a->sid)),
+                             out);
         ack_answer_later(g, a->request_id, i, user,
                          a->call ? reply_call_outcome : reply_message_outcome);
     }
@@ -264,9 +265,9 @@ static void ask_again(struct global *g, const struct twilio_request *a, struct o
     struct twiml_voice voice = configured_voice(g);
     struct buf b = BUF_EMPTY;
 
-    node_phone_answers(g)->counts[PHONE_UNCLEAR]++;
+    node_twilio_acks(g)->counts[PHONE_UNCLEAR]++;
     if (http_param_get(&a->form, "Digits").n == 1)
-        phone_note_other_key(g, a->sid, out);
+        phone_record_other_key(g, a->sid, out);
     buf_add_str(&b, STR("<Gather numDigits=\"1\" timeout=\"10\">"));
     twiml_add_say(&b, &voice, 1, STR("Not acknowledged. Press 1 to acknowledge."));
     buf_add_str(&b, STR("</Gather>"));
@@ -351,7 +352,7 @@ static struct str paged_as(const struct incident *i, const struct recipients *c)
     struct str name = STR_EMPTY;
     const struct page *page;
 
-    VEC_EACH (&i->paged, struct paged *, p) {
+    VEC_EACH (&i->paged, struct sent_page *, p) {
         if (name.n == 0)
             name = recipient_name(str_from((*p)->target), c);
     }
@@ -374,10 +375,10 @@ static bool integration_texts_number(const struct global *g, const char *target,
     const struct receiver *r = target_receiver(node_config(g), str_from(target), &person);
     struct str to;
 
-    if (r == NULL || entry >= r->n || !entry_sends_texts(&r->v[entry]) ||
+    if (r == NULL || entry >= r->n || !integration_sends_sms(&r->v[entry]) ||
         recipient_name(str_from(target), c).n == 0)
         return false;
-    to = entry_phone_number(&r->v[entry], person, a);
+    to = integration_phone_number(&r->v[entry], person, a);
     return to.n == 0 || str_eq(to, c->number);
 }
 
@@ -386,15 +387,15 @@ static bool integration_reached_number(const struct global *g, const struct inci
                                        struct arena *a)
 {
     return integration_texts_number(g, target, entry, c, a) &&
-           !deliveries_entry_failed(i, target, entry);
+           !deliveries_integration_failed(i, target, entry);
 }
 
 /* Returns whether the recipient of page `p` is relieved of the incident, because it has since been
  * reassigned to another owner or the recipient has gone off call. */
-static bool is_relieved(const struct global *g, const struct incident *i, const struct paged *p,
+static bool is_relieved(const struct global *g, const struct incident *i, const struct sent_page *p,
                         struct str user)
 {
-    if (i->resolved || responders_await(i, user))
+    if (i->resolved || responders_await_user(i, user))
         return false;
     if (i->owner.user[0] != '\0' && (p->owner < i->owner.n || str_eq_c(user, i->owner.user)))
         return !str_eq_c(user, i->owner.user);
@@ -408,12 +409,12 @@ static bool was_texted(const struct global *g, const struct incident *i, const s
 {
     const struct page *page;
 
-    VEC_EACH (&i->paged, struct paged *, p) {
+    VEC_EACH (&i->paged, struct sent_page *, p) {
         const struct receiver *r = target_receiver(node_config(g), str_from((*p)->target), NULL);
 
         for (size_t n = 0; r != NULL && n < r->n; n++) {
             if (integration_reached_number(g, i, (*p)->target, n, c, a) &&
-                str_eq_c(arena_fmt(a, "twilio[%zu]", r->v[n].index), (*p)->entry) &&
+                str_eq_c(arena_fmt(a, "twilio[%zu]", r->v[n].index), (*p)->integration) &&
                 !is_relieved(g, i, *p, recipient_name(str_from((*p)->target), c)))
                 return true;
         }
@@ -435,19 +436,19 @@ struct last_texts {
 static struct last_texts last_texts_of(const struct global *g, const struct incident *i,
                                        const struct recipients *c, struct arena *a)
 {
-    struct told_entries entries = {0};
+    struct gathered_entries entries = {0};
     struct last_texts ret = {0};
 
     timeline_gather(g, i, a, &entries);
-    VEC_EACH (&entries, const struct told_entry, e) {
-        const struct receiver *r = target_receiver(node_config(g), e->said.who, NULL);
-        int64_t *last = str_eq_c(e->said.what, "paged") ? &ret.page_ms : &ret.notice_ms;
+    VEC_EACH (&entries, const struct gathered_entry, e) {
+        const struct receiver *r = target_receiver(node_config(g), e->event.who, NULL);
+        int64_t *last = str_eq_c(e->event.what, "paged") ? &ret.page_ms : &ret.notice_ms;
 
-        if (r == NULL || (last == &ret.notice_ms && !str_eq_c(e->said.what, "told")))
+        if (r == NULL || (last == &ret.notice_ms && !str_eq_c(e->event.what, "told")))
             continue;
         for (size_t n = 0; n < r->n; n++) {
-            if (integration_reached_number(g, i, arena_str(a, e->said.who).p, n, c, a))
-                *last = max_i64(*last, e->said.at_wall_ms);
+            if (integration_reached_number(g, i, arena_str(a, e->event.who).p, n, c, a))
+                *last = max_i64(*last, e->event.at_wall_ms);
         }
     }
     VEC_CLEAR(&entries);
@@ -486,7 +487,7 @@ static bool is_reply_ambiguous(const struct global *g, const struct incident *me
     int64_t recent_ms =
         is_delivery_confirmed(g, meant, c, a) ? TIME_NEVER : node_now(g).wall_ms - RECENT_TEXT_MS;
     int64_t resolved_from_ms =
-        min_i64(page_ms, recent_ms) - node_config(g)->reopen_window_ms - PAGED_LAST_MS;
+        min_i64(page_ms, recent_ms) - node_config(g)->reopen_window_ms - FOLLOWUP_RETRY_MS;
 
     for (const struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
         struct str user = paged_as(i, c);
@@ -535,7 +536,7 @@ static void find_candidates(struct global *g, const struct recipients *c, struct
 {
     for (struct incident *i = incident_last(g); i != NULL; i = incident_prev(i)) {
         struct str user = paged_as(i, c);
-        bool open = !i->resolved && (!incident_acked(i) || responders_await(i, user)), meant;
+        bool open = !i->resolved && (!incident_acked(i) || responders_await_user(i, user)), meant;
 
         if ((!open && ret->handled != NULL) || !str_starts(incident_id(i), id) || user.n == 0)
             continue;
@@ -622,16 +623,16 @@ static bool is_keyword(const struct twilio_request *a)
 static void handle_opt_out(struct global *g, const struct twilio_request *a,
                            const struct recipients *c, struct out *out)
 {
-    node_phone_answers(g)->counts[PHONE_OPTED_OUT]++;
+    node_twilio_acks(g)->counts[PHONE_OPTED_OUT]++;
     OUT_LOG(out, LOG_ERROR, COMPONENT,
             "somebody has answered STOP: Twilio sends them no page until they answer START",
             KV("who", c->n > 0 ? c->v[0].name : STR("nobody who is paged")));
-    if (c->n > 0 && phone_use(g, a->sid, out))
+    if (c->n > 0 && phone_record_reply(g, a->sid, out))
         opt_outs_set(g, c->number, true, out);
     reply_twiml(a->request_id, STR_EMPTY, out);
 }
 
-static bool was_hinted_recently(const struct phone_answers *p, uint64_t number, int64_t mono_ms)
+static bool was_hinted_recently(const struct twilio_acks *p, uint64_t number, int64_t mono_ms)
 {
     for (size_t i = 0; i < PHONE_HINTS_MAX && i < p->hints_n; i++) {
         if (p->hints[i].number == number && mono_ms - p->hints[i].mono_ms < PHONE_HINT_EVERY_MS)
@@ -645,7 +646,7 @@ static bool was_hinted_recently(const struct phone_answers *p, uint64_t number, 
 static void reply_hint(struct global *g, const struct twilio_request *a, struct str number,
                        enum phone_result result, struct str text, struct out *out)
 {
-    struct phone_answers *p = node_phone_answers(g);
+    struct twilio_acks *p = node_twilio_acks(g);
     uint64_t hash = xxh64(number.p, number.n, 0);
 
     if (was_hinted_recently(p, hash, node_now(g).mono_ms)) {
@@ -673,9 +674,9 @@ static void handle_text_message(struct global *g, const struct twilio_request *a
     /* Treat YES as an opt-in keyword only if the phone has opted out, regardless of OptOutType.
      * Otherwise it is an acknowledgement. */
     if (is_yes(a) ? has_opted_out(g, &c) : is_keyword(a)) {
-        if (opts_in(a) && c.n > 0 && phone_use(g, a->sid, out))
+        if (opts_in(a) && c.n > 0 && phone_record_reply(g, a->sid, out))
             opt_outs_set(g, number, false, out);
-        node_phone_answers(g)->counts[PHONE_KEYWORD]++;
+        node_twilio_acks(g)->counts[PHONE_KEYWORD]++;
         reply_twiml(a->request_id, STR_EMPTY, out);
         return;
     }
@@ -683,7 +684,7 @@ static void handle_text_message(struct global *g, const struct twilio_request *a
         reply_hint(g, a, number, PHONE_UNKNOWN, STR("Nobody is paged at this number."), out);
         return;
     }
-    if (!phone_text_is_ack(http_param_get(&a->form, "Body"), arena, &id)) {
+    if (!sms_reply_is_ack(http_param_get(&a->form, "Body"), arena, &id)) {
         reply_hint(g, a, number, PHONE_UNCLEAR,
                    STR("Not understood, nothing is acknowledged. Answer 1 to acknowledge."), out);
         return;
@@ -792,7 +793,7 @@ void twilio_webhook_post(struct global *g, const struct engine_request *r, struc
     } else if (r->body.n > TWILIO_ANSWER_BYTES_MAX) {
         out_reply_error(out, r->id, 413, "larger than what Twilio posts");
     } else if (!is_signed(g, r, out_arena(out), &any)) {
-        node_phone_answers(g)->counts[PHONE_FORGED] += any;
+        node_twilio_acks(g)->counts[PHONE_FORGED] += any;
         if (any)
             OUT_LOG(
                 out, LOG_WARN, COMPONENT,
@@ -823,9 +824,9 @@ void twilio_acks_metrics(const struct global *g, struct metrics *m)
         struct metric_label label = {"result", str_from(names[i])};
 
         metrics_u64(m, "tocsin_global_phone_answers_total", &label, 1,
-                    node_phone_answers(g)->counts[i]);
+                    node_twilio_acks(g)->counts[i]);
     }
     metrics_counter(m, "tocsin_global_pages_undelivered_total",
                     "Pages that Twilio took and could not deliver, and calls that nobody answered.",
-                    node_phone_answers(g)->undelivered);
+                    node_twilio_acks(g)->undelivered);
 }

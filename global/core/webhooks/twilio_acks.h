@@ -15,7 +15,7 @@
 #include "common/core/metrics/metrics.h"
 
 struct global;
-struct phone_answers;
+struct twilio_acks;
 
 enum phone_result {
     /* The acknowledgement was accepted, although it may not have reached the paging node yet. */
@@ -38,8 +38,8 @@ enum phone_result {
 #define PHONE_HINT_EVERY_MS (10 * MS_PER_MIN)
 #define PHONE_HINTS_MAX 256
 
-struct phone_answers *phone_answers_new(void);
-void phone_answers_free(struct global *g);
+struct twilio_acks *twilio_acks_new(void);
+void twilio_acks_free(struct global *g);
 
 void twilio_webhook_post(struct global *g, const struct engine_request *r, struct out *out);
 /* Counts a page that Twilio could not deliver. */

@@ -80,7 +80,7 @@ static void record_failure(struct global *g, size_t failure, const struct http_p
                    description[0] != '\0' ? ": " : "", description,
                    code.n > 0 ? " (Twilio's error " : "", (int)min_i64((int64_t)code.n, 8),
                    code.p != NULL ? code.p : "", code.n > 0 ? ")" : "");
-    if (!phone_lose(g, &u, out))
+    if (!phone_record_undelivered(g, &u, out))
         return;
     if (str_eq_c(code, TWILIO_OPTED_OUT))
         opt_outs_set(g, recipient(form, out), true, out);

@@ -31,7 +31,7 @@ static void duty_is_released_after_the_delivery_is_replicated(void **state)
     deliver(&w, 0, SEND_ANSWERED, 200);
     assert_false(has_released_duty(&w)); /* No other node can know of the delivery yet. */
     world_commit(&w);
-    advance(&w, HAND_OVER_SEND_MS); /* The edge does not poll during this time. */
+    advance(&w, SHUTDOWN_FLUSH_MS); /* The edge does not poll during this time. */
     assert_true(has_released_duty(&w));
     assert_int_equal(w.sent.n, 1);
     world_clear(&w);
@@ -43,19 +43,19 @@ static void waiting_for_a_response_times_out(void **state)
 
     (void)state;
     page_and_stop(&w);
-    advance(&w, HAND_OVER_MS - 1);
+    advance(&w, SHUTDOWN_DRAIN_MS - 1);
     assert_false(has_released_duty(&w));
-    assert_false(newest(&w)->marks.v[0].unsure);
+    assert_false(newest(&w)->marks.v[0].maybe_sent);
     w.now.mono_ms += 3; /* The timer fires late. */
     w.manual_commit = true;
     tick(&w);
     /* The next node will flag this page as a possible duplicate. */
-    assert_true(newest(&w)->marks.v[0].unsure);
+    assert_true(newest(&w)->marks.v[0].maybe_sent);
     advance(&w, 100);
     /* The node keeps paging duty until the next node can learn of the unconfirmed page. */
     assert_false(has_released_duty(&w));
     world_commit(&w);
-    advance(&w, HAND_OVER_SEND_MS); /* The edge does not poll during this time. */
+    advance(&w, SHUTDOWN_FLUSH_MS); /* The edge does not poll during this time. */
     assert_true(has_released_duty(&w));
     assert_false(w.sent.v[0].cancelled);
     world_clear(&w);

@@ -65,7 +65,7 @@ static void all_matching_incidents_are_acknowledged(void **state)
                       cases[k].n > 0 ? "\"status\":200,\"answer\":{\"v\":1,\"effective\":true}"
                                      : "\"incidents\":[]");
         assert_int_equal(count_acked(&w), cases[k].n);
-        assert_int_equal(many_count(global_of_world(&w)), 0);
+        assert_int_equal(bulk_actions_count(global_of_world(&w)), 0);
         world_clear(&w);
     }
 }

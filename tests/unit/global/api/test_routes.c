@@ -44,7 +44,7 @@ static void only_health_endpoints_work_without_credentials(void **state)
         assert_answer(&w, web_as(&w, anonymous, "GET", closed[n], ""), 401, "credentials");
         assert_answer(&w, web_as(&w, edge, "POST", closed[n], ""), 403, "no person's");
     }
-    assert_int_equal(refusal_count(global_of_world(&w), REFUSED_IDENTITY), ARRAY_SIZE(closed));
+    assert_int_equal(rejection_count(global_of_world(&w), REJECTED_IDENTITY), ARRAY_SIZE(closed));
     assert_answer(&w, web_as(&w, anonymous, "GET", "/-/healthy", ""), 200, "OK");
     assert_answer(&w, web_as(&w, anonymous, "GET", "/-/ready", ""), 200, "OK");
     world_clear(&w);

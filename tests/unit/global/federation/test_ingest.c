@@ -228,7 +228,7 @@ static void test_stream_of_another_edge_is_rejected(void **state)
     assert_answer(&w, world_send_row(&w, fra_e2, UUID_A, 2, 7, "resolved"), 403, "foreign_stream");
     assert_answer(&w, world_heartbeat(&w, ams_e1, UUID_A, 1, ""), 403, "foreign_stream");
     assert_true(global_digest_alerts(world_global(&w)) == digest);
-    assert_int_equal(refusal_count(world_global(&w), REFUSED_FOREIGN_STREAM), 3);
+    assert_int_equal(rejection_count(world_global(&w), REJECTED_FOREIGN_STREAM), 3);
     assert_int_equal(w.ledger[LEDGER_REJECTED], 3);
     world_restart(&w); /* The stream stays bound to its edge. */
     assert_answer(&w, world_send_row(&w, ams_e1, UUID_A, 2, 7, "resolved"), 403, "foreign_stream");

@@ -87,7 +87,7 @@ static void a_note_added_during_a_partition_is_replicated_later(void **state)
     assert_answer(&p->v[1], id, 202, "\"effective\":false,\"node\":\"g1\"");
     assert_false(view_contains(p, 0, "called ann"));
     p->partitioned = false;
-    pair_run(p, CLUSTER_HAVE_MS + MS_PER_S);
+    pair_run(p, CLUSTER_ANNOUNCE_MS + MS_PER_S);
     assert_true(view_contains(p, 0, "called ann"));
     pair_free(p);
 }
@@ -132,7 +132,7 @@ static void notes_are_recovered_from_edges(void **state)
         grant(&w, fra_e1, UUID_A);
         SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
         (void)incident_request(&w, newest(&w), "note", "{\"comment\":\"first\"}");
-        (void)snprintf(name, sizeof(name), DEEDS_KEY "%s", newest(&w)->id);
+        (void)snprintf(name, sizeof(name), ACTIONS_KEY "%s", newest(&w)->id);
         grant(&again, fra_e1, UUID_A);
         if (alerts_first)
             SEND_ALERT(&again, fra_e1, UUID_A, .seq = 1);
@@ -159,7 +159,7 @@ static void notes_are_purged_with_their_incident(void **state)
     pair_run(p, SOON_MS);
     PAIR_SEND_ALERT(p, .seq = 2, .state = "resolved");
     pair_run(p, SOON_MS);
-    (void)snprintf(name, sizeof(name), DEEDS_KEY "%s", newest(&p->v[0])->id);
+    (void)snprintf(name, sizeof(name), ACTIONS_KEY "%s", newest(&p->v[0])->id);
     for (int i = 0; i < 2; i++)
         assert_true(
             str_contains(mirror_find(global_of_world(&p->v[i]), STR("g1"), str_from(name))->body,
@@ -176,14 +176,14 @@ static void notes_are_purged_with_their_incident(void **state)
 
 static void note_length_and_count_are_limited(void **state)
 {
-    static char long_note[DEED_TEXT_MAX + 32];
+    static char long_note[ACTION_TEXT_MAX + 32];
     struct world w;
 
     (void)state;
     world_init_config(&w, "g1", ONE_NODE_CONFIG);
     grant(&w, fra_e1, UUID_A);
     SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
-    (void)snprintf(long_note, sizeof(long_note), "{\"comment\":\"%0*d\"}", DEED_TEXT_MAX + 1, 1);
+    (void)snprintf(long_note, sizeof(long_note), "{\"comment\":\"%0*d\"}", ACTION_TEXT_MAX + 1, 1);
     assert_answer(&w, incident_request(&w, newest(&w), "note", long_note), 400,
                   "the body is no object with a comment of 1 to 1000 bytes");
     assert_answer(&w, incident_request(&w, newest(&w), "note", ""), 400, "1 to 1000 bytes");
@@ -191,13 +191,13 @@ static void note_length_and_count_are_limited(void **state)
                   "1 to 1000 bytes");
     assert_answer(&w, web(&w, "POST", "/api/v1/incidents/123456/note", "", "{\"comment\":\"a\"}"),
                   404, "no incident");
-    for (int n = 0; n < DEEDS_MAX + 5; n++) {
-        char note[DEED_TEXT_MAX + 32];
+    for (int n = 0; n < INCIDENT_ACTIONS_MAX + 5; n++) {
+        char note[ACTION_TEXT_MAX + 32];
 
-        (void)snprintf(note, sizeof(note), "{\"comment\":\"%*d\"}", DEED_TEXT_MAX, n);
+        (void)snprintf(note, sizeof(note), "{\"comment\":\"%*d\"}", ACTION_TEXT_MAX, n);
         assert_answer(&w, incident_request(&w, newest(&w), "note", note), 200, "true");
     }
-    assert_int_equal(newest(&w)->deeds.n, DEEDS_MAX);
+    assert_int_equal(newest(&w)->actions.n, INCIDENT_ACTIONS_MAX);
     /* The timeline still has the oldest note. */
     assert_answer(&w, incident_request(&w, newest(&w), "", ""), 200, " 0\"");
     world_clear(&w);

@@ -17,7 +17,8 @@ static void check_site(const struct incident *i, const struct site *site,
 
     for (size_t k = 0; k < MEMBERS; k++)
         expected += members[k].held && members[k].stream->site == site;
-    for (const struct member *m = holding_at(i, site); m != NULL; m = holding_next(m), found++)
+    for (const struct member *m = firing_index_first(i, site); m != NULL;
+         m = firing_index_next(m), found++)
         assert_true(m->held && m->stream->site == site);
     assert_int_equal(found, expected);
 }
@@ -43,14 +44,14 @@ static void the_index_lists_the_firing_members_of_each_site(void **state)
         /* Alternate between filling and emptying the sites. */
         bool held = rand_between(&r, 0, 9) < (step / 500 % 2 == 0 ? 7 : 1);
 
-        holding_set(&incident, &members[rand_between(&r, 0, MEMBERS - 1)], held);
+        firing_index_set(&incident, &members[rand_between(&r, 0, MEMBERS - 1)], held);
         for (size_t k = 0; k < SITES; k++)
             check_site(&incident, &sites[k], members);
-        for (size_t k = 1; k < incident.firsts.n; k++)
-            assert_true(
-                strcmp(incident.firsts.v[k - 1].site->name, incident.firsts.v[k].site->name) < 0);
+        for (size_t k = 1; k < incident.firing_sites.n; k++)
+            assert_true(strcmp(incident.firing_sites.v[k - 1].site->name,
+                               incident.firing_sites.v[k].site->name) < 0);
     }
-    free(incident.firsts.v);
+    free(incident.firing_sites.v);
 }
 
 int main(void)

@@ -38,7 +38,7 @@ static void setup(struct world *w, size_t sites_n)
     for (size_t site = 0; site + 1 < sites_n; site++)
         fire_at(w, site, "warning");
     deliver_all(w);
-    advance(w, PACE_TELL_MAX_MS);
+    advance(w, THROTTLE_PUBLISH_MAX_MS);
     fire_at(w, sites_n - 1, "warning");
     /* The first change after a quiet period is not delayed. */
     assert_int_equal(own_mirror(w)->sites_n, sites_n);
@@ -50,9 +50,9 @@ static void an_incident_with_few_sites_is_not_throttled(void **state)
     struct world w;
 
     (void)state;
-    setup(&w, PACE_SITES_MIN - 2);
+    setup(&w, THROTTLE_SITES_MIN - 2);
     fire_at(&w, SITES, "critical");
-    assert_int_equal(own_mirror(&w)->sites_n, PACE_SITES_MIN - 1);
+    assert_int_equal(own_mirror(&w)->sites_n, THROTTLE_SITES_MIN - 1);
     assert_int_equal(w.sent.n, 2);
     world_clear(&w);
 }
@@ -68,11 +68,11 @@ static void sites_that_join_together_share_one_mirror_update(void **state)
     fire_at(&w, SITES, "warning");
     fire_at(&w, SITES + 1, "warning");
     assert_int_equal(newest(&w)->sites.n, SITES + 2);
-    advance(&w, PACE_REVIEW_MAX_MS);
+    advance(&w, THROTTLE_REVIEW_MAX_MS);
     assert_int_equal(own_mirror(&w)->ver, before);
-    advance(&w, PACE_TELL_MAX_MS - PACE_REVIEW_MAX_MS);
+    advance(&w, THROTTLE_PUBLISH_MAX_MS - THROTTLE_REVIEW_MAX_MS);
     assert_int_equal(own_mirror(&w)->sites_n, SITES + 2);
-    assert_int_equal(pace_next_ms(global_of_world(&w)), TIME_NEVER);
+    assert_int_equal(throttle_next_ms(global_of_world(&w)), TIME_NEVER);
     world_clear(&w);
 }
 
@@ -171,7 +171,7 @@ static void throttled_changes_survive_a_crash(void **state)
     assert_true(incident_has_site(newest(&w), str_from(sites[SITES].name)));
     for (size_t site = 0; site <= SITES; site++)
         grant(&w, peer_of(site), sites[site].uuid);
-    advance(&w, PACE_TELL_MAX_MS);
+    advance(&w, THROTTLE_PUBLISH_MAX_MS);
     assert_non_null(strstr(last_page(&w)->body, "\"reason\":\"severity\""));
     assert_int_equal(own_mirror(&w)->sites_n, SITES + 1);
     world_clear(&w);
@@ -179,20 +179,20 @@ static void throttled_changes_survive_a_crash(void **state)
 
 static void stream_cursors_are_found_regardless_of_insertion_order(void **state)
 {
-    struct known k = {.v = NULL};
+    struct stream_cursors k = {.v = NULL};
 
     (void)state;
     for (size_t site = 0; site < SITES; site++) {
         (void)peer_of(site);
-        known_add(&k, str_from(sites[site].uuid),
-                  &(struct stream_position){.epoch = 1, .cursor = site + 1});
+        stream_cursors_add(&k, str_from(sites[site].uuid),
+                           &(struct stream_position){.epoch = 1, .cursor = site + 1});
     }
     for (size_t site = 0; site < SITES; site++) {
-        assert_true(known_has(&k, sites[site].uuid, 1, site + 1));
-        assert_false(known_has(&k, sites[site].uuid, 1, site + 2));
+        assert_true(stream_cursors_has(&k, sites[site].uuid, 1, site + 1));
+        assert_false(stream_cursors_has(&k, sites[site].uuid, 1, site + 2));
     }
-    assert_false(known_has(&k, UUID_C, 1, 1));
-    known_clear(&k);
+    assert_false(stream_cursors_has(&k, UUID_C, 1, 1));
+    stream_cursors_clear(&k);
 }
 
 int main(void)

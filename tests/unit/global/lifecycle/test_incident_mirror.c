@@ -727,7 +727,7 @@ static size_t count_incident_mirrors(struct world *w)
 
     for (struct mirror *m = mirror_other_first(global_of_world(w)); m != NULL;
          m = mirror_other_next(m))
-        n += !str_eq_c(m->incident, GLOBAL_PEER_KEY);
+        n += !str_eq_c(m->incident, NODE_STATUS_KEY);
     return n;
 }
 

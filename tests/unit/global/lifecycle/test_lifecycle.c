@@ -738,7 +738,7 @@ static void the_timeline_length_is_limited(void **state)
 
 static bool entry_matches(const struct incident *i, size_t at, const char *what)
 {
-    struct new_entry e;
+    struct timeline_event e;
 
     if (at >= i->timeline.n)
         return false;

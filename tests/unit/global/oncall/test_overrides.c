@@ -22,7 +22,7 @@ static int64_t create_overrides_step(struct engine *e UNUSED, const struct engin
                              .ends_wall_ms = todo.end_ms,
                              .by = "ann"};
 
-        if (!override_make(g, &o, out))
+        if (!override_create(g, &o, out))
             break;
         todo.created++;
     }

@@ -34,9 +34,10 @@ static void nodes_discover_each_other(void **state)
     (void)state;
     assert_answer(&p->v[0], id, 200, "{\"address\":\"10.0.0.2:9194\",\"name\":\"g2\"}");
     assert_true(global_peer_alive(global_of_world(&p->v[0]), STR("g2")));
-    assert_int_equal(global_cluster_life(global_of_world(&p->v[1]), STR("g1")), CLUSTER_LIFE_ALIVE);
-    assert_int_equal(global_cluster_life(global_of_world(&p->v[1]), STR("g3")),
-                     CLUSTER_LIFE_UNKNOWN);
+    assert_int_equal(global_cluster_liveness(global_of_world(&p->v[1]), STR("g1")),
+                     CLUSTER_NODE_ALIVE);
+    assert_int_equal(global_cluster_liveness(global_of_world(&p->v[1]), STR("g3")),
+                     CLUSTER_NODE_UNKNOWN);
     id = web(&p->v[0], "GET", "/metrics", "", "");
     assert_answer(&p->v[0], id, 200, "alertmanager_cluster_members 2");
     pair_free(p);
@@ -160,7 +161,7 @@ static void an_ack_during_a_partition_is_replicated_later(void **state)
     assert_answer(&p->v[1], id, 202, "false");
     assert_false(incident_acked(newest(&p->v[0])));
     p->partitioned = false;
-    pair_run(p, CLUSTER_HAVE_MS + MS_PER_S);
+    pair_run(p, CLUSTER_ANNOUNCE_MS + MS_PER_S);
     assert_true(incident_acked(newest(&p->v[0])));
     pair_free(p);
 }
@@ -227,7 +228,7 @@ static void a_reconnected_node_fetches_all_missed_mirrors(void **state)
     assert_int_equal(mirrors_of_incidents(p, 0), MANY);
     assert_int_equal(mirrors_of_incidents(p, 1), 0);
     p->partitioned = false;
-    pair_run(p, 2 * CLUSTER_HAVE_MS);
+    pair_run(p, 2 * CLUSTER_ANNOUNCE_MS);
     assert_int_equal(mirrors_of_incidents(p, 1), MANY);
     assert_int_equal(cluster_of(p, 1)->nodes[0].upto, mirrors_sent_ver(global_of_world(&p->v[0])));
     pair_free(p);
@@ -263,7 +264,7 @@ static void a_database_loss_starts_a_new_epoch(void **state)
     engine_free(p->v[0].engine);
     rows_drop(&p->v[0].disk);
     pair_start(p, 0, "b007b007b007b00a", false);
-    pair_run(p, 2 * CLUSTER_HAVE_MS);
+    pair_run(p, 2 * CLUSTER_ANNOUNCE_MS);
     assert_int_equal(mirrors_epoch(global_of_world(&p->v[0])), 2);
     pair_grant_duty(p);
     SEND_ALERT(&p->v[0], fra_e1, UUID_A, .seq = 1, .fp = 7, .name = "Other");
@@ -283,10 +284,10 @@ static void messages_signed_with_another_key_are_rejected(void **state)
     (void)state;
     pair_grant_duty(p);
     PAIR_SEND_ALERT(p, .seq = 1);
-    pair_run(p, 2 * CLUSTER_HAVE_MS);
+    pair_run(p, 2 * CLUSTER_ANNOUNCE_MS);
     assert_int_equal(mirrors_of_incidents(p, 1), 0);
     assert_int_equal(cluster_of(p, 1)->nodes_n, 0);
-    assert_true(cluster_of(p, 1)->count.refused[CLUSTER_REFUSED_SEAL] > 0);
+    assert_true(cluster_of(p, 1)->count.rejected[CLUSTER_REJECTED_MAC] > 0);
     pair_free(p);
 }
 
@@ -314,12 +315,12 @@ static void invalid_messages_are_ignored(void **state)
                                 .since = UINT64_MAX,
                                 .incident = STR_EMPTY,
                                 .ack = STR_EMPTY};
-    const uint64_t *refused = cluster_of(p, 1)->count.refused;
+    const uint64_t *rejected = cluster_of(p, 1)->count.rejected;
     struct buf b;
 
     (void)state;
     send_gossip(p, 1, STR("\x0a\xff"));
-    assert_int_equal(refused[CLUSTER_REFUSED_FORM], 1);
+    assert_int_equal(rejected[CLUSTER_REJECTED_MALFORMED], 1);
     buf_init(&b, 0);
     cluster_message_add(global_of_world(&p->v[0]), &b, &w);
     send_gossip(p, 1, buf_str(&b));
@@ -327,12 +328,12 @@ static void invalid_messages_are_ignored(void **state)
                      1); /* The impossible epoch is ignored. */
     b.p[b.n - 1] ^= 1;
     send_gossip(p, 1, buf_str(&b));
-    assert_int_equal(refused[CLUSTER_REFUSED_SEAL], 1);
+    assert_int_equal(rejected[CLUSTER_REJECTED_MAC], 1);
     buf_reset(&b);
     w.node = STR("g2"); /* The recipient's own name. */
     cluster_message_add(global_of_world(&p->v[0]), &b, &w);
     send_gossip(p, 1, buf_str(&b));
-    assert_int_equal(refused[CLUSTER_REFUSED_ROOM], 1);
+    assert_int_equal(rejected[CLUSTER_REJECTED_FULL], 1);
     buf_reset(&b);
     w = (struct cluster_message){.node = STR("g1"),
                                  .peer = STR("g1"),
@@ -401,7 +402,8 @@ static void a_partition_between_nodes_causes_no_takeover(void **state)
     (void)state;
     p->partitioned = true;
     run_30_seconds(p, true);
-    assert_int_equal(global_cluster_life(global_of_world(&p->v[0]), STR("g2")), CLUSTER_LIFE_GONE);
+    assert_int_equal(global_cluster_liveness(global_of_world(&p->v[0]), STR("g2")),
+                     CLUSTER_NODE_DEAD);
     assert_false(global_node_gone(global_of_world(&p->v[0]), STR("g2")));
     assert_int_equal(pages_for_g2s_incident(p), 0);
     pair_free(p);

@@ -52,7 +52,7 @@ static bool has_opt_out(struct world *w)
 static void add_duty(struct world *w)
 {
     grant(w, ams_e1, UUID_B);
-    advance(w, GLOBAL_PEER_APART_MS);
+    advance(w, NODE_STATUS_INTERVAL_MS);
 }
 
 static bool has_duty(struct world *w)
@@ -70,7 +70,7 @@ static void add_note(struct world *w)
 
 static bool has_note(struct world *w)
 {
-    return newest(w)->deeds.n == 1;
+    return newest(w)->actions.n == 1;
 }
 
 /* Only a long timeline has a mirror of its own. */

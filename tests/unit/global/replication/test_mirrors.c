@@ -18,8 +18,8 @@ static void run_pending_op(struct global *g, struct out *out)
     if (pending_op.forget)
         mirror_forget(g, str_from(pending_op.incident), out);
     else
-        mirror_touch(g, str_from(pending_op.incident), &site, site != NULL,
-                     str_from(pending_op.body), out);
+        mirror_publish_to_sites(g, str_from(pending_op.incident), &site, site != NULL,
+                                str_from(pending_op.body), out);
 }
 
 static void touch(struct world *w, const char *incident, const char *site, const char *body)
@@ -268,7 +268,7 @@ static void test_database_loss_raises_the_epoch(void **state)
      * that the edge can first return the mirrors that this node has lost. */
     id = poll(&w, fra_e1, UUID_A, 6, 0);
     assert_int_equal(world_status(&w, id), 0);
-    world_run_to(&w, w.now.mono_ms + OWN_WAIT_MS);
+    world_run_to(&w, w.now.mono_ms + POLL_HOLD_AFTER_EPOCH_MS);
     assert_answer(&w, id, 200, "\"origin\":\"g1\",\"epoch\":6,\"ver\":");
     id = world_request(&w, fra_e1, "GET", "/federation/v1/directives",
                        "stream=" UUID_A "&epoch=6&since=0&kinds=mirror", "");
@@ -441,7 +441,7 @@ static void test_forged_mirrors_are_ignored(void **state)
     memcpy(strstr(bad, "acks"), "ackz", 4);
     assert_answer(&w, post_journal(&w, bad), 200, "receipt");
     assert_int_equal(heard.mirrors, 0);
-    assert_int_equal(refusal_count(world_global(&w), REFUSED_MAC), 1);
+    assert_int_equal(rejection_count(world_global(&w), REJECTED_MAC), 1);
     /* The valid mirror in the same request is accepted. */
     buf_init(&both, 0);
     buf_add_fmt(&both, "[%.*s,%s", (int)strlen(bad) - 2, bad + 1, good + 1);
@@ -554,7 +554,7 @@ static void test_resolved_mirrors_are_evicted_first(void **state)
         touch(&w, (const char *[]){"o1", "o2", "o3", "o4", "o5"}[i], "fra1", "{}");
     assert_answer(&w, post_journal(&w, open), 200, "receipt");
     assert_answer(&w, post_journal(&w, resolved), 200, "receipt");
-    mirror_find(g, STR("g2"), STR("i1"))->over_wall_ms = 1;
+    mirror_find(g, STR("g2"), STR("i1"))->ended_wall_ms = 1;
     assert_answer(&w, post_journal(&w, more), 200, "receipt");
     assert_null(mirror_find(g, STR("g2"), STR("i1")));
     assert_non_null(mirror_find(g, STR("g2"), STR("i2")));

@@ -119,7 +119,7 @@ static struct labels without_site(struct labels l, struct label v[LABELS_N])
 
 /* The matcher sets that the edges of one site receive. */
 struct at_site {
-    struct matchers v[SILENCE_PLAIN_MAX];
+    struct matchers v[SILENCE_SCOPE_SETS_MAX];
     size_t n;
 };
 
@@ -165,7 +165,7 @@ static void try_silence(const struct global_config *c, struct rand *r, struct st
     (void)snprintf(login, sizeof(login), "%c%d", rand_chance(r, 5000) ? 'u' : 'v',
                    (int)rand_below(r, TEAMS_N));
     whole = silence_scope(c, login_authorized_teams(c, str_from(login), a), &m, a, &sets, &n);
-    assert_true(n <= SILENCE_PLAIN_MAX && (whole || n == 0));
+    assert_true(n <= SILENCE_SCOPE_SETS_MAX && (whole || n == 0));
     for (int i = 0; i < 2; i++)
         send_to(&sites[i], i == 0 ? STR("a") : STR("b"), sets, n, a);
     stats->silences++;

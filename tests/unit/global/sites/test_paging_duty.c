@@ -72,7 +72,7 @@ static void test_invalid_echoes_grant_no_duty(void **state)
     assert_answer(&w, send_echo(&w, fra_e1, UUID_A, "g1", BOOT, INT64_MAX), 200, "token");
     assert_int_equal(duty_of(&w, "fra1"), 0);
     assert_int_equal(w.ledger[LEDGER_DUTY], 0);
-    assert_int_equal(refusal_count(world_global(&w), REFUSED_ECHO), 6);
+    assert_int_equal(rejection_count(world_global(&w), REJECTED_ECHO), 6);
     world_clear(&w);
 }
 

@@ -2,18 +2,18 @@
 #include "global/core/sites/stream_cursors.h"
 #include "tests/lib/test.h"
 
-static struct known parse_positions(const char *json)
+static struct stream_cursors parse_positions(const char *json)
 {
     const struct json_view *o = NULL;
     struct arena *a CLEARED_ARENA = arena_new(0);
-    struct known k = {0};
+    struct stream_cursors k = {0};
 
     assert_int_equal(json_view_parse(str_from(json), a, &o, NULL), 0);
-    known_read(o, &k);
+    stream_cursors_read(o, &k);
     return k;
 }
 
-static void assert_json(const struct known *k, const char *want)
+static void assert_json(const struct stream_cursors *k, const char *want)
 {
     struct json_writer w;
     struct buf b;
@@ -21,7 +21,7 @@ static void assert_json(const struct known *k, const char *want)
     buf_init(&b, 0);
     json_writer_init(&w, &b);
     json_open_object(&w);
-    known_write(&w, "k", k);
+    stream_cursors_write(&w, "k", k);
     json_close_object(&w);
     assert_string_equal(b.p, want);
     buf_clear(&b);
@@ -37,13 +37,13 @@ static void a_position_includes_its_cursor_and_windows(void **state)
     } cases[] = {{"a", 3, 1, true},  {"a", 3, 10, true},  {"a", 3, 11, false}, {"a", 3, 20, true},
                  {"a", 3, 25, true}, {"a", 3, 26, false}, {"a", 2, 99, true},  {"a", 4, 1, false},
                  {"a", 3, 30, true}, {"b", 1, 5, true},   {"b", 1, 6, false},  {"c", 1, 1, false}};
-    struct known k = parse_positions("{\"a\":[3,10,20,25,30,30],\"b\":[1,5]}");
+    struct stream_cursors k = parse_positions("{\"a\":[3,10,20,25,30,30],\"b\":[1,5]}");
 
     (void)state;
     for (size_t n = 0; n < ARRAY_SIZE(cases); n++)
-        assert_int_equal(known_has(&k, cases[n].stream, cases[n].epoch, cases[n].seq),
+        assert_int_equal(stream_cursors_has(&k, cases[n].stream, cases[n].epoch, cases[n].seq),
                          cases[n].known);
-    known_clear(&k);
+    stream_cursors_clear(&k);
 }
 
 /* Each case gives two sets of positions and their expected union. */
@@ -64,39 +64,40 @@ static void merging_positions_yields_their_union(void **state)
     (void)state;
     for (size_t n = 0; n < 2 * ARRAY_SIZE(cases); n++) {
         bool swap = n % 2 == 1;
-        struct known a = parse_positions(swap ? cases[n / 2].b : cases[n / 2].a);
-        struct known b = parse_positions(swap ? cases[n / 2].a : cases[n / 2].b);
+        struct stream_cursors a = parse_positions(swap ? cases[n / 2].b : cases[n / 2].a);
+        struct stream_cursors b = parse_positions(swap ? cases[n / 2].a : cases[n / 2].b);
 
-        known_add_all(&a, &b);
-        assert_true(known_has_all(&a, &b));
+        stream_cursors_add_all(&a, &b);
+        assert_true(stream_cursors_has_all(&a, &b));
         if (!swap || a.n == 1)
             assert_json(&a, cases[n / 2].both);
-        known_clear(&a);
-        known_clear(&b);
+        stream_cursors_clear(&a);
+        stream_cursors_clear(&b);
     }
 }
 
 static void the_lowest_window_is_dropped_at_the_limit(void **state)
 {
-    struct known k = {0};
+    struct stream_cursors k = {0};
 
     (void)state;
-    for (uint64_t n = 0; n <= KNOWN_WINDOWS_MAX; n++)
-        known_add_row(&k, STR("a"), 1, 10 + 2 * n);
-    assert_int_equal(k.v[0].windows.n, KNOWN_WINDOWS_MAX);
-    assert_false(known_has(&k, "a", 1, 10));
-    assert_true(known_has(&k, "a", 1, 12));
-    known_clear(&k);
+    for (uint64_t n = 0; n <= CURSOR_WINDOWS_MAX; n++)
+        stream_cursors_add_row(&k, STR("a"), 1, 10 + 2 * n);
+    assert_int_equal(k.v[0].windows.n, CURSOR_WINDOWS_MAX);
+    assert_false(stream_cursors_has(&k, "a", 1, 10));
+    assert_true(stream_cursors_has(&k, "a", 1, 12));
+    stream_cursors_clear(&k);
 }
 
 static void malformed_positions_are_skipped(void **state)
 {
-    struct known k = parse_positions("{\"a\":[1],\"b\":7,\"c\":[1,\"x\"],\"d\":[1,2,3],\"e\":[1,2],"
-                                     "\"a name that is longer than that of a stream\":[1,2]}");
+    struct stream_cursors k =
+        parse_positions("{\"a\":[1],\"b\":7,\"c\":[1,\"x\"],\"d\":[1,2,3],\"e\":[1,2],"
+                        "\"a name that is longer than that of a stream\":[1,2]}");
 
     (void)state;
     assert_json(&k, "{\"k\":{\"e\":[1,2]}}");
-    known_clear(&k);
+    stream_cursors_clear(&k);
 }
 
 int main(void)

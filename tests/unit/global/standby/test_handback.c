@@ -339,7 +339,7 @@ static void a_note_is_added_to_the_timeline_once(void **state)
     assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 300000, PAGED NOTE), 200);
     i = newest(&w);
     VEC_EACH (&i->timeline, const struct timeline_entry, e) {
-        struct new_entry recorded = timeline_read_entry(e);
+        struct timeline_event recorded = timeline_read_entry(e);
 
         if (!str_eq_c(recorded.what, "note"))
             continue;
@@ -362,7 +362,7 @@ static size_t count_pages(const struct incident *i)
     size_t n = 0;
 
     VEC_EACH (&i->timeline, const struct timeline_entry, e) {
-        struct new_entry recorded = timeline_read_entry(e);
+        struct timeline_event recorded = timeline_read_entry(e);
 
         n += str_eq_c(recorded.what, "paged") && str_eq_c(recorded.who, "sms") &&
              str_eq_c(recorded.text, "standby, step 2, by e1");

@@ -476,7 +476,7 @@ static void sixty_simultaneous_acknowledgements_are_all_applied(void **state)
         deliver_all(&w);
     }
     for (i = incident_first(global_of_world(&w)); i != NULL; i = incident_next(i)) {
-        VEC_EACH (&i->paged, struct paged *, p) {
+        VEC_EACH (&i->paged, struct sent_page *, p) {
             if ((*p)->key[0] != '\0')
                 memcpy(keys[n], (*p)->key, sizeof(keys[n]));
         }

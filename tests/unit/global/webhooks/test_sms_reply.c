@@ -6,13 +6,12 @@
 
 #define CONFIG(rules) \
     PHONE_RECEIVERS \
-        "- {name: push, webhook_configs: [{url: 'http://push/'}]}\n" \
-        "users: [{name: ann, contacts: {phone: '" ANN "', home: '+49301'}, notify: [" rules \
-        "]}]\n" \
-        "teams: [{name: root, escalation_policy: sre},\n" \
-        "        {name: net, parent: root, owns: ['team=net'], escalation_policy: net}]\n" \
-        "escalation_policies: [{name: sre, steps: [{notify: [{user: ann}], delay: 30m}]},\n" \
-        "                      {name: net, steps: [{notify: [{receiver: push}], delay: 30m}]}]\n"
+    "- {name: push, webhook_configs: [{url: 'http://push/'}]}\n" \
+    "users: [{name: ann, contacts: {phone: '" ANN "', home: '+49301'}, notify: [" rules "]}]\n" \
+    "teams: [{name: root, escalation_policy: sre},\n" \
+    "        {name: net, parent: root, owns: ['team=net'], escalation_policy: net}]\n" \
+    "escalation_policies: [{name: sre, steps: [{notify: [{user: ann}], delay: 30m}]},\n" \
+    "                      {name: net, steps: [{notify: [{receiver: push}], delay: 30m}]}]\n"
 
 static void setup(struct world *w, const char *config)
 {
@@ -66,7 +65,7 @@ static void common_replies_are_understood(void **state)
     for (size_t n = 0; n < ARRAY_SIZE(cases); n++) {
         struct str id;
 
-        if (phone_text_is_ack(str_from(cases[n].text), a, &id) != (cases[n].id != NULL))
+        if (sms_reply_is_ack(str_from(cases[n].text), a, &id) != (cases[n].id != NULL))
             fail_msg("misread: %s", cases[n].text);
         if (cases[n].id != NULL)
             assert_str_eq(id, cases[n].id);
