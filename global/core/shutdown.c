@@ -2,7 +2,7 @@
 
 #include "global/core/federation/mirror_exchange.h"
 #include "global/core/incident/incident_table.h"
-#include "global/core/incident/throttle.h"
+#include "global/core/incident/update_throttle.h"
 #include "global/core/node/state.h"
 #include "global/core/paging/pages.h"
 #include "global/core/replication/mirrors.h"

@@ -5,8 +5,8 @@
 #include "tests/lib/test.h"
 
 #include "common/core/gossip/wire/nflog_record.h"
-#include "common/core/gossip/wire/parts.h"
 #include "common/core/gossip/wire/silence_record.h"
+#include "common/core/gossip/wire/state_parts.h"
 
 #include <dirent.h>
 #include <stdio.h>

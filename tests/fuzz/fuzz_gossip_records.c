@@ -4,8 +4,8 @@
 #include "tests/fuzz/fuzz.h"
 
 #include "common/core/gossip/wire/nflog_record.h"
-#include "common/core/gossip/wire/parts.h"
 #include "common/core/gossip/wire/silence_record.h"
+#include "common/core/gossip/wire/state_parts.h"
 
 static void check_silence(struct str record, struct arena *a)
 {

@@ -5,7 +5,7 @@
 
 #include "common/base/rand.h"
 #include "common/base/vec.h"
-#include "common/core/mute/interval.h"
+#include "common/core/mute/time_interval.h"
 
 #define INSTANTS 50
 

@@ -2,7 +2,7 @@
 
 #include "common/base/json/json.h"
 #include "common/cli/lib/http_config_file.h"
-#include "common/cli/lib/settings.h"
+#include "common/cli/lib/option_defaults.h"
 #include "common/daemon/version.h"
 #include "common/io/sys/clock.h"
 

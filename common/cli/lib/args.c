@@ -2,7 +2,7 @@
  * commands. */
 #include "common/base/text/typo.h"
 #include "common/cli/lib/cli.h"
-#include "common/cli/lib/settings.h"
+#include "common/cli/lib/option_defaults.h"
 
 #include <assert.h>
 

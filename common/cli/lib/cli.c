@@ -1,7 +1,7 @@
 #include "common/cli/lib/cli.h"
 
 #include "common/base/text/typo.h"
-#include "common/cli/lib/settings.h"
+#include "common/cli/lib/option_defaults.h"
 #include "common/cli/lib/table.h"
 #include "common/daemon/version.h"
 

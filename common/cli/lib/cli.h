@@ -34,7 +34,7 @@ struct cli_option_set {
 
 struct cli_args;
 
-/* Selects the files that provide defaults for a command's options. See settings.h. */
+/* Selects the files that provide defaults for a command's options. See option_defaults.h. */
 enum cli_settings { CLI_SETTINGS_NONE, CLI_SETTINGS_OWN, CLI_SETTINGS_AMTOOL };
 
 struct cli_command {

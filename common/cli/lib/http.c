@@ -3,7 +3,7 @@
 #include "common/base/ascii.h"
 #include "common/base/json/json.h"
 #include "common/base/text/time_text.h"
-#include "common/cli/lib/settings.h"
+#include "common/cli/lib/option_defaults.h"
 #include "common/io/sys/clock.h"
 #include "common/io/sys/files.h"
 #include "common/io/tls/tls_roots.h"

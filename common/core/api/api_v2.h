@@ -9,7 +9,7 @@
 #include "common/core/api/http.h"
 #include "common/core/integrations/integration.h"
 #include "common/core/model/matcher.h"
-#include "common/core/mute/interval.h"
+#include "common/core/mute/time_interval.h"
 #include "common/core/receivers/receivers.h"
 
 /* ---- POST /api/v2/alerts ---- */

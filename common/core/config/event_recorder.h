@@ -1,5 +1,6 @@
 /* Schema for the `event_recorder` section, which configures the outputs for Alertmanager-compatible
- * events (see edge/core/alerts/events.h). It is parsed and validated as in Alertmanager. */
+ * events (see edge/core/alerts/recorder_events.h). It is parsed and validated as in Alertmanager.
+ */
 #pragma once
 
 #include "common/core/schema/http_config.h"

@@ -2,7 +2,7 @@
 
 #include "common/base/hash.h"
 #include "common/core/gossip/gossip_metrics.h"
-#include "common/core/gossip/wire/parts.h"
+#include "common/core/gossip/wire/state_parts.h"
 
 /* Makes gossip's seed differ from the other seeds derived from the engine's. */
 #define SEED_SALT UINT64_C(0x676f73736970)

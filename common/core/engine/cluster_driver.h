@@ -65,9 +65,9 @@ void cluster_leave(struct cluster *m);
 /* Adds the cluster's output to `out` and returns the next wake-up time. */
 int64_t cluster_end(struct cluster *m, struct out *out);
 
-/* Sends one keyed message (a part, see common/core/gossip/wire/parts.h) to every live tocsin peer.
- * The message goes out immediately in a packet, which may be lost, or over connections if it is too
- * long for a packet. Returns false if there is no room to queue it. */
+/* Sends one keyed message (a part, see common/core/gossip/wire/state_parts.h) to every live tocsin
+ * peer. The message goes out immediately in a packet, which may be lost, or over connections if it
+ * is too long for a packet. Returns false if there is no room to queue it. */
 bool cluster_send_all(struct cluster *m, struct str key, struct str data);
 /* Sends one keyed message to a single peer over a connection. Returns false if the peer is not live
  * or there are too many connections. */

@@ -5,7 +5,7 @@
  * and regex sets, which route_clear frees. */
 #pragma once
 
-#include "common/core/mute/interval.h"
+#include "common/core/mute/time_interval.h"
 #include "common/core/receivers/receivers.h"
 #include "common/core/schema/matchers_load.h"
 

@@ -8,8 +8,8 @@
  * much sooner.
  *
  * Requests to a receiver use its http_config for TLS, proxy, HTTP/2, credentials, headers and
- * tokens (see profile.h). The client follows their redirects itself, so that all limits and checks
- * apply to each hop. Other requests never follow redirects or use a proxy.
+ * tokens (see http_config_profile.h). The client follows their redirects itself, so that all limits
+ * and checks apply to each hop. Other requests never follow redirects or use a proxy.
  *
  * Each combination of queue name, scheme, host, port and profile has its own FIFO queue with at
  * most `queue_connections` requests in flight, so a hung receiver does not delay the others. Use

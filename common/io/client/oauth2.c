@@ -1,8 +1,8 @@
 #include "common/io/client/oauth2.h"
 
 #include "common/base/json/json_fields.h"
+#include "common/io/client/http_config_profile.h"
 #include "common/io/client/http_config_walk.h"
-#include "common/io/client/profile.h"
 #include "common/io/client/request_check.h"
 #include "common/io/sys/url_form.h"
 #include "common/io/tls/jwt.h"

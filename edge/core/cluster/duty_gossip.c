@@ -1,7 +1,7 @@
 #include "edge/core/cluster/duty_gossip.h"
 
 #include "common/base/hash.h"
-#include "common/core/gossip/wire/parts.h"
+#include "common/core/gossip/wire/state_parts.h"
 #include "common/core/metrics/metrics.h"
 #include "edge/core/cluster/cluster.h"
 #include "edge/core/cluster/cluster_internal.h"

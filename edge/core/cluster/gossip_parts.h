@@ -3,7 +3,7 @@
 #pragma once
 
 #include "common/base/now.h"
-#include "common/core/gossip/wire/parts.h"
+#include "common/core/gossip/wire/state_parts.h"
 
 struct edge;
 struct out;

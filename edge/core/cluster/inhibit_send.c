@@ -2,7 +2,7 @@
 
 #include "common/base/vec.h"
 #include "common/core/alerts/alerts.h"
-#include "common/core/gossip/wire/parts.h"
+#include "common/core/gossip/wire/state_parts.h"
 #include "common/core/metrics/metrics.h"
 #include "edge/core/alerts/mute.h"
 #include "edge/core/cluster/cluster_internal.h"

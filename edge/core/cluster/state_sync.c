@@ -2,7 +2,7 @@
 
 #include "common/base/vec.h"
 #include "common/core/gossip/snapshot_import.h"
-#include "common/core/gossip/wire/parts.h"
+#include "common/core/gossip/wire/state_parts.h"
 #include "common/core/mute/silence.h"
 #include "common/core/notify/notifier.h"
 #include "edge/core/alerts/am_import.h"

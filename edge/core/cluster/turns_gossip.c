@@ -2,7 +2,7 @@
 
 #include "common/base/hash.h"
 #include "common/base/vec.h"
-#include "common/core/gossip/wire/parts.h"
+#include "common/core/gossip/wire/state_parts.h"
 #include "common/core/metrics/metrics.h"
 #include "common/core/notify/notifier.h"
 #include "edge/core/alerts/transitions.h"

@@ -2,7 +2,7 @@
 
 #include "common/base/text/time_text.h"
 #include "edge/core/alerts/alarm_kinds.h"
-#include "edge/core/alerts/events.h"
+#include "edge/core/alerts/recorder_events.h"
 #include "edge/core/alerts/transitions.h"
 #include "edge/core/node/node.h"
 #include "edge/core/spool/spool_query.h"

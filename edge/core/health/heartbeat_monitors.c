@@ -1,7 +1,7 @@
 #include "edge/core/health/heartbeat_monitors.h"
 
 #include "common/base/text/time_text.h"
-#include "common/core/gossip/wire/parts.h"
+#include "common/core/gossip/wire/state_parts.h"
 #include "common/core/monitoring/heartbeat_monitors.h"
 #include "edge/core/alerts/forward.h"
 #include "edge/core/alerts/transitions.h"

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "common/core/engine/cluster_driver.h"
-#include "common/core/mute/interval.h"
+#include "common/core/mute/time_interval.h"
 #include "common/core/template/template.h"
 
 struct aws_environment;

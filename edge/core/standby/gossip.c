@@ -1,7 +1,7 @@
 #include "edge/core/standby/gossip.h"
 
 #include "common/base/json/json_fields.h"
-#include "common/core/gossip/wire/parts.h"
+#include "common/core/gossip/wire/state_parts.h"
 #include "edge/core/cluster/cluster.h"
 #include "edge/core/cluster/gossip_parts.h"
 #include "edge/core/node/node.h"

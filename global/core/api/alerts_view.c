@@ -9,7 +9,7 @@
 #include "global/core/incident/incident.h"
 #include "global/core/node/node.h"
 #include "global/core/silences/silences.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 #include "global/core/sites/streams.h"
 
 struct alerts_view {

@@ -10,7 +10,7 @@
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/node/node.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 #include "global/core/sites/request_codec.h"
 
 struct bulk_actions {

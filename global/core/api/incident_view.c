@@ -14,7 +14,7 @@
 #include "global/core/paging/paging_node.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 #include "global/core/standby/handback.h"
 
 #define MEMBERS_SHOWN_MAX 1000

@@ -18,7 +18,7 @@
 #include "global/core/paging/paging_node.h"
 #include "global/core/paging/responders.h"
 #include "global/core/replication/cluster.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 
 #define LIST_DEFAULT 500
 #define LIST_MAX 10000

@@ -16,7 +16,7 @@
 #include "global/core/health/job_heartbeats.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"
-#include "global/core/node/refusals.h"
+#include "global/core/node/rejections.h"
 #include "global/core/paging/ack_links.h"
 #include "global/core/webhooks/pagerduty_acks.h"
 #include "global/core/webhooks/twilio_acks.h"

@@ -1,6 +1,6 @@
 #include "global/core/api/silence_warnings.h"
 
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 #include "global/core/sites/streams.h"
 
 #define SITES_NAMED_MAX 20

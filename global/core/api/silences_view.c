@@ -16,7 +16,7 @@
 #include "global/core/silences/silence_scope.h"
 #include "global/core/silences/silence_teams.h"
 #include "global/core/silences/silences.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 
 #define EXPIRED_SHOWN_MS MS_PER_DAY /* How long an expired silence stays in the list. */
 /* Maximum number of alert-to-silence comparisons per request. Silences beyond it are listed without

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "common/core/model/user.h"
-#include "common/core/mute/interval.h"
+#include "common/core/mute/time_interval.h"
 #include "common/core/receivers/receivers.h"
 
 #define USERS_MAX 10000

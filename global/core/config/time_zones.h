@@ -2,7 +2,7 @@
  * the caller provides the time zone database. */
 #pragma once
 
-#include "common/core/mute/interval.h"
+#include "common/core/mute/time_interval.h"
 #include "common/core/template/template.h"
 
 /* Returns the first instant at which the zone's local time reaches or passes `local_ms`. The result

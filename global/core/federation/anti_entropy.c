@@ -2,7 +2,7 @@
 
 #include "global/core/federation/federation_internal.h"
 #include "global/core/node/node.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 #include "global/core/sites/request_codec.h"
 
 #include <errno.h>

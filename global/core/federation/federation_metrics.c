@@ -3,7 +3,7 @@
 #include "common/core/metrics/metrics.h"
 #include "global/core/federation/federation_internal.h"
 #include "global/core/node/node.h"
-#include "global/core/node/refusals.h"
+#include "global/core/node/rejections.h"
 #include "global/core/replication/mirrors.h"
 #include "global/core/sites/paging_duty.h"
 

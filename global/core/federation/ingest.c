@@ -5,10 +5,10 @@
 #include "global/core/federation/federation_internal.h"
 #include "global/core/lifecycle/generations.h"
 #include "global/core/node/node.h"
-#include "global/core/node/refusals.h"
+#include "global/core/node/rejections.h"
+#include "global/core/sites/alert_member_row.h"
+#include "global/core/sites/alert_members.h"
 #include "global/core/sites/clock_skew.h"
-#include "global/core/sites/member_row.h"
-#include "global/core/sites/members.h"
 #include "global/core/sites/request_codec.h"
 #include "global/core/sites/streams.h"
 

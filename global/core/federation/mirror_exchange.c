@@ -5,7 +5,7 @@
 #include "global/core/federation/federation_internal.h"
 #include "global/core/node/node.h"
 #include "global/core/node/pending_writes.h"
-#include "global/core/node/refusals.h"
+#include "global/core/node/rejections.h"
 #include "global/core/replication/mirror_codec.h"
 #include "global/core/replication/mirrors.h"
 #include "global/core/sites/request_codec.h"

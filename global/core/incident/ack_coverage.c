@@ -11,7 +11,7 @@
 #include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"
 #include "global/core/oncall/overrides.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 #include "global/core/sites/stream_cursors.h"
 
 /* ---- coverage ---- */

@@ -3,9 +3,9 @@
 #include "common/base/vec.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
-#include "global/core/incident/refire.h"
+#include "global/core/incident/refire_pause.h"
 #include "global/core/node/node.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 #include "global/core/sites/stream_cursors.h"
 
 /* Returns whether the ack was given during the current firing of `m`. */

@@ -2,7 +2,7 @@
 
 #include "common/base/vec.h"
 #include "global/core/incident/incident.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 
 /* Returns the index of the site in `firsts`, or the index at which to insert it. */
 static size_t site_index(const struct incident *i, const struct site *site)

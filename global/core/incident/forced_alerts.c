@@ -4,7 +4,7 @@
 #include "common/base/vec.h"
 #include "common/core/escalation/standby_id.h"
 #include "global/core/incident/incident.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 #include "global/core/sites/stream_cursors.h"
 
 static uint64_t firing_id(const struct member *m)

@@ -7,7 +7,7 @@
 #include "global/core/incident/system_alert.h"
 #include "global/core/node/node.h"
 #include "global/core/silences/silences.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 #include "global/core/sites/stream_cursors.h"
 
 #include <assert.h>

@@ -35,8 +35,8 @@
 #include "global/core/incident/actions.h"
 #include "global/core/incident/delivery.h"
 #include "global/core/incident/forced_alerts.h"
-#include "global/core/incident/throttle.h"
 #include "global/core/incident/timeline.h"
+#include "global/core/incident/update_throttle.h"
 #include "global/core/sites/stream_cursors.h"
 
 #define INCIDENT_ID_N 24
@@ -161,7 +161,7 @@ struct incident {
         size_t n, cap;
     } firing_sites; /* The first member of each site in `holding`, sorted by site name. */
 
-    /* ---- incident/refire.c: when the last alert was resolved ---- */
+    /* ---- incident/refire_pause.c: when the last alert was resolved ---- */
     /* Site of the alert that resolved last, or NULL if the time of that resolution is unknown. */
     const struct site *ended_site;
     int64_t ended_wall_ms; /* When the last alert resolved, by the clock of that site's senders. */
@@ -182,7 +182,7 @@ struct incident {
         int64_t mono_ms; /* `wall_ms` converted to this node's monotonic clock. */
     } new_alerts;
 
-    /* ---- incident/timeline.c, incident/actions.c and incident/throttle.c ---- */
+    /* ---- incident/timeline.c, incident/actions.c and incident/update_throttle.c ---- */
     struct timeline timeline;
     struct incident_actions actions;
     struct incident_throttle throttle;
@@ -280,7 +280,7 @@ struct incident {
     /* The incident was recovered only for the history, so no follow-ups are sent for it. */
     bool history_only;
 
-    /* ---- lifecycle/review.c, incident_rows.c and incident_mirror.c ---- */
+    /* ---- lifecycle/process_changes.c, incident_rows.c and incident_mirror.c ---- */
     /* Stamp of the last traversal that visited the incident, to avoid visiting it twice. */
     uint64_t reviewed;
     /* Hash of the stored row. Set it to 0 to force a write even if the row is unchanged. */

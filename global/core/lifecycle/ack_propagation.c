@@ -4,7 +4,7 @@
 #include "global/core/incident/incident.h"
 #include "global/core/replication/mirrors.h"
 #include "global/core/replication/node_status.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 
 #define LISTED_SITES_MAX 20
 

@@ -5,7 +5,7 @@
 #include "global/core/incident/incident_table.h"
 #include "global/core/lifecycle/lifecycle.h"
 #include "global/core/lifecycle/lifecycle_internal.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 #include "global/core/sites/stream_cursors.h"
 
 void incident_force_resolve(struct global *g, struct incident *i, struct str user,

@@ -30,7 +30,7 @@
 #include "global/core/replication/cluster.h"
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 #include "global/core/sites/stream_cursors.h"
 #include "global/core/sites/streams.h"
 

@@ -11,7 +11,7 @@
 #include "global/core/incident/grouping.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
-#include "global/core/incident/refire.h"
+#include "global/core/incident/refire_pause.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/lifecycle/generations.h"
@@ -22,7 +22,7 @@
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/pages.h"
 #include "global/core/silences/silences.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 
 #include <assert.h>
 

@@ -14,7 +14,7 @@
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
 #include "global/core/replication/node_status.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 #include "global/core/sites/paging_duty.h"
 
 #include <stdio.h>

@@ -13,7 +13,7 @@
 #include "global/core/paging/followups.h"
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 #include "global/core/sites/sites.h"
 #include "global/core/sites/streams.h"
 

@@ -9,8 +9,8 @@
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/recovery_buffer.h"
 #include "global/core/incident/system_alert.h"
-#include "global/core/incident/throttle.h"
 #include "global/core/incident/timeline.h"
+#include "global/core/incident/update_throttle.h"
 #include "global/core/lifecycle/lifecycle.h"
 #include "global/core/lifecycle/lifecycle_internal.h"
 #include "global/core/node/events.h"
@@ -22,7 +22,7 @@
 #include "global/core/paging/targets.h"
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 #include "global/core/sites/stream_cursors.h"
 #include "global/core/sites/stream_eviction.h"
 

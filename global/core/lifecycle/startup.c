@@ -3,7 +3,7 @@
 #include "global/core/config/config.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
-#include "global/core/incident/refire.h"
+#include "global/core/incident/refire_pause.h"
 #include "global/core/lifecycle/lifecycle.h"
 #include "global/core/lifecycle/lifecycle_internal.h"
 #include "global/core/lifecycle/reassign.h"
@@ -11,7 +11,7 @@
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/followups.h"
 #include "global/core/replication/mirror_kind.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 
 static void link_members(struct global *g)
 {

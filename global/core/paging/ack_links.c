@@ -6,7 +6,7 @@
 #include "global/core/config/people.h"
 #include "global/core/incident/incident.h"
 #include "global/core/node/node.h"
-#include "global/core/node/refusals.h"
+#include "global/core/node/rejections.h"
 
 struct ack_links {
     struct link_rate_limit tries;

@@ -21,7 +21,7 @@
 #include "global/core/paging/undelivered.h"
 #include "global/core/paging/unreachable_sites.h"
 #include "global/core/replication/cluster.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 
 #include <stdio.h>
 

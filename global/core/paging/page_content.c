@@ -18,7 +18,7 @@
 #include "global/core/paging/pages.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 
 #define PAGE_ALERTS_MAX 30 /* Limit per message. Further alerts are only counted. */
 

@@ -10,7 +10,7 @@
 #include "global/core/replication/cluster.h"
 #include "global/core/replication/mirrors.h"
 #include "global/core/replication/node_status.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 #include "global/core/sites/paging_duty.h"
 #include "global/core/sites/sites.h"
 

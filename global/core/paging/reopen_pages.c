@@ -10,7 +10,7 @@
 #include "global/core/paging/pagerduty_ack_id.h"
 #include "global/core/paging/paging_node.h"
 #include "global/core/paging/targets.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 #include "global/core/sites/sites.h"
 
 /* How long NOTICE_REOPENED is delayed, so that the paging node can page the current step

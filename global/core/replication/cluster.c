@@ -2,7 +2,7 @@
 
 #include "common/base/hash.h"
 #include "common/core/api/cluster_status.h"
-#include "common/core/gossip/wire/parts.h"
+#include "common/core/gossip/wire/state_parts.h"
 #include "common/core/metrics/metrics.h"
 #include "global/core/node/events.h"
 #include "global/core/node/node.h"

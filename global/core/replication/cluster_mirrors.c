@@ -1,6 +1,6 @@
 #include "global/core/replication/cluster_mirrors.h"
 
-#include "common/core/gossip/wire/parts.h"
+#include "common/core/gossip/wire/state_parts.h"
 #include "global/core/node/node.h"
 #include "global/core/replication/cluster.h"
 #include "global/core/replication/cluster_internal.h"

@@ -15,7 +15,7 @@
 #include "global/core/silences/edge_matchers.h"
 #include "global/core/silences/recurring.h"
 #include "global/core/silences/silence_teams.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 
 #define COMPONENT "silence"
 #define ID_N 36

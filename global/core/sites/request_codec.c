@@ -1,6 +1,6 @@
 #include "global/core/sites/request_codec.h"
 
-#include "global/core/node/refusals.h"
+#include "global/core/node/rejections.h"
 #include "global/core/sites/streams.h"
 
 static struct stream *open_named_stream(struct global *g, const struct engine_request *r,

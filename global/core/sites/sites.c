@@ -5,7 +5,7 @@
 #include "global/core/node/events.h"
 #include "global/core/node/node.h"
 #include "global/core/node/rows.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 #include "global/core/sites/sites_internal.h"
 #include "global/core/sites/streams.h"
 

@@ -3,7 +3,7 @@
 #include "common/base/json/json_fields.h"
 #include "common/core/engine/deferred_replies.h"
 #include "global/core/node/node.h"
-#include "global/core/node/refusals.h"
+#include "global/core/node/rejections.h"
 #include "global/core/node/rows.h"
 #include "global/core/sites/request_codec.h"
 #include "global/core/sites/sites.h"

@@ -14,7 +14,7 @@
 #include "global/core/node/node.h"
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/pages.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 #include "global/core/sites/stream_cursors.h"
 #include "global/core/standby/journal.h"
 #include "global/core/standby/journal_timeline.h"

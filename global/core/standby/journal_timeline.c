@@ -6,7 +6,7 @@
 #include "global/core/incident/timeline.h"
 #include "global/core/lifecycle/lifecycle.h"
 #include "global/core/node/node.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 #include "global/core/sites/streams.h"
 #include "global/core/standby/handback.h"
 #include "global/core/standby/journal.h"

@@ -5,7 +5,7 @@
 #include "tests/lib/test.h"
 
 #include "common/core/gossip/wire/nflog_record.h"
-#include "common/core/gossip/wire/parts.h"
+#include "common/core/gossip/wire/state_parts.h"
 
 #define CONFIG_TO(hooks, group_interval) \
     "route:\n" \

@@ -17,7 +17,7 @@
 #include "global/core/node/rows.h"
 #include "global/core/node/state.h"
 #include "global/core/replication/mirror_kind.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 #include "global/core/sites/sites.h"
 #include "tests/lib/test.h"
 

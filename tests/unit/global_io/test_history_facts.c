@@ -5,8 +5,8 @@
 #include "global/core/incident/incident.h"
 #include "global/core/lifecycle/incident_json.h"
 #include "global/core/node/rows.h"
-#include "global/core/sites/member_row.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_member_row.h"
+#include "global/core/sites/alert_members.h"
 #include "global/history_facts.h"
 
 #include "tests/lib/temp_dir.h"

@@ -2,7 +2,7 @@
 #include "common/base/utf8.h"
 #include "common/core/integrations/message_url.h"
 #include "common/core/integrations/required_fields.h"
-#include "common/core/integrations/services/chat.h"
+#include "common/core/integrations/services/chat_common.h"
 #include "common/core/integrations/services/registry.h"
 #include "common/core/schema/scalar.h"
 

@@ -2,7 +2,7 @@
  * attachments or a single attachment built from the top-level settings. See
  * https://developers.mattermost.com/integrate/webhooks/incoming */
 #include "common/core/integrations/service_limits.h"
-#include "common/core/integrations/services/chat.h"
+#include "common/core/integrations/services/chat_common.h"
 #include "common/core/integrations/services/registry.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
 /* The Microsoft Teams integration for workflows. It posts a full-width Adaptive Card with a heading
  * and a text. */
 #include "common/core/integrations/service_limits.h"
-#include "common/core/integrations/services/chat.h"
+#include "common/core/integrations/services/chat_common.h"
 #include "common/core/integrations/services/registry.h"
 
 struct msteamsv2_config {

@@ -3,7 +3,7 @@
 #include "common/core/integrations/message_url.h"
 #include "common/core/integrations/page_fields.h"
 #include "common/core/integrations/required_fields.h"
-#include "common/core/integrations/services/chat.h"
+#include "common/core/integrations/services/chat_common.h"
 #include "common/core/integrations/services/registry.h"
 
 #define KEYS_OF struct chat_field

@@ -2,7 +2,7 @@
  * slack_fields.c (configuration). */
 #pragma once
 
-#include "common/core/integrations/services/chat.h"
+#include "common/core/integrations/services/chat_common.h"
 
 struct slack_confirm {
     struct str text, title, ok_text, dismiss_text;

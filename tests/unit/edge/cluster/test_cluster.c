@@ -2,7 +2,7 @@
  * messages. */
 #include "tests/unit/edge/cluster_edges.h"
 
-#include "common/core/gossip/wire/parts.h"
+#include "common/core/gossip/wire/state_parts.h"
 
 /* ---- Membership ---- */
 

@@ -5,7 +5,7 @@
 #include "tests/lib/fake_global.h"
 #include "tests/lib/test.h"
 
-#include "common/core/gossip/wire/parts.h"
+#include "common/core/gossip/wire/state_parts.h"
 
 #define AM \
     "route: {receiver: team}\n" \

@@ -4,7 +4,7 @@
 #include "tests/lib/test.h"
 
 #include "common/core/alerts/alerts.h"
-#include "common/core/gossip/wire/parts.h"
+#include "common/core/gossip/wire/state_parts.h"
 #include "common/core/notify/peer_turns.h"
 #include "edge/core/cluster/cluster_internal.h"
 #include "edge/core/cluster/inhibit_codec.h"

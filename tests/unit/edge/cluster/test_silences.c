@@ -2,8 +2,8 @@
 #include "tests/unit/edge/cluster_edges.h"
 
 #include "common/core/gossip/snapshot_import.h"
-#include "common/core/gossip/wire/parts.h"
 #include "common/core/gossip/wire/silence_record.h"
+#include "common/core/gossip/wire/state_parts.h"
 #include "edge/core/cluster/state_sync.h"
 #include "edge/core/node/node.h"
 

@@ -1,7 +1,7 @@
 /* Tests the index of the alerts that keep an incident open by comparing it with a scan of all
  * members. */
 #include "global/core/incident/incident.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 #include "tests/lib/test.h"
 
 #include "common/base/rand.h"

@@ -5,7 +5,7 @@
 #include "global/core/replication/cluster_internal.h"
 #include "tests/unit/global/cluster_pair.h"
 
-#include "common/core/gossip/wire/parts.h"
+#include "common/core/gossip/wire/state_parts.h"
 #include "global/core/replication/cluster_message.h"
 
 #define SOON_MS 20

@@ -1,5 +1,5 @@
 /* Tests how a global node acquires, keeps and releases paging duty through heartbeats. */
-#include "global/core/node/refusals.h"
+#include "global/core/node/rejections.h"
 #include "global/core/replication/cluster.h"
 #include "global/core/sites/paging_duty.h"
 #include "tests/unit/global/fixture.h"

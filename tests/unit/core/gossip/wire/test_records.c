@@ -1,9 +1,9 @@
 /* Tests reading and writing Alertmanager's protobuf records for silences, notification log entries
  * and cluster state. */
 #include "common/core/gossip/wire/nflog_record.h"
-#include "common/core/gossip/wire/parts.h"
 #include "common/core/gossip/wire/protobuf_time.h"
 #include "common/core/gossip/wire/silence_record.h"
+#include "common/core/gossip/wire/state_parts.h"
 #include "tests/lib/test.h"
 
 #define T0 INT64_C(1800000000000)

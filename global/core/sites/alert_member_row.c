@@ -1,7 +1,7 @@
-#include "global/core/sites/member_row.h"
+#include "global/core/sites/alert_member_row.h"
 
 #include "common/base/json/json_fields.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 
 #include <errno.h>
 

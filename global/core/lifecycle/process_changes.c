@@ -1,9 +1,9 @@
-#include "global/core/lifecycle/review.h"
+#include "global/core/lifecycle/process_changes.h"
 
 #include "global/core/config/config.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
-#include "global/core/incident/throttle.h"
+#include "global/core/incident/update_throttle.h"
 #include "global/core/lifecycle/incident_rows.h"
 #include "global/core/lifecycle/lifecycle_internal.h"
 #include "global/core/lifecycle/reassign.h"
@@ -12,7 +12,7 @@
 #include "global/core/paging/followups.h"
 #include "global/core/paging/pages.h"
 #include "global/core/replication/node_status.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 
 #define RESTORED_BATCH 200
 

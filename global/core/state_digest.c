@@ -1,9 +1,9 @@
-#include "global/core/digest.h"
+#include "global/core/state_digest.h"
 
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/replication/mirrors.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 #include "global/core/sites/streams.h"
 
 static uint64_t digest_str(struct str s)

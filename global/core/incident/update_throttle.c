@@ -1,4 +1,4 @@
-#include "global/core/incident/throttle.h"
+#include "global/core/incident/update_throttle.h"
 
 #include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"

@@ -1,7 +1,7 @@
 /* Reads and writes a member's state as JSON. The format is used for the rows of a batch and, with a
  * few more fields, for MEMBER rows in the database.
  *
- * Reading truncates strings to the limits in members.h and marks each truncation with "…".
+ * Reading truncates strings to the limits in alert_members.h and marks each truncation with "…".
  * Oversized rows are not rejected, because an edge accepts everything that Alertmanager accepts and
  * a long annotation must not prevent a page. */
 #pragma once

@@ -1,10 +1,10 @@
-#include "global/core/incident/refire.h"
+#include "global/core/incident/refire_pause.h"
 
 #include "common/base/vec.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/incident.h"
 #include "global/core/node/node.h"
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 #include "global/core/sites/sites.h"
 #include "global/core/sites/stream_cursors.h"
 

@@ -1,4 +1,4 @@
-#include "global/core/node/refusals.h"
+#include "global/core/node/rejections.h"
 
 #include "common/base/json/json.h"
 #include "global/core/node/node.h"

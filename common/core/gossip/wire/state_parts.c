@@ -1,4 +1,4 @@
-#include "common/core/gossip/wire/parts.h"
+#include "common/core/gossip/wire/state_parts.h"
 
 enum { PART_KEY = 1, PART_DATA = 2, FULL_STATE_PARTS = 1 };
 

@@ -1,4 +1,4 @@
-#include "edge/core/alerts/events.h"
+#include "edge/core/alerts/recorder_events.h"
 
 #include "common/base/hash.h"
 #include "common/core/group/group_flushes.h"

@@ -1,4 +1,4 @@
-#include "common/io/client/profile.h"
+#include "common/io/client/http_config_profile.h"
 
 #include "common/base/ascii.h"
 #include "common/base/map.h"

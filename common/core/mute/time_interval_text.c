@@ -1,4 +1,4 @@
-#include "common/core/mute/interval_text.h"
+#include "common/core/mute/time_interval_text.h"
 
 #include "common/core/schema/schema_text.h"
 

@@ -1,4 +1,4 @@
-#include "common/cli/lib/settings.h"
+#include "common/cli/lib/option_defaults.h"
 
 #include "common/base/vec.h"
 #include "common/base/yaml/yaml.h"

@@ -1,6 +1,6 @@
 /* Tests how members change with incoming rows, and when a member of a silent stream stops keeping
  * its incident open. */
-#include "global/core/digest.h"
+#include "global/core/state_digest.h"
 #include "tests/unit/global/fixture.h"
 
 static uint64_t send_row(struct world *w, uint64_t seq, const char *fields)

@@ -1,10 +1,10 @@
-#include "global/core/sites/members.h"
+#include "global/core/sites/alert_members.h"
 
 #include "common/base/json/json_fields.h"
 #include "global/core/node/events.h"
 #include "global/core/node/node.h"
 #include "global/core/node/rows.h"
-#include "global/core/sites/member_row.h"
+#include "global/core/sites/alert_member_row.h"
 #include "global/core/sites/sites.h"
 #include "global/core/sites/streams.h"
 
@@ -198,7 +198,7 @@ bool stream_is_fully_received(const struct stream *s)
 }
 
 /* Returns whether the stream `other` releases m, which is a firing member of a silent stream.
- * members.h describes the rules. */
+ * alert_members.h describes the rules. */
 static bool released_by(const struct global *g, const struct member *m, const struct stream *other)
 {
     const struct member *same;

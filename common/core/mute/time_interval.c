@@ -1,4 +1,4 @@
-#include "common/core/mute/interval.h"
+#include "common/core/mute/time_interval.h"
 
 #include <assert.h>
 

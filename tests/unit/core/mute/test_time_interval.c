@@ -1,7 +1,7 @@
 /* Tests time intervals: parsing, matching in different time zones, muting routes, and output as
  * JSON and YAML. */
 #include "common/base/text/time_text.h"
-#include "common/core/mute/interval.h"
+#include "common/core/mute/time_interval.h"
 #include "tests/lib/test.h"
 
 struct fixture {

@@ -1,4 +1,4 @@
-#include "common/core/integrations/services/chat.h"
+#include "common/core/integrations/services/chat_common.h"
 #include "common/core/integrations/page_fields.h"
 
 #include "common/base/utf8.h"
