@@ -252,7 +252,7 @@ static void doubt(struct nflog *l, struct stored_entry *e, const uint64_t *alert
         set_dirty(l, e, true);
 }
 
-void nflog_doubt(struct nflog *l, struct str key, const uint64_t *alerts, size_t n)
+void nflog_mark_uncertain(struct nflog *l, struct str key, const uint64_t *alerts, size_t n)
 {
     struct stored_entry *e = find(l, key);
 

@@ -19,7 +19,7 @@ struct nflog_entry {    /* Callers borrow an entry until the log next changes. *
     const uint64_t *firing, *resolved; /* alert hashes, sorted */
     size_t firing_n, resolved_n;
     /* Sorted subset of `firing` that the receiver may consider resolved. These alerts are notified
-     * again if they are firing (nflog_doubt). */
+     * again if they are firing (nflog_mark_uncertain). */
     const uint64_t *doubted;
     size_t doubted_n;
     /* Sorted subset of `firing` that is notified again if firing, and that needs no resolved
@@ -113,7 +113,7 @@ void nflog_set(struct nflog *l, struct str key, const struct nflog_sent *sent, i
  * have delivered their resolution or because they resolved while muted. Until the entry is set
  * again, they are notified again if they fire. `alerts` must be sorted. A change marks the row
  * dirty. */
-void nflog_doubt(struct nflog *l, struct str key, const uint64_t *alerts, size_t n);
+void nflog_mark_uncertain(struct nflog *l, struct str key, const uint64_t *alerts, size_t n);
 
 /* Records that these alerts resolved while muted and need no resolved notification. Until the entry
  * is set again, they are notified again if they fire. `alerts` must be sorted. */

@@ -187,7 +187,7 @@ static void fail(struct notifier *n, struct notification *t, bool gives_up, cons
     /* The fallback is notified within this job, so start it before notification_finish, which may
      * free the job. */
     note_failure(n, t, gives_up, now, out);
-    nflog_doubt(n->log, t->log_key, t->content->resolved_hashes, t->content->resolved_n);
+    nflog_mark_uncertain(n->log, t->log_key, t->content->resolved_hashes, t->content->resolved_n);
     nflog_not_sent(n->log, t->log_key, out);
     set_failing(n, t, true, now);
     notification_finish(n, t, now);
@@ -200,7 +200,7 @@ static void schedule_retry(struct notifier *n, struct notification *t, struct no
 
     t->lost_response |= t->attempt.unanswered;
     note_failure(n, t, false, now, out);
-    nflog_doubt(n->log, t->log_key, t->content->resolved_hashes, t->content->resolved_n);
+    nflog_mark_uncertain(n->log, t->log_key, t->content->resolved_hashes, t->content->resolved_n);
     set_failing(n, t, true, now);
     heap_set(&n->timers, &t->timer, min_i64(at, t->job->flush->deadline_mono_ms));
 }

@@ -429,7 +429,8 @@ static void record_resolves(struct edge *e, struct str group, const struct recei
         buf_reset(&key);
         nflog_add_key(&key, group, receiver->name, receiver->v[i].integration->name,
                       receiver->v[i].index);
-        nflog_doubt(edge_nflog(e), buf_str(&key), resolved_hashes->owed, resolved_hashes->owed_n);
+        nflog_mark_uncertain(edge_nflog(e), buf_str(&key), resolved_hashes->owed,
+                             resolved_hashes->owed_n);
         nflog_waive(edge_nflog(e), buf_str(&key), resolved_hashes->waived,
                     resolved_hashes->waived_n);
     }

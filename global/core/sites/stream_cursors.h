@@ -34,7 +34,7 @@ struct stream_cursors {
 
 void stream_cursors_clear(struct stream_cursors *k);
 /* Adds the rows covered by a stream's position, and keeps the rows that were already known. Ignores
- * new streams once there are KNOWN_STREAMS_MAX. */
+ * new streams once there are CURSORS_MAX. */
 void stream_cursors_add(struct stream_cursors *k, struct str uuid,
                         const struct stream_position *at);
 void stream_cursors_add_row(struct stream_cursors *k, struct str uuid, uint64_t epoch,

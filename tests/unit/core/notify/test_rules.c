@@ -75,16 +75,17 @@ static void refiring_is_notified_after_an_unconfirmed_resolve(void **state)
     const struct nflog_entry *e;
 
     (void)state;
-    nflog_postpone(l, true);        /* Do not write database rows. */
-    nflog_doubt(l, STR("k"), a, 1); /* This has no effect, because there is no entry yet. */
+    nflog_postpone(l, true); /* Do not write database rows. */
+    nflog_mark_uncertain(l, STR("k"), a,
+                         1); /* This has no effect, because there is no entry yet. */
     nflog_set(l, STR("k"), &sent, MS_PER_H, now, NULL);
     e = nflog_find(l, STR("k"));
     assert_int_equal(nflog_decide(e, ab, 2, NULL, 0, true, MS_PER_H, now), NOTIFY_NONE);
-    nflog_doubt(l, STR("k"), a, 1);
+    nflog_mark_uncertain(l, STR("k"), a, 1);
     assert_int_equal(nflog_decide(e, ab, 2, NULL, 0, true, MS_PER_H, now), NOTIFY_NEW_ALERTS);
     assert_int_equal(nflog_decide(e, b, 1, NULL, 0, true, MS_PER_H, now), NOTIFY_NONE);
     assert_int_equal(nflog_decide(e, b, 1, a, 1, true, MS_PER_H, now), NOTIFY_SOME_RESOLVED);
-    nflog_doubt(l, STR("k"), b, 1); /* Both alerts are now in doubt. */
+    nflog_mark_uncertain(l, STR("k"), b, 1); /* Both alerts are now in doubt. */
     assert_int_equal(nflog_decide(e, a, 1, NULL, 0, true, MS_PER_H, now), NOTIFY_NEW_ALERTS);
     assert_int_equal(nflog_decide(e, b, 1, NULL, 0, true, MS_PER_H, now), NOTIFY_NEW_ALERTS);
     nflog_set(l, STR("k"), &sent, MS_PER_H, now, NULL);
