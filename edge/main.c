@@ -3,18 +3,18 @@
 #include "common/core/config/template_check.h"
 #include "common/daemon/cluster_options.h"
 #include "common/daemon/daemon.h"
-#include "common/daemon/event_output.h"
+#include "common/daemon/event_recorder_feed.h"
 #include "common/daemon/version.h"
-#include "common/io/client/receivers_check.h"
+#include "common/io/client/receiver_client_check.h"
 #include "common/io/store/store.h"
 #include "common/io/sys/aws_env.h"
-#include "common/io/sys/clock.h"
+#include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/log_writer.h"
 #include "common/io/sys/template_files.h"
 #include "common/io/sys/zoneinfo.h"
 #include "edge/core/edge.h"
 #include "edge/core/node/rows.h"
-#include "edge/io/import_files.h"
+#include "edge/io/am_snapshot_import.h"
 
 #include <errno.h>
 #include <stdarg.h>

@@ -5,15 +5,15 @@
 #include "common/daemon/daemon.h"
 #include "common/daemon/version.h"
 #include "common/io/sys/aws_env.h"
-#include "common/io/sys/clock.h"
+#include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/log_writer.h"
 #include "common/io/sys/template_files.h"
 #include "common/io/sys/zoneinfo.h"
-#include "global/cluster_key.h"
 #include "global/core/config/config.h"
 #include "global/core/global.h"
-#include "global/history_facts.h"
-#include "global/io/history_copy.h"
+#include "global/history_lines.h"
+#include "global/io/postgres_export.h"
+#include "global/single_node_key.h"
 
 #include <unistd.h>
 

@@ -48,8 +48,8 @@ tocsin_unit_tests(edge edge_core)
 tocsin_unit_tests(global global_core)
 tocsin_unit_tests(io store_test_lib)
 tocsin_unit_tests(global_io global_io)
-target_sources(unit_global_io_test_history_facts PRIVATE ${CMAKE_SOURCE_DIR}/global/history_facts.c) # the program's own
-target_link_options(unit_global_io_test_history_copy PRIVATE -Wl,--wrap=write)
+target_sources(unit_global_io_test_history_lines PRIVATE ${CMAKE_SOURCE_DIR}/global/history_lines.c)
+target_link_options(unit_global_io_test_postgres_export PRIVATE -Wl,--wrap=write)
 tocsin_unit_tests(daemon daemon)
 tocsin_unit_tests(cli cli)
 

@@ -1,6 +1,6 @@
 #include "common/base/aead.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/hash.h"
 
 #include <limits.h>

@@ -1,6 +1,6 @@
 #include "common/base/hash.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 
 #include <assert.h>
 #include <limits.h>

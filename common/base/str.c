@@ -1,6 +1,6 @@
 #include "common/base/str.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 
 static bool is_space(char c)
 {

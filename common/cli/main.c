@@ -1,5 +1,5 @@
 /* Entry point of tocsinctl, the command-line tool for edges, the global tier and Alertmanager. */
-#include "common/cli/lib/cli.h"
+#include "common/cli/lib/command_framework.h"
 #include "common/daemon/version.h"
 
 static const struct cli_table *const tables[] = {

@@ -1,7 +1,7 @@
 #include "common/daemon/active_requests.h"
 
 #include "common/base/vec.h"
-#include "common/io/sys/clock.h"
+#include "common/io/sys/clock_and_entropy.h"
 
 #include <assert.h>
 #include <unistd.h>

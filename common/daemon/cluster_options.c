@@ -1,9 +1,9 @@
 #include "common/daemon/cluster_options.h"
 
-#include "common/io/sys/address.h"
-#include "common/io/sys/clock.h"
+#include "common/io/sys/clock_and_entropy.h"
+#include "common/io/sys/gossip_sockaddr.h"
+#include "common/io/sys/host_port.h"
 #include "common/io/sys/log_writer.h"
-#include "common/io/sys/net_address.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

@@ -1,7 +1,7 @@
 #include "common/daemon/daemon_internal.h"
 
 #include "common/daemon/cluster_options.h"
-#include "common/io/sys/clock.h"
+#include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/log_writer.h"
 #include "common/io/sys/systemd.h"
 #include "common/io/tls/revocations.h"

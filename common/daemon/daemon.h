@@ -21,7 +21,7 @@
 #include "common/io/history/history.h"
 #include "common/io/sys/ip_networks.h"
 #include "common/io/sys/loop.h"
-#include "common/io/tls/tls_client.h"
+#include "common/io/tls/tls_federation_client.h"
 #include "common/io/tls/tls_server.h"
 
 #define DAEMON_STOP_MS 5000        /* Shutdown grace period for HTTP requests. */

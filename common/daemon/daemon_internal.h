@@ -4,7 +4,7 @@
 #include "common/base/queue.h"
 #include "common/daemon/active_requests.h"
 #include "common/daemon/daemon.h"
-#include "common/daemon/history_feed.h"
+#include "common/daemon/history_feed_and_api.h"
 #include "common/daemon/rejected_posts.h"
 #include "common/daemon/secret_watch.h"
 #include "common/io/recorder/recorder.h"
@@ -12,7 +12,7 @@
 #include "common/io/server/web_config.h"
 #include "common/io/store/store.h"
 #include "common/io/sys/log_writer.h"
-#include "common/io/sys/reload_status.h"
+#include "common/io/sys/reload_result.h"
 
 /* An input that arrived while an output was being applied, and is queued until that is done. Its
  * strings are static, belong to the HTTP request (see daemon_step), or are stored in this
@@ -99,7 +99,7 @@ void daemon_on_delivered(const struct client_result *r, void *arg);
 void daemon_on_stored(const struct store_report *report, void *arg);
 void sending_clear(struct daemon *d);
 
-/* ---- cluster.c ---- */
+/* ---- cluster_wiring.c ---- */
 /* Applies the cluster part of an output. Clustering must be enabled. */
 void cluster_apply_output(struct daemon *d, const struct engine_cluster *cluster);
 /* Returns true once this node has left the cluster, or if clustering is disabled. Shutdown waits
@@ -107,7 +107,7 @@ void cluster_apply_output(struct daemon *d, const struct engine_cluster *cluster
 bool cluster_has_left(const struct daemon *d);
 void cluster_close(struct daemon *d);
 
-/* ---- requests.c ---- */
+/* ---- http_dispatch.c ---- */
 void daemon_on_web_request(const struct http_request *req, void *arg);
 void daemon_on_federation_request(const struct http_request *req, void *arg);
 void daemon_on_drain(struct http_server *server, uint64_t id, void *arg);
@@ -119,7 +119,7 @@ void daemon_reply(struct daemon *d, const struct engine_reply *reply);
 void daemon_reply_direct(struct daemon *d, struct active_request *e,
                          const struct http_reply *reply);
 
-/* ---- web_health.c ---- */
+/* ---- web_listener_alarms.c ---- */
 void web_health_init(struct daemon *d);
 /* Called for each request that passed the authentication guard. `path` is relative to the route
  * prefix. */

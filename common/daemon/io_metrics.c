@@ -1,7 +1,7 @@
 /* Writes I/O and process metrics in the Prometheus text format. They are appended to the engine's
  * metrics. */
 #include "common/daemon/daemon_internal.h"
-#include "common/daemon/reload_status.h"
+#include "common/daemon/reload_report.h"
 #include "common/io/cluster/resolver.h"
 #include "common/io/cluster/transport.h"
 #include "common/io/sys/files.h"

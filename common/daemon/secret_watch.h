@@ -5,8 +5,8 @@
 #pragma once
 
 #include "common/base/err.h"
-#include "common/core/integrations/secret_files.h"
-#include "common/io/sys/reload_status.h"
+#include "common/core/integrations/secret_file_table.h"
+#include "common/io/sys/reload_result.h"
 
 struct loop;
 struct receivers;

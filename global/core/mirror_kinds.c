@@ -1,10 +1,10 @@
 #include "global/core/mirror_kinds.h"
 
-#include "global/core/incident/actions.h"
+#include "global/core/incident/action_log.h"
 #include "global/core/incident/timeline_mirror.h"
 #include "global/core/lifecycle/incident_mirror.h"
 #include "global/core/oncall/overrides.h"
-#include "global/core/paging/phone_mirror.h"
+#include "global/core/paging/phone_events_mirror.h"
 #include "global/core/replication/node_status.h"
 #include "global/core/silences/silences.h"
 

@@ -2,12 +2,12 @@
 
 #include "global/core/federation/mirror_exchange.h"
 #include "global/core/incident/incident_table.h"
-#include "global/core/incident/update_throttle.h"
+#include "global/core/incident/multisite_throttle.h"
 #include "global/core/node/state.h"
 #include "global/core/paging/pages.h"
 #include "global/core/replication/mirrors.h"
-#include "global/core/sites/paging_duty.h"
-#include "global/core/sites/streams.h"
+#include "global/core/sites/paging_duty_lease.h"
+#include "global/core/sites/stream_site_tables.h"
 
 #define RECHECK_MS 20
 

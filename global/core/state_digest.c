@@ -3,8 +3,8 @@
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/replication/mirrors.h"
-#include "global/core/sites/alert_members.h"
-#include "global/core/sites/streams.h"
+#include "global/core/sites/reported_alerts.h"
+#include "global/core/sites/stream_site_tables.h"
 
 static uint64_t digest_str(struct str s)
 {

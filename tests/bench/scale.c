@@ -8,9 +8,9 @@
  * negative. The program fails unless each incident is paged exactly once. */
 #include "global/core/config/config.h"
 #include "global/core/global.h"
-#include "global/core/node/rejections.h"
+#include "global/core/node/rejected_requests.h"
 #include "global/core/replication/mirrors.h"
-#include "global/core/sites/alert_members.h"
+#include "global/core/sites/reported_alerts.h"
 #include "tests/bench/scale_net.h"
 
 #include "common/base/buf.h"

@@ -1,7 +1,7 @@
 /* Fuzzes the reader of the edge's alert log. */
 #include "tests/fuzz/fuzz.h"
 
-#include "edge/core/alerts/alert_log.h"
+#include "edge/core/alerts/unforwarded_alert_log.h"
 
 static void assert_same(uint64_t fp, struct alert_row *again, void *arg)
 {

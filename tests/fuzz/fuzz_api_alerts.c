@@ -2,7 +2,7 @@
 #include "tests/fuzz/fuzz.h"
 
 #include "common/base/utf8.h"
-#include "common/core/api/api_v2.h"
+#include "common/core/api/api_v2_common.h"
 
 /* Checks that each accepted alert can be put into the alert table and is retrieved unchanged. */
 static void check_stored(const struct api_post *post, struct now now, struct arena *a)

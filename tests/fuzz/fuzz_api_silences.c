@@ -1,7 +1,7 @@
 /* Fuzzes the body of POST /api/v2/silences, and the silence id in a URL path. */
 #include "tests/fuzz/fuzz.h"
 
-#include "common/core/api/api_silences.h"
+#include "common/core/api/silence_json.h"
 
 /* Checks that an accepted silence can be serialized, and that the result parses to the same
  * silence. */

@@ -1,7 +1,7 @@
 #include "tests/fuzz/fuzz.h"
 
 #include "common/base/text/time_text.h"
-#include "common/core/integrations/message.h"
+#include "common/core/integrations/message_helpers.h"
 
 #include <errno.h>
 

@@ -3,7 +3,7 @@
 #include "tests/fuzz/fuzz.h"
 
 #include "common/base/json/json.h"
-#include "common/base/json/json_view.h"
+#include "common/base/json/json_arena_tree.h"
 #include "common/base/utf8.h"
 
 static void check_value(struct json_object *o, unsigned depth)

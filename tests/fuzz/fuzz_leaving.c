@@ -4,8 +4,8 @@
 
 #include "common/io/client/proxy_rules.h"
 #include "common/io/client/request_check.h"
+#include "common/io/sys/form_urlencoded.h"
 #include "common/io/sys/ip_networks.h"
-#include "common/io/sys/url_form.h"
 
 static void check_url(struct str url, struct arena *a)
 {

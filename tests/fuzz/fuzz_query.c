@@ -2,7 +2,7 @@
  * Accept header and as an Origin header. */
 #include "tests/fuzz/fuzz.h"
 
-#include "common/core/api/api_list.h"
+#include "common/core/api/api_list_common.h"
 #include "common/core/api/cors.h"
 
 static void check_params(struct str query)

@@ -5,7 +5,7 @@
 #include "common/core/engine/engine.h"
 #include "common/io/client/smtp.h"
 #include "common/io/client/smtp_auth.h"
-#include "common/io/client/smtp_text.h"
+#include "common/io/client/smtp_codec.h"
 
 static void check_data(struct str mail)
 {

@@ -2,7 +2,7 @@
  * configuration. */
 #pragma once
 
-#include "common/core/config/config_text.h"
+#include "common/core/config/config_to_yaml.h"
 
 #include <stdio.h>
 #include <stdlib.h>

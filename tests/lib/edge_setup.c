@@ -1,7 +1,7 @@
 #include "tests/lib/edge_setup.h"
 
 #include "common/base/vec.h"
-#include "edge/core/alerts/stored_alerts.h"
+#include "edge/core/alerts/offline_alert_reader.h"
 #include "tests/lib/test.h"
 
 static struct edge_config *parse(const char *am, const char *federation, enum matcher_mode mode)

@@ -3,8 +3,8 @@
  * the case's arena. */
 #pragma once
 
-#include "common/core/integrations/message.h"
-#include "common/core/receivers/receivers.h"
+#include "common/core/integrations/message_helpers.h"
+#include "common/core/receivers/receivers_load.h"
 #include "common/core/schema/diagnostics.h"
 
 struct integration_case {

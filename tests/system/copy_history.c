@@ -6,7 +6,7 @@
  * For each newline on stdin, it prints its metrics followed by an empty line. It exits when stdin
  * is closed. */
 #include "common/io/sys/log_writer.h"
-#include "global/io/history_copy.h"
+#include "global/io/postgres_export.h"
 
 #include <signal.h>
 #include <stdio.h>

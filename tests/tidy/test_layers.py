@@ -7,10 +7,10 @@ from pathlib import Path
 import pytest
 
 GOOD = {
-    "global/core/sites/sites.h": "int sites_count(void);\n",
-    "global/core/sites/sites.c": "int sites_count(void) { return 1; }\n",
+    "global/core/sites/site_liveness.h": "int sites_count(void);\n",
+    "global/core/sites/site_liveness.c": "int sites_count(void) { return 1; }\n",
     "global/core/paging/pages.h": "int pages_count(void);\n",
-    "global/core/paging/pages.c": '#include "global/core/sites/sites.h"\nint pages_count(void) { return sites_count(); }\n',
+    "global/core/paging/pages.c": '#include "global/core/sites/site_liveness.h"\nint pages_count(void) { return sites_count(); }\n',
     "common/io/sys/loop.h": "",
 }
 
@@ -37,7 +37,7 @@ def test_dependencies_in_the_right_direction_pass(tmp_path):
 @pytest.mark.parametrize("added, message", [
     ({"global/core/sites/x.h": '#include "global/core/paging/pages.h"\n'}, "x.h: must not include global/core/paging/pages.h"),
     ({"global/core/sites/x.h": '#include "common/io/sys/loop.h"\n'}, "x.h: must not include common/io/sys/loop.h"),
-    ({"edge/core/x.h": '#include "global/core/sites/sites.h"\n'}, "x.h: must not include global/core/sites/sites.h"),
+    ({"edge/core/x.h": '#include "global/core/sites/site_liveness.h"\n'}, "x.h: must not include global/core/sites/site_liveness.h"),
     ({"global/core/sites/x.h": '#include "sites.h"\n'}, "x.h: must not include sites.h"),
     ({"global/core/sites/x.c": "int pages_count(void);\nint x(void) { return pages_count(); }\n"}, "x.c: must not use pages_count"),
     ({"global/core/misc/x.h": ""}, "global/core/misc: add this directory"),

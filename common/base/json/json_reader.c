@@ -1,6 +1,6 @@
 #include "common/base/json/json_reader.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/utf8.h"
 
 #ifdef __SSE2__

@@ -1,6 +1,6 @@
 #include "common/base/log/redactor.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json.h"
 
 #define SECRET_BYTES_MIN 4

@@ -1,7 +1,7 @@
 extern "C" {
 #include "common/base/text/regex.h"
-#include "common/base/text/regex_class.h"
 #include "common/base/text/regex_fast_check.h"
+#include "common/base/text/regex_unicode_class.h"
 #include "common/base/utf8.h"
 }
 

@@ -1,6 +1,6 @@
 #include "common/base/text/regex_fast_check.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 
 #define NESTING_MAX 8
 

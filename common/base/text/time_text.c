@@ -1,6 +1,6 @@
 #include "common/base/text/time_text.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -1,6 +1,6 @@
 #include "common/base/text/typo.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 
 #define LETTERS_MIN 4
 

@@ -1,6 +1,6 @@
 #include "common/base/text/tzif.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 
 #include <errno.h>
 

@@ -2,7 +2,7 @@
 
 #include "common/base/map.h"
 #include "common/base/text/confusables.h"
-#include "common/base/text/text_file.h"
+#include "common/base/text/text_encoding.h"
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
 #include "common/base/yaml/yaml_escapes.h"

@@ -1,6 +1,6 @@
 #include "common/base/yaml/yaml_value.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/buf.h"
 #include "common/base/text/float_text.h"
 

@@ -5,7 +5,7 @@
 #include "common/base/buf.h"
 #include "common/base/vec.h"
 #include "common/io/store/store.h"
-#include "common/io/sys/clock.h"
+#include "common/io/sys/clock_and_entropy.h"
 
 #include <dirent.h>
 #include <fcntl.h>

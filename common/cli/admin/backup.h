@@ -1,5 +1,5 @@
 /* Creates, checks and restores backups of a daemon's data directory. A backup is a tar bundle
- * (common/io/sys/tar_bundle.h) with these files:
+ * (common/io/sys/checksummed_tar.h) with these files:
  *
  *     MANIFEST.json        description of the backup
  *     tocsin.db            the complete database in a single file
@@ -11,7 +11,7 @@
 #pragma once
 
 #include "common/base/buf.h"
-#include "common/cli/lib/cli.h"
+#include "common/cli/lib/command_framework.h"
 #include "common/io/store/high_water_mark.h"
 
 #define BACKUP_MANIFEST "MANIFEST.json"

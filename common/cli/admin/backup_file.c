@@ -4,10 +4,10 @@
 #include "common/base/json/json_fields.h"
 #include "common/cli/lib/temp_directory.h"
 #include "common/io/history/db.h"
-#include "common/io/store/copy.h"
-#include "common/io/sys/clock.h"
+#include "common/io/store/online_copy.h"
+#include "common/io/sys/checksummed_tar.h"
+#include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/files.h"
-#include "common/io/sys/tar_bundle.h"
 #include "global/core/node/rows.h"
 
 #include <dirent.h>

@@ -7,7 +7,7 @@
 #include "common/base/text/time_text.h"
 #include "common/cli/lib/temp_directory.h"
 #include "common/io/store/high_water_mark.h"
-#include "common/io/sys/clock.h"
+#include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/files.h"
 
 #include <dirent.h>

@@ -4,11 +4,11 @@
 
 #include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
-#include "common/cli/admin/sandbox.h"
+#include "common/cli/admin/isolated_daemon.h"
 #include "common/cli/lib/temp_directory.h"
-#include "common/io/store/copy.h"
-#include "common/io/sys/clock.h"
-#include "edge/core/alerts/stored_alerts.h"
+#include "common/io/store/online_copy.h"
+#include "common/io/sys/clock_and_entropy.h"
+#include "edge/core/alerts/offline_alert_reader.h"
 #include "edge/core/node/rows.h"
 #include "global/core/node/rows.h"
 

@@ -7,7 +7,7 @@
 #include "common/io/history/db.h"
 #include "common/io/store/db.h"
 #include "common/io/sys/files.h"
-#include "edge/core/alerts/stored_alerts.h"
+#include "edge/core/alerts/offline_alert_reader.h"
 #include "edge/core/node/rows.h"
 
 #include <stdio.h>

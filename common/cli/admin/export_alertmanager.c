@@ -1,10 +1,10 @@
 /* Implements "tocsinctl export-alertmanager". It writes the silences and the notification log of a
  * stopped edge in Alertmanager's file formats, for migrating back to Alertmanager. */
 #include "common/base/vec.h"
-#include "common/cli/lib/cli.h"
+#include "common/cli/lib/command_framework.h"
 #include "common/core/mute/silence_row.h"
 #include "common/io/store/store.h"
-#include "common/io/sys/clock.h"
+#include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/files.h"
 #include "edge/core/alerts/am_records.h"
 #include "edge/core/node/rows.h"

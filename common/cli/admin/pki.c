@@ -3,7 +3,7 @@
 #include "common/io/tls/pki.h"
 #include "common/base/text/time_text.h"
 #include "common/cli/admin/pki_renew.h"
-#include "common/cli/lib/cli.h"
+#include "common/cli/lib/command_framework.h"
 #include "common/cli/lib/table.h"
 #include "common/cli/lib/time_args.h"
 

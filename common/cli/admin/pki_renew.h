@@ -2,6 +2,6 @@
  * renewed before they expire. */
 #pragma once
 
-#include "common/cli/lib/cli.h"
+#include "common/cli/lib/command_framework.h"
 
 int cli_pki_renew(const struct cli_args *a);

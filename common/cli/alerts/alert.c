@@ -1,13 +1,13 @@
 /* Implements "tocsinctl alert query" and "tocsinctl alert add", which are compatible with
  * amtool. */
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json.h"
-#include "common/cli/config/label_hints.h"
+#include "common/cli/config/label_typos.h"
 #include "common/cli/lib/am_client.h"
-#include "common/cli/lib/amtool_lists.h"
+#include "common/cli/lib/amtool_list_helpers.h"
 #include "common/cli/lib/matcher_args.h"
 #include "common/cli/lib/time_args.h"
-#include "common/io/sys/clock.h"
+#include "common/io/sys/clock_and_entropy.h"
 
 #include <stdio.h>
 

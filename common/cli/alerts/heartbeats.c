@@ -2,8 +2,8 @@
  * node. */
 #include "common/base/json/json.h"
 #include "common/cli/lib/am_client.h"
-#include "common/cli/lib/amtool_lists.h"
-#include "common/cli/lib/json_print.h"
+#include "common/cli/lib/amtool_list_helpers.h"
+#include "common/cli/lib/human_output.h"
 
 #include <errno.h>
 

@@ -1,12 +1,12 @@
 /* Implements "tocsinctl maintenance", which manages planned maintenance as silences on the global
  * tier. */
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/text/time_text.h"
 #include "common/cli/alerts/silence_common.h"
-#include "common/cli/lib/json_print.h"
+#include "common/cli/lib/human_output.h"
 #include "common/cli/lib/matcher_args.h"
 #include "common/cli/lib/table.h"
-#include "common/io/sys/clock.h"
+#include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/zoneinfo.h"
 
 #include <stdio.h>

@@ -1,10 +1,10 @@
 /* Implements the "tocsinctl silence" commands, which are compatible with amtool. */
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/text/time_text.h"
 #include "common/cli/alerts/silence_common.h"
-#include "common/cli/config/label_hints.h"
+#include "common/cli/config/label_typos.h"
 #include "common/cli/lib/matcher_args.h"
-#include "common/io/sys/clock.h"
+#include "common/io/sys/clock_and_entropy.h"
 
 #include <pwd.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 #include "common/cli/alerts/silence_common.h"
 
-#include "common/cli/lib/amtool_lists.h"
+#include "common/cli/lib/amtool_list_helpers.h"
 
 static bool flag_of(struct json_object *o, const char *key, bool absent)
 {

@@ -6,7 +6,7 @@
  * and the results need not be exact. */
 #pragma once
 
-#include "common/cli/lib/cli.h"
+#include "common/cli/lib/command_framework.h"
 
 #define CAPACITY_SPOOL_MAX (1024.0 * 1024 * 1024)   /* Default of spool.max_bytes. */
 #define CAPACITY_HISTORY_MAX (1024.0 * 1024 * 1024) /* Default of --history.max-bytes. */

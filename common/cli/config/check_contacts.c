@@ -1,12 +1,12 @@
 #include "common/cli/config/check_contacts.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/core/integrations/mail_address.h"
 #include "common/core/integrations/phone_number.h"
 #include "common/core/integrations/services/email.h"
 #include "common/core/integrations/services/registry.h"
 #include "common/core/integrations/services/twilio.h"
-#include "global/core/paging/contact_status.h"
+#include "global/core/paging/contact_method_check.h"
 
 struct check {
     const struct person *person;

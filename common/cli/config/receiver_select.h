@@ -3,7 +3,7 @@
 #pragma once
 
 #include "common/base/buf.h"
-#include "common/cli/lib/cli.h"
+#include "common/cli/lib/command_framework.h"
 #include "common/core/model/user.h"
 #include "global/core/config/config.h"
 

@@ -1,7 +1,7 @@
 /* Implements "tocsinctl config routes show" and "tocsinctl config routes test". */
 #include "common/cli/config/routes.h"
 
-#include "common/cli/config/route_tests.h"
+#include "common/cli/config/route_test_runner.h"
 #include "common/cli/lib/matcher_args.h"
 #include "common/io/sys/files.h"
 #include "common/io/sys/zoneinfo.h"

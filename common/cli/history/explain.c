@@ -7,7 +7,7 @@
 #include "common/cli/lib/matcher_args.h"
 #include "common/cli/lib/table.h"
 #include "common/core/model/labels_json.h"
-#include "common/io/sys/clock.h"
+#include "common/io/sys/clock_and_entropy.h"
 
 #include <stdio.h>
 

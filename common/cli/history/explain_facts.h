@@ -3,7 +3,7 @@
 #pragma once
 
 #include "common/base/buf.h"
-#include "common/cli/history/history_sources.h"
+#include "common/cli/history/history_nodes.h"
 #include "common/core/model/labels.h"
 
 struct explain_context {

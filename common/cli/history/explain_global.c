@@ -7,7 +7,7 @@
 #include "common/cli/history/history_text.h"
 #include "common/cli/lib/table.h"
 #include "common/core/monitoring/heartbeat_monitors.h"
-#include "common/core/mute/org_silence_copy.h"
+#include "common/core/mute/global_silence_copy.h"
 
 #define END_COMMAND "to end the global silence, run: tocsinctl maintenance end"
 

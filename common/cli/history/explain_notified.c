@@ -5,7 +5,7 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
-#include "common/cli/config/label_hints.h"
+#include "common/cli/config/label_typos.h"
 #include "common/cli/history/history_text.h"
 #include "common/core/config/am_config.h"
 #include "common/core/model/labels_json.h"

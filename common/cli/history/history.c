@@ -1,15 +1,15 @@
 /* Implements "tocsinctl history", which prints the events that a node has recorded for alerts. */
 #include "common/cli/history/history.h"
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
 #include "common/cli/history/history_text.h"
 #include "common/cli/lib/am_client.h"
-#include "common/cli/lib/amtool_lists.h"
+#include "common/cli/lib/amtool_list_helpers.h"
 #include "common/cli/lib/matcher_args.h"
 #include "common/cli/lib/table.h"
 #include "common/cli/lib/time_args.h"
-#include "common/io/sys/clock.h"
+#include "common/io/sys/clock_and_entropy.h"
 
 #include <errno.h>
 #include <string.h>

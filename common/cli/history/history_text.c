@@ -1,7 +1,7 @@
 #include "common/cli/history/history_text.h"
 
 #include "common/base/json/json_fields.h"
-#include "common/cli/history/history_incident.h"
+#include "common/cli/history/history_incident_text.h"
 #include "common/core/model/labels_json.h"
 
 #include <time.h>

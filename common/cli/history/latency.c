@@ -5,7 +5,7 @@
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/cli/history/history.h"
-#include "common/cli/history/history_events.h"
+#include "common/cli/history/history_merge.h"
 #include "common/cli/history/history_text.h"
 #include "common/cli/lib/table.h"
 

@@ -1,9 +1,9 @@
 /* Implements the "tocsinctl incidents" commands that change incidents, such as ack, resolve and
  * note. They act either on the given IDs or on all incidents that match a filter. */
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json_fields.h"
 #include "common/cli/incidents/incidents.h"
-#include "common/cli/lib/json_print.h"
+#include "common/cli/lib/human_output.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,11 +1,11 @@
 /* Implements "tocsinctl incidents pages", which lists the pages and acknowledgements of all
  * incidents. */
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
-#include "common/cli/lib/amtool_lists.h"
-#include "common/cli/lib/json_print.h"
-#include "common/io/sys/clock.h"
+#include "common/cli/lib/amtool_list_helpers.h"
+#include "common/cli/lib/human_output.h"
+#include "common/io/sys/clock_and_entropy.h"
 
 #define INCIDENTS "/api/v1/incidents"
 

@@ -1,9 +1,9 @@
 /* Implements "tocsinctl incidents list" and "tocsinctl incidents show". The commands that change
  * incidents are in incident_actions.c. */
 #include "common/cli/incidents/incidents.h"
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json.h"
-#include "common/cli/lib/json_print.h"
+#include "common/cli/lib/human_output.h"
 
 #include <stdio.h>
 

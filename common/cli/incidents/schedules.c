@@ -1,10 +1,10 @@
 /* Implements "tocsinctl oncall" and the "tocsinctl schedule" commands, which show who is on call
  * and manage overrides. */
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json_fields.h"
-#include "common/cli/lib/json_print.h"
+#include "common/cli/lib/human_output.h"
 #include "common/cli/lib/time_args.h"
-#include "common/io/sys/clock.h"
+#include "common/io/sys/clock_and_entropy.h"
 
 #include <errno.h>
 #include <stdio.h>

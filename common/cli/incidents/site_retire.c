@@ -4,7 +4,7 @@
 #include "common/cli/incidents/site_retire.h"
 
 #include "common/base/json/json_fields.h"
-#include "common/cli/lib/json_print.h"
+#include "common/cli/lib/human_output.h"
 #include "common/core/model/cert_identity.h"
 
 #include <stdio.h>

@@ -2,6 +2,6 @@
  * the global tier. */
 #pragma once
 
-#include "common/cli/lib/cli.h"
+#include "common/cli/lib/command_framework.h"
 
 int cli_site_retire(const struct cli_args *a);

@@ -2,7 +2,7 @@
  * global tier. */
 #include "common/base/json/json.h"
 #include "common/cli/incidents/site_retire.h"
-#include "common/cli/lib/json_print.h"
+#include "common/cli/lib/human_output.h"
 
 #include <stdio.h>
 

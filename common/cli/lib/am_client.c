@@ -4,7 +4,7 @@
 #include "common/cli/lib/http_config_file.h"
 #include "common/cli/lib/option_defaults.h"
 #include "common/daemon/version.h"
-#include "common/io/sys/clock.h"
+#include "common/io/sys/clock_and_entropy.h"
 
 #include <stdio.h>
 #include <time.h>

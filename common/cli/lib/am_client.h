@@ -2,7 +2,7 @@
  * messages that the amtool-compatible commands share. */
 #pragma once
 
-#include "common/cli/lib/http.h"
+#include "common/cli/lib/http_client.h"
 #include "common/core/model/matcher.h"
 #include "common/core/template/gotime.h"
 

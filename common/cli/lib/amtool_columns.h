@@ -5,7 +5,7 @@
 #pragma once
 
 #include "common/base/buf.h"
-#include "common/cli/lib/cli.h"
+#include "common/cli/lib/command_framework.h"
 
 struct tabbed {
     struct tabbed_line {

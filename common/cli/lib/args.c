@@ -1,7 +1,7 @@
 /* Parses the options and arguments of a command line, and looks up option values for the
  * commands. */
 #include "common/base/text/typo.h"
-#include "common/cli/lib/cli.h"
+#include "common/cli/lib/command_framework.h"
 #include "common/cli/lib/option_defaults.h"
 
 #include <assert.h>

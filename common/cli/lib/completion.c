@@ -1,6 +1,6 @@
 /* Shell completion. The shell scripts call the binary, which computes the candidates from the
  * command tables. */
-#include "common/cli/lib/cli.h"
+#include "common/cli/lib/command_framework.h"
 
 #include <stdio.h>
 

@@ -2,8 +2,8 @@
  * failures are silent. */
 #include "common/base/json/json_fields.h"
 #include "common/cli/lib/am_client.h"
-#include "common/cli/lib/cli.h"
-#include "common/io/sys/clock.h"
+#include "common/cli/lib/command_framework.h"
+#include "common/io/sys/clock_and_entropy.h"
 
 #include <stdio.h>
 

@@ -1,5 +1,5 @@
 /* Generates --help output from the command tables. */
-#include "common/cli/lib/cli.h"
+#include "common/cli/lib/command_framework.h"
 
 #include <stdio.h>
 

@@ -2,7 +2,7 @@
  * Prometheus' http_config. */
 #pragma once
 
-#include "common/cli/lib/http.h"
+#include "common/cli/lib/http_client.h"
 
 /* Sets the credentials, TLS settings, proxy and headers of *h from the file. Paths in the file are
  * relative to its directory. Error messages include the file name and line. */

@@ -4,7 +4,7 @@
 #include "common/base/vec.h"
 #include "common/cli/lib/time_args.h"
 #include "common/core/model/matcher_suggest.h"
-#include "common/io/sys/clock.h"
+#include "common/io/sys/clock_and_entropy.h"
 
 #define NS_PER_MS INT64_C(1000000)
 

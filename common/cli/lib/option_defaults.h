@@ -6,7 +6,7 @@
  *     These apply only to the amtool-compatible commands. */
 #pragma once
 
-#include "common/cli/lib/cli.h"
+#include "common/cli/lib/command_framework.h"
 
 struct settings;
 

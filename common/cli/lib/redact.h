@@ -3,7 +3,7 @@
 #pragma once
 
 #include "common/core/integrations/integration.h"
-#include "common/core/receivers/receivers.h"
+#include "common/core/receivers/receivers_load.h"
 
 struct redact;
 

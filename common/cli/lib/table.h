@@ -4,7 +4,7 @@
 #pragma once
 
 #include "common/base/buf.h"
-#include "common/cli/lib/cli.h"
+#include "common/cli/lib/command_framework.h"
 
 #include <stdarg.h>
 #include <stdio.h>

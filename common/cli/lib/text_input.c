@@ -1,7 +1,7 @@
 #include "common/cli/lib/text_input.h"
 
-#include "common/base/text/text_file.h"
-#include "common/cli/lib/cli.h"
+#include "common/base/text/text_encoding.h"
+#include "common/cli/lib/command_framework.h"
 #include "common/io/sys/files.h"
 
 int text_input_read(const char *path, size_t bytes_max, struct arena *a, struct str *ret,

@@ -2,7 +2,7 @@
 
 #include "common/base/text/time_text.h"
 #include "common/io/sys/zoneinfo.h"
-#include "global/core/config/time_zones.h"
+#include "global/core/config/local_time.h"
 
 #include <errno.h>
 #include <stdio.h>

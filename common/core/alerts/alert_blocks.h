@@ -8,7 +8,7 @@
 
 #include "common/base/heap.h"
 #include "common/base/queue.h"
-#include "common/core/alerts/alerts.h"
+#include "common/core/alerts/alert_table.h"
 
 struct alert_block;
 

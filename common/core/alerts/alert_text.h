@@ -1,10 +1,11 @@
 /* Stores the labels, annotations and generatorURL of alerts. The alerts of one rule share their
  * label and annotation names and most of their text, so the shared part is stored once, in a
- * reference-counted form. Each alert stores only its difference from the form (alert_pack.h). */
+ * reference-counted form. Each alert stores only its difference from the form
+ * (alert_delta_codec.h). */
 #pragma once
 
 #include "common/base/id_map.h"
-#include "common/core/alerts/alert_pack.h"
+#include "common/core/alerts/alert_delta_codec.h"
 
 struct alert_form {
     struct alert_strings

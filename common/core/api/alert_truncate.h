@@ -2,7 +2,7 @@
  * page. */
 #pragma once
 
-#include "common/core/alerts/alerts.h"
+#include "common/core/alerts/alert_table.h"
 
 /* Size limits for one alert, counting names and values. The rows and batches that carry an alert
  * have size limits too, and an alert that cannot be sent would block all later ones. */

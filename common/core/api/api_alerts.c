@@ -4,7 +4,7 @@
  *
  * Most queries select a few alerts by required labels. Those alerts are found through the label
  * index (alerts_with_label) and then sorted. All other queries scan the table. */
-#include "common/core/api/api_list.h"
+#include "common/core/api/api_list_common.h"
 
 /* Returns true if one of the alert's receivers matches the name filter and one, possibly a
  * different one, matches the label filter. */

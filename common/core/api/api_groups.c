@@ -2,7 +2,7 @@
  * and receiver, and their alerts by job, instance and label set. Each slice resumes inside or after
  * the group where the previous slice stopped. A group's alerts are selected and sorted when the
  * listing reaches the group. */
-#include "common/core/api/api_list.h"
+#include "common/core/api/api_list_common.h"
 
 #include <stdlib.h>
 

@@ -1,8 +1,8 @@
 /* Renders the labels of a group's route for the API. They are templates, which are evaluated with
  * all alerts of the group. A label that fails to render is omitted. */
-#include "common/core/api/api_list.h"
+#include "common/core/api/api_list_common.h"
 
-#include "common/core/integrations/notice_alerts.h"
+#include "common/core/integrations/notice_alert_selection.h"
 #include "common/core/integrations/route_labels.h"
 
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* Uses the label index of the alert table to find the candidate alerts for a filter. */
-#include "common/core/api/api_list.h"
+#include "common/core/api/api_list_common.h"
 
 #include "common/core/model/regex_prefixes.h"
 

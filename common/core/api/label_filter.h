@@ -3,7 +3,7 @@
  * distinct values for a label such as severity. */
 #pragma once
 
-#include "common/core/alerts/alerts.h"
+#include "common/core/alerts/alert_table.h"
 #include "common/core/model/matcher.h"
 
 struct label_filter;

@@ -1,6 +1,6 @@
 #include "common/core/api/misnamed_fields.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/text/typo.h"
 
 #include <errno.h>

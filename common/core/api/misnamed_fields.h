@@ -7,7 +7,7 @@
 #pragma once
 
 #include "common/base/json/json.h"
-#include "common/core/api/http.h"
+#include "common/core/api/http_params.h"
 
 /* A field without which the action would do more than the client intended. */
 struct restricting_field {

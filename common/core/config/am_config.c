@@ -1,6 +1,6 @@
 #include "common/core/config/am_config.h"
 
-#include "common/base/text/text_file.h"
+#include "common/base/text/text_encoding.h"
 
 #include <errno.h>
 

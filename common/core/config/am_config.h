@@ -3,10 +3,10 @@
  * ignored. */
 #pragma once
 
-#include "common/core/config/event_recorder.h"
+#include "common/core/config/event_recorder_schema.h"
 #include "common/core/config/inhibit_load.h"
-#include "common/core/config/tracing.h"
-#include "common/core/receivers/receivers.h"
+#include "common/core/config/tracing_schema.h"
+#include "common/core/receivers/receivers_load.h"
 #include "common/core/route/route.h"
 #include "common/core/schema/diagnostics.h"
 

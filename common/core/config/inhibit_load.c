@@ -1,6 +1,6 @@
 #include "common/core/config/inhibit_load.h"
 
-#include "common/core/schema/schema_text.h"
+#include "common/core/schema/schema_to_yaml.h"
 
 static void parse_equal(struct config_loader *l, const struct yaml_node *n, void *ret)
 {

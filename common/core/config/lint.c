@@ -5,7 +5,7 @@
 #include "common/base/vec.h"
 #include "common/core/config/lint_receivers.h"
 #include "common/core/model/label_warnings.h"
-#include "common/core/model/matcher_disjoint.h"
+#include "common/core/model/matcher_contradictions.h"
 #include "common/core/model/matcher_warnings.h"
 
 #include <stdlib.h>

@@ -2,7 +2,7 @@
  * delivered. */
 #pragma once
 
-#include "common/core/receivers/receivers.h"
+#include "common/core/receivers/receivers_load.h"
 
 /* Appends the findings to *ret, using the receiver's line number. */
 void lint_receiver(const struct receiver *r, struct error_list *ret);

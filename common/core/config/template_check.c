@@ -3,9 +3,9 @@
 #include "common/base/map.h"
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
-#include "common/core/integrations/services/jira_fields.h"
+#include "common/core/integrations/services/jira_settings.h"
 #include "common/core/schema/diagnostics.h"
-#include "common/core/schema/schema_walk.h"
+#include "common/core/schema/schema_string_visitor.h"
 #include "common/core/template/data.h"
 
 #include <assert.h>

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "common/core/model/user.h"
-#include "common/core/receivers/receivers.h"
+#include "common/core/receivers/receivers_load.h"
 #include "common/core/route/route.h"
 #include "common/core/template/template.h"
 

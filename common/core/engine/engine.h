@@ -135,7 +135,7 @@ struct engine_start {
 };
 
 /* Alertmanager snapshot files are imported in chunks of complete records (see
- * common/core/gossip/snapshot_import.h). */
+ * common/core/gossip/am_snapshot_reader.h). */
 enum import_file { IMPORT_SILENCES, IMPORT_NFLOG, IMPORT_FILES };
 
 struct engine_import {

@@ -4,7 +4,7 @@
 
 #include "common/core/gossip/discovery.h"
 #include "common/core/gossip/gossip.h"
-#include "common/core/metrics/metrics.h"
+#include "common/core/metrics/metrics_writer.h"
 
 void gossip_metrics(struct metrics *m, const struct gossip *g, const struct discovery *p,
                     struct arena *arena);

@@ -12,7 +12,7 @@
 #pragma once
 
 #include "common/base/queue.h"
-#include "common/core/alerts/alerts.h"
+#include "common/core/alerts/alert_table.h"
 #include "common/core/engine/engine.h"
 #include "common/core/route/route.h"
 
@@ -155,7 +155,7 @@ struct group_alert_states groups_alert_states(const struct groups *g);
 /* Returns the counts for one group. */
 struct group_alert_states group_alert_states(const struct group *group);
 
-/* ---- persistence (group_rows.c) ---- */
+/* ---- persistence (group_timer_rows.c) ---- */
 
 /* Loads a row with a group's timer, which is applied when the group is created again. Call it
  * before groups_regroup. Afterwards, call groups_restored to delete the rows of groups that were

@@ -1,5 +1,5 @@
-/* Private declarations shared by groups.c (alerts, timers and flushes), group_tree.c (switching to
- * a new routing tree), group_order.c (API order) and group_rows.c (persistence). */
+/* Private declarations shared by groups.c (alerts, timers and flushes), group_reload.c (switching
+ * to a new routing tree), group_order.c (API order) and group_timer_rows.c (persistence). */
 #pragma once
 
 #include "common/base/map.h"
@@ -41,7 +41,7 @@ struct group {
     struct now due_at;
     struct flush flush;
     uint64_t refused_by; /* flush.refused_by of the last flush if it failed, otherwise 0 */
-    uint64_t flushes;    /* number of flushes (group_flushes.h) */
+    uint64_t flushes;    /* number of flushes (group_flush_count.h) */
     uint64_t place;      /* stable ID of the route; see struct place */
     int64_t delay_ms;    /* the delay with which the timer was last set */
     bool resumed;        /* value of flush.resumed for the next flush */
@@ -104,7 +104,7 @@ void groups_alert_remove(struct groups *g, struct group_alert *m);
 void groups_drop(struct groups *g, struct group *group);
 void groups_free_group(struct groups *g, struct group *group);
 
-/* ---- group_tree.c ---- */
+/* ---- group_reload.c ---- */
 /* Computes the stable route IDs for a new routing tree. */
 void groups_set_tree(struct groups *g, const struct route *root);
 /* Returns a hash of the route's receiver name, grouping and intervals. If the hash changes, the
@@ -116,7 +116,7 @@ void groups_order_init(struct groups *g);
 void group_order_add(struct groups *g, struct group *group);
 void group_order_remove(struct groups *g, struct group *group);
 
-/* ---- group_rows.c ---- */
+/* ---- group_timer_rows.c ---- */
 void group_touch(struct groups *g, struct group *group); /* Marks the group's row dirty. */
 /* Schedules the deletion of the row of a group that is being freed. */
 void group_forget(struct groups *g, struct group *group);

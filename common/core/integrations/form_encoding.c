@@ -1,6 +1,6 @@
 #include "common/core/integrations/form_encoding.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 
 void query_add(struct buf *b, const char *name, struct str value)
 {

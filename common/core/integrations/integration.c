@@ -1,4 +1,4 @@
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/rand.h"
 #include "common/core/integrations/secret_redaction.h"
 #include "common/core/integrations/service_limits.h"

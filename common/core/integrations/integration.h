@@ -1,6 +1,6 @@
 /* Defines the interface that every integration implements: a table of settings, a function that
  * builds a request, and a response handler. Neither function performs I/O. The implementations are
- * in services/, and their shared helpers are in message.h.
+ * in services/, and their shared helpers are in message_helpers.h.
  *
  * An attempt starts with `build`, which creates a request from the configuration and the notice.
  * The response handler then decides whether the message was delivered, should be retried, has
@@ -10,9 +10,9 @@
 #pragma once
 
 #include "common/core/engine/engine.h"
-#include "common/core/integrations/secret_files.h"
+#include "common/core/integrations/secret_file_table.h"
 #include "common/core/model/notice.h"
-#include "common/core/schema/am_global.h"
+#include "common/core/schema/am_global_section.h"
 #include "common/core/template/template.h"
 
 /* A value that one configured integration caches between notifications, such as an access token. It
@@ -61,7 +61,7 @@ struct integration_call {
     size_t omitted_alerts;
     struct str ignored_error; /* A template error that did not stop the message from being built. */
     /* The next four members are set by `build` if the notice is a page or a follow-up. */
-    struct str address; /* The page's destination (see page_address.h). */
+    struct str address; /* The page's destination (see pinned_destination.h). */
     /* True if this follow-up goes to a service key that has been removed from the configuration. */
     bool to_former_key;
     /* True if this repeat continues the open page, as notice_page.repeats_open requested. */
@@ -74,7 +74,7 @@ struct integration_call {
     /* Error from a destination template that uses a contact the user does not have. If set, the
      * message is not sent. */
     struct str address_error;
-    /* If true, failed templates are replaced with fallback text (see message.h). */
+    /* If true, failed templates are replaced with fallback text (see message_helpers.h). */
     bool use_fallbacks;
     const struct service *service; /* The service's limits (see service_limits.h). */
     /* The complete notice. `notice` may have fewer alerts and shorter labels and annotations. */

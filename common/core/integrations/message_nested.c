@@ -1,6 +1,6 @@
-/* Implements message_render_nested (see message.h), which renders a nested configuration value as
- * JSON. */
-#include "common/core/integrations/message.h"
+/* Implements message_render_nested (see message_helpers.h), which renders a nested configuration
+ * value as JSON. */
+#include "common/core/integrations/message_helpers.h"
 
 #include "common/base/yaml/yaml_value.h"
 

@@ -1,7 +1,7 @@
-/* Parses and classifies the responses of services (see message.h). JSON is read the way Go decodes
- * it into a struct: keys are case-insensitive, null is treated as missing, and a member of the
- * wrong type makes the whole response invalid. */
-#include "common/core/integrations/message.h"
+/* Parses and classifies the responses of services (see message_helpers.h). JSON is read the way Go
+ * decodes it into a struct: keys are case-insensitive, null is treated as missing, and a member of
+ * the wrong type makes the whole response invalid. */
+#include "common/core/integrations/message_helpers.h"
 
 #include <errno.h>
 #include <stdarg.h>

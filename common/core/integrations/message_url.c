@@ -1,6 +1,6 @@
 #include "common/core/integrations/message_url.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/buf.h"
 #include "common/base/vec.h"
 #include "common/core/integrations/form_encoding.h"

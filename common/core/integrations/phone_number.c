@@ -1,6 +1,6 @@
 #include "common/core/integrations/phone_number.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/utf8.h"
 
 #include <unictype.h>

@@ -1,6 +1,6 @@
 #include "common/core/integrations/secret_redaction.h"
 
-#include "common/core/schema/schema_walk.h"
+#include "common/core/schema/schema_string_visitor.h"
 
 struct collector {
     struct redactor *redactor;

@@ -11,10 +11,10 @@
  *   permanent   The request is not retried.
  *
  * The entries for chat services and webhooks are in service_limits_chat.c, and the others are in
- * service_limits_incident.c. */
+ * service_limits_other.c. */
 #pragma once
 
-#include "common/core/integrations/message.h"
+#include "common/core/integrations/message_helpers.h"
 
 /* The unit in which a service measures the length of a string. */
 enum service_unit {

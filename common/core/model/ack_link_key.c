@@ -1,8 +1,8 @@
 #include "common/core/model/ack_link_key.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
+#include "common/base/ed25519.h"
 #include "common/base/hash.h"
-#include "common/base/signature.h"
 
 #define HOURS_BYTES 4
 #define INCIDENT_ID_DIGITS 24 /* Length of an incident ID in hexadecimal digits. */

@@ -1,6 +1,6 @@
 #include "common/core/model/labels.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/bytes.h"
 #include "common/base/hash.h"
 #include "common/base/json/json.h"

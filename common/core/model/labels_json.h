@@ -2,7 +2,7 @@
 #pragma once
 
 #include "common/base/json/json.h"
-#include "common/base/json/json_view.h"
+#include "common/base/json/json_arena_tree.h"
 #include "common/core/model/labels.h"
 
 /* Reads {"n1":"v1","n2":"v2"} into a sorted set, keeping empty values. The strings are borrowed

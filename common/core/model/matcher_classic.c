@@ -2,7 +2,7 @@
  * braces, but accepts only classic label names. */
 #include "common/core/model/matcher_syntax.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/utf8.h"
 
 #include <errno.h>

@@ -1,6 +1,6 @@
 #include "common/core/model/matcher_suggest.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 
 #define SUGGESTIONS_MAX 16
 

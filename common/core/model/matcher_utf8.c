@@ -3,7 +3,7 @@
  * runes. */
 #include "common/core/model/matcher_syntax.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/utf8.h"
 
 #include <errno.h>

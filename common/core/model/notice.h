@@ -53,7 +53,8 @@ struct notice_page {
     struct str dedup_key;
     /* For a follow-up, the dedup_key of the original page. "" for an original page. */
     struct str key;
-    struct str address; /* Where the original page was sent. See integrations/page_address.h. */
+    struct str
+        address; /* Where the original page was sent. See integrations/pinned_destination.h. */
     /* True if the sender encrypts stored addresses, so they may include statically configured
      * keys. */
     bool stores_keys;

@@ -1,6 +1,6 @@
 #include "common/core/model/regex_prefixes.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/buf.h"
 #include "common/base/utf8.h"
 

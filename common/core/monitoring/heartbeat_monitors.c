@@ -4,7 +4,7 @@
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/core/gossip/wire/protobuf.h"
-#include "common/core/metrics/metrics.h"
+#include "common/core/metrics/metrics_writer.h"
 
 #include <assert.h>
 #include <errno.h>

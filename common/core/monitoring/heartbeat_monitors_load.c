@@ -1,6 +1,6 @@
 #include "common/core/monitoring/heartbeat_monitors_load.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/core/schema/matchers_load.h"
 
 #define TITLE_MAX 200

@@ -1,6 +1,6 @@
 #include "common/core/monitoring/snitch.h"
 
-#include "common/core/metrics/metrics.h"
+#include "common/core/metrics/metrics_writer.h"
 
 #define REQUEST_TIMEOUT_MS (10 * MS_PER_S)
 #define RETRY_DIVISOR 4 /* a failed ping is retried after the interval divided by this */

@@ -1,6 +1,6 @@
 #include "common/core/mute/silence_row.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/utf8.h"
 #include "common/core/model/labels_json.h"

@@ -1,6 +1,6 @@
 /* Loads time intervals from the configuration. The error messages follow Alertmanager's. */
-#include "common/base/ascii.h"
-#include "common/core/mute/time_interval_text.h"
+#include "common/base/ascii_and_encodings.h"
+#include "common/core/mute/time_interval_format.h"
 
 #define SHOWN(s) STR_ARG(str_sub((s), 0, 60))
 

@@ -1,12 +1,12 @@
 #include "common/core/notify/nflog.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/map.h"
 #include "common/base/queue.h"
 #include "common/core/integrations/integration.h"
 #include "common/core/notify/pending_resolved.h"
-#include "common/core/receivers/receivers.h"
+#include "common/core/receivers/receivers_load.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -1,8 +1,8 @@
 /* The notifier sends the alerts of a group's flush to its receiver, and owns the state of all
  * flushes that are being notified. For each integration, it checks the notification log for a
  * reason to notify (notifier_dedup.h), builds the message, and retries until the flush deadline
- * (attempt.h). A message is recorded in the log once the receiver has accepted it. The integrations
- * of a receiver are independent, and the flush succeeds if all of them succeed.
+ * (delivery_attempt.h). A message is recorded in the log once the receiver has accepted it. The
+ * integrations of a receiver are independent, and the flush succeeds if all of them succeed.
  *
  * In a cluster, a flush waits for this node's turn (peer_turns.h), and its deadline is extended by
  * the wait. The flush ends early if the log shows that another peer has sent all of it.

@@ -5,9 +5,9 @@
 #include "common/base/heap.h"
 #include "common/base/map.h"
 #include "common/base/queue.h"
-#include "common/core/integrations/notice_alerts.h"
+#include "common/core/integrations/notice_alert_selection.h"
 #include "common/core/integrations/services/registry.h"
-#include "common/core/notify/attempt.h"
+#include "common/core/notify/delivery_attempt.h"
 #include "common/core/notify/notifier.h"
 
 /* The failure reasons and latency buckets of Alertmanager's notification metrics. */

@@ -1,5 +1,5 @@
 /* Exports the notifier's counters as Prometheus metrics. */
-#include "common/core/metrics/metrics.h"
+#include "common/core/metrics/metrics_writer.h"
 #include "common/core/notify/notifier_internal.h"
 
 const char *const failure_reasons[FAILURE_REASONS] = {

@@ -8,7 +8,7 @@
  *
  * The outbox owns the timers, its own pool of send slots, and each message's reference to the
  * configuration. The sender owns the message's memory: it embeds a struct outbox_message and
- * supplies the callbacks of struct outbox_kind. attempt.h describes a single try.
+ * supplies the callbacks of struct outbox_kind. delivery_attempt.h describes a single try.
  *
  * A message has at most one request in flight. Messages that are due at the same time are sent in
  * the order in which they were scheduled. Nothing is stored, so after a restart the sender must
@@ -17,7 +17,7 @@
 
 #include "common/base/heap.h"
 #include "common/base/queue.h"
-#include "common/core/notify/attempt.h"
+#include "common/core/notify/delivery_attempt.h"
 
 /* The response timeout for an integration that has no `timeout` setting. */
 #define OUTBOX_RESPONSE_TIMEOUT_MS (30 * MS_PER_S)

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "common/core/mute/time_interval.h"
-#include "common/core/receivers/receivers.h"
+#include "common/core/receivers/receivers_load.h"
 #include "common/core/schema/matchers_load.h"
 
 #define ROUTES_MAX 100000

@@ -1,7 +1,7 @@
 #include "common/core/schema/matchers_load.h"
 
 #include "common/core/model/matcher_suggest.h"
-#include "common/core/schema/schema_text.h"
+#include "common/core/schema/schema_to_yaml.h"
 
 /* Reports a matcher on which the two parsers disagree. This is a warning if the author probably
  * intended a different matcher than the one in effect, and a note otherwise. */

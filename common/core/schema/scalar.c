@@ -1,6 +1,6 @@
 #include "common/core/schema/scalar.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/text/float_text.h"
 #include "common/base/utf8.h"
 

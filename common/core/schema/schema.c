@@ -1,4 +1,4 @@
-#include "common/core/schema/schema_value.h"
+#include "common/core/schema/schema_scalar_load.h"
 
 #include "common/base/text/confusables.h"
 #include "common/base/text/typo.h"

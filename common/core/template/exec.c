@@ -1,5 +1,5 @@
 /* Executes a parsed template by walking its tree, and enforces the rendering limits. Expressions
- * are evaluated in eval.c. */
+ * are evaluated in eval_expressions.c. */
 #include "common/core/template/exec.h"
 
 #include "common/base/vec.h"

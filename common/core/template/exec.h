@@ -99,7 +99,7 @@ MUST_CHECK int exec_route_label(struct tv_call *c, struct str name, struct str *
  * default templates use it to escape the output of templates that the user may have redefined. */
 MUST_CHECK int exec_include(struct tv_call *c);
 
-/* Internal functions shared by exec.c and eval.c. */
+/* Internal functions shared by exec.c and eval_expressions.c. */
 int exec_fail(struct exec *x, const struct node *at, const char *fmt, ...) PRINTF_LIKE(3, 4);
 #ifdef __clang_analyzer__
 #define exec_fail(...) err_assume_negative(exec_fail(__VA_ARGS__))

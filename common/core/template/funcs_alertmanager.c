@@ -1,5 +1,5 @@
 /* Implements the template functions that Alertmanager adds to Go's. */
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/text/float_text.h"
 #include "common/base/text/regex.h"
 #include "common/base/text/time_text.h"

@@ -1,5 +1,5 @@
 /* Implements the built-in functions of Go's templates. */
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/utf8.h"
 #include "common/core/template/exec.h"
 #include "common/core/template/format.h"
@@ -390,7 +390,7 @@ static int fn_call(struct tv_call *c)
 #define ANY PARAM_ANY
 
 const struct tv_func funcs_builtin[] = {
-    /* `and` and `or` have no function here, because eval.c short-circuits them. */
+    /* `and` and `or` have no function here, because eval_expressions.c short-circuits them. */
     {"and", {ANY, ANY}, 2, true, NULL},
     {"or", {ANY, ANY}, 2, true, NULL},
     {"not", {ANY}, 1, false, fn_not},

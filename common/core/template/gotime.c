@@ -1,6 +1,6 @@
 #include "common/core/template/gotime.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/text/time_text.h"
 
 #define NS_PER_S INT64_C(1000000000)

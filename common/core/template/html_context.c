@@ -1,7 +1,7 @@
 /* Compares, merges and describes HTML contexts, and classifies attribute names (see html.h). */
 #include "common/core/template/html.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 
 bool html_ctx_eq(const struct html_ctx *a, const struct html_ctx *b)
 {

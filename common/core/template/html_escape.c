@@ -3,7 +3,7 @@
 #include "common/core/template/format.h"
 #include "common/core/template/html.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/utf8.h"
 
 #define UNSAFE_PLACEHOLDER "ZgotmplZ" /* The placeholder that Go uses for an unsafe value. */

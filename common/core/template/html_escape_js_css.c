@@ -4,7 +4,7 @@
 #include "common/core/template/format.h"
 #include "common/core/template/html.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/utf8.h"
 
 #include <stdio.h>

@@ -1,6 +1,6 @@
 #include "common/core/template/html_scan.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/core/template/html_entity.h"
 
 #include <stdio.h>

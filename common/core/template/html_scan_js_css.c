@@ -2,7 +2,7 @@
  * from strings, comments and regular expressions. */
 #include "common/core/template/html_scan.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 
 /* --- JavaScript --- */
 

@@ -1,6 +1,6 @@
 #include "common/core/template/lex.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
 #include "common/core/template/unicode.h"

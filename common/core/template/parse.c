@@ -2,7 +2,7 @@
  * trees described in tree.h. */
 #include "common/core/template/tree.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/text/float_text.h"
 #include "common/base/utf8.h"
 #include "common/base/vec.h"

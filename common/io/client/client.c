@@ -1,5 +1,5 @@
 #include "common/io/client/client_internal.h"
-#include "common/io/tls/tls_client.h"
+#include "common/io/tls/tls_federation_client.h"
 
 #include <assert.h>
 #include <curl/curl.h>

@@ -63,8 +63,8 @@ struct client_request {
     struct str queue; /* Queue name. May be empty. */
 
     /* If `tls` is NULL, the server is verified by host name against the system CAs, with TLS 1.2 or
-     * later. Otherwise the request uses the mutual TLS of common/io/tls/tls_client.h and the URL
-     * must be https. `peer` is then the URI SAN that the server must present, for example
+     * later. Otherwise the request uses the mutual TLS of common/io/tls/tls_federation_client.h and
+     * the URL must be https. `peer` is then the URI SAN that the server must present, for example
      * spiffe://example.org/global/g1. The client keeps its own reference to `tls`. */
     struct tls_client *tls;
     struct str peer;

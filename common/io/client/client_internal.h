@@ -1,6 +1,6 @@
-/* Internal types of the client, shared by client.c (queues and deadlines), call.c (validating and
- * copying requests), redirects.c (starting each hop and following redirects) and token_wait.c
- * (OAuth 2.0 tokens). */
+/* Internal types of the client, shared by client.c (queues and deadlines), call_create.c
+ * (validating and copying requests), call_hops.c (starting each hop and following redirects) and
+ * oauth2_fetch.c (OAuth 2.0 tokens). */
 #pragma once
 
 #include "common/base/map.h"
@@ -129,14 +129,14 @@ struct request_queue *client_queue_for(struct client *c, const struct client_req
 struct client_pool *client_pool_for(struct client *c, const struct request_queue *l,
                                     struct err *err);
 
-/* ---- call.c ---- */
+/* ---- call_create.c ---- */
 
 MUST_CHECK int client_check_request(const struct client_request *r, struct err *err);
 struct call *client_call_new(const struct client_request *r, int64_t now_mono_ms);
 size_t client_call_bytes(const struct client_request *r);
 void client_call_free(struct call *call);
 
-/* ---- redirects.c ---- */
+/* ---- call_hops.c ---- */
 
 /* Starts the call's next HTTP request (hop). On failure, *ret_outcome is the outcome to report. */
 MUST_CHECK int client_hop_start(struct client *c, struct call *call,
@@ -145,7 +145,7 @@ MUST_CHECK int client_hop_start(struct client *c, struct call *call,
 void client_on_transfer_end(void *call_arg, struct client_transfer *t, struct client_result *r,
                             void *arg);
 
-/* ---- token_wait.c ---- */
+/* ---- oauth2_fetch.c ---- */
 
 /* Returns true if the queue has a valid OAuth 2.0 token or needs none. Otherwise makes the queue
  * wait for a token fetch, or fails its calls if the fetch cannot be started. */

@@ -1,10 +1,10 @@
 #include "common/io/client/http_config_profile.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/map.h"
 #include "common/base/queue.h"
 #include "common/base/vec.h"
-#include "common/io/client/http_config_walk.h"
+#include "common/io/client/http_config_key_copy.h"
 #include "common/io/client/oauth2.h"
 #include "common/io/client/request_check.h"
 #include "common/io/sys/files.h"

@@ -1,5 +1,5 @@
-/* A profile is the runtime form of an http_config. It holds a transport (transport.h) and the
- * credentials, headers and token that are added to each request.
+/* A profile is the runtime form of an http_config. It holds a transport (connection_settings.h) and
+ * the credentials, headers and token that are added to each request.
  *
  * Profiles are reference-counted, and equal settings share one profile, so tokens and connections
  * survive a configuration reload. An unreferenced profile is kept for CLIENT_PROFILE_KEPT_MS after
@@ -8,7 +8,7 @@
 
 #include "common/base/log/redactor.h"
 #include "common/io/client/client.h"
-#include "common/io/client/transport.h"
+#include "common/io/client/connection_settings.h"
 
 struct client_profile;
 struct client_profiles; /* The set of all profiles of one client. */

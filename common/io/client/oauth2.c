@@ -1,10 +1,10 @@
 #include "common/io/client/oauth2.h"
 
 #include "common/base/json/json_fields.h"
+#include "common/io/client/http_config_key_copy.h"
 #include "common/io/client/http_config_profile.h"
-#include "common/io/client/http_config_walk.h"
 #include "common/io/client/request_check.h"
-#include "common/io/sys/url_form.h"
+#include "common/io/sys/form_urlencoded.h"
 #include "common/io/tls/jwt.h"
 
 /* Whether the client ID and secret are sent in the Authorization header or as form parameters.

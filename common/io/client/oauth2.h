@@ -1,12 +1,12 @@
 /* Obtains and caches an OAuth 2.0 access token, using the client credentials grant (RFC 6749 §4.4)
  * or the JWT bearer grant (RFC 7523). The user guide is docs/operate/receivers-http.md.
  *
- * This module builds the token requests and parses the responses. token_wait.c sends them, one at a
- * time, and holds back the requests that need the token. */
+ * This module builds the token requests and parses the responses. oauth2_fetch.c sends them, one at
+ * a time, and holds back the requests that need the token. */
 #pragma once
 
 #include "common/base/now.h"
-#include "common/io/client/transport.h"
+#include "common/io/client/connection_settings.h"
 
 struct oauth2;
 struct client_result;

@@ -1,8 +1,8 @@
 #include "common/io/client/pool.h"
 
 #include "common/base/queue.h"
-#include "common/io/client/sockets.h"
-#include "common/io/tls/tls_client.h"
+#include "common/io/client/pool_sockets.h"
+#include "common/io/tls/tls_federation_client.h"
 
 #include <curl/curl.h>
 #include <errno.h>
@@ -258,7 +258,7 @@ static CURLcode set_uplink(struct client_transfer *t)
 
     SET(CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_3);
     SET(CURLOPT_SSL_VERIFYPEER, 1L);
-    /* The peer is identified by its URI SAN. See common/io/tls/tls_client.h. */
+    /* The peer is identified by its URI SAN. See common/io/tls/tls_federation_client.h. */
     SET(CURLOPT_SSL_VERIFYHOST, 0L);
     SET(CURLOPT_SSL_SESSIONID_CACHE, 0L);
     SET(CURLOPT_CAINFO, NULL);

@@ -8,7 +8,7 @@
 
 #include "common/base/buf.h"
 #include "common/io/client/client.h"
-#include "common/io/client/transport.h"
+#include "common/io/client/connection_settings.h"
 #include "common/io/sys/ip_networks.h"
 #include "common/io/sys/loop.h"
 

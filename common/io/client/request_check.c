@@ -1,6 +1,6 @@
 #include "common/io/client/request_check.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 
 bool client_has_control(struct str s, unsigned char lowest)
 {

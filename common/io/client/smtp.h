@@ -8,7 +8,7 @@
 #pragma once
 
 #include "common/io/client/client.h"
-#include "common/io/client/transport.h"
+#include "common/io/client/connection_settings.h"
 
 struct smtp;
 struct smtp_sessions; /* All sessions of one client, including those still sending QUIT. */

@@ -1,6 +1,6 @@
 #include "common/io/client/smtp_auth.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/core/engine/engine.h"
 
 #include <openssl/err.h>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "common/base/json/json.h"
-#include "common/io/client/smtp_text.h"
+#include "common/io/client/smtp_codec.h"
 
 struct smtp_rejections { /* Must not be moved in memory after the first rejection is added. */
     size_t n;

@@ -1,9 +1,9 @@
 #include "common/io/cluster/resolver.h"
 
-#include "common/io/sys/address.h"
+#include "common/io/sys/gossip_sockaddr.h"
+#include "common/io/sys/host_port.h"
 #include "common/io/sys/log_writer.h"
 #include "common/io/sys/loop.h"
-#include "common/io/sys/net_address.h"
 
 #include <netdb.h>
 #include <pthread.h>

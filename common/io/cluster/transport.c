@@ -3,11 +3,11 @@
 #include "common/base/map.h"
 #include "common/base/queue.h"
 #include "common/core/gossip/wire/tls_frame.h"
-#include "common/io/cluster/transport_sockets.h"
+#include "common/io/cluster/socket_options.h"
 #include "common/io/cluster/transport_tls.h"
+#include "common/io/sys/gossip_sockaddr.h"
 #include "common/io/sys/log_writer.h"
 #include "common/io/sys/loop.h"
-#include "common/io/sys/net_address.h"
 #include "common/io/tls/tls_server.h"
 
 #include <errno.h>

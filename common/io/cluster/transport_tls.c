@@ -1,7 +1,7 @@
 #include "common/io/cluster/transport_tls.h"
 
 #include "common/core/schema/http_config.h"
-#include "common/io/client/transport.h"
+#include "common/io/client/connection_settings.h"
 #include "common/io/server/web_config_parse.h"
 #include "common/io/sys/files.h"
 #include "common/io/sys/loop.h"

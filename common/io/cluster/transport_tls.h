@@ -8,7 +8,7 @@
 
 #include "common/base/err.h"
 #include "common/core/gossip/gossip.h"
-#include "common/io/sys/reload_status.h"
+#include "common/io/sys/reload_result.h"
 
 struct bufferevent;
 struct event_base;

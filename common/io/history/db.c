@@ -2,7 +2,7 @@
 
 #include "common/base/base.h"
 #include "common/io/history/block_compression.h"
-#include "common/io/sys/clock.h"
+#include "common/io/sys/clock_and_entropy.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -2,10 +2,10 @@
 
 #include "common/io/history/db.h"
 #include "common/io/history/query.h"
-#include "common/io/sys/clock.h"
+#include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/log_writer.h"
-#include "common/io/sys/reload_status.h"
-#include "common/io/sys/worker.h"
+#include "common/io/sys/reload_result.h"
+#include "common/io/sys/thread_pool.h"
 
 #include <errno.h>
 #include <stdatomic.h>

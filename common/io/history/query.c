@@ -4,7 +4,7 @@
 #include "common/base/vec.h"
 #include "common/core/model/labels_json.h"
 #include "common/io/history/db.h"
-#include "common/io/history/line_format.h"
+#include "common/io/history/response_format.h"
 
 #include <errno.h>
 

@@ -1,7 +1,7 @@
 #include "common/io/recorder/file_output.h"
 
 #include "common/io/sys/log_writer.h"
-#include "common/io/sys/reload_status.h"
+#include "common/io/sys/reload_result.h"
 
 #include <errno.h>
 #include <fcntl.h>

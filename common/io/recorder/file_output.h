@@ -5,7 +5,7 @@
 #pragma once
 
 #include "common/io/recorder/counters.h"
-#include "common/io/sys/worker.h"
+#include "common/io/sys/thread_pool.h"
 
 #include <stdatomic.h>
 

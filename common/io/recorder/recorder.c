@@ -2,8 +2,8 @@
 
 #include "common/base/queue.h"
 #include "common/base/vec.h"
-#include "common/core/config/event_recorder.h"
-#include "common/core/metrics/metrics.h"
+#include "common/core/config/event_recorder_schema.h"
+#include "common/core/metrics/metrics_writer.h"
 #include "common/io/recorder/file_output.h"
 #include "common/io/recorder/webhook_output.h"
 

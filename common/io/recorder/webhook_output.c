@@ -1,9 +1,9 @@
 #include "common/io/recorder/webhook_output.h"
 
 #include "common/base/queue.h"
-#include "common/io/client/http_config_walk.h"
+#include "common/io/client/http_config_key_copy.h"
 #include "common/io/sys/log_writer.h"
-#include "common/io/sys/reload_status.h"
+#include "common/io/sys/reload_result.h"
 
 #define LOG_COMPONENT "events"
 #define TIMEOUT_MS (10 * MS_PER_S)

@@ -3,7 +3,7 @@
  * is retried a limited number of times. */
 #pragma once
 
-#include "common/core/config/event_recorder.h"
+#include "common/core/config/event_recorder_schema.h"
 #include "common/io/client/client.h"
 #include "common/io/recorder/counters.h"
 #include "common/io/sys/loop.h"

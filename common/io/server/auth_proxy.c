@@ -1,6 +1,6 @@
 #include "common/io/server/auth_proxy.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/utf8.h"
 #include "common/core/schema/schema.h"
 #include "common/io/server/http_server.h"

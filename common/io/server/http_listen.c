@@ -1,6 +1,6 @@
 /* Opens listening sockets by address, or adopts sockets passed by systemd. */
 #include "common/io/server/http_conn.h"
-#include "common/io/sys/address.h"
+#include "common/io/sys/host_port.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,11 +1,11 @@
 #include "common/io/server/web_config.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/hash.h"
 #include "common/base/map.h"
 #include "common/base/queue.h"
 #include "common/io/server/web_config_parse.h"
-#include "common/io/sys/clock.h"
+#include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/file_stamp.h"
 #include "common/io/sys/files.h"
 #include "common/io/sys/log_writer.h"

@@ -21,7 +21,7 @@
 
 #include "common/io/server/auth_proxy.h"
 #include "common/io/server/http_server.h"
-#include "common/io/sys/worker.h"
+#include "common/io/sys/thread_pool.h"
 #include "common/io/tls/tls_server.h"
 
 #define WEB_CONFIG_QUEUE_MAX 16 /* Maximum number of password checks waiting for a worker. */

@@ -1,7 +1,7 @@
 #include "common/io/store/db_internal.h"
 
 #include "common/io/store/store.h"
-#include "common/io/sys/clock.h"
+#include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/files.h"
 
 #include <errno.h>

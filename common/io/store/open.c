@@ -3,7 +3,7 @@
 #include "common/base/buf.h"
 #include "common/base/vec.h"
 #include "common/io/store/store_internal.h"
-#include "common/io/sys/clock.h"
+#include "common/io/sys/clock_and_entropy.h"
 
 #include <errno.h>
 #include <sys/stat.h>

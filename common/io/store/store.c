@@ -3,9 +3,9 @@
 
 #include "common/base/buf.h"
 #include "common/base/vec.h"
-#include "common/io/store/copy.h"
+#include "common/io/store/online_copy.h"
 #include "common/io/store/store_internal.h"
-#include "common/io/sys/clock.h"
+#include "common/io/sys/clock_and_entropy.h"
 
 #include <assert.h>
 #include <errno.h>

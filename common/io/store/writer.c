@@ -2,9 +2,9 @@
  * recovery from errors. */
 #include "common/base/buf.h"
 #include "common/base/vec.h"
-#include "common/io/store/copy.h"
+#include "common/io/store/online_copy.h"
 #include "common/io/store/store_internal.h"
-#include "common/io/sys/clock.h"
+#include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/thread.h"
 
 #include <assert.h>

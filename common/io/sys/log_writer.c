@@ -1,6 +1,6 @@
 #include "common/io/sys/log_writer.h"
 
-#include "common/io/sys/clock.h"
+#include "common/io/sys/clock_and_entropy.h"
 
 #include <errno.h>
 #include <limits.h>

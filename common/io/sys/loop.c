@@ -1,7 +1,7 @@
 #include "common/io/sys/loop.h"
 
 #include "common/base/queue.h"
-#include "common/io/sys/clock.h"
+#include "common/io/sys/clock_and_entropy.h"
 
 #include <assert.h>
 #include <errno.h>

@@ -1,6 +1,6 @@
 #include "common/io/sys/template_files.h"
 
-#include "common/base/text/text_file.h"
+#include "common/base/text/text_encoding.h"
 #include "common/base/vec.h"
 #include "common/io/sys/files.h"
 

@@ -1,9 +1,9 @@
 #include "common/io/tls/jwt.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json.h"
 #include "common/base/rand.h"
-#include "common/io/sys/clock.h"
+#include "common/io/sys/clock_and_entropy.h"
 
 #include <openssl/err.h>
 #include <openssl/evp.h>

@@ -1,7 +1,7 @@
 #include "common/io/tls/pki_x509.h"
 
-#include "common/base/ascii.h"
-#include "common/io/tls/tls_credentials.h"
+#include "common/base/ascii_and_encodings.h"
+#include "common/io/tls/tls_server_credentials.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

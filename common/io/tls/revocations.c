@@ -3,7 +3,7 @@
 #include "common/io/sys/file_stamp.h"
 #include "common/io/sys/log_writer.h"
 #include "common/io/sys/loop.h"
-#include "common/io/tls/tls_credentials.h"
+#include "common/io/tls/tls_server_credentials.h"
 
 #include <errno.h>
 

@@ -1,8 +1,8 @@
-#include "common/io/sys/clock.h"
+#include "common/io/sys/clock_and_entropy.h"
 #include "common/io/sys/file_stamp.h"
 #include "common/io/sys/log_writer.h"
 #include "common/io/sys/loop.h"
-#include "common/io/tls/tls_credentials.h"
+#include "common/io/tls/tls_server_credentials.h"
 
 #include <errno.h>
 

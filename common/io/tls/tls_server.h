@@ -18,7 +18,7 @@
 #include "common/base/err.h"
 #include "common/base/now.h"
 #include "common/core/model/cert_identity.h"
-#include "common/io/sys/reload_status.h"
+#include "common/io/sys/reload_result.h"
 
 #include <openssl/ssl.h>
 

@@ -1,6 +1,6 @@
 #include "edge/core/alerts/alarm_kinds.h"
 
-#include "common/core/alerts/alerts.h"
+#include "common/core/alerts/alert_table.h"
 #include "edge/core/node/node.h"
 
 const struct alarm_kind alarm_kinds[ALARM_KINDS] = {

@@ -1,8 +1,8 @@
 #include "edge/core/alerts/am_import.h"
 
 #include "common/base/json/json.h"
-#include "common/core/gossip/snapshot_import.h"
-#include "common/core/metrics/metrics.h"
+#include "common/core/gossip/am_snapshot_reader.h"
+#include "common/core/metrics/metrics_writer.h"
 #include "common/core/notify/nflog.h"
 #include "edge/core/alerts/mute.h"
 #include "edge/core/node/node.h"

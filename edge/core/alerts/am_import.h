@@ -1,6 +1,6 @@
 /* Imports silences and notification log entries in Alertmanager's format, either from its snapshot
- * files (ENGINE_IMPORT) or one at a time from cluster peers (cluster/state_sync.h). In both cases
- * the newer version of a record wins, and expired records are skipped.
+ * files (ENGINE_IMPORT) or one at a time from cluster peers (cluster/silence_nflog_sync.h). In both
+ * cases the newer version of a record wins, and expired records are skipped.
  *
  * The last transaction of a file's import also writes a row that marks the file as done. After a
  * crash before that point, the import starts over, which is harmless. */

@@ -5,7 +5,7 @@
  * forward_start. All rows that a step writes go into that step's transaction. */
 #pragma once
 
-#include "common/core/alerts/alerts.h"
+#include "common/core/alerts/alert_table.h"
 #include "common/core/engine/engine.h"
 
 struct edge;
@@ -29,9 +29,9 @@ bool forward_admits(struct edge *e, size_t new_episodes, struct out *out);
  * updates a->forwarded afterwards.
  *
  * Muted alerts are forwarded too. The row that opens an episode records whether the alert is
- * suppressed at that moment, and each later change is a separate transition (see suppression.c). A
- * restored alert already has `forwarded` set and gets no new row, unless its spool row is
- * missing. */
+ * suppressed at that moment, and each later change is a separate transition (see
+ * suppression_changes.c). A restored alert already has `forwarded` set and gets no new row, unless
+ * its spool row is missing. */
 bool forward_on_alert(struct edge *e, struct alert *a, enum alert_change change, struct now now,
                       struct out *out);
 

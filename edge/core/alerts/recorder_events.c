@@ -1,7 +1,7 @@
 #include "edge/core/alerts/recorder_events.h"
 
 #include "common/base/hash.h"
-#include "common/core/group/group_flushes.h"
+#include "common/core/group/group_flush_count.h"
 #include "common/core/integrations/integration.h"
 #include "common/core/model/labels_json.h"
 #include "common/core/notify/notifier.h"

@@ -7,7 +7,7 @@
  * configured. */
 #pragma once
 
-#include "common/core/alerts/alerts.h"
+#include "common/core/alerts/alert_table.h"
 
 struct edge;
 struct edge_events;

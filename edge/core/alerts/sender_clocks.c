@@ -1,10 +1,10 @@
 #include "edge/core/alerts/sender_clocks.h"
 
 #include "common/base/text/time_text.h"
-#include "common/core/alerts/alert_timestamps.h"
-#include "common/core/alerts/sender_stats.h"
-#include "common/core/api/api_v2.h"
-#include "common/core/metrics/metrics.h"
+#include "common/core/alerts/alert_firing_period.h"
+#include "common/core/alerts/sender_clock_stats.h"
+#include "common/core/api/api_v2_common.h"
+#include "common/core/metrics/metrics_writer.h"
 #include "edge/core/node/node.h"
 
 #include <stdlib.h>

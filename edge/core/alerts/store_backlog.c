@@ -1,15 +1,15 @@
 #include "edge/core/alerts/store_backlog.h"
 
 #include "common/base/vec.h"
-#include "common/core/engine/store_queue.h"
+#include "common/core/engine/store_queue_estimate.h"
 #include "common/core/group/groups.h"
-#include "common/core/metrics/metrics.h"
+#include "common/core/metrics/metrics_writer.h"
 #include "common/core/notify/nflog.h"
+#include "edge/core/alerts/alert_persistence.h"
 #include "edge/core/alerts/am_import.h"
 #include "edge/core/alerts/forward.h"
 #include "edge/core/alerts/hooks.h"
 #include "edge/core/alerts/mute.h"
-#include "edge/core/alerts/persist.h"
 #include "edge/core/node/node.h"
 #include "edge/core/node/rows.h"
 

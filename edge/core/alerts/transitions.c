@@ -4,11 +4,11 @@
 #include "common/core/engine/deferred_replies.h"
 #include "common/core/integrations/integration.h"
 #include "common/core/notify/notifier.h"
+#include "edge/core/alerts/alert_persistence.h"
 #include "edge/core/alerts/forward.h"
 #include "edge/core/alerts/hooks.h"
 #include "edge/core/alerts/mute.h"
-#include "edge/core/alerts/persist.h"
-#include "edge/core/alerts/suppression.h"
+#include "edge/core/alerts/suppression_changes.h"
 #include "edge/core/node/node.h"
 
 #include <stdlib.h>

@@ -2,7 +2,7 @@
  * sweeps alerts, and regroups them after a reload. */
 #pragma once
 
-#include "common/core/alerts/alerts.h"
+#include "common/core/alerts/alert_table.h"
 
 struct arena;
 struct edge;

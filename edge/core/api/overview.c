@@ -2,7 +2,7 @@
 #include "edge/core/api/overview.h"
 
 #include "common/base/hash.h"
-#include "common/core/api/overview/overview_alerts.h"
+#include "common/core/api/overview/overview_alert_source.h"
 #include "edge/core/alerts/mute.h"
 #include "edge/core/node/node.h"
 

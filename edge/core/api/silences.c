@@ -4,14 +4,14 @@
 
 #include "common/base/map.h"
 #include "common/base/vec.h"
-#include "common/core/api/api_silences.h"
+#include "common/core/api/silence_json.h"
 #include "common/core/engine/deferred_replies.h"
-#include "common/core/model/matcher_disjoint.h"
+#include "common/core/model/matcher_contradictions.h"
 #include "edge/core/alerts/mute.h"
 #include "edge/core/alerts/recorder_events.h"
 #include "edge/core/alerts/store_backlog.h"
 #include "edge/core/api/routes.h"
-#include "edge/core/cluster/state_sync.h"
+#include "edge/core/cluster/silence_nflog_sync.h"
 #include "edge/core/node/node.h"
 
 #include <errno.h>

@@ -2,7 +2,7 @@
 
 #include "edge/core/alerts/mute.h"
 #include "edge/core/cluster/cluster_internal.h"
-#include "edge/core/cluster/gossip_parts.h"
+#include "edge/core/cluster/gossip_dispatch.h"
 #include "edge/core/cluster/inhibit_codec.h"
 #include "edge/core/cluster/inhibit_internal.h"
 #include "edge/core/cluster/inhibit_send.h"

@@ -19,5 +19,5 @@ void edge_remote_sources_config(struct edge *e);
 
 void edge_remote_sources_free(struct edge_sources *s);
 
-/* The receive callback for the gossip part with inhibition sources (see gossip_parts.h). */
+/* The receive callback for the gossip part with inhibition sources (see gossip_dispatch.h). */
 int edge_cluster_receive_sources(struct edge *e, const struct received_part *in, struct out *out);

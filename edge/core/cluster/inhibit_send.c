@@ -1,9 +1,9 @@
 #include "edge/core/cluster/inhibit_send.h"
 
 #include "common/base/vec.h"
-#include "common/core/alerts/alerts.h"
+#include "common/core/alerts/alert_table.h"
 #include "common/core/gossip/wire/state_parts.h"
-#include "common/core/metrics/metrics.h"
+#include "common/core/metrics/metrics_writer.h"
 #include "edge/core/alerts/mute.h"
 #include "edge/core/cluster/cluster_internal.h"
 #include "edge/core/cluster/inhibit_codec.h"

@@ -29,5 +29,5 @@ void edge_sources_answer(struct edge *e, struct str peer, uint64_t question);
 
 void edge_sources_send(struct edge *e, struct str peer, struct str data);
 
-/* The send callback for the gossip part with inhibition sources (see gossip_parts.h). */
+/* The send callback for the gossip part with inhibition sources (see gossip_dispatch.h). */
 int64_t edge_cluster_send_sources(struct edge *e, struct now now, struct out *out);

@@ -6,7 +6,7 @@
 #include "common/core/config/am_config.h"
 #include "common/core/monitoring/heartbeat_monitors_load.h"
 #include "common/core/monitoring/snitch.h"
-#include "common/core/schema/nodes_load.h"
+#include "common/core/schema/node_list_load.h"
 #include "common/core/template/template.h"
 
 #define UPLINK_GLOBALS_MAX CONFIG_NODES_MAX

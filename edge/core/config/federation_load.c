@@ -1,6 +1,6 @@
 #include "edge/core/config/federation_load.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/core/model/ack_link_key.h"
 #include "common/core/model/cert_identity.h"
 #include "common/core/schema/matchers_load.h"

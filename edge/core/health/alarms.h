@@ -19,7 +19,7 @@
  * causes a notification. */
 #pragma once
 
-#include "common/core/alerts/alerts.h"
+#include "common/core/alerts/alert_table.h"
 #include "common/core/engine/engine.h"
 
 struct edge;

@@ -5,7 +5,7 @@
 #include "common/core/monitoring/heartbeat_monitors.h"
 #include "edge/core/alerts/forward.h"
 #include "edge/core/alerts/transitions.h"
-#include "edge/core/cluster/gossip_parts.h"
+#include "edge/core/cluster/gossip_dispatch.h"
 #include "edge/core/health/alarms.h"
 #include "edge/core/node/node.h"
 #include "edge/core/node/rows.h"

@@ -38,7 +38,7 @@ int64_t edge_monitors_run(struct edge *e, struct now now, struct out *out);
 /* Serves GET /api/tocsin/v1/heartbeats. Returns false if the request is for another path. */
 bool edge_monitors_request(struct edge *e, const struct engine_request *r, struct out *out);
 
-/* The receive and send callbacks for the heartbeats gossip part (see cluster/gossip_parts.h). */
+/* The receive and send callbacks for the heartbeats gossip part (see cluster/gossip_dispatch.h). */
 int edge_monitors_receive(struct edge *e, const struct received_part *in, struct out *out);
 int64_t edge_monitors_send(struct edge *e, struct now now, struct out *out);
 

@@ -1,6 +1,6 @@
 #include "edge/core/health/missing_peers.h"
 
-#include "common/core/metrics/metrics.h"
+#include "common/core/metrics/metrics_writer.h"
 #include "edge/core/cluster/cluster.h"
 #include "edge/core/health/alarms.h"
 #include "edge/core/node/node.h"

@@ -1,6 +1,6 @@
-/* Internal definitions of the spool. spool.c maintains the row table, spool_row.c encodes rows for
- * the database and the wire, spool_restore.c rebuilds the table at startup, and spool_query.c has
- * the read-only queries. */
+/* Internal definitions of the spool. spool.c maintains the row table, spool_batch.c encodes rows
+ * for the database and the wire, spool_restore.c rebuilds the table at startup, and spool_query.c
+ * has the read-only queries. */
 #pragma once
 
 #include "common/base/map.h"

@@ -3,7 +3,7 @@
 #include "common/core/model/ack_link_key.h"
 #include "common/core/web/assets.h"
 #include "edge/core/node/node.h"
-#include "edge/core/standby/api.h"
+#include "edge/core/standby/incidents_api.h"
 #include "edge/core/standby/standby_internal.h"
 
 #define INCIDENTS "/api/v1/incidents/"

@@ -2,7 +2,7 @@
 
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
-#include "common/core/alerts/alerts.h"
+#include "common/core/alerts/alert_table.h"
 #include "edge/core/standby/standby_internal.h"
 
 /* Maximum number of alerts per set. Further alerts may be paged as if they were new. */

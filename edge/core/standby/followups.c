@@ -2,13 +2,13 @@
 
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
-#include "common/core/alerts/alerts.h"
+#include "common/core/alerts/alert_table.h"
 #include "common/core/escalation/followup.h"
-#include "common/core/metrics/metrics.h"
+#include "common/core/metrics/metrics_writer.h"
 #include "edge/core/node/node.h"
 #include "edge/core/node/rows.h"
 #include "edge/core/standby/followups_internal.h"
-#include "edge/core/standby/outbox_host.h"
+#include "edge/core/standby/outbox_adapter.h"
 #include "edge/core/standby/standby_internal.h"
 
 /* Maximum number of tracked pages. Beyond it, the oldest page gets no more follow-ups. */

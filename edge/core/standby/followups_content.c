@@ -1,5 +1,5 @@
 /* Builds the content of a follow-up to a standby page. */
-#include "common/core/alerts/alerts.h"
+#include "common/core/alerts/alert_table.h"
 #include "edge/core/node/node.h"
 #include "edge/core/standby/followups_internal.h"
 

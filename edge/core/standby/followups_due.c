@@ -1,14 +1,14 @@
 /* Periodically checks the state of the incidents that this edge has paged for, and decides which
  * follow-up each tracked page needs. */
 #include "common/base/json/json_fields.h"
-#include "common/core/alerts/alerts.h"
+#include "common/core/alerts/alert_table.h"
 #include "common/core/escalation/followup.h"
 #include "edge/core/node/node.h"
 #include "edge/core/spool/spool.h"
 #include "edge/core/spool/spool_query.h"
 #include "edge/core/standby/followups_internal.h"
 #include "edge/core/standby/pages.h"
-#include "edge/core/standby/spool_overflow.h"
+#include "edge/core/standby/spool_rejected_alerts.h"
 #include "edge/core/standby/standby_internal.h"
 #include "edge/core/uplink/uplink.h"
 
@@ -56,7 +56,7 @@ static void scan_overflow_alert(const struct alert *a, int64_t since_mono_ms UNU
 }
 
 /* Returns whether the alert is in `ids`, the `forced_alerts` array of a mirror (see
- * global/core/incident/forced_alerts.c). */
+ * global/core/incident/force_resolved_alerts.c). */
 static bool is_listed(const struct scan *scan, const struct alert *a, struct json_object *ids)
 {
     struct str site = edge_config(scan->e)->federation->site;

@@ -3,11 +3,11 @@
 
 #include "common/core/escalation/reopen.h"
 #include "common/core/escalation/standby_id.h"
-#include "common/core/integrations/notice_alerts.h"
-#include "common/core/integrations/page_address.h"
+#include "common/core/integrations/notice_alert_selection.h"
+#include "common/core/integrations/pinned_destination.h"
 #include "common/core/notify/outbox.h"
 #include "edge/core/standby/followups.h"
-#include "edge/core/standby/record.h"
+#include "edge/core/standby/record_store_merge.h"
 #include "edge/core/standby/standby_internal.h"
 
 struct arena;
@@ -35,7 +35,7 @@ struct tracked_page_row {
     unsigned last_sent, sending;
     /* When the incident resolved, for the latest NOTICE_RESOLVED that was scheduled or sent. */
     int64_t resolved_wall_ms;
-    /* Where in the service the page was sent (see page_address.h). */
+    /* Where in the service the page was sent (see pinned_destination.h). */
     char address[PAGE_ADDRESS_MAX + 1];
     /* Until this time, a repeated page continues the open alert in the service instead of opening a
      * new one. */

@@ -1,7 +1,7 @@
 #include "edge/core/standby/page_log.h"
 
 #include "common/base/vec.h"
-#include "common/core/integrations/message.h"
+#include "common/core/integrations/message_helpers.h"
 #include "edge/core/standby/standby_internal.h"
 
 static void add(struct standby_incident *i, const struct standby_sent_page *p)

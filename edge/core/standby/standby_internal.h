@@ -2,15 +2,15 @@
  * include this header. */
 #pragma once
 
-#include "common/core/model/link_rate_limit.h"
+#include "common/core/model/ack_link_rate_limit.h"
 #include "common/core/notify/outbox.h"
 #include "edge/core/config/config.h"
 #include "edge/core/standby/alert_set.h"
-#include "edge/core/standby/global_state.h"
-#include "edge/core/standby/notes.h"
+#include "edge/core/standby/global_incident_snapshot.h"
+#include "edge/core/standby/incident_notes.h"
 #include "edge/core/standby/page_log.h"
-#include "edge/core/standby/record.h"
-#include "edge/core/standby/site_key.h"
+#include "edge/core/standby/record_store_merge.h"
+#include "edge/core/standby/site_key_and_settings.h"
 
 struct edge;
 struct standby_global_state;

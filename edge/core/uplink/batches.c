@@ -1,10 +1,10 @@
 #include "edge/core/uplink/batches.h"
 
 #include "edge/core/spool/spool.h"
+#include "edge/core/spool/spool_batch.h"
 #include "edge/core/spool/spool_query.h"
-#include "edge/core/spool/spool_row.h"
 #include "edge/core/uplink/mirror_cache.h"
-#include "edge/core/uplink/paging_duty.h"
+#include "edge/core/uplink/paging_duty_grant.h"
 #include "edge/core/uplink/uplink_internal.h"
 
 #include <assert.h>

@@ -2,7 +2,7 @@
 
 #include "edge/core/spool/spool_query.h"
 #include "edge/core/uplink/mirror_cache.h"
-#include "edge/core/uplink/paging_duty.h"
+#include "edge/core/uplink/paging_duty_grant.h"
 #include "edge/core/uplink/status.h"
 #include "edge/core/uplink/uplink_internal.h"
 

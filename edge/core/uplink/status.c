@@ -2,7 +2,7 @@
 
 #include "edge/core/spool/spool.h"
 #include "edge/core/spool/spool_query.h"
-#include "edge/core/uplink/paging_duty.h"
+#include "edge/core/uplink/paging_duty_grant.h"
 #include "edge/core/uplink/uplink_internal.h"
 
 bool uplink_is_reachable(const struct uplink *u)

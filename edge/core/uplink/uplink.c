@@ -9,7 +9,7 @@
 #include "edge/core/uplink/heartbeat.h"
 #include "edge/core/uplink/mirror_cache.h"
 #include "edge/core/uplink/mirror_relay.h"
-#include "edge/core/uplink/paging_duty.h"
+#include "edge/core/uplink/paging_duty_grant.h"
 #include "edge/core/uplink/status.h"
 #include "edge/core/uplink/uplink_internal.h"
 

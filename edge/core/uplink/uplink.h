@@ -10,7 +10,7 @@
 #pragma once
 
 #include "common/core/engine/engine.h"
-#include "common/core/metrics/metrics.h"
+#include "common/core/metrics/metrics_writer.h"
 
 struct edge_duty;
 struct federation_config;
@@ -86,7 +86,8 @@ void uplink_set_is_resolved(struct uplink *u, bool (*is_resolved)(uint64_t fp, v
 bool uplink_next_overruled(struct uplink *u, uint64_t *ret_fp);
 /* Returns the spool, which is valid as long as the uplink exists. */
 struct spool *uplink_spool(struct uplink *u);
-/* Returns the paging duty state (paging_duty.h), which is valid as long as the uplink exists. */
+/* Returns the paging duty state (paging_duty_grant.h), which is valid as long as the uplink exists.
+ */
 struct edge_duty *uplink_duty(struct uplink *u);
 /* Calls `fn` for each cached mirror, from any global node, that was received at or after
  * `since_mono_ms`. */

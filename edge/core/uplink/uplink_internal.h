@@ -7,10 +7,10 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/rand.h"
 #include "common/base/vec.h"
-#include "common/core/api/api_v2.h"
+#include "common/core/api/api_v2_common.h"
 #include "edge/core/config/config.h"
-#include "edge/core/spool/spool_row.h"
-#include "edge/core/uplink/paging_duty.h"
+#include "edge/core/spool/spool_batch.h"
+#include "edge/core/uplink/paging_duty_grant.h"
 #include "edge/core/uplink/uplink.h"
 
 struct edge_mirrors;

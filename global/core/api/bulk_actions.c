@@ -3,15 +3,15 @@
 #include "common/base/json/json_fields.h"
 #include "common/core/api/misnamed_fields.h"
 #include "common/core/model/matcher.h"
-#include "global/core/api/incident_view.h"
+#include "global/core/api/incident_response.h"
 #include "global/core/api/routes.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/node/node.h"
-#include "global/core/sites/alert_members.h"
-#include "global/core/sites/request_codec.h"
+#include "global/core/sites/federation_codec.h"
+#include "global/core/sites/reported_alerts.h"
 
 struct bulk_actions {
     TAILQ_HEAD(, bulk_request) list;

@@ -2,18 +2,18 @@
 
 #include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
-#include "common/core/api/http.h"
+#include "common/core/api/http_params.h"
 #include "common/core/api/misnamed_fields.h"
 #include "global/core/config/config.h"
+#include "global/core/config/local_time.h"
 #include "global/core/config/people.h"
 #include "global/core/config/permissions.h"
 #include "global/core/config/schedule.h"
-#include "global/core/config/time_zones.h"
 #include "global/core/node/node.h"
 #include "global/core/node/pending_writes.h"
+#include "global/core/oncall/override_notices.h"
 #include "global/core/oncall/overrides.h"
-#include "global/core/oncall/shift_notices.h"
-#include "global/core/paging/contact_status.h"
+#include "global/core/paging/contact_method_check.h"
 
 #include <errno.h>
 #include <stdio.h>

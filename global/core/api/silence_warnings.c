@@ -1,7 +1,7 @@
 #include "global/core/api/silence_warnings.h"
 
-#include "global/core/sites/alert_members.h"
-#include "global/core/sites/streams.h"
+#include "global/core/sites/reported_alerts.h"
+#include "global/core/sites/stream_site_tables.h"
 
 #define SITES_NAMED_MAX 20
 

@@ -2,19 +2,19 @@
  * work unchanged. */
 #include "global/core/api/silences_api.h"
 
-#include "common/core/api/api_silences.h"
-#include "common/core/model/matcher_disjoint.h"
+#include "common/core/api/silence_json.h"
+#include "common/core/model/matcher_contradictions.h"
 #include "common/core/mute/silence_check.h"
 #include "global/core/api/silence_warnings.h"
 #include "global/core/config/config.h"
+#include "global/core/config/local_time.h"
 #include "global/core/config/permissions.h"
-#include "global/core/config/time_zones.h"
 #include "global/core/node/node.h"
 #include "global/core/node/pending_writes.h"
 #include "global/core/silences/recurring.h"
-#include "global/core/silences/silence_scope.h"
 #include "global/core/silences/silence_teams.h"
 #include "global/core/silences/silences.h"
+#include "global/core/silences/team_scope_matchers.h"
 
 #define COMPONENT "silence"
 

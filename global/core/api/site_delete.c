@@ -6,9 +6,9 @@
 #include "global/core/node/node.h"
 #include "global/core/node/pending_writes.h"
 #include "global/core/replication/mirrors.h"
-#include "global/core/sites/sites.h"
+#include "global/core/sites/site_liveness.h"
 #include "global/core/sites/stream_eviction.h"
-#include "global/core/sites/streams.h"
+#include "global/core/sites/stream_site_tables.h"
 #include "global/core/standby/journal.h"
 
 static const char path_prefix[] = "/api/v1/sites/";

@@ -1,13 +1,13 @@
 #include "global/core/api/status_api.h"
 
-#include "common/core/api/api_v2.h"
+#include "common/core/api/api_v2_common.h"
 #include "global/core/api/response.h"
 #include "global/core/config/config.h"
 #include "global/core/node/node.h"
 #include "global/core/replication/cluster.h"
-#include "global/core/sites/paging_duty.h"
-#include "global/core/sites/sites.h"
-#include "global/core/sites/streams.h"
+#include "global/core/sites/paging_duty_lease.h"
+#include "global/core/sites/site_liveness.h"
+#include "global/core/sites/stream_site_tables.h"
 
 static void add_stream(struct json_writer *w, const struct global *g, const struct stream *s)
 {

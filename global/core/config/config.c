@@ -1,6 +1,6 @@
 #include "global/core/config/config.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/hash.h"
 #include "global/core/config/sections.h"
 

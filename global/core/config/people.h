@@ -3,7 +3,7 @@
 
 #include "common/core/model/user.h"
 #include "common/core/mute/time_interval.h"
-#include "common/core/receivers/receivers.h"
+#include "common/core/receivers/receivers_load.h"
 
 #define USERS_MAX 10000
 #define USER_RULES_MAX 20
@@ -24,7 +24,8 @@ struct person {
     struct user user;
     const struct user_rule *rules; /* At least one. */
     size_t rules_n;
-    /* Arbitrary string from which the user's secret calendar URL is derived. See api/calendar.h. */
+    /* Arbitrary string from which the user's secret calendar URL is derived. See
+     * api/calendar_feed.h. */
     struct str calendar;
     int line;
 };

@@ -1,6 +1,6 @@
 #include "global/core/config/schedule.h"
 
-#include "global/core/config/time_zones.h"
+#include "global/core/config/local_time.h"
 
 /* ---- layers ---- */
 

@@ -1,6 +1,6 @@
 /* Checks that two teams at the same depth can never own the same alert. This must be provable from
  * their matchers, so for at least one label no value may match both teams. */
-#include "common/core/model/matcher_disjoint.h"
+#include "common/core/model/matcher_contradictions.h"
 #include "global/core/config/sections.h"
 
 static bool teams_are_disjoint(const struct team *a, const struct matcher_forms *fa,

@@ -2,8 +2,8 @@
 
 #include "global/core/federation/federation_internal.h"
 #include "global/core/node/node.h"
-#include "global/core/sites/alert_members.h"
-#include "global/core/sites/request_codec.h"
+#include "global/core/sites/federation_codec.h"
+#include "global/core/sites/reported_alerts.h"
 
 #include <errno.h>
 #include <stdio.h>

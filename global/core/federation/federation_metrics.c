@@ -1,11 +1,11 @@
 #include "global/core/federation/federation_metrics.h"
 
-#include "common/core/metrics/metrics.h"
+#include "common/core/metrics/metrics_writer.h"
 #include "global/core/federation/federation_internal.h"
 #include "global/core/node/node.h"
-#include "global/core/node/rejections.h"
+#include "global/core/node/rejected_requests.h"
 #include "global/core/replication/mirrors.h"
-#include "global/core/sites/paging_duty.h"
+#include "global/core/sites/paging_duty_lease.h"
 
 #define NAME(rest) "tocsin_global_" rest
 

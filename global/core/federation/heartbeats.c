@@ -3,13 +3,13 @@
 #include "global/core/federation/federation_internal.h"
 #include "global/core/federation/ingest.h"
 #include "global/core/node/node.h"
-#include "global/core/node/rejections.h"
-#include "global/core/sites/alert_members.h"
+#include "global/core/node/rejected_requests.h"
 #include "global/core/sites/clock_skew.h"
-#include "global/core/sites/paging_duty.h"
-#include "global/core/sites/request_codec.h"
-#include "global/core/sites/sites.h"
-#include "global/core/sites/streams.h"
+#include "global/core/sites/federation_codec.h"
+#include "global/core/sites/paging_duty_lease.h"
+#include "global/core/sites/reported_alerts.h"
+#include "global/core/sites/site_liveness.h"
+#include "global/core/sites/stream_site_tables.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* Handles POST /federation/v1/heartbeats. Each response contains a token with this node's current
  * time. An edge grants paging duty by echoing that token in a later heartbeat (see
- * sites/paging_duty.h). */
+ * sites/paging_duty_lease.h). */
 #pragma once
 
 #include "common/core/engine/engine.h"

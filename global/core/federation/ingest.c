@@ -5,12 +5,12 @@
 #include "global/core/federation/federation_internal.h"
 #include "global/core/lifecycle/generations.h"
 #include "global/core/node/node.h"
-#include "global/core/node/rejections.h"
-#include "global/core/sites/alert_member_row.h"
-#include "global/core/sites/alert_members.h"
+#include "global/core/node/rejected_requests.h"
 #include "global/core/sites/clock_skew.h"
-#include "global/core/sites/request_codec.h"
-#include "global/core/sites/streams.h"
+#include "global/core/sites/federation_codec.h"
+#include "global/core/sites/reported_alert_row.h"
+#include "global/core/sites/reported_alerts.h"
+#include "global/core/sites/stream_site_tables.h"
 
 #include <assert.h>
 #include <errno.h>

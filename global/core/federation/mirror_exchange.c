@@ -5,13 +5,13 @@
 #include "global/core/federation/federation_internal.h"
 #include "global/core/node/node.h"
 #include "global/core/node/pending_writes.h"
-#include "global/core/node/rejections.h"
+#include "global/core/node/rejected_requests.h"
 #include "global/core/replication/mirror_codec.h"
 #include "global/core/replication/mirrors.h"
-#include "global/core/sites/request_codec.h"
-#include "global/core/sites/streams.h"
-#include "global/core/standby/handback.h"
+#include "global/core/sites/federation_codec.h"
+#include "global/core/sites/stream_site_tables.h"
 #include "global/core/standby/journal.h"
+#include "global/core/standby/resume_after_standby.h"
 
 #include <errno.h>
 

@@ -4,7 +4,7 @@
 #include "global/core/federation/heartbeats.h"
 #include "global/core/federation/ingest.h"
 #include "global/core/federation/mirror_exchange.h"
-#include "global/core/node/rejections.h"
+#include "global/core/node/rejected_requests.h"
 
 static const struct route {
     const char *method, *path;

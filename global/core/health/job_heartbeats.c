@@ -1,7 +1,7 @@
 #include "global/core/health/job_heartbeats.h"
 
 #include "common/base/json/json.h"
-#include "common/core/metrics/metrics.h"
+#include "common/core/metrics/metrics_writer.h"
 #include "common/core/monitoring/heartbeat_monitors.h"
 #include "global/core/config/config.h"
 #include "global/core/health/system_incidents.h"

@@ -11,7 +11,7 @@
 #pragma once
 
 #include "common/core/engine/engine.h"
-#include "common/core/metrics/metrics.h"
+#include "common/core/metrics/metrics_writer.h"
 
 struct global;
 struct oncall_gaps;

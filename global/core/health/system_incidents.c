@@ -9,8 +9,8 @@
 #include "global/core/lifecycle/lifecycle.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/phone_opt_outs.h"
-#include "global/core/sites/streams.h"
-#include "global/core/standby/handback.h"
+#include "global/core/sites/stream_site_tables.h"
+#include "global/core/standby/resume_after_standby.h"
 
 #include <stdlib.h>
 

@@ -2,17 +2,17 @@
 
 #include "common/base/vec.h"
 #include "global/core/config/config.h"
+#include "global/core/config/local_time.h"
 #include "global/core/config/people.h"
 #include "global/core/config/policy_reach.h"
 #include "global/core/config/schedule.h"
-#include "global/core/config/time_zones.h"
-#include "global/core/incident/acks.h"
+#include "global/core/incident/ack_list.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/node/node.h"
 #include "global/core/oncall/overrides.h"
-#include "global/core/sites/alert_members.h"
-#include "global/core/sites/stream_cursors.h"
+#include "global/core/sites/reported_alerts.h"
+#include "global/core/sites/stream_cursor_snapshot.h"
 
 /* ---- coverage ---- */
 

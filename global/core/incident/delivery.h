@@ -16,9 +16,9 @@ struct delivery {
     /* Index of the integration in the receiver. Valid only if `accepted` is set. */
     unsigned integration;
     bool accepted;
-    bool failed;           /* The provider reported that the page reached no one. */
-    bool busy;             /* The page failed because the line was busy. */
-    bool handled;          /* The paging node has reacted to the failure (paging/undelivered.h). */
+    bool failed;  /* The provider reported that the page reached no one. */
+    bool busy;    /* The page failed because the line was busy. */
+    bool handled; /* The paging node has reacted to the failure (paging/undelivered_fallback.h). */
     bool confirmed;        /* The provider reported that the text message was delivered. */
     bool outdated;         /* The resolved notification was sent after this page. */
     bool handled_by_peer;  /* Another node has just reported `handled`. Not stored. */

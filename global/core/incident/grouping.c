@@ -4,7 +4,7 @@
 #include "global/core/config/config.h"
 #include "global/core/incident/incident.h"
 #include "global/core/node/node.h"
-#include "global/core/sites/alert_members.h"
+#include "global/core/sites/reported_alerts.h"
 
 static void add_key_part(struct buf *b, struct str s)
 {

@@ -7,8 +7,8 @@
 #include "global/core/incident/system_alert.h"
 #include "global/core/node/node.h"
 #include "global/core/silences/silences.h"
-#include "global/core/sites/alert_members.h"
-#include "global/core/sites/stream_cursors.h"
+#include "global/core/sites/reported_alerts.h"
+#include "global/core/sites/stream_cursor_snapshot.h"
 
 #include <assert.h>
 #include <stdio.h>

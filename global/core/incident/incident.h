@@ -32,12 +32,12 @@
 #include "common/base/map.h"
 #include "common/base/queue.h"
 #include "common/core/escalation/position.h"
-#include "global/core/incident/actions.h"
+#include "global/core/incident/action_log.h"
 #include "global/core/incident/delivery.h"
-#include "global/core/incident/forced_alerts.h"
+#include "global/core/incident/force_resolved_alerts.h"
+#include "global/core/incident/multisite_throttle.h"
 #include "global/core/incident/timeline.h"
-#include "global/core/incident/update_throttle.h"
-#include "global/core/sites/stream_cursors.h"
+#include "global/core/sites/stream_cursor_snapshot.h"
 
 #define INCIDENT_ID_N 24
 #define DEDUP_KEY_N 32
@@ -151,7 +151,7 @@ struct incident {
         size_t n, cap;
     } sites; /* Sorted names of all sites that have had a member in this generation. */
 
-    /* ---- incident/firing_index.c: the firing members, indexed by site ---- */
+    /* ---- incident/firing_by_site.c: the firing members, indexed by site ---- */
     TAILQ_HEAD(, member) holding; /* The members that hold the incident open, grouped by site. */
     struct {
         struct firing_site {
@@ -161,14 +161,14 @@ struct incident {
         size_t n, cap;
     } firing_sites; /* The first member of each site in `holding`, sorted by site name. */
 
-    /* ---- incident/refire_pause.c: when the last alert was resolved ---- */
+    /* ---- incident/refire_gap.c: when the last alert was resolved ---- */
     /* Site of the alert that resolved last, or NULL if the time of that resolution is unknown. */
     const struct site *ended_site;
     int64_t ended_wall_ms; /* When the last alert resolved, by the clock of that site's senders. */
     /* Earliest time at which the last alert can have resolved, on this node's clock. */
     int64_t ended_mono_ms;
 
-    /* ---- incident/acks.c and incident/ack_coverage.c ---- */
+    /* ---- incident/ack_list.c and incident/ack_coverage.c ---- */
     struct {
         struct ack *v;
         size_t n, cap;
@@ -182,7 +182,7 @@ struct incident {
         int64_t mono_ms; /* `wall_ms` converted to this node's monotonic clock. */
     } new_alerts;
 
-    /* ---- incident/timeline.c, incident/actions.c and incident/update_throttle.c ---- */
+    /* ---- incident/timeline.c, incident/action_log.c and incident/multisite_throttle.c ---- */
     struct timeline timeline;
     struct incident_actions actions;
     struct incident_throttle throttle;
@@ -254,7 +254,7 @@ struct incident {
      * started. */
     int64_t begun_mono_ms;
 
-    /* ---- lifecycle/force_resolve.c and incident/forced_alerts.c ---- */
+    /* ---- lifecycle/force_resolve.c and incident/force_resolved_alerts.c ---- */
     bool forced;
     /* The user who forced the resolve, and the user's comment. Each may be NULL. */
     char *forced_by, *forced_comment;
@@ -274,13 +274,13 @@ struct incident {
         bool linked; /* Other dedup keys are linked to this incident (see dedup_link). */
     } owner;
 
-    /* ---- lifecycle/recovery.c ---- */
+    /* ---- lifecycle/recover_from_mirrors.c ---- */
     /* The incident was already resolved when this process recreated it from a mirror. */
     bool recovered;
     /* The incident was recovered only for the history, so no follow-ups are sent for it. */
     bool history_only;
 
-    /* ---- lifecycle/process_changes.c, incident_rows.c and incident_mirror.c ---- */
+    /* ---- lifecycle/recompute_incidents.c, incident_rows.c and incident_mirror.c ---- */
     /* Stamp of the last traversal that visited the incident, to avoid visiting it twice. */
     uint64_t reviewed;
     /* Hash of the stored row. Set it to 0 to force a write even if the row is unchanged. */

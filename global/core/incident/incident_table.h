@@ -68,7 +68,7 @@ static inline struct incident *incident_prev(const struct incident *i)
  * of the engine step. */
 void incident_changed(struct global *g, struct incident *i);
 /* Marks the incident as changed when only its alerts or their sites have changed. Unlike with
- * incident_changed, the update may be delayed (update_throttle.h). */
+ * incident_changed, the update may be delayed (multisite_throttle.h). */
 void incident_alerts_changed(struct global *g, struct incident *i);
 
 /* Schedules the incident's next wake-up. TIME_NEVER cancels it. */

@@ -1,13 +1,13 @@
 /* Records the timeline of an incident, which is the ordered list of its events.
  *
  * Each node stores the events that it causes or observes, and replicates them in its mirrors
- * (timeline_mirror.c). The API merges the entries of all nodes (api/timeline_view.c), so every node
- * shows the same timeline. */
+ * (timeline_mirror.c). The API merges the entries of all nodes (api/timeline_merge.c), so every
+ * node shows the same timeline. */
 #pragma once
 
 #include "common/base/arena.h"
 #include "common/base/json/json.h"
-#include "common/base/json/json_view.h"
+#include "common/base/json/json_arena_tree.h"
 
 /* Maximum number of entries that each node keeps, and that are shown. Old entries are evicted
  * first. */

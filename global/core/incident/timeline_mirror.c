@@ -8,7 +8,7 @@
 #include "global/core/config/config.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
-#include "global/core/incident/recovery_buffer.h"
+#include "global/core/incident/recovered_mirror_buffer.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/node/node.h"
 #include "global/core/replication/mirror_kind.h"

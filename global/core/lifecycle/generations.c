@@ -5,9 +5,9 @@
 #include "global/core/config/config.h"
 #include "global/core/incident/grouping.h"
 #include "global/core/incident/incident_table.h"
-#include "global/core/incident/refire_pause.h"
+#include "global/core/incident/refire_gap.h"
 #include "global/core/node/node.h"
-#include "global/core/sites/alert_members.h"
+#include "global/core/sites/reported_alerts.h"
 
 /* Returns whether an incident that resolved at `resolved_wall_ms` would reopen if its alert fired
  * now. */

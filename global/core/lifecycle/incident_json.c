@@ -4,15 +4,15 @@
 #include "common/base/vec.h"
 #include "common/core/model/labels_json.h"
 #include "global/core/config/config.h"
-#include "global/core/incident/acks.h"
-#include "global/core/incident/forced_alerts.h"
+#include "global/core/incident/ack_list.h"
+#include "global/core/incident/force_resolved_alerts.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/incident/timeline_mirror.h"
 #include "global/core/paging/deliveries.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/targets.h"
-#include "global/core/sites/stream_cursors.h"
+#include "global/core/sites/stream_cursor_snapshot.h"
 
 /* These tables list groups of fields that the row and the mirror share, in output order. */
 #define FIELD(name, member, ...) JSON_FIELD(struct incident, name, member, __VA_ARGS__)

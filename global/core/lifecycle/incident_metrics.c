@@ -1,6 +1,6 @@
 #include "global/core/lifecycle/incident_metrics.h"
 
-#include "common/core/metrics/metrics.h"
+#include "common/core/metrics/metrics_writer.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/lifecycle/lifecycle_internal.h"
 #include "global/core/lifecycle/retention.h"

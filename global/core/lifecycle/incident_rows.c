@@ -5,7 +5,7 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "global/core/incident/ack_coverage.h"
-#include "global/core/incident/actions.h"
+#include "global/core/incident/action_log.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/timeline.h"

@@ -4,14 +4,14 @@
 #include "common/core/escalation/reopen.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/ack_coverage.h"
-#include "global/core/incident/ack_reopen.h"
-#include "global/core/incident/actions.h"
-#include "global/core/incident/firing_index.h"
-#include "global/core/incident/forced_alerts.h"
+#include "global/core/incident/acks_before_reopen.h"
+#include "global/core/incident/action_log.h"
+#include "global/core/incident/firing_by_site.h"
+#include "global/core/incident/force_resolved_alerts.h"
 #include "global/core/incident/grouping.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
-#include "global/core/incident/refire_pause.h"
+#include "global/core/incident/refire_gap.h"
 #include "global/core/incident/system_alert.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/lifecycle/generations.h"
@@ -22,7 +22,7 @@
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/pages.h"
 #include "global/core/silences/silences.h"
-#include "global/core/sites/alert_members.h"
+#include "global/core/sites/reported_alerts.h"
 
 #include <assert.h>
 

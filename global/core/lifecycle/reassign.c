@@ -2,7 +2,7 @@
 
 #include "common/base/vec.h"
 #include "global/core/config/config.h"
-#include "global/core/incident/actions.h"
+#include "global/core/incident/action_log.h"
 #include "global/core/incident/grouping.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
@@ -10,12 +10,12 @@
 #include "global/core/lifecycle/lifecycle_internal.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/escalate.h"
-#include "global/core/paging/paging_node.h"
+#include "global/core/paging/paging_node_selection.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
 #include "global/core/replication/node_status.h"
-#include "global/core/sites/alert_members.h"
-#include "global/core/sites/paging_duty.h"
+#include "global/core/sites/paging_duty_lease.h"
+#include "global/core/sites/reported_alerts.h"
 
 #include <stdio.h>
 

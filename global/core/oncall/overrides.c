@@ -4,9 +4,9 @@
 #include "common/base/json/json_fields.h"
 #include "common/base/vec.h"
 #include "global/core/config/config.h"
+#include "global/core/config/local_time.h"
 #include "global/core/config/people.h"
 #include "global/core/config/schedule.h"
-#include "global/core/config/time_zones.h"
 #include "global/core/node/events.h"
 #include "global/core/node/node.h"
 #include "global/core/replication/mirror_kind.h"
@@ -16,8 +16,8 @@
 
 #define COMPONENT "schedule"
 /* How long an override is kept after it ends, unless the table is full. Calendar feeds include the
- * previous month (api/calendar.c). If the override were removed earlier, a past shift that it had
- * shortened would change back to its full length in users' calendars. */
+ * previous month (api/calendar_feed.c). If the override were removed earlier, a past shift that it
+ * had shortened would change back to its full length in users' calendars. */
 #define RETENTION_MS (62 * MS_PER_DAY)
 /* Maximum difference between the start or end times of an override and a retry of the same
  * request. */

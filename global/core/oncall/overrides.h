@@ -9,7 +9,7 @@
 #pragma once
 
 #include "common/core/engine/engine.h"
-#include "common/core/metrics/metrics.h"
+#include "common/core/metrics/metrics_writer.h"
 #include "global/core/config/schedule.h"
 
 #define OVERRIDE_KEY "override/"

@@ -1,9 +1,9 @@
 #include "global/core/oncall/reload_notices.h"
 
 #include "global/core/config/config.h"
+#include "global/core/config/local_time.h"
 #include "global/core/config/people.h"
 #include "global/core/config/schedule.h"
-#include "global/core/config/time_zones.h"
 #include "global/core/node/node.h"
 #include "global/core/oncall/overrides.h"
 #include "global/core/oncall/user_notices.h"

@@ -1,6 +1,6 @@
 /* Notifies people when a reload changes who is on call. This can happen unintentionally, for
  * example when a user is removed from a rotation. Both the outgoing and the incoming person are
- * notified, as they are for an override (shift_notices.h). Every node logs the change when it
+ * notified, as they are for an override (override_notices.h). Every node logs the change when it
  * reloads, but only one node sends the notices. */
 #pragma once
 

@@ -1,12 +1,12 @@
 #include "global/core/paging/ack_links.h"
 
 #include "common/core/model/ack_link_key.h"
-#include "common/core/model/link_rate_limit.h"
+#include "common/core/model/ack_link_rate_limit.h"
 #include "global/core/config/config.h"
 #include "global/core/config/people.h"
 #include "global/core/incident/incident.h"
 #include "global/core/node/node.h"
-#include "global/core/node/rejections.h"
+#include "global/core/node/rejected_requests.h"
 
 struct ack_links {
     struct link_rate_limit tries;

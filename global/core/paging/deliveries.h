@@ -13,7 +13,7 @@
 #pragma once
 
 #include "common/base/json/json.h"
-#include "common/base/json/json_view.h"
+#include "common/base/json/json_arena_tree.h"
 
 #define DELIVERIES_MAX 128 /* Limit per incident. The oldest record is dropped first. */
 

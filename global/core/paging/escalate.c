@@ -6,7 +6,7 @@
 #include "global/core/config/people.h"
 #include "global/core/config/policy_reach.h"
 #include "global/core/incident/ack_coverage.h"
-#include "global/core/incident/actions.h"
+#include "global/core/incident/action_log.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/timeline.h"
@@ -14,14 +14,14 @@
 #include "global/core/node/node.h"
 #include "global/core/paging/ack_revoke.h"
 #include "global/core/paging/pages.h"
-#include "global/core/paging/paging_node.h"
+#include "global/core/paging/paging_node_selection.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/shift_changes.h"
 #include "global/core/paging/targets.h"
-#include "global/core/paging/undelivered.h"
+#include "global/core/paging/undelivered_fallback.h"
 #include "global/core/paging/unreachable_sites.h"
 #include "global/core/replication/cluster.h"
-#include "global/core/sites/alert_members.h"
+#include "global/core/sites/reported_alerts.h"
 
 #include <stdio.h>
 

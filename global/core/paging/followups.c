@@ -3,9 +3,9 @@
 #include "common/base/json/json.h"
 #include "common/base/vec.h"
 #include "common/core/escalation/followup.h"
-#include "common/core/integrations/notice_alerts.h"
-#include "common/core/integrations/page_address.h"
-#include "common/core/metrics/metrics.h"
+#include "common/core/integrations/notice_alert_selection.h"
+#include "common/core/integrations/pinned_destination.h"
+#include "common/core/metrics/metrics_writer.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
@@ -20,8 +20,8 @@
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
 #include "global/core/replication/cluster.h"
-#include "global/core/sites/paging_duty.h"
-#include "global/core/sites/streams.h"
+#include "global/core/sites/paging_duty_lease.h"
+#include "global/core/sites/stream_site_tables.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -38,7 +38,7 @@ struct followup_message {
     uint64_t pages_n;        /* The recipient's page count at the last try. */
     int64_t due_mono_ms;
     /* The send to the page's former service key has finished, so the current key is next
-     * (page_address.h). */
+     * (pinned_destination.h). */
     bool to_current_key;
     struct outbox_message outgoing;
 };

@@ -13,8 +13,8 @@
  * them and marks them as possible duplicates. */
 #pragma once
 
-#include "common/base/json/json_view.h"
-#include "common/core/notify/attempt.h"
+#include "common/base/json/json_arena_tree.h"
+#include "common/core/notify/delivery_attempt.h"
 #include "common/core/notify/outbox.h"
 #include "global/core/incident/incident.h"
 

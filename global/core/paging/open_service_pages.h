@@ -5,8 +5,8 @@
  * duplicate. A page with a new reason gets a new key, and followups.c then closes the previous
  * page.
  *
- * The address of a page (page_address.h) may be a secret, and mirrors pass through the edges in
- * clear text. The address is therefore encrypted with the cluster secret. A node without that
+ * The address of a page (pinned_destination.h) may be a secret, and mirrors pass through the edges
+ * in clear text. The address is therefore encrypted with the cluster secret. A node without that
  * secret has no peers, and leaves the address out of its mirrors. */
 #pragma once
 

@@ -4,10 +4,10 @@
 #include "common/base/text/time_text.h"
 #include "common/base/vec.h"
 #include "common/core/escalation/reopen.h"
-#include "common/core/integrations/notice_alerts.h"
+#include "common/core/integrations/notice_alert_selection.h"
 #include "global/core/config/config.h"
 #include "global/core/config/people.h"
-#include "global/core/incident/actions.h"
+#include "global/core/incident/action_log.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/system_alert.h"
@@ -18,7 +18,7 @@
 #include "global/core/paging/pages.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
-#include "global/core/sites/alert_members.h"
+#include "global/core/sites/reported_alerts.h"
 
 #define PAGE_ALERTS_MAX 30 /* Limit per message. Further alerts are only counted. */
 

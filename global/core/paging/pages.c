@@ -1,7 +1,7 @@
 #include "global/core/paging/pages.h"
 
 #include "common/base/vec.h"
-#include "common/core/metrics/metrics.h"
+#include "common/core/metrics/metrics_writer.h"
 #include "global/core/config/config.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
@@ -12,11 +12,11 @@
 #include "global/core/paging/escalate.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/page_content.h"
-#include "global/core/paging/paging_node.h"
+#include "global/core/paging/paging_node_selection.h"
 #include "global/core/paging/phone_opt_outs.h"
 #include "global/core/paging/responders.h"
 #include "global/core/paging/targets.h"
-#include "global/core/paging/undelivered.h"
+#include "global/core/paging/undelivered_fallback.h"
 #include "global/core/paging/unreachable_sites.h"
 #include "global/core/replication/cluster.h"
 

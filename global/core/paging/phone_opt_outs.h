@@ -3,9 +3,9 @@
  * warning in the on-call list.
  *
  * Twilio notifies only one node, so this module's table is stored and replicated in the phone
- * mirror (phone_mirror.h). Mirrors must not contain contact details. An entry therefore holds the
- * name of the user or receiver and a short checksum of the number, and it stops applying when the
- * number changes. */
+ * mirror (phone_events_mirror.h). Mirrors must not contain contact details. An entry therefore
+ * holds the name of the user or receiver and a short checksum of the number, and it stops applying
+ * when the number changes. */
 #pragma once
 
 #include "common/base/json/json.h"

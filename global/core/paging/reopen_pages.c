@@ -8,10 +8,10 @@
 #include "global/core/paging/deliveries.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/pagerduty_ack_id.h"
-#include "global/core/paging/paging_node.h"
+#include "global/core/paging/paging_node_selection.h"
 #include "global/core/paging/targets.h"
-#include "global/core/sites/alert_members.h"
-#include "global/core/sites/sites.h"
+#include "global/core/sites/reported_alerts.h"
+#include "global/core/sites/site_liveness.h"
 
 /* How long NOTICE_REOPENED is delayed, so that the paging node can page the current step
  * instead. */

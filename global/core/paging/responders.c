@@ -1,18 +1,18 @@
 #include "global/core/paging/responders.h"
 
 #include "common/base/vec.h"
-#include "common/core/integrations/notice_alerts.h"
+#include "common/core/integrations/notice_alert_selection.h"
 #include "global/core/config/config.h"
 #include "global/core/config/people.h"
 #include "global/core/config/policy_reach.h"
-#include "global/core/incident/actions.h"
+#include "global/core/incident/action_log.h"
 #include "global/core/incident/incident.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/incident/timeline.h"
 #include "global/core/node/node.h"
 #include "global/core/paging/deliveries.h"
 #include "global/core/paging/escalate.h"
-#include "global/core/paging/paging_node.h"
+#include "global/core/paging/paging_node_selection.h"
 #include "global/core/paging/targets.h"
 
 #include <stdio.h>

@@ -2,7 +2,7 @@
  * request names a user, a schedule (the person on call) or a team (the targets of its first step).
  * A user to whom the incident is reassigned is paged in the same way.
  *
- * Each request is an action (incident/actions.h) with a number K. Its marks have the reason
+ * Each request is an action (incident/action_log.h) with a number K. Its marks have the reason
  * "responder:K" and are kept across steps. A request stays open, even if the incident is
  * acknowledged, until one of the requested people acknowledges. It is then answered permanently. */
 #pragma once

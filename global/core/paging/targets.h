@@ -8,7 +8,7 @@
 #pragma once
 
 #include "common/base/json/json.h"
-#include "common/base/json/json_view.h"
+#include "common/base/json/json_arena_tree.h"
 
 /* Appended to a page reason, followed by a number, when a person's notification rules use the same
  * receiver more than once. */

@@ -2,16 +2,16 @@
 
 #include "common/base/vec.h"
 #include "global/core/config/config.h"
-#include "global/core/incident/firing_index.h"
+#include "global/core/incident/firing_by_site.h"
 #include "global/core/incident/incident.h"
 #include "global/core/node/events.h"
 #include "global/core/node/node.h"
 #include "global/core/replication/cluster.h"
 #include "global/core/replication/node_status.h"
-#include "global/core/sites/alert_members.h"
-#include "global/core/sites/paging_duty.h"
-#include "global/core/sites/sites.h"
-#include "global/core/sites/streams.h"
+#include "global/core/sites/paging_duty_lease.h"
+#include "global/core/sites/reported_alerts.h"
+#include "global/core/sites/site_liveness.h"
+#include "global/core/sites/stream_site_tables.h"
 
 #include <stdio.h>
 

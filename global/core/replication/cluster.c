@@ -3,14 +3,14 @@
 #include "common/base/hash.h"
 #include "common/core/api/cluster_status.h"
 #include "common/core/gossip/wire/state_parts.h"
-#include "common/core/metrics/metrics.h"
+#include "common/core/metrics/metrics_writer.h"
 #include "global/core/node/events.h"
 #include "global/core/node/node.h"
 #include "global/core/replication/cluster_internal.h"
 #include "global/core/replication/cluster_message.h"
 #include "global/core/replication/cluster_mirrors.h"
 #include "global/core/replication/mirrors.h"
-#include "global/core/sites/paging_duty.h"
+#include "global/core/sites/paging_duty_lease.h"
 
 static const char *const rejection_names[CLUSTER_REJECTIONS] = {[CLUSTER_REJECTED_MALFORMED] =
                                                                     "form",

@@ -1,6 +1,6 @@
 #include "global/core/replication/mirror_codec.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/utf8.h"
 #include "global/core/config/config.h"

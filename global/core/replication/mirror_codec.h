@@ -3,7 +3,7 @@
 #pragma once
 
 #include "common/base/json/json.h"
-#include "common/base/json/json_view.h"
+#include "common/base/json/json_arena_tree.h"
 #include "global/core/replication/mirrors.h"
 
 struct global;

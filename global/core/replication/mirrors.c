@@ -3,15 +3,15 @@
 #include "common/base/bytes.h"
 #include "common/base/json/json_fields.h"
 #include "common/core/engine/epoch_step.h"
-#include "common/core/metrics/metrics.h"
+#include "common/core/metrics/metrics_writer.h"
 #include "global/core/config/config.h"
 #include "global/core/node/node.h"
 #include "global/core/node/rows.h"
 #include "global/core/replication/mirror_codec.h"
 #include "global/core/replication/mirror_kind.h"
-#include "global/core/sites/paging_duty.h"
-#include "global/core/sites/sites.h"
-#include "global/core/sites/streams.h"
+#include "global/core/sites/paging_duty_lease.h"
+#include "global/core/sites/site_liveness.h"
+#include "global/core/sites/stream_site_tables.h"
 
 #include <assert.h>
 

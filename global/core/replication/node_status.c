@@ -8,9 +8,9 @@
 #include "global/core/replication/cluster.h"
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
-#include "global/core/sites/paging_duty.h"
-#include "global/core/sites/sites.h"
-#include "global/core/sites/streams.h"
+#include "global/core/sites/paging_duty_lease.h"
+#include "global/core/sites/site_liveness.h"
+#include "global/core/sites/stream_site_tables.h"
 
 #include <stdio.h>
 

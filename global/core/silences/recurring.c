@@ -1,6 +1,6 @@
 #include "global/core/silences/recurring.h"
 
-#include "global/core/config/time_zones.h"
+#include "global/core/config/local_time.h"
 
 static int64_t every_ms(const struct silence *s)
 {

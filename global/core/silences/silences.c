@@ -12,10 +12,10 @@
 #include "global/core/replication/mirror_kind.h"
 #include "global/core/replication/mirrors.h"
 #include "global/core/replication/node_status.h"
-#include "global/core/silences/edge_matchers.h"
+#include "global/core/silences/edge_matcher_sets.h"
 #include "global/core/silences/recurring.h"
 #include "global/core/silences/silence_teams.h"
-#include "global/core/sites/alert_members.h"
+#include "global/core/sites/reported_alerts.h"
 
 #define COMPONENT "silence"
 #define ID_N 36

@@ -8,7 +8,7 @@
 
 #include "common/base/json/json.h"
 #include "common/core/engine/engine.h"
-#include "common/core/metrics/metrics.h"
+#include "common/core/metrics/metrics_writer.h"
 #include "common/core/mute/silence.h"
 
 #define GLOBAL_SILENCE_KEY "silence/"
@@ -39,7 +39,7 @@ struct rand *global_silences_rand(const struct global *g);
 /* Returns whether the silence's JSON encoding would exceed GLOBAL_SILENCE_JSON_MAX. */
 bool global_silence_too_large(const struct silence *s);
 /* Returns whether the edges apply the silence to the same alerts as this node. They do not if its
- * matcher sets exceed the limits in edge_matchers.h or silence_scope.h. */
+ * matcher sets exceed the limits in edge_matcher_sets.h or team_scope_matchers.h. */
 bool global_silence_applies_at_edges(const struct global *g, const struct silence *s);
 void global_silences_changed(struct global *g, const struct silence *s, bool created,
                              struct out *out);

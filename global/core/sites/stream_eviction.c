@@ -2,9 +2,9 @@
 
 #include "global/core/node/events.h"
 #include "global/core/node/node.h"
-#include "global/core/sites/alert_members.h"
-#include "global/core/sites/sites_internal.h"
-#include "global/core/sites/streams.h"
+#include "global/core/sites/reported_alerts.h"
+#include "global/core/sites/site_liveness_internal.h"
+#include "global/core/sites/stream_site_tables.h"
 
 static bool same_node(const struct stream *a, const struct stream *b)
 {

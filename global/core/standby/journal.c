@@ -5,7 +5,7 @@
 #include "global/core/node/node.h"
 #include "global/core/replication/mirror_codec.h"
 #include "global/core/replication/mirrors.h"
-#include "global/core/sites/alert_members.h"
+#include "global/core/sites/reported_alerts.h"
 #include "global/core/standby/journal_pages.h"
 
 #include <errno.h>

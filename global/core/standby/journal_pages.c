@@ -2,7 +2,7 @@
 
 #include "common/base/vec.h"
 #include "global/core/node/node.h"
-#include "global/core/sites/streams.h"
+#include "global/core/sites/stream_site_tables.h"
 #include "global/core/standby/journal.h"
 #include "global/core/standby/journal_timeline.h"
 

@@ -6,10 +6,10 @@
 #include "global/core/incident/timeline.h"
 #include "global/core/lifecycle/lifecycle.h"
 #include "global/core/node/node.h"
-#include "global/core/sites/alert_members.h"
-#include "global/core/sites/streams.h"
-#include "global/core/standby/handback.h"
+#include "global/core/sites/reported_alerts.h"
+#include "global/core/sites/stream_site_tables.h"
 #include "global/core/standby/journal.h"
+#include "global/core/standby/resume_after_standby.h"
 
 struct standby_timeline {
     int64_t next_mono_ms; /* No site's pages are due before this time. */
@@ -115,8 +115,8 @@ void standby_timeline_add_ack(struct global *g, struct incident *i, const struct
 }
 
 /* Adds the notes and the acknowledgement of a standby report to a resolved incident's timeline, as
- * history only. Open incidents get them in handback.c, which matches them against the firing
- * alerts. */
+ * history only. Open incidents get them in resume_after_standby.c, which matches them against the
+ * firing alerts. */
 static void add_notes_and_ack(struct global *g, struct incident *i, const struct standby_report *d,
                               struct out *out)
 {

@@ -16,7 +16,7 @@
 #pragma once
 
 #include "common/core/engine/engine.h"
-#include "common/core/metrics/metrics.h"
+#include "common/core/metrics/metrics_writer.h"
 #include "common/core/schema/schema.h"
 
 struct global;

@@ -1,6 +1,6 @@
 #include "global/core/webhooks/pagerduty_event.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json_fields.h"
 #include "common/base/text/time_text.h"
 #include "global/core/incident/incident.h"

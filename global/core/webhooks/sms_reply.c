@@ -1,6 +1,6 @@
 #include "global/core/webhooks/sms_reply.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 
 #define ID_DIGITS_MIN 6 /* The shortest ID prefix that incident_find accepts. */
 

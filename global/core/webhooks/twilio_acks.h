@@ -4,15 +4,15 @@
  *
  * Twilio does not log in, so a request is accepted only with a valid signature
  * (twilio_signature_is_valid), and each call or message is counted only once
- * (paging/phone_mirror.h). The response contains what the person hears or reads, and never confirms
- * an acknowledgement before it is on disk.
+ * (paging/phone_events_mirror.h). The response contains what the person hears or reads, and never
+ * confirms an acknowledgement before it is on disk.
  *
  * The module owns the phone metrics and the record of which numbers recently received a hint about
  * an unusable reply. */
 #pragma once
 
 #include "common/core/engine/engine.h"
-#include "common/core/metrics/metrics.h"
+#include "common/core/metrics/metrics_writer.h"
 
 struct global;
 struct twilio_acks;

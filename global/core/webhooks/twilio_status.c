@@ -3,14 +3,14 @@
  * https://www.twilio.com/docs/messaging/guides/outbound-message-status-in-status-callbacks */
 #include "global/core/webhooks/twilio_status.h"
 
-#include "common/core/api/http.h"
+#include "common/core/api/http_params.h"
 #include "common/core/integrations/phone_number.h"
 #include "common/core/integrations/services/twilio.h"
 #include "global/core/incident/incident_table.h"
 #include "global/core/paging/deliveries.h"
-#include "global/core/paging/phone_mirror.h"
+#include "global/core/paging/phone_events_mirror.h"
 #include "global/core/paging/phone_opt_outs.h"
-#include "global/core/paging/undelivered.h"
+#include "global/core/paging/undelivered_fallback.h"
 #include "global/core/webhooks/twilio_acks.h"
 
 #include <stdio.h>

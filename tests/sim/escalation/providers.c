@@ -2,8 +2,8 @@
  * its delivery reports. */
 #include "tests/sim/escalation/escalation.h"
 
-#include "common/base/ascii.h"
-#include "common/core/api/http.h"
+#include "common/base/ascii_and_encodings.h"
+#include "common/core/api/http_params.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
 #include "common/daemon/secret_watch.h"
 
 #include "common/core/config/am_config.h"
-#include "common/core/integrations/secret_files.h"
+#include "common/core/integrations/secret_file_table.h"
 #include "common/io/sys/files.h"
 #include "common/io/sys/loop.h"
 #include "tests/lib/temp_dir.h"

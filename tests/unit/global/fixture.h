@@ -17,8 +17,8 @@
 #include "global/core/node/rows.h"
 #include "global/core/node/state.h"
 #include "global/core/replication/mirror_kind.h"
-#include "global/core/sites/alert_members.h"
-#include "global/core/sites/sites.h"
+#include "global/core/sites/reported_alerts.h"
+#include "global/core/sites/site_liveness.h"
 #include "tests/lib/test.h"
 
 #define UUID_A "11111111-1111-4111-8111-111111111111"

@@ -3,7 +3,7 @@
 
 #include "tests/unit/global/incident_world.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/hash.h"
 
 #define DIGITS "0123456789abcdef0123456789abcde"
@@ -19,12 +19,12 @@
     "- {name: call, twilio_configs: [{" ACCOUNT ", way: call, language: en-GB}]}\n"
 #define PHONES \
     PHONE_RECEIVERS \
-        "users:\n" \
-        "- {name: ann, contacts: {phone: '+49 (0)171 1'}, notify: [{receiver: sms}, {receiver: " \
-        "call}]}\n" \
-        "- {name: bob, contacts: {phone: '+49 171 2'}, notify: [{receiver: sms}]}\n" \
-        "teams: [{name: root, escalation_policy: sre, roles: {primary: ann}}]\n" \
-        "escalation_policies: [{name: sre, steps: [{notify: [{role: primary}], delay: 5m}]}]\n"
+    "users:\n" \
+    "- {name: ann, contacts: {phone: '+49 (0)171 1'}, notify: [{receiver: sms}, {receiver: " \
+    "call}]}\n" \
+    "- {name: bob, contacts: {phone: '+49 171 2'}, notify: [{receiver: sms}]}\n" \
+    "teams: [{name: root, escalation_policy: sre, roles: {primary: ann}}]\n" \
+    "escalation_policies: [{name: sre, steps: [{notify: [{role: primary}], delay: 5m}]}]\n"
 
 struct posted {
     const char *query;

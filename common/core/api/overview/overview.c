@@ -3,7 +3,7 @@
 #include "common/core/api/overview/overview_internal.h"
 
 #include "common/base/vec.h"
-#include "common/core/metrics/metrics.h"
+#include "common/core/metrics/metrics_writer.h"
 
 #define TOO_MANY_REQUESTS "too many pages ask at the same time"
 

@@ -10,7 +10,7 @@
 #pragma once
 
 #include "common/base/queue.h"
-#include "common/core/api/api_list.h"
+#include "common/core/api/api_list_common.h"
 #include "common/core/mute/silence.h"
 
 /* most groups, and most alerts per group, that a query may request */

@@ -1,6 +1,6 @@
 #include "common/core/integrations/services/aws_credentials.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/buf.h"
 #include "common/base/text/time_text.h"
 

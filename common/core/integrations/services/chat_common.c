@@ -1,5 +1,5 @@
 #include "common/core/integrations/services/chat_common.h"
-#include "common/core/integrations/page_fields.h"
+#include "common/core/integrations/page_details.h"
 
 #include "common/base/utf8.h"
 

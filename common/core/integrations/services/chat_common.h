@@ -2,8 +2,8 @@
  * webhook, and response handling. */
 #pragma once
 
-#include "common/core/integrations/message.h"
-#include "common/core/schema/am_global.h"
+#include "common/core/integrations/message_helpers.h"
+#include "common/core/schema/am_global_section.h"
 
 /* ---- fields: title-value pairs shown with a message ---- */
 
@@ -20,8 +20,8 @@ extern const struct config_section slack_field_section, mattermost_field_section
 struct config_list chat_render_fields(struct message *m, struct config_list fields,
                                       enum config_maybe otherwise);
 /* Returns the configured fields `configured` followed by the page's incident fields (see
- * page_fields.h), all still unrendered. The incident fields are added only if `text` is the default
- * template `default_text`, which omits those details. */
+ * page_details.h), all still unrendered. The incident fields are added only if `text` is the
+ * default template `default_text`, which omits those details. */
 struct config_list chat_page_fields(const struct message *m, struct config_list configured,
                                     struct str text, const char *default_text);
 /* chat_put_fields writes the "fields" array, or nothing if the list is empty. This enum selects

@@ -1,7 +1,7 @@
 /* The Discord integration. It posts a message with one embed to an incoming webhook. */
 #include "common/base/utf8.h"
+#include "common/core/integrations/field_sanitizers.h"
 #include "common/core/integrations/message_url.h"
-#include "common/core/integrations/required_fields.h"
 #include "common/core/integrations/services/chat_common.h"
 #include "common/core/integrations/services/registry.h"
 #include "common/core/schema/scalar.h"

@@ -4,7 +4,7 @@
 
 #include "common/base/hash.h"
 #include "common/core/integrations/mail_address.h"
-#include "common/core/integrations/page_fields.h"
+#include "common/core/integrations/page_details.h"
 #include "common/core/integrations/services/email_message.h"
 #include "common/core/integrations/services/email_response.h"
 #include "common/core/template/gotime.h"

@@ -1,4 +1,4 @@
-/* The settings of the email integration, shared by email.c (sending) and email_fields.c
+/* The settings of the email integration, shared by email.c (sending) and email_settings.c
  * (configuration). */
 #pragma once
 

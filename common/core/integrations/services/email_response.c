@@ -1,7 +1,7 @@
 #include "common/core/integrations/services/email_response.h"
 
 #include "common/base/json/json_fields.h"
-#include "common/core/integrations/message.h"
+#include "common/core/integrations/message_helpers.h"
 
 /* Parses the rejection of one recipient. Returns false if it is malformed or its recipient index is
  * out of range. */

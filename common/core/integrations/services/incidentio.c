@@ -1,8 +1,8 @@
 /* The incident.io integration. It sends alert events in the format of Alertmanager's webhook, with
  * a different version number. */
-#include "common/core/integrations/message.h"
+#include "common/core/integrations/message_helpers.h"
 #include "common/core/integrations/services/registry.h"
-#include "common/core/schema/am_global.h"
+#include "common/core/schema/am_global_section.h"
 #include "common/core/schema/http_config.h"
 
 #include <errno.h>

@@ -7,9 +7,9 @@
  * error in the issue's templates is reported only if the issue has to be written. */
 #include "common/base/utf8.h"
 #include "common/core/integrations/message_url.h"
-#include "common/core/integrations/page_address.h"
-#include "common/core/integrations/services/jira_fields.h"
+#include "common/core/integrations/pinned_destination.h"
 #include "common/core/integrations/services/jira_issue.h"
+#include "common/core/integrations/services/jira_settings.h"
 
 #include <errno.h>
 

@@ -1,9 +1,9 @@
 #include "common/core/integrations/services/jira_issue.h"
 
 #include "common/base/json/json_compact.h"
+#include "common/core/integrations/field_sanitizers.h"
 #include "common/core/integrations/message_url.h"
-#include "common/core/integrations/required_fields.h"
-#include "common/core/integrations/services/jira_fields.h"
+#include "common/core/integrations/services/jira_settings.h"
 #include "common/core/template/truncate.h"
 
 #include <errno.h>

@@ -1,7 +1,7 @@
 /* Renders the content of a Jira issue from the configuration and a notice. */
 #pragma once
 
-#include "common/core/integrations/message.h"
+#include "common/core/integrations/message_helpers.h"
 
 /* The request bodies for creating an issue and for updating an existing one. An update omits the
  * texts whose enable_update is false. */

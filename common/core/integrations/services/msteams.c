@@ -1,5 +1,5 @@
 /* The Microsoft Teams integration for legacy connectors. It posts a MessageCard. */
-#include "common/core/integrations/required_fields.h"
+#include "common/core/integrations/field_sanitizers.h"
 #include "common/core/integrations/services/chat_common.h"
 #include "common/core/integrations/services/registry.h"
 

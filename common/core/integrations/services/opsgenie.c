@@ -8,11 +8,11 @@
  * the same group key, the alert gets a distinct alias. That alias is stored until the incident is
  * resolved, so that the alert is closed even if the configuration changes in the meantime. */
 #include "common/base/hash.h"
+#include "common/core/integrations/field_sanitizers.h"
 #include "common/core/integrations/message_url.h"
-#include "common/core/integrations/page_address.h"
-#include "common/core/integrations/page_fields.h"
-#include "common/core/integrations/required_fields.h"
-#include "common/core/integrations/services/opsgenie_fields.h"
+#include "common/core/integrations/page_details.h"
+#include "common/core/integrations/pinned_destination.h"
+#include "common/core/integrations/services/opsgenie_settings.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,10 +1,10 @@
 /* The PagerDuty integration. It uses Events API v1 if a service key is set, and v2 otherwise.
  * Alertmanager uses one struct for both versions, so v1 events also contain the empty v2 fields
  * event_action and payload. */
-#include "common/core/integrations/page_address.h"
-#include "common/core/integrations/page_fields.h"
-#include "common/core/integrations/required_fields.h"
-#include "common/core/integrations/services/pagerduty_fields.h"
+#include "common/core/integrations/field_sanitizers.h"
+#include "common/core/integrations/page_details.h"
+#include "common/core/integrations/pinned_destination.h"
+#include "common/core/integrations/services/pagerduty_settings.h"
 
 #include <errno.h>
 

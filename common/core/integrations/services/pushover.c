@@ -5,8 +5,8 @@
  * cancels the page by its tag. See https://pushover.net/api/receipts#cancel_by_tag */
 #include "common/base/hash.h"
 #include "common/core/integrations/form_encoding.h"
-#include "common/core/integrations/page_address.h"
-#include "common/core/integrations/page_fields.h"
+#include "common/core/integrations/page_details.h"
+#include "common/core/integrations/pinned_destination.h"
 #include "common/core/integrations/service_limits.h"
 #include "common/core/integrations/services/registry.h"
 

@@ -1,8 +1,8 @@
 /* The Rocket.Chat integration. It posts a message with one attachment as a user, through
  * chat.postMessage in the REST API. */
+#include "common/core/integrations/field_sanitizers.h"
 #include "common/core/integrations/message_url.h"
-#include "common/core/integrations/page_fields.h"
-#include "common/core/integrations/required_fields.h"
+#include "common/core/integrations/page_details.h"
 #include "common/core/integrations/services/chat_common.h"
 #include "common/core/integrations/services/registry.h"
 

@@ -1,6 +1,6 @@
 #include "common/core/integrations/services/sigv4.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/buf.h"
 #include "common/base/hash.h"
 #include "common/base/vec.h"

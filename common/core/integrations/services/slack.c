@@ -2,8 +2,8 @@
  * as a bot through chat.postMessage. With update_message, later notifications edit that message
  * through chat.update. With post_updates_to_thread, they are posted as replies to it. */
 #include "common/core/integrations/services/slack.h"
-#include "common/core/integrations/page_fields.h"
-#include "common/core/integrations/required_fields.h"
+#include "common/core/integrations/field_sanitizers.h"
+#include "common/core/integrations/page_details.h"
 #include "common/core/integrations/services/registry.h"
 
 #include <errno.h>

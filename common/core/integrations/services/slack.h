@@ -1,5 +1,5 @@
 /* The settings of the Slack integration, shared by slack.c (requests and responses) and
- * slack_fields.c (configuration). */
+ * slack_settings.c (configuration). */
 #pragma once
 
 #include "common/core/integrations/services/chat_common.h"

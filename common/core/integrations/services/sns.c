@@ -2,12 +2,12 @@
  * calls AssumeRole and caches the temporary credentials until shortly before they expire. */
 #include "common/core/integrations/services/sns.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/hash.h"
 #include "common/base/utf8.h"
 #include "common/base/vec.h"
+#include "common/core/integrations/field_sanitizers.h"
 #include "common/core/integrations/form_encoding.h"
-#include "common/core/integrations/required_fields.h"
 #include "common/core/integrations/services/aws_credentials.h"
 #include "common/core/schema/scalar.h"
 

@@ -1,4 +1,4 @@
-/* The settings of the Amazon SNS integration, shared by sns.c (requests) and sns_fields.c
+/* The settings of the Amazon SNS integration, shared by sns.c (requests) and sns_settings.c
  * (configuration). */
 #pragma once
 

@@ -1,6 +1,6 @@
 /* The Telegram integration. It sends a message as a bot. See
  * https://core.telegram.org/bots/api#sendmessage */
-#include "common/core/integrations/required_fields.h"
+#include "common/core/integrations/field_sanitizers.h"
 #include "common/core/integrations/services/chat_common.h"
 #include "common/core/integrations/services/registry.h"
 

@@ -3,11 +3,11 @@
  * https://www.twilio.com/docs/messaging/api/message-resource and
  * https://www.twilio.com/docs/voice/api/call-resource */
 #include "common/core/integrations/services/twilio.h"
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
+#include "common/core/integrations/field_sanitizers.h"
 #include "common/core/integrations/form_encoding.h"
 #include "common/core/integrations/message_url.h"
 #include "common/core/integrations/phone_number.h"
-#include "common/core/integrations/required_fields.h"
 #include "common/core/integrations/services/registry.h"
 #include "common/core/integrations/services/twiml.h"
 

@@ -1,10 +1,10 @@
 /* Builds the URLs for Twilio's callbacks and verifies their signatures (see twilio.h). */
 #include "common/core/integrations/services/twilio.h"
 
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/hash.h"
 #include "common/core/integrations/form_encoding.h"
-#include "common/core/integrations/message.h"
+#include "common/core/integrations/message_helpers.h"
 
 #include <stdlib.h>
 

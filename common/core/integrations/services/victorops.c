@@ -1,9 +1,9 @@
 /* The VictorOps (Splunk On-Call) integration. It posts alerts to the REST endpoint. */
 #include "common/core/integrations/message_url.h"
-#include "common/core/integrations/page_address.h"
+#include "common/core/integrations/pinned_destination.h"
 #include "common/core/integrations/service_limits.h"
 #include "common/core/integrations/services/registry.h"
-#include "common/core/schema/am_global.h"
+#include "common/core/schema/am_global_section.h"
 #include "common/core/schema/scalar.h"
 
 #include <errno.h>

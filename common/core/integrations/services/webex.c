@@ -1,6 +1,6 @@
 /* The Webex integration. It posts a Markdown message to a room, and authenticates with the
  * credentials in http_config. */
-#include "common/core/integrations/required_fields.h"
+#include "common/core/integrations/field_sanitizers.h"
 #include "common/core/integrations/services/chat_common.h"
 #include "common/core/integrations/services/registry.h"
 

@@ -1,7 +1,7 @@
 /* The webhook integration, compatible with version 4 of Alertmanager's webhook. The payload is
  * described in docs/formats/webhook.md. */
 #include "common/base/text/time_text.h"
-#include "common/core/integrations/message.h"
+#include "common/core/integrations/message_helpers.h"
 #include "common/core/integrations/services/registry.h"
 #include "common/core/template/template.h"
 

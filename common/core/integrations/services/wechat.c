@@ -4,7 +4,7 @@
 #include "common/core/integrations/form_encoding.h"
 #include "common/core/integrations/service_limits.h"
 #include "common/core/integrations/services/registry.h"
-#include "common/core/schema/am_global.h"
+#include "common/core/schema/am_global_section.h"
 #include "common/core/schema/scalar.h"
 
 #define TOKEN_MS (2 * MS_PER_H) /* Maximum time to cache a token. WeCom may specify less. */

@@ -1,8 +1,8 @@
 /* Tests the notification log and its decision to notify, the retry backoff, the classification of
  * HTTP responses, and query parameter parsing. */
 #include "common/base/heap.h"
-#include "common/core/api/http.h"
-#include "common/core/integrations/message.h"
+#include "common/core/api/http_params.h"
+#include "common/core/integrations/message_helpers.h"
 #include "common/core/notify/backoff.h"
 #include "common/core/notify/nflog.h"
 #include "tests/lib/test.h"

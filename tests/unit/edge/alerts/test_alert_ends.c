@@ -4,7 +4,7 @@
 #include "tests/lib/test.h"
 
 #include "common/base/text/time_text.h"
-#include "common/core/alerts/sender_stats.h"
+#include "common/core/alerts/sender_clock_stats.h"
 
 #define CONFIG \
     "route: {receiver: team, group_by: [alertname], group_wait: 1s, group_interval: 10s}\n" \

@@ -4,7 +4,7 @@
 #include "tests/lib/test.h"
 
 #include "common/base/vec.h"
-#include "common/core/gossip/snapshot_import.h"
+#include "common/core/gossip/am_snapshot_reader.h"
 #include "edge/core/node/rows.h"
 
 #define CONFIG \

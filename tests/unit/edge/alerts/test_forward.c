@@ -1,6 +1,6 @@
 /* Tests how the edge stores forwarded alerts, that it responds only when they are durable, and the
  * grace period that they get after a restart. */
-#include "common/core/alerts/alerts.h"
+#include "common/core/alerts/alert_table.h"
 #include "edge/core/node/node.h"
 #include "edge/core/node/rows.h"
 #include "edge/core/spool/spool.h"

@@ -1,7 +1,7 @@
 /* Tests the edge with a slow database. Only work that needs durability waits for the database, and
  * no data is lost. */
 #include "common/base/buf.h"
-#include "common/core/alerts/alerts.h"
+#include "common/core/alerts/alert_table.h"
 #include "edge/core/node/node.h"
 #include "edge/core/node/rows.h"
 #include "tests/lib/edge_setup.h"

@@ -1,7 +1,7 @@
 /* Tests GET /api/v2/alerts/groups, and how the alert and group lists handle many alerts, filters
  * and changes between two slices of a response. */
 #include "common/core/alerts/alert_index.h"
-#include "common/core/api/api_v2.h"
+#include "common/core/api/api_v2_common.h"
 #include "tests/lib/edge_setup.h"
 #include "tests/lib/test.h"
 

@@ -1,7 +1,7 @@
 /* Tests that the edge's HTTP endpoints return the same status codes and bodies as Alertmanager,
  * byte for byte. */
 #include "common/base/hash.h"
-#include "common/core/api/api_v2.h"
+#include "common/core/api/api_v2_common.h"
 #include "edge/core/node/node.h"
 #include "tests/lib/edge_setup.h"
 #include "tests/lib/test.h"

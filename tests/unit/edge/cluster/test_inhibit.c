@@ -3,7 +3,7 @@
 #include "tests/lib/cluster_net.h"
 #include "tests/lib/test.h"
 
-#include "common/core/alerts/alerts.h"
+#include "common/core/alerts/alert_table.h"
 #include "common/core/gossip/wire/state_parts.h"
 #include "common/core/notify/peer_turns.h"
 #include "edge/core/cluster/cluster_internal.h"

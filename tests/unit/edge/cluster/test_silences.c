@@ -1,10 +1,10 @@
 /* Tests the replication of silences between the edges of a cluster. */
 #include "tests/unit/edge/cluster_edges.h"
 
-#include "common/core/gossip/snapshot_import.h"
+#include "common/core/gossip/am_snapshot_reader.h"
 #include "common/core/gossip/wire/silence_record.h"
 #include "common/core/gossip/wire/state_parts.h"
-#include "edge/core/cluster/state_sync.h"
+#include "edge/core/cluster/silence_nflog_sync.h"
 #include "edge/core/node/node.h"
 
 #define SILENCE(comment) \

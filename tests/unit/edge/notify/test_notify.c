@@ -4,7 +4,7 @@
 #include "tests/lib/test.h"
 
 #include "common/base/vec.h"
-#include "common/core/integrations/secret_files.h"
+#include "common/core/integrations/secret_file_table.h"
 
 #define CONFIG_PLAIN \
     "route:\n" \

@@ -7,9 +7,9 @@
 #include "common/base/rand.h"
 #include "edge/core/node/rows.h"
 #include "edge/core/spool/spool.h"
+#include "edge/core/spool/spool_batch.h"
 #include "edge/core/spool/spool_query.h"
 #include "edge/core/spool/spool_restore.h"
-#include "edge/core/spool/spool_row.h"
 
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
 /* Tests how a global node validates, applies and confirms batches of rows from edges. */
 #include "global/core/api/metrics.h"
 #include "global/core/federation/ingest.h"
-#include "global/core/node/rejections.h"
+#include "global/core/node/rejected_requests.h"
 #include "global/core/state_digest.h"
 #include "tests/unit/global/fixture.h"
 

@@ -1,6 +1,6 @@
 /* Tests how two global nodes share an incident's state through mirrors, including failovers and the
  * loss of a database. */
-#include "global/core/paging/paging_node.h"
+#include "global/core/paging/paging_node_selection.h"
 #include "global/core/replication/node_status.h"
 #include "tests/unit/global/incident_world.h"
 

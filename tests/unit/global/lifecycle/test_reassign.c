@@ -1,6 +1,6 @@
 /* Tests how the owner of an open incident follows configuration changes, and which node pages if
  * each of two nodes reaches a different site. */
-#include "global/core/paging/paging_node.h"
+#include "global/core/paging/paging_node_selection.h"
 #include "tests/unit/global/cluster_pair.h"
 
 #define TEAMS_OF(rest) \

@@ -1,6 +1,6 @@
 /* Tests when the steps of an escalation policy are due, when a policy stops, and which node
  * pages. */
-#include "global/core/paging/paging_node.h"
+#include "global/core/paging/paging_node_selection.h"
 #include "tests/unit/global/incident_world.h"
 
 #include "common/core/escalation/standby_id.h"

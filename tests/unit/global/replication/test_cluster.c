@@ -1,7 +1,7 @@
 /* Tests direct replication between clustered global nodes. Changes reach the other node immediately
  * without an edge, and an ack takes effect on whichever node receives it. */
-#include "global/core/lifecycle/confirmation.h"
-#include "global/core/paging/paging_node.h"
+#include "global/core/lifecycle/write_confirmation.h"
+#include "global/core/paging/paging_node_selection.h"
 #include "global/core/replication/cluster_internal.h"
 #include "tests/unit/global/cluster_pair.h"
 

@@ -1,7 +1,7 @@
 /* Tests how a global node publishes its mirrors to edges and accepts mirrors from their
  * journals. */
 #include "global/core/federation/mirror_exchange.h"
-#include "global/core/node/rejections.h"
+#include "global/core/node/rejected_requests.h"
 #include "global/core/replication/mirrors.h"
 #include "tests/unit/global/fixture.h"
 

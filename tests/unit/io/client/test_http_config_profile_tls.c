@@ -1,6 +1,6 @@
 /* Tests how tls_config settings affect requests, using servers on loopback. */
 #include "common/core/schema/http_config.h"
-#include "common/io/client/transport.h"
+#include "common/io/client/connection_settings.h"
 #include "tests/lib/certs.h"
 #include "tests/lib/raw_server.h"
 #include "tests/lib/temp_dir.h"

@@ -3,7 +3,7 @@
 #include "common/core/schema/http_config.h"
 #include "common/io/client/smtp.h"
 #include "common/io/client/smtp_auth.h"
-#include "common/io/client/smtp_text.h"
+#include "common/io/client/smtp_codec.h"
 #include "common/io/sys/ip_networks.h"
 #include "tests/lib/certs.h"
 #include "tests/lib/smtp_server.h"

@@ -4,7 +4,7 @@
 #include "common/io/server/http_server.h"
 #include "common/io/sys/loop.h"
 #include "common/io/tls/pki.h"
-#include "common/io/tls/tls_client.h"
+#include "common/io/tls/tls_federation_client.h"
 #include "common/io/tls/tls_server.h"
 #include "tests/lib/temp_dir.h"
 #include "tests/lib/test.h"

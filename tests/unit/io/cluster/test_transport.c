@@ -8,9 +8,9 @@
 #include "common/io/cluster/resolver.h"
 #include "common/io/cluster/transport.h"
 #include "common/io/cluster/transport_tls.h"
-#include "common/io/sys/clock.h"
+#include "common/io/sys/clock_and_entropy.h"
+#include "common/io/sys/gossip_sockaddr.h"
 #include "common/io/sys/loop.h"
-#include "common/io/sys/net_address.h"
 #include "common/io/tls/revocations.h"
 
 #include <arpa/inet.h>

@@ -3,7 +3,7 @@
 #include "common/base/rand.h"
 #include "common/io/history/db.h"
 #include "common/io/history/history.h"
-#include "common/io/sys/clock.h"
+#include "common/io/sys/clock_and_entropy.h"
 
 #include "tests/lib/temp_dir.h"
 #include "tests/lib/test.h"

@@ -5,7 +5,7 @@
 
 #include "common/core/integrations/integration.h"
 #include "common/core/integrations/services/registry.h"
-#include "common/core/receivers/receivers.h"
+#include "common/core/receivers/receivers_load.h"
 #include "common/io/sys/aws_env.h"
 #include "common/io/sys/files.h"
 

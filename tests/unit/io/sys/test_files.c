@@ -1,7 +1,7 @@
 /* Tests reading, atomic writing and locking of files, directory creation, and the clocks. */
 #include "common/io/sys/files.h"
 
-#include "common/io/sys/clock.h"
+#include "common/io/sys/clock_and_entropy.h"
 #include "tests/lib/temp_dir.h"
 #include "tests/lib/test.h"
 

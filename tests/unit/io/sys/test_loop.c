@@ -1,6 +1,6 @@
 /* Tests the event loop's timers, posted callbacks and signals, and the worker pool. */
 #include "common/io/sys/loop.h"
-#include "common/io/sys/worker.h"
+#include "common/io/sys/thread_pool.h"
 
 #include "tests/lib/test.h"
 

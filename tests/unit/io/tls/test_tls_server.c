@@ -1,6 +1,6 @@
 /* Tests the TLS listener, both with in-memory handshakes and through the HTTP server. */
 #include "common/io/server/http_server.h"
-#include "common/io/sys/clock.h"
+#include "common/io/sys/clock_and_entropy.h"
 #include "common/io/tls/peer_identity.h"
 #include "common/io/tls/tls_server.h"
 

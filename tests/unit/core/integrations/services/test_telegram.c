@@ -1,6 +1,6 @@
 /* Tests the Telegram integration, which calls a bot's sendMessage method and reads the result from
  * the response body. */
-#include "common/core/integrations/html_text.h"
+#include "common/core/integrations/html_truncate.h"
 #include "tests/lib/integration_asserts.h"
 
 #include <errno.h>

@@ -1,6 +1,6 @@
 /* Tests the Twilio integration: SMS messages, voice calls, and the signatures of Twilio's
  * callbacks. */
-#include "common/base/ascii.h"
+#include "common/base/ascii_and_encodings.h"
 #include "common/base/hash.h"
 #include "common/core/integrations/services/twilio.h"
 #include "tests/lib/integration_asserts.h"

@@ -1,0 +1,65 @@
+#include "common/base/text/text_encoding.h"
+
+#include "common/base/utf8.h"
+
+#include <errno.h>
+
+static uint32_t unit_at(struct str s, size_t i, bool big_endian)
+{
+    uint32_t first = (uint8_t)s.p[i], second = (uint8_t)s.p[i + 1];
+
+    return big_endian ? first << 8 | second : second << 8 | first;
+}
+
+/* Converts UTF-16 to UTF-8. Lone surrogates become U+FFFD. */
+static struct str from_utf16(struct str s, bool big_endian, struct arena *a)
+{
+    struct buf b = BUF_EMPTY;
+
+    for (size_t i = 0; i + 1 < s.n; i += 2) {
+        uint32_t rune = unit_at(s, i, big_endian);
+
+        if (rune >= 0xd800 && rune < 0xdc00 && i + 3 < s.n) {
+            uint32_t low = unit_at(s, i + 2, big_endian);
+
+            if (low >= 0xdc00 && low < 0xe000) {
+                rune = 0x10000 + ((rune - 0xd800) << 10) + (low - 0xdc00);
+                i += 2;
+            }
+        }
+        utf8_encode(&b, rune >= 0xd800 && rune < 0xe000 ? 0xfffd : rune);
+    }
+    return buf_take(&b, a);
+}
+
+/* Guesses the encoding for an error message. ASCII text in UTF-16 has a NUL in every other byte. */
+static const char *guess_encoding(struct str s)
+{
+    size_t nuls = 0, sampled = s.n < 256 ? s.n : 256;
+
+    for (size_t i = 0; i < sampled; i++)
+        nuls += s.p[i] == '\0';
+    return nuls > sampled / 4 ? "UTF-16 without a byte order mark"
+                              : "Windows-1252 or another old code page";
+}
+
+int text_file_decode(struct str text, struct arena *a, struct str *ret, int *ret_line,
+                     struct err *err)
+{
+    size_t valid;
+
+    if (str_starts(text, STR("\xff\xfe")) || str_starts(text, STR("\xfe\xff"))) {
+        *ret = from_utf16(str_sub(text, 2, text.n), text.p[0] == '\xfe', a);
+        return 0;
+    }
+    valid = utf8_valid_run(text);
+    if (valid < text.n || (text.n > 1 && (text.p[0] == '\0' || text.p[1] == '\0'))) {
+        *ret_line = 1;
+        for (size_t i = 0; i < valid; i++)
+            *ret_line += text.p[i] == '\n';
+        return err_set(err, -EILSEQ, "no UTF-8, it looks like %s: save the file as UTF-8",
+                       guess_encoding(text));
+    }
+    *ret = str_starts(text, STR("\xef\xbb\xbf")) ? str_sub(text, 3, text.n) : text;
+    return 0;
+}

@@ -1,8 +1,0 @@
-/* Reads the files, such as secrets, that a receiver's integrations refer to. The files are read
- * once and not watched. */
-#pragma once
-
-#include "common/core/integrations/secret_files.h"
-#include "common/core/receivers/receivers.h"
-
-struct secret_files *receiver_files_read(const struct receiver *r, struct arena *a);

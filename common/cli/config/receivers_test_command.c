@@ -1,0 +1,439 @@
+/* Implements "tocsinctl receivers test", which shows the requests that a receiver would get and
+ * optionally sends them. */
+#include "common/base/text/time_text.h"
+#include "common/base/vec.h"
+#include "common/cli/config/receiver_secret_files.h"
+#include "common/cli/config/receiver_select.h"
+#include "common/cli/config/receiver_send.h"
+#include "common/cli/lib/command_framework.h"
+#include "common/cli/lib/matcher_args.h"
+#include "common/cli/lib/redact.h"
+#include "common/cli/lib/table.h"
+#include "common/core/config/template_check.h"
+#include "common/core/schema/http_config.h"
+#include "common/daemon/version.h"
+#include "common/io/sys/aws_env.h"
+#include "common/io/sys/clock_and_entropy.h"
+#include "common/io/sys/zoneinfo.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#define REQUESTS_MAX 10 /* Maximum number of requests in one delivery attempt. */
+
+/* ---- Building the test notification ---- */
+
+/* Returns the base URL for links. An explicit --external.url takes precedence over web_url in the
+ * global configuration, which takes precedence over the option's default. */
+static struct str link_base_url(const struct cli_args *a, const struct receiver_selection *s)
+{
+    return s->global != NULL && s->global->web_url.n > 0 && cli_get_given(a, "external.url") == NULL
+               ? s->global->web_url
+               : str_from(cli_get(a, "external.url"));
+}
+
+/* Sets the page's time zone to that of the paged user, or else to the global configuration's time
+ * zone. */
+static void set_time_zone(const struct receiver_selection *s, struct zoneinfo *zones,
+                          struct notice_page *p, struct arena *a)
+{
+    struct str zone = s->person != NULL ? s->person->user.time_zone : STR_EMPTY, name = STR_EMPTY;
+
+    if (zone.n == 0 && s->global != NULL)
+        zone = s->global->time_zone;
+    if (zone.n > 0 &&
+        zoneinfo_at(zone, p->opened_wall_ms / MS_PER_S, &p->clock_offset_s, &name, zones))
+        p->clock = arena_str(a, name);
+}
+
+static struct notice_page *sample_page(struct arena *a, struct str receiver, struct str url)
+{
+    struct notice_page *p = ARENA_NEW(a, struct notice_page);
+    struct str *sites = ARENA_ARRAY(a, struct str, 1);
+
+    sites[0] = STR("test");
+    *p = (struct notice_page){.incident = STR("000000000000000000000000"),
+                              .title = STR("ReceiverTest"),
+                              .url = url,
+                              .opened_wall_ms = clock_wall_ms() - MS_PER_MIN,
+                              .generation = 1,
+                              .affected_sites = sites,
+                              .affected_sites_n = 1,
+                              .team = STR("test"),
+                              .target = receiver,
+                              .reason = STR("step"),
+                              .dedup_key = STR("00000000000000000000000000000000"),
+                              .possible_duplicate = STR_EMPTY,
+                              .severity = STR("info"),
+                              .ack_url = STR_EMPTY};
+    return p;
+}
+
+static int annotations_of(const struct cli_args *a, struct arena *arena, struct labels *ret,
+                          struct err *err)
+{
+    const char *v[CLI_GIVEN_MAX], *next;
+    size_t n = 0, at = 0;
+
+    v[n++] = "summary=A test of this receiver";
+    v[n++] = "description=Sent by tocsinctl receivers test. Nothing is wrong.";
+    while (n < ARRAY_SIZE(v) && (next = cli_next(a, "annotation", &at)) != NULL)
+        v[n++] = next;
+    return args_labels(v, n, "annotations", MATCHER_FALLBACK, arena, ret, err);
+}
+
+static int labels_of(const struct cli_args *a, struct arena *arena, struct labels *ret,
+                     struct err *err)
+{
+    const char **v = ARENA_ARRAY(arena, const char *, a->args_n + 2);
+    size_t n = 0;
+
+    v[n++] = "alertname=ReceiverTest";
+    v[n++] = "severity=info";
+    for (size_t i = receiver_selection_is_named(a); i < a->args_n; i++)
+        v[n++] = a->args[i];
+    return args_labels(v, n, "labels", MATCHER_FALLBACK, arena, ret, err);
+}
+
+static int make_notice(const struct cli_args *a, const struct receiver_selection *s,
+                       const struct receiver *r, struct zoneinfo *zones, struct arena *arena,
+                       struct notice *ret, struct err *err)
+{
+    struct notice_alert *alert = ARENA_NEW(arena, struct notice_alert);
+    struct label *group = ARENA_NEW(arena, struct label);
+    bool resolved = cli_on(a, "resolved");
+    struct str name;
+
+    if (labels_of(a, arena, &alert->labels, err) < 0 ||
+        annotations_of(a, arena, &alert->annotations, err) < 0)
+        return -EINVAL;
+    alert->starts_wall_ms = clock_wall_ms() - MS_PER_MIN;
+    alert->ends_wall_ms = resolved ? clock_wall_ms() : WALL_ABSENT;
+    alert->resolved = resolved;
+    alert->fp = labels_fingerprint(alert->labels);
+    name = labels_get(alert->labels, STR("alertname"));
+    *group = (struct label){.name = STR("alertname"), .value = name};
+    *ret = (struct notice){.receiver = r->name,
+                           .group_key =
+                               arena_fmt(arena, "{}:{alertname=\"" STR_FMT "\"}", STR_ARG(name)),
+                           .group_labels = {.v = group, .n = 1},
+                           .common_labels = alert->labels,
+                           .common_annotations = alert->annotations,
+                           .alerts = alert,
+                           .alerts_n = 1,
+                           .resolved = resolved,
+                           .external_url = link_base_url(a, s),
+                           .reason = STR("first notification")};
+    if (s->pages) {
+        struct notice_page *page = sample_page(arena, ret->receiver, ret->external_url);
+
+        set_time_zone(s, zones, page, arena);
+        ret->page = page;
+    }
+    if (s->person != NULL)
+        ret->user = &s->person->user;
+    return 0;
+}
+
+/* ---- Printing and sending the requests ---- */
+
+static void print_http(const struct http_config *c)
+{
+    const struct tls_config *tls = c != NULL ? &c->tls : NULL;
+    struct {
+        bool set;
+        const char *name;
+    } parts[] = {
+        {c != NULL && c->basic_auth != NULL, "basic_auth"},
+        {c != NULL && c->authorization != NULL, "authorization"},
+        {c != NULL && c->oauth2 != NULL, "oauth2"},
+        {c != NULL && (c->proxy.url.n > 0 || c->proxy.from_environment), "proxy"},
+        {c != NULL && c->headers.n > 0, "http_headers"},
+        {tls != NULL && (tls->ca.n + tls->ca_file.n + tls->cert.n + tls->cert_file.n > 0 ||
+                         tls->insecure_skip_verify),
+         "tls_config"},
+    };
+
+    for (size_t i = 0; i < ARRAY_SIZE(parts); i++) {
+        if (parts[i].set)
+            (void)printf("# with http_config's %s\n", parts[i].name);
+    }
+}
+
+static void print_mail(const struct engine_mail *m)
+{
+    (void)printf("SMTP " STR_FMT ":" STR_FMT "%s\nEHLO " STR_FMT "\n", STR_ARG(m->host),
+                 STR_ARG(m->port),
+                 m->implicit_tls  ? ", TLS"
+                 : m->require_tls ? ", STARTTLS"
+                                  : ", in clear text",
+                 STR_ARG(m->hello));
+    if (m->username.n > 0)
+        (void)printf("AUTH as " STR_FMT ": <secret>\n", STR_ARG(m->username));
+    (void)printf("MAIL FROM:<" STR_FMT ">\n", STR_ARG(m->from));
+    for (size_t i = 0; i < m->to_n; i++)
+        (void)printf("RCPT TO:<" STR_FMT ">\n", STR_ARG(m->to[i]));
+}
+
+static void print_request(const struct engine_send *s, const struct redact *r, struct arena *a)
+{
+    struct str body = redact_text(r, s->body, a);
+
+    if (s->mail != NULL) {
+        print_mail(s->mail);
+    } else {
+        struct str url = redact_url(r, s->url, a);
+
+        (void)printf("%s " STR_FMT "\n", s->method, STR_ARG(url));
+        if (s->content_type != NULL)
+            (void)printf("Content-Type: %s\n", s->content_type);
+    }
+    for (size_t i = 0; i < ENGINE_SEND_HEADERS_MAX && s->headers[i].name != NULL; i++) {
+        struct str v = redact_text(r, s->headers[i].value, a);
+
+        if (strcmp(s->headers[i].name, "Authorization") == 0)
+            v = STR("<secret>");
+        (void)printf("%s: " STR_FMT "\n", s->headers[i].name, STR_ARG(v));
+    }
+    print_http(s->http);
+    (void)printf("\n" STR_FMT "%s", STR_ARG(body),
+                 body.n > 0 && body.p[body.n - 1] != '\n' ? "\n" : "");
+}
+
+static bool print_verdict(const struct integration_result *j, const struct redact *r,
+                          struct arena *a)
+{
+    struct str error = redact_text(r, j->error, a);
+    struct buf clean CLEARED = BUF_EMPTY;
+
+    /* Sanitize the error because it quotes the service's response. */
+    table_add_clean(&clean, error);
+    if (j->verdict == VERDICT_SENT)
+        (void)printf("=> %ssent%s\n\n", cli_color(CLI_GREEN), cli_color(CLI_PLAIN));
+    else
+        (void)printf("=> %snot sent%s, %s: " STR_FMT "\n\n", cli_color(CLI_RED),
+                     cli_color(CLI_PLAIN),
+                     j->verdict == VERDICT_RETRY ? "would be tried again" : "final",
+                     STR_ARG(buf_str(&clean)));
+    return j->verdict == VERDICT_SENT;
+}
+
+/* Prints the error of a failed template, if any, and returns whether there was one. The message is
+ * still sent, without that template's output. */
+static bool print_template_error(struct str ignored, const struct redact *r, struct arena *a)
+{
+    if (ignored.n > 0)
+        (void)printf("=> %sa template fails%s: " STR_FMT "\n", cli_color(CLI_RED),
+                     cli_color(CLI_PLAIN), STR_ARG(redact_text(r, ignored, a)));
+    return ignored.n > 0;
+}
+
+/* Tests one integration of the receiver. Returns false if a template fails, if the request cannot
+ * be built, or if the service does not accept it with --send. */
+static bool test_integration(const struct receiver_integration *to, struct integration_call *call,
+                             const struct cli_args *a)
+{
+    struct redact *r = redact_new(to, call->env->files, call->arena);
+    struct integration_result j = {.verdict = VERDICT_NEXT};
+    struct engine_send s;
+    struct err err = {0};
+    int rc = integration_build(to->integration, call, &s, &err);
+    bool templates_ok;
+
+    (void)printf("# %s[%zu]\n", to->integration->name, to->index);
+    if (rc < 0) {
+        struct str error = redact_text(r, str_from(err.text), call->arena);
+
+        (void)printf("=> %scannot be built%s: " STR_FMT "\n\n", cli_color(CLI_RED),
+                     cli_color(CLI_PLAIN), STR_ARG(error));
+        return false;
+    }
+    if (rc > 0) {
+        (void)printf("=> there is nothing to be sent\n\n");
+        return true;
+    }
+    templates_ok = !print_template_error(call->ignored_error, r, call->arena);
+    for (int i = 0; j.verdict == VERDICT_NEXT && i < REQUESTS_MAX; i++) {
+        struct engine_delivery d;
+
+        print_request(&s, r, call->arena);
+        if (!cli_on(a, "send")) {
+            (void)printf("\n");
+            return templates_ok;
+        }
+        receiver_send(&s, call->arena, &d);
+        j = integration_handle_response(to->integration, call, &d, &s);
+    }
+    return print_verdict(&j, r, call->arena) && templates_ok;
+}
+
+/* Prints the template warnings that check-config would give for the receiver. They cover problems
+ * that only other alerts than the test alert would trigger. */
+static void print_template_warnings(const struct receiver_selection *s,
+                                    const struct receivers *only, struct zoneinfo *zones)
+{
+    struct template_check_input subject = {.receivers = only,
+                                           .templates = s->templates,
+                                           .zones = {.at = zoneinfo_at, .arg = zones},
+                                           .now = clock_now(),
+                                           .text = buf_str(&s->text)};
+    struct error_list found;
+
+    error_list_init(&found);
+    (void)template_check_config(&subject, &found);
+    VEC_EACH (&found, struct error_entry, it)
+        (void)printf("# %s:%d: %s (warning)\n", s->path, it->line, it->text);
+    error_list_clear(&found);
+}
+
+static bool test_integrations(const struct cli_args *a, const struct receiver_selection *s,
+                              const struct receiver *r, const struct notice *n,
+                              struct zoneinfo *zones, struct arena *arena)
+{
+    const struct receivers only = {.v = r, .n = 1};
+    struct aws_env *aws = aws_env_new();
+    struct secret_files *files = receiver_files_read(r, arena);
+    struct integration_memory memory = {0};
+    struct integration_env env = {.templates = s->templates,
+                                  .files = files,
+                                  .now = clock_now(),
+                                  .zones = {.at = zoneinfo_at, .arg = zones},
+                                  .version = STR(ALERTMANAGER_VERSION),
+                                  .aws = aws_env_get(aws),
+                                  .memory = &memory};
+    char host[256] = "";
+    bool good = true;
+
+    (void)gethostname(host, sizeof(host) - 1);
+    env.host = str_from(host);
+    aws_env_read(aws, &only);
+    print_template_warnings(s, &only, zones);
+    for (size_t i = 0; i < r->n; i++) {
+        struct integration_call call = {
+            .config = r->v[i].config, .notice = n, .env = &env, .arena = arena};
+
+        if (n->resolved && !r->v[i].send_resolved)
+            (void)printf("# %s[%zu]\n=> is told of no ends (send_resolved)\n\n",
+                         r->v[i].integration->name, r->v[i].index);
+        else
+            good = test_integration(&r->v[i], &call, a) && good;
+        free(memory.text);
+        memory = (struct integration_memory){0};
+    }
+    secret_files_free(files);
+    aws_env_free(aws);
+    return good;
+}
+
+static int test_receiver(const struct cli_args *a, const struct receiver_selection *s,
+                         const struct receiver *r, struct err *err)
+{
+    struct zoneinfo *zones = zoneinfo_new(NULL);
+    struct arena *arena = arena_new(0);
+    struct notice n;
+    int rc = make_notice(a, s, r, zones, arena, &n, err);
+
+    if (rc == 0)
+        rc = test_integrations(a, s, r, &n, zones, arena) ? 0 : 1;
+    arena_free(arena);
+    zoneinfo_free(zones);
+    return rc;
+}
+
+/* Tests the receiver of each of the user's notification rules, without waiting for the rules'
+ * delays. */
+static int test_user_rules(const struct cli_args *a, const struct receiver_selection *s,
+                           struct err *err)
+{
+    const struct person *p = s->person;
+    int ret = 0;
+
+    for (size_t i = 0; i < p->rules_n && ret >= 0; i++) {
+        int rc;
+
+        (void)printf("## " STR_FMT " by " STR_FMT, STR_ARG(p->user.name),
+                     STR_ARG(p->rules[i].receiver->name));
+        if (p->rules[i].after_ms > 0)
+            (void)printf(", after %lld s", (long long)(p->rules[i].after_ms / MS_PER_S));
+        (void)printf("\n");
+        rc = test_receiver(a, s, p->rules[i].receiver, err);
+        ret = rc != 0 ? rc : ret;
+    }
+    return ret;
+}
+
+/* Warns if the receiver pages users but --user is missing, because templates that use a user's
+ * contacts would silently render as empty. */
+static void warn_if_user_missing(const struct receiver_selection *s)
+{
+    const struct global_config *c = s->person == NULL ? s->global : NULL;
+
+    for (size_t i = 0; c != NULL && i < c->users_n; i++) {
+        const struct person *p = &c->users[i];
+
+        for (size_t n = 0; n < p->rules_n; n++) {
+            if (p->rules[n].receiver != s->receiver)
+                continue;
+            cli_warn("users are paged by this receiver, and here is none whose contacts it could "
+                     "read: --user " STR_FMT " shows what that one gets",
+                     STR_ARG(p->user.name));
+            return;
+        }
+    }
+}
+
+static int run(const struct cli_args *a)
+{
+    struct receiver_selection s;
+    struct err err = {0};
+    int rc = receiver_selection_load(a, &s, &err);
+
+    if (rc == 0)
+        warn_if_user_missing(&s);
+    if (rc == 0)
+        rc = s.receiver != NULL ? test_receiver(a, &s, s.receiver, &err)
+                                : test_user_rules(a, &s, &err);
+    if (rc < 0)
+        rc = cli_fail("%s", err.text);
+    receiver_selection_clear(&s);
+    return rc;
+}
+
+static const struct cli_option options[] = {
+    {.name = "config.file", .value = "FILE", .help = "Alertmanager's file with the receiver"},
+    {.name = "federation.config",
+     .value = "FILE",
+     .help = "with it: the edge's federation file, which may have the receiver"},
+    {.name = "global.config", .value = "FILE", .help = "or the global tier's"},
+    {.name = "user",
+     .value = "NAME",
+     .help = "whom the page is for; without RECEIVER it goes to all of this user's"},
+    {.name = "send", .help = "send it; without it the request is only shown"},
+    {.name = "resolved", .help = "the alert has ended"},
+    {.name = "annotation",
+     .value = "NAME=VALUE",
+     .help = "a further annotation of the alert",
+     .repeat = true},
+    {.name = "external.url",
+     .value = "URL",
+     .help = "where links in the message lead, if not to the web_url of the global tier's file",
+     .fallback = "http://localhost:9093"},
+};
+
+static const struct cli_command commands[] = {
+    {
+        .name = "receivers test",
+        .args = "[RECEIVER] [LABEL=VALUE...]",
+        .args_max = CLI_ARGS_ANY,
+        .summary = "show what a receiver would be sent, and try whether it takes it",
+        .text = "Each entry of the receiver is shown as the request that leaves, with <secret> in "
+                "place of\nsecrets. Without --send only the first request can be shown of services "
+                "that are asked\nseveral times. Exits with 1 when a template fails, or a message "
+                "can't be built\nor was not accepted.",
+        .sets = {CLI_SET(options)},
+        .run = run,
+    },
+};
+
+const struct cli_table cli_receivers = {.commands = commands, .n = ARRAY_SIZE(commands)};

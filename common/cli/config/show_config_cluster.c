@@ -1,0 +1,338 @@
+/* Implements the "tocsinctl config" and "tocsinctl cluster" commands, which show the configuration
+ * and cluster status of a running edge or Alertmanager. */
+#include "common/cli/config/routes.h"
+#include "common/cli/lib/am_client.h"
+#include "common/cli/lib/amtool_columns.h"
+#include "common/cli/lib/amtool_list_helpers.h"
+#include "common/cli/lib/human_output.h"
+
+#include "common/base/json/json.h"
+
+#include <arpa/inet.h>
+#include <stdio.h>
+
+/* Fetches /status and passes the response to `print`. */
+static int run_status(const struct cli_args *a,
+                      int (*print)(const struct am *am, struct json_object *status,
+                                   struct err *err))
+{
+    struct cli_response response = {0};
+    struct err err;
+    struct am am;
+    int rc = am_open(a, &am, &err);
+
+    if (rc < 0)
+        return cli_fail("%s", err.text);
+    rc = am_connect(a, &am, false, &err);
+    if (rc == 0)
+        rc = am_get(&am, "/status", json_type_object, &response, &err);
+    if (rc == 0) {
+        am_check_version(a, response.json);
+        rc = print(&am, response.json, &err);
+    }
+    cli_response_clear(&response);
+    am_close(&am);
+    return rc < 0 ? cli_fail("%s", err.text) : 0;
+}
+
+/* --- config show --- */
+
+static int print_config(const struct am *am, struct json_object *status, struct err *err)
+{
+    static const char *const fields[] = {"buildUser", "goVersion", "revision",
+                                         "version",   "branch",    "buildDate"};
+    struct json_object *config = NULL, *version = NULL;
+
+    if (am->output == AM_JSON) {
+        list_print_json(status);
+        return 0;
+    }
+    if (!json_object_object_get_ex(status, "config", &config) ||
+        !json_object_is_type(config, json_type_object))
+        return err_set(err, -EIO, "GET /status: the answer has no config");
+    printf(STR_FMT "\n", STR_ARG(am_text_of(config, "original")));
+    if (am->output == AM_SIMPLE)
+        return 0;
+    (void)json_object_object_get_ex(status, "versionInfo", &version);
+    for (size_t i = 0; i < ARRAY_SIZE(fields); i++)
+        printf("%s " STR_FMT "\n", fields[i], STR_ARG(am_text_of(version, fields[i])));
+    printf("uptime " STR_FMT "\n", STR_ARG(am_text_of(status, "uptime")));
+    return 0;
+}
+
+static int run_config(const struct cli_args *a)
+{
+    return run_status(a, print_config);
+}
+
+/* --- config files --- */
+
+static const struct object_column file_columns[] = {
+    {"FILES", {"name"}},
+    {"IN FORCE", {"in_force"}},
+    {"FAILING SINCE", {"failing_since"}, "-"},
+    {"REASON", {"reason"}, "-"},
+};
+
+static bool all_applied(struct json_object *files)
+{
+    bool all = true;
+
+    for (size_t i = 0; i < json_object_array_length(files); i++) {
+        bool in_force = true;
+
+        (void)!json_get_bool(json_object_array_get_idx(files, i), "in_force", &in_force, NULL);
+        all = all && in_force;
+    }
+    return all;
+}
+
+static int run_files(const struct cli_args *a)
+{
+    struct cli_response response = {0};
+    struct json_object *files = NULL;
+    struct err err;
+    struct am am;
+    int rc = am_start(a, &am, &err);
+
+    if (rc < 0)
+        return cli_fail("%s", err.text);
+    rc = cli_http_get(&am.http, "/api/tocsin/v1/files", &response, &err);
+    if (response.status == 404)
+        rc = err_set(&err, -ENOTSUP, "this server does not tell of its files");
+    if (rc == 0)
+        rc = json_get_array(response.json, "files", &files, &err);
+    if (rc == 0 && files == NULL)
+        rc = err_set(&err, -EIO, "the answer has no files");
+    if (rc == 0 && am.output == AM_JSON)
+        list_print_json(files);
+    else if (rc == 0)
+        objects_print_table(files, file_columns, ARRAY_SIZE(file_columns), "no files");
+    if (rc == 0 && !all_applied(files))
+        rc = 1;
+    cli_response_clear(&response);
+    am_close(&am);
+    return rc < 0 ? cli_fail("%s", err.text) : rc;
+}
+
+/* --- cluster show --- */
+
+struct peer {
+    unsigned char ip[16];
+    uint64_t port;
+    struct json_object *o;
+    size_t at;
+};
+
+/* Parses an address such as "127.0.0.1:9094" or "[::1]:9094" into a sort key. IPv4 addresses are
+ * mapped to IPv6. An invalid address stays zero, so it sorts first. */
+static void read_address(struct str text, struct peer *ret)
+{
+    char host[INET6_ADDRSTRLEN + 2] = "";
+    size_t colon = text.n;
+    struct in_addr v4;
+
+    while (colon > 0 && text.p[colon - 1] != ':')
+        colon--;
+    if (colon == 0)
+        return;
+    if (!str_to_u64(str_sub(text, colon, text.n), &ret->port))
+        ret->port = 0;
+    text = str_sub(text, 0, colon - 1);
+    if (text.n >= 2 && text.p[0] == '[' && text.p[text.n - 1] == ']')
+        text = str_sub(text, 1, text.n - 1);
+    if (text.n >= sizeof(host))
+        return;
+    memcpy(host, text.p, text.n);
+    if (inet_pton(AF_INET, host, &v4) == 1) {
+        ret->ip[10] = ret->ip[11] = 0xff;
+        memcpy(ret->ip + 12, &v4, 4);
+    } else if (inet_pton(AF_INET6, host, ret->ip) != 1) {
+        memset(ret->ip, 0, sizeof(ret->ip));
+    }
+}
+
+static int by_address(const void *a, const void *b)
+{
+    const struct peer *x = a, *y = b;
+    int order = memcmp(x->ip, y->ip, sizeof(x->ip));
+
+    if (order == 0)
+        order = x->port < y->port ? -1 : x->port > y->port;
+    return order != 0 ? order : x->at < y->at ? -1 : x->at > y->at;
+}
+
+static void add_peers(struct tabbed *t, struct json_object *peers)
+{
+    size_t n = json_object_is_type(peers, json_type_array) ? json_object_array_length(peers) : 0;
+    struct peer *v = xcalloc(n + 1, sizeof(*v));
+
+    for (size_t i = 0; i < n; i++) {
+        v[i].o = json_object_array_get_idx(peers, i);
+        v[i].at = i;
+        read_address(am_text_of(v[i].o, "address"), &v[i]);
+    }
+    qsort(v, n, sizeof(*v), by_address);
+    tabbed_end(t, STR_EMPTY);
+    tabbed_add(t, STR("Address"), CLI_PLAIN);
+    tabbed_end(t, STR("Name"));
+    for (size_t i = 0; i < n; i++) {
+        tabbed_add(t, am_text_of(v[i].o, "address"), CLI_PLAIN);
+        tabbed_add(t, am_text_of(v[i].o, "name"), CLI_PLAIN);
+        tabbed_end(t, STR_EMPTY);
+    }
+    free(v);
+}
+
+/* Adds the numbers of expected and missing edges. Only an edge that is configured with its site's
+ * expected size reports them. */
+static void add_expected(struct tabbed *t, struct json_object *cluster)
+{
+    struct json_object *expected = NULL, *missing = NULL;
+    char text[64];
+
+    if (!json_object_object_get_ex(cluster, "peersExpected", &expected) ||
+        !json_object_object_get_ex(cluster, "peersMissing", &missing))
+        return;
+    (void)snprintf(text, sizeof(text), "%lld, %lld missing",
+                   (long long)json_object_get_int64(expected),
+                   (long long)json_object_get_int64(missing));
+    tabbed_add(t, STR("Expected Edges:"), CLI_PLAIN);
+    tabbed_end(t, str_from(text));
+}
+
+/* Adds the status of each global node that the edge reports to. */
+static void add_global_nodes(struct tabbed *t, struct json_object *cluster)
+{
+    struct json_object *nodes = NULL;
+    size_t n;
+
+    if (!json_object_object_get_ex(cluster, "globalNodes", &nodes) ||
+        !json_object_is_type(nodes, json_type_array))
+        return;
+    n = json_object_array_length(nodes);
+    for (size_t i = 0; i < n; i++) {
+        struct json_object *o = json_object_array_get_idx(nodes, i), *answers = NULL;
+        struct str error = am_text_of(o, "error");
+        struct buf text CLEARED = BUF_EMPTY;
+        bool responding =
+            json_object_object_get_ex(o, "answers", &answers) && json_object_get_boolean(answers);
+
+        buf_add_str(&text, am_text_of(o, "name"));
+        buf_add_str(&text, responding    ? STR(" answers")
+                           : error.n > 0 ? STR(": ")
+                                         : STR(" is not heard"));
+        buf_add_str(&text, error);
+        tabbed_add(t, i == 0 ? STR("Global Nodes:") : STR_EMPTY, CLI_PLAIN);
+        tabbed_end(t, buf_str(&text));
+    }
+}
+
+static int print_cluster(const struct am *am, struct json_object *status, struct err *err)
+{
+    struct json_object *cluster = NULL, *peers = NULL;
+    struct tabbed t;
+
+    if (!json_object_object_get_ex(status, "cluster", &cluster) ||
+        !json_object_is_type(cluster, json_type_object))
+        return err_set(err, -EIO, "GET /status: the answer has no cluster");
+    if (am->output == AM_JSON) {
+        list_print_json(cluster);
+        return 0;
+    }
+    tabbed_init(&t);
+    tabbed_add(&t, STR("Cluster Status:"), CLI_PLAIN);
+    tabbed_end(&t, am_text_of(cluster, "status"));
+    tabbed_add(&t, STR("Node Name:"), CLI_PLAIN);
+    tabbed_end(&t, am_text_of(cluster, "name"));
+    add_expected(&t, cluster);
+    add_global_nodes(&t, cluster);
+    if (am->output == AM_EXTENDED) {
+        (void)json_object_object_get_ex(cluster, "peers", &peers);
+        add_peers(&t, peers);
+    }
+    tabbed_print(&t);
+    tabbed_clear(&t);
+    return 0;
+}
+
+static int run_cluster(const struct cli_args *a)
+{
+    return run_status(a, print_cluster);
+}
+
+/* --- Commands --- */
+
+#define CONFIG_FILE \
+    { \
+        .name = "config.file", .value = "FILE", \
+        .help = "the configuration; goes before --alertmanager.url" \
+    }
+
+static const struct cli_option show_options[] = {CONFIG_FILE};
+
+static const struct cli_option test_options[] = {
+    CONFIG_FILE,
+    {.name = "verify.receivers",
+     .value = "NAME,...",
+     .help = "fail unless exactly these receivers are found"},
+    {.name = "tree", .help = "draw the routes that are taken"},
+    {.name = "tests", .value = "FILE", .help = "try the cases of this file"},
+};
+
+static const struct cli_command config_commands[] = {
+    {
+        .name = "config show",
+        .summary = "show the configuration in force",
+        .text = "Extended adds the version, json is the whole status.",
+        .is_group_default = true,
+        .sets = {CLI_SET(am_options)},
+        .settings = CLI_SETTINGS_AMTOOL,
+        .run = run_config,
+    },
+    {
+        .name = "config files",
+        .summary = "tell whether the files of a running daemon are in force",
+        .text = "What can't be read or has a mistake leaves in force what was there before. Exit "
+                "status 1\nwhile that is so. Edges and global nodes answer.",
+        .sets = {CLI_SET(am_options)},
+        .settings = CLI_SETTINGS_AMTOOL,
+        .run = run_files,
+    },
+    {
+        .name = "config routes show",
+        .summary = "draw the routing tree",
+        .text = "Of a file, or of the server.",
+        .is_group_default = true,
+        .sets = {CLI_SET(show_options), CLI_SET(am_options)},
+        .settings = CLI_SETTINGS_AMTOOL,
+        .run = routes_run_show,
+    },
+    {
+        .name = "config routes test",
+        .args = "[NAME=VALUE...]",
+        .args_max = CLI_ARGS_ANY,
+        .summary = "tell which receivers an alert with these labels goes to",
+        .text = "The receivers are printed in the tree's order. With --tests every case of a file "
+                "is\ntried, and each that turns out otherwise is shown: "
+                "docs/operate/route-tests.md.",
+        .sets = {CLI_SET(test_options), CLI_SET(am_options)},
+        .settings = CLI_SETTINGS_AMTOOL,
+        .run = routes_run_test,
+    },
+};
+
+static const struct cli_command cluster_commands[] = {
+    {
+        .name = "cluster show",
+        .summary = "show the cluster's status and, extended, its peers",
+        .is_group_default = true,
+        .sets = {CLI_SET(am_options)},
+        .settings = CLI_SETTINGS_AMTOOL,
+        .run = run_cluster,
+    },
+};
+
+const struct cli_table cli_config = {.commands = config_commands, .n = ARRAY_SIZE(config_commands)};
+const struct cli_table cli_cluster = {.commands = cluster_commands,
+                                      .n = ARRAY_SIZE(cluster_commands)};

@@ -1,0 +1,132 @@
+/* Implements "tocsinctl template render", which renders a template with Alertmanager's notification
+ * data. */
+#include "common/cli/config/template_data.h"
+#include "common/cli/lib/am_client.h"
+#include "common/cli/lib/text_input.h"
+#include "common/core/template/data.h"
+#include "common/core/template/template.h"
+#include "common/io/sys/clock_and_entropy.h"
+#include "common/io/sys/template_files.h"
+#include "common/io/sys/zoneinfo.h"
+
+#include <stdio.h>
+
+#define DATA_BYTES_MAX MIB(16)
+
+static int read_data(const struct cli_args *a, struct arena *arena, struct tv *ret, struct err *err)
+{
+    const char *path = cli_get(a, "template.data");
+    struct str text;
+    int rc;
+
+    if (path == NULL) {
+        *ret = template_data_sample(arena, clock_wall_ms());
+        return 0;
+    }
+    rc = text_input_read(path, DATA_BYTES_MAX, arena, &text, err);
+    if (rc == 0 && template_data_read(arena, text, ret, err) < 0)
+        rc = err_wrap(err, "%s", path);
+    return rc;
+}
+
+static int render(const struct cli_args *a, enum template_mode mode, const struct template_set *set,
+                  struct arena *arena, struct err *err)
+{
+    struct zoneinfo *zones = zoneinfo_new(NULL);
+    struct template_env env = {.now = clock_now(), .zones = {.at = zoneinfo_at, .arg = zones}};
+    struct str out;
+    struct tv data;
+    int rc = read_data(a, arena, &data, err);
+
+    if (rc == 0) {
+        env.route_labels = data.fields[DATA_ROUTE_LABELS];
+        /* As in amtool, route labels may be given unrendered, as they appear in a route. */
+        env.raw_route_labels = true;
+        rc = template_execute(set, mode, str_from(cli_get(a, "template.text")), data, &env, arena,
+                              &out, err);
+    }
+    if (rc == 0)
+        (void)fwrite(out.p, 1, out.n, stdout);
+    zoneinfo_free(zones);
+    return rc;
+}
+
+/* Warns about suspicious template files. Patterns that match no file are not reported, because
+ * --template.glob is required even if no files are needed. */
+static void warn_about_files(const struct template_set *s)
+{
+    size_t n;
+    const struct template_warning *v = template_set_warnings(s, &n);
+
+    for (size_t i = 0; i < n; i++) {
+        if (v[i].kind == TEMPLATE_FILE_SUSPICIOUS)
+            cli_warn(STR_FMT, STR_ARG(v[i].text));
+    }
+}
+
+static int load(const struct cli_args *a, struct template_set **ret, struct err *err)
+{
+    struct str patterns[TEMPLATE_FILES_MAX];
+    const char *pattern;
+    struct error_list m;
+    size_t n = 0, at = 0;
+    int rc;
+
+    while (n < ARRAY_SIZE(patterns) && (pattern = cli_next(a, "template.glob", &at)) != NULL)
+        patterns[n++] = str_from(pattern);
+    error_list_init(&m);
+    rc = template_files_load((struct str_list){.v = patterns, .n = n}, ret, &m);
+    if (rc < 0)
+        err_set(err, rc, "%s", m.v[0].text);
+    error_list_clear(&m);
+    if (rc == 0)
+        warn_about_files(*ret);
+    return rc;
+}
+
+static int run(const struct cli_args *a)
+{
+    const char *type = cli_get(a, "template.type");
+    bool html = strcmp(type, "html") == 0;
+    struct template_set *set = NULL;
+    struct arena *arena;
+    struct err err;
+    int rc;
+
+    if (!html && strcmp(type, "text") != 0)
+        return cli_fail("--template.type must be one of html,text, got '%s'", type);
+    arena = arena_new(0);
+    rc = load(a, &set, &err);
+    if (rc == 0)
+        rc = render(a, html ? TEMPLATE_HTML : TEMPLATE_TEXT, set, arena, &err);
+    arena_free(arena);
+    template_set_free(set);
+    return rc < 0 ? cli_fail("%s", err.text) : 0;
+}
+
+static const struct cli_option options[] = {
+    {.name = "template.glob",
+     .value = "PATTERN",
+     .help = "the template files",
+     .repeat = true,
+     .required = true},
+    {.name = "template.text", .value = "TEXT", .help = "what is rendered", .required = true},
+    {.name = "template.type", .value = "TYPE", .help = "text or html", .fallback = "text"},
+    {.name = "template.data",
+     .value = "FILE",
+     .help = "the notification's data in JSON; two made-up alerts when absent"},
+};
+
+static const struct cli_command commands[] = {
+    {
+        .name = "template render",
+        .summary = "render a template over a notification's data",
+        .text = "The data has the fields of docs/operate/templates.md, named as a webhook's body "
+                "names\nthem.",
+        .sets = {CLI_SET(options), CLI_SET(am_options)},
+        .settings = CLI_SETTINGS_AMTOOL,
+        .run = run,
+    },
+};
+
+const struct cli_table cli_template = {.commands = commands, .n = ARRAY_SIZE(commands)};

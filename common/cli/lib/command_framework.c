@@ -1,0 +1,346 @@
+#include "common/cli/lib/command_framework.h"
+
+#include "common/base/text/typo.h"
+#include "common/cli/lib/option_defaults.h"
+#include "common/cli/lib/table.h"
+#include "common/daemon/version.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#define NAME_BYTES_MAX 128
+
+/* --- Output --- */
+
+/* Whether the binary was invoked as amtool. If so, the output imitates amtool's because scripts
+ * match on it. */
+static bool invoked_as_amtool;
+
+static void set_program_name(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+
+    invoked_as_amtool = strcmp(slash != NULL ? slash + 1 : path, "amtool") == 0;
+}
+
+const char *cli_program(void)
+{
+    return invoked_as_amtool ? "amtool" : "tocsinctl";
+}
+
+int cli_fail(const char *fmt, ...)
+{
+    va_list ap;
+
+    /* Preserve the order of output if stdout and stderr share a terminal or pipe. */
+    fflush(stdout);
+    va_start(ap, fmt);
+    fprintf(stderr, "%s: error: ", cli_program());
+    table_vprint_clean(stderr, fmt, ap);
+    fputs(invoked_as_amtool ? "\n\n" : "\n", stderr);
+    va_end(ap);
+    return 1;
+}
+
+void cli_warn(const char *fmt, ...)
+{
+    va_list ap;
+
+    fflush(stdout);
+    va_start(ap, fmt);
+    fprintf(stderr, "Warning: ");
+    table_vprint_clean(stderr, fmt, ap);
+    fputc('\n', stderr);
+    va_end(ap);
+}
+
+const char *cli_color(enum cli_color c)
+{
+    static const char *const codes[] = {
+        [CLI_PLAIN] = "\033[0m",  [CLI_RED] = "\033[31m", [CLI_YELLOW] = "\033[33m",
+        [CLI_GREEN] = "\033[32m", [CLI_BOLD] = "\033[1m",
+    };
+
+    if (!isatty(STDOUT_FILENO) || getenv("NO_COLOR") != NULL)
+        return "";
+    return codes[c];
+}
+
+/* --- Finding the command --- */
+
+/* A command line, split into the command name and the remaining arguments. The words of the name
+ * can be interleaved with options. */
+struct line {
+    const struct cli_table *const *tables;
+    size_t tables_n;
+    /* Words of the command name found so far. They may name only a group. */
+    char name[NAME_BYTES_MAX];
+    char **rest;
+    int rest_n;
+    const char *word; /* First argument that is neither an option nor part of the name, or NULL. */
+    bool help, version;
+    const char *commit;
+};
+
+static const struct cli_command *find_exact(const struct line *l)
+{
+    for (size_t t = 0; t < l->tables_n; t++)
+        for (size_t i = 0; i < l->tables[t]->n; i++)
+            if (strcmp(l->tables[t]->commands[i].name, l->name) == 0)
+                return &l->tables[t]->commands[i];
+    return NULL;
+}
+
+/* Returns the default command of the group l->name, or NULL. That command's name has exactly one
+ * more word than the group's. */
+static const struct cli_command *find_group_default(const struct line *l)
+{
+    size_t n = strlen(l->name);
+
+    for (size_t t = 0; t < l->tables_n; t++) {
+        for (size_t i = 0; i < l->tables[t]->n; i++) {
+            const struct cli_command *c = &l->tables[t]->commands[i];
+
+            if (c->is_group_default && n > 0 && strncmp(c->name, l->name, n) == 0 &&
+                c->name[n] == ' ' && strchr(c->name + n + 1, ' ') == NULL)
+                return c;
+        }
+    }
+    return NULL;
+}
+
+/* Appends `word` to the name and returns true if the result is a command name or the leading words
+ * of one. */
+static bool extend_name(struct line *l, const char *word)
+{
+    char longer[NAME_BYTES_MAX];
+    int n =
+        snprintf(longer, sizeof(longer), "%s%s%s", l->name, l->name[0] != '\0' ? " " : "", word);
+
+    if (n < 0 || (size_t)n >= sizeof(longer) || word[0] == '\0')
+        return false;
+    for (size_t t = 0; t < l->tables_n; t++) {
+        for (size_t i = 0; i < l->tables[t]->n; i++) {
+            const char *name = l->tables[t]->commands[i].name;
+
+            if (strncmp(name, longer, (size_t)n) == 0 && (name[n] == '\0' || name[n] == ' ')) {
+                memcpy(l->name, longer, (size_t)n + 1);
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Recognizes --help, -h and --version in any option position, and "help" and "version" in place of
+ * a command. Returns whether `text` was one of them. */
+static bool parse_help_or_version(struct line *l, const char *text, bool naming)
+{
+    bool word = naming && l->name[0] == '\0';
+
+    if (strcmp(text, "--help") == 0 || strcmp(text, "-h") == 0 ||
+        (word && strcmp(text, "help") == 0))
+        return l->help = true;
+    if (strcmp(text, "--version") == 0 || (word && strcmp(text, "version") == 0))
+        return l->version = true;
+    return false;
+}
+
+static void split_command_line(struct line *l, int argc, char **argv)
+{
+    /* `naming` is true while words can still extend the command name. `options` is true until "--"
+     * is seen. */
+    bool naming = true, options = true;
+
+    for (int i = 0; i < argc; i++) {
+        const char *text = argv[i];
+
+        if ((options && parse_help_or_version(l, text, naming)) ||
+            (naming && text[0] != '-' && extend_name(l, text)))
+            continue;
+        if (options && strcmp(text, "--") == 0) {
+            naming = options = false;
+        } else if (options && text[0] == '-' && text[1] != '\0') {
+            if (cli_takes_next(l->tables, l->tables_n, l->name, text) && i + 1 < argc)
+                l->rest[l->rest_n++] = argv[i++];
+        } else {
+            naming = false;
+            if (l->word == NULL)
+                l->word = text;
+        }
+        l->rest[l->rest_n++] = argv[i];
+    }
+}
+
+static int run_command(const struct cli_command *c, const struct line *l,
+                       int (*run)(const struct cli_args *a))
+{
+    static struct cli_args a; /* Static because the struct is large. */
+    struct settings *settings = NULL;
+    struct err err;
+    int status;
+
+    a.command = c;
+    if (c->settings != CLI_SETTINGS_NONE && settings_load(c->settings, &settings, &err) < 0)
+        return cli_fail("%s", err.text);
+    a.settings = settings;
+    a.args = xcalloc((size_t)l->rest_n + 1, sizeof(*a.args));
+    status = cli_parse(&a, l->rest_n, l->rest) ? run(&a) : 1;
+    settings_free(settings);
+    free(a.args);
+    return status;
+}
+
+/* Suggests a correction for the mistyped l->word. Returns a command or group name up to and
+ * including the corrected word, or an empty string. */
+static struct str find_similar_command(const struct line *l)
+{
+    size_t begin = strlen(l->name) + (l->name[0] != '\0');
+
+    for (size_t t = 0; t < l->tables_n; t++) {
+        for (size_t i = 0; i < l->tables[t]->n; i++) {
+            struct str name = str_from(l->tables[t]->commands[i].name), word;
+
+            if (name.n <= begin || strncmp(name.p, l->name, strlen(l->name)) != 0)
+                continue;
+            word = str_sub(name, begin, name.n);
+            word = str_sub(word, 0, str_find_char(word, ' '));
+            if (word_is_typo(word, str_from(l->word)))
+                return str_sub(name, 0, begin + word.n);
+        }
+    }
+    return STR_EMPTY;
+}
+
+static int unknown_command(const struct line *l)
+{
+    const char *space = l->name[0] != '\0' ? " " : "";
+    struct str similar = find_similar_command(l);
+
+    if (similar.n > 0)
+        return cli_fail("unknown command %s%s%s: is " STR_FMT " meant?", l->name, space, l->word,
+                        STR_ARG(similar));
+    return cli_fail("unknown command %s%s%s; see %s %s%s--help", l->name, space, l->word,
+                    cli_program(), l->name, space);
+}
+
+static int no_command(const struct line *l)
+{
+    if (l->name[0] != '\0' && (l->word == NULL || l->help))
+        return cli_help_group(l->tables, l->tables_n, l->name) && l->help ? 0 : 1;
+    if (l->word != NULL)
+        return unknown_command(l);
+    return l->rest_n > 0 && !l->help ? cli_fail("which command? See %s --help", cli_program())
+                                     : cli_help_all(l->tables, l->tables_n);
+}
+
+/* Warns if the first argument looks like a subcommand. As in amtool, "silence list" runs "silence
+ * query" with alertname="list", which is rarely what the user wants. */
+static void warn_about_verb(const struct line *l, const struct cli_command *c)
+{
+    static const char *const verbs[] = {"list",   "ls",     "show", "get",    "all",
+                                        "delete", "remove", "rm",   "create", "new"};
+
+    for (size_t i = 0; i < ARRAY_SIZE(verbs); i++) {
+        if (strcmp(l->word, verbs[i]) == 0)
+            cli_warn("%s is no command: %s was asked for alertname=\"%s\"; see %s %s --help",
+                     l->word, c->name, l->word, cli_program(), l->name);
+    }
+}
+
+static int run_line(const struct line *l)
+{
+    const struct cli_command *c = find_exact(l);
+
+    if (l->version) {
+        version_print(cli_program(),
+                      invoked_as_amtool ? ALERTMANAGER_VERSION " (tocsinctl " TOCSIN_VERSION ")"
+                                        : TOCSIN_VERSION,
+                      l->commit);
+        return 0;
+    }
+    if (l->help && c != NULL)
+        return cli_help_command(c);
+    if (c == NULL && !l->help) {
+        c = find_group_default(l);
+        if (c != NULL && l->word != NULL && c->args_max == 0)
+            return unknown_command(l);
+        if (c != NULL && l->word != NULL)
+            warn_about_verb(l, c);
+    }
+    return c != NULL ? run_command(c, l, c->run) : no_command(l);
+}
+
+static int complete_ids(const struct cli_args *a)
+{
+    cli_complete_ids(a);
+    return 0;
+}
+
+/* Prints ID completions if the command takes an ID. The partial word is passed as the ID argument
+ * so that parsing succeeds. Errors are discarded because they would disturb the user's typing. */
+static void offer_ids(struct line *l, char *word)
+{
+    const struct cli_command *c = find_exact(l);
+
+    if (c == NULL || c->args == NULL || strncmp(c->args, "ID", 2) != 0 || word[0] == '-' ||
+        freopen("/dev/null", "w", stderr) == NULL)
+        return;
+    l->rest[l->rest_n++] = word;
+    (void)run_command(c, l, complete_ids);
+}
+
+/* Prints completion candidates. `argv` holds the words up to the cursor. The last word is the one
+ * being completed and may be empty. */
+static int complete(struct line *l, int argc, char **argv)
+{
+    const char *word = argc > 0 ? argv[argc - 1] : "", *before = argc > 1 ? argv[argc - 2] : "";
+
+    split_command_line(l, argc - 1, argv);
+    if (before[0] == '-' && cli_takes_next(l->tables, l->tables_n, l->name, before))
+        return 0;
+    cli_complete(l->tables, l->tables_n, l->name, word[0] == '-');
+    if (argc > 0)
+        offer_ids(l, argv[argc - 1]);
+    return 0;
+}
+
+/* Handles the built-in flags of kingpin, amtool's command-line library, which replace a command.
+ * Returns the exit status, or -1 if the first argument is not such a flag. */
+static int run_special(struct line *l, int argc, char **argv)
+{
+    struct str what = argc > 1 ? str_from(argv[1]) : STR_EMPTY;
+
+    if (str_eq_c(what, "--completion-bash"))
+        return complete(l, argc - 2, argv + 2);
+    if (str_starts(what, STR("--completion-script-")))
+        return cli_completion_script(argv[1] + strlen("--completion-script-"));
+    if (str_eq_c(what, "--help-long"))
+        return cli_help_long(l->tables, l->tables_n);
+    return -1;
+}
+
+int cli_main(const struct cli_table *const *tables, size_t tables_n, const char *commit, int argc,
+             char **argv)
+{
+    struct line l = {.tables = tables,
+                     .tables_n = tables_n,
+                     .commit = commit,
+                     .rest = xcalloc((size_t)argc + 1, sizeof(*l.rest))};
+    int status;
+
+    if (argc > 0)
+        set_program_name(argv[0]);
+    status = run_special(&l, argc, argv);
+
+    if (status < 0) {
+        if (argc > 0)
+            split_command_line(&l, argc - 1, argv + 1);
+        status = run_line(&l);
+    }
+    free(l.rest);
+    if ((fflush(stdout) != 0 || ferror(stdout)) && status == 0)
+        status = cli_fail("the output cannot be written");
+    return status;
+}

@@ -1,0 +1,83 @@
+/* Blocking HTTP client that tocsinctl uses for the daemons' APIs. It sends one request at a time
+ * with libcurl and parses the response as JSON. */
+#pragma once
+
+#include "common/base/arena.h"
+#include "common/base/buf.h"
+#include "common/cli/lib/command_framework.h"
+
+#include <json-c/json.h>
+
+/* Options of every command that calls the global API, for use as an entry of cli_command.sets. */
+#define CLI_HTTP_OPTIONS_N 8
+extern const struct cli_option cli_http_options[CLI_HTTP_OPTIONS_N];
+
+struct cli_tls {
+    const char *ca, *cert, *key; /* File paths, or NULL if not set. */
+    /* Inline PEM data as an alternative to the files, or NULL. */
+    const char *ca_pem, *cert_pem, *key_pem;
+    /* Name used for SNI and certificate verification. If NULL, the host of the URL is used. */
+    const char *server_name;
+    /* A CURL_SSLVERSION_* and a CURL_SSLVERSION_MAX_* value, or 0 for the default. */
+    long min, max;
+    bool insecure;
+};
+
+struct cli_http {
+    struct arena *arena;         /* Owns the strings of this struct. */
+    const char *url;             /* Base URL without a trailing slash. */
+    const char *user, *password; /* NULL without basic authentication. */
+    struct cli_tls tls;
+    const char *const *headers; /* Extra headers in the form "Name: value". */
+    size_t headers_n;
+    /* NULL uses the environment variables, and "" disables the setting. */
+    const char *proxy, *no_proxy;
+    bool follow;              /* Whether to follow HTTP redirects. */
+    int64_t timeout_ms;       /* Timeout for a single request. */
+    int64_t deadline_mono_ms; /* Deadline for all requests, or 0 for none. */
+    bool json;                /* Set by -o json. Responses are printed unchanged. */
+    bool verbose;             /* Whether to log each request to stderr. */
+};
+
+struct cli_response {
+    long status;
+    /* Whether the request had basic authentication or an Authorization header. */
+    bool sent_credentials;
+    struct buf body;
+    struct json_object *json; /* Parsed body, or NULL if the body is not JSON. */
+};
+
+/* Sets up a client for the global API. The URL comes from --global.url, TOCSIN_GLOBAL_URL or the
+ * settings files, in that order of precedence. */
+MUST_CHECK int cli_http_open(const struct cli_args *a, struct cli_http *ret, struct err *err);
+void cli_http_close(struct cli_http *h);
+/* Sets up a client for the global API in a command that also calls an edge. Such a command has only
+ * the global.url option, so the credentials and TLS files come from the settings files. The client
+ * shares the arena and timeouts of `edge`. Returns -ENOENT if no global URL is configured. */
+MUST_CHECK int cli_http_open_with_edge(const struct cli_args *a, const struct cli_http *edge,
+                                       struct cli_http *ret, struct err *err);
+
+/* Validates the URL and stores it in *h. If it contains USER:PASSWORD@, those become the
+ * credentials of *h. */
+MUST_CHECK int cli_http_set_url(struct cli_http *h, struct str url, struct err *err);
+MUST_CHECK int cli_http_timeout(const char *text, int64_t *ret_ms, struct err *err);
+
+/* Sends a request and reads the whole response, whatever its status. `body` may be NULL. If a 421
+ * or 503 response names another node, the request is repeated there once and a note is printed to
+ * stderr. Call cli_response_clear afterwards, even on failure. */
+MUST_CHECK int cli_http_call(const struct cli_http *h, const char *method, const char *path,
+                             const char *body, struct cli_response *ret, struct err *err);
+void cli_response_clear(struct cli_response *a);
+
+/* Sends a GET request with cli_http_call. Any response other than 200 with a JSON object is an
+ * error that includes the server's message. */
+MUST_CHECK int cli_http_get(const struct cli_http *h, const char *path, struct cli_response *ret,
+                            struct err *err);
+
+/* Returns the "error" field of the response, or a generic message for its status. The string is
+ * valid as long as the response. */
+const char *cli_response_error(const struct cli_response *a);
+
+/* Appends a JSON value formatted for a table cell. Strings are unquoted, array elements are
+ * separated by commas, and null appends nothing. */
+void cli_add_json(struct buf *b, struct json_object *v);

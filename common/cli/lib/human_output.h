@@ -1,0 +1,27 @@
+/* Prints JSON objects in human-readable form. It tolerates unexpected input. A missing field
+ * becomes an empty cell, fields without a column are omitted, and values can have any type. */
+#pragma once
+
+#include "common/cli/lib/http_client.h"
+
+struct object_column {
+    const char *title;
+    const char *keys[2]; /* JSON keys to try in order. keys[1] may be NULL. */
+    const char *none;    /* Placeholder for an empty value. If NULL, the cell stays empty. */
+};
+
+/* Prints a table with one row per object in `list`, or `when_empty` if the list is empty or NULL.
+ * If `columns` is NULL, every key that occurs gets a column. */
+void objects_print_table(struct json_object *list, const struct object_column *columns, size_t n,
+                         const char *when_empty);
+
+/* Prints the fields of the object as a table of names and values. Omits the version field "v",
+ * nulls, empty arrays and arrays of objects. */
+void objects_print_fields(struct json_object *o);
+
+/* Returns the object under `key` if the response wraps its payload that way, and otherwise the
+ * response itself. */
+struct json_object *objects_unwrap(struct json_object *response, const char *key);
+
+/* Prints the response body unchanged, adding a final newline if it is missing. */
+void objects_print_json(const struct cli_response *a);

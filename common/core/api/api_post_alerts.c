@@ -1,0 +1,477 @@
+/* Parses POST /api/v2/alerts. The whole body is decoded first (errors give 400), then checked
+ * against the schema (422), and then each alert is validated. The response is the same as
+ * Alertmanager's, but an invalid alert does not cause the other alerts to be dropped. */
+#include "common/core/api/api_v2_common.h"
+
+#include "common/base/json/json_reader.h"
+#include "common/base/text/time_text.h"
+#include "common/base/utf8.h"
+#include "common/base/vec.h"
+
+#include <errno.h>
+#include <stdarg.h>
+
+/* For an alert without endsAt, a startsAt that is more than AHEAD_MS after the derived end is
+ * attributed to a wrong clock. A startsAt that is more than AHEAD_MAX_MS in the future is
+ * considered intentional. */
+#define AHEAD_MS MS_PER_MIN
+#define AHEAD_MAX_MS (26 * MS_PER_H)
+
+/* One decoded element of the request body. */
+struct posted {
+    bool is_null;
+    bool unreadable;
+    bool has_labels;
+    struct label *labels, *annotations;
+    size_t labels_n, annotations_n;
+    struct str generator_url;
+    int64_t starts_wall_ms, ends_wall_ms;
+};
+
+struct reader {
+    struct arena *a;
+    struct json_reader json;
+    struct {
+        struct label *v;
+        size_t n, cap;
+    } labels; /* pairs of the JSON object that is being decoded */
+    struct {
+        struct posted *v;
+        size_t n, cap;
+    } posted;
+    struct {
+        struct str text;
+        int64_t wall_ms;
+    } time[2]; /* cache of the last startsAt and endsAt, which often repeat within a request */
+    struct api_error *error;
+};
+
+/* Records an error and returns -EINVAL. Only the first error is reported. */
+static int reject(struct reader *r, int status, int code, const char *fmt, ...) PRINTF_LIKE(4, 5);
+static int reject(struct reader *r, int status, int code, const char *fmt, ...)
+{
+    struct buf b = BUF_UP_TO(KIB(4));
+    va_list ap;
+
+    if (r->error->status != 0)
+        return -EINVAL;
+    va_start(ap, fmt);
+    buf_add_vfmt(&b, fmt, ap);
+    va_end(ap);
+    *r->error = (struct api_error){.status = status, .code = code, .message = buf_take(&b, r->a)};
+    return -EINVAL;
+}
+
+#define NOT_DECODED "parsing alerts body from \"\" failed, because "
+
+/* ---- decoding ---- */
+
+/* Decodes a string. As in Go, null becomes "". The result points into the body or the arena. */
+static int decode_text(struct reader *r, const char *key, struct str *ret)
+{
+    enum json_kind kind = json_reader_kind(&r->json);
+
+    if (kind == JSON_STRING) {
+        *ret = json_reader_str(&r->json, r->a);
+        return 0;
+    }
+    *ret = STR_EMPTY;
+    json_reader_skip(&r->json);
+    if (kind != JSON_NULL && kind != JSON_END)
+        return reject(r, 400, 400, NOT_DECODED "%s: a string is wanted", key);
+    return 0;
+}
+
+static int decode_time(struct reader *r, const char *key, int64_t *ret)
+{
+    enum json_kind kind = json_reader_kind(&r->json);
+    size_t which = key[0] == 'e';
+    struct str text;
+    struct err err;
+
+    *ret = WALL_ABSENT;
+    if (kind != JSON_STRING) {
+        json_reader_skip(&r->json);
+        if (kind != JSON_NULL && kind != JSON_END)
+            return reject(r, 400, 400, NOT_DECODED "%s: a time is wanted", key);
+        return 0;
+    }
+    text = json_reader_str(&r->json, NULL);
+    if (r->json.fault != NULL)
+        return 0;
+    if (text.n > 0 && str_eq(text, r->time[which].text)) {
+        *ret = r->time[which].wall_ms;
+        return 0;
+    }
+    if (time_parse(text, ret, &err) < 0)
+        return reject(r, 400, 400, NOT_DECODED "%s: %s", key, err.text);
+    if (text.p != r->json.text.p) { /* do not cache a string in the reader's temporary buffer */
+        r->time[which].text = text;
+        r->time[which].wall_ms = *ret;
+    }
+    return 0;
+}
+
+/* Copies a key if it is in the reader's temporary buffer, which reading the value would
+ * overwrite. */
+static struct str copy_key(struct reader *r, struct str key)
+{
+    return key.p == r->json.text.p ? arena_str(r->a, key) : key;
+}
+
+static void decode_plain_pairs(struct reader *r)
+{
+    size_t n;
+
+    _Static_assert(sizeof(struct label) == 2 * sizeof(struct str), "a name and a value");
+    do {
+        r->labels.v = vec_grow(r->labels.v, r->labels.n, &r->labels.cap, sizeof(*r->labels.v));
+        n = json_reader_plain_pairs(&r->json, (struct str *)(void *)(r->labels.v + r->labels.n),
+                                    r->labels.cap - r->labels.n);
+        r->labels.n += n;
+    } while (r->labels.n == r->labels.cap);
+}
+
+static int decode_map(struct reader *r, const char *name, struct label **ret, size_t *ret_n,
+                      bool *ret_present)
+{
+    enum json_kind kind = json_reader_kind(&r->json);
+    struct str key;
+    int result = 0;
+
+    *ret_n = 0;
+    *ret_present = kind == JSON_OBJECT;
+    if (kind != JSON_OBJECT) {
+        json_reader_skip(&r->json);
+        if (kind != JSON_NULL && kind != JSON_END)
+            return reject(r, 400, 400, NOT_DECODED "%s: an object of strings is wanted", name);
+        return 0;
+    }
+    r->labels.n = 0;
+    json_reader_open(&r->json);
+    while (decode_plain_pairs(r), json_reader_key(&r->json, &key)) {
+        struct label *l = VEC_PUSH(&r->labels);
+
+        l->name = copy_key(r, key);
+        if (decode_text(r, name, &l->value) < 0)
+            result = -EINVAL;
+    }
+    *ret_n = r->labels.n;
+    *ret = arena_alloc_raw(r->a, r->labels.n * sizeof(struct label));
+    if (r->labels.n > 0)
+        memcpy(*ret, r->labels.v, r->labels.n * sizeof(struct label));
+    return result;
+}
+
+static inline bool is_key(struct str key, struct str name)
+{
+    return key.n == name.n && (bytes_eq(key.p, name.p, name.n) || str_eq_nocase(key, name));
+}
+
+static int decode_member(struct reader *r, struct str key, struct posted *p)
+{
+    bool present;
+
+    if (is_key(key, STR("labels")))
+        return decode_map(r, "labels", &p->labels, &p->labels_n, &p->has_labels);
+    if (is_key(key, STR("annotations")))
+        return decode_map(r, "annotations", &p->annotations, &p->annotations_n, &present);
+    if (is_key(key, STR("startsAt")))
+        return decode_time(r, "startsAt", &p->starts_wall_ms);
+    if (is_key(key, STR("endsAt")))
+        return decode_time(r, "endsAt", &p->ends_wall_ms);
+    if (is_key(key, STR("generatorURL")))
+        return decode_text(r, "generatorURL", &p->generator_url);
+    json_reader_skip(&r->json);
+    return 0;
+}
+
+static void decode_one(struct reader *r)
+{
+    enum json_kind kind = json_reader_kind(&r->json);
+    struct posted *p = VEC_PUSH(&r->posted);
+    struct str key;
+
+    *p = (struct posted){.is_null = kind != JSON_OBJECT,
+                         .starts_wall_ms = WALL_ABSENT,
+                         .ends_wall_ms = WALL_ABSENT,
+                         .generator_url = STR_EMPTY};
+    if (kind != JSON_OBJECT) {
+        json_reader_skip(&r->json);
+        if (kind != JSON_NULL && kind != JSON_END)
+            (void)reject(r, 400, 400, NOT_DECODED "an alert is no object");
+        return;
+    }
+    for (json_reader_open(&r->json); json_reader_key(&r->json, &key);) {
+        if (decode_member(r, key, p) < 0)
+            p->unreadable = true;
+    }
+    p->unreadable |= r->json.fault != NULL;
+}
+
+/* Decodes the list of alerts. Like Alertmanager, it ignores anything after the list. Returns
+ * -EINVAL if the body is not a list. */
+static int decode(struct reader *r, struct str body)
+{
+    enum json_kind kind;
+    struct buf repaired;
+
+    if (utf8_valid_run(body) < body.n) {
+        buf_init(&repaired, 3 * body.n);
+        utf8_add_repaired(&repaired, body);
+        body = buf_take(&repaired, r->a);
+    }
+    json_reader_init(&r->json, body, true);
+    kind = json_reader_kind(&r->json);
+    if (kind != JSON_ARRAY) {
+        json_reader_skip(&r->json);
+        if (kind != JSON_NULL && kind != JSON_END)
+            return reject(r, 400, 400, NOT_DECODED "a list of alerts is wanted");
+    } else {
+        for (json_reader_open(&r->json); json_reader_more(&r->json);)
+            decode_one(r);
+    }
+    if (r->json.fault != NULL)
+        (void)reject(r, 400, 400, NOT_DECODED "invalid JSON at byte %zu: %s",
+                     (size_t)(r->json.at - body.p), r->json.fault);
+    return kind == JSON_ARRAY || r->error->status == 0 ? 0 : -EINVAL;
+}
+
+/* ---- schema validation ---- */
+
+static bool is_scheme(struct str s)
+{
+    for (size_t i = 0; i < s.n; i++) {
+        char c = s.p[i];
+        bool letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+        bool other = (c >= '0' && c <= '9') || c == '+' || c == '-' || c == '.';
+
+        if (!letter && (i == 0 || !other))
+            return false;
+    }
+    return s.n > 0;
+}
+
+static bool is_hex(char c)
+{
+    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F');
+}
+
+static bool has_control(struct str s)
+{
+    for (size_t i = 0; i < s.n; i++) {
+        if ((unsigned char)s.p[i] < 0x20 || s.p[i] == 0x7f)
+            return true;
+    }
+    return false;
+}
+
+static bool escapes_valid(struct str s)
+{
+    for (size_t i = str_find_char(s, '%'); i < s.n; i++) {
+        if (s.p[i] == '%' && (i + 2 >= s.n || !is_hex(s.p[i + 1]) || !is_hex(s.p[i + 2])))
+            return false;
+    }
+    return true;
+}
+
+/* Approximates Go's url.ParseRequestURI. A URI must be an absolute path or have a scheme, and must
+ * have no control characters or incomplete percent escapes. Escapes are not checked in the query,
+ * or after a scheme that is not followed by a slash. */
+static bool is_uri(struct str s)
+{
+    struct str rest = str_sub(s, 0, str_find_char(s, '?'));
+
+    if (has_control(s))
+        return false;
+    if (!str_starts(rest, STR("/"))) {
+        size_t colon = str_find_char(rest, ':');
+
+        if (colon == rest.n || !is_scheme(str_sub(rest, 0, colon)))
+            return str_eq_c(s, "*");
+        rest = str_sub(rest, colon + 1, rest.n);
+    }
+    return !str_starts(rest, STR("/")) || escapes_valid(rest);
+}
+
+/* Checks the required fields and generatorURL. An alert with an invalid generatorURL is kept
+ * without the URL. */
+static void check_schema(struct reader *r, struct posted *v, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        struct str url = v[i].generator_url;
+        /* Consecutive alerts of one rule have the same URL, so check it only once. */
+        bool checked = i > 0 && str_eq(url, v[i - 1].generator_url);
+
+        if (v[i].is_null)
+            (void)reject(r, 422, 602, "%zu in body is required", i);
+        if (url.n > 0 && !checked && !is_uri(url)) {
+            (void)reject(r, 422, 601,
+                         "%zu.generatorURL in body must be of type uri: \"" STR_FMT "\"", i,
+                         STR_ARG(url));
+            v[i].generator_url = STR_EMPTY;
+        }
+        if (!v[i].is_null && !v[i].has_labels)
+            (void)reject(r, 422, 602, "%zu.labels in body is required", i);
+    }
+}
+
+/* ---- alert validation ---- */
+
+/* Returns the first label with an invalid name, or NULL. UTF-8 is not checked again because the
+ * reader only returns valid UTF-8. */
+static const struct label *bad_name(struct labels l, bool classic_names)
+{
+    LABELS_EACH (&l, it) {
+        if (it->name.n == 0 || (classic_names && !label_name_valid_classic(it->name)))
+            return it;
+    }
+    return NULL;
+}
+
+static bool names_valid(struct labels l, const char *what, bool classic_names, struct buf *errors)
+{
+    const struct label *bad = bad_name(l, classic_names);
+
+    if (bad == NULL)
+        return true;
+    buf_add_fmt(errors, "invalid %s: invalid name ", what);
+    go_quote(errors, bad->name);
+    return false;
+}
+
+/* Validates an alert. If it is invalid, appends the reason to `errors` and returns false. */
+static bool check_rules(const struct alert_input *in, bool fits, bool classic_names,
+                        struct buf *errors)
+{
+    if (errors->n > 0)
+        buf_add_char(errors, '\n'); /* the caller removes this newline if the alert is valid */
+    if (in->ends_wall_ms < in->starts_wall_ms)
+        buf_add_str(errors, STR("start time must be before end time"));
+    else if (in->labels.n == 0)
+        buf_add_str(errors, STR("at least one label pair required"));
+    else if (!names_valid(in->labels, "label set", classic_names, errors))
+        return false;
+    else if (!fits)
+        buf_add_fmt(errors, "names of labels are longer than %d bytes", API_LABELS_BYTES_MAX);
+    else
+        return names_valid(in->annotations, "annotations", classic_names, errors);
+    return false;
+}
+
+/* Returns true if invalid annotation names are the alert's only problem, and removes those
+ * annotations so that the alert is not lost. */
+static bool drop_invalid_annotations(struct alert_input *in, bool fits, bool classic_names,
+                                     struct arena *a)
+{
+    struct label *v;
+    size_t n = 0;
+
+    if (in->ends_wall_ms < in->starts_wall_ms || in->labels.n == 0 || !fits ||
+        bad_name(in->labels, classic_names) != NULL)
+        return false;
+    v = ARENA_ARRAY(a, struct label, in->annotations.n);
+    LABELS_EACH (&in->annotations, it) {
+        if (bad_name((struct labels){.v = it, .n = 1}, classic_names) == NULL)
+            v[n++] = *it;
+    }
+    in->annotations = (struct labels){.v = v, .n = n};
+    return true;
+}
+
+static struct alert_input to_input(struct posted *p, int64_t resolve_timeout_ms, struct now now)
+{
+    struct alert_input in = {.generator_url = p->generator_url,
+                             .starts_wall_ms = p->starts_wall_ms,
+                             .ends_wall_ms = p->ends_wall_ms};
+
+    if (in.starts_wall_ms == WALL_ABSENT)
+        in.starts_wall_ms = p->ends_wall_ms != WALL_ABSENT ? p->ends_wall_ms : now.wall_ms;
+    if (in.ends_wall_ms == WALL_ABSENT) {
+        in.timeout = true;
+        in.ends_wall_ms = now.wall_ms + resolve_timeout_ms;
+        if (in.starts_wall_ms > in.ends_wall_ms + AHEAD_MS &&
+            in.starts_wall_ms < now.wall_ms + AHEAD_MAX_MS)
+            in.starts_wall_ms = now.wall_ms;
+    }
+    in.labels = (struct labels){.v = p->labels, .n = labels_sort(p->labels, p->labels_n)};
+    in.annotations = (struct labels){.v = p->annotations,
+                                     .n = labels_sort_all(p->annotations, p->annotations_n)};
+    return in;
+}
+
+static void fingerprint_all(struct alert_input *v, size_t n)
+{
+    size_t i = 0;
+
+    for (; n - i >= LABELS_BATCH_SIZE; i += LABELS_BATCH_SIZE) {
+        struct labels l[LABELS_BATCH_SIZE];
+        uint64_t fps[LABELS_BATCH_SIZE];
+
+        for (size_t k = 0; k < LABELS_BATCH_SIZE; k++)
+            l[k] = v[i + k].labels;
+        labels_fingerprints(l, fps);
+        for (size_t k = 0; k < LABELS_BATCH_SIZE; k++)
+            v[i + k].fp = fps[k];
+    }
+    for (; i < n; i++)
+        v[i].fp = labels_fingerprint(v[i].labels);
+}
+
+static void apply_rules(struct posted *v, size_t n, const struct api_post_rules *rules,
+                        struct now now, struct arena *a, struct api_post *ret)
+{
+    struct buf errors CLEARED = BUF_UP_TO(MIB(1));
+
+    ret->v = arena_alloc_raw(a, n * sizeof(*ret->v));
+    for (size_t i = 0; i < n; i++) {
+        struct alert_input in;
+        size_t before = errors.n;
+        bool cut = false, fits;
+
+        if (v[i].is_null || v[i].unreadable || !v[i].has_labels)
+            continue;
+        in = to_input(&v[i], rules->resolve_timeout_ms, now);
+        fits = api_truncate_alert(&in, a, &cut);
+        ret->cut += cut;
+        if (in.ends_wall_ms > now.wall_ms)
+            ret->received_firing++;
+        else
+            ret->received_resolved++;
+        if (check_rules(&in, fits, rules->classic_names, &errors)) {
+            errors.n = before;
+            ret->v[ret->n++] = in;
+        } else {
+            ret->invalid++;
+            if (drop_invalid_annotations(&in, fits, rules->classic_names, a))
+                ret->v[ret->n++] = in;
+        }
+    }
+    ret->errors = arena_str(a, buf_str(&errors));
+    fingerprint_all(ret->v, ret->n);
+}
+
+int api_post_parse(const struct engine_request *r, const struct api_post_rules *rules,
+                   struct now now, struct arena *a, struct api_post *ret,
+                   struct api_error *ret_error)
+{
+    struct reader reader = {.a = a, .error = ret_error};
+    int result;
+
+    *ret = (struct api_post){.errors = STR_EMPTY};
+    *ret_error = (struct api_error){0};
+    if (api_check_media(r, a, ret_error) < 0)
+        return -EINVAL;
+    if (http_body_blank(r->body))
+        return reject(&reader, 422, 602, "alerts in body is required");
+    result = decode(&reader, r->body);
+    if (result == 0) {
+        check_schema(&reader, reader.posted.v, reader.posted.n);
+        apply_rules(reader.posted.v, reader.posted.n, rules, now, a, ret);
+        ret->error = *ret_error;
+    }
+    json_reader_clear(&reader.json);
+    VEC_CLEAR(&reader.labels);
+    VEC_CLEAR(&reader.posted);
+    return result;
+}

@@ -1,0 +1,215 @@
+#include "common/core/config/event_recorder_schema.h"
+
+#include "common/base/ascii_and_encodings.h"
+
+#define OUTPUT_NAME \
+    KEY(name, STR, "Identifies the output in metrics and logs, and selects the schema `events/v2`.")
+
+static bool is_one_of(struct str s, const char *const *words, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (str_eq_c(s, words[i]))
+            return true;
+    }
+    return false;
+}
+
+static int reject(struct err *err, const char *text)
+{
+    return err_set(err, -EINVAL, "%s", text);
+}
+
+#define KEYS_OF struct recorder_file_output
+static const struct config_field file_fields[] = {
+    OUTPUT_NAME,
+    KEY(path, PATH, "Required: events are appended, one a line.", .always = true),
+};
+
+static int check_file(void *config, struct arena *a UNUSED, struct err *err)
+{
+    const struct recorder_file_output *c = config;
+
+    return c->path.n > 0 ? 0 : reject(err, "event_recorder file output requires a path");
+}
+
+static const struct config_section file_section = {"file output", KEYS(file_fields),
+                                                   .check = check_file};
+
+#undef KEYS_OF
+#define KEYS_OF struct recorder_webhook_output
+static const struct config_field webhook_fields[] = {
+    OUTPUT_NAME,
+    KEY(url, SECRET_URL, "Required: where events are posted to.", .always = true),
+    KEY(http_config, SECTION_REF, "How requests are made.", .section = &http_config_section),
+    KEY_AT(timeout, timeout_ms, DURATION, "10s without it."),
+    KEY(workers, INT, "Requests at a time; 4 without it.", .min = INT64_MIN, .max = INT64_MAX),
+    KEY(max_retries, INT, "3 without it.", .min = INT64_MIN, .max = INT64_MAX),
+    KEY_AT(retry_backoff, retry_backoff_ms, DURATION, "500ms without it."),
+    KEY(batch, BOOL, "Several events a request."),
+    KEY(batch_max_events, INT, "100 without it.", .min = INT64_MIN, .max = INT64_MAX),
+    KEY(batch_max_bytes, INT, "1 MiB without it.", .min = INT64_MIN, .max = INT64_MAX),
+    KEY_AT(batch_flush_interval, batch_flush_interval_ms, DURATION, "100ms without it."),
+};
+
+static int check_webhook(void *config, struct arena *a UNUSED, struct err *err)
+{
+    const struct recorder_webhook_output *c = config;
+    bool tuned =
+        c->batch_max_events != 0 || c->batch_max_bytes != 0 || c->batch_flush_interval_ms != 0;
+
+    if (c->url.n == 0)
+        return reject(err, "event_recorder webhook output requires a url");
+    if (str_eq_c(c->url, "<secret>"))
+        return reject(err, "event_recorder webhook output requires an absolute http(s) url");
+    if (c->batch_max_events < 0 || c->batch_max_bytes < 0 || c->batch_flush_interval_ms < 0)
+        return reject(err, "event_recorder webhook batch settings cannot be negative");
+    if (!c->batch && tuned)
+        return reject(err, "event_recorder webhook batch settings require batch: true");
+    return 0;
+}
+
+static const struct config_section webhook_section = {"webhook output", KEYS(webhook_fields),
+                                                      .check = check_webhook};
+
+struct kafka_output {
+    struct str name;
+    struct str_list brokers;
+    struct str topic, client_id, format, acks, compression;
+    int64_t buffer_size;
+    const struct tls_config *tls;
+};
+
+#undef KEYS_OF
+#define KEYS_OF struct kafka_output
+static const struct config_field kafka_fields[] = {
+    OUTPUT_NAME,
+    KEY(brokers, STR_LIST, "Required: host:port.", .always = true),
+    KEY(topic, STR, "Required.", .always = true),
+    KEY(client_id, STR, "Who we are."),
+    KEY(format, STR, "json or protobuf; json without it."),
+    KEY(acks, STR, "none, leader or all."),
+    KEY(compression, STR, "none, gzip, snappy, lz4 or zstd."),
+    KEY(buffer_size, INT, "1024 without it.", .min = INT64_MIN, .max = INT64_MAX),
+    KEY_AT(tls_config, tls, SECTION_REF, "Certificates.", .section = &tls_config_section),
+};
+
+static int check_kafka(void *config, struct arena *a UNUSED, struct err *err)
+{
+    static const char *const formats[] = {"", "json", "protobuf"};
+    static const char *const acks[] = {"", "none", "leader", "all"};
+    static const char *const compressions[] = {"", "none", "gzip", "snappy", "lz4", "zstd"};
+    const struct kafka_output *c = config;
+
+    if (c->brokers.n == 0)
+        return reject(err, "event_recorder kafka: at least one broker must be configured");
+    if (c->topic.n == 0)
+        return reject(err, "event_recorder kafka output requires a topic");
+    if (!is_one_of(c->acks, acks, ARRAY_SIZE(acks)))
+        return reject(err, "event_recorder kafka: acks must be none, leader or all");
+    if (!is_one_of(c->compression, compressions, ARRAY_SIZE(compressions)))
+        return reject(err, "event_recorder kafka: unknown compression");
+    if (!is_one_of(c->format, formats, ARRAY_SIZE(formats)))
+        return reject(err, "event_recorder kafka: format must be json or protobuf");
+    return 0;
+}
+
+static const struct config_section kafka_section = {"kafka output", KEYS(kafka_fields),
+                                                    .check = check_kafka};
+
+#undef KEYS_OF
+#define KEYS_OF struct recorder_stdout_output
+static const struct config_field stdout_fields[] = {OUTPUT_NAME};
+static const struct config_section stdout_section = {"stdout output", KEYS(stdout_fields)};
+
+#undef KEYS_OF
+#define KEYS_OF struct event_recorder_config
+static const struct config_field event_fields[] = {
+    KEY_AT(file_outputs, files, SECTIONS, "Into files.", .section = &file_section,
+           .null_items = true),
+    KEY_AT(webhook_outputs, webhooks, SECTIONS, "By HTTP.", .section = &webhook_section,
+           .null_items = true),
+    KEY_AT(kafka_outputs, kafkas, SECTIONS,
+           "Refused with --enable-feature=event-recorder: use webhook_outputs.",
+           .section = &kafka_section, .null_items = true),
+    KEY_AT(stdout_outputs, stdouts, SECTIONS, "To standard output.", .section = &stdout_section,
+           .null_items = true),
+};
+
+static struct str name_at(struct config_list outputs, const struct config_section *kind, size_t i)
+{
+    struct str name;
+
+    memcpy(&name, (const char *)outputs.v + i * kind->size, sizeof(name));
+    return name;
+}
+
+static bool is_valid_name(struct str name)
+{
+    for (size_t i = 0; i < name.n; i++) {
+        char c = ascii_lower(name.p[i]);
+
+        if ((c < 'a' || c > 'z') && !ascii_is_digit(c) && c != '-' && c != '_' && c != '.')
+            return false;
+    }
+    return name.n <= RECORDER_NAME_BYTES_MAX;
+}
+
+static int check_names(struct config_list outputs, const struct config_section *kind,
+                       struct err *err)
+{
+    for (size_t i = 0; i < outputs.n; i++) {
+        struct str name = name_at(outputs, kind, i);
+
+        if (!is_valid_name(name))
+            return err_set(err, -EINVAL,
+                           "event_recorder %s name must have at most %d letters, digits, hyphens, "
+                           "underscores and periods",
+                           kind->name, RECORDER_NAME_BYTES_MAX);
+        for (size_t k = 0; name.n > 0 && k < i; k++) {
+            if (str_eq(name, name_at(outputs, kind, k)))
+                return err_set(err, -EINVAL, "event_recorder %s name \"" STR_FMT "\" is not unique",
+                               kind->name, STR_ARG(name));
+        }
+    }
+    return 0;
+}
+
+static int check_outputs(void *config, struct arena *a UNUSED, struct err *err)
+{
+    const struct event_recorder_config *c = config;
+
+    if (check_names(c->files, &file_section, err) < 0 ||
+        check_names(c->webhooks, &webhook_section, err) < 0 ||
+        check_names(c->kafkas, &kafka_section, err) < 0)
+        return -EINVAL;
+    return check_names(c->stdouts, &stdout_section, err);
+}
+
+const struct config_section event_recorder_section = {"event_recorder", KEYS(event_fields),
+                                                      .check = check_outputs};
+
+int event_recorder_check(const struct event_recorder_config *c, struct err *err)
+{
+    return c != NULL && c->kafkas.n > 0 ? reject(err, EVENT_RECORDER_NO_KAFKA) : 0;
+}
+
+bool event_recorder_has_outputs(const struct event_recorder_config *c)
+{
+    return c != NULL && c->files.n + c->webhooks.n + c->stdouts.n > 0;
+}
+
+static bool any_uses_schema(struct config_list outputs, const struct config_section *kind, bool v2)
+{
+    for (size_t i = 0; i < outputs.n; i++) {
+        if ((name_at(outputs, kind, i).n > 0) == v2)
+            return true;
+    }
+    return false;
+}
+
+bool event_recorder_wants(const struct event_recorder_config *c, bool v2)
+{
+    return c != NULL && (any_uses_schema(c->files, &file_section, v2) ||
+                         any_uses_schema(c->webhooks, &webhook_section, v2) ||
+                         any_uses_schema(c->stdouts, &stdout_section, v2));
+}

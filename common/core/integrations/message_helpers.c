@@ -1,0 +1,433 @@
+#include "common/core/integrations/message_helpers.h"
+
+#include "common/base/hash.h"
+#include "common/base/text/time_text.h"
+#include "common/base/utf8.h"
+#include "common/core/template/data.h"
+#include "common/core/template/truncate.h"
+#include "common/core/template/unicode.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <stdlib.h>
+
+/* ---- rendering templates ---- */
+
+void message_init(struct message *m, struct integration_call *c)
+{
+    *m = (struct message){.call = c};
+    m->data = data_from_notice(c->arena, c->notice, c->env->route_labels);
+}
+
+static int execute(const struct message *m, enum template_mode mode, struct tv data,
+                   struct str text, struct str *ret, struct err *err)
+{
+    const struct integration_env *e = m->call->env;
+    struct template_env env = {
+        .now = e->now,
+        .zones = e->zones,
+        .route_labels = data_kv(m->call->arena, e->route_labels),
+        .counted = &m->call->counted,
+    };
+
+    return template_execute(e->templates, mode, text, data, &env, m->call->arena, ret, err);
+}
+
+/* Returns the setting whose value is `text`, compared by pointer. Returns NULL if `text` is not a
+ * top-level setting, for example if it is part of a nested one. */
+static const struct config_field *find_field(const struct integration_call *c, struct str text)
+{
+    for (size_t i = 0; i < c->integration->section.fields_n; i++) {
+        const struct config_field *f = &c->integration->section.fields[i];
+        struct str value;
+
+        if (f->kind > CONFIG_PATH || f->rendering == CONFIG_LITERAL)
+            continue;
+        memcpy(&value, (const char *)c->config + f->offset, sizeof(value));
+        if (value.p == text.p && value.n == text.n)
+            return f;
+    }
+    return NULL;
+}
+
+/* Returns true if the setting `f` is the main text of the message. `f` is NULL for a nested string,
+ * which counts as main text if the user defines the payload. */
+static bool is_main_text(const struct integration_call *c, const struct config_field *f)
+{
+    static const char *const names[] = {"text", "message", "description", "state_message", "html"};
+
+    if (f == NULL)
+        return c->integration != NULL && c->integration->has_free_form_body;
+    for (size_t i = 0; f != NULL && i < ARRAY_SIZE(names); i++) {
+        if (strcmp(f->name, names[i]) == 0)
+            return true;
+    }
+    return false;
+}
+
+#define PLAIN_ALERTS \
+    "{{ range .Alerts }}[{{ .Status }}]{{ range .Labels.SortedPairs }} {{ .Name }}={{ .Value }}" \
+    "{{ end }}{{ range .Annotations.SortedPairs }}\n  {{ .Name }}: {{ .Value }}{{ end }}\n{{ end " \
+    "}}"
+
+/* Renders the template `before`, followed by a note that shows the recorded template error. */
+static struct str render_with_error(const struct message *m, enum template_mode mode,
+                                    struct tv data, struct str before)
+{
+    const char *open = mode == TEMPLATE_HTML ? "<pre>" : "\n";
+    const char *close = mode == TEMPLATE_HTML ? "</pre>" : "";
+    struct str ret = STR_EMPTY;
+    struct err ignored;
+    struct buf b CLEARED = BUF_EMPTY;
+
+    buf_add_str(&b, before);
+    buf_add_fmt(&b, "%s{{ \"A template of this receiver fails: \" }}{{ ", open);
+    go_quote(&b, m->call->template_error);
+    buf_add_fmt(&b, " }}%s", close);
+    (void)!execute(m, mode, data, buf_str(&b), &ret, &ignored);
+    return ret;
+}
+
+/* Returns true if the template `text` may select the destination of the message. Such a template
+ * must not get fallback text if the user lacks the contact it refers to, because the message could
+ * reach the wrong person. */
+static bool is_destination(const struct integration_call *c, struct str text)
+{
+    const struct config_field *f = find_field(c, text);
+
+    return f == NULL || (f->fallback == NULL && !is_main_text(c, f));
+}
+
+/* Returns the fallback text for the failed template `text`. `partial_output` is the output that the
+ * template produced before it failed. */
+static struct str fallback_text(const struct message *m, enum template_mode mode, struct tv data,
+                                struct str text, struct str partial_output)
+{
+    const struct config_field *f = find_field(m->call, text);
+    struct str ret = STR_EMPTY;
+    struct err ignored;
+
+    if (is_main_text(m->call, f))
+        return render_with_error(m, mode, data,
+                                 mode == TEMPLATE_HTML ? STR("<pre>" PLAIN_ALERTS "</pre>")
+                                                       : STR(PLAIN_ALERTS));
+    if (f == NULL || f->fallback == NULL ||
+        execute(m, mode, data, str_from(f->fallback), &ret, &ignored) < 0)
+        return partial_output;
+    return ret;
+}
+
+static struct str render(struct message *m, enum template_mode mode, struct tv data,
+                         struct str text)
+{
+    struct integration_call *c = m->call;
+    struct str ret = STR_EMPTY;
+    struct err err;
+    int r;
+
+    if (m->failed < 0)
+        return STR_EMPTY;
+    r = execute(m, mode, data, text, &ret, &err);
+    if (r == -ENXIO && is_destination(c, text))
+        c->address_error = arena_str(c->arena, str_from(err.text));
+    m->replaced = r < 0 && r != -E2BIG && c->use_fallbacks;
+    if (r == 0 && c->use_fallbacks && text.n > 0 && find_field(c, text) != NULL &&
+        is_main_text(c, find_field(c, text)))
+        return render_with_error(m, mode, data, text);
+    if (r < 0 && r != -E2BIG && c->template_error.n == 0)
+        c->template_error = arena_str(c->arena, str_from(err.text));
+    if (m->replaced)
+        return fallback_text(m, mode, data, text, ret);
+    m->failed = r;
+    if (r < 0)
+        m->err = err;
+    return ret;
+}
+
+struct str message_text(struct message *m, struct str text)
+{
+    return render(m, TEMPLATE_TEXT, m->data, text);
+}
+
+struct str message_text_all_alerts(struct message *m, struct str text)
+{
+    const struct integration_call *c = m->call;
+    struct str ret;
+
+    if (c->whole == NULL || c->notice->alerts_n >= c->whole->alerts_n || m->failed < 0)
+        return message_text(m, text);
+    if (m->whole.type == 0)
+        m->whole = data_from_notice(
+            c->arena, notice_abridged(c->whole, c->whole->alerts_n, c->text_max, c->arena),
+            c->env->route_labels);
+    ret = render(m, TEMPLATE_TEXT, m->whole, text);
+    if (m->failed != -E2BIG)
+        return ret;
+    m->failed = 0;
+    return message_text(m, text);
+}
+
+struct str message_html(struct message *m, struct str text)
+{
+    return render(m, TEMPLATE_HTML, m->data, text);
+}
+
+struct str message_trim(struct str s)
+{
+    size_t from = s.n, to = s.n;
+    uint32_t rune;
+
+    for (size_t i = 0, n; i < s.n; i += n) {
+        n = utf8_decode(str_sub(s, i, s.n), &rune);
+        if (unicode_space(rune))
+            continue;
+        from = from == s.n ? i : from;
+        to = i + n;
+    }
+    return str_sub(s, from, to);
+}
+
+int message_check(const struct message *m, struct err *err)
+{
+    if (m->failed < 0)
+        *err = m->err;
+    return m->failed;
+}
+
+void message_ignore(const struct message *m)
+{
+    if (m->failed < 0)
+        m->call->ignored_error = arena_str(m->call->arena, str_from(m->err.text));
+}
+
+struct str message_runes(struct message *m, struct str text, size_t n)
+{
+    bool cut;
+    struct str ret = truncate_runes(text, n, m->call->arena, &cut);
+
+    m->call->truncated = m->call->truncated || cut;
+    return ret;
+}
+
+void message_render(struct message *m, void *config, const size_t *offsets, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        struct str *text = (struct str *)(void *)((char *)config + offsets[i]);
+
+        *text = message_text(m, *text);
+    }
+}
+
+struct str message_group_hash(const struct integration_call *c)
+{
+    char hex[2 * SHA256_BYTES + 1];
+
+    sha256_hex(c->notice->group_key.p, c->notice->group_key.n, hex);
+    return arena_str(c->arena, str_from(hex));
+}
+
+struct str message_key(const struct integration_call *c)
+{
+    const struct notice_page *p = c->notice->page;
+
+    if (p == NULL)
+        return message_group_hash(c);
+    return p->key.n > 0 ? p->key : p->dedup_key;
+}
+
+int message_secret(const struct integration_call *c, struct str inline_text, struct str file,
+                   struct str *ret, struct err *err)
+{
+    struct str content = STR_EMPTY;
+    int r;
+
+    *ret = inline_text;
+    if (file.n == 0)
+        return 0;
+    r = secret_files_get(c->env->files, file, &content, err);
+    if (r == 0)
+        *ret = str_trim(content);
+    return r;
+}
+
+/* ---- Alertmanager's webhook payload ---- */
+
+static void put_status(struct json_writer *w, bool resolved)
+{
+    json_put_str(w, "status", resolved ? STR("resolved") : STR("firing"));
+}
+
+/* Writes a timestamp as Go does, without trailing zeros in the fractional seconds. WALL_ABSENT is
+ * written as the year 1. */
+static void put_time(struct json_writer *w, const char *key, int64_t wall_ms)
+{
+    enum { SECONDS_END = sizeof("2006-01-02T15:04:05") - 1 };
+    struct buf b CLEARED = BUF_EMPTY;
+
+    time_add_rfc3339_ms(&b, wall_ms);
+    b.n--; /* Remove the trailing "Z". */
+    while (b.n > SECONDS_END + 1 && b.p[b.n - 1] == '0')
+        b.n--;
+    b.n -= b.p[b.n - 1] == '.';
+    buf_add_char(&b, 'Z');
+    json_put_str(w, key, buf_str(&b));
+}
+
+static void put_alert(struct json_writer *w, const struct notice_alert *a)
+{
+    json_open_object(w);
+    put_status(w, a->resolved);
+    labels_put_json(w, "labels", a->labels);
+    labels_put_json(w, "annotations", a->annotations);
+    put_time(w, "startsAt", a->starts_wall_ms);
+    put_time(w, "endsAt", a->ends_wall_ms);
+    JSON_PUT(w, KV("generatorURL", a->generator_url), KV_HEX("fingerprint", a->fp));
+    json_close_object(w);
+}
+
+static void put_page(struct json_writer *w, const struct notice_page *p)
+{
+    json_key_object(w, "tocsin");
+    JSON_PUT(w, KV("incident", p->incident), KV("generation", p->generation));
+    json_key_array(w, "affected_sites");
+    for (size_t i = 0; i < p->affected_sites_n; i++)
+        json_add_str(w, p->affected_sites[i]);
+    json_close_array(w);
+    JSON_PUT(w, KV("team", p->team), KV("phase", p->phase), KV("round", p->round),
+             KV("step", p->step), KV("target", p->target), KV("reason", p->reason),
+             KV("dedup_key", p->dedup_key), KV("possible_duplicate", p->possible_duplicate),
+             KV("severity", p->severity), KV("ack_url", p->ack_url),
+             KV("event", notice_event_name(p->event)), KV("title", p->title), KV("url", p->url));
+    put_time(w, "opened_at", p->opened_wall_ms);
+    if (p->ended_wall_ms != 0)
+        put_time(w, "ended_at", p->ended_wall_ms);
+    message_put_nonempty(w, "by", p->by);
+    message_put_nonempty(w, "comment", p->comment);
+    message_put_nonempty(w, "key", p->key);
+    json_close_object(w);
+}
+
+static bool all_resolved(const struct notice *n)
+{
+    for (size_t i = 0; i < n->alerts_n; i++) {
+        if (!n->alerts[i].resolved)
+            return false;
+    }
+    return n->alerts_n > 0 || n->resolved;
+}
+
+void message_put_data(struct json_writer *w, const struct notice *n, size_t alerts_n,
+                      struct labels route_labels, const char *version)
+{
+    json_open_object(w);
+    json_put_str(w, "receiver", n->receiver);
+    json_put_str(w, "status", data_status(n));
+    json_key_array(w, "alerts");
+    for (size_t i = 0; i < alerts_n; i++)
+        put_alert(w, &n->alerts[i]);
+    json_close_array(w);
+    json_put_str(w, "notification_reason", n->reason);
+    labels_put_json(w, "groupLabels", n->group_labels);
+    labels_put_json(w, "commonLabels", n->common_labels);
+    labels_put_json(w, "commonAnnotations", n->common_annotations);
+    labels_put_json(w, "routeLabels", route_labels);
+    JSON_PUT(w, KV("externalURL", n->external_url), KV("version", version),
+             KV("groupKey", n->group_key), KV("truncatedAlerts", n->truncated_alerts));
+    if (n->page != NULL)
+        put_page(w, n->page);
+    json_close_object(w);
+}
+
+struct notice message_limit_alerts(const struct notice *n, int64_t max_alerts, struct arena *a)
+{
+    struct notice cut = *n;
+
+    if (max_alerts <= 0 || (uint64_t)max_alerts >= n->alerts_n)
+        return cut;
+    cut.alerts_n = (size_t)max_alerts;
+    cut.truncated_alerts += n->alerts_n - cut.alerts_n;
+    cut.common_labels = notice_common_labels(cut.alerts, cut.alerts_n, a);
+    cut.common_annotations = notice_common_annotations(cut.alerts, cut.alerts_n, a);
+    cut.resolved = all_resolved(&cut);
+    return cut;
+}
+
+/* ---- requests ---- */
+
+void message_put_nonempty(struct json_writer *w, const char *key, struct str v)
+{
+    if (v.n > 0)
+        json_put_str(w, key, v);
+}
+
+int message_body(struct buf *b, struct arena *a, struct str *ret, struct err *err)
+{
+    int r = 0;
+
+    buf_add_char(b, '\n');
+    if (b->overflow)
+        r = err_set(err, -E2BIG, "the message is larger than %zu bytes", MESSAGE_BYTES_MAX);
+    else
+        *ret = arena_str(a, buf_str(b));
+    buf_clear(b);
+    return r;
+}
+
+struct engine_send message_post_json(struct str url, struct str body,
+                                     const struct http_config *http)
+{
+    return (struct engine_send){.method = "POST",
+                                .url = url,
+                                .content_type = "application/json",
+                                .body = body,
+                                .http = http};
+}
+
+void message_json_init(struct message_json *j)
+{
+    buf_init(&j->b, MESSAGE_BYTES_MAX);
+    json_writer_init(&j->w, &j->b);
+}
+
+int message_json_post(struct message_json *j, const struct integration_call *c, struct str url,
+                      const struct http_config *http, struct engine_send *ret, struct err *err)
+{
+    struct str body = STR_EMPTY;
+    int r = message_body(&j->b, c->arena, &body, err);
+
+    if (r == 0)
+        *ret = message_post_json(url, body, http);
+    return r;
+}
+
+void message_add_header(struct engine_send *s, const char *name, struct str value)
+{
+    size_t i = 0;
+
+    while (i < ENGINE_SEND_HEADERS_MAX && s->headers[i].name != NULL)
+        i++;
+    assert(i < ENGINE_SEND_HEADERS_MAX);
+    s->headers[i] = (struct engine_header){.name = name, .value = value};
+}
+
+/* ---- per-integration cache ---- */
+
+void message_cache_set(const struct integration_call *c, struct str text, int64_t ms)
+{
+    struct integration_memory *m = c->env->memory;
+
+    if (m == NULL)
+        return;
+    free(m->text);
+    m->text = text.n > 0 ? xstrndup(text.p, text.n) : NULL;
+    m->until_mono_ms = c->env->now.mono_ms + ms;
+}
+
+struct str message_cache_get(const struct integration_call *c)
+{
+    const struct integration_memory *m = c->env->memory;
+
+    return m != NULL && m->text != NULL && c->env->now.mono_ms < m->until_mono_ms
+               ? str_from(m->text)
+               : STR_EMPTY;
+}

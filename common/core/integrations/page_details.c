@@ -1,0 +1,47 @@
+#include "common/core/integrations/page_details.h"
+
+#include <assert.h>
+
+#define TITLE_SITES 2 /* Number of sites that a page's title names. */
+
+static const struct {
+    struct page_field field;
+    /* If set, the field is included only in pages, or only after the incident is resolved,
+     * respectively. */
+    bool firing, resolved;
+    bool sites;
+} fields[] = {
+    {{"Severity", "severity", "{{ .Incident.Severity }}", true}},
+    {{"Since", "since", TEMPLATE_CALL("__tocsin_since"), true}},
+    {{"Sites", "sites", TEMPLATE_CALL("__tocsin_sites"), true}, .sites = true},
+    {{"Step", "step", TEMPLATE_CALL("__tocsin_step"), true}, .firing = true},
+    {{"Over after", "over_after", TEMPLATE_CALL("__tocsin_took"), true}, .resolved = true},
+    {{"Team", "team", "{{ .Incident.Team }}", false}},
+    {{"Incident", "incident", "{{ .Incident.ID }}", false}},
+};
+
+static_assert(ARRAY_SIZE(fields) <= PAGE_FIELDS_MAX, "they have room");
+
+size_t page_fields(const struct notice *n, struct page_field *ret)
+{
+    const struct notice_page *p = n->page;
+    size_t found = 0;
+
+    for (size_t i = 0; p != NULL && i < ARRAY_SIZE(fields); i++) {
+        if ((fields[i].firing && p->event != NOTICE_PAGE) ||
+            (fields[i].resolved && p->ended_wall_ms <= p->opened_wall_ms))
+            continue;
+        ret[found] = fields[i].field;
+        if (fields[i].sites && p->affected_sites_n <= TITLE_SITES)
+            ret[found].brief = false;
+        found++;
+    }
+    return found;
+}
+
+struct str page_text(const struct message *m, struct str text, const char *default_text,
+                     const char *page_default)
+{
+    return m->call->notice->page != NULL && str_eq_c(text, default_text) ? str_from(page_default)
+                                                                         : text;
+}

@@ -1,0 +1,120 @@
+/* Defines and validates the settings of the email integration. */
+#include "common/core/integrations/services/email.h"
+
+#include "common/core/integrations/services/registry.h"
+#include "common/core/schema/am_global_section.h"
+#include "common/core/schema/scalar.h"
+
+#include <stdlib.h>
+
+#define KEYS_OF struct email_threading
+static const struct config_field threading_fields[] = {
+    KEY(enabled, BOOL, "Mails about a group make a thread."),
+    KEY(thread_by_date, STR, "none or daily."),
+};
+
+static const struct config_section threading_section = {"threading", KEYS(threading_fields)};
+
+#undef KEYS_OF
+#define KEYS_OF struct email_config
+static const struct config_field fields[] = {
+    SEND_RESOLVED("false"),
+    KEY(to, TEMPLATE, "Required: addresses, with commas between."),
+    KEY(from, TEMPLATE, "The sender's address.", .global = "smtp_from"),
+    KEY(hello, STR, "Our name in EHLO.", .global = "smtp_hello"),
+    KEY(smarthost, HOSTPORT, "The server.", .global = "smtp_smarthost"),
+    KEY(auth_username, STR, "For PLAIN, LOGIN and CRAM-MD5.", .global = "smtp_auth_username"),
+    KEY(auth_password, SECRET, "For PLAIN and LOGIN.", .global = "smtp_auth_password",
+        .global_with = "auth_password_file"),
+    KEY(auth_password_file, FILE, "The same from a file.", .global = "smtp_auth_password_file",
+        .global_with = "auth_password"),
+    KEY(auth_secret, SECRET, "For CRAM-MD5.", .global = "smtp_auth_secret",
+        .global_with = "auth_secret_file"),
+    KEY(auth_secret_file, FILE, "The same from a file.", .global = "smtp_auth_secret_file",
+        .global_with = "auth_secret"),
+    KEY(auth_identity, STR, "For PLAIN.", .global = "smtp_auth_identity"),
+    KEY(headers, MAP, "Further headers; Subject, To and From are there without them.",
+        .rendering = CONFIG_AS_TEXT),
+    KEY(html, HTML, "The body as HTML.", .fallback = TEMPLATE_CALL("email.default.html")),
+    KEY(text, TEMPLATE, "The body as text."),
+    KEY(require_tls, MAYBE, "Encrypt or fail."),
+    KEY_AT(tls_config, tls, SECTION_REF, "Paths are as written.", .section = &tls_config_section,
+           .as_written = true),
+    KEY(force_implicit_tls, MAYBE, "TLS from the first byte; port 465 decides without it.",
+        .global = "smtp_force_implicit_tls"),
+    KEY(threading, SECTION, "References between mails.", .section = &threading_section),
+};
+
+static int cmp_name(const void *a, const void *b)
+{
+    const struct label *x = a, *y = b;
+
+    return str_cmp(x->name, y->name);
+}
+
+static int canonical_headers(struct email_config *c, struct arena *a, struct err *err)
+{
+    struct label *v = ARENA_ARRAY(a, struct label, c->headers.n);
+    size_t n = c->headers.n;
+
+    for (size_t i = 0; i < n; i++)
+        v[i] = (struct label){.name = header_canonical(a, c->headers.v[i].name),
+                              .value = c->headers.v[i].value};
+    if (n > 1)
+        qsort(v, n, sizeof(*v), cmp_name);
+    for (size_t i = 1; i < n; i++) {
+        if (str_eq(v[i - 1].name, v[i].name))
+            return err_set(err, -EINVAL, "duplicate header \"" STR_FMT "\" in email config",
+                           STR_ARG(str_sub(v[i].name, 0, 128)));
+    }
+    c->headers = (struct labels){.v = v, .n = n};
+    return 0;
+}
+
+static int check(void *config, struct arena *a, struct err *err)
+{
+    struct email_config *c = config;
+
+    if (c->to.n == 0)
+        return err_set(err, -EINVAL, "missing to address in email config");
+    if (canonical_headers(c, a, err) < 0)
+        return err->code;
+    if (!c->threading.enabled)
+        return 0;
+    LABELS_EACH (&c->headers, it) {
+        if (str_eq_c(it->name, "References") || str_eq_c(it->name, "In-Reply-To"))
+            return err_set(
+                err, -EINVAL,
+                "conflicting configuration: threading.enabled conflicts with custom " STR_FMT
+                " header",
+                STR_ARG(it->name));
+    }
+    if (!str_eq_c(c->threading.thread_by_date, "none") &&
+        !str_eq_c(c->threading.thread_by_date, "daily"))
+        return err_set(err, -EINVAL, "threading.thread_by_date must be either 'none' or 'daily'");
+    return 0;
+}
+
+static int complete(void *config, const struct am_global *g, struct arena *a UNUSED,
+                    struct err *err)
+{
+    struct email_config *c = config;
+
+    if (c->smarthost.n == 0)
+        return err_set(err, -EINVAL, "no global SMTP smarthost set");
+    if (c->from.n == 0)
+        return err_set(err, -EINVAL, "no global SMTP from set");
+    if (c->require_tls == CONFIG_UNSET)
+        c->require_tls = g->smtp_require_tls ? CONFIG_YES : CONFIG_NO;
+    if (c->tls == NULL)
+        c->tls = &g->smtp_tls_config;
+    return 0;
+}
+
+const struct integration integration_email = {
+    .name = "email",
+    .section = {"email_configs", KEYS(fields), .check = check},
+    .complete = complete,
+    .build = email_build,
+    .handle_response = email_handle_response,
+};

@@ -1,0 +1,108 @@
+/* Defines and validates the settings of the Jira integration. */
+#include "common/core/integrations/services/jira_settings.h"
+
+#include "common/core/integrations/services/registry.h"
+#include "common/core/schema/am_global_section.h"
+#include "common/core/schema/schema_to_yaml.h"
+
+#include <errno.h>
+
+/* The settings for an issue's summary or description. */
+#define KEYS_OF struct jira_text
+static const struct config_field text_fields[] = {
+    KEY(template, TEMPLATE, "The text.", .always = true),
+    KEY(enable_update, BOOL, "Change it in an issue that is there, too.", .fallback = "true",
+        .always = true),
+};
+
+static const struct config_section text_section = {"text", KEYS(text_fields)};
+
+static void parse_text(struct config_loader *l, const struct yaml_node *n, void *ret)
+{
+    const struct config_field *f = l->field;
+    struct config_section section = text_section;
+    struct jira_text *text = ret;
+
+    *text = (struct jira_text){0};
+    section.name = f->name;
+    if (n->kind == YAML_NULL)
+        return;
+    if (n->kind == YAML_SCALAR) {
+        *text = (struct jira_text){.template = config_str(l, n, f->name), .enable_update = true};
+        return;
+    }
+    config_load(l, n, &section, text);
+    if (yaml_find(n, "template") == NULL)
+        text->template = str_from(f->fallback);
+}
+
+static bool shown_text(const void *value UNUSED)
+{
+    return true;
+}
+
+static void write_text(struct buf *b, unsigned indent, const void *value)
+{
+    buf_add_char(b, '\n');
+    config_write(b, indent + 2, &text_section, value);
+}
+
+#define ISSUE_TEXT(member, what) \
+    KEY(member, CUSTOM, what, .fallback = TEMPLATE_CALL("jira.default." #member), \
+        .rendering = CONFIG_AS_TEXT, .parse = parse_text, .shown = shown_text, \
+        .write = write_text)
+
+#undef KEYS_OF
+#define KEYS_OF struct jira_config
+static const struct config_field fields[] = {
+    SEND_RESOLVED("true"),
+    HTTP_CONFIG,
+    KEY(api_url, URL, "The REST API.", .global = "jira_api_url"),
+    KEY(api_type, STR, "auto, cloud or datacenter.", .fallback = "auto"),
+    KEY(project, TEMPLATE, "Required: its key."),
+    ISSUE_TEXT(summary, "The issue's title: a text, or {template, enable_update}."),
+    ISSUE_TEXT(description, "The issue's text: a text, or {template, enable_update}."),
+    KEY(labels, STR_LIST, "Of the issue.", .rendering = CONFIG_AS_TEXT),
+    KEY(priority, TEMPLATE, "Its name.", .fallback = TEMPLATE_CALL("jira.default.priority")),
+    KEY(issue_type, TEMPLATE, "Required: its name."),
+    KEY(reopen_transition, STR, "Taken when alerts fire again."),
+    KEY(resolve_transition, STR, "Taken when alerts have resolved."),
+    KEY(wont_fix_resolution, STR, "Issues resolved so are left alone."),
+    KEY_AT(reopen_duration, reopen_duration_ms, DURATION,
+           "How long after its end an issue is opened again."),
+    KEY(fields, ANY_MAP, "Further fields of the issue.", .rendering = CONFIG_DEEP),
+};
+
+static int check(void *config, struct arena *a UNUSED, struct err *err)
+{
+    const struct jira_config *c = config;
+
+    if (c->project.n == 0)
+        return err_set(err, -EINVAL, "missing project in jira_config");
+    if (c->issue_type.n == 0)
+        return err_set(err, -EINVAL, "missing issue_type in jira_config");
+    if (!str_eq_c(c->api_type, "auto") && !str_eq_c(c->api_type, "cloud") &&
+        !str_eq_c(c->api_type, "datacenter"))
+        return err_set(err, -EINVAL,
+                       "unknown api_type on jira_config, must be auto, cloud or datacenter");
+    return 0;
+}
+
+static int complete(void *config, const struct am_global *g UNUSED, struct arena *a UNUSED,
+                    struct err *err)
+{
+    const struct jira_config *c = config;
+
+    if (c->api_url.n == 0)
+        return err_set(err, -EINVAL, "no global Jira Cloud URL set");
+    return 0;
+}
+
+const struct integration integration_jira = {
+    .name = "jira",
+    .section = {"jira_configs", KEYS(fields), .check = check},
+    .complete = complete,
+    .build = jira_build,
+    .handle_response = jira_handle_response,
+    .is_final_unanswered = jira_is_final_unanswered,
+};

@@ -1,0 +1,89 @@
+#include "common/daemon/reload_report.h"
+
+#include "common/base/json/json.h"
+#include "common/daemon/daemon_internal.h"
+#include "common/io/cluster/transport.h"
+
+struct row {
+    const char *name;
+    bool independent; /* True if these files do not affect whether a reload counts as successful. */
+    struct reload_status load;
+};
+
+#define ROWS_MAX 5
+
+static size_t collect(const struct daemon *d, struct row rows[ROWS_MAX])
+{
+    struct secret_watch_stats secrets;
+    struct web_config_stats web;
+    struct tls_client_info uplink;
+    struct tls_server_info federation;
+    size_t n = 0;
+
+    rows[n++] = (struct row){.name = "configuration", .load = d->config_load};
+    if (d->uplink_tls != NULL) {
+        tls_client_info_get(d->uplink_tls, &uplink);
+        rows[n++] = (struct row){.name = "certificates", .load = uplink.load};
+    } else if (d->federation_tls != NULL) {
+        tls_server_info_get(d->federation_tls, &federation);
+        rows[n++] = (struct row){.name = "certificates", .load = federation.load};
+    }
+    if (web_config_has_file(d->web)) {
+        web_config_stats_get(d->web, &web);
+        rows[n++] = (struct row){.name = "web", .load = web.load};
+    }
+    if (d->transport != NULL && transport_has_tls(d->transport))
+        rows[n++] = (struct row){.name = "cluster", .load = transport_tls_state(d->transport)};
+    secret_watch_stats_get(d->secrets, &secrets);
+    if (secrets.files > 0)
+        rows[n++] = (struct row){.name = "receivers", .independent = true, .load = secrets.load};
+    return n;
+}
+
+bool reload_status_ok(const struct daemon *d)
+{
+    struct row rows[ROWS_MAX];
+    size_t n = collect(d, rows);
+    bool good = true;
+
+    for (size_t i = 0; i < n; i++)
+        good = good && (rows[i].independent || !reload_status_is_failing(&rows[i].load));
+    return good;
+}
+
+void reload_status_metrics(const struct daemon *d, struct buf *b)
+{
+    static const char name[] = "tocsin_files_failing";
+    struct row rows[ROWS_MAX];
+    size_t n = collect(d, rows);
+
+    buf_add_fmt(b,
+                "# HELP %s 1 while files can't be taken and what was read before stays in "
+                "force.\n# TYPE %s gauge\n",
+                name, name);
+    for (size_t i = 0; i < n; i++)
+        buf_add_fmt(b, "%s{files=\"%s\"} %d\n", name, rows[i].name,
+                    reload_status_is_failing(&rows[i].load));
+}
+
+void reload_status_json(const struct daemon *d, struct buf *b)
+{
+    struct row rows[ROWS_MAX];
+    size_t n = collect(d, rows);
+    struct json_writer w = {.out = b};
+
+    json_open_object(&w);
+    json_key_array(&w, "files");
+    for (size_t i = 0; i < n; i++) {
+        const struct reload_status *s = &rows[i].load;
+
+        json_open_object(&w);
+        JSON_PUT(&w, KV("name", rows[i].name), kv_bool("in_force", !reload_status_is_failing(s)));
+        if (reload_status_is_failing(s)) {
+            JSON_PUT(&w, KV_TIME("failing_since", s->failing_wall_ms), KV("reason", s->reason));
+        }
+        json_close_object(&w);
+    }
+    json_close_array(&w);
+    json_close_object(&w);
+}

@@ -1,0 +1,18 @@
+/* Reports whether each group of reloadable files was last loaded successfully, for /metrics and
+ * `tocsinctl config files`. */
+#pragma once
+
+#include "common/io/sys/reload_result.h"
+
+struct buf;
+struct daemon;
+
+#define RELOAD_STATUS_PATH "/api/tocsin/v1/files"
+
+/* Returns true if all files that a reload reads were loaded successfully. Receivers' secret files
+ * are not included. */
+bool reload_status_ok(const struct daemon *d);
+void reload_status_metrics(const struct daemon *d, struct buf *b);
+/* Writes the status of each group of files as JSON:
+ * {"files": [{"name": "web", "in_force": false, "failing_since": …, "reason": …}, …]} */
+void reload_status_json(const struct daemon *d, struct buf *b);

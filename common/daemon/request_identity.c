@@ -1,0 +1,86 @@
+#include "common/daemon/request_identity.h"
+
+#include "common/base/ascii_and_encodings.h"
+#include "common/base/json/json.h"
+#include "common/daemon/daemon_internal.h"
+
+/* Returns the principal for a client certificate. The user name is the last segment of the URI SAN,
+ * or else the common name. Machines have certificates from the same CA as people and must not act
+ * as users, so a SPIFFE ID only counts as a user if it is a user ID in this trust domain. */
+static struct principal cert_principal(const struct daemon *d, const struct tls_peer *cert)
+{
+    const char *domain = d->program->federation_tls.trust_domain;
+    struct principal who = {.kind = PRINCIPAL_USER};
+    struct str uri = str_from(cert->uri_san), name = uri;
+    size_t slash;
+
+    if (cert->spiffe && (identity_parse(uri, str_from(domain != NULL ? domain : d->trust_domain),
+                                        &who.identity, NULL) < 0 ||
+                         who.identity.kind != IDENTITY_USER)) {
+        who.kind = PRINCIPAL_PEER;
+        return who;
+    }
+    while ((slash = str_find_char(name, '/')) < name.n)
+        name = str_sub(name, slash + 1, name.n);
+    who.user = name.n > 0 ? name : str_from(cert->common_name);
+    if (who.user.n == 0)
+        who.kind = PRINCIPAL_NONE;
+    return who;
+}
+
+struct principal login_principal(const struct daemon *d, const struct http_request *req)
+{
+    const struct web_proxy *proxy = web_config_proxy(d->web);
+    struct str name;
+    const char *why;
+
+    if (web_proxy_user(proxy, req, &name, &why) == WEB_PROXY_NAMED)
+        return (struct principal){.kind = PRINCIPAL_USER, .user = name, .by_proxy = true};
+    if (req->user.n > 0)
+        return (struct principal){.kind = PRINCIPAL_USER, .user = req->user};
+    /* A proxy's certificate identifies the proxy, not the user behind it. */
+    if (req->peer.cert != NULL && req->peer.cert->verified &&
+        !web_proxy_is_trusted_peer(proxy, req))
+        return cert_principal(d, req->peer.cert);
+    return (struct principal){.kind = PRINCIPAL_NONE};
+}
+
+static const char *login_method(const struct principal *who, const struct http_request *req)
+{
+    if (who->kind != PRINCIPAL_USER)
+        return "";
+    if (who->by_proxy)
+        return "proxy";
+    return req->user.n > 0 ? "password" : "certificate";
+}
+
+void login_json(const struct daemon *d, const struct http_request *req, struct buf *b)
+{
+    struct principal who = login_principal(d, req);
+    struct json_writer w = {.out = b};
+
+    json_open_object(&w);
+    JSON_PUT(&w, KV("v", 1), KV("user", who.kind == PRINCIPAL_USER ? who.user : STR_EMPTY),
+             KV("by", login_method(&who, req)),
+             KV("logout_url", who.by_proxy ? web_config_proxy(d->web)->logout_url : STR_EMPTY));
+    json_close_object(&w);
+}
+
+bool login_is_logout_user(const struct http_request *req)
+{
+    static const char user[] = LOGOUT_USER ":";
+    struct str header = http_request_header(req, "Authorization");
+    struct buf text CLEARED = BUF_UP_TO(KIB(1));
+
+    return str_eq_nocase(str_sub(header, 0, 6), STR("Basic ")) &&
+           base64_read(&text, str_trim(str_sub(header, 6, header.n)), false, NULL) &&
+           str_starts(buf_str(&text), str_from(user));
+}
+
+void login_logout_json(const struct http_request *req, struct buf *b)
+{
+    bool logged_out = login_is_logout_user(req) || http_request_header(req, "Authorization").n == 0;
+    struct json_writer w = {.out = b};
+
+    JSON_OBJECT(&w, KV("v", 1), kv_bool("over", logged_out));
+}

@@ -1,0 +1,258 @@
+#include "common/io/client/http_config_key_copy.h"
+
+#include "common/base/json/json.h"
+#include "common/base/text/float_text.h"
+
+#include <math.h>
+
+static void visit_bytes(struct config_visit *v, const void *p, size_t n)
+{
+    if (v->key != NULL) {
+        buf_add(v->key, &n, sizeof(n));
+        buf_add(v->key, p, n);
+    }
+}
+
+static void visit_str(struct config_visit *v, struct str *s)
+{
+    visit_bytes(v, s->p, s->n);
+    if (v->arena != NULL)
+        *s = arena_str(v->arena, *s);
+}
+
+static void visit_bool(struct config_visit *v, bool b)
+{
+    visit_bytes(v, &b, sizeof(b));
+}
+
+static void visit_list(struct config_visit *v, struct str_list *l)
+{
+    struct str *copy = v->arena != NULL ? ARENA_ARRAY(v->arena, struct str, l->n) : NULL;
+
+    visit_bytes(v, &l->n, sizeof(l->n));
+    for (size_t i = 0; i < l->n; i++) {
+        struct str s = l->v[i];
+
+        visit_str(v, &s);
+        if (copy != NULL)
+            copy[i] = s;
+    }
+    if (copy != NULL)
+        l->v = copy;
+}
+
+/* Returns an arena copy of the visited struct when copying, and otherwise the original pointer. */
+static const void *copy_or_original(struct config_visit *v, const void *from, const void *visited,
+                                    size_t size)
+{
+    if (v->arena == NULL)
+        return from;
+    return memcpy(arena_alloc(v->arena, size), visited, size);
+}
+
+void visit_tls(struct config_visit *v, struct tls_config *c)
+{
+    struct str *const strings[] = {
+        &c->ca,     &c->cert,     &c->key,     &c->ca_file,     &c->cert_file,   &c->key_file,
+        &c->ca_ref, &c->cert_ref, &c->key_ref, &c->server_name, &c->min_version, &c->max_version};
+
+    for (size_t i = 0; i < ARRAY_SIZE(strings); i++)
+        visit_str(v, strings[i]);
+    visit_bool(v, c->insecure_skip_verify);
+}
+
+void visit_proxy(struct config_visit *v, struct proxy_config *c)
+{
+    struct config_map *m = &c->connect_header;
+    const struct str_list *lists = m->v;
+    struct str *keys = v->arena != NULL ? ARENA_ARRAY(v->arena, struct str, m->n) : NULL;
+    struct str_list *values =
+        v->arena != NULL ? ARENA_ARRAY(v->arena, struct str_list, m->n) : NULL;
+
+    visit_str(v, &c->url);
+    visit_str(v, &c->no_proxy);
+    visit_bool(v, c->from_environment);
+    visit_bytes(v, &m->n, sizeof(m->n));
+    for (size_t i = 0; i < m->n; i++) {
+        struct str key = m->keys[i];
+        struct str_list list = lists[i];
+
+        visit_str(v, &key);
+        visit_list(v, &list);
+        if (keys != NULL && values != NULL) {
+            keys[i] = key;
+            values[i] = list;
+        }
+    }
+    if (keys != NULL && values != NULL)
+        *m = (struct config_map){.keys = keys, .v = values, .n = m->n};
+}
+
+static const struct basic_auth *visit_basic(struct config_visit *v, const struct basic_auth *from)
+{
+    struct basic_auth c = *from;
+    struct str *const strings[] = {&c.username, &c.username_file, &c.username_ref,
+                                   &c.password, &c.password_file, &c.password_ref};
+
+    for (size_t i = 0; i < ARRAY_SIZE(strings); i++)
+        visit_str(v, strings[i]);
+    return copy_or_original(v, from, &c, sizeof(c));
+}
+
+static const struct authorization *visit_authorization(struct config_visit *v,
+                                                       const struct authorization *from)
+{
+    struct authorization c = *from;
+
+    visit_str(v, &c.type);
+    visit_str(v, &c.credentials);
+    visit_str(v, &c.credentials_file);
+    visit_str(v, &c.credentials_ref);
+    return copy_or_original(v, from, &c, sizeof(c));
+}
+
+static void visit_labels(struct config_visit *v, struct labels *l)
+{
+    struct label *copy = v->arena != NULL ? ARENA_ARRAY(v->arena, struct label, l->n) : NULL;
+
+    visit_bytes(v, &l->n, sizeof(l->n));
+    for (size_t i = 0; i < l->n; i++) {
+        struct label one = l->v[i];
+
+        visit_str(v, &one.name);
+        visit_str(v, &one.value);
+        if (copy != NULL)
+            copy[i] = one;
+    }
+    if (copy != NULL)
+        l->v = copy;
+}
+
+static void visit_claims(struct config_visit *v, const struct yaml_node *claims)
+{
+    struct buf json CLEARED = BUF_EMPTY;
+
+    if (claims != NULL)
+        yaml_to_json(claims, &json);
+    visit_bytes(v, json.p, json.n);
+}
+
+static const struct oauth2_config *visit_oauth2(struct config_visit *v,
+                                                const struct oauth2_config *from)
+{
+    struct oauth2_config c = *from;
+    struct str *const strings[] = {&c.client_id,
+                                   &c.client_secret,
+                                   &c.client_secret_file,
+                                   &c.client_secret_ref,
+                                   &c.key_id,
+                                   &c.key,
+                                   &c.key_file,
+                                   &c.key_ref,
+                                   &c.grant_type,
+                                   &c.signature_algorithm,
+                                   &c.iss,
+                                   &c.audience,
+                                   &c.token_url};
+
+    for (size_t i = 0; i < ARRAY_SIZE(strings); i++)
+        visit_str(v, strings[i]);
+    visit_claims(v, c.claims);
+    visit_list(v, &c.scopes);
+    visit_labels(v, &c.endpoint_params);
+    visit_tls(v, &c.tls);
+    visit_proxy(v, &c.proxy);
+    c.claims = NULL;
+    return copy_or_original(v, from, &c, sizeof(c));
+}
+
+static void visit_headers(struct config_visit *v, struct config_map *m)
+{
+    const struct http_header *from = m->v;
+    struct str *keys = v->arena != NULL ? ARENA_ARRAY(v->arena, struct str, m->n) : NULL;
+    struct http_header *to =
+        v->arena != NULL ? ARENA_ARRAY(v->arena, struct http_header, m->n) : NULL;
+
+    visit_bytes(v, &m->n, sizeof(m->n));
+    for (size_t i = 0; i < m->n; i++) {
+        struct str key = m->keys[i];
+        struct http_header h = from[i];
+
+        visit_str(v, &key);
+        visit_list(v, &h.values);
+        visit_list(v, &h.secrets);
+        visit_list(v, &h.files);
+        if (keys != NULL && to != NULL) {
+            keys[i] = key;
+            to[i] = h;
+        }
+    }
+    if (keys != NULL && to != NULL)
+        *m = (struct config_map){.keys = keys, .v = to, .n = m->n};
+}
+
+void visit_http(struct config_visit *v, struct http_config *c)
+{
+    visit_bytes(v, "b", c->basic_auth != NULL);
+    if (c->basic_auth != NULL)
+        c->basic_auth = visit_basic(v, c->basic_auth);
+    visit_bytes(v, "a", c->authorization != NULL);
+    if (c->authorization != NULL)
+        c->authorization = visit_authorization(v, c->authorization);
+    visit_bytes(v, "o", c->oauth2 != NULL);
+    if (c->oauth2 != NULL)
+        c->oauth2 = visit_oauth2(v, c->oauth2);
+    visit_tls(v, &c->tls);
+    visit_bool(v, c->follow_redirects);
+    visit_bool(v, c->enable_http2);
+    visit_proxy(v, &c->proxy);
+    visit_headers(v, &c->headers);
+}
+
+/* ---- JWT claims ---- */
+
+static void add_scalar(struct json_writer *w, const struct yaml_node *n)
+{
+    char text[40];
+    double d;
+    int64_t i;
+
+    if (yaml_is_bool(n)) {
+        json_add_bool(w, yaml_is_true(n));
+    } else if (!n->quoted && str_to_i64(n->text, &i)) {
+        json_add_i64(w, i);
+    } else if (!n->quoted && float_parse(n->text, &d) && isfinite(d)) {
+        (void)snprintf(text, sizeof(text), "%.17g", d);
+        json_add_raw(w, str_from(text));
+    } else {
+        json_add_str(w, n->text);
+    }
+}
+
+static void add_node(struct json_writer *w, const struct yaml_node *n, unsigned depth)
+{
+    if (n->kind == YAML_NULL || depth == JSON_WRITER_DEPTH_MAX) {
+        json_add_null(w);
+    } else if (n->kind == YAML_SCALAR) {
+        add_scalar(w, n);
+    } else if (n->kind == YAML_LIST) {
+        json_open_array(w);
+        for (size_t i = 0; i < n->n; i++)
+            add_node(w, n->items[i], depth + 1);
+        json_close_array(w);
+    } else {
+        json_open_object(w);
+        for (size_t i = 0; i < n->n; i++) {
+            json_key_str(w, n->keys[i]);
+            add_node(w, n->items[i], depth + 1);
+        }
+        json_close_object(w);
+    }
+}
+
+void yaml_to_json(const struct yaml_node *n, struct buf *b)
+{
+    struct json_writer w = {.out = b};
+
+    add_node(&w, n, 0);
+}

@@ -1,0 +1,157 @@
+#include "edge/core/alerts/global_silences.h"
+
+#include "common/base/json/json_fields.h"
+#include "common/core/mute/global_silence_copy.h"
+#include "common/core/mute/silence_row.h"
+#include "edge/core/alerts/hooks.h"
+#include "edge/core/alerts/mute.h"
+#include "edge/core/node/node.h"
+#include "edge/core/uplink/uplink.h"
+
+#define COMPONENT "silence"
+#define MIRROR_PREFIX "silence/"
+
+/* Merges `s` into the local silences and gossips it, unless a newer version with the same ID
+ * exists. */
+static void merge_local(struct edge *e, const struct silence *s, struct now now, struct out *out)
+{
+    struct err err = {0};
+
+    switch (edge_mute_merge_silence(e, s, now, out, &err)) {
+    case SILENCE_MERGED:
+        s = silence_set_find(edge_silence_set(e), s->id);
+        edge_alert_hooks(e)->on_org_silence(e, s);
+        OUT_LOG(out, edge_options(e)->log_silences ? LOG_INFO : LOG_DEBUG, COMPONENT,
+                "silence taken from a global node", KV("id", s->id),
+                KV("created_by", s->created_by));
+        break;
+    case SILENCE_INVALID:
+    case SILENCE_FULL:
+        OUT_LOG(out, LOG_WARN, COMPONENT, "a global node's silence is not in force here",
+                KV("id", s->id), KV("created_by", s->created_by),
+                KV("err", err.text[0] != '\0' ? err.text : "too many silences"));
+        break;
+    case SILENCE_OLD:
+    case SILENCE_GONE:
+        break;
+    }
+}
+
+/* Expires the local silence `id`, because the global silence `whole` has expired or does not
+ * include it anymore. This modifies the local copy, because `whole` may have expired too long ago
+ * to be merged. */
+static void expire_local(struct edge *e, const struct silence *whole, struct str id, struct now now,
+                         struct out *out)
+{
+    const struct silence *old = silence_set_find(edge_silence_set(e), id);
+    struct silence s;
+
+    if (old == NULL || silence_state(old, now) == SILENCE_EXPIRED)
+        return;
+    s = *old;
+    s.id = id; /* old->id is freed when the old version is replaced */
+    s.starts_wall_ms = min_i64(s.starts_wall_ms, now.wall_ms);
+    s.ends_wall_ms = now.wall_ms;
+    s.updated_wall_us = whole->updated_wall_us;
+    s.expires_wall_ms = WALL_ABSENT;
+    merge_local(e, &s, now, out);
+}
+
+/* Creates, updates or expires the local silence for one matcher set of the global silence `whole`.
+ * Matchers on the site label are evaluated for this site. */
+static void apply_matcher_set(struct edge *e, const struct silence *whole,
+                              const struct matchers *set, struct now now, struct out *out)
+{
+    struct silence s = *whole;
+    struct matchers here;
+    char id[37];
+    struct err err;
+    bool any;
+
+    silence_copy_id(whole->id, set, id);
+    if (silence_state(whole, now) == SILENCE_EXPIRED) {
+        expire_local(e, whole, str_from(id), now, out);
+        return;
+    }
+    if (silence_matchers_for_site(set, edge_config(e)->federation->site, out_arena(out), &here,
+                                  &any, &err) < 0)
+        return;
+    s.id = str_from(id);
+    s.sets = &here;
+    s.sets_n = 1;
+    s.expires_wall_ms = WALL_ABSENT;
+    if (any)
+        merge_local(e, &s, now, out);
+    matchers_clear(&here);
+}
+
+static int apply_silence(struct edge *e, struct str body, struct now now, struct out *out,
+                         struct err *err)
+{
+    struct arena *a = out_arena(out);
+    struct json_object *o = NULL, *gone = NULL;
+    struct matchers *sets = NULL;
+    struct silence whole;
+    size_t n = 0;
+    int rc = silence_row_parse(body, a, &whole, err);
+
+    if (rc == 0)
+        rc = json_parse_object(body, &o, err);
+    if (rc == 0)
+        rc = silence_sets_read(body, "at_edges", a, &sets, &n, err);
+    if (rc == 0)
+        rc = json_get_array(o, "gone", &gone, err);
+    for (size_t i = 0; rc == 0 && i < n; i++)
+        apply_matcher_set(e, &whole, &sets[i], now, out);
+    JSON_EACH (rc == 0 ? gone : NULL, it) {
+        if (json_object_is_type(it.o, json_type_string))
+            expire_local(e, &whole, json_str(it.o), now, out);
+    }
+    json_object_put(o);
+    return rc;
+}
+
+static void apply_or_log(struct edge *e, struct str name, struct str body, struct now now,
+                         struct out *out)
+{
+    struct err err;
+
+    if (str_starts(name, STR(MIRROR_PREFIX)) && apply_silence(e, body, now, out, &err) < 0)
+        OUT_LOG(out, LOG_WARN, COMPONENT, "a global node's silence is not understood",
+                KV("id", str_sub(name, strlen(MIRROR_PREFIX), name.n)), KV("err", err.text));
+}
+
+void org_silences_receive(struct edge *e, struct str answer, struct now now, struct out *out)
+{
+    struct json_object *o = NULL, *list = NULL;
+
+    if (!str_contains(answer, STR("\"" MIRROR_PREFIX)) || json_parse_object(answer, &o, NULL) < 0)
+        return;
+    (void)!json_get_array(o, "mirrors", &list, NULL);
+    JSON_EACH (list, it) {
+        struct str name = STR_EMPTY, body = STR_EMPTY;
+
+        if (JSON_GET(it.o, NULL, INTO("incident", &name), INTO("body", &body)) == 0)
+            apply_or_log(e, name, body, now, out);
+    }
+    json_object_put(o);
+}
+
+struct start {
+    struct edge *e;
+    struct now now;
+    struct out *out;
+};
+
+static void on_mirror(struct str name, struct str body, int64_t taken_mono_ms, void *arg)
+{
+    const struct start *s = arg;
+
+    (void)taken_mono_ms;
+    apply_or_log(s->e, name, body, s->now, s->out);
+}
+
+void org_silences_start(struct edge *e, struct now now, struct out *out)
+{
+    uplink_each_mirror(edge_uplink(e), INT64_MIN, on_mirror, &(struct start){e, now, out});
+}

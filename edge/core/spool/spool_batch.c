@@ -1,0 +1,185 @@
+/* Encodes spool rows as JSON. The same text is written to the database and sent to global nodes. */
+#include "edge/core/spool/spool_batch.h"
+
+#include "common/base/json/json.h"
+#include "common/base/text/time_text.h"
+#include "edge/core/node/rows.h"
+#include "edge/core/spool/spool.h"
+#include "edge/core/spool/spool_internal.h"
+
+#include <assert.h>
+
+struct kept_row *kept_row_new(const struct kept_row *fields, struct str tail)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+    struct json_writer w = {.out = &b};
+    struct kept_row *r;
+    size_t kind, head;
+    char fp[17];
+
+    json_open_object(&w);
+    JSON_PUT(&w, KV("seq", fields->seq), KV("kind", fields->kind));
+    kind = b.n - 1 - fields->kind.n;
+    (void)snprintf(fp, sizeof(fp), "%016llx", (unsigned long long)fields->fp);
+    JSON_PUT(&w, KV("fp", fp), KV("episode", fields->episode),
+             KV("state", fields->firing ? STR("firing") : STR("resolved")),
+             KV("reason", fields->reason), KV("suppressed", fields->suppressed),
+             KV("first_seen_ms", fields->first_seen_wall_ms),
+             KV("transitions", fields->transitions));
+    if (fields->was.epoch != 0)
+        JSON_PUT(&w, KV("was_epoch", fields->was.epoch), KV("was_seq", fields->was.seq));
+    head = b.n;
+    buf_add_str(&b, tail);
+
+    r = xmalloc(sizeof(*r) + b.n + fields->suppressed.n + 1);
+    *r = *fields;
+    r->newest = false;
+    r->json = (struct str){.p = (char *)(r + 1), .n = b.n};
+    memcpy(r + 1, b.p, b.n);
+    r->kind = str_sub(r->json, kind, kind + fields->kind.n);
+    r->tail = head;
+    r->suppressed = (struct str){.p = (char *)(r + 1) + b.n, .n = fields->suppressed.n};
+    if (fields->suppressed.n > 0)
+        memcpy((char *)(r + 1) + b.n, fields->suppressed.p, fields->suppressed.n);
+    return r;
+}
+
+struct str kept_row_tail(const struct kept_row *r)
+{
+    return str_sub(r->json, r->tail, r->json.n);
+}
+
+void kept_row_set_reason(struct kept_row *r, const char *reason)
+{
+    size_t n = strlen(reason);
+
+    assert(n <= SPOOL_REASON_CHARS);
+    memset(r->reason, 0, sizeof(r->reason));
+    memcpy(r->reason, reason, n);
+}
+
+static int64_t wire_wall_ms(int64_t wall_ms)
+{
+    return wall_ms == WALL_ABSENT ? 0 : wall_ms;
+}
+
+static void write_tail(struct buf *b, const struct spool_change *c, bool with_annotations)
+{
+    struct json_writer w = {.out = b};
+
+    json_open_object(&w);
+    labels_put_json(&w, "labels", c->labels);
+    labels_put_json(&w, "annotations", with_annotations ? c->annotations : (struct labels){0});
+    JSON_PUT(&w, KV("generator_url", with_annotations ? c->generator_url : STR_EMPTY),
+             KV("starts_at_ms", wire_wall_ms(c->starts_wall_ms)),
+             KV("ends_at_ms", wire_wall_ms(c->ends_wall_ms)));
+    json_close_object(&w);
+    b->p[0] = ','; /* replace the opening brace, because the tail continues the head's object */
+}
+
+void spool_change_tail(struct buf *b, const struct spool_change *c)
+{
+    write_tail(b, c, true);
+    if (b->n > SPOOL_ROW_TEXT_MAX) {
+        buf_reset(b);
+        write_tail(b, c, false);
+    }
+}
+
+/* ---- database rows ---- */
+
+struct seq_key {
+    char bytes[8];
+};
+
+static struct seq_key seq_key(uint64_t seq)
+{
+    struct seq_key k;
+
+    for (int i = 0; i < 8; i++)
+        k.bytes[i] = (char)(seq >> (56 - 8 * i));
+    return k;
+}
+
+void kept_row_put(const struct kept_row *r, struct out *out)
+{
+    struct seq_key k = seq_key(r->seq);
+
+    out_put(out, EDGE_ROW_SPOOL, (struct str){k.bytes, sizeof(k.bytes)}, r->json);
+}
+
+void kept_row_delete(uint64_t seq, struct out *out)
+{
+    struct seq_key k = seq_key(seq);
+
+    out_delete(out, EDGE_ROW_SPOOL, (struct str){k.bytes, sizeof(k.bytes)});
+}
+
+/* ---- batches for global nodes ---- */
+
+static void add_void(struct buf *voids, uint64_t from, uint64_t to)
+{
+    if (from > to)
+        return;
+    if (voids->n > 0)
+        buf_add_char(voids, ',');
+    buf_add_char(voids, '[');
+    buf_add_u64(voids, from);
+    buf_add_char(voids, ',');
+    buf_add_u64(voids, to);
+    buf_add_char(voids, ']');
+}
+
+bool spool_is_rejected(const struct spool_rejected *rejected, uint64_t seq)
+{
+    for (size_t i = rejected != NULL ? rejected->n : 0; i > 0 && rejected->v[i - 1] >= seq; i--) {
+        if (rejected->v[i - 1] == seq)
+            return true;
+    }
+    return false;
+}
+
+bool spool_knows_kind(const struct spool_rejected *rejected, struct str kind)
+{
+    bool known = rejected == NULL || str_eq(kind, SPOOL_EPISODE);
+
+    for (size_t i = 0; !known && i < rejected->kinds_n; i++)
+        known = str_eq_c(kind, rejected->kinds[i]);
+    return known;
+}
+
+uint64_t spool_write_batch(const struct spool *s, uint64_t from, uint64_t to,
+                           const struct spool_rejected *rejected, size_t rows_max, size_t bytes_max,
+                           struct buf *b, size_t *ret_rows)
+{
+    struct buf rows CLEARED = BUF_EMPTY, voids CLEARED = BUF_EMPTY;
+    uint64_t pos = from; /* first sequence number not yet covered by a row or a void */
+    size_t n = 0;
+
+    assert(from >= 1 && from <= to && to <= s->high && rows_max > 0);
+    for (size_t i = spool_entry_from(s, from); i < s->entries.n && s->entries.v[i].seq <= to; i++) {
+        const struct kept_row *r = s->entries.v[i].row;
+
+        if (r == NULL || !spool_knows_kind(rejected, r->kind) ||
+            spool_is_rejected(rejected, r->seq))
+            continue;
+        if (n == rows_max || (n > 0 && rows.n + r->json.n > bytes_max)) {
+            to = pos - 1;
+            break;
+        }
+        add_void(&voids, pos, r->seq - 1);
+        if (n++ > 0)
+            buf_add_char(&rows, ',');
+        buf_add_str(&rows, r->json);
+        pos = r->seq + 1;
+    }
+    add_void(&voids, pos, to);
+    buf_add_fmt(b, "\"from\":%llu,\"to\":%llu,\"rows\":[", (unsigned long long)from,
+                (unsigned long long)to);
+    buf_add_str(b, buf_str(&rows));
+    buf_add_str(b, STR("],\"voids\":["));
+    buf_add_str(b, buf_str(&voids));
+    buf_add_char(b, ']');
+    *ret_rows = n;
+    return to;
+}

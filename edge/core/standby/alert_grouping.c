@@ -1,0 +1,376 @@
+#include "edge/core/standby/alert_grouping.h"
+
+#include "common/base/vec.h"
+#include "common/core/alerts/alert_table.h"
+#include "common/core/escalation/reopen.h"
+#include "common/core/monitoring/heartbeat_monitors_load.h"
+#include "edge/core/alerts/suppression_changes.h"
+#include "edge/core/node/node.h"
+#include "edge/core/spool/spool.h"
+#include "edge/core/spool/spool_query.h"
+#include "edge/core/standby/ack_coverage.h"
+#include "edge/core/standby/alert_set.h"
+#include "edge/core/standby/global_incident_snapshot.h"
+#include "edge/core/standby/page_deferrals.h"
+#include "edge/core/standby/pages.h"
+#include "edge/core/standby/record_store_merge.h"
+#include "edge/core/standby/spool_rejected_alerts.h"
+#include "edge/core/standby/standby_internal.h"
+#include "edge/core/uplink/status.h"
+#include "edge/core/uplink/uplink.h"
+
+/* The pause between reviews grows by 1 ms for this many alerts reviewed. */
+#define REVIEWED_PER_MS 100
+/* Cost of reviewing an alert without a spool row, relative to an alert with one. */
+#define OVERFLOW_WEIGHT 10
+
+struct candidate { /* A firing alert that either needs a page at some point or has been
+                      acknowledged. */
+    const struct alert *alert;
+    int64_t since_mono_ms; /* When this edge first saw the alert firing. */
+    int64_t due_mono_ms;   /* When a page for the alert is due. May be in the past. */
+    bool suppressed;
+    bool paged; /* A global node has already paged for the alert. */
+    /* The global tier's acknowledgement that covers the alert, or NULL. */
+    const struct standby_global_ack *ack;
+};
+
+struct review {
+    struct edge *e;
+    struct standby *s;
+    struct now now;
+    struct out *out;
+    size_t n;
+    struct {
+        struct refired_alert { /* An alert that is firing again after an earlier firing was
+                                  acknowledged. */
+            struct standby_incident *incident;
+            struct candidate f;
+            int64_t ends_mono_ms; /* When that acknowledgement expires. */
+        } * v;
+        size_t n, cap;
+    } refired;
+};
+
+static void make_id(const struct review *v, const struct alert *a, char ret[STANDBY_ID_N + 1])
+{
+    standby_make_id(ret, edge_config(v->e)->federation->site, alert_label(a, STR("alertname")),
+                    alert_label(a, STR("service")));
+}
+
+/* Returns whether an acknowledgement from either tier covers the alert, and if so adds the alert to
+ * i->covered, which is sent to the peers. They need that list because a restarted edge may lack
+ * recent acknowledgements from the global tier, and because the edge that accepted an
+ * acknowledgement may not have received the alert yet. */
+static bool is_covered(const struct review *v, struct standby_incident *i,
+                       const struct candidate *f)
+{
+    bool covered = standby_ack_covers(i, f->alert, f->since_mono_ms);
+
+    if (!covered && f->ack == NULL)
+        return false;
+    if (f->ack != NULL)
+        v->s->acks_end_mono_ms = min_i64(v->s->acks_end_mono_ms, f->ack->ends_mono_ms);
+    if (standby_alert_set_add(&i->covered, f->alert, v->now) || i->ack_timed_out) {
+        i->coverage_grew = true;
+        i->global_ack = covered ? i->global_ack : f->ack;
+    }
+    return true;
+}
+
+/* Returns whether the incident is still open or can reopen. If so, an acknowledgement or deferral
+ * of an alert's earlier firing also applies to its current firing. Returns false after a restart or
+ * after a global node has had paging duty, because the edge then does not know for how long the
+ * alert was resolved. */
+static bool is_continuing(const struct review *v, const struct standby_incident *i)
+{
+    return !i->restored && !i->resumed &&
+           (i->resolved_mono_ms == 0 ||
+            reopen_within_window(i->resolved_mono_ms, v->s->reopen_ms, v->now));
+}
+
+static int64_t deferred_until_mono(const struct review *v, struct standby_incident *i,
+                                   const struct candidate *f)
+{
+    return is_continuing(v, i) && standby_alert_set_has_any_firing(&i->deferred, f->alert)
+               ? i->deferred_until_mono_ms
+               : standby_deferred_until_mono(i, f->alert, f->since_mono_ms);
+}
+
+/* Counts an unacknowledged alert toward the incident's next page, unless the alert is
+ * suppressed. */
+static void add_due(const struct review *v, struct standby_incident *i, const struct candidate *f)
+{
+    int64_t due_ms = max_i64(f->due_mono_ms, v->now.mono_ms);
+
+    if (f->suppressed)
+        return;
+    if (standby_is_restarting(i))
+        due_ms = v->now.mono_ms;
+    else if (f->paged)
+        standby_defer(v->s, i, f->alert, due_ms, v->now);
+    else
+        due_ms = max_i64(due_ms, deferred_until_mono(v, i, f));
+    i->unsuppressed++;
+    i->due_mono_ms = min_i64(i->due_mono_ms, due_ms);
+    i->due_before_lapse |= f->due_mono_ms < v->s->lapsed_mono_ms;
+}
+
+static struct standby_incident *add_alert(struct review *v, const char *id,
+                                          const struct candidate *f)
+{
+    struct standby *s = v->s;
+    struct standby_incident *i = standby_find(s, str_from(id));
+    struct str title = monitor_title(i != NULL ? str_from(i->title) : STR_EMPTY,
+                                     alert_label(f->alert, STR("alertname")),
+                                     alert_label(f->alert, STR("name")), out_arena(v->out));
+
+    if (i == NULL)
+        i = standby_add_incident(s, str_from(id), title);
+    if (!str_eq_c(title, i->title) && strcmp(i->r.id, id) == 0) {
+        /* The overflow incident has a different ID and keeps its title. */
+        free(i->title);
+        i->title = xstrndup(title.p, title.n);
+    }
+    *VEC_PUSH(&i->firing) = f->alert->fp;
+    i->oldest_mono_ms = min_i64(i->oldest_mono_ms, f->since_mono_ms);
+    if (is_covered(v, i, f))
+        i->has_covered_alert = true;
+    else if (!i->ack_timed_out && is_continuing(v, i) &&
+             standby_alert_set_has_any_firing(&i->covered, f->alert))
+        *VEC_PUSH(&v->refired) = (struct refired_alert){.incident = i, .f = *f};
+    else
+        add_due(v, i, f);
+    return i;
+}
+
+/* Returns when acknowledgements from before the incident reopened expire. Returns TIME_NEVER if the
+ * incident has not reopened or an acknowledged firing is still active. */
+static int64_t acks_end_mono(const struct review *v, const struct standby_incident *i)
+{
+    int64_t reopened_ms = i->resolved_mono_ms != 0 ? v->now.mono_ms : i->reopened_mono_ms;
+
+    return i->has_covered_alert || reopened_ms == 0
+               ? TIME_NEVER
+               : reopen_ack_ends_mono(reopened_ms, v->s->reopen_ms);
+}
+
+/* Decides for each alert that fired again whether its earlier acknowledgement still applies. This
+ * runs after all alerts have been collected, because the result depends on whether any acknowledged
+ * firing of the incident is still active. */
+static void review_refired_alerts(struct review *v)
+{
+    VEC_EACH (&v->refired, struct refired_alert, a)
+        a->ends_mono_ms = acks_end_mono(v, a->incident);
+    VEC_EACH (&v->refired, struct refired_alert, a) {
+        if (a->ends_mono_ms > v->now.mono_ms) {
+            a->incident->has_covered_alert = true;
+            v->s->acks_end_mono_ms = min_i64(v->s->acks_end_mono_ms, a->ends_mono_ms);
+        } else {
+            standby_alert_set_drop_any_firing(&a->incident->covered);
+            add_due(v, a->incident, &a->f);
+        }
+    }
+    VEC_CLEAR(&v->refired);
+}
+
+/* Returns whether the alert resolved during the network partition and fired again soon enough to
+ * continue the same global incident. */
+static bool refired_within_window(const struct review *v, const struct spool_row *row)
+{
+    int64_t last_contact_ms = v->s->lapsed_mono_ms - edge_config(v->e)->federation->lease_ms;
+
+    return row->refired && row->first_seen_mono_ms - last_contact_ms < v->s->reopen_ms;
+}
+
+/* Reviews one firing alert from the spool. Its page is due when the global tier would page next, or
+ * immediately if no global node has received the alert. */
+static void review_spool_row(const struct spool_row *row, void *arg)
+{
+    struct review *v = arg;
+    struct candidate f = {.alert = alerts_find(edge_alerts(v->e), row->fp),
+                          .since_mono_ms = row->first_seen_mono_ms,
+                          .due_mono_ms = row->first_seen_mono_ms,
+                          .suppressed = row->suppressed.n > 0};
+    struct str global_id = STR_EMPTY;
+    struct standby_incident *i;
+    char id[STANDBY_ID_N + 1];
+
+    v->n++;
+    if (f.alert == NULL || !f.alert->firing)
+        return;
+    if (uplink_row_is_delivered(edge_uplink(v->e), row->episode) &&
+        standby_global_is_forced(v->s->global_state, edge_config(v->e)->federation->site, f.alert))
+        return;
+    make_id(v, f.alert, id);
+    if (uplink_row_is_delivered(edge_uplink(v->e), row->episode))
+        standby_global_alert_due(v->s->global_state, id, uplink_spool(edge_uplink(v->e)), row,
+                                 v->now, &f.due_mono_ms, &f.ack, &global_id);
+    else if (refired_within_window(v, row))
+        (void)standby_global_refired_due(v->s->global_state, id, &f.due_mono_ms);
+    f.paged = f.due_mono_ms != row->first_seen_mono_ms;
+    if (f.due_mono_ms == TIME_NEVER && f.ack == NULL)
+        return;
+    i = add_alert(v, id, &f);
+    if (global_id.n == STANDBY_ID_N) {
+        memcpy(i->global_id, global_id.p, global_id.n);
+        i->has_global_incident = true;
+    }
+}
+
+static void review_overflow_alert(const struct alert *a, int64_t since_mono_ms, void *arg)
+{
+    struct review *v = arg;
+    struct str cause = edge_suppress_cause(v->e, a, STR_EMPTY, v->now, out_arena(v->out));
+    struct candidate f = {.alert = a,
+                          .since_mono_ms = since_mono_ms,
+                          .due_mono_ms = since_mono_ms,
+                          .suppressed = cause.n > 0};
+    char id[STANDBY_ID_N + 1];
+
+    v->n += OVERFLOW_WEIGHT;
+    make_id(v, a, id);
+    (void)add_alert(v, id, &f);
+}
+
+/* A step after cutoff_mono_ms is kept, because another edge may have paged for the current alerts
+ * before this edge received them. */
+void standby_begin_generation(struct standby_incident *i, int64_t cutoff_mono_ms)
+{
+    i->cutoff_mono_ms = cutoff_mono_ms;
+    if (i->r.steps > 0 && i->step_mono_ms > cutoff_mono_ms)
+        return;
+    i->r.generation++;
+    i->r.steps = 0;
+    i->r.paged = i->all_rejected = false;
+    i->notes.n = 0;
+    i->due_since_mono_ms = 0;
+}
+
+/* Treats the firing alerts as a new incident with the same standby ID. Steps and acknowledgements
+ * from before the oldest of these alerts began are discarded. The cutoff is not the time of the
+ * resolution, because a peer that missed the resolution may have kept escalating the previous
+ * incident. */
+static void begin_next_incident(struct standby_incident *i)
+{
+    int64_t cutoff_mono_ms = i->oldest_mono_ms - STANDBY_PROPAGATION_MS;
+
+    standby_begin_generation(i, cutoff_mono_ms);
+    standby_alert_set_drop_any_firing(&i->deferred);
+    i->reopened_mono_ms = 0;
+    /* Forget the global ID, so that a response to an old page cannot acknowledge the new
+     * incident. */
+    if (!i->has_global_incident)
+        i->global_id[0] = '\0';
+    /* Keep an older acknowledgement if it covers a firing alert, because a peer's acknowledgement
+     * can list an alert before this edge has received it. */
+    if (i->ack_mono_ms <= cutoff_mono_ms && !i->has_covered_alert)
+        standby_ack_clear(i);
+}
+
+/* Resumes an incident from an earlier standby period, after a global node had paging duty in
+ * between. If an acknowledgement covers a firing alert, the incident continues unchanged. Otherwise
+ * the edges' last step counts only if the oldest current alert was already firing when it was
+ * taken. */
+static void resume(struct standby_incident *i)
+{
+    i->resumed = false;
+    if (!i->has_covered_alert)
+        begin_next_incident(i);
+}
+
+/* Copies the global tier's acknowledgement into the record, unless the record has an active one.
+ * The alerts that it covers are identified only by the firing IDs in i->covered. */
+static void adopt_global_ack(const struct edge *e, struct standby_incident *i, struct now now)
+{
+    const struct standby_global_ack *from = i->global_ack;
+    struct standby_ack *to = &i->r.ack;
+
+    if (to->id[0] == '\0' || i->ack_timed_out) {
+        *to = (struct standby_ack){0};
+        i->ack_timed_out = false;
+        to->at_wall_ms = from->at_wall_ms;
+        /* `seq` stays 0, so no alert is covered by row number. */
+        to->epoch = spool_epoch(uplink_spool(edge_uplink(e)));
+        i->ack_mono_ms = now.mono_ms - max_i64(now.wall_ms - from->at_wall_ms, 0);
+        if (from->ends_mono_ms != TIME_NEVER)
+            to->timeout_ms = from->ends_mono_ms - i->ack_mono_ms;
+        (void)snprintf(to->id, sizeof(to->id), STR_FMT, STR_ARG(from->id));
+        (void)snprintf(to->by, sizeof(to->by), STR_FMT, STR_ARG(from->by));
+        (void)snprintf(to->comment, sizeof(to->comment), STR_FMT, STR_ARG(from->comment));
+        (void)snprintf(to->stream, sizeof(to->stream), STR_FMT,
+                       STR_ARG(spool_stream(uplink_spool(edge_uplink(e)))));
+    }
+    if (i->r.steps == 0)
+        (void)snprintf(i->r.by, sizeof(i->r.by), STR_FMT, STR_ARG(edge_options(e)->node));
+}
+
+/* Returns the reopen window for the incident. It is 0 for a restored incident whose alerts were not
+ * sent again soon after the restart, because that incident may have resolved long ago. */
+static int64_t reopen_ms(const struct edge *e, const struct standby *s,
+                         const struct standby_incident *i, struct now now)
+{
+    return i->restored && now.mono_ms > edge_started_at(e).mono_ms + STANDBY_ALERT_RESEND_MS
+               ? 0
+               : s->reopen_ms;
+}
+
+static void update_incident(struct edge *e, struct standby *s, struct standby_incident *i,
+                            struct now now, struct out *out)
+{
+    if (i->unsuppressed == 0)
+        standby_drop_pages(e, s, i, out);
+    /* Keep the due time if no alert is firing, because the incident may reopen and continue from
+     * its last step. */
+    if (i->unsuppressed == 0 && i->firing.n > 0)
+        i->due_since_mono_ms = 0;
+    if (i->firing.n == 0) {
+        if (i->resolved_mono_ms == 0)
+            i->resolved_mono_ms = now.mono_ms;
+        return;
+    }
+    if (i->resumed)
+        resume(i);
+    if (i->resolved_mono_ms != 0 &&
+        !reopen_within_window(i->resolved_mono_ms, reopen_ms(e, s, i, now), now))
+        begin_next_incident(i);
+    else if (i->resolved_mono_ms != 0)
+        i->reopened_mono_ms = now.mono_ms;
+    i->resolved_mono_ms = 0;
+    i->restored = false;
+    if (i->global_ack != NULL)
+        adopt_global_ack(e, i, now);
+    if (i->coverage_grew)
+        standby_incident_changed(s, i, out);
+    if (i->unsuppressed > 0 && (i->due_since_mono_ms == 0 || i->due_since_mono_ms > i->due_mono_ms))
+        i->due_since_mono_ms = i->due_mono_ms;
+}
+
+void standby_review(struct edge *e, struct standby *s, struct now now, struct out *out)
+{
+    struct review v = {.e = e, .s = s, .now = now, .out = out};
+    struct standby_incident *i;
+
+    s->acks_end_mono_ms = TIME_NEVER;
+    TAILQ_FOREACH (i, &s->incidents, link) {
+        i->ack_timed_out = standby_ack_ends_mono(i) <= now.mono_ms;
+        if (!i->ack_timed_out)
+            s->acks_end_mono_ms = min_i64(s->acks_end_mono_ms, standby_ack_ends_mono(i));
+        i->firing.n = 0;
+        i->unsuppressed = 0;
+        i->due_mono_ms = i->oldest_mono_ms = TIME_NEVER;
+        i->has_covered_alert = i->due_before_lapse = false;
+        i->coverage_grew = i->has_global_incident = false;
+        i->global_ack = NULL;
+    }
+    spool_each_firing(uplink_spool(edge_uplink(e)), review_spool_row, &v);
+    standby_overflow_each(e, s, review_overflow_alert, &v);
+    review_refired_alerts(&v);
+    TAILQ_FOREACH (i, &s->incidents, link)
+        update_incident(e, s, i, now, out);
+    /* An alert that the spool rejected adds no row when it resolves, so keep reviewing for as long
+     * as there are such alerts. */
+    s->reviewed_high = s->overflow == NULL ? spool_high(uplink_spool(edge_uplink(e))) : 0;
+    s->review_mono_ms = now.mono_ms + STANDBY_REVIEW_MS + (int64_t)(v.n / REVIEWED_PER_MS);
+    s->due_mono_ms = now.mono_ms;
+}

@@ -1,0 +1,502 @@
+#include "edge/core/standby/incidents_api.h"
+
+#include "common/base/json/json_fields.h"
+#include "common/base/text/time_text.h"
+#include "common/base/vec.h"
+#include "common/core/alerts/alert_table.h"
+#include "common/core/api/cors.h"
+#include "common/core/api/http_params.h"
+#include "common/core/engine/deferred_replies.h"
+#include "common/core/model/labels_json.h"
+#include "edge/core/alerts/store_backlog.h"
+#include "edge/core/alerts/suppression_changes.h"
+#include "edge/core/cluster/cluster.h"
+#include "edge/core/node/node.h"
+#include "edge/core/spool/spool_query.h"
+#include "edge/core/standby/ack_coverage.h"
+#include "edge/core/standby/ack_links.h"
+#include "edge/core/standby/global_incident_snapshot.h"
+#include "edge/core/standby/incident_notes.h"
+#include "edge/core/standby/page_log.h"
+#include "edge/core/standby/pages.h"
+#include "edge/core/standby/record_store_merge.h"
+#include "edge/core/standby/standby_internal.h"
+#include "edge/core/uplink/uplink.h"
+
+#define PATH "/api/v1/incidents"
+#define PREFIX_MIN 6
+#define MEMBERS_SHOWN_MAX 100
+
+/* Returns the open incident whose ID starts with `id`, or NULL if there is no match, the prefix is
+ * ambiguous, or it is shorter than PREFIX_MIN. */
+static struct standby_incident *find_by_prefix(const struct standby *s, struct str id)
+{
+    struct standby_incident *i, *found = NULL;
+
+    if (id.n < PREFIX_MIN)
+        return NULL;
+    TAILQ_FOREACH (i, &s->incidents, link) {
+        if (i->resolved_mono_ms != 0 || !str_starts(str_from(standby_display_id(i)), id))
+            continue;
+        if (found != NULL)
+            return NULL;
+        found = i;
+    }
+    return found;
+}
+
+/* ---- responses while the edge is not on standby ---- */
+
+/* Returns when standby will begin unless a global node responds first, or TIME_NEVER if that cannot
+ * be predicted. */
+static int64_t expected_start_mono(const struct edge *e, const struct standby *s, struct now now)
+{
+    int64_t begins_ms = standby_begins_mono(e, s);
+
+    return s->global_responds || edge_config(e)->federation->standby.steps_n == 0 ||
+                   begins_ms <= now.mono_ms
+               ? TIME_NEVER
+               : begins_ms;
+}
+
+static struct str idle_reason(const struct edge *e, const struct standby *s, struct now now,
+                              struct arena *a)
+{
+    int64_t begins_ms = expected_start_mono(e, s, now);
+
+    if (edge_config(e)->federation->standby.steps_n == 0)
+        return STR("this edge escalates nothing: it has no standby.steps");
+    if (s->global_responds)
+        return STR("this site is paged by a global node: ask that one");
+    if (begins_ms == TIME_NEVER)
+        return STR("no global node answers; this edge escalates once it has looked for the others");
+    return arena_fmt(a,
+                     "this edge does not stand by yet: no global node answers, and one may page "
+                     "for this site until " STR_FMT,
+                     STR_ARG(time_rfc3339_ms(a, now.wall_ms + begins_ms - now.mono_ms)));
+}
+
+static void write_idle(const struct edge *e, const struct standby *s, struct now now,
+                       struct arena *a, struct json_writer *w)
+{
+    int64_t begins_ms = expected_start_mono(e, s, now);
+
+    if (s->on)
+        return;
+    json_put_str(w, "idle", idle_reason(e, s, now, a));
+    if (begins_ms != TIME_NEVER)
+        json_put_time(w, "begins_at", now.wall_ms + begins_ms - now.mono_ms);
+}
+
+/* Responds to a request for an unknown incident, normally with 404. If standby is about to begin,
+ * responds with 503 and Retry-After, because a user who was paged by a global node that has become
+ * unreachable may find the incident here soon. */
+static void reply_not_found(const struct edge *e, const struct standby *s,
+                            const struct engine_request *r, struct now now, struct out *out)
+{
+    int64_t begins_ms = s->on ? TIME_NEVER : expected_start_mono(e, s, now);
+    struct arena *a = out_arena(out);
+    struct engine_reply reply = {
+        .request_id = r->id, .status = 503, .content_type = "application/json"};
+    struct json_writer w;
+    struct buf b;
+
+    if (begins_ms == TIME_NEVER) {
+        out_reply_error(out, r->id, 404, "no such incident at this edge%s" STR_FMT,
+                        s->on ? "" : ": ", STR_ARG(s->on ? STR_EMPTY : idle_reason(e, s, now, a)));
+        return;
+    }
+    json_begin(&w, &b);
+    json_put_str(&w, "error", idle_reason(e, s, now, a));
+    json_put_time(&w, "begins_at", now.wall_ms + begins_ms - now.mono_ms);
+    reply.body = arena_str(a, json_end(&w));
+    buf_clear(&b);
+    reply.headers[0] = (struct engine_header){
+        .name = "Retry-After",
+        .value = arena_fmt(a, "%ld", (begins_ms - now.mono_ms + MS_PER_S - 1) / MS_PER_S)};
+    out_reply(out, &reply);
+}
+
+/* ---- listing and showing incidents ---- */
+
+static bool has_ack(const struct standby_incident *i)
+{
+    return i->r.ack.id[0] != '\0' && !i->ack_timed_out;
+}
+
+static const char *state_of(const struct standby_incident *i)
+{
+    /* An acknowledgement does not cover alerts that fired after it. */
+    return has_ack(i) && i->unsuppressed == 0 ? "acknowledged" : "triggered";
+}
+
+static struct str team_of(const struct edge *e, const struct standby_incident *i)
+{
+    struct str team = STR_EMPTY;
+
+    VEC_EACH (&i->firing, uint64_t, fp) {
+        const struct alert *a = alerts_find(edge_alerts(e), *fp);
+
+        if (a != NULL)
+            team = alert_label(a, STR("team"));
+    }
+    return team;
+}
+
+/* Writes the reason why no page is sent, if all of the incident's alerts are suppressed. */
+static void write_suppressed(struct edge *e, const struct standby_incident *i, struct now now,
+                             struct json_writer *w)
+{
+    const struct alert *first =
+        i->firing.n > 0 ? alerts_find(edge_alerts(e), i->firing.v[0]) : NULL;
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct str cause;
+
+    if (first == NULL || i->unsuppressed > 0 || i->has_covered_alert)
+        return;
+    cause = edge_suppress_cause(e, first, STR_EMPTY, now, a);
+    if (cause.n > 0)
+        json_put_str(w, "suppressed",
+                     str_starts(cause, STR("silence:"))     ? STR("silenced")
+                     : str_starts(cause, STR("inhibited:")) ? STR("inhibited")
+                                                            : STR("muted"));
+}
+
+static void write_incident(struct edge *e, const struct standby_incident *i, struct now now,
+                           struct json_writer *w)
+{
+    int64_t due_ms = standby_next_mono(e, i), opened_wall_ms = now.wall_ms;
+
+    VEC_EACH (&i->firing, uint64_t, fp) {
+        const struct alert *a = alerts_find(edge_alerts(e), *fp);
+
+        if (a != NULL)
+            opened_wall_ms = min_i64(opened_wall_ms, a->starts_wall_ms);
+    }
+    json_open_object(w);
+    JSON_PUT(w, KV("id", standby_display_id(i)), KV("state", state_of(i)), KV("title", i->title),
+             KV("severity", STR("critical")), KV("team", team_of(e, i)),
+             KV("generation", i->r.generation));
+    json_key_array(w, "affected_sites");
+    json_add_str(w, edge_config(e)->federation->site);
+    json_close_array(w);
+    json_put_time(w, "opened_at", opened_wall_ms);
+    if (has_ack(i))
+        json_put_str(w, "acked_by", str_from(i->r.ack.by));
+    JSON_PUT(w, KV("alerts", (uint64_t)i->firing.n), KV("steps", i->r.steps));
+    if (i->unsuppressed > 0)
+        json_put_time(w, "next_step_at", now.wall_ms + max_i64(0, due_ms - now.mono_ms));
+    json_put_str(w, "paged_by", str_from(i->r.by));
+    write_suppressed(e, i, now, w);
+    json_close_object(w);
+}
+
+static void reply(const struct engine_request *r, struct json_writer *w, struct buf *b,
+                  struct out *out)
+{
+    struct str body = arena_str(out_arena(out), json_end(w));
+
+    buf_clear(b);
+    out_reply_json(out, r->id, 200, body);
+}
+
+static bool passes_filters(const struct edge *e, const struct standby_incident *i,
+                           const struct http_params *q)
+{
+    struct str state = http_param_get(q, "state"), team = http_param_get(q, "team"),
+               site = http_param_get(q, "site");
+
+    return (state.n == 0 || str_eq_c(state, "open") || str_eq_c(state, state_of(i))) &&
+           (team.n == 0 || str_eq(team, team_of(e, i))) &&
+           (site.n == 0 || str_eq(site, edge_config(e)->federation->site));
+}
+
+static void list_incidents(struct edge *e, const struct standby *s, const struct engine_request *r,
+                           struct now now, struct out *out)
+{
+    struct http_params q = http_query_parse(r->query, out_arena(out));
+    const struct standby_incident *i;
+    uint64_t matching = 0;
+    struct json_writer w;
+    struct buf b;
+
+    json_begin(&w, &b);
+    JSON_PUT(&w, KV("v", 1), kv_bool("standby", s->on));
+    json_key_array(&w, "incidents");
+    TAILQ_FOREACH (i, &s->incidents, link) {
+        if (!s->on || i->resolved_mono_ms != 0 || !passes_filters(e, i, &q))
+            continue;
+        write_incident(e, i, now, &w);
+        matching++;
+    }
+    json_close_array(&w);
+    json_put_u64(&w, "matching", matching);
+    write_idle(e, s, now, out_arena(out), &w);
+    reply(r, &w, &b, out);
+}
+
+static void write_members(struct edge *e, const struct standby_incident *i, struct now now,
+                          struct json_writer *w)
+{
+    struct arena *a = arena_new(0);
+    size_t shown = 0;
+
+    json_key_array(w, "members");
+    VEC_EACH (&i->firing, uint64_t, fp) {
+        const struct alert *m = alerts_find(edge_alerts(e), *fp);
+
+        if (m == NULL || !m->firing || shown++ >= MEMBERS_SHOWN_MAX)
+            continue;
+        json_open_object(w);
+        JSON_PUT(w, KV("site", edge_config(e)->federation->site), KV("state", STR("firing")),
+                 KV("suppressed", edge_suppress_cause(e, m, STR_EMPTY, now, a)),
+                 KV_TIME("starts_at", m->starts_wall_ms));
+        labels_put_json(w, "labels", alert_labels(m, a));
+        labels_put_json(w, "annotations", alert_annotations(m, a));
+        json_close_object(w);
+    }
+    json_close_array(w);
+    json_put_u64(w, "members_left_out", shown > MEMBERS_SHOWN_MAX ? shown - MEMBERS_SHOWN_MAX : 0);
+    arena_free(a);
+}
+
+struct timeline_entry {
+    int64_t at_wall_ms;
+    const char *what, *who;
+    struct str text;
+};
+
+struct timeline {
+    struct timeline_entry *v;
+    size_t n, cap;
+};
+
+static void timeline_add(struct timeline *t, const struct timeline_entry *e)
+{
+    size_t at = t->n;
+
+    (void)VEC_PUSH(t);
+    while (at > 0 && t->v[at - 1].at_wall_ms > e->at_wall_ms) {
+        t->v[at] = t->v[at - 1];
+        at--;
+    }
+    t->v[at] = *e;
+}
+
+/* Writes `"timeline":[…]`, oldest entry first, in the same form as a global node does. */
+static void write_timeline(struct json_writer *w, const struct standby_incident *i, struct arena *a)
+{
+    const struct standby_ack *ack = &i->r.ack;
+    struct timeline t = {0};
+
+    VEC_EACH (&i->page_log, const struct standby_sent_page, p)
+        timeline_add(&t,
+                     &(struct timeline_entry){.at_wall_ms = p->at_wall_ms,
+                                              .what = p->rejected ? "page refused" : "paged",
+                                              .who = p->receiver,
+                                              .text = arena_fmt(a, "standby, step %lu", p->step)});
+    VEC_EACH (&i->notes, const struct standby_note, n)
+        timeline_add(&t, &(struct timeline_entry){.at_wall_ms = n->at_wall_ms,
+                                                  .what = "note",
+                                                  .who = n->by,
+                                                  .text = str_from(n->text)});
+    if (ack->id[0] != '\0')
+        timeline_add(&t, &(struct timeline_entry){.at_wall_ms = ack->at_wall_ms,
+                                                  .what = "acknowledged",
+                                                  .who = ack->by,
+                                                  .text = str_from(ack->comment)});
+    if (i->ack_timed_out)
+        timeline_add(&t, &(struct timeline_entry){.at_wall_ms = ack->at_wall_ms + ack->timeout_ms,
+                                                  .what = "unacknowledged",
+                                                  .who = "ack_timeout",
+                                                  .text = STR("the acknowledgement timed out")});
+    json_key_array(w, "timeline");
+    VEC_EACH (&t, const struct timeline_entry, e) {
+        json_open_object(w);
+        JSON_PUT(w, KV_TIME("at", e->at_wall_ms), KV("what", e->what), KV("who", e->who));
+        if (e->text.n > 0)
+            json_put_str(w, "text", e->text);
+        json_close_object(w);
+    }
+    json_close_array(w);
+    VEC_CLEAR(&t);
+}
+
+static void show_incident(struct edge *e, const struct standby *s, const struct standby_incident *i,
+                          const struct engine_request *r, struct now now, struct out *out)
+{
+    struct json_writer w;
+    struct buf b;
+
+    json_begin(&w, &b);
+    json_put_i64(&w, "v", 1);
+    json_key(&w, "incident");
+    write_incident(e, i, now, &w);
+    write_members(e, i, now, &w);
+    write_timeline(&w, i, out_arena(out));
+    json_put_str(&w, "you", r->who.user);
+    json_put_bool(&w, "by_link", s->by_link);
+    write_idle(e, s, now, out_arena(out), &w);
+    reply(r, &w, &b, out);
+}
+
+/* ---- acknowledgements and notes ---- */
+
+static bool read_comment(const struct engine_request *r, size_t min, size_t max, struct str *ret,
+                         struct out *out)
+{
+    struct json_object *o = NULL;
+    struct str comment = STR_EMPTY;
+    bool ok = r->body.n == 0 || (json_parse_object(r->body, &o, NULL) == 0 &&
+                                 json_get_str(o, "comment", &comment, NULL) == 0);
+
+    ok = ok && comment.n >= min && comment.n <= max;
+    if (ok)
+        *ret = arena_str(out_arena(out), comment);
+    else
+        out_reply_error(out, r->id, 400, "the body is no object with a comment of %zu to %zu bytes",
+                        min, max);
+    json_object_put(o);
+    return ok;
+}
+
+static void apply_note(struct edge *e, struct standby *s, struct standby_incident *i,
+                       struct str user, struct str text, struct now now, struct out *out)
+{
+    if (!standby_has_record(i))
+        (void)snprintf(i->r.by, sizeof(i->r.by), STR_FMT, STR_ARG(edge_options(e)->node));
+    standby_add_note(s, i, user, text, now);
+    s->count.notes++;
+    standby_incident_changed(s, i, out);
+}
+
+static void apply_ack(struct edge *e, struct standby *s, struct standby_incident *i,
+                      struct str user, struct str comment, struct now now, struct out *out)
+{
+    const struct spool *spool = uplink_spool(edge_uplink(e));
+    struct standby_record *r = &i->r;
+
+    (void)snprintf(r->ack.id, sizeof(r->ack.id), "%016lx%016lx", rand_u64(&s->rand),
+                   rand_u64(&s->rand));
+    (void)snprintf(r->ack.by, sizeof(r->ack.by), STR_FMT, STR_ARG(user));
+    (void)snprintf(r->ack.comment, sizeof(r->ack.comment), STR_FMT, STR_ARG(comment));
+    (void)snprintf(r->ack.stream, sizeof(r->ack.stream), STR_FMT, STR_ARG(spool_stream(spool)));
+    if (r->steps == 0)
+        (void)snprintf(r->by, sizeof(r->by), STR_FMT, STR_ARG(edge_options(e)->node));
+    r->ack.at_wall_ms = now.wall_ms;
+    r->ack.timeout_ms = standby_global_ack_timeout_ms(s->global_state, r->id);
+    if (r->ack.timeout_ms < 0)
+        r->ack.timeout_ms = edge_config(e)->federation->standby.ack_timeout_ms;
+    i->ack_mono_ms = now.mono_ms;
+    i->ack_timed_out = false;
+    standby_ack_cover_all(e, i, now);
+    r->ack.epoch = spool_epoch(spool);
+    r->ack.seq = spool_high(spool);
+    s->count.acks++;
+    i->unsuppressed = 0;
+    /* Force a review, because the acknowledgement covers the firing alerts. */
+    s->reviewed_high = 0;
+    s->review_mono_ms = now.mono_ms;
+    standby_drop_pages(e, s, i, out);
+    standby_incident_changed(s, i, out);
+    OUT_LOG(out, LOG_INFO, "standby", "acknowledged", KV("incident", standby_display_id(i)),
+            KV("user", user));
+}
+
+/* Returns whether the request may change an incident, and responds with 403 if not. The user must
+ * be authenticated by the edge. Cross-origin requests are checked so that another website cannot
+ * act on behalf of a logged-in user. */
+static bool authorize_action(const struct edge *e, const struct engine_request *r, struct out *out)
+{
+    if (cors_rejects(r->method, r->origin, r->host, edge_options(e)->external_url,
+                     edge_options(e)->cors_allow_writes || r->origin_allowed)) {
+        out_reply_error(out, r->id, 403, "cross_origin");
+        return false;
+    }
+    if (r->who.kind == PRINCIPAL_USER && r->who.user.n > 0)
+        return true;
+    out_reply_error(out, r->id, 403,
+                    "an edge takes acknowledgements and notes of users of its web.config only");
+    return false;
+}
+
+static const struct verb {
+    const char *name;
+    void (*apply)(struct edge *e, struct standby *s, struct standby_incident *i, struct str user,
+                  struct str comment, struct now now, struct out *out);
+    size_t min, max; /* Allowed length of the comment, in bytes. */
+} verbs[] = {
+    {"/ack", apply_ack, 0, STANDBY_COMMENT_MAX},
+    {"/note", apply_note, 1, sizeof(((struct standby_note *)0)->text) - 1},
+};
+
+static const struct verb *find_verb(const struct engine_request *r, struct str name)
+{
+    for (size_t n = 0; n < ARRAY_SIZE(verbs); n++) {
+        if (str_eq_c(r->method, "POST") && str_eq_c(name, verbs[n].name))
+            return &verbs[n];
+    }
+    return NULL;
+}
+
+static void handle_action(struct edge *e, struct standby *s, struct standby_incident *i,
+                          const struct verb *verb, const struct engine_request *r, struct now now,
+                          struct out *out)
+{
+    struct str comment;
+    /* False if the edge has peers but no site key, so the peers will not trust the change. */
+    bool effective;
+
+    if (!authorize_action(e, r, out) || !read_comment(r, verb->min, verb->max, &comment, out))
+        return;
+    if (!s->on) {
+        out_reply_error(out, r->id, 409, "this site is paged by a global node: ask that one");
+        return;
+    }
+    if (edge_store_is_failing(e)) {
+        out_reply_error(out, r->id, 503, "not_stored");
+        return;
+    }
+    verb->apply(e, s, i, r->who.user, standby_link_comment(s, comment, verb->max, out), now, out);
+    effective = s->key[0] != '\0' || edge_cluster_edge_count(e) <= 1;
+    deferred_reply(edge_deferred_replies(e), out, i->txn,
+                   &(struct engine_reply){.request_id = r->id,
+                                          .status = effective ? 200 : 202,
+                                          .content_type = "application/json",
+                                          .body = effective
+                                                      ? STR("{\"v\":1,\"effective\":true}")
+                                                      : STR("{\"v\":1,\"effective\":false}")});
+}
+
+bool standby_request(struct edge *e, struct standby *s, const struct engine_request *r,
+                     struct now now, struct out *out)
+{
+    struct str rest = str_sub(r->path, sizeof(PATH) - 1, r->path.n), verb;
+    bool get = str_eq_c(r->method, "GET");
+    const struct verb *action;
+    struct standby_incident *i;
+    size_t slash;
+
+    if (!str_starts(r->path, STR(PATH)) || (rest.n > 0 && rest.p[0] != '/'))
+        return false;
+    if (rest.n == 0 && get) {
+        list_incidents(e, s, r, now, out);
+        return true;
+    }
+    rest = str_sub(rest, 1, rest.n);
+    slash = str_find_char(rest, '/');
+    verb = str_sub(rest, slash, rest.n);
+    i = find_by_prefix(s, str_sub(rest, 0, slash));
+    action = find_verb(r, verb);
+    if (verb.n == 0 ? !get : action == NULL)
+        out_reply_error(out, r->id, 405,
+                        "an edge takes acknowledgements and notes, by the incident's id: all else "
+                        "needs a global node");
+    else if (i == NULL)
+        reply_not_found(e, s, r, now, out);
+    else if (get)
+        show_incident(e, s, i, r, now, out);
+    else
+        handle_action(e, s, i, action, r, now, out);
+    return true;
+}

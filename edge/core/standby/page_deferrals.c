@@ -1,0 +1,95 @@
+#include "edge/core/standby/page_deferrals.h"
+
+#include "common/base/json/json_fields.h"
+#include "edge/core/standby/alert_set.h"
+#include "edge/core/standby/record_store_merge.h"
+#include "edge/core/standby/standby_internal.h"
+
+#include <stdlib.h>
+
+#define SEND_TIMES 2
+#define DEFERRALS_PER_MESSAGE_MAX 500 /* Maximum number of incidents per message. */
+
+static bool set_until(struct standby_incident *i, int64_t until_mono_ms)
+{
+    if (llabs(until_mono_ms - i->deferred_until_mono_ms) <= STANDBY_PROPAGATION_MS)
+        return false;
+    i->deferred_until_mono_ms = until_mono_ms;
+    return true;
+}
+
+void standby_defer(struct standby *s, struct standby_incident *i, const struct alert *a,
+                   int64_t due_mono_ms, struct now now)
+{
+    bool changed;
+
+    if (due_mono_ms <= now.mono_ms)
+        return;
+    changed = set_until(i, min_i64(due_mono_ms, now.mono_ms + STANDBY_DELAY_MAX_MS));
+    if (!standby_alert_set_add(&i->deferred, a, now) && !changed)
+        return;
+    i->deferral_sends = 0;
+    s->gossip_pending = true;
+}
+
+int64_t standby_deferred_until_mono(struct standby_incident *i, const struct alert *a,
+                                    int64_t since_mono_ms)
+{
+    return standby_alert_set_has(&i->deferred, a, since_mono_ms) ? i->deferred_until_mono_ms
+                                                                 : STANDBY_LONG_AGO;
+}
+
+/* ---- replication between edges ---- */
+
+size_t standby_write_deferrals(struct standby *s, struct now now, struct json_writer *w)
+{
+    struct standby_incident *i;
+    size_t n = 0;
+
+    json_key_array(w, "held");
+    TAILQ_FOREACH (i, &s->incidents, link) {
+        if (i->deferred.n == 0 || i->deferral_sends >= SEND_TIMES ||
+            i->deferred_until_mono_ms <= now.mono_ms)
+            continue;
+        if (n++ == DEFERRALS_PER_MESSAGE_MAX)
+            break;
+        i->deferral_sends++;
+        json_open_object(w);
+        JSON_PUT(w, KV("incident", (const char *)i->r.id), KV("title", i->title),
+                 KV("for_ms", i->deferred_until_mono_ms - now.mono_ms));
+        standby_alert_set_write(w, "alerts", &i->deferred);
+        json_close_object(w);
+    }
+    json_close_array(w);
+    return n;
+}
+
+static void merge_deferral(struct standby *s, struct json_object *o, struct now now)
+{
+    struct str id = STR_EMPTY, title = STR_EMPTY;
+    struct standby_incident *i;
+    int64_t for_ms = 0;
+    bool changed;
+
+    if (!json_object_is_type(o, json_type_object) ||
+        JSON_GET(o, NULL, INTO("incident", &id), INTO("title", &title), INTO("for_ms", &for_ms)) <
+            0 ||
+        !standby_id_valid(id)) {
+        s->count.records_bad++;
+        return;
+    }
+    i = standby_find(s, id);
+    if (i == NULL)
+        i = standby_add_incident(s, id, title);
+    changed = set_until(i, now.mono_ms + clamp_i64(for_ms, 0, STANDBY_DELAY_MAX_MS));
+    if (standby_alert_set_merge(&i->deferred, o, "alerts", now) || changed)
+        s->reviewed_high = 0;
+    /* Do not forward the deferral, because its sender sends it to all peers. */
+    i->deferral_sends = SEND_TIMES;
+}
+
+void standby_merge_deferrals(struct standby *s, struct json_object *list, struct now now)
+{
+    JSON_EACH (list, it)
+        merge_deferral(s, it.o, now);
+}

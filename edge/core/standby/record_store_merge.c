@@ -1,0 +1,201 @@
+#include "edge/core/standby/record_store_merge.h"
+
+#include "edge/core/node/rows.h"
+#include "edge/core/standby/alert_set.h"
+#include "edge/core/standby/followups.h"
+#include "edge/core/standby/incident_notes.h"
+#include "edge/core/standby/page_log.h"
+#include "edge/core/standby/pages.h"
+#include "edge/core/standby/site_key_and_settings.h"
+#include "edge/core/standby/standby_internal.h"
+
+#include <limits.h>
+#include <stdlib.h>
+
+static void write_record(struct json_writer *w, const struct standby_incident *i)
+{
+    standby_record_write(w, &i->r, str_from(i->title));
+    if (i->covered.n > 0)
+        standby_alert_set_write(w, "covered", &i->covered);
+    standby_write_notes(w, i);
+}
+
+void standby_write_incident(struct json_writer *w, const struct standby_incident *i,
+                            bool with_pages, struct now now)
+{
+    json_open_object(w);
+    write_record(w, i);
+    if (with_pages)
+        standby_page_log_write(w, i);
+    standby_record_write_ages(
+        w, &i->r,
+        (struct standby_ages){.step_ms = now.mono_ms - i->step_mono_ms,
+                              .ack_ms = now.mono_ms - i->ack_mono_ms,
+                              .covered_ms = now.mono_ms - i->covered_mono_ms});
+    json_close_object(w);
+}
+
+void standby_store_incident(struct standby_incident *i, struct out *out)
+{
+    struct json_writer w;
+    struct buf b;
+
+    buf_init(&b, 0);
+    json_writer_init(&w, &b);
+    json_open_object(&w);
+    write_record(&w, i);
+    standby_page_log_write(&w, i);
+    json_close_object(&w);
+    out_put(out, EDGE_ROW_STANDBY, str_from(i->r.id), buf_str(&b));
+    i->txn = out_txn(out);
+    i->receipts = i->in_flight = 0;
+    buf_clear(&b);
+}
+
+void standby_incident_changed(struct standby *s, struct standby_incident *i, struct out *out)
+{
+    standby_store_incident(i, out);
+    i->record_sends = 0;
+    s->gossip_pending = true;
+}
+
+/* Converts a wall time to monotonic time. The result is never in the future, even if the stored
+ * time is. */
+static int64_t mono_of(int64_t wall_ms, struct now now)
+{
+    return now.mono_ms - max_i64(now.wall_ms - wall_ms, 0);
+}
+
+/* Returns whether both records describe the same step. Their generations can differ, because
+ * adopt_step keeps the higher one. */
+static bool is_same_step(const struct standby_record *r, int64_t step_ms,
+                         const struct standby_incident *i)
+{
+    return r->steps == i->r.steps && strcmp(r->by, i->r.by) == 0 &&
+           llabs(step_ms - i->step_mono_ms) <= STANDBY_PROPAGATION_MS;
+}
+
+static bool is_later(const struct standby_record *r, int64_t step_ms,
+                     const struct standby_incident *than)
+{
+    return step_ms > than->cutoff_mono_ms && !is_same_step(r, step_ms, than) &&
+           standby_step_cmp(r, step_ms, &than->r, than->step_mono_ms) > 0;
+}
+
+/* Returns whether `r` newly reports that a page of the incident's current step has been
+ * accepted. */
+static bool is_newly_accepted(const struct standby_record *r, int64_t step_ms,
+                              const struct standby_incident *i)
+{
+    return r->paged && !i->r.paged && r->steps == i->r.steps &&
+           llabs(step_ms - i->step_mono_ms) <= STANDBY_PROPAGATION_MS;
+}
+
+static bool is_newer_ack(const struct standby_record *r, const struct standby_incident *i,
+                         struct now now)
+{
+    return r->ack.id[0] != '\0' && strcmp(r->ack.id, i->r.ack.id) != 0 &&
+           mono_of(r->ack.at_wall_ms, now) > i->ack_mono_ms;
+}
+
+/* Returns whether `r` covers alerts up to a later time than the local record does. The margin is
+ * needed because network delay makes a copy of the same acknowledgement look slightly newer. */
+static bool covers_more(const struct standby_record *r, const struct standby_incident *i,
+                        struct now now)
+{
+    return r->covered_wall_ms != 0 &&
+           mono_of(r->covered_wall_ms, now) > i->covered_mono_ms + STANDBY_PROPAGATION_MS;
+}
+
+static void adopt_step(struct standby_incident *i, const struct standby_record *r, int64_t step_ms,
+                       struct now now)
+{
+    const struct standby_record was = i->r;
+
+    if (r->generation > was.generation)
+        i->notes.n = 0;
+    i->r = *r;
+    i->r.generation = r->generation > was.generation ? r->generation : was.generation;
+    i->r.ack = was.ack;
+    i->r.covered_wall_ms = was.covered_wall_ms;
+    i->step_mono_ms = step_ms;
+    i->step_seen_mono_ms = now.mono_ms;
+    i->duplicate_cause = "";
+    i->all_rejected = false;
+    /* Do not forward the record, because the edge that took the step sends it to all peers. */
+    i->record_sends = UINT_MAX;
+}
+
+bool standby_merge(struct edge *e, struct standby *s, const struct standby_record *r,
+                   struct str title, struct now now, struct out *out)
+{
+    struct standby_incident *i = standby_find(s, str_from(r->id));
+    int64_t step_ms = max_i64(mono_of(r->step_wall_ms, now), now.mono_ms - STANDBY_DELAY_MAX_MS);
+    bool later, paged, acked, covers;
+
+    if (i == NULL)
+        i = standby_add_incident(s, str_from(r->id), title);
+    /* There are too many incidents, so standby_add_incident returned the overflow incident. */
+    if (strcmp(i->r.id, r->id) != 0)
+        return false;
+    if (!standby_has_record(i)) { /* The incident has no steps, acknowledgement or notes yet. */
+        i->r.generation = r->generation > i->r.generation ? r->generation : i->r.generation;
+        memcpy(i->r.by, r->by, sizeof(i->r.by));
+    }
+    later = is_later(r, step_ms, i);
+    paged = !later && is_newly_accepted(r, step_ms, i);
+    acked = is_newer_ack(r, i, now);
+    covers = covers_more(r, i, now);
+    if (!later && !paged && !acked && !covers)
+        return false;
+    s->reviewed_high = 0; /* Force a review, because an acknowledgement may cover firing alerts. */
+    standby_drop_pages(e, s, i, out);
+    if (later)
+        adopt_step(i, r, step_ms, now);
+    i->r.paged |= paged;
+    if (i->r.paged && (later || paged) && out != NULL)
+        standby_followups_yield(e, s->followups, i, out);
+    if (acked) {
+        i->reopened_mono_ms = 0;
+        i->r.ack = r->ack;
+        i->ack_mono_ms = mono_of(r->ack.at_wall_ms, now);
+        i->ack_timed_out = false;
+    }
+    if (covers) {
+        i->r.covered_wall_ms = r->covered_wall_ms;
+        i->covered_mono_ms = mono_of(r->covered_wall_ms, now);
+    }
+    return true;
+}
+
+bool standby_restore_record(struct edge *e, struct standby *s, const struct row_op *row,
+                            struct now now)
+{
+    struct standby_incident *i;
+    struct json_object *o = NULL;
+    struct standby_record r;
+    struct str title;
+    bool ok;
+
+    if (standby_restore_key(s, row))
+        return true;
+    ok = json_parse_object(row->value, &o, NULL) == 0 &&
+         standby_record_read(o, STANDBY_READER_EDGE, now, &r, &title, NULL) == 0 &&
+         str_eq_c(row->key, r.id);
+
+    if (ok) {
+        (void)standby_merge(e, s, &r, title, now, NULL);
+        i = standby_find(s, row->key);
+        if (i != NULL) { /* The incident does not exist if there were too many incidents. */
+            i->restored = true;
+            i->global_position = STANDBY_POSITION_UNKNOWN;
+            (void)standby_merge_notes(i, o);
+            (void)standby_alert_set_merge(&i->covered, o, "covered", now);
+            standby_page_log_restore(i, o);
+        }
+    } else {
+        s->count.records_bad++;
+    }
+    json_object_put(o);
+    return ok;
+}

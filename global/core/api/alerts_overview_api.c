@@ -1,0 +1,265 @@
+#include "global/core/api/alerts_overview_api.h"
+
+#include "common/base/hash.h"
+#include "common/base/json/json.h"
+#include "common/core/api/etag.h"
+#include "common/core/api/overview/overview.h"
+#include "global/core/api/routes.h"
+#include "global/core/config/config.h"
+#include "global/core/incident/incident.h"
+#include "global/core/node/node.h"
+#include "global/core/silences/silences.h"
+#include "global/core/sites/reported_alerts.h"
+#include "global/core/sites/stream_site_tables.h"
+
+struct alerts_view {
+    struct overviews *overviews; /* NULL until the first request. */
+};
+
+/* Returns a value that changes whenever the displayed data changes. All of that data is stored in
+ * the database, except for values derived from the current time or the configuration, so the value
+ * combines the next transaction number with the silence and configuration change counters. */
+static uint64_t version(void *arg)
+{
+    const struct global *g = arg;
+    uint64_t silences = silence_set_changes(global_silences_set(g));
+
+    return hash_mix(hash_mix(node_next_txn(g), silences), node_context(g)->configs);
+}
+
+static void *begin(void *arg, const struct overview_query *q UNUSED)
+{
+    struct member_cursor *c = xcalloc(1, sizeof(*c));
+
+    member_cursor_init(arg, c);
+    return c;
+}
+
+static void end(void *arg, void *walk)
+{
+    member_cursor_clear(arg, walk);
+    free(walk);
+}
+
+/* ---- Counting alerts ---- */
+
+static const struct team *team_of(const struct global *g, const struct member *m)
+{
+    return m->incident != NULL ? m->incident->team : team_owner(node_config(g), m->s.labels);
+}
+
+static bool matches_query(const struct global *g, const struct overview_query *q,
+                          const struct member *m)
+{
+    const struct api_filter *f = &q->filter;
+    struct str cause = m->s.suppressed;
+
+    return member_holds_open(g, m) && (!q->one || m->fp == q->fp) &&
+           (f->active || member_suppressed(m)) &&
+           (f->silenced || !(m->silenced || str_starts(cause, STR("silence:")))) &&
+           (f->inhibited || !str_starts(cause, STR("inhibited:"))) &&
+           (f->muted || !str_starts(cause, STR("muted:"))) &&
+           api_filter_labels(&f->labels, m->s.labels) &&
+           (f->receiver == NULL || regex_match(f->receiver, team_of(g, m)->name)) &&
+           !member_is_duplicate(g, m, NULL);
+}
+
+static uint64_t stream_hash(const struct stream *s)
+{
+    return xxh64(s->uuid, strlen(s->uuid), 0);
+}
+
+static struct str instance_of(const void *member)
+{
+    return labels_get(((const struct member *)member)->s.labels, STR("instance"));
+}
+
+static void count_member(struct overview_tally *t, const struct overview_query *q,
+                         const struct member *m)
+{
+    struct overview_item item = {.ref = {{m->fp, stream_hash(m->stream)}},
+                                 .severity =
+                                     overview_rank(labels_get(m->s.labels, STR("severity"))),
+                                 .starts_wall_ms = m->s.starts_wall_ms,
+                                 .active = !member_suppressed(m),
+                                 .word = instance_of,
+                                 .of = m};
+
+    t->alerts++;
+    t->active += item.active;
+    if (q->is_completion)
+        overview_count_texts(t, q, m->s.labels);
+    else
+        overview_count_by(t, q, m->s.labels, &item);
+}
+
+static bool count_slice(void *arg, void *walk, const struct overview_query *q,
+                        struct overview_tally *t, struct now now UNUSED, size_t *cost)
+{
+    struct member_cursor *c = walk;
+    size_t until = *cost + API_SLICE_COST_MAX;
+
+    while (c->next != NULL && *cost < until) {
+        const struct member *m = c->next;
+
+        c->next = member_next(m);
+        *cost += OVERVIEW_COST_SEEN;
+        if (!matches_query(arg, q, m))
+            continue;
+        count_member(t, q, m);
+        *cost += OVERVIEW_COST_COUNTED;
+    }
+    return c->next == NULL;
+}
+
+/* ---- Writing the response ---- */
+
+/* Returns the member that `ref` refers to, or NULL. The alert may have resolved since it was
+ * counted, and its stream may have been removed. */
+static const struct member *find_member(const struct global *g, struct overview_ref ref)
+{
+    for (const struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
+        if (stream_hash(s) == ref.v[1])
+            return member_find(g, s, ref.v[0]);
+    }
+    return NULL;
+}
+
+static bool open_group(void *arg, const struct overview_query *q, const struct overview_group *g,
+                       struct json_writer *w)
+{
+    const struct member *m = find_member(arg, g->best.ref);
+
+    if (m != NULL)
+        overview_open_by(w, q, m->s.labels);
+    return m != NULL;
+}
+
+static void put_silences(struct json_writer *w, const struct global *g, const struct member *m)
+{
+    struct arena *a = arena_new(0);
+    const struct silence *const *v;
+    size_t n = m->silenced ? global_silences_match(g, m->s.labels, a, &v) : 0;
+
+    json_key_array(w, "silenced_by");
+    for (size_t i = 0; i < n; i++)
+        overview_add_silence(w, v[i]);
+    json_close_array(w);
+    arena_free(a);
+}
+
+static bool write_alert(void *arg, struct overview_ref ref, struct now now UNUSED,
+                        struct json_writer *w)
+{
+    const struct global *g = arg;
+    const struct member *m = find_member(g, ref);
+
+    if (m == NULL || !member_holds_open(g, m))
+        return false;
+    json_open_object(w);
+    json_key(w, "fingerprint");
+    json_add_hex(w, m->fp);
+    json_put_time(w, "starts_at", m->s.starts_wall_ms);
+    labels_put_json(w, "labels", m->s.labels);
+    overview_put_annotations(w, m->s.annotations);
+    if (m->s.generator_url.n > 0)
+        json_put_str(w, "generator_url", m->s.generator_url);
+    json_put_str(w, "team", team_of(g, m)->name);
+    put_silences(w, g, m);
+    json_put_str(w, "suppressed", m->s.suppressed);
+    json_close_object(w);
+    return true;
+}
+
+/* ---- Request handling ---- */
+
+static bool serve_alert_list(struct global *g, const struct engine_request *r, struct out *out)
+{
+    bool is_completion = str_eq_c(r->path, "/api/tocsin/v1/labels");
+
+    if ((!is_completion && !str_eq_c(r->path, "/api/tocsin/v1/alerts")) ||
+        !str_eq_c(r->method, "GET") || r->who.kind != PRINCIPAL_USER)
+        return false;
+    if (node_alerts_view(g)->overviews == NULL)
+        node_alerts_view(g)->overviews =
+            overviews_new(&(struct overview_source){.arg = g,
+                                                    .by = STR("alertname"),
+                                                    .version = version,
+                                                    .begin = begin,
+                                                    .count_slice = count_slice,
+                                                    .end = end,
+                                                    .open_group = open_group,
+                                                    .write_alert = write_alert});
+    overviews_request(node_alerts_view(g)->overviews, r, is_completion, MATCHER_FALLBACK,
+                      str_from(node_context(g)->boot), node_now(g), out);
+    return true;
+}
+
+void alerts_view_client_gone(struct global *g, uint64_t request_id)
+{
+    if (node_alerts_view(g)->overviews != NULL)
+        overviews_gone(node_alerts_view(g)->overviews, request_id);
+}
+
+void alerts_view_stop(struct global *g, struct out *out)
+{
+    if (node_alerts_view(g)->overviews != NULL)
+        overviews_stop(node_alerts_view(g)->overviews, out);
+}
+
+struct alerts_view *alerts_view_new(void)
+{
+    return xcalloc(1, sizeof(struct alerts_view));
+}
+
+void alerts_view_free(struct global *g)
+{
+    overviews_free(node_alerts_view(g)->overviews);
+    free(node_alerts_view(g));
+}
+
+int64_t alerts_view_run(struct global *g, struct out *out)
+{
+    return node_alerts_view(g)->overviews != NULL
+               ? overviews_run(node_alerts_view(g)->overviews, str_from(node_context(g)->boot),
+                               node_now(g), out)
+               : TIME_NEVER;
+}
+
+/* Returns whether the request is a logged-in user's GET for an endpoint that the web interface
+ * polls. Other clients, such as those with a link key, never get a 304, because their access must
+ * be checked on every request. */
+static bool is_polled(const struct engine_request *r)
+{
+    static const char *const prefixes[] = {"/api/v1/incidents", "/api/v1/silences",
+                                           "/api/v2/silence", "/api/v1/teams", "/api/v1/schedules"};
+
+    for (size_t i = 0; i < ARRAY_SIZE(prefixes); i++) {
+        if (str_starts(r->path, str_from(prefixes[i])))
+            return str_eq_c(r->method, "GET") && r->who.kind == PRINCIPAL_USER;
+    }
+    return false;
+}
+
+void global_web_request(struct global *g, const struct engine_request *r, struct out *out)
+{
+    struct str tag;
+
+    if (node_context(g)->started && serve_alert_list(g, r, out))
+        return;
+    if (!node_context(g)->started || !is_polled(r)) {
+        global_api_request(g, r, out); /* The router performs the authentication checks. */
+        return;
+    }
+    tag = etag_make(r, str_from(node_context(g)->boot), version(g), node_now(g), out_arena(out));
+    if (!etag_reply_not_modified(r, tag, out)) {
+        global_api_request(g, r, out);
+        etag_add_header(r, tag, out);
+    }
+}
+
+void alerts_view_metrics(const struct global *g, struct metrics *m)
+{
+    if (node_alerts_view(g)->overviews != NULL)
+        overviews_metrics(node_alerts_view(g)->overviews, m);
+}

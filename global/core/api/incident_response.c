@@ -1,0 +1,264 @@
+#include "global/core/api/incident_response.h"
+
+#include "common/base/json/json.h"
+#include "common/base/vec.h"
+#include "global/core/api/silences_api.h"
+#include "global/core/api/timeline_merge.h"
+#include "global/core/incident/ack_coverage.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/system_alert.h"
+#include "global/core/lifecycle/incident_json.h"
+#include "global/core/lifecycle/reassign.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/escalate.h"
+#include "global/core/paging/paging_node_selection.h"
+#include "global/core/paging/responders.h"
+#include "global/core/paging/targets.h"
+#include "global/core/sites/reported_alerts.h"
+#include "global/core/standby/resume_after_standby.h"
+
+#define MEMBERS_SHOWN_MAX 1000
+
+static void add_names(struct json_writer *w, const char *key, char *const *v, size_t n)
+{
+    json_key_array(w, key);
+    for (size_t i = 0; i < n; i++)
+        json_add_str(w, str_from(v[i]));
+    json_close_array(w);
+}
+
+static struct str acked_by(const struct incident *i)
+{
+    struct str by = STR_EMPTY;
+
+    VEC_EACH (&i->acks, struct ack, a) {
+        if (!a->revoked)
+            by = str_from(a->user);
+    }
+    return by;
+}
+
+/* If all firing alerts of the incident are suppressed, writes the reason (silenced, inhibited or
+ * muted). If the alerts have different reasons, the first alert's reason is used. */
+static void add_suppressed(struct json_writer *w, const struct global *g, const struct incident *i)
+{
+    const struct member *m = TAILQ_FIRST(&i->members);
+    struct str cause;
+
+    if (i->resolved || !incident_suppressed(g, i))
+        return;
+    while (m != NULL && !member_holds_open(g, m))
+        m = TAILQ_NEXT(m, incident_link);
+    if (m == NULL && i->system == NULL)
+        return;
+    cause = m != NULL ? m->s.suppressed : STR_EMPTY;
+    json_put_str(w, "suppressed",
+                 cause.n == 0 || str_starts(cause, STR("silence:")) ? STR("silenced")
+                 : str_starts(cause, STR("inhibited:"))             ? STR("inhibited")
+                                                                    : STR("muted"));
+    if (m == NULL || m->silenced)
+        global_silences_put_matching(w, g, m != NULL ? m->s.labels : i->system->labels);
+}
+
+/* Returns the highest severity of the incident's alerts, including suppressed alerts, which
+ * escalation ignores. */
+static unsigned severity_with_suppressed(const struct global *g, const struct incident *i)
+{
+    unsigned max = SEVERITY_NONE;
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        unsigned severity = severity_of(labels_get(m->s.labels, STR("severity")));
+
+        if ((i->resolved || member_holds_open(g, m)) && severity > max)
+            max = severity;
+        if (max == SEVERITY_CRITICAL)
+            break;
+    }
+    return max;
+}
+
+/* Returns the severity to display. A resolved incident without firing alerts shows the highest
+ * severity that was paged. */
+static unsigned severity_shown(const struct global *g, const struct incident *i)
+{
+    unsigned severity = incident_severity(g, i);
+
+    if (i->resolved && severity == SEVERITY_NONE)
+        severity = i->severity_paged;
+    return severity != SEVERITY_NONE ? severity : severity_with_suppressed(g, i);
+}
+
+void incident_view_fields(struct json_writer *w, const struct global *g, const struct incident *i)
+{
+    struct next_step next = escalate_next(g, i);
+    int64_t due = next.due_mono_ms, ack_ends = escalate_ack_ends_mono(g, i);
+    struct str paging_node = STR_EMPTY;
+    struct member *m;
+    uint64_t stale = 0;
+
+    TAILQ_FOREACH (m, &i->members, incident_link)
+        stale += member_stale(m);
+    JSON_PUT(w, KV("id", incident_id(i)), KV("state", incident_state(i)));
+    add_suppressed(w, g, i);
+    JSON_PUT(w, KV("title", i->title), KV("severity", severity_name(severity_shown(g, i))),
+             KV("team", i->team_name), KV("generation", i->generation),
+             KV("dedup_key", i->dedup_key));
+    add_names(w, "affected_sites", i->sites.v, i->sites.n);
+    incident_write_aliases(w, i);
+    JSON_PUT(w, KV("stale_members", stale), KV_TIME("opened_at", i->opened_wall_ms));
+    if (i->resolved)
+        json_put_time(w, "resolved_at", i->resolved_wall_ms);
+    if (acked_by(i).n > 0)
+        json_put_str(w, "acked_by", acked_by(i));
+    JSON_PUT(w, KV("phase", i->at.phase), KV("round", i->at.round), KV("step", i->at.step));
+    if (i->new_alerts.n > 0)
+        json_put_u64(w, "new_alerts", ack_coverage_uncovered_count(g, i));
+    if (due != TIME_NEVER) {
+        due = max_i64(max_i64(due, standby_delay_until_mono(g, i)), node_now(g).mono_ms);
+        json_put_time(w, "next_step_at", node_now(g).wall_ms + due - node_now(g).mono_ms);
+    }
+    if (ack_ends != TIME_NEVER)
+        json_put_time(w, "ack_ends_at",
+                      node_now(g).wall_ms + max_i64(0, ack_ends - node_now(g).mono_ms));
+    else if (i->terminal != NULL || next.paused != NULL)
+        json_put_str(w, "terminal", str_from(i->terminal != NULL ? i->terminal : next.paused));
+    (void)escalate_pager(g, i, &paging_node);
+    json_put_str(w, "paged_by", paging_node);
+}
+
+/* Ranks one edge's report of an alert. If several edges of a site report the same alert, the report
+ * with the highest rank represents it. */
+static int report_rank(const struct global *g, const struct member *m)
+{
+    if (!member_holds_open(g, m))
+        return m->s.firing ? 0 : 1;
+    return 2 + (member_stale(m) ? 0 : 1) + (member_suppressed(m) ? 0 : 2);
+}
+
+static bool is_duplicate(const struct global *g, const struct member *m)
+{
+    int rank = report_rank(g, m);
+    bool earlier_edge = true;
+    const struct stream *s;
+
+    TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
+        const struct member *other = member_find(g, s, m->fp);
+
+        if (other == m)
+            earlier_edge = false;
+        else if (other != NULL && other->incident == m->incident &&
+                 (report_rank(g, other) > rank || (earlier_edge && report_rank(g, other) == rank)))
+            return true;
+    }
+    return false;
+}
+
+static void add_member(struct json_writer *w, const struct global *g, const struct member *m,
+                       bool duplicate)
+{
+    json_open_object(w);
+    JSON_PUT(w, KV("site", member_site(m)), KV("node", m->stream->node),
+             KV_HEX("fingerprint", m->fp),
+             KV("state", member_stale(m) ? STR("stale")
+                         : m->s.firing   ? STR("firing")
+                                         : STR("resolved")),
+             kv_bool("holds_open", member_holds_open(g, m)), KV("suppressed", m->s.suppressed));
+    if (duplicate)
+        json_put_bool(w, "duplicate", true);
+    if (m->incident != NULL && incident_has_ack(m->incident))
+        json_put_bool(w, "covered", m->covered);
+    JSON_PUT(w, KV("reason", m->s.reason), KV_TIME("starts_at", m->s.starts_wall_ms),
+             KV("transitions", m->s.transitions));
+    labels_put_json(w, "labels", m->s.labels);
+    labels_put_json(w, "annotations", m->s.annotations);
+    json_close_object(w);
+}
+
+static void add_members(struct json_writer *w, const struct global *g, const struct incident *i)
+{
+    const struct member *m;
+    size_t all = 0, alerts = 0, shown;
+
+    json_key_array(w, "members");
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        all++;
+        if (!is_duplicate(g, m) && alerts++ < MEMBERS_SHOWN_MAX)
+            add_member(w, g, m, false);
+    }
+    shown = alerts < MEMBERS_SHOWN_MAX ? alerts : MEMBERS_SHOWN_MAX;
+    for (m = TAILQ_FIRST(&i->members); m != NULL && shown < MEMBERS_SHOWN_MAX;
+         m = TAILQ_NEXT(m, incident_link)) {
+        if (!is_duplicate(g, m))
+            continue;
+        add_member(w, g, m, true);
+        shown++;
+    }
+    json_close_array(w);
+    json_put_u64(w, "members_left_out", all - shown);
+    json_put_u64(w, "alerts_left_out", alerts > MEMBERS_SHOWN_MAX ? alerts - MEMBERS_SHOWN_MAX : 0);
+}
+
+static void add_acks(struct json_writer *w, const struct incident *i)
+{
+    json_key_array(w, "acks");
+    VEC_EACH (&i->acks, const struct ack, a) {
+        JSON_OBJECT(w, KV("user", a->user), KV_TIME("at", a->at_wall_ms),
+                    kv_bool("holds", !a->revoked),
+                    KV("covers", ack_coverage_is_total(i, a) ? STR("incident") : STR("alerts")));
+    }
+    json_close_array(w);
+}
+
+static void add_pages(struct json_writer *w, const struct global *g, const struct incident *i)
+{
+    json_key_array(w, "pages");
+    VEC_EACH (&i->marks, const struct mark, k) {
+        json_open_object(w);
+        JSON_PUT(w, KV("target", k->target), KV("reason", k->reason), KV("accepted", k->done),
+                 KV("refused", k->failed));
+        if (!k->done && !k->failed && k->due_wall_ms > node_now(g).wall_ms &&
+            (is_responder_reason(k->reason) ? responder_waits(i, k->reason)
+                                            : !i->resolved && !incident_acked(i)))
+            json_put_time(w, "due_at", k->due_wall_ms);
+        json_close_object(w);
+    }
+    json_close_array(w);
+}
+
+static void add_owner(struct json_writer *w, const struct global *g, const struct incident *i)
+{
+    struct arena *a = arena_new(0);
+
+    if (!i->resolved)
+        json_put_str(w, "team_because", owner_reason(g, i, a));
+    if (i->owner.n > 0)
+        json_put_u64(w, "team_changes", i->owner.n);
+    if (i->owner.user[0] != '\0')
+        json_put_str(w, "given_to", str_from(i->owner.user));
+    arena_free(a);
+}
+
+/* Writes the targets of the next escalation step, even while an acknowledgement pauses escalation.
+ * If the acknowledgement has a timeout, also writes the targets that are paged after it expires. */
+static void add_next(struct json_writer *w, const struct global *g, const struct incident *i)
+{
+    struct next_step next = escalate_next(g, i);
+
+    if (!i->resolved && next.exists && next.paused == NULL)
+        targets_put(w, "next", g, i, &next.at);
+    if (escalate_ack_ends_mono(g, i) != TIME_NEVER)
+        targets_put(w, "after_ack", g, i, &(struct position){.step = 0});
+}
+
+void incident_view_details(struct json_writer *w, const struct global *g, const struct incident *i)
+{
+    add_next(w, g, i);
+    add_owner(w, g, i);
+    add_members(w, g, i);
+    add_acks(w, i);
+    add_pages(w, g, i);
+    notified_write(w, "notified", &i->notified);
+    responders_view(w, i);
+    timeline_view(w, g, i);
+}

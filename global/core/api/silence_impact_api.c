@@ -1,0 +1,159 @@
+/* Reports the current effect of existing silences, and previews the effect of a silence without
+ * creating it. */
+#include "global/core/api/silence_impact_api.h"
+
+#include "common/core/api/silence_json.h"
+#include "common/core/mute/silence_check.h"
+#include "global/core/api/silence_warnings.h"
+#include "global/core/api/silences_api.h"
+#include "global/core/config/config.h"
+#include "global/core/config/local_time.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/system_alert.h"
+#include "global/core/node/node.h"
+#include "global/core/silences/recurring.h"
+#include "global/core/silences/silence_teams.h"
+#include "global/core/silences/silences.h"
+#include "global/core/silences/team_scope_matchers.h"
+#include "global/core/sites/reported_alerts.h"
+
+#define EXPIRED_SHOWN_MS MS_PER_DAY /* How long an expired silence stays in the list. */
+/* Maximum number of alert-to-silence comparisons per request. Silences beyond it are listed without
+ * an alert count. */
+#define COMPARISONS_MAX 2000000
+#define INCIDENTS_SHOWN_MAX 20
+#define NEXT_SHOWN 3
+
+static const char *state_of(const struct silence *s, struct now now)
+{
+    bool is_long = s->ends_wall_ms - s->starts_wall_ms > MS_PER_DAY;
+
+    if (silence_state(s, now) == SILENCE_ACTIVE && is_long &&
+        s->ends_wall_ms - now.wall_ms <= MS_PER_DAY)
+        return "ending";
+    return silence_state_text(silence_state(s, now));
+}
+
+static void add_silence(struct json_writer *w, const struct global *g, const struct silence *s,
+                        bool count)
+{
+    struct buf b = BUF_EMPTY;
+
+    matchers_add_text(&b, &s->sets[0]);
+    json_open_object(w);
+    JSON_PUT(w, KV("id", s->id), KV("state", state_of(s, node_now(g))), KV("matchers", buf_str(&b)),
+             KV("created_by", s->created_by), KV("comment", s->comment),
+             KV_TIME("starts_at", s->starts_wall_ms), KV_TIME("ends_at", s->ends_wall_ms));
+    if (silence_repeats(s))
+        json_put_str(w, "every", labels_get(s->annotations, STR(REPEAT_EVERY)));
+    if (count)
+        json_put_u64(w, "alerts", global_silences_count(g, s, NULL));
+    json_put_bool(w, "at_edges", global_silence_applies_at_edges(g, s));
+    silence_teams_write(w, node_config(g), s);
+    json_close_object(w);
+    buf_clear(&b);
+}
+
+void global_silences_overview(struct global *g, const struct engine_request *r, struct out *out)
+{
+    static const struct silence_query all = {.states = BIT(SILENCE_PENDING) | BIT(SILENCE_ACTIVE) |
+                                                       BIT(SILENCE_EXPIRED)};
+    const struct silence *const *v;
+    size_t n = silence_set_query(global_silences_set(g), &all, node_now(g), out_arena(out), &v);
+    size_t compared = 0;
+    struct json_writer w;
+    struct buf b;
+
+    json_begin(&w, &b);
+    json_put_i64(&w, "v", 1);
+    json_key_array(&w, "silences");
+    for (size_t i = 0; i < n; i++) {
+        if (v[i]->ends_wall_ms < node_now(g).wall_ms - EXPIRED_SHOWN_MS)
+            continue;
+        compared += member_count(g);
+        add_silence(&w, g, v[i], compared <= COMPARISONS_MAX);
+    }
+    json_close_array(&w);
+    out_reply_json(out, r->id, 200, arena_str(out_arena(out), json_end(&w)));
+    buf_clear(&b);
+}
+
+/* ---- Previewing a new silence ---- */
+
+static bool affects_incident(const struct global *g, const struct silence *s,
+                             const struct incident *i)
+{
+    const struct member *m;
+
+    if (i->system != NULL)
+        return matchers_match(&s->sets[0], i->system->labels) &&
+               silence_covers_team(node_config(g), s,
+                                   team_owner(node_config(g), i->system->labels));
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        if (member_holds_open(g, m) && matchers_match(&s->sets[0], m->s.labels) &&
+            silence_covers_team(node_config(g), s, team_owner(node_config(g), m->s.labels)))
+            return true;
+    }
+    return false;
+}
+
+static void add_incidents(struct json_writer *w, const struct global *g, const struct silence *s)
+{
+    size_t n = 0;
+
+    json_key_array(w, "incidents");
+    for (const struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
+        if (i->resolved || n == INCIDENTS_SHOWN_MAX || !affects_incident(g, s, i))
+            continue;
+        n++;
+        JSON_OBJECT(w, KV("id", incident_id(i)), KV("title", i->title), KV("team", i->team_name));
+    }
+    json_close_array(w);
+}
+
+/* Writes the start times of the next occurrences of a recurring silence, in the time zone of its
+ * recurrence. */
+static void add_next_occurrences(struct json_writer *w, const struct global *g,
+                                 const struct silence *s, struct arena *a)
+{
+    struct str zone = labels_get(s->annotations, STR(REPEAT_ZONE));
+    struct silence next = *s;
+
+    json_key_array(w, "next");
+    for (size_t i = 0; i < NEXT_SHOWN && silence_repeats(s); i++) {
+        next = silence_repeat_next(&next, &node_context(g)->zones,
+                                   (struct now){.wall_ms = next.ends_wall_ms}, a);
+        json_add_str(w, zone_rfc3339(a, zone, next.starts_wall_ms,
+                                     zones_of_templates(&node_context(g)->zones)));
+    }
+    json_close_array(w);
+}
+
+void global_silences_preview(struct global *g, const struct engine_request *r, struct out *out)
+{
+    struct arena *a = out_arena(out);
+    size_t others, alerts, n;
+    struct matchers *sets;
+    struct json_writer w;
+    struct silence s;
+    struct str warning;
+    struct buf b;
+
+    if (!global_silence_read(g, r, &s, out))
+        return;
+    alerts = global_silences_count(g, &s, &others);
+    json_begin(&w, &b);
+    JSON_PUT(&w, KV("v", 1), KV("alerts", alerts), KV("of_other_teams", others),
+             kv_bool("at_edges", silence_scope(node_config(g), silence_teams(node_config(g), &s, a),
+                                               &s.sets[0], a, &sets, &n)));
+    add_incidents(&w, g, &s);
+    add_next_occurrences(&w, g, &s, a);
+    silence_teams_write(&w, node_config(g), &s);
+    warning = silence_match_warning(g, &s, a);
+    if (warning.n > 0)
+        json_put_str(&w, "warning", warning);
+    out_reply_json(out, r->id, 200, arena_str(a, json_end(&w)));
+    buf_clear(&b);
+    silence_clear(&s);
+}

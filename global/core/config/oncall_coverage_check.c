@@ -1,0 +1,223 @@
+#include "global/core/config/oncall_coverage_check.h"
+
+#include "common/base/vec.h"
+#include "global/core/config/local_time.h"
+#include "global/core/config/policy_reach.h"
+#include "global/core/config/schedule.h"
+
+#define GAPS_SHOWN 3 /* Maximum number of gaps listed per team. */
+#define YEAR_MS (366 * MS_PER_DAY)
+
+/* ---- schedule checks ---- */
+
+/* Reports layers that start more than a year from now. A typo such as 2062 for 2026 leaves the
+ * layer empty, so its pages fall to the next step of the policy. */
+static void check_distant_starts(const struct schedule *s, int64_t from,
+                                 struct interval_zones zones, struct error_list *ret)
+{
+    for (size_t i = 0; i < s->layers_n; i++) {
+        const struct schedule_layer *l = &s->layers[i];
+        struct arena *a;
+
+        if (l->start_local_ms - from <= YEAR_MS)
+            continue;
+        a = arena_new(0);
+        error_list_add(ret, l->line,
+                       "schedule \"" STR_FMT "\": nobody is on call by this layer before " STR_FMT
+                       ": is that year meant?",
+                       STR_ARG(s->name),
+                       STR_ARG(zone_rfc3339(
+                           a, s->time_zone,
+                           zone_instant_of_local(s->time_zone, l->start_local_ms, zones), zones)));
+        arena_free(a);
+    }
+}
+
+/* Reports layers that start at a local time that is skipped when daylight saving time begins. */
+static void check_skipped_starts(const struct schedule *s, struct interval_zones zones,
+                                 struct error_list *ret)
+{
+    for (size_t i = 0; i < s->layers_n; i++) {
+        const struct schedule_layer *l = &s->layers[i];
+        int64_t first_ms = zone_instant_of_local(s->time_zone, l->start_local_ms, zones);
+        struct arena *a;
+
+        if (l->start_local_ms == 0 ||
+            first_ms + interval_offset_ms(s->time_zone, first_ms, zones) == l->start_local_ms)
+            continue;
+        a = arena_new(0);
+        error_list_add(ret, l->line,
+                       "schedule \"" STR_FMT
+                       "\": the clocks skip this start: the first turn begins at " STR_FMT,
+                       STR_ARG(s->name), STR_ARG(zone_rfc3339(a, s->time_zone, first_ms, zones)));
+        arena_free(a);
+    }
+}
+
+/* Reports a layer that never applies because a later layer always has a person on call. This
+ * typically happens when day and night shifts are written as two 12-hour layers that start at 06:00
+ * and 18:00. A layer that starts more than one turn later is an intended replacement and is not
+ * reported. */
+static void check_shadowed_layer(const struct schedule *s, size_t layer, struct error_list *ret)
+{
+    const struct schedule_layer *l = &s->layers[layer];
+
+    for (size_t i = layer + 1; i < s->layers_n; i++) {
+        const struct schedule_layer *later = &s->layers[i];
+
+        if (later->time_intervals.n > 0 || later->start_local_ms > l->start_local_ms + l->every_ms)
+            continue;
+        error_list_add(ret, l->line,
+                       "schedule \"" STR_FMT
+                       "\": nobody is on call by this layer, as the one on line %d always has "
+                       "somebody: give that one time_intervals",
+                       STR_ARG(s->name), later->line);
+        return;
+    }
+}
+
+/* Reports users whose turns always fall outside the layer's time intervals. The rotation also
+ * advances outside those intervals. For example, if seven users rotate daily in a weekday-only
+ * layer, the turns of two of them always fall on the weekend. */
+static void check_never_on_call(const struct schedule *s, const struct schedule_layer *l,
+                                int64_t from, struct interval_zones zones, struct error_list *ret)
+{
+    struct schedule single_layer = *s;
+    int64_t end = from + YEAR_MS;
+    struct buf never CLEARED = BUF_EMPTY;
+    bool *seen = xcalloc(l->people_n, sizeof(*seen));
+    size_t left = l->people_n;
+
+    single_layer.layers = l;
+    single_layer.layers_n = 1;
+    while (from < end && left > 0) {
+        struct shift shift =
+            schedule_shift(&single_layer, (struct schedule_overrides){0}, from, end, zones);
+
+        for (size_t i = 0; i < l->people_n; i++) {
+            left -= !seen[i] && l->people[i] == shift.person;
+            seen[i] = seen[i] || l->people[i] == shift.person;
+        }
+        from = shift.until_wall_ms;
+    }
+    for (size_t i = 0; i < l->people_n; i++) {
+        if (!seen[i])
+            buf_add_fmt(&never, "%s" STR_FMT, never.n > 0 ? ", " : "",
+                        STR_ARG(l->people[i]->user.name));
+    }
+    if (left > 0 && left < l->people_n)
+        error_list_add(ret, l->line,
+                       "schedule \"" STR_FMT
+                       "\": never on call by this layer, as their turns always "
+                       "fall outside of its time_intervals: %s",
+                       STR_ARG(s->name), never.p);
+    free(seen);
+}
+
+static struct gaps schedule_gaps(const struct schedule *s, int64_t from,
+                                 struct interval_zones zones)
+{
+    int64_t end = from + COVERAGE_MS;
+    struct gaps ret = {0};
+
+    while (from < end) {
+        struct shift shift = schedule_shift(s, (struct schedule_overrides){0}, from, end, zones);
+
+        if (shift.person == NULL)
+            *VEC_PUSH(&ret) = (struct gap){from, shift.until_wall_ms};
+        from = shift.until_wall_ms;
+    }
+    return ret;
+}
+
+static void report_gaps(const struct team *t, const struct gaps *gaps, const struct schedule *s,
+                        struct interval_zones zones, struct error_list *ret)
+{
+    struct arena *a = arena_new(0);
+    struct buf b CLEARED = BUF_EMPTY;
+    int64_t all_ms = 0;
+
+    for (size_t i = 0; i < gaps->n; i++) {
+        struct gap g = gaps->v[i];
+
+        all_ms += g.until_ms - g.from_ms;
+        if (i < GAPS_SHOWN)
+            buf_add_fmt(&b, "%s" STR_FMT " to " STR_FMT, i > 0 ? ", " : "",
+                        STR_ARG(zone_rfc3339(a, s->time_zone, g.from_ms, zones)),
+                        STR_ARG(zone_rfc3339(a, s->time_zone, g.until_ms, zones)));
+    }
+    if (gaps->n > GAPS_SHOWN)
+        buf_add_fmt(&b, " and %zu times more", gaps->n - GAPS_SHOWN);
+    error_list_add(ret, t->line,
+                   "team \"" STR_FMT
+                   "\": for %lld h of the next 30 days its escalation policy \"" STR_FMT
+                   "\" finds nobody: %s",
+                   STR_ARG(t->name), (long long)((all_ms + MS_PER_H - 1) / MS_PER_H),
+                   STR_ARG(t->policy->name), b.p);
+    arena_free(a);
+}
+
+/* Reports the periods in which the team's policy reaches no one. `by_schedule` holds the gaps of
+ * each schedule, by schedule index. */
+static void check_team(const struct global_config *c, const struct team *t,
+                       const struct gaps *by_schedule, struct interval_zones zones,
+                       struct error_list *ret)
+{
+    struct reach r = {.always = false};
+    struct gaps gaps;
+
+    reach_add_policy(&r, t);
+    gaps = reach_gaps(&r, c, by_schedule);
+    if (gaps.n > 0)
+        report_gaps(t, &gaps, r.schedules.v[0], zones, ret);
+    VEC_CLEAR(&gaps);
+    reach_clear(&r);
+}
+
+/* Reports a policy whose last step cannot wake anyone. Each policy is checked only once, for the
+ * first team that uses it. */
+static void check_last_step(const struct team *t, bool *checked, struct error_list *ret)
+{
+    const struct policy *p = t->policy;
+    struct reach r = {.always = false};
+
+    if (checked[p->index])
+        return;
+    checked[p->index] = true;
+    reach_add_step(&r, t, &p->steps[p->steps_n - 1]);
+    if (!r.wakes)
+        error_list_add(ret, p->steps[p->steps_n - 1].line,
+                       "escalation policy \"" STR_FMT
+                       "\" ends in receivers that wake nobody: mail and chat only",
+                       STR_ARG(p->name));
+    reach_clear(&r);
+}
+
+void coverage_check(const struct global_config *c, int64_t from_wall_ms,
+                    struct interval_zones zones, struct error_list *ret)
+{
+    struct gaps *gaps = xcalloc(c->schedules_n + 1, sizeof(*gaps));
+    bool *checked = xcalloc(c->policies_n, sizeof(*checked));
+
+    for (size_t i = 0; i < c->schedules_n; i++) {
+        check_distant_starts(&c->schedules[i], from_wall_ms, zones, ret);
+        check_skipped_starts(&c->schedules[i], zones, ret);
+        for (size_t k = 0; k < c->schedules[i].layers_n; k++) {
+            const struct schedule_layer *l = &c->schedules[i].layers[k];
+
+            check_shadowed_layer(&c->schedules[i], k, ret);
+            if (l->time_intervals.n > 0 && l->people_n > 1 &&
+                (int64_t)l->people_n * l->every_ms <= YEAR_MS / 7)
+                check_never_on_call(&c->schedules[i], l, from_wall_ms, zones, ret);
+        }
+        gaps[i] = schedule_gaps(&c->schedules[i], from_wall_ms, zones);
+    }
+    for (size_t i = 0; i < c->teams_n; i++) {
+        check_team(c, &c->teams[i], gaps, zones, ret);
+        check_last_step(&c->teams[i], checked, ret);
+    }
+    for (size_t i = 0; i < c->schedules_n; i++)
+        VEC_CLEAR(&gaps[i]);
+    free(checked);
+    free(gaps);
+}

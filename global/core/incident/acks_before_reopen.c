@@ -1,0 +1,65 @@
+#include "global/core/incident/acks_before_reopen.h"
+
+#include "common/base/vec.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/refire_gap.h"
+#include "global/core/node/node.h"
+#include "global/core/sites/reported_alerts.h"
+#include "global/core/sites/stream_cursor_snapshot.h"
+
+/* Returns whether the ack was given during the current firing of `m`. */
+static bool is_for_current_firing(const struct ack *a, const struct member *m)
+{
+    return a->bounded && stream_cursors_has(&a->known, m->stream->uuid, m->s.epoch, m->s.episode);
+}
+
+void ack_reopen_mark_outlived(struct incident *i, const struct member *m)
+{
+    VEC_EACH (&i->acks, struct ack, a)
+        a->outlived = !is_for_current_firing(a, m);
+}
+
+static bool paused_before_firing(const struct global *g, const struct incident *i)
+{
+    const struct member *m;
+    bool fires = false;
+
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (member_resolved_elsewhere(g, m) != NULL)
+            continue;
+        if (incident_pause_ms(g, i, m) <= 0)
+            return false;
+        fires = true;
+    }
+    return fires;
+}
+
+static bool is_for_any_current_firing(const struct incident *i, const struct ack *a)
+{
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (is_for_current_firing(a, m))
+            return true;
+    }
+    return false;
+}
+
+void ack_reopen_review(struct global *g, struct incident *i)
+{
+    bool changed = false;
+
+    if (i->resolved || !incident_has_ack(i) || !incident_may_pause(i, 1) ||
+        !paused_before_firing(g, i))
+        return;
+    VEC_EACH (&i->acks, struct ack, a) {
+        if (a->revoked || a->outlived || is_for_any_current_firing(i, a))
+            continue;
+        a->outlived = changed = true;
+    }
+    if (!changed)
+        return;
+    i->reopened_mono_ms = node_now(g).mono_ms;
+    incident_changed(g, i);
+}

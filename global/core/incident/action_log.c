@@ -1,0 +1,383 @@
+#include "global/core/incident/action_log.h"
+
+#include "common/base/json/json_fields.h"
+#include "common/base/vec.h"
+#include "common/core/metrics/metrics_writer.h"
+#include "global/core/config/config.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/timeline.h"
+#include "global/core/node/node.h"
+#include "global/core/replication/mirror_kind.h"
+#include "global/core/replication/mirrors.h"
+
+#include <stdio.h>
+
+struct actions {
+    uint64_t last_number;
+    uint64_t counts[ACTION_KINDS];
+};
+
+static struct actions *state_of(const struct global *g)
+{
+    return mirror_kind_state(g, &action_mirror_kind);
+}
+
+static void *new_state(void)
+{
+    return xcalloc(1, sizeof(struct actions));
+}
+
+uint64_t actions_next_number(struct global *g)
+{
+    return ++state_of(g)->last_number;
+}
+
+static const struct json_field fields[] = {
+    JSON_FIELD(struct incident_action, "id", id),
+    JSON_FIELD(struct incident_action, "what", what),
+    JSON_FIELD(struct incident_action, "by", by),
+    JSON_FIELD(struct incident_action, "at_ms", at_wall_ms),
+    JSON_FIELD(struct incident_action, "text", text, .optional = true),
+    JSON_FIELD(struct incident_action, "lap", at.lap, .optional = true),
+    JSON_FIELD(struct incident_action, "phase", at.phase, .optional = true),
+    JSON_FIELD(struct incident_action, "round", at.round, .optional = true),
+    JSON_FIELD(struct incident_action, "step", at.step, .optional = true),
+    JSON_FIELD(struct incident_action, "whom", target_kind, .optional = true),
+    JSON_FIELD(struct incident_action, "name", name, .optional = true),
+    JSON_FIELD(struct incident_action, "n", n, .optional = true),
+    JSON_FIELD(struct incident_action, "paged", paged, .optional = true),
+    JSON_FIELD(struct incident_action, "told", announced, .optional = true),
+    JSON_FIELD(struct incident_action, "answered", answered, .optional = true),
+    JSON_FIELD(struct incident_action, "acks", acks, .optional = true),
+};
+
+static const struct {
+    const char *name;
+    /* Within this time, an identical action by the same user counts as a duplicate. */
+    int64_t duplicate_window_ms;
+} kinds[ACTION_KINDS] = {
+    [ACTION_NOTE] = {"note", 30 * MS_PER_S},
+    [ACTION_ESCALATED] = {"escalated", 10 * MS_PER_S},
+    [ACTION_RESPONDER] = {"responder", 30 * MS_PER_S},
+    [ACTION_REASSIGNED] = {"reassigned", 10 * MS_PER_S},
+};
+
+const char *action_kind_name(enum incident_action_kind kind)
+{
+    return kinds[kind].name;
+}
+
+/* Returns the action's kind, or ACTION_KINDS for a kind that only a newer version knows. */
+static enum incident_action_kind kind_of(const struct incident_action *d)
+{
+    enum incident_action_kind k = 0;
+
+    while (k < ACTION_KINDS && strcmp(d->what, kinds[k].name) != 0)
+        k++;
+    return k;
+}
+
+const struct incident_action *action_find(const struct incident *i, struct str id)
+{
+    VEC_EACH (&i->actions, const struct incident_action, d) {
+        if (str_eq_c(id, d->id))
+            return d;
+    }
+    return NULL;
+}
+
+static struct str mirror_name_of(const struct incident *i, struct arena *a)
+{
+    return mirror_name(&action_mirror_kind, incident_id(i), a);
+}
+
+/* ---- the list of actions ---- */
+
+static int compare(const struct incident_action *a, const struct incident_action *b)
+{
+    return a->at_wall_ms != b->at_wall_ms ? (a->at_wall_ms > b->at_wall_ms ? 1 : -1)
+                                          : strcmp(a->id, b->id);
+}
+
+/* Returns the index of the action to evict. It prefers the oldest action that pages no one, because
+ * evicting a request for responders would also cancel its pages. */
+static size_t eviction_index(const struct incident *i)
+{
+    for (size_t n = 0; n < i->actions.n; n++) {
+        if (i->actions.v[n].n == 0)
+            return n;
+    }
+    return 0;
+}
+
+/* Inserts the action in time order. Returns false if it is already in the list, or if the list is
+ * full and the action is too old to keep. */
+static bool insert(struct incident *i, const struct incident_action *d)
+{
+    size_t at = i->actions.n;
+
+    if (action_find(i, str_from(d->id)) != NULL)
+        return false;
+    while (at > 0 && compare(&i->actions.v[at - 1], d) > 0)
+        at--;
+    if (i->actions.n >= INCIDENT_ACTIONS_MAX) {
+        size_t victim = eviction_index(i);
+
+        if (at <= victim && d->n == 0)
+            return false;
+        VEC_REMOVE(&i->actions, victim);
+        at -= victim < at;
+    }
+    (void)VEC_PUSH(&i->actions);
+    memmove(&i->actions.v[at + 1], &i->actions.v[at], (i->actions.n - 1 - at) * sizeof(*d));
+    i->actions.v[at] = *d;
+    return true;
+}
+
+struct timeline_event action_timeline_entry(const struct incident_action *d, struct arena *a)
+{
+    struct str text = str_from(d->text);
+
+    if (d->name[0] != '\0')
+        text = arena_fmt(a, "%s %s%s%s", d->target_kind, d->name, text.n > 0 ? ": " : "", d->text);
+    return (struct timeline_event){.at_wall_ms = d->at_wall_ms,
+                                   .what = str_from(d->what),
+                                   .who = str_from(d->by),
+                                   .text = text,
+                                   .id = str_from(d->id)};
+}
+
+static const struct incident_action *
+find_duplicate(const struct global *g, const struct incident *i, const struct incident_action *d)
+{
+    int64_t since_mono_ms = node_now(g).mono_ms - kinds[kind_of(d)].duplicate_window_ms;
+
+    VEC_EACH (&i->actions, const struct incident_action, other) {
+        if (strcmp(other->what, d->what) == 0 && strcmp(other->by, d->by) == 0 &&
+            strcmp(other->text, d->text) == 0 && strcmp(other->target_kind, d->target_kind) == 0 &&
+            strcmp(other->name, d->name) == 0 && other->received_mono_ms > since_mono_ms)
+            return other;
+    }
+    return NULL;
+}
+
+bool action_record(struct global *g, struct incident *i, struct incident_action *d, struct out *out)
+{
+    const struct incident_action *duplicate = find_duplicate(g, i, d);
+    struct timeline_event event;
+    char hex[2 * SHA256_BYTES + 1];
+    struct str text;
+
+    if (duplicate != NULL) {
+        *d = *duplicate;
+        return false;
+    }
+    text = arena_fmt(out_arena(out), "%s\n%s\n%s\n%lu\ndeed", i->id, node_name(g),
+                     node_context(g)->boot, actions_next_number(g));
+    sha256_hex(text.p, text.n, hex);
+    memcpy(d->id, hex, sizeof(d->id) - 1);
+    d->at_wall_ms = node_now(g).wall_ms;
+    if (i->actions.n > 0) /* Sort after all known actions, even if the clocks disagree. */
+        d->at_wall_ms = max_i64(d->at_wall_ms, i->actions.v[i->actions.n - 1].at_wall_ms + 1);
+    d->received_mono_ms = node_now(g).mono_ms;
+    (void)insert(i, d);
+    state_of(g)->counts[kind_of(d)]++;
+    event = action_timeline_entry(d, out_arena(out));
+    timeline_add(g, i, &event, max_i64(d->at_wall_ms, i->timeline.order_ms + 1), out);
+    OUT_LOG(out, LOG_INFO, "incident", "somebody has acted", KV("incident", incident_id(i)),
+            KV("what", d->what), KV("by", d->by));
+    incident_changed(g, i);
+    return true;
+}
+
+bool action_is(const struct incident_action *d, enum incident_action_kind kind)
+{
+    return kind_of(d) == kind;
+}
+
+const struct incident_action *actions_step_override(const struct incident *i)
+{
+    const struct incident_action *latest = NULL;
+
+    VEC_EACH (&i->actions, const struct incident_action, d) {
+        if (d->at.lap == i->at.lap && d->at.phase == i->at.phase && d->at.round == i->at.round &&
+            d->at.step == i->at.step &&
+            (action_is(d, ACTION_ESCALATED) ||
+             (action_is(d, ACTION_REASSIGNED) && strcmp(d->target_kind, "user") == 0)))
+            latest = d;
+    }
+    return latest;
+}
+
+/* ---- replication ---- */
+
+/* Writes the mirror body with the actions from index `first` on. The body includes the incident's
+ * state, so that edges can expire the mirror once the incident is resolved. */
+static void write_body(struct json_writer *w, const struct incident *i, size_t first)
+{
+    JSON_PUT(w, KV("state", i->resolved ? STR("resolved") : STR("open")));
+    if (i->resolved)
+        JSON_PUT(w, KV("resolved_at_ms", i->resolved_wall_ms));
+    json_key_array(w, "deeds");
+    for (size_t n = first; n < i->actions.n; n++) {
+        json_open_object(w);
+        JSON_PUT_FIELDS(w, fields, &i->actions.v[n]);
+        json_close_object(w);
+    }
+    json_close_array(w);
+}
+
+void actions_publish(struct global *g, const struct incident *i, struct out *out)
+{
+    bool fits = i->actions.n == 0;
+
+    for (size_t first = 0; !fits; first++) {
+        /* Omit the oldest actions until the body fits. Only texts with many escaped characters can
+         * overflow it. */
+        struct json_writer w;
+        struct buf b;
+
+        buf_init(&b, MIRROR_BODY_MAX);
+        json_writer_init(&w, &b);
+        json_open_object(&w);
+        write_body(&w, i, first);
+        json_close_object(&w);
+        fits = !b.overflow;
+        if (fits)
+            mirror_publish(g, &action_mirror_kind, incident_id(i), buf_str(&b), out);
+        buf_clear(&b);
+    }
+}
+
+static bool merge_flags(struct incident *i, const struct incident_action *other)
+{
+    VEC_EACH (&i->actions, struct incident_action, d) {
+        if (strcmp(d->id, other->id) != 0 ||
+            (d->paged >= other->paged && d->announced >= other->announced &&
+             d->answered >= other->answered))
+            continue;
+        d->answered |= other->answered;
+        d->paged |= other->paged;
+        d->announced |= other->announced;
+        return true;
+    }
+    return false;
+}
+
+static bool merge_list(struct global *g, struct incident *i, struct json_object *list,
+                       bool replayed)
+{
+    bool changed = false;
+
+    JSON_EACH (list, it) {
+        struct incident_action d = {.at_wall_ms = 0};
+
+        if (!json_object_is_type(it.o, json_type_object) ||
+            JSON_GET_FIELDS(it.o, fields, &d, NULL) < 0 || strlen(d.id) != sizeof(d.id) - 1 ||
+            d.what[0] == '\0') {
+            mirrors_note_bad_body(g);
+            continue;
+        }
+        d.received_mono_ms = node_now(g).mono_ms;
+        /* The action was received before the restart, so estimate its age from the wall clock. */
+        if (replayed)
+            d.received_mono_ms -= max_i64(0, node_now(g).wall_ms - d.at_wall_ms);
+        if (!insert(i, &d)) {
+            changed |= merge_flags(i, &d);
+            continue;
+        }
+        changed = true;
+    }
+    return changed;
+}
+
+static void merge_body(struct global *g, struct incident *i, struct str body, bool replayed)
+{
+    struct json_object *o = NULL, *list = NULL;
+
+    if (json_parse_object(body, &o, NULL) == 0 && json_get_array(o, "deeds", &list, NULL) == 0 &&
+        merge_list(g, i, list, replayed) && !replayed)
+        incident_changed(g, i);
+    json_object_put(o);
+}
+
+static int64_t ended_wall_ms(struct str body)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL;
+
+    return json_view_parse_object(body, a, &o, NULL) == 0 ? mirror_read_end(o) : 0;
+}
+
+/* Merges the actions in a mirror. Any change marks the incident as changed, so actions_publish
+ * publishes the result at the end of the engine step. */
+static enum merge_result merge(struct global *g, const struct mirror_update *u, struct out *out)
+{
+    struct incident *i = incident_get(g, u->id);
+
+    (void)out;
+    mirror_note_end(u, ended_wall_ms(u->body));
+    if (i != NULL)
+        merge_body(g, i, u->body, u->own && u->replayed);
+    return u->replayed ? MERGE_IGNORED : MERGE_UNCHANGED;
+}
+
+/* Republishes this node's mirror after a database loss. If the incident has not been recreated yet,
+ * the body is stored unchanged so that actions_merge_mirrors can merge it later. */
+static void republish(struct global *g, const struct mirror_update *u, struct out *out)
+{
+    struct incident *i = incident_get(g, u->id);
+
+    if (i != NULL)
+        incident_changed(g, i);
+    else if (u->stored == NULL && ended_wall_ms(u->body) == 0)
+        mirror_publish(g, &action_mirror_kind, u->id, u->body, out);
+}
+
+const struct mirror_kind action_mirror_kind = {
+    .prefix = ACTIONS_KEY,
+    .per_incident = true,
+    .new_state = new_state,
+    .free_state = free,
+    .merge = merge,
+    .republish = republish,
+    .has_subject = incident_exists,
+};
+
+void actions_merge_mirrors(struct global *g, struct incident *i, struct out *out)
+{
+    struct str name = mirror_name_of(i, out_arena(out));
+    const struct mirror *m = mirror_find(g, str_from(node_name(g)), name);
+
+    if (m != NULL)
+        merge_body(g, i, m->body, false);
+    for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
+        m = mirror_find(g, node_config(g)->nodes[n].name, name);
+        if (m != NULL && !m->own)
+            merge_body(g, i, m->body, false);
+    }
+}
+
+void actions_forget(struct global *g, const struct incident *i, struct out *out)
+{
+    if (i->actions.n > 0)
+        mirror_forget(g, mirror_name_of(i, out_arena(out)), out);
+}
+
+bool action_is_stored(const struct global *g, const struct incident *i, struct str id)
+{
+    const struct mirror *m = mirror_find_own(g, &action_mirror_kind, incident_id(i));
+
+    return action_find(i, id) != NULL && m != NULL && !m->pending;
+}
+
+void actions_metrics(const struct global *g, struct metrics *m)
+{
+    metrics_family(m, "tocsin_global_acts_total", "counter",
+                   "What people did to incidents at this node, besides acks and resolves.");
+    for (enum incident_action_kind k = 0; k < ACTION_KINDS; k++)
+        metrics_u64(m, "tocsin_global_acts_total",
+                    &(struct metric_label){"what", str_from(action_kind_name(k))}, 1,
+                    state_of(g)->counts[k]);
+}

@@ -1,0 +1,72 @@
+#include "global/core/incident/firing_by_site.h"
+
+#include "common/base/vec.h"
+#include "global/core/incident/incident.h"
+#include "global/core/sites/reported_alerts.h"
+
+/* Returns the index of the site in `firsts`, or the index at which to insert it. */
+static size_t site_index(const struct incident *i, const struct site *site)
+{
+    size_t low = 0, high = i->firing_sites.n;
+
+    while (low < high) {
+        size_t mid = low + (high - low) / 2;
+
+        if (i->firing_sites.v[mid].site == site)
+            return mid;
+        if (strcmp(i->firing_sites.v[mid].site->name, site->name) < 0)
+            low = mid + 1;
+        else
+            high = mid;
+    }
+    return low;
+}
+
+static bool is_site_at(const struct incident *i, size_t at, const struct site *site)
+{
+    return at < i->firing_sites.n && i->firing_sites.v[at].site == site;
+}
+
+const struct member *firing_index_first(const struct incident *i, const struct site *site)
+{
+    size_t at = site_index(i, site);
+
+    return is_site_at(i, at, site) ? i->firing_sites.v[at].member : NULL;
+}
+
+const struct member *firing_index_next(const struct member *m)
+{
+    const struct member *next = TAILQ_NEXT(m, holding_link);
+
+    return next != NULL && next->stream->site == m->stream->site ? next : NULL;
+}
+
+static void add_member(struct incident *i, struct member *m, size_t at)
+{
+    if (!is_site_at(i, at, m->stream->site)) {
+        (void)VEC_PUSH(&i->firing_sites);
+        memmove(&i->firing_sites.v[at + 1], &i->firing_sites.v[at],
+                (i->firing_sites.n - 1 - at) * sizeof(i->firing_sites.v[0]));
+        i->firing_sites.v[at] = (struct firing_site){m->stream->site, m};
+    }
+    if (at + 1 < i->firing_sites.n)
+        TAILQ_INSERT_BEFORE(i->firing_sites.v[at + 1].member, m, holding_link);
+    else
+        TAILQ_INSERT_TAIL(&i->holding, m, holding_link);
+}
+
+static void remove_member(struct incident *i, struct member *m, size_t at)
+{
+    if (i->firing_sites.v[at].member == m && firing_index_next(m) != NULL)
+        i->firing_sites.v[at].member = TAILQ_NEXT(m, holding_link);
+    else if (i->firing_sites.v[at].member == m)
+        VEC_REMOVE(&i->firing_sites, at);
+    TAILQ_REMOVE(&i->holding, m, holding_link);
+}
+
+void firing_index_set(struct incident *i, struct member *m, bool held)
+{
+    if (held != m->held)
+        (held ? add_member : remove_member)(i, m, site_index(i, m->stream->site));
+    m->held = held;
+}

@@ -1,0 +1,90 @@
+#include "global/core/incident/force_resolved_alerts.h"
+
+#include "common/base/json/json_fields.h"
+#include "common/base/vec.h"
+#include "common/core/escalation/standby_id.h"
+#include "global/core/incident/incident.h"
+#include "global/core/sites/reported_alerts.h"
+#include "global/core/sites/stream_cursor_snapshot.h"
+
+static uint64_t firing_id(const struct member *m)
+{
+    return standby_site_firing_id(str_from(m->stream->site->name), m->fp, m->s.starts_wall_ms);
+}
+
+/* Returns the index of the alert in the list, or t->n if it is not there. */
+static size_t find(const struct forced_alerts *t, uint64_t id)
+{
+    size_t n = 0;
+
+    while (n < t->n && t->v[n] != id)
+        n++;
+    return n;
+}
+
+static void add(struct forced_alerts *t, uint64_t id)
+{
+    if (t->n < FORCED_ALERTS_MAX && find(t, id) == t->n)
+        *VEC_PUSH(t) = id;
+}
+
+void forced_alerts_record(struct incident *i)
+{
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->holding, holding_link)
+        add(&i->forced_alerts, firing_id(m));
+}
+
+void forced_alerts_merge(struct forced_alerts *t, const struct forced_alerts *other)
+{
+    VEC_EACH (other, const uint64_t, id)
+        add(t, *id);
+}
+
+/* The reason anti_entropy does not count as resolved, because it only means that the edge does not
+ * know the alert. */
+void forced_alerts_remove_resolved(struct incident *i, const struct member *m)
+{
+    size_t at = i->forced_alerts.n > 0 ? find(&i->forced_alerts, firing_id(m)) : 0;
+
+    if (at < i->forced_alerts.n && !str_eq_c(m->s.reason, "anti_entropy"))
+        VEC_REMOVE(&i->forced_alerts, at);
+}
+
+/* A sender may reuse startsAt for a new firing. An edge that has not lost data knows whether the
+ * alert is firing again, so its episode numbers take precedence. */
+bool forced_alerts_contain(const struct incident *i, const struct member *m)
+{
+    const struct stream_cursors *known = &i->notified_known;
+
+    if (!i->forced || find(&i->forced_alerts, firing_id(m)) == i->forced_alerts.n)
+        return false;
+    if (m->incident == i && m->joined.epoch == m->s.epoch && m->joined.episode != m->s.episode)
+        return false;
+    return stream_cursors_has(known, m->stream->uuid, m->s.epoch, m->s.episode) ||
+           !stream_cursors_has(known, m->stream->uuid, m->s.epoch, 0);
+}
+
+void forced_alerts_write(struct json_writer *w, const struct forced_alerts *t)
+{
+    if (t->n == 0)
+        return;
+    json_key_array(w, "forced_alerts");
+    VEC_EACH (t, const uint64_t, id)
+        json_add_hex(w, *id);
+    json_close_array(w);
+}
+
+void forced_alerts_read(const struct json_view *o, struct forced_alerts *t)
+{
+    const struct json_view *list = NULL;
+    uint64_t id;
+
+    if (JSON_GET(o, NULL, INTO_ARRAY("forced_alerts", &list)) < 0)
+        return;
+    JSON_VIEW_EACH (list, it) {
+        if (json_view_is(it, JSON_STRING) && str_to_hex_u64(it->text, &id))
+            add(t, id);
+    }
+}

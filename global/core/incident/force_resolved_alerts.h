@@ -1,0 +1,33 @@
+/* Records the alerts that were firing when a user resolved an incident by force. The incident stays
+ * resolved for these alerts, even if a node that was restored from a backup reports them as new.
+ *
+ * Positions in the edges' streams (sites/stream_cursor_snapshot.h) do not survive a restore, so
+ * these alerts are also identified by their site, labels and startsAt. */
+#pragma once
+
+#include "common/base/json/json.h"
+#include "common/base/json/json_arena_tree.h"
+
+/* Limit per incident. Alerts beyond it page again after a restore. */
+#define FORCED_ALERTS_MAX 500
+
+struct incident;
+struct member;
+
+struct forced_alerts {
+    uint64_t *v;
+    size_t n, cap;
+};
+
+/* Records the alerts that currently hold the incident open. */
+void forced_alerts_record(struct incident *i);
+void forced_alerts_merge(struct forced_alerts *t, const struct forced_alerts *other);
+/* Removes the member's alert from the list if it has really resolved, so that it pages when it
+ * fires again. */
+void forced_alerts_remove_resolved(struct incident *i, const struct member *m);
+/* Returns whether the member's current firing is one for which the incident was resolved by
+ * force. */
+bool forced_alerts_contain(const struct incident *i, const struct member *m);
+
+void forced_alerts_write(struct json_writer *w, const struct forced_alerts *t);
+void forced_alerts_read(const struct json_view *o, struct forced_alerts *t);

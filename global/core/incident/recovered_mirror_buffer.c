@@ -1,0 +1,95 @@
+#include "global/core/incident/recovered_mirror_buffer.h"
+
+#include "global/core/incident/incident.h"
+#include "global/core/incident/timeline_mirror.h"
+#include "global/core/node/node.h"
+#include "global/core/replication/mirror_kind.h"
+
+#define BUFFER_LIFETIME_MS MS_PER_DAY
+
+struct buffered_mirror {
+    char *name, *body;
+    int64_t version;
+    UT_hash_handle hh;
+};
+
+struct recovery_buffer {
+    struct buffered_mirror *by_name;
+};
+
+static struct buffered_mirror *find(const struct global *g, struct str name)
+{
+    struct buffered_mirror *f;
+
+    HASH_FIND(hh, node_recovery_buffer(g)->by_name, name.p, name.n, f);
+    return f;
+}
+
+static void drop(struct global *g, struct buffered_mirror *f)
+{
+    HASH_DEL(node_recovery_buffer(g)->by_name, f);
+    free(f->name);
+    free(f->body);
+    free(f);
+}
+
+static void drop_all(struct global *g)
+{
+    while (node_recovery_buffer(g)->by_name != NULL)
+        drop(g, node_recovery_buffer(g)->by_name);
+}
+
+struct recovery_buffer *recovery_buffer_new(void)
+{
+    return xcalloc(1, sizeof(struct recovery_buffer));
+}
+
+void recovery_buffer_free(struct global *g)
+{
+    drop_all(g);
+    free(node_recovery_buffer(g));
+}
+
+void recovery_buffer_add(struct global *g, struct str name, struct str body, int64_t version)
+{
+    struct buffered_mirror *f = find(g, name);
+
+    if (f != NULL
+            ? version <= f->version
+            : HASH_COUNT(node_recovery_buffer(g)->by_name) >= node_context(g)->limits.mirrors_max)
+        return;
+    if (f == NULL) {
+        f = xcalloc(1, sizeof(*f));
+        f->name = xstrndup(name.p, name.n);
+        HASH_ADD_KEYPTR(hh, node_recovery_buffer(g)->by_name, f->name, name.n, f);
+    }
+    free(f->body);
+    f->body = xstrndup(body.p, body.n);
+    f->version = version;
+}
+
+static void replay(struct global *g, struct str name, struct out *out)
+{
+    struct buffered_mirror *f = find(g, name);
+    struct str body;
+
+    if (f == NULL)
+        return;
+    body = arena_str(out_arena(out), str_from(f->body));
+    drop(g, f);
+    mirror_dispatch(g, str_from(node_name(g)), name, body, out);
+}
+
+void recovery_buffer_replay(struct global *g, const struct incident *i, struct out *out)
+{
+    if (node_recovery_buffer(g)->by_name == NULL)
+        return;
+    replay(g, incident_id(i), out);
+    replay(g, arena_fmt(out_arena(out), TIMELINE_KEY "%s", i->id), out);
+}
+
+void recovery_buffer_purge(struct global *g)
+{
+    if (node_now(g).mono_ms - node_context(g)->started_mono_ms > BUFFER_LIFETIME_MS)
+        drop_all(g);
+}

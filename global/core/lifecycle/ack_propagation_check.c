@@ -1,0 +1,72 @@
+#include "global/core/lifecycle/ack_propagation_check.h"
+
+#include "common/base/json/json.h"
+#include "global/core/incident/incident.h"
+#include "global/core/replication/mirrors.h"
+#include "global/core/replication/node_status.h"
+#include "global/core/sites/reported_alerts.h"
+
+#define LISTED_SITES_MAX 20
+
+static bool may_page_on_standby(const struct global *g, const struct incident *i,
+                                const struct site *site)
+{
+    return !mirror_confirmed_by_site(g, incident_id(i), site) &&
+           node_status_next_on_duty(g, str_from(site->name), NULL) == NULL;
+}
+
+/* Returns the next firing member after `after` whose site may keep paging on standby, or NULL. Pass
+ * NULL to start. */
+static const struct member *next_unreached(const struct global *g, const struct incident *i,
+                                           const struct member *after)
+{
+    const struct site *seen = after != NULL ? after->stream->site : NULL;
+    const struct member *m = after != NULL ? after : TAILQ_FIRST(&i->members);
+
+    for (; m != NULL; m = TAILQ_NEXT(m, incident_link)) {
+        if (m->stream->site == seen || !member_holds_open(g, m) || member_suppressed(m))
+            continue;
+        /* Skip further members of this site, because thousands of members come from a few sites. */
+        seen = m->stream->site;
+        if (may_page_on_standby(g, i, seen))
+            return m;
+    }
+    return NULL;
+}
+
+enum propagation ack_propagation_status(const struct global *g, const struct incident *i)
+{
+    enum propagation ret = PROPAGATION_COMPLETE;
+
+    for (const struct member *m = next_unreached(g, i, NULL); m != NULL;
+         m = next_unreached(g, i, m)) {
+        if (!m->stream->site->silent)
+            return PROPAGATION_PENDING;
+        ret = PROPAGATION_CUT_OFF;
+    }
+    return ret;
+}
+
+bool ack_propagation_write_sites(const struct global *g, const struct incident *i, bool silent,
+                                 struct json_writer *w)
+{
+    const struct site *listed[LISTED_SITES_MAX];
+    size_t n = 0;
+
+    for (const struct member *m = next_unreached(g, i, NULL); m != NULL && n < LISTED_SITES_MAX;
+         m = next_unreached(g, i, m)) {
+        bool skip = silent && !m->stream->site->silent;
+
+        for (size_t k = 0; k < n; k++)
+            skip |= listed[k] == m->stream->site;
+        if (skip)
+            continue;
+        if (n == 0)
+            json_key_array(w, "cut_off");
+        listed[n++] = m->stream->site;
+        json_add_str(w, str_from(m->stream->site->name));
+    }
+    if (n > 0)
+        json_close_array(w);
+    return n > 0;
+}

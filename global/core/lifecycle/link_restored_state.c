@@ -1,0 +1,89 @@
+#include "global/core/lifecycle/link_restored_state.h"
+
+#include "global/core/config/config.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/refire_gap.h"
+#include "global/core/lifecycle/lifecycle.h"
+#include "global/core/lifecycle/lifecycle_internal.h"
+#include "global/core/lifecycle/reassign.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/escalate.h"
+#include "global/core/paging/followups.h"
+#include "global/core/replication/mirror_kind.h"
+#include "global/core/sites/reported_alerts.h"
+
+static void link_members(struct global *g)
+{
+    for (struct member *m = member_first(g); m != NULL; m = member_next(m)) {
+        if (m->restored_incident == NULL || m->incident != NULL)
+            continue;
+        struct incident *i = incident_get(g, str_from(m->restored_incident));
+
+        if (i != NULL)
+            lifecycle_link_member(i, m);
+        free(m->restored_incident);
+        m->restored_incident = NULL;
+    }
+}
+
+/* Derives when a resolved incident ended from its members, provided that all of them have an end
+ * time. An alert that fires long after that time then opens a new incident, however late this node
+ * learned of the resolution. */
+static void restore_end_time(const struct global *g, struct incident *i)
+{
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        incident_record_end(g, i, m);
+        if (i->ended_site == NULL)
+            return;
+    }
+}
+
+/* Opens incidents for firing members whose incident was lost. This may page again, but a duplicate
+ * page is better than a missed one. */
+static void reopen_lost_incidents(struct global *g, struct out *out)
+{
+    for (struct member *m = member_first(g); m != NULL; m = member_next(m)) {
+        if (m->incident == NULL && member_holds_open(g, m)) {
+            lifecycle_join(g, m, out);
+            member_put(m, out);
+        }
+    }
+}
+
+void incident_start(struct global *g, struct out *out)
+{
+    incidents_sort(g);
+    link_members(g);
+    for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
+        incident_bind(g, i);
+        i->reopened_mono_ms = node_now(g).mono_ms;
+        if (i->at.step >= 0)
+            incident_adopt_step(g, i, i->at, i->step_wall_ms);
+        else
+            i->step_mono_ms = i->step_received_mono_ms = node_now(g).mono_ms;
+        i->resolved_mono_ms =
+            node_now(g).mono_ms - clamp_i64(node_now(g).wall_ms - i->resolved_wall_ms, 0,
+                                            node_config(g)->reopen_window_ms);
+        if (i->resolved)
+            restore_end_time(g, i);
+    }
+    mirror_kinds_replay_incidents(g, out);
+    for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
+        if (i->owner.linked || i->owner.config_hash != node_config(g)->ownership_hash)
+            owner_link_keys(g, i, out);
+        if (i->resolved) {
+            followups_review(g, i, out);
+        } else {
+            bool changed;
+
+            incident_resolve_if_idle(g, i, "members resolved", out);
+            changed = i->dirty;
+            incident_changed(g, i);
+            i->as_restored = !changed;
+        }
+    }
+    reopen_lost_incidents(g, out);
+}

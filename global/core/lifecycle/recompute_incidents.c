@@ -1,0 +1,147 @@
+#include "global/core/lifecycle/recompute_incidents.h"
+
+#include "global/core/config/config.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/multisite_throttle.h"
+#include "global/core/lifecycle/incident_rows.h"
+#include "global/core/lifecycle/lifecycle_internal.h"
+#include "global/core/lifecycle/reassign.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/escalate.h"
+#include "global/core/paging/followups.h"
+#include "global/core/paging/pages.h"
+#include "global/core/replication/node_status.h"
+#include "global/core/sites/reported_alerts.h"
+
+#define RESTORED_BATCH 200
+
+/* ---- changes that affect many incidents ---- */
+
+void incident_on_duty_change(struct global *g, struct site *site, struct out *out)
+{
+    uint64_t walk = ++node_lifecycle(g)->walk;
+    struct stream *s;
+    struct member *m;
+
+    node_status_changed(g);
+    TAILQ_FOREACH (s, &site->streams, site_link) {
+        TAILQ_FOREACH (m, &s->members, stream_link) {
+            struct incident *i = m->incident;
+
+            if (i == NULL || i->resolved || i->reviewed == walk)
+                continue;
+            i->reviewed = walk;
+            if (throttle_applies(i) && (site->duty || TAILQ_EMPTY(&i->pages))) {
+                /* Throttle the review, because paging duty is probably moving for the incident's
+                 * other sites too. */
+                incident_alerts_changed(g, i);
+                continue;
+            }
+            owner_review(g, i, out);
+            /* Catch up on the pages that no node could send in the meantime. */
+            escalate_review(g, i, out);
+            pages_review(g, i, out);
+            followups_review(g, i, out);
+            escalate_schedule(g, i);
+        }
+    }
+}
+
+void incident_on_config(struct global *g, const struct global_config *old, struct out *out)
+{
+    for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
+        incident_bind(g, i);
+        pages_on_config(g, i, old);
+        if (node_context(g)->started && old->ownership_hash != node_config(g)->ownership_hash)
+            owner_link_keys(g, i, out);
+        if (node_context(g)->started && !i->resolved) {
+            /* The new policy ends at this step although the old one continued, or the reverse. */
+            if (escalate_after(g, i).exists == (i->terminal != NULL))
+                incident_changed(g, i);
+            if (escalate_policy(g, i, i->at.phase)->ack_timeout_ms != i->mirrored_ack_timeout_ms)
+                incident_changed(g, i);
+            escalate_schedule(g, i);
+        }
+    }
+    node_status_changed(g);
+    owners_on_config(g);
+}
+
+/* This event is rare, so it is acceptable to visit all incidents. This node may now have to take
+ * over steps from another node, or leave them to that node again. */
+void incident_on_node_gone(struct global *g)
+{
+
+    for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
+        if (!i->resolved)
+            escalate_schedule(g, i);
+    }
+}
+
+void incident_on_silences_changed(struct global *g)
+{
+    for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
+        if (i->system != NULL && !i->resolved)
+            incident_changed(g, i);
+    }
+}
+
+/* ---- work in every engine step ---- */
+
+void incidents_escalate(struct global *g, struct out *out)
+{
+    struct incident *i;
+
+    while ((i = incident_pop_due(g)) != NULL)
+        escalate_fire(g, i, out);
+}
+
+/* Recomputes the incident's pages and its next step. The order matters, because each call depends
+ * on the results of the previous ones. */
+static void review(struct global *g, struct incident *i, struct out *out)
+{
+    owner_review(g, i, out);     /* Decide whose policy applies. */
+    escalate_review(g, i, out);  /* Add pages that are not part of a step. */
+    pages_review(g, i, out);     /* Queue or cancel the pages. */
+    followups_review(g, i, out); /* Queue follow-ups for earlier recipients. */
+    escalate_schedule(g, i); /* Schedule the next step, which is sooner if no one can be reached. */
+}
+
+/* Each incident is processed once for all of its changes in this engine step. If processing changes
+ * it again, it goes back to the end of the queue. */
+void incidents_flush(struct global *g, struct out *out)
+{
+    struct incident *i;
+
+    while ((i = incident_pop_dirty(g)) != NULL) {
+        struct throttle_decision decision = throttle_decide(g, i);
+
+        if (decision.review)
+            review(g, i, out);
+        if (i->as_restored && TAILQ_EMPTY(&i->pages)) {
+            incident_queue_restored(g, i);
+            continue;
+        }
+        i->as_restored = false;
+        if (decision.publish)
+            incident_put(g, i, out); /* Write one row and one mirror update for all changes. */
+        /* A new site must be stored in the same transaction as its alert. */
+        else if (decision.review || i->row_hash == 0)
+            incident_put_row(i, out);
+    }
+}
+
+/* Restored incidents are rewritten because a different version or configuration may serialize them
+ * differently. This happens in batches so that it does not delay startup. */
+int64_t incidents_review_restored(struct global *g)
+{
+    struct incident *i;
+
+    for (size_t n = 0; (i = incident_first_restored(g)) != NULL; n++) {
+        if (n == RESTORED_BATCH)
+            return node_now(g).mono_ms;
+        incident_changed(g, i);
+    }
+    return TIME_NEVER;
+}

@@ -1,0 +1,231 @@
+#include "global/core/lifecycle/recover_from_mirrors.h"
+
+#include "common/base/json/json.h"
+#include "common/base/vec.h"
+#include "common/core/integrations/notice_alert_selection.h"
+#include "global/core/config/config.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/timeline.h"
+#include "global/core/lifecycle/incident_json.h"
+#include "global/core/lifecycle/retention.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/followups.h"
+#include "global/core/replication/mirror_kind.h"
+#include "global/core/replication/mirrors.h"
+#include "global/core/sites/reported_alerts.h"
+#include "global/core/sites/site_liveness.h"
+#include "global/core/sites/stream_site_tables.h"
+
+#include <stdio.h>
+
+/* How long after reopen_window a resolved notification is still worth sending. */
+#define NOTIFY_WITHIN_MS MS_PER_H
+/* Extra wait after reopen_window, so that late updates from the edges have arrived. */
+#define HISTORY_DELAY_MS (10 * MS_PER_S)
+/* Delay before the first check, so that the edges can resend their firing alerts. */
+#define FIRST_CHECK_MS MS_PER_MIN
+#define CHECK_INTERVAL_MS MS_PER_MIN
+#define CHECK_UNTIL_MS MS_PER_DAY /* The checks stop this long after the node has started. */
+#define LOST_MAX 1000
+#define LOST_BYTES_MAX MIB(16)
+
+struct lost_incident {
+    char id[INCIDENT_ID_N + 1];
+    char *body;
+};
+
+/* The incidents that recovery_track_lost has recorded. */
+struct recovery {
+    struct lost_incident *v;
+    size_t n, cap, bytes;
+    int64_t check_mono_ms;
+};
+
+static struct incident *recover(struct global *g, struct dedup *d, const struct incident *remote,
+                                int64_t resolved_wall_ms, struct out *out)
+{
+    struct incident *i = incident_new(g, d, remote->generation);
+    const char *title =
+        remote->title != NULL && remote->title[0] != '\0' ? remote->title : "an incident";
+
+    i->team_name = xstrdup(remote->team_name);
+    i->rule_name = xstrdup("");
+    i->title = xstrdup(title);
+    i->owner.n = remote->owner.n;
+    memcpy(i->owner.by, remote->owner.by, sizeof(i->owner.by));
+    i->opened_wall_ms = remote->opened_wall_ms;
+    i->step_mono_ms = i->step_received_mono_ms = node_now(g).mono_ms;
+    i->resolved = i->recovered = true;
+    i->resolved_wall_ms = resolved_wall_ms;
+    i->resolved_mono_ms = node_now(g).mono_ms - clamp_i64(node_now(g).wall_ms - resolved_wall_ms, 0,
+                                                          node_config(g)->reopen_window_ms);
+    incident_bind(g, i);
+    incident_add_entry(g, i, out, "resolved", STR_EMPTY,
+                       STR("this node had lost it: told by what the others have kept"));
+    incident_log(g, i, out, "recovered");
+    incident_changed(g, i);
+    return i;
+}
+
+struct incident *recovery_restore_resolved(struct global *g, struct dedup *d,
+                                           const struct incident *remote, struct out *out)
+{
+    bool is_recent = node_now(g).wall_ms - remote->resolved_wall_ms <=
+                     node_config(g)->reopen_window_ms + NOTIFY_WITHIN_MS;
+    bool may_still_fire = remote->forced && remote->forced_alerts.n > 0;
+
+    if (!remote->resolved || d->generation >= remote->generation ||
+        !(may_still_fire || (is_recent && sent_pages_await_resolved(g, &remote->paged))))
+        return NULL;
+    return recover(g, d, remote, remote->resolved_wall_ms, out);
+}
+
+static int64_t wait_ms(const struct global *g, int64_t over_wall_ms)
+{
+    return node_config(g)->reopen_window_ms + HISTORY_DELAY_MS -
+           (node_now(g).wall_ms - over_wall_ms);
+}
+
+void recovery_schedule_history(struct global *g, const struct incident *remote)
+{
+    int64_t at = node_now(g).mono_ms + max_i64(wait_ms(g, remote->resolved_wall_ms), MS_PER_S);
+
+    incidents_purge_by(g, at);
+}
+
+int64_t recovery_restore_history(struct global *g, struct mirror *m, struct out *out)
+{
+    struct incident *remote, *i;
+    const struct json_view *o = NULL;
+    struct dedup *d;
+
+    if (wait_ms(g, m->ended_wall_ms) > 0)
+        return wait_ms(g, m->ended_wall_ms);
+    m->recovery_done = true;
+    remote = xcalloc(1, sizeof(*remote));
+    if (json_view_parse_object(m->body, out_arena(out), &o, NULL) == 0 &&
+        incident_read_mirrored(o, remote)) {
+        d = dedup_get(g, str_from(remote->dedup_key));
+        if (d->generation < remote->generation) {
+            i = recover(g, d, remote, remote->resolved_wall_ms, out);
+            i->history_only = true;
+            mirror_dispatch(g, m->origin, m->incident, m->body, out);
+        }
+    }
+    incident_free(remote);
+    return 0;
+}
+
+/* ---- incidents that resolved while this node was down ---- */
+
+/* Returns whether the site has a live edge, and this node has received all alerts from each of its
+ * live edges. */
+static bool site_is_caught_up(const struct global *g, const char *name)
+{
+    const struct site *site = site_find(g, str_from(name));
+    const struct stream *s;
+    bool any = false;
+
+    if (site == NULL)
+        return false;
+    TAILQ_FOREACH (s, &site->streams, site_link) {
+        if (!stream_live(s))
+            continue;
+        if (!s->settled || !stream_is_fully_received(s))
+            return false;
+        any = true;
+    }
+    return any;
+}
+
+static bool sites_are_caught_up(const struct global *g, const struct incident *remote)
+{
+    VEC_EACH (&remote->sites, char *, site) {
+        if (!site_is_caught_up(g, *site))
+            return false;
+    }
+    return remote->sites.n > 0;
+}
+
+/* Checks whether a lost incident has returned or has resolved, and recreates it if it has resolved.
+ * Returns false if it must be checked again later. */
+static bool check_lost(struct global *g, const struct lost_incident *l, struct out *out)
+{
+    struct incident *remote = xcalloc(1, sizeof(*remote));
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    const struct json_view *o = NULL;
+    bool done = incident_get(g, str_from(l->id)) != NULL ||
+                json_view_parse_object(str_from(l->body), a, &o, NULL) < 0 ||
+                !incident_read_mirrored(o, remote);
+
+    if (!done && sites_are_caught_up(g, remote)) {
+        struct dedup *d = dedup_get(g, str_from(remote->dedup_key));
+
+        if (d->generation < remote->generation)
+            (void)recover(g, d, remote, node_now(g).wall_ms, out);
+        done = true;
+    }
+    /* Merge the mirror, which records who was paged. */
+    if (incident_get(g, str_from(l->id)) != NULL)
+        mirror_dispatch(g, str_from(node_name(g)), str_from(l->id), str_from(l->body), out);
+    incident_free(remote);
+    return done;
+}
+
+static void forget(struct global *g, size_t at)
+{
+    struct lost_incident *l = &node_recovery(g)->v[at];
+
+    node_recovery(g)->bytes -= strlen(l->body);
+    free(l->body);
+    VEC_REMOVE(node_recovery(g), at);
+}
+
+void recovery_track_lost(struct global *g, struct str incident, const struct incident *remote,
+                         struct str body)
+{
+    struct recovery *t = node_recovery(g);
+    struct lost_incident *l;
+
+    if (remote->resolved || t->n >= LOST_MAX || t->bytes + body.n > LOST_BYTES_MAX ||
+        node_now(g).wall_ms - remote->opened_wall_ms > node_config(g)->retention_ms ||
+        !sent_pages_await_resolved(g, &remote->paged))
+        return;
+    l = VEC_PUSH(t);
+    (void)snprintf(l->id, sizeof(l->id), STR_FMT, STR_ARG(incident));
+    l->body = xstrndup(body.p, body.n);
+    t->bytes += body.n;
+    t->check_mono_ms =
+        max_i64(node_now(g).mono_ms, node_context(g)->started_mono_ms) + FIRST_CHECK_MS;
+}
+
+int64_t recovery_step(struct global *g, struct out *out)
+{
+    struct recovery *t = node_recovery(g);
+
+    if (t->n == 0)
+        return TIME_NEVER;
+    if (node_now(g).mono_ms < t->check_mono_ms)
+        return t->check_mono_ms;
+    for (size_t i = t->n; i-- > 0;) {
+        if (check_lost(g, &t->v[i], out) ||
+            node_now(g).mono_ms - node_context(g)->started_mono_ms > CHECK_UNTIL_MS)
+            forget(g, i);
+    }
+    t->check_mono_ms = node_now(g).mono_ms + CHECK_INTERVAL_MS;
+    return t->n > 0 ? t->check_mono_ms : TIME_NEVER;
+}
+
+struct recovery *recovery_new(void)
+{
+    return xcalloc(1, sizeof(struct recovery));
+}
+
+void recovery_free(struct global *g)
+{
+    while (node_recovery(g)->n > 0)
+        forget(g, node_recovery(g)->n - 1);
+    VEC_CLEAR(node_recovery(g));
+    free(node_recovery(g));
+}

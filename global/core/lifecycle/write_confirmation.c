@@ -1,0 +1,396 @@
+#include "global/core/lifecycle/write_confirmation.h"
+
+#include "common/base/json/json.h"
+#include "global/core/config/config.h"
+#include "global/core/incident/ack_list.h"
+#include "global/core/incident/action_log.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/system_alert.h"
+#include "global/core/lifecycle/ack_propagation_check.h"
+#include "global/core/lifecycle/force_resolve.h"
+#include "global/core/lifecycle/lifecycle_internal.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/ack_revoke.h"
+#include "global/core/paging/paging_node_selection.h"
+#include "global/core/paging/unreachable_sites.h"
+#include "global/core/replication/cluster.h"
+#include "global/core/replication/mirrors.h"
+#include "global/core/sites/federation_codec.h"
+#include "global/core/sites/paging_duty_lease.h"
+
+#include <stdio.h>
+
+struct incident_write {
+    struct pending_write write; /* Must be the first member. */
+    char incident[INCIDENT_ID_N + 1];
+    char id[sizeof(((struct ack *)0)->id)]; /* ID of the acknowledgement or the action, or "". */
+    char asker[IDENTITY_NAME_MAX + 1];      /* The node that waits for this node's confirmation. */
+    ack_answer_fn answer;                   /* NULL for a JSON response. */
+    /* This node was the paging node when it accepted the ack, so a lapsed paging duty may still be
+     * renewed. */
+    bool was_paging_node;
+    bool asked;     /* The other nodes have been asked for a confirmation. */
+    bool confirmed; /* The paging node has confirmed the change. */
+};
+
+_Static_assert(sizeof(((struct incident_action *)0)->id) <= sizeof(((struct ack *)0)->id),
+               "incident_write.id must hold the ID of an action");
+
+static void copy(char *to, size_t size, struct str from)
+{
+    (void)snprintf(to, size, STR_FMT, STR_ARG(from));
+}
+
+static struct incident_write *add(struct global *g, struct pending_write write, struct str incident,
+                                  struct str id)
+{
+    struct incident_write *w = xcalloc(1, sizeof(*w));
+
+    w->write = write;
+    if (write.ops->confirmed != NULL)
+        w->write.until_mono_ms = node_now(g).mono_ms + ACK_WAIT_MS;
+    copy(w->incident, sizeof(w->incident), incident);
+    copy(w->id, sizeof(w->id), id);
+    pending_write_add(g, &w->write);
+    return w;
+}
+
+static struct incident_write *next(const struct global *g, const struct pending_write_ops *ops,
+                                   const struct incident_write *after)
+{
+    return (struct incident_write *)pending_write_next(g, ops, (const struct pending_write *)after);
+}
+
+/* Returns NULL if the incident has been deleted in the meantime. */
+static struct incident *incident_of(const struct global *g, const struct pending_write *write)
+{
+    return incident_get(g, str_from(((const struct incident_write *)write)->incident));
+}
+
+/* ---- responses ---- */
+
+/* Responds with 200 and {"effective":true} if the change is confirmed. Otherwise responds with 202,
+ * and names the paging node and the sites that have not received the change. */
+static void answer_json(struct global *g, const struct pending_write *write,
+                        enum write_outcome outcome, struct out *out)
+{
+    const struct incident *i = incident_of(g, write);
+    bool confirmed = outcome == WRITE_CONFIRMED;
+    const struct config_node *pager = NULL;
+    struct str winner = STR_EMPTY;
+    struct json_writer json;
+    struct buf b;
+
+    if (outcome == WRITE_NOT_STORED) {
+        pending_write_reject(write->request_id, out);
+        return;
+    }
+    wire_open(&json, &b);
+    json_put_bool(&json, "effective", confirmed);
+    if (!confirmed && i != NULL && escalate_pager(g, i, &winner) != PAGER_SELF)
+        pager = global_config_find_node(node_config(g), winner);
+    if (pager != NULL) {
+        JSON_PUT(&json, KV("node", pager->name), KV("url", pager->url));
+    }
+    if (!confirmed && i != NULL)
+        (void)ack_propagation_write_sites(g, i, false, &json);
+    out_reply_json(out, write->request_id, confirmed ? 200 : 202, wire_close(&json, &b, out));
+}
+
+/* Responds to a manual resolve. The status is 202 if a silent site has not received the resolve,
+ * because its edges may keep paging. */
+static void answer_resolve(struct global *g, const struct pending_write *write,
+                           enum write_outcome outcome, struct out *out)
+{
+    const struct incident *i = incident_of(g, write);
+    struct json_writer json;
+    struct buf b;
+    bool cut_off;
+
+    if (outcome == WRITE_NOT_STORED) {
+        pending_write_reject(write->request_id, out);
+        return;
+    }
+    wire_open(&json, &b);
+    cut_off = i != NULL && ack_propagation_write_sites(g, i, true, &json);
+    json_put_bool(&json, "effective", !cut_off);
+    out_reply_json(out, write->request_id, cut_off ? 202 : 200, wire_close(&json, &b, out));
+}
+
+static void answer_ack(struct global *g, const struct pending_write *write,
+                       enum write_outcome outcome, struct out *out)
+{
+    const struct incident_write *w = (const struct incident_write *)write;
+
+    node_lifecycle(g)->counts.acks_in_transit += outcome == WRITE_IN_TRANSIT;
+    if (w->answer != NULL)
+        w->answer(g, write->request_id, incident_of(g, write), outcome, out);
+    else
+        answer_json(g, write, outcome, out);
+}
+
+/* ---- changes that wait for their commit ---- */
+
+static void log_undo(const struct incident *i, const char *what, struct out *out)
+{
+    OUT_LOG(out, LOG_WARN, "incident", "taken back, as the store did not take it",
+            KV("incident", incident_id(i)), KV("what", what));
+}
+
+static void undo_ack(struct global *g, const struct pending_write *write, struct out *out)
+{
+    struct incident *i = incident_of(g, write);
+
+    if (i == NULL)
+        return;
+    log_undo(i, "ack", out);
+    incident_drop_ack(g, i, str_from(((const struct incident_write *)write)->id), out);
+}
+
+static void undo_resolve(struct global *g, const struct pending_write *write, struct out *out)
+{
+    struct incident *i = incident_of(g, write);
+
+    if (i == NULL)
+        return;
+    log_undo(i, "resolve", out);
+    incident_undo_force_resolve(g, i, out);
+}
+
+static const struct pending_write_ops ack_ops = {.undo = undo_ack};
+static const struct pending_write_ops unack_ops = {.answer = answer_json};
+static const struct pending_write_ops resolve_ops = {.undo = undo_resolve,
+                                                     .answer = answer_resolve};
+
+static void track_change(struct global *g, const struct pending_write_ops *ops, struct incident *i,
+                         struct str id, uint64_t request_id, struct out *out)
+{
+    struct pending_write write = {.ops = ops, .txn = out_txn(out), .request_id = request_id};
+
+    i->row_hash = 0; /* Force a write of the row, so that the transaction to wait for exists. */
+    (void)add(g, write, incident_id(i), id);
+}
+
+void confirmation_note_ack(struct global *g, struct incident *i, struct str ack, struct out *out)
+{
+    track_change(g, &ack_ops, i, ack, 0, out);
+}
+
+void confirmation_note_unack(struct global *g, struct incident *i, uint64_t request_id,
+                             struct out *out)
+{
+    track_change(g, &unack_ops, i, STR_EMPTY, request_id, out);
+}
+
+void confirmation_note_resolve(struct global *g, struct incident *i, uint64_t request_id,
+                               struct out *out)
+{
+    track_change(g, &resolve_ops, i, STR_EMPTY, request_id, out);
+}
+
+/* ---- requests that wait for an acknowledgement to be confirmed ---- */
+
+/* Returns whether this is the only global node. The configuration alone cannot prove that, because
+ * a node may meet others that it does not list. */
+static bool is_alone(const struct global *g, struct str winner)
+{
+    return node_config(g)->nodes_n <= 1 && global_cluster_node_count(g) == 0 &&
+           (winner.n == 0 || str_eq_c(winner, node_name(g)));
+}
+
+/* Returns whether the ack has reached the edges from which the next paging node would learn of it.
+ * These are the edges that grant this node paging duty, so the result is false if the duty has
+ * moved to another node. At least one edge must have the ack, even if none is connected yet after a
+ * start, because the ack would otherwise be lost with this node's database. */
+static bool is_replicated(const struct global *g, const struct incident *i)
+{
+    struct str winner;
+    enum pager who = escalate_pager(g, i, &winner);
+
+    if (i->system != NULL && system_alert_local(i->system))
+        return true; /* A local system incident is not replicated. */
+    return mirror_confirmed_by_any_edge(g, incident_id(i)) &&
+           (is_alone(g, winner) ||
+            (who == PAGER_SELF && duty_count(g) > 0 && mirror_confirmed(g, incident_id(i)) &&
+             !pager_may_be_partitioned(g, i)));
+}
+
+/* Asks the other nodes for a confirmation, once. Returns false if none of them can be asked. */
+static bool request_confirmation(struct global *g, struct incident_write *w)
+{
+    if (!w->asked)
+        w->asked = global_cluster_ask_ack(g, str_from(w->incident), str_from(w->id));
+    return w->asked;
+}
+
+/* Returns whether a confirmation can still arrive, either on this node or from the paging node. */
+static bool may_be_confirmed(struct global *g, struct incident_write *w, const struct incident *i)
+{
+    struct str winner = STR_EMPTY;
+
+    if (i == NULL || incident_is_unreachable(g, i))
+        return false;
+    if (escalate_pager(g, i, &winner) == PAGER_SELF || is_alone(g, winner))
+        return true; /* An edge may be about to connect and confirm the mirror. */
+    return request_confirmation(g, w) || w->was_paging_node;
+}
+
+static enum write_outcome ack_confirmed(struct global *g, struct pending_write *write, bool late,
+                                        struct out *out)
+{
+    struct incident_write *w = (struct incident_write *)write;
+    const struct incident *i = incident_of(g, write);
+    enum propagation propagation = i != NULL ? ack_propagation_status(g, i) : PROPAGATION_COMPLETE;
+
+    if (w->confirmed)
+        OUT_LOG(out, LOG_DEBUG, "api", "an ack holds at the node that pages",
+                KV("incident", str_from(w->incident)));
+    if (propagation != PROPAGATION_PENDING && (w->confirmed || (i != NULL && is_replicated(g, i))))
+        return propagation == PROPAGATION_COMPLETE ? WRITE_CONFIRMED : WRITE_IN_TRANSIT;
+    return late || !may_be_confirmed(g, w, i) ? WRITE_IN_TRANSIT : WRITE_WAITING;
+}
+
+static const struct pending_write_ops ack_request_ops = {.confirmed = ack_confirmed,
+                                                         .answer = answer_ack};
+
+static const struct ack *ack_of(const struct incident *i, struct str user)
+{
+    const struct ack *any = NULL;
+
+    for (size_t n = i->acks.n; n > 0; n--) {
+        const struct ack *a = &i->acks.v[n - 1];
+
+        if (a->revoked)
+            continue;
+        if (str_eq_c(str_sub(user, 0, ACK_USER_MAX), a->user))
+            return a;
+        any = any != NULL ? any : a;
+    }
+    return any; /* The list had no room for this user's ack, so use another active one. */
+}
+
+/* Returns the transaction that will store the acknowledgement, or 0 if it is already stored. */
+static uint64_t txn_of_ack(const struct global *g, struct str ack)
+{
+    uint64_t txn = 0;
+
+    for (struct incident_write *w = NULL; (w = next(g, &ack_ops, w)) != NULL;) {
+        if (str_eq_c(ack, w->id))
+            txn = w->write.txn;
+    }
+    return txn;
+}
+
+/* The request waits for the transaction that stores the acknowledgement, even if an earlier request
+ * created it, so both requests succeed or fail together. */
+void ack_answer_later(struct global *g, uint64_t request_id, const struct incident *i,
+                      struct str user, ack_answer_fn answer)
+{
+    const struct ack *a = ack_of(i, user);
+    struct str id = a != NULL ? str_from(a->id) : STR_EMPTY, winner;
+    struct pending_write write = {
+        .ops = &ack_request_ops, .txn = txn_of_ack(g, id), .request_id = request_id};
+    struct incident_write *w = add(g, write, incident_id(i), id);
+
+    w->answer = answer;
+    w->was_paging_node = escalate_pager(g, i, &winner) == PAGER_SELF;
+}
+
+/* ---- requests that wait for an action to be confirmed ---- */
+
+/* Returns whether an action takes effect without having to reach another node. */
+static bool is_effective_locally(const struct global *g, const struct incident *i)
+{
+    struct str winner;
+    enum pager who = escalate_pager(g, i, &winner);
+
+    return i->resolved || who == PAGER_SELF || is_alone(g, winner);
+}
+
+/* An action is stored only in its mirror, and a repeated request writes nothing. The entry
+ * therefore waits for the mirror to be stored, not for the transaction of its own engine step. */
+static enum write_outcome action_confirmed(struct global *g, struct pending_write *write, bool late,
+                                           struct out *out)
+{
+    struct incident_write *w = (struct incident_write *)write;
+    const struct incident *i = incident_of(g, write);
+
+    (void)out;
+    if (node_context(g)->failing)
+        return WRITE_NOT_STORED;
+    if (i != NULL && action_find(i, str_from(w->id)) != NULL &&
+        !action_is_stored(g, i, str_from(w->id)))
+        return WRITE_WAITING;
+    if (i == NULL || w->confirmed || is_effective_locally(g, i))
+        return WRITE_CONFIRMED;
+    return late || !request_confirmation(g, w) ? WRITE_IN_TRANSIT : WRITE_WAITING;
+}
+
+static const struct pending_write_ops action_request_ops = {.confirmed = action_confirmed,
+                                                            .answer = answer_json};
+
+void action_answer_later(struct global *g, uint64_t request_id, const struct incident *i,
+                         const struct incident_action *d)
+{
+    struct pending_write write = {.ops = &action_request_ops, .request_id = request_id};
+
+    (void)add(g, write, incident_id(i), str_from(d->id));
+}
+
+/* ---- confirmations between nodes ---- */
+
+/* Returns whether this node can confirm an acknowledgement or an action that another node accepted.
+ * The mirror that contains it must be stored. */
+static bool is_confirmed_here(const struct global *g, const struct incident_write *w)
+{
+    struct incident *i = incident_of(g, &w->write);
+    const struct ack *a = i != NULL ? ack_find(i, str_from(w->id)) : NULL;
+    const struct mirror *m = mirror_find(g, str_from(node_name(g)), str_from(w->incident));
+
+    if (i != NULL && action_is_stored(g, i, str_from(w->id)))
+        return true;
+    return a != NULL && !a->revoked && m != NULL && !m->pending && is_replicated(g, i);
+}
+
+/* Replies to the asking node once the change is confirmed. There is no negative reply, so the
+ * asking node otherwise times out. */
+static enum write_outcome peer_request_confirmed(struct global *g, struct pending_write *write,
+                                                 bool late, struct out *out)
+{
+    const struct incident_write *w = (struct incident_write *)write;
+
+    (void)out;
+    if (!is_confirmed_here(g, w))
+        return late ? WRITE_IN_TRANSIT : WRITE_WAITING;
+    global_cluster_answer_ack(g, str_from(w->asker), str_from(w->incident), str_from(w->id));
+    return WRITE_CONFIRMED;
+}
+
+static const struct pending_write_ops peer_request_ops = {.confirmed = peer_request_confirmed};
+
+void incident_on_ack_asked(struct global *g, struct str node, struct str incident, struct str ack)
+{
+    struct incident_write *w = NULL;
+    size_t asked = 0;
+
+    while ((w = next(g, &peer_request_ops, w)) != NULL)
+        asked++;
+    if (asked >= ACKS_ASKED_MAX || incident.n != INCIDENT_ID_N || ack.n >= sizeof(w->id))
+        return;
+    w = add(g, (struct pending_write){.ops = &peer_request_ops}, incident, ack);
+    copy(w->asker, sizeof(w->asker), node);
+}
+
+static void note_confirmation(struct global *g, const struct pending_write_ops *ops,
+                              struct str incident, struct str id)
+{
+    for (struct incident_write *w = NULL; (w = next(g, ops, w)) != NULL;)
+        w->confirmed |= w->asked && str_eq_c(incident, w->incident) && str_eq_c(id, w->id);
+}
+
+void incident_on_ack_confirmed(struct global *g, struct str incident, struct str ack)
+{
+    note_confirmation(g, &ack_request_ops, incident, ack);
+    note_confirmation(g, &action_request_ops, incident, ack);
+}

@@ -1,0 +1,310 @@
+#include "global/core/paging/paging_node_selection.h"
+
+#include "common/base/vec.h"
+#include "global/core/config/config.h"
+#include "global/core/incident/firing_by_site.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/system_alert.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/unreachable_sites.h"
+#include "global/core/replication/cluster.h"
+#include "global/core/replication/mirrors.h"
+#include "global/core/replication/node_status.h"
+#include "global/core/sites/paging_duty_lease.h"
+#include "global/core/sites/reported_alerts.h"
+#include "global/core/sites/site_liveness.h"
+
+struct choice {
+    struct str incident;
+    struct str winner;
+    uint64_t weight;
+};
+
+static void add_candidate(struct choice *c, struct str node)
+{
+    uint64_t w = rendezvous_weight(node, c->incident);
+
+    if (c->winner.n == 0 || w > c->weight || (w == c->weight && str_cmp(node, c->winner) > 0)) {
+        c->winner = node;
+        c->weight = w;
+    }
+}
+
+static bool needs_paging(const struct global *g, const struct member *m)
+{
+    return member_holds_open(g, m) && !member_suppressed(m) && stream_live(m->stream);
+}
+
+static bool site_needs_paging(const struct global *g, const struct firing_site *first)
+{
+    for (const struct member *m = first->member; m != NULL; m = firing_index_next(m)) {
+        if (needs_paging(g, m))
+            return true;
+    }
+    return false;
+}
+
+/* Returns whether `node` reports that it has paging duty for the site, which implies that it can
+ * reach the site. */
+static bool peer_has_duty(const struct global *g, struct str node, struct str site)
+{
+    const struct node_status *f = NULL;
+
+    while ((f = node_status_next_on_duty(g, site, f)) != NULL) {
+        if (str_eq(node_status_name(f), node))
+            return true;
+    }
+    return false;
+}
+
+/* Adds the candidates for paging a system incident: this node and every other live node. For a
+ * TocsinSiteSilent incident, nodes that can still reach the site are excluded, because the site is
+ * not silent for them. */
+static void add_live_candidates(const struct global *g, const struct incident *i, struct choice *c)
+{
+    struct labels l = i->system->labels;
+    bool is_silent = str_eq_c(labels_get(l, STR("alertname")), "TocsinSiteSilent");
+    struct str site = is_silent ? labels_get(l, STR("site")) : STR_EMPTY;
+
+    add_candidate(c, str_from(node_name(g)));
+    for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
+        struct str name = node_config(g)->nodes[n].name;
+
+        if (!str_eq_c(name, node_name(g)) && global_peer_alive(g, name) &&
+            !peer_has_duty(g, name, site))
+            add_candidate(c, name);
+    }
+}
+
+/* Adds as candidates the nodes that also have the incident open, and that have paging duty for one
+ * of its sites that this node cannot reach. */
+static void add_remote_site_candidates(const struct global *g, const struct incident *i,
+                                       struct choice *c)
+{
+    VEC_EACH (&i->sites, char *, name) {
+        const struct node_status *f = NULL;
+
+        if (node_hears_site(g, str_from(*name)))
+            continue;
+        while ((f = node_status_next_on_duty(g, str_from(*name), f)) != NULL) {
+            const struct mirror *m = mirror_find(g, node_status_name(f), incident_id(i));
+
+            if (m != NULL && m->ended_wall_ms == 0)
+                add_candidate(c, node_status_name(f));
+        }
+    }
+}
+
+/* Each node decides from its own information, because seeking agreement would delay the page for as
+ * long as any node fails to respond. Nodes with the same information choose the same node. If their
+ * information differs, two nodes may page and mark the pages as possible duplicates
+ * (pager_may_be_duplicated), but at least one node always pages. */
+enum pager escalate_pager(const struct global *g, const struct incident *i, struct str *ret_winner)
+{
+    struct choice c = {.incident = incident_id(i)};
+    bool self = false;
+
+    if (i->system != NULL) {
+        self = !node_context(g)->stopping;
+        if (system_alert_local(i->system))
+            add_candidate(&c, str_from(node_name(g)));
+        else
+            add_live_candidates(g, i, &c);
+    }
+    VEC_EACH (&i->firing_sites, const struct firing_site, first) {
+        const struct stream *s;
+
+        if (!site_needs_paging(g, first))
+            continue;
+        if (!self && duty_until(g, first->site) > node_now(g).mono_ms) {
+            self = true;
+            add_candidate(&c, str_from(node_name(g)));
+        }
+        TAILQ_FOREACH (s, &first->site->streams, site_link) {
+            struct str holder = duty_possible_holder(g, s);
+
+            if (holder.n > 0 && !str_eq(holder, c.winner) && !str_eq_c(holder, node_name(g)))
+                add_candidate(&c, holder);
+        }
+    }
+    if (self && i->system == NULL) {
+        add_remote_site_candidates(g, i, &c);
+    } else if (incident_is_unreachable(g, i)) {
+        c.winner = STR_EMPTY;
+        add_remote_site_candidates(g, i, &c);
+        self = c.winner.n == 0 && !node_context(g)->stopping;
+        if (self)
+            c.winner = unreachable_pager(g, i);
+    }
+    *ret_winner = c.winner;
+    if (!self)
+        return PAGER_NONE;
+    return str_eq_c(c.winner, node_name(g)) ? PAGER_SELF : PAGER_OTHER;
+}
+
+/* Returns whether this node has been running long enough to page a system incident, which may have
+ * been acknowledged or resolved while the node was down. For other incidents, an edge grants paging
+ * duty only after the node has received the other nodes' updates. System incidents need no paging
+ * duty, so the node waits for DUTY_LEASE_MS after startup instead. */
+static bool has_caught_up(const struct global *g, const struct incident *i)
+{
+    return system_alert_local(i->system) || node_config(g)->nodes_n <= 1 ||
+           node_now(g).mono_ms - node_context(g)->started_mono_ms >= DUTY_LEASE_MS;
+}
+
+bool escalate_may_send(const struct global *g, const struct incident *i)
+{
+    if (i->system != NULL)
+        return !node_context(g)->stopping && has_caught_up(g, i);
+    VEC_EACH (&i->firing_sites, const struct firing_site, first) {
+        if (duty_until(g, first->site) > node_now(g).mono_ms + PAGE_TERM_MS &&
+            site_needs_paging(g, first))
+            return true;
+    }
+    return !node_context(g)->stopping && incident_is_unreachable(g, i);
+}
+
+/* Returns whether another node may be entitled to page the incident too. A system incident needs no
+ * paging duty, and the sites of a multi-site incident may have granted their duty to different
+ * nodes. */
+static bool others_may_page(const struct global *g, const struct incident *i)
+{
+    if (i->system != NULL)
+        return !system_alert_local(i->system);
+    VEC_EACH (&i->firing_sites, const struct firing_site, first) {
+        if (duty_until(g, first->site) <= node_now(g).mono_ms)
+            return true;
+    }
+    return false;
+}
+
+/* Returns whether any other global node appears to be down. That node may only be partitioned, in
+ * which case it does not receive acknowledgements and continues to page. */
+static bool is_any_node_down(const struct global *g)
+{
+    for (size_t n = 0; n < node_config(g)->nodes_n; n++) {
+        struct str name = node_config(g)->nodes[n].name;
+
+        if (!str_eq_c(name, node_name(g)) && !global_peer_alive(g, name))
+            return true;
+    }
+    return false;
+}
+
+bool pager_may_be_partitioned(const struct global *g, const struct incident *i)
+{
+    return others_may_page(g, i) && is_any_node_down(g);
+}
+
+/* Returns whether the live edges in the stream's site and group disagree about who has paging duty,
+ * so that two nodes may page. This is the case if one edge grants duty to this node, while another
+ * reports a different holder or has been silent for DUTY_LEASE_MS. A holder reported by an edge
+ * that does not grant duty itself is ignored, because it is only an older copy of the granting
+ * edge's decision. */
+static bool site_is_split(const struct global *g, const struct stream *of)
+{
+    bool here = false, elsewhere = false;
+    const struct stream *s;
+
+    TAILQ_FOREACH (s, &of->site->streams, site_link) {
+        if (strcmp(s->group, of->group) != 0 || !stream_live(s))
+            continue;
+        if (duty_for_stream(g, s))
+            here = true;
+        else if (node_now(g).mono_ms - s->last_heard_mono_ms >= DUTY_LEASE_MS ||
+                 (s->holder[0] != '\0' && strcmp(s->holder, node_name(g)) != 0 &&
+                  !duty_granted_by_other_edge(s)))
+            elsewhere = true;
+    }
+    return here && elsewhere;
+}
+
+static bool is_split(const struct global *g, const struct incident *i)
+{
+    bool alone = true;
+
+    for (size_t n = 0; n < node_config(g)->nodes_n && alone; n++) {
+        struct str name = node_config(g)->nodes[n].name;
+
+        alone = str_eq_c(name, node_name(g)) || !global_peer_alive(g, name);
+    }
+    if (alone)
+        return false;
+    VEC_EACH (&i->firing_sites, const struct firing_site, first) {
+        const struct stream *checked = NULL;
+
+        for (const struct member *m = first->member; m != NULL; m = firing_index_next(m)) {
+            if (m->stream == checked || !needs_paging(g, m))
+                continue;
+            checked = m->stream;
+            if (site_is_split(g, checked))
+                return true;
+        }
+    }
+    return false;
+}
+
+/* Returns whether another node may be opening the same incident for a site that this node cannot
+ * reach. Neither node would learn of the other before both have paged the first step, so the node
+ * with the lower rendezvous weight marks its pages as possible duplicates. */
+static bool may_be_opened_elsewhere(const struct global *g, const struct incident *i)
+{
+    uint64_t weight = rendezvous_weight(str_from(node_name(g)), incident_id(i));
+    const struct node_status *f = NULL;
+
+    if (i->at.step >= 0 || i->system != NULL || i->rule == NULL || i->rule->mode != RULE_MERGE ||
+        !i->rule->dedup)
+        return false;
+    while ((f = node_status_next_with_unheard_site(g, f)) != NULL) {
+        if (rendezvous_weight(node_status_name(f), incident_id(i)) > weight)
+            return true;
+    }
+    return false;
+}
+
+/* Returns whether another node may have paged for an alert of this incident that has since
+ * resolved, while that node had paging duty for the alert's site. Its mirror may still be in
+ * transit, or may arrive late because the node is down. */
+static bool may_have_unreported_page(const struct global *g, const struct incident *i)
+{
+    bool any_gone = is_any_node_down(g);
+    const struct member *m;
+
+    if (i->at.step >= 0 || node_config(g)->nodes_n <= 1)
+        return false;
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        const struct site *site = m->stream->site;
+
+        if (!member_holds_open(g, m) && !member_suppressed(m) &&
+            (any_gone || node_now(g).mono_ms - m->opened_mono_ms < DUTY_TAKEOVER_TOLERANCE_MS) &&
+            (!site->duty || site->duty_since_mono_ms > m->opened_mono_ms))
+            return true;
+    }
+    return false;
+}
+
+/* Returns whether another node may page the next step too, because neither node learns of the
+ * other's claim in time. The pages are then marked as possible duplicates (dc_split). Call it
+ * before advancing the position, because two of the checks apply only before the first step. */
+bool pager_may_be_duplicated(const struct global *g, const struct incident *i)
+{
+    return may_be_opened_elsewhere(g, i) || may_have_unreported_page(g, i) || is_split(g, i) ||
+           pager_may_be_partitioned(g, i);
+}
+
+/* Returns whether the previous holder of paging duty may have claimed the step that was due at
+ * `due_mono_ms`, without this node learning of it. */
+bool pager_may_have_missed_claim(const struct global *g, const struct incident *i,
+                                 int64_t due_mono_ms)
+{
+    /* If a step has already been claimed, the previous holder must have known of the alert. */
+    int64_t known_mono_ms = i->at.step >= 0 ? 0 : i->step_received_mono_ms;
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->holding, holding_link) {
+        if (needs_paging(g, m) &&
+            duty_may_have_unreported_page(g, m->stream->site, due_mono_ms, known_mono_ms))
+            return true;
+    }
+    return false;
+}

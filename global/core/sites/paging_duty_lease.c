@@ -1,0 +1,193 @@
+#include "global/core/sites/paging_duty_lease.h"
+
+#include "global/core/node/events.h"
+#include "global/core/node/node.h"
+#include "global/core/sites/site_liveness.h"
+#include "global/core/sites/site_liveness_internal.h"
+#include "global/core/sites/stream_site_tables.h"
+
+bool duty_for_stream(const struct global *g, const struct stream *s)
+{
+    return !node_context(g)->stopping && s->duty_until_mono_ms > node_now(g).mono_ms;
+}
+
+int64_t duty_until(const struct global *g, const struct site *site)
+{
+    const struct stream *s;
+    int64_t until = 0;
+
+    TAILQ_FOREACH (s, &site->streams, site_link) {
+        if (duty_for_stream(g, s))
+            until = max_i64(until, s->duty_until_mono_ms);
+    }
+    return until;
+}
+
+bool duty_reported_lately(const struct global *g, const struct stream *s)
+{
+    return s->holder[0] != '\0' && s->last_heard_mono_ms >= 0 &&
+           node_now(g).mono_ms - s->last_heard_mono_ms < DUTY_LEASE_MS;
+}
+
+struct str duty_possible_holder(const struct global *g, const struct stream *s)
+{
+    if (duty_reported_lately(g, s))
+        return str_from(s->holder);
+    return node_now(g).mono_ms < s->former_until_mono_ms ? str_from(s->former_holder) : STR_EMPTY;
+}
+
+struct str duty_holder(const struct global *g, const struct site *site)
+{
+    const struct stream *s;
+
+    if (duty_until(g, site) > node_now(g).mono_ms)
+        return str_from(node_name(g));
+    TAILQ_FOREACH (s, &site->streams, site_link) {
+        if (duty_reported_lately(g, s) && strcmp(s->holder, node_name(g)) != 0)
+            return str_from(s->holder);
+    }
+    return STR_EMPTY;
+}
+
+bool duty_recognized_by_edge(const struct global *g, const struct stream *s)
+{
+    return duty_for_stream(g, s) ||
+           (!node_context(g)->stopping && strcmp(s->holder, node_name(g)) == 0 &&
+            duty_reported_lately(g, s));
+}
+
+bool duty_granted_by_other_edge(const struct stream *s)
+{
+    return s->granter[0] != '\0' && strcmp(s->granter, s->node) != 0;
+}
+
+/* Prefers an edge that names itself as the granter over reports from other edges. */
+struct str duty_granter(const struct site *site)
+{
+    struct str reported = STR_EMPTY;
+    const struct stream *s;
+
+    TAILQ_FOREACH (s, &site->streams, site_link) {
+        if (!stream_live(s) || s->granter[0] == '\0')
+            continue;
+        if (!duty_granted_by_other_edge(s))
+            return str_from(s->granter);
+        if (reported.n == 0)
+            reported = str_from(s->granter);
+    }
+    return reported;
+}
+
+/* Returns when the named global node last responded to an edge, or -1. Stops searching as soon as
+ * it finds a time of `enough_mono_ms` or later. */
+static int64_t find_last_heard(const struct global *g, struct str name, int64_t enough_mono_ms)
+{
+    int64_t heard = -1;
+
+    for (const struct stream *s = stream_first(g); s != NULL && heard < enough_mono_ms;
+         s = stream_next(s)) {
+        for (size_t i = 0; i < s->peers_n && s->last_heard_mono_ms >= 0; i++) {
+            if (str_eq_c(name, s->peers[i].name))
+                heard = max_i64(heard, s->peers[i].heard_mono_ms);
+        }
+    }
+    return heard;
+}
+
+int64_t peer_heard_mono(const struct global *g, struct str name)
+{
+    return find_last_heard(g, name, TIME_NEVER);
+}
+
+bool peer_heard_lately(const struct global *g, struct str name)
+{
+    int64_t since_mono_ms = max_i64(node_now(g).mono_ms - PEER_ALIVE_MS, 0);
+
+    return find_last_heard(g, name, since_mono_ms) >= since_mono_ms;
+}
+
+bool duty_may_have_unreported_page(const struct global *g, const struct site *site,
+                                   int64_t due_mono_ms, int64_t known_mono_ms)
+{
+    int64_t heard;
+
+    if (!site->duty || site->duty_from[0] == '\0' ||
+        due_mono_ms > site->duty_since_mono_ms + DUTY_TAKEOVER_TOLERANCE_MS)
+        return false;
+    heard = peer_heard_mono(g, str_from(site->duty_from));
+    return node_now(g).mono_ms - heard > PEER_ALIVE_MS &&
+           known_mono_ms <= heard + DUTY_TAKEOVER_TOLERANCE_MS;
+}
+
+size_t duty_count(const struct global *g)
+{
+    size_t n = 0;
+
+    for (const struct stream *s = stream_first(g); s != NULL; s = stream_next(s))
+        n += duty_for_stream(g, s);
+    return n;
+}
+
+/* Notifies the incident code if this node has gained or lost the site's duty. */
+static void report_duty_change(struct global *g, struct site *site, struct out *out)
+{
+    bool duty = duty_until(g, site) > node_now(g).mono_ms;
+
+    if (duty == site->duty)
+        return;
+    site->duty = duty;
+    if (duty) {
+        site->duty_since_mono_ms = node_now(g).mono_ms;
+        memcpy(site->duty_from, site->other_holder, sizeof(site->duty_from));
+        site->other_holder[0] = '\0';
+    }
+    OUT_LOG(out, LOG_INFO, "duty", duty ? "duty taken" : "duty ended", KV("site", site->name));
+    node_events(g)->on_duty_change(g, site, out);
+}
+
+bool duty_grant(struct global *g, struct stream *s, struct str node, struct str boot,
+                int64_t token_mono_ms, struct out *out)
+{
+    int64_t until;
+
+    if (!str_eq_c(node, node_name(g)) || !str_eq_c(boot, node_context(g)->boot) ||
+        token_mono_ms < 0 || token_mono_ms > node_now(g).mono_ms || node_context(g)->stopping)
+        return false;
+    until = token_mono_ms + DUTY_LEASE_MS;
+    if (until <= node_now(g).mono_ms)
+        return false;
+    if (until <= s->duty_until_mono_ms)
+        return true; /* A newer echo has already extended the term. */
+    s->duty_until_mono_ms = until;
+    heap_set(&node_streams(g)->duty, &s->duty, until);
+    out_ledger(out, &(struct ledger_row){.verdict = LEDGER_DUTY,
+                                         .site = str_from(s->site->name),
+                                         .stream = str_from(s->uuid),
+                                         .node = str_from(node_name(g)),
+                                         .until_mono_ms = until});
+    report_duty_change(g, s->site, out);
+    return true;
+}
+
+void duty_tick(struct global *g, struct out *out)
+{
+    struct heap *h = &node_streams(g)->duty;
+    struct heap_node *n;
+
+    while ((n = heap_first(h)) != NULL && n->at_ms <= node_now(g).mono_ms) {
+        struct stream *s = CONTAINER_OF(n, struct stream, duty);
+
+        heap_remove(h, n);
+        s->duty_until_mono_ms = 0;
+        report_duty_change(g, s->site, out);
+    }
+}
+
+void duty_release(struct global *g, struct out *out)
+{
+    for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
+        heap_remove(&node_streams(g)->duty, &s->duty);
+        s->duty_until_mono_ms = 0;
+        report_duty_change(g, s->site, out);
+    }
+}

@@ -1,0 +1,25 @@
+/* Reads and writes a member's state as JSON. The format is used for the rows of a batch and, with a
+ * few more fields, for MEMBER rows in the database.
+ *
+ * Reading truncates strings to the limits in reported_alerts.h and marks each truncation with "…".
+ * Oversized rows are not rejected, because an edge accepts everything that Alertmanager accepts and
+ * a long annotation must not prevent a page. */
+#pragma once
+
+#include "common/base/json/json.h"
+#include "common/base/json/json_arena_tree.h"
+
+struct member_state;
+
+struct member_row_limits {
+    uint64_t truncated;        /* Number of strings that were truncated or dropped. */
+    uint64_t site_overwritten; /* Number of rows whose `site` label named a different site. */
+};
+
+/* Parses a row into *ret and sets its `site` label to `site`. The strings are in `arena`. Returns
+ * -EINVAL if a field has the wrong type, or if state, episode or seq is missing. */
+MUST_CHECK int member_row_read(const struct json_view *o, struct str site, struct arena *arena,
+                               struct member_state *ret, struct member_row_limits *limits,
+                               struct err *err);
+/* Writes the state's fields into a JSON object that is already open. */
+void member_row_write(struct json_writer *w, const struct member_state *s);

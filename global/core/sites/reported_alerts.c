@@ -1,0 +1,683 @@
+#include "global/core/sites/reported_alerts.h"
+
+#include "common/base/json/json_fields.h"
+#include "global/core/node/events.h"
+#include "global/core/node/node.h"
+#include "global/core/node/rows.h"
+#include "global/core/sites/reported_alert_row.h"
+#include "global/core/sites/site_liveness.h"
+#include "global/core/sites/stream_site_tables.h"
+
+#include <assert.h>
+#include <stdio.h>
+
+struct members {
+    struct member *by_key; /* Hash table (uthash). */
+    size_t n;
+    uint64_t next_order;
+    TAILQ_HEAD(, member) orphans; /* Resolved members without an incident, oldest first. */
+    TAILQ_HEAD(, member) ended;   /* All resolved members, oldest first. */
+    TAILQ_HEAD(, member_cursor) cursors;
+};
+
+static struct str incident_id_of(const struct member *m)
+{
+    return m->incident != NULL ? str_from(m->incident_id) : STR_EMPTY;
+}
+
+static void member_free(struct member *m)
+{
+    free(m->restored_incident);
+    free(m->texts);
+    free(m);
+}
+
+struct members *members_new(void)
+{
+    struct members *t = xcalloc(1, sizeof(*t));
+
+    TAILQ_INIT(&t->orphans);
+    TAILQ_INIT(&t->ended);
+    TAILQ_INIT(&t->cursors);
+    return t;
+}
+
+void members_free(struct global *g)
+{
+    struct member *m, *next;
+
+    HASH_ITER (hh, node_members(g)->by_key, m, next) {
+        HASH_DEL(node_members(g)->by_key, m);
+        member_free(m);
+    }
+    free(node_members(g));
+}
+
+struct member *member_find(const struct global *g, const struct stream *s, uint64_t fp)
+{
+    struct member_key key = {.stream = s, .fp = fp};
+    struct member *m = NULL;
+
+    HASH_FIND(hh, node_members(g)->by_key, &key, sizeof(key), m);
+    return m;
+}
+
+struct member *member_first(const struct global *g)
+{
+    return node_members(g)->by_key;
+}
+
+struct member *member_next(const struct member *m)
+{
+    return m->hh.next;
+}
+
+void member_cursor_init(struct global *g, struct member_cursor *c)
+{
+    c->next = member_first(g);
+    TAILQ_INSERT_TAIL(&node_members(g)->cursors, c, link);
+}
+
+void member_cursor_clear(struct global *g, struct member_cursor *c)
+{
+    TAILQ_REMOVE(&node_members(g)->cursors, c, link);
+}
+
+size_t member_count(const struct global *g)
+{
+    return node_members(g)->n;
+}
+
+uint64_t members_version(const struct global *g)
+{
+    return node_members(g)->next_order;
+}
+
+void members_note_change(struct global *g)
+{
+    node_members(g)->next_order++;
+}
+
+struct member *member_first_resolved(const struct global *g)
+{
+    return TAILQ_FIRST(&node_members(g)->ended);
+}
+
+void member_requeue_resolved(struct global *g, struct member *m)
+{
+    TAILQ_REMOVE(&node_members(g)->ended, m, ended_link);
+    TAILQ_INSERT_TAIL(&node_members(g)->ended, m, ended_link);
+}
+
+static void add_to_stream(struct global *g, struct member *m, struct stream *s)
+{
+    m->key = (struct member_key){.stream = s, .fp = m->fp};
+    m->stream = s;
+    HASH_ADD(hh, node_members(g)->by_key, key, sizeof(m->key), m);
+    TAILQ_INSERT_TAIL(&s->members, m, stream_link);
+    s->members_n++;
+    s->firing_n += m->s.firing;
+    node_members(g)->n++;
+}
+
+static struct member *member_make(struct global *g, struct stream *s, uint64_t fp)
+{
+    struct member *m = xcalloc(1, sizeof(*m));
+
+    m->fp = fp;
+    m->orphan_mono_ms = -1;
+    add_to_stream(g, m, s);
+    return m;
+}
+
+/* ---- string storage (one block per member, with the label arrays first) ---- */
+
+struct packer {
+    struct label *labels;
+    char *bytes;
+};
+
+static size_t labels_bytes(struct labels l)
+{
+    size_t n = 0;
+
+    LABELS_EACH (&l, it)
+        n += sizeof(*it) + it->name.n + it->value.n;
+    return n;
+}
+
+static struct str pack_str(struct packer *p, struct str s)
+{
+    char *to = p->bytes;
+
+    if (s.n > 0)
+        memcpy(to, s.p, s.n);
+    p->bytes += s.n;
+    return (struct str){.p = to, .n = s.n};
+}
+
+static struct labels pack_labels(struct packer *p, struct labels l)
+{
+    struct label *v = p->labels;
+
+    p->labels += l.n;
+    for (size_t i = 0; i < l.n; i++) {
+        v[i].name = pack_str(p, l.v[i].name);
+        v[i].value = pack_str(p, l.v[i].value);
+    }
+    return (struct labels){.v = v, .n = l.n};
+}
+
+static void set_state(struct member *m, const struct member_state *s)
+{
+    size_t n = labels_bytes(s->labels) + labels_bytes(s->annotations) + s->suppressed.n +
+               s->reason.n + s->generator_url.n + 1;
+    char *texts = xmalloc(n);
+    struct packer p = {.labels = (struct label *)(void *)texts};
+
+    p.bytes = texts + (s->labels.n + s->annotations.n) * sizeof(struct label);
+    m->stream->firing_n -= m->s.firing;
+    m->stream->firing_n += s->firing;
+    m->s = *s;
+    m->s.labels = pack_labels(&p, s->labels);
+    m->s.annotations = pack_labels(&p, s->annotations);
+    m->s.suppressed = pack_str(&p, s->suppressed);
+    m->s.reason = pack_str(&p, s->reason);
+    m->s.generator_url = pack_str(&p, s->generator_url);
+    free(m->texts);
+    m->texts = texts;
+}
+
+/* ---- deciding which members hold an incident open ---- */
+
+bool stream_is_fully_received(const struct stream *s)
+{
+    if (s->high_epoch == s->at.epoch)
+        return s->at.epoch > 0 && s->at.cursor >= s->high;
+    return s->high_epoch > s->at.epoch && s->high == 0;
+}
+
+/* Returns whether the stream `other` releases m, which is a firing member of a silent stream.
+ * reported_alerts.h describes the rules. */
+static bool released_by(const struct global *g, const struct member *m, const struct stream *other)
+{
+    const struct member *same;
+
+    if (other == m->stream || !stream_live(other) || !other->settled ||
+        !stream_is_fully_received(other))
+        return false; /* A row that is still in transit may report the alert as firing again. */
+    same = member_find(g, other, m->fp);
+    if (same != NULL && same->s.firing)
+        return false;
+    if (m->doubted && same != NULL)
+        return true;
+    return strcmp(other->node, m->stream->node) == 0 && strcmp(other->group, m->stream->group) == 0;
+}
+
+static bool is_released(const struct global *g, const struct member *m)
+{
+    const struct stream *other;
+
+    TAILQ_FOREACH (other, &m->stream->site->streams, site_link) {
+        if (released_by(g, m, other))
+            return true;
+    }
+    return false;
+}
+
+bool member_holds_open(const struct global *g, const struct member *m)
+{
+    (void)g;
+    return m->holds_open;
+}
+
+bool member_is_duplicate(const struct global *g, const struct member *m, const struct incident *of)
+{
+    const struct stream *s;
+
+    TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
+        const struct member *other;
+
+        if (s == m->stream)
+            return false;
+        other = member_find(g, s, m->fp);
+        if (other != NULL && member_holds_open(g, other) && (of == NULL || other->incident == of))
+            return true;
+    }
+    return false;
+}
+
+const struct member *member_resolved_elsewhere(const struct global *g, const struct member *m)
+{
+    const struct stream *s;
+
+    TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
+        const struct member *same = stream_live(s) ? member_find(g, s, m->fp) : NULL;
+
+        if (same != NULL && !same->s.firing && !str_eq_c(same->s.reason, "timeout") &&
+            m->s.starts_wall_ms <= same->s.ends_wall_ms)
+            return same;
+    }
+    return NULL;
+}
+
+bool member_is_firing_elsewhere(const struct global *g, const struct member *m)
+{
+    const struct stream *s;
+
+    TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
+        const struct member *same = member_find(g, s, m->fp);
+
+        if (same != NULL && same->s.firing)
+            return true;
+    }
+    return false;
+}
+
+bool member_stale(const struct member *m)
+{
+    return m->s.firing && !stream_live(m->stream);
+}
+
+struct str member_site(const struct member *m)
+{
+    return labels_get(m->s.labels, STR("site"));
+}
+
+/* Recomputes holds_open for a firing member. A released member stays released until its own stream
+ * is live again, because a restart or silence of another stream carries no information about the
+ * alert. */
+static void update_holds_open(struct global *g, struct member *m, struct out *out)
+{
+    bool holds;
+
+    if (stream_live(m->stream))
+        holds = m->holds_open || m->stream->reconnected_mono_ms == 0 ||
+                !member_resolved_elsewhere(g, m);
+    else
+        holds =
+            m->holds_open && !is_released(g, m) &&
+            !(m->stream->site->silent && node_events(g)->resolved_elsewhere(g, m, out_arena(out)));
+    if (holds == m->holds_open)
+        return;
+    m->holds_open = holds;
+    node_events(g)->on_member(g, m, holds ? MEMBER_HELD : MEMBER_RELEASED, out);
+    member_put(m, out);
+}
+
+static void update_stream_members(struct global *g, struct stream *s, struct out *out)
+{
+    struct member *m, *next;
+
+    if (s->firing_n == 0)
+        return;
+    TAILQ_FOREACH_SAFE (m, &s->members, stream_link, next) {
+        if (m->s.firing)
+            update_holds_open(g, m, out);
+    }
+}
+
+void members_review_site(struct global *g, struct site *site, struct out *out)
+{
+    struct stream *s;
+
+    TAILQ_FOREACH (s, &site->streams, site_link) {
+        bool caught_up = s->reconnected_mono_ms > 0 &&
+                         node_now(g).mono_ms - s->reconnected_mono_ms >= MEMBER_CATCH_UP_MS;
+
+        if (caught_up)
+            s->reconnected_mono_ms = 0;
+        if (caught_up || !stream_live(s))
+            update_stream_members(g, s, out);
+    }
+}
+
+static void set_doubt(struct member *m, bool doubted)
+{
+    if (m->doubted == doubted)
+        return;
+    m->doubted = doubted;
+    if (doubted)
+        m->stream->doubted_n++;
+    else
+        m->stream->doubted_n--;
+}
+
+/* Marks the firing members for the same alert in the site's other streams as doubted, because m has
+ * been resolved.
+ *
+ * The flag is stored only once the other stream is silent, so the usual case, in which both edges
+ * resolve the alert within seconds, causes no extra write. members_review_site decides after the
+ * whole batch whether to release the members, because the next row may report the alert as firing
+ * again. */
+static void doubt_others(struct global *g, const struct member *m, struct out *out)
+{
+    struct stream *other;
+
+    TAILQ_FOREACH (other, &m->stream->site->streams, site_link) {
+        struct member *same = other == m->stream ? NULL : member_find(g, other, m->fp);
+
+        if (same == NULL || !same->s.firing)
+            continue;
+        set_doubt(same, true);
+        if (!stream_live(other))
+            member_put(same, out);
+    }
+}
+
+void members_on_heard(struct global *g, struct stream *s, bool was_silent, struct out *out)
+{
+    struct member *m;
+
+    if (s->doubted_n > 0) {
+        TAILQ_FOREACH (m, &s->members, stream_link) {
+            if (!m->doubted)
+                continue;
+            set_doubt(m, false);
+            if (was_silent) /* The flag is stored only for silent streams. */
+                member_put(m, out);
+        }
+    }
+    if (was_silent)
+        update_stream_members(g, s, out);
+}
+
+void members_on_silent_stream(struct global *g, struct stream *s, struct out *out)
+{
+    struct member *m;
+
+    if (s->doubted_n > 0) {
+        TAILQ_FOREACH (m, &s->members, stream_link) {
+            if (m->doubted)
+                member_put(m, out);
+        }
+    }
+    update_stream_members(g, s, out);
+}
+
+/* ---- applying rows ---- */
+
+static bool newer(const struct member_state *a, const struct member_state *b)
+{
+    return a->epoch != b->epoch ? a->epoch > b->epoch : a->seq > b->seq;
+}
+
+static enum member_change classify_change(const struct member *m, const struct member_state *row,
+                                          bool known)
+{
+    const struct member_state *old = &m->s;
+
+    if (!row->firing)
+        return known && !old->firing && old->episode == row->episode && old->epoch == row->epoch
+                   ? MEMBER_REFRESHED
+                   : MEMBER_RESOLVED;
+    if (!known || !old->firing)
+        return MEMBER_OPENED;
+    /* An edge that was restored from a backup reuses episode numbers in its new epoch. */
+    if ((old->episode != row->episode ||
+         (old->epoch != row->epoch && old->starts_wall_ms != row->starts_wall_ms)) &&
+        !str_eq_c(row->reason, "refresh"))
+        return MEMBER_OPENED;
+    if ((old->suppressed.n > 0) != (row->suppressed.n > 0))
+        return row->suppressed.n > 0 ? MEMBER_SUPPRESSED : MEMBER_UNSUPPRESSED;
+    return MEMBER_REFRESHED;
+}
+
+static const char *const change_names[] = {
+    [MEMBER_OPENED] = "firing",
+    [MEMBER_RESOLVED] = "resolved",
+    [MEMBER_REFRESHED] = "refreshed",
+    [MEMBER_SUPPRESSED] = "suppressed",
+    [MEMBER_UNSUPPRESSED] = "unsuppressed",
+    [MEMBER_RELEASED] = "released",
+    [MEMBER_HELD] = "held",
+};
+
+/* Updates the member's entries in the two eviction lists, which hold the resolved members and the
+ * resolved members without an incident. */
+static void update_eviction_lists(struct global *g, struct member *m)
+{
+    if (m->ended)
+        TAILQ_REMOVE(&node_members(g)->ended, m, ended_link);
+    m->ended = !m->s.firing;
+    if (m->ended)
+        TAILQ_INSERT_TAIL(&node_members(g)->ended, m, ended_link);
+    if (m->orphan_mono_ms >= 0)
+        TAILQ_REMOVE(&node_members(g)->orphans, m, orphan_link);
+    m->orphan_mono_ms = -1;
+    if (m->ended && m->incident == NULL) {
+        m->orphan_mono_ms = node_now(g).mono_ms;
+        TAILQ_INSERT_TAIL(&node_members(g)->orphans, m, orphan_link);
+    }
+}
+
+/* Copies the row into the member. Returns the kind of change. */
+static enum member_change apply_row(struct global *g, struct member *m,
+                                    const struct member_state *row, bool known)
+{
+    enum member_change change = classify_change(m, row, known);
+
+    set_state(m, row);
+    set_doubt(m, false);
+    m->changed_order = ++node_members(g)->next_order;
+    m->changed_wall_ms = node_now(g).wall_ms;
+    if (change == MEMBER_OPENED)
+        m->opened_mono_ms = node_now(g).mono_ms;
+    m->holds_open = row->firing; /* The stream is live, because it has just sent this row. */
+    return change;
+}
+
+/* Records a change in the ledger and in the database. Runs after the member has been assigned to
+ * its incident. */
+static void record_change(struct global *g, struct member *m, enum member_change change,
+                          struct out *out)
+{
+    if (change == MEMBER_RESOLVED)
+        doubt_others(g, m, out);
+    out_ledger(out, &(struct ledger_row){
+                        .verdict = LEDGER_APPLIED,
+                        .site = member_site(m),
+                        .stream = str_from(m->stream->uuid),
+                        .node = str_from(m->stream->node),
+                        .fp = m->fp,
+                        .epoch = m->s.epoch,
+                        .seq = m->s.seq,
+                        .ver = change == MEMBER_REFRESHED ? 0 : labels_fingerprint(m->s.labels),
+                        .incident = incident_id_of(m),
+                        .cause = str_from(change_names[change]),
+                        .reason = m->s.reason});
+    update_eviction_lists(g, m);
+    member_put(m, out);
+}
+
+bool member_apply(struct global *g, struct stream *s, uint64_t fp, const struct member_state *row,
+                  struct out *out)
+{
+    struct member *m = member_find(g, s, fp);
+    bool known = m != NULL;
+    enum member_change change;
+
+    if (known && !newer(row, &m->s)) {
+        if (m->s.firing && !row->firing && row->epoch == m->s.epoch &&
+            row->episode < m->s.episode) /* The live lane delivered a later episode first. */
+            node_events(g)->on_past_end(g, m, row->ends_wall_ms, out);
+        return false;
+    }
+    if (!known)
+        m = member_make(g, s, fp);
+    change = apply_row(g, m, row, known);
+    node_events(g)->on_member(g, m, change, out);
+    record_change(g, m, change, out);
+    return true;
+}
+
+static struct str row_key(const struct member *m, char *b, size_t size)
+{
+    int n = snprintf(b, size, "%s %016lx", m->stream->uuid, m->fp);
+
+    assert(n > 0 && (size_t)n < size);
+    return (struct str){.p = b, .n = (size_t)n};
+}
+
+#define MEMBER_KEY_SIZE (STREAM_UUID_MAX + 1 + 16 + 1)
+
+void member_put(struct member *m, struct out *out)
+{
+    char key[MEMBER_KEY_SIZE];
+    struct buf b;
+    struct json_writer w;
+
+    buf_init(&b, 0);
+    json_writer_init(&w, &b);
+    json_open_object(&w);
+    json_put_u64(&w, "epoch", m->s.epoch);
+    member_row_write(&w, &m->s);
+    json_put_bool(&w, "doubted", m->doubted);
+    json_put_bool(&w, "released", m->s.firing && !m->holds_open);
+    json_put_u64(&w, "order", m->changed_order);
+    json_put_i64(&w, "changed_ms", m->changed_wall_ms);
+    json_put_str(&w, "incident", incident_id_of(m));
+    if (m->joined.episode != m->s.episode || m->joined.epoch != m->s.epoch) {
+        json_put_u64(&w, "joined_epoch", m->joined.epoch);
+        json_put_u64(&w, "joined_episode", m->joined.episode);
+    }
+    json_close_object(&w);
+    out_put(out, GLOBAL_ROW_MEMBER, row_key(m, key, sizeof(key)), buf_str(&b));
+    buf_clear(&b);
+}
+
+/* Deletes the member's row and removes the member from its stream and from the table. */
+static void remove_from_stream(struct global *g, struct member *m, struct out *out)
+{
+    char key[MEMBER_KEY_SIZE];
+    struct member_cursor *c;
+
+    out_delete(out, GLOBAL_ROW_MEMBER, row_key(m, key, sizeof(key)));
+    set_doubt(m, false);
+    m->stream->firing_n -= m->s.firing;
+    m->stream->members_n--;
+    TAILQ_REMOVE(&m->stream->members, m, stream_link);
+    TAILQ_FOREACH (c, &node_members(g)->cursors, link) {
+        if (c->next == m)
+            c->next = member_next(m);
+    }
+    HASH_DEL(node_members(g)->by_key, m);
+    node_members(g)->n--;
+}
+
+void member_delete(struct global *g, struct member *m, struct out *out)
+{
+    if (m->orphan_mono_ms >= 0)
+        TAILQ_REMOVE(&node_members(g)->orphans, m, orphan_link);
+    if (m->ended)
+        TAILQ_REMOVE(&node_members(g)->ended, m, ended_link);
+    remove_from_stream(g, m, out);
+    member_free(m);
+}
+
+void member_move(struct global *g, struct member *m, struct stream *to, struct out *out)
+{
+    bool doubted = m->doubted;
+
+    assert(m->s.firing && to->site == m->stream->site && member_find(g, to, m->fp) == NULL);
+    remove_from_stream(g, m, out);
+    m->s.epoch = m->joined.epoch = 0;
+    m->joined.episode = m->s.episode;
+    add_to_stream(g, m, to);
+    set_doubt(m, doubted);
+    member_put(m, out);
+}
+
+int64_t members_tick(struct global *g, struct out *out)
+{
+    struct member *m, *next;
+
+    TAILQ_FOREACH_SAFE (m, &node_members(g)->orphans, orphan_link, next) {
+        if (m->orphan_mono_ms + MEMBER_ORPHAN_MS > node_now(g).mono_ms)
+            return m->orphan_mono_ms + MEMBER_ORPHAN_MS;
+        if (m->incident == NULL) {
+            member_delete(g, m, out);
+        } else { /* The member has joined an incident in the meantime. */
+            TAILQ_REMOVE(&node_members(g)->orphans, m, orphan_link);
+            m->orphan_mono_ms = -1;
+        }
+    }
+    return TIME_NEVER;
+}
+
+/* ---- restoring from the database ---- */
+
+static bool restore_member(struct global *g, struct stream *s, uint64_t fp,
+                           const struct json_view *o, struct arena *a)
+{
+    struct member_state state;
+    struct member_row_limits limits = {0};
+    struct str incident = STR_EMPTY, site = str_from(s->site->name);
+    uint64_t epoch = 0, order = 0, joined_epoch, joined_episode;
+    int64_t changed = 0;
+    bool doubted = false, released = false;
+    struct member *m;
+
+    if (member_row_read(o, site, a, &state, &limits, NULL) < 0 ||
+        JSON_GET(o, NULL, INTO("epoch", &epoch), INTO("order", &order),
+                 INTO("changed_ms", &changed), INTO("doubted", &doubted),
+                 INTO("released", &released), INTO("incident", &incident)) < 0 ||
+        member_find(g, s, fp) != NULL)
+        return false;
+    state.epoch = joined_epoch = epoch;
+    joined_episode = state.episode;
+    if (JSON_GET(o, NULL, INTO("joined_epoch", &joined_epoch),
+                 INTO("joined_episode", &joined_episode)) < 0)
+        return false;
+    m = member_make(g, s, fp);
+    set_state(m, &state);
+    m->joined.epoch = joined_epoch;
+    m->joined.episode = joined_episode;
+    set_doubt(m, doubted && state.firing);
+    m->holds_open = state.firing && !released;
+    m->changed_order = order;
+    m->changed_wall_ms = changed;
+    if (incident.n > 0)
+        m->restored_incident = xstrndup(incident.p, incident.n);
+    if (order > node_members(g)->next_order)
+        node_members(g)->next_order = order;
+    return true;
+}
+
+bool member_restore(struct global *g, const struct row_op *row, struct arena *a)
+{
+    size_t space = str_find_char(row->key, ' ');
+    struct stream *s = stream_find(g, str_sub(row->key, 0, space));
+    const struct json_view *o = NULL;
+    uint64_t fp;
+
+    return s != NULL && str_to_hex_u64(str_sub(row->key, space + 1, row->key.n), &fp) &&
+           json_view_parse_object(row->value, a, &o, NULL) == 0 && restore_member(g, s, fp, o, a);
+}
+
+/* Recomputes the `doubted` flag, which is not stored for live streams. The member is doubted if
+ * another stream resolved the alert after the member's last change. If the member's stream is still
+ * alive, its next request clears the flag before the flag has any effect. */
+static void restore_doubt(struct global *g, struct member *m)
+{
+    const struct stream *other;
+
+    TAILQ_FOREACH (other, &m->stream->site->streams, site_link) {
+        const struct member *same = other == m->stream ? NULL : member_find(g, other, m->fp);
+
+        if (same != NULL && !same->s.firing && same->changed_order > m->changed_order)
+            set_doubt(m, true);
+    }
+}
+
+void members_start(struct global *g)
+{
+    for (struct member *m = member_first(g); m != NULL; m = member_next(m)) {
+        if (m->s.firing && stream_live(m->stream)) {
+            m->holds_open = true;
+            restore_doubt(g, m);
+        }
+        /* members_tick skips the members that have rejoined their incident by then. */
+        update_eviction_lists(g, m);
+    }
+}

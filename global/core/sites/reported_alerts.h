@@ -1,0 +1,193 @@
+/* Owns the table of members. A member is the latest state of one alert as one stream reports it,
+ * and is identified by (site, fingerprint, stream). Only that stream writes it. Updates are ordered
+ * by (epoch, seq), so replayed and reordered rows have no effect.
+ *
+ * These rules decide whether a member holds its incident open (see member_holds_open):
+ *   - A resolved member does not.
+ *   - A firing member of a live stream does. The exception is a released member whose alert
+ *     another edge has reported as resolved. It counts again only MEMBER_CATCH_UP_MS after its
+ *     stream reconnects, because its edge must first receive the updates that it missed.
+ *   - A firing member of a silent stream is stale, but still does, because silence never resolves
+ *     an alert. It is released only if another stream of the site is live, settled and fully
+ *     received, and one of the following is true:
+ *       a) That stream reported the alert as resolved, and the member's stream has sent nothing
+ *          since. Such a member is called "doubted".
+ *       b) That stream belongs to the same (site, group, node), which has come back with a new
+ *          database, and the alert is not firing in it.
+ *
+ * The release conditions are evaluated after a whole batch has been applied, not between its rows.
+ * A release is reported as MEMBER_RELEASED. It lasts until the member's stream is live again, which
+ * is reported as MEMBER_HELD.
+ *
+ * Resolved members are kept until the incident code deletes them together with their incident, or
+ * earlier if the table fills up. Resolved members without an incident are kept for
+ * MEMBER_ORPHAN_MS. */
+#pragma once
+
+#include "common/base/map.h"
+#include "common/base/queue.h"
+#include "common/core/model/labels.h"
+#include "global/core/sites/stream_site_tables.h"
+
+#define MEMBER_LABELS_MAX 64
+#define MEMBER_NAME_MAX 128     /* Maximum bytes in the name of a label or annotation. */
+#define MEMBER_LABEL_MAX KIB(1) /* Maximum bytes in a label value. */
+#define MEMBER_ANNOTATION_MAX KIB(4)
+#define MEMBER_REASON_MAX 128 /* Maximum bytes in `reason` and in `suppressed`. */
+#define MEMBER_URL_MAX KIB(2)
+#define MEMBER_ORPHAN_MS MS_PER_H
+/* Within this time, an edge expires any alert that no sender repeats. */
+#define MEMBER_CATCH_UP_MS (6 * MS_PER_MIN)
+
+struct global;
+struct incident;
+struct members;
+
+struct member_key {
+    const struct stream *stream;
+    uint64_t fp;
+};
+
+/* The contents of a row. When the state is part of a member, the member owns the strings. */
+struct member_state {
+    uint64_t epoch, seq, episode;
+    bool firing;
+    struct str suppressed; /* Cause of the suppression, or "" if the alert is not suppressed. */
+    struct str reason;
+    struct labels labels; /* The `site` label comes from the edge's certificate. */
+    struct labels annotations;
+    struct str generator_url;
+    int64_t starts_wall_ms, ends_wall_ms; /* As reported by the edge, for display. */
+    int64_t first_seen_wall_ms;
+    uint64_t transitions;
+};
+
+struct member {
+    struct member_key key;
+    struct stream *stream; /* Same as key.stream. Determines the member's site. */
+    uint64_t fp;
+    struct member_state s;
+    char *texts;
+    bool doubted;
+    bool holds_open; /* Result of member_holds_open, as last reported to the incident code. */
+    /* Value of the node's change counter at the member's last change. Orders changes without
+     * relying on a clock. */
+    uint64_t changed_order;
+    int64_t changed_wall_ms; /* Time of the last change, for display. */
+    /* When this node first received the episode, or 0 if that was before the process started. */
+    int64_t opened_mono_ms;
+
+    struct incident *incident; /* The member's incident, or NULL. Set by the incident code. */
+    const char *incident_id; /* Borrowed from `incident`, and valid only while `incident` is set. */
+    bool silenced;           /* A global silence matches the alert. See silences/silences.h. */
+    /* The edge reports a silence that is presumably its copy of the matching global silence. */
+    bool silenced_by_copy;
+    struct {
+        uint64_t epoch, episode;
+    } joined;        /* The episode with which the member first joined its incident. */
+    bool covered;    /* An ack of the incident covers this alert. */
+    bool new_alerts; /* The member is counted in its incident's new_alerts.n. */
+    /* The member was carried over from the previous incident, and another edge had already reported
+     * its alert as resolved. Only the member's own edge has not reported that yet. */
+    bool carried_over;
+    TAILQ_ENTRY(member) incident_link; /* Managed by the incident code. */
+    /* Incident id read from the database, or NULL. Only set until incident_start has run. */
+    char *restored_incident;
+
+    TAILQ_ENTRY(member) stream_link;
+    TAILQ_ENTRY(member) orphan_link;
+    int64_t orphan_mono_ms; /* When the member entered the orphan list, or -1 if it is not in it. */
+    TAILQ_ENTRY(member) ended_link;
+    bool ended; /* The member is in the list of resolved members, through `ended_link`. */
+    UT_hash_handle hh;
+    /* Links the member into its incident's `holding` list while `held` is set. Managed by the
+     * incident code. */
+    TAILQ_ENTRY(member) holding_link;
+    bool held;
+};
+
+/* An iterator over all members that can be resumed in a later engine step. It stays valid if its
+ * next member is deleted. */
+struct member_cursor {
+    struct member *next;
+    TAILQ_ENTRY(member_cursor) link;
+};
+
+struct members *members_new(void);
+void members_free(struct global *g);
+
+struct member *member_find(const struct global *g, const struct stream *s, uint64_t fp);
+/* Iterates over all members in the order in which they were created. */
+struct member *member_first(const struct global *g);
+struct member *member_next(const struct member *m);
+/* Registers the cursor and positions it at the first member. */
+void member_cursor_init(struct global *g, struct member_cursor *c);
+void member_cursor_clear(struct global *g, struct member_cursor *c);
+size_t member_count(const struct global *g);
+/* Returns a number that increases whenever a member changes or members_note_change is called. */
+uint64_t members_version(const struct global *g);
+void members_note_change(struct global *g);
+/* Returns the first member in the eviction queue, which holds the resolved members, or NULL. */
+struct member *member_first_resolved(const struct global *g);
+/* Moves a resolved member to the end of the eviction queue. */
+void member_requeue_resolved(struct global *g, struct member *m);
+
+/* Copies a row into its member, notifies the incident code and stores the member. Returns false and
+ * leaves the member unchanged if the row is not newer. The caller must have checked the limits. */
+bool member_apply(struct global *g, struct stream *s, uint64_t fp, const struct member_state *row,
+                  struct out *out);
+
+bool member_holds_open(const struct global *g, const struct member *m);
+/* Returns whether this node has received every row that the stream's edge had written at its last
+ * heartbeat. */
+bool stream_is_fully_received(const struct stream *s);
+/* Returns a member of a live stream of the same site that reports m's alert as resolved, or NULL.
+ * Ignores the reason `timeout`, because an alert that timed out at one edge may still be firing at
+ * the others. */
+const struct member *member_resolved_elsewhere(const struct global *g, const struct member *m);
+/* Returns whether an earlier stream of the same site also holds m's alert open, so that lists can
+ * show each alert once per site. If `of` is not NULL, only members of that incident count. */
+bool member_is_duplicate(const struct global *g, const struct member *m, const struct incident *of);
+/* Returns whether any edge of the site reports m's alert as firing. In that case the resolved
+ * member m is still needed, because it may release the firing member. */
+bool member_is_firing_elsewhere(const struct global *g, const struct member *m);
+/* Returns whether the member is firing and its stream is silent. */
+bool member_stale(const struct member *m);
+/* Returns whether the alert is suppressed by its edge or by a global silence, in which case it does
+ * not page. An unreachable edge cannot report that its copy of a global silence has expired, so
+ * only the global silence itself counts then. */
+static inline bool member_suppressed(const struct member *m)
+{
+    bool is_outdated = m->silenced_by_copy && m->stream->site->unreachable_pager[0] != '\0';
+
+    return m->silenced || (m->s.suppressed.n > 0 && !is_outdated);
+}
+
+static inline void member_set_silenced(struct member *m, bool silenced)
+{
+    m->silenced = silenced;
+    m->silenced_by_copy =
+        (silenced || m->silenced_by_copy) && str_starts(m->s.suppressed, STR("silence:"));
+}
+
+/* Returns the member's `site` label. The string is borrowed from the member. */
+struct str member_site(const struct member *m);
+
+/* Stores the member. Call it after changing m->incident outside an event handler. */
+void member_put(struct member *m, struct out *out);
+/* Frees a resolved member and deletes its row. The incident code calls this when it purges
+ * members. */
+void member_delete(struct global *g, struct member *m, struct out *out);
+/* Moves a firing member to another stream of its site, which must not have a member for the alert.
+ * The member's epoch becomes 0, so any row from the new stream replaces it. */
+void member_move(struct global *g, struct member *m, struct stream *to, struct out *out);
+
+bool member_restore(struct global *g, const struct row_op *row, struct arena *a);
+void members_start(struct global *g);
+/* Recomputes holds_open for the members of the site's silent streams, and of streams that have just
+ * caught up. Call it when the state of a live stream has changed. */
+void members_review_site(struct global *g, struct site *site, struct out *out);
+void members_on_heard(struct global *g, struct stream *s, bool was_silent, struct out *out);
+void members_on_silent_stream(struct global *g, struct stream *s, struct out *out);
+/* Deletes expired orphan members. Returns the next wake-up time. */
+int64_t members_tick(struct global *g, struct out *out);

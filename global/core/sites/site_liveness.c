@@ -1,0 +1,158 @@
+#include "global/core/sites/site_liveness.h"
+
+#include "common/base/json/json.h"
+#include "global/core/config/config.h"
+#include "global/core/node/events.h"
+#include "global/core/node/node.h"
+#include "global/core/node/rows.h"
+#include "global/core/sites/reported_alerts.h"
+#include "global/core/sites/site_liveness_internal.h"
+#include "global/core/sites/stream_site_tables.h"
+
+/* Interval between updates of a site's row. Its timestamp is only for display, so it may be this
+ * old. */
+#define SITE_ROW_EVERY_MS MS_PER_H
+#define OUTAGE_MS (30 * MS_PER_S) /* Three missed heartbeats count as an outage. */
+
+bool stream_live(const struct stream *s)
+{
+    return !s->silent;
+}
+
+int64_t silent_after_ms(const struct global *g)
+{
+    return node_config(g) != NULL && node_config(g)->silent_after_ms > 0
+               ? node_config(g)->silent_after_ms
+               : SILENT_AFTER_MS;
+}
+
+static void site_put(const struct site *site, struct out *out)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+    struct json_writer w = {.out = &b};
+
+    json_open_object(&w);
+    json_put_i64(&w, "heard_ms", site->last_heard_wall_ms);
+    json_close_object(&w);
+    out_put(out, GLOBAL_ROW_SITE, str_from(site->name), buf_str(&b));
+}
+
+void sites_watch(struct global *g, struct stream *s)
+{
+    heap_set(&node_streams(g)->silence, &s->silence, node_now(g).mono_ms + silent_after_ms(g));
+}
+
+void sites_watch_all(struct global *g)
+{
+    for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s)) {
+        if (!s->silent)
+            sites_watch(g, s);
+    }
+}
+
+static void site_changed(struct global *g, struct site *site, bool silent, struct out *out)
+{
+    site->silent = silent;
+    site->since_wall_ms = node_now(g).wall_ms;
+    if (silent)
+        node_streams(g)->silent_sites++;
+    else
+        node_streams(g)->silent_sites--;
+    out_ledger(out, &(struct ledger_row){.verdict = LEDGER_SITE,
+                                         .site = str_from(site->name),
+                                         .cause = silent ? STR("silent") : STR("heard")});
+    OUT_LOG(out, silent ? LOG_WARN : LOG_INFO, "sites",
+            silent ? "site is silent" : "site is heard again", KV("site", site->name));
+    if (silent)
+        members_review_site(g, site, out);
+    node_events(g)->on_site(g, site, silent, out);
+}
+
+/* A site sends its backlog within minutes of reconnecting, so the outage is irrelevant once
+ * reopen_window has passed. */
+int64_t site_backlog_since(const struct global *g, const struct site *site)
+{
+    bool recently_reconnected =
+        site->outage_end_mono_ms > 0 &&
+        node_now(g).mono_ms - site->outage_end_mono_ms < node_config(g)->reopen_window_ms;
+
+    return recently_reconnected ? site->outage_start_mono_ms : node_now(g).mono_ms;
+}
+
+void site_heard(struct global *g, struct stream *s, struct out *out)
+{
+    struct site *site = s->site;
+    bool was_silent = s->silent;
+
+    if (site->last_heard_mono_ms >= 0 &&
+        node_now(g).mono_ms - site->last_heard_mono_ms >= OUTAGE_MS) {
+        site->outage_start_mono_ms = site->last_heard_mono_ms;
+        site->outage_end_mono_ms = node_now(g).mono_ms;
+    }
+    s->last_heard_mono_ms = site->last_heard_mono_ms = node_now(g).mono_ms;
+    if (site->last_heard_wall_ms == 0 ||
+        node_now(g).wall_ms - site->last_heard_wall_ms >= SITE_ROW_EVERY_MS ||
+        node_now(g).wall_ms < site->last_heard_wall_ms) {
+        site->last_heard_wall_ms = node_now(g).wall_ms;
+        site_put(site, out);
+    }
+    s->silent = false;
+    sites_watch(g, s);
+    node_events(g)->on_site_heard(g, site, out);
+    if (was_silent) {
+        s->reconnected_mono_ms = node_now(g).mono_ms;
+        /* `high` is outdated, because the edge may have written more rows since. */
+        s->high_epoch = 0;
+        stream_put(s, out);
+    }
+    if (site->silent)
+        site_changed(g, site, false, out);
+    members_on_heard(g, s, was_silent, out);
+    if (was_silent) /* Run any step that became due during the silence. */
+        node_events(g)->on_duty_change(g, site, out);
+}
+
+static bool site_has_live_stream(const struct site *site)
+{
+    const struct stream *s;
+
+    TAILQ_FOREACH (s, &site->streams, site_link) {
+        if (stream_live(s))
+            return true;
+    }
+    return false;
+}
+
+void site_start(struct global *g, struct site *site)
+{
+    site->silent = !site_has_live_stream(site);
+    node_streams(g)->silent_sites += site->silent;
+    site->since_wall_ms = site->silent ? site->last_heard_wall_ms : node_now(g).wall_ms;
+}
+
+void site_retire(struct global *g, struct site *site, struct out *out)
+{
+    node_streams(g)->silent_sites--;
+    site->silent = false;
+    node_events(g)->on_site(g, site, false, out);
+}
+
+void sites_tick(struct global *g, struct out *out)
+{
+    struct heap *h = &node_streams(g)->silence;
+    struct heap_node *n;
+
+    while ((n = heap_first(h)) != NULL && n->at_ms <= node_now(g).mono_ms) {
+        struct stream *s = CONTAINER_OF(n, struct stream, silence);
+
+        heap_remove(h, n);
+        if (!s->silent) {
+            s->silent = true;
+            s->silence_order = ++node_streams(g)->silences;
+            stream_put(s, out);
+        }
+        members_on_silent_stream(g, s, out);
+        if (!s->site->silent && !site_has_live_stream(s->site))
+            site_changed(g, s->site, true, out);
+    }
+}

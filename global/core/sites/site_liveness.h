@@ -1,0 +1,34 @@
+/* Tracks whether streams and sites are live or silent. A site is silent when none of its streams is
+ * live. Each change of a site's state raises the on_site event. The structures are defined in
+ * stream_site_tables.h. */
+#pragma once
+
+#include "common/base/base.h"
+
+struct global;
+struct out;
+struct site;
+struct stream;
+
+/* Records a request from the stream. Marks the stream and its site as live, and clears the
+ * `doubted` flag of the stream's members. */
+void site_heard(struct global *g, struct stream *s, struct out *out);
+/* Returns the earliest time at which the site may have queued an update that arrives now. This is
+ * the start of the outage if the site has recently reconnected, and the current time otherwise. */
+int64_t site_backlog_since(const struct global *g, const struct site *site);
+/* Starts or restarts the stream's silence timer. */
+void sites_watch(struct global *g, struct stream *s);
+void sites_watch_all(struct global *g); /* Restarts the silence timer of every live stream. */
+/* Initializes the site's state after all rows have been restored. A site that was silent before the
+ * restart stays silent. */
+void site_start(struct global *g, struct site *site);
+/* Clears the silent state of a site that is about to be deleted. */
+void site_retire(struct global *g, struct site *site, struct out *out);
+/* Marks streams as silent when their timer has expired, and marks sites as silent when they have no
+ * live stream left. */
+void sites_tick(struct global *g, struct out *out);
+/* Returns whether the stream has sent a request within silent_after. After a restart, a stream that
+ * was silent stays silent until its next request, and every other stream is live for
+ * silent_after. */
+bool stream_live(const struct stream *s);
+int64_t silent_after_ms(const struct global *g);

@@ -1,0 +1,382 @@
+#include "global/core/sites/stream_site_tables.h"
+
+#include "common/base/json/json_fields.h"
+#include "common/core/engine/deferred_replies.h"
+#include "global/core/node/node.h"
+#include "global/core/node/rejected_requests.h"
+#include "global/core/node/rows.h"
+#include "global/core/sites/federation_codec.h"
+#include "global/core/sites/site_liveness.h"
+#include "global/core/sites/site_liveness_internal.h"
+#include "global/core/sites/stream_eviction.h"
+
+#include <assert.h>
+
+struct streams *streams_new(void)
+{
+    struct streams *t = xcalloc(1, sizeof(*t));
+
+    heap_init(&t->silence);
+    heap_init(&t->duty);
+    heap_init(&t->poll);
+    TAILQ_INIT(&t->dirty);
+    return t;
+}
+
+void streams_free(struct global *g)
+{
+    struct streams *t = node_streams(g);
+    struct stream *s, *s_next;
+    struct site *site, *site_next_one;
+
+    heap_clear(&t->silence);
+    heap_clear(&t->duty);
+    heap_clear(&t->poll);
+    HASH_ITER (hh, t->by_uuid, s, s_next) {
+        HASH_DEL(t->by_uuid, s);
+        free(s);
+    }
+    HASH_ITER (hh, t->sites, site, site_next_one) {
+        HASH_DEL(t->sites, site);
+        free(site);
+    }
+    free(node_streams(g));
+}
+
+struct site *site_find(const struct global *g, struct str name)
+{
+    struct site *site = NULL;
+
+    HASH_FIND(hh, node_streams(g)->sites, name.p, name.n, site);
+    return site;
+}
+
+struct stream *stream_find(const struct global *g, struct str uuid)
+{
+    struct stream *s = NULL;
+
+    HASH_FIND(hh, node_streams(g)->by_uuid, uuid.p, uuid.n, s);
+    return s;
+}
+
+struct site *site_first(const struct global *g)
+{
+    return node_streams(g)->sites;
+}
+
+struct site *site_next(const struct site *s)
+{
+    return s->hh.next;
+}
+
+size_t site_count(const struct global *g)
+{
+    return HASH_COUNT(node_streams(g)->sites);
+}
+
+size_t site_silent_count(const struct global *g)
+{
+    return node_streams(g)->silent_sites;
+}
+
+size_t stream_count(const struct global *g)
+{
+    return HASH_COUNT(node_streams(g)->by_uuid);
+}
+
+uint64_t stream_evicted_count(const struct global *g)
+{
+    return node_streams(g)->evicted;
+}
+
+struct stream *stream_first(const struct global *g)
+{
+    return node_streams(g)->by_uuid;
+}
+
+static void copy_name(char *to, size_t size, struct str s)
+{
+    assert(s.n < size);
+    if (s.n > 0)
+        memcpy(to, s.p, s.n);
+    to[s.n] = '\0';
+}
+
+static struct site *site_make(struct global *g, struct str name)
+{
+    struct site *site = site_find(g, name);
+
+    if (site != NULL)
+        return site;
+    site = xcalloc(1, sizeof(*site));
+    copy_name(site->name, sizeof(site->name), name);
+    TAILQ_INIT(&site->streams);
+    TAILQ_INIT(&site->mirrors);
+    site->last_heard_mono_ms = -1;
+    site->since_wall_ms = node_now(g).wall_ms;
+    HASH_ADD_KEYPTR(hh, node_streams(g)->sites, site->name, name.n, site);
+    return site;
+}
+
+static struct stream *stream_make(struct global *g, struct str uuid, struct site *site,
+                                  struct str group, struct str node)
+{
+    struct stream *s = xcalloc(1, sizeof(*s)), *it;
+
+    copy_name(s->uuid, sizeof(s->uuid), uuid);
+    s->site = site;
+    copy_name(s->group, sizeof(s->group), group);
+    copy_name(s->node, sizeof(s->node), node);
+    s->last_heard_mono_ms = -1;
+    TAILQ_INIT(&s->members);
+    HASH_ADD_KEYPTR(hh, node_streams(g)->by_uuid, s->uuid, uuid.n, s);
+    s->number = s->hh.prev != NULL ? ((const struct stream *)s->hh.prev)->number + 1 : 1;
+    TAILQ_FOREACH (it, &site->streams, site_link) {
+        int order = strcmp(s->node, it->node);
+
+        if (order < 0 || (order == 0 && strcmp(s->uuid, it->uuid) < 0))
+            break;
+    }
+    if (it != NULL)
+        TAILQ_INSERT_BEFORE(it, s, site_link);
+    else
+        TAILQ_INSERT_TAIL(&site->streams, s, site_link);
+    site->streams_n++;
+    return s;
+}
+
+void stream_delete(struct global *g, struct stream *s, struct out *out)
+{
+    struct streams *t = node_streams(g);
+
+    assert(TAILQ_EMPTY(&s->members));
+    out_delete(out, GLOBAL_ROW_STREAM, str_from(s->uuid));
+    if (s->uncommitted_n > 0)
+        TAILQ_REMOVE(&t->dirty, s, dirty_link);
+    TAILQ_REMOVE(&s->site->streams, s, site_link);
+    s->site->streams_n--;
+    heap_remove(&t->silence, &s->silence);
+    heap_remove(&t->duty, &s->duty);
+    heap_remove(&t->poll, &s->poll);
+    HASH_DEL(t->by_uuid, s);
+    free(s);
+}
+
+void site_forget(struct global *g, struct site *site, struct out *out)
+{
+    out_delete(out, GLOBAL_ROW_SITE, str_from(site->name));
+    HASH_DEL(node_streams(g)->sites, site);
+    free(site);
+}
+
+static bool uuid_valid(struct str uuid)
+{
+    for (size_t i = 0; i < uuid.n; i++) {
+        char c = uuid.p[i];
+
+        if (!((c >= '0' && c <= '9') || (c >= 'a' && c <= 'f') || c == '-'))
+            return false;
+    }
+    return uuid.n > 0 && uuid.n <= STREAM_UUID_MAX;
+}
+
+/* Creates a stream on its first use and binds it to the identity in the client's certificate. */
+static struct stream *bind_stream(struct global *g, const struct engine_request *r, struct str uuid,
+                                  struct out *out)
+{
+    const struct identity *id = &r->who.identity;
+    struct site *site;
+    struct stream *s;
+
+    if (!stream_make_room(g, id, out)) {
+        global_reject(g, out, r, REJECTED_TOO_MANY_STREAMS, 503, NULL);
+        return NULL;
+    }
+    site = site_make(g, str_from(id->site));
+    s = stream_make(g, uuid, site, str_from(id->group), str_from(id->node));
+    OUT_LOG(out, LOG_INFO, "federation", "new stream", KV("site", site->name), KV("node", s->node),
+            KV("stream", s->uuid));
+    stream_changed(g, s, out);
+    return s;
+}
+
+struct stream *stream_open(struct global *g, const struct engine_request *r, struct str uuid,
+                           struct out *out)
+{
+    const struct identity *id = &r->who.identity;
+    struct stream *s;
+
+    if (!uuid_valid(uuid)) {
+        global_reject(g, out, r, REJECTED_BAD_REQUEST, 400, "no stream named");
+        return NULL;
+    }
+    s = stream_find(g, uuid);
+    if (s == NULL)
+        s = bind_stream(g, r, uuid, out);
+    if (s == NULL)
+        return NULL;
+    if (strcmp(s->site->name, id->site) != 0 || strcmp(s->group, id->group) != 0 ||
+        strcmp(s->node, id->node) != 0) {
+        global_reject(g, out, r, REJECTED_FOREIGN_STREAM, 403, NULL);
+        return NULL;
+    }
+    site_heard(g, s, out);
+    return s;
+}
+
+void stream_put(struct stream *s, struct out *out)
+{
+    struct buf b;
+    struct json_writer w;
+
+    json_begin(&w, &b);
+    JSON_PUT(&w, KV("site", s->site->name), KV("group", s->group), KV("node", s->node));
+    wire_put_position(&w, &s->at);
+    JSON_PUT(&w, KV("silent", s->silent), KV("silence_order", s->silence_order));
+    out_put(out, GLOBAL_ROW_STREAM, str_from(s->uuid), json_end(&w));
+    buf_clear(&b);
+}
+
+void stream_changed(struct global *g, struct stream *s, struct out *out)
+{
+    size_t last = s->uncommitted_n;
+
+    stream_put(s, out);
+    if (last == 0)
+        TAILQ_INSERT_TAIL(&node_streams(g)->dirty, s, dirty_link);
+    if (last > 0 && s->uncommitted[last - 1].txn == out_txn(out)) {
+        s->uncommitted[last - 1].at = s->at;
+        return;
+    }
+    if (last == STREAM_UNCOMMITTED_MAX) {
+        memmove(&s->uncommitted[0], &s->uncommitted[1], (last - 1) * sizeof(s->uncommitted[0]));
+        s->uncommitted_n--;
+    }
+    s->uncommitted[s->uncommitted_n].txn = out_txn(out);
+    s->uncommitted[s->uncommitted_n++].at = s->at;
+}
+
+void streams_on_stored(struct global *g)
+{
+    struct streams *t = node_streams(g);
+    uint64_t stored = deferred_stored_txn(node_context(g)->deferred);
+    struct stream *s, *next;
+
+    TAILQ_FOREACH_SAFE (s, &t->dirty, dirty_link, next) {
+        size_t done = 0;
+
+        while (done < s->uncommitted_n && s->uncommitted[done].txn <= stored)
+            s->stored = s->uncommitted[done++].at;
+        s->uncommitted_n -= done;
+        memmove(&s->uncommitted[0], &s->uncommitted[done],
+                s->uncommitted_n * sizeof(s->uncommitted[0]));
+        if (s->uncommitted_n == 0)
+            TAILQ_REMOVE(&t->dirty, s, dirty_link);
+    }
+}
+
+/* ---- restoring from the database ---- */
+
+static int restore_live(struct json_object *o, struct stream_position *at)
+{
+    struct json_object *live = NULL;
+
+    if (json_get_array(o, "live", &live, NULL) < 0)
+        return -1;
+    if (live == NULL)
+        return 0;
+    if (json_object_array_length(live) != 2)
+        return -1;
+    at->live_from = json_object_get_uint64(json_object_array_get_idx(live, 0));
+    at->live_to = json_object_get_uint64(json_object_array_get_idx(live, 1));
+    return at->live_from <= at->live_to && at->live_from > at->cursor ? 0 : -1;
+}
+
+static bool restore_stream(struct global *g, struct str uuid, struct json_object *o)
+{
+    struct str site = STR_EMPTY, group = STR_EMPTY, node = STR_EMPTY;
+    struct stream_position at = {0};
+    uint64_t silence_order = 0;
+    bool silent = false;
+    struct stream *s;
+
+    if (JSON_GET(o, NULL, INTO("site", &site), INTO("group", &group), INTO("node", &node),
+                 INTO("epoch", &at.epoch), INTO("cursor", &at.cursor)) < 0 ||
+        restore_live(o, &at) < 0 ||
+        JSON_GET(o, NULL, INTO("silent", &silent), INTO("silence_order", &silence_order)) < 0)
+        return false;
+    if (!uuid_valid(uuid) || !identity_name_valid(site) || !identity_name_valid(group) ||
+        !identity_name_valid(node) || stream_find(g, uuid) != NULL)
+        return false;
+    s = stream_make(g, uuid, site_make(g, site), group, node);
+    s->at = s->stored = at;
+    s->silent = silent;
+    s->silence_order = silence_order;
+    if (silence_order > node_streams(g)->silences)
+        node_streams(g)->silences = silence_order;
+    return true;
+}
+
+bool stream_restore(struct global *g, const struct row_op *row)
+{
+    struct json_object *o = NULL;
+    bool ok;
+
+    if (json_parse_object(row->value, &o, NULL) < 0)
+        return false;
+    ok = restore_stream(g, row->key, o);
+    json_object_put(o);
+    return ok;
+}
+
+bool site_restore(struct global *g, const struct row_op *row)
+{
+    struct json_object *o = NULL;
+    int64_t heard = 0;
+    bool ok;
+
+    if (!identity_name_valid(row->key) || json_parse_object(row->value, &o, NULL) < 0)
+        return false;
+    ok = json_get_i64(o, "heard_ms", &heard, NULL) == 0;
+    json_object_put(o);
+    if (ok)
+        site_make(g, row->key)->last_heard_wall_ms = heard;
+    return ok;
+}
+
+void streams_start(struct global *g)
+{
+    for (struct stream *s = stream_first(g); s != NULL; s = stream_next(s))
+        sites_watch(g, s);
+    for (struct site *site = node_streams(g)->sites; site != NULL; site = site_next(site))
+        site_start(g, site);
+}
+
+/* ---- deadlines ---- */
+
+void stream_poll_set_due(struct global *g, struct stream *s, int64_t at_mono_ms)
+{
+    heap_set(&node_streams(g)->poll, &s->poll, at_mono_ms);
+}
+
+void stream_poll_end(struct global *g, struct stream *s)
+{
+    s->poll_request = 0;
+    heap_remove(&node_streams(g)->poll, &s->poll);
+}
+
+struct stream *stream_poll_first_due(const struct global *g)
+{
+    struct heap_node *n = heap_first(&node_streams(g)->poll);
+
+    return n != NULL && n->at_ms <= node_now(g).mono_ms ? CONTAINER_OF(n, struct stream, poll)
+                                                        : NULL;
+}
+
+int64_t streams_next_ms(const struct global *g)
+{
+    const struct streams *t = node_streams(g);
+
+    return min_i64(min_i64(heap_next_ms(&t->silence), heap_next_ms(&t->duty)),
+                   heap_next_ms(&t->poll));
+}

@@ -1,0 +1,207 @@
+/* Owns the tables of streams and sites. They record each edge's identity, this node's position in
+ * each stream, and which streams are silent.
+ *
+ * A stream is bound to the (site, group, node) of the first certificate that uses it. A site is
+ * created with its first stream. Streams are deleted only to make room or together with their site
+ * (see stream_eviction.h), and sites only on request.
+ *
+ * A stream becomes silent exactly silent_after after its last authenticated request, or after the
+ * start of this process if that is later. */
+#pragma once
+
+#include "common/base/heap.h"
+#include "common/base/map.h"
+#include "common/base/queue.h"
+#include "common/core/engine/engine.h"
+
+struct global;
+struct standby_report;
+struct streams;
+
+struct streams *streams_new(void);
+void streams_free(struct global *g);
+
+TAILQ_HEAD(mirror_links, mirror_link);
+
+#define STREAM_UUID_MAX 36
+#define STREAM_BOOT_MAX 32
+#define STREAM_PEERS_MAX 16 /* Maximum number of other global nodes in a heartbeat. */
+/* Maximum number of uncommitted positions per stream. Beyond that, the oldest is dropped, because
+ * the next one includes it. */
+#define STREAM_UNCOMMITTED_MAX 16
+#define STREAMS_PER_SITE_MAX 64        /* Beyond this, the site's silent streams are evicted. */
+#define STREAMS_LIVE_PER_SITE_MAX 1024 /* Prevents one site from filling the whole table. */
+#define SILENT_AFTER_MS (90 * MS_PER_S)
+
+/* The rows of a stream that a node has received. */
+struct stream_position {
+    uint64_t epoch;  /* 0 if nothing has been received yet. */
+    uint64_t cursor; /* All rows up to and including this one have been received. */
+    /* Range of rows received ahead of the cursor. `live_to` is 0 if there is none. */
+    uint64_t live_from, live_to;
+};
+
+struct stream_peer { /* Another global node, as reported by an edge. */
+    char name[IDENTITY_NAME_MAX + 1];
+    int64_t heard_mono_ms; /* When that node last responded to the edge, on this node's clock. */
+};
+
+/* Result of the last comparison of a clock. A skewed clock is only CLOCK_SUSPECT at first, because
+ * other edges may not have reported their clocks yet. It becomes CLOCK_WRONG if the skew
+ * persists. */
+enum clock_verdict { CLOCK_UNKNOWN, CLOCK_RIGHT, CLOCK_SUSPECT, CLOCK_WRONG };
+
+struct site {
+    char name[IDENTITY_NAME_MAX + 1];
+    TAILQ_HEAD(, stream) streams; /* Sorted by node name, then by uuid. */
+    size_t streams_n;
+    bool silent;           /* No stream of the site has sent a request for silent_after. */
+    int64_t since_wall_ms; /* When `silent` last changed, for display. */
+    /* Time of the site's last request, or -1 if there was none since the process started. */
+    int64_t last_heard_mono_ms;
+    /* Time of the site's last request, or 0 if there was none. Updated only occasionally. */
+    int64_t last_heard_wall_ms;
+    int64_t outage_start_mono_ms; /* Start of the site's most recent outage. */
+    /* End of the site's most recent outage, or 0 if there was none since the process started. */
+    int64_t outage_end_mono_ms;
+    bool duty; /* This node has the site's duty, as last reported to the incident code. */
+    int64_t duty_since_mono_ms; /* When this node last gained the duty. */
+    /* Previous holder of the duty, or "" if none is known. */
+    char duty_from[IDENTITY_NAME_MAX + 1];
+    /* The other node that a stream most recently reported as the holder. Cleared when this node
+     * gains the duty. */
+    char other_holder[IDENTITY_NAME_MAX + 1];
+    /* Node that pages for the site while it is unreachable, or "" if it is reachable. See
+     * paging/unreachable_sites.h. */
+    char unreachable_pager[IDENTITY_NAME_MAX + 1];
+    /* This node's mirrors that are sent to the site's edges, ordered by version. */
+    struct mirror_links mirrors;
+    /* Records of what the site's edges did on standby, by id. Owned by standby/journal.h. */
+    struct standby_report *standby;
+    /* When the pages sent on standby are added to the timelines, or 0 if none are pending. */
+    int64_t timeline_due_mono_ms;
+    UT_hash_handle hh;
+    /* Directive version at which the long polls of the site's edges were last checked. */
+    uint64_t woken_ver;
+};
+
+struct stream {
+    char uuid[STREAM_UUID_MAX + 1];
+    struct site *site;
+    char group[IDENTITY_NAME_MAX + 1];
+    char node[IDENTITY_NAME_MAX + 1];
+    TAILQ_ENTRY(stream) site_link;
+
+    /* `at` is the position applied in memory, and `stored` is the position known to be durable.
+     * Only `stored` is reported to the edge, and it must never fall behind a receipt. The array
+     * below holds the positions in between, whose transactions have not been committed yet. */
+    struct stream_position at, stored;
+    struct {
+        uint64_t txn;
+        struct stream_position at;
+    } uncommitted[STREAM_UNCOMMITTED_MAX];
+    size_t uncommitted_n;
+    /* Links the stream into streams.dirty while it has uncommitted positions. */
+    TAILQ_ENTRY(stream) dirty_link;
+
+    /* Time of the last request, or -1 if there was none since the process started. */
+    int64_t last_heard_mono_ms;
+    /* When the stream became live after being silent. Reset to 0 after MEMBER_CATCH_UP_MS. */
+    int64_t reconnected_mono_ms;
+    bool silent; /* No request has arrived for silent_after. Stored in the database. */
+    /* Value of streams.silences when the stream last became silent, or 0 if it never did. */
+    uint64_t silence_order;
+    struct heap_node silence; /* Timer that marks the stream as silent. */
+
+    /* Values from the edge's last heartbeat. */
+    char boot[STREAM_BOOT_MAX + 1];
+    char holder[IDENTITY_NAME_MAX + 1];
+    /* The edge that grants the site's duty, as far as this edge knows. */
+    char granter[IDENTITY_NAME_MAX + 1];
+    /* Holder that the edge reported before it restarted. That node may still have a term. */
+    char former_holder[IDENTITY_NAME_MAX + 1];
+    int64_t former_until_mono_ms; /* Latest possible end of the term of `former_holder`. */
+    bool settled;
+    uint64_t high, firing;
+    /* Epoch that `high` refers to, or 0 if the stream has sent no heartbeat since it was last
+     * silent. */
+    uint64_t high_epoch;
+    bool clock_known; /* The edge reports its clock. See clock_skew.h. */
+    enum clock_verdict clock_verdict;
+    int64_t clock_ahead_ms; /* How far the edge's machine clock is ahead of this machine's. */
+    int64_t time_ahead_ms;  /* How far the edge's corrected time is ahead of this node's. */
+    struct stream_peer peers[STREAM_PEERS_MAX];
+    size_t peers_n;
+
+    /* End of the term that this edge granted, or 0. See paging_duty_lease.h. */
+    int64_t duty_until_mono_ms;
+    struct heap_node duty;
+
+    /* The edge has stored all mirrors up to this version of this node's directive epoch. */
+    uint64_t confirmed_ver;
+    uint64_t poll_request; /* Request id of the pending long poll, or 0 if there is none. */
+    uint64_t poll_since;   /* The pending long poll asks for the versions after this one. */
+    struct heap_node poll; /* Deadline for responding to the pending long poll. */
+    /* The edge lists the kinds of directives that it supports. Such an edge also returns this
+     * node's earlier mirrors before it polls for new ones. */
+    bool names_kinds;
+    /* After the directive epoch changes, the polls of older edges are held until this time, so that
+     * these edges can first return this node's earlier mirrors. */
+    int64_t hold_polls_until_mono_ms;
+
+    /* All members of this stream, firing or resolved, oldest first. */
+    TAILQ_HEAD(, member) members;
+    size_t members_n, firing_n, doubted_n;
+    UT_hash_handle hh;
+    uint64_t number; /* Increases in the order in which the streams were first used. */
+};
+
+/* Returns NULL if the site is unknown. */
+struct site *site_find(const struct global *g, struct str name);
+/* Returns NULL if the stream is unknown. */
+struct stream *stream_find(const struct global *g, struct str uuid);
+/* Iterates over all sites in order of first use. */
+struct site *site_first(const struct global *g);
+struct site *site_next(const struct site *s);
+size_t site_count(const struct global *g);
+size_t site_silent_count(const struct global *g);
+size_t stream_count(const struct global *g);
+uint64_t stream_evicted_count(const struct global *g);
+/* Iterates over all streams in order of first use. */
+struct stream *stream_first(const struct global *g);
+
+static inline struct stream *stream_next(const struct stream *s)
+{
+    return s->hh.next;
+}
+
+/* Returns the stream that the request names, and marks the stream and its site as live. The first
+ * use binds the stream to the client's certificate. If the request is rejected, sends the error
+ * response (400, 403 foreign_stream or identity, or 503 too_many_streams), counts it and returns
+ * NULL. */
+struct stream *stream_open(struct global *g, const struct engine_request *r, struct str uuid,
+                           struct out *out);
+
+/* Stores the stream after `at` has changed, and tracks the new position until it is durable. */
+void stream_changed(struct global *g, struct stream *s, struct out *out);
+void stream_put(struct stream *s, struct out *out);
+/* Deletes a stream and its row. The stream must have no members. */
+void stream_delete(struct global *g, struct stream *s, struct out *out);
+/* Deletes a site that has no streams, and its row. No other module may still refer to it. */
+void site_forget(struct global *g, struct site *site, struct out *out);
+bool stream_restore(struct global *g, const struct row_op *row);
+bool site_restore(struct global *g, const struct row_op *row);
+
+void streams_start(struct global *g); /* Starts the silence timers of all streams. */
+/* Advances each stream's `stored` position. All transactions up to deferred_stored_txn are
+ * durable. */
+void streams_on_stored(struct global *g);
+
+/* Sets the time by which the stream's long poll must be answered. */
+void stream_poll_set_due(struct global *g, struct stream *s, int64_t at_mono_ms);
+/* Forgets the long poll, because it was answered or its client has disconnected. */
+void stream_poll_end(struct global *g, struct stream *s);
+/* Returns a stream whose long poll must be answered now, or NULL. */
+struct stream *stream_poll_first_due(const struct global *g);
+/* Returns the earliest monotonic deadline of any stream's silence timer, duty term or long poll. */
+int64_t streams_next_ms(const struct global *g);

@@ -1,0 +1,442 @@
+#include "global/core/standby/resume_after_standby.h"
+
+#include "common/base/json/json_fields.h"
+#include "common/base/vec.h"
+#include "common/core/escalation/standby_id.h"
+#include "global/core/config/config.h"
+#include "global/core/incident/ack_coverage.h"
+#include "global/core/incident/ack_list.h"
+#include "global/core/incident/action_log.h"
+#include "global/core/incident/firing_by_site.h"
+#include "global/core/incident/incident.h"
+#include "global/core/incident/incident_table.h"
+#include "global/core/incident/timeline.h"
+#include "global/core/node/node.h"
+#include "global/core/paging/escalate.h"
+#include "global/core/paging/pages.h"
+#include "global/core/sites/reported_alerts.h"
+#include "global/core/sites/stream_cursor_snapshot.h"
+#include "global/core/standby/journal.h"
+#include "global/core/standby/journal_timeline.h"
+
+/* Clock error that an edge can have before its timestamps are corrected. */
+#define CLOCK_ERROR_MS MS_PER_MIN
+/* Tolerance for events that count as simultaneous, such as the arrival of an edge's journal and of
+ * its rows after a network partition. */
+#define TOLERANCE_MS (5 * MS_PER_S)
+#define NOTE_ID_N 16
+#define HINT_IDS_MAX \
+    200 /* Maximum number of standby IDs, and of fingerprints, in one hint. An edge may page for \
+           further alerts as if no global node had seen them. */
+
+/* ---- hints for the edges ---- */
+
+struct standby_key {
+    struct str site, alertname, service;
+};
+
+static struct standby_key key_of(const struct member *m)
+{
+    return (struct standby_key){.site = str_from(m->stream->site->name),
+                                .alertname = labels_get(m->s.labels, STR("alertname")),
+                                .service = labels_get(m->s.labels, STR("service"))};
+}
+
+static bool same_key(const struct standby_key *a, const struct standby_key *b)
+{
+    return str_eq(a->site, b->site) && str_eq(a->alertname, b->alertname) &&
+           str_eq(a->service, b->service);
+}
+
+static bool is_new_key(const struct standby_key *v, size_t n, const struct standby_key *x)
+{
+    for (size_t i = n; i > 0; i--) {
+        /* A linear search is enough, because even thousands of alerts have few distinct keys. */
+        if (same_key(&v[i - 1], x))
+            return false;
+    }
+    return true;
+}
+
+/* Writes the fingerprints of the incident's alerts that are firing at the edge of stream `s`. The
+ * edge needs them because several incidents can share one standby ID. */
+static void write_alerts(const struct global *g, const struct incident *i, const struct stream *s,
+                         struct json_writer *w)
+{
+    size_t n = 0;
+
+    json_key_array(w, "alerts");
+    for (const struct member *m = firing_index_first(i, s->site); m != NULL;
+         m = firing_index_next(m)) {
+        if (m->stream != s || !member_holds_open(g, m))
+            continue;
+        if (n++ == HINT_IDS_MAX)
+            break;
+        json_add_hex(w, m->fp);
+    }
+    json_close_array(w);
+}
+
+/* Writes the incident's escalation timing and the standby IDs of its alerts at `site`. */
+static void write_hint_fields(const struct global *g, const struct incident *i,
+                              const struct site *site, struct json_writer *w)
+{
+    struct next_step next = escalate_after(g, i);
+    struct standby_key seen[HINT_IDS_MAX];
+    size_t n = 0;
+
+    json_put_i64(w, "next_ms", next.exists ? next.delay_ms : -1);
+    json_put_i64(w, "ack_timeout_ms", escalate_policy(g, i, i->at.phase)->ack_timeout_ms);
+    /* This node took the step, so it knows the step's age without using wall clocks. */
+    if (i->at.step >= 0 && i->claim >= CLAIM_TAKEN_OVER)
+        json_put_i64(w, "step_ago_ms", node_now(g).mono_ms - i->step_mono_ms);
+    json_key_array(w, "standby");
+    for (const struct member *m = firing_index_first(i, site); m != NULL;
+         m = firing_index_next(m)) {
+        struct standby_key x = key_of(m);
+        char id[STANDBY_ID_N + 1];
+
+        if (n == HINT_IDS_MAX)
+            break;
+        if (!member_holds_open(g, m) || !is_new_key(seen, n, &x))
+            continue;
+        seen[n++] = x;
+        standby_make_id(id, x.site, x.alertname, x.service);
+        json_add_str(w, str_from(id));
+    }
+    json_close_array(w);
+}
+
+void incident_write_hint(const struct global *g, const struct stream *s, struct str incident,
+                         struct json_writer *w)
+{
+    const struct incident *i = incident_get(g, incident);
+    struct json_writer fields;
+    struct buf b;
+
+    if (i == NULL)
+        return;
+    json_begin(&fields, &b);
+    write_hint_fields(g, i, s->site, &fields);
+    write_alerts(g, i, s, &fields);
+    json_put_str(w, "hint", json_end(&fields));
+    buf_clear(&b);
+}
+
+/* ---- steps, acknowledgements and notes from the edges ---- */
+
+static const struct standby_report *find_report(const struct site *site,
+                                                const struct standby_key *x)
+{
+    char id[STANDBY_ID_N + 1];
+
+    if (site->standby == NULL)
+        return NULL;
+    standby_make_id(id, x->site, x->alertname, x->service);
+    return standby_report_find(site, id);
+}
+
+struct standby_report *standby_report_of(const struct member *m)
+{
+    struct standby_key x = key_of(m);
+    char id[STANDBY_ID_N + 1];
+
+    if (m->stream->site->standby == NULL)
+        return NULL;
+    standby_make_id(id, x.site, x.alertname, x.service);
+    return standby_report_find(m->stream->site, id);
+}
+
+/* Returns whether the alert began firing after the edges' last step, so that their page was about
+ * an earlier incident. This is the case if the alert joined the incident with its current episode,
+ * that episode arrived here well after the journal, and the edge first saw it after the step. The
+ * last condition excludes rows that were only delayed. */
+static bool fired_after_step(const struct member *m, const struct standby_report *d)
+{
+    bool joined = m->joined.epoch == m->s.epoch && m->joined.episode == m->s.episode;
+
+    return joined && m->opened_mono_ms > d->received_mono_ms + TOLERANCE_MS &&
+           m->s.first_seen_wall_ms > d->r.step_wall_ms;
+}
+
+/* An alert that began firing after the edges' last step does not affect the result, so it waits
+ * together with the incident's other alerts. */
+int64_t standby_delay_until_mono(const struct global *g, const struct incident *i)
+{
+    const struct standby_report *d = NULL;
+    int64_t until = TIME_NEVER;
+    struct standby_key last = {0};
+    const struct member *m;
+
+    /* The first page to the owning team never waits, because standby pages only the site's local
+     * receivers. For an acknowledged incident, the next step is the team's first page for new
+     * alerts, so it does not wait either. */
+    if (i->at.step < 0 || incident_acked(i) || escalate_is_restarting(i) ||
+        escalate_is_requested(i))
+        return 0;
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        struct standby_key x = key_of(m);
+
+        if (!member_holds_open(g, m) || m->s.suppressed.n > 0)
+            continue;
+        if (!same_key(&x, &last))
+            d = find_report(m->stream->site, &x);
+        last = x;
+        /* The edges have not paged for this alert since the global tier's last step. */
+        if (d == NULL || !d->r.paged || d->step_mono_ms <= i->step_mono_ms)
+            return 0;
+        if (!fired_after_step(m, d))
+            until = min_i64(until, d->step_mono_ms + d->r.next_ms);
+    }
+    return until != TIME_NEVER ? until : 0;
+}
+
+/* Adds an acknowledgement from an edge to the incident. It covers the alerts that this edge had
+ * reported when it accepted the acknowledgement. Returns NULL if the incident has no room for
+ * another acknowledgement. */
+static struct ack *add_standby_ack(struct global *g, struct incident *i,
+                                   const struct standby_report *d, struct out *out)
+{
+    struct str id = str_from(d->r.ack.id), by = str_from(d->r.ack.by);
+    struct stream_position at = {.epoch = d->r.ack.epoch, .cursor = d->r.ack.seq};
+    struct ack *a = ack_add(g, i, id, by, d->r.ack.at_wall_ms);
+
+    if (a == NULL)
+        return NULL;
+    comment_set(&a->comment, str_from(d->r.ack.comment));
+    a->bounded = true;
+    a->lap = i->at.lap;
+    stream_cursors_add(&a->known, str_from(d->r.ack.stream), &at);
+    out_ledger(out, &(struct ledger_row){.verdict = LEDGER_ACK,
+                                         .incident = incident_id(i),
+                                         .generation = i->generation,
+                                         .what = id,
+                                         .target = by,
+                                         .cause = STR("edge")});
+    standby_timeline_add_ack(g, i, d, out);
+    if (d->r.ack.timeout_ms > 0 && node_now(g).mono_ms - d->ack_mono_ms >= d->r.ack.timeout_ms) {
+        a->revoked = true;
+        incident_add_entry_once(g, i, out, "unacknowledged", STR("ack_timeout"),
+                                STR("it timed out while the site was on standby"), id);
+        if (!incident_has_ack(i) && i->at.step >= 0)
+            escalate_restart(g, i, STR_EMPTY);
+    }
+    return a;
+}
+
+/* Makes the standby acknowledgement cover member `m`, which may come from another edge of the site.
+ * Adds the acknowledgement to the incident first if necessary. Returns false if nothing changed. */
+static bool cover_member(struct global *g, struct incident *i, const struct member *m,
+                         const struct standby_report *d, struct out *out)
+{
+    struct str uuid = str_from(m->stream->uuid);
+    struct ack *a = ack_find(i, str_from(d->r.ack.id));
+    bool changed = a == NULL;
+
+    if (a == NULL)
+        a = add_standby_ack(g, i, d, out);
+    if (a == NULL)
+        return false;
+    if (a->revoked || !a->bounded || stream_cursors_is_full(&a->known, uuid) ||
+        stream_cursors_has(&a->known, m->stream->uuid, m->joined.epoch, m->joined.episode))
+        return changed;
+    stream_cursors_add_row(&a->known, uuid, m->joined.epoch, m->joined.episode);
+    return true;
+}
+
+/* Returns whether the alert is firing and had already begun at `wall_ms`. If not, an event at that
+ * time belongs to an earlier incident with the same standby ID. For an alert that this node had
+ * received by then, the monotonic clock decides, so later changes of the wall clock do not
+ * matter. */
+static bool was_firing_at(const struct global *g, const struct member *m, int64_t wall_ms)
+{
+    int64_t ago_ms = node_now(g).wall_ms - wall_ms;
+    bool received = m->opened_mono_ms > 0 && m->opened_mono_ms <= node_now(g).mono_ms - ago_ms;
+
+    return member_holds_open(g, m) &&
+           (received || m->s.first_seen_wall_ms <= wall_ms + CLOCK_ERROR_MS);
+}
+
+/* Returns whether the alert was firing when the incident was acknowledged on standby.
+ *
+ * Rows of the acknowledging edge are covered up to the sequence number in the acknowledgement. For
+ * other rows, the report's list of covered alerts decides. Without that list, rows of other edges
+ * are compared by time. They cannot be matched against the acknowledging edge's row, because this
+ * node's copy of that row may describe an earlier firing of the alert. */
+static bool fired_before_ack(const struct global *g, const struct member *m,
+                             const struct standby_report *d)
+{
+    bool own = strcmp(m->stream->uuid, d->r.ack.stream) == 0 && m->s.epoch == d->r.ack.epoch;
+
+    if (d->r.ack.id[0] == '\0' || !member_holds_open(g, m))
+        return false;
+    if (own && m->s.episode <= d->r.ack.seq)
+        return true;
+    if (d->covered.n > 0)
+        return standby_report_covers(d, m);
+    return !own && was_firing_at(g, m, d->r.ack.at_wall_ms);
+}
+
+/* Returns whether another edge of the site reports a newer firing of the same alert. After a long
+ * network partition, an edge's last report can describe an earlier firing that has since
+ * resolved. */
+static bool is_outdated(const struct global *g, const struct member *m)
+{
+    const struct stream *s;
+
+    TAILQ_FOREACH (s, &m->stream->site->streams, site_link) {
+        const struct member *same = s != m->stream ? member_find(g, s, m->fp) : NULL;
+
+        if (same != NULL && same->incident == m->incident && member_holds_open(g, same) &&
+            same->s.starts_wall_ms > m->s.starts_wall_ms + TOLERANCE_MS)
+            return true;
+    }
+    return false;
+}
+
+void standby_timeline_add_notes(struct global *g, struct incident *i, const struct member *m,
+                                const struct standby_report *d, struct out *out)
+{
+    struct json_object *list = NULL;
+
+    if (d->notes == NULL || json_parse(str_from(d->notes), (struct json_opt){0}, &list, NULL) < 0)
+        return;
+    JSON_EACH (list, it) {
+        struct str id = STR_EMPTY, by = STR_EMPTY, text = STR_EMPTY;
+        int64_t at_wall_ms = 0;
+
+        if (json_object_is_type(it.o, json_type_object) &&
+            JSON_GET(it.o, NULL, INTO("id", &id), INTO("by", &by), INTO("text", &text),
+                     INTO("at_ms", &at_wall_ms)) == 0 &&
+            id.n == NOTE_ID_N &&
+            (m == NULL || was_firing_at(g, m, standby_clamp_time(at_wall_ms))) &&
+            !standby_timeline_has(g, i, id))
+            incident_add_event(
+                g, i, out,
+                &(struct timeline_event){.at_wall_ms = at_wall_ms,
+                                         .what = str_from(action_kind_name(ACTION_NOTE)),
+                                         .who = str_sub(by, 0, ACK_USER_MAX),
+                                         .text = text,
+                                         .id = id});
+    }
+    json_object_put(list);
+}
+
+/* Returns whether the edge's acknowledgement may belong to the previous generation of the incident,
+ * which already has it. This happens when another global node opens the next generation before this
+ * node has received the row that resolves the alert. */
+static bool may_be_for_previous(const struct global *g, const struct incident *i,
+                                const struct member *m, const struct standby_report *d)
+{
+    char id[INCIDENT_ID_N + 1];
+    struct incident *previous;
+
+    if (i->generation <= 1 || stream_is_fully_received(m->stream))
+        return false;
+    incident_make_id(id, str_from(i->dedup_key), i->generation - 1);
+    previous = incident_get(g, str_from(id));
+    return previous != NULL && ack_find(previous, str_from(d->r.ack.id)) != NULL;
+}
+
+static bool apply_reports(struct global *g, struct incident *i, struct out *out)
+{
+    const struct standby_report *d = NULL;
+    struct standby_key last = {0};
+    const struct member *m;
+    bool changed = false;
+
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        struct standby_key x = key_of(m);
+
+        if (!same_key(&x, &last))
+            d = find_report(m->stream->site, &x);
+        last = x;
+        if (d == NULL)
+            continue;
+        standby_timeline_add_notes(g, i, m, d, out);
+        changed |= fired_before_ack(g, m, d) && !is_outdated(g, m) &&
+                   !may_be_for_previous(g, i, m, d) && cover_member(g, i, m, d, out);
+    }
+    return changed;
+}
+
+static bool acknowledge(struct global *g, struct incident *i, struct out *out)
+{
+    if (!apply_reports(g, i, out))
+        return false;
+    ack_coverage_review(g, i);
+    if (incident_acked(i))
+        pages_drop(g, i, "acked", out);
+    incident_changed(g, i);
+    return true;
+}
+
+void standby_apply_acks(struct global *g, const struct site *site, struct out *out)
+{
+    if (site->standby == NULL)
+        return;
+    for (struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
+        if (!i->resolved && i->system == NULL)
+            (void)acknowledge(g, i, out);
+    }
+}
+
+bool standby_delays_step(struct global *g, struct incident *i, struct out *out)
+{
+    int64_t until;
+
+    /* The acknowledgement was not applied earlier if the alerts arrived after the journal. */
+    if (acknowledge(g, i, out))
+        return true;
+    until = standby_delay_until_mono(g, i);
+    if (until <= node_now(g).mono_ms)
+        return false;
+    incident_due(g, i, until);
+    return true;
+}
+
+bool standby_may_have_paged(const struct global *g, const struct incident *i)
+{
+    const struct standby_report *d = NULL;
+    struct standby_key last = {0};
+    const struct member *m;
+
+    TAILQ_FOREACH (m, &i->members, incident_link) {
+        struct standby_key x = key_of(m);
+
+        if (!same_key(&x, &last))
+            d = find_report(m->stream->site, &x);
+        last = x;
+        if (d != NULL && d->r.steps > 0 && !d->r.paged && member_holds_open(g, m) &&
+            (i->at.step < 0 || d->step_mono_ms > i->step_mono_ms) &&
+            node_now(g).mono_ms < d->step_mono_ms + d->r.next_ms)
+            return true;
+    }
+    return false;
+}
+
+/* ---- unreachable sites ---- */
+
+#define OPEN_LISTED_MAX 5
+
+struct str standby_describe_open_incidents(const struct global *g, const struct site *site,
+                                           struct arena *a)
+{
+    struct str text = STR_EMPTY;
+    size_t n = 0;
+
+    for (const struct incident *i = incident_first(g); i != NULL; i = incident_next(i)) {
+        bool of_site = false;
+
+        VEC_EACH (&i->sites, char *const, name)
+            of_site |= strcmp(*name, site->name) == 0;
+        if (i->resolved || i->system != NULL || !of_site)
+            continue;
+        if (n++ < OPEN_LISTED_MAX)
+            text = arena_fmt(a, STR_FMT "%s%s (%s)", STR_ARG(text), n > 1 ? ", " : "", i->title,
+                             incident_state(i));
+    }
+    if (n > OPEN_LISTED_MAX)
+        text = arena_fmt(a, STR_FMT " and %zu more", STR_ARG(text), n - OPEN_LISTED_MAX);
+    return text;
+}
