@@ -223,11 +223,11 @@ struct str edge_suppress_cause(struct edge *e, const struct alert *a, struct str
 {
     struct alert_status status;
     struct str_list names = {0};
-    struct str cause = STR_EMPTY;
 
     edge_alert_status(e, a, now, arena, &status);
     for (size_t i = 0; i < status.silenced_by_n; i++) {
-        cause = arena_fmt(arena, "silence:" STR_FMT, STR_ARG(status.silenced_by[i]));
+        struct str cause = arena_fmt(arena, "silence:" STR_FMT, STR_ARG(status.silenced_by[i]));
+
         if (str_eq(cause, sent))
             return cause; /* the silence that was forwarded as the cause still matches */
     }

@@ -33,10 +33,10 @@ void edge_suppress_source(struct edge *e, uint64_t origin, uint64_t fp, struct l
 void edge_suppress_muted(struct edge *e, const struct alert *a, struct arena *scratch);
 /* Stops waiting for the end of the alert's mute, because the alert has resolved. */
 void edge_suppress_ended(struct edge *e, uint64_t fp);
-/* Returns the cause of the alert's suppression, or "" if it is not suppressed. `logged` is the
+/* Returns the cause of the alert's suppression, or "" if it is not suppressed. `sent` is the
  * cause that was last forwarded. If that is a silence that still matches, it is returned in
  * preference to other causes. */
-struct str edge_suppress_cause(struct edge *e, const struct alert *a, struct str logged,
+struct str edge_suppress_cause(struct edge *e, const struct alert *a, struct str sent,
                                struct now now, struct arena *arena);
 /* Rechecks the queued alerts and forwards changes of their suppression. Returns the next wake-up
  * time (monotonic). */

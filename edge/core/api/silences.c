@@ -18,7 +18,7 @@
 
 /* Estimates the write queue space for one change, which writes the silence and possibly the silence
  * that it replaces. */
-#define SILENCE_ROW_BYTES(body_bytes) (2 * (body_bytes) + KIB(16))
+#define SILENCE_ROW_BYTES(body_bytes) (2 * (size_t)(body_bytes) + KIB(16))
 /* Makes the silence IDs independent of the backoff's random numbers, which use the same seed. */
 #define RAND_SALT UINT64_C(0x73696c656e636573)
 

@@ -14,7 +14,7 @@ struct flood_key flood_key_of(struct str team, struct str alertname)
  * flood continues. */
 static bool bucket_add(struct flood_bucket *b, int64_t now_ms)
 {
-    int64_t full_ms = now_ms + FLOOD_BURST * FLOOD_LEAK_MS;
+    int64_t full_ms = now_ms + (int64_t)FLOOD_BURST * FLOOD_LEAK_MS;
 
     b->empty_ms = max_i64(b->empty_ms, now_ms) + FLOOD_LEAK_MS;
     if (b->empty_ms <= full_ms)

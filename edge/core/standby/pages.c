@@ -51,9 +51,9 @@ static void cancel_page(struct edge *e, struct standby *s, struct standby_page *
 void standby_drop_pages(struct edge *e, struct standby *s, struct standby_incident *i,
                         struct out *out)
 {
-    struct standby_page *p;
+    struct standby_page *p, *next;
 
-    while ((p = TAILQ_FIRST(&i->pages)) != NULL)
+    TAILQ_FOREACH_SAFE (p, &i->pages, link, next)
         cancel_page(e, s, p, out);
 }
 

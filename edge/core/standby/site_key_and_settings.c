@@ -38,6 +38,7 @@ void standby_update_key(struct standby *s, const struct json_view *response, str
     if (JSON_GET(response, NULL, INTO("site_key", &key)) < 0 || !is_key(key) ||
         str_eq_c(key, s->key))
         return;
+    /* NOLINTNEXTLINE(clang-analyzer-core.NonNullParamChecker): JSON_GET has set `key` */
     memcpy(s->key, key.p, key.n);
     out_put(out, EDGE_ROW_STANDBY, STR(ROW_KEY), arena_str(out_arena(out), key));
 }

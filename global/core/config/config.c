@@ -121,8 +121,8 @@ static void load(struct global_loader *l, const struct yaml_node *root)
     am_global_load(&l->base, NULL, &l->c->global);
     config_load(&l->base, root, &global_section, l->c);
     /* Get writable pointers to the const arrays, which the checks below still modify. */
-    memcpy(&l->policies, &l->c->policies, sizeof(l->policies));
-    memcpy(&l->teams, &l->c->teams, sizeof(l->teams));
+    l->policies = unconst(l->c->policies);
+    l->teams = unconst(l->c->teams);
     if (l->c->nodes_n > 1 && l->c->secret_file.n == 0)
         config_error(&l->base, yaml_find(root, "globals")->line,
                      "several globals need cluster.secret_file: they sign what they tell each "

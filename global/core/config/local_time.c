@@ -90,7 +90,7 @@ bool local_time_parse(struct str text, int64_t *ret_local_ms)
 
         if (digit ? !ascii_is_digit(text.p[i]) : !t && text.p[i] != pattern[i])
             return false;
-        whole[i] = t ? ' ' : text.p[i];
+        whole[i] = (char)(t ? ' ' : text.p[i]);
     }
     if (time_parse(str_from(whole), &ms, NULL) < 0 || ms <= 0)
         return false;

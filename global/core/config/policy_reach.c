@@ -44,6 +44,7 @@ static bool schedule_wakes(const struct schedule *s)
 static void add_holder(struct reach *r, const struct receiver *receiver,
                        const struct person *person, const struct schedule *schedule)
 {
+    ANALYZER_ASSUME(receiver != NULL || person != NULL || schedule != NULL);
     r->always |= person != NULL || (receiver != NULL && receiver_wakes(receiver));
     r->wakes = r->wakes || (schedule != NULL ? schedule_wakes(schedule)
                             : person != NULL ? person_wakes(person)

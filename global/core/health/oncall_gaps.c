@@ -88,7 +88,7 @@ static void end_scan(struct global *g)
     node_oncall_gaps(g)->scan = NULL;
 }
 
-static void begin_scan(struct global *g)
+static struct gap_scan *begin_scan(struct global *g)
 {
     struct gap_scan *l = xcalloc(1, sizeof(*l));
 
@@ -98,6 +98,7 @@ static void begin_scan(struct global *g)
     l->schedules_n = node_config(g)->schedules_n;
     l->gaps = xcalloc(l->schedules_n + 1, sizeof(*l->gaps));
     node_oncall_gaps(g)->scan = l;
+    return l;
 }
 
 /* ---- schedules ---- */
@@ -345,9 +346,7 @@ int64_t oncall_gaps_run(struct global *g, struct out *out)
         return TIME_NEVER;
     if (node_now(g).mono_ms < u->scan_mono_ms)
         return u->scan_mono_ms;
-    if (u->scan == NULL)
-        begin_scan(g);
-    l = u->scan;
+    l = u->scan != NULL ? u->scan : begin_scan(g);
     if (l->schedule < l->schedules_n) {
         scan_schedule(g, l, out_arena(out));
         return node_now(g).mono_ms;

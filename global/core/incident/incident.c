@@ -166,6 +166,7 @@ void incident_snapshot_cursors(const struct incident *i, struct stream_cursors *
     const struct member *m;
 
     TAILQ_FOREACH (m, &i->members, incident_link) {
+        ANALYZER_ASSUME(m->stream != NULL);
         if (m->stream != last)
             stream_cursors_add(k, str_from(m->stream->uuid), &m->stream->at);
         last = m->stream;

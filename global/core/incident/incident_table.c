@@ -77,6 +77,7 @@ static struct incident *find_known_as(const struct global *g, struct str id)
         VEC_EACH (&i->known_as, char *const, name) {
             if (!str_starts(str_from(*name), id))
                 continue;
+            ANALYZER_ASSUME(*name != NULL);
             if (matched != NULL && strcmp(*name, matched) != 0)
                 return NULL;
             matched = *name;

@@ -272,6 +272,7 @@ void lifecycle_join(struct global *g, struct member *m, struct out *out)
     else if (last != NULL && last->resolved)
         generation_adjust_resolved_time(g, last, m);
     i = stays_resolved ? last : incident_for(g, d, &subject, out);
+    ANALYZER_ASSUME(i != NULL);
     if (over && i == last && !stays_resolved)
         ack_reopen_mark_outlived(i, m);
     /* Remove and re-add the member if it stays resolved by force, or if the incident has restarted

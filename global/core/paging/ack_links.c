@@ -63,7 +63,7 @@ static void reply_rate_limited(struct global *g, const struct engine_request *r,
                        .status = 429,
                        .content_type = "application/json",
                        .headers = {{"Retry-After",
-                                    arena_fmt(a, "%lld", (long long)(wait_ms / MS_PER_S + 1))}},
+                                    arena_fmt(a, "%lld", (long long)wait_ms / MS_PER_S + 1)}},
                        .body = STR("{\"error\":\"" ACK_LINK_ERROR_RATE_LIMITED "\"}")});
 }
 

@@ -401,7 +401,7 @@ static struct followup due_followup(const struct global *g, const struct inciden
 
 static bool was_paged_by_this_node(const struct global *g, const struct sent_page *p)
 {
-    return strcmp(p->by, node_name(g)) == 0;
+    return str_eq_c(str_from(p->by), node_name(g));
 }
 
 static bool is_preferred_live_node(const struct global *g, const struct incident *i)

@@ -199,12 +199,11 @@ static void receive_mirrors_part(struct global *g, struct str data, struct out *
     struct arena *a = arena_new(0);
     struct cluster_message w;
     struct err err;
+    bool readable = cluster_message_read(data, &w, &err) >= 0;
 
-    if (cluster_message_read(data, &w, &err) < 0)
-        reject_message(g, CLUSTER_REJECTED_MALFORMED, err.text, out);
-    else if (!cluster_message_authentic(g, &w))
+    if (readable && !cluster_message_authentic(g, &w))
         reject_message(g, CLUSTER_REJECTED_MAC, "not sealed by our cluster.secret_file", out);
-    else if (cluster_message_read_mirrors(data, a, &w, &err) < 0)
+    else if (!readable || cluster_message_read_mirrors(data, a, &w, &err) < 0)
         reject_message(g, CLUSTER_REJECTED_MALFORMED, err.text, out);
     else
         dispatch_message(g, &w, out);

@@ -2,6 +2,8 @@
 
 #include "global/core/config/local_time.h"
 
+#include <assert.h>
+
 static int64_t every_ms(const struct silence *s)
 {
     int64_t ms = 0;
@@ -67,10 +69,12 @@ struct silence silence_repeat_next(const struct silence *s, const struct templat
                                    struct now now, struct arena *a)
 {
     int64_t every = every_ms(s), length = s->ends_wall_ms - s->starts_wall_ms;
-    int64_t times = max_i64((now.wall_ms - s->ends_wall_ms) / every, 0);
     struct str zone = labels_get(s->annotations, STR(REPEAT_ZONE));
     struct silence next = *s;
+    int64_t times;
 
+    assert(every > 0); /* Callers check silence_repeats. */
+    times = max_i64((now.wall_ms - s->ends_wall_ms) / every, 0);
     /* Loop because a daylight saving change can make an occurrence end an hour earlier, which may
      * be in the past. */
     do {

@@ -15,6 +15,7 @@ static bool same_node(const struct stream *a, const struct stream *b)
  * database at a time, so such a stream is obsolete even if it was active recently. */
 static bool is_superseded_by(const struct stream *s, const struct identity *newcomer)
 {
+    ANALYZER_ASSUME(newcomer != NULL);
     return strcmp(s->site->name, newcomer->site) == 0 && strcmp(s->node, newcomer->node) == 0 &&
            strcmp(s->group, newcomer->group) == 0;
 }

@@ -206,6 +206,7 @@ struct stream *stream_open(struct global *g, const struct engine_request *r, str
     const struct identity *id = &r->who.identity;
     struct stream *s;
 
+    ANALYZER_ASSUME(id != NULL);
     if (!uuid_valid(uuid)) {
         global_reject(g, out, r, REJECTED_BAD_REQUEST, 400, "no stream named");
         return NULL;

@@ -28,7 +28,7 @@
 /* An acknowledgement that arrives later than this covers only the alerts that had been paged. */
 #define LATE_ACK_MS (30 * MS_PER_S)
 #define EVENT_AGE_MAX_MS (48 * MS_PER_H) /* PagerDuty stops retrying a webhook after this time. */
-#define HEX_N (2 * SHA256_BYTES)
+#define HEX_N ((size_t)2 * SHA256_BYTES)
 #define STANDBY_PAGE_ID_N 16
 #define VIA_PAGERDUTY "at PagerDuty"
 
@@ -53,6 +53,11 @@ void pagerduty_count(struct global *g, enum pagerduty_result result)
 
 /* ---- Applying events to incidents ---- */
 
+static bool page_has_key(const struct sent_page *p, struct str key)
+{
+    return str_eq(key, (struct str){p->key, strlen(p->key)});
+}
+
 static bool has_ack_for_event(const struct incident *i, const char *id)
 {
     VEC_EACH (&i->acks, const struct ack, a) {
@@ -72,7 +77,7 @@ static void mark_notified(struct incident *i, struct str key, const struct pager
     unsigned notice = event->action == PAGERDUTY_RESOLVE ? NOTICE_REPLACED : NOTICE_ACKNOWLEDGED;
 
     VEC_EACH (&i->paged, struct sent_page *, p) {
-        if (str_eq_c(key, (*p)->key) && (*p)->last_sent < notice)
+        if (page_has_key(*p, key) && (*p)->last_sent < notice)
             (*p)->last_sent = notice;
     }
 }
@@ -101,7 +106,7 @@ static int64_t last_escalation_request_wall_ms(const struct global *g, const str
 static bool is_ack_already_ended(const struct incident *i, struct str key, int64_t ack_wall_ms)
 {
     VEC_EACH (&i->paged, struct sent_page *, p) {
-        if (str_eq_c(key, (*p)->key) && ack_wall_ms < (*p)->triggered_wall_ms)
+        if (page_has_key(*p, key) && ack_wall_ms < (*p)->triggered_wall_ms)
             return true;
     }
     return false;
@@ -113,7 +118,7 @@ static void record_ack_end(struct global *g, struct incident *i, struct str key,
 {
     at_wall_ms = min_i64(at_wall_ms, node_now(g).wall_ms);
     VEC_EACH (&i->paged, struct sent_page *, p) {
-        if (!str_eq_c(key, (*p)->key) || at_wall_ms <= (*p)->triggered_wall_ms)
+        if (!page_has_key(*p, key) || at_wall_ms <= (*p)->triggered_wall_ms)
             continue;
         (*p)->triggered_wall_ms = at_wall_ms;
         incident_changed(g, i);

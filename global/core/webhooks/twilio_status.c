@@ -79,7 +79,7 @@ static void record_failure(struct global *g, size_t failure, const struct http_p
     (void)snprintf(u.why, sizeof(u.why), "%s%s%s%s%.*s%s", failure_statuses[failure].description,
                    description[0] != '\0' ? ": " : "", description,
                    code.n > 0 ? " (Twilio's error " : "", (int)min_i64((int64_t)code.n, 8),
-                   code.p != NULL ? code.p : "", code.n > 0 ? ")" : "");
+                   code.n > 0 ? code.p : "", code.n > 0 ? ")" : "");
     if (!phone_record_undelivered(g, &u, out))
         return;
     if (str_eq_c(code, TWILIO_OPTED_OUT))
