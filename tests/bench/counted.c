@@ -251,7 +251,7 @@ static const struct load {
              {"again", false, ITEMS},
              {"notify", true, 64},
              {"silences", false, 64},
-             {"start", false, 2 * ITEMS}};
+             {"start", false, (size_t)2 * ITEMS}};
 
 static const char *config_of(const struct load *load)
 {

@@ -41,7 +41,9 @@ static struct {
 static uint64_t blocks;
 
 /* Counts basic blocks. Code built with -fsanitize-coverage=trace-pc calls it in every block. */
+/* NOLINTBEGIN(*-reserved-identifier,cert-dcl*,*-identifier-naming): named by the compiler */
 void __sanitizer_cov_trace_pc(void);
+/* NOLINTEND(*-reserved-identifier,cert-dcl*,*-identifier-naming) */
 void __sanitizer_cov_trace_pc(void)
 {
     blocks++;

@@ -35,24 +35,31 @@ static struct global_config *read_config(const char *path, struct zoneinfo *zone
     return c;
 }
 
+static int64_t parse_integer(const char *text)
+{
+    int64_t n;
+
+    if (!str_to_i64(str_from(text), &n))
+        abort();
+    return n;
+}
+
 static struct schedule_overrides read_overrides(const char *path, const struct global_config *c)
 {
     static struct schedule_override v[OVERRIDES_MAX];
     struct schedule_overrides ret = {.v = v};
     FILE *f = fopen(path, "r");
-    long long from, to;
-    char user[64], instead[64];
-    int swap;
+    char from[32], to[32], user[64], instead[64], swap[32];
 
     assert(f != NULL);
-    while (fscanf(f, "%lld %lld %63s %63s %d", &from, &to, user, instead, &swap) == 5) {
+    while (fscanf(f, "%31s %31s %63s %63s %31s", from, to, user, instead, swap) == 5) {
         assert(ret.n < OVERRIDES_MAX);
         v[ret.n++] = (struct schedule_override){
             .person = global_config_find_user(c, str_from(user)),
             .instead_of = global_config_find_user(c, str_from(instead)),
-            .swap = swap != 0,
-            .starts_wall_ms = from * MS_PER_MIN,
-            .ends_wall_ms = to * MS_PER_MIN,
+            .swap = parse_integer(swap) != 0,
+            .starts_wall_ms = parse_integer(from) * MS_PER_MIN,
+            .ends_wall_ms = parse_integer(to) * MS_PER_MIN,
         };
     }
     (void)fclose(f);

@@ -4,9 +4,9 @@
 
 #include "common/core/gossip/wire/tls_frame.h"
 
-int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct str rest = {.p = (const char *)data, .n = n};
+    struct str rest = {.p = (const char *)data, .n = size};
     struct tls_frame f, again;
     struct err err = {0};
     struct buf b;

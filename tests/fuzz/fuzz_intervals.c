@@ -28,7 +28,7 @@ static void check_same_instants(struct interval *a, const struct interval *b, ui
 
     rand_seed(&r, seed);
     for (int i = 0; i < INSTANTS; i++) {
-        int64_t at = rand_between(&r, 0, 90 * 365 * MS_PER_DAY);
+        int64_t at = rand_between(&r, 0, MS_PER_DAY * 365 * 90);
         bool holds = interval_contains(a, at, zones);
 
         assert(interval_contains(b, at, zones) == holds);

@@ -75,7 +75,7 @@ static void apply_row(struct fake_global *g, uint64_t epoch, struct json_object 
     uint64_t fp, seq = get_u64(row, "seq");
 
     assert_true(str_to_hex_u64(get_str(row, "fp"), &fp));
-    r = (struct fake_register *)(uintptr_t)fake_global_find(g, fp);
+    r = unconst(fake_global_find(g, fp));
     if (r == NULL) {
         assert_true(g->registers_n < FAKE_REGISTERS_MAX);
         r = &g->registers[g->registers_n++];
@@ -265,7 +265,7 @@ static int on_heartbeat(struct fake_global *g, struct json_object *o, int64_t no
     add_position(g, b);
     buf_add_fmt(b, ",\"edges\":%u", g->edges);
     if (g->wall_offset_ms != 0)
-        buf_add_fmt(b, ",\"wall_ms\":%lld", (long long)(now_ms + g->wall_offset_ms));
+        buf_add_fmt(b, ",\"wall_ms\":%lld", (long long)now_ms + g->wall_offset_ms);
     if (g->taken > g->cursor)
         buf_add_fmt(b, ",\"taken\":%llu", (unsigned long long)g->taken);
     buf_add_fmt(b, ",\"released\":%s,\"streams\":%s}", g->released ? "true" : "false",

@@ -225,11 +225,11 @@ unsigned smtp_server_port(const struct smtp_server *s)
     return s->port;
 }
 
-void smtp_server_answer(struct smtp_server *s, const char *command, const char *text)
+void smtp_server_answer(struct smtp_server *s, const char *command, const char *answer)
 {
     assert(s->answers_n < ANSWERS_MAX);
     s->answers[s->answers_n].command = command;
-    s->answers[s->answers_n++].answer = text;
+    s->answers[s->answers_n++].answer = answer;
 }
 
 const struct buf *smtp_server_seen(const struct smtp_server *s)

@@ -211,11 +211,11 @@ static int compare(const void *a, const void *b, void *any_order)
 const struct disk_row **disk_sorted(const struct disk *d, uint64_t any_order, size_t *ret_n)
 {
     size_t n = HASH_COUNT(d->rows), i = 0;
-    const struct disk_row **v = xcalloc(n + 1, sizeof(*v));
+    const struct disk_row **v = xcalloc(n + 1, sizeof(const struct disk_row *));
 
     for (const struct disk_row *r = d->rows; r != NULL; r = r->hh.next)
         v[i++] = r;
-    qsort_r(v, n, sizeof(*v), compare, &any_order);
+    qsort_r(v, n, sizeof(const struct disk_row *), compare, &any_order);
     *ret_n = n;
     return v;
 }

@@ -18,7 +18,7 @@ static struct rand *fault_rand(struct sim *s)
 
 static int random_edge(struct sim *s)
 {
-    return (int)rand_below(fault_rand(s), (uint64_t)(s->sites_n * s->edges_n));
+    return (int)rand_below(fault_rand(s), (uint64_t)s->sites_n * (uint64_t)s->edges_n);
 }
 
 static int random_global(struct sim *s)

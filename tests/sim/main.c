@@ -16,7 +16,9 @@
 
 /* Reduces the overhead of AddressSanitizer, because the simulator makes a very large number of
  * allocations. */
+/* NOLINTBEGIN(*-reserved-identifier,cert-dcl*,*-identifier-naming): named by the sanitizer */
 const char *__asan_default_options(void);
+/* NOLINTEND(*-reserved-identifier,cert-dcl*,*-identifier-naming) */
 const char *__asan_default_options(void)
 {
     return "malloc_context_size=4:quarantine_size_mb=32";

@@ -87,7 +87,9 @@ static char last_notified_state(const struct sim *s, const struct sim_alert *a, 
             (last == NULL || p->got_at >= last->got_at))
             last = p;
     }
-    return last == NULL ? 0 : notifies_firing(last, a) ? '+' : '-';
+    if (last == NULL)
+        return 0;
+    return notifies_firing(last, a) ? '+' : '-';
 }
 
 /* Checks a period in which the target is firing and the source is not. */

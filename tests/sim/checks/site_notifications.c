@@ -35,13 +35,13 @@ static int by_arrival(const void *x, const void *y)
 
 static struct notifications accepted_notifications(const struct sim *s)
 {
-    struct notifications w = {.v = xcalloc(s->h.pages.n + 1, sizeof(*w.v))};
+    struct notifications w = {.v = xcalloc(s->h.pages.n + 1, sizeof(const struct h_page *))};
 
     VEC_EACH (&s->h.pages, const struct h_page, p) {
         if (!p->page && p->accepted)
             w.v[w.n++] = p;
     }
-    qsort(w.v, w.n, sizeof(*w.v), by_arrival);
+    qsort(w.v, w.n, sizeof(const struct h_page *), by_arrival);
     return w;
 }
 

@@ -270,7 +270,7 @@ static void plan_restarts(struct world *w)
 
     if (!w->s->restarts)
         return;
-    assert(room > 0 && w->r->nodes >= 2 * RESTARTED);
+    assert(room > 0 && w->r->nodes >= (size_t)2 * RESTARTED);
     for (size_t i = 0; i < RESTARTED; i++) { /* Restart two nodes on each side. */
         w->restarts[i].node = w->r->nodes - 1 - i;
         w->restarts[i].at_ms = now + rand_between(gossip_sim_rand(w->m), 0, room);

@@ -136,7 +136,7 @@ static void base62_round_trips(void **state)
         char *bytes = arena_alloc(a, n + 1);
 
         for (size_t i = 0; i < n; i++)
-            bytes[i] = i < n / 8 ? 0 : (char)rand_below(&r, 256);
+            bytes[i] = (char)(i < n / 8 ? 0 : rand_below(&r, 256));
         base62_add(&b, (struct str){bytes, n});
         assert_true(b.n <= n * 1376 / 1024 + 2);
         for (size_t i = 0; i < b.n; i++)

@@ -49,7 +49,7 @@ static void clients_cannot_create_arbitrary_metric_series(void **state)
         (void)snprintf(path, sizeof(path), i % 2 == 0 ? "/%u" : "/api/v2/%u", i);
         e = active_request_begin(&x, i + 1, i % 4 == 0 ? STR("BREW") : STR("POST"), str_from(path));
         active_request_set_status(e, 404);
-        e->bytes = 1000 * i;
+        e->bytes = UINT64_C(1000) * i;
         active_request_end(&x, e);
     }
     assert_true(x.durations.n <= 4 && x.sizes.n <= 2);

@@ -1,9 +1,10 @@
 /* Tests requests that arrive while an engine step is running. This happens if a step sends a
  * deferred reply and the client has already pipelined its next request. */
-#include "common/core/model/ack_link_key.c"
 #include "common/core/model/ack_link_key.h"
 #include "common/daemon/daemon_internal.h"
 #include "tests/lib/test.h"
+
+#define INCIDENT_ID_DIGITS 24 /* Length of an incident ID in hexadecimal digits. */
 
 static void a_queued_request_keeps_its_link_key(void **state UNUSED)
 {

@@ -60,8 +60,10 @@ static bool next_client_requests(struct world *w, const char *database)
 }
 
 /* The linker option --wrap redirects the write calls in postgres_export.c to __wrap_write. */
+/* NOLINTBEGIN(*-reserved-identifier,cert-dcl*,*-identifier-naming): named by the linker */
 ssize_t __real_write(int fd, const void *data, size_t n);
 ssize_t __wrap_write(int fd, const void *data, size_t n);
+/* NOLINTEND(*-reserved-identifier,cert-dcl*,*-identifier-naming) */
 
 /* If set, the next wake-up is delayed until the thread has seen the new configuration by itself. */
 static struct world *delayed_wake;

@@ -235,7 +235,7 @@ static void set_matches_the_same_as_its_individual_patterns(void **state UNUSED)
             assert_set_agrees(set, v, n, str_from(texts[i]), a);
         regex_set_free(set);
         for (size_t i = 0; i < n; i++)
-            regex_free((struct regex *)(uintptr_t)v[i]);
+            regex_free(unconst(v[i]));
         arena_free(a);
     }
     regex_set_free(NULL);
@@ -256,7 +256,7 @@ static void set_too_large_for_an_automaton_still_matches(void **state UNUSED)
     assert_set_agrees(set, v, N, STR("abc"), a);
     regex_set_free(set);
     for (size_t i = 0; i < N; i++)
-        regex_free((struct regex *)(uintptr_t)v[i]);
+        regex_free(unconst(v[i]));
     arena_free(a);
 }
 

@@ -5,7 +5,7 @@
 #include "common/base/rand.h"
 #include "tests/lib/test.h"
 
-#define ALERTS (3 * INDEXED_LABELS_SLICE)
+#define ALERTS ((size_t)3 * INDEXED_LABELS_SLICE)
 #define RACKS 500
 
 struct world {

@@ -80,7 +80,7 @@ static void test_lost_peer_is_retried_until_it_returns_or_times_out(void **state
     forward_events(p, s);
     assert_int_equal(discovery_stats(p).failed, 2);
     for (int i = 1; i <= 6; i++) {
-        s->now.mono_ms = T0 + 10000 * i;
+        s->now.mono_ms = T0 + 10 * MS_PER_S * i;
         (void)discovery_tick(p, s->now, s->g, &s->out);
         assert_int_equal(count_joins(s), i <= 3 ? 2 : 1);
         fail_all_joins(p, s);

@@ -365,8 +365,8 @@ static void node_waits_for_a_peer_that_is_sending(void **state)
     assert_turn(&w, first, due + T, due + T, TURN_OURS);
     assert_true(turns_receive(w.turns, STR("c"), 2, last, TURN_DONE, w.now));
     /* Both remaining turns are overdue, so they are staggered. */
-    assert_turn(&w, last, due - 2 * T, w.now.mono_ms + TURNS_SPREAD_MS + 2 * TURNS_STAGGER_MS,
-                TURN_SILENT);
+    assert_turn(&w, last, due - 2 * T,
+                w.now.mono_ms + TURNS_SPREAD_MS + INT64_C(2) * TURNS_STAGGER_MS, TURN_SILENT);
     assert_true(turns_receive(w.turns, STR("c"), 3, last, TURN_BEGUN, w.now));
     w.now.mono_ms += 2 * T + 1;
     assert_false(turns_busy(w.turns, last, w.now));

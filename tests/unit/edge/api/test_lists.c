@@ -218,7 +218,7 @@ static void long_group_list_is_sent_in_slices(void **state)
                       "{\"labels\":{\"n\":\"1999\",\"team\":\"t9\"},\"endsAt\":"
                       "\"2026-01-01T00:00:00Z\"}]");
         driver_step(&d, &more);
-        assert_true(driver_reply(&d, more.request_id)->body.n - before < 256 * 1024);
+        assert_true(driver_reply(&d, more.request_id)->body.n - before < KIB(256));
         slices++;
     }
     text = driver_reply(&d, more.request_id)->body.p;

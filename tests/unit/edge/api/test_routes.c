@@ -500,7 +500,7 @@ static void long_alert_list_is_sent_in_slices(void **state)
 
         edge_post(&d, "[{\"labels\":{\"between\":\"slices\"}}]");
         driver_step(&d, &in);
-        assert_true(driver_reply(&d, in.request_id)->body.n - before < 256 * 1024);
+        assert_true(driver_reply(&d, in.request_id)->body.n - before < KIB(256));
         slices++;
     }
     r = driver_reply(&d, in.request_id);

@@ -479,7 +479,7 @@ static void queued_messages_do_not_renew_an_expired_lease(void **state)
     cluster_net_advance(net, LEASE);
     cluster_net_pause(net, 1, false);
     cluster_net_release_held(net);
-    cluster_net_advance(net, 2 * CLUSTER_NET_DELAY_MS);
+    cluster_net_advance(net, INT64_C(2) * CLUSTER_NET_DELAY_MS);
     assert_false(is_inhibited(net, 1));
     cluster_net_free(net);
 }

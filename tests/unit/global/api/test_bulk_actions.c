@@ -100,7 +100,7 @@ static void a_bulk_action_waits_for_the_paging_node(void **state)
     id = post_bulk_action(&p->v[1], "{\"act\":\"ack\",\"team\":\"plat\"}");
     pair_run(p, SOON_MS);
     assert_int_equal(world_status(&p->v[1], id), 0);
-    pair_run(p, 2 * ACK_WAIT_MS);
+    pair_run(p, INT64_C(2) * ACK_WAIT_MS);
     assert_answer(&p->v[1], id, 202, "\"effective\":false,\"node\":\"g1\"");
     id = post_bulk_action(&p->v[1], "{\"act\":\"resolve\",\"team\":\"plat\"}");
     assert_answer(&p->v[1], id, 409, "\"url\":\"https://g1:9193\"");

@@ -117,7 +117,7 @@ static void a_nonexistent_or_distant_start_time_is_reported(void **state)
                         "7: schedule \"s\": the clocks skip this start: the first turn begins at "
                         "2026-03-29T03:00:00+02:00\n");
     error_list_clear(&m);
-    layer.start_local_ms += 36 * 366 * MS_PER_DAY; /* A typo: 2062 instead of 2026. */
+    layer.start_local_ms += MS_PER_DAY * 366 * 36; /* A typo: 2062 instead of 2026. */
     error_list_init(&m);
     coverage_check(&c, INT64_C(1774751400000), (struct interval_zones){.offset_s = berlin}, &m);
     assert_string_equal(config_errors_text(arena, &m),
@@ -169,8 +169,9 @@ static void a_layer_hidden_by_another_is_reported(void **state)
     static const struct {
         int64_t hours_later;
         bool limited, warns;
-    } cases[] = {{12, false, true}, {0, false, true}, {12, true, false}, {14 * 24, false, false}};
-    static struct interval_range evening = {18 * 60, 24 * 60};
+    } cases[] = {
+        {12, false, true}, {0, false, true}, {12, true, false}, {INT64_C(14) * 24, false, false}};
+    static struct interval_range evening = {INT64_C(18) * 60, INT64_C(24) * 60};
     struct interval entry = {.fields = {[INTERVAL_TIMES] = {true, &evening, 1}}};
     const struct person *people[] = {&v[0], &v[1]};
 

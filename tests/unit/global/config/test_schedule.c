@@ -87,7 +87,8 @@ static void the_last_layer_with_a_user_on_call_wins(void **state)
 {
     (void)state;
     static const struct person *const one[] = {&eve};
-    struct interval_range weekend[] = {{0, 0}, {6, 6}}, morning = {9 * 60, 12 * 60};
+    struct interval_range weekend[] = {{0, 0}, {6, 6}},
+                          morning = {INT64_C(9) * 60, INT64_C(12) * 60};
     struct interval entry = {
         .fields =
             {[INTERVAL_TIMES] = {true, &morning, 1}, [INTERVAL_WEEKDAYS] = {true, weekend, 2}},

@@ -83,7 +83,7 @@ static void a_note_added_during_a_partition_is_replicated_later(void **state)
     (void)state;
     p->partitioned = true;
     id = incident_request(&p->v[1], newest(&p->v[1]), "note", "{\"comment\":\"called ann\"}");
-    pair_run(p, 2 * ACK_WAIT_MS);
+    pair_run(p, INT64_C(2) * ACK_WAIT_MS);
     assert_answer(&p->v[1], id, 202, "\"effective\":false,\"node\":\"g1\"");
     assert_false(view_contains(p, 0, "called ann"));
     p->partitioned = false;

@@ -588,6 +588,7 @@ static void a_partially_readable_row_is_skipped_entirely(void **state)
                        : NULL;
 
         if (at != NULL)
+            /* NOLINTNEXTLINE(bugprone-not-null-terminated-result): overwrites part of a row */
             memcpy(at, "\"acks\":77", 9);
     }
     world_restart(&w);
@@ -759,7 +760,7 @@ static void a_long_timeline_keeps_its_milestones_and_last_entries(void **state)
     /* No edge is available to confirm the ack. */
     (void)incident_request(&w, newest(&w), "ack", "{\"comment\":\"early\"}");
     assert_answer(&w, incident_request(&w, newest(&w), "unack", ""), 200, "");
-    advance(&w, TIMELINE_MAX * 5 * MS_PER_MIN);
+    advance(&w, 5 * MS_PER_MIN * TIMELINE_MAX);
     (void)incident_request(&w, newest(&w), "ack", "{\"comment\":\"late\"}");
     omitted = omitted_entries(newest(&w));
     assert_true(omitted > 0);

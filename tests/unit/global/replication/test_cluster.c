@@ -157,7 +157,7 @@ static void an_ack_during_a_partition_is_replicated_later(void **state)
     pair_run(p, SOON_MS);
     p->partitioned = true;
     id = incident_request(&p->v[1], newest(&p->v[1]), "ack", "");
-    pair_run(p, 2 * ACK_WAIT_MS);
+    pair_run(p, INT64_C(2) * ACK_WAIT_MS);
     assert_answer(&p->v[1], id, 202, "false");
     assert_false(incident_acked(newest(&p->v[0])));
     p->partitioned = false;

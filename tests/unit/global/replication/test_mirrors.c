@@ -438,6 +438,7 @@ static void test_forged_mirrors_are_ignored(void **state)
 
     (void)state;
     world_init(&w);
+    /* NOLINTNEXTLINE(bugprone-not-null-terminated-result): overwrites part of a string */
     memcpy(strstr(bad, "acks"), "ackz", 4);
     assert_answer(&w, post_journal(&w, bad), 200, "receipt");
     assert_int_equal(heard.mirrors, 0);

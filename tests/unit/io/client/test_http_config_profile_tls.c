@@ -171,6 +171,7 @@ static void corrupt_certificates_in_a_ca_bundle_are_skipped(void **state)
     free(ca);
 }
 
+/* NOLINTNEXTLINE(readability-non-const-parameter): OpenSSL defines the signature */
 static int on_sni(SSL *ssl, int *alert, void *arg)
 {
     const char *name = SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name);
@@ -187,8 +188,8 @@ static int on_alpn(SSL *ssl, const unsigned char **out, unsigned char *out_n,
 
     (void)ssl;
     buf_add(arg, in, in_n);
-    return SSL_select_next_proto((unsigned char **)(uintptr_t)out, out_n, supported,
-                                 sizeof(supported) - 1, in, in_n) == OPENSSL_NPN_NEGOTIATED
+    return SSL_select_next_proto(unconst(out), out_n, supported, sizeof(supported) - 1, in, in_n) ==
+                   OPENSSL_NPN_NEGOTIATED
                ? SSL_TLSEXT_ERR_OK
                : SSL_TLSEXT_ERR_NOACK;
 }
@@ -336,8 +337,8 @@ static int select_http2_only(SSL *ssl UNUSED, const unsigned char **out, unsigne
     static const unsigned char http2[] = "\2h2";
     unsigned *rejected = arg;
 
-    if (SSL_select_next_proto((unsigned char **)(uintptr_t)out, out_n, http2, sizeof(http2) - 1, in,
-                              in_n) == OPENSSL_NPN_NEGOTIATED)
+    if (SSL_select_next_proto(unconst(out), out_n, http2, sizeof(http2) - 1, in, in_n) ==
+        OPENSSL_NPN_NEGOTIATED)
         return SSL_TLSEXT_ERR_OK;
     ++*rejected;
     return SSL_TLSEXT_ERR_ALERT_FATAL;

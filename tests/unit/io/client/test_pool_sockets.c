@@ -252,19 +252,19 @@ static void failed_connections_leave_no_stale_events(void **state)
 
 static bool dns_down; /* If true, lookups of ONE fail as in a DNS outage. */
 
-int getaddrinfo(const char *name, const char *service, const struct addrinfo *hints,
-                struct addrinfo **ret)
+int getaddrinfo(const char *name, const char *service, const struct addrinfo *req,
+                struct addrinfo **pai)
 {
     int (*real)(const char *, const char *, const struct addrinfo *, struct addrinfo **);
     int r;
 
     *(void **)&real = dlsym(RTLD_NEXT, "getaddrinfo");
     if (name != NULL && strcmp(name, ONE) == 0)
-        return dns_down ? EAI_AGAIN : real("127.0.0.1", service, hints, ret);
+        return dns_down ? EAI_AGAIN : real("127.0.0.1", service, req, pai);
     if (name == NULL || strcmp(name, TWO) != 0)
-        return real(name, service, hints, ret);
-    r = real("127.0.0.2", service, hints, ret);
-    return r != 0 ? r : real("127.0.0.1", service, hints, &(*ret)->ai_next);
+        return real(name, service, req, pai);
+    r = real("127.0.0.2", service, req, pai);
+    return r != 0 ? r : real("127.0.0.1", service, req, &(*pai)->ai_next);
 }
 
 /* Returns true if a connection attempt to this port on 127.0.0.2 is pending. */
@@ -292,7 +292,7 @@ static void next_address_is_tried_when_the_first_fails(void **state)
                              .sin_addr.s_addr = htonl(INADDR_LOOPBACK + 1)};
     int full = socket(AF_INET, SOCK_STREAM, 0), backlog_filler = socket(AF_INET, SOCK_STREAM, 0);
     struct client_request r = {
-        .receiver = true, .timeout_ms = 3 * TEST_CLIENT_TIMEOUT_MS, .body = STR("x")};
+        .receiver = true, .timeout_ms = INT64_C(3) * TEST_CLIENT_TIMEOUT_MS, .body = STR("x")};
     char url[64];
 
     assert_int_equal(bind(full, (struct sockaddr *)&at, sizeof(at)), 0);

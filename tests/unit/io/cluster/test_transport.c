@@ -282,7 +282,8 @@ static void incoming_connections_are_limited(void **state)
 
     (void)state;
     for (uint8_t i = 0; i < 4; i++)
-        connect_from(1 + i, fds + i * (TRANSPORT_INCOMING_MAX / 4), TRANSPORT_INCOMING_MAX / 4);
+        connect_from(1 + i, fds + (ptrdiff_t)i * (TRANSPORT_INCOMING_MAX / 4),
+                     TRANSPORT_INCOMING_MAX / 4);
     connect_from(5, fds + TRANSPORT_INCOMING_MAX, 1);
     assert_int_equal(transport_stats(b.t).incoming, TRANSPORT_INCOMING_MAX);
     assert_int_equal(transport_stats(b.t).rejected, 1);

@@ -229,9 +229,14 @@ static struct history_position place(const char *response, const char *key)
 {
     struct history_position at = {0};
     const char *from = strstr(response, key);
+    struct str rest, block, line;
 
     assert_non_null(from);
-    assert_int_equal(sscanf(from + strlen(key), "\":\"%ld.%lu\"", &at.block, &at.line), 2);
+    rest = str_from(from + strlen(key));
+    assert_true(str_starts(rest, STR("\":\"")));
+    rest = str_sub(rest, 3, rest.n);
+    assert_true(str_split(&rest, '.', &block) && str_to_i64(block, &at.block));
+    assert_true(str_split(&rest, '"', &line) && str_to_u64(line, &at.line));
     return at;
 }
 

@@ -489,7 +489,7 @@ static void check_against_model(struct store_bench *b, unsigned model[MODEL_KIND
         size_t n = 0;
 
         store_bench_open(b);
-        for (size_t k = 0; k < MODEL_KINDS * MODEL_KEYS; k++) {
+        for (size_t k = 0; k < (size_t)MODEL_KINDS * MODEL_KEYS; k++) {
             unsigned want = model[k / MODEL_KEYS][k % MODEL_KEYS];
             const char *got;
 

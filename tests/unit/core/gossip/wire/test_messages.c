@@ -143,7 +143,7 @@ static void test_skipping_is_limited_in_depth_and_element_count(void **state)
     assert_int_equal(m.at, 11);
     buf_init(&b, 0);
     buf_add(&b, "\xdd\xff\xff\xff\xff", 5); /* An array that claims to have 4 billion elements. */
-    for (size_t i = 0; i < 2 * MSGPACK_ELEMENTS_MAX; i++)
+    for (size_t i = 0; i < (size_t)2 * MSGPACK_ELEMENTS_MAX; i++)
         buf_add_char(&b, 1);
     m = msgpack_reader(buf_str(&b));
     assert_false(msgpack_skip(&m));

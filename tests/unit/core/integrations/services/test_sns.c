@@ -510,7 +510,7 @@ static void role_credentials_are_fetched_and_cached(void **state)
     assert_int_equal(case_answer(c, 200, "", "").verdict, VERDICT_SENT);
 
     /* The cached credentials are reused while they are valid. */
-    c->env.now.mono_ms += 13 * 60000;
+    c->env.now.mono_ms += 13 * MS_PER_MIN;
     assert_int_equal(case_build(c, case_notice(c, CASE_FIRING)), 0);
     assert_non_null(strstr(header(c, "Authorization"), "=ASIA/20260101/eu-west-1/sns/"));
     /* If cached credentials are rejected, they are discarded and the retry assumes the role
@@ -522,7 +522,7 @@ static void role_credentials_are_fetched_and_cached(void **state)
     assert_int_equal(case_answer(c, 200, "", ASSUMED).verdict, VERDICT_NEXT);
     assert_int_equal(case_answer(c, 403, "", "").verdict, VERDICT_GIVE_UP);
     /* Cached credentials expire. */
-    c->env.now.mono_ms += 14 * 60000;
+    c->env.now.mono_ms += 14 * MS_PER_MIN;
     assert_int_equal(case_build(c, case_notice(c, CASE_FIRING)), 0);
     assert_non_null(strstr(header(c, "Authorization"), "/sts/"));
     case_free(c);

@@ -112,15 +112,15 @@ static void html_of_4096_characters_fits(void **state)
     char text[2 * 4097 + 1];
 
     (void)state;
-    for (size_t i = 0; i < sizeof(text) - 1; i += 2)
-        memcpy(text + i, "ж", 2);
+    for (size_t i = 0; i < sizeof(text) - 1; i++)
+        text[i] = "ж"[i % 2];
     notice.common_annotations = (struct labels){&annotation, 1};
-    annotation.value = (struct str){text, 2 * 4096};
+    annotation.value = (struct str){text, 4096 * strlen("ж")};
     assert_int_equal(case_build(c, &notice), 0);
     assert_int_equal(sending_text(c, "text").n, 2 * 4096);
-    annotation.value.n = 2 * 4097;
+    annotation.value.n = 4097 * strlen("ж");
     assert_int_equal(case_build(c, &notice), 0);
-    assert_int_equal(sending_text(c, "text").n, 2 * 4095 + strlen("…"));
+    assert_int_equal(sending_text(c, "text").n, 4095 * strlen("ж") + strlen("…"));
     case_free(c);
 }
 

@@ -77,6 +77,7 @@ static struct str repeated(struct arena *a, const char *unit, size_t bytes)
     size_t n = 0;
 
     while (n < bytes) {
+        /* NOLINTNEXTLINE(bugprone-not-null-terminated-result): copies part of the text */
         memcpy(p + n, unit, strlen(unit));
         n += strlen(unit);
     }
