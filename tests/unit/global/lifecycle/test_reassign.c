@@ -496,6 +496,8 @@ static void a_step_during_a_rolling_rename_pages_the_team(void **state)
  * configuration in which the receiver is renamed. That must not cancel the other node's page. */
 static void another_nodes_configuration_does_not_cancel_a_page(void **state)
 {
+    int checked = 0;
+
     (void)state;
     for (int pager = 0; pager < 2; pager++) {
         static const struct peer edges[] = {{"fra1", "e1"}, {"ams1", "e1"}};
@@ -518,9 +520,11 @@ static void another_nodes_configuration_does_not_cancel_a_page(void **state)
             assert_false(newest(w)->marks.v[0].failed);
             assert_int_equal(w->sent.n, 1);
             assert_int_equal(other->sent.n, 0);
+            checked++;
         }
         pair_free(p);
     }
+    assert_int_equal(checked, 1); /* Exactly one of the two nodes is the preferred node. */
 }
 
 #define POLICY_PAGES 5 /* One page for step 1, three for step 2, and one for the next round. */
