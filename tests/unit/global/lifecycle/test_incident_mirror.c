@@ -547,25 +547,35 @@ static void a_step_just_claimed_by_another_node_is_not_repeated(void **state)
  * early. */
 static void a_wrong_clock_does_not_cause_a_takeover(void **state)
 {
+    enum pager who = PAGER_NONE;
+    struct str winner;
     struct pair p;
 
     (void)state;
-    pair_init(&p);
-    p.a.now.wall_ms -= 5 * MS_PER_H;
-    grant(&p.a, fra_e1, UUID_A);
-    grant(&p.b, ams_e1, UUID_B);
-    BOTH(&p, .seq = 1);
-    SEND_ALERT(&p.b, ams_e1, UUID_B, .seq = 1);
-    deliver_all(&p.a);
-    relay_both_ways(&p);
-    heartbeat_with_holder(&p.b, fra_e1, UUID_A, "g1", "");
-    for (int n = 0; n < 3; n++) {
-        struct str winner;
+    /* Find an alert for which g1 is the preferred node. */
+    for (uint64_t fp = 1; who != PAGER_OTHER; fp++) {
+        char name[16];
 
+        if (fp > 1)
+            pair_clear(&p);
+        assert_true(fp < 30);
+        (void)snprintf(name, sizeof(name), "N%lu", fp);
+        pair_init(&p);
+        p.a.now.wall_ms -= 5 * MS_PER_H;
+        grant(&p.a, fra_e1, UUID_A);
+        grant(&p.b, ams_e1, UUID_B);
+        BOTH(&p, .seq = 1, .fp = fp, .name = name, .team = "plat");
+        SEND_ALERT(&p.b, ams_e1, UUID_B, .seq = 1, .fp = fp, .name = name, .team = "plat");
+        deliver_all(&p.a);
+        relay_both_ways(&p);
+        heartbeat_with_holder(&p.b, fra_e1, UUID_A, "g1", "");
+        who = escalate_pager(global_of_world(&p.b), newest(&p.b), &winner);
+    }
+    assert_int_equal(pages_to(&p.a, "http://pager/"), 1);
+    for (int n = 0; n < 3; n++) {
         grant(&p.b, ams_e1, UUID_B);
         heartbeat_with_holder(&p.b, fra_e1, UUID_A, "g1", "");
-        if (escalate_pager(global_of_world(&p.b), newest(&p.b), &winner) != PAGER_OTHER)
-            break; /* g2 is the preferred node, so it may page. */
+        assert_int_equal(escalate_pager(global_of_world(&p.b), newest(&p.b), &winner), PAGER_OTHER);
         advance(&p.b, 10000);
         assert_int_equal(p.b.sent.n, 0);
     }
