@@ -24,15 +24,30 @@ const char *__asan_default_options(void)
     return "malloc_context_size=4:quarantine_size_mb=32";
 }
 
-static uint64_t current_seed;
+static const char *mode_flag(const struct sim_options *o)
+{
+    return o->people       ? " --people"
+           : o->cuts       ? " --cuts"
+           : o->verdicts   ? " --verdicts"
+           : o->escalation ? " --escalation"
+                           : "";
+}
+
+/* Formatted before each run, because a signal handler must not call snprintf. */
+static char abort_message[160];
+static size_t abort_message_n;
+
+static void prepare_abort_message(const struct sim_options *o)
+{
+    (void)snprintf(abort_message, sizeof(abort_message),
+                   "seed %lu: aborted; replay: tests/sim/run --seed %lu%s%s\n", o->seed, o->seed,
+                   mode_flag(o), o->faults ? "" : " --no-faults");
+    abort_message_n = strlen(abort_message);
+}
 
 static void on_abort(int signo)
 {
-    char text[128];
-    int n = snprintf(text, sizeof(text), "seed %lu: aborted; replay: tests/sim/run --seed %lu\n",
-                     current_seed, current_seed);
-
-    (void)!write(STDERR_FILENO, text, (size_t)n);
+    (void)!write(STDERR_FILENO, abort_message, abort_message_n);
     (void)signal(signo, SIG_DFL);
     (void)raise(signo);
 }
@@ -114,12 +129,7 @@ static void report(const struct sim *s, const char *bug)
         printf("seed %lu: … and %zu more\n", seed, shown - SHOWN_MAX);
     if (shown > 0)
         printf("seed %lu: replay: tests/sim/run --seed %lu%s%s%s --trace\n", seed, seed,
-               s->o.people       ? " --people"
-               : s->o.cuts       ? " --cuts"
-               : s->o.verdicts   ? " --verdicts"
-               : s->o.escalation ? " --escalation"
-                                 : "",
-               bug != NULL ? " --bug " : "", bug != NULL ? bug : "");
+               mode_flag(&s->o), bug != NULL ? " --bug " : "", bug != NULL ? bug : "");
 }
 
 /* ---- Planted bugs ---- */
@@ -182,7 +192,8 @@ static bool detect_bug(struct sim_options o, enum bug bug, uint64_t seeds)
 
         if (needs_resolve_workload && !resolving_alerts_in_seed(i + 1))
             continue;
-        o.seed = current_seed = i + 1;
+        o.seed = i + 1;
+        prepare_abort_message(&o);
         s = sim_run(&o);
         add_failed_checkers(s, names, sizeof(names));
         add_failed_checkers(s, all, sizeof(all));
@@ -296,7 +307,8 @@ static void run_seed(size_t i, void *ret, const void *arg)
     struct sim *s;
     uint64_t digest;
 
-    o.seed = current_seed = a->first + i;
+    o.seed = a->first + i;
+    prepare_abort_message(&o);
     s = sim_run(&o);
     digest = s->digest;
     report(s, a->bug);
