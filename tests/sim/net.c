@@ -8,7 +8,6 @@
 #include <stdio.h>
 
 #define WEB_TIMEOUT_MS (10 * MS_PER_S)
-#define RECORD_MAX 500 /* Maximum length of a response in a trace. */
 
 static struct sim_call *find_call(struct sim *s, uint64_t id)
 {

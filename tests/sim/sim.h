@@ -145,7 +145,6 @@ struct sim_link {
 };
 
 struct sim_options {
-    const char *only; /* Name of the only checker to run, or NULL for all. Currently unused. */
     uint64_t seed;
     bool trace;
     bool faults;
