@@ -287,7 +287,7 @@ static const struct {
 
 static int usage(int status)
 {
-    printf("usage: meshsim [--nodes N]… [--seeds N] [--seed N] [--quiet] EXPERIMENT… | all\n"
+    printf("usage: gossipsim [--nodes N]… [--seeds N] [--seed N] [--quiet] EXPERIMENT… | all\n"
            "  --nodes N   instead of the experiment's own, 3 to %d; may be given often\n"
            "  --seeds N   runs of each kind, instead of the experiment's own\n"
            "  --seed N    the first one (1)\n"
