@@ -40,8 +40,8 @@
 #define ONE_NODE_CONFIG RECEIVERS TEAMS POLICIES RULES
 #define TWO_NODE_CONFIG \
     ONE_NODE_CONFIG \
-        "cluster: {secret_file: key}\n" \
-        "globals: [{name: g1, url: 'https://g1:9193'}, {name: g2, url: 'https://g2:9193'}]\n"
+    "cluster: {secret_file: key}\n" \
+    "globals: [{name: g1, url: 'https://g1:9193'}, {name: g2, url: 'https://g2:9193'}]\n"
 
 static inline struct global *global_of_world(struct world *w)
 {

@@ -12,19 +12,19 @@
 /* Team db owns every alert, and its policy stops after its last round. */
 #define STOPPING(ann, policy) \
     PHONE_RECEIVERS \
-        "- {name: root, webhook_configs: [{url: '" ROOT "'}]}\n" \
-        "- {name: push, webhook_configs: [{url: 'http://push/'}]}\n" \
-        "- {name: both, twilio_configs: [{" ACCOUNT "}, {" ACCOUNT ", way: call}]}\n" \
-        "users:\n" \
-        "- {name: ann, contacts: {phone: '" ANN "'}, notify: [" ann "]}\n" \
-        "- {name: bob, contacts: {phone: '" BOB "'}, notify: [" SMS "]}\n" \
-        "schedules: [{name: s, time_zone: UTC, layers: [{users: [ann]}]}]\n" \
-        "teams:\n" \
-        "- {name: root, escalation_policy: top}\n" \
-        "- {name: db, parent: root, owns: ['alertname=~\".+\"'], escalation_policy: db}\n" \
-        "escalation_policies:\n" \
-        "- {name: top, steps: [{notify: [{receiver: root}], delay: 1h}]}\n" \
-        "- {name: db, on_exhausted: stop, " policy "}\n"
+    "- {name: root, webhook_configs: [{url: '" ROOT "'}]}\n" \
+    "- {name: push, webhook_configs: [{url: 'http://push/'}]}\n" \
+    "- {name: both, twilio_configs: [{" ACCOUNT "}, {" ACCOUNT ", way: call}]}\n" \
+    "users:\n" \
+    "- {name: ann, contacts: {phone: '" ANN "'}, notify: [" ann "]}\n" \
+    "- {name: bob, contacts: {phone: '" BOB "'}, notify: [" SMS "]}\n" \
+    "schedules: [{name: s, time_zone: UTC, layers: [{users: [ann]}]}]\n" \
+    "teams:\n" \
+    "- {name: root, escalation_policy: top}\n" \
+    "- {name: db, parent: root, owns: ['alertname=~\".+\"'], escalation_policy: db}\n" \
+    "escalation_policies:\n" \
+    "- {name: top, steps: [{notify: [{receiver: root}], delay: 1h}]}\n" \
+    "- {name: db, on_exhausted: stop, " policy "}\n"
 #define ONE_STEP(ann) STOPPING(ann, "steps: [" STEP("ann") "]")
 #define TWO_STEPS(ann) STOPPING(ann, "steps: [" STEP("ann") ", " STEP("bob") "]")
 #define NODES \
