@@ -5,8 +5,9 @@
  * other input. LISTENER_FEDERATION serves the protocol in docs/formats/federation.md, and
  * LISTENER_WEB serves the API.
  *
- * After ENGINE_STOP, it sends no new pages, answers heartbeats with `released` and completes the
- * long polls. The daemon may exit once the edges have had one heartbeat interval to learn this. */
+ * After ENGINE_STOP, it sends no new pages and waits for those in flight (shutdown.h). It then
+ * answers heartbeats with `released` and completes the long polls. The daemon must keep serving
+ * HTTP while the engine's output has `keep_http` set. */
 #pragma once
 
 #include "common/core/engine/cluster_driver.h"

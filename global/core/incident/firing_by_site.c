@@ -4,7 +4,7 @@
 #include "global/core/incident/incident.h"
 #include "global/core/sites/reported_alerts.h"
 
-/* Returns the index of the site in `firsts`, or the index at which to insert it. */
+/* Returns the index of the site in `firing_sites`, or the index at which to insert it. */
 static size_t site_index(const struct incident *i, const struct site *site)
 {
     size_t low = 0, high = i->firing_sites.n;

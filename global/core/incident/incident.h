@@ -73,14 +73,15 @@ struct mark {
      * severity. */
     char *reason;
     bool done;   /* The receiver has accepted the page. */
-    bool failed; /* Every integration of the receiver has permanently rejected the page. */
-    bool own;    /* This process created the mark, so the page cannot have been sent before. */
+    bool failed; /* No integration has accepted the page, and it is not retried. */
+    bool own;    /* This process created the mark and is responsible for sending its page. */
     /* At least one integration of the receiver has accepted the page from this process. */
     bool partly_accepted;
     /* Bit mask of the integrations that have accepted the page. Covers the first 64. */
     uint64_t accepted_by;
-    bool maybe_sent; /* A request was canceled in flight, so the page may have arrived. Not stored.
-                      */
+    /* The page may have arrived already, for example because its request was canceled in flight.
+     * This is sent in the mirror, but not stored in the row. */
+    bool maybe_sent;
     /* Earliest time to send the page under the user's notification rules, or 0 to send it
      * immediately. */
     int64_t due_wall_ms, due_mono_ms;
@@ -307,7 +308,8 @@ bool incident_acked(const struct incident *i);
 bool incident_has_ack(const struct incident *i);
 /* Returns "triggered", "acknowledged" or "resolved". */
 const char *incident_state(const struct incident *i);
-/* Returns the highest severity among the firing members that are not suppressed. */
+/* Returns the highest severity among the firing members that are not suppressed. For a system
+ * incident, returns the severity of its alert. */
 unsigned incident_severity(const struct global *g, const struct incident *i);
 unsigned severity_of(struct str label);
 const char *severity_name(unsigned severity);

@@ -226,7 +226,7 @@ static enum merge_result merge(struct global *g, const struct mirror_update *u, 
     mirror_note_end(u, mirror_read_end(o));
     if (u->own && i != NULL)
         timeline_recover_own(g, i, o, out);
-    /* A timeline only grows, so the longer body is the newer one. */
+    /* Assume that the longer body is the newer one, because a timeline grows until it is full. */
     else if (u->own)
         recovery_buffer_add(g, u->name, u->body, (int64_t)u->body.n);
     return MERGE_CHANGED;

@@ -17,8 +17,8 @@ enum propagation {
 };
 
 enum propagation ack_propagation_status(const struct global *g, const struct incident *i);
-/* Writes `"cut_off":[…]` with the names of the sites that have not received the change. If `silent`
- * is set, only silent sites are listed. Returns false, and writes nothing, if there are no such
- * sites. */
+/* Writes `"cut_off":[…]` with the names of up to 20 sites that have not received the change. If
+ * `silent` is set, only silent sites are listed. Returns false, and writes nothing, if there are no
+ * such sites. */
 bool ack_propagation_write_sites(const struct global *g, const struct incident *i, bool silent,
                                  struct json_writer *w);

@@ -18,7 +18,8 @@ struct member;
 /* Returns the generation number for a new incident with this key. */
 uint64_t generation_next(const struct global *g, const struct dedup *d);
 /* Returns whether the incident's generation number can be reused, because no one has been notified
- * of the incident and no other node has reported that number. */
+ * of the incident and no other node has reported that number. Always returns false for a system
+ * incident, and if there is only one global node. */
 bool generation_is_unused(const struct global *g, const struct incident *i);
 /* Resets a resolved incident so that a new incident can reuse its generation number. */
 void generation_reuse(struct global *g, struct incident *i);

@@ -111,7 +111,7 @@ void incident_write_aliases(struct json_writer *w, const struct incident *i)
 }
 
 /* Returns whether another active ack covers everything that `a` covers. The coverage of `a` is then
- * redundant, because acks are always revoked together. */
+ * treated as redundant, because acks are normally revoked together. */
 static bool is_covered_by_other_ack(const struct incident *i, const struct ack *a)
 {
     VEC_EACH (&i->acks, const struct ack, b) {

@@ -14,7 +14,8 @@ struct incident;
  *   NO_SITES     Sites and comments are omitted. They only inform people.
  *   NO_PAGED     Another node may not send the resolved notification to people who were paged.
  *   NO_NOTIFIED  Another node may page again for alerts that were already paged.
- *   NO_PAGES     Another node may resend the pages of the current step.
+ *   NO_PAGES     Another node may resend the pages of the current step. The delivery records and
+ *                the alerts that were resolved by force are omitted too.
  *   NO_KNOWN     On other nodes, each ack covers the whole incident. */
 enum brevity {
     FULL_BODY,

@@ -4,14 +4,15 @@
  * The owner is replicated with a change counter, which takes precedence over the escalation
  * position in a merge. After a configuration change, the paging node changes the owner once all
  * live global nodes have the same ownership configuration. An acknowledged incident stays
- * acknowledged. Otherwise the new team's first step is due.
+ * acknowledged. The new team's policy either restarts or continues from the current position (see
+ * targets_new_owner_needs_restart).
  *
  * If a user reassigns the incident to another team, it stays with that team for as long as the team
  * exists, and that team's policy starts as if no one had been notified. Reassigning it to a user
  * changes neither the team nor the position.
  *
  * A new configuration may give the incident's alerts a different dedup key. While the incident is
- * open, each node links that key to the incident, starting with its own reload. */
+ * open or can reopen, each node links that key to the incident, starting with its own reload. */
 #pragma once
 
 #include "common/base/str.h"

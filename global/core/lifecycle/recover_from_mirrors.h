@@ -1,12 +1,14 @@
 /* Recovers incidents that this node does not have because it lost its database or was offline. They
  * are recreated from the mirrors that other nodes and edges have kept (replication/mirrors.h).
  *
- * If the mirror is resolved, the incident is recreated as resolved. That happens immediately if a
- * resolved notification is still owed, which is the case for up to an hour after reopen_window.
- * Otherwise it happens later, only so that users can look the incident up.
+ * If the mirror is resolved, the incident is recreated as resolved. That happens immediately if it
+ * was resolved by force and its alerts may still be firing, or if a resolved notification is still
+ * owed, which is the case for up to an hour after reopen_window. Otherwise it happens later, only
+ * so that users can look the incident up.
  *
- * If the mirror is open, but all of its sites have caught up without reporting any of its alerts,
- * the incident must have resolved in the meantime. It is then also recreated as resolved. */
+ * If this node's own earlier mirror is open, but all of its sites have caught up without reporting
+ * any of its alerts, the incident must have resolved in the meantime. If a resolved notification is
+ * owed, it is then also recreated as resolved. */
 #pragma once
 
 #include "common/base/str.h"
@@ -32,8 +34,9 @@ void recovery_schedule_history(struct global *g, const struct incident *remote);
 /* Recreates a resolved incident from its mirror for the history only, without notifying anyone.
  * Returns how long to wait if it is too early for that, or 0 when done. */
 int64_t recovery_restore_history(struct global *g, struct mirror *m, struct out *out);
-/* Records this node's own earlier mirror of an open incident that this node does not have anymore.
- * recovery_step later checks whether the incident has resolved in the meantime. */
+/* Records this node's own earlier mirror of an open incident that this node does not have anymore,
+ * if a recipient is waiting for its resolved notification. recovery_step later checks whether the
+ * incident has resolved in the meantime. */
 void recovery_track_lost(struct global *g, struct str incident, const struct incident *remote,
                          struct str body);
 /* Recreates the recorded incidents that have turned out to be resolved. Call it once per engine

@@ -43,7 +43,8 @@ typedef void (*ack_answer_fn)(struct global *g, uint64_t request_id, const struc
  * accepted in this engine step or earlier. If `answer` is NULL, the API's JSON response is sent. */
 void ack_answer_later(struct global *g, uint64_t request_id, const struct incident *i,
                       struct str user, ack_answer_fn answer);
-/* Answers the request once the action is stored and has reached the paging node. */
+/* Answers the request once the action is stored, and has reached the paging node or the wait has
+ * timed out. */
 void action_answer_later(struct global *g, uint64_t request_id, const struct incident *i,
                          const struct incident_action *d);
 

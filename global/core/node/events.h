@@ -1,8 +1,10 @@
-/* Declares the callbacks through which a lower layer of global/core notifies a higher one, because
- * a directory may not call directly into a directory above it. global.c fills in the table.
+/* Declares the callbacks through which a lower layer of global/core notifies or queries a higher
+ * one, because a directory may not call directly into a directory above it. global.c fills in the
+ * table.
  *
- * Every callback is synchronous and runs within the current engine step, after the state that it
- * reports has changed. A callback must not free its arguments unless its comment says so. */
+ * Every callback is synchronous and runs within the current engine step. Unless its comment says
+ * otherwise, a notification comes after the state that it reports has changed, and a callback must
+ * not free its arguments. */
 #pragma once
 
 #include "common/base/str.h"

@@ -8,13 +8,13 @@
 #include "common/base/store_row.h"
 
 enum global_row {
-    GLOBAL_ROW_META = 1,    /* This node's identity and counters. */
+    GLOBAL_ROW_META = 1,    /* Node identity, counters, clock correction and PagerDuty lookups. */
     GLOBAL_ROW_SITE = 2,    /* A site that has contacted this node. */
     GLOBAL_ROW_STREAM = 3,  /* A stream, with its edge, epoch, cursor and live window. */
     GLOBAL_ROW_MEMBER = 4,  /* The state of one alert as one stream reports it. */
     GLOBAL_ROW_MIRROR = 5,  /* A mirror from this node or another node. */
     GLOBAL_ROW_MONITOR = 8, /* The time of a monitor's last heartbeat. */
-    /* This kind and all higher ones belong to incidents and their pages. */
+    /* This kind and all higher ones belong to incidents. */
     GLOBAL_ROW_INCIDENT = 16,
     GLOBAL_ROW_TIMELINE = 17,
     GLOBAL_ROW_PAGE = 18,

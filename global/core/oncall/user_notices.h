@@ -1,11 +1,11 @@
 /* Sends users notices that are not pages, such as shift changes and silence reminders. A notice
- * goes to the user's first receiver that only sends email or chat messages. If there is none, it
- * goes to their first receiver that does not keep pages open. The module owns the pending notices,
- * which are not stored.
+ * goes to the user's first receiver that cannot wake them, such as email or chat. If there is none,
+ * it goes to their first receiver that does not keep pages open. If there is none of those either,
+ * it is dropped. The module owns the pending notices, which are not stored.
  *
- * The author of a silence that lasts longer than a day may have forgotten it, so they are reminded
- * one day before it ends and again when it ends. One of the live nodes sends the reminder. If that
- * node fails first, the reminder is lost, but every node still logs the event. */
+ * The author of a nonrecurring silence that lasts longer than a day may have forgotten it, so they
+ * are reminded one day before it ends and again when it ends. One of the live nodes sends the
+ * reminder. If that node fails first, the reminder is lost, but every node still logs the event. */
 #pragma once
 
 #include "common/core/notify/outbox.h"
@@ -37,8 +37,8 @@ extern const struct outbox_kind user_notice_kind;
 /* Seeds the retry jitter from the boot ID. Call it before sending the first notice. */
 void user_notices_start(struct global *g);
 
-/* Returns whether this node should send the notices about `subject`. Only one of the live nodes
- * returns true, so that each notice is sent once. */
+/* Returns whether this node should send the notices about `subject`. If the nodes agree on which of
+ * them are alive, only one returns true, so each notice is sent once. */
 bool user_notice_is_sender(const struct global *g, struct str subject);
 /* Sends a notice to the person `p` from this node. */
 void user_notice_send(struct global *g, const struct user_notice_content *t, const struct person *p,

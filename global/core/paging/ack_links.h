@@ -19,8 +19,9 @@ void ack_links_free(struct global *g);
 /* Returns the base URL of the web interface. This is `web_url`, which is shared by all nodes, or
  * this node's external URL if `web_url` is not set. */
 struct str link_base(const struct global *g);
-/* Returns the URL of the incident in the web interface. If `to` is not NULL, the URL contains a key
- * that lets that person act without logging in, so it must not be sent to anyone else. */
+/* Returns the URL of the incident in the web interface. If `to` is not NULL and a cluster secret is
+ * configured, the URL contains a key that lets that person act without logging in, so it must not
+ * be sent to anyone else. */
 struct str link_url(const struct global *g, const struct incident *i, const struct person *to,
                     struct arena *a);
 

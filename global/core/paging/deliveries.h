@@ -41,10 +41,10 @@ bool mark_reached_nobody(const struct incident *i, const struct mark *m);
  * notification was sent after it or its recipient has gone off call. */
 bool mark_is_outdated(const struct global *g, const struct incident *i, const struct mark *m);
 /* Returns whether the target was paged in this lap and all those pages were reported as
- * undelivered. */
+ * undelivered. Outdated deliveries are ignored. */
 bool deliveries_target_failed(const struct incident *i, struct str target);
 /* Returns whether pages were sent to this integration of the target and all of them were reported
- * as undelivered. */
+ * as undelivered. Outdated deliveries are ignored. */
 bool deliveries_integration_failed(const struct incident *i, const char *target,
                                    size_t integration);
 /* Returns whether any page in the policy's current round has reached its recipient. */

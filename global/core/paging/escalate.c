@@ -643,8 +643,8 @@ static bool may_claim(struct global *g, struct incident *i, enum pager who, stru
     return true;
 }
 
-/* Claims the next step if it is due, and adds a mark for each of its targets. The pages are sent
- * after the incident's row is stored, so a node that crashes in between knows that it may have
+/* Claims the next step if it is due, and adds a mark for each of its targets. The pages normally
+ * wait until the incident's row is stored, so a node that crashes in between knows that it may have
  * paged. */
 void escalate_fire(struct global *g, struct incident *i, struct out *out)
 {

@@ -82,8 +82,9 @@ void escalate_reset_position(struct global *g, struct incident *i, struct out *o
 /* Works like escalate_reset_position, but also starts a new lap and forgets who has been notified.
  */
 void escalate_begin_lap(struct global *g, struct incident *i, struct out *out);
-/* Handles changes between steps. Records whether the policy has ended, and pages again if the
- * severity has risen or the number of affected sites has crossed a threshold. */
+/* Handles changes between steps. Pages added responders, reacts to undelivered pages and shift
+ * changes, and records whether the policy has ended. Also pages again if the severity has risen or
+ * the number of affected sites has crossed a threshold. */
 void escalate_review(struct global *g, struct incident *i, struct out *out);
 
 void incident_adopt_step(struct global *g, struct incident *i, struct position at,

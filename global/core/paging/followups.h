@@ -3,8 +3,9 @@
  * list of sent pages, which is part of the incident's row and mirror.
  *
  * Like escalation steps (escalate.h), the follow-up that is due is computed from the incident's
- * current state, so no queued message can become wrong. The resolved notification is sent after
- * RESOLVED_DELAY_MS. reopen_pages.h describes what happens if the incident reopens after that.
+ * current state, so no queued message can become wrong. The resolved notification is normally sent
+ * after RESOLVED_DELAY_MS, and immediately after a forced resolve. reopen_pages.h describes what
+ * happens if the incident reopens after that.
  *
  * Services such as PagerDuty keep each page open under its own key. A page with a new reason
  * replaces the previous page, which is then closed (open_service_pages.h).
@@ -18,7 +19,8 @@
 #include "common/core/notify/outbox.h"
 #include "global/core/incident/incident.h"
 
-/* Limit per incident. Beyond it, the oldest record is dropped and gets no more follow-ups. */
+/* Limit per incident. Beyond it, the oldest record of a closed page is dropped, or else the oldest
+ * record, which then gets no more follow-ups. */
 #define SENT_PAGES_MAX 128
 /* How long to wait before sending the follow-ups of another node that may only be partitioned from
  * this one. */

@@ -9,8 +9,8 @@ struct incident;
 struct page;
 struct sent_page;
 
-/* Returns the content of a page. The result is allocated in the arena, except for the strings that
- * it borrows from `p`. */
+/* Returns the content of a page. The result is allocated in the arena, except for the data that it
+ * borrows from `p` and from the configuration. */
 const struct notice *page_notice(const struct global *g, const struct page *p, struct arena *a);
 const struct notice *followup_notice(const struct global *g, const struct incident *i,
                                      const struct sent_page *to, enum notice_event event,

@@ -91,13 +91,13 @@ bool targets_replace(const struct global *g, struct incident *i, struct str gone
  * `reason`. */
 void targets_page_again(const struct global *g, struct incident *i, const char *reason,
                         const char *reason_again);
-/* Adds the marks for a responder request. `whom` is "user", "schedule" (the person on call) or
- * "team" (the targets of its first step). Returns false if there is no one to page. If `reason` is
- * NULL, it only performs that check and adds no marks. */
+/* Adds the marks for a responder request. `target_kind` is "user", "schedule" (the person on call)
+ * or "team" (the targets of its first step). Returns false if there is no one to page. If `reason`
+ * is NULL, it only performs that check and adds no marks. */
 bool targets_bind_request(const struct global *g, struct incident *i, const char *target_kind,
                           struct str name, const char *reason, bool own);
-/* Returns whether a responder request for `whom` and `name` would page this target if it were made
- * now. */
+/* Returns whether a responder request for `target_kind` and `name` would page this target if it
+ * were made now. */
 bool targets_request_includes(const struct global *g, const char *target_kind, struct str name,
                               struct str target);
 bool targets_exist(const struct global_config *c, const char *target_kind, struct str name);
