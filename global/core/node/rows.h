@@ -17,7 +17,7 @@ enum global_row {
     /* This kind and all higher ones belong to incidents. */
     GLOBAL_ROW_INCIDENT = 16,
     GLOBAL_ROW_TIMELINE = 17,
-    GLOBAL_ROW_PAGE = 18,
+    /* 18 is reserved. */
 };
 
 /* The kinds that can have many rows, and whose rows can be restored in any order because they do
