@@ -80,7 +80,7 @@ struct alert {
     struct alert_track tracks[ALERT_TRACKS]; /* most recent first */
     /* how long the alert keeps firing after until_mono_ms (alerts_grant_grace) */
     uint32_t grace_ms;
-    uint32_t version;     /* increases with every put */
+    uint32_t version;     /* increases when a put is applied or the alert expires */
     uint64_t forward_txn; /* set by the edge to the transaction of the last forwarded transition */
 };
 
@@ -146,12 +146,13 @@ MUST_CHECK int alerts_restore(struct alerts *t, const struct alert_input *in, bo
                               int64_t left_ms, struct now now, struct alert **ret);
 
 /* Gives the sender of a firing alert time to repeat it, after the edge was down or suspended.
- * valid_ms is how far ahead its last known endsAt was when it arrived.
+ * valid_ms is how far ahead its last known endsAt was when it arrived. It is capped at
+ * ALERTS_GRACE_MS, which is also the value used for an extended alert.
  *
  * If the sender is known to repeat the alert, the edge may have missed newer posts, so the alert is
- * valid for valid_ms again and keeps firing for ALERTS_GRACE_MS in total. Any other alert keeps its
- * endsAt and keeps firing for valid_ms in total. Between its endsAt and the end of the grace
- * period, an alert is `lapsed`. The next post cancels the grace period. */
+ * valid for valid_ms again and keeps firing for at least ALERTS_GRACE_MS in total. Any other alert
+ * keeps its endsAt and keeps firing for at least valid_ms in total. Between its endsAt and the end
+ * of the grace period, an alert is `lapsed`. The next post cancels the grace period. */
 void alerts_grant_grace(struct alerts *t, struct alert *a, int64_t valid_ms, struct now now);
 
 /* Makes a firing alert expire immediately, because other peers know that it has resolved.
@@ -190,7 +191,7 @@ size_t alerts_next(const struct alerts *t, size_t *place, struct alert **ret, si
  *
  * Returns false if more than ALERT_INDEX_LIST_MAX alerts have or had the label. For names other
  * than alertname, it also returns false from the first query until alerts_index_more has indexed
- * all alerts under that name. */
+ * all alerts under that name, and if the name exceeds the limits in indexed_labels.h. */
 bool alerts_with_label(const struct alerts *t, struct str name, struct str value,
                        const uint64_t **ret, size_t *ret_n);
 /* Indexes another slice of alerts under a newly queried label name. Returns true if work

@@ -16,7 +16,7 @@ void alert_limit_free(struct alert_limit *l);
 /* Increments the alertname's firing count if `fires` is true, and decrements it otherwise. */
 void alert_limit_count(struct alert_limit *l, struct str alertname, bool fires);
 bool alert_limit_admits(const struct alert_limit *l, struct str alertname);
-/* Counts a rejected alert. Returns the number of rejections for this alertname, including this
- * one. */
+/* Counts a rejected alert. Returns the number of rejections for this alertname, including this one.
+ * If too many alertnames are tracked already, returns the total for all alertnames instead. */
 uint64_t alert_limit_reject(struct alert_limit *l, struct str alertname);
 void alert_limit_metrics(const struct alert_limit *l, struct metrics *m);

@@ -7,9 +7,7 @@
 #include "common/core/alerts/alert_blocks.h"
 #include "common/core/alerts/alert_index.h"
 
-#define INDEXED_LABELS_MAX \
-    32                             /* limit on indexed names; names that no alert has are evicted \
-                                    */
+#define INDEXED_LABELS_MAX 32      /* limit on indexed names; unused names are evicted */
 #define INDEXED_LABEL_NAME_MAX 128 /* longest name that is indexed, in bytes */
 #define INDEXED_LABELS_SLICE 4096  /* alerts indexed under a new name per call */
 

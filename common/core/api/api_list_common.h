@@ -90,9 +90,10 @@ struct api_v2 {
     struct buf slice;      /* the slice that is being written */
 };
 
-/* Returns the sorted fingerprints of all alerts that can match the filter's equality matchers. The
- * caller frees the array. Returns NULL if there are too many candidates or no such matchers, in
- * which case all alerts must be scanned. */
+/* Returns the sorted fingerprints of the alerts that may match the filter, found through one of its
+ * equality matchers or alternations of literals. The caller frees the array. Returns NULL if there
+ * are too many candidates or the label index cannot be used, in which case all alerts must be
+ * scanned. */
 uint64_t *api_candidates(const struct api_v2 *api, const struct api_filter *f, size_t *ret_n);
 /* Sorts `v`, removes duplicates, and returns the new length. */
 size_t api_sort_unique(uint64_t *v, size_t n);

@@ -1,6 +1,6 @@
-/* The parts of Alertmanager's API v2 that both tiers share. This module parses POST /api/v2/alerts
- * and writes alerts, status responses and errors. Error bodies match Alertmanager's byte for byte.
- * docs/formats/edge-api.md lists the responses that differ. */
+/* The parts of Alertmanager's API v2 that do not depend on a tier. This module parses POST
+ * /api/v2/alerts, lists alerts, groups and receivers, and writes status responses and errors. Error
+ * bodies follow Alertmanager's. docs/formats/edge-api.md lists the responses that differ. */
 #pragma once
 
 #include "common/core/alerts/alert_table.h"
@@ -54,8 +54,9 @@ bool api_require_json(const struct engine_request *r, struct out *out);
 
 /* ---- responses ---- */
 
-/* Every v2 response has Cache-Control: no-store, and has CORS headers if the request had an Origin
- * header. */
+/* Every v2 response has Cache-Control: no-store. It also has Access-Control-Allow-Origin if the
+ * request had an Origin header, unless --web.cors.origin excludes that origin or the method is
+ * DELETE. */
 void api_reply(struct out *out, const struct engine_request *r, int status, struct str json);
 void api_reply_empty(struct out *out, const struct engine_request *r, int status);
 void api_reply_string(struct out *out, const struct engine_request *r, int status,

@@ -15,7 +15,7 @@ struct http_params {
 
 #define HTTP_PARAMS_MAX 256 /* further parameters are ignored */
 
-/* Parses name=value&… and decodes '+' and %XX. As in Go, a pair with an invalid escape is
+/* Parses name=value&… and decodes '+' and %XX. As in Go, a pair with an invalid escape or a ';' is
  * skipped. */
 struct http_params http_query_parse(struct str query, struct arena *a);
 /* Returns the value of the last parameter with this name. If there is none, the result has p ==

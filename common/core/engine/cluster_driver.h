@@ -57,7 +57,8 @@ void cluster_run(struct cluster *m); /* Runs the gossip and discovery timers tha
 /* Fetches the next gossip event of this step, and logs it if it concerns a peer. Returns false if
  * there are no more events. Handling an event may add further events. */
 bool cluster_next_event(struct cluster *m, struct gossip_event *ret, struct out *out);
-/* Returns true only on the first call after the cluster has settled. */
+/* Returns true once each time the cluster has settled, which happens at startup and can happen
+ * again after the process was paused. */
 bool cluster_has_settled(struct cluster *m);
 /* Announces to the peers that this node is leaving. Messages queued earlier are still sent to the
  * remaining peers. */

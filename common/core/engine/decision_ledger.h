@@ -3,7 +3,7 @@
  * without adding a row. Explanations, duplicate counts, latency reports and the simulator's
  * checkers all read the ledger.
  *
- * The comment on each verdict lists the members of struct ledger_row that it sets. */
+ * The comment on each verdict lists the main members of struct ledger_row that it sets. */
 #pragma once
 
 #include "common/base/now.h"
@@ -24,9 +24,10 @@ enum ledger_verdict {
     LEDGER_RECEIPTED,
     /* A row was removed from the spool because every global node has it. Sets fp and seq. */
     LEDGER_FREED,
-    /* External input was rejected. Sets cause, site and stream. When an edge rejects an alert, it
-     * sets cause, target (the sender), fp and `what` (the labels as JSON). The last two are empty
-     * if a request with several unidentified alerts was rejected. */
+    /* External input was rejected. A global node sets cause, site and node (the client's identity).
+     * When an edge rejects an alert, it sets cause, target (the sender), fp and `what` (the labels
+     * as JSON). The last two are empty if a request with several unidentified alerts was
+     * rejected. */
     LEDGER_REJECTED,
     LEDGER_ROW_REJECTED, /* A global node rejected a spool row. Sets node, fp, seq and cause. */
     /* The edge granted paging duty by sending an echo to `node`. until_mono_ms is the latest time
@@ -40,13 +41,15 @@ enum ledger_verdict {
     /* A silence changed. Sets `what` (its ID), cause (made, changed, expired) and target (the user,
      * or empty if unknown). The silence's database row is in the same output. */
     LEDGER_SILENCE,
-    /* A receiver accepted a notification from the edge. Sets target, `what` (the group key), cause
-     * (why it was sent), reason (why it may be a duplicate), fps and sending. */
+    /* A receiver accepted a notification from the edge. Sets target (the integration, such as
+     * "team/webhook[0]"), `what` (the group key), cause (why it was sent), reason (why it may be a
+     * duplicate), fps and sending. */
     LEDGER_NOTIFIED,
-    /* A notification failed permanently. Sets the same members as LEDGER_NOTIFIED. */
+    /* A notification was rejected, reached its deadline or was canceled. Sets target, `what` and
+     * fps like LEDGER_NOTIFIED, and cause (the failure reason). */
     LEDGER_NOTIFY_FAILED,
     /* A notification was skipped because another edge has already sent it. Sets target (the
-     * receiver), `what` (the group key) and fps. */
+     * integration), `what` (the group key) and fps. */
     LEDGER_SENT_BY_PEER,
     /* No firing notification is needed for these alerts. Sets target, `what` (the group key), fps
      * and cause (NOT_NOTIFIED_RESOLVED or NOT_NOTIFIED_ALREADY_SENT). */
@@ -75,13 +78,14 @@ enum ledger_verdict {
      * target, reason and cause (why it may be a duplicate). */
     LEDGER_PAGE_SENT,
     LEDGER_PAGED, /* A receiver accepted a page. Sets the same members as LEDGER_PAGE_SENT. */
-    /* A page was abandoned. Sets cause (acked, resolved, permanent_failure, superseded …). */
+    /* A page was abandoned. Sets the same members as LEDGER_PAGE_SENT, but cause is why it was
+     * dropped (acked, resolved, superseded, "permanent failure" …). */
     LEDGER_PAGE_DROPPED,
     /* A step is due on this node, but another node is responsible for paging. Sets incident, node
      * and cause. */
     LEDGER_NOT_OWNER,
     /* An acknowledgement was accepted. Sets incident, generation, `what` (the acknowledgement's
-     * ID), target (the user) and cause (api, mirror). */
+     * ID), target (the user) and cause (api, service, mirror, edge). */
     LEDGER_ACK,
     LEDGER_SITE, /* A site stopped or resumed reporting. Sets site and cause. */
     /* An unacknowledged incident has no further escalation step. Sets incident and cause (the

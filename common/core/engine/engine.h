@@ -358,7 +358,8 @@ struct engine_ops {
 /* Returns the step's arena, for strings that the output borrows. */
 struct arena *out_arena(struct out *out);
 
-/* Adds a reply. The body is borrowed, so it must be static or allocated in out_arena. */
+/* Adds a reply. The body and the header values are borrowed, so they must be static or allocated in
+ * out_arena. The same applies to the body of out_reply_json. */
 void out_reply(struct out *out, const struct engine_reply *reply);
 void out_reply_json(struct out *out, uint64_t request_id, int status, struct str body);
 /* Adds a reply with the given status and the body {"error": "…"}. */

@@ -131,8 +131,8 @@ void groups_retry_failed(struct groups *g, groups_settings settings, void *arg, 
 /* Reschedules the group's next flush to delay_ms from now, whether that is earlier or later than
  * before. It may also be called before groups_flushed. */
 void group_reschedule(struct groups *g, struct group *group, int64_t delay_ms, struct now now);
-/* Moves the group's next flush forward to delay_ms from now. Does nothing if the group is due
- * earlier or has an active flush. */
+/* Makes the group due within delay_ms from now. Does nothing if the group is due earlier or has an
+ * active flush. */
 void group_flush_within(struct groups *g, struct group *group, int64_t delay_ms, struct now now);
 
 /* groups_mark records which alerts of a flush were muted, for groups_alert_states and the notifier.

@@ -121,7 +121,7 @@ void group_touch(struct groups *g, struct group *group); /* Marks the group's ro
 /* Schedules the deletion of the row of a group that is being freed. */
 void group_forget(struct groups *g, struct group *group);
 /* Schedules the deletion of the group's row. After a restart, a group without a row is due
- * immediately. */
+ * immediately if the alert that recreates it is older than group_wait. */
 void group_drop_row(struct groups *g, struct group *group);
 /* Moves the group's restored timer to *ret. Returns false if there is none. */
 bool groups_take_timer(struct groups *g, const struct group *group, struct group_timer *ret);

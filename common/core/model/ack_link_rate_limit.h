@@ -1,7 +1,7 @@
 /* Rate-limits invalid link keys per client address, because verifying a key costs a signature
- * operation. An address that reaches the limit is blocked for the rest of its one-minute window. A
- * key that was verified earlier is exempt, because legitimate users may share an address with an
- * attacker. */
+ * operation. An address that reaches the limit is blocked for the rest of its one-minute window.
+ * The last LINK_VERIFIED_MAX valid keys are exempt, because legitimate users may share an address
+ * with an attacker. */
 #pragma once
 
 #include "common/base/now.h"

@@ -1,5 +1,5 @@
 /* Parser for Alertmanager's classic matcher syntax. It is lenient about whitespace, quotes and
- * braces, but accepts only classic label names. */
+ * braces, but label names must match [a-zA-Z_:][a-zA-Z0-9_:]*. */
 #include "common/core/model/matcher_syntax.h"
 
 #include "common/base/ascii_and_encodings.h"

@@ -1,7 +1,7 @@
 /* Suggests corrections for matchers that are rejected or parsed differently than the author
  * intended. It recognizes quoting styles from other languages, doubled operators, missing commas,
- * and globs or alternations after "=". Every suggestion is valid in both matcher syntaxes and
- * triggers no further warning. */
+ * and globs or alternations after "=". Every suggestion is valid in the UTF-8 syntax, and none has
+ * a glob after "=" or a value that starts with a quote. */
 #pragma once
 
 #include "common/core/model/matcher.h"

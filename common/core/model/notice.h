@@ -51,7 +51,8 @@ struct notice_page {
     struct str reason;    /* Why the page is sent, such as "step", "threshold" or "severity". */
     /* Deduplication key of the page. It is the same on every retry and every node. */
     struct str dedup_key;
-    /* For a follow-up, the dedup_key of the original page. "" for an original page. */
+    /* For a follow-up, the dedup_key of the original page. For a page, "" unless repeats_open is
+     * set. */
     struct str key;
     struct str
         address; /* Where the original page was sent. See integrations/pinned_destination.h. */

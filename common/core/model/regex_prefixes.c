@@ -275,7 +275,7 @@ static void read_runs(struct runs *r, struct str alt)
             end_run(r);
             end = skip_non_literal(alt, i);
             end = end > i ? end : alt.n;
-        } else if (end < alt.n && is_quantifier(alt.p[end])) { /* The character is optional. */
+        } else if (end < alt.n && is_quantifier(alt.p[end])) { /* It may be optional. */
             end_run(r);
         } else {
             bool escaped = alt.p[i] == '\\' || alt.p[i] == '[';
@@ -362,8 +362,9 @@ struct expansions {
     size_t n;
 };
 
-/* Finds the first group in `alt` that is neither empty nor optional. Stores the text before, inside
- * and after the group in `ret`, or returns false if there is no such group. */
+/* Finds the first group in `alt` that is not empty and is not followed by "*", "?" or "{". Stores
+ * the text before, inside and after the group in `ret`, or returns false if there is no such
+ * group. */
 static bool find_group(struct str alt, struct str ret[3])
 {
     for (size_t i = 0; i < alt.n;) {

@@ -30,7 +30,8 @@ size_t literals_of(struct str pattern, struct arena *a, struct literal ret[LITER
  * cannot be analyzed. */
 size_t literals_any_substring(struct str pattern, struct arena *a, struct str ret[LITERALS_MAX]);
 /* Finds literal substrings that must all occur in every match, for example "web-" and ".example"
- * for `.*web-\d+[.]example`. Returns their number. */
+ * for `.*web-\d+[.]example`. Returns their number, which is 0 if the pattern has a top-level "|" or
+ * cannot be analyzed. */
 size_t literals_required_substrings(struct str pattern, struct arena *a,
                                     struct str ret[LITERALS_MAX]);
 /* Expands the pattern's alternations into separate patterns to pass to

@@ -10,10 +10,8 @@
 #include <errno.h>
 
 #define ROW_LAG_DIVISOR 20 /* a row is rewritten once it lags by the interval divided by this */
-#define ROW_LAG_MAX_MS \
-    MS_PER_MIN                 /* a row is rewritten once it lags by this much, at the latest \
-                                */
-#define REPORTS_PER_INTERVAL 8 /* reports per interval, so that losing a few is harmless */
+#define ROW_LAG_MAX_MS MS_PER_MIN /* upper limit on that lag */
+#define REPORTS_PER_INTERVAL 8    /* reports per interval, so that losing a few is harmless */
 #define REPORT_INTERVAL_MAX_MS (30 * MS_PER_S)
 
 void monitors_clear(struct monitors *m)

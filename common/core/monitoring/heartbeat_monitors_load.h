@@ -9,7 +9,7 @@
 #define MONITOR_ALERTNAME "TocsinHeartbeatMissing"
 
 struct monitor_rule {
-    struct str name;          /* unique; 1 to 63 characters from a-z, A-Z, 0-9, '.', '_' and '-' */
+    struct str name;          /* unique; matches [a-zA-Z0-9][a-zA-Z0-9._-]{0,62} */
     struct matchers matchers; /* selects the alerts that count as heartbeats (edge only) */
     int64_t every_ms;
     struct str severity; /* severity of the missing-heartbeat alert */

@@ -26,9 +26,7 @@
 /* Maximum number of (alert, rule) pairs that originate from other nodes. */
 #define INHIBIT_REMOTE_SOURCES_MAX 1000000
 #define INHIBIT_CHANGES_KEPT 64 /* Number of recent changes kept for inhibit_changed. */
-#define INHIBIT_ORIGIN_LOCAL \
-    0 /* Origin of this node's alerts. Other nodes use any other number. \
-       */
+#define INHIBIT_ORIGIN_LOCAL 0  /* Origin of this node's alerts. Other nodes use other numbers. */
 
 struct inhibit_rule {
     struct str name;                /* May be empty. */

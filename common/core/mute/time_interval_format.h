@@ -1,4 +1,5 @@
-/* Weekday, month and field names shared by the code that loads and formats time intervals. */
+/* Weekday, month and field names for loading and formatting time intervals. time_interval_format.c
+ * also writes intervals as YAML and JSON, through functions that time_interval.h declares. */
 #pragma once
 
 #include "common/core/mute/time_interval.h"

@@ -7,14 +7,15 @@
  *             fit, the next try starts with the same reduced number of alerts.
  *   timeout   The response timeout starts when the request is sent. It is the integration's
  *             `timeout` or, if that is not set, the owner's. If neither is set, it is one minute
- *             for the first try and doubles with each retry.
+ *             for the first try and doubles with each retry, unless the request must not be sent
+ *             twice. It never extends past the attempt's deadline.
  *   response  The integration classifies the response. A request without a response may or may
  *             not have been delivered.
  *   retry     A failed try is repeated after a backoff (backoff.h).
  *   log       A repeated error is logged once per message, and error lines are rate limited per
  *             integration. A message that was accepted in a degraded form is logged too.
  *   email     If the server defers some recipients, the email is resent to them
- * (mail_recipient_retry.h).
+ *             (mail_recipient_retry.h).
  *
  * The owner of a message (a notification or a page) embeds a struct attempt. The owner decides
  * whether and when to try, and handles the result. */

@@ -11,7 +11,7 @@
 #include <assert.h>
 #include <errno.h>
 
-#define LEFT_OUT_MAX 1000 /* limit on an entry's left_out list; the most recent are kept */
+#define LEFT_OUT_MAX 1000 /* limit on an entry's left_out list; further alerts are dropped */
 
 struct stored_entry {
     UT_hash_handle hh;

@@ -103,9 +103,9 @@ void nflog_each(const struct nflog *l,
                 void *arg);
 
 /* Records a notification that this node has sent, and writes its row or marks it dirty. All
- * arguments are copied. The entry's lifetime is the smaller of the retention and expiry_ms. Its
- * wall-clock time is always later than that of the entry it replaces, even if the clock was set
- * back, because peers keep the later entry. */
+ * arguments are copied. The entry's lifetime is the retention, or expiry_ms if that is positive and
+ * shorter. Its wall-clock time is always later than that of the entry it replaces, even if the
+ * clock was set back, because peers keep the later entry. */
 void nflog_set(struct nflog *l, struct str key, const struct nflog_sent *sent, int64_t expiry_ms,
                struct now now, struct out *out);
 
@@ -153,8 +153,9 @@ MUST_CHECK int nflog_restore(struct nflog *l, struct str value, struct now now, 
  * until the retention has passed since it was sent, but it loses the state saved by the
  * integration. */
 void nflog_sweep(struct nflog *l, struct now now, struct out *out);
-/* Turns deferred writing on or off. While it is on, changed rows are only marked dirty until
- * nflog_write is called. While it is off, they are written immediately. */
+/* Turns deferred writing on or off. While it is on, nflog_set and nflog_merge only mark rows dirty,
+ * and nflog_write writes them later. While it is off, they write the rows immediately. Other
+ * changes to an entry always wait for nflog_write. */
 void nflog_postpone(struct nflog *l, bool on);
 /* Writes dirty rows, up to rows_max rows and approximately bytes_max bytes. Returns false if some
  * remain. */

@@ -41,7 +41,7 @@ enum notify_reason dedup_decide(struct notifier *n, struct notification *t, stru
 
 /* ---- notifier_skipped.c ---- */
 
-/* Returns the integration's name as used in the ledger and the notification log's rows, for example
+/* Returns the integration's name as used in the ledger and in log records, for example
  * `Receiver/webhook[0]`. */
 struct str notifier_entry_name(const struct receiver *r, size_t i, struct arena *a);
 /* Adds ledger rows for the alerts of the flush that will not be sent to the integration as firing,

@@ -46,9 +46,9 @@ struct content; /* defined in notifier_dedup.h */
 struct job;
 
 /* The notification of one integration of a receiver. It is `trying` from the request for a slot
- * until the final response. While it is trying, `timer` is set to the flush deadline or to the time
- * when the fallback is due. Otherwise `timer` is set to the next retry or the deadline, whichever
- * is earlier. */
+ * until the final response. While it is trying, `timer` is set to the flush deadline, the time when
+ * the fallback is due, or the time to repeat TURN_BEGUN, whichever is first. Otherwise `timer` is
+ * set to the next retry or the deadline, whichever is earlier. */
 struct notification {
     struct heap_node timer;
     struct attempt attempt;

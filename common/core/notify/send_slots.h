@@ -43,8 +43,8 @@ struct slot {
     struct heap_node slow_timer; /* in slots.slow_timer while the state is SLOT_TAKEN */
 };
 
-/* The state of one integration that outlives a single notification. It exists as long as a sender
- * holds or waits for one of its slots, and after that until slots_forget. */
+/* The state of one integration that outlives a single notification. It exists until slots_forget
+ * finds it idle and not failing. */
 struct entry {
     UT_hash_handle hh;
     struct integration_memory m;

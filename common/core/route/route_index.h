@@ -31,9 +31,7 @@ struct route_run { /* A list of child positions in ascending order. */
     size_t n;
 };
 
-#define ROUTE_WALK_RUNS \
-    8 /* Candidate lists stored inline in a walk. Larger walks use the arena. \
-       */
+#define ROUTE_WALK_RUNS 8 /* Candidate lists stored inline. Larger walks use the arena. */
 
 /* Iterator over the candidate children. Its members are private to route_index.c. */
 struct route_walk {

@@ -13,7 +13,8 @@
 #include "common/core/api/api_list_common.h"
 #include "common/core/mute/silence.h"
 
-/* most groups, and most alerts per group, that a query may request */
+/* OVERVIEW_GROUPS_MAX limits the `groups` and `alerts` parameters of a query. OVERVIEW_ALERTS_MAX
+ * limits the total number of alerts in a response. */
 #define OVERVIEW_GROUPS_MAX 500
 #define OVERVIEW_ALERTS_MAX 1000
 #define OVERVIEW_SPREAD 150     /* total alerts shown if the query sets no number per group */
@@ -21,7 +22,7 @@
 #define OVERVIEW_SPREAD_MOST 20
 #define OVERVIEW_BY_MAX 8
 #define OVERVIEW_BYTES_MAX KIB(768)   /* response size limit; the last alert may exceed it */
-#define OVERVIEW_TEXT_MAX KIB(2)      /* longer annotations and comments are truncated */
+#define OVERVIEW_TEXT_MAX KIB(2)      /* longer annotation values are truncated */
 #define OVERVIEW_TEXTS_MAX KIB(16)    /* limit on the total size of one alert's annotations */
 #define OVERVIEW_COUNTED_MAX 200000   /* limit on distinct groups or values counted in a walk */
 #define OVERVIEW_COMPLETIONS_MAX 50   /* limit on names or values in a completion response */
@@ -168,7 +169,7 @@ struct overviews;
 
 struct overviews *overviews_new(const struct overview_source *source);
 void overviews_free(struct overviews *o);
-/* Handles a GET request for groups or, if `is_completion` is set, for label names and values. The
+/* Handles a GET request for groups or, if `completes` is set, for label names and values. The
  * response is sent now or later. `boot` identifies this process, so that ETags are not valid across
  * restarts. */
 void overviews_request(struct overviews *o, const struct engine_request *r, bool completes,

@@ -11,9 +11,7 @@ static const char *const severities[] = {"critical", "page", "error", "warning",
 _Static_assert(RANK_OTHER + 1 == OVERVIEW_RANKS, "");
 #define RANK_SUPPRESSED (RANK_OTHER + 1) /* rank of suppressed alerts, which sort last */
 
-#define RANK_SHIFT \
-    56 /* the lower bits hold an inverted value, so that larger values sort first \
-        */
+#define RANK_SHIFT 56 /* the lower bits are inverted, so that larger values sort first */
 
 static uint64_t order_of(unsigned rank, uint64_t value)
 {
