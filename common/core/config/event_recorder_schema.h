@@ -16,12 +16,12 @@ struct recorder_stdout_output {
 
 struct recorder_file_output {
     struct str name;
-    struct str path; /* Empty if the list item is null. */
+    struct str path;
 };
 
 struct recorder_webhook_output { /* A numeric setting of 0 or less selects the default. */
     struct str name;
-    struct str url; /* Empty if the list item is null. */
+    struct str url;
     const struct http_config *http_config;
     int64_t timeout_ms, workers, max_retries, retry_backoff_ms;
     bool batch;

@@ -1,6 +1,6 @@
 /* Queue of messages to broadcast by gossip. Each message is transmitted a limited number of times.
- * Messages with the fewest transmissions go first, with ties going to the longest and then the
- * newest. A named message replaces any queued message with the same name, which it supersedes.
+ * Messages with the fewest transmissions go first, with ties going to the largest size class and
+ * then the newest. A named message replaces any queued message with the same name.
  *
  * Messages are kept in lists by transmission count and size class, so the cost of filling a packet
  * does not depend on the queue length. The queue has a size limit and does no I/O. */

@@ -51,8 +51,9 @@ void discovery_event(struct discovery *p, struct now now, const struct gossip_ev
 void discovery_expect(struct discovery *p, size_t tocsin_peers);
 
 /* Returns whether the cluster has settled. That happens when the peer count is the same in four
- * consecutive checks with all expected nodes present, or when the settle timeout expires. The
- * result stays true until the process is paused (GOSSIP_PROCESS_PAUSED).
+ * consecutive checks with all expected nodes present and the initial join has finished (see
+ * has_configured_peers), or when the settle timeout expires. The result stays true until the
+ * process is paused (GOSSIP_PROCESS_PAUSED).
  *
  * Do not send notifications before the cluster has settled, because a peer may have sent them or be
  * about to. */

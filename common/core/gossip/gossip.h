@@ -90,7 +90,9 @@ struct gossip_options {
     /* Maximum number of incoming connections from one address. Default 64. See
      * OVERSIZE_OPEN_MAX. */
     size_t per_source_max;
-    bool no_awareness; /* Disables Lifeguard's health awareness, to measure its effect. */
+    /* Disables Lifeguard's health awareness and the detection of process pauses, to measure their
+     * effect. */
+    bool no_awareness;
     /* Appends the application's state for a full state exchange. `peer` is the recipient, or NULL
      * if it is unknown. */
     void (*local_state)(struct buf *b, const struct gossip_peer *peer, void *arg);
@@ -130,10 +132,10 @@ struct gossip_conn_op {
 
 enum gossip_event_kind {
     GOSSIP_JOINED, /* A peer that was unknown, dead or left is alive. */
-    GOSSIP_GONE,   /* A peer died or left. peer.state says which. */
+    GOSSIP_GONE,   /* A peer, which may be this node, died or left. peer.state says which. */
     GOSSIP_SUSPECTED,
     GOSSIP_REFUTED,  /* A suspect peer turned out to be alive. */
-    GOSSIP_UPDATED,  /* A peer's metadata or address changed. */
+    GOSSIP_UPDATED,  /* The metadata of a present peer changed. */
     GOSSIP_CONFLICT, /* A node at `address` uses the same name as `peer`, which may be this node. */
     /* This node refuted a claim that it is suspect or dead. `text` describes the claim. */
     GOSSIP_ACCUSED,
@@ -206,10 +208,10 @@ void gossip_leave(struct gossip *g, struct now now, struct gossip_output *out);
 
 enum gossip_scope { GOSSIP_TO_ALL, GOSSIP_TO_TOCSIN };
 
-/* Broadcasts a message to all peers or only to tocsin peers. It replaces any queued message with
- * the same name in the same scope (see broadcasts.h). A message that is too long for a packet is
- * sent to each peer over a connection. Returns false if the message exceeds GOSSIP_MESSAGE_MAX or
- * too many long messages are queued. */
+/* Broadcasts a message to all peers or only to tocsin peers. It replaces a message with the same
+ * name in the same scope's packet queue (see broadcasts.h). A message longer than GOSSIP_PACKED_MAX
+ * is sent to each peer over a connection and is never replaced. Returns false if the message is
+ * empty or exceeds GOSSIP_MESSAGE_MAX, or if too many long messages are queued. */
 bool gossip_broadcast(struct gossip *g, struct now now, enum gossip_scope scope, struct str name,
                       struct str bytes, struct gossip_output *out);
 /* Immediately sends one packet with the message to each present tocsin peer. Delivery is not
@@ -217,8 +219,8 @@ bool gossip_broadcast(struct gossip *g, struct now now, enum gossip_scope scope,
  * GOSSIP_SEND_ALL_MAX such peers, sends to that many and returns false. */
 bool gossip_send_all(struct gossip *g, struct str bytes, struct gossip_output *out);
 #define GOSSIP_SEND_ALL_MAX 64
-/* Sends a message to one peer over a connection. Returns false if the peer is not present or too
- * many connections are open. */
+/* Sends a message to one peer over a connection. Returns false if the peer is this node or is not
+ * present, the message is empty or exceeds GOSSIP_MESSAGE_MAX, or too many connections are open. */
 bool gossip_send(struct gossip *g, struct now now, struct str peer, struct str bytes,
                  struct gossip_output *out);
 
@@ -245,7 +247,7 @@ size_t gossip_position(const struct gossip *g);
 /* Returns Lifeguard's local health score. 0 is healthy, and higher is worse. */
 unsigned gossip_health(const struct gossip *g);
 /* Returns whether a broadcast to all peers has not been transmitted yet, or a long broadcast has
- * not yet been written to every peer's connection. */
+ * not yet been written to every peer's connection. Always returns false if this node is alone. */
 bool gossip_is_sending(const struct gossip *g);
 
 enum gossip_reject_reason { /* Reasons for rejecting input. */
@@ -256,7 +258,9 @@ enum gossip_reject_reason { /* Reasons for rejecting input. */
                             GOSSIP_FAR_INCARNATION,
                             GOSSIP_TOO_MANY_PEERS,
                             GOSSIP_TOO_MANY_CONNS,
-                            GOSSIP_NOT_A_PEER, /* Asked to probe an unknown node. */
+                            /* Asked to probe an unknown node or address, or too many nodes at
+                             * once. */
+                            GOSSIP_NOT_A_PEER,
                             GOSSIP_TIMED_OUT,
                             GOSSIP_REJECT_REASONS
 };

@@ -288,7 +288,7 @@ void peer_dead(struct gossip *g, struct now now, const struct wire_accusation *d
         return;
     }
     suspicion_end(g, m);
-    update.accusation.node = m->m.name; /* `d` may borrow from data that is modified below. */
+    update.accusation.node = m->m.name;
     broadcast_state(g, &update, m->m.name);
     m->m.incarnation = d->incarnation;
     peer_enter(g, m, str_eq(d->from, d->node) ? GOSSIP_LEFT : GOSSIP_DEAD, now);

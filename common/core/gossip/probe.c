@@ -172,8 +172,9 @@ void probe_tcp_ack(struct gossip *g, uint32_t seq)
         g->probe.tcp_ok = true;
 }
 
-/* Handles a refused TCP ping, which means that the host is up but the peer is not listening. The
- * probe ends early, and its failure does not count against this node's health. */
+/* Handles a TCP ping whose connection was refused or closed, which usually means that the peer is
+ * not listening. The probe ends early, and its failure does not count against this node's
+ * health. */
 void probe_refused(struct gossip *g, struct now now, uint64_t conn_id)
 {
     struct probe *p = &g->probe;

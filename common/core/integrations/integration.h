@@ -66,7 +66,8 @@ struct integration_call {
     bool to_former_key;
     /* True if this repeat continues the open page, as notice_page.repeats_open requested. */
     bool continues_open_page;
-    /* How long the service keeps escalating by itself, or 0 if it does not escalate. */
+    /* How long the service keeps escalating by itself. TIME_NEVER means until the page is closed,
+     * and 0 means that the service does not escalate. */
     int64_t escalates_ms;
     /* The remaining members are internal state of integration_build. */
     const struct integration *integration;
@@ -135,7 +136,7 @@ struct integration {
      * integration's settings in `other`. May be NULL. */
     void (*note_sibling)(void *config, const void *other);
     /* Builds the first request of an attempt into *ret, allocating from the call's arena. The
-     * caller sets the request's id, way and lane.
+     * caller sets the request's id, kind and queue.
      *
      * Returns 0 if there is a request to send, and 1 if there is nothing to send, which counts as
      * success. -EAGAIN causes a retry, and -E2BIG causes a rebuild with fewer alerts. Any other

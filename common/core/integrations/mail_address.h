@@ -6,9 +6,9 @@
 #include "common/base/err.h"
 
 /* Parses an address list and returns the bare addresses (local-part@domain) for an SMTP envelope. A
- * local part is quoted if necessary. The addresses contain no control characters, and no spaces
- * outside quotes. The list may be empty, for example for the empty group "a:;". Error messages
- * match Go's, such as "mail: missing '@' or angle-addr". */
+ * local part is quoted if necessary. The addresses contain no ASCII control characters or spaces,
+ * except for tabs and spaces inside quotes. The list may be empty, for example for the empty group
+ * "a:;". Error messages match Go's, such as "mail: missing '@' or angle-addr". */
 MUST_CHECK int address_list_parse(struct arena *a, struct str text, const struct str **ret,
                                   size_t *ret_n, struct err *err);
 

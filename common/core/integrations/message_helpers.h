@@ -36,10 +36,10 @@ struct str message_text_all_alerts(struct message *m, struct str text);
 struct str message_trim(struct str s);
 /* Returns the code of the first rendering error and sets *err, or returns 0 if there was none. */
 MUST_CHECK int message_check(const struct message *m, struct err *err);
-/* Records any rendering error in call->ignored for the caller of `build` to log. This is for
+/* Records any rendering error in call->ignored_error for the caller of `build` to log. This is for
  * integrations that send the message despite the error. */
 void message_ignore(const struct message *m);
-/* Truncates `text` to at most `n` code points, and sets call->cut if it was longer. */
+/* Truncates `text` to at most `n` code points, and sets call->truncated if it was longer. */
 struct str message_runes(struct message *m, struct str text, size_t n);
 /* Renders in place the templates (struct str) at the given offsets of `config`, which must be a
  * copy of the configuration. If several templates fail, the first one in `offsets` is reported. */

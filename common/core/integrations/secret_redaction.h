@@ -6,9 +6,10 @@
 
 #define SECRETS_TEXT_BYTES_MAX KIB(8) /* Longer error messages are truncated. */
 
-/* Adds the secrets of one integration to the redactor, both inline and from files. If `parts` is
- * set, the individual parts of secret URLs and templates are added too. Returns true if the
- * integration's URL is a secret. */
+/* Adds the secrets of one integration to the redactor, both inline and from files. CONFIG_PATH
+ * files, such as the password_file in http_config, are not included. If `parts` is set, the
+ * individual parts of secret URLs and templates are added too. Returns true if the integration's
+ * URL is a secret. */
 bool secrets_collect(struct redactor *r, const struct integration *in, const void *config,
                      const struct secret_files *files, bool parts);
 

@@ -16,7 +16,7 @@ struct config_nodes {
 };
 
 extern const struct config_section config_node_section;
-/* Loads the list into *ret. Each URL must be https://host:port with nothing after it. If any_http
+/* Loads the list into *ret. Each URL must be https://host[:port] with nothing after it. If any_http
  * is set, plain HTTP and a path are also allowed. */
 void config_nodes_load(struct config_loader *l, const struct yaml_node *node, const char *what,
                        bool any_http, struct config_nodes *ret);

@@ -4,12 +4,12 @@
 
 #include "common/core/schema/schema.h"
 
-/* Writes each field on a new line, indented by `indent` spaces. Writes nothing if all fields are
- * unset. */
+/* Writes each field on a new line, indented by `indent` spaces. An unset field is omitted unless it
+ * is marked `always` or has a nonzero default. */
 void config_write(struct buf *b, unsigned indent, const struct config_section *section,
                   const void *base);
 /* Like config_write, but writes a YAML list item with the dash at `indent`. Writes "- {}" if all
- * fields are unset. */
+ * fields are omitted. */
 void config_write_item(struct buf *b, unsigned indent, const struct config_section *section,
                        const void *base);
 

@@ -28,8 +28,8 @@ struct template
     const struct tree *root;
 };
 
-/* Looks up a named template, first in the defines of `t` and then in its set. Returns NULL if there
- * is none. */
+/* Looks up a named template, first in the defines of `t` and then in its set. An empty define does
+ * not hide a template in the set. Returns NULL if there is none. */
 const struct tree *template_find_tree(const struct template *t, struct str name);
 
 /* A route label that is being rendered or has been rendered (see exec_route_label). */

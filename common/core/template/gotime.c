@@ -418,8 +418,8 @@ struct go_time go_time_add(struct go_time t, int64_t ns)
         rest -= NS_PER_S;
         sec++;
     }
-    /* This cannot overflow, because `ns` is at most 292 years and the year of `t` is limited to
-     * what layouts can represent. */
+    /* This cannot overflow, because `ns` is at most 292 years and template methods limit times to
+     * about 200,000 years from 1970. */
     t.sec += sec;
     t.nsec = (int32_t)rest;
     return t;

@@ -65,7 +65,8 @@ struct template_warning {
     enum {
         TEMPLATE_FILE_SUSPICIOUS, /* The file is empty or uses a legacy encoding. */
         TEMPLATE_PATTERN_INVALID, /* The pattern can never match a file. */
-        /* The pattern matches no file yet. This is reported when a template is missing. */
+        /* The pattern matches no file yet. The template check reports this only if a template
+         * fails. */
         TEMPLATE_PATTERN_UNMATCHED
     } kind;
     size_t pattern; /* Index of the pattern in the configuration's `templates` list. */

@@ -7,7 +7,7 @@ enum { GROUP_KEY = 1, RECEIVER = 2, TIMESTAMP = 5, FIRING = 6, RESOLVED = 7, DAT
 /* Field numbers within one entry of the receiver data. */
 enum { DATA_KEY = 1, DATA_VALUE = 2, VALUE_TEXT = 1 };
 enum { RECEIVER_NAME = 1, RECEIVER_INTEGRATION = 2, RECEIVER_INDEX = 3 };
-/* Field numbers in `unread`, which is a private protobuf message. */
+/* Field numbers in `preserved_fields`, which is a private protobuf message. */
 enum {
     UNREAD_ENTRY = 1, /* Uninterpreted fields of Entry, verbatim. */
     UNREAD_MESH = 2,  /* Uninterpreted fields of MeshEntry, verbatim. */
@@ -50,7 +50,7 @@ static bool read_receiver(struct decoder *g, struct pb_reader *parent, const str
 }
 
 /* Decodes one entry of the receiver data into `kept`. A malformed entry does not invalidate the
- * record and is only preserved in `unread`. */
+ * record and is kept only in `preserved_fields`. */
 static void read_data(struct decoder *g, const struct pb_field *field)
 {
     struct pb_error fault = {0};
@@ -185,8 +185,8 @@ struct unread {
     struct pb_time at, expires; /* Full-precision timestamps, or zero if they were not stored. */
 };
 
-/* Decodes `unread`. Errors are ignored because this module built it from fields that were already
- * validated. */
+/* Decodes `preserved_fields`. Errors are ignored because this module built it from fields that were
+ * already validated. */
 static struct unread decode_unread(struct str bytes)
 {
     struct unread u = {.entry_rest = STR_EMPTY, .mesh_rest = STR_EMPTY};

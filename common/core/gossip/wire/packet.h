@@ -18,7 +18,7 @@ struct packet {
     bool expanded; /* True if the datagram was compressed. */
     bool compound;
     bool truncated; /* True if a compound message was truncated. v holds the complete parts. */
-    /* True if the datagram was rejected only because it has another cluster's label. */
+    /* True if the datagram was rejected because its cluster label differs. */
     bool foreign;
 };
 

@@ -3,7 +3,8 @@
  *
  * The reader iterates over the fields of a borrowed buffer. It remembers its first error, with the
  * offset in the outermost message, and then stops, so callers only need to call pb_result once at
- * the end. It does not allocate memory or recurse, so the caller controls the nesting depth. */
+ * the end. It does not recurse, so the caller controls the nesting depth. Only pb_get_u64s
+ * allocates memory. */
 #pragma once
 
 #include "common/base/arena.h"

@@ -16,7 +16,7 @@ enum {
     MATCHER_SETS = 11
 };
 enum { MATCHER_TYPE = 1, MATCHER_NAME = 2, MATCHER_PATTERN = 3 };
-/* Field numbers in `unread`, which is a private protobuf message. */
+/* Field numbers in `preserved_fields`, which is a private protobuf message. */
 enum {
     UNREAD_SILENCE = 1, /* Uninterpreted fields of Silence, verbatim. */
     UNREAD_MESH = 2,    /* Uninterpreted fields of MeshSilence, verbatim. */
@@ -26,7 +26,7 @@ enum {
     UNREAD_ENDS = 4,
     UNREAD_UPDATED = 5,
     UNREAD_EXPIRES = 6,
-    UNREAD_LEGACY_FORM = 7 /* 1 if the record had no matcher_sets field. */
+    UNREAD_LEGACY_FORM = 7 /* 1 if the matchers were only in the legacy field. */
 };
 
 /* Matcher operators, indexed by their number in Alertmanager's records. */
@@ -231,7 +231,8 @@ static void put_precise_time(struct buf *b, uint32_t number, struct pb_time t, i
         pb_add_time(b, number, t);
 }
 
-/* Fills in the matchers, times, annotations and `unread` of g->s from the decoder state. */
+/* Fills in the matchers, times, annotations and `preserved_fields` of g->s from the decoder
+ * state. */
 static void finish(struct decoder *g)
 {
     struct silence *s = &g->s;
@@ -291,8 +292,8 @@ struct unread {
     bool legacy_form;
 };
 
-/* Decodes `unread`. Errors are ignored because this module built it from fields that were already
- * validated. */
+/* Decodes `preserved_fields`. Errors are ignored because this module built it from fields that were
+ * already validated. */
 static struct unread decode_unread(struct str bytes)
 {
     struct unread u = {.silence_rest = STR_EMPTY, .mesh_rest = STR_EMPTY};

@@ -3,9 +3,9 @@
  *
  * An unmodified silence from Alertmanager 0.25 or later is encoded back to exactly the same bytes.
  * This matters because peers compare versions by update time, so two nodes must not hold different
- * bytes for the same version. Data that struct silence cannot represent is preserved in `unread`.
- * That includes extra timestamp precision, unknown fields, receiver_matcher_sets, and whether the
- * matchers were only in the legacy field.
+ * bytes for the same version. Data that struct silence cannot represent is kept in
+ * `preserved_fields`. That includes extra timestamp precision, unknown fields,
+ * receiver_matcher_sets, and whether the matchers were only in the legacy field.
  *
  * Unknown fields inside matchers and timestamps are dropped, and annotations are sorted. As in
  * Alertmanager, a legacy comments list is converted to created_by and comment. */

@@ -19,7 +19,7 @@ extern const struct config_section slack_field_section, mattermost_field_section
  * that do not set `short`. */
 struct config_list chat_render_fields(struct message *m, struct config_list fields,
                                       enum config_maybe otherwise);
-/* Returns the configured fields `configured` followed by the page's incident fields (see
+/* Returns `configured` followed by the page's incident fields that are marked `brief` (see
  * page_details.h), all still unrendered. The incident fields are added only if `text` is the
  * default template `default_text`, which omits those details. */
 struct config_list chat_page_fields(const struct message *m, struct config_list configured,

@@ -10,7 +10,7 @@ struct email_rejection {
     struct str text;
 };
 
-/* The strings are allocated in the arena. */
+/* The strings are allocated in the arena or borrowed from the delivery. */
 struct email_reply {
     struct str text;
     const struct email_rejection *refused;

@@ -435,8 +435,8 @@ struct integration_result jira_handle_response(struct integration_call *call,
     return j;
 }
 
-/* Only a search is retried if it gets no response, because any other request may already have taken
- * effect. */
+/* Only a search is retried if it gets no response, because at any later step the issue may already
+ * have been written. */
 bool jira_is_final_unanswered(const struct integration_call *call)
 {
     const struct flow *f = call->flow;

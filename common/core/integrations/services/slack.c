@@ -65,8 +65,8 @@ static bool is_blank(const struct slack_config *c)
                                    0;
 }
 
-/* Renders the settings in place. As in Alertmanager, a template error does not stop the message,
- * which is sent with the output produced up to the error. */
+/* Renders the settings in place. As in Alertmanager, a template error does not stop the message.
+ * integration_build rebuilds it with fallback text (see message_helpers.h). */
 static void render(struct message *m, struct slack_config *c)
 {
     static const size_t attachment[] = {

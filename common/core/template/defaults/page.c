@@ -1,6 +1,6 @@
 /* The default templates for pages and their follow-ups, written for a reader who has just been
- * woken up. The title gives the team, the problem and the sites within 80 characters. It is
- * followed by the alert summaries, the reason for a repeated page, the severity, the start time,
+ * woken up. The title gives the team, the problem and the sites, usually within 80 characters. It
+ * is followed by the alert summaries, the reason for a repeated page, the severity, the start time,
  * the escalation step and one link. The fixed text is all ASCII, because a single other character
  * can halve the capacity of an SMS.
  *

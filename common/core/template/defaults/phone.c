@@ -1,4 +1,4 @@
-/* The default templates for SMS and voice calls, for pages and their follow-ups. */
+/* The default templates for SMS and voice calls. */
 #include "common/core/template/defaults/defaults.h"
 
 #define SUMMARY "{{ .CommonAnnotations.summary }}"
