@@ -58,7 +58,8 @@ struct active_request *active_request_find(const struct active_requests *x, uint
 void active_request_set_status(struct active_request *e, int status);
 /* Records the metrics for a completed response and frees e. */
 void active_request_end(struct active_requests *x, struct active_request *e);
-/* Frees e without recording metrics, because the client disconnected early. e may be NULL. */
+/* Frees e without recording metrics, because the client disconnected or the response was aborted. e
+ * may be NULL. */
 void active_request_forget(struct active_requests *x, struct active_request *e);
 
 /* Returns the canonical form of a path that has an extra or missing trailing slash or the wrong

@@ -681,7 +681,7 @@ int daemon_run(const struct daemon_settings *settings, const struct daemon_progr
         log_error("no event loop");
         return 1;
     }
-    /* Large enough for a whole POST, so that steps need no further allocation. */
+    /* Large enough for a typical POST, so that most steps need no further allocation. */
     d.arena = arena_new(KIB(256));
     TAILQ_INIT(&d.pending);
     d.revocations = revocations_new(d.loop);

@@ -5,12 +5,13 @@
  * At startup it reads the configuration, locks the database, opens the listeners, loads the rows
  * into the engine and sends ENGINE_START.
  *
- * On SIGTERM or SIGINT it sends ENGINE_STOP, closes the listeners, waits for requests (up to
- * DAEMON_STOP_MS) and notifications (up to DAEMON_STOP_SENDS_MS) to finish, and closes the
- * database.
+ * On SIGTERM or SIGINT it sends ENGINE_STOP and closes the listeners as soon as the engine no
+ * longer sets keep_http. It waits for requests (up to DAEMON_STOP_MS), notifications, the cluster
+ * and the event recorder, for at most DAEMON_STOP_SENDS_MS in total, and then closes the database.
+ * A second signal ends the wait.
  *
- * On SIGHUP or POST /-/reload it reloads the configuration and certificates. If a file is invalid,
- * the previous version stays active. */
+ * On SIGHUP or POST /-/reload it reloads the configuration and, if that succeeds, the certificates
+ * and the web configuration. If a file is invalid, the previous version stays active. */
 #pragma once
 
 #include "common/core/engine/engine.h"
@@ -24,18 +25,20 @@
 #include "common/io/tls/tls_federation_client.h"
 #include "common/io/tls/tls_server.h"
 
-#define DAEMON_STOP_MS 5000        /* Shutdown grace period for HTTP requests. */
-#define DAEMON_STOP_SENDS_MS 10000 /* Shutdown grace period for notifications being sent. */
+#define DAEMON_STOP_MS 5000 /* Shutdown grace period for HTTP requests. */
+/* Shutdown grace period for notifications and all other work. */
+#define DAEMON_STOP_SENDS_MS 10000
 #define DAEMON_HEALTH_MS (60 * MS_PER_S)
-#define DAEMON_STORE_HANGS_MS \
-    (30 * MS_PER_S) /* The database is reported as failing if a commit takes longer than this. */
+/* The database is reported as failing if a commit takes longer than this. */
+#define DAEMON_STORE_HANGS_MS (30 * MS_PER_S)
 
 /* Command-line settings shared by both daemons. */
 struct daemon_settings {
     const char *storage_path;
     struct option_list web_addresses;
     const char *web_config_file;
-    const char *external_url; /* If empty, http://<host>:<port of the first listener>/ is used. */
+    /* If empty, it is built from the host name and the port of the first listener. */
+    const char *external_url;
     const char *route_prefix; /* If empty, the path of external_url is used. */
     const char *log_level, *log_format;
 
@@ -165,7 +168,7 @@ bool daemon_store_regressed(const struct daemon *d);
 MUST_CHECK int daemon_open_cluster(struct daemon *d, const struct cluster_settings *c,
                                    struct cluster_self *self, struct err *err);
 /* Passes an input to the engine, and waits up to DAEMON_STOP_MS for the resulting rows to reach the
- * disk. */
+ * disk. Does not wait if the store is failing. */
 void daemon_step_and_wait(struct daemon *d, struct engine_input *in);
 /* Sets the TLS client for the uplink and takes ownership of it. */
 void daemon_set_uplink_tls(struct daemon *d, struct tls_client *tls, const char *trust_domain);

@@ -50,7 +50,7 @@ struct daemon {
     struct config_watch follow;
     struct store *store;
     struct history_feed *history; /* NULL if the history is disabled. */
-    struct recorder *events;      /* NULL if no event output is configured. */
+    struct recorder *events;      /* NULL unless the event recorder feature is enabled. */
     struct store_opening opening;
     struct engine *engine;
     struct arena *arena; /* Holds the output of the current step. */

@@ -16,7 +16,8 @@
 #define REJECTED_POSTS_SENDERS_MAX 32 /* Further senders are only counted in `total`. */
 #define REJECTED_POSTS_GRACE_MS (5 * MS_PER_S)
 #define REJECTED_POSTS_QUIET_MS (3 * MS_PER_MIN) /* Longer than Prometheus's resend interval. */
-/* A sender is forgotten this long after its last rejected post. */
+/* A sender is forgotten this long after its last rejected post, or after REJECTED_POSTS_QUIET_MS if
+ * a post has been accepted since. */
 #define REJECTED_POSTS_EXPIRY_MS (15 * MS_PER_MIN)
 
 struct rejected_sender {

@@ -9,8 +9,8 @@ struct daemon;
 
 #define RELOAD_STATUS_PATH "/api/tocsin/v1/files"
 
-/* Returns true if all files that a reload reads were loaded successfully. Receivers' secret files
- * are not included. */
+/* Returns true if the last load of each group of files succeeded. Receivers' secret files are not
+ * included. */
 bool reload_status_ok(const struct daemon *d);
 void reload_status_metrics(const struct daemon *d, struct buf *b);
 /* Writes the status of each group of files as JSON:

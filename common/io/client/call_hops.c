@@ -199,9 +199,9 @@ static bool is_same_resource(struct resource a, struct resource b)
 }
 
 /* Returns true if the redirect means that the receiver has moved and has not processed the message.
- * That is assumed for 301, and for 302 to the same path, such as from http to https. The body must
- * then be sent again, because a GET could return 200 without delivering anything. Any other 302 or
- * 303 means that the message was processed. */
+ * That is assumed for 301, and for 302 to the same path and query, such as from http to https. The
+ * body must then be sent again, because a GET could return 200 without delivering anything. Any
+ * other 302 or 303 means that the message was processed. */
 static bool has_moved(const struct call *call, const char *to, int status)
 {
     const char *from = call->url != NULL ? call->url : call->spec.url;

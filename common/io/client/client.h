@@ -9,7 +9,8 @@
  *
  * Requests to a receiver use its http_config for TLS, proxy, HTTP/2, credentials, headers and
  * tokens (see http_config_profile.h). The client follows their redirects itself, so that all limits
- * and checks apply to each hop. Other requests never follow redirects or use a proxy.
+ * and checks apply to each hop. Requests that are not for a receiver never follow redirects, and
+ * use no proxy except the one configured for OAuth 2.0 token requests.
  *
  * Each combination of queue name, scheme, host, port and profile has its own FIFO queue with at
  * most `queue_connections` requests in flight, so a hung receiver does not delay the others. Use
@@ -41,7 +42,7 @@ struct tls_client;
 
 struct client_header {
     struct str name;  /* Must be a token (RFC 9110 §5.6.2). */
-    struct str value; /* Must not contain CR, LF or NUL. */
+    struct str value; /* Must not contain control characters other than tab. */
 };
 
 struct client_request {
@@ -63,9 +64,10 @@ struct client_request {
     struct str queue; /* Queue name. May be empty. */
 
     /* If `tls` is NULL, the server is verified by host name against the system CAs, with TLS 1.2 or
-     * later. Otherwise the request uses the mutual TLS of common/io/tls/tls_federation_client.h and
-     * the URL must be https. `peer` is then the URI SAN that the server must present, for example
-     * spiffe://example.org/global/g1. The client keeps its own reference to `tls`. */
+     * later, unless `http` has other settings. With `tls`, the request uses the mutual TLS of
+     * common/io/tls/tls_federation_client.h and the URL must be https. `peer` is then the URI SAN
+     * that the server must present, for example spiffe://example.org/global/g1. The client keeps
+     * its own reference to `tls`. */
     struct tls_client *tls;
     struct str peer;
 
@@ -73,8 +75,8 @@ struct client_request {
      * NULL) and are restricted by client_options.destinations. Cannot be combined with `tls`. */
     bool receiver;
     const struct http_config *http;
-    /* If not NULL, `body` is sent as an email, and method, url and headers are ignored. The
-     * result's status is the last SMTP reply code. Requires `receiver`. */
+    /* If not NULL, `body` is sent as an email, and method, url and headers are ignored. The result
+     * is described at smtp_on_end in smtp.h. Requires `receiver`. */
     const struct engine_mail *mail;
 };
 
@@ -103,8 +105,8 @@ struct client_result { /* Valid only during the on_done callback. */
      * attempted. */
     bool unstarted;
     int status; /* 0 if no status line was received. */
-    /* True if this response comes from a different resource after a redirect. The same path on
-     * another host counts as the same resource. */
+    /* True if redirects turned the request into a GET or led to a different path or query. A
+     * different host alone does not count. */
     bool other_resource;
     /* Complete only with CLIENT_OK. Otherwise it holds whatever arrived before the size limit or
      * the error. */
@@ -122,7 +124,7 @@ struct client_result { /* Valid only during the on_done callback. */
 typedef void (*client_on_done)(const struct client_result *r, void *arg);
 
 struct client_options {
-    const char *user_agent; /* NULL means "tocsin/VERSION". The edge uses "Alertmanager/0.34.0". */
+    const char *user_agent; /* NULL means "tocsin/VERSION". The edge identifies as Alertmanager. */
     size_t queue_connections; /* Maximum requests in flight per queue. 0 means 8. */
     /* Time after which a request counts as slow, and timeout for a receiver's stalled response
      * body. 0 means 10 s. */

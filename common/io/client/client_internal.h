@@ -29,7 +29,8 @@ struct call {
      * which it becomes slow while it is in flight. */
     struct heap_node deadline;
     enum call_state state;
-    bool slow; /* True if the call has been in flight longer than patience_ms. */
+    /* True if mark_slow has freed the call's slot in its queue, after slow_after_ms in flight. */
+    bool slow;
     struct request_queue *queue;
     struct client_pool *pool; /* Pool that runs `transfer`, in CALL_IN_FLIGHT. */
     /* Set in CALL_IN_FLIGHT, but NULL once an SMTP session has taken over the connection. */

@@ -44,16 +44,18 @@ struct client_headers {
 
 /* Describes one request in a redirect chain. */
 struct client_hop {
-    /* True if credentials may be sent, because no redirect has left the original host. */
+    /* True if credentials may be sent, because no redirect has left the original host and its
+     * subdomains or switched from HTTPS to HTTP. */
     bool credentials;
     bool authorized;  /* True if the URL contains a user name. */
     bool body;        /* False if a redirect dropped the body. Content-Type is then dropped too. */
     struct str token; /* OAuth 2.0 token such as "Bearer abc", or "". */
 };
 
-/* Builds the headers for one request, in the order `own`, http_headers, and Authorization unless it
- * is already present. Secret files are read on each call. On failure, returns a negative errno and
- * an error message without secrets. */
+/* Builds the headers for one request, in the order `own`, http_headers and Authorization.
+ * Authorization is not added if it is already present, the URL contains a user name, or the hop
+ * must not get credentials. Secret files are read on each call. On failure, returns a negative
+ * errno and an error message without secrets. */
 MUST_CHECK int client_profile_headers(const struct client_profile *p,
                                       const struct client_header *own, size_t own_n,
                                       const struct client_hop *hop, struct client_headers *ret,

@@ -5,8 +5,9 @@
 #include "common/base/buf.h"
 #include "common/io/client/client.h"
 
-/* Checks that the name is a token (RFC 9110 §5.6.2) and that the value has no control characters.
- * Rejects headers that control message framing, such as Content-Length. */
+/* Checks that the name is a token (RFC 9110 §5.6.2) and that the value has no control characters
+ * other than tab. Rejects Content-Length, Transfer-Encoding, Expect and Connection, which the
+ * client controls. */
 MUST_CHECK int client_check_header(const struct client_header *h, struct err *err);
 /* Returns true if s contains DEL, or a byte below `lowest` other than tab. */
 bool client_has_control(struct str s, unsigned char lowest);

@@ -6,9 +6,8 @@
 
 struct smtp_implicit_tls; /* Set of servers. NULL is an empty set. */
 
-#define SMTP_IMPLICIT_TLS_MAX \
-    1000 /* Maximum number of servers. Further ones are not remembered. \
-          */
+/* Maximum number of servers. Further ones are not remembered. */
+#define SMTP_IMPLICIT_TLS_MAX 1000
 
 void smtp_implicit_tls_free(struct smtp_implicit_tls **all);
 void smtp_implicit_tls_add(struct smtp_implicit_tls **all, const struct engine_mail *server);

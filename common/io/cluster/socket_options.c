@@ -11,9 +11,8 @@
 #include <netinet/tcp.h>
 #include <unistd.h>
 
-#define PORT_ATTEMPTS \
-    64 /* Attempts to find an ephemeral port that is free for both TCP and UDP. \
-        */
+/* Attempts to find an ephemeral port that is free for both TCP and UDP. */
+#define PORT_ATTEMPTS 64
 
 static void close_fd(int *fd)
 {

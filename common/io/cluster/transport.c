@@ -176,8 +176,8 @@ static void conn_ended(struct conn *c, const char *why)
 }
 
 /* Closes and frees the connection if the peer's certificate is no longer trusted, and returns true
- * in that case. This runs on every use of a connection, because datagram connections stay open
- * indefinitely. */
+ * in that case. This runs on every read and for every datagram sent, because datagram connections
+ * stay open indefinitely. */
 static bool close_if_untrusted(struct conn *c)
 {
     struct err err;

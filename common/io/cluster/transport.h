@@ -4,10 +4,9 @@
  * then a frame on a persistent connection to its destination.
  *
  * Incoming and outgoing connections, queued bytes and frame sizes are all limited. At a limit, a
- * datagram is dropped or a stream is closed, and the event is counted. The gossip protocol
- * tolerates both. No single address can occupy all incoming connection slots. That limit includes
- * connections that gossip does not know about, because they are still in the handshake or are
- * draining their last response. */
+ * datagram is dropped or a stream is closed. The gossip protocol tolerates both. No single address
+ * can occupy all incoming connection slots. That limit includes connections that gossip does not
+ * know about, because they are still in the handshake or are draining their last response. */
 #pragma once
 
 #include "common/core/engine/engine.h"
@@ -67,7 +66,8 @@ void transport_carry_out(struct transport *t, const struct engine_cluster *clust
 struct transport_stats {
     /* Datagrams dropped because the queue was full or the address was unreachable. */
     uint64_t packets_dropped;
-    /* Incoming connections that were accepted, and that were rejected because of a limit. */
+    /* Incoming connections that were accepted, and those that were rejected at a limit or by the
+     * engine. A connection that the engine rejects counts in both. */
     uint64_t accepted, rejected;
     uint64_t dialed, dials_failed;
     size_t incoming, outgoing; /* Connections that are currently open. */

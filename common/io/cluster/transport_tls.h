@@ -31,7 +31,7 @@ MUST_CHECK int transport_tls_new(struct loop *loop, const char *file, struct tra
 void transport_tls_free(struct transport_tls *t); /* Accepts NULL. */
 /* Rejects the peers on this list in both directions. The list must outlive t. */
 void transport_tls_set_revocations(struct transport_tls *t, const struct revocations *r);
-/* Returns whether the server certificate in use is up to date with its files. */
+/* Returns the status of the last attempt to load the server's certificates. */
 struct reload_status transport_tls_load_state(const struct transport_tls *t);
 
 /* These two functions wrap `fd` in a TLS bufferevent, as server or as client. They take ownership

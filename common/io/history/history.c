@@ -319,7 +319,7 @@ void history_query_free(struct history_query *q)
     arena_free(q->arena);
 }
 
-/* ---- metrics ---- */
+/* ---- Metrics ---- */
 
 static void add(struct buf *b, const char *name, const char *type, const char *help, uint64_t v)
 {

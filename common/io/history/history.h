@@ -64,9 +64,10 @@ struct history_query {
  *
  *     {"lines":[…],"alerts":{…},"newest":"57.12","more":true,"next":"40.3"}
  *
- * "lines" is sorted newest first. "newest" is the position of the newest line, whether or not it
- * matches, and "next" is the position of the last line returned. history_submit_query takes
- * ownership of the query, unless it returns -EAGAIN because too many queries are pending. */
+ * "lines" is sorted newest first. "newest" is the position of the newest line searched, whether
+ * or not it matches. "next" is the position of the last line returned, and is present only if
+ * "more" is true. history_submit_query takes ownership of the query, unless it returns -EAGAIN
+ * because too many queries are pending. */
 typedef void (*history_answer)(struct str json, const struct err *err, void *arg);
 MUST_CHECK int history_submit_query(struct history *h, struct history_query *q,
                                     history_answer answer, void *arg);

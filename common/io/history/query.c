@@ -37,7 +37,8 @@ struct query_state {
     struct str needle;
     struct json_writer w;
     size_t lines;
-    struct history_position newest; /* Position of the newest line, whether or not it matches. */
+    /* Position of the newest line searched, even if it does not match. */
+    struct history_position newest;
     struct history_position first, last; /* Positions of the first and last line of the result. */
     bool more;
 };

@@ -3,7 +3,7 @@
 
 #include "common/io/history/history.h"
 
-/* Writes the query result to `ret` as {"lines":[…],"alerts":{…},"more":…}. "lines" has the newest
+/* Writes the query result to `ret`, in the format described in history.h. "lines" has the newest
  * lines in the time range that concern a matching alert, or all lines if the query has no matchers,
  * newest first. "alerts" has the labels of the alerts that those lines mention. */
 MUST_CHECK int history_read(const char *directory, const struct history_query *q, struct buf *ret,

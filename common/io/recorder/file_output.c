@@ -11,9 +11,8 @@
 #include <unistd.h>
 
 #define LOG_COMPONENT "events"
-#define KEPT_BYTES \
-    KIB(256)                 /* After a burst, a buffer that has grown beyond this size is freed. \
-                              */
+/* After a burst, a buffer that has grown beyond this size is freed. */
+#define KEPT_BYTES KIB(256)
 #define POLL_INTERVAL_MS 100 /* Interval for checking give_up while a pipe is full. */
 
 struct lines {

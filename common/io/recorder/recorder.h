@@ -1,7 +1,8 @@
 /* Delivers events to the outputs of Alertmanager's `event_recorder`, which are files, standard
- * output and webhooks. An output never blocks the event loop or another output. Each has a separate
- * queue, and events that do not fit are dropped and counted. Webhooks use a dedicated HTTP client,
- * so they do not compete with notifications for connections. */
+ * output and webhooks. An output never blocks the event loop. Each has a separate queue, and events
+ * that do not fit are dropped and counted. File outputs share a few threads, so they stall if
+ * several of them hang at once. Webhooks use a dedicated HTTP client, so they do not compete with
+ * notifications for connections. */
 #pragma once
 
 #include "common/core/engine/engine.h"
@@ -30,8 +31,8 @@ MUST_CHECK int recorder_new(struct loop *loop, const struct recorder_options *o,
  * queued events. Takes over one reference to `config_owner`, which keeps `c` alive. */
 void recorder_set(struct recorder *o, const struct event_recorder_config *c, void *config_owner);
 void recorder_add(struct recorder *o, const struct engine_event *v, size_t n);
-/* Starts the shutdown. Returns true if no events are queued. Otherwise on_stopped is called later.
- * It is safe to call this repeatedly. */
+/* Starts the shutdown. Returns true if no events are queued or RECORDER_STOP_MS has passed since
+ * the first call. Otherwise on_stopped is called later. It is safe to call this repeatedly. */
 bool recorder_stop(struct recorder *o);
 void recorder_free(struct recorder *o); /* Accepts NULL. */
 void recorder_metrics(const struct recorder *o, struct buf *b);

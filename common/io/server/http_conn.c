@@ -407,7 +407,8 @@ static void on_eof(struct conn *c)
         conn_close(c);
         return;
     }
-    c->input_ended = true; /* A client that half-closes, such as `nc -N`, still gets its reply. */
+    /* A client that half-closes, such as `nc -N`, still gets a reply that is already queued. */
+    c->input_ended = true;
     bufferevent_disable(c->bev, EV_READ);
 }
 

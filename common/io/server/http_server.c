@@ -13,8 +13,8 @@
 #define LOG_COMPONENT "http"
 
 #define ACCEPTS_PER_EVENT 64
-#define OVERLOAD_QUEUE_LENGTH \
-    32 /* A listener is overloaded if its accept queue is longer than this. */
+/* A listener is overloaded if its accept queue is longer than this. */
+#define OVERLOAD_QUEUE_LENGTH 32
 #define RECHECK_MS (15 * MS_PER_S)
 /* File descriptors reserved for the database, logging, outgoing connections and reloads. */
 #define DESCRIPTORS_RESERVED 128
@@ -183,8 +183,9 @@ static void log_rejection(struct http_server *s, const char *why)
         log_warn("connection refused", KV("reason", why), KV("suppressed", suppressed));
 }
 
-/* Returns true if there is room for a new connection. At the limit, closes the keep-alive
- * connection that has been idle longest, or returns false if there is none. */
+/* Returns true if there is room for a new connection. At the limit, closes the connection that has
+ * been idle longest. Returns false if no connection is idle, or if that one has not sent a request
+ * yet. */
 static bool make_room(struct http_server *s)
 {
     struct conn *oldest;

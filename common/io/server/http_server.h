@@ -21,7 +21,7 @@ struct tls_server; /* Defined in common/io/tls. */
 struct tls_peer;   /* Defined in common/io/tls/tls_server.h. */
 
 struct http_peer {
-    struct str address; /* Numeric address without the port. */
+    struct str address; /* Numeric address without the port, or "local" for a non-IP socket. */
     uint16_t port;
     bool tls;                    /* True if the connection is encrypted. */
     bool unix_socket;            /* True if the client connected locally through a Unix socket. */
@@ -119,7 +119,7 @@ struct http_server_stats {
     uint64_t unauthorized; /* Requests rejected by a guard, for example with 401 or 429. */
     uint64_t timeouts_handshake, timeouts_head, timeouts_body, timeouts_drain, timeouts_idle;
     uint64_t closed_age;
-    uint64_t clients_gone; /* Connections closed before the reply was complete. */
+    uint64_t clients_gone; /* Connections closed before the reply was submitted in full. */
     uint64_t body_bytes;   /* Gauge of the memory held by request bodies and headers. */
 };
 

@@ -11,8 +11,8 @@
  *     auth_proxy: {networks, user_header, logout_url}    tocsin extension, see auth_proxy.h
  *
  * Changes to the file and to the certificates take effect within TLS_SERVER_POLL_MS, but turning
- * TLS on or off requires a restart. While the file is invalid, missing or empty, the previous
- * configuration stays active.
+ * TLS on or off requires a restart. The previous configuration stays active while the file is
+ * invalid or missing, would turn off authentication, or is empty although TLS is on.
  *
  * Passwords are checked with bcrypt on worker threads, and the check takes equally long for unknown
  * users. Results are cached under a SHA-256 hash that is salted with a random per-process secret.
@@ -29,7 +29,8 @@
 struct web_config;
 
 /* Loads the file. If path is NULL or empty, there is no TLS and no authentication. Fails if the
- * file is invalid, in which case `mistakes` lists all errors and err holds the first one. */
+ * file is invalid, in which case `errors` lists all errors and err holds the first one. Also fails
+ * if the certificates cannot be loaded. */
 MUST_CHECK int web_config_new(struct loop *loop, const char *path, struct web_config **ret,
                               struct error_list *errors, struct err *err);
 void web_config_free(struct web_config *w); /* Call this after freeing the http_server. */

@@ -86,8 +86,8 @@ static const struct name_value auth_types[] = {
     {"RequireAndVerifyClientCert", TLS_REQUIRE_AND_VERIFY_CLIENT_CERT},
 };
 
-/* Versions older than TLS 1.2 are accepted but raised to 1.2, because a file that allows them also
- * allows 1.2. */
+/* Versions older than TLS 1.2 are accepted but raised to 1.2, the oldest version that the server
+ * supports. */
 static const struct name_value versions[] = {
     {"", 0},
     {"TLS10", TLS1_2_VERSION},

@@ -2,9 +2,9 @@
  * low-level layer of the store, and only one thread may use a connection at a time.
  *
  * The error codes are -ENOSPC (disk or quota full), -EBADMSG (corrupt), -ENOTSUP (newer schema),
- * -EACCES, -EBUSY, -ENOMEM (also if out of file descriptors) and -EIO (disk error, commit outcome
- * unknown). Only -EBADMSG and -EIO suggest that the file is damaged. After any error except
- * -ENOTSUP, the connection must be closed. */
+ * -EACCES, -EBUSY, -ENOMEM (also if out of file descriptors), -EIO (disk error, commit outcome
+ * unknown) and -ENOTRECOVERABLE (any other SQLite error). Only -EBADMSG and -EIO suggest that the
+ * file is damaged. After any error except -ENOTSUP, the connection must be closed. */
 #pragma once
 
 #include "common/base/err.h"
@@ -20,7 +20,7 @@ struct store_db {
     const char *vfs;  /* Borrowed VFS name, or NULL for SQLite's default. */
     bool synchronous_off;
     int busy_timeout_ms; /* How long to wait if another program is reading the database. */
-    /* Called once per open if another program is blocking the database. May be NULL. */
+    /* Called each time the connection starts to wait for another program. May be NULL. */
     void (*on_busy_wait)(void *arg);
     void *arg;
     /* True after an attempt to convert the `keyed` table. Kept across reopens, so that a failed

@@ -7,12 +7,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define CHECKPOINT_LOCK_OFFSET \
-    1024 /* Offset of the locked byte, beyond the process ID stored in the file. */
+/* Offset of the locked byte, beyond the process ID stored in the file. */
+#define CHECKPOINT_LOCK_OFFSET 1024
 #define ATTEMPTS 5
-#define WAL_HEADER_BYTES \
-    32 /* The header includes the salts, which change when the WAL is reset. \
-        */
+/* The header includes the salts, which change when the WAL is reset. */
+#define WAL_HEADER_BYTES 32
 #define CHUNK_BYTES MIB(1)
 
 /* ---- Checkpoint lock ---- */

@@ -1,5 +1,5 @@
 /* Writes and scans the rows table. The table has no index. Rows of one kind are stored together in
- * insertion order, and the in-memory map `places` finds the rowid for a key. */
+ * insertion order, and the in-memory map store_db.rowids finds the rowid for a key. */
 #include "common/base/arena.h"
 #include "common/base/hash.h"
 #include "common/base/vec.h"
@@ -72,7 +72,7 @@ static int write_at(struct store_db *d, sqlite3_stmt *stmt, int64_t rowid, const
     return store_db_step(d, stmt, op->remove ? "remove" : "put", err);
 }
 
-/* Checks that a rowid from `places` exists after a write did not match it. A row with a different
+/* Checks that a rowid from d->rowids exists after a write did not match it. A row with a different
  * key is only a hash collision, but a missing row means corruption. */
 static int check_row_exists(struct store_db *d, int64_t rowid, struct err *err)
 {
@@ -179,7 +179,7 @@ int store_db_scan_by_rowid(struct store_db *d, int64_t after, bool backwards, st
 struct scan {
     struct store_db *d;
     uint64_t any_order;
-    /* NULL if the scan only builds `places`. */
+    /* NULL if the scan only builds d->rowids. */
     void (*on_row)(const struct store_db_row *row, void *arg);
     void *arg;
     int64_t last_place;

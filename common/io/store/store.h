@@ -13,9 +13,9 @@
  * transactions after the previous report's `txn`, up to and including its own, except those that
  * store_put rejected.
  *
- * Batching. Transactions queued with store_put_within are delayed for up to 50 ms, or until a batch
- * is full or store_put queues an urgent one. This saves work because each commit costs a sync and
- * writes whole pages, even for a small change.
+ * Batching. Transactions queued with store_put_within are delayed for up to their wait_ms, or
+ * until 1 MiB is queued or store_put queues an urgent one. This saves work because each commit
+ * costs a sync and writes whole pages, even for a small change.
  *
  * Failure. After an error at COMMIT, the rows may or may not survive a crash. The store then enters
  * the failing state:
@@ -33,7 +33,7 @@
  *      because row operations are idempotent.
  *   5. When all failed transactions are written, a report with `recovered` confirms that everything
  *      up to its `txn` is durable, with two exceptions. `lost` counts the transactions that
- *      store_put rejected, and the owner must write those rows again. `incomplete` means that the
+ *      found the queue full, and the owner must write those rows again. `incomplete` means that the
  *      database has lost rows, and the owner must write all of its rows again.
  *
  * If the process dies in the failing state, the disk holds a prefix of the transactions, each of
@@ -72,8 +72,8 @@ struct store_report {
     bool recovered;
     /* Set only with `recovered`. True if rows were lost and the owner must write all rows again. */
     bool incomplete;
-    /* Set only with `recovered`. Number of transactions rejected since the previous `recovered`
-     * report. */
+    /* Set only with `recovered`. Number of transactions that found the queue full since the
+     * previous `recovered` report. */
     uint64_t lost;
 };
 
@@ -121,12 +121,13 @@ struct store_opening {
     uint64_t salvaged; /* Number of rows recovered from the damaged database. */
 };
 
-/* Opens, checks and locks the store. After an unclean shutdown, the whole file is checked.
+/* Opens, checks and locks the store. After an unclean shutdown, the file is checked for up to 5 s.
  *
- * Fails without writing anything if the directory or one of its files is not accessible (-EACCES,
- * and the message names the owner), another process is using it (-EBUSY), or the schema is newer
- * than this program supports (-ENOTSUP). A damaged database is not an error. If the disk is too
- * full to create a new database, the store starts in the failing state (see "Failure" above). */
+ * Fails without modifying the database if the directory or one of its files is not accessible
+ * (-EACCES, and the message names the owner), another process is using it (-EBUSY), or the schema
+ * is newer than this program supports (-ENOTSUP). A damaged database is not an error, unless it
+ * cannot be set aside. If the disk is too full to create a new database, the store starts in the
+ * failing state (see "Failure" above). */
 MUST_CHECK int store_open(struct store **ret, const struct store_options *options,
                           struct store_opening *ret_opening, struct err *err);
 
@@ -135,18 +136,20 @@ MUST_CHECK int store_open(struct store **ret, const struct store_options *option
  * callback. Call this once, before the first store_put.
  *
  * Damage found while loading is handled as in store_open and recorded in *opening, and no row is
- * delivered twice. Fails only on an I/O error, in which case some rows may already have been
- * delivered. */
+ * delivered twice. Fails if a damaged database cannot be set aside or three scans in a row fail, in
+ * which case some rows may already have been delivered. */
 MUST_CHECK int store_load(struct store *s, struct store_opening *opening, uint64_t any_order,
                           void (*on_row)(uint32_t kind, struct str key, struct str value,
                                          void *arg),
                           void *arg, struct err *err);
 
 /* Copies the operations and queues them as one transaction. txn must be greater than all earlier
- * IDs. n may be 0, which acts as a barrier. * Returns -ENOSPC if the queue is full. The transaction
- * is then dropped and gets no report, but a `recovered` report always follows and counts it in
- * `lost`. Returns -EMSGSIZE if an operation exceeds the limits in common/base/store_row.h. That
- * also drops the transaction, but no `recovered` report follows. */
+ * IDs. n may be 0, which acts as a barrier.
+ *
+ * Returns -ENOSPC if the queue is full. The transaction is then dropped and gets no report, but a
+ * `recovered` report always follows and counts it in `lost`. Returns -EMSGSIZE if an operation
+ * exceeds the limits in common/base/store_row.h. That also drops the transaction, but no
+ * `recovered` report follows. */
 MUST_CHECK int store_put(struct store *s, uint64_t txn, const struct row_op *ops, size_t n);
 
 /* Works like store_put, but lets the writer delay the commit by up to wait_ms to batch it with

@@ -15,7 +15,7 @@
  * wait. At run time the wait is short, because the writer retries anyway. */
 #define STORE_START_BUSY_TIMEOUT_MS 30000
 #define STORE_BUSY_TIMEOUT_MS 2000
-#define STORE_FILES 4 /* Number of files in the data directory while the store is open. */
+#define STORE_FILES 4 /* Number of files that the store keeps open in the data directory. */
 
 struct txn {
     TAILQ_ENTRY(txn) entry;

@@ -1,5 +1,6 @@
-/* Reads the system clocks and the kernel's random number generator. No other module reads time or
- * entropy directly. */
+/* Reads the system clocks and the kernel's random number generator. Other modules use these
+ * functions unless an external interface, such as OpenSSL, pthreads or systemd, needs its own
+ * source. */
 #pragma once
 
 #include "common/base/now.h"

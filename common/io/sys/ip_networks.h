@@ -1,5 +1,6 @@
-/* Parses lists of IP networks and tests whether they contain an address. The lists restrict the
- * destinations of requests to receivers, and select the destinations that bypass the proxy. */
+/* Parses IP addresses and lists of networks, and tests whether a list contains an address. The
+ * networks restrict the destinations of requests to receivers, select the destinations that bypass
+ * the proxy, and identify trusted authentication proxies. */
 #pragma once
 
 #include "common/base/err.h"

@@ -1,5 +1,5 @@
-/* Starts background threads. They block all signals, so that signals are always delivered to the
- * event loop's thread. */
+/* Starts background threads. They block all signals, so that signals are left to the event loop's
+ * thread. */
 #pragma once
 
 #include "common/base/base.h"

@@ -3,10 +3,10 @@
  *
  * The federation listener sets trust_domain. It allows only TLS 1.3 and requires a client
  * certificate, which is verified against only ca_file and the CRL and must contain an identity
- * (common/io/tls/peer_identity.h). The web listener follows its web.config.file. It requires at
- * least TLS 1.2 and handles client certificates according to client_auth. Both listeners disable
- * tickets, session caching, early data and renegotiation, because a resumed session skips the CRL
- * check.
+ * (common/io/tls/peer_identity.h). The web and cluster listeners follow their configuration files.
+ * They require at least TLS 1.2 and handle client certificates according to client_auth. All
+ * listeners disable tickets, session caching, early data and renegotiation, because a resumed
+ * session skips the CRL check.
  *
  * The files are checked every TLS_SERVER_POLL_MS (inode, size, mtime) and on tls_server_reload.
  * Changed files are loaded into a new SSL_CTX. The key must match the certificate, the certificate
