@@ -1,13 +1,13 @@
 /* An intrusive binary min-heap of deadlines. The caller owns the nodes. Each node stores its
  * position, so it can be rescheduled or removed in O(log n). Nodes with equal deadlines come out in
- * insertion order, which keeps runs deterministic. */
+ * the order of their last heap_set, which keeps runs deterministic. */
 #pragma once
 
 #include "common/base/base.h"
 
 struct heap_node {
     int64_t at_ms;  /* The deadline. All nodes in a heap must use the same clock. */
-    uint64_t order; /* Insertion sequence number, set by the heap to break ties. */
+    uint64_t order; /* Sequence number of the last heap_set, which breaks ties. */
     size_t place;   /* Array index + 1, or 0 if the node is not in a heap. */
 };
 

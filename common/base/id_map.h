@@ -1,7 +1,7 @@
 /* An unordered open-addressing hash table from 64-bit IDs to nonzero 64-bit values, designed for
- * millions of entries. An entry takes 20 to 40 bytes, and a lookup causes one cache miss. IDs
- * should already be hashes, and one ID may have several values. A zeroed struct id_map is an empty
- * table. */
+ * millions of entries. While the table grows, an entry takes 20 to 40 bytes. A lookup usually
+ * causes one cache miss. IDs should already be hashes, and one ID may have several values. A zeroed
+ * struct id_map is an empty table. */
 #pragma once
 
 #include "common/base/base.h"

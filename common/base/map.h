@@ -21,8 +21,8 @@ static inline unsigned map_hash(const void *key, size_t n)
 #undef HASH_BKT_CAPACITY_THRESH
 #define HASH_BKT_CAPACITY_THRESH 7U
 
-/* The static analyzer does not know that an entry has no predecessor exactly if it is the head.
- * Without this, it reports a use after free in every loop that empties a table. */
+/* The static analyzer does not know that the head is the only entry without a predecessor. Without
+ * this, it reports a use after free in every loop that empties a table. */
 #ifdef __clang_analyzer__
 #undef HASH_DELETE
 #define HASH_DELETE(hh, head, entry) \

@@ -25,7 +25,7 @@ const STATES = /** @type {const} */ (["active", "silenced", "inhibited", "muted"
 const STATE_LABELS = { active: "fires", silenced: "silenced", inhibited: "inhibited", muted: "muted by time" };
 // Only these severity label values may be used as CSS classes.
 const SEVERITY_CLASSES = ["critical", "page", "error", "warning", "info"];
-const GROUPS = 50, MAX_RESULTS = 500; // Number of groups shown initially, and the most groups or alerts that a node returns.
+const GROUPS = 50, MAX_RESULTS = 500; // Number of groups shown initially, and the most groups, or alerts per group, to request.
 // Minimum heights, used to estimate how many groups fill the first screen. Those groups are rendered immediately.
 const TOP_PX = 140, GROUP_PX = 80, ALERT_PX = 60, NOTE_PX = 21;
 const REST_MS = 20; // Delay that lets the first groups appear before the rest are rendered.

@@ -31,7 +31,7 @@ let lastOutcome; // Result of the user's last action on the incident.
 
 /**
  * Shows an error banner, or removes it if `e` is omitted. The "unseen" banner reports a failed load until a load
- * succeeds. The "undone" banner reports a failed action until an action succeeds.
+ * succeeds. The "undone" banner reports a failed action until an action succeeds or the URL changes.
  * @param {"unseen" | "undone"} id
  * @param {unknown} [e]
  * @param {...Node} more

@@ -37,7 +37,8 @@ const SYSTEM_EXPLANATIONS = /** @type {Record<string, string>} */ ({
 });
 
 /**
- * Returns the incident's summary text, taken from the first alert that has a summary or description.
+ * Returns the incident's summary text, taken from the first alert that has a summary or description. An incident about
+ * tocsin itself gets its text from SYSTEM_EXPLANATIONS.
  * @param {Incident} i
  * @returns {string}
  */
@@ -122,7 +123,7 @@ function awaitsResponder(i, reason) {
   return i.state !== "resolved" && reason.startsWith("responder") && !!i.responders?.some(r => r.waits);
 }
 
-/** Timeline events in which `who` is the target. In all other events, `who` is the user who acted. */
+/** Timeline events in which `who` is the target. All other events show `who` as the user who acted. */
 const PASSIVE_EVENTS = ["paged", "page refused", "told", "not told", "site affected", "owner"];
 
 /**

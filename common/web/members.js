@@ -20,7 +20,8 @@ export function shared(all) {
 }
 
 /**
- * Returns the history filter for an alert. The site label is omitted because the history does not store it.
+ * Returns the history filter for an alert. The site label is omitted, because the history stores the labels as the
+ * edge sent them, without the site label that global nodes add.
  * @param {Record<string, string>} labels
  * @returns {string}
  */

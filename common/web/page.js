@@ -43,7 +43,7 @@ export function link(url, text) {
   return /^https?:\/\//i.test(url) ? element("a", { href: url, rel: "noreferrer noopener" }, text) : url;
 }
 
-/** An error response from the API. A `status` of 0 means that the node did not respond. */
+/** An error from the API. A `status` of 0 means that no response arrived, or that a proxy responded with 502 or 504. */
 export class ApiError extends Error {
   /**
    * @param {number} status
@@ -65,7 +65,8 @@ function parseJson(text) {
   return JSON.parse(/\\ud/i.test(text) ? text.replace(surrogates, (found, second) => second || found === "\\\\" ? found : "\\ufffd") : text);
 }
 
-// Request timeout. It is long enough for a mobile network, but not for requests that may wait at a password prompt.
+// Timeout for POST requests and for requests with a page link's key, long enough for a mobile network. Other requests
+// have no timeout, because they may wait at a password prompt.
 const TIMEOUT_MS = 20000;
 
 /**

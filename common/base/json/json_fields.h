@@ -28,7 +28,8 @@ struct json_field {
         FIELD_INT,
         FIELD_BOOL,
         FIELD_STR, /* struct str, borrowed from the JSON object. */
-        /* char *, owned by the struct. Never NULL after reading, unless the field is optional. */
+        /* char *, owned by the struct. Reading replaces NULL with "", unless the field is optional.
+         * An empty JSON string does not overwrite an existing value. */
         FIELD_TEXT,
         FIELD_CHARS, /* Fixed-size char array, NUL-terminated. */
         FIELD_HEX,   /* uint64_t, encoded as a string of 16 hex digits. */

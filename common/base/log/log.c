@@ -23,8 +23,8 @@ bool log_level_parse(struct str text, enum log_level *ret)
     return false;
 }
 
-/* Returns true if s is empty or contains a character that a logfmt parser could mistake for syntax.
- * This is the same rule as in Go's slog. */
+/* Returns true if s is empty, or contains an unprintable character or one that a logfmt parser
+ * could mistake for syntax. */
 static bool needs_quotes(struct str s)
 {
     size_t length;

@@ -1,5 +1,5 @@
 /* Log records and their logfmt and JSON formats. This module only builds text, and
- * common/io/sys/log_writer.h prints it. The core adds records to its output with engine_log
+ * common/io/sys/log_writer.h prints it. The core adds records to its output with OUT_LOG
  * (common/core/engine/engine.h). */
 #pragma once
 

@@ -18,5 +18,5 @@ void redactor_add(struct redactor *r, struct str secret);
 void redactor_add_parts(struct redactor *r, struct str text);
 
 /* Returns a copy of `text`, allocated in a, with all secrets replaced. A secret that is truncated
- * by the end of the text is also replaced. */
+ * by the end of the text is also replaced if at least 8 bytes of it remain. */
 struct str redactor_apply(const struct redactor *r, struct str text, struct arena *a);

@@ -29,7 +29,8 @@ struct yaml_node {
     enum yaml_kind kind;
     int line;        /* 1-based line number. */
     struct str text; /* NUL-terminated text of a YAML_SCALAR or YAML_NULL, as written. */
-    /* True if a YAML_SCALAR is quoted, in block style or tagged !!str, which makes it a string. */
+    /* True if a YAML_SCALAR is quoted, in block style, or tagged !!str or !!binary, which makes it
+     * a string. */
     bool quoted;
     /* Full tag of a YAML_SCALAR or YAML_NULL, such as "tag:yaml.org,2002:int". NULL if it has
      * none. */

@@ -150,7 +150,8 @@ static int install_key(struct restore_state *r, const char *work, const char *na
 }
 
 /* Moves the unpacked files into the data directory. The database is moved last, so an interrupted
- * restore leaves no database and can be repeated. */
+ * restore leaves no database and can be repeated. That needs --force if the high-water mark file is
+ * already in place. */
 static int install_files(struct restore_state *r, const char *work, struct err *err)
 {
     const char *data = r->data;

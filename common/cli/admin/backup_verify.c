@@ -16,7 +16,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* Counts from the database that the started daemon is expected to report. */
+/* Counts from the database. The started daemon must report at least these numbers. */
 struct contents {
     bool global;
     int64_t now_ms;

@@ -1,7 +1,8 @@
-/* Renews certificates that expire soon and runs a push command to deliver them to their nodes. A
- * marker file NAME.push next to a certificate means that delivery is pending. The marker is created
- * before the certificate and removed once the command succeeds, so the next run retries anything
- * that failed. */
+/* Renews the named certificates or, with --all, the node certificates and the CRL that expire soon.
+ * If --push-command is given, runs it to deliver the files to their nodes. A marker file NAME.push
+ * next to a certificate means that delivery is pending. The marker is created before the
+ * certificate and removed once the command succeeds, so the next run retries anything that
+ * failed. */
 #include "common/cli/admin/pki_renew.h"
 
 #include "common/base/buf.h"
@@ -192,8 +193,8 @@ static void renew_one(struct renewal *r, const struct pki_entry *old)
     r->done++;
 }
 
-/* Signs a new CRL if it expires soon, and marks every node for a push because they all need the new
- * list. */
+/* With --all, signs a new CRL if it expires soon, and marks every node for a push because they all
+ * need the new list. */
 static void renew_crl(struct renewal *r)
 {
     struct buf path CLEARED = BUF_EMPTY, until CLEARED = BUF_EMPTY;

@@ -141,7 +141,8 @@ static void print_preview(struct json_object *o, FILE *to)
 }
 
 /* Previews the silence, and also creates it if `create` is true. When creating it, prints only the
- * ID to stdout, for scripts, and the preview to stderr. */
+ * ID to stdout, for scripts, and the preview to stderr. With -o json, prints the server's response
+ * instead. */
 static int run(const struct cli_args *a, bool create)
 {
     struct cli_response preview = {0}, created = {0};

@@ -1,5 +1,6 @@
-/* Helpers shared by the silence commands for printing silences, building request bodies and posting
- * them. */
+/* Functions shared by the silence and maintenance commands. They print silences, warn about
+ * suspicious matchers, and build and post request bodies. The entry point of "silence import" is
+ * also declared here. */
 #pragma once
 
 #include "common/base/json/json.h"

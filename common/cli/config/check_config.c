@@ -1,5 +1,5 @@
 /* Implements "tocsinctl check-config", which validates configuration files as the daemons would,
- * without starting one. */
+ * without starting one. Also implements "tocsinctl config-reference". */
 #include "common/base/vec.h"
 #include "common/cli/config/check_contacts.h"
 #include "common/cli/config/check_postgres.h"

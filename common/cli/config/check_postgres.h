@@ -5,6 +5,6 @@
 #include "global/core/config/history_config.h"
 
 /* Returns false and sets *err if the settings cannot result in a connection. Adds warnings to
- * *doubts. */
+ * *warnings. */
 MUST_CHECK bool check_postgres(const struct postgres_config *c, const char *config_file,
                                struct error_list *warnings, struct err *err);

@@ -1,5 +1,5 @@
-/* Reads the files, such as secrets, that a receiver's integrations refer to. The files are read
- * once and not watched. */
+/* Reads the files, such as secrets, that a receiver's integrations refer to, except those in
+ * http_config. The files are read once and not watched. */
 #pragma once
 
 #include "common/core/integrations/secret_file_table.h"

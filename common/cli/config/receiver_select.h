@@ -16,8 +16,10 @@ struct receiver_selection {
     /* If NULL, the receivers of the person's notification rules are tested. */
     const struct receiver *receiver;
     const struct person *person; /* The user given by --user, or NULL. */
-    bool pages;       /* Whether the receiver is sent pages instead of ordinary notifications. */
-    const char *path; /* Path of the file that defines the receivers. `text` is its content. */
+    bool pages; /* Whether the receiver is sent pages instead of ordinary notifications. */
+    /* Path of the global configuration, or else of the federation file, or else of --config.file.
+     * `text` is its content. */
+    const char *path;
     struct buf text;
 };
 

@@ -268,8 +268,8 @@ static bool test_integration(const struct receiver_integration *to, struct integ
     return print_verdict(&j, r, call->arena) && templates_ok;
 }
 
-/* Prints the template warnings that check-config would give for the receiver. They cover problems
- * that only other alerts than the test alert would trigger. */
+/* Prints the template warnings that check-config would give for the receiver. They also cover
+ * problems that the test alert does not trigger. */
 static void print_template_warnings(const struct receiver_selection *s,
                                     const struct receivers *only, struct zoneinfo *zones)
 {

@@ -1,5 +1,6 @@
-/* Implements the "tocsinctl config" and "tocsinctl cluster" commands, which show the configuration
- * and cluster status of a running edge or Alertmanager. */
+/* Implements "tocsinctl config show", "config files" and "cluster show", which show the
+ * configuration and cluster status of a running server. Also defines the "config routes" commands,
+ * which routes.c implements. */
 #include "common/cli/config/routes.h"
 #include "common/cli/lib/am_client.h"
 #include "common/cli/lib/amtool_columns.h"

@@ -64,7 +64,8 @@ bool firing_has_edge_line(const struct firing *f);
 
 /* Adds history lines to *history for the matching alerts that are firing at the edge. This finds
  * alerts that are in no node's history because they started too long ago or the history was lost.
- * Lines with an unknown time get the time 0. Returns false if there are no such alerts. */
+ * Lines with an unknown time get the time 0. Returns false if there are no such alerts, if there is
+ * no edge to ask, or if --at is given. */
 bool explain_add_current_alerts(const struct explain_context *s, const struct history_request *q,
                                 struct merged_history *history);
 

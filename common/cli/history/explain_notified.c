@@ -425,7 +425,8 @@ static void add_overdue(const struct explain_context *s, const struct route *r, 
                 STR_ARG(s->receiver != NULL ? str_from(s->receiver) : r->receiver->name));
 }
 
-/* Explains an alert that resolved before its group was due, or that is still waiting for it. */
+/* Explains a missing notification by its timing. The alert was already resolved when it arrived,
+ * resolved before its group was due, is still waiting for its group, or is overdue. */
 static void add_waiting(const struct explain_context *s, const struct firing *f, struct buf *b,
                         struct buf *hint)
 {

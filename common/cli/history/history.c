@@ -1,4 +1,3 @@
-/* Implements "tocsinctl history", which prints the events that a node has recorded for alerts. */
 #include "common/cli/history/history.h"
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json_fields.h"
@@ -166,8 +165,7 @@ static int print_since(const struct am *am, const struct history_request *q, boo
     return rc;
 }
 
-/* Prints the new lines and updates the cursor `cursor`. Each call uses a fresh arena and
- * deadline. */
+/* Prints the new lines and updates `cursor`. Each call uses a fresh arena and deadline. */
 static int print_new_lines(const struct am *am, const struct history_request *q, bool first,
                            char cursor[CURSOR_CHARS], struct err *err)
 {
@@ -207,7 +205,7 @@ static int follow(const struct am *am, struct history_request *q, struct err *er
         int64_t began_ms = clock_mono_ms();
         struct err why = {0};
 
-        /* The cursor "0.0" means that the edge has started a new history. */
+        /* The cursor "0.0" means that the node's history was empty. */
         q->after = strcmp(cursor, "0.0") != 0 ? cursor : NULL;
         rc = print_new_lines(am, q, false, cursor, &why);
         if (rc < 0 && reachable)

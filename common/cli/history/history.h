@@ -1,4 +1,6 @@
-/* Queries the history API of an edge or a global node. */
+/* Implements "tocsinctl history", which prints the events that a node has recorded, and defines the
+ * "duplicates" and "latency" commands. This header exports the history query and time parsing,
+ * which those commands and "explain" share. */
 #pragma once
 
 #include "common/cli/lib/am_client.h"

@@ -62,8 +62,8 @@ static struct firing *firing_of(struct measurement *m, uint64_t fp)
     return f;
 }
 
-/* Returns true, and records the integration, if this is its first notification in the current
- * firing. */
+/* Returns true, and records the integration, if the alert is firing and this is the integration's
+ * first notification of that firing. Integrations that do not fit in f->notified are ignored. */
 static bool is_first_notification(struct firing *f, struct str to)
 {
     for (size_t i = 0; i < f->notified_n; i++) {

@@ -1,5 +1,4 @@
-/* Implements "tocsinctl incidents list" and "tocsinctl incidents show". The commands that change
- * incidents are in incident_actions.c. */
+/* The commands that change incidents are in incident_actions.c. */
 #include "common/cli/incidents/incidents.h"
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json.h"

@@ -1,4 +1,5 @@
-/* Output helpers shared by the incident commands. */
+/* Implements "tocsinctl incidents list" and "tocsinctl incidents show". This header exports the
+ * incident table, which the bulk actions print before they ask for confirmation. */
 #pragma once
 
 #include <json-c/json.h>

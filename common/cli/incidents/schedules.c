@@ -1,5 +1,5 @@
-/* Implements "tocsinctl oncall" and the "tocsinctl schedule" commands, which show who is on call
- * and manage overrides. */
+/* Implements "tocsinctl oncall" and the "tocsinctl schedule" commands, which show who is on call,
+ * print calendar feed URLs and manage overrides. */
 #include "common/base/ascii_and_encodings.h"
 #include "common/base/json/json_fields.h"
 #include "common/cli/lib/human_output.h"

@@ -1,5 +1,5 @@
 /* Implements "tocsinctl sites" and "tocsinctl teams", which list the sites and teams known to the
- * global tier. */
+ * global tier. Also defines "sites retire", which site_retire.c implements. */
 #include "common/base/json/json.h"
 #include "common/cli/incidents/site_retire.h"
 #include "common/cli/lib/human_output.h"

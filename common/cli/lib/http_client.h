@@ -74,8 +74,8 @@ void cli_response_clear(struct cli_response *a);
 MUST_CHECK int cli_http_get(const struct cli_http *h, const char *path, struct cli_response *ret,
                             struct err *err);
 
-/* Returns the "error" field of the response, or a generic message for its status. The string is
- * valid as long as the response. */
+/* Returns the "error" field of the response, or a generic message for its status. A 401 always gets
+ * tocsinctl's own message. The string is valid as long as the response. */
 const char *cli_response_error(const struct cli_response *a);
 
 /* Appends a JSON value formatted for a table cell. Strings are unquoted, array elements are

@@ -7,7 +7,7 @@
 struct object_column {
     const char *title;
     const char *keys[2]; /* JSON keys to try in order. keys[1] may be NULL. */
-    const char *none;    /* Placeholder for an empty value. If NULL, the cell stays empty. */
+    const char *none;    /* Placeholder for a value that is present but empty. May be NULL. */
 };
 
 /* Prints a table with one row per object in `list`, or `when_empty` if the list is empty or NULL.

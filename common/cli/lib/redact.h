@@ -11,8 +11,8 @@ struct redact;
  * the arena. */
 struct redact *redact_new(const struct receiver_integration *to, const struct secret_files *files,
                           struct arena *a);
-/* Returns the text with each secret replaced, whether it appears verbatim or in JSON, URL or form
- * encoding. */
+/* Returns the text with each secret replaced, whether it appears verbatim or JSON-, URL- or
+ * HTML-encoded. */
 struct str redact_text(const struct redact *r, struct str text, struct arena *a);
 /* Returns the URL with its secrets replaced. If the whole URL is a secret, only the scheme and host
  * remain. */

@@ -17,8 +17,8 @@ void table_clear(struct table *t)
     VEC_CLEAR(t);
 }
 
-/* Returns whether the code point is a bidirectional control character. These would also reorder the
- * rest of the line. */
+/* Returns whether the code point is a bidirectional control character, which could reorder the rest
+ * of the line. */
 static bool is_bidi_control(uint32_t rune)
 {
     return (rune >= 0x202a && rune <= 0x202e) || (rune >= 0x2066 && rune <= 0x2069);
