@@ -1,6 +1,7 @@
-/* The engine of tocsin-edge, which makes all of its decisions. It routes and groups alerts,
- * notifies receivers, and forwards critical alerts to the global tier. It performs no I/O. Create
- * it with edge_new and drive it with engine_step (common/core/engine/engine.h). */
+/* The engine of tocsin-edge, which makes all of the edge's decisions. It routes and groups alerts,
+ * notifies receivers, forwards the alerts that match forward.matchers to the global tier, and pages
+ * on standby. It performs no I/O. Create it with edge_new and drive it with engine_step
+ * (common/core/engine/engine.h). */
 #pragma once
 
 #include "common/core/engine/engine.h"

@@ -329,8 +329,8 @@ struct edge_alert_rows_stats edge_alert_rows_stats(const struct edge *e)
 
 /* ---- restoring at startup ---- */
 
-/* Returns how long a restored alert keeps firing until its stated end time, but no longer than it
- * had left when it was stored. */
+/* Returns how long a restored alert keeps firing. This is the time until its end time, but no more
+ * than it had left when it was stored. */
 static int64_t restored_left_ms(const struct alert_row *row, struct now now)
 {
     return clamp_i64(row->in.ends_wall_ms - now.wall_ms, 0, max_i64(row->left_ms, 0));

@@ -21,7 +21,7 @@ struct out;
 struct edge_alert_rows_stats {
     size_t late;       /* alerts whose write has been postponed */
     size_t gone;       /* alerts whose deletion has been postponed */
-    uint64_t rewrites; /* number of times that the whole log was rewritten */
+    uint64_t rewrites; /* number of log rewrites that have been started */
 };
 
 struct edge_alert_rows *edge_alert_rows_new(void);

@@ -212,8 +212,8 @@ bool forward_delivered(struct edge *e, const struct engine_delivery *d, struct n
     return true;
 }
 
-/* Such alerts exist after a data loss or a restore from a backup. If a sender repeats one of them,
- * it fires again. */
+/* An edge has such outdated alerts after a data loss or a restore from a backup. If a sender
+ * repeats one of them, it fires again. */
 bool forward_end_overruled(struct edge *e, struct now now)
 {
     bool any = false;

@@ -19,9 +19,8 @@
 #define ROWS_SLICE 2000
 #define GROUP_ROWS_SLICE 4096
 #define LOG_EVERY_MS MS_PER_MIN
-#define STUCK_MS \
-    (10 * MS_PER_S) /* the database counts as stuck after this long without a commit \
-                     */
+/* The database counts as stuck after this long without a commit. */
+#define STUCK_MS (10 * MS_PER_S)
 
 /* Tracks the transactions that the database has not confirmed yet, and those that it has
  * rejected. */

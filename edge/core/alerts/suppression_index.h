@@ -3,9 +3,10 @@
  * made in mute.h.
  *
  * Each watched alert is indexed under all of its labels. For a change that is described by
- * matchers, the index picks the equality matcher with the fewest alerts, which gives a superset of
- * the matching alerts. These are put into a queue that the caller drains gradually, so that a
- * silence for 10,000 alerts does not delay other work. */
+ * matchers, the index picks the equality matcher or regular expression of literal values that has
+ * the fewest alerts, which gives a superset of the matching alerts. Without such a matcher, it
+ * picks all alerts. These are put into a queue that the caller drains gradually, so that a silence
+ * for 10,000 alerts does not delay other work. */
 #pragma once
 
 #include "common/core/model/matcher.h"

@@ -35,7 +35,7 @@ void alert_log_next_block(struct alert_log_block *b);
 /* ---- reading ---- */
 
 struct alert_log_reader { /* Must be zeroed before the first use. */
-    /* Maps each fingerprint seen to SETTLED if the alert is done, or to the 1-based index in
+    /* Maps each fingerprint seen to SEEN_DONE if the alert is done, or to the 1-based index in
      * `states` of a state that still needs its labels. */
     struct id_map seen;
     struct {

@@ -4,8 +4,9 @@
  *
  * Silences and notification log entries use Alertmanager's channels "sil" and "nfl" and its record
  * format. A new record from a peer is stored like a local one and relayed unchanged. Additional
- * channels, which only tocsin edges receive, announce who is notifying which group, the inhibition
- * sources and the paging duty grants. Messages on unknown channels are ignored. */
+ * channels, which only tocsin edges receive, carry who is notifying which group, inhibition
+ * sources, paging duty grants, monitored heartbeats and standby records. Messages on unknown
+ * channels are ignored. */
 #pragma once
 
 #include "common/base/now.h"
@@ -53,8 +54,8 @@ bool edge_cluster_found_no_peers(const struct edge *e);
 size_t edge_cluster_position(const struct edge *e);
 /* Returns the number of tocsin edges in the cluster, including this one. */
 size_t edge_cluster_edge_count(const struct edge *e);
-/* Sets the number of edges that must be present before the cluster counts as settled. 0 means any
- * number. */
+/* Sets the number of edges that the cluster waits for at startup, until the settle timeout. 0 means
+ * any number. */
 void edge_cluster_expect(struct edge *e, size_t edges);
 /* Returns peers.expected from the federation file, or 0 if it is not set. */
 size_t edge_peers_expected(const struct edge *e);

@@ -1,4 +1,4 @@
-/* The state of the edge's cluster. Only the files in this directory include it. */
+/* The state of the edge's cluster. Only the files in this directory and their tests include it. */
 #pragma once
 
 #include "common/core/engine/cluster_driver.h"

@@ -76,7 +76,7 @@ struct federation_config {
      * severity="critical". */
     struct matchers forward;
     uint64_t spool_bytes_max;
-    int64_t lease_ms;     /* length of a paging duty term; at least 3 * heartbeat_ms */
+    int64_t lease_ms;     /* length of a paging duty term; the uplink uses at least 30 s */
     int64_t heartbeat_ms; /* heartbeat interval, from 1 s to 10 s */
     struct {
         size_t expected; /* Number of edges at this site, including this one. 0 if not set. */

@@ -289,7 +289,7 @@ static void set_certificate(struct edge *e, struct str what, int64_t ends_wall_m
 {
     struct arena *a = out_arena(out);
     struct str summary = STR("renewed");
-    size_t reached = 0; /* number of thresholds reached; the alarm uses bands[held - 1] */
+    size_t reached = 0; /* number of thresholds reached; the alarm uses bands[reached - 1] */
 
     if (ends_wall_ms != TIME_NEVER) {
         while (reached < ARRAY_SIZE(bands) && ends_wall_ms - now.wall_ms <= bands[reached].ms)

@@ -27,7 +27,8 @@ void edge_monitors_config(struct edge *e, struct now now, struct out *out);
 MUST_CHECK int edge_monitors_restore(struct edge *e, struct str key, struct str value,
                                      struct now now, struct err *err);
 void edge_monitors_start(struct edge *e, struct now now, struct out *out);
-/* Restarts the interval of every monitor, after the edge was stopped or suspended. */
+/* Grants a grace period to each monitor whose heartbeat is not already missing, after the edge was
+ * stopped or suspended. */
 void edge_monitors_grant_grace(struct edge *e, struct now now);
 /* Records a heartbeat for each monitor that matches the labels of a posted firing alert. */
 void edge_monitors_refreshed(struct edge *e, struct labels labels, struct now now);

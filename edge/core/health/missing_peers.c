@@ -9,9 +9,8 @@
 
 /* The number of missing peers is logged once it has been stable for this long. */
 #define PEERS_HOLD_MS (30 * MS_PER_S)
-#define PEERS_ALARM_MS \
-    (2 * MS_PER_MIN) /* the alarm fires when peers have been missing this long \
-                      */
+/* The alarm fires when peers have been missing this long. */
+#define PEERS_ALARM_MS (2 * MS_PER_MIN)
 
 struct edge_peers {
     size_t missing;          /* number of missing peers in the last step */

@@ -1,4 +1,5 @@
-/* Raises an alarm for each receiver that has not accepted notifications for several minutes. */
+/* Raises an alarm for each integration of a receiver that has been failing for several minutes, up
+ * to a limit on the number of alarms. */
 #pragma once
 
 #include "common/base/now.h"

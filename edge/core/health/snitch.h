@@ -1,6 +1,6 @@
 /* Reports to the edge's snitch, an external dead man's switch (see
- * common/core/monitoring/snitch.h). Reports are sent only while the database accepts writes,
- * receivers accept notifications, and the uplink (if there is one) is up. */
+ * common/core/monitoring/snitch.h). Reports stop while the database is failing, all receivers are
+ * failing, or the uplink (if there is one) is down. */
 #pragma once
 
 #include "common/core/engine/engine.h"

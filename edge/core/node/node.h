@@ -32,7 +32,8 @@ void edge_retire_config(struct edge *e, struct edge_config *config);
 /* Returns the contents of the secret files that receivers refer to, or NULL before the first
  * ENGINE_FILES. */
 struct secret_files *edge_secret_files(const struct edge *e);
-/* Returns whether ENGINE_START has been handled. Only then are requests served and timers run. */
+/* Returns whether ENGINE_START has been handled. Before that, no timers run and only /-/healthy is
+ * served. */
 bool edge_is_started(const struct edge *e);
 bool edge_is_stopping(const struct edge *e);
 /* These functions return the ENGINE_START input and the time at which it was handled. Both are zero

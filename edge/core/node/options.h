@@ -23,7 +23,7 @@ struct edge_options { /* A value of 0 or "" selects the default. edge_new copies
     struct str program_version; /* the version of tocsin, for tocsin_build_info */
     struct str node;            /* this node's name */
     struct str group; /* The edge group named in the certificate. Empty for the default group. */
-    struct str host;  /* host name, used in the Message-Id header of emails */
+    struct str host;  /* host name, used in the Message-Id of emails and in recorded events */
     /* How long expired silences are kept, and the maximum lifetime of a notification log entry. */
     int64_t retention_ms;
     int64_t maintenance_ms; /* interval between sweeps of the notification log */
@@ -35,7 +35,8 @@ struct edge_options { /* A value of 0 or "" selects the default. edge_new copies
      * it. */
     uint64_t store_queue_bytes;
     /* The cluster of this datacenter's edges and Alertmanagers. An empty name disables clustering.
-     * The engine sets `seed`, `expected`, `local_state` and `arg` itself. */
+     * The engine sets `seed`, `expected`, `had_peers`, `timing.hold_ms`, `local_state` and `arg`
+     * itself. */
     struct cluster_options cluster;
     /* How long a notification waits for each peer that is ahead of this edge in the sending
      * order. */
@@ -65,7 +66,7 @@ struct edge_options { /* A value of 0 or "" selects the default. edge_new copies
     struct template_zones template_zones; /* time zone lookup for templates */
     /* AWS settings from the environment, or NULL. Must outlive the engine. */
     const struct aws_environment *aws;
-    /* Random seed for retry backoff and silence IDs. It comes from system entropy or from the
-     * simulator. */
+    /* Random seed, for example for retry backoff, gossip and silence IDs. It comes from system
+     * entropy or from the simulator. */
     uint64_t seed;
 };

@@ -28,7 +28,7 @@ struct spool;
 #define SPOOL_KIND_CHARS 15
 #define SPOOL_KINDS_MAX 16
 #define SPOOL_EPISODE STR("episode")
-#define SPOOL_ROW_TEXT_MAX KIB(512) /* a larger row is written without its annotations */
+#define SPOOL_ROW_TEXT_MAX KIB(512) /* a larger row omits annotations and generator URL */
 #define SPOOL_ROW_FULL_BYTES KIB(4) /* the spool counts as full if it has less room than this */
 #define SPOOL_ROW_OVERHEAD 160 /* bytes of bookkeeping counted per row, in addition to its JSON */
 #define SPOOL_COMMIT_WAIT_MS (3 * MS_PER_S)
@@ -47,7 +47,9 @@ struct spool_row {
     /* The alert fired again before all global nodes had received its previous resolution. Not
      * preserved across a restart. */
     bool refired;
-    int64_t kept_mono_ms; /* when the row was appended or restored */
+    /* When the row was appended or restored. A row that replaces a pending one usually inherits
+     * this time. */
+    int64_t kept_mono_ms;
     /* The row was restored from a database that had lost rows, and no sender has repeated the alert
      * since. It may be out of date. */
     bool maybe_outdated;

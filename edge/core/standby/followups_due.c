@@ -13,9 +13,8 @@
 #include "edge/core/uplink/uplink.h"
 
 #define SCAN_MS (5 * MS_PER_S)
-#define SCANNED_PER_MS \
-    100 /* The pause between scans grows by 1 ms for this many alerts scanned. \
-         */
+/* The pause between scans grows by 1 ms for this many alerts scanned. */
+#define SCANNED_PER_MS 100
 
 struct scan {
     struct edge *e;

@@ -1,7 +1,6 @@
 /* A snapshot of the global tier's view of the site's incidents, which includes their
  * acknowledgements and when their next steps are due. It is built from the cached mirrors
- * (docs/formats/federation.md) when standby begins. It is never updated, because no mirrors arrive
- * during standby.
+ * (docs/formats/federation.md) when standby begins, and is not updated if further mirrors arrive.
  *
  * Queries take a standby ID in `id`. Several global incidents can have alerts with the same standby
  * ID. Returned strings and pointers are borrowed from the snapshot. */

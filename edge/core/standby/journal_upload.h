@@ -1,5 +1,6 @@
-/* Uploads standby records to the global nodes in the uplink's journal. A node receives the records
- * before it is granted paging duty, so that it does not page too soon after the edges. */
+/* Uploads standby records to the global nodes in the uplink's journal. A grant of paging duty
+ * waits, for a limited time, until the node has the records, so that it does not page too soon
+ * after the edges. */
 #pragma once
 
 #include "edge/core/uplink/uplink.h"

@@ -1,6 +1,7 @@
 /* Sends the pages of a standby step, one to each integration of each receiver in the step. A page
- * waits until the step has been stored. It is then retried until it is accepted or permanently
- * rejected, the next step is taken, or no alert needs a page any more. */
+ * waits up to OUTBOX_COMMIT_WAIT_MS for the step to be stored. It is then retried until it is
+ * accepted or permanently rejected, the next step is taken, a peer's record brings news of the
+ * incident, no alert needs a page anymore, or standby ends. */
 #pragma once
 
 #include "common/core/notify/outbox.h"

@@ -13,8 +13,8 @@ struct out;
 struct row_op;
 struct standby;
 
-#define STANDBY_SIGNATURE_N \
-    64 /* Length of a signature and of the site key, in hexadecimal digits. */
+/* Length of a signature and of the site key, in hexadecimal digits. */
+#define STANDBY_SIGNATURE_N 64
 
 /* Stores the site key and reopen_window from a response to a directives poll, if they are present
  * and have changed. */

@@ -1,12 +1,14 @@
 /* Standby lets a site's edges escalate incidents while no global node can. When the last term of
- * paging duty has expired and no global node responds, one edge pages the receivers in
- * `standby.steps`. It repeats the steps until the alerts are acknowledged or resolved, or a global
- * node responds again. See docs/operate/standby.md.
+ * paging duty has expired and no global node responds, or a responding node does not get the duty
+ * in time, one edge pages the receivers in `standby.steps`. It repeats the steps until the alerts
+ * are acknowledged or resolved, or a global node responds again or gets the duty. See
+ * docs/operate/standby.md.
  *
- * A standby incident consists of the firing alerts with the same alertname and service. This module
- * owns these incidents and their database rows. An incident's record holds its last step, when and
- * by which edge the step was taken, and whether a receiver accepted the page. The record is stored
- * before the page is sent, and is replicated to the site's other edges (gossip.h).
+ * A standby incident consists of the firing forwarded alerts with the same alertname and service.
+ * This module owns these incidents and their database rows. An incident's record holds its last
+ * step, when and by which edge the step was taken, and whether a receiver accepted the page. The
+ * record is stored before the page is sent, unless the database is failing or slow, and is
+ * replicated to the site's other edges (gossip.h).
  *
  * The edges take turns in the same order as for granting paging duty. The next edge takes over if
  * the edge before it misses a step or does not get its page accepted. When two records of an

@@ -19,7 +19,7 @@ struct standby_followups;
 
 /* Maximum number of incidents. Further alerts share one overflow incident. */
 #define STANDBY_INCIDENTS_MAX 20000
-/* Standby begins only after no global node has responded for this long. */
+/* When the last global node stops responding, standby begins no sooner than this. */
 #define STANDBY_NO_RESPONSE_MS (10 * MS_PER_S)
 /* How long a global node that has begun to respond has to get paging duty before the edges enter
  * standby anyway. */

@@ -9,9 +9,8 @@
 
 #include <assert.h>
 
-#define LANES_BACKLOG_ROWS \
-    500 /* If more rows than this are waiting, new rows may overtake them. \
-         */
+/* If more rows than this are waiting, new rows may overtake them. */
+#define LANES_BACKLOG_ROWS 500
 #define LANES_GAP 50
 
 /* A global node's position in this edge's stream, as reported in a response. */
@@ -207,8 +206,8 @@ static void learn_kinds(struct uplink *u, struct uplink_node *n, struct json_obj
     }
 }
 
-/* Such a node should not get paging duty yet, because it would page for alerts that have resolved
- * since. */
+/* A node that has lost rows should not get paging duty yet, because it would page for alerts that
+ * have resolved since. */
 bool lanes_node_lost_rows(struct uplink_node *n)
 {
     if (n->cursor >= n->lost)

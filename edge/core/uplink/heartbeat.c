@@ -67,8 +67,8 @@ int64_t heartbeat_run(struct uplink *u, struct uplink_node *n, struct now now, s
 
     if (c->send_id != 0)
         return TIME_NEVER;
-    /* If this edge is about to start granting, no node may hold paging duty or no other edge may be
-     * renewing it. Send the grant immediately instead of waiting for the heartbeat interval. */
+    /* If this edge has no running grant, it is possible that no other edge has one either. Send the
+     * grant immediately instead of waiting for the heartbeat interval. */
     if (channel_idle(c, now) || (begins && edge_duty_may_echo(&u->duty, i, now.mono_ms)))
         send_heartbeat(u, n, i, now, out);
     return c->send_id != 0 ? TIME_NEVER : c->next_ms;

@@ -1,4 +1,5 @@
-/* Sends heartbeats to one global node. They carry the paging duty grant. */
+/* Sends heartbeats to one global node. They carry the paging duty grant. The responses report the
+ * node's token, its position in this edge's stream, its clock and the site's other edges. */
 #pragma once
 
 #include "common/base/now.h"

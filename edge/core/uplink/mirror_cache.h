@@ -1,8 +1,9 @@
 /* Caches the mirrors that this edge relays between global nodes. A mirror is the state of an
- * incident as one global node, its origin, last published it. For each (incident, origin) pair, the
- * cache stores the newest version by (epoch, ver) in the database, and remembers which nodes have
- * confirmed it. The cache reads only the state of a mirror, and cannot verify or forge its MAC,
- * because only the global nodes have the key.
+ * incident, or of another object such as a global silence, as one global node, its origin, last
+ * published it. For each (incident, origin) pair, the cache stores the newest version by (epoch,
+ * ver) in the database, and remembers which nodes have confirmed it. The cache reads only the state
+ * and the resolution time from a mirror's body. It cannot verify or forge the MAC, because only the
+ * global nodes have the key.
  *
  * A mirror is deleted EDGE_MIRROR_KEPT_MS after its incident was resolved, provided that every node
  * has it. Above EDGE_MIRRORS_MAX entries, mirrors of resolved incidents are evicted. Other mirrors
@@ -49,8 +50,8 @@ size_t edge_mirrors_write_journal(struct edge_mirrors *m, size_t node, size_t n_
  * confirmed. */
 void edge_mirrors_journal_done(struct edge_mirrors *m, size_t node, bool ok);
 
-/* Deletes the mirrors of incidents that were resolved more than EDGE_MIRROR_KEPT_MS ago. Runs at
- * most once an hour. */
+/* Deletes the mirrors of incidents that were resolved more than EDGE_MIRROR_KEPT_MS ago, if every
+ * node has them. Runs at most once an hour. */
 void edge_mirrors_expire(struct edge_mirrors *m, struct now now, struct out *out);
 
 /* Discards the node's confirmations, because it may have lost its database. If `only_open` is set,

@@ -1,5 +1,5 @@
 /* Relays mirrors between global nodes: polls each node for new mirrors, and sends it a journal of
- * the mirrors that it lacks. */
+ * the mirrors and standby records that it lacks. */
 #pragma once
 
 #include "common/core/engine/engine.h"

@@ -15,8 +15,8 @@ bool uplink_row_is_delivered(const struct uplink *u, uint64_t seq);
 
 /* ---- conditions for the uplink alarms, which the edge checks after every step ---- */
 /* Returns whether the uplink is down. That is the case if rows have waited 60 s without reaching
- * enough global nodes, if the duty holder has accepted no rows for 2 minutes, or if no node has
- * responded for 5 minutes. */
+ * enough global nodes, if too many nodes have been rejecting rows for 60 s, if the duty holder has
+ * accepted no rows for 2 minutes, or if no node has responded for 5 minutes. */
 bool uplink_is_down(const struct uplink *u, struct now now);
 /* Returns whether at least one global node responded to its latest request. */
 bool uplink_is_reachable(const struct uplink *u);

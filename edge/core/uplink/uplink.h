@@ -3,10 +3,11 @@
  * It owns the spool, the paging duty state and the mirror cache. It performs no I/O. The edge
  * passes the engine's inputs to it, and it adds requests and database rows to `out`.
  *
- * At most one request of each kind is in flight per global node. A failed request is retried with
- * randomized exponential backoff (0.5 s to 30 s), which ends as soon as the node responds to any
- * request. A request with an unknown outcome is retried like a failed one. That is safe, because a
- * node ignores rows that it already has. */
+ * Each global node has one channel per kind of request, and two for batches. A channel has at most
+ * one request in flight. A failed heartbeat is retried after about 2 s. Other failed requests are
+ * normally retried with randomized exponential backoff (0.5 s to 30 s), which ends as soon as an
+ * unreachable node responds to any request. A request with an unknown outcome is retried like a
+ * failed one. That is safe, because a node ignores rows that it already has. */
 #pragma once
 
 #include "common/core/engine/engine.h"
@@ -21,8 +22,8 @@ struct spool;
 struct uplink;
 
 /* Callbacks into standby. The uplink sends the standby records to the global nodes in journal
- * requests, and delays a grant of paging duty until the node has them. `node` is the index of a
- * global node in the configuration. All callbacks are required. */
+ * requests, and delays a grant of paging duty for a limited time until the node has them. `node` is
+ * the index of a global node in the configuration. All callbacks are required. */
 struct uplink_standby_hooks {
     /* Returns whether the node lacks any standby record. */
     bool (*lacks_records)(size_t node, void *arg);

@@ -1,6 +1,6 @@
 /* Internal definitions of the uplink. uplink.c handles the life cycle and dispatches responses,
  * batches.c sends spool rows, heartbeat.c sends heartbeats, anti_entropy.c compares digests, and
- * mirror_relay.c exchanges mirrors. */
+ * mirror_relay.c exchanges mirrors. status.c, clock_samples.c and metrics.c report the state. */
 #pragma once
 
 #include "common/base/hash.h"
@@ -19,8 +19,8 @@ struct out;
 struct spool;
 
 #define UPLINK_ERROR_MAX 240
-#define UPLINK_ERROR_LOG_MS \
-    (10 * MS_PER_MIN) /* an unchanged error is logged again after this time */
+/* An unchanged error is logged again after this time. */
+#define UPLINK_ERROR_LOG_MS (10 * MS_PER_MIN)
 #define UPLINK_BATCH_ROWS 2000
 /* Maximum number of alerts listed in the ledger row for one receipt. */
 #define UPLINK_RECEIPT_ALERTS_MAX 10000
