@@ -100,7 +100,8 @@ static void parse_user(struct config_loader *l, const struct yaml_node *n, void 
     *name = config_str(l, n, "user");
     valid = name->n <= ACK_LINK_NAME_MAX;
     for (size_t i = 0; i < name->n && valid; i++)
-        valid = ascii_is_alnum(name->p[i]) || strchr("._-", name->p[i]) != NULL;
+        valid =
+            ascii_is_alnum(name->p[i]) || (name->p[i] != '\0' && strchr("._-", name->p[i]) != NULL);
     if (!valid)
         config_error(l, n->line,
                      "user \"" STR_FMT "\" must be 1 to %d of letters, digits, '.', '_', '-'",

@@ -186,6 +186,8 @@ static void errors_include_line_numbers(void **state)
         {HEAD UPLINK "fallback: {a: a}\n", "7: a receiver cannot be its own fallback\n"},
         {HEAD UPLINK "standby: {steps: [{notify: [{receiver: sms, user: a/b}]}]}\n",
          "7: user \"a/b\" must be 1 to 63 of letters, digits, '.', '_', '-'\n"},
+        {HEAD UPLINK "standby: {steps: [{notify: [{receiver: sms, user: \"a\\0b\"}]}]}\n",
+         "7: user \"a\" must be 1 to 63 of letters, digits, '.', '_', '-'\n"},
         {HEAD UPLINK "fallback: {x: {after: 1ms}}\n",
          "7: missing receiver in fallback\n7: after must be from 1s to 1w\n7: undefined receiver "
          "\"x\"\n7: undefined receiver \"\"\n"},
