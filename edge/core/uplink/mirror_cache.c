@@ -62,6 +62,10 @@ struct edge_mirrors {
         struct cached_mirror **v;
         size_t n, cap;
     } sent[EDGE_MIRRORS_NODES_MAX];
+    struct {
+        struct buf *v;
+        size_t n, cap;
+    } stale; /* keys of the mirrors evicted during restore; edge_mirrors_start deletes their rows */
 };
 
 struct edge_mirrors *edge_mirrors_new(void)
@@ -103,12 +107,20 @@ static void mirror_free(struct cached_mirror *r)
     free(r);
 }
 
+static void forget_stale(struct edge_mirrors *m)
+{
+    VEC_EACH (&m->stale, struct buf, key)
+        buf_clear(key);
+    VEC_CLEAR(&m->stale);
+}
+
 void edge_mirrors_free(struct edge_mirrors *m)
 {
     struct cached_mirror *r, *next;
 
     if (m == NULL)
         return;
+    forget_stale(m);
     HASH_CLEAR(hh, m->by_key);
     for (size_t i = 0; i < ARRAY_SIZE(m->sent); i++)
         VEC_CLEAR(&m->sent[i]);
@@ -336,10 +348,17 @@ static void mirror_set(struct edge_mirrors *m, struct cached_mirror *r,
     count_lacking(m, r, 1);
 }
 
+/* `out` is NULL during restore, when no rows may be written. */
 static void mirror_drop(struct edge_mirrors *m, struct cached_mirror *r, struct out *out)
 {
-    if (out != NULL)
+    if (out != NULL) {
         out_delete(out, EDGE_ROW_MIRROR, (struct str){r->key, r->key_n});
+    } else {
+        struct buf key = BUF_EMPTY;
+
+        buf_add(&key, r->key, r->key_n);
+        *VEC_PUSH(&m->stale) = key;
+    }
     cancel_in_flight(m, r, ~0U);
     count_lacking(m, r, -1);
     HASH_DEL(m->by_key, r);
@@ -410,6 +429,13 @@ void edge_mirrors_restore(struct edge_mirrors *m, const struct row_op *row, stru
     } else {
         m->stats.refused++; /* the global nodes will send the mirror again */
     }
+}
+
+void edge_mirrors_start(struct edge_mirrors *m, struct out *out)
+{
+    VEC_EACH (&m->stale, struct buf, key)
+        out_delete(out, EDGE_ROW_MIRROR, buf_str(key));
+    forget_stale(m);
 }
 
 static bool merge_mirror(struct edge_mirrors *m, const struct parsed_mirror *t, size_t from,

@@ -26,6 +26,8 @@ struct json_view;
 struct edge_mirrors *edge_mirrors_new(void);
 void edge_mirrors_free(struct edge_mirrors *m);
 void edge_mirrors_restore(struct edge_mirrors *m, const struct row_op *row, struct now now);
+/* Deletes the rows of the mirrors that were evicted during restore. */
+void edge_mirrors_start(struct edge_mirrors *m, struct out *out);
 /* Sets the list of global nodes, which may change their indexes. Nodes that stay in the list keep
  * their confirmations. */
 void edge_mirrors_set_nodes(struct edge_mirrors *m, const struct str *names, size_t n);

@@ -174,6 +174,7 @@ void uplink_start(struct uplink *u, const struct engine_start *start, struct now
         OUT_LOG(out, LOG_WARN, "uplink", "the store has lost rows, raising the epoch",
                 KV("damaged", spool_stats(u->spool).damaged));
     spool_start(u->spool, start, now, out);
+    edge_mirrors_start(u->mirrors, out);
     /* If the database has lost rows, its record of the last grant may be out of date. */
     edge_duty_start(&u->duty, u->duty_known && !lost, str_from(u->granted), now.mono_ms);
     if (!u->duty_known)

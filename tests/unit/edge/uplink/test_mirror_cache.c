@@ -291,6 +291,32 @@ static void only_resolved_mirrors_are_evicted_at_the_limit(void **state)
     teardown(&w);
 }
 
+/* The database exceeds the limit if it has rejected the deletion of an evicted mirror. */
+static void mirror_evicted_at_startup_is_deleted_from_the_database(void **state)
+{
+    struct buf b CLEARED = BUF_EMPTY;
+    struct world w;
+
+    (void)state;
+    setup(&w, FED);
+    set_mirrors(&w.g[0], "[" MIRROR_OF("old", "1", "resolved") "]", 1);
+    run(&w, 1000);
+    for (unsigned i = 0; i < EDGE_MIRRORS_MAX; i++)
+        buf_add_fmt(&b, "%c" MIRROR_OF("i%u", "2", "triggered"), i > 0 ? ',' : '[', i);
+    buf_add_char(&b, ']');
+    set_mirrors(&w.g[0], b.p, 2);
+    w.d.queue_max = 1; /* The database rejects the new mirrors and the deletion of "old". */
+    run(&w, 1000);
+    w.d.queue_max = 0;
+    assert_true(driver_commit(&w.d));
+    run(&w, 1000);
+    assert_int_equal(mirror_rows(&w), EDGE_MIRRORS_MAX + 1);
+    w.g[0].mode = FAKE_UNREACHABLE;
+    edge_restart(&w.d, AM, FED);
+    assert_int_equal(mirror_rows(&w), EDGE_MIRRORS_MAX);
+    teardown(&w);
+}
+
 /* A new database has no record of earlier grants, so the edge first waits for a full term. */
 static void duty_goes_to_one_node_and_moves_when_it_dies(void **state)
 {
@@ -406,6 +432,7 @@ int main(void)
         cmocka_unit_test(rejected_mirror_does_not_block_the_others),
         cmocka_unit_test(node_gets_missing_mirrors_in_priority_order),
         cmocka_unit_test(only_resolved_mirrors_are_evicted_at_the_limit),
+        cmocka_unit_test(mirror_evicted_at_startup_is_deleted_from_the_database),
         cmocka_unit_test(duty_goes_to_one_node_and_moves_when_it_dies),
         cmocka_unit_test(restarted_edge_grants_the_same_node_immediately),
         cmocka_unit_test(released_duty_moves_immediately),
