@@ -12,8 +12,8 @@ enum history_change { HISTORY_STATE, HISTORY_MUTE };
 struct history_repeats *history_repeats_new(void);
 void history_repeats_free(struct history_repeats *t);
 
-/* Returns whether the alert's last line of this kind had the same text and came from another edge.
- * Otherwise this report becomes the last line. The table is bounded in size and age, and an alert
- * that is not in it is never a repeat. */
+/* Returns whether the alert's last line of this kind had the same text and incident, and came from
+ * another edge. Otherwise this report becomes the last line. The table is bounded in size and age,
+ * and an alert that is not in it is never a repeat. */
 bool history_is_repeat(struct history_repeats *t, const struct ledger_row *report,
                        enum history_change kind, struct str text, struct now now);

@@ -6,9 +6,8 @@
 #include "common/base/buf.h"
 #include "common/base/err.h"
 
-#define POSTGRES_CONNECT_TIMEOUT_MS \
-    (10 * MS_PER_S) /* Per server. connect_timeout overrides it. \
-                     */
+/* Applies per server. connect_timeout in the connection string overrides it. */
+#define POSTGRES_CONNECT_TIMEOUT_MS (10 * MS_PER_S)
 #define POSTGRES_QUERY_TIMEOUT_MS (60 * MS_PER_S)
 
 struct postgres_link;

@@ -105,8 +105,8 @@ struct writer {
     const struct global *g;
     const struct person *only; /* The user whose shifts are written, or NULL to write all shifts. */
     int64_t from_ms, until_ms;
-    /* Events written in total, followed by the number of lookups made for the current schedule and
-     * its limit. */
+    /* `events` counts the events of the whole feed. `lookups` counts the lookups for the current
+     * schedule, up to `lookups_max`. */
     size_t events, lookups, lookups_max;
     struct arena *arena;
     struct buf b;

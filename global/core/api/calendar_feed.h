@@ -11,7 +11,8 @@
 
 struct global;
 
-/* Serves a feed. Responds with 404 if the name is unknown or the key is wrong. */
+/* Serves a feed. Responds with 404 if the name is unknown, the key is wrong or the node has no
+ * cluster secret. */
 void calendar_get(struct global *g, const struct engine_request *r, struct out *out);
 /* Responds to a logged-in user with the URL of a schedule's feed, including its key. */
 void calendar_schedule_url(struct global *g, const struct engine_request *r, struct out *out);

@@ -61,7 +61,7 @@ static void add_suppressed(struct json_writer *w, const struct global *g, const 
 }
 
 /* Returns the highest severity of the incident's alerts, including suppressed alerts, which
- * escalation ignores. */
+ * escalation ignores. While the incident is open, only alerts that hold it open count. */
 static unsigned severity_with_suppressed(const struct global *g, const struct incident *i)
 {
     unsigned max = SEVERITY_NONE;

@@ -36,8 +36,8 @@ static bool has_site(const struct incident *i, struct str site)
     return false;
 }
 
-/* Writes this node's name, and the names and URLs of all global nodes. Each node reports only the
- * pages that it sent, so a client needs the URLs to query the other nodes. */
+/* Writes this node's name, and the names and URLs of all global nodes, so that a client can query
+ * the other nodes too. */
 static void add_globals(struct json_writer *w, const struct global *g)
 {
     json_put_str(w, "node", str_from(node_name(g)));
@@ -187,7 +187,8 @@ void incident_post_ack(struct global *g, const struct engine_request *r, struct 
         return;
     }
     /* In a cluster, any node accepts the acknowledgement and forwards it to the paging node.
-     * Without a cluster, the client must send it to the paging node. */
+     * Without a cluster, the client must send it to the paging node, if that node's URL is
+     * known. */
     if (!global_cluster_enabled(g) && who != PAGER_SELF && node_url(g, paging_node).n > 0 &&
         !str_eq_c(paging_node, node_name(g))) {
         reply_misdirected(g, r, 421, paging_node, out);
@@ -202,8 +203,8 @@ void incident_post_ack(struct global *g, const struct engine_request *r, struct 
 }
 
 /* Returns whether this node may unacknowledge or resolve the incident. The paging node must learn
- * of such a change immediately, so if it is another node and is unreachable, responds with 503 and
- * returns false. */
+ * of such a change immediately, so if it is another node that the cluster does not report as alive,
+ * responds with 503 and returns false. */
 static bool check_paging_node_reachable(struct global *g, const struct engine_request *r,
                                         const struct incident *i, struct out *out)
 {

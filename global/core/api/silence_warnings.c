@@ -100,8 +100,8 @@ static bool selects_system_alerts(const struct matchers *m)
     return false;
 }
 
-/* Warns if the silence matches an alert at an unreachable site. The site's edges may keep paging
- * until they reconnect and receive the silence. */
+/* Warns if the silence matches an alert at a silent site. The site's edges may keep paging until
+ * they reconnect and receive the silence. */
 static struct str unreachable_site_warning(const struct global *g, const struct matchers *m,
                                            struct arena *a)
 {

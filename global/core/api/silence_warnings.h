@@ -10,6 +10,5 @@ struct global;
  *
  * There is a warning if the silence names an unknown site, uses a site name as the alertname, or
  * matches on a label that no known alert has (positively or negatively). There is also a warning if
- * it matches alerts at an unreachable site, where it takes effect only after the site
- * reconnects. */
+ * it matches alerts at a silent site, where it takes effect only after the site reconnects. */
 struct str silence_match_warning(const struct global *g, const struct silence *s, struct arena *a);

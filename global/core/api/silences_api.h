@@ -1,5 +1,6 @@
 /* Implements Alertmanager's silences API for global silences. A silence is always attributed to the
- * logged-in user, and covers only the teams that the user is authorized for. */
+ * logged-in user, and covers only the teams that the user is authorized for. Any logged-in user may
+ * expire any silence. */
 #pragma once
 
 #include "common/core/model/labels.h"
@@ -9,8 +10,8 @@ struct global;
 struct out;
 struct silence;
 
-/* Writes "silenced_by", an array with the ID, author, comment and end time of each global silence
- * that matches the labels. */
+/* Writes "silenced_by", an array with the ID, author, comment and end time of each active global
+ * silence that matches the labels and covers their team. */
 void global_silences_put_matching(struct json_writer *w, const struct global *g, struct labels l);
 
 void global_silences_list(struct global *g, const struct engine_request *r, struct out *out);

@@ -7,6 +7,6 @@
 
 struct global;
 
-/* Handles DELETE /api/v1/sites/{site}. The user must be a member of the root team, and the site
+/* Handles DELETE /api/v1/sites/{site}. The user must be authorized for the root team, and the site
  * must be silent, meaning that none of its edges is reporting. */
 void site_delete(struct global *g, const struct engine_request *r, struct out *out);

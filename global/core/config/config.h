@@ -103,7 +103,7 @@ struct rule {
     enum rule_mode mode;
     bool dedup;               /* If false, each member gets a separate incident. */
     bool ack_covers_all;      /* An ack also covers alerts that join the incident later. */
-    bool hold_on_site_silent; /* Escalation waits while the incident's sites are unreachable. */
+    bool hold_on_site_silent; /* Escalation waits while the incident's sites are silent. */
     /* Numbers of affected sites at which the incident pages again. Ascending, and at least 2. */
     const uint64_t *on_sites;
     size_t on_sites_n;
@@ -112,7 +112,8 @@ struct rule {
 
 struct global_config {
     uint64_t hash; /* Hash of the file's contents. */
-    /* Hash of the teams and rules, which determine an alert's owner and incident. */
+    /* Hash of the teams, their members and the rules. These determine an alert's owner and
+     * incident, and the teams that a silence covers. */
     uint64_t ownership_hash;
     struct am_global global;
     struct receivers receivers;

@@ -10,7 +10,7 @@
 
 #define COVERAGE_MS (30 * MS_PER_DAY)
 
-/* Checks the COVERAGE_MS that follow `from_wall_ms`, and appends each finding to *ret with its line
- * number. */
+/* Appends each finding to *ret with its line number. Gaps are searched for in the COVERAGE_MS that
+ * follow `from_wall_ms`, and users who are never on call in the following year. */
 void coverage_check(const struct global_config *c, int64_t from_wall_ms,
                     struct interval_zones zones, struct error_list *ret);

@@ -15,7 +15,8 @@ struct global_loader;
 /* Builds the sorted index of logins. Call it after the team tree is linked. */
 void permissions_load(struct global_loader *l);
 
-/* Returns whether the login is a member of the team or of one of its ancestors. */
+/* Returns whether the login is a member of the team or of one of its ancestors. A login that no
+ * team lists is authorized only if root has no members. */
 bool login_is_authorized(const struct global_config *c, struct str login, const struct team *t);
 /* Returns an array, allocated in the arena and indexed by team, that marks the teams for which the
  * login is authorized. */

@@ -4,8 +4,8 @@
 
 #include "global/core/config/config.h"
 
-/* Returns whether the receiver can wake a person. Email and chat cannot. A webhook is assumed to be
- * able to, because its effect is unknown. */
+/* Returns whether the receiver can wake a person. Email, chat and Jira cannot. A webhook is assumed
+ * to be able to, because its effect is unknown. */
 bool receiver_wakes(const struct receiver *r);
 
 struct gap { /* A period in which no one is on call. */
@@ -21,7 +21,7 @@ struct gaps { /* Sorted by time. The gaps do not overlap. */
  * Otherwise it depends on who is on call in `schedules`. Initialize the struct to zero. */
 struct reach {
     bool always;
-    bool wakes; /* At least one target uses more than email and chat. */
+    bool wakes; /* At least one target has a receiver for which receiver_wakes is true. */
     struct {
         const struct schedule **v; /* Has no duplicates. */
         size_t n, cap;

@@ -537,7 +537,8 @@ void ingest_request(struct global *g, const struct engine_request *r, struct out
         job_free(j);
         return;
     }
-    /* Convert the edge's timestamps to this node's clock, which may differ. */
+    /* Convert the time at which the edge first saw each alert to this node's clock, which may
+     * differ. */
     for (size_t i = 0; i < b->rows_n; i++)
         b->rows[i].state.first_seen_wall_ms =
             clocks_translate(s, b->rows[i].state.first_seen_wall_ms);

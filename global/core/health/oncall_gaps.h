@@ -1,8 +1,9 @@
 /* Detects upcoming gaps in which a team's escalation policy has no one on call, and opens a
  * TocsinNobodyOnCall incident for each affected team and day. The incident opens one to two days
- * ahead, at 10:00 in the schedule's time zone, so that it does not wake anyone. It resolves when an
- * override or a configuration change fills the gap, or when the gap has passed. Teams with the same
- * schedules share one incident, which belongs to the highest of them in the team tree.
+ * ahead, at 10:00 in the schedule's time zone, so that it does not wake anyone. A gap that is found
+ * later is reported immediately. The incident resolves when an override or a configuration change
+ * fills the gap, or when the gap has passed. Teams with the same schedules share one incident,
+ * which belongs to the highest of them in the team tree.
  *
  * This module owns the state of the scan and the list of reported days. All nodes find the same
  * gaps, because the result depends only on the configuration and the overrides. A new scan starts

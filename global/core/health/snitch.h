@@ -1,6 +1,6 @@
 /* Sends a global node's pings to an external dead man's switch, or snitch (see
- * common/core/monitoring/snitch.h). Pings are sent only while the database accepts writes,
- * receivers accept pages, and some node has paging duty for every live site. */
+ * common/core/monitoring/snitch.h). Pings are not sent if the node is stopping, the database is
+ * failing, all integrations are down, or no node has paging duty for a live site. */
 #pragma once
 
 #include "common/core/engine/engine.h"

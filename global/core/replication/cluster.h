@@ -51,7 +51,7 @@ int64_t global_cluster_end(struct global *g, struct out *out);
  * certificate. */
 enum cluster_liveness { CLUSTER_NODE_UNKNOWN, CLUSTER_NODE_ALIVE, CLUSTER_NODE_DEAD };
 enum cluster_liveness global_cluster_liveness(const struct global *g, struct str node);
-/* Returns whether another global node is alive according to the cluster, or has responded to a live
+/* Returns whether another global node is alive according to the cluster, or has responded to any
  * edge within PEER_ALIVE_MS. */
 bool global_peer_alive(const struct global *g, struct str name);
 /* Returns whether the node is dead according to the cluster and has not responded to any edge for

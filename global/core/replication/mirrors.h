@@ -146,8 +146,8 @@ bool mirror_is_old(const struct global *g, const struct mirror_wire *w);
  * count. */
 void mirrors_end_step(struct global *g, struct out *out);
 void mirrors_start(struct global *g, const struct engine_start *start, struct out *out);
-/* Checks whether the shared key in the configuration has changed. If so, signs and publishes this
- * node's mirrors again under a new epoch. */
+/* Checks whether the shared key has changed. If this node's mirrors are signed with another key,
+ * signs and publishes them again under a new epoch. */
 void mirrors_check_key(struct global *g, struct out *out);
 
 enum mirror_receive_result { MIRROR_NEW, MIRROR_OLD, MIRROR_FORGED, MIRROR_NO_ROOM };

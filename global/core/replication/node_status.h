@@ -1,7 +1,8 @@
 /* Publishes this node's status to the other global nodes, and owns the table of their statuses. A
- * status contains the hash of the node's teams and rules, the sites for which it has paging duty,
+ * status contains the node's global_config.ownership_hash, the sites for which it has paging duty,
  * and the job heartbeats that it has received. It is replicated as a mirror (mirrors.h) named
- * NODE_STATUS_KEY. Older versions of tocsin publish no status.
+ * NODE_STATUS_KEY. A node without other configured nodes publishes no status, and neither do older
+ * versions of tocsin.
  *
  * This module also detects global nodes that have become silent. */
 #pragma once
@@ -33,7 +34,7 @@ int64_t node_status_check_silent(struct global *g, struct out *out);
 void node_status_restart_timers(struct global *g);
 
 /* Returns whether all live global nodes have the same teams and rules as this node, and therefore
- * assign alerts to the same owners. */
+ * assign alerts to the same owners. A live node without a status counts as different. */
 bool node_status_configs_agree(const struct global *g);
 /* Iterates over the other live nodes whose status says that they have duty for the site. Pass NULL
  * as `after` to start. Returns NULL at the end. */

@@ -24,7 +24,8 @@ bool edge_matchers_compile(struct edge_matchers *t, const struct global_config *
                            const struct silence *s);
 /* Returns whether the edges' copies prove that the silence covers no more teams under `c` than when
  * it was last compiled. This is the case if the copies are not restricted to any teams, or if `c`
- * produces the same copies. */
+ * produces the same copies. It is also assumed if the sets exceed the limits both then and under
+ * `c`. */
 bool edge_matchers_confirm_teams(const struct edge_matchers *t, const struct global_config *c,
                                  const struct silence *s, struct arena *a);
 /* Returns whether the edges silence the same alerts as this node. They do not if the matcher sets

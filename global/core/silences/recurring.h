@@ -2,8 +2,8 @@
  * The recurrence is stored in annotations, so any Alertmanager API client can set it.
  *
  *   repeat_every: 1w            The interval.
- *   repeat_zone: Europe/Berlin  Keeps the local start time across daylight saving changes.
- *                               The default is UTC.
+ *   repeat_zone: Europe/Berlin  Keeps the local start time across daylight saving changes, if the
+ *                               interval is a whole number of days. The default is UTC.
  *   repeat_late: 30m            Set by this module if a clock change skips the start time. The
  *                               silence then starts at the change, and this records the delay.
  *

@@ -31,7 +31,8 @@ void silence_teams_write(struct json_writer *w, const struct global_config *c,
                          const struct silence *s);
 
 /* Stores the teams that `s` currently covers in its annotations, which are reallocated in the
- * arena. If `s` is an edit of an existing silence, pass that silence as `edited`, and teams that
- * are missing from its record are left out. Otherwise pass NULL. */
+ * arena. A silence that covers all teams gets no record. If `s` is an edit of an existing silence,
+ * pass that silence as `edited`, and teams that are missing from its record are left out. Otherwise
+ * pass NULL. */
 void silence_record_teams(struct silence *s, const struct silence *edited,
                           const struct global_config *c, struct arena *a);

@@ -360,7 +360,7 @@ static void handle_expired(struct global *g, struct out *out)
     const struct silence_ids *changed = &state_of(g)->changed;
 
     for (size_t i = 0, n = changed->n; i < n; i++) {
-        /* Read the count only once, because the loop appends to the list. */
+        /* `n` is fixed in advance, because the loop appends to the list. */
         struct str id = arena_str(out_arena(out), str_from(changed->v[i].id));
         const struct silence *s = silence_set_find(state_of(g)->set, id);
         struct silence next;
@@ -382,8 +382,8 @@ static void handle_expired(struct global *g, struct out *out)
     }
 }
 
-/* Reminds the author one day before a silence of more than a day ends, because the author may have
- * forgotten about it. */
+/* Reminds the author one day before a silence ends (see needs_reminder), because the author may
+ * have forgotten about it. */
 static void remind(struct global *g, struct out *out)
 {
     static const struct silence_query active = {.states = BIT(SILENCE_ACTIVE)};

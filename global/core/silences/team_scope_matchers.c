@@ -127,8 +127,8 @@ static struct sets sets_new(struct arena *a)
     return (struct sets){.v = ARENA_ARRAY(a, struct set, SETS_MAX)};
 }
 
-/* Adds sets that match the same alerts as `s`, except for those that the team owns. Each new set
- * negates one of the team's matchers. */
+/* Adds sets that match the same alerts as `s`, except for those that the team's matchers match.
+ * Each new set negates one of the team's matchers. */
 static void add_difference(struct sets *to, const struct set *s, const struct team_terms *o,
                            struct arena *a)
 {

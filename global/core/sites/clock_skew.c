@@ -99,8 +99,9 @@ static int64_t time_ahead_ms(const struct clock_offsets *all, size_t *ret_most)
     return llabs(ahead) < CLOCKS_AGREE_MS ? 0 : ahead;
 }
 
-/* Updates the verdict on one clock and raises on_clock when the clock becomes right or wrong.
- * `site` is "" for this node's clock. */
+/* Updates the verdict on one clock and raises on_clock when the clock becomes right or wrong. A
+ * clock is wrong only after two consecutive comparisons find it skewed. `site` is "" for this
+ * node's clock. */
 static void update_verdict(struct global *g, enum clock_verdict *verdict, struct str site,
                            struct str node, int64_t ahead_ms, struct out *out)
 {

@@ -26,12 +26,13 @@ void clocks_free(struct global *g);
  * `corrected_ms` is the correction that the edge applies to it. */
 void clocks_on_heartbeat(const struct global *g, struct stream *s, int64_t wall_ms,
                          int64_t corrected_ms);
-/* Converts a timestamp from the stream's edge to this node's time. */
+/* Converts a timestamp from the stream's edge to this node's time. Leaves it unchanged if the two
+ * clocks agree, or if the edge's clock is unknown. */
 int64_t clocks_translate(const struct stream *s, int64_t wall_ms);
 /* Returns the correction that is added to this machine's wall clock. */
 int64_t clocks_corrected_ms(const struct global *g);
-/* Restores the correction from its database row. Discards the correction if this machine's clock
- * has been set since the row was written. */
+/* Restores the correction from its database row. Discards the correction if this machine has
+ * rebooted or its clock has been set since the row was written. */
 bool clocks_restore(struct global *g, struct json_object *row);
 /* Compares the clocks if a comparison is due. Returns the monotonic time of the next comparison. */
 int64_t clocks_run(struct global *g, struct out *out);

@@ -43,7 +43,8 @@ bool duty_recognized_by_edge(const struct global *g, const struct stream *s);
 bool duty_granted_by_other_edge(const struct stream *s);
 
 /* Returns whether the previous duty holder may have sent a page without this node learning of it.
- * This is possible if no edge can reach that node and the page was due before the duty moved here.
+ * This is possible if no edge can reach that node, the page was due before the duty moved here, and
+ * that node was still reachable at `known_mono_ms`.
  *
  * `due_mono_ms` is when the page was due. `known_mono_ms` is the latest time at which the previous
  * holder can have learned of the alert, if it did at all. DUTY_TAKEOVER_TOLERANCE_MS is the
@@ -57,7 +58,7 @@ int64_t peer_heard_mono(const struct global *g, struct str name);
 bool peer_heard_lately(const struct global *g, struct str name);
 
 /* Processes the token echoed in a heartbeat. Returns false if the token belongs to another node or
- * another boot, is dated in the future, or has already expired. */
+ * another boot, is dated in the future or has already expired, or if this node is stopping. */
 bool duty_grant(struct global *g, struct stream *s, struct str node, struct str boot,
                 int64_t token_mono_ms, struct out *out);
 void duty_release(struct global *g, struct out *out); /* Gives up all duty, on ENGINE_STOP. */

@@ -2,8 +2,8 @@
  * few more fields, for MEMBER rows in the database.
  *
  * Reading truncates strings to the limits in reported_alerts.h and marks each truncation with "…".
- * Oversized rows are not rejected, because an edge accepts everything that Alertmanager accepts and
- * a long annotation must not prevent a page. */
+ * It also drops excess labels and annotations. Oversized rows are not rejected, because an edge
+ * accepts everything that Alertmanager accepts and a long annotation must not prevent a page. */
 #pragma once
 
 #include "common/base/json/json.h"

@@ -348,8 +348,8 @@ static void set_doubt(struct member *m, bool doubted)
  *
  * The flag is stored only once the other stream is silent, so the usual case, in which both edges
  * resolve the alert within seconds, causes no extra write. members_review_site decides after the
- * whole batch whether to release the members, because the next row may report the alert as firing
- * again. */
+ * whole slice of the batch whether to release the members, because the next row may report the
+ * alert as firing again. */
 static void doubt_others(struct global *g, const struct member *m, struct out *out)
 {
     struct stream *other;

@@ -5,19 +5,22 @@
  * These rules decide whether a member holds its incident open (see member_holds_open):
  *   - A resolved member does not.
  *   - A firing member of a live stream does. The exception is a released member whose alert
- *     another edge has reported as resolved. It counts again only MEMBER_CATCH_UP_MS after its
- *     stream reconnects, because its edge must first receive the updates that it missed.
+ *     another edge has reported as resolved. It counts again only with its next row or
+ *     MEMBER_CATCH_UP_MS after its stream reconnects, because its edge must first receive the
+ *     updates that it missed.
  *   - A firing member of a silent stream is stale, but still does, because silence never resolves
- *     an alert. It is released only if another stream of the site is live, settled and fully
- *     received, and one of the following is true:
+ *     an alert. It is released if another stream of the site is live, settled and fully received,
+ *     does not report the alert as firing, and one of the following is true:
  *       a) That stream reported the alert as resolved, and the member's stream has sent nothing
  *          since. Such a member is called "doubted".
  *       b) That stream belongs to the same (site, group, node), which has come back with a new
- *          database, and the alert is not firing in it.
+ *          database.
+ *     It is also released if its whole site is silent, its incident has no other site, and a mirror
+ *     shows that the incident has resolved (incident_resolved_elsewhere).
  *
- * The release conditions are evaluated after a whole batch has been applied, not between its rows.
- * A release is reported as MEMBER_RELEASED. It lasts until the member's stream is live again, which
- * is reported as MEMBER_HELD.
+ * The release conditions are evaluated after each slice of a batch (see federation/ingest.h), not
+ * between its rows. A release is reported as MEMBER_RELEASED. It lasts at least until the member's
+ * stream is live again, and its end is reported as MEMBER_HELD.
  *
  * Resolved members are kept until the incident code deletes them together with their incident, or
  * earlier if the table fills up. Resolved members without an incident are kept for
@@ -124,7 +127,7 @@ struct member *member_next(const struct member *m);
 void member_cursor_init(struct global *g, struct member_cursor *c);
 void member_cursor_clear(struct global *g, struct member_cursor *c);
 size_t member_count(const struct global *g);
-/* Returns a number that increases whenever a member changes or members_note_change is called. */
+/* Returns a number that increases whenever a row is applied or members_note_change is called. */
 uint64_t members_version(const struct global *g);
 void members_note_change(struct global *g);
 /* Returns the first member in the eviction queue, which holds the resolved members, or NULL. */
@@ -141,9 +144,9 @@ bool member_holds_open(const struct global *g, const struct member *m);
 /* Returns whether this node has received every row that the stream's edge had written at its last
  * heartbeat. */
 bool stream_is_fully_received(const struct stream *s);
-/* Returns a member of a live stream of the same site that reports m's alert as resolved, or NULL.
- * Ignores the reason `timeout`, because an alert that timed out at one edge may still be firing at
- * the others. */
+/* Returns a member of a live stream of the same site that reports m's alert as resolved at or after
+ * m's start time, or NULL. Ignores the reason `timeout`, because an alert that timed out at one
+ * edge may still be firing at the others. */
 const struct member *member_resolved_elsewhere(const struct global *g, const struct member *m);
 /* Returns whether an earlier stream of the same site also holds m's alert open, so that lists can
  * show each alert once per site. If `of` is not NULL, only members of that incident count. */

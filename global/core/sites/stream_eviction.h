@@ -14,11 +14,12 @@ struct identity;
 struct out;
 struct site;
 
-/* Evicts a stream if that is necessary to admit a new one. Returns false if there is no room,
- * because every stream is either in use or the last stream of a site with firing alerts. */
+/* Evicts a stream if that is necessary to admit a new one. Returns false if the stream table is
+ * full, or the site has STREAMS_LIVE_PER_SITE_MAX streams, and no stream can be evicted. A stream
+ * is not evicted if it is in use or is the last stream of a site with firing alerts. */
 bool stream_make_room(struct global *g, const struct identity *newcomer, struct out *out);
-/* Evicts the oldest silent stream whose node has come back with a new database and has reported all
- * of its firing alerts. */
+/* Evicts the longest-silent stream that still has members and whose node has come back with a new
+ * database and is settled. */
 void streams_evict_superseded(struct global *g, struct out *out);
 /* Deletes all streams of the site, which resolves the site's firing alerts. */
 void streams_delete_all(struct global *g, struct site *site, struct out *out);

@@ -177,8 +177,7 @@ static inline struct stream *stream_next(const struct stream *s)
 
 /* Returns the stream that the request names, and marks the stream and its site as live. The first
  * use binds the stream to the client's certificate. If the request is rejected, sends the error
- * response (400, 403 foreign_stream or identity, or 503 too_many_streams), counts it and returns
- * NULL. */
+ * response (400, 403 foreign_stream or 503 too_many_streams), counts it and returns NULL. */
 struct stream *stream_open(struct global *g, const struct engine_request *r, struct str uuid,
                            struct out *out);
 

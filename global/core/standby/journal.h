@@ -1,6 +1,7 @@
 /* Parses and keeps the standby records that a site's edges upload in their journals. Records with
  * the same standby ID are merged into one report, which holds the latest step and the latest
- * acknowledgement. The reports belong to the site (site->standby) and are kept in memory only. */
+ * acknowledgement, as well as the covered alerts, notes and pages. The reports belong to the site
+ * (site->standby) and are kept in memory only. */
 #pragma once
 
 #include "common/base/map.h"
@@ -36,8 +37,7 @@ struct standby_report {
         struct standby_reported_page *v;
         size_t n, cap;
     } pages;
-    /* Temporary value for standby_timeline_run. The matching alert, whose incident gets the pages.
-     */
+    /* The matching alert, whose incident gets the pages. Only set during standby_timeline_run. */
     struct member *member;
     UT_hash_handle hh;
 };

@@ -8,13 +8,12 @@
 
 #include <stdio.h>
 
-#define PAGES_MAX \
-    200 /* Maximum number of pages per report, from all edges of the site together. \
-         */
+/* Maximum number of pages per report, from all edges of the site together. */
+#define PAGES_MAX 200
 #define ID_N 16
-#define SETTLE_MS \
-    (5 * MS_PER_S) /* Delay before pages are added to a timeline. The rows of the paged alerts are \
-                      uploaded at about the same time as the journal and may arrive after it. */
+/* Delay before pages are added to a timeline. The rows of the paged alerts are uploaded at about
+ * the same time as the journal and may arrive after it. */
+#define SETTLE_MS (5 * MS_PER_S)
 
 static bool has_page(const struct standby_report *d, const char *id)
 {

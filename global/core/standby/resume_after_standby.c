@@ -25,9 +25,9 @@
  * its rows after a network partition. */
 #define TOLERANCE_MS (5 * MS_PER_S)
 #define NOTE_ID_N 16
-#define HINT_IDS_MAX \
-    200 /* Maximum number of standby IDs, and of fingerprints, in one hint. An edge may page for \
-           further alerts as if no global node had seen them. */
+/* Maximum number of standby IDs, and of fingerprints, in one hint. An edge may page for further
+ * alerts as if no global node had seen them. */
+#define HINT_IDS_MAX 200
 
 /* ---- hints for the edges ---- */
 

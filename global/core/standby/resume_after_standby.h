@@ -41,13 +41,14 @@ void standby_apply_acks(struct global *g, const struct site *site, struct out *o
 /* Returns when the edges' next standby step would be due, which is the earliest time for the next
  * step here. This applies only if the edges have paged for every unsuppressed alert of the incident
  * since the global tier's last step. Otherwise returns 0. Also returns 0 if the step must not wait,
- * because it is the first one for the owning team or a user has requested it. */
+ * because it is the first one for the owning team, the incident is acknowledged, the policy is
+ * restarting or a user has requested the step. */
 int64_t standby_delay_until_mono(const struct global *g, const struct incident *i);
 /* Returns true if a step that is due must not be taken yet, because the incident was paged or
  * acknowledged on standby. The incident is then rescheduled as needed. */
 bool standby_delays_step(struct global *g, struct incident *i, struct out *out);
-/* Returns whether an edge has recently sent a page for the incident whose result was still unknown
- * when paging duty was handed back. Such a page may have been delivered. */
+/* Returns whether an edge has recently taken a standby step for the incident whose page is not
+ * known to have been accepted. Such a page may have been delivered. */
 bool standby_may_have_paged(const struct global *g, const struct incident *i);
 
 /* Writes the `hint` member that accompanies an incident's mirror. It contains the extra data that

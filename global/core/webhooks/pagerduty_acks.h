@@ -11,8 +11,8 @@
  * (pagerduty_lookups.h).
  *
  * PagerDuty retries a webhook after a 5xx response, and disables the subscription after several
- * failed deliveries. Webhooks that are unrelated to tocsin, or that would fail on every retry,
- * therefore get a 200. */
+ * failed deliveries. Valid, signed webhooks therefore get a 200 even if they are unrelated to
+ * tocsin or too old to apply. */
 #pragma once
 
 #include "common/core/engine/engine.h"
@@ -27,7 +27,7 @@ struct pagerduty_event;
 enum pagerduty_result {
     PAGERDUTY_APPLIED,
     PAGERDUTY_REPEATED,
-    /* An irrelevant event type, or an action that was not taken by a person. */
+    /* An irrelevant event type, or an acknowledgement or resolve that no person made. */
     PAGERDUTY_IGNORED,
     PAGERDUTY_UNKNOWN, /* The webhook matches no page of an open incident. */
     PAGERDUTY_OLD,

@@ -57,9 +57,9 @@ static bool may_be_mistyped_id(struct str word)
     return has_digit;
 }
 
-/* Allows any text after a command such as "1" or "ack". After "ok" or "yes", only a few filler
- * words are allowed, because a reply such as "ok but I can't" must not acknowledge the incident and
- * stop its pages. */
+/* Allows other text after a command such as "1" or "ack", unless its first word may be a mistyped
+ * ID. After "ok" or "yes", only a few filler words are allowed, because a reply such as "ok but I
+ * can't" must not acknowledge the incident and stop its pages. */
 bool sms_reply_is_ack(struct str text, struct arena *a, struct str *ret_id)
 {
     static const char *const commands[] = {"1",           "ack",          "acked",

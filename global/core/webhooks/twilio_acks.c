@@ -172,9 +172,10 @@ static void reply_message_outcome(struct global *g, uint64_t request_id, const s
 
 /* ---- Acknowledging incidents ---- */
 
-/* Returns whether `sid` looks like a Twilio SID, which is a prefix such as "CA" or "SM" followed by
- * 32 hex digits. The length must be exact because Twilio's signature does not cover field
- * boundaries, so a replayed request with a longer SID would pass as a different call. */
+/* Returns whether `sid` has the length of a Twilio SID and is alphanumeric. A SID is a prefix such
+ * as "CA" or "SM" followed by 32 hex digits. The length must be exact because Twilio's signature
+ * does not cover field boundaries, so a replayed request with a longer SID would pass as a
+ * different call. */
 static bool is_sid(struct str sid)
 {
     bool valid = sid.n == SID_N;
