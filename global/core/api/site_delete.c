@@ -50,8 +50,13 @@ void site_delete(struct global *g, const struct engine_request *r, struct out *o
     if (!pending_write_may_begin(g, r, out))
         return;
     OUT_LOG(out, LOG_WARN, "sites", "site retired", KV("site", site->name), KV("by", r->who.user));
-    out_reply_json(out, r->id, 200,
-                   arena_fmt(out_arena(out), "{\"v\":1,\"node\":\"%s\",\"site\":\"%s\"}",
-                             node_name(g), site->name));
+    global_reply_stored(
+        g, out,
+        &(struct engine_reply){.request_id = r->id,
+                               .status = 200,
+                               .content_type = "application/json",
+                               .body = arena_fmt(out_arena(out),
+                                                 "{\"v\":1,\"node\":\"%s\",\"site\":\"%s\"}",
+                                                 node_name(g), site->name)});
     forget_site(g, site, out);
 }

@@ -100,6 +100,26 @@ static void only_members_of_root_can_delete_a_site(void **state)
     world_clear(&w);
 }
 
+static void the_response_waits_for_the_commit(void **state)
+{
+    struct world w;
+    uint64_t id;
+
+    (void)state;
+    for (int fails = 0; fails < 2; fails++) {
+        setup(&w, ONE_NODE_CONFIG);
+        w.manual_commit = true;
+        id = web(&w, "DELETE", FRA1, "", "");
+        assert_int_equal(world_status(&w, id), 0);
+        if (fails)
+            world_fail(&w, STORE_FULL);
+        else
+            world_commit(&w);
+        assert_int_equal(world_status(&w, id), fails ? 503 : 200);
+        world_clear(&w);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -107,6 +127,7 @@ int main(void)
         cmocka_unit_test(an_incident_stays_open_for_its_remaining_site),
         cmocka_unit_test(a_returning_edge_recreates_the_site),
         cmocka_unit_test(only_members_of_root_can_delete_a_site),
+        cmocka_unit_test(the_response_waits_for_the_commit),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
