@@ -29,7 +29,8 @@ static void forget_site(struct global *g, struct site *site, struct out *out)
 
 void site_delete(struct global *g, const struct engine_request *r, struct out *out)
 {
-    struct str name = str_sub(r->path, strlen(path_prefix), r->path.n);
+    struct str rest = str_sub(r->path, strlen(path_prefix), r->path.n);
+    struct str name = str_sub(rest, 0, str_find_char(rest, '/'));
     struct site *site = site_find(g, name);
 
     if (site == NULL) {

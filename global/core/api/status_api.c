@@ -102,7 +102,7 @@ void status_show(struct global *g, const struct engine_request *r, struct out *o
 
 void health_show(struct global *g, const struct engine_request *r, struct out *out)
 {
-    bool ok = str_eq_c(r->path, "/-/healthy") ||
+    bool ok = str_starts(r->path, STR("/-/healthy")) ||
               (node_context(g)->started && !node_context(g)->stopping && !node_context(g)->failing);
 
     out_reply(out,

@@ -488,6 +488,31 @@ static void an_ack_response_omits_a_site_with_no_firing_alerts(void **state)
     world_clear(&w);
 }
 
+static void health_checks_ignore_a_trailing_slash(void **state)
+{
+    struct world w;
+
+    (void)state;
+    setup(&w);
+    w.manual_commit = true;
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    world_fail(&w, STORE_FULL);
+    assert_int_equal(world_status(&w, web(&w, "GET", "/-/ready/", "", "")), 503);
+    assert_answer(&w, web(&w, "GET", "/-/healthy/", "", ""), 200, "OK");
+    world_clear(&w);
+}
+
+static void site_deletion_ignores_a_trailing_slash(void **state)
+{
+    struct world w;
+
+    (void)state;
+    setup(&w);
+    advance(&w, 3 * MS_PER_MIN);
+    assert_answer(&w, web(&w, "DELETE", "/api/v1/sites/fra1/", "", ""), 200, "\"site\":\"fra1\"");
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -507,6 +532,8 @@ int main(void)
         cmocka_unit_test(a_long_alert_list_is_sent_in_slices),
         cmocka_unit_test(listings_are_limited_and_freed_on_disconnect),
         cmocka_unit_test(an_alert_from_two_edges_is_listed_once_per_site),
+        cmocka_unit_test(health_checks_ignore_a_trailing_slash),
+        cmocka_unit_test(site_deletion_ignores_a_trailing_slash),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
