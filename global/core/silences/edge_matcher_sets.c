@@ -168,6 +168,17 @@ bool edge_matchers_confirm_teams(const struct edge_matchers *t, const struct glo
     return old->whole && has_same_copies(old, s->id, copy_ids(&now, s->id), now.sets_n, a);
 }
 
+/* Returns the number of current and obsolete copies that there would be if `now` replaced `old`. */
+static size_t count_copies(const struct edge_matchers_entry *now,
+                           const struct edge_matchers_entry *old, struct str id)
+{
+    struct arena *scratch CLEARED_ARENA = arena_new(0);
+    struct edge_matchers_entry next = {.a = scratch, .sets = now->sets, .sets_n = now->sets_n};
+
+    collect_obsolete_ids(&next, old, id, copy_ids(&next, id));
+    return next.sets_n + next.gone_n;
+}
+
 bool edge_matchers_compile(struct edge_matchers *t, const struct global_config *c,
                            const struct silence *s)
 {
@@ -175,7 +186,7 @@ bool edge_matchers_compile(struct edge_matchers *t, const struct global_config *
     const struct str *ids;
 
     now.whole = make_sets(c, s, &now) &&
-                (old == NULL || now.sets_n + old->sets_n + old->gone_n <= EDGE_MATCHERS_SETS_MAX);
+                (old == NULL || count_copies(&now, old, s->id) <= EDGE_MATCHERS_SETS_MAX);
     if (!now.whole)
         now.sets_n = 0;
     ids = copy_ids(&now, s->id);

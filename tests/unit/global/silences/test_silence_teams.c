@@ -1,5 +1,6 @@
 /* Tests that a global silence never covers more teams than it did when it was created. */
 #include "global/core/node/rows.h"
+#include "global/core/silences/edge_matcher_sets.h"
 #include "global/core/silences/silence_teams.h"
 #include "global/core/silences/silences.h"
 #include "tests/unit/global/cluster_pair.h"
@@ -370,6 +371,38 @@ static void teams_are_recorded_for_a_silence_from_an_older_version(void **state)
     }
 }
 
+/* Compiles a silence for site="sN", which has a different copy for each `n`. */
+static bool compile_for_site(struct edge_matchers *t, struct world *w, int n)
+{
+    struct arena *a CLEARED_ARENA = arena_new(0);
+    struct matchers set = {0};
+    struct silence s = {.id = STR(OLD_ID), .created_by = STR("rita"), .sets = &set, .sets_n = 1};
+
+    matchers_add(
+        &set,
+        (struct matcher){.op = MATCH_EQ, .name = STR("site"), .value = arena_fmt(a, "s%d", n)}, a);
+    return edge_matchers_compile(t, node_config(global_of_world(w)), &s);
+}
+
+static void each_copy_counts_once_toward_the_limit(void **state)
+{
+    struct edge_matchers t = {0};
+    struct world w;
+
+    (void)state;
+    world_init_config(&w, "g1", PAT_IN_PLAT);
+    for (int n = 1; n <= EDGE_MATCHERS_SETS_MAX; n++)
+        assert_true(compile_for_site(&t, &w, n));
+    assert_false(compile_for_site(&t, &w, EDGE_MATCHERS_SETS_MAX));
+    assert_true(edge_matchers_complete(&t, STR(OLD_ID)));
+    assert_true(compile_for_site(&t, &w, 1));
+    assert_true(edge_matchers_complete(&t, STR(OLD_ID)));
+    assert_true(compile_for_site(&t, &w, EDGE_MATCHERS_SETS_MAX + 1));
+    assert_false(edge_matchers_complete(&t, STR(OLD_ID)));
+    edge_matchers_clear(&t);
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -385,6 +418,7 @@ int main(void)
         cmocka_unit_test(teams_are_recorded_for_a_silence_from_an_older_node),
         cmocka_unit_test(copies_that_an_older_node_widened_are_narrowed_again),
         cmocka_unit_test(teams_are_recorded_for_a_silence_from_an_older_version),
+        cmocka_unit_test(each_copy_counts_once_toward_the_limit),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
