@@ -61,18 +61,37 @@ static void merge(struct standby_report *d, const struct standby_report *report)
     }
 }
 
-/* Keeps the longer of the stored and the received list of notes. The edges replicate their notes to
- * each other, so the longer list is assumed to include the shorter one. */
+static int64_t newest_note_wall_ms(struct json_object *list)
+{
+    int64_t newest = 0;
+
+    JSON_EACH (list, it) {
+        int64_t at_wall_ms = 0;
+
+        if (json_object_is_type(it.o, json_type_object) &&
+            json_get_i64(it.o, "at_ms", &at_wall_ms, NULL) == 0)
+            newest = max_i64(newest, at_wall_ms);
+    }
+    return newest;
+}
+
+/* Replaces the stored list of notes if the received list is longer or has a newer note. The edges
+ * replicate their notes to each other, so a longer list is assumed to include a shorter one. A
+ * newer list can be shorter, because an edge drops its oldest notes and starts a new list with each
+ * generation. */
 static void keep_notes(struct standby_report *d, struct json_object *o)
 {
     struct json_object *list = standby_record_notes(o);
     const char *text =
         list != NULL ? json_object_to_json_string_ext(list, JSON_C_TO_STRING_PLAIN) : "";
+    int64_t newest = newest_note_wall_ms(list);
+    bool is_longer = strlen(text) > (d->notes != NULL ? strlen(d->notes) : 0);
 
-    if (strlen(text) > NOTES_BYTES_MAX || strlen(text) <= (d->notes != NULL ? strlen(d->notes) : 0))
+    if (strlen(text) > NOTES_BYTES_MAX || (!is_longer && newest <= d->newest_note_wall_ms))
         return;
     free(d->notes);
     d->notes = xstrdup(text);
+    d->newest_note_wall_ms = newest;
 }
 
 static bool is_covered(const struct standby_report *d, uint64_t firing_id)

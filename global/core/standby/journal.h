@@ -33,6 +33,7 @@ struct standby_report {
     } covered; /* Firing IDs of the acknowledged alerts. Empty if the edges did not list them. */
     /* The notes that users wrote at the edges, as a JSON array, or NULL if there are none. */
     char *notes;
+    int64_t newest_note_wall_ms; /* Time of the newest note in `notes`. */
     struct {
         struct standby_reported_page *v;
         size_t n, cap;

@@ -667,6 +667,25 @@ static void new_alerts_from_standby_reach_the_team_at_the_reconnect(void **state
     world_clear(&w);
 }
 
+/* An edge starts a new list of notes with each generation of its incident. */
+static void a_newer_but_shorter_list_of_notes_reaches_the_timeline(void **state)
+{
+    static const char newer[] = PAGED ",\"notes\":[{\"id\":\"fedcba9876543210\",\"by\":\"bob\","
+                                      "\"at_ms\":1700000060000,\"text\":\"ok\"}]";
+    struct world w;
+
+    (void)state;
+    world_init_config(&w, "g1", ONE_NODE_CONFIG);
+    SEND_ALERT(&w, fra_e1, UUID_A, .seq = 1);
+    grant(&w, fra_e1, UUID_A);
+    assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 0, PAGED NOTE), 200);
+    advance(&w, 70000);
+    assert_int_equal(post_standby_record(&w, fra_e1, "fra1", 0, newer), 200);
+    assert_true(timeline_has(newest(&w), STR("0123456789abcdef")));
+    assert_true(timeline_has(newest(&w), STR("fedcba9876543210")));
+    world_clear(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -702,6 +721,7 @@ int main(void)
         cmocka_unit_test(a_silent_site_incident_lists_the_sites_open_incidents),
         cmocka_unit_test(a_mirror_includes_the_standby_hint_for_the_edge),
         cmocka_unit_test(new_alerts_from_standby_reach_the_team_at_the_reconnect),
+        cmocka_unit_test(a_newer_but_shorter_list_of_notes_reaches_the_timeline),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
