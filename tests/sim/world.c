@@ -6,9 +6,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#define DIGEST_EVERY \
-    2000 /* The engines' state is mixed into the digest after this many events. \
-          */
+/* The engines' state is mixed into the digest after this many events. */
+#define DIGEST_EVERY 2000
 /* More events than this in one millisecond mean that a node is stuck in a busy loop. */
 #define EVENTS_PER_MS_MAX 100000
 

@@ -20,8 +20,8 @@
 #define YAML_BYTES_MAX MIB(4)
 #define YAML_DEPTH_MAX 64
 #define YAML_NODES_MAX 1000000
-#define YAML_LOOSE_NODES_MAX \
-    250000 /* About 10,000 alerts as JSON, which parse in under a second. */
+/* About 10,000 alerts as JSON, which parse in under a second. */
+#define YAML_LOOSE_NODES_MAX 250000
 
 enum yaml_kind { YAML_NULL, YAML_SCALAR, YAML_LIST, YAML_MAP };
 

@@ -11,9 +11,8 @@
 
 #define ALERTS_MAX 2e6 /* Default of --alerts.max on an edge. */
 #define EDGES_MAX 4096 /* Total over all sites. */
-#define CPU_BUSY \
-    0.5 /* Fraction of one core above which a daemon's engine thread responds late. \
-         */
+/* Fraction of one core above which a daemon's engine thread responds late. */
+#define CPU_BUSY 0.5
 /* Fill level of a global node's alert table above which resolved alerts are evicted early. */
 #define MEMBERS_EVICTION_SHARE 0.75
 

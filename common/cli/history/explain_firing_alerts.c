@@ -5,8 +5,8 @@
 #include "common/base/text/time_text.h"
 #include "common/cli/history/explain_facts.h"
 
-#define CURRENT_ALERTS_MAX \
-    100 /* Maximum number of alerts to convert. This is more than explain prints. */
+/* Maximum number of alerts to convert. This is more than explain prints. */
+#define CURRENT_ALERTS_MAX 100
 
 static void put(struct json_object *line, const char *key, struct str text)
 {

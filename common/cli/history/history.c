@@ -17,9 +17,8 @@
 #define PATH "/api/tocsin/v1/history"
 #define CURSOR_CHARS 48
 #define FOLLOW_MS MS_PER_S
-#define FOLLOW_BACKOFF_FACTOR \
-    4 /* With --follow, wait at least this multiple of the last query's duration. \
-       */
+/* With --follow, wait at least this multiple of the last query's duration. */
+#define FOLLOW_BACKOFF_FACTOR 4
 
 static const struct cli_option options[] = {
     {.name = "since",

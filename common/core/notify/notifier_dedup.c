@@ -5,8 +5,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#define RESOLVED_ANNOUNCEMENTS_MAX \
-    1000 /* limit on the resolved alerts announced to peers per flush */
+/* limit on the resolved alerts announced to peers per flush */
+#define RESOLVED_ANNOUNCEMENTS_MAX 1000
 
 /* ---- flush content ---- */
 

@@ -44,7 +44,8 @@ struct outbox_message {
 };
 
 /* The callbacks of one kind of message. `engine` is the pointer that was passed to outbox_init.
- * Only `build` and `finished` are required. */
+ * `build` and `finished` are required, and so is `discard` unless the sender removes all its
+ * messages before the outbox is cleared. */
 struct outbox_kind {
     const char *component; /* The component name in log records. */
     const char *about_key; /* The name of the log field that identifies the message's subject. */

@@ -37,8 +37,8 @@ struct turns;
 #define TURNS_HOLD_MS (2 * MS_PER_S) /* time that a suspected peer gets to refute the suspicion */
 #define TURNS_SPREAD_MS MS_PER_S     /* time for a peer's message to reach all other peers */
 #define TURNS_STAGGER_MS 250         /* offset between peers that wait for the same event */
-#define TURNS_ANNOUNCEMENTS_MAX \
-    65536                 /* limit on stored announcements; the oldest is evicted first */
+/* limit on stored announcements; the oldest is evicted first */
+#define TURNS_ANNOUNCEMENTS_MAX 65536
 #define TURNS_LOST_MAX 64 /* limit on remembered dead peers */
 #define TURNS_LOST_MS (6 * MS_PER_H)
 

@@ -2,7 +2,6 @@
 
 #include "common/base/vec.h"
 #include "common/core/api/cluster_status.h"
-#include "common/core/gossip/gossip_state.h"
 #include "common/core/metrics/metrics_writer.h"
 #include "common/core/notify/notifier.h"
 #include "edge/core/alerts/am_import.h"

@@ -6,9 +6,8 @@
 #include "tests/sim/checks/check.h"
 
 #define CLOCK_SKEW_MS (5 * MS_PER_S) /* Maximum clock skew between two nodes. */
-#define REPLICATION_MS \
-    (5 * MS_PER_S) /* Time for an override to reach all nodes when there is no fault. \
-                    */
+/* Time for an override to reach all nodes when there is no fault. */
+#define REPLICATION_MS (5 * MS_PER_S)
 /* Maximum delay of an override request. Its duration counts from its arrival. */
 #define REQUEST_DELAY_MS (20 * MS_PER_S)
 

@@ -4,9 +4,8 @@
 #include "tests/sim/checks/check.h"
 
 #define RECENT_MS (10 * MS_PER_MIN)
-#define BOUND_MS \
-    (150 * MS_PER_S) /* Allows for the lease, the next heartbeat and retry backoff. \
-                      */
+/* Allows for the lease, the next heartbeat and retry backoff. */
+#define BOUND_MS (150 * MS_PER_S)
 
 /* Returns whether the incident was paged by the deadline. A recent page for another generation also
  * counts, because nodes that were partitioned may number the generations differently. */

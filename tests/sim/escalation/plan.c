@@ -1,9 +1,8 @@
 /* Generates a random configuration, and writes it as YAML for the production loaders. */
 #include "tests/sim/escalation/escalation.h"
 
-#define OWNER_USERS \
-    6 /* Number of users in the owning team. The remaining users belong to root. \
-       */
+/* Number of users in the owning team. The remaining users belong to root. */
+#define OWNER_USERS 6
 
 const char *const esc_user_names[ESC_USERS] = {"ann", "bob", "cleo", "dan",
                                                "eve", "fay", "rita", "sam"};

@@ -16,8 +16,8 @@
 #define STEP_MS (5 * MS_PER_S)
 #define RUN_MS (3 * MS_PER_H)
 #define RUNS 40
-#define RESOLVED_RESEND_MS \
-    (15 * MS_PER_MIN) /* how long a rule evaluator resends a resolved alert */
+/* how long a rule evaluator resends a resolved alert */
+#define RESOLVED_RESEND_MS (15 * MS_PER_MIN)
 
 struct alert_times {
     int64_t starts, ends; /* WALL_ABSENT if the post omits the timestamp */

@@ -13,8 +13,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define UNPRIVILEGED_UID \
-    65534 /* An unprivileged user ID, needed because root can write to any file. */
+/* An unprivileged user ID, needed because root can write to any file. */
+#define UNPRIVILEGED_UID 65534
 #define ROWS 400
 
 static int set_up(void **state)
