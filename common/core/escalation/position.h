@@ -1,8 +1,8 @@
 /* Positions in an escalation policy, and their order.
  *
  * A position is a plain value that identifies the last step taken for an incident. When two nodes
- * report different positions, the later one wins. Global nodes and edges on standby must use the
- * same order, or they would continue the escalation from different steps. */
+ * report different positions, the later one wins. Global nodes and edges on standby share this
+ * order, so that they continue from the same step. Edges always leave `to_acker` false. */
 #pragma once
 
 #include "common/base/base.h"

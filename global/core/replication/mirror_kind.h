@@ -39,7 +39,9 @@ enum merge_result {
 
 /* Describes one kind of mirror. Only `prefix` and `merge` are required. */
 struct mirror_kind {
-    const char *prefix; /* Common prefix of the names of these mirrors. */
+    /* Common prefix of the names of these mirrors. In a new kind it must contain "/", because edges
+     * treat a name without one as an incident. */
+    const char *prefix;
     /* True if each node has exactly one such mirror, which describes the node itself and is named
      * `prefix`. It is never evicted, because no other mirror contains the same information. */
     bool singleton;
