@@ -6,7 +6,7 @@
 #include "common/core/integrations/services/email.h"
 #include "common/core/integrations/services/registry.h"
 #include "common/core/integrations/services/twilio.h"
-#include "global/core/paging/contact_method_check.h"
+#include "global/core/paging/contact_validation.h"
 
 struct check {
     const struct person *person;

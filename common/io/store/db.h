@@ -10,8 +10,8 @@
 #include "common/base/err.h"
 #include "common/base/id_map.h"
 #include "common/base/store_row.h"
+#include "common/io/store/coalescing_sqlite_vfs.h"
 #include "common/io/store/high_water_mark.h"
-#include "common/io/store/write_coalescing.h"
 
 #include <sqlite3.h>
 

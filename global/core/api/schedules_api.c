@@ -13,7 +13,7 @@
 #include "global/core/node/pending_writes.h"
 #include "global/core/oncall/override_notices.h"
 #include "global/core/oncall/overrides.h"
-#include "global/core/paging/contact_method_check.h"
+#include "global/core/paging/contact_validation.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -7,7 +7,7 @@
 #include "global/core/config/people.h"
 #include "global/core/node/events.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/contact_method_check.h"
+#include "global/core/paging/contact_validation.h"
 #include "global/core/paging/pages.h"
 #include "global/core/paging/phone_events_mirror.h"
 #include "global/core/paging/targets.h"

@@ -18,7 +18,7 @@
 #include "global/core/lifecycle/acknowledge.h"
 #include "global/core/lifecycle/write_confirmation.h"
 #include "global/core/node/node.h"
-#include "global/core/paging/contact_method_check.h"
+#include "global/core/paging/contact_validation.h"
 #include "global/core/paging/deliveries.h"
 #include "global/core/paging/followups.h"
 #include "global/core/paging/pages.h"

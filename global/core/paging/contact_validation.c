@@ -1,4 +1,4 @@
-#include "global/core/paging/contact_method_check.h"
+#include "global/core/paging/contact_validation.h"
 
 #include "common/base/ascii_and_encodings.h"
 #include "common/core/integrations/mail_address.h"

@@ -2,7 +2,7 @@
 #include "tests/lib/test.h"
 
 #include "common/base/rand.h"
-#include "common/io/store/write_coalescing.h"
+#include "common/io/store/coalescing_sqlite_vfs.h"
 
 #define FILE_BYTES KIB(512)
 

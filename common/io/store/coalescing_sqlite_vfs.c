@@ -1,4 +1,4 @@
-#include "common/io/store/write_coalescing.h"
+#include "common/io/store/coalescing_sqlite_vfs.h"
 
 #include <errno.h>
 #include <stdio.h>
