@@ -22,9 +22,9 @@ struct email_reply email_reply_read(const struct engine_delivery *d, size_t to_n
 /* Returns a copy of the email addressed only to the temporarily rejected recipients (RFC 5321
  * §4.2.1), or NULL if there are none. */
 const struct engine_mail *email_deferred_recipients(const struct engine_mail *m,
-                                                    const struct email_reply *answer,
+                                                    const struct email_reply *response,
                                                     struct arena *a);
 /* Returns the permanently rejected recipients with the server's reasons, or an empty string if
  * there are none. */
-struct str email_rejected_recipients(const struct engine_mail *m, const struct email_reply *answer,
-                                     struct arena *a);
+struct str email_rejected_recipients(const struct engine_mail *m,
+                                     const struct email_reply *response, struct arena *a);
