@@ -6,6 +6,7 @@ from datetime import UTC, datetime, timedelta
 from typing import Any
 
 from cluster import Cluster, Receiver, free_port_base, request, wait_for
+
 from edge import Edge
 
 SITE = "fra1"

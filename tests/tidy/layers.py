@@ -23,11 +23,11 @@ RUNTIME = f"{SHARED} common/io"
 # top-level directory.
 COMPONENTS = {
     "common/base": ("", ". text json log yaml"),
-    "common/core": ("common/base", "metrics model escalation schema mute gossip/wire gossip engine template/defaults template "
-                    "integrations integrations/services receivers route config alerts group notify monitoring api api/overview web"),
+    "common/core": ("common/base", ("metrics model escalation schema mute gossip/wire gossip engine template/defaults template "
+                    "integrations integrations/services receivers route config alerts group notify monitoring api api/overview web")),
     "edge/core": (SHARED, "config node spool uplink alerts cluster standby health api ."),
-    "global/core": (SHARED, "config node sites replication oncall silences incident paging lifecycle standby health federation "
-                    "webhooks api ."),
+    "global/core": (SHARED, ("config node sites replication oncall silences incident paging lifecycle standby health federation "
+                             "webhooks api .")),
     "common/io": (SHARED, "sys tls store history server client cluster recorder"),
     "common/daemon": (RUNTIME, "."),
     "global/io": (f"{RUNTIME} global/core", "."),
@@ -63,7 +63,7 @@ def read_sources(source: Path) -> dict[str, str]:
     return {str(p.relative_to(source)): p.read_text(encoding="utf-8") for p in sorted(paths)}
 
 def includes(text: str) -> list[str]:
-    return re.findall(r'^\s*#\s*include\s+"([^"]+)"', text, re.M)
+    return re.findall(r'^\s*#\s*include\s+"([^"]+)"', text, re.MULTILINE)
 
 def check_directories(files: dict[str, str]) -> Iterator[str]:
     for directory in sorted({os.path.dirname(name) for name in files}):
