@@ -53,11 +53,11 @@ int hex_read(struct str hex, struct arena *a, struct str *ret, struct err *err)
         int high = hex_digit(hex.p[i]), low = hex_digit(hex.p[i + 1]);
 
         if (high < 0 || low < 0)
-            return err_set(err, -EINVAL, "no hexadecimal digits");
+            return err_set(err, -EINVAL, "invalid hexadecimal digit");
         p[i / 2] = (char)(high << 4 | low);
     }
     if (hex.n % 2 != 0)
-        return err_set(err, -EINVAL, "half a byte");
+        return err_set(err, -EINVAL, "odd number of hexadecimal digits");
     *ret = (struct str){.p = p, .n = hex.n / 2};
     return 0;
 }
@@ -104,7 +104,8 @@ int base62_read(struct str text, struct arena *a, struct str *ret, struct err *e
         unsigned rest = digit != NULL ? (unsigned)(digit - digits62) : 0;
 
         if (digit == NULL)
-            return err_set(err, -EINVAL, "something else than letters and digits");
+            return err_set(err, -EINVAL,
+                           "invalid base62 text: only letters and digits are allowed");
         for (size_t k = 0; k < n || rest > 0; k++) {
             rest += k < n ? v[k] * 62U : 0;
             v[k] = (uint8_t)rest;
@@ -113,7 +114,7 @@ int base62_read(struct str text, struct arena *a, struct str *ret, struct err *e
         }
     }
     if (n == 0 || v[n - 1] != 1)
-        return err_set(err, -EINVAL, "a part is missing");
+        return err_set(err, -EINVAL, "invalid base62 text: the value is incomplete");
     n--;
     for (size_t i = 0; i < n / 2; i++) {
         uint8_t last = v[n - 1 - i];

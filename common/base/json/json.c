@@ -132,7 +132,7 @@ int json_check_text(struct str text, struct err *err)
     size_t valid;
 
     if (text.n > INT_MAX / 3)
-        return err_set(err, -EFBIG, "JSON text of %zu bytes is too long", text.n);
+        return err_set(err, -EFBIG, "the JSON document is too large (%zu bytes)", text.n);
     valid = utf8_valid_run(text);
     return valid == text.n
                ? 0
@@ -151,7 +151,7 @@ static int parse_document(struct str text, struct json_opt opt, struct json_obje
     o = read_value(&b);
     if (r->fault == NULL && !opt.ignore_trailing && json_reader_has_more(r)) {
         json_object_put(o);
-        json_reader_fail(r, "data behind the value");
+        json_reader_fail(r, "unexpected data after the top-level value");
     }
     json_reader_clear(r);
     buf_clear(&b.keys);
@@ -188,7 +188,7 @@ int json_parse_object(struct str text, struct json_object **ret, struct err *err
         return r;
     if (!json_object_is_type(o, json_type_object)) {
         json_object_put(o);
-        return err_set(err, -EINVAL, "not an object");
+        return err_set(err, -EINVAL, "expected a JSON object");
     }
     *ret = o;
     return 0;

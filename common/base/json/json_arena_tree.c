@@ -121,7 +121,7 @@ int json_view_parse(struct str text, struct arena *a, const struct json_view **r
     json_reader_init(&b.r, (struct str){b.copy, text.n}, false);
     read_value(&b, root);
     if (b.r.fault == NULL && json_reader_has_more(&b.r))
-        json_reader_fail(&b.r, "data behind the value");
+        json_reader_fail(&b.r, "unexpected data after the top-level value");
     json_reader_clear(&b.r);
     if (b.stack != b.inline_stack)
         free(b.stack);
@@ -140,7 +140,7 @@ int json_view_parse_object(struct str text, struct arena *a, const struct json_v
     if (r < 0)
         return r;
     if (!json_view_is(v, JSON_OBJECT))
-        return err_set(err, -EINVAL, "not an object");
+        return err_set(err, -EINVAL, "expected a JSON object");
     *ret = v;
     return 0;
 }

@@ -47,7 +47,7 @@ static int set_from_text(const struct json_field *f, struct str text, void *to, 
         return set_chars(f, text, to, err);
     if (text.n == 0 || str_to_hex_u64(text, to))
         return 0;
-    return err_set(err, -EINVAL, "\"%s\" is no hexadecimal number", f->name);
+    return err_set(err, -EINVAL, "\"%s\" must be a hexadecimal number", f->name);
 }
 
 static int get_field(struct json_object *o, const struct json_field *f, void *to, struct err *err)

@@ -21,7 +21,7 @@ void json_reader_init(struct json_reader *r, struct str text, bool allow_lone_su
         r->at += 3;
     /* A UTF-16 byte order mark turns into two U+FFFD when invalid UTF-8 is repaired. */
     else if (str_starts(text, STR("\xef\xbf\xbd\xef\xbf\xbd")))
-        json_reader_fail(r, "it looks like UTF-16, and JSON is UTF-8");
+        json_reader_fail(r, "the input appears to be UTF-16, but JSON must be UTF-8");
 }
 
 void json_reader_clear(struct json_reader *r)
@@ -115,7 +115,7 @@ static void read_unicode_escape(struct json_reader *r)
     uint32_t rune = unicode_escape(r->at, r->end), low;
 
     if (rune == UINT32_MAX) {
-        json_reader_fail(r, "malformed escape");
+        json_reader_fail(r, "invalid \\u escape sequence");
         return;
     }
     r->at += 6;
@@ -125,7 +125,7 @@ static void read_unicode_escape(struct json_reader *r)
             rune = 0x10000 + ((rune & 0x3FF) << 10 | (low & 0x3FF));
             r->at += 6;
         } else if (!r->allow_lone_surrogates) {
-            json_reader_fail(r, "lone surrogate in a string");
+            json_reader_fail(r, "unpaired UTF-16 surrogate in a string");
         }
     }
     utf8_encode(&r->text, rune);
@@ -143,7 +143,7 @@ static void read_escape(struct json_reader *r)
         buf_add_char(&r->text, plain[c]);
         r->at += 2;
     } else {
-        json_reader_fail(r, "malformed escape");
+        json_reader_fail(r, "invalid escape sequence");
     }
 }
 
@@ -202,7 +202,7 @@ static struct str read_escaped(struct json_reader *r, const char *from)
     while (r->fault == NULL) {
         buf_add(&r->text, from, (size_t)(r->at - from));
         if (r->at == r->end) {
-            json_reader_fail(r, "unexpected end of a string");
+            json_reader_fail(r, "unterminated string");
         } else if (*r->at == '"') {
             r->at++;
             break;
@@ -211,7 +211,7 @@ static struct str read_escaped(struct json_reader *r, const char *from)
         } else if (*r->at == '\\') {
             read_escape(r);
         } else {
-            json_reader_fail(r, "control character in a string");
+            json_reader_fail(r, "unescaped control character in a string");
         }
         from = r->at;
         r->at = plain_end(from, r->end);
@@ -284,7 +284,7 @@ enum json_kind json_reader_kind(struct json_reader *r)
         return JSON_END;
     skip_space(r);
     if (r->at == r->end) {
-        json_reader_fail(r, "unexpected end");
+        json_reader_fail(r, "unexpected end of input");
         return JSON_END;
     }
     switch (*r->at) {
@@ -345,25 +345,26 @@ static inline bool next_element(struct json_reader *r, char close, const char *f
 
 bool json_reader_more(struct json_reader *r)
 {
-    return next_element(r, ']', "expected , or ] in an array");
+    return next_element(r, ']', "expected ',' or ']' after an array element");
 }
 
 bool json_reader_key(struct json_reader *r, struct str *ret)
 {
     struct str key;
 
-    if (!next_element(r, '}', "expected , or } in an object"))
+    if (!next_element(r, '}', "expected ',' or '}' after an object member"))
         return false;
     skip_space(r);
     if (r->at == r->end || *r->at != '"') {
-        json_reader_fail(r, "expected a key in quotes");
+        json_reader_fail(r, "expected an object key in double quotes");
         return false;
     }
     key = read_string(r);
     if (r->fault == NULL && key.n != 0 && key.p == r->text.p && memchr(key.p, '\0', key.n) != NULL)
-        json_reader_fail(r, "\\u0000 in a key"); /* json-c's keys are NUL-terminated. */
+        json_reader_fail(
+            r, "object keys must not contain \\u0000"); /* json-c's keys are NUL-terminated. */
     if (r->fault == NULL && !consume(r, ':'))
-        json_reader_fail(r, "expected : behind a key");
+        json_reader_fail(r, "expected ':' after an object key");
     *ret = key;
     return r->fault == NULL;
 }

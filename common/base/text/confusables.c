@@ -6,7 +6,7 @@ static const struct {
     uint32_t rune;
     const char *name;
 } confusables[] = {
-    {0xa0, "a no-break space (U+00A0)"},         {0x202f, "a narrow no-break space (U+202F)"},
+    {0xa0, "a non-breaking space (U+00A0)"},     {0x202f, "a narrow non-breaking space (U+202F)"},
     {0x200b, "a zero-width space (U+200B)"},     {0x200c, "a zero-width character (U+200C)"},
     {0x200d, "a zero-width character (U+200D)"}, {0x2060, "a zero-width character (U+2060)"},
     {0xfeff, "a zero-width character (U+FEFF)"}, {0x201c, "a typographic quote (U+201C)"},

@@ -239,7 +239,7 @@ static int regex_from_pieces(const std::vector<std::string> &pieces, bool whole,
     for (const std::string &text : pieces) {
         r->pieces.push_back(piece_new(text));
         if (!r->pieces.back()->ok())
-            return err_set(err, -EINVAL, "regular expression: %s",
+            return err_set(err, -EINVAL, "invalid regular expression: %s",
                            r->pieces.back()->error().c_str());
     }
     *ret = r.release();
@@ -256,10 +256,10 @@ static int compile(struct str pattern, bool anchored, struct regex **ret, struct
         return 0;
     }
     if (pattern.n > REGEX_BYTES_MAX)
-        return err_set(err, -EFBIG, "regular expression of %zu bytes is longer than %zu", pattern.n,
-                       (size_t)REGEX_BYTES_MAX);
+        return err_set(err, -EFBIG, "the regular expression is too long (%zu bytes, maximum %zu)",
+                       pattern.n, (size_t)REGEX_BYTES_MAX);
     if (!translate(pattern, &t))
-        return err_set(err, -EINVAL, "regular expression: \\C is not supported");
+        return err_set(err, -EINVAL, "invalid regular expression: \\C is not supported");
     if (!anchored)
         return regex_from_pieces({t.text}, false, ret, err);
     if (t.text.size() > LONG_BYTES && !t.closed_early)

@@ -40,7 +40,7 @@ static const char *guess_encoding(struct str s)
     for (size_t i = 0; i < sampled; i++)
         nuls += s.p[i] == '\0';
     return nuls > sampled / 4 ? "UTF-16 without a byte order mark"
-                              : "Windows-1252 or another old code page";
+                              : "Windows-1252 or another legacy encoding";
 }
 
 int text_file_decode(struct str text, struct arena *a, struct str *ret, int *ret_line,
@@ -57,7 +57,8 @@ int text_file_decode(struct str text, struct arena *a, struct str *ret, int *ret
         *ret_line = 1;
         for (size_t i = 0; i < valid; i++)
             *ret_line += text.p[i] == '\n';
-        return err_set(err, -EILSEQ, "no UTF-8, it looks like %s: save the file as UTF-8",
+        return err_set(err, -EILSEQ,
+                       "the file is not valid UTF-8 (it appears to be %s); save it as UTF-8",
                        guess_encoding(text));
     }
     *ret = str_starts(text, STR("\xef\xbb\xbf")) ? str_sub(text, 3, text.n) : text;

@@ -164,7 +164,7 @@ int time_parse(struct str text, int64_t *ret_wall_ms, struct err *err)
         return 0;
     }
     if (!parse_date(&c, &days) || (c.left.n != 0 && !parse_time_of_day(&c, &ms)) || c.left.n != 0)
-        return err_set(err, -EINVAL, "\"%.*s\" is no RFC 3339 time",
+        return err_set(err, -EINVAL, "\"%.*s\" is not a valid RFC 3339 timestamp",
                        (int)(text.n < 64 ? text.n : 64), text.p);
     ms += days * MS_PER_DAY;
     *ret_wall_ms = ms == WALL_YEAR_1 ? WALL_ABSENT : ms;
@@ -263,7 +263,7 @@ static bool is_number(struct str s)
 
 static int not_a_duration(struct str text, struct err *err)
 {
-    const char *hint = is_number(text) ? ": its unit is missing, such as s, m or h" : "";
+    const char *hint = is_number(text) ? "; add a unit such as s, m or h" : "";
 
     return err_set(err, -EINVAL, "not a valid duration string: \"" STR_FMT "\"%s",
                    STR_ARG(excerpt(text)), hint);
@@ -279,7 +279,7 @@ static int unknown_unit(struct str text, struct str unit, struct err *err)
     if (hours > 1)
         as_hours.p[as_hours.n - 1] = 'h';
     if (str_eq_c(unit, ".") && go_duration_parse(buf_str(&as_hours), &ms, NULL) == 0 && ms > 0) {
-        buf_add_str(&hint, STR(": fractions are not allowed, write "));
+        buf_add_str(&hint, STR("; fractions are not supported, so use "));
         duration_add(&hint, ms * hours);
     }
     return err_set(err, -EINVAL, "unknown unit \"" STR_FMT "\" in duration \"" STR_FMT "\"" STR_FMT,
@@ -456,6 +456,7 @@ int size_parse(struct str text, uint64_t *ret_bytes, struct err *err)
         }
     }
     return err_set(err, -EINVAL,
-                   "\"" STR_FMT "\" is no size: digits and one of B, KB, MB, GB, KiB, MiB, GiB",
+                   "invalid size \"" STR_FMT
+                   "\": expected an integer with an optional unit (B, KB, MB, GB, KiB, MiB or GiB)",
                    STR_ARG(excerpt(text)));
 }

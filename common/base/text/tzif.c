@@ -211,7 +211,7 @@ int tzif_from_rule(struct str rule, struct arena *a, struct tzif **ret, struct e
     struct tzif *z = ARENA_NEW(a, struct tzif);
 
     if (!rule_parse(arena_str(a, rule), &z->rule))
-        return err_set(err, -EBADMSG, "not a time zone rule: \"" STR_FMT "\"",
+        return err_set(err, -EBADMSG, "invalid time zone rule \"" STR_FMT "\"",
                        STR_ARG(str_sub(rule, 0, 60)));
     *ret = z;
     return 0;
@@ -272,7 +272,7 @@ static const char *read_time_types(const char *types, const struct counts *c, st
         kinds[i].offset_s = (int32_t)be32(row);
         kinds[i].name = str_sub(name, 0, str_find_char(name, '\0'));
         if (kinds[i].offset_s > OFFSET_S_MAX || kinds[i].offset_s < -OFFSET_S_MAX)
-            return "an offset is out of range";
+            return "a UTC offset is out of range";
     }
     *ret = kinds;
     return NULL;
@@ -286,7 +286,7 @@ static const char *read_block(struct str block, const struct counts *c, struct a
     struct time_type *kinds;
 
     if (c->types == 0)
-        return "it has no types";
+        return "no local time types are defined";
     error = read_time_types(index + c->times, c, a, &kinds);
     if (error != NULL)
         return error;
@@ -296,9 +296,9 @@ static const char *read_block(struct str block, const struct counts *c, struct a
 
         at[i] = be64(block.p + i * 8);
         if (i > 0 && at[i] <= at[i - 1])
-            return "its transitions are not in order";
+            return "the transition times are out of order";
         if (type >= c->types)
-            return "a transition has no type";
+            return "a transition refers to an undefined local time type";
         z->kinds[i] = &kinds[type];
     }
     z->at_s = at;
@@ -314,36 +314,36 @@ static const char *read_all(struct str s, struct arena *a, struct tzif *z)
     const char *error;
 
     if (!parse_header(&s, &version, &c))
-        return "it does not begin as TZif data do";
+        return "the TZif header is missing or invalid";
     if (version < '2')
-        return "version 1 is too old";
+        return "TZif version 1 is not supported";
     if (block_bytes(&c, 4) > s.n)
-        return "it is cut off";
+        return "the file is truncated";
     /* Skip the version 1 block, which holds the same data with 32-bit times. */
     s = str_sub(s, block_bytes(&c, 4), s.n);
     if (!parse_header(&s, &version, &c))
-        return "its second part does not begin as TZif data do";
+        return "the second TZif header is missing or invalid";
     if (block_bytes(&c, 8) > s.n)
-        return "it is cut off";
+        return "the file is truncated";
     error = read_block(s, &c, a, z);
     if (error != NULL)
         return error;
     s = str_sub(s, block_bytes(&c, 8), s.n);
     if (s.n < 2 || s.p[0] != '\n' || s.p[s.n - 1] != '\n')
-        return "it has no footer";
+        return "the footer is missing";
     s = str_sub(s, 1, s.n - 1);
     if (s.n > 0 && !rule_parse(arena_str(a, s), &z->rule))
-        return "its footer is no rule";
+        return "the footer is not a valid time zone rule";
     return NULL;
 }
 
 int tzif_parse(struct str bytes, struct arena *a, struct tzif **ret, struct err *err)
 {
     struct tzif *z = ARENA_NEW(a, struct tzif);
-    const char *error = bytes.n <= TZIF_BYTES_MAX ? read_all(bytes, a, z) : "it is too large";
+    const char *error = bytes.n <= TZIF_BYTES_MAX ? read_all(bytes, a, z) : "the file is too large";
 
     if (error != NULL)
-        return err_set(err, -EBADMSG, "no time zone data: %s", error);
+        return err_set(err, -EBADMSG, "invalid time zone data: %s", error);
     *ret = z;
     return 0;
 }

@@ -83,7 +83,8 @@ static struct yaml_node *node_new(struct loader *l, enum yaml_kind kind, int lin
     struct yaml_node *node;
 
     if (l->nodes >= l->nodes_max) {
-        error_list_add(l->errors, line, "more than %zu values, aliases counted in full",
+        error_list_add(l->errors, line,
+                       "the document has too many values after expanding aliases (maximum %zu)",
                        l->nodes_max);
         return NULL;
     }
@@ -177,7 +178,10 @@ static struct yaml_node *alias_resolve(struct loader *l, struct str name, int li
         return node_new(l, YAML_NULL, line);
     }
     if (l->depth + height(anchor->node) > l->depth_max) {
-        error_list_add(l->errors, line, "nested deeper than %zu by aliases", l->depth_max);
+        error_list_add(
+            l->errors, line,
+            "the document is nested too deeply after expanding aliases (maximum %zu levels)",
+            l->depth_max);
         return NULL;
     }
     node = node_copy(l, anchor->node);
@@ -280,7 +284,7 @@ static void attach_node(struct loader *l, struct yaml_node *node)
     }
     if (f->key == NULL) {
         if (node->kind == YAML_LIST || node->kind == YAML_MAP)
-            error_list_add(l->errors, node->line, "a key must be a scalar");
+            error_list_add(l->errors, node->line, "a key must be a scalar, not a list or a map");
         f->key = node;
         return;
     }
@@ -313,7 +317,7 @@ static void decode_binary(struct loader *l, struct yaml_node *node)
     if (!yaml_decode_binary(node->text, l->arena, &node->text))
         error_list_add(l->errors, node->line, "!!binary value contains invalid base64 data");
     else if (l->mode != MODE_LOOSE && !utf8_valid(node->text))
-        error_list_add(l->errors, node->line, "a !!binary value must be UTF-8 text");
+        error_list_add(l->errors, node->line, "a !!binary value must decode to valid UTF-8");
     node->kind = YAML_SCALAR;
     node->quoted = true;
     node->tag = NULL;
@@ -326,10 +330,11 @@ static void check_loose_scalar(struct loader *l, struct yaml_node *node, bool pl
     struct yaml_value resolved;
 
     if (!yaml_resolve(node, &resolved))
-        error_list_add(l->errors, node->line, "a value contradicts its tag %s", node->tag);
+        error_list_add(l->errors, node->line, "the value does not match its tag %s", node->tag);
     if (plain && l->depth > 0 && l->stack[l->depth - 1].flow &&
         str_find_char(node->text, '?') < node->text.n)
-        error_list_add(l->errors, node->line, "a \"?\" in a flow collection starts a key");
+        error_list_add(l->errors, node->line,
+                       "a value that contains \"?\" must be quoted inside [...] or {...}");
 }
 
 static bool on_scalar(struct loader *l, const yaml_event_t *e, int line)
@@ -360,7 +365,8 @@ static bool on_start(struct loader *l, enum yaml_kind kind, const yaml_char_t *a
     struct yaml_node *node;
 
     if (l->depth == l->depth_max) {
-        error_list_add(l->errors, line, "nested deeper than %zu", l->depth_max);
+        error_list_add(l->errors, line, "the document is nested too deeply (maximum %zu levels)",
+                       l->depth_max);
         return false;
     }
     node = node_new(l, kind, line);
@@ -497,9 +503,10 @@ static const char *previous_line_hint(struct str above, struct str line)
     if (confusable_name(above) != NULL)
         return confusable_name(above);
     if (lacks_space(above))
-        return "a colon without a space behind it";
-    return indent_of(line) > indent_of(above) ? "a value, though this key is indented deeper"
-                                              : NULL;
+        return "a colon that is not followed by a space";
+    return indent_of(line) > indent_of(above)
+               ? "a key that already has a value, so the next key must not be indented further"
+               : NULL;
 }
 
 /* Returns a hint that explains a common syntax error better than libyaml's message does, or NULL if
@@ -513,18 +520,20 @@ static const char *syntax_hint(const yaml_parser_t *p, struct str text, int *ret
 
     for (size_t i = 0; i <= p->problem_mark.column && rest.n > 0; i++)
         rest = str_sub(rest, utf8_decode(rest, &rune), rest.n);
-    if (confusable_name(before) != NULL)
+    if (confusable_name(before) != NULL) {
+        *ret_line = (int)p->context_mark.line + 1;
         return confusable_name(before);
+    }
     if (confusable_name(line) != NULL)
         return confusable_name(line);
     if (p->error == YAML_SCANNER_ERROR && rune == '\t')
-        return "a tab: YAML is indented by spaces only";
+        return "a tab, but YAML must be indented with spaces";
     if (p->error == YAML_SCANNER_ERROR && (rune == '@' || rune == '`' || rune == '%'))
-        return "a value that begins with @, ` or %: it has to be quoted";
+        return "a value that starts with @, ` or %, which must be quoted";
     if (p->problem == NULL || !str_starts(str_from(p->problem), STR("mapping values")))
         return NULL;
     if (str_find_char(line, ':') < p->problem_mark.column)
-        return "a colon with a space behind it in a value: that has to be quoted";
+        return "a value with \": \" in it, which must be quoted";
     while (above > 1 && str_trim(line_of(text, above)).n == 0)
         above--;
     *ret_line = above;
@@ -535,7 +544,7 @@ static void add_syntax_error(struct loader *l, const yaml_parser_t *p, struct st
 {
     int line = p->error == YAML_READER_ERROR ? line_at(text, p->problem_offset)
                                              : (int)p->problem_mark.line + 1;
-    const char *problem = p->problem != NULL ? p->problem : "cannot be read";
+    const char *problem = p->problem != NULL ? p->problem : "invalid YAML";
     int at = line;
     const char *hint = l->mode != MODE_LOOSE ? syntax_hint(p, text, &at) : NULL;
     char hint_prefix[40] = "";
@@ -543,9 +552,9 @@ static void add_syntax_error(struct loader *l, const yaml_parser_t *p, struct st
     if (hint == NULL)
         hint = "";
     else if (at == line)
-        (void)snprintf(hint_prefix, sizeof(hint_prefix), ": there is ");
+        (void)snprintf(hint_prefix, sizeof(hint_prefix), "; this line contains ");
     else
-        (void)snprintf(hint_prefix, sizeof(hint_prefix), ": there is, in line %d, ", at);
+        (void)snprintf(hint_prefix, sizeof(hint_prefix), "; line %d contains ", at);
     if (p->context != NULL)
         error_list_add(l->errors, line, "%s %s (line %d)%s%s", problem, p->context,
                        (int)p->context_mark.line + 1, hint_prefix, hint);
@@ -628,14 +637,14 @@ static bool check_input_limits(struct str text, struct error_list *m)
     size_t directives = 0;
 
     if (text.n > YAML_BYTES_MAX) {
-        error_list_add(m, 0, "the file has %zu bytes; at most %zu are read", text.n,
+        error_list_add(m, 0, "the file is too large (%zu bytes, maximum %zu)", text.n,
                        YAML_BYTES_MAX);
         return false;
     }
     for (struct str rest = text, line; str_split(&rest, '\n', &line);)
         directives += str_starts(line, STR("%TAG"));
     if (directives > DIRECTIVES_MAX)
-        error_list_add(m, 0, "more than %d %%TAG directives", DIRECTIVES_MAX);
+        error_list_add(m, 0, "the file has more than %d %%TAG directives", DIRECTIVES_MAX);
     return directives <= DIRECTIVES_MAX;
 }
 
