@@ -244,7 +244,8 @@ void active_requests_metrics(const struct active_requests *x, struct buf *b)
             "reached.",
             x->reads_rejected);
     add_one(b, "tocsin_http_timed_out_total", "counter", "",
-            "Requests ended because they took longer than --web.timeout.", x->timed_out);
+            "Total number of HTTP requests that were aborted because they exceeded --web.timeout.",
+            x->timed_out);
     add_one(b, "tocsin_http_cross_origin_refused_total", "counter", "",
-            "Requests of other sites' pages that would have changed something.", x->cross_origin);
+            "Total number of cross-origin write requests that were rejected.", x->cross_origin);
 }

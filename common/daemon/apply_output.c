@@ -164,7 +164,8 @@ static void on_store_failing(struct daemon *d, const struct store_stats *stats)
         return;
     d->store_failing = true;
     report_health_now(d);
-    log_error("store fails; alerts are processed but not durable",
+    log_error("failed to write to the database; alerts are still processed, but changes are not "
+              "saved to disk",
               KV("err", (const char *)stats->last_error_text));
 }
 
@@ -193,10 +194,11 @@ void daemon_on_stored(const struct store_report *report, void *arg)
     } else if (report->recovered) {
         d->store_failing = false;
         report_health_now(d);
-        log_warn("store works again", KV("refused_transactions", report->lost),
+        log_warn("database writes are working again", KV("refused_transactions", report->lost),
                  KV("last_err", (const char *)stats.last_error_text));
         if (must_stop(d, report)) {
-            log_error("rows are missing in the store: stopping, so that the next start resyncs");
+            log_error("some changes are missing from the database; shutting down so that the node "
+                      "resynchronizes when it restarts");
             d->exit_status = 1;
             loop_stop(d->loop);
             return;

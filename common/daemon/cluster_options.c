@@ -45,7 +45,7 @@ int cluster_settings_check(const struct cluster_settings *c, struct err *err)
             return err_set(err, -EINVAL, "--%s must be positive", positive[i].flag);
     }
     if (strlen(c->peer_name) > CLUSTER_NAME_MAX)
-        return err_set(err, -EINVAL, "--cluster.peer-name is longer than %d bytes",
+        return err_set(err, -EINVAL, "--cluster.peer-name is too long (maximum %d bytes)",
                        CLUSTER_NAME_MAX);
     for (size_t i = 0; i < c->peers.n; i++) {
         if (check_address("cluster.peer", c->peers.v[i], err) < 0)
@@ -158,7 +158,7 @@ static int resolve_advertised(const char *address, const char *port, struct clus
         return err->code;
     rc = getaddrinfo(t.host, NULL, &hints, &found);
     if (rc != 0)
-        return err_set(err, -EINVAL, "--cluster.advertise-address: %s: %s", t.host,
+        return err_set(err, -EINVAL, "--cluster.advertise-address: cannot resolve %s: %s", t.host,
                        gai_strerror(rc));
     rc = getnameinfo(found->ai_addr, found->ai_addrlen, ip, sizeof(ip), NULL, 0, NI_NUMERICHOST);
     freeaddrinfo(found);
@@ -198,7 +198,8 @@ static int determine_address(const struct cluster_settings *c, struct cluster_se
     if (!is_wildcard(&bound))
         (void)inet_ntop(bound.n == 4 ? AF_INET : AF_INET6, bound.bytes, ip, sizeof(ip));
     else if (!find_address(c->allow_public_address, ip))
-        log_warn("no private address to advertise, taking the loopback's",
+        log_warn("no private IP address found; advertising the loopback address, which peers on "
+                 "other hosts cannot reach",
                  KV("hint", "set --cluster.advertise-address"));
     add_address(self->address, ip, port);
     return 0;
@@ -207,9 +208,10 @@ static int determine_address(const struct cluster_settings *c, struct cluster_se
 static void warn_if_unencrypted(const struct cluster_settings *c, const struct cluster_self *self)
 {
     if (c->tls_config[0] == '\0' && (self->at.n != 4 || self->at.bytes[0] != 127))
-        log_warn("whoever reaches the cluster's port can read what is told there and take part: "
-                 "close it to others, or set --cluster.tls-config",
-                 KV("address", self->address));
+        log_warn(
+            "cluster traffic is not encrypted, so anyone who can reach the cluster port can read "
+            "it and join the cluster; restrict access to the port or set --cluster.tls-config",
+            KV("address", self->address));
 }
 
 int cluster_self_init(const struct cluster_settings *c, struct cluster_self *ret, struct err *err)

@@ -21,38 +21,43 @@ struct cluster_settings {
  * --cluster.peer-timeout and --cluster.settle-timeout. */
 #define CLUSTER_OPTIONS(c, default_listen_address, default_name, peer_timeout, settle_timeout) \
     {"cluster.listen-address", OPTION_TEXT, &(c)->listen_address, default_listen_address, \
-     "Address of the cluster's gossip; empty: no cluster."}, \
+     "Address to listen on for cluster traffic. Set it to an empty string to disable " \
+     "clustering."}, \
         {"cluster.advertise-address", OPTION_TEXT, &(c)->advertise_address, "", \
-         "Address (ip:port) under which the other members reach this one."}, \
+         "Address (ip:port) that other peers use to reach this node."}, \
         {"cluster.peer-name", OPTION_TEXT, &(c)->peer_name, "", \
-         "This member's name in the cluster; default: " default_name "."}, \
-        {"cluster.peer", OPTION_LIST, &(c)->peers, NULL, "Member to join at the start."}, \
+         "Name of this node in the cluster. Defaults to " default_name "."}, \
+        {"cluster.peer", OPTION_LIST, &(c)->peers, NULL, \
+         "Address (host:port) of a peer to join at startup."}, \
         {"cluster.peer-timeout", OPTION_DURATION, &(c)->peer_timeout_ms, "15s", peer_timeout}, \
         {"cluster.peers-resolve-timeout", OPTION_DURATION, &(c)->peers_resolve_timeout_ms, "15s", \
-         "Time to resolve the names of the members to join."}, \
+         "Timeout for resolving the host names of peers."}, \
         {"cluster.gossip-interval", OPTION_DURATION, &(c)->gossip_interval_ms, "200ms", \
          "Interval between gossip messages."}, \
         {"cluster.pushpull-interval", OPTION_DURATION, &(c)->pushpull_interval_ms, "1m", \
-         "Interval between exchanges of the whole state."}, \
+         "Interval between full state synchronizations with a peer."}, \
         {"cluster.tcp-timeout", OPTION_DURATION, &(c)->tcp_timeout_ms, "10s", \
-         "Time for a stream to another member."}, \
+         "Timeout for a TCP exchange with a peer, such as a full state synchronization."}, \
         {"cluster.probe-timeout", OPTION_DURATION, &(c)->probe_timeout_ms, "500ms", \
-         "Time for the answer to a probe."}, \
+         "Time to wait for a peer to respond to a probe."}, \
         {"cluster.probe-interval", OPTION_DURATION, &(c)->probe_interval_ms, "1s", \
-         "Interval between probes of other members."}, \
+         "Interval between probes that check whether peers are reachable."}, \
         {"cluster.settle-timeout", OPTION_DURATION, &(c)->settle_timeout_ms, "1m", \
          settle_timeout}, \
         {"cluster.reconnect-interval", OPTION_DURATION, &(c)->reconnect_interval_ms, "10s", \
-         "Interval between attempts to reach lost members."}, \
+         "Interval between attempts to reconnect to lost peers."}, \
         {"cluster.reconnect-timeout", OPTION_DURATION, &(c)->reconnect_timeout_ms, "6h", \
-         "Time after which a lost member is given up."}, \
+         "How long to keep trying to reconnect to a lost peer."}, \
         {"cluster.tls-config", OPTION_TEXT, &(c)->tls_config, "", \
-         "File with the TLS settings of gossip."}, \
+         "Path to the configuration file that enables mutual TLS for cluster traffic."}, \
         {"cluster.allow-insecure-public-advertise-address-discovery", OPTION_BOOL, \
          &(c)->allow_public_address, NULL, \
-         "Let a public address be advertised when none is set."}, \
+         "Allow advertising a public IP address if --cluster.advertise-address is not set and no " \
+         "private address is found."}, \
     { \
-        "cluster.label", OPTION_TEXT, &(c)->label, "", "Label of the cluster's messages." \
+        "cluster.label", OPTION_TEXT, &(c)->label, "", \
+            "Label that identifies the cluster. It is included in every gossip message and must " \
+            "be the same on all peers." \
     }
 
 #define CLUSTER_NAME_MAX 255

@@ -38,7 +38,7 @@ static void log_each(enum log_level level, const char *text, const char *file,
 
 void daemon_log_errors(const char *file, const struct error_list *m)
 {
-    log_each(LOG_ERROR, "configuration mistake", file, m);
+    log_each(LOG_ERROR, "configuration error", file, m);
 }
 
 void daemon_log_report(const struct config_report *r)
@@ -46,7 +46,7 @@ void daemon_log_report(const struct config_report *r)
     char file[256];
 
     (void)snprintf(file, sizeof(file), STR_FMT, STR_ARG(r->name));
-    log_each(LOG_ERROR, "configuration mistake", file, &r->errors);
+    log_each(LOG_ERROR, "configuration error", file, &r->errors);
     log_each(LOG_WARN, "configuration warning", file, &r->warnings);
 }
 
@@ -55,14 +55,14 @@ void daemon_first_error(const char *file, const struct error_list *m, int r, str
     char location[LOCATION_MAX];
 
     if (m->n == 0) {
-        err_set(err, r, "%s cannot be used", file);
+        err_set(err, r, "cannot load %s", file);
         return;
     }
     format_location(location, file, m->v[0].line);
     if (m->n == 1)
         err_set(err, r, "%s: %s", location, m->v[0].text);
     else
-        err_set(err, r, "%s: %s (and %zu more mistakes)", location, m->v[0].text, m->n - 1);
+        err_set(err, r, "%s: %s (and %zu more)", location, m->v[0].text, m->n - 1);
 }
 
 int daemon_read_file(const char *path, struct arena *a, struct str *ret, struct err *err)
@@ -99,7 +99,7 @@ int daemon_read_identity(const char *cert_file, const char *trust_domain, struct
     bio = BIO_new_mem_buf(b.p, (int)b.n);
     cert = bio != NULL ? PEM_read_bio_X509(bio, NULL, NULL, NULL) : NULL;
     if (cert == NULL)
-        r = err_set(err, -EINVAL, "%s holds no PEM certificate", cert_file);
+        r = err_set(err, -EINVAL, "%s does not contain a PEM certificate", cert_file);
     else if (identity_from_x509(cert, str_from(trust_domain), ret, err) < 0)
         r = err_wrap(err, "%s", cert_file);
     X509_free(cert);

@@ -216,7 +216,8 @@ static int reload_files(struct daemon *d, struct err *err)
 
     if (d->program->configure(d, false, &in, err, d->program->arg) < 0) {
         (void)reload_status_record_failure(&d->config_load, err->text);
-        log_error("reload failed, the running configuration stays", KV("err", err->text));
+        log_error("failed to reload the configuration; the previous configuration stays active",
+                  KV("err", err->text));
         return err->code;
     }
     reload_status_record_success(&d->config_load);
@@ -225,7 +226,8 @@ static int reload_files(struct daemon *d, struct err *err)
     pass_config_to_engine(d, &in);
     if (other.code < 0) {
         *err = other;
-        log_error("the configuration was reloaded, but certificates or web configuration stay",
+        log_error("configuration reloaded, but the certificates or the web configuration failed to "
+                  "reload; their previous versions stay active",
                   KV("err", err->text));
         return err->code;
     }
@@ -256,7 +258,7 @@ static void on_config_change(void *arg)
 {
     struct err err;
 
-    log_info("configuration files have changed");
+    log_info("configuration files changed; reloading");
     (void)daemon_reload(arg, &err);
 }
 
@@ -300,7 +302,7 @@ static void post_wake_store(void *arg) /* Runs on the store's writer thread. */
 
 static void on_store_locked(void *arg UNUSED)
 {
-    log_warn("the store is in use by another program, waiting");
+    log_warn("waiting for another process to release the database");
     log_out_flush();
 }
 
@@ -313,22 +315,23 @@ static int open_store(struct daemon *d, struct err *err)
                                     .arg = d};
 
     if (store_open(&d->store, &options, &d->opening, err) < 0)
-        return err_wrap(err, "store %s", d->settings->storage_path);
+        return err_wrap(err, "cannot open the database in %s", d->settings->storage_path);
     return 0;
 }
 
 static int load_rows(struct daemon *d, struct err *err)
 {
     if (store_load(d->store, &d->opening, d->engine->any_order_kinds, restore_row, d, err) < 0)
-        return err_wrap(err, "store %s", d->settings->storage_path);
+        return err_wrap(err, "cannot load the database in %s", d->settings->storage_path);
     if (d->opening.damaged)
-        log_error("the store was damaged and set aside; what could be read was taken over",
+        log_error("the database was corrupt and has been moved aside; its readable records were "
+                  "copied to a new database",
                   KV("file", (const char *)d->opening.set_aside),
                   KV("reason", (const char *)d->opening.reason),
                   KV("salvaged", d->opening.salvaged));
     if (d->opening.regressed)
-        log_error("the store has lost rows that were committed; resyncing");
-    log_info("store loaded", KV("path", d->settings->storage_path), KV("rows", d->opening.rows),
+        log_error("the database may have lost committed changes; resynchronizing");
+    log_info("database loaded", KV("path", d->settings->storage_path), KV("rows", d->opening.rows),
              KV("bad_rows", d->opening.bad_rows), KV("clean", d->opening.clean));
     return 0;
 }
@@ -421,7 +424,8 @@ static int listen_web(struct daemon *d, struct err *err)
         (void)snprintf(d->cluster_self->web, sizeof(d->cluster_self->web), "http%s:%u%s",
                        web_config_tls(d->web) != NULL ? "s" : "", port, d->prefix);
     if (d->program->requires_login && !web_config_authenticates(d->web))
-        log_warn("nobody can acknowledge or ask anything here: --web.config.file names no users");
+        log_warn("no users are configured in --web.config.file, so no one can log in to the web "
+                 "interface or the API");
     return 0;
 }
 
@@ -439,7 +443,7 @@ static int listen_federation(struct daemon *d, struct err *err)
     if (o.address == NULL || o.address[0] == '\0')
         return 0;
     if (tls_server_new(d->loop, &d->program->federation_tls, &d->federation_tls, err) < 0)
-        return err_wrap(err, "federation TLS");
+        return err_wrap(err, "cannot set up TLS for the federation listener");
     o.tls = d->federation_tls;
     listener = http_server_listen(d->http, &o, NULL, err);
     if (listener < 0)
@@ -471,7 +475,7 @@ static int load_revocations(struct daemon *d, struct err *err)
                                              : d->program->federation_tls.crl_file;
 
     if (file != NULL && revocations_watch(d->revocations, file, err) < 0)
-        return err_wrap(err, "revocation list");
+        return err_wrap(err, "cannot load the revocation list");
     return 0;
 }
 
@@ -588,7 +592,7 @@ static void tear_down(struct daemon *d)
     struct history_feed *history;
 
     if (d->store != NULL && d->engine != NULL && store_wait(d->store, DAEMON_STOP_MS) < 0)
-        log_error("the last rows did not reach the disk in time");
+        log_error("timed out waiting for the last database writes during shutdown");
     /* Set this before canceling the timers, because a result from the store would otherwise run a
      * step that sets the wake-up timer again. */
     d->tearing_down = true;
@@ -609,7 +613,7 @@ static void tear_down(struct daemon *d)
     client_free(d->client);
     recorder_free(d->events);
     if (d->store != NULL && store_close(d->store) < 0) {
-        log_error("the store could not be closed cleanly: the last rows are lost");
+        log_error("failed to close the database cleanly; the most recent changes were lost");
         d->exit_status = 1;
     }
     d->store = NULL;
@@ -637,8 +641,8 @@ static int set_up_log(const struct daemon_settings *s, const char *name)
     if (!log_level_parse(str_from(s->log_level), &level) ||
         !log_out_format_parse(str_from(s->log_format), &format)) {
         fprintf(stderr,
-                "%s: error: --log.level is debug, info, warn or error and --log.format logfmt or "
-                "json, try --help\n",
+                "%s: error: --log.level must be debug, info, warn or error, and --log.format must "
+                "be logfmt or json, try --help\n",
                 name);
         return -EINVAL;
     }
@@ -678,7 +682,7 @@ int daemon_run(const struct daemon_settings *settings, const struct daemon_progr
         return 1;
     raise_descriptor_limit();
     if (loop_new(&d.loop) < 0) {
-        log_error("no event loop");
+        log_error("failed to create the event loop");
         return 1;
     }
     /* Large enough for a typical POST, so that most steps need no further allocation. */
@@ -700,7 +704,7 @@ int daemon_run(const struct daemon_settings *settings, const struct daemon_progr
     if (loop_signal(d.loop, SIGTERM, on_terminate, &d) < 0 ||
         loop_signal(d.loop, SIGINT, on_terminate, &d) < 0 ||
         loop_signal(d.loop, SIGHUP, on_hangup, &d) < 0 || start(&d, &err) < 0) {
-        log_error("cannot start", KV("err", (const char *)err.text));
+        log_error("failed to start", KV("err", (const char *)err.text));
         d.exit_status = 1;
     } else {
         log_info("ready");
@@ -733,7 +737,7 @@ void daemon_step_and_wait(struct daemon *d, struct engine_input *in)
     daemon_step(d, in);
     store_stats(d->store, &stats);
     if (!stats.failing && store_wait(d->store, DAEMON_STOP_MS) < 0)
-        log_warn("the disk is slow to take rows, going on");
+        log_warn("database writes are slow; continuing without waiting for them to finish");
 }
 
 const char *daemon_external_url(struct daemon *d)

@@ -70,31 +70,35 @@ struct daemon_settings {
 /* Option table rows for struct daemon_settings. */
 #define DAEMON_OPTIONS(s, default_web_address) \
     {"config.auto-reload", OPTION_BOOL, &(s)->auto_reload, NULL, \
-     "Reload when a configuration file that a flag names has changed."}, \
+     "Reload automatically when a configuration file given on the command line changes."}, \
         {"storage.path", OPTION_TEXT, &(s)->storage_path, "data/", \
-         "Directory for the durable state; made when absent."}, \
+         "Path to the data directory. It is created if it does not exist."}, \
         {"web.listen-address", OPTION_LIST, &(s)->web_addresses, default_web_address, \
-         "Address of the API and UI; port 0 takes any free one."}, \
+         "Address to listen on for the web interface and API. Port 0 selects a free port."}, \
         {"web.config.file", OPTION_TEXT, &(s)->web_config_file, "", \
-         "TLS, users and headers of the web listener (Prometheus' web configuration)."}, \
+         "Path to the web configuration file, which sets up TLS, authentication and HTTP " \
+         "headers. It uses the Prometheus format."}, \
         {"web.external-url", OPTION_TEXT, &(s)->external_url, "", \
-         "URL under which people reach this daemon; used in messages."}, \
+         "URL at which users can reach this node. It is used for links in notifications."}, \
         {"web.route-prefix", OPTION_TEXT, &(s)->route_prefix, "", \
-         "Prefix of all paths served; default: the path of --web.external-url."}, \
+         "Path prefix for all HTTP endpoints. Defaults to the path of --web.external-url."}, \
         {"web.cors.origin", OPTION_LIST, &(s)->cors_patterns, NULL, \
-         "Regular expression for origins that can read and write from a browser; empty: none."}, \
+         "Regular expression for the origins that are allowed to make cross-origin requests, " \
+         "including writes. An empty value matches no origin."}, \
         {"receivers.allow-networks", OPTION_TEXT, &(s)->receivers_allow, "", \
-         "Comma-separated networks (CIDR) that receivers may be in; empty: everywhere."}, \
+         "Comma-separated list of networks (CIDR) that notifications may be sent to. If empty, " \
+         "all networks are allowed."}, \
         {"receivers.deny-networks", OPTION_TEXT, &(s)->receivers_deny, "", \
-         "Comma-separated networks (CIDR) that receivers may not be in, allowed or not."}, \
+         "Comma-separated list of networks (CIDR) that notifications must not be sent to. Takes " \
+         "precedence over --receivers.allow-networks."}, \
         {"receivers.accept-web-pages", OPTION_BOOL, &(s)->accept_web_pages, NULL, \
-         "A receiver that redirects to a web page has accepted the message, as for " \
-         "Alertmanager."}, \
+         "Treat a notification as delivered if the receiver redirects to a web page, as " \
+         "Alertmanager does."}, \
         {"log.level", OPTION_TEXT, &(s)->log_level, "info", \
-         "Least level to log: debug, info, warn, error."}, \
+         "Only log messages with the given severity or above. One of: debug, info, warn, error."}, \
     { \
         "log.format", OPTION_TEXT, &(s)->log_format, "logfmt", \
-            "Format of the log on stderr: logfmt, json." \
+            "Format of the log messages on standard error. One of: logfmt, json." \
     }
 
 struct cluster_self;

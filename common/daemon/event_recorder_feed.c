@@ -25,7 +25,8 @@ void daemon_set_events(struct daemon *d, const struct event_recorder_config *c, 
     struct err err;
 
     if (d->events == NULL && recorder_new(d->loop, &options, &d->events, &err) < 0) {
-        log_error("no events are written", KV("err", (const char *)err.text));
+        log_error("failed to start the event recorder; events will not be recorded",
+                  KV("err", (const char *)err.text));
         unref(owner);
         return;
     }

@@ -335,7 +335,8 @@ static int read_position(const struct http_params *params, const char *name,
         return 0;
     if (!str_to_u64(str_sub(text, 0, dot), &block) || block > INT64_MAX ||
         !str_to_u64(str_sub(text, dot + 1, text.n), &line))
-        return err_set(err, -EINVAL, "%s is no place that an answer has named", name);
+        return err_set(err, -EINVAL,
+                       "invalid \"%s\" parameter: use a position from a previous response", name);
     *ret = (struct history_position){(int64_t)block, line};
     return 0;
 }
@@ -347,7 +348,7 @@ static int read_number(const struct http_params *params, const char *name, size_
     uint64_t n = *ret;
 
     if (text.n > 0 && (!str_to_u64(text, &n) || n == 0 || n > max))
-        return err_set(err, -EINVAL, "%s is a number from 1 to %zu", name, max);
+        return err_set(err, -EINVAL, "\"%s\" must be a number from 1 to %zu", name, max);
     *ret = n;
     return 0;
 }
@@ -400,7 +401,7 @@ void history_feed_request(struct daemon *d, const struct http_request *req,
 
     if (d->history == NULL) {
         history_query_free(&query);
-        reply_error(d, e, 404, "this node keeps no history");
+        reply_error(d, e, 404, "history is disabled on this node");
         return;
     }
     if (read_query(req->query, &query, &err) < 0) {
@@ -413,6 +414,6 @@ void history_feed_request(struct daemon *d, const struct http_request *req,
     if (history_submit_query(d->history->history, &query, on_query_result, q) < 0) {
         history_query_free(&query);
         free(q);
-        reply_error(d, e, 503, "too many ask at once, try again");
+        reply_error(d, e, 503, "too many concurrent history queries; retry later");
     }
 }

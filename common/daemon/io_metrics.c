@@ -59,19 +59,24 @@ static void add_process(struct daemon *d, struct buf *b)
 
     read_pages(&pages, &resident);
     (void)getrusage(RUSAGE_SELF, &u);
-    add_metric(b, "process_cpu_seconds_total", "counter", "User and system CPU time.",
+    add_metric(b, "process_cpu_seconds_total", "counter",
+               "Total user and system CPU time spent in seconds.",
                (double)(u.ru_utime.tv_sec + u.ru_stime.tv_sec) +
                    1e-6 * (double)(u.ru_utime.tv_usec + u.ru_stime.tv_usec));
-    add_metric(b, "process_resident_memory_bytes", "gauge", "Resident memory.",
+    add_metric(b, "process_resident_memory_bytes", "gauge", "Resident memory size in bytes.",
                (double)resident * (double)sysconf(_SC_PAGESIZE));
-    add_metric(b, "process_virtual_memory_bytes", "gauge", "Address space.",
+    add_metric(b, "process_virtual_memory_bytes", "gauge", "Virtual memory size in bytes.",
                (double)pages * (double)sysconf(_SC_PAGESIZE));
-    add_metric(b, "process_open_fds", "gauge", "Open file descriptors.", open_descriptors());
+    add_metric(b, "process_open_fds", "gauge", "Number of open file descriptors.",
+               open_descriptors());
     (void)getrlimit(RLIMIT_NOFILE, &limit);
-    add_metric(b, "process_max_fds", "gauge", "File descriptors allowed.", (double)limit.rlim_cur);
-    add_metric(b, "process_start_time_seconds", "gauge", "Start of the process, Unix time.",
+    add_metric(b, "process_max_fds", "gauge", "Maximum number of open file descriptors.",
+               (double)limit.rlim_cur);
+    add_metric(b, "process_start_time_seconds", "gauge",
+               "Start time of the process since the Unix epoch in seconds.",
                1e-3 * (double)d->start_wall_ms);
-    add_metric(b, "tocsin_engine_steps_total", "counter", "Inputs given to the engine.",
+    add_metric(b, "tocsin_engine_steps_total", "counter",
+               "Total number of events, such as requests and timers, that the node has processed.",
                (double)d->steps);
 }
 
@@ -80,33 +85,48 @@ static void add_store(struct daemon *d, struct buf *b)
     struct store_stats s;
 
     store_stats(d->store, &s);
-    add_metric(b, "tocsin_store_commits_total", "counter", "Group commits that succeeded.",
-               (double)s.commits);
-    add_metric(b, "tocsin_store_commit_seconds_total", "counter", "Time spent in those commits.",
+    add_metric(
+        b, "tocsin_store_commits_total", "counter",
+        "Total number of successful database commits. One commit can contain several transactions.",
+        (double)s.commits);
+    add_metric(b, "tocsin_store_commit_seconds_total", "counter",
+               "Total time spent in successful database commits, in seconds.",
                1e-6 * (double)s.commit_us_sum);
-    add_metric(b, "tocsin_store_transactions_total", "counter", "Transactions made durable.",
-               (double)s.txns);
+    add_metric(b, "tocsin_store_transactions_total", "counter",
+               "Total number of database transactions written to disk.", (double)s.txns);
     add_metric(b, "tocsin_store_errors_total", "counter",
-               "Commits, openings and checkpoints that failed.", (double)s.errors);
+               "Total number of failed attempts to open, commit to or checkpoint the database.",
+               (double)s.errors);
     add_metric(b, "tocsin_store_refused_total", "counter",
-               "Transactions that found the queue full.", (double)s.rejected);
+               "Total number of database transactions rejected because the write queue was full or "
+               "a record was too large.",
+               (double)s.rejected);
     add_metric(b, "tocsin_store_mark_errors_total", "counter",
-               "High-water marks that were not written.", (double)s.hwm_errors);
-    add_metric(b, "tocsin_store_set_aside_total", "counter", "Databases set aside as damaged.",
-               (double)s.set_aside);
+               "Total number of failed writes to the high-water mark file, which is used to detect "
+               "lost commits.",
+               (double)s.hwm_errors);
+    add_metric(b, "tocsin_store_set_aside_total", "counter",
+               "Total number of corrupt databases that were moved aside.", (double)s.set_aside);
     add_metric(b, "tocsin_store_busy_seconds", "gauge",
-               "Age of the commit under way; 0 when none is.", 1e-3 * (double)s.busy_ms);
-    add_metric(b, "tocsin_store_queue_bytes", "gauge", "Waiting for the writer.",
-               (double)s.queue_bytes);
-    add_metric(b, "tocsin_store_failing", "gauge", "1 while nothing can be made durable.",
+               "How long the current database commit has been running, in seconds, or 0 if none is "
+               "running.",
+               1e-3 * (double)s.busy_ms);
+    add_metric(b, "tocsin_store_queue_bytes", "gauge",
+               "Number of bytes waiting to be written to the database.", (double)s.queue_bytes);
+    add_metric(b, "tocsin_store_failing", "gauge", "Whether database writes are currently failing.",
                s.failing);
-    add_metric(b, "tocsin_store_db_bytes", "gauge", "Size of the database.", (double)s.db_bytes);
-    add_metric(b, "tocsin_store_free_bytes", "gauge", "Space left on its file system.",
+    add_metric(b, "tocsin_store_db_bytes", "gauge", "Size of the database in bytes.",
+               (double)s.db_bytes);
+    add_metric(b, "tocsin_store_free_bytes", "gauge",
+               "Free space on the file system that contains the database, in bytes.",
                (double)s.free_bytes);
     add_metric(b, "tocsin_store_last_backup_timestamp_seconds", "gauge",
-               "When it was last backed up; 0: never.", 1e-3 * (double)s.backup_wall_ms);
-    add_metric(b, "tocsin_store_bad_rows", "gauge",
-               "Rows set aside at start because of their checksum.", (double)d->opening.bad_rows);
+               "Unix timestamp of the last database backup, or 0 if there has been none.",
+               1e-3 * (double)s.backup_wall_ms);
+    add_metric(
+        b, "tocsin_store_bad_rows", "gauge",
+        "Number of database records that were skipped at startup because of a checksum mismatch.",
+        (double)d->opening.bad_rows);
 }
 
 static void add_http(struct daemon *d, struct buf *b)
@@ -124,18 +144,21 @@ static void add_http(struct daemon *d, struct buf *b)
                     {"body", s->timeouts_body},
                     {"drain", s->timeouts_drain}};
 
-    add_metric(b, "tocsin_http_connections", "gauge", "Open connections.",
+    add_metric(b, "tocsin_http_connections", "gauge", "Number of open incoming HTTP connections.",
                (double)s->connections_open);
-    add_metric(b, "tocsin_http_requests_total", "counter", "Requests read.", (double)s->requests);
+    add_metric(b, "tocsin_http_requests_total", "counter",
+               "Total number of HTTP requests received.", (double)s->requests);
     add_metric(b, "tocsin_http_accept_pauses_total", "counter",
-               "Times the listener paused because descriptors ran out.", (double)s->accept_pauses);
+               "Total number of times the server paused accepting connections because it ran out "
+               "of file descriptors or memory.",
+               (double)s->accept_pauses);
     add_metric_header(b, "tocsin_http_refused_total", "counter",
-                      "Connections and requests refused.");
+                      "Total number of rejected HTTP connections and requests, by reason.");
     for (size_t i = 0; i < ARRAY_SIZE(refused); i++)
         buf_add_fmt(b, "tocsin_http_refused_total{reason=\"%s\"} %lu\n", refused[i].reason,
                     refused[i].n);
     add_metric_header(b, "tocsin_http_timeouts_total", "counter",
-                      "Connections closed at a deadline.");
+                      "Total number of HTTP connections closed because of a timeout, by phase.");
     for (size_t i = 0; i < ARRAY_SIZE(timeouts); i++)
         buf_add_fmt(b, "tocsin_http_timeouts_total{phase=\"%s\"} %lu\n", timeouts[i].reason,
                     timeouts[i].n);
@@ -147,13 +170,15 @@ static void add_logins(struct daemon *d, struct buf *b)
 
     web_config_stats_get(d->web, &s);
     add_metric_header(b, "tocsin_http_proxy_users_total", "counter",
-                      "Requests in which a header names the user, by what came of it.");
+                      "Total number of requests that had the user header of the authentication "
+                      "proxy, by result.");
     buf_add_fmt(b, "tocsin_http_proxy_users_total{result=\"taken\"} %lu\n", s.proxy_named);
     buf_add_fmt(b, "tocsin_http_proxy_users_total{result=\"ignored\"} %lu\n", s.proxy_ignored);
     buf_add_fmt(b, "tocsin_http_proxy_users_total{result=\"refused\"} %lu\n", s.proxy_bad);
-    add_metric(b, "tocsin_http_alert_posts_rejected_total", "counter",
-               "Alert posts that were rejected before they reached the API.",
-               (double)d->rejected_posts.total);
+    add_metric(
+        b, "tocsin_http_alert_posts_rejected_total", "counter",
+        "Total number of requests to post alerts that were rejected before they reached the API.",
+        (double)d->rejected_posts.total);
 }
 
 static void add_client(struct daemon *d, struct buf *b)
@@ -161,22 +186,24 @@ static void add_client(struct daemon *d, struct buf *b)
     struct client_stats s;
 
     client_stats_get(d->client, &s);
-    add_metric(b, "tocsin_client_in_flight", "gauge", "Outgoing requests under way.",
+    add_metric(b, "tocsin_client_in_flight", "gauge", "Number of outgoing requests in progress.",
                (double)s.in_flight);
-    add_metric(b, "tocsin_client_queued", "gauge", "Outgoing requests waiting.", (double)s.queued);
-    add_metric(b, "tocsin_client_connections_total", "counter", "Outgoing connections opened.",
-               (double)s.connections);
-    add_metric(b, "tocsin_client_redirects_total", "counter", "Redirects of receivers followed.",
-               (double)s.redirects);
+    add_metric(b, "tocsin_client_queued", "gauge",
+               "Number of outgoing requests waiting to be sent.", (double)s.queued);
+    add_metric(b, "tocsin_client_connections_total", "counter",
+               "Total number of outgoing connections opened.", (double)s.connections);
+    add_metric(b, "tocsin_client_redirects_total", "counter",
+               "Total number of redirects followed in requests to receivers.", (double)s.redirects);
     add_metric(b, "tocsin_client_refused_destinations_total", "counter",
-               "Requests to receivers whose address is not in the networks allowed.",
+               "Total number of requests to receivers that were blocked by "
+               "--receivers.allow-networks or --receivers.deny-networks.",
                (double)s.rejected_destinations);
     add_metric_header(b, "tocsin_client_tokens_total", "counter",
-                      "OAuth 2.0 tokens asked for, by outcome.");
+                      "Total number of OAuth 2.0 token requests, by outcome.");
     buf_add_fmt(b, "tocsin_client_tokens_total{outcome=\"ok\"} %lu\n", s.tokens);
     buf_add_fmt(b, "tocsin_client_tokens_total{outcome=\"failed\"} %lu\n", s.tokens_failed);
     add_metric_header(b, "tocsin_client_requests_total", "counter",
-                      "Outgoing requests ended, by outcome.");
+                      "Total number of completed outgoing requests, by outcome.");
     for (int i = 0; i < CLIENT_OUTCOMES; i++)
         buf_add_fmt(b, "tocsin_client_requests_total{outcome=\"%s\"} %lu\n",
                     client_outcome_name((enum client_outcome)i), s.done[i]);
@@ -187,8 +214,11 @@ static void add_secrets(struct daemon *d, struct buf *b)
     struct secret_watch_stats s;
 
     secret_watch_stats_get(d->secrets, &s);
-    add_metric(b, "tocsin_secret_files", "gauge", "Files that receivers name.", (double)s.files);
-    add_metric(b, "tocsin_secret_files_failed", "gauge", "Of them those that can't be read.",
+    add_metric(b, "tocsin_secret_files", "gauge",
+               "Number of files, such as password and token files, that receivers refer to.",
+               (double)s.files);
+    add_metric(b, "tocsin_secret_files_failed", "gauge",
+               "Number of files that receivers refer to but that cannot be read.",
                (double)s.failed);
 }
 
@@ -201,8 +231,9 @@ static void add_certificate(struct buf *b, const char *what, int64_t ends_wall_m
 
 static void add_tls(struct daemon *d, struct buf *b)
 {
-    add_metric_header(b, "tocsin_tls_expiry_timestamp_seconds", "gauge",
-                      "When certificate, CA and CRL of the federation end, Unix time.");
+    add_metric_header(
+        b, "tocsin_tls_expiry_timestamp_seconds", "gauge",
+        "Unix timestamp at which the federation certificate, CA certificate or CRL expires.");
     if (d->uplink_tls != NULL) {
         struct tls_client_info info;
 
@@ -211,7 +242,8 @@ static void add_tls(struct daemon *d, struct buf *b)
         add_certificate(b, "ca", info.ca_ends_wall_ms);
         add_certificate(b, "crl", info.crl_ends_wall_ms);
         add_metric(b, "tocsin_tls_reload_failures_total", "counter",
-                   "Certificate sets that did not load.", (double)info.reloads_failed);
+                   "Total number of failed reloads of the federation certificates.",
+                   (double)info.reloads_failed);
     }
     if (d->federation_tls != NULL) {
         struct tls_server_info info;
@@ -221,13 +253,16 @@ static void add_tls(struct daemon *d, struct buf *b)
         add_certificate(b, "ca", info.ca_ends_wall_ms);
         add_certificate(b, "crl", info.crl_ends_wall_ms);
         add_metric(b, "tocsin_tls_reload_failures_total", "counter",
-                   "Certificate sets that did not load.", (double)info.reloads_failed);
+                   "Total number of failed reloads of the federation certificates.",
+                   (double)info.reloads_failed);
     }
 }
 
 static void add_ledger(struct daemon *d, struct buf *b)
 {
-    add_metric_header(b, "tocsin_ledger_rows_total", "counter", "Verdicts reached, by kind.");
+    add_metric_header(
+        b, "tocsin_ledger_rows_total", "counter",
+        "Total number of decisions made about alerts, notifications and pages, by verdict.");
     for (int i = 0; i < LEDGER_VERDICTS; i++)
         buf_add_fmt(b, "tocsin_ledger_rows_total{verdict=\"%s\"} %lu\n",
                     ledger_verdict_name((enum ledger_verdict)i), d->ledger[i]);
@@ -236,17 +271,24 @@ static void add_ledger(struct daemon *d, struct buf *b)
 static void add_cluster_tls(const struct transport_stats *s, struct buf *b)
 {
 #define TLS "alertmanager_tls_transport_"
-    add_metric(b, TLS "packet_bytes_sent_total", "counter", "Bytes of datagrams sent over TLS.",
-               (double)s->tls_bytes_out);
+    add_metric(b, TLS "packet_bytes_sent_total", "counter",
+               "Total number of packet bytes sent to peers over TLS.", (double)s->tls_bytes_out);
     add_metric(b, TLS "packet_bytes_received_total", "counter",
-               "Bytes of datagrams received over TLS.", (double)s->tls_bytes_in);
-    add_metric(b, TLS "stream_connections_sent_total", "counter", "Streams opened over TLS.",
+               "Total number of packet bytes received from peers over TLS.",
+               (double)s->tls_bytes_in);
+    add_metric(b, TLS "stream_connections_sent_total", "counter",
+               "Total number of TLS stream connections opened to peers.",
                (double)s->tls_streams_out);
-    add_metric(b, TLS "stream_connections_received_total", "counter", "Streams accepted over TLS.",
+    add_metric(b, TLS "stream_connections_received_total", "counter",
+               "Total number of TLS stream connections accepted from peers.",
                (double)s->tls_streams_in);
-    add_metric(b, TLS "read_errors_total", "counter", "Connections of others that were no good.",
-               (double)s->tls_read_errors);
-    add_metric_header(b, TLS "write_errors_total", "counter", "Connections to others that broke.");
+    add_metric(
+        b, TLS "read_errors_total", "counter",
+        "Total number of incoming TLS connections from peers that failed or sent invalid data.",
+        (double)s->tls_read_errors);
+    add_metric_header(
+        b, TLS "write_errors_total", "counter",
+        "Total number of errors on outgoing TLS connections to peers, by connection type.");
     buf_add_fmt(b, TLS "write_errors_total{connection_type=\"packet\"} %llu\n",
                 (unsigned long long)s->tls_write_errors_packet);
     buf_add_fmt(b, TLS "write_errors_total{connection_type=\"stream\"} %llu\n",
@@ -262,13 +304,17 @@ static void add_cluster(struct daemon *d, struct buf *b)
         return;
     s = transport_stats(d->transport);
     add_metric(b, "tocsin_gossip_packets_dropped_total", "counter",
-               "Datagrams of ours that found no room or no way.", (double)s.packets_dropped);
+               "Total number of outgoing gossip packets dropped because the queue was full or the "
+               "peer was unreachable.",
+               (double)s.packets_dropped);
     add_metric(b, "tocsin_gossip_connections_refused_total", "counter",
-               "Connections of others that were too many.", (double)s.rejected);
+               "Total number of incoming gossip connections that were rejected, for example "
+               "because of a connection limit.",
+               (double)s.rejected);
     add_metric(b, "tocsin_gossip_dials_failed_total", "counter",
-               "Connections to others that could not be opened.", (double)s.dials_failed);
+               "Total number of failed attempts to connect to a peer.", (double)s.dials_failed);
     add_metric(b, "tocsin_gossip_lookup_failures_total", "counter",
-               "Names of configured peers that were not found.",
+               "Total number of failed DNS lookups of configured peers.",
                (double)resolver_stats(d->resolver).failures);
     if (transport_has_tls(d->transport))
         add_cluster_tls(&s, b);
@@ -284,12 +330,15 @@ void io_metrics_add(struct daemon *d, struct buf *b)
     struct log_out_stats logs;
 
     add_metric(b, "alertmanager_config_last_reload_successful", "gauge",
-               "Whether the last configuration load succeeded.", reload_status_ok(d));
+               "Whether the last configuration reload attempt was successful.",
+               reload_status_ok(d));
     add_metric(b, "alertmanager_config_last_reload_success_timestamp_seconds", "gauge",
-               "Unix time of the last successful load.", 1e-3 * (double)d->config_taken_wall_ms);
+               "Timestamp of the last successful configuration reload.",
+               1e-3 * (double)d->config_taken_wall_ms);
     reload_status_metrics(d, b);
     add_metric(b, "tocsin_config_template_faults", "gauge",
-               "Templates of the configuration that fail, and doubts about their files.",
+               "Number of templates in the configuration that fail to render, plus warnings about "
+               "template files.",
                (double)d->template_faults);
     active_requests_metrics(&d->exchanges, b);
     if (d->history != NULL)
@@ -307,5 +356,7 @@ void io_metrics_add(struct daemon *d, struct buf *b)
     add_ledger(d, b);
     log_out_stats(&logs);
     add_metric(b, "tocsin_log_dropped_total", "counter",
-               "Log records dropped because stderr was full.", (double)logs.dropped);
+               "Total number of log messages dropped because standard error was not being read "
+               "fast enough.",
+               (double)logs.dropped);
 }

@@ -35,11 +35,11 @@ static int set_value(const struct option_row *row, const char *text, struct err 
         return 0;
     case OPTION_NUMBER:
         if (!str_to_i64(s, (int64_t *)row->value))
-            return err_set(err, -EINVAL, "'%s' is no whole number", text);
+            return err_set(err, -EINVAL, "expected an integer but got '%s'", text);
         return 0;
     case OPTION_FLOAT:
         if (!float_parse(s, (double *)row->value))
-            return err_set(err, -EINVAL, "'%s' is no number", text);
+            return err_set(err, -EINVAL, "expected a number but got '%s'", text);
         return 0;
     case OPTION_DURATION:
         return go_duration_parse(s, (int64_t *)row->value, err);
@@ -48,7 +48,7 @@ static int set_value(const struct option_row *row, const char *text, struct err 
     case OPTION_SIZE:
         return size_parse(s, (uint64_t *)row->value, err);
     }
-    return err_set(err, -EINVAL, "unknown kind of option");
+    return err_set(err, -EINVAL, "unknown flag type");
 }
 
 static const struct option_row *find(const struct option_program *p, struct str name)

@@ -91,13 +91,13 @@ const char *rejected_posts_advice(int status)
 {
     switch (status) {
     case 401:
-        return "The user name or password is missing or wrong. Set basic_auth in the sender's "
+        return "The username or password is missing or incorrect. Set basic_auth in the sender's "
                "configuration.";
     case 404:
         return "The path does not match --web.route-prefix. Set path_prefix in the sender's "
                "configuration.";
     case 429:
-        return "There are too many requests. Check rate_limit in --web.config.file.";
+        return "The edge is receiving too many requests. Check rate_limit in --web.config.file.";
     default:
         return "The proxy sent an invalid user header. Send alerts directly to the edge.";
     }

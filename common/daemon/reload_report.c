@@ -58,8 +58,9 @@ void reload_status_metrics(const struct daemon *d, struct buf *b)
     size_t n = collect(d, rows);
 
     buf_add_fmt(b,
-                "# HELP %s 1 while files can't be taken and what was read before stays in "
-                "force.\n# TYPE %s gauge\n",
+                "# HELP %s Whether a set of files is failing to load. After a failed reload, the "
+                "previously loaded version stays active.\n"
+                "# TYPE %s gauge\n",
                 name, name);
     for (size_t i = 0; i < n; i++)
         buf_add_fmt(b, "%s{files=\"%s\"} %d\n", name, rows[i].name,

@@ -94,11 +94,13 @@ static void log_readability_change(struct secret_watch *w, const struct watched 
 {
     if (f->error[0] != '\0' && !failed_before) {
         w->failed++;
-        log_warn("a receiver's file can't be read, notifications that need it will fail",
-                 KV("err", (const char *)f->error));
+        log_warn(
+            "cannot read a file that a receiver refers to; notifications that need it will fail",
+            KV("err", (const char *)f->error));
     } else if (f->error[0] == '\0' && failed_before) {
         w->failed--;
-        log_info("a receiver's file can be read again", KV("file", (const char *)f->path));
+        log_info("a file that a receiver refers to is readable again",
+                 KV("file", (const char *)f->path));
     }
 }
 
@@ -178,7 +180,7 @@ static void on_timer(void *arg)
         return;
     w->changed = false;
     update_load_status(w);
-    log_info("files of receivers have changed");
+    log_info("files that receivers refer to have changed; reloading them");
     w->on_change(build_table(w), w->arg);
 }
 
@@ -216,8 +218,8 @@ struct secret_files *secret_watch_set(struct secret_watch *w, const struct recei
     VEC_CLEAR(&paths);
     update_load_status(w);
     if (left_out > 0)
-        log_error("receivers name too many files, some are not read", KV("max", SECRET_FILES_MAX),
-                  KV("left_out", left_out));
+        log_error("receivers refer to too many files; the files over the limit are not loaded",
+                  KV("max", SECRET_FILES_MAX), KV("left_out", left_out));
     loop_timer_set(&w->timer,
                    w->by_path != NULL ? loop_now(w->loop).mono_ms + SECRET_WATCH_MS : TIME_NEVER);
     return build_table(w);

@@ -35,7 +35,7 @@ static void on_rejected(const struct http_request *req, int status, void *arg)
     rejected_posts_add(&d->rejected_posts, req->peer.address, agent, status, mono_ms);
     check_health_in(d, REJECTED_POSTS_GRACE_MS);
     if (log_every(&d->log_rejected_posts, mono_ms, 10 * MS_PER_S, &suppressed))
-        log_warn("alerts rejected", KV("remote", req->peer.address),
+        log_warn("rejected a request to post alerts", KV("remote", req->peer.address),
                  KV("user_agent", str_sub(agent, 0, 100)), KV("status", status),
                  KV("reason", rejected_posts_advice(status)), KV("suppressed", suppressed));
 }
@@ -74,8 +74,8 @@ void web_health_get(struct daemon *d, struct engine_health *ret)
     ret->authentication_removed = web.authentication_removed;
     if (sender != NULL)
         (void)snprintf(ret->alerts_rejected, sizeof(ret->alerts_rejected),
-                       "Alerts from %s are rejected with HTTP %d and are lost. %s", sender->address,
-                       sender->status, rejected_posts_advice(sender->status));
+                       "Alerts from %s are being lost because they are rejected with HTTP %d. %s",
+                       sender->address, sender->status, rejected_posts_advice(sender->status));
     /* Check again soon, because a sender's grace period or quiet period may end. */
     if (d->rejected_posts.n > 0)
         check_health_in(d, REJECTED_POSTS_GRACE_MS);
