@@ -99,7 +99,9 @@ static int check_schema(struct history_file *f, struct err *err)
     if (rc != SQLITE_OK)
         return fail(f->db, f->path, rc, err);
     if (version > HISTORY_SCHEMA)
-        return err_set(err, -ENOTSUP, "%s is of a newer version (schema %lld, this one knows %d)",
+        return err_set(err, -ENOTSUP,
+                       "%s was written by a newer version of tocsin (schema version %lld, but this "
+                       "binary supports up to %d)",
                        f->path, (long long)version, HISTORY_SCHEMA);
     return 0;
 }
@@ -179,7 +181,8 @@ int history_file_set_aside(const char *directory, struct err *err)
         (void)snprintf(to, sizeof(to), "%s/" HISTORY_FILE ".damaged-%lld%s", directory,
                        (long long)now_ms, parts[i]);
         if (rename(from, to) < 0 && errno != ENOENT)
-            return err_set(err, -errno, "%s: cannot be set aside: %s", from, strerror(errno));
+            return err_set(err, -errno, "cannot move the corrupt file %s aside: %s", from,
+                           strerror(errno));
     }
     return 0;
 }

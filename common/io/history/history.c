@@ -69,8 +69,8 @@ static int check_free_space(const struct history *h, struct err *err)
 
     if (statvfs(h->directory, &vfs) == 0 &&
         (uint64_t)vfs.f_bavail * vfs.f_frsize < HISTORY_SPARE_BYTES)
-        return err_set(err, -ENOSPC, "%s: less than %d MiB are free", h->directory,
-                       (int)(HISTORY_SPARE_BYTES / MIB(1)));
+        return err_set(err, -ENOSPC, "not enough disk space in %s (less than %d MiB free)",
+                       h->directory, (int)(HISTORY_SPARE_BYTES / MIB(1)));
     return 0;
 }
 
@@ -113,7 +113,7 @@ static void work(void *arg)
     long long give_up = atomic_load(&j->history->give_up_mono_ms);
 
     if (give_up != 0 && clock_mono_ms() > give_up)
-        (void)err_set(&j->err, -ETIMEDOUT, "the disk is too slow for the daemon's stop");
+        (void)err_set(&j->err, -ETIMEDOUT, "timed out writing the history during shutdown");
     else
         write_block(j->history, j);
 }
@@ -126,18 +126,19 @@ static void done(void *arg)
     struct history *h = j->history;
 
     if (j->damaged)
-        log_error("the history was damaged and set aside; a new one begins",
-                  KV("folder", (const char *)h->directory));
+        log_error(
+            "the history database was corrupt and has been moved aside; starting a new history",
+            KV("folder", (const char *)h->directory));
     if (j->err.code == 0) {
         if (reload_status_is_failing(&h->state))
-            log_info("history is written again");
+            log_info("history writes are working again");
         reload_status_record_success(&h->state);
         h->count.lines += j->block.lines;
         h->count.bytes = j->bytes;
         h->count.oldest_wall_ms = j->oldest_wall_ms;
     } else {
         if (reload_status_record_failure(&h->state, j->err.text))
-            log_error("no history is written; alerts and pages go on",
+            log_error("failed to write the history; alerting and paging are not affected",
                       KV("err", (const char *)j->err.text));
         h->count.dropped += j->block.lines;
     }
@@ -227,7 +228,7 @@ struct history *history_new(struct loop *loop, const struct history_options *o)
     loop_timer_init(&h->due, loop, on_due, h);
     if (worker_pool_new(loop, 1, HISTORY_WAITING_MAX, &h->writer) < 0 ||
         worker_pool_new(loop, 1, READERS_MAX, &h->reader) < 0) {
-        log_error("no history: threads cannot be started");
+        log_error("history is disabled because its worker threads could not be started");
         history_free(h);
         return NULL;
     }
@@ -290,7 +291,7 @@ static void begin_reading(void *arg)
     struct read_job *j = arg;
 
     if (worker_submit(j->history->reader, read_work, read_done, j) < 0) {
-        (void)err_set(&j->err, -EAGAIN, "too many ask at once");
+        (void)err_set(&j->err, -EAGAIN, "too many concurrent history queries; retry later");
         read_done(j);
     }
 }
@@ -328,12 +329,14 @@ static void add(struct buf *b, const char *name, const char *type, const char *h
 
 void history_metrics(const struct history *h, struct buf *b)
 {
-    add(b, "tocsin_history_lines_total", "counter", "Lines of the history that are on disk.",
-        h->count.lines);
+    add(b, "tocsin_history_lines_total", "counter",
+        "Total number of history entries written to disk.", h->count.lines);
     add(b, "tocsin_history_dropped_total", "counter",
-        "Lines that were not written: the disk was full, slow or broken.", h->count.dropped);
-    add(b, "tocsin_history_bytes", "gauge", "Size of the history.", h->count.bytes);
+        "Total number of history entries dropped because the disk was full, slow or failing.",
+        h->count.dropped);
+    add(b, "tocsin_history_bytes", "gauge", "Size of the history database in bytes.",
+        h->count.bytes);
     add(b, "tocsin_history_oldest_timestamp_seconds", "gauge",
-        "Time of its oldest line; 0: there is none.",
+        "Unix timestamp of the oldest history entry, or 0 if the history is empty.",
         (uint64_t)max_i64(h->count.oldest_wall_ms / MS_PER_S, 0));
 }

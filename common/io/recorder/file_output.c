@@ -74,7 +74,8 @@ static int write_all(struct recorder_file *f, struct str text)
 
         if (poll(&p, 1, POLL_INTERVAL_MS) == 0) {
             if (atomic_load(&f->all->give_up))
-                return err_set(&f->err, -ETIMEDOUT, "nobody reads it");
+                return err_set(&f->err, -ETIMEDOUT,
+                               "timed out because no process is reading the output");
             continue;
         }
         n = write(f->fd, text.p, text.n < PIPE_BUF ? text.n : PIPE_BUF);
@@ -112,14 +113,14 @@ static void note_result(struct recorder_file *f)
         return;
     if (f->err.code < 0) {
         if (reload_status_record_failure(&f->state, f->err.text))
-            log_error("events are not written; notifications go on",
+            log_error("failed to write events; notifications are not affected",
                       KV("output", (const char *)f->count->name),
                       KV("err", (const char *)f->err.text));
         add_tally(&f->count->failed, &f->writing.tally);
         return;
     }
     if (reload_status_is_failing(&f->state))
-        log_info("events are written again", KV("output", (const char *)f->count->name));
+        log_info("event output is working again", KV("output", (const char *)f->count->name));
     reload_status_record_success(&f->state);
     add_tally(&f->count->written, &f->writing.tally);
 }
@@ -159,7 +160,7 @@ static void submit_write(struct recorder_file *f)
     f->busy = true;
     if (worker_submit(f->all->threads, work, done, f) < 0) {
         /* The worker queue is full because there are too many files. */
-        f->err = (struct err){.code = -EAGAIN, .text = "too many outputs"};
+        f->err = (struct err){.code = -EAGAIN, .text = "too many event outputs"};
         done(f);
     }
 }

@@ -193,7 +193,7 @@ int recorder_new(struct loop *loop, const struct recorder_options *options, stru
     o->webhooks_all = (struct recorder_webhooks){.loop = loop, .on_idle = on_idle, .arg = o};
     r = worker_pool_new(loop, THREADS, FILES_MAX, &o->files_all.threads);
     if (r < 0)
-        (void)err_set(err, r, "threads cannot be started");
+        (void)err_set(err, r, "cannot start the worker threads");
     else
         r = client_new(loop, &client, &o->webhooks_all.client, err, on_delivered, o);
     if (r < 0) {
@@ -328,8 +328,8 @@ static void log_dropped_events(struct recorder *o)
         if (dropped == c->dropped_logged ||
             !log_every(&c->log_dropped, now, MS_PER_MIN, &suppressed))
             continue;
-        log_warn("events are dropped: an output is too slow", KV("output", (const char *)c->name),
-                 KV("events", dropped - c->dropped_logged));
+        log_warn("dropping events because an output is too slow",
+                 KV("output", (const char *)c->name), KV("events", dropped - c->dropped_logged));
         c->dropped_logged = dropped;
     }
 }
@@ -432,17 +432,17 @@ void recorder_metrics(const struct recorder *o, struct buf *b)
 
     metrics_init(&m, b);
     metrics_family(&m, "alertmanager_events_recorded_total", "counter",
-                   "Events that an output has taken, or has not.");
+                   "Total number of events that outputs wrote or failed to write, by result.");
     VEC_EACH (&o->counts, struct recorder_count *const, c) {
         add_results(&m, *c, &(*c)->written, "success");
         add_results(&m, *c, &(*c)->failed, "error");
     }
     metrics_family(&m, "alertmanager_event_recorder_bytes_written_total", "counter",
-                   "Bytes of the events that an output has taken.");
+                   "Total number of bytes of events written to each output.");
     VEC_EACH (&o->counts, struct recorder_count *const, c)
         add_bytes(&m, *c);
     metrics_family(&m, "alertmanager_event_output_drops_total", "counter",
-                   "Events that were dropped since an output's queue was full.");
+                   "Total number of events dropped because an output's queue was full, by output.");
     VEC_EACH (&o->counts, struct recorder_count *const, c) {
         const struct metric_label labels[] = {{"output", str_from((*c)->name)}};
 
@@ -451,12 +451,14 @@ void recorder_metrics(const struct recorder *o, struct buf *b)
         for (size_t i = 0; i < (*c)->dropped.n; i++)
             recorder_tally_add(&dropped, (*c)->dropped.v[i].type, (*c)->dropped.v[i].n, 0);
     }
-    metrics_family(&m, "alertmanager_events_dropped_total", "counter", "The same, by type.");
+    metrics_family(
+        &m, "alertmanager_events_dropped_total", "counter",
+        "Total number of events dropped because an output's queue was full, by event type.");
     for (size_t i = 0; i < dropped.n; i++) {
         const struct metric_label labels[] = {{"event_type", str_from(dropped.v[i].type)}};
 
         metrics_u64(&m, "alertmanager_events_dropped_total", labels, 1, dropped.v[i].n);
     }
     metrics_gauge(&m, "alertmanager_event_recorder_queue_length",
-                  "Events that wait for their outputs.", (int64_t)waiting(o));
+                  "Number of events waiting to be written to their outputs.", (int64_t)waiting(o));
 }

@@ -131,7 +131,7 @@ static void fail(struct sender *s, const char *why)
 
     s->id = 0;
     if (reload_status_record_failure(&h->state, why))
-        log_warn("a webhook does not take events; notifications go on",
+        log_warn("failed to send events to a webhook; notifications are not affected",
                  KV("output", (const char *)h->count->name), KV("err", why));
     if (s->tries >= or_default(h->config->max_retries, TRIES)) {
         finish(s, &h->count->failed);
@@ -156,7 +156,7 @@ bool recorder_webhook_delivered(struct recorder_webhook *h, const struct client_
     s->id = 0;
     if (r->outcome == CLIENT_OK && r->status / 100 == 2) {
         if (reload_status_is_failing(&h->state))
-            log_info("a webhook takes events again", KV("output", (const char *)h->count->name));
+            log_info("event webhook is working again", KV("output", (const char *)h->count->name));
         reload_status_record_success(&h->state);
         finish(s, &h->count->written);
     } else {

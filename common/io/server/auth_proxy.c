@@ -41,19 +41,22 @@ static void networks_load(struct config_loader *l, int line, const struct str_li
     struct network *v = ARENA_ARRAY(l->arena, struct network, list->n);
 
     if (list->n == 0 || list->n > NETWORKS_MAX)
-        error_list_add(l->errors, line, "auth_proxy: networks wants 1 to %d entries", NETWORKS_MAX);
+        error_list_add(l->errors, line, "auth_proxy: networks must have between 1 and %d entries",
+                       NETWORKS_MAX);
     for (size_t i = 0; i < list->n && i < NETWORKS_MAX; i++) {
         if (str_eq_c(list->v[i], "unix")) {
             ret->unix_sockets = true;
         } else if (!network_parse(&v[ret->networks_n], list->v[i])) {
             error_list_add(l->errors, line,
-                           "auth_proxy: \"" STR_FMT "\" is no network such as 10.0.0.0/8, nor unix",
+                           "auth_proxy: invalid network \"" STR_FMT
+                           "\"; use CIDR notation, such as 10.0.0.0/8, or \"unix\"",
                            STR_ARG(str_sub(list->v[i], 0, 60)));
         } else if (v[ret->networks_n].bits == 0) {
-            error_list_add(l->errors, line,
-                           "auth_proxy: with \"" STR_FMT "\" everybody could be anybody: name the "
-                           "proxy's own addresses",
-                           STR_ARG(list->v[i]));
+            error_list_add(
+                l->errors, line,
+                "auth_proxy: the network \"" STR_FMT
+                "\" would let any client impersonate any user; list only the proxy's addresses",
+                STR_ARG(list->v[i]));
         } else {
             ret->networks_n++;
         }
@@ -80,12 +83,12 @@ void web_proxy_load(struct config_loader *l, const struct yaml_node *n, struct w
     if (raw.user_header.n > HEADER_BYTES_MAX || !ascii_is_token(raw.user_header) ||
         str_eq_nocase(raw.user_header, STR("Authorization")))
         error_list_add(l->errors, n->line,
-                       "auth_proxy: user_header is no name of a header such as X-Forwarded-User");
+                       "auth_proxy: user_header must be a valid header name other than "
+                       "Authorization, such as X-Forwarded-User");
     if (raw.logout_url.n > 0 && !is_valid_logout_url(raw.logout_url))
-        error_list_add(
-            l->errors, n->line,
-            "auth_proxy: logout_url is neither a path such as /oauth2/sign_out nor a URL "
-            "with http or https");
+        error_list_add(l->errors, n->line,
+                       "auth_proxy: logout_url must be a path, such as /oauth2/sign_out, or an "
+                       "http or https URL");
     ret->user_header = arena_str(l->arena, raw.user_header).p;
     ret->logout_url = arena_str(l->arena, raw.logout_url);
 }
@@ -112,11 +115,11 @@ bool web_proxy_is_trusted_peer(const struct web_proxy *p, const struct http_requ
 static const char *user_name_error(struct str name)
 {
     if (name.n > WEB_PROXY_USER_BYTES_MAX)
-        return "the name is longer than 128 bytes";
+        return "the username is too long (maximum 128 bytes)";
     if (has_controls(name) || !utf8_valid(name))
-        return "the name has control characters, or is no UTF-8";
+        return "the username contains control characters or is not valid UTF-8";
     if (str_find_char(name, ',') < name.n)
-        return "there are several names";
+        return "the header contains more than one username";
     return NULL;
 }
 
@@ -137,7 +140,7 @@ enum web_proxy_user web_proxy_user(const struct web_proxy *p, const struct http_
         return WEB_PROXY_NO_USER;
     if (!web_proxy_is_trusted_peer(p, req))
         return WEB_PROXY_IGNORED;
-    *ret_why = found > 1 ? "there are several such headers" : user_name_error(name);
+    *ret_why = found > 1 ? "the header appears more than once" : user_name_error(name);
     if (*ret_why != NULL)
         return WEB_PROXY_BAD;
     *ret = name;

@@ -213,7 +213,7 @@ static bool cert_is_valid(struct conn *c)
         tls_peer_check(c->listener->o.tls, c->peer, loop_now(c->server->loop).wall_ms, &err) == 0)
         return true;
     c->server->stats.refused_revoked++;
-    log_warn("connection closed: client certificate is not valid any more",
+    log_warn("closing the connection because the client certificate is no longer valid",
              KV("remote", (const char *)c->address),
              KV("serial", c->peer != NULL ? (const char *)c->peer->serial : ""),
              KV("reason", (const char *)err.text));
@@ -239,7 +239,7 @@ static bool count_body(struct conn *c)
     if (s->stats.body_bytes <= s->o.body_total_bytes_max)
         return true;
     s->stats.refused_body_memory++;
-    conn_fail(c, 503, "too many bodies at once");
+    conn_fail(c, 503, "the server is receiving too much request data; retry later");
     return false;
 }
 
@@ -376,7 +376,7 @@ static void reject_client(struct conn *c, const char *reason)
     c->server->stats.handshake_failures++;
     if (log_every(&c->server->log_handshake, now_ms(c), MS_PER_S, &suppressed)) {
         if (tls_server_presented_cert(bufferevent_openssl_get_ssl(c->bev), &shown))
-            log_warn("client certificate refused", KV("remote", (const char *)c->address),
+            log_warn("client certificate rejected", KV("remote", (const char *)c->address),
                      KV("reason", shown.why != NULL ? shown.why : reason),
                      KV("subject", (const char *)shown.subject),
                      KV("serial", (const char *)shown.serial),
@@ -421,7 +421,7 @@ static void handshake_failed(struct conn *c)
     if (BIO_number_read(SSL_get_rbio(bufferevent_openssl_get_ssl(c->bev))) == 0)
         conn_close(c);
     else
-        reject_client(c, reason != NULL ? reason : "connection closed");
+        reject_client(c, reason != NULL ? reason : "connection closed by the client");
 }
 
 static void on_event(struct bufferevent *bev UNUSED, short what, void *arg)
@@ -454,11 +454,11 @@ static void on_deadline(void *arg)
         break;
     case CONN_HEAD:
         stats->timeouts_head++;
-        conn_fail(c, 408, "request took too long");
+        conn_fail(c, 408, "timed out reading the request headers");
         return;
     case CONN_BODY:
         stats->timeouts_body++;
-        conn_fail(c, 408, "request took too long");
+        conn_fail(c, 408, "timed out reading the request body");
         return;
     case CONN_REPLY:
     case CONN_DRAIN:

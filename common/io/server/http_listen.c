@@ -47,12 +47,12 @@ static int vsock_open(const char *address, struct err *err)
 
     if (rest.n < 2 || rest.p[0] != ':' || !str_to_u64(str_sub(rest, 1, rest.n), &port) ||
         port > UINT32_MAX)
-        return err_set(err, -EINVAL, "address \"%s\" is not vsock://:port", address);
+        return err_set(err, -EINVAL, "invalid address \"%s\": expected vsock://:port", address);
     at.svm_port = (unsigned)port;
     fd = socket(AF_VSOCK, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     fd = fd < 0 ? -errno : bind_and_listen(fd, (const struct sockaddr *)&at, sizeof(at));
     if (fd < 0)
-        return err_set(err, fd, "listen on \"%s\": %s", address, strerrordesc_np(-fd));
+        return err_set(err, fd, "cannot listen on \"%s\": %s", address, strerrordesc_np(-fd));
     return fd;
 }
 
@@ -74,7 +74,8 @@ int listening_open(const char *address, struct err *err)
         hints.ai_family = AF_INET6;
     r = getaddrinfo(t.host[0] != '\0' ? t.host : NULL, t.port, &hints, &found);
     if (r != 0)
-        return err_set(err, -EINVAL, "address \"%s\": %s", address, gai_strerror(r));
+        return err_set(err, -EINVAL, "cannot resolve the address \"%s\": %s", address,
+                       gai_strerror(r));
     for (int family = t.host[0] != '\0' ? AF_INET : AF_INET6; fd < 0;) {
         for (struct addrinfo *ai = found; ai != NULL && fd < 0; ai = ai->ai_next)
             if (ai->ai_family == family)
@@ -91,7 +92,7 @@ int listening_open(const char *address, struct err *err)
         return listening_open(any, err);
     }
     if (fd < 0)
-        return err_set(err, fd, "listen on \"%s\": %s", address, strerrordesc_np(-fd));
+        return err_set(err, fd, "cannot listen on \"%s\": %s", address, strerrordesc_np(-fd));
     return fd;
 }
 
@@ -105,7 +106,7 @@ int listening_adopt(int fd, struct err *err)
         fcntl(fd, F_SETFD, FD_CLOEXEC) == 0 && fcntl(fd, F_SETFL, O_NONBLOCK) == 0)
         return fd;
     close(fd);
-    return err_set(err, -EINVAL, "descriptor %d is no listening stream socket", fd);
+    return err_set(err, -EINVAL, "file descriptor %d is not a listening stream socket", fd);
 }
 
 uint16_t listening_name(int fd, char *ret, size_t n)

@@ -78,13 +78,13 @@ static bool method_parse(struct http_reader *r)
     static const char *const known[] = {"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"};
 
     if (!ascii_is_token(r->method)) {
-        reject(r, 400, "bad method");
+        reject(r, 400, "invalid HTTP method");
         return false;
     }
     for (size_t i = 0; i < ARRAY_SIZE(known); i++)
         if (str_eq_c(r->method, known[i]))
             return true;
-    reject(r, 501, "unknown method");
+    reject(r, 501, "unsupported HTTP method");
     return false;
 }
 
@@ -92,11 +92,11 @@ static bool version_parse(struct http_reader *r, struct str v)
 {
     if (v.n != 8 || !str_starts(v, STR("HTTP/")) || !ascii_is_digit(v.p[5]) || v.p[6] != '.' ||
         !ascii_is_digit(v.p[7])) {
-        reject(r, 400, "bad protocol version");
+        reject(r, 400, "malformed HTTP version");
         return false;
     }
     if (v.p[5] != '1' || v.p[7] > '1') {
-        reject(r, 505, "protocol version is not 1.0 or 1.1");
+        reject(r, 505, "unsupported HTTP version; use HTTP/1.0 or HTTP/1.1");
         return false;
     }
     r->minor = v.p[7] - '0';
@@ -159,14 +159,14 @@ static bool target_parse(struct http_reader *r)
     size_t question;
 
     if (!path_and_query(r->target, &rest)) {
-        reject(r, 400, "target is neither an absolute path nor a URL");
+        reject(r, 400, "the request target must be an absolute path or a URL");
         return false;
     }
     for (size_t i = 0; i < r->target.n; i++) {
         unsigned char c = (unsigned char)r->target.p[i];
 
         if (c <= 0x20 || c == 0x7f || c == '#') {
-            reject(r, 400, "bad character in target");
+            reject(r, 400, "invalid character in the request target");
             return false;
         }
     }
@@ -175,7 +175,7 @@ static bool target_parse(struct http_reader *r)
         r->query = str_sub(rest, question + 1, rest.n);
     if (!path_decode(r, question > 0 ? str_sub(rest, 0, question) : STR("/")) ||
         has_dot_segment(r->path)) {
-        reject(r, 400, "bad path");
+        reject(r, 400, "invalid request path");
         return false;
     }
     return true;
@@ -189,7 +189,7 @@ static bool request_line_parse(struct http_reader *r)
     while (last > first && line.p[last - 1] != ' ')
         last--;
     if (first == line.n || last <= first + 1) {
-        reject(r, 400, "request line has not three parts");
+        reject(r, 400, "malformed request line");
         return false;
     }
     r->method = str_sub(line, 0, first);
@@ -206,11 +206,11 @@ static bool header_parse(struct http_reader *r, struct str line)
 
     if (colon == line.n || !ascii_is_token(name)) {
         /* This also rejects obsolete line folding and whitespace before the colon. */
-        reject(r, 400, "bad header name");
+        reject(r, 400, "invalid header name");
         return false;
     }
     if (r->headers_n == r->limits.headers_max) {
-        reject(r, 431, "too many headers");
+        reject(r, 431, "too many request headers");
         return false;
     }
     value = str_sub(line, colon + 1, line.n);
@@ -222,7 +222,7 @@ static bool header_parse(struct http_reader *r, struct str line)
         unsigned char c = (unsigned char)value.p[i];
 
         if ((c < 0x20 && c != '\t') || c == 0x7f) {
-            reject(r, 400, "control character in header");
+            reject(r, 400, "a header value contains a control character");
             return false;
         }
     }
@@ -262,7 +262,7 @@ static bool host_check(struct http_reader *r)
     size_t count = header_count(r, "Host", &host);
 
     if (count > 1 || (count == 0 && r->minor == 1) || !host_valid(host)) {
-        reject(r, 400, "there must be one valid Host");
+        reject(r, 400, "the request must have exactly one valid Host header");
         return false;
     }
     return true;
@@ -271,17 +271,17 @@ static bool host_check(struct http_reader *r)
 static bool length_parse(struct http_reader *r, struct str text)
 {
     if (text.n == 0) {
-        reject(r, 400, "bad Content-Length");
+        reject(r, 400, "invalid Content-Length header");
         return false;
     }
     for (size_t i = 0; i < text.n; i++) {
         if (text.p[i] < '0' || text.p[i] > '9') {
-            reject(r, 400, "bad Content-Length");
+            reject(r, 400, "invalid Content-Length header");
             return false;
         }
     }
     if (!str_to_u64(text, &r->content_length) || r->content_length > r->limits.body_bytes_max) {
-        reject(r, 413, "body is too large");
+        reject(r, 413, "the request body is too large");
         return false;
     }
     return true;
@@ -296,12 +296,13 @@ static bool framing_parse(struct http_reader *r)
     size_t codings = header_count(r, "Transfer-Encoding", &coding);
 
     if (lengths > 1 || codings > 1 || (lengths > 0 && codings > 0)) {
-        reject(r, 400, "ambiguous body length");
+        reject(r, 400, "conflicting or repeated Content-Length and Transfer-Encoding headers");
         return false;
     }
     if (codings > 0) {
         if (r->minor == 0 || !str_eq_nocase(coding, STR("chunked"))) {
-            reject(r, 400, "Transfer-Encoding is not exactly chunked");
+            reject(r, 400,
+                   "unsupported Transfer-Encoding; only \"chunked\" over HTTP/1.1 is supported");
             return false;
         }
         r->chunked = true;
@@ -310,7 +311,7 @@ static bool framing_parse(struct http_reader *r)
     }
     if ((r->chunked || r->content_length > 0) &&
         (str_eq_c(r->method, "GET") || str_eq_c(r->method, "HEAD"))) {
-        reject(r, 400, "GET and HEAD have no body");
+        reject(r, 400, "GET and HEAD requests must not have a body");
         return false;
     }
     return true;
@@ -333,7 +334,7 @@ static bool expect_parse(struct http_reader *r)
     if (header_count(r, "Expect", &expect) == 0 || r->minor == 0)
         return true;
     if (!str_eq_nocase(expect, STR("100-continue"))) {
-        reject(r, 417, "unknown expectation");
+        reject(r, 417, "unsupported Expect header; only \"100-continue\" is supported");
         return false;
     }
     r->expect_continue = r->chunked || r->content_length > 0;
@@ -405,12 +406,12 @@ static bool head_fits(struct http_reader *r)
     if (r->line_end == 0) {
         if (r->head.n - r->line_start <= r->limits.line_bytes_max + 2)
             return true;
-        reject(r, 414, "request line is too long");
+        reject(r, 414, "the request line is too long");
         return false;
     }
     if (r->head.n - (r->line_end + 2) <= r->limits.head_bytes_max + 2)
         return true;
-    reject(r, 431, "headers are too long");
+    reject(r, 431, "the request headers are too large");
     return false;
 }
 
@@ -419,11 +420,11 @@ static void head_line(struct http_reader *r, size_t end)
     struct str line = str_sub(buf_str(&r->head), r->line_start, end);
 
     if (r->line_end == 0 && line.n > r->limits.line_bytes_max) {
-        reject(r, 414, "request line is too long");
+        reject(r, 414, "the request line is too long");
         return;
     }
     if (r->line_end != 0 && line.n > 0 && end - r->line_end > r->limits.head_bytes_max) {
-        reject(r, 431, "headers are too long");
+        reject(r, 431, "the request headers are too large");
         return;
     }
     if (r->line_end == 0) {
@@ -449,14 +450,14 @@ static size_t head_scan(struct http_reader *r)
         size_t end = lf != NULL ? (size_t)(lf - p) : r->head.n;
 
         if (memchr(p + r->scanned, '\0', end - r->scanned) != NULL) {
-            reject(r, 400, "NUL in head");
+            reject(r, 400, "the request line or a header contains a NUL byte");
             break;
         }
         r->scanned = end;
         if (lf == NULL)
             break;
         if (end == r->line_start || p[end - 1] != '\r') {
-            reject(r, 400, "line ends without CR");
+            reject(r, 400, "the request line and headers must end with CRLF");
             break;
         }
         if (r->line_end == 0 && end - 1 == 0) {
@@ -482,7 +483,7 @@ static size_t head_feed(struct http_reader *r, const char *p, size_t n)
         used = r->head.n;
         head_fits(r);
         if (room == 0 && r->state == HTTP_READER_HEAD)
-            reject(r, 431, "headers are too long");
+            reject(r, 431, "the request headers are too large");
         return used - before;
     }
     if (r->state == HTTP_READER_ERROR)
@@ -555,7 +556,7 @@ static void chunk_size_end(struct http_reader *r)
     if (r->body_left == 0)
         r->chunk_state = CHUNK_END_CR;
     else if (r->body_left > r->limits.body_bytes_max - r->body.n)
-        reject(r, 413, "body is too large");
+        reject(r, 413, "the request body is too large");
     else
         r->chunk_state = CHUNK_DATA;
 }
@@ -569,7 +570,7 @@ static void chunk_size_digit(struct http_reader *r, char c)
     if (c == '\r' && r->chunk_digits > 0)
         r->chunk_state = CHUNK_SIZE_LF;
     else if (digit < 0 || ++r->chunk_digits > CHUNK_DIGITS_MAX)
-        reject(r, 400, "bad chunk size");
+        reject(r, 400, "invalid chunk size");
     else
         r->body_left = r->body_left << 4 | (unsigned)digit;
 }
@@ -577,7 +578,7 @@ static void chunk_size_digit(struct http_reader *r, char c)
 static void expect_char(struct http_reader *r, char c, char want, enum chunk_state next)
 {
     if (c != want)
-        reject(r, 400, "bad chunk");
+        reject(r, 400, "malformed chunked encoding");
     else
         r->chunk_state = (int)next;
 }
@@ -595,7 +596,7 @@ static size_t chunked_feed(struct http_reader *r, const char *p, size_t n)
             if (p[i++] == '\n')
                 chunk_size_end(r);
             else
-                reject(r, 400, "bad chunk size");
+                reject(r, 400, "invalid chunk size");
             break;
         case CHUNK_DATA:
             i += data_feed(r, p + i, n - i);
@@ -615,7 +616,7 @@ static size_t chunked_feed(struct http_reader *r, const char *p, size_t n)
             if (p[i++] == '\n')
                 r->state = HTTP_READER_DONE;
             else
-                reject(r, 400, "bad chunk");
+                reject(r, 400, "malformed chunked encoding");
             break;
         }
     }

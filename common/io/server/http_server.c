@@ -180,7 +180,7 @@ static void log_rejection(struct http_server *s, const char *why)
     uint64_t suppressed;
 
     if (log_every(&s->log_rejected, loop_now(s->loop).mono_ms, MS_PER_S, &suppressed))
-        log_warn("connection refused", KV("reason", why), KV("suppressed", suppressed));
+        log_warn("incoming connection rejected", KV("reason", why), KV("suppressed", suppressed));
 }
 
 /* Returns true if there is room for a new connection. At the limit, closes the connection that has
@@ -198,7 +198,7 @@ static bool make_room(struct http_server *s)
         return true;
     }
     s->stats.refused_total_cap++;
-    log_rejection(s, "connections_max reached");
+    log_rejection(s, "too many open connections");
     return false;
 }
 
@@ -214,7 +214,7 @@ static bool make_room_for_address(struct http_server *s, struct http_address *a)
         return true;
     }
     s->stats.refused_ip_cap++;
-    log_rejection(s, "connections_ip_max reached");
+    log_rejection(s, "too many open connections from one IP address");
     return false;
 }
 
@@ -247,7 +247,8 @@ static void listeners_pause(struct http_server *s, int error)
         event_del((*it)->event);
     loop_timer_set(&s->accept_resume, loop_now(s->loop).mono_ms + s->o.accept_pause_ms);
     if (log_every(&s->log_pause, loop_now(s->loop).mono_ms, MS_PER_S, &suppressed))
-        log_error("cannot accept connections, pausing", KV("reason", strerrordesc_np(error)),
+        log_error("failed to accept a connection; pausing the listeners briefly",
+                  KV("reason", strerrordesc_np(error)),
                   KV("connections", s->stats.connections_open), KV("suppressed", suppressed));
 }
 
@@ -263,7 +264,7 @@ static void drop_stale(struct http_server *s, int fd)
 {
     close(fd);
     s->stats.dropped_stale++;
-    log_rejection(s, "more handshakes wait than can be made in time");
+    log_rejection(s, "too many pending TLS handshakes");
 }
 
 /* Accepts pending connections. A TLS handshake takes milliseconds, so only one is started per loop

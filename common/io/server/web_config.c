@@ -76,7 +76,7 @@ static int file_load(struct web_config *w, struct arena *a, struct web_file *ret
     file_stamp_read(w->path, &w->seen);
     r = file_read(w->path, FILE_BYTES_MAX, &text, err);
     if (r < 0)
-        error_list_add(m, 0, "%s", err != NULL ? err->text : "cannot be read");
+        error_list_add(m, 0, "%s", err != NULL ? err->text : "cannot read the file");
     else
         r = web_file_parse(buf_str(&text), w->base_dir, a, ret, m);
     if (r < 0 && m->n > 0)
@@ -122,8 +122,8 @@ static int check_authentication_kept(struct web_config *w, const struct web_file
     if (!w->stats.authentication_removed)
         return 0;
     return err_set(err, -EPERM,
-                   "%s would turn off authentication. Keep at least one user, or restart the node "
-                   "to apply the change",
+                   "reloading %s would disable authentication; keep at least one user, or restart "
+                   "the node to apply the change",
                    w->path);
 }
 
@@ -135,14 +135,14 @@ static int check_emptied(const struct web_config *w, const struct web_file *file
                    file->rate_interval_us == 0 && file->proxy.user_header == NULL;
 
     if (w->file.has_tls && nothing)
-        return err_set(err, -ENODATA, "%s is empty. Restart the node to turn off TLS", w->path);
+        return err_set(err, -ENODATA, "%s is empty; to disable TLS, restart the node", w->path);
     return 0;
 }
 
 static int tls_update(struct web_config *w, const struct web_file *file, struct err *err)
 {
     if (file->has_tls != (w->tls != NULL)) {
-        log_warn("turning TLS on or off needs a restart", KV("file", (const char *)w->path));
+        log_warn("enabling or disabling TLS requires a restart", KV("file", (const char *)w->path));
         return 0;
     }
     return w->tls != NULL ? tls_server_change(w->tls, &file->tls, err) : 0;
@@ -178,8 +178,9 @@ static void record_reload(struct web_config *w, const struct err *failure)
     if (failure != NULL) {
         w->stats.reloads_failed++;
         if (reload_status_record_failure(&w->stats.load, failure->text))
-            log_error("web configuration not reloaded, the one before stays",
-                      KV("reason", failure->text));
+            log_error(
+                "failed to reload the web configuration; the previous configuration stays active",
+                KV("reason", failure->text));
     } else {
         if (reload_status_is_failing(&w->stats.load))
             log_info("web configuration reloaded", KV("file", (const char *)w->path));
@@ -442,15 +443,19 @@ static bool handle_proxy_header(struct web_config *w, const struct http_request 
         return true;
     case WEB_PROXY_BAD:
         w->stats.proxy_bad++;
-        log_proxy_problem(w, req, "a proxy names its user badly: refused", why);
-        buf_add_fmt(&b, "the proxy's header %s can't be used: %s\n", w->file.proxy.user_header,
-                    why);
+        log_proxy_problem(
+            w, req, "request rejected because the authentication proxy sent an invalid user header",
+            why);
+        buf_add_fmt(&b, "invalid %s header from the authentication proxy: %s\n",
+                    w->file.proxy.user_header, why);
         reply_error(w, req, 400, b.p);
         return true;
     case WEB_PROXY_IGNORED:
         w->stats.proxy_ignored++;
-        log_proxy_problem(w, req, "a user's name in a header was ignored",
-                          "the address is not in auth_proxy.networks");
+        log_proxy_problem(
+            w, req,
+            "ignoring the user header because the request did not come from a trusted proxy",
+            "the client address is not in auth_proxy.networks");
         return false;
     case WEB_PROXY_NO_USER:
         break;
@@ -505,7 +510,7 @@ static int web_config_start(struct web_config *w, struct error_list *m, struct e
     int r = worker_pool_new(w->loop, THREADS, WEB_CONFIG_QUEUE_MAX, &w->workers);
 
     if (r < 0)
-        return err_set(err, r, "threads for logins: %s", strerrordesc_np(-r));
+        return err_set(err, r, "cannot start the authentication threads: %s", strerrordesc_np(-r));
     if (w->path == NULL)
         return 0;
     r = file_load(w, w->arena, &w->file, m, err);

@@ -111,7 +111,7 @@ static void name_lookup(const struct parser *p, const char *what, struct str tex
         *ret = table[i].value;
         return;
     }
-    error_list_add(p->l.errors, p->line, "%s \"" STR_FMT "\" is unknown", what, STR_ARG(text));
+    error_list_add(p->l.errors, p->line, "unknown %s \"" STR_FMT "\"", what, STR_ARG(text));
 }
 
 static const char *text_or_null(const struct parser *p, struct str s)
@@ -134,7 +134,7 @@ static const char *ciphers_text(const struct parser *p, const struct str_list *n
         const char *name = OPENSSL_cipher_name(arena_str(p->l.arena, names->v[i]).p);
 
         if (name == NULL || strcmp(name, "(NONE)") == 0) {
-            error_list_add(p->l.errors, p->line, "cipher suite \"" STR_FMT "\" is unknown",
+            error_list_add(p->l.errors, p->line, "unknown cipher suite \"" STR_FMT "\"",
                            STR_ARG(names->v[i]));
             continue;
         }
@@ -162,7 +162,7 @@ static const char *curves_text(const struct parser *p, const struct str_list *na
         while (k < ARRAY_SIZE(curves) && !str_eq_c(names->v[i], curves[k].go))
             k++;
         if (k == ARRAY_SIZE(curves))
-            error_list_add(p->l.errors, p->line, "curve \"" STR_FMT "\" is unknown",
+            error_list_add(p->l.errors, p->line, "unknown curve \"" STR_FMT "\"",
                            STR_ARG(names->v[i]));
         else
             text = arena_fmt(p->l.arena, STR_FMT "%s%s", STR_ARG(text), text.n > 0 ? ":" : "",
@@ -175,7 +175,7 @@ static void one_of(const struct parser *p, const char *name, struct str text, st
                    bool required)
 {
     if (text.n > 0 && file.n > 0)
-        error_list_add(p->l.errors, p->line, "only one of %s and %s_file can be given", name, name);
+        error_list_add(p->l.errors, p->line, "only one of %s and %s_file can be set", name, name);
     else if (required && text.n + file.n == 0)
         error_list_add(p->l.errors, p->line, "missing one of %s or %s_file", name, name);
 }
@@ -191,10 +191,12 @@ static void tls_check(const struct parser *p, const struct raw_tls *raw, enum tl
     one_of(p, "client_ca", raw->client_ca, raw->client_ca_file, verifies);
     if (has_ca && auth == TLS_NO_CLIENT_CERT)
         error_list_add(p->l.errors, p->line,
-                       "client_ca has no effect without a client_auth_type that asks for it");
+                       "client_ca has no effect unless client_auth_type is set to request a client "
+                       "certificate");
     if (raw->allowed_sans.n > 0 && !verifies)
         error_list_add(p->l.errors, p->line,
-                       "client_allowed_sans needs a client_auth_type that verifies");
+                       "client_allowed_sans requires client_auth_type to be "
+                       "VerifyClientCertIfGiven or RequireAndVerifyClientCert");
 }
 
 static bool is_absent(const struct yaml_node *n)
@@ -306,8 +308,10 @@ static void users_load(struct parser *p, const struct yaml_node *n, struct web_f
     if (is_absent(n))
         return;
     if (n->kind != YAML_MAP || n->n > USERS_MAX) {
-        error_list_add(p->l.errors, n->line, "basic_auth_users must be a map of at most %d users",
-                       USERS_MAX);
+        error_list_add(
+            p->l.errors, n->line,
+            "basic_auth_users must be a map from usernames to password hashes (maximum %d users)",
+            USERS_MAX);
         return;
     }
     users = ARENA_ARRAY(p->l.arena, struct web_user, n->n);
@@ -318,7 +322,8 @@ static void users_load(struct parser *p, const struct yaml_node *n, struct web_f
         users[i].hash = arena_str(p->l.arena, hash);
         /* Never print the hash, because it may be a plaintext password entered by mistake. */
         if (!is_bcrypt(users[i].hash.p))
-            error_list_add(p->l.errors, n->key_lines[i], "user \"" STR_FMT "\": not a bcrypt hash",
+            error_list_add(p->l.errors, n->key_lines[i],
+                           "the password of user \"" STR_FMT "\" must be a bcrypt hash",
                            STR_ARG(n->keys[i]));
     }
     file->users = users;

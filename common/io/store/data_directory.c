@@ -38,7 +38,7 @@ int store_acquire_directory(struct store *s, struct err *err)
     int rc = dir_make(s->directory, 0700, err);
 
     if (rc < 0)
-        return err_wrap(err, "storage path");
+        return err_wrap(err, "cannot create the data directory");
     /* Check the directory here, because SQLite's error would not name its owner. A read-only
      * directory is acceptable if all files already exist. */
     for (size_t i = 0; i < STORE_FILES && rc == 0; i++) {
@@ -66,8 +66,7 @@ int store_check_files(struct store *s, struct err *err)
         if (s->files[i].inode == 0)
             s->files[i] = id;
         else if (!file_id_eq(id, s->files[i]))
-            return err_set(err, -ENOENT, "%s has been deleted or replaced while it is in use",
-                           path);
+            return err_set(err, -ENOENT, "%s was deleted or replaced while it was in use", path);
     }
     return 0;
 }

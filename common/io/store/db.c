@@ -84,10 +84,11 @@ int store_db_fail(const struct store_db *d, int rc, const char *what, struct err
     int sys = d->handle != NULL ? sqlite3_system_errno(d->handle) : 0;
 
     if ((rc & 0xff) == SQLITE_BUSY)
-        return err_set(err, code, "%s is being read by another program (a backup, sqlite3?)",
+        return err_set(err, code,
+                       "%s is locked by another process, such as a backup tool or sqlite3",
                        d->file);
     if (sys != 0 && ((rc & 0xff) == SQLITE_IOERR || (rc & 0xff) == SQLITE_CANTOPEN))
-        return err_set(err, code, "%s: %s %s: %s (%d): %s", d->file, what, sqlite3_errstr(rc),
+        return err_set(err, code, "%s: %s: %s: %s (%d): %s", d->file, what, sqlite3_errstr(rc),
                        d->handle != NULL ? sqlite3_errmsg(d->handle) : "", rc,
                        strerror_r(sys, error, sizeof(error)));
     return err_set(err, code, "%s: %s: %s (%d)", d->file, what,
@@ -117,11 +118,10 @@ static int query_number(struct store_db *d, const char *sql, int64_t *ret, struc
 
 static int newer_schema_error(const struct store_db *d, int64_t version, struct err *err)
 {
-    return err_set(
-        err, -ENOTSUP,
-        "%s has schema %lld, but this program knows only up to %d: run the newer program "
-        "again, or restore a backup made before the upgrade",
-        d->file, (long long)version, STORE_SCHEMA);
+    return err_set(err, -ENOTSUP,
+                   "%s has schema version %lld, but this binary only supports versions up to %d; "
+                   "run the newer version of tocsin, or restore a backup from before the upgrade",
+                   d->file, (long long)version, STORE_SCHEMA);
 }
 
 /* Reads the schema version directly from the file header and rejects a newer one. This runs before
@@ -226,7 +226,7 @@ static int set_meta(struct store_db *d, const char *name, const void *p, size_t 
     sqlite3_bind_int64(d->set_meta, 3, crc);
     rc = sqlite3_step(d->set_meta);
     sqlite3_reset(d->set_meta);
-    return rc == SQLITE_DONE ? 0 : store_db_fail(d, rc, "write meta", err);
+    return rc == SQLITE_DONE ? 0 : store_db_fail(d, rc, "cannot write metadata", err);
 }
 
 static int get_meta(struct store_db *d, const char *name, void *ret, size_t n, struct err *err)
@@ -253,7 +253,7 @@ static int get_meta(struct store_db *d, const char *name, void *ret, size_t n, s
         rc = SQLITE_CORRUPT;
     }
     sqlite3_finalize(stmt);
-    return rc == SQLITE_OK ? 0 : store_db_fail(d, rc, "read meta", err);
+    return rc == SQLITE_OK ? 0 : store_db_fail(d, rc, "cannot read metadata", err);
 }
 
 static int prepare(struct store_db *d, struct err *err)
@@ -279,7 +279,7 @@ static int prepare(struct store_db *d, struct err *err)
                                     statements[i].ret, NULL);
 
         if (rc != SQLITE_OK)
-            return store_db_fail(d, rc, "prepare", err);
+            return store_db_fail(d, rc, "cannot prepare a statement", err);
     }
     return 0;
 }
@@ -361,7 +361,7 @@ static int read_or_create_schema(struct store_db *d, struct err *err)
     if (application == APPLICATION_ID && version > STORE_SCHEMA)
         return newer_schema_error(d, version, err);
     if (tables > 0 && application != APPLICATION_ID)
-        return err_set(err, -EBADMSG, "%s is the database of another program", d->file);
+        return err_set(err, -EBADMSG, "%s is not a tocsin database", d->file);
     rc = use_wal(d, err);
     if (rc < 0)
         return rc;
@@ -397,7 +397,8 @@ int store_db_open(struct store_db *d, struct err *err)
         SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_PRIVATECACHE,
         !d->synchronous_off && store_coalescer_register(&d->gather, d->vfs) ? d->gather.name
                                                                             : d->vfs);
-    rc = rc == SQLITE_OK ? read_or_create_schema(d, err) : store_db_fail(d, rc, "open", err);
+    rc = rc == SQLITE_OK ? read_or_create_schema(d, err)
+                         : store_db_fail(d, rc, "cannot open the file", err);
     if (rc < 0)
         store_db_close(d);
     return rc;
@@ -440,10 +441,12 @@ int store_db_check(struct store_db *d, int64_t limit_ms, struct err *err)
         const char *result = (const char *)sqlite3_column_text(stmt, 0);
 
         if (result == NULL || strcmp(result, "ok") != 0)
-            code = err_set(err, -EBADMSG, "%s: %s", d->file, result != NULL ? result : "no answer");
+            code = err_set(err, -EBADMSG, "%s: %s", d->file,
+                           result != NULL ? result : "the integrity check returned no result");
     } else if ((rc & 0xff) != SQLITE_INTERRUPT) { /* A timeout is not an error, because loading
                                                      reads every row anyway. */
-        code = store_db_fail(d, rc == SQLITE_DONE ? SQLITE_CORRUPT : rc, "check", err);
+        code = store_db_fail(d, rc == SQLITE_DONE ? SQLITE_CORRUPT : rc, "integrity check failed",
+                             err);
     }
     sqlite3_finalize(stmt);
     sqlite3_progress_handler(d->handle, 0, NULL, NULL);
@@ -467,7 +470,7 @@ int store_db_begin(struct store_db *d, struct err *err)
 
     if (rc == 0 && !d->rowids_loaded)
         rc = store_db_scan(d, UINT64_MAX, NULL, NULL, err);
-    return rc < 0 ? rc : store_db_step(d, d->begin, "begin", err);
+    return rc < 0 ? rc : store_db_step(d, d->begin, "cannot begin a transaction", err);
 }
 
 int store_db_commit(struct store_db *d, uint64_t seq, struct err *err)
@@ -479,7 +482,7 @@ int store_db_commit(struct store_db *d, uint64_t seq, struct err *err)
         bytes[i] = (uint8_t)(seq >> (8 * i));
     rc = set_meta(d, "seq", bytes, sizeof(bytes), err);
     if (rc == 0)
-        rc = store_db_step(d, d->commit, "commit", err);
+        rc = store_db_step(d, d->commit, "commit failed", err);
     if (rc == 0)
         d->seq = seq;
     return rc;
@@ -494,7 +497,7 @@ int store_db_checkpoint(struct store_db *d, bool truncate, struct err *err)
         &moved);
 
     if (rc != SQLITE_OK)
-        return store_db_fail(d, rc, "checkpoint", err);
+        return store_db_fail(d, rc, "checkpoint failed", err);
     d->wal_pages = left - moved;
     return 0;
 }

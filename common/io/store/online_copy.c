@@ -54,7 +54,7 @@ static int checkpoint_lock_shared(const char *directory, int *ret_fd, struct err
         rc = fcntl(fd, F_OFD_SETLKW, &l);
     while (rc < 0 && errno == EINTR);
     if (rc < 0) {
-        rc = err_set(err, -errno, "%s cannot be locked: %s", path, strerror(errno));
+        rc = err_set(err, -errno, "cannot lock %s: %s", path, strerror(errno));
         close(fd);
         return rc;
     }
@@ -105,7 +105,7 @@ static int copy_file(const char *from, const char *to, struct err *err)
     close(in);
     if (close(out) < 0 && rc == 0)
         rc = -errno;
-    return rc < 0 ? err_set(err, rc, "copy %s to %s: %s", from, to, strerror(-rc)) : 0;
+    return rc < 0 ? err_set(err, rc, "cannot copy %s to %s: %s", from, to, strerror(-rc)) : 0;
 }
 
 /* File state that changes when the database file is written or the WAL is reset. */
@@ -181,7 +181,8 @@ int store_copy(const char *directory, const char *to, struct err *err)
         close(fd);
     }
     if (rc == 0 && !consistent)
-        rc = err_set(err, -EBUSY, "%s changed while it was copied, %d times in a row", file,
+        rc = err_set(err, -EBUSY,
+                     "%s kept changing while it was being copied; gave up after %d attempts", file,
                      ATTEMPTS);
     return rc;
 }
@@ -230,7 +231,8 @@ int store_examine(const char *file, struct store_contents *ret,
     if (rc == 0)
         rc = store_db_scan(&db, 0, examine_row, &x, err);
     if (rc == 0 && x.bad > 0)
-        rc = err_set(err, -EBADMSG, "%s: %llu rows are damaged", file, (unsigned long long)x.bad);
+        rc = err_set(err, -EBADMSG, "%s contains corrupt records (%llu found)", file,
+                     (unsigned long long)x.bad);
     if (rc == 0)
         rc = store_db_checkpoint(&db, true, err);
     store_db_close(&db);

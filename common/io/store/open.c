@@ -57,8 +57,9 @@ static int resume_salvage(struct store *s, const struct hwm_mark *mark,
         return 0;
     opening->damaged = opening->regressed = true;
     (void)snprintf(opening->set_aside, sizeof(opening->set_aside), "%s", s->aside);
-    (void)snprintf(opening->reason, sizeof(opening->reason),
-                   "it was set aside when the disk had no room for a new one");
+    (void)snprintf(
+        opening->reason, sizeof(opening->reason),
+        "the database was moved aside earlier, when the disk was too full to create a new one");
     return s->db.handle != NULL ? store_salvage(s, &opening->salvaged, err) : 0;
 }
 

@@ -47,7 +47,7 @@ void store_db_clear_rowid_map(struct store_db *d)
 
 static int misplaced_row_error(const struct store_db *d, struct err *err)
 {
-    return err_set(err, -EBADMSG, "%s: a row is not where it belongs", d->file);
+    return err_set(err, -EBADMSG, "%s is corrupt: a record is missing or misplaced", d->file);
 }
 
 /* ---- Writing ---- */
@@ -69,7 +69,8 @@ static int write_at(struct store_db *d, sqlite3_stmt *stmt, int64_t rowid, const
         sqlite3_bind_int64(stmt, 5, store_row_crc(op->kind, op->key, seq, op->value));
     }
     sqlite3_bind_int64(stmt, 6, rowid);
-    return store_db_step(d, stmt, op->remove ? "remove" : "put", err);
+    return store_db_step(d, stmt, op->remove ? "cannot delete a record" : "cannot write a record",
+                         err);
 }
 
 /* Checks that a rowid from d->rowids exists after a write did not match it. A row with a different
@@ -85,7 +86,7 @@ static int check_row_exists(struct store_db *d, int64_t rowid, struct err *err)
         rc = sqlite3_step(stmt);
     if (rc != SQLITE_ROW)
         rc = rc == SQLITE_DONE ? misplaced_row_error(d, err)
-                               : store_db_fail(d, rc, "find a row", err);
+                               : store_db_fail(d, rc, "cannot look up a record", err);
     sqlite3_finalize(stmt);
     return rc < 0 ? rc : 0;
 }
@@ -162,7 +163,7 @@ static int select_rows(struct store_db *d, const char *sql, int64_t place, store
         rc = on_row(&row, arg) ? sqlite3_step(stmt) : SQLITE_DONE;
     }
     if (rc != SQLITE_DONE)
-        code = store_db_fail(d, rc, "read rows", err);
+        code = store_db_fail(d, rc, "cannot read records", err);
     sqlite3_finalize(stmt);
     return code;
 }
@@ -229,7 +230,7 @@ static bool deliver_deferred(struct scan *s)
     }
     if (rc != SQLITE_OK)
         s->rc = rc == SQLITE_DONE ? misplaced_row_error(s->d, s->err)
-                                  : store_db_fail(s->d, rc, "read rows", s->err);
+                                  : store_db_fail(s->d, rc, "cannot read records", s->err);
     sqlite3_finalize(stmt);
     s->deferred.n = 0;
     arena_reset(s->deferred.keys);

@@ -29,7 +29,8 @@ int store_db_move_bad(struct store_db *d, int64_t place, struct err *err)
             rc = sqlite3_step(stmt);
         sqlite3_finalize(stmt);
         if (rc != SQLITE_DONE)
-            return err_set(err, -EIO, "%s: move a bad row: %s", d->file, sqlite3_errmsg(d->handle));
+            return err_set(err, -EIO, "%s: cannot move a corrupt record aside: %s", d->file,
+                           sqlite3_errmsg(d->handle));
     }
     return 0;
 }
@@ -43,7 +44,7 @@ static int rename_with_suffix(const char *from, const char *suffix, const char *
     buf_add_fmt(&a, "%s%s", from, suffix);
     buf_add_fmt(&b, "%s%s", to, suffix);
     if (rename(a.p, b.p) < 0 && errno != ENOENT)
-        rc = err_set(err, -errno, "rename %s to %s: %s", a.p, b.p, strerror(errno));
+        rc = err_set(err, -errno, "cannot rename %s to %s: %s", a.p, b.p, strerror(errno));
     return rc;
 }
 
@@ -55,9 +56,14 @@ int store_db_set_aside(const char *file, char *ret_name, size_t size, struct err
 
     for (unsigned n = 1;; n++) {
         if (n > ASIDE_MAX)
-            return err_set(err, -EEXIST, "%s: too many damaged databases beside it", file);
+            return err_set(err, -EEXIST,
+                           "cannot move %s aside because the directory has too many corrupt "
+                           "databases; delete the old *.damaged-* files",
+                           file);
         if ((size_t)snprintf(ret_name, size, "%s.damaged-%u", file, n) >= size)
-            return err_set(err, -ENAMETOOLONG, "%s: name too long", file);
+            return err_set(err, -ENAMETOOLONG,
+                           "cannot move %s aside because the new file name would be too long",
+                           file);
         if (lstat(ret_name, &st) < 0 && errno == ENOENT)
             break;
     }

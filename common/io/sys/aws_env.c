@@ -45,7 +45,8 @@ static struct str read_shared_file(struct arena *a, const char *variable_name,
     if (r == 0)
         ret = arena_str(a, buf_str(&b));
     else if (r != -ENOENT && r != -ENOTDIR)
-        log_warn("shared file not read", KV("path", path), KV("err", (const char *)err.text));
+        log_warn("cannot read the AWS shared configuration or credentials file", KV("path", path),
+                 KV("err", (const char *)err.text));
     return ret;
 }
 

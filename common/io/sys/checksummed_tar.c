@@ -129,9 +129,13 @@ static int write_header(struct bundle *b, const char *name, int64_t size, int64_
     struct tar_header h = {.type = '0', .magic = "ustar", .version = {'0', '0'}};
 
     if (!is_valid_name(name) || b->members >= BUNDLE_MEMBERS_MAX)
-        return err_set(err, -EINVAL, "%s: \"%s\" cannot be packed", b->path, name);
+        return err_set(
+            err, -EINVAL,
+            "%s: cannot add \"%s\" because its name is invalid or the archive has too many files",
+            b->path, name);
     if (size >= (int64_t)1 << 33) /* The size field has 11 octal digits. */
-        return err_set(err, -EFBIG, "%s: %s has 8 GiB or more", b->path, name);
+        return err_set(err, -EFBIG, "%s: cannot add %s because it is 8 GiB or larger", b->path,
+                       name);
     (void)snprintf(h.name, sizeof(h.name), "%s", name);
     (void)snprintf(h.mode, sizeof(h.mode), "%07o", 0600U);
     (void)snprintf(h.uid, sizeof(h.uid), "%07o", 0U);
@@ -204,7 +208,8 @@ static int add_content(struct bundle *b, FILE *from, const char *path, int64_t s
 
         errno = EIO;
         if (fread(b->chunk, 1, n, from) != n)
-            return err_set(err, -errno, "%s: cannot be read, or has changed: %s", path,
+            return err_set(err, -errno,
+                           "%s could not be read, or changed while it was being archived: %s", path,
                            strerror(errno));
         digest_add(b, b->chunk, n);
         if (write_bytes(b, b->chunk, n, err) < 0)
@@ -273,17 +278,17 @@ static int read_header(struct bundle *b, char ret_name[BUNDLE_NAME_MAX + 1], int
     struct tar_header h;
 
     if (fread(&h, BLOCK, 1, b->file) != 1)
-        return corrupt_error(b, "its end is missing", err);
+        return corrupt_error(b, "the archive is truncated", err);
     if (memcmp(&h, &zeros, BLOCK) == 0)
         return 0;
     (void)snprintf(sum, sizeof(sum), "%06o", header_checksum(&h));
     sum[7] = ' ';
     if (memcmp(h.magic, "ustar", sizeof(h.magic)) != 0)
-        return corrupt_error(b, "is no backup of tocsin", err);
+        return corrupt_error(b, "not a tocsin backup", err);
     if (memcmp(sum, h.sum, sizeof(sum)) != 0 || h.type != '0' ||
         !read_octal(h.size, sizeof(h.size), ret_size) || h.name[BUNDLE_NAME_MAX] != '\0' ||
         !is_valid_name(h.name) || b->members > BUNDLE_MEMBERS_MAX)
-        return corrupt_error(b, "is damaged", err);
+        return corrupt_error(b, "the archive is corrupt", err);
     memcpy(ret_name, h.name, BUNDLE_NAME_MAX + 1);
     return 1;
 }
@@ -297,18 +302,18 @@ static int extract_content(struct bundle *b, int64_t size, FILE *to, const char 
         size_t n = (size_t)min_i64(left, CHUNK_BYTES);
 
         if (fread(b->chunk, 1, n, b->file) != n)
-            return corrupt_error(b, "its end is missing", err);
+            return corrupt_error(b, "the archive is truncated", err);
         digest_add(b, b->chunk, n);
         errno = EIO;
         if (fwrite(b->chunk, 1, n, to) != n)
-            return err_set(err, -errno, "unpack %s: %s", name, strerror(errno));
+            return err_set(err, -errno, "cannot extract %s: %s", name, strerror(errno));
         left -= (int64_t)n;
     }
     if (fread(b->chunk, 1, padding, b->file) != padding)
-        return corrupt_error(b, "its end is missing", err);
+        return corrupt_error(b, "the archive is truncated", err);
     for (size_t i = 0; i < padding; i++) {
         if (b->chunk[i] != '\0')
-            return corrupt_error(b, "is damaged", err);
+            return corrupt_error(b, "the archive is corrupt", err);
     }
     return 0;
 }
@@ -350,17 +355,19 @@ static int check_sums(struct bundle *b, int64_t size, struct err *err)
 
     if ((size_t)size != b->sums.n || fread(b->chunk, 1, blocks, b->file) != blocks ||
         memcmp(b->chunk, b->sums.p, b->sums.n) != 0)
-        return corrupt_error(b, "is damaged: a checksum does not fit", err);
+        return corrupt_error(b, "the archive is corrupt (checksum mismatch)", err);
     for (size_t i = (size_t)size; i < blocks; i++) {
         if (b->chunk[i] != '\0')
-            return corrupt_error(b, "is damaged", err);
+            return corrupt_error(b, "the archive is corrupt", err);
     }
     for (int i = 0; i < 2; i++) {
         rc = read_header(b, name, &size, err);
         if (rc != 0)
-            return rc < 0 ? rc : corrupt_error(b, "is damaged", err);
+            return rc < 0 ? rc : corrupt_error(b, "the archive is corrupt", err);
     }
-    return fgetc(b->file) == EOF ? 0 : corrupt_error(b, "has more behind its end", err);
+    return fgetc(b->file) == EOF
+               ? 0
+               : corrupt_error(b, "unexpected data after the end of the archive", err);
 }
 
 int bundle_unpack(const char *path, const char *directory, struct err *err)
@@ -380,7 +387,7 @@ int bundle_unpack(const char *path, const char *directory, struct err *err)
             break;
     }
     if (rc == 0)
-        rc = corrupt_error(b, "has no checksums", err);
+        rc = corrupt_error(b, "the archive has no checksums", err);
     else if (rc > 0)
         rc = check_sums(b, size, err);
     bundle_free(b);

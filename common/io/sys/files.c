@@ -72,7 +72,7 @@ static const char *user_name(uid_t uid, char *name, size_t size)
     if (getpwuid_r(uid, &entry, text, sizeof(text), &found) == 0 && found != NULL)
         (void)snprintf(name, size, "%s", entry.pw_name);
     else
-        (void)snprintf(name, size, "user %u", (unsigned)uid);
+        (void)snprintf(name, size, "UID %u", (unsigned)uid);
     return name;
 }
 
@@ -88,7 +88,7 @@ static void append_owner_to_error(const char *path, struct err *err)
         return;
     n = strlen(err->text);
     (void)snprintf(err->text + n, sizeof(err->text) - n,
-                   "; it belongs to %s (mode %04o), and this process runs as %s",
+                   "; it is owned by %s (mode %04o), and this process is running as %s",
                    user_name(st.st_uid, owner, sizeof(owner)), (unsigned)st.st_mode & 07777U,
                    user_name(geteuid(), process_user, sizeof(process_user)));
 }
@@ -97,7 +97,7 @@ static int access_error(const char *path, int error, struct err *err)
 {
     char text[128];
 
-    err_set(err, -error, "%s can't be read and written: %s", path,
+    err_set(err, -error, "cannot access %s for reading and writing: %s", path,
             strerror_r(error, text, sizeof(text)));
     append_owner_to_error(path, err);
     return -error;
@@ -142,7 +142,7 @@ static int read_and_close(int fd, const char *path, size_t max_bytes, struct buf
         ret->p[before] = '\0';
     }
     if (error == EFBIG)
-        return err_set(err, -EFBIG, "%s has more than %zu bytes", path, max_bytes);
+        return err_set(err, -EFBIG, "%s is too large (maximum %zu bytes)", path, max_bytes);
     return fail(err, error, "read", path);
 }
 
@@ -164,7 +164,7 @@ int file_read_regular(const char *path, size_t max_bytes, struct buf *ret, struc
         return open_error(path, errno, err);
     if (fstat(fd, &st) < 0 || !S_ISREG(st.st_mode)) {
         close(fd);
-        return err_set(err, -EINVAL, "%s is no regular file", path);
+        return err_set(err, -EINVAL, "%s is not a regular file", path);
     }
     return read_and_close(fd, path, max_bytes, ret, err);
 }
@@ -217,7 +217,7 @@ int file_write_atomic(const char *path, struct str content, mode_t mode, struct 
     fd = mkostemp(temporary.p, O_CLOEXEC);
     if (fd < 0) {
         error = errno;
-        return fail(err, error, "create a temporary file beside", path);
+        return fail(err, error, "cannot create a temporary file for", path);
     }
     error = write_all(fd, content);
     if (error == 0 && fchmod(fd, mode) < 0)
@@ -278,7 +278,7 @@ int dir_make(const char *path, mode_t mode, struct err *err)
     int rc = 0;
 
     if (path[0] == '\0')
-        return err_set(err, -EINVAL, "empty path");
+        return err_set(err, -EINVAL, "the path is empty");
     copy = xstrdup(path);
     for (char *slash = strchr(copy + 1, '/'); slash != NULL && rc == 0;
          slash = strchr(slash + 1, '/')) {
@@ -310,7 +310,7 @@ int file_lock(const char *path, int *ret_fd, struct err *err)
         for (ssize_t i = 0; i < n; i++)
             if (pid[i] < '0' || pid[i] > '9')
                 pid[i] = '\0';
-        return err_set(err, -EBUSY, "%s is locked: process %s uses this folder", path,
+        return err_set(err, -EBUSY, "%s is locked because process %s is using the directory", path,
                        pid[0] != '\0' ? pid : "(unknown)");
     }
     /* The process ID is only informational. Ignore write errors so that locking also works on a

@@ -74,9 +74,9 @@ int net_address_parse(const char *text, struct gossip_address *ret, struct err *
     else if (inet_pton(AF_INET6, t.host, v6) == 1)
         set_v6(&a, v6);
     else
-        return err_set(err, -EINVAL, "\"%s\" is no address in numbers", t.host);
+        return err_set(err, -EINVAL, "\"%s\" is not an IP address", t.host);
     if (!str_to_u64(str_from(t.port), &port))
-        return err_set(err, -EINVAL, "\"%s\" has no port", text);
+        return err_set(err, -EINVAL, "missing port in address \"%s\"", text);
     a.port = (uint16_t)port;
     *ret = a;
     return 0;

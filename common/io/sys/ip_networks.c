@@ -141,10 +141,11 @@ int networks_parse(struct networks *ret, struct str list, struct err *err)
 
         word = str_trim(word);
         if (!network_parse(&n, word))
-            return err_set(err, -EINVAL, "\"" STR_FMT "\" is no network such as 10.0.0.0/8",
+            return err_set(err, -EINVAL,
+                           "invalid network \"" STR_FMT "\"; use CIDR notation, such as 10.0.0.0/8",
                            STR_ARG(str_sub(word, 0, 60)));
         if (ret->n == NETWORKS_MAX)
-            return err_set(err, -EINVAL, "more than %d networks", NETWORKS_MAX);
+            return err_set(err, -EINVAL, "too many networks (maximum %d)", NETWORKS_MAX);
         *VEC_PUSH(ret) = n;
     }
     return 0;
@@ -175,10 +176,11 @@ int destinations_check(const struct destinations *d, const struct ip *ip, struct
     char text[IP_TEXT_BYTES];
 
     if (networks_contain(&d->deny, ip))
-        return err_set(err, -EACCES, "the destination %s is in --receivers.deny-networks",
+        return err_set(err, -EACCES, "the destination %s is blocked by --receivers.deny-networks",
                        ip_text(ip, text));
     if (d->allow.n > 0 && !networks_contain(&d->allow, ip))
-        return err_set(err, -EACCES, "the destination %s is not in --receivers.allow-networks",
+        return err_set(err, -EACCES,
+                       "the destination %s is not allowed by --receivers.allow-networks",
                        ip_text(ip, text));
     return 0;
 }

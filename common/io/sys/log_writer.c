@@ -124,11 +124,13 @@ static void report_dropped(void)
 
     if (out.dropped_unreported == 0 || out.waiting.n > LOG_OUT_BUFFER_MAX / 2)
         return;
-    if (append(&(struct log_record){.level = LOG_WARN,
-                                    .component = "log",
-                                    .msg = "log records dropped",
-                                    .kv = &kv,
-                                    .kv_n = 1}))
+    if (append(&(struct log_record){
+            .level = LOG_WARN,
+            .component = "log",
+            .msg =
+                "log messages were dropped because standard error was not being read fast enough",
+            .kv = &kv,
+            .kv_n = 1}))
         out.dropped_unreported = 0;
 }
 

@@ -152,7 +152,8 @@ int service_listen_fds(int *ret_n, struct err *err)
     if (!env_number_for_process("LISTEN_FDS", "LISTEN_PID", true, &n) || n == 0)
         return err_set(err, -EINVAL, "no socket activation file descriptors found");
     if (n > LISTEN_FDS_MAX)
-        return err_set(err, -EINVAL, "more than %d sockets were handed over", LISTEN_FDS_MAX);
+        return err_set(err, -EINVAL, "too many sockets were passed by systemd (maximum %d)",
+                       LISTEN_FDS_MAX);
     *ret_n = (int)n;
     return 0;
 }

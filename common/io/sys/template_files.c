@@ -84,7 +84,7 @@ static void add_pattern(struct template_files *f, struct arena *a, const char *p
     size_t before = f->n + m->n + m->left_out;
 
     if (rc != 0 && rc != GLOB_NOMATCH)
-        error_list_add(m, 0, "templates: %s cannot be expanded", pattern);
+        error_list_add(m, 0, "templates: cannot expand the pattern %s", pattern);
     for (size_t i = 0; rc == 0 && i < names.gl_pathc && f->n <= TEMPLATE_FILES_MAX; i++) {
         if (!is_dot_or_dotdot(names.gl_pathv[i]))
             add_file(f, a, names.gl_pathv[i], m);
@@ -93,7 +93,7 @@ static void add_pattern(struct template_files *f, struct arena *a, const char *p
     if (f->n + m->n + m->left_out == before)
         add_warning(
             f, may_have_files(pattern, a) ? TEMPLATE_PATTERN_UNMATCHED : TEMPLATE_PATTERN_INVALID,
-            arena_fmt(a, "templates: no file matches %s", pattern));
+            arena_fmt(a, "templates: no files match %s", pattern));
 }
 
 int template_files_load(struct str_list patterns, struct template_set **ret, struct error_list *m)

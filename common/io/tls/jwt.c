@@ -71,7 +71,7 @@ static int encode_payload(const struct jwt *j, struct arena *a, struct str *ret,
             !json_object_is_type(more, json_type_object)) {
             json_object_put(more);
             json_object_put(o);
-            return err_set(err, -EINVAL, "oauth2: the claims are no JSON object");
+            return err_set(err, -EINVAL, "oauth2: claims must be a JSON object");
         }
         json_object_object_foreach(more, key, value)
             json_object_object_add(o, key, json_object_get(value));
@@ -90,7 +90,8 @@ static int read_key(struct str pem, EVP_PKEY **ret, struct err *err)
     ERR_clear_error();
     if (key == NULL || EVP_PKEY_get_base_id(key) != EVP_PKEY_RSA) {
         EVP_PKEY_free(key);
-        return err_set(err, -EINVAL, "oauth2: the client_certificate_key is no RSA key in PEM");
+        return err_set(err, -EINVAL,
+                       "oauth2: client_certificate_key must be a PEM-encoded RSA private key");
     }
     *ret = key;
     return 0;
@@ -109,7 +110,7 @@ static int sign(EVP_PKEY *key, const EVP_MD *digest, struct str signing_input, s
     EVP_MD_CTX_free(ctx);
     ERR_clear_error();
     if (!ok)
-        return err_set(err, -EIO, "oauth2: the assertion can't be signed");
+        return err_set(err, -EIO, "oauth2: cannot sign the JWT assertion");
     *ret = base64url(signature, n, a);
     return 0;
 }

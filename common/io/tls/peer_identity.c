@@ -33,16 +33,19 @@ int identity_from_x509(X509 *cert, struct str trust_domain, struct identity *ret
     int critical = 0, r;
 
     if ((flags & (EXFLAG_INVALID | EXFLAG_CRITICAL)) != 0)
-        return err_set(err, -EPERM, "certificate has a bad or unknown critical extension");
+        return err_set(err, -EPERM,
+                       "certificate has an invalid extension or an unsupported critical extension");
     if ((flags & EXFLAG_CA) != 0)
-        return err_set(err, -EPERM, "certificate is a CA's (CA:TRUE)");
+        return err_set(err, -EPERM,
+                       "a CA certificate (CA:TRUE) cannot be used to identify a node or user");
     if ((flags & EXFLAG_KUSAGE) != 0 &&
         (X509_get_key_usage(cert) & (KU_KEY_CERT_SIGN | KU_CRL_SIGN)) != 0)
-        return err_set(err, -EPERM, "certificate may sign certificates or CRLs");
+        return err_set(err, -EPERM,
+                       "certificate's key usage must not allow signing certificates or CRLs");
     names = X509_get_ext_d2i(cert, NID_subject_alt_name, &critical, NULL);
     if (names == NULL) /* OpenSSL sets `critical` to -2 if the extension occurs more than once. */
         return err_set(err, -EPERM, "certificate has %s",
-                       critical == -2 ? "two SAN extensions" : "no URI SAN");
+                       critical == -2 ? "more than one SAN extension" : "no URI SAN");
     r = find_uri(names, &uri, err);
     if (r == 0)
         r = identity_parse(uri, trust_domain, ret, err);

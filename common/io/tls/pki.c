@@ -30,7 +30,7 @@ static int lock_dir(const char *dir, int *ret_fd, struct err *err)
     int rc = file_lock(path, ret_fd, err);
 
     free(path);
-    return rc == -EBUSY ? err_wrap(err, "another tocsinctl works in %s", dir) : rc;
+    return rc == -EBUSY ? err_wrap(err, "another tocsinctl process is using %s", dir) : rc;
 }
 
 static int write_in(const char *dir, const char *file, const struct buf *content, mode_t mode,
@@ -63,13 +63,13 @@ static int parse_row(struct str line, struct str trust_domain, struct pki_entry 
 
     for (size_t i = 0; i < ARRAY_SIZE(column); i++)
         if (!str_split(&line, '\t', &column[i]))
-            return err_set(err, -EINVAL, "has fewer than %zu columns", ARRAY_SIZE(column));
+            return err_set(err, -EINVAL, "expected %zu columns", ARRAY_SIZE(column));
     if (column[0].n != PKI_SERIAL_HEX)
-        return err_set(err, -EINVAL, "has no serial number");
+        return err_set(err, -EINVAL, "invalid serial number");
     memcpy(e.serial, column[0].p, PKI_SERIAL_HEX);
     e.revoked = str_eq_c(column[1], "revoked");
     if (!e.revoked && !str_eq_c(column[1], "valid"))
-        return err_set(err, -EINVAL, "has no state");
+        return err_set(err, -EINVAL, "the state must be \"valid\" or \"revoked\"");
     rc = identity_parse(column[2], trust_domain, &e.identity, err);
     if (rc == 0)
         rc = time_parse(column[3], &e.term.from_wall_ms, err);
@@ -91,7 +91,7 @@ static int parse_index(struct str text, struct pki_index *x, struct err *err)
 
     if (!str_split(&text, '\n', &line) || !str_starts(line, head) ||
         !trust_domain_valid(str_sub(line, head.n, line.n)))
-        return err_set(err, -EINVAL, "line 1: is not \"" INDEX_HEAD "TRUST-DOMAIN\"");
+        return err_set(err, -EINVAL, "line 1: expected \"" INDEX_HEAD "TRUST-DOMAIN\"");
     x->trust_domain = xstrndup(line.p + head.n, line.n - head.n);
     while (str_split(&text, '\n', &line)) {
         struct pki_entry e;
@@ -149,8 +149,9 @@ int pki_index_read(const char *dir, struct pki_index *ret, struct err *err)
     int rc = file_read(path, INDEX_BYTES_MAX, &text, err);
 
     if (rc == -ENOENT)
-        rc = err_set(err, -ENOENT, "%s holds no PKI; make one with: tocsinctl pki init --dir %s",
-                     dir, dir);
+        rc =
+            err_set(err, -ENOENT,
+                    "no CA found in %s; create one with \"tocsinctl pki init --dir %s\"", dir, dir);
     if (rc == 0 && parse_index(buf_str(&text), &x, err) < 0)
         rc = err_wrap(err, "%s", path);
     VEC_EACH (&x, struct pki_entry, e)
@@ -193,7 +194,7 @@ static int ca_open(const char *dir, struct pki_ca *ret, struct err *err)
 
     free(cert);
     free(key);
-    return rc < 0 ? err_wrap(err, "the CA in %s", dir) : 0;
+    return rc < 0 ? err_wrap(err, "cannot load the CA in %s", dir) : 0;
 }
 
 static int crl_write(const char *dir, const struct pki_index *x, int64_t now_wall_ms,
@@ -259,10 +260,12 @@ int pki_init(const char *dir, struct str trust_domain, const struct pki_validity
     int fd, rc;
 
     if (!trust_domain_valid(trust_domain) || trust_domain.n > 64)
-        return err_set(err, -EINVAL,
-                       "a trust domain is up to 64 of a-z 0-9 . _ -, for example example.org");
+        return err_set(
+            err, -EINVAL,
+            "the trust domain must be 1 to 64 characters long and contain only lowercase letters, "
+            "digits, dots, underscores and hyphens, for example example.org");
     if (term->until_wall_ms <= term->from_wall_ms)
-        return err_set(err, -EINVAL, "the CA would end before it starts");
+        return err_set(err, -EINVAL, "the CA's expiry time must be after its start time");
     rc = dir_make(dir, 0755, err);
     if (rc < 0)
         return rc;
@@ -272,7 +275,9 @@ int pki_init(const char *dir, struct str trust_domain, const struct pki_validity
     ca_file = path_in(dir, "ca.pem");
     if (!force && access(ca_file, F_OK) == 0)
         rc = err_set(err, -EEXIST,
-                     "%s exists; --force replaces the CA and voids all its certificates", ca_file);
+                     "%s already exists; use --force to replace the CA, which invalidates all "
+                     "certificates that it issued",
+                     ca_file);
     free(ca_file);
     if (rc == 0)
         rc = ca_write(dir, trust_domain, term, err);
@@ -295,9 +300,11 @@ static int check_validity(const struct pki_ca *ca, const struct pki_validity *te
     time_t until = (time_t)(term->until_wall_ms / MS_PER_S);
 
     if (until <= from)
-        return err_set(err, -EINVAL, "the certificate would end before it starts");
+        return err_set(err, -EINVAL, "the certificate's expiry time must be after its start time");
     if (X509_cmp_time(X509_get0_notAfter(ca->cert), &until) < 0)
-        return err_set(err, -EINVAL, "the certificate would outlive its CA; give fewer --days");
+        return err_set(
+            err, -EINVAL,
+            "the certificate would expire after its CA does; use a smaller value for --days");
     return 0;
 }
 
@@ -319,8 +326,9 @@ static int issue(const char *dir, const struct pki_request *r, struct pki_index 
     buf_add_fmt(&key, "%s.pem", prefix.p);
     e->file = xstrndup(key.p, key.n);
     buf_reset(&key);
-    rc = strpbrk(e->file, "\t\n") == NULL ? pki_serial_new(e->serial, err)
-                                          : err_set(err, -EINVAL, "a file name with a tab in it");
+    rc = strpbrk(e->file, "\t\n") == NULL
+             ? pki_serial_new(e->serial, err)
+             : err_set(err, -EINVAL, "the file name must not contain a tab or a newline");
     if (rc == 0)
         rc = ca_open(dir, &ca, err);
     if (rc == 0) {
@@ -377,7 +385,8 @@ int pki_renew(const char *dir, const struct pki_entry *old, const struct pki_val
     int rc;
 
     if (!str_ends(file, STR(".pem")))
-        return err_set(err, -EINVAL, "%s: is no PREFIX.pem", old->file);
+        return err_set(err, -EINVAL, "cannot renew %s because the file name does not end in .pem",
+                       old->file);
     arena = arena_new(0);
     r.out_prefix = arena_str(arena, str_sub(file, 0, file.n - strlen(".pem"))).p;
     rc = pki_leaf_names(old->file, arena, &r, err);
@@ -418,14 +427,15 @@ static int mark_revoked(struct pki_index *x, struct str what, int64_t now_wall_m
             continue;
         if (first != NULL && !identity_eq(&first->identity, &e->identity))
             return err_set(err, -ENOTUNIQ,
-                           "\"" STR_FMT "\" fits several names; give the serial number or the "
-                           "whole name that \"tocsinctl pki list\" shows",
+                           "\"" STR_FMT "\" matches more than one name; use the serial number or "
+                           "the full name shown by \"tocsinctl pki list\"",
                            STR_ARG(what));
         first = e;
     }
     if (first == NULL)
         return err_set(err, -ENOENT,
-                       "no certificate \"" STR_FMT "\"; \"tocsinctl pki list\" shows what there is",
+                       "no certificate matches \"" STR_FMT
+                       "\"; run \"tocsinctl pki list\" to see all certificates",
                        STR_ARG(what));
     VEC_EACH (x, struct pki_entry, e) {
         if (!e->revoked && pki_is_named(e, what, x->trust_domain)) {
@@ -461,7 +471,7 @@ int pki_revoke(const char *dir, struct str what, int64_t now_wall_ms, int64_t cr
         if (rc == 0)
             rc = crl_write(dir, &x, now_wall_ms, crl_until_wall_ms, err);
         if (rc == 0 && n == 0)
-            rc = err_set(err, -EEXIST, "\"" STR_FMT "\" is revoked already", STR_ARG(what));
+            rc = err_set(err, -EEXIST, "\"" STR_FMT "\" is already revoked", STR_ARG(what));
         pki_index_clear(&x);
     }
     close(fd);

@@ -18,7 +18,7 @@ static int openssl_failed(struct err *err, const char *what)
     const char *why = code != 0 ? ERR_reason_error_string(code) : NULL;
 
     ERR_clear_error();
-    return err_set(err, -EIO, "%s: %s", what, why != NULL ? why : "OpenSSL failed");
+    return err_set(err, -EIO, "%s: %s", what, why != NULL ? why : "unknown OpenSSL error");
 }
 
 static int read_pem(const char *file, void *(*read)(BIO *), void **ret, struct err *err)
@@ -83,7 +83,7 @@ int pki_serial_new(char ret[PKI_SERIAL_HEX + 1], struct err *err)
     unsigned char bytes[PKI_SERIAL_HEX / 2];
 
     if (RAND_bytes(bytes, sizeof(bytes)) != 1)
-        return openssl_failed(err, "random bytes");
+        return openssl_failed(err, "cannot generate a random serial number");
     /* Make the number positive and exactly 32 hex digits long. */
     bytes[0] = (unsigned char)((bytes[0] & 0x7f) | 0x40);
     hex_text(bytes, sizeof(bytes), ret);
@@ -186,7 +186,7 @@ int pki_ca_make(struct str trust_domain, const struct pki_validity *term, struct
           add_extension(x, x, NID_subject_key_identifier, "hash") &&
           X509_sign(x, key, EVP_sha256()) > 0 && put_pem(ret_cert, x, NULL, NULL) &&
           put_pem(ret_key, NULL, key, NULL)))
-        rc = openssl_failed(err, "making the CA");
+        rc = openssl_failed(err, "cannot create the CA");
     X509_free(x);
     EVP_PKEY_free(key);
     return rc;
@@ -212,13 +212,13 @@ static int make_sans(const char *uri, const struct pki_request *r, struct buf *r
     buf_add_fmt(ret, "URI:%s", uri);
     for (size_t i = 0; i < r->dns_n; i++) {
         if (!dns_valid(str_from(r->dns[i])))
-            return err_set(err, -EINVAL, "\"%s\" is no host name", r->dns[i]);
+            return err_set(err, -EINVAL, "\"%s\" is not a valid host name", r->dns[i]);
         buf_add_fmt(ret, ",DNS:%s", r->dns[i]);
     }
     for (size_t i = 0; i < r->ip_n; i++) {
         if (inet_pton(AF_INET, r->ip[i], address) != 1 &&
             inet_pton(AF_INET6, r->ip[i], address) != 1)
-            return err_set(err, -EINVAL, "\"%s\" is no IP address", r->ip[i]);
+            return err_set(err, -EINVAL, "\"%s\" is not a valid IP address", r->ip[i]);
         buf_add_fmt(ret, ",IP:%s", r->ip[i]);
     }
     return 0;
@@ -259,7 +259,7 @@ int pki_leaf_make(const struct pki_ca *ca, const char *serial, const char *uri,
                      add_extension(x, ca->cert, NID_subject_alt_name, sans.p) &&
                      X509_sign(x, ca->key, EVP_sha256()) > 0 && put_pem(ret_cert, x, NULL, NULL) &&
                      put_pem(ret_key, NULL, key, NULL)))
-        rc = openssl_failed(err, "making the certificate");
+        rc = openssl_failed(err, "cannot create the certificate");
     X509_free(x);
     EVP_PKEY_free(key);
     return rc;
@@ -325,7 +325,7 @@ int pki_crl_make(const struct pki_ca *ca, const struct pki_index *x, int64_t num
     X509_CRL_free(crl);
     ASN1_TIME_free(from);
     ASN1_TIME_free(until);
-    return ok ? 0 : openssl_failed(err, "making the CRL");
+    return ok ? 0 : openssl_failed(err, "cannot create the CRL");
 }
 
 int64_t pki_crl_number(const char *file)

@@ -39,7 +39,7 @@ void revocations_reload(struct revocations *r)
     if (load(r, &err) == 0)
         reload_status_record_success(&r->load);
     else if (reload_status_record_failure(&r->load, err.text))
-        log_error("cannot reload the revocation list; the previous list stays active",
+        log_error("failed to reload the revocation list; the previous list stays active",
                   KV("reason", (const char *)err.text));
 }
 

@@ -69,7 +69,8 @@ static int openssl_failed(struct err *err, const char *what, const char *file)
     const char *why = code != 0 ? ERR_reason_error_string(code) : NULL;
 
     ERR_clear_error();
-    return err_set(err, -EINVAL, "%s %s: %s", what, file, why != NULL ? why : "is not usable");
+    return err_set(err, -EINVAL, "%s %s: %s", what, file,
+                   why != NULL ? why : "unknown OpenSSL error");
 }
 
 static int open_file(const char *what, const char *file, BIO **ret, struct err *err)
@@ -138,7 +139,9 @@ static int load_key(struct credentials *m, const char *file, struct err *err)
     if (rc < 0)
         return rc;
     if (file_is_public(file))
-        log_warn("everybody on this machine may read the private key", KV("file", file));
+        log_warn("the private key file is accessible to all users on this machine; restrict its "
+                 "permissions",
+                 KV("file", file));
     m->key = PEM_read_bio_PrivateKey(bio, NULL, no_passphrase, NULL);
     BIO_free(bio);
     if (m->key == NULL)
@@ -166,7 +169,9 @@ static int load_ca(struct credentials *m, const char *file, struct err *err)
         X509_free(ca);
         if (!is_ca) {
             BIO_free(bio);
-            return err_set(err, -EINVAL, "CA %s: holds a certificate that is no CA's", file);
+            return err_set(err, -EINVAL,
+                           "the CA file %s contains a certificate that is not a CA certificate",
+                           file);
         }
         if (rc < 0)
             break;
@@ -174,7 +179,7 @@ static int load_ca(struct credentials *m, const char *file, struct err *err)
     BIO_free(bio);
     if (rc < 0 || !pem_at_eof())
         return openssl_failed(err, "CA", file);
-    return n > 0 ? 0 : err_set(err, -EINVAL, "CA %s: holds no certificate", file);
+    return n > 0 ? 0 : err_set(err, -EINVAL, "the CA file %s contains no certificates", file);
 }
 
 static int load_crl(struct credentials *m, const char *file, struct err *err)
@@ -198,7 +203,7 @@ static int load_crl(struct credentials *m, const char *file, struct err *err)
     if (rc < 0 || !pem_at_eof())
         return openssl_failed(err, "CRL", file);
     if (n == 0)
-        return err_set(err, -EINVAL, "CRL %s: holds no CRL", file);
+        return err_set(err, -EINVAL, "the CRL file %s contains no revocation lists", file);
     if (X509_STORE_set_flags(m->store, X509_V_FLAG_CRL_CHECK | X509_V_FLAG_CRL_CHECK_ALL) != 1)
         return openssl_failed(err, "CRL", file);
     return 0;
@@ -213,7 +218,8 @@ static int credentials_load(const struct tls_client *t, bool allow_expired,
     ERR_clear_error();
     m->crl_ends_wall_ms = TIME_NEVER;
     m->store = X509_STORE_new();
-    rc = m->store != NULL ? 0 : err_set(err, -ENOMEM, "OpenSSL gives no certificate store");
+    rc = m->store != NULL ? 0
+                          : err_set(err, -ENOMEM, "cannot allocate an OpenSSL certificate store");
     if (rc == 0)
         rc = load_cert(m, t->files[FILE_CERT], err);
     if (rc == 0)
@@ -225,12 +231,12 @@ static int credentials_load(const struct tls_client *t, bool allow_expired,
     if (rc == 0) {
         rc = identity_from_x509(m->cert, str_from(t->trust_domain), &m->identity, err);
         if (rc < 0)
-            err_wrap(err, "certificate %s", t->files[FILE_CERT]);
+            err_wrap(err, "invalid certificate %s", t->files[FILE_CERT]);
     }
     if (rc == 0 && !allow_expired && X509_cmp_current_time(X509_get0_notAfter(m->cert)) < 0)
-        rc = err_set(err, -EKEYEXPIRED, "certificate %s: has expired", t->files[FILE_CERT]);
+        rc = err_set(err, -EKEYEXPIRED, "certificate %s has expired", t->files[FILE_CERT]);
     if (rc == 0 && X509_cmp_current_time(X509_get0_notBefore(m->cert)) > 0)
-        rc = err_set(err, -EINVAL, "certificate %s: is not valid yet", t->files[FILE_CERT]);
+        rc = err_set(err, -EINVAL, "certificate %s is not yet valid", t->files[FILE_CERT]);
     if (rc < 0) {
         credentials_free(m);
         return rc;
@@ -408,15 +414,16 @@ static int check_peer(const struct tls_client_check *check, X509 *cert, struct e
     int rc = identity_parse(str_from(check->peer), domain, &want, err);
 
     if (rc < 0)
-        return err_wrap(err, "the expected name \"%s\"", check->peer);
+        return err_wrap(err, "invalid expected server identity \"%s\"", check->peer);
     rc = identity_from_x509(cert, domain, &got, err);
     if (rc < 0)
-        return err_wrap(err, "the server's certificate");
+        return err_wrap(err, "invalid server certificate");
     if (!identity_eq(&want, &got)) {
         struct buf b CLEARED = BUF_EMPTY;
 
         identity_format(&got, domain, &b);
-        rc = err_set(err, -EPERM, "the server is %s, expected is %s", b.p, check->peer);
+        rc =
+            err_set(err, -EPERM, "the server certificate is for %s, expected %s", b.p, check->peer);
     }
     return rc;
 }
@@ -434,7 +441,7 @@ static int on_verify(X509_STORE_CTX *ctx, void *arg)
          * that as a success. */
         if (code == X509_V_OK)
             X509_STORE_CTX_set_error(ctx, X509_V_ERR_UNSPECIFIED);
-        snprintf(check->error, sizeof(check->error), "the server's certificate: %s",
+        snprintf(check->error, sizeof(check->error), "cannot verify the server certificate: %s",
                  X509_verify_cert_error_string(X509_STORE_CTX_get_error(ctx)));
         return 0;
     }
@@ -459,7 +466,8 @@ int tls_client_apply(SSL_CTX *ctx, struct tls_client_check *check)
         SSL_CTX_set_max_proto_version(ctx, TLS1_3_VERSION) != 1 ||
         SSL_CTX_use_cert_and_key(ctx, m->cert, m->key, m->chain, 1) != 1) {
         ERR_clear_error();
-        snprintf(check->error, sizeof(check->error), "our own certificate is not usable");
+        snprintf(check->error, sizeof(check->error),
+                 "cannot use this node's certificate for the TLS connection");
         return -EPROTO;
     }
     return 0;

@@ -160,7 +160,7 @@ static size_t add_file(struct anchors *a, const char *path, struct err *err)
     if (file_read_regular(path, PEM_BYTES_MAX, &text, err) == 0) {
         n = add_pem(a, buf_str(&text));
         if (n == 0)
-            err_set(err, -EINVAL, "%s: holds no certificate", path);
+            err_set(err, -EINVAL, "%s contains no certificates", path);
     }
     ERR_clear_error();
     return n;
@@ -173,7 +173,7 @@ static void add_bundle(struct anchors *a)
 
     if (path != NULL) {
         if (add_file(a, path, &err) == 0)
-            log_warn("SSL_CERT_FILE can't be used", KV("err", err.text));
+            log_warn("cannot load CA certificates from SSL_CERT_FILE", KV("err", err.text));
         return;
     }
     for (size_t i = 0; i < ARRAY_SIZE(bundles); i++)
@@ -201,7 +201,7 @@ static void add_directory(const char *path, void *arg)
 
     if (dir == NULL) {
         if (getenv_nonempty("SSL_CERT_DIR") != NULL)
-            log_warn("a directory of SSL_CERT_DIR can't be read", KV("directory", path),
+            log_warn("cannot read a directory listed in SSL_CERT_DIR", KV("directory", path),
                      KV("err", strerror(errno)));
         return;
     }

@@ -55,7 +55,7 @@ static int credentials_load(struct tls_server *t, const struct tls_server_option
 
     if (r == 0 && !ret->cert_valid_now && t->info.generation > 0) {
         tls_credentials_clear(ret);
-        r = err_set(err, -EKEYEXPIRED, "our own certificate is expired or not valid yet");
+        r = err_set(err, -EKEYEXPIRED, "this node's certificate has expired or is not yet valid");
     }
     return r;
 }
@@ -65,7 +65,7 @@ static void reload_failed(struct tls_server *t, const struct err *err)
     t->info.reloads_failed++;
     t->watch->failed_mono_ms = clock_mono_ms();
     if (reload_status_record_failure(&t->info.load, err->text))
-        log_error("certificates not reloaded, the old ones stay",
+        log_error("failed to reload the certificates; the previous certificates stay active",
                   KV("reason", (const char *)err->text));
 }
 
@@ -210,7 +210,8 @@ int tls_server_new(struct loop *loop, const struct tls_server_options *options,
     int r;
 
     if (options->trust_domain != NULL && !trust_domain_valid(str_from(options->trust_domain)))
-        return err_set(err, -EINVAL, "trust domain \"%s\" does not match [a-z0-9._-]{1,255}",
+        return err_set(err, -EINVAL,
+                       "invalid trust domain \"%s\": it must match [a-z0-9._-]{1,255}",
                        options->trust_domain);
     t = xcalloc(1, sizeof(*t));
     t->loop = loop;
@@ -225,7 +226,7 @@ int tls_server_new(struct loop *loop, const struct tls_server_options *options,
     }
     /* Only log the error, because the daemon must start as long as it can still page. */
     if (!set.cert_valid_now)
-        log_error("our own certificate is expired or not valid yet",
+        log_error("this node's certificate has expired or is not yet valid; clients will reject it",
                   KV("file", t->o.cert_file != NULL ? t->o.cert_file : "inline"),
                   KV("ends_ms", set.cert_ends_wall_ms));
     credentials_activate(t, &set);

@@ -19,7 +19,7 @@ const char *tls_error_text(void)
     const char *text = code != 0 ? ERR_reason_error_string(code) : NULL;
 
     ERR_clear_error();
-    return text != NULL ? text : "unknown";
+    return text != NULL ? text : "unknown OpenSSL error";
 }
 
 int64_t asn1_wall_ms(const ASN1_TIME *t)
@@ -76,7 +76,7 @@ static int pem_end(const struct pem *pem, int found, const char *what, struct er
         return err_set(err, -EINVAL, "%s: %s", pem->name, tls_error_text());
     ERR_clear_error();
     if (found == 0)
-        return err_set(err, -EINVAL, "%s: no %s in it", pem->name, what);
+        return err_set(err, -EINVAL, "%s: no %s found", pem->name, what);
     return 0;
 }
 
@@ -98,7 +98,7 @@ static int leaf_check(const struct tls_server_options *o, X509 *leaf, int64_t wa
     if (o->trust_domain == NULL)
         return 0;
     if (identity_from_x509(leaf, str_from(o->trust_domain), &id, err) < 0)
-        return err_wrap(err, "our own certificate");
+        return err_wrap(err, "this node's certificate is invalid");
     return 0;
 }
 
@@ -128,11 +128,13 @@ static int key_use(struct tls_credentials *set, const struct pem *pem, struct er
     int r = 0;
 
     if (key == NULL)
-        return err_set(err, -EINVAL, "%s: no key without a passphrase: %s", pem->name,
-                       tls_error_text());
+        return err_set(
+            err, -EINVAL,
+            "%s: cannot read the private key, which must be PEM-encoded and have no passphrase: %s",
+            pem->name, tls_error_text());
     if (SSL_CTX_use_PrivateKey(set->ctx, key) != 1 || SSL_CTX_check_private_key(set->ctx) != 1)
-        r = err_set(err, -EINVAL, "%s: key and certificate do not fit: %s", pem->name,
-                    tls_error_text());
+        r = err_set(err, -EINVAL, "%s: the private key does not match the certificate: %s",
+                    pem->name, tls_error_text());
     EVP_PKEY_free(key);
     return r;
 }
@@ -145,7 +147,7 @@ static int load_server_cert(struct tls_credentials *set, const struct tls_server
 
     if ((o->cert_file == NULL && o->cert_pem == NULL) ||
         (o->key_file == NULL && o->key_pem == NULL))
-        return err_set(err, -EINVAL, "certificate and key are required");
+        return err_set(err, -EINVAL, "a certificate and a private key are required");
     r = pem_open(&pem, "cert", o->cert_file, o->cert_pem, err);
     if (r == 0)
         r = chain_use(set, o, &pem, wall_ms, err);
@@ -153,7 +155,9 @@ static int load_server_cert(struct tls_credentials *set, const struct tls_server
     if (r < 0)
         return r;
     if (o->key_file != NULL && file_is_public(o->key_file))
-        log_warn("everybody on this machine may read the private key", KV("file", o->key_file));
+        log_warn("the private key file is accessible to all users on this machine; restrict its "
+                 "permissions",
+                 KV("file", o->key_file));
     r = pem_open(&pem, "key", o->key_file, o->key_pem, err);
     if (r == 0)
         r = key_use(set, &pem, err);
@@ -335,11 +339,11 @@ static int ctx_setup(SSL_CTX *ctx, const struct tls_server_options *o, struct er
         SSL_CTX_set_security_level(ctx, 2);
     if (SSL_CTX_set_min_proto_version(ctx, low != 0 ? low : TLS1_2_VERSION) != 1 ||
         SSL_CTX_set_max_proto_version(ctx, federation ? TLS1_3_VERSION : o->version_max) != 1)
-        return err_set(err, -EINVAL, "TLS versions: %s", tls_error_text());
+        return err_set(err, -EINVAL, "invalid TLS version range: %s", tls_error_text());
     if (SSL_CTX_set_cipher_list(ctx, ciphers) != 1)
-        return err_set(err, -EINVAL, "cipher suites: %s", tls_error_text());
+        return err_set(err, -EINVAL, "invalid cipher suites: %s", tls_error_text());
     if (o->groups != NULL && !groups_set(ctx, o->groups))
-        return err_set(err, -EINVAL, "curve preferences: %s", tls_error_text());
+        return err_set(err, -EINVAL, "invalid curve preferences: %s", tls_error_text());
     client_auth_set(ctx, o->client_auth);
     return 0;
 }
@@ -355,7 +359,7 @@ int tls_credentials_load(const struct tls_server_options *o, int64_t wall_ms,
     ERR_clear_error();
     set.ctx = SSL_CTX_new(TLS_server_method());
     if (set.ctx == NULL)
-        return err_set(err, -ENOMEM, "TLS: %s", tls_error_text());
+        return err_set(err, -ENOMEM, "cannot initialize TLS: %s", tls_error_text());
     r = ctx_setup(set.ctx, o, err);
     if (r == 0)
         r = load_server_cert(&set, o, wall_ms, err);

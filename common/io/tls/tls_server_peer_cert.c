@@ -113,7 +113,8 @@ static int read_and_check_sans(const struct tls_server_options *o, struct tls_pe
     }
     GENERAL_NAMES_free(names);
     if (!allowed)
-        return err_set(err, -EACCES, "certificate has none of the allowed SANs");
+        return err_set(err, -EACCES,
+                       "the certificate has no SAN that is listed in client_allowed_sans");
     return 0;
 }
 
@@ -154,7 +155,7 @@ int tls_peer_new(struct tls_server *t, SSL *ssl, int64_t wall_ms, struct tls_pee
 
     if (cert == NULL) {
         if (t->o.trust_domain != NULL)
-            return err_set(err, -EACCES, "no client certificate");
+            return err_set(err, -EACCES, "the client did not present a certificate");
         *ret = NULL;
         return 0;
     }
@@ -292,9 +293,10 @@ static int check_unverified(const struct tls_server *t, const struct tls_peer *p
                     t->o.client_auth == TLS_REQUIRE_ANY_CLIENT_CERT;
 
     if (peer == NULL && required)
-        return err_set(err, -EACCES, "no client certificate");
+        return err_set(err, -EACCES, "the client did not present a certificate");
     if (peer != NULL && t->set.clients != NULL)
-        return err_set(err, -EACCES, "certificate was not verified when the client connected");
+        return err_set(err, -EACCES,
+                       "the client connected before certificate verification was enabled");
     return 0;
 }
 
