@@ -57,7 +57,8 @@ static int check_node(const struct settings *s, const struct global_config *conf
 {
     if (config->nodes_n == 0 || global_config_find_node(config, str_from(s->node)) != NULL)
         return 0;
-    return err_set(err, -EINVAL, "%s: `globals` does not list this node, whose certificate says %s",
+    return err_set(err, -EINVAL,
+                   "%s: \"globals\" must include this node, which is named %s in its certificate",
                    s->config_file, s->node);
 }
 
@@ -189,10 +190,9 @@ static int read_node_name(struct settings *s)
 
     if (s->cert_file[0] == '\0' || s->key_file[0] == '\0' || s->ca_file[0] == '\0' ||
         s->trust_domain[0] == '\0') {
-        fprintf(stderr,
-                "tocsin-global: error: --federation.trust-domain, --federation.cert-file, "
-                "--federation.key-file "
-                "and --federation.ca-file are needed (tocsinctl pki makes them), try --help\n");
+        fprintf(stderr, "tocsin-global: error: --federation.trust-domain, --federation.cert-file, "
+                        "--federation.key-file and --federation.ca-file are required (create the "
+                        "files with \"tocsinctl pki\"), try --help\n");
         return -EINVAL;
     }
     if (daemon_read_identity(s->cert_file, s->trust_domain, &id, &err) < 0) {
@@ -200,7 +200,8 @@ static int read_node_name(struct settings *s)
         return -EINVAL;
     }
     if (id.kind != IDENTITY_GLOBAL) {
-        fprintf(stderr, "tocsin-global: error: %s is not a global node's certificate\n",
+        fprintf(stderr,
+                "tocsin-global: error: the certificate %s was not issued for a global node\n",
                 s->cert_file);
         return -EINVAL;
     }
@@ -214,34 +215,44 @@ int main(int argc, char **argv)
     static struct settings s;
     const struct option_row rows[] = {
         {"config.file", OPTION_TEXT, &s.config_file, "global.yml",
-         "Teams, escalation policies, rules, receivers."},
+         "Path to the configuration file, which defines teams, escalation policies, rules and "
+         "receivers."},
         DAEMON_OPTIONS(&s.daemon, ":9193"),
         {"federation.listen-address", OPTION_TEXT, &s.federation_address, ":9195",
-         "Where edges report, by mutual TLS."},
+         "Address to listen on for mutual TLS connections from edges."},
         {"federation.trust-domain", OPTION_TEXT, &s.trust_domain, "",
-         "Trust domain of all certificates."},
+         "Trust domain that all federation certificates must belong to, for example example.org. "
+         "Required."},
         {"federation.cert-file", OPTION_TEXT, &s.cert_file, "",
-         "This node's certificate (PEM); it names the node."},
-        {"federation.key-file", OPTION_TEXT, &s.key_file, "", "Its key (PEM)."},
-        {"federation.ca-file", OPTION_TEXT, &s.ca_file, "", "The private CA of all nodes (PEM)."},
+         "Path to this node's certificate (PEM). The node takes its name from the certificate. "
+         "Required."},
+        {"federation.key-file", OPTION_TEXT, &s.key_file, "",
+         "Path to the private key (PEM) for this node's certificate. Required."},
+        {"federation.ca-file", OPTION_TEXT, &s.ca_file, "",
+         "Path to the certificate (PEM) of the private CA that issues the certificates of all "
+         "nodes. Required."},
         {"federation.crl-file", OPTION_TEXT, &s.crl_file, "",
-         "Its CRL (PEM); empty: revocation is not checked."},
+         "Path to the CA's certificate revocation list (PEM). If empty, revocation is not "
+         "checked."},
         {"alerts.max", OPTION_NUMBER, &s.alerts_max, "200000",
-         "Alerts kept at most, one for each edge that reports it; more wait at the edges."},
+         "Maximum number of alerts to keep. An alert counts once for each edge that reports it. "
+         "Alerts over the limit stay queued at the edges."},
         {"history.retention", OPTION_DURATION, &s.daemon.history_retention_ms, "720h",
-         "How long to keep what has happened to alerts and incidents; 0 keeps none."},
+         "How long to keep the history of alerts and incidents. Set it to 0 to disable the "
+         "history."},
         {"history.max-bytes", OPTION_SIZE, &s.daemon.history_bytes_max, "1GiB",
-         "Size of that history, whose oldest part is forgotten then."},
-        CLUSTER_OPTIONS(&s.cluster, "0.0.0.0:9194", "that of its certificate",
-                        "Taken as at an edge: no page waits for it.",
-                        "Taken as at an edge: no page waits for it."),
+         "Maximum size of the history. The oldest entries are deleted when the limit is reached."},
+        CLUSTER_OPTIONS(&s.cluster, "0.0.0.0:9194", "the name in its certificate",
+                        "Accepted for consistency with tocsin-edge. It does not delay pages.",
+                        "Accepted for consistency with tocsin-edge. It does not delay pages."),
     };
-    const struct option_program options = {.name = "tocsin-global",
-                                           .commit = tocsin_commit,
-                                           .summary =
-                                               "Incidents and escalation over all datacenters.",
-                                           .rows = rows,
-                                           .rows_n = ARRAY_SIZE(rows)};
+    const struct option_program options = {
+        .name = "tocsin-global",
+        .commit = tocsin_commit,
+        .summary =
+            "Merges critical alerts from all sites into incidents and pages the on-call engineers.",
+        .rows = rows,
+        .rows_n = ARRAY_SIZE(rows)};
     struct daemon_program program = {.name = "tocsin-global",
                                      .user_agent = "tocsin-global/" TOCSIN_VERSION,
                                      .arg = &s,

@@ -58,14 +58,14 @@ struct str cluster_key(const char *config_file, const char *storage_path, const 
             file_write_atomic(paths[i], arena_fmt(a, STR_FMT "\n", STR_ARG(key)), 0600, &err) == 0)
             copies++;
         else if (i == BESIDE_CONFIG)
-            log_info(
-                "the key that seals acks is in the store's folder only: keep a copy elsewhere, "
-                "or set cluster.secret_file",
-                KV("path", paths[IN_STORAGE_DIR]), KV("err", (const char *)err.text));
+            log_info("the key that signs acknowledgements is stored only in the data directory; "
+                     "keep a copy elsewhere, or set cluster.secret_file",
+                     KV("path", paths[IN_STORAGE_DIR]), KV("err", (const char *)err.text));
     }
     if (copies > 0)
         return key;
-    log_warn("no key can be kept: acks will not come back when the store is lost",
-             KV("err", (const char *)err.text));
+    log_warn(
+        "cannot save the signing key; acknowledgements cannot be recovered if the database is lost",
+        KV("err", (const char *)err.text));
     return STR_EMPTY;
 }

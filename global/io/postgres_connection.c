@@ -38,7 +38,7 @@ static int await(struct postgres_link *l, short events, int64_t deadline_mono_ms
     if (fds[1].revents != 0)
         return err_set(err, -ECANCELED, "stopping");
     if (n == 0)
-        return set_error(-ETIMEDOUT, "no answer in time", err);
+        return set_error(-ETIMEDOUT, "timed out waiting for a response", err);
     return 0; /* If poll was interrupted, the caller checks its condition and waits again. */
 }
 
@@ -48,7 +48,8 @@ static int finish_connect(struct postgres_link *l, int64_t timeout_ms, struct er
     PostgresPollingStatusType s = PGRES_POLLING_WRITING;
 
     if (l->conn == NULL || PQstatus(l->conn) == CONNECTION_BAD)
-        return set_error(-ENOTCONN, l->conn != NULL ? PQerrorMessage(l->conn) : "no memory", err);
+        return set_error(-ENOTCONN, l->conn != NULL ? PQerrorMessage(l->conn) : "out of memory",
+                         err);
     while (s != PGRES_POLLING_OK) {
         if (await(l, s == PGRES_POLLING_READING ? POLLIN : POLLOUT, deadline, err) < 0)
             return err->code;

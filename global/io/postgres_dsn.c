@@ -24,11 +24,13 @@ static int validate_dsn(const char *dsn, struct err *err)
     PQfreemem(message);
     if (all == NULL)
         return err_set(err, -EINVAL,
-                       "not a connection string: it is \"host=… user=… password='…' dbname=…\", or "
-                       "postgresql://USER:PASSWORD@HOST/DATABASE with @ / : %% of a password "
-                       "written as %%40 %%2F %%3A %%25");
+                       "invalid connection string; use \"host=… user=… password='…' dbname=…\" or "
+                       "postgresql://USER:PASSWORD@HOST/DATABASE (in a URL, escape @, /, : and %% "
+                       "in the password as %%40, %%2F, %%3A and %%25)");
     if (strchr(postgres_dsn_value(all, "host"), '@') != NULL)
-        r = err_set(err, -EINVAL, "its host has an @: write that of a password as %%40");
+        r = err_set(
+            err, -EINVAL,
+            "the host name contains \"@\"; if the password contains \"@\", escape it as %%40");
     PQconninfoFree(all);
     return r;
 }

@@ -190,8 +190,8 @@ static void reset_position(struct history_copy *c)
 
 static void start_over(struct history_copy *c)
 {
-    log_warn("PostgreSQL no longer has the last history that was copied, for example after a "
-             "failover; copying it again");
+    log_warn("the most recently copied history entries are missing from PostgreSQL, possibly "
+             "because of a failover; copying them again");
     reset_position(c);
 }
 
@@ -286,8 +286,9 @@ static void update_stats(struct history_copy *c, uint64_t rows, uint64_t missed,
     c->stats.oldest_pending_wall_ms = oldest_pending_ms;
     pthread_mutex_unlock(&c->lock);
     if (missed > 0)
-        log_error("a part of the history was forgotten here before PostgreSQL had it",
-                  KV("blocks", missed));
+        log_error(
+            "some history entries were deleted locally before they could be copied to PostgreSQL",
+            KV("blocks", missed));
 }
 
 /* Encodes the next blocks into `c->batch` as the JSON parameter of one statement. Returns the
@@ -346,7 +347,8 @@ static int copy_batch(struct history_copy *c, int64_t next, const char *newest, 
     }
     if (r == -EBADMSG && c->batch_mode != ONE_AS_TEXT) {
         if (++c->batch_mode == ONE_AS_TEXT)
-            log_warn("PostgreSQL does not take a part of the history as it is: it becomes text",
+            log_warn("PostgreSQL rejected a block of history entries; storing them as plain text "
+                     "instead",
                      KV("block", c->next), KV("err", (const char *)err->text));
         return 0;
     }
@@ -410,7 +412,8 @@ static int refresh_dsn(struct history_copy *c, bool changed, struct err *err)
     if (str_eq(buf_str(&dsn), buf_str(&c->dsn)))
         return 0;
     if (postgres_dsn_is_world_readable(&c->config, buf_str(&dsn), c->config_file))
-        log_warn("everybody on this machine can read the password for PostgreSQL",
+        log_warn("the file that contains the PostgreSQL password is accessible to all users on "
+                 "this machine; restrict its permissions",
                  KV("file", (const char *)(file != NULL ? file : c->config_file)));
     buf_reset(&c->dsn);
     buf_add_str(&c->dsn, buf_str(&dsn));
@@ -450,7 +453,7 @@ static int drop_old_months(struct history_copy *c, struct err *err)
                             &failures, err);
     if (r < 0 || failures.n == 0)
         return r;
-    log_warn("cannot drop expired history in PostgreSQL; retrying in an hour",
+    log_warn("failed to delete expired history from PostgreSQL; retrying in an hour",
              KV("err", str_sub(buf_str(&failures), 0, KIB(2))));
     pthread_mutex_lock(&c->lock);
     c->stats.retention_errors++;
@@ -505,7 +508,7 @@ static void record_result(struct history_copy *c, int r, const struct err *err)
     if (r == 0) {
         if (!c->success_logged) {
             postgres_link_add_location(c->link, &location);
-            log_info("the history goes to PostgreSQL", KV("database", buf_str(&location)));
+            log_info("copying the history to PostgreSQL", KV("database", buf_str(&location)));
         }
         c->success_logged = true;
         reload_status_record_success(&c->state);
@@ -514,7 +517,8 @@ static void record_result(struct history_copy *c, int r, const struct err *err)
     }
     c->success_logged = false;
     if (reload_status_record_failure(&c->state, err->text))
-        log_error("the history does not reach PostgreSQL; it is kept here and follows",
+        log_error("failed to copy the history to PostgreSQL; entries are kept locally and will be "
+                  "copied later",
                   KV("err", (const char *)err->text));
     c->retry_ms = clamp_i64(2 * c->retry_ms, POLL_INTERVAL_MS, RETRY_MS_MAX);
     pthread_mutex_lock(&c->lock);
@@ -616,7 +620,7 @@ static void start(struct history_copy *c)
 {
     c->started = thread_start(&c->thread, run, c) == 0;
     if (!c->started)
-        log_error("the history does not go to PostgreSQL: a thread cannot be started");
+        log_error("failed to start the PostgreSQL export thread; the history will not be copied");
 }
 
 void history_copy_configure(struct history_copy *c, const struct postgres_config *config)
@@ -693,16 +697,20 @@ void history_copy_metrics(struct history_copy *c, struct buf *b)
     if (!s.enabled)
         return;
     add_metric(b, "tocsin_history_postgres_rows_total", "counter",
-               "Lines of the history that it took.", (double)s.rows);
-    add_metric(b, "tocsin_history_postgres_errors_total", "counter", "Tries that failed.",
+               "Total number of history entries copied to PostgreSQL.", (double)s.rows);
+    add_metric(b, "tocsin_history_postgres_errors_total", "counter",
+               "Total number of failed attempts to copy the history to PostgreSQL.",
                (double)s.errors);
     add_metric(b, "tocsin_history_postgres_retention_errors_total", "counter",
-               "Attempts to drop expired months that failed.", (double)s.retention_errors);
+               "Total number of failed attempts to drop expired monthly partitions in PostgreSQL.",
+               (double)s.retention_errors);
     add_metric(b, "tocsin_history_postgres_missed_blocks_total", "counter",
-               "Parts of the history that were forgotten here before it had them.",
+               "Total number of blocks of history entries that were deleted locally before they "
+               "could be copied to PostgreSQL.",
                (double)s.missed_blocks);
     add_metric(b, "tocsin_history_postgres_lag_seconds", "gauge",
-               "How long the oldest line that it lacks has waited; 0: it has all.",
+               "Age in seconds of the oldest history entry that has not been copied to PostgreSQL, "
+               "or 0 if all entries have been copied.",
                s.oldest_pending_wall_ms == 0
                    ? 0.0
                    : 1e-3 * (double)max_i64(clock_wall_ms() - s.oldest_pending_wall_ms, 0));

@@ -21,7 +21,7 @@ static int query_version(struct postgres_link *l, uint64_t *ret, struct err *err
 
     *ret = 0;
     if (r == 0 && !str_to_u64(buf_str(&b), ret))
-        r = err_set(err, -EIO, "PostgreSQL: the schema tocsin is not ours");
+        r = err_set(err, -EIO, "PostgreSQL: the \"tocsin\" schema has an unrecognized version");
     return r;
 }
 
@@ -63,5 +63,5 @@ int postgres_schema_ensure(struct postgres_link *l, struct err *err)
 
     if (r == 0 && version < VERSION)
         r = upgrade_schema(l, err);
-    return r < 0 ? err_wrap(err, "tables") : 0;
+    return r < 0 ? err_wrap(err, "cannot set up the tables") : 0;
 }

@@ -4,7 +4,7 @@
 
 DO $$ BEGIN
     IF current_setting('server_encoding') <> 'UTF8' THEN
-        RAISE 'the database has the encoding %, and must have UTF8', current_setting('server_encoding');
+        RAISE 'the database encoding must be UTF8, not %', current_setting('server_encoding');
     END IF;
 END $$;
 
@@ -15,7 +15,7 @@ DO $$ BEGIN
     END IF;
 END $$;
 
--- A node's history.db is copied block by block. A block and its lines in `history` are inserted in one transaction.
+-- A node's history.db is copied block by block. A block and its entries in `history` are inserted in one transaction.
 CREATE TABLE IF NOT EXISTS tocsin.blocks (
     id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
     digest uuid NOT NULL UNIQUE, -- Hash of the node name, the block number and the block's contents.
@@ -27,7 +27,7 @@ CREATE TABLE IF NOT EXISTS tocsin.blocks (
 );
 CREATE INDEX IF NOT EXISTS blocks_ends_at ON tocsin.blocks (ends_at);
 
--- Maps fingerprints to labels. Only the lines that record an alert's state include its labels. Other lines refer to its fingerprint.
+-- Maps fingerprints to labels. Only the entries that record an alert's state include its labels. Other entries refer to its fingerprint.
 CREATE TABLE IF NOT EXISTS tocsin.alerts (
     fingerprint text NOT NULL,
     site text NOT NULL, -- Empty if the alert has no site.
@@ -46,7 +46,7 @@ CREATE TABLE IF NOT EXISTS tocsin.incidents (
     last_at timestamptz NOT NULL -- Accurate to one day.
 ) WITH (fillfactor = 80);
 
--- One row per history line, identified by (block, line).
+-- One row per history entry, identified by (block, line).
 CREATE TABLE IF NOT EXISTS tocsin.history (
     at timestamptz NOT NULL,
     block bigint NOT NULL,
@@ -58,8 +58,8 @@ CREATE TABLE IF NOT EXISTS tocsin.history (
     fingerprint text,
     incident text,
     target text, -- A receiver or a user.
-    alerts text[], -- Fingerprints, if the line refers to several alerts.
-    body jsonb NOT NULL -- The complete line.
+    alerts text[], -- Fingerprints, if the entry refers to several alerts.
+    body jsonb NOT NULL -- The complete entry.
 ) PARTITION BY RANGE (at);
 CREATE INDEX IF NOT EXISTS history_team ON tocsin.history (team, at);
 CREATE INDEX IF NOT EXISTS history_fingerprint ON tocsin.history (fingerprint, at) WHERE fingerprint IS NOT NULL;
@@ -89,8 +89,8 @@ CREATE OR REPLACE FUNCTION tocsin.texts(list jsonb) RETURNS text[] LANGUAGE sql 
     SELECT CASE jsonb_typeof(list) WHEN 'array' THEN ARRAY(SELECT left(t, 200) FROM jsonb_array_elements_text(list) t) END
 $$;
 
--- Inserts a node's blocks atomically and returns the number of lines. A block that already exists causes an error.
--- `given` has the form [{"digest","number","ends_at_ms","lines":[{…},…]},…]. Columns are filled by field name, for every kind of line.
+-- Inserts a node's blocks atomically and returns the number of entries. A block that already exists causes an error.
+-- `given` has the form [{"digest","number","ends_at_ms","lines":[{…},…]},…]. Columns are filled by field name for all entry types.
 CREATE OR REPLACE FUNCTION tocsin.take(writer text, given jsonb) RETURNS bigint LANGUAGE plpgsql AS $$
 DECLARE
     said tocsin.history[];
@@ -142,7 +142,7 @@ BEGIN
 END
 $$;
 
--- Drops the months that ended more than `keep` ago, and returns the reason for each month that could not be dropped, or NULL.
+-- Drops the monthly partitions that ended more than `keep` ago. Returns the errors for the partitions that could not be dropped, or NULL.
 -- It waits at most a second for each lock, so that readers do not queue up behind it.
 CREATE OR REPLACE FUNCTION tocsin.drop_old_months(keep interval) RETURNS text LANGUAGE plpgsql SET lock_timeout = '1s' AS $$
 DECLARE
@@ -167,7 +167,7 @@ BEGIN
         WHEN OTHERS THEN
             GET STACKED DIAGNOSTICS detail = PG_EXCEPTION_DETAIL;
             failures := concat_ws('; ', failures, concat_ws(': ', month.name, SQLERRM, nullif(detail, '')));
-            oldest := least(oldest, month.ends - interval '32 days'); -- The month still needs its alerts and incidents.
+            oldest := least(oldest, month.ends - interval '32 days'); -- Keep the alerts and incidents that this partition refers to.
         END;
     END LOOP;
     DELETE FROM tocsin.blocks WHERE ends_at < oldest;
@@ -179,7 +179,7 @@ EXCEPTION WHEN lock_not_available THEN
 END
 $$;
 
--- Creates the partitions for this month and the next. Older nodes also pass their retention.
+-- Creates the partitions for this month and the next. Older nodes also pass their retention period as `keep`.
 CREATE OR REPLACE FUNCTION tocsin.tend(keep interval) RETURNS void LANGUAGE plpgsql SET lock_timeout = '1s' AS $$
 BEGIN
     PERFORM tocsin.make_month(now()), tocsin.make_month(now() + interval '1 month');
@@ -199,8 +199,8 @@ CREATE OR REPLACE VIEW tocsin.timeline AS
     FROM tocsin.history h LEFT JOIN LATERAL ( -- Look up each row separately, because a plain join often scans all alerts.
         SELECT labels FROM tocsin.alerts WHERE fingerprint = h.fingerprint AND site = coalesce(h.site, '') LIMIT 1) a ON true;
 
--- Returns the history of the alerts with these labels. It includes the alerts' own lines, lines that list the alerts, and the lines
--- of their incidents.
+-- Returns the history of the alerts with these labels. It includes the alerts' own entries, entries that list the alerts, and the
+-- entries of their incidents.
 CREATE OR REPLACE FUNCTION tocsin.about(wanted jsonb, since timestamptz, until timestamptz DEFAULT now())
 RETURNS SETOF tocsin.history LANGUAGE sql STABLE ROWS 100 AS $$
     WITH wanted_alerts AS MATERIALIZED (SELECT fingerprint, site FROM tocsin.alerts WHERE labels @> wanted),
