@@ -89,7 +89,7 @@ static int build_part(const struct integration *in, struct integration_call *c, 
     c->omitted_alerts = c->whole->alerts_n - p.alerts_n;
     c->body_bytes = ret->body.n;
     if (r == 0 && c->service->body_bytes_max > 0 && ret->body.n > c->service->body_bytes_max)
-        r = err_set(err, -E2BIG, "the message is larger than %zu bytes",
+        r = err_set(err, -E2BIG, "the message is too large (maximum %zu bytes)",
                     c->service->body_bytes_max);
     return r;
 }
@@ -460,8 +460,8 @@ static struct integration_result classify_delivery(const struct integration *in,
         return unanswered;
     if (d->redirected_to_other_page && d->status / 100 == 2 && is_web_page(d))
         return message_failure(c->arena, VERDICT_GIVE_UP, message_reason(401),
-                               "redirected to a web page, perhaps to log in, which does not take "
-                               "the message");
+                               "the request was redirected to a web page, probably a login form, "
+                               "so the message was not delivered");
     j = in->handle_response(c, d, next);
     if (incomplete_2xx && j.verdict != VERDICT_SENT && j.verdict != VERDICT_NEXT)
         return unanswered; /* The incomplete body was not enough to confirm success. */

@@ -81,7 +81,7 @@ static struct str render_with_error(const struct message *m, enum template_mode 
     struct buf b CLEARED = BUF_EMPTY;
 
     buf_add_str(&b, before);
-    buf_add_fmt(&b, "%s{{ \"A template of this receiver fails: \" }}{{ ", open);
+    buf_add_fmt(&b, "%s{{ \"Template error in this receiver: \" }}{{ ", open);
     go_quote(&b, m->call->template_error);
     buf_add_fmt(&b, " }}%s", close);
     (void)!execute(m, mode, data, buf_str(&b), &ret, &ignored);
@@ -366,7 +366,7 @@ int message_body(struct buf *b, struct arena *a, struct str *ret, struct err *er
 
     buf_add_char(b, '\n');
     if (b->overflow)
-        r = err_set(err, -E2BIG, "the message is larger than %zu bytes", MESSAGE_BYTES_MAX);
+        r = err_set(err, -E2BIG, "the message is too large (maximum %zu bytes)", MESSAGE_BYTES_MAX);
     else
         *ret = arena_str(a, buf_str(b));
     buf_clear(b);

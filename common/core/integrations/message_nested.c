@@ -196,11 +196,13 @@ static int put_map(struct nested_writer *d, const struct yaml_node *n, enum mess
 static int put_value(struct nested_writer *d, const struct yaml_node *n, enum message_keys keys)
 {
     if (d->w->out->overflow)
-        return err_set(d->err, -E2BIG, "the message is larger than %zu bytes", d->w->out->max);
+        return err_set(d->err, -E2BIG, "the message is too large (maximum %zu bytes)",
+                       d->w->out->max);
     if (!is_collection(n))
         return put_scalar(d, n);
     if (d->w->depth == JSON_WRITER_DEPTH_MAX)
-        return err_set(d->err, -E2BIG, "nested deeper than %d", JSON_WRITER_DEPTH_MAX);
+        return err_set(d->err, -E2BIG, "the value is nested too deeply (maximum %d levels)",
+                       JSON_WRITER_DEPTH_MAX);
     return n->kind == YAML_LIST ? put_list(d, n) : put_map(d, n, keys);
 }
 

@@ -16,7 +16,7 @@ static int parse(struct str body, bool whole, struct json_object **ret, struct e
         return -EINVAL;
     if (o != NULL && !json_object_is_type(o, json_type_object)) {
         json_object_put(o);
-        return err_set(err, -EINVAL, "it is no object");
+        return err_set(err, -EINVAL, "expected a JSON object");
     }
     *ret = o;
     return 0;
@@ -80,7 +80,7 @@ static int read_member(struct json_object *o, const struct message_member *m, st
     enum json_type got = json_object_get_type(o);
 
     if (got != types[m->kind] && !(m->kind == MESSAGE_NUMBER && got == json_type_double))
-        return err_set(err, -EINVAL, "%s is not of the expected kind", m->key);
+        return err_set(err, -EINVAL, "field \"%s\" has an unexpected type", m->key);
     if (m->kind == MESSAGE_BOOL)
         *(bool *)m->ret = json_object_get_boolean(o);
     else if (m->kind == MESSAGE_TEXT)

@@ -15,12 +15,12 @@ static const struct {
     {{"Since", "since", TEMPLATE_CALL("__tocsin_since"), true}},
     {{"Sites", "sites", TEMPLATE_CALL("__tocsin_sites"), true}, .sites = true},
     {{"Step", "step", TEMPLATE_CALL("__tocsin_step"), true}, .firing = true},
-    {{"Over after", "over_after", TEMPLATE_CALL("__tocsin_took"), true}, .resolved = true},
+    {{"Duration", "over_after", TEMPLATE_CALL("__tocsin_took"), true}, .resolved = true},
     {{"Team", "team", "{{ .Incident.Team }}", false}},
     {{"Incident", "incident", "{{ .Incident.ID }}", false}},
 };
 
-static_assert(ARRAY_SIZE(fields) <= PAGE_FIELDS_MAX, "they have room");
+static_assert(ARRAY_SIZE(fields) <= PAGE_FIELDS_MAX, "PAGE_FIELDS_MAX is too small");
 
 size_t page_fields(const struct notice *n, struct page_field *ret)
 {

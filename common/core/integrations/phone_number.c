@@ -106,10 +106,10 @@ const char *phone_number_error(struct str written, struct arena *a)
     for (size_t i = 0; i < digits.n; i++)
         only_digits = only_digits && ascii_is_digit(digits.p[i]);
     if (!only_digits)
-        return "is not a single phone number";
+        return "is not a valid phone number, or contains more than one number";
     if (digits.n == number.n || digits.p[0] == '0')
-        return "has no country, such as +49";
+        return "has no country code (for example, +49)";
     if (has_trunk_prefix(digits))
-        return "has a 0 after its country code that must be left out";
+        return "has a 0 after the country code that must be removed";
     return digits.n > DIGITS_MAX ? "has more than 15 digits" : NULL;
 }

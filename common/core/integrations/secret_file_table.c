@@ -45,7 +45,7 @@ int secret_files_get(const struct secret_files *files, struct str path, struct s
                 ? bsearch(&probe, files->v, files->n, sizeof(probe), compare)
                 : NULL;
     if (found == NULL)
-        return err_set(err, -ENOENT, "file " STR_FMT " has not been read", STR_ARG(path));
+        return err_set(err, -ENOENT, "secret file " STR_FMT " has not been loaded", STR_ARG(path));
     if (found->error.n > 0)
         return err_set(err, -ENOENT, "could not read " STR_FMT ": " STR_FMT, STR_ARG(path),
                        STR_ARG(found->error));

@@ -180,7 +180,7 @@ struct str service_fit(struct message *m, const char *name, struct str text)
         length_in(text, l->unit) <= max - suffix_size)
         return concat(text, end, c->arena);
     if (l->lists && m->failed == 0 && service_needs_fewer_alerts(c, text)) {
-        m->failed = err_set(&m->err, -E2BIG, "%s is longer than %zu", name, max);
+        m->failed = err_set(&m->err, -E2BIG, "%s is too long (maximum length %zu)", name, max);
         return text;
     }
     c->truncated = true;

@@ -119,12 +119,13 @@ int aws_find_keys(const struct aws_environment *e, struct str profile, struct aw
     other = unsupported_source(e, profile);
     if (other != NULL)
         return err_set(err, -ENOTSUP,
-                       "profile \"" STR_FMT "\" has %s, which is not supported here: only keys are",
+                       "AWS profile \"" STR_FMT
+                       "\" uses %s, which is not supported; use access keys instead",
                        STR_ARG(str_sub(profile, 0, 100)), other);
     return err_set(err, -ENOENT,
-                   "no AWS credentials: none in sigv4, in AWS_ACCESS_KEY_ID and "
+                   "no AWS credentials found in sigv4, in AWS_ACCESS_KEY_ID and "
                    "AWS_SECRET_ACCESS_KEY, or in profile \"" STR_FMT
-                   "\" of the shared files; those of EC2, ECS and EKS are not looked up",
+                   "\" (EC2, ECS and EKS credentials are not supported)",
                    STR_ARG(str_sub(profile, 0, 100)));
 }
 
@@ -157,7 +158,7 @@ int aws_find_region(const struct aws_environment *e, struct str configured, stru
         return err_set(err, -EINVAL,
                        "region not configured in sns.sigv4.region or in default credentials chain");
     if (!is_region(region))
-        return err_set(err, -EINVAL, "\"" STR_FMT "\" is no AWS region",
+        return err_set(err, -EINVAL, "\"" STR_FMT "\" is not a valid AWS region",
                        STR_ARG(str_sub(region, 0, 60)));
     *ret = region;
     return 0;

@@ -9,9 +9,10 @@
 
 #define KEYS_OF struct chat_field
 static const struct config_field field_fields[] = {
-    KEY(title, TEMPLATE, "Required."),
-    KEY(value, TEMPLATE, "Required."),
-    KEY_AT(short, is_short, MAYBE, "Beside others."),
+    KEY(title, TEMPLATE, "Title of the field. Required."),
+    KEY(value, TEMPLATE, "Value of the field. Required."),
+    KEY_AT(short, is_short, MAYBE,
+           "Whether the field is short enough to be shown next to other fields."),
 };
 
 static int check_field(const struct chat_field *f, const char *service, struct err *err)

@@ -32,13 +32,15 @@ void chat_put_fields(struct json_writer *w, struct config_list fields, enum chat
 /* Defines the `fields` and `short_fields` settings. `of` is the section that describes one
  * field. */
 #define CHAT_FIELDS(of) \
-    KEY(fields, SECTIONS, "Small tables.", .section = (of)), \
-        KEY(short_fields, BOOL, "Fields that do not say stand beside each other.", .always = true)
+    KEY(fields, SECTIONS, "Fields to show as a table in the attachment.", .section = (of)), \
+        KEY(short_fields, BOOL, \
+            "Whether to show fields side by side. Applies to fields that do not set `short`.", \
+            .always = true)
 
 /* ---- incoming webhooks ---- */
 
 #define WEBHOOK_URL \
-    KEY(webhook_url, SECRET_URL, "Where messages are posted to."), \
+    KEY(webhook_url, SECRET_URL, "URL of the incoming webhook."), \
         KEY_FILE(webhook_url, .required_or_previous = true)
 
 MUST_CHECK int chat_webhook_url(const struct integration_call *c, struct str url, struct str file,

@@ -20,12 +20,12 @@ static const struct config_field fields[] = {
     SEND_RESOLVED("true"),
     HTTP_CONFIG,
     WEBHOOK_URL,
-    KEY(content, TEMPLATE, "Above the embed."),
-    KEY(title, TEMPLATE, "Of the embed.", .fallback = TEMPLATE_CALL("discord.default.title")),
-    KEY(message, TEMPLATE, "The embed's description.",
+    KEY(content, TEMPLATE, "Message text, shown above the embed."),
+    KEY(title, TEMPLATE, "Title of the embed.", .fallback = TEMPLATE_CALL("discord.default.title")),
+    KEY(message, TEMPLATE, "Body text of the embed.",
         .fallback = TEMPLATE_CALL("discord.default.message")),
-    KEY(username, STR, "Shown as the author."),
-    KEY(avatar_url, STR, "The author's picture."),
+    KEY(username, STR, "Name to show as the author of the message."),
+    KEY(avatar_url, STR, "URL of the author's avatar image."),
 };
 
 /* Returns true if the avatar URL is valid. Discord rejects the whole message if it is not. */

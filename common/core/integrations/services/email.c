@@ -53,7 +53,7 @@ static int build_envelope(struct message *m, const struct email_config *c, struc
     ret->from = list[0];
     if (address_list_parse(a, to, &ret->to, &ret->to_n, err) < 0)
         return err_wrap(err, "parse 'to' addresses");
-    return ret->to_n > 0 ? 0 : err_set(err, -EINVAL, "there is no 'to' address");
+    return ret->to_n > 0 ? 0 : err_set(err, -EINVAL, "the 'to' setting contains no email address");
 }
 
 /* Gets the CRAM-MD5 secret. Unlike Alertmanager, this removes a trailing newline from the secret
@@ -175,7 +175,7 @@ static int add_headers(struct message *m, const struct email_config *c, struct b
         struct str value;
 
         if (!email_header_name(it->name))
-            return err_set(err, -EINVAL, "\"" STR_FMT "\" is no name of a header",
+            return err_set(err, -EINVAL, "invalid header name \"" STR_FMT "\"",
                            STR_ARG(str_sub(it->name, 0, 128)));
         value = addresses ? render_one_line(m, it->value) : message_text(m, it->value);
         if (message_check(m, err) < 0)
@@ -291,7 +291,7 @@ int email_build(struct integration_call *call, struct engine_send *ret, struct e
         return err->code;
     r = write_mail(&m, c, &b, err);
     if (r == 0 && b.overflow)
-        r = err_set(err, -E2BIG, "the mail is larger than %zu bytes", MESSAGE_BYTES_MAX);
+        r = err_set(err, -E2BIG, "the email is too large (maximum %zu bytes)", MESSAGE_BYTES_MAX);
     if (r == 0)
         *ret = (struct engine_send){.method = "MAIL",
                                     .mail = mail,
@@ -329,6 +329,6 @@ struct integration_result email_handle_response(struct integration_call *c,
     }
     return message_failure(
         c->arena, permanent ? VERDICT_GIVE_UP : VERDICT_RETRY, permanent ? "clientError" : "other",
-        "the mail server answers %d%s" STR_FMT, d->status, response.text.n > 0 ? ": " : "",
-        STR_ARG(str_sub(response.text, 0, 500)));
+        "the SMTP server responded with code %d%s" STR_FMT, d->status,
+        response.text.n > 0 ? ": " : "", STR_ARG(str_sub(response.text, 0, 500)));
 }

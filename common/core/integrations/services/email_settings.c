@@ -9,8 +9,10 @@
 
 #define KEYS_OF struct email_threading
 static const struct config_field threading_fields[] = {
-    KEY(enabled, BOOL, "Mails about a group make a thread."),
-    KEY(thread_by_date, STR, "none or daily."),
+    KEY(enabled, BOOL, "Whether to put all emails about an alert group in one thread."),
+    KEY(thread_by_date, STR,
+        "Use `daily` to start a new thread every day, or `none` to keep a single thread. Required "
+        "if threading is enabled."),
 };
 
 static const struct config_section threading_section = {"threading", KEYS(threading_fields)};
@@ -19,30 +21,44 @@ static const struct config_section threading_section = {"threading", KEYS(thread
 #define KEYS_OF struct email_config
 static const struct config_field fields[] = {
     SEND_RESOLVED("false"),
-    KEY(to, TEMPLATE, "Required: addresses, with commas between."),
-    KEY(from, TEMPLATE, "The sender's address.", .global = "smtp_from"),
-    KEY(hello, STR, "Our name in EHLO.", .global = "smtp_hello"),
-    KEY(smarthost, HOSTPORT, "The server.", .global = "smtp_smarthost"),
-    KEY(auth_username, STR, "For PLAIN, LOGIN and CRAM-MD5.", .global = "smtp_auth_username"),
-    KEY(auth_password, SECRET, "For PLAIN and LOGIN.", .global = "smtp_auth_password",
-        .global_with = "auth_password_file"),
-    KEY(auth_password_file, FILE, "The same from a file.", .global = "smtp_auth_password_file",
-        .global_with = "auth_password"),
-    KEY(auth_secret, SECRET, "For CRAM-MD5.", .global = "smtp_auth_secret",
+    KEY(to, TEMPLATE, "Comma-separated list of recipient addresses. Required."),
+    KEY(from, TEMPLATE, "Email address to send from.", .global = "smtp_from"),
+    KEY(hello, STR, "Hostname to send to the SMTP server in the EHLO command.",
+        .global = "smtp_hello"),
+    KEY(smarthost, HOSTPORT, "Host and port of the SMTP server.", .global = "smtp_smarthost"),
+    KEY(auth_username, STR, "Username for SMTP authentication (PLAIN, LOGIN or CRAM-MD5).",
+        .global = "smtp_auth_username"),
+    KEY(auth_password, SECRET, "Password for PLAIN or LOGIN authentication.",
+        .global = "smtp_auth_password", .global_with = "auth_password_file"),
+    KEY(auth_password_file, FILE,
+        "Path to a file that contains the password for PLAIN or LOGIN authentication.",
+        .global = "smtp_auth_password_file", .global_with = "auth_password"),
+    KEY(auth_secret, SECRET, "Secret for CRAM-MD5 authentication.", .global = "smtp_auth_secret",
         .global_with = "auth_secret_file"),
-    KEY(auth_secret_file, FILE, "The same from a file.", .global = "smtp_auth_secret_file",
-        .global_with = "auth_secret"),
-    KEY(auth_identity, STR, "For PLAIN.", .global = "smtp_auth_identity"),
-    KEY(headers, MAP, "Further headers; Subject, To and From are there without them.",
+    KEY(auth_secret_file, FILE,
+        "Path to a file that contains the secret for CRAM-MD5 authentication.",
+        .global = "smtp_auth_secret_file", .global_with = "auth_secret"),
+    KEY(auth_identity, STR, "Authorization identity for PLAIN authentication.",
+        .global = "smtp_auth_identity"),
+    KEY(headers, MAP,
+        "Additional email headers. You can also override the default Subject, To and From headers "
+        "here.",
         .rendering = CONFIG_AS_TEXT),
-    KEY(html, HTML, "The body as HTML.", .fallback = TEMPLATE_CALL("email.default.html")),
-    KEY(text, TEMPLATE, "The body as text."),
-    KEY(require_tls, MAYBE, "Encrypt or fail."),
-    KEY_AT(tls_config, tls, SECTION_REF, "Paths are as written.", .section = &tls_config_section,
-           .as_written = true),
-    KEY(force_implicit_tls, MAYBE, "TLS from the first byte; port 465 decides without it.",
+    KEY(html, HTML, "HTML body of the email.", .fallback = TEMPLATE_CALL("email.default.html")),
+    KEY(text, TEMPLATE, "Plain text body of the email."),
+    KEY(require_tls, MAYBE,
+        "Whether to require TLS. If true, delivery fails unless the connection can be encrypted. "
+        "Defaults to `global.smtp_require_tls`."),
+    KEY_AT(tls_config, tls, SECTION_REF,
+           "TLS settings for the SMTP connection. Defaults to `global.smtp_tls_config`. Relative "
+           "paths are resolved against the working directory.",
+           .section = &tls_config_section, .as_written = true),
+    KEY(force_implicit_tls, MAYBE,
+        "Whether to use implicit TLS instead of STARTTLS. If unset, implicit TLS is used on port "
+        "465.",
         .global = "smtp_force_implicit_tls"),
-    KEY(threading, SECTION, "References between mails.", .section = &threading_section),
+    KEY(threading, SECTION, "Settings for grouping related emails into threads.",
+        .section = &threading_section),
 };
 
 static int cmp_name(const void *a, const void *b)

@@ -31,28 +31,41 @@ static const struct config_field fields[] = {
     SEND_RESOLVED("true"),
     HTTP_CONFIG,
     KEY(url, TEMPLATE_URL,
-        "Where it goes. What is a value in it needs `urlquery`: `?to={{ .User.phone | urlquery "
-        "}}`.",
+        "URL to send the request to. Escape template values with `urlquery`, for example `?to={{ "
+        ".User.phone | urlquery }}`.",
         .rendering = CONFIG_AS_TEXT),
     KEY_FILE(url, .required_or_previous = true, .rendering = CONFIG_AS_TEXT),
-    KEY(method, TEMPLATE, "GET, POST, PUT …", .fallback = "POST"),
-    KEY(form, MAP, "The body as a form: field: text. With GET and DELETE it is the URL's query.",
+    KEY(method, TEMPLATE, "HTTP method, such as GET, POST or PUT.", .fallback = "POST"),
+    KEY(form, MAP,
+        "Form fields to send as the request body. For GET, HEAD and DELETE requests, they are sent "
+        "in the query string. Set only one of `form`, `json` and `body`.",
         .rendering = CONFIG_AS_TEXT),
-    KEY(json, ANY, "Or the body as JSON: any value; each text in it is a template, and stays text.",
+    KEY(json, ANY,
+        "Value to send as a JSON request body. Every string in it is a template, and the output is "
+        "always sent as a string. Set only one of `form`, `json` and `body`.",
         .rendering = CONFIG_DEEP),
-    KEY(body, TEMPLATE, "Or the body as it is sent; `toJson` and `html` escape values."),
-    KEY(content_type, TEMPLATE, "Of the body; without it the one of form, json or plain text."),
-    KEY(headers, MAP, "name: text, up to 6. Fixed and secret ones: http_config.",
+    KEY(body, TEMPLATE,
+        "Raw request body. Escape template values with `toJson` or `html`. Set only one of `form`, "
+        "`json` and `body`."),
+    KEY(content_type, TEMPLATE,
+        "Content type of the request body. Defaults to the type that matches `form`, `json` or "
+        "`body` (plain text)."),
+    KEY(headers, MAP,
+        "Additional request headers (maximum 6). Use `http_config` for static headers and headers "
+        "that contain secrets.",
         .rendering = CONFIG_AS_TEXT),
-    KEY(secret, SECRET, "What the service knows you by, if it wants that in the form."),
+    KEY(secret, SECRET,
+        "API key or other credential, for services that expect it in a form field. Requires "
+        "`secret_field`."),
     KEY_FILE(secret),
-    KEY(secret_field, STR, "The field of the form that has the secret."),
+    KEY(secret_field, STR, "Name of the form field in which `secret` is sent."),
     KEY(accepted, STR,
-        "Whole words that a successful response contains, for services that report errors with "
-        "status 200."),
+        "Text that a response must contain, as whole words, to count as successful. Use it for "
+        "services that report errors with status 200."),
     KEY_AT(timeout, timeout_ms, GO_DURATION,
-           "Of one attempt; 0: a minute, each later one twice as long; 30 s for a page."),
-    KEY(send_acknowledged, BOOL, "Tell when somebody has acknowledged a page, too."),
+           "Timeout for one delivery attempt. If 0, the timeout is 30s for pages. For other "
+           "notifications, it starts at 1m and doubles with each retry."),
+    KEY(send_acknowledged, BOOL, "Whether to send a notification when a page is acknowledged."),
 };
 
 /* ---- validating the settings ---- */
@@ -63,10 +76,10 @@ static int check_headers(struct labels headers, struct err *err)
                                            "connection", "host"};
 
     if (headers.n > HEADERS_MAX)
-        return err_set(err, -EINVAL, "there are more than %d headers", HEADERS_MAX);
+        return err_set(err, -EINVAL, "too many headers (maximum %d)", HEADERS_MAX);
     LABELS_EACH (&headers, it) {
         if (!ascii_is_token(it->name))
-            return err_set(err, -EINVAL, "\"" STR_FMT "\" is no name of a header",
+            return err_set(err, -EINVAL, "invalid header name \"" STR_FMT "\"",
                            STR_ARG(str_sub(it->name, 0, 100)));
         for (size_t i = 0; i < ARRAY_SIZE(reserved); i++) {
             if (str_eq_nocase(it->name, str_from(reserved[i])))
@@ -82,9 +95,11 @@ static int check(void *config, struct arena *a UNUSED, struct err *err)
     bool secret = c->secret.n > 0 || c->secret_file.n > 0;
 
     if ((c->form.n > 0) + (c->json != NULL) + (c->body.n > 0) > 1)
-        return err_set(err, -EINVAL, "at most one of form, json & body must be configured");
+        return err_set(err, -EINVAL, "only one of form, json and body can be set");
     if (secret && (c->secret_field.n == 0 || c->json != NULL || c->body.n > 0))
-        return err_set(err, -EINVAL, "secret goes into a form, in the field secret_field");
+        return err_set(err, -EINVAL,
+                       "secret is sent as a form field, so it requires secret_field and cannot be "
+                       "combined with json or body");
     return check_headers(c->headers, err);
 }
 
@@ -108,13 +123,13 @@ static int build_form(struct message *m, const struct request_config *c, struct 
     int r = message_secret(m->call, c->secret, c->secret_file, &secret, err);
 
     if (r < 0)
-        return err_wrap(err, "read secret_file");
+        return err_wrap(err, "secret_file");
     LABELS_EACH (&c->form, it)
         query_add(&b, it->name.p, message_text(m, it->value));
     if (secret.n > 0)
         query_add(&b, c->secret_field.p, secret);
     if (b.overflow)
-        return err_set(err, -E2BIG, "the form is larger than %zu bytes", MESSAGE_BYTES_MAX);
+        return err_set(err, -E2BIG, "the form is too large (maximum %zu bytes)", MESSAGE_BYTES_MAX);
     if (has_query_only(ret->method)) {
         ret->url = arena_fmt(m->call->arena, STR_FMT "%c" STR_FMT, STR_ARG(ret->url),
                              str_contains(ret->url, STR("?")) ? '&' : '?', STR_ARG(buf_str(&b)));
@@ -168,14 +183,14 @@ static int build_target(struct message *m, const struct request_config *c, struc
     int r = message_secret(m->call, c->url, c->url_file, &url, err);
 
     if (r < 0)
-        return err_wrap(err, "read url_file");
+        return err_wrap(err, "url_file");
     ret->url = message_trim(message_text(m, url));
     ret->method = message_trim(message_text(m, c->method));
     r = message_check(m, err);
     if (r == 0 && required_url(ret->url).n == 0)
-        r = err_set(err, -EINVAL, "what url says is no address of http or https");
+        r = err_set(err, -EINVAL, "the rendered url is not a valid HTTP or HTTPS URL");
     if (r == 0 && (ret->method.n > 16 || !ascii_is_token(ret->method)))
-        r = err_set(err, -EINVAL, "what method says is none of HTTP");
+        r = err_set(err, -EINVAL, "the rendered method is not a valid HTTP method");
     return r;
 }
 
@@ -301,7 +316,8 @@ static struct integration_result request_handle_response(struct integration_call
                                "the service rejected the request: " STR_FMT, STR_ARG(shown));
     case VERDICT_RETRY:
         return message_failure(call->arena, VERDICT_RETRY, "other",
-                               "the answer does not say \"" STR_FMT "\": " STR_FMT,
+                               "the response does not contain the expected text \"" STR_FMT
+                               "\": " STR_FMT,
                                STR_ARG(str_sub(c->accepted, 0, 100)), STR_ARG(shown));
     default:
         return j;

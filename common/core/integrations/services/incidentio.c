@@ -21,17 +21,20 @@ struct incidentio_config {
 static const struct config_field fields[] = {
     SEND_RESOLVED("true"),
     KEY(http_config, SECTION_REF,
-        "How requests are made; the global one without it. Paths are as written.",
+        "HTTP client settings. Defaults to `global.http_config`. Relative paths are resolved "
+        "against the working directory.",
         .section = &http_config_section, .as_written = true),
-    KEY(url, URL, "Of the alert source.", .always = true),
+    KEY(url, URL, "URL of the incident.io alert source.", .always = true),
     KEY_FILE(url, .required_or_previous = true, .always = true),
-    KEY(alert_source_token, SECRET, "Its token."),
+    KEY(alert_source_token, SECRET, "Authentication token of the incident.io alert source."),
     KEY_FILE(alert_source_token),
-    KEY(max_alerts, INT, "At most so many alerts in one message; 0: all.", .always = true),
+    KEY(max_alerts, INT, "Maximum number of alerts in one message. Use 0 for no limit.",
+        .always = true),
     KEY_AT(timeout, timeout_ms, GO_DURATION,
-           "Of one attempt; 0: a minute, each later one twice as long; 30 s for a page.",
+           "Timeout for one delivery attempt. If 0, the timeout is 30s for pages. For other "
+           "notifications, it starts at 1m and doubles with each retry.",
            .always = true),
-    KEY(metadata, MAP, "Sent as `metadata`. The values are templates.",
+    KEY(metadata, MAP, "Key-value pairs to send in the `metadata` field. The values are templates.",
         .rendering = CONFIG_AS_TEXT),
 };
 

@@ -175,7 +175,7 @@ int jira_build(struct integration_call *call, struct engine_send *ret, struct er
 static struct integration_result invalid_response(struct integration_call *call, const char *prefix)
 {
     return message_failure(call->arena, VERDICT_GIVE_UP, "other",
-                           "%sthe answer is not the JSON that was expected", prefix);
+                           "%sJira returned a response in an unexpected format", prefix);
 }
 
 static bool read_status(struct json_object *fields, struct flow *f)

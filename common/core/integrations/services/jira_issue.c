@@ -78,7 +78,8 @@ static int add_custom_fields(struct message *m, const struct yaml_node *fields, 
         int r = message_render_nested(m, fields->items[i], MESSAGE_KEYS_RENDERED, &w, err);
 
         if (r == 0 && b.overflow)
-            r = err_set(err, -E2BIG, "it is larger than %zu bytes", MESSAGE_BYTES_MAX);
+            r = err_set(err, -E2BIG, "the rendered field is too large (maximum %zu bytes)",
+                        MESSAGE_BYTES_MAX);
         issue->v[issue->n++] =
             (struct field){.key = fields->keys[i], .json = move_to_arena(&b, m->call->arena)};
         if (r == -EDOM)
@@ -98,7 +99,8 @@ static int check_document(struct message *m, struct str text, struct err *err)
 
     (void)truncate_runes(text, DOCUMENT_RUNES_MAX, m->call->arena, &cut);
     return cut && (n->alerts_n > 1 || m->call->text_max == 0)
-               ? err_set(err, -E2BIG, "description is longer than %d", DOCUMENT_RUNES_MAX)
+               ? err_set(err, -E2BIG, "the description is too long (maximum %d characters)",
+                         DOCUMENT_RUNES_MAX)
                : 0;
 }
 

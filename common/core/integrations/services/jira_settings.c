@@ -10,9 +10,9 @@
 /* The settings for an issue's summary or description. */
 #define KEYS_OF struct jira_text
 static const struct config_field text_fields[] = {
-    KEY(template, TEMPLATE, "The text.", .always = true),
-    KEY(enable_update, BOOL, "Change it in an issue that is there, too.", .fallback = "true",
-        .always = true),
+    KEY(template, TEMPLATE, "Template for the text.", .always = true),
+    KEY(enable_update, BOOL, "Whether to update the text when the issue already exists.",
+        .fallback = "true", .always = true),
 };
 
 static const struct config_section text_section = {"text", KEYS(text_fields)};
@@ -57,20 +57,34 @@ static void write_text(struct buf *b, unsigned indent, const void *value)
 static const struct config_field fields[] = {
     SEND_RESOLVED("true"),
     HTTP_CONFIG,
-    KEY(api_url, URL, "The REST API.", .global = "jira_api_url"),
-    KEY(api_type, STR, "auto, cloud or datacenter.", .fallback = "auto"),
-    KEY(project, TEMPLATE, "Required: its key."),
-    ISSUE_TEXT(summary, "The issue's title: a text, or {template, enable_update}."),
-    ISSUE_TEXT(description, "The issue's text: a text, or {template, enable_update}."),
-    KEY(labels, STR_LIST, "Of the issue.", .rendering = CONFIG_AS_TEXT),
-    KEY(priority, TEMPLATE, "Its name.", .fallback = TEMPLATE_CALL("jira.default.priority")),
-    KEY(issue_type, TEMPLATE, "Required: its name."),
-    KEY(reopen_transition, STR, "Taken when alerts fire again."),
-    KEY(resolve_transition, STR, "Taken when alerts have resolved."),
-    KEY(wont_fix_resolution, STR, "Issues resolved so are left alone."),
+    KEY(api_url, URL,
+        "URL of the Jira REST API, including the version, such as "
+        "`https://example.atlassian.net/rest/api/2`.",
+        .global = "jira_api_url"),
+    KEY(api_type, STR,
+        "Type of Jira installation: `cloud`, `datacenter`, or `auto` to detect it from the URL.",
+        .fallback = "auto"),
+    KEY(project, TEMPLATE, "Key of the project in which issues are created. Required."),
+    ISSUE_TEXT(summary, "Summary of the issue. Either a template, or a map with the keys "
+                        "`template` and `enable_update`."),
+    ISSUE_TEXT(description, "Description of the issue. Either a template, or a map with the keys "
+                            "`template` and `enable_update`."),
+    KEY(labels, STR_LIST, "Labels to add to the issue.", .rendering = CONFIG_AS_TEXT),
+    KEY(priority, TEMPLATE, "Name of the issue's priority.",
+        .fallback = TEMPLATE_CALL("jira.default.priority")),
+    KEY(issue_type, TEMPLATE, "Name of the issue type, such as `Bug`. Required."),
+    KEY(reopen_transition, STR,
+        "Name of the workflow transition that reopens the issue when alerts fire again."),
+    KEY(resolve_transition, STR,
+        "Name of the workflow transition that resolves the issue when all alerts are resolved."),
+    KEY(wont_fix_resolution, STR,
+        "Name of a Jira resolution, such as `Won't Fix`. Issues with this resolution are never "
+        "reopened or updated."),
     KEY_AT(reopen_duration, reopen_duration_ms, DURATION,
-           "How long after its end an issue is opened again."),
-    KEY(fields, ANY_MAP, "Further fields of the issue.", .rendering = CONFIG_DEEP),
+           "How long a resolved issue can still be reopened. After this time, a new issue is "
+           "created instead."),
+    KEY(fields, ANY_MAP, "Additional issue fields, such as custom fields.",
+        .rendering = CONFIG_DEEP),
 };
 
 static int check(void *config, struct arena *a UNUSED, struct err *err)

@@ -20,7 +20,9 @@ struct mattermost_props {
 
 #define KEYS_OF struct mattermost_props
 static const struct config_field props_fields[] = {
-    KEY(card, TEMPLATE, "Shown beside the channel."),
+    KEY(card, TEMPLATE,
+        "Markdown text that Mattermost shows in the sidebar as additional information about the "
+        "post."),
 };
 
 static const struct config_section props_section = {"props", KEYS(props_fields)};
@@ -33,9 +35,15 @@ struct mattermost_priority {
 #undef KEYS_OF
 #define KEYS_OF struct mattermost_priority
 static const struct config_field priority_fields[] = {
-    KEY(priority, TEMPLATE, "urgent, important or standard; anything else is standard."),
-    KEY(requested_ack, BOOL, "Ask for an acknowledgement; not if standard."),
-    KEY(persistent_notifications, BOOL, "Tell again and again; only if urgent."),
+    KEY(priority, TEMPLATE,
+        "Priority of the post: `urgent`, `important` or `standard`. Any other value is treated as "
+        "`standard`."),
+    KEY(requested_ack, BOOL,
+        "Whether to ask readers to acknowledge the post in Mattermost. Requires the priority "
+        "`urgent` or `important`."),
+    KEY(persistent_notifications, BOOL,
+        "Whether Mattermost sends repeated notifications about the post. Requires the priority "
+        "`urgent`."),
 };
 
 static const struct config_section priority_section = {"priority", KEYS(priority_fields)};
@@ -55,20 +63,21 @@ struct mattermost_config {
 #undef KEYS_OF
 #define KEYS_OF struct mattermost_attachment
 static const struct config_field attachment_fields[] = {
-    KEY(fallback, TEMPLATE, "Where attachments cannot be shown."),
-    KEY(color, TEMPLATE, "Of the bar beside it."),
-    KEY(pretext, TEMPLATE, "Above it."),
-    KEY(text, TEMPLATE, "What it says."),
-    KEY(author_name, TEMPLATE, "Shown above the title."),
-    KEY(author_link, TEMPLATE, "Where the author leads."),
-    KEY(author_icon, TEMPLATE, "Beside the author."),
-    KEY(title, TEMPLATE, "Of it."),
-    KEY(title_link, TEMPLATE, "Where the title leads."),
-    KEY(fields, SECTIONS, "Small tables.", .section = &mattermost_field_section),
-    KEY(thumb_url, TEMPLATE, "A small picture."),
-    KEY(footer, TEMPLATE, "Below the attachment."),
-    KEY(footer_icon, TEMPLATE, "Beside the footer."),
-    KEY(image_url, TEMPLATE, "A picture."),
+    KEY(fallback, TEMPLATE, "Plain text summary for clients that cannot display attachments."),
+    KEY(color, TEMPLATE, "Color of the attachment's left border."),
+    KEY(pretext, TEMPLATE, "Text to show above the attachment."),
+    KEY(text, TEMPLATE, "Body text of the attachment."),
+    KEY(author_name, TEMPLATE, "Author name to show above the attachment's title."),
+    KEY(author_link, TEMPLATE, "URL that the author name links to."),
+    KEY(author_icon, TEMPLATE, "URL of an icon to show next to the author name."),
+    KEY(title, TEMPLATE, "Title of the attachment."),
+    KEY(title_link, TEMPLATE, "URL that the title links to."),
+    KEY(fields, SECTIONS, "Fields to show as a table in the attachment.",
+        .section = &mattermost_field_section),
+    KEY(thumb_url, TEMPLATE, "URL of a thumbnail to show in the attachment."),
+    KEY(footer, TEMPLATE, "Text to show at the bottom of the attachment."),
+    KEY(footer_icon, TEMPLATE, "URL of an icon to show next to the footer."),
+    KEY(image_url, TEMPLATE, "URL of an image to show in the attachment."),
 };
 
 static const struct config_section attachment_section = {"attachment", KEYS(attachment_fields)};
@@ -80,36 +89,42 @@ static const struct config_section attachment_section = {"attachment", KEYS(atta
 static const struct config_field fields[] = {
     SEND_RESOLVED("true"),
     HTTP_CONFIG,
-    KEY(webhook_url, SECRET_URL, "Where messages are posted to.",
-        .global = "mattermost_webhook_url", .global_with = "webhook_url_file"),
+    KEY(webhook_url, SECRET_URL, "URL of the incoming webhook.", .global = "mattermost_webhook_url",
+        .global_with = "webhook_url_file"),
     KEY_FILE(webhook_url, .global = "mattermost_webhook_url_file", .global_with = "webhook_url"),
-    KEY(channel, TEMPLATE, "Instead of the webhook's own."),
-    KEY(username, TEMPLATE, "Shown as the author.", .fallback = DEFAULT("username")),
-    KEY_AT(text, own.text, TEMPLATE, "What is said.", .fallback = DEFAULT("text")),
-    KEY_AT(fallback, own.fallback, TEMPLATE, "Where attachments cannot be shown.",
+    KEY(channel, TEMPLATE, "Channel to post to instead of the webhook's default channel."),
+    KEY(username, TEMPLATE, "Name to show as the author of the message.",
+        .fallback = DEFAULT("username")),
+    KEY_AT(text, own.text, TEMPLATE, "Body text of the message.", .fallback = DEFAULT("text")),
+    KEY_AT(fallback, own.fallback, TEMPLATE,
+           "Plain text summary for clients that cannot display attachments.",
            .fallback = DEFAULT("fallback")),
-    KEY_AT(color, own.color, TEMPLATE, "Of the bar beside the message.",
+    KEY_AT(color, own.color, TEMPLATE, "Color of the attachment's left border.",
            .fallback = DEFAULT("color")),
-    KEY_AT(pretext, own.pretext, TEMPLATE, "Above the attachment."),
-    KEY_AT(author_name, own.author_name, TEMPLATE, "Shown above the title."),
-    KEY_AT(author_link, own.author_link, TEMPLATE, "Where the author leads."),
-    KEY_AT(author_icon, own.author_icon, TEMPLATE, "Beside the author."),
-    KEY_AT(title, own.title, TEMPLATE, "Of the attachment.", .fallback = DEFAULT("title")),
-    KEY_AT(title_link, own.title_link, TEMPLATE, "Where the title leads.",
+    KEY_AT(pretext, own.pretext, TEMPLATE, "Text to show above the attachment."),
+    KEY_AT(author_name, own.author_name, TEMPLATE,
+           "Author name to show above the attachment's title."),
+    KEY_AT(author_link, own.author_link, TEMPLATE, "URL that the author name links to."),
+    KEY_AT(author_icon, own.author_icon, TEMPLATE,
+           "URL of an icon to show next to the author name."),
+    KEY_AT(title, own.title, TEMPLATE, "Title of the attachment.", .fallback = DEFAULT("title")),
+    KEY_AT(title_link, own.title_link, TEMPLATE, "URL that the title links to.",
            .fallback = DEFAULT("titlelink")),
-    KEY_AT(fields, own.fields, SECTIONS, "Small tables.", .section = &mattermost_field_section),
-    KEY_AT(thumb_url, own.thumb_url, TEMPLATE, "A small picture."),
-    KEY_AT(footer, own.footer, TEMPLATE, "Below the attachment."),
-    KEY_AT(footer_icon, own.footer_icon, TEMPLATE, "Beside the footer."),
-    KEY_AT(image_url, own.image_url, TEMPLATE, "A picture."),
-    KEY(icon_url, TEMPLATE, "Beside the author."),
-    KEY(icon_emoji, TEMPLATE, "Beside the author."),
+    KEY_AT(fields, own.fields, SECTIONS, "Fields to show as a table in the attachment.",
+           .section = &mattermost_field_section),
+    KEY_AT(thumb_url, own.thumb_url, TEMPLATE, "URL of a thumbnail to show in the attachment."),
+    KEY_AT(footer, own.footer, TEMPLATE, "Text to show at the bottom of the attachment."),
+    KEY_AT(footer_icon, own.footer_icon, TEMPLATE, "URL of an icon to show next to the footer."),
+    KEY_AT(image_url, own.image_url, TEMPLATE, "URL of an image to show in the attachment."),
+    KEY(icon_url, TEMPLATE, "URL of an image to use as the author's avatar."),
+    KEY(icon_emoji, TEMPLATE, "Emoji to use as the author's avatar."),
     KEY(attachments, SECTIONS,
-        "Instead of the one made of the keys above; of those, text then stands above them.",
+        "Attachments to send instead of the default attachment, which is built from keys such as "
+        "`title` and `color`. If set, `text` is shown above the attachments.",
         .section = &attachment_section),
-    KEY(type, TEMPLATE, "Of the post."),
-    KEY(props, SECTION_REF, "Properties of the post.", .section = &props_section),
-    KEY(priority, SECTION_REF, "Of the post.", .section = &priority_section),
+    KEY(type, TEMPLATE, "Mattermost post type, mainly used by plugins."),
+    KEY(props, SECTION_REF, "Additional properties of the post.", .section = &props_section),
+    KEY(priority, SECTION_REF, "Priority settings of the post.", .section = &priority_section),
 };
 
 static int complete(void *config, const struct am_global *g UNUSED, struct arena *a UNUSED,

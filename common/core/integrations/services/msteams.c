@@ -14,10 +14,11 @@ static const struct config_field fields[] = {
     SEND_RESOLVED("true"),
     HTTP_CONFIG,
     WEBHOOK_URL,
-    KEY(title, TEMPLATE, "Of the card.", .fallback = TEMPLATE_CALL("msteams.default.title")),
-    KEY(summary, TEMPLATE, "What notifications show of it.",
+    KEY(title, TEMPLATE, "Title of the card.", .fallback = TEMPLATE_CALL("msteams.default.title")),
+    KEY(summary, TEMPLATE, "Summary of the card, which Teams shows in notifications.",
         .fallback = TEMPLATE_CALL("msteams.default.summary")),
-    KEY(text, TEMPLATE, "Of the card.", .fallback = TEMPLATE_CALL("msteams.default.text")),
+    KEY(text, TEMPLATE, "Body text of the card.",
+        .fallback = TEMPLATE_CALL("msteams.default.text")),
 };
 
 static void put_card(struct json_writer *w, const void *config, enum chat_state state)

@@ -15,8 +15,10 @@ static const struct config_field fields[] = {
     SEND_RESOLVED("true"),
     HTTP_CONFIG,
     WEBHOOK_URL,
-    KEY(title, TEMPLATE, "Of the card.", .fallback = TEMPLATE_CALL("msteamsv2.default.title")),
-    KEY(text, TEMPLATE, "Of the card.", .fallback = TEMPLATE_CALL("msteamsv2.default.text")),
+    KEY(title, TEMPLATE, "Title of the card.",
+        .fallback = TEMPLATE_CALL("msteamsv2.default.title")),
+    KEY(text, TEMPLATE, "Body text of the card.",
+        .fallback = TEMPLATE_CALL("msteamsv2.default.text")),
 };
 
 static int complete(void *config, const struct am_global *g, struct arena *a,

@@ -398,9 +398,10 @@ static struct integration_result ignore_update_failure(const struct integration_
 {
     return (struct integration_result){
         .verdict = VERDICT_SENT,
-        .config_warning =
-            arena_fmt(call->arena, "the service takes none of update_alerts' requests: " STR_FMT,
-                      STR_ARG(j.error))};
+        .config_warning = arena_fmt(
+            call->arena,
+            "update_alerts has no effect because the service rejected the update request: " STR_FMT,
+            STR_ARG(j.error))};
 }
 
 struct integration_result opsgenie_handle_response(struct integration_call *call,

@@ -40,10 +40,13 @@ static int check_responder(void *config, struct arena *a UNUSED, struct err *err
 
 #define KEYS_OF struct opsgenie_responder
 static const struct config_field responder_fields[] = {
-    KEY(id, TEMPLATE, "One of id, name and username."),
-    KEY(name, TEMPLATE, "One of id, name and username."),
-    KEY(username, TEMPLATE, "One of id, name and username."),
-    KEY(type, TEMPLATE, "team, teams, user, escalation or schedule."),
+    KEY(id, TEMPLATE, "ID of the responder. One of `id`, `name` and `username` is required."),
+    KEY(name, TEMPLATE, "Name of the responder. One of `id`, `name` and `username` is required."),
+    KEY(username, TEMPLATE,
+        "Username of the responder. One of `id`, `name` and `username` is required."),
+    KEY(type, TEMPLATE,
+        "Type of the responder: `team`, `teams`, `user`, `escalation` or `schedule`. With `teams`, "
+        "`name` is a comma-separated list of teams."),
 };
 
 static const struct config_section responder_section = {"responder", KEYS(responder_fields),
@@ -54,23 +57,34 @@ static const struct config_section responder_section = {"responder", KEYS(respon
 static const struct config_field fields[] = {
     SEND_RESOLVED("true"),
     HTTP_CONFIG,
-    KEY(api_key, SECRET, "Of the integration.", .global = "opsgenie_api_key",
+    KEY(api_key, SECRET, "API key of the Opsgenie integration.", .global = "opsgenie_api_key",
         .rendering = CONFIG_AS_TEXT),
     KEY_FILE(api_key, .global = "opsgenie_api_key_file", .rendering = CONFIG_AS_TEXT),
-    KEY(api_url, URL, "The service.", .global = "opsgenie_api_url"),
-    KEY(message, TEMPLATE, "The alert's title.",
+    KEY(api_url, URL, "Base URL of the Opsgenie API.", .global = "opsgenie_api_url"),
+    KEY(message, TEMPLATE, "Title of the Opsgenie alert.",
         .fallback = TEMPLATE_CALL("opsgenie.default.message")),
-    KEY(description, TEMPLATE, "The alert's text.",
+    KEY(description, TEMPLATE, "Description of the Opsgenie alert.",
         .fallback = TEMPLATE_CALL("opsgenie.default.description")),
-    KEY(source, TEMPLATE, "Who says it.", .fallback = TEMPLATE_CALL("opsgenie.default.source")),
-    KEY(details, MAP, "Further properties, over the common labels.", .rendering = CONFIG_AS_TEXT),
-    KEY(entity, TEMPLATE, "What is concerned."),
-    KEY(responders, SECTIONS, "Who is told.", .section = &responder_section, .null_items = true),
-    KEY(actions, TEMPLATE, "With commas between."),
-    KEY(tags, TEMPLATE, "With commas between."),
-    KEY(note, TEMPLATE, "Added to the alert."),
-    KEY(priority, TEMPLATE, "P1 to P5."),
-    KEY(update_alerts, BOOL, "Update message and description of alerts that are open."),
+    KEY(source, TEMPLATE,
+        "Source of the Opsgenie alert, such as a link to the system that sent it.",
+        .fallback = TEMPLATE_CALL("opsgenie.default.source")),
+    KEY(details, MAP,
+        "Additional key-value pairs for the Opsgenie alert. They override common labels with the "
+        "same name.",
+        .rendering = CONFIG_AS_TEXT),
+    KEY(entity, TEMPLATE,
+        "Entity that the Opsgenie alert is about, such as a server or an application."),
+    KEY(responders, SECTIONS, "Teams, users, escalations and schedules that Opsgenie notifies.",
+        .section = &responder_section, .null_items = true),
+    KEY(actions, TEMPLATE,
+        "Comma-separated list of custom actions that are available for the Opsgenie alert."),
+    KEY(tags, TEMPLATE, "Comma-separated list of tags to add to the Opsgenie alert."),
+    KEY(note, TEMPLATE, "Note to add to the Opsgenie alert."),
+    KEY(priority, TEMPLATE,
+        "Priority of the Opsgenie alert, from `P1` to `P5`. For pages, the default depends on the "
+        "incident's severity."),
+    KEY(update_alerts, BOOL,
+        "Whether to update the message and description of an Opsgenie alert that is already open."),
     RETRIGGER_AFTER,
 };
 

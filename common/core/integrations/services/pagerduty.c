@@ -113,7 +113,8 @@ static int render_details(struct integration_call *call, const struct pagerduty_
     r = message_render_nested(&m, with_page_fields(&m, with_total_counts(&m, c->details)),
                               MESSAGE_KEYS_LITERAL, &w, err);
     if (r == 0 && b.overflow)
-        r = err_set(err, -E2BIG, "they are larger than %zu bytes", MESSAGE_BYTES_MAX);
+        r = err_set(err, -E2BIG, "the details are too large (maximum %zu bytes)",
+                    MESSAGE_BYTES_MAX);
     if (r == -EDOM)
         r = err_wrap(err, "failed to encode PagerDuty message");
     else if (r < 0)

@@ -8,9 +8,9 @@
 
 #define KEYS_OF struct pagerduty_image
 static const struct config_field image_fields[] = {
-    KEY(src, TEMPLATE, "The picture."),
-    KEY(alt, TEMPLATE, "Its description."),
-    KEY(href, TEMPLATE, "Where it leads."),
+    KEY(src, TEMPLATE, "HTTPS URL of the image."),
+    KEY(alt, TEMPLATE, "Alternative text for the image."),
+    KEY(href, TEMPLATE, "URL that the image links to."),
 };
 
 static const struct config_section image_section = {"image", KEYS(image_fields)};
@@ -18,8 +18,8 @@ static const struct config_section image_section = {"image", KEYS(image_fields)}
 #undef KEYS_OF
 #define KEYS_OF struct pagerduty_link
 static const struct config_field link_fields[] = {
-    KEY(href, TEMPLATE, "Where it leads."),
-    KEY(text, TEMPLATE, "What it says."),
+    KEY(href, TEMPLATE, "URL of the link."),
+    KEY(text, TEMPLATE, "Text of the link."),
 };
 
 static const struct config_section link_section = {"link", KEYS(link_fields)};
@@ -67,28 +67,49 @@ static struct yaml_node *add_default_details(struct arena *a, const struct yaml_
 static const struct config_field fields[] = {
     SEND_RESOLVED("true"),
     HTTP_CONFIG,
-    KEY(service_key, SECRET, "Of an integration of events API v1.", .rendering = CONFIG_AS_TEXT),
+    KEY(service_key, SECRET,
+        "Integration key for the PagerDuty Events API v1. Either this key or `routing_key` is "
+        "required.",
+        .rendering = CONFIG_AS_TEXT),
     KEY_FILE(service_key, .rendering = CONFIG_AS_TEXT),
-    KEY(routing_key, SECRET, "Of an integration of events API v2.", .rendering = CONFIG_AS_TEXT),
+    KEY(routing_key, SECRET,
+        "Integration key for the PagerDuty Events API v2. Either this key or `service_key` is "
+        "required.",
+        .rendering = CONFIG_AS_TEXT),
     KEY_FILE(routing_key, .rendering = CONFIG_AS_TEXT),
-    KEY(url, URL, "Of events API v2.", .global = "pagerduty_url"),
-    KEY(client, TEMPLATE, "Who says it.", .fallback = TEMPLATE_CALL("pagerduty.default.client")),
-    KEY(client_url, TEMPLATE, "Where to find them.",
+    KEY(url, URL, "URL of the PagerDuty Events API v2.", .global = "pagerduty_url"),
+    KEY(client, TEMPLATE,
+        "Name of the monitoring system that PagerDuty shows as the origin of the event.",
+        .fallback = TEMPLATE_CALL("pagerduty.default.client")),
+    KEY(client_url, TEMPLATE, "URL that links back to the monitoring system.",
         .fallback = TEMPLATE_CALL("pagerduty.default.clientURL")),
-    KEY(description, TEMPLATE, "The incident's title.",
+    KEY(description, TEMPLATE, "Title of the PagerDuty incident.",
         .fallback = "{{ template \"pagerduty.default.description\" .}}"),
     KEY(details, ANY_MAP,
-        "Further fields; firing, resolved, num_firing and num_resolved are always there.",
+        "Custom details to add to the event. The details `firing`, `resolved`, `num_firing` and "
+        "`num_resolved` are always included.",
         .rendering = CONFIG_DEEP),
-    KEY(images, SECTIONS, "Pictures.", .section = &image_section, .null_items = true),
-    KEY(links, SECTIONS, "Links.", .section = &link_section, .null_items = true),
-    KEY(source, TEMPLATE, "What is concerned; client without it."),
-    KEY(severity, TEMPLATE, "critical, error, warning or info.", .fallback = "error"),
-    KEY(class, TEMPLATE, "Of the event."),
-    KEY(component, TEMPLATE, "What is broken."),
-    KEY(group, TEMPLATE, "What it belongs to."),
+    KEY(images, SECTIONS, "Images to attach to the PagerDuty incident.", .section = &image_section,
+        .null_items = true),
+    KEY(links, SECTIONS, "Links to attach to the PagerDuty incident.", .section = &link_section,
+        .null_items = true),
+    KEY(source, TEMPLATE,
+        "Location of the affected system, such as a hostname. Defaults to the value of `client`. "
+        "For pages, the default is the incident's sites."),
+    KEY(severity, TEMPLATE,
+        "Severity of the event: `critical`, `error`, `warning` or `info`. For pages, the default "
+        "is the incident's severity.",
+        .fallback = "error"),
+    KEY(class, TEMPLATE,
+        "Class or type of the event. For pages, the default is the incident's title."),
+    KEY(component, TEMPLATE,
+        "Component of the affected system that caused the event, such as `mysql`."),
+    KEY(group, TEMPLATE,
+        "Logical group that the affected component belongs to. For pages, the default is the "
+        "incident's team."),
     KEY_AT(timeout, timeout_ms, GO_DURATION,
-           "Of one attempt; 0: a minute, each later one twice as long; 30 s for a page.",
+           "Timeout for one delivery attempt. If 0, the timeout is 30s for pages. For other "
+           "notifications, it starts at 1m and doubles with each retry.",
            .always = true, .omit_default = true),
     RETRIGGER_AFTER,
 };

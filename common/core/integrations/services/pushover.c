@@ -30,25 +30,35 @@ struct pushover_config {
 static const struct config_field fields[] = {
     SEND_RESOLVED("true"),
     HTTP_CONFIG,
-    KEY(user_key, SECRET, "Who is told.", .rendering = CONFIG_AS_TEXT),
+    KEY(user_key, SECRET, "Pushover user key of the recipient.", .rendering = CONFIG_AS_TEXT),
     KEY_FILE(user_key, .required_or_previous = true, .rendering = CONFIG_AS_TEXT),
-    KEY(token, SECRET, "Of the application.", .rendering = CONFIG_AS_TEXT),
+    KEY(token, SECRET, "API token of your Pushover application.", .rendering = CONFIG_AS_TEXT),
     KEY_FILE(token, .required_or_previous = true, .rendering = CONFIG_AS_TEXT),
-    KEY(title, TEMPLATE, "Of the message.", .fallback = TEMPLATE_CALL("pushover.default.title")),
-    KEY(message, TEMPLATE, "Rendered for HTML where html says so.",
+    KEY(title, TEMPLATE, "Title of the message.",
+        .fallback = TEMPLATE_CALL("pushover.default.title")),
+    KEY(message, TEMPLATE,
+        "Body text of the message. If `html` is true, template values are HTML-escaped.",
         .fallback = TEMPLATE_CALL("pushover.default.message")),
-    KEY(url, TEMPLATE, "A link below the message.",
+    KEY(url, TEMPLATE, "URL of a link to show below the message.",
         .fallback = TEMPLATE_CALL("pushover.default.url")),
-    KEY(url_title, TEMPLATE, "Its text."),
-    KEY(device, TEMPLATE, "Only this one of the user's."),
-    KEY(sound, TEMPLATE, "Name of a sound."),
-    KEY(priority, TEMPLATE, "-2 to 2.",
+    KEY(url_title, TEMPLATE, "Text of the link that is set in `url`."),
+    KEY(device, TEMPLATE,
+        "Name of the device to notify. By default, all of the user's devices are notified."),
+    KEY(sound, TEMPLATE, "Name of the notification sound."),
+    KEY(priority, TEMPLATE, "Priority of the message, from -2 (lowest) to 2 (emergency).",
         .fallback = "{{ if eq .Status \"firing\" }}2{{ else }}0{{ end }}"),
-    KEY_AT(retry, retry_ms, GO_TEXT, "Ask again this often, at priority 2.", .fallback = "1m"),
-    KEY_AT(expire, expire_ms, GO_TEXT, "And stop after this long.", .fallback = "1h"),
-    KEY_AT(ttl, ttl_ms, GO_TEXT, "Delete the message after this long."),
-    KEY(html, BOOL, "The message is HTML."),
-    KEY(monospace, BOOL, "The message is shown in a monospaced font."),
+    KEY_AT(retry, retry_ms, GO_TEXT,
+           "How often Pushover repeats an emergency (priority 2) notification until the user "
+           "acknowledges it.",
+           .fallback = "1m"),
+    KEY_AT(expire, expire_ms, GO_TEXT,
+           "How long Pushover keeps repeating an emergency (priority 2) notification.",
+           .fallback = "1h"),
+    KEY_AT(ttl, ttl_ms, GO_TEXT,
+           "Time after which the message is deleted from the user's devices."),
+    KEY(html, BOOL, "Whether to format the message as HTML. Cannot be combined with `monospace`."),
+    KEY(monospace, BOOL,
+        "Whether to show the message in a monospace font. Cannot be combined with `html`."),
     RETRIGGER_AFTER,
 };
 
@@ -205,7 +215,7 @@ static int pushover_build(struct integration_call *call, struct engine_send *ret
     if (call->notice->page != NULL && !is_page(call->notice))
         cancel_page_first(call, t.token, ret);
     if (query.overflow)
-        r = err_set(err, -E2BIG, "the message is larger than %zu bytes", MESSAGE_BYTES_MAX);
+        r = err_set(err, -E2BIG, "the message is too large (maximum %zu bytes)", MESSAGE_BYTES_MAX);
     return r;
 }
 

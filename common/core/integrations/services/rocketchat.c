@@ -8,9 +8,10 @@
 
 #define KEYS_OF struct chat_field
 static const struct config_field rocketchat_field_fields[] = {
-    KEY_AT(short, is_short, MAYBE, "Beside others."),
-    KEY(title, TEMPLATE, "Of the field."),
-    KEY(value, TEMPLATE, "What it says."),
+    KEY_AT(short, is_short, MAYBE,
+           "Whether the field is short enough to be shown next to other fields."),
+    KEY(title, TEMPLATE, "Title of the field."),
+    KEY(value, TEMPLATE, "Value of the field."),
 };
 
 static const struct config_section rocketchat_field_section = {"field",
@@ -28,18 +29,19 @@ struct rocketchat_action {
 #define PAGE_COLOR \
     "{{ if eq .Status \"firing\" }}red{{ else if eq .Status \"resolved\" }}green{{ else }}orange" \
     "{{ end }}"
-#define WITHOUT_EFFECT "Accepted, without effect."
+#define WITHOUT_EFFECT "Accepted for compatibility with Alertmanager, but ignored."
 
 #undef KEYS_OF
 #define KEYS_OF struct rocketchat_action
 static const struct config_field action_fields[] = {
-    KEY(type, STR, "Accepted; it is always a button."),
-    KEY(text, TEMPLATE, "What it says."),
-    KEY(url, TEMPLATE, "Where it leads."),
+    KEY(type, STR,
+        "Accepted for compatibility with Alertmanager, but ignored. An action is always a button."),
+    KEY(text, TEMPLATE, "Label of the button."),
+    KEY(url, TEMPLATE, "URL that the button opens."),
     KEY(imageurl, STR, WITHOUT_EFFECT),
     KEY(iswebview, BOOL, WITHOUT_EFFECT),
     KEY(webviewheightratio, STR, WITHOUT_EFFECT),
-    KEY(msg, TEMPLATE, "What is posted."),
+    KEY(msg, TEMPLATE, "Message to post when a user clicks the button."),
     KEY(msginchatwindow, BOOL, WITHOUT_EFFECT),
     KEY(msgprocessingtype, STR, WITHOUT_EFFECT),
 };
@@ -63,31 +65,38 @@ struct rocketchat_config {
 static const struct config_field fields[] = {
     SEND_RESOLVED("false"),
     HTTP_CONFIG,
-    KEY(api_url, URL, "The server.", .global = "rocketchat_api_url"),
-    KEY(token_id, SECRET, "The user's id.", .global = "rocketchat_token_id"),
-    KEY(token_id_file, FILE, "The same from a file; wins.", .excludes_previous = true,
-        .global = "rocketchat_token_id_file"),
-    KEY(token, SECRET, "The user's token.", .global = "rocketchat_token"),
-    KEY(token_file, FILE, "The same from a file; wins.", .excludes_previous = true,
-        .global = "rocketchat_token_file"),
-    KEY(channel, TEMPLATE, "A channel or a user."),
-    KEY(color, TEMPLATE, "Of the bar beside the message.", .fallback = DEFAULT_COLOR),
-    KEY(title, TEMPLATE, "Of the attachment.",
+    KEY(api_url, URL, "URL of the Rocket.Chat server.", .global = "rocketchat_api_url"),
+    KEY(token_id, SECRET, "ID of the Rocket.Chat user that posts the messages.",
+        .global = "rocketchat_token_id"),
+    KEY(token_id_file, FILE,
+        "Path to a file that contains the user ID. Takes precedence over a `token_id` inherited "
+        "from `global`.",
+        .excludes_previous = true, .global = "rocketchat_token_id_file"),
+    KEY(token, SECRET, "Access token of the Rocket.Chat user that posts the messages.",
+        .global = "rocketchat_token"),
+    KEY(token_file, FILE,
+        "Path to a file that contains the access token. Takes precedence over a `token` inherited "
+        "from `global`.",
+        .excludes_previous = true, .global = "rocketchat_token_file"),
+    KEY(channel, TEMPLATE, "Channel or user to send the message to."),
+    KEY(color, TEMPLATE, "Color of the attachment's left border.", .fallback = DEFAULT_COLOR),
+    KEY(title, TEMPLATE, "Title of the attachment.",
         .fallback = TEMPLATE_CALL("rocketchat.default.title")),
-    KEY(title_link, TEMPLATE, "Where the title leads.",
+    KEY(title_link, TEMPLATE, "URL that the title links to.",
         .fallback = TEMPLATE_CALL("rocketchat.default.titlelink")),
-    KEY(text, TEMPLATE, "Of the attachment.", .fallback = TEMPLATE_CALL("rocketchat.default.text")),
+    KEY(text, TEMPLATE, "Body text of the attachment.",
+        .fallback = TEMPLATE_CALL("rocketchat.default.text")),
     KEY(message_text, TEMPLATE,
-        "Text above the attachment. Desktop and push notifications show it."),
+        "Text to show above the attachment and in desktop and push notifications."),
     CHAT_FIELDS(&rocketchat_field_section),
-    KEY(emoji, TEMPLATE, "Beside the author.",
+    KEY(emoji, TEMPLATE, "Emoji to use as the author's avatar.",
         .fallback = TEMPLATE_CALL("rocketchat.default.emoji")),
-    KEY(icon_url, TEMPLATE, "Beside the author.",
+    KEY(icon_url, TEMPLATE, "URL of an image to use as the author's avatar.",
         .fallback = TEMPLATE_CALL("rocketchat.default.iconurl")),
-    KEY(image_url, TEMPLATE, "A picture."),
-    KEY(thumb_url, TEMPLATE, "A small picture."),
+    KEY(image_url, TEMPLATE, "URL of an image to show in the attachment."),
+    KEY(thumb_url, TEMPLATE, "URL of a thumbnail to show in the attachment."),
     KEY(link_names, BOOL, WITHOUT_EFFECT, .always = true),
-    KEY(actions, SECTIONS, "Buttons.", .section = &action_section),
+    KEY(actions, SECTIONS, "Buttons to show in the attachment.", .section = &action_section),
 };
 
 static int complete(void *config, const struct am_global *g UNUSED, struct arena *a UNUSED,
@@ -308,7 +317,8 @@ static struct integration_result rocketchat_handle_response(struct integration_c
     if (j.verdict == VERDICT_GIVE_UP && retry_without_avatar(c, d, next))
         return (struct integration_result){.verdict = VERDICT_NEXT};
     if (j.verdict == VERDICT_SENT && flow->avatar_rejected)
-        j.config_warning = STR("icon_url needs the permission message-impersonate");
+        j.config_warning = STR("icon_url was ignored because the Rocket.Chat user does not have "
+                               "the message-impersonate permission");
     return chat_prefix_channel(c, j);
 }
 

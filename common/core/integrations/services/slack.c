@@ -316,7 +316,7 @@ static struct integration_result continue_with(struct integration_call *c, enum 
 
     flow_of(c)->step = step;
     if (integration_build(&integration_slack, c, next, &err) < 0)
-        return rejected(c, "building the next request", str_from(err.text));
+        return rejected(c, "failed to build the next request", str_from(err.text));
     return (struct integration_result){.verdict = VERDICT_NEXT};
 }
 
@@ -375,6 +375,7 @@ struct integration_result slack_handle_response(struct integration_call *c,
         return (struct integration_result){
             .verdict = VERDICT_SENT,
             .partial_failure =
-                arena_fmt(c->arena, "the copy in the thread: " STR_FMT, STR_ARG(j.error))};
+                arena_fmt(c->arena, "failed to post a copy of the message in the thread: " STR_FMT,
+                          STR_ARG(j.error))};
     return chat_prefix_channel(c, j);
 }

@@ -15,10 +15,10 @@ static int check_confirm(void *config, struct arena *a UNUSED, struct err *err)
 
 #define KEYS_OF struct slack_confirm
 static const struct config_field slack_confirm_fields[] = {
-    KEY(text, TEMPLATE, "Required."),
-    KEY(title, TEMPLATE, "Above it."),
-    KEY(ok_text, TEMPLATE, "Of the one button."),
-    KEY(dismiss_text, TEMPLATE, "Of the other."),
+    KEY(text, TEMPLATE, "Text of the confirmation dialog. Required."),
+    KEY(title, TEMPLATE, "Title of the confirmation dialog."),
+    KEY(ok_text, TEMPLATE, "Label of the button that confirms the action."),
+    KEY(dismiss_text, TEMPLATE, "Label of the button that cancels the action."),
 };
 
 static const struct config_section slack_confirm_section = {
@@ -44,13 +44,16 @@ static int check_action(void *config, struct arena *a UNUSED, struct err *err)
 #undef KEYS_OF
 #define KEYS_OF struct slack_action
 static const struct config_field slack_action_fields[] = {
-    KEY(type, TEMPLATE, "Required; button."),
-    KEY(text, TEMPLATE, "Required."),
-    KEY(url, TEMPLATE, "Where it leads; then name, value and confirm are dropped."),
-    KEY(style, TEMPLATE, "primary or danger."),
-    KEY(name, TEMPLATE, "Required without url."),
-    KEY(value, TEMPLATE, "What the application is told."),
-    KEY(confirm, SECTION_REF, "Asks before.", .section = &slack_confirm_section),
+    KEY(type, TEMPLATE, "Type of the action, usually `button`. Required."),
+    KEY(text, TEMPLATE, "Label of the button. Required."),
+    KEY(url, TEMPLATE,
+        "URL that the button opens. If set, `name`, `value` and `confirm` are ignored."),
+    KEY(style, TEMPLATE, "Style of the button: `primary` or `danger`."),
+    KEY(name, TEMPLATE,
+        "Name that identifies the action to your Slack app. Required unless `url` is set."),
+    KEY(value, TEMPLATE, "Value that is sent to your Slack app when a user clicks the button."),
+    KEY(confirm, SECTION_REF, "Confirmation dialog to show before the action runs.",
+        .section = &slack_confirm_section),
 };
 
 static const struct config_section slack_action_section = {
@@ -61,46 +64,62 @@ static const struct config_section slack_action_section = {
 static const struct config_field fields[] = {
     SEND_RESOLVED("false"),
     HTTP_CONFIG,
-    KEY(api_url, SECRET_URL, "An incoming webhook; with its file a pair."),
+    KEY(api_url, SECRET_URL,
+        "URL of the Slack incoming webhook. Defaults to `global.slack_api_url`. Cannot be combined "
+        "with `app_token` or `app_token_file`."),
     KEY_FILE(api_url),
-    KEY(app_token, SECRET, "Of a bot; with its file a pair, and not together with api_url."),
+    KEY(app_token, SECRET,
+        "Bot token of your Slack app. Defaults to `global.slack_app_token`. Cannot be combined "
+        "with `api_url` or `api_url_file`."),
     KEY_FILE(app_token),
-    KEY(app_url, URL, "Where messages go with a token; the global slack_app_url without it."),
-    KEY(channel, TEMPLATE, "A channel or a user."),
-    KEY(username, TEMPLATE, "Shown as the author.",
+    KEY(app_url, URL,
+        "URL that messages are posted to when a bot token is used. Defaults to "
+        "`global.slack_app_url`."),
+    KEY(channel, TEMPLATE, "Channel or user to send the message to."),
+    KEY(username, TEMPLATE, "Name to show as the author of the message.",
         .fallback = TEMPLATE_CALL("slack.default.username")),
-    KEY(color, TEMPLATE, "Of the bar beside the message.",
+    KEY(color, TEMPLATE, "Color of the attachment's left border.",
         .fallback = TEMPLATE_CALL("slack.default.color")),
-    KEY(title, TEMPLATE, "Of the attachment.", .fallback = TEMPLATE_CALL("slack.default.title")),
-    KEY(title_link, TEMPLATE, "Where the title leads.",
+    KEY(title, TEMPLATE, "Title of the attachment.",
+        .fallback = TEMPLATE_CALL("slack.default.title")),
+    KEY(title_link, TEMPLATE, "URL that the title links to.",
         .fallback = TEMPLATE_CALL("slack.default.titlelink")),
-    KEY(pretext, TEMPLATE, "Above the attachment.",
+    KEY(pretext, TEMPLATE, "Text to show above the attachment.",
         .fallback = TEMPLATE_CALL("slack.default.pretext")),
-    KEY(text, TEMPLATE, "Of the attachment.", .fallback = TEMPLATE_CALL("slack.default.text")),
-    KEY(message_text, TEMPLATE, "Of the message itself."),
+    KEY(text, TEMPLATE, "Body text of the attachment.",
+        .fallback = TEMPLATE_CALL("slack.default.text")),
+    KEY(message_text, TEMPLATE, "Message text, shown above the attachment."),
     CHAT_FIELDS(&slack_field_section),
-    KEY(footer, TEMPLATE, "Below the attachment.",
+    KEY(footer, TEMPLATE, "Text to show at the bottom of the attachment.",
         .fallback = TEMPLATE_CALL("slack.default.footer")),
-    KEY(fallback, TEMPLATE, "Where attachments cannot be shown.",
+    KEY(fallback, TEMPLATE, "Plain text summary for clients that cannot display attachments.",
         .fallback = TEMPLATE_CALL("slack.default.fallback")),
-    KEY(callback_id, TEMPLATE, "For applications.",
+    KEY(callback_id, TEMPLATE,
+        "ID that Slack sends to your app when a user clicks a button in the message.",
         .fallback = TEMPLATE_CALL("slack.default.callbackid")),
-    KEY(icon_emoji, TEMPLATE, "Shown beside the author.",
+    KEY(icon_emoji, TEMPLATE, "Emoji to use as the author's avatar.",
         .fallback = TEMPLATE_CALL("slack.default.iconemoji")),
-    KEY(icon_url, TEMPLATE, "The same from a URL.",
+    KEY(icon_url, TEMPLATE, "URL of an image to use as the author's avatar.",
         .fallback = TEMPLATE_CALL("slack.default.iconurl")),
-    KEY(image_url, TEMPLATE, "A picture."),
-    KEY(thumb_url, TEMPLATE, "A small picture."),
-    KEY(link_names, BOOL, "Names become mentions.", .always = true),
-    KEY(mrkdwn_in, STR_LIST, "Which parts are markdown; fallback, pretext and text without it."),
-    KEY(actions, SECTIONS, "Buttons.", .section = &slack_action_section),
+    KEY(image_url, TEMPLATE, "URL of an image to show in the attachment."),
+    KEY(thumb_url, TEMPLATE, "URL of a thumbnail to show in the attachment."),
+    KEY(link_names, BOOL,
+        "Whether Slack turns channel names and usernames in the text into links and mentions.",
+        .always = true),
+    KEY(mrkdwn_in, STR_LIST,
+        "Attachment fields that Slack formats as Markdown. Defaults to `fallback`, `pretext` and "
+        "`text`."),
+    KEY(actions, SECTIONS, "Buttons to show in the attachment.", .section = &slack_action_section),
     KEY(update_message, BOOL,
-        "Change the message instead of posting another; only with the bot's api_url.",
+        "Whether to update the first message instead of posting a new one for later notifications. "
+        "Requires a bot token.",
         .always = true, .omit_default = true),
     KEY(post_updates_to_thread, BOOL,
-        "Post later notifications as replies to the first message. Requires a bot token."),
+        "Whether to post later notifications as replies to the first message. Requires a bot "
+        "token."),
     KEY_AT(timeout, timeout_ms, GO_DURATION,
-           "Of one attempt; 0: a minute, each later one twice as long; 30 s for a page.",
+           "Timeout for one delivery attempt. If 0, the timeout is 30s for pages. For other "
+           "notifications, it starts at 1m and doubles with each retry.",
            .always = true, .omit_default = true),
 };
 

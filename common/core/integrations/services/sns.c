@@ -241,7 +241,7 @@ static int render_message(struct message *m, const struct sns_config *c, struct 
     if (p->message.n <= limit)
         return 0;
     if (service_needs_fewer_alerts(call, p->message))
-        return err_set(err, -E2BIG, "the message is longer than %zu bytes", limit);
+        return err_set(err, -E2BIG, "the message is too large (maximum %zu bytes)", limit);
     p->message.n = limit;
     call->truncated = true;
     return 0;
@@ -370,7 +370,7 @@ static int resolve_endpoint(struct message *m, const struct sns_config *c, struc
     if (config_check_url(url, err) < 0)
         return err_wrap(err, "api_url");
     if (str_find_char(url, '?') < url.n || str_find_char(url, '#') < url.n)
-        return err_set(err, -EINVAL, "api_url: it must not have a query or a fragment");
+        return err_set(err, -EINVAL, "api_url must not contain a query string or a fragment");
     while (str_ends(url, STR("/")))
         url.n--;
     split_url(url, &host, &path);
@@ -481,11 +481,13 @@ static struct integration_result handle_assume_role(struct integration_call *cal
     if (d->status / 100 != 2) {
         struct integration_result j = classify_response(call, d);
 
-        j.error = arena_fmt(a, "assume role: " STR_FMT, STR_ARG(j.error));
+        j.error = arena_fmt(a, "failed to assume the AWS role: " STR_FMT, STR_ARG(j.error));
         return j;
     }
     if (keys.access_key.n == 0 || keys.secret_key.n == 0 || keys.session_token.n == 0)
-        return message_failure(a, VERDICT_RETRY, "other", "assume role: no keys in the answer");
+        return message_failure(
+            a, VERDICT_RETRY, "other",
+            "failed to assume the AWS role: the response contains no credentials");
     /* Cache the credentials for one minute less than their lifetime, so that they do not expire
      * during a request. */
     message_cache_set(call,

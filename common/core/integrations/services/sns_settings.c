@@ -17,14 +17,16 @@ static int check_sigv4(void *config, struct arena *a UNUSED, struct err *err)
 
 #define KEYS_OF struct sigv4
 static const struct config_field sigv4_fields[] = {
-    KEY(region, STR, "The service's region."),
-    KEY(access_key, STR, "With secret_key, instead of the environment's credentials."),
-    KEY(secret_key, SECRET, "With access_key."),
-    KEY(profile, STR, "Of the shared credentials file."),
-    KEY(role_arn, STR, "A role to assume."),
-    KEY(external_id, STR, "For role_arn."),
-    KEY(use_fips_sts_endpoint, BOOL, "Accepted, without effect."),
-    KEY(service_name, STR, "Accepted, without effect."),
+    KEY(region, STR, "AWS region. Defaults to the region from the environment or the AWS profile."),
+    KEY(access_key, STR,
+        "AWS access key ID. Requires `secret_key`. If unset, credentials are read from the "
+        "environment or the AWS profile."),
+    KEY(secret_key, SECRET, "AWS secret access key. Requires `access_key`."),
+    KEY(profile, STR, "Name of a profile in the shared AWS credentials file."),
+    KEY(role_arn, STR, "ARN of an IAM role to assume."),
+    KEY(external_id, STR, "External ID to use when assuming the role. Requires `role_arn`."),
+    KEY(use_fips_sts_endpoint, BOOL, "Accepted for compatibility with Alertmanager, but ignored."),
+    KEY(service_name, STR, "Accepted for compatibility with Alertmanager, but ignored."),
 };
 
 static const struct config_section sigv4_section = {"sigv4", KEYS(sigv4_fields),
@@ -35,16 +37,25 @@ static const struct config_section sigv4_section = {"sigv4", KEYS(sigv4_fields),
 static const struct config_field fields[] = {
     SEND_RESOLVED("true"),
     HTTP_CONFIG,
-    KEY(api_url, TEMPLATE, "The service; the region's without it."),
-    KEY(sigv4, SECTION, "How requests are signed.", .section = &sigv4_section, .always = true),
-    KEY(topic_arn, TEMPLATE, "One of topic_arn, phone_number and target_arn."),
-    KEY(phone_number, TEMPLATE, "One of topic_arn, phone_number and target_arn."),
-    KEY(target_arn, TEMPLATE, "One of topic_arn, phone_number and target_arn."),
-    KEY(subject, TEMPLATE, "Of e-mails.", .fallback = TEMPLATE_CALL("sns.default.subject")),
-    KEY(message, TEMPLATE, "What is said.", .fallback = TEMPLATE_CALL("sns.default.message")),
-    KEY(attributes, MAP, "Further attributes; names are templates, too.",
+    KEY(api_url, TEMPLATE, "URL of the SNS API. Defaults to the endpoint of the AWS region."),
+    KEY(sigv4, SECTION, "AWS credentials and region for signing requests with Signature Version 4.",
+        .section = &sigv4_section, .always = true),
+    KEY(topic_arn, TEMPLATE,
+        "ARN of the SNS topic to publish to. Set one of `topic_arn`, `phone_number` and "
+        "`target_arn`."),
+    KEY(phone_number, TEMPLATE,
+        "Phone number to send an SMS to, in E.164 format. Set one of `topic_arn`, `phone_number` "
+        "and `target_arn`."),
+    KEY(target_arn, TEMPLATE,
+        "ARN of the mobile platform endpoint to publish to. Set one of `topic_arn`, `phone_number` "
+        "and `target_arn`."),
+    KEY(subject, TEMPLATE, "Subject line for messages that SNS delivers by email.",
+        .fallback = TEMPLATE_CALL("sns.default.subject")),
+    KEY(message, TEMPLATE, "Body text of the message.",
+        .fallback = TEMPLATE_CALL("sns.default.message")),
+    KEY(attributes, MAP, "SNS message attributes. Both the names and the values are templates.",
         .rendering = CONFIG_AS_TEXT),
-    KEY(use_aws_http_client, BOOL, "Accepted, without effect."),
+    KEY(use_aws_http_client, BOOL, "Accepted for compatibility with Alertmanager, but ignored."),
 };
 
 static int check(void *config, struct arena *a UNUSED, struct err *err)

@@ -29,19 +29,29 @@ struct telegram_config {
 static const struct config_field fields[] = {
     SEND_RESOLVED("true"),
     HTTP_CONFIG,
-    KEY(api_url, URL, "The service.", .global = "telegram_api_url", .always = true),
-    KEY(bot_token, SECRET, "The bot's token.", .global = "telegram_bot_token",
+    KEY(api_url, URL, "Base URL of the Telegram Bot API.", .global = "telegram_api_url",
+        .always = true),
+    KEY(bot_token, SECRET, "Token of the Telegram bot.", .global = "telegram_bot_token",
         .global_with = "bot_token_file"),
     KEY_FILE(bot_token, .global = "telegram_bot_token_file", .global_with = "bot_token"),
-    KEY(chat_id, INT, "The chat.", .min = INT64_MIN, .max = INT64_MAX),
+    KEY(chat_id, INT,
+        "ID of the chat to send messages to. Either this key or `chat_id_file` is required.",
+        .min = INT64_MIN, .max = INT64_MAX),
     KEY_FILE(chat_id),
-    KEY(message_thread_id, INT, "A topic of the chat.", .min = INT64_MIN, .max = INT64_MAX),
-    KEY(message, HTML, "Rendered for HTML where parse_mode says so.",
+    KEY(message_thread_id, INT, "ID of the topic to post in, for chats that have topics.",
+        .min = INT64_MIN, .max = INT64_MAX),
+    KEY(message, HTML,
+        "Body text of the message. If `parse_mode` is `HTML`, template values are HTML-escaped.",
         .fallback = TEMPLATE_CALL("telegram.default.message")),
-    KEY(disable_notifications, BOOL, "Make no sound."),
-    KEY(parse_mode, STR, "Markdown, MarkdownV2, HTML or empty.", .fallback = "HTML"),
+    KEY(disable_notifications, BOOL,
+        "Whether to deliver the message without a notification sound."),
+    KEY(parse_mode, STR,
+        "Format of the message: `Markdown`, `MarkdownV2`, `HTML`, or an empty string for plain "
+        "text.",
+        .fallback = "HTML"),
     KEY_AT(timeout, timeout_ms, GO_DURATION,
-           "Of one attempt; 0: a minute, each later one twice as long; 30 s for a page."),
+           "Timeout for one delivery attempt. If 0, the timeout is 30s for pages. For other "
+           "notifications, it starts at 1m and doubles with each retry."),
 };
 
 static int check(void *config, struct arena *a UNUSED, struct err *err)
@@ -109,7 +119,8 @@ static int read_chat_id(const struct integration_call *call, const struct telegr
     if (message_secret(call, STR_EMPTY, c->chat_id_file, &text, err) < 0)
         return -EAGAIN;
     if (!str_to_i64(text, ret))
-        return err_set(err, -EAGAIN, "could not parse chat_id from " STR_FMT ": no whole number",
+        return err_set(err, -EAGAIN,
+                       "could not parse chat_id from " STR_FMT ": the file must contain an integer",
                        STR_ARG(c->chat_id_file));
     return 0;
 }
@@ -289,15 +300,19 @@ static struct integration_result sent_result(struct integration_call *c)
     struct integration_result j = {.verdict = VERDICT_SENT};
 
     if (flow->markup_error.n > 0)
-        c->ignored_error = arena_fmt(c->arena, "parse_mode " STR_FMT ": " STR_FMT,
+        c->ignored_error = arena_fmt(c->arena,
+                                     "the message is not valid for parse_mode " STR_FMT
+                                     " and was sent as plain text: " STR_FMT,
                                      STR_ARG(config->parse_mode), STR_ARG(flow->markup_error));
     if (flow->moved)
-        j.config_warning = arena_fmt(c->arena, "the chat has moved, its chat_id is %lld",
-                                     (long long)flow->chat_id);
-    else if (flow->without_topic)
         j.config_warning =
-            arena_fmt(c->arena, "the chat has no open topic with message_thread_id %lld",
-                      (long long)config->message_thread_id);
+            arena_fmt(c->arena, "the Telegram chat has a new ID; set chat_id to %lld",
+                      (long long)flow->chat_id);
+    else if (flow->without_topic)
+        j.config_warning = arena_fmt(c->arena,
+                                     "the Telegram topic with message_thread_id %lld is closed or "
+                                     "does not exist, so the message was sent to the main chat",
+                                     (long long)config->message_thread_id);
     return j;
 }
 
@@ -317,8 +332,8 @@ static struct integration_result telegram_handle_response(struct integration_cal
 
     if (message_read_response(c, d->body, members, ARRAY_SIZE(members), &err) < 0) {
         j = (struct integration_result){.verdict = VERDICT_RETRY, .reason = "other"};
-        j.error = arena_fmt(c->arena, "telegram: could not read the answer: %s (%d)", err.text,
-                            d->status);
+        j.error = arena_fmt(c->arena, "telegram: cannot parse the response: %s (status %d)",
+                            err.text, d->status);
         return j;
     }
     if (a.ok)

@@ -23,32 +23,42 @@
 static const struct config_field fields[] = {
     SEND_RESOLVED("true"),
     HTTP_CONFIG,
-    KEY(api_url, URL, "The service; another one in some regions.",
+    KEY(api_url, URL, "Base URL of the Twilio API. Change it to use another Twilio region.",
         .fallback = "https://api.twilio.com"),
-    KEY(account_sid, STR, "The account: AC….", .required = true),
-    KEY(api_key, STR, "A key of the account: SK…; without it the account itself logs in."),
-    KEY(secret, SECRET, "The key's secret; without api_key the account's auth token."),
+    KEY(account_sid, STR, "Twilio account SID, which starts with `AC`.", .required = true),
+    KEY(api_key, STR,
+        "SID of a Twilio API key, which starts with `SK`. If unset, `account_sid` is used for "
+        "authentication."),
+    KEY(secret, SECRET,
+        "Secret of the API key, or the account's auth token if `api_key` is not set."),
     KEY_FILE(secret, .required_or_previous = true),
-    KEY(way, WORD, "sms: a text message; call: a phone call that speaks.", .fallback = "sms",
-        .words = {"sms", "call"}),
-    KEY(to, TEMPLATE, "The phone, with its country: `{{ .User.phone }}` is each user's own.",
+    KEY(way, WORD,
+        "How to contact the recipient: `sms` sends a text message, and `call` makes a voice call.",
+        .fallback = "sms", .words = {"sms", "call"}),
+    KEY(to, TEMPLATE,
+        "Recipient's phone number, including the country code. Use `{{ .User.phone }}` for the "
+        "number of the user who is paged.",
         .required = true),
     KEY(from, TEMPLATE,
-        "Your number at Twilio; of a text message also a sender's name or a messaging service, "
-        "MG….",
+        "Your Twilio phone number. For text messages, you can also use an alphanumeric sender ID "
+        "or a messaging service SID, which starts with `MG`.",
         .required = true),
-    KEY(text, TEMPLATE, "Of a text message.", .fallback = TEMPLATE_CALL("twilio.default.text")),
-    KEY(speech, TEMPLATE, "What a call says, twice.",
+    KEY(text, TEMPLATE, "Body of the text message.",
+        .fallback = TEMPLATE_CALL("twilio.default.text")),
+    KEY(speech, TEMPLATE, "Text to speak during a call. It is spoken twice.",
         .fallback = TEMPLATE_CALL("twilio.default.speech")),
-    KEY(language, STR, "Of a call, such as de-DE; Twilio's own is en-US."),
-    KEY(voice, STR, "Of a call, such as Polly.Amy."),
+    KEY(language, STR,
+        "Text-to-speech language for calls, such as `de-DE`. Twilio's default is `en-US`."),
+    KEY(voice, STR, "Text-to-speech voice for calls, such as `Polly.Amy`."),
     KEY(answer_url, URL,
-        "Where Twilio posts answers, and says what it could not deliver: the public address of a "
-        "global node's /api/v1/twilio. Without it nobody can acknowledge by phone."),
+        "Public URL of `/api/v1/twilio` on a global node, where Twilio posts replies and delivery "
+        "reports. Required for acknowledging incidents by phone."),
     KEY(auth_token, SECRET,
-        "Of the account: signs the answers. Without it `secret`, if that is the account's."),
+        "Auth token of the Twilio account, used to verify requests to `answer_url`. Defaults to "
+        "`secret` if `api_key` is not set."),
     KEY_FILE(auth_token),
-    KEY(send_acknowledged, BOOL, "Tell by text message when somebody has acknowledged a page, too.",
+    KEY(send_acknowledged, BOOL,
+        "Whether to send a text message when a page is acknowledged. Has no effect on calls.",
         .fallback = "true"),
 };
 
@@ -60,9 +70,10 @@ static int check(void *config, struct arena *a UNUSED, struct err *err)
 
     if (c->answer_url.n > 0 && c->api_key.n > 0 && c->auth_token.n + c->auth_token_file.n == 0)
         return err_set(err, -EINVAL,
-                       "answer_url needs auth_token or auth_token_file: an api_key signs nothing");
+                       "answer_url requires auth_token or auth_token_file when api_key is set, "
+                       "because Twilio signs its requests with the account's auth token");
     if (str_contains(c->answer_url, STR("?")))
-        return err_set(err, -EINVAL, "answer_url must not have a query");
+        return err_set(err, -EINVAL, "answer_url must not contain a query string");
     if (c->way == TWILIO_CALL)
         c->send_resolved = c->send_acknowledged = false;
     return 0;
@@ -191,7 +202,7 @@ static int add_numbers(struct buf *form, struct message *m, const struct twilio_
     int r = message_check(m, err);
 
     if (r == 0 && (to.n == 0 || from.n == 0))
-        r = err_set(err, -EINVAL, "%s is empty", to.n == 0 ? "to" : "from");
+        r = err_set(err, -EINVAL, "the \"%s\" phone number is empty", to.n == 0 ? "to" : "from");
     query_add(form, "To", to);
     query_add(form, is_messaging_service(from) ? "MessagingServiceSid" : "From", from);
     return r;
@@ -236,7 +247,7 @@ static int twilio_build(struct integration_call *call, struct engine_send *ret, 
     int r = message_secret(call, c->secret, c->secret_file, &secret, err);
 
     if (r < 0)
-        return err_wrap(err, "read secret_file");
+        return err_wrap(err, "secret_file");
     message_init(&m, call);
     r = add_numbers(&form, &m, c, err);
     if (r < 0)
@@ -278,7 +289,7 @@ static struct integration_result twilio_handle_response(struct integration_call 
 
     if (d->status / 100 != 2 &&
         message_read_response(call, d->body, members, ARRAY_SIZE(members), &err) == 0 && code > 0)
-        details = arena_fmt(call->arena, STR_FMT " (Twilio's error %lld)", STR_ARG(description),
+        details = arena_fmt(call->arena, STR_FMT " (Twilio error %lld)", STR_ARG(description),
                             (long long)code);
     if (code == INVALID_CALLBACK_URL && f != NULL && !f->callback_rejected) {
         f->callback_rejected = true;
@@ -287,9 +298,8 @@ static struct integration_result twilio_handle_response(struct integration_call 
     }
     j = message_classify_response(call, d, NULL, details);
     if (j.verdict == VERDICT_SENT && f != NULL && f->callback_rejected)
-        j.config_warning =
-            STR("Twilio cannot reach answer_url (its error 21609): nobody can acknowledge "
-                "by phone, and it does not say what it could not deliver");
+        j.config_warning = STR("Twilio cannot reach answer_url (error 21609), so acknowledgements "
+                               "by phone and delivery reports do not work");
     return j;
 }
 

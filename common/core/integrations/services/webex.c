@@ -14,9 +14,10 @@ struct webex_config {
 static const struct config_field fields[] = {
     SEND_RESOLVED("true"),
     HTTP_CONFIG,
-    KEY(api_url, URL, "Where messages are posted to.", .global = "webex_api_url"),
-    KEY(message, TEMPLATE, "Markdown.", .fallback = TEMPLATE_CALL("webex.default.message")),
-    KEY(room_id, TEMPLATE, "Required.", .always = true),
+    KEY(api_url, URL, "URL of the Webex messages API.", .global = "webex_api_url"),
+    KEY(message, TEMPLATE, "Body text of the message, in Markdown.",
+        .fallback = TEMPLATE_CALL("webex.default.message")),
+    KEY(room_id, TEMPLATE, "ID of the Webex room to send messages to. Required.", .always = true),
 };
 
 static int check(void *config, struct arena *a UNUSED, struct err *err)

@@ -21,17 +21,21 @@ struct webhook_config {
 static const struct config_field webhook_fields[] = {
     SEND_RESOLVED("true"),
     HTTP_CONFIG,
-    KEY(url, TEMPLATE_URL, "Where the JSON is posted to.", .rendering = CONFIG_AS_TEXT),
+    KEY(url, TEMPLATE_URL, "URL to send the HTTP POST request to.", .rendering = CONFIG_AS_TEXT),
     KEY_FILE(url, .required_or_previous = true, .rendering = CONFIG_AS_TEXT, .always = true,
              .omit_default = true),
-    KEY(max_alerts, INT, "At most so many alerts in one message; 0: all.", .always = true),
+    KEY(max_alerts, INT, "Maximum number of alerts in one message. Use 0 for no limit.",
+        .always = true),
     KEY_AT(timeout, timeout_ms, GO_DURATION,
-           "Of one attempt; 0: a minute, each later one twice as long; 30 s for a page.",
+           "Timeout for one delivery attempt. If 0, the timeout is 30s for pages. For other "
+           "notifications, it starts at 1m and doubles with each retry.",
            .always = true, .omit_default = true),
     KEY(send_acknowledged, BOOL,
-        "Tell when somebody has acknowledged a page, too. Only in global.yml.",
+        "Whether to send a notification when a page is acknowledged. Not allowed in "
+        "`alertmanager.yml`.",
         .omit_default = true, .tocsin_only = true),
-    KEY(payload, ANY, "The body, instead of the usual one.", .rendering = CONFIG_DEEP),
+    KEY(payload, ANY, "Custom JSON body to send instead of the default webhook payload.",
+        .rendering = CONFIG_DEEP),
 };
 
 static int check(void *config, struct arena *a UNUSED, struct err *err)

@@ -25,20 +25,27 @@ struct wechat_config {
 static const struct config_field fields[] = {
     SEND_RESOLVED("false"),
     HTTP_CONFIG,
-    KEY(api_secret, SECRET, "The application's secret.", .global = "wechat_api_secret",
+    KEY(api_secret, SECRET, "Secret of the WeChat application.", .global = "wechat_api_secret",
         .global_with = "api_secret_file", .rendering = CONFIG_AS_TEXT),
-    KEY(api_secret_file, FILE, "The same from a file; wins.", .excludes_previous = true,
-        .global = "wechat_api_secret_file", .global_with = "api_secret",
+    KEY(api_secret_file, FILE,
+        "Path to a file that contains the secret of the WeChat application. Cannot be combined "
+        "with `api_secret`.",
+        .excludes_previous = true, .global = "wechat_api_secret_file", .global_with = "api_secret",
         .rendering = CONFIG_AS_TEXT),
-    KEY(corp_id, TEMPLATE, "The organisation.", .global = "wechat_api_corp_id"),
-    KEY(message, TEMPLATE, "What is said.", .fallback = TEMPLATE_CALL("wechat.default.message")),
-    KEY(api_url, URL, "The service.", .global = "wechat_api_url"),
-    KEY(to_user, TEMPLATE, "Users.", .fallback = TEMPLATE_CALL("wechat.default.to_user")),
-    KEY(to_party, TEMPLATE, "Departments.", .fallback = TEMPLATE_CALL("wechat.default.to_party")),
-    KEY(to_tag, TEMPLATE, "Tags.", .fallback = TEMPLATE_CALL("wechat.default.to_tag")),
-    KEY(agent_id, TEMPLATE, "The application.",
+    KEY(corp_id, TEMPLATE, "Corporation ID of your WeChat organization.",
+        .global = "wechat_api_corp_id"),
+    KEY(message, TEMPLATE, "Body text of the message.",
+        .fallback = TEMPLATE_CALL("wechat.default.message")),
+    KEY(api_url, URL, "Base URL of the WeChat API.", .global = "wechat_api_url"),
+    KEY(to_user, TEMPLATE, "IDs of the users to notify, separated by vertical bars.",
+        .fallback = TEMPLATE_CALL("wechat.default.to_user")),
+    KEY(to_party, TEMPLATE, "IDs of the departments to notify, separated by vertical bars.",
+        .fallback = TEMPLATE_CALL("wechat.default.to_party")),
+    KEY(to_tag, TEMPLATE, "IDs of the tags whose members are notified, separated by vertical bars.",
+        .fallback = TEMPLATE_CALL("wechat.default.to_tag")),
+    KEY(agent_id, TEMPLATE, "Agent ID of the WeChat application that sends the message.",
         .fallback = TEMPLATE_CALL("wechat.default.agent_id")),
-    KEY(message_type, STR, "text or markdown; text without it."),
+    KEY(message_type, STR, "Format of the message: `text` or `markdown`. Defaults to `text`."),
 };
 
 static int check(void *config, struct arena *a UNUSED, struct err *err)
@@ -207,7 +214,7 @@ static int parse_response(struct str body, bool ignore_trailing, struct json_obj
 
     if (r == 0 && *ret != NULL && json_object_get_type(*ret) != json_type_object) {
         json_object_put(*ret);
-        r = err_set(err, -EINVAL, "the answer is no JSON object");
+        r = err_set(err, -EINVAL, "the response is not a JSON object");
     }
     return r;
 }
@@ -265,7 +272,8 @@ static struct integration_result handle_token_response(struct integration_call *
     if (read_token(d->body, call->arena, &token, &ms, &err) < 0)
         return message_failure(call->arena, on_failure, "other", "%s", err.text);
     if (token.n == 0 && on_failure == VERDICT_RETRY)
-        return message_failure(call->arena, on_failure, "other", "no token: " STR_FMT,
+        return message_failure(call->arena, on_failure, "other",
+                               "failed to get a WeChat access token: " STR_FMT,
                                STR_ARG(str_sub(str_trim(d->body), 0, 500)));
     if (token.n == 0)
         return message_failure(call->arena, on_failure, "other",
@@ -338,7 +346,8 @@ static struct integration_result wechat_handle_response(struct integration_call 
     if (code == 0)
         return (struct integration_result){.verdict = VERDICT_SENT,
                                            .partial_failure = rejected_recipients(call, d)};
-    text = text.n > 0 ? text : arena_fmt(call->arena, "errcode %lld", (long long)code);
+    text = text.n > 0 ? text
+                      : arena_fmt(call->arena, "WeChat returned error code %lld", (long long)code);
     if (code != TOKEN_EXPIRED && code != TOKEN_INVALID)
         return message_failure(call->arena, is_temporary(code) ? VERDICT_RETRY : VERDICT_GIVE_UP,
                                "other", STR_FMT, STR_ARG(str_sub(text, 0, 900)));
