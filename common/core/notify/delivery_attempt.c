@@ -72,8 +72,9 @@ struct str attempt_describe_failure(const struct attempt *a, struct now now, str
 
     if (a->error[0] != '\0')
         return str_from(a->error);
-    return arena_fmt(arena, "%s for %lld s",
-                     a->tries == 0 ? "behind others that have no answer yet" : "no answer",
+    return arena_fmt(arena, "%s for %llds",
+                     a->tries == 0 ? "queued behind other requests to this receiver"
+                                   : "no response",
                      (long long)s);
 }
 
@@ -90,18 +91,20 @@ static void log_degraded(const struct attempts *m, const struct attempt *a,
     const struct integration_call *c = a->call;
 
     if (c->omitted_alerts > 0)
-        OUT_LOG(out, LOG_WARN, m->component, "message too large, sent with fewer alerts",
+        OUT_LOG(out, LOG_WARN, m->component, "message was too large, so some alerts were omitted",
                 KV("integration", a->entry), KV(m->about_key, a->about),
                 KV("left_out", c->omitted_alerts));
     if (c->truncated)
-        OUT_LOG(out, LOG_WARN, m->component, "message cut to the service's limit",
+        OUT_LOG(out, LOG_WARN, m->component,
+                "message was truncated to fit the service's size limit",
                 KV("integration", a->entry), KV(m->about_key, a->about));
     if (c->ignored_error.n > 0)
-        OUT_LOG(out, LOG_WARN, m->component, "a template fails, message sent without it",
+        OUT_LOG(out, LOG_WARN, m->component,
+                "template error; the message was sent but may be incomplete",
                 KV("integration", a->entry), KV(m->about_key, a->about),
                 KV("err", c->ignored_error));
     if (j->config_warning.n > 0)
-        OUT_LOG(out, LOG_WARN, m->component, "a receiver's settings are out of date",
+        OUT_LOG(out, LOG_WARN, m->component, "receiver configuration needs to be updated",
                 KV("integration", a->entry), KV("what", j->config_warning));
 }
 
@@ -174,7 +177,8 @@ int64_t attempts_next_ms(const struct attempts *m)
 void attempts_metrics(const struct attempts *m, struct metrics *to)
 {
     metrics_gauge(to, "tocsin_receivers_awaited",
-                  "Notifications and pages that wait for a place at their receiver.",
+                  "Number of notifications and pages that are queued because their receiver is "
+                  "busy or failing.",
                   (int64_t)m->slots.awaited);
     mail_retry_metrics(m->mail_retry, to);
 }

@@ -122,7 +122,7 @@ static void log_rejected(struct mail_retries *m, struct str entry_name, struct s
                          struct out *out)
 {
     m->partly_rejected++;
-    OUT_LOG(out, LOG_WARN, m->component, "some recipients were refused",
+    OUT_LOG(out, LOG_WARN, m->component, "message was not delivered to some recipients",
             KV("integration", entry_name), KV("err", recipients));
 }
 
@@ -149,7 +149,8 @@ void mail_retry_sent(struct mail_retries *m, struct str about, struct str entry_
         log_rejected(m, entry_name, format_recipients(rest->mail, out_arena(out)), out);
         return;
     }
-    OUT_LOG(out, LOG_INFO, m->component, "mail was put off for some recipients",
+    OUT_LOG(out, LOG_INFO, m->component,
+            "SMTP server deferred the email for some recipients; will retry",
             KV("integration", entry_name),
             KV("recipients", format_recipients(rest->mail, out_arena(out))));
     enqueue(m, about, entry_name, rest, now);
@@ -251,9 +252,11 @@ bool mail_retry_delivered(struct mail_retries *m, const struct engine_delivery *
 void mail_retry_metrics(const struct mail_retries *m, struct metrics *to)
 {
     metrics_gauge(to, "tocsin_mails_put_off",
-                  "Mails that are sent again to those recipients who were refused for now.",
+                  "Number of emails that are being retried because the SMTP server temporarily "
+                  "rejected some recipients.",
                   (int64_t)HASH_COUNT(m->all));
-    metrics_counter(to, "tocsin_notifications_partly_refused_total",
-                    "Messages that were taken, but not for all of their recipients.",
-                    m->partly_rejected);
+    metrics_counter(
+        to, "tocsin_notifications_partly_refused_total",
+        "Total number of messages that were accepted for only some of their recipients.",
+        m->partly_rejected);
 }

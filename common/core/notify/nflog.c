@@ -473,7 +473,9 @@ static void put_value(struct nflog *l, const char *key, struct str value, struct
         return;
     }
     l->too_large++;
-    OUT_LOG(out, LOG_WARN, "notify", "an entry of the notification log is too large to be stored",
+    OUT_LOG(out, LOG_WARN, "notify",
+            "notification log entry is too large to store; the notification may be sent again "
+            "after a restart",
             KV("bytes", value.n));
 }
 
@@ -578,7 +580,7 @@ static int read_hashes(struct json_object *o, const char *key, struct arena *a,
         struct json_object *h = json_object_array_get_idx(list, i);
 
         if (!json_object_is_type(h, json_type_string) || !str_to_hex_u64(json_str(h), &v[i]))
-            return err_set(err, -EINVAL, "\"%s\" holds something that is no hash", key);
+            return err_set(err, -EINVAL, "\"%s\" contains an invalid hash", key);
     }
     return 0;
 }
@@ -596,7 +598,7 @@ static int read_kept(struct json_object *o, struct arena *a, struct labels *ret,
     json_object_object_foreach(kept, key, value)
     {
         if (!json_object_is_type(value, json_type_string))
-            return err_set(err, -EINVAL, "\"kept\" holds something that is no text");
+            return err_set(err, -EINVAL, "\"kept\" contains a value that is not a string");
         v[n++] = (struct label){.name = str_from(key), .value = json_str(value)};
     }
     *ret = (struct labels){.v = v, .n = n};
@@ -654,7 +656,7 @@ static int restore_pending_resolved(struct nflog *l, struct json_object *o, stru
         (r = read_hashes(o, "owed", a, &owed, &n, err)) < 0)
         return r;
     if (key.n == 0)
-        return err_set(err, -EINVAL, "no key");
+        return err_set(err, -EINVAL, "\"key\" is missing");
     for (size_t i = 0; i < n; i++)
         pending_resolved_restore(l->owed, key, owed[i]);
     nflog_record_unconfirmed(l, key, owed, n, now);
@@ -684,7 +686,7 @@ static int restore(struct nflog *l, struct json_object *o, struct arena *a, stru
     if (hex_read(unread, a, &sent.unread, err) < 0)
         return err_wrap(err, "unread");
     if (key.n == 0 || at < 0)
-        return err_set(err, -EINVAL, "no key or no time");
+        return err_set(err, -EINVAL, "\"key\" or \"at_ms\" is missing or invalid");
     e = restore_entry(l, key, at, now.mono_ms - (at > 0 ? age_ms(at, now) : 0), lifetime, now);
     set_sent(l, e, &sent);
     add_left_out(l, e, left_out, left_out_n);
@@ -745,7 +747,9 @@ void nflog_sweep(struct nflog *l, struct now now, struct out *out)
         drop(l, e);
     }
     if (l->left_out_dropped > l->left_out_warned)
-        OUT_LOG(out, LOG_WARN, "notify", "too many alerts left out: their ends may stay untold",
+        OUT_LOG(out, LOG_WARN, "notify",
+                "too many alerts to track in the notification log; some resolved notifications may "
+                "not be sent",
                 KV("alerts", l->left_out_dropped - l->left_out_warned));
     l->left_out_warned = l->left_out_dropped;
 }

@@ -350,7 +350,8 @@ static bool waits_for_others(struct notifier *n, struct job *j, struct now now, 
     if (heap_has(&j->wait)) {
         /* started early because a peer ahead failed or is gone */
         n->taken_over += turn.cause >= TURN_FAILED;
-        OUT_LOG(out, LOG_DEBUG, "notify", "a wait for other members is over",
+        OUT_LOG(out, LOG_DEBUG, "notify",
+                "finished waiting for cluster peers to send the notification",
                 KV("group_key", group_key(j->flush->group)),
                 KV("waited_ms", now.mono_ms - j->flushed_mono_ms),
                 KV("cause", turn_cause_text(turn.cause)));
@@ -413,7 +414,8 @@ void notifier_turns_changed(struct notifier *n, struct now now, struct out *out)
             job_begin_if_turn(n, j, now, out);
     }
     if (n->taken_over > before)
-        OUT_LOG(out, LOG_INFO, "notify", "a member before us is gone: it is our turn",
+        OUT_LOG(out, LOG_INFO, "notify",
+                "taking over notifications from an unavailable cluster peer",
                 KV("notifications", n->taken_over - before), KV("still_waiting", n->waits.n));
 }
 

@@ -75,7 +75,7 @@ static void fall_back(struct notifier *n, struct notification *t, struct now now
     notification_counters(n, t)->fallbacks++;
     if (m->fallbacks.n++ == 0) {
         m->fallbacks.since_mono_ms = now.mono_ms;
-        OUT_LOG(out, LOG_WARN, "notify", "receiver fails, telling its fallback",
+        OUT_LOG(out, LOG_WARN, "notify", "receiver is failing; notifying its fallback receiver",
                 KV("integration", t->entry_name), KV("fallback", t->job->fallback.to->name),
                 KV("group_key", group_key(t->job->flush->group)),
                 KV("err", attempt_describe_failure(&t->attempt, now, out_arena(out))));
@@ -90,7 +90,8 @@ static void log_recovery(struct notifier *n, const struct notification *t, struc
 
     if (m->fallbacks.n == 0)
         return;
-    OUT_LOG(out, LOG_INFO, "notify", "receiver accepts again, its fallback is not needed",
+    OUT_LOG(out, LOG_INFO, "notify",
+            "receiver has recovered; stopped notifying its fallback receiver",
             KV("integration", t->entry_name), KV("fallback_told", m->fallbacks.n),
             KV("seconds", (now.mono_ms - m->fallbacks.since_mono_ms) / MS_PER_S));
     m->fallbacks.n = 0;
@@ -263,7 +264,8 @@ static bool finish_if_unnecessary(struct notifier *n, struct notification *t, st
     if (entry->known_mono_ms >= t->job->begun_mono_ms) {
         n->sent_by_others++;
         add_ledger_row(t, LEDGER_SENT_BY_PEER, "", out);
-        OUT_LOG(out, LOG_DEBUG, "notify", "told by another member meanwhile",
+        OUT_LOG(out, LOG_DEBUG, "notify",
+                "skipping notification because a cluster peer already sent it",
                 KV("integration", t->entry_name), KV("attempts", t->attempt.tries));
     }
     notification_update_outage(n, t, entry, now);
@@ -397,8 +399,8 @@ static void abort_notification(struct notifier *n, struct notification *t, struc
     }
     stop_trying(t);
     fail(n, t, false,
-         t->job->outdated ? "notify retry canceled: the receiver has changed"
-                          : "notify retry canceled: the deadline has passed",
+         t->job->outdated ? "notify retry canceled because the receiver's configuration changed"
+                          : "notify retry canceled because the delivery deadline passed",
          now, out);
 }
 

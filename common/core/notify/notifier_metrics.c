@@ -112,37 +112,39 @@ void notifier_metrics(const struct notifier *n, struct metrics *m)
     write_counter_family(rows, m, "alertmanager_notification_requests_failed_total",
                          "The total number of failed notification requests.",
                          offsetof(struct integration_counters, requests_failed));
-    write_counter_family(
-        rows, m, "tocsin_notifications_fallback_total",
-        "Times that a receiver's fallback was told, since this integration of it gave up or "
-        "failed for long.",
-        offsetof(struct integration_counters, fallbacks));
+    write_counter_family(rows, m, "tocsin_notifications_fallback_total",
+                         "Total number of times a fallback receiver was notified because this "
+                         "integration failed permanently or for too long.",
+                         offsetof(struct integration_counters, fallbacks));
     write_failures(rows, m);
     write_latencies(rows, m);
     metrics_gauge(m, "tocsin_notifications_waiting",
-                  "Flushes that wait for peers whose turn is before this one.",
+                  "Number of alert group notifications that are waiting for another cluster peer "
+                  "to send them first.",
                   (int64_t)n->waits.n);
     metrics_counter(m, "tocsin_notifications_taken_over_total",
-                    "Flushes that waited less because a peer before this one was gone or failed.",
+                    "Total number of alert group notifications that this edge took over because "
+                    "the cluster peer ahead of it was unavailable or failed to send them.",
                     n->taken_over);
     metrics_counter(m, "tocsin_notifications_told_by_others_total",
-                    "Flushes that were over once another peer had sent them.", n->sent_by_others);
-    metrics_family(
-        m, "tocsin_notifications_possible_duplicates_total", "counter",
-        "Notifications sent though another peer, or this one before a crash, may have sent "
-        "them, by the cause.");
+                    "Total number of notifications that this edge skipped because a cluster peer "
+                    "had already sent them.",
+                    n->sent_by_others);
+    metrics_family(m, "tocsin_notifications_possible_duplicates_total", "counter",
+                   "Total number of notifications that may be duplicates because a cluster peer, "
+                   "or this edge before a crash, may already have sent them, by cause.");
     for (unsigned i = TURN_OURS + 1; i < TURN_CAUSES; i++)
         metrics_u64(m, "tocsin_notifications_possible_duplicates_total",
                     &(struct metric_label){"cause", str_from(turn_cause_text(i))}, 1,
                     n->possible_duplicates[i]);
-    write_counter_family(
-        rows, m, "tocsin_notifications_cut_total",
-        "Notifications with a text made shorter, or alerts left out, to keep within a limit.",
-        offsetof(struct integration_counters, cut));
+    write_counter_family(rows, m, "tocsin_notifications_cut_total",
+                         "Total number of notifications that had text truncated or alerts omitted "
+                         "to fit a size limit.",
+                         offsetof(struct integration_counters, cut));
     free(rows.v);
     attempts_metrics(&n->attempts, m);
     metrics_counter(m, "alertmanager_nflog_queries_total",
-                    "How many notification log queries were made.", n->log_queries);
+                    "Total number of notification log queries.", n->log_queries);
     metrics_counter(m, "alertmanager_nflog_query_errors_total",
-                    "Number of notification log queries that found no entry.", n->log_misses);
+                    "Total number of notification log queries that found no entry.", n->log_misses);
 }

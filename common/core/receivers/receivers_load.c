@@ -176,7 +176,7 @@ static void check_keys(struct config_loader *l, const struct yaml_node *node)
                 buf_add_fmt(&b, ", %s", kinds[i]->section.name);
         }
         config_error(l, node->key_lines[k],
-                     "field " STR_FMT " not found in receiver; it may have: name, labels" STR_FMT,
+                     "field " STR_FMT " not found in receiver; valid fields: name, labels" STR_FMT,
                      STR_ARG(str_sub(node->keys[k], 0, 60)), STR_ARG(buf_str(&b)));
         buf_clear(&b);
     }
@@ -236,7 +236,7 @@ void receivers_load(struct config_loader *l, const struct yaml_node *node, struc
     if (!config_is_list(l, node, "receivers"))
         return;
     if (node->n > RECEIVERS_MAX) {
-        config_error(l, node->line, "more than %d receivers", RECEIVERS_MAX);
+        config_error(l, node->line, "too many receivers (maximum %d)", RECEIVERS_MAX);
         return;
     }
 
