@@ -38,12 +38,12 @@ int(exec_fail)(struct exec *x, const struct node *at, const char *fmt, ...)
 static int check_limits(struct exec *x, const struct node *at)
 {
     if (++x->steps > x->limits.steps)
-        return exec_fail(x, at, "exceeded maximum of %llu steps",
+        return exec_fail(x, at, "exceeded the maximum of %llu execution steps",
                          (unsigned long long)x->limits.steps);
     if (arena_bytes(x->arena) - x->arena_start > x->limits.memory_bytes)
-        return exec_fail(x, at, "exceeded maximum memory of %zu bytes", x->limits.memory_bytes);
+        return exec_fail(x, at, "exceeded the memory limit of %zu bytes", x->limits.memory_bytes);
     if (x->out->overflow)
-        return exec_fail(x, at, "exceeded maximum output of %zu bytes", x->limits.output_bytes);
+        return exec_fail(x, at, "exceeded the output limit of %zu bytes", x->limits.output_bytes);
     return 0;
 }
 
@@ -327,7 +327,7 @@ static int run(struct exec *x, const struct template *t, struct str *ret)
     rc = run_tree(x, t->root, x->data);
     if (rc == 0 && out.overflow) {
         x->exhausted = true;
-        rc = err_set(x->err, -E2BIG, "template: exceeded maximum output of %zu bytes",
+        rc = err_set(x->err, -E2BIG, "template: exceeded the output limit of %zu bytes",
                      x->limits.output_bytes);
     }
     *ret = buf_take(&out, x->arena);
@@ -450,7 +450,7 @@ int exec_route_label(struct tv_call *c, struct str name, struct str *ret)
     *VEC_PUSH(&x->memo) = (struct route_memo){.name = name};
     /* Each level needs a lot of stack, and real configurations nest far less. */
     if (x->depth >= 100)
-        return tv_fail(c, "route labels are nested too deep");
+        return tv_fail(c, "route labels are nested too deeply");
     x->err = &err;
     rc = template_parse(&t, x->t->set, raw->s, &err);
     if (rc == 0) {

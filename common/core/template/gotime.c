@@ -390,8 +390,8 @@ int go_zone(struct str name, int32_t *ret_offset_s, struct str *ret_abbreviation
         return 0;
     }
     return err_set(err, -EINVAL,
-                   "unknown time zone " STR_FMT " (there is no tz database here: UTC and Etc/GMT±n "
-                   "are known)",
+                   "unknown time zone " STR_FMT
+                   " (no time zone database is available, so only UTC and Etc/GMT±n can be used)",
                    STR_ARG(name));
 }
 

@@ -91,7 +91,7 @@ struct html_fault {
     char what[200];
 };
 
-#define HTML_CUT_NAME "it would be part of a tag's name"
+#define HTML_CUT_NAME "a tag name cannot be split by a template action"
 
 /* Scans literal template text, starting in the context *c, and updates *c. Appends the rewritten
  * text to `out`, unless that is NULL. */

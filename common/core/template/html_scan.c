@@ -418,7 +418,8 @@ static void scan_open_value(struct scanner *s, struct str text)
     if (html_unescape(&plain, text) || !code)
         run_steps(&inner, buf_str(&plain));
     else
-        (void)scan_fail(&inner, "an entity that is not known here, in code");
+        (void)scan_fail(&inner,
+                        "unsupported HTML entity in an attribute that contains JavaScript or CSS");
     s->failed = inner.failed;
 }
 
@@ -507,7 +508,7 @@ static size_t scan_markup(struct scanner *s, struct str text)
             return 0;
         }
         if (end == text.n && state >= HTML_JS && ends_in_partial_end_tag(text, s->c->element)) {
-            (void)scan_fail(s, "an end tag is cut in two");
+            (void)scan_fail(s, "an end tag cannot be split by a template action");
             return text.n;
         }
         text = str_sub(text, 0, end);

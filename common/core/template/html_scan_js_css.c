@@ -204,7 +204,8 @@ static size_t js_interpolation(struct scanner *s, struct str text, size_t n)
     struct html_ctx *c = s->c;
 
     if (c->tmpls == HTML_TMPL_NESTING_MAX) {
-        (void)scan_fail(s, "template literals nested deeper than %d", HTML_TMPL_NESTING_MAX);
+        (void)scan_fail(s, "JavaScript template literals are nested too deeply (maximum %d levels)",
+                        HTML_TMPL_NESTING_MAX);
         return text.n;
     }
     c->braces[c->tmpls++] = 0;

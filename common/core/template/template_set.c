@@ -62,7 +62,8 @@ static int text_parse(struct tree **ret, struct str name, struct str text, struc
                       struct err *err)
 {
     if (text.n > TEMPLATE_TEXT_BYTES_MAX)
-        return err_set(err, -EFBIG, "template: " STR_FMT ": %zu bytes are more than %zu",
+        return err_set(err, -EFBIG,
+                       "template: " STR_FMT ": the template is too large (%zu bytes, maximum %zu)",
                        STR_ARG(name), text.n, (size_t)TEMPLATE_TEXT_BYTES_MAX);
     return tree_parse(ret, name, text, false, a, err);
 }
@@ -121,7 +122,7 @@ struct template_set *template_set_load(const struct template_file *files, size_t
 
     template_set_add_defaults(s);
     if (!good)
-        error_list_add(m, 0, "%zu template files are more than %d", n, TEMPLATE_FILES_MAX);
+        error_list_add(m, 0, "too many template files (%zu, maximum %d)", n, TEMPLATE_FILES_MAX);
     for (size_t i = 0; i < n && i < TEMPLATE_FILES_MAX; i++) {
         struct err err = {0};
 
@@ -178,8 +179,8 @@ int template_check(struct str text, enum template_functions functions, struct er
     int rc;
 
     if (text.n > TEMPLATE_TEXT_BYTES_MAX)
-        rc = err_set(err, -EFBIG, "template: : %zu bytes are more than %zu", text.n,
-                     (size_t)TEMPLATE_TEXT_BYTES_MAX);
+        rc = err_set(err, -EFBIG, "template: the template is too large (%zu bytes, maximum %zu)",
+                     text.n, (size_t)TEMPLATE_TEXT_BYTES_MAX);
     else
         rc = tree_parse(&trees, STR_EMPTY, text, functions == TEMPLATE_BUILTINS, a, err);
     arena_free(a);

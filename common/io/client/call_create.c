@@ -17,25 +17,30 @@ static int check_mail(const struct engine_mail *m, struct err *err)
     for (size_t i = 0; i < ARRAY_SIZE(strings); i++) {
         if (client_has_control(strings[i], 0x20) || strings[i].n > KIB(1))
             return err_set(err, -EINVAL,
-                           "a mail's address, host, greeting or user name holds "
-                           "control characters or is too long");
+                           "the SMTP host, port, hello name, sender address, username or identity "
+                           "is too long or contains control characters");
     }
     if (m->to_n == 0 || m->to_n > CLIENT_RECIPIENTS_MAX)
-        return err_set(err, -EINVAL, "a mail goes to 1 to %d addresses", CLIENT_RECIPIENTS_MAX);
+        return err_set(err, -EINVAL, "an email must have between 1 and %d recipients",
+                       CLIENT_RECIPIENTS_MAX);
     for (size_t i = 0; i < m->to_n; i++) {
         if (m->to[i].n == 0 || m->to[i].n > KIB(1) || client_has_control(m->to[i], 0x21) ||
             memchr(m->to[i].p, '>', m->to[i].n) != NULL)
-            return err_set(err, -EINVAL, "a mail's address holds what no address does");
+            return err_set(
+                err, -EINVAL,
+                "a recipient's email address is empty, is too long or contains invalid characters");
     }
     for (size_t i = 0; i < m->host.n; i++) {
         if (strchr("/?#@[]\\%", m->host.p[i]) != NULL)
-            return err_set(err, -EINVAL, "a mail's host holds what no host does");
+            return err_set(err, -EINVAL, "the SMTP host contains invalid characters");
     }
     if (m->host.n == 0 || client_has_control(m->host, 0x21) || client_has_control(m->from, 0x21) ||
         str_find_char(m->from, '>') < m->from.n || client_has_control(m->hello, 0x21))
-        return err_set(err, -EINVAL, "a mail's sender or greeting holds what it must not");
+        return err_set(err, -EINVAL,
+                       "the SMTP host is empty, or the host, sender address or hello name contains "
+                       "invalid characters");
     if (!str_to_u64(m->port, &port) || port == 0 || port > 65535)
-        return err_set(err, -EINVAL, "a mail's port is none: \"" STR_FMT "\"",
+        return err_set(err, -EINVAL, "invalid SMTP port \"" STR_FMT "\"",
                        STR_ARG(str_sub(m->port, 0, 40)));
     return 0;
 }
@@ -43,16 +48,17 @@ static int check_mail(const struct engine_mail *m, struct err *err)
 int client_check_request(const struct client_request *r, struct err *err)
 {
     if (r->timeout_ms <= 0 || r->connect_timeout_ms < 0)
-        return err_set(err, -EINVAL, "a request needs a time-out");
+        return err_set(err, -EINVAL, "the request timeout is missing or invalid");
     if (r->receiver && r->tls != NULL)
-        return err_set(err, -EINVAL, "a receiver has no mutual TLS of the federation");
+        return err_set(err, -EINVAL,
+                       "a request to a receiver cannot use the federation's mutual TLS settings");
     if (r->mail != NULL)
         return r->receiver ? check_mail(r->mail, err)
-                           : err_set(err, -EINVAL, "a mail goes to a receiver");
+                           : err_set(err, -EINVAL, "email can only be sent to a receiver");
     if (r->method != NULL && !ascii_is_token(str_from(r->method)))
-        return err_set(err, -EINVAL, "the method is no token");
+        return err_set(err, -EINVAL, "invalid HTTP method");
     if (r->headers_n > CLIENT_HEADERS_MAX)
-        return err_set(err, -EINVAL, "more than %d headers", CLIENT_HEADERS_MAX);
+        return err_set(err, -EINVAL, "too many HTTP headers (maximum %d)", CLIENT_HEADERS_MAX);
     for (size_t i = 0; i < r->headers_n; i++) {
         int rc = client_check_header(&r->headers[i], err);
 
@@ -60,9 +66,9 @@ int client_check_request(const struct client_request *r, struct err *err)
             return rc;
     }
     if ((r->tls != NULL) != (r->peer.n > 0) || client_has_control(r->peer, 0x21))
-        return err_set(err, -EINVAL, "a TLS profile and the peer's name go together");
+        return err_set(err, -EINVAL, "mutual TLS requires both TLS settings and a valid peer name");
     if (r->tls != NULL && !str_eq_nocase(str_sub(r->url, 0, 8), STR("https://")))
-        return err_set(err, -EINVAL, "a request with a TLS profile goes to https:// only");
+        return err_set(err, -EINVAL, "mutual TLS requires an https:// URL");
     return 0;
 }
 

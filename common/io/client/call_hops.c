@@ -100,7 +100,7 @@ static int prepare(struct client *c, const struct call *call, struct client_call
 
     if (left_ms <= 0 && call->redirects > 0) {
         *ret_outcome = CLIENT_TIMEOUT;
-        return err_set(err, -ETIMEDOUT, "time ran out while being redirected");
+        return err_set(err, -ETIMEDOUT, "timed out while following redirects");
     }
     spec->timeout_ms = max_i64(left_ms, MIN_TIMEOUT_MS);
     spec->connect_timeout_ms = min_i64(spec->connect_timeout_ms, spec->timeout_ms);
@@ -219,7 +219,7 @@ static int follow(struct client *c, struct call *call, const char *to, int statu
     if (call->redirects == CLIENT_REDIRECTS_MAX)
         return err_set(err, -ELOOP, "stopped after %d redirects", CLIENT_REDIRECTS_MAX);
     if (client_check_url(str_from(to), &o, err) < 0)
-        return err_wrap(err, "redirected");
+        return err_wrap(err, "cannot follow the redirect");
     if (!is_same_host(call->host, o.host) || is_downgrade(call, &o))
         call->left_host = true;
     if (status < 307 && strcmp(call->spec.method, "HEAD") != 0 && !has_moved(call, to, status))
@@ -319,7 +319,8 @@ static void on_mail_connected(struct client *c, struct call *call, struct client
         return;
     if (r->outcome == CLIENT_OK) {
         r->outcome = CLIENT_FAILED;
-        (void)snprintf(r->error, sizeof(r->error), "no descriptor for the connection");
+        (void)snprintf(r->error, sizeof(r->error),
+                       "cannot allocate a file descriptor for the SMTP connection");
     }
     client_end_call(c, call, r);
 }

@@ -322,8 +322,8 @@ static void on_timer(void *arg)
         dequeue(c, call);
         for_token = call->queue->waits_for_token;
         deliver_unsent(c, call, CLIENT_TIMEOUT,
-                       for_token ? "time ran out while waiting for a token"
-                                 : "time ran out while waiting for a connection of its lane",
+                       for_token ? "timed out waiting for an OAuth 2.0 token"
+                                 : "timed out waiting for a free connection",
                        !for_token);
     }
     client_pump(c);
@@ -377,7 +377,8 @@ static int check_new(const struct client *c, const struct client_request *r,
         return rc;
     HASH_FIND(hh, c->calls, &r->id, sizeof(r->id), found);
     if (found != NULL || r->id > CLIENT_ID_MAX)
-        return err_set(err, -EINVAL, "request id %llu is in use", (unsigned long long)r->id);
+        return err_set(err, -EINVAL, "request ID %llu is already in use or out of range",
+                       (unsigned long long)r->id);
     return 0;
 }
 
@@ -429,7 +430,7 @@ int client_send(struct client *c, const struct client_request *r, struct err *er
     l = queue_for_request(c, &escaped, &origin);
     if (is_full(c, l, client_call_bytes(&escaped))) {
         c->stats.rejected_full++;
-        rc = err_set(err, -ENOSPC, "the queue is full: %zu requests of %zu bytes wait",
+        rc = err_set(err, -ENOSPC, "the outgoing request queue is full (%zu requests, %zu bytes)",
                      c->stats.queued, c->stats.queued_bytes);
         client_queue_update(c, l); /* Free the queue if it was created only for this request. */
         goto out;
@@ -501,7 +502,7 @@ int client_new(struct loop *loop, const struct client_options *opt, struct clien
     struct client *c;
 
     if (!curl_ready && curl_global_init(CURL_GLOBAL_ALL) != CURLE_OK)
-        return err_set(err, -EIO, "libcurl does not start");
+        return err_set(err, -EIO, "failed to initialize libcurl");
     /* libcurl needs a UTF-8 locale to convert host names such as bücher.example. */
     if (!curl_ready)
         (void)setlocale(LC_CTYPE, "C.UTF-8");

@@ -71,8 +71,9 @@ static int openssl_error(struct err *err, const char *what, const char *file)
     const char *why = code != 0 ? ERR_reason_error_string(code) : NULL;
 
     ERR_clear_error();
-    return err_set(err, -EINVAL, "tls_config: %s %s: %s", what, file != NULL ? file : "(inline)",
-                   why != NULL ? why : "is not usable");
+    return err_set(err, -EINVAL, "tls_config: cannot load %s %s: %s", what,
+                   file != NULL ? file : "(inline)",
+                   why != NULL ? why : "no usable certificate or key found");
 }
 
 /* Opens PEM data that is given either inline or as a file. Sets *ret to NULL if neither is
@@ -95,7 +96,7 @@ static int open_pem(struct str inline_text, const char *file, const char *what, 
     }
     ERR_clear_error();
     *ret = BIO_new_mem_buf(pem.p, (int)pem.n);
-    return *ret != NULL ? 0 : err_set(err, -ENOMEM, "OpenSSL gives no buffer");
+    return *ret != NULL ? 0 : err_set(err, -ENOMEM, "failed to allocate an OpenSSL buffer");
 }
 
 static bool pem_at_eof(void)
@@ -303,8 +304,8 @@ int client_transport_check(struct client_transport *t, struct err *err)
 
     if (t->tls.ca_ref.n + t->tls.cert_ref.n + t->tls.key_ref.n > 0)
         return err_set(err, -ENOTSUP,
-                       "tls_config: there is no secret store for a ca_ref, cert_ref "
-                       "or key_ref");
+                       "tls_config: ca_ref, cert_ref and key_ref are not supported; use ca_file, "
+                       "cert_file and key_file instead");
     if (t->min != 0 && t->max != 0 && t->max < t->min)
         return err_set(err, -EINVAL, "tls_config: max_version must not be less than min_version");
     if (!update_stamps(t) && t->credentials != NULL)

@@ -175,7 +175,7 @@ static int add_header(struct client_headers *ret, struct str name, struct str va
     int r = client_check_header(&h, err);
 
     if (r == 0 && ret->n == CLIENT_HEADERS_MAX)
-        r = err_set(err, -EINVAL, "more than %d headers", CLIENT_HEADERS_MAX);
+        r = err_set(err, -EINVAL, "too many HTTP headers (maximum %d)", CLIENT_HEADERS_MAX);
     if (r == 0)
         *VEC_PUSH(ret) = h;
     return r;
@@ -264,7 +264,8 @@ static int basic_auth(const struct basic_auth *c, struct arena *a, struct str *r
 
     if (c->username_ref.n + c->password_ref.n > 0)
         return err_set(err, -ENOTSUP,
-                       "basic_auth: there is no secret store for a username_ref or password_ref");
+                       "basic_auth: username_ref and password_ref are not supported; use "
+                       "username_file and password_file instead");
     r = client_secret(c->username, c->username_file, "basic_auth: username_file", a, &user, err);
     if (r == 0)
         r = client_secret(c->password, c->password_file, "basic_auth: password_file", a, &password,
@@ -281,8 +282,9 @@ static int authorization(const struct authorization *c, struct arena *a, struct 
     int r;
 
     if (c->credentials_ref.n > 0)
-        return err_set(err, -ENOTSUP,
-                       "authorization: there is no secret store for a credentials_ref");
+        return err_set(
+            err, -ENOTSUP,
+            "authorization: credentials_ref is not supported; use credentials_file instead");
     r = client_secret(c->credentials, c->credentials_file, "authorization: credentials_file", a,
                       &credentials, err);
     if (r == 0)

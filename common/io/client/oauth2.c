@@ -120,7 +120,9 @@ static int add_client_credentials(struct oauth2 *o, struct form *f, struct arena
     int r;
 
     if (o->c->client_secret_ref.n > 0)
-        return err_set(err, -ENOTSUP, "oauth2: there is no secret store for a client_secret_ref");
+        return err_set(
+            err, -ENOTSUP,
+            "oauth2: client_secret_ref is not supported; use client_secret_file instead");
     r = client_secret(o->c->client_secret, o->c->client_secret_file, "oauth2: client_secret_file",
                       a, &secret, err);
     if (r < 0)
@@ -153,7 +155,8 @@ static int add_jwt_assertion(struct oauth2 *o, struct form *f, int64_t now_wall_
 
     if (c->key_ref.n > 0)
         return err_set(err, -ENOTSUP,
-                       "oauth2: there is no secret store for a client_certificate_key_ref");
+                       "oauth2: client_certificate_key_ref is not supported; use "
+                       "client_certificate_key_file instead");
     r = client_secret(c->key, c->key_file, "oauth2: client_certificate_key_file", a, &jwt.key_pem,
                       err);
     if (r == 0)
@@ -184,7 +187,8 @@ int oauth2_build_request(struct oauth2 *o, int64_t now_wall_ms, struct arena *a,
     if (r == 0 && !o->jwt)
         r = add_client_credentials(o, &f, a, ret, err);
     if (r == 0 && f.overflow)
-        r = err_set(err, -EINVAL, "oauth2: more than %d parameters", FORM_PAIRS_MAX);
+        r = err_set(err, -EINVAL, "oauth2: too many parameters in the token request (maximum %d)",
+                    FORM_PAIRS_MAX);
     if (r < 0)
         return r;
     ret->body = form_text(&f);
@@ -232,7 +236,7 @@ static int parse_json_response(struct str body, struct arena *a, struct token *r
         ret->error = arena_str(a, ret->error);
     }
     json_object_put(o);
-    return r < 0 ? err_set(err, -EINVAL, "oauth2: the answer can't be read") : 0;
+    return r < 0 ? err_set(err, -EINVAL, "oauth2: cannot parse the token response") : 0;
 }
 
 static int parse_form_response(struct str body, struct arena *a, struct token *ret)
@@ -284,9 +288,9 @@ static bool is_error_code(struct str s)
 static int rejection_error(const struct client_result *r, const struct token *t, struct err *err)
 {
     if (is_error_code(t->error))
-        return err_set(err, -EACCES, "oauth2: the request for a token was answered %d: " STR_FMT,
+        return err_set(err, -EACCES, "oauth2: the token request failed with status %d: " STR_FMT,
                        r->status, STR_ARG(t->error));
-    return err_set(err, -EACCES, "oauth2: the request for a token was answered %d", r->status);
+    return err_set(err, -EACCES, "oauth2: the token request failed with status %d", r->status);
 }
 
 static int store_token(struct oauth2 *o, const struct client_result *r, int64_t now_mono_ms,
@@ -298,21 +302,21 @@ static int store_token(struct oauth2 *o, const struct client_result *r, int64_t 
     int rc;
 
     if (r->outcome != CLIENT_OK)
-        return err_set(err, -EIO, "oauth2: the request for a token: %s", r->error);
+        return err_set(err, -EIO, "oauth2: the token request failed: %s", r->error);
     rc = parse_response(r, a, &t, err);
     if (r->status < 200 || r->status > 299 || t.error.n > 0)
         return rejection_error(r, &t, err);
     if (rc < 0)
         return rc;
     if (t.access.n == 0)
-        return err_set(err, -EINVAL, "oauth2: the answer has no access_token");
+        return err_set(err, -EINVAL, "oauth2: the token response does not contain an access_token");
     if (t.access.n > OAUTH2_TOKEN_BYTES_MAX)
-        return err_set(err, -EINVAL, "oauth2: the token is longer than %zu bytes",
+        return err_set(err, -EINVAL, "oauth2: the access token is too long (maximum %zu bytes)",
                        OAUTH2_TOKEN_BYTES_MAX);
     h.value =
         arena_fmt(a, STR_FMT " " STR_FMT, STR_ARG(normalize_token_type(t.type)), STR_ARG(t.access));
     if (client_check_header(&h, NULL) < 0)
-        return err_set(err, -EINVAL, "oauth2: the token holds control characters");
+        return err_set(err, -EINVAL, "oauth2: the access token contains control characters");
     buf_reset(&o->token);
     buf_add_str(&o->token, h.value);
     left_ms = max_i64(t.expires_in_s * MS_PER_S - OAUTH2_EXPIRY_MARGIN_MS, OAUTH2_MIN_LIFETIME_MS);

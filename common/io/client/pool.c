@@ -134,7 +134,7 @@ static size_t on_body(char *data, size_t size, size_t n, void *arg)
 
     buf_add(&t->body, data, size * n);
     if (t->body.overflow) {
-        t->too_large = "the answer is longer than allowed";
+        t->too_large = "the response body is too large";
         return CURL_WRITEFUNC_ERROR;
     }
     return size * n;
@@ -166,7 +166,7 @@ static size_t on_header(char *data, size_t size, size_t n, void *arg)
         start_body_timeout(t);
     t->header_bytes += size * n;
     if (t->header_bytes > CLIENT_ANSWER_HEADER_BYTES_MAX) {
-        t->too_large = "the answer's headers are longer than allowed";
+        t->too_large = "the response headers are too large";
         return CURL_WRITEFUNC_ERROR;
     }
     return size * n;
@@ -573,7 +573,7 @@ int client_pool_start(struct client_pool *p, const struct client_call_spec *spec
     CURLMcode mrc;
 
     if (t == NULL)
-        return err_set(err, -ENOMEM, "libcurl gives no handle");
+        return err_set(err, -ENOMEM, "failed to create a libcurl handle");
     rc = set_request(t, spec);
     if (rc != CURLE_OK) {
         transfer_put(t);
@@ -648,7 +648,7 @@ static void set_error_message(const struct client_transfer *t, CURLcode rc, stru
     else if (t->too_large != NULL)
         why = t->too_large;
     else if (t->resend_blocked)
-        why = "the connection closed before an answer came";
+        why = "the connection was closed before a response was received";
     else if (t->denied_reason[0] != '\0' && rc == CURLE_COULDNT_CONNECT)
         why = t->denied_reason;
     snprintf(r->error, sizeof(r->error), "%s", why);
@@ -804,7 +804,7 @@ int client_pool_new(const struct client_pool_options *opt, struct client_pool **
     CURLM *multi = curl_multi_init();
 
     if (multi == NULL)
-        return err_set(err, -ENOMEM, "libcurl gives no multi handle");
+        return err_set(err, -ENOMEM, "failed to create a libcurl multi handle");
     p = xcalloc(1, sizeof(*p));
     p->multi = multi;
     p->loop = opt->loop;

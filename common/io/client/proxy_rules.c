@@ -32,7 +32,7 @@ static void parse_url(CURLU *u, struct proxy *ret, struct str url, struct arena 
     const char *scheme, *host, *port;
     size_t i = 0;
 
-    ret->error = "the proxy's URL can't be read";
+    ret->error = "invalid proxy URL";
     if (curl_url_set(u, CURLUPART_URL, arena_str(a, url).p, CURLU_NON_SUPPORT_SCHEME) != CURLUE_OK)
         return;
     scheme = url_part(u, CURLUPART_SCHEME, 0, a);
@@ -43,7 +43,7 @@ static void parse_url(CURLU *u, struct proxy *ret, struct str url, struct arena 
     while (i < ARRAY_SIZE(schemes) && strcmp(scheme, schemes[i].scheme) != 0)
         i++;
     if (i == ARRAY_SIZE(schemes)) {
-        ret->error = "the proxy's URL is neither http, https, socks5 nor socks5h";
+        ret->error = "unsupported proxy URL scheme; use http, https, socks5 or socks5h";
         return;
     }
     ret->error = NULL;
@@ -64,7 +64,7 @@ static void read_url(struct proxy *ret, struct str url, struct arena *a)
         return;
     u = curl_url();
     if (u == NULL)
-        ret->error = "libcurl gives no URL handle";
+        ret->error = "failed to create a libcurl URL handle";
     else
         parse_url(u, ret, url, a);
     curl_url_cleanup(u);

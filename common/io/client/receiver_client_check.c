@@ -20,7 +20,8 @@ static void reject_secret_ref(const struct config_field *f, struct str text UNUS
     struct err *err = arg;
 
     if (str_ends(str_from(f->name), STR("_ref")))
-        err_set(err, -ENOTSUP, "%s: there is no secret store", f->name);
+        err_set(err, -ENOTSUP, "%s is not supported; set the value inline or read it from a file",
+                f->name);
 }
 
 static int check(struct transports *all, const struct http_config *c, struct err *err)

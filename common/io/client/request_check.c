@@ -23,13 +23,14 @@ int client_check_header(const struct client_header *h, struct err *err)
     };
 
     if (!ascii_is_token(h->name))
-        return err_set(err, -EINVAL, "a header's name is no token");
+        return err_set(err, -EINVAL, "invalid HTTP header name");
     for (size_t i = 0; i < ARRAY_SIZE(reserved); i++)
         if (str_eq_nocase(h->name, reserved[i]))
-            return err_set(err, -EINVAL, "the header " STR_FMT " is not the caller's to set",
+            return err_set(err, -EINVAL, "the " STR_FMT " header is reserved and cannot be set",
                            STR_ARG(h->name));
     if (client_has_control(h->value, 0x20))
-        return err_set(err, -EINVAL, "the value of header " STR_FMT " holds control characters",
+        return err_set(err, -EINVAL,
+                       "the value of the " STR_FMT " header contains control characters",
                        STR_ARG(h->name));
     return 0;
 }
@@ -46,14 +47,14 @@ static int split_authority(struct client_origin *o, struct err *err)
     if (colon > 0 && a.p[colon - 1] == ':') {
         o->host = str_sub(a, 0, colon - 1);
         if (colon < a.n && (!str_to_u64(str_sub(a, colon, a.n), &port) || port > 65535))
-            return err_set(err, -EINVAL, "the URL's port is none");
+            return err_set(err, -EINVAL, "the URL has an invalid port");
     } else {
         o->host = a;
     }
     if (o->host.n > 2 && o->host.p[0] == '[' && o->host.p[o->host.n - 1] == ']')
         o->host = str_sub(o->host, 1, o->host.n - 1);
     o->port = (unsigned)port;
-    return o->host.n > 0 ? 0 : err_set(err, -EINVAL, "the URL names no host");
+    return o->host.n > 0 ? 0 : err_set(err, -EINVAL, "the URL has no host");
 }
 
 int client_check_url(struct str url, struct client_origin *ret, struct err *err)
@@ -63,12 +64,13 @@ int client_check_url(struct str url, struct client_origin *ret, struct err *err)
 
     *ret = (struct client_origin){0};
     if (url.n > CLIENT_URL_BYTES_MAX)
-        return err_set(err, -EINVAL, "the URL is longer than %zu bytes", CLIENT_URL_BYTES_MAX);
+        return err_set(err, -EINVAL, "the URL is too long (maximum %zu bytes)",
+                       CLIENT_URL_BYTES_MAX);
     ret->https = str_eq_nocase(str_sub(url, 0, https.n), https);
     if (!ret->https && !str_eq_nocase(str_sub(url, 0, http.n), http))
-        return err_set(err, -EINVAL, "the URL does not start with http:// or https://");
+        return err_set(err, -EINVAL, "the URL must start with http:// or https://");
     if (client_has_control(url, 0x21) || memchr(url.p, '\t', url.n) != NULL)
-        return err_set(err, -EINVAL, "the URL holds white space or control characters");
+        return err_set(err, -EINVAL, "the URL contains whitespace or control characters");
     rest = str_sub(url, ret->https ? https.n : http.n, url.n);
     for (end = 0; end < rest.n && strchr("/?#", rest.p[end]) == NULL; end++)
         continue;
@@ -82,7 +84,7 @@ int client_check_url(struct str url, struct client_origin *ret, struct err *err)
     }
     ret->authority = rest;
     if (rest.n == 0)
-        return err_set(err, -EINVAL, "the URL names no host");
+        return err_set(err, -EINVAL, "the URL has no host");
     return split_authority(ret, err);
 }
 

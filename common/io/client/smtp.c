@@ -188,7 +188,7 @@ static void end_unexpected_reply(struct smtp *s)
 {
     char text[100];
 
-    (void)snprintf(text, sizeof(text), "smtp: the server answered %d where it makes no sense",
+    (void)snprintf(text, sizeof(text), "smtp: unexpected response code %d from the server",
                    s->answer.code);
     end_session(s, CLIENT_FAILED, text, true);
 }
@@ -221,7 +221,8 @@ static void remember_implicit_tls(struct smtp *s)
 {
     const struct engine_mail *m = s->o.mail;
 
-    log_info("mail server waits for TLS: force_implicit_tls saves the first mail the wait",
+    log_info("SMTP server expects implicit TLS; set force_implicit_tls to avoid delaying the first "
+             "email",
              KV("host", m->host), KV("port", m->port));
     smtp_implicit_tls_add(&s->o.sessions->implicit_tls_servers, m);
 }
@@ -229,15 +230,15 @@ static void remember_implicit_tls(struct smtp *s)
 static void end_timeout(struct smtp *s)
 {
     static const char *const waited_for[] = {
-        [STEP_GREETING] = "its greeting",   [STEP_EHLO] = "the answer to EHLO",
-        [STEP_HELO] = "the answer to HELO", [STEP_STARTTLS] = "the answer to STARTTLS",
-        [STEP_HANDSHAKE] = "TLS",           [STEP_AUTH] = "the answer to AUTH",
-        [STEP_MAIL] = "the answer to MAIL", [STEP_RCPT] = "the answer to RCPT",
-        [STEP_DATA] = "the answer to DATA", [STEP_END] = "the mail to be taken",
+        [STEP_GREETING] = "the server's greeting", [STEP_EHLO] = "the response to EHLO",
+        [STEP_HELO] = "the response to HELO",      [STEP_STARTTLS] = "the response to STARTTLS",
+        [STEP_HANDSHAKE] = "the TLS handshake",    [STEP_AUTH] = "the response to AUTH",
+        [STEP_MAIL] = "the response to MAIL FROM", [STEP_RCPT] = "the response to RCPT TO",
+        [STEP_DATA] = "the response to DATA",      [STEP_END] = "the server to accept the message",
     };
     char text[100];
 
-    (void)snprintf(text, sizeof(text), "smtp: time ran out waiting for %s", waited_for[s->step]);
+    (void)snprintf(text, sizeof(text), "smtp: timed out waiting for %s", waited_for[s->step]);
     end_session(s, CLIENT_TIMEOUT, text, false);
 }
 
@@ -477,11 +478,11 @@ static struct bufferevent *new_bufferevent(struct smtp *s, int fd, bool tls, str
  * data is not authenticated and is a known way to inject commands and replies. */
 static void begin_tls(struct smtp *s)
 {
-    struct err err = {.text = "smtp: no descriptor for TLS"};
+    struct err err = {.text = "smtp: cannot allocate a file descriptor for the TLS connection"};
     int fd;
 
     if (evbuffer_get_length(bufferevent_get_input(s->bev)) > 0) {
-        end_session(s, CLIENT_TLS, "smtp: the server went on in the clear after STARTTLS", false);
+        end_session(s, CLIENT_TLS, "smtp: the server sent unencrypted data after STARTTLS", false);
         return;
     }
     fd = fcntl(bufferevent_getfd(s->bev), F_DUPFD_CLOEXEC, 0);
@@ -597,10 +598,10 @@ static void on_read(struct bufferevent *bev, void *arg)
         if (what == SMTP_LINE_LAST)
             on_answer(s);
         else if (what == SMTP_LINE_BAD)
-            on_protocol_error(s, "smtp: the server's answer is none");
+            on_protocol_error(s, "smtp: the server sent an invalid response");
     }
     if (s->bev == bev && !s->dead && evbuffer_get_length(in) > SMTP_LINE_BYTES_MAX)
-        on_protocol_error(s, "smtp: the server's answer is too long");
+        on_protocol_error(s, "smtp: the server's response is too long");
 }
 
 static void on_event(struct bufferevent *bev, short what, void *arg)
@@ -625,13 +626,13 @@ static void on_event(struct bufferevent *bev, short what, void *arg)
     else if (s->encrypted && smtp_tls_failed(bev, text, sizeof(text)))
         end_session(s, CLIENT_TLS, text, false);
     else
-        end_session(s, CLIENT_CONNECT, "smtp: the connection broke", false);
+        end_session(s, CLIENT_CONNECT, "smtp: the connection to the server was lost", false);
 }
 
 struct smtp *smtp_new(const struct smtp_options *o)
 {
     struct smtp *s = xcalloc(1, sizeof(*s));
-    struct err err = {.text = "smtp: libevent gives no buffers"};
+    struct err err = {.text = "smtp: failed to allocate connection buffers"};
 
     s->o = *o;
     client_transport_ref(o->transport);

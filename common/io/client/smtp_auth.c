@@ -65,7 +65,8 @@ int smtp_auth_choose(struct smtp_auth *ret, const struct engine_mail *mail, stru
     if (!found)
         r = err_set(err, -EACCES, "smtp: find auth mechanism: " STR_FMT, STR_ARG(buf_str(&why)));
     else if (ret->mechanism == SMTP_PLAIN && !encrypted && !is_localhost(mail->host))
-        r = err_set(err, -EACCES, "smtp: PLAIN authentication on an unencrypted connection");
+        r = err_set(err, -EACCES,
+                    "smtp: PLAIN authentication is not allowed on an unencrypted connection");
     return r;
 }
 
@@ -76,7 +77,7 @@ static int decode(struct str text, struct buf *ret, struct err *err)
 
     text = str_trim(text);
     if (text.n > CHALLENGE_BYTES_MAX)
-        return err_set(err, -EINVAL, "smtp: the challenge is too long");
+        return err_set(err, -EINVAL, "smtp: the server's authentication challenge is too long");
     bytes = xmalloc(text.n + 1);
     n = EVP_DecodeBlock(bytes, (const unsigned char *)text.p, (int)text.n);
     if (n >= 0) {
@@ -86,7 +87,9 @@ static int decode(struct str text, struct buf *ret, struct err *err)
     }
     free(bytes);
     ERR_clear_error();
-    return n >= 0 ? 0 : err_set(err, -EINVAL, "smtp: the challenge is no base64");
+    return n >= 0 ? 0
+                  : err_set(err, -EINVAL,
+                            "smtp: the server's authentication challenge is not valid base64");
 }
 
 static void plain(const struct engine_mail *m, struct buf *ret)
@@ -120,7 +123,8 @@ static int login(const struct engine_mail *m, struct str prompt, struct buf *ret
     else if (asks_for(prompt, "Password"))
         base64_add(ret, m->password, false);
     else
-        return err_set(err, -EINVAL, "smtp: LOGIN authentication asks for something else");
+        return err_set(err, -EINVAL,
+                       "smtp: unexpected server challenge during LOGIN authentication");
     return 0;
 }
 
@@ -133,7 +137,9 @@ static int cram(const struct engine_mail *m, struct str challenge, struct buf *r
     if (HMAC(EVP_md5(), m->secret.p, (int)m->secret.n, (const unsigned char *)challenge.p,
              challenge.n, digest, &n) == NULL) {
         ERR_clear_error();
-        return err_set(err, -ENOTSUP, "smtp: OpenSSL has no MD5 for CRAM-MD5 authentication");
+        return err_set(
+            err, -ENOTSUP,
+            "smtp: cannot use CRAM-MD5 authentication because MD5 is not available in OpenSSL");
     }
     buf_add_str(&b, m->username);
     buf_add_char(&b, ' ');
@@ -159,7 +165,7 @@ int smtp_auth_next(struct smtp_auth *a, struct str challenge, struct buf *ret, s
         return 0;
     }
     if (turn > (a->mechanism == SMTP_LOGIN ? 2U : 1U) || a->mechanism == SMTP_PLAIN)
-        return err_set(err, -EINVAL, "smtp: the server asks for more than its mechanism has");
+        return err_set(err, -EINVAL, "smtp: the server sent too many authentication challenges");
     r = decode(challenge, &prompt, err);
     if (r == 0)
         r = a->mechanism == SMTP_LOGIN ? login(a->mail, buf_str(&prompt), ret, err)

@@ -49,7 +49,7 @@ struct bufferevent *smtp_tls_new(struct event_base *base, int fd,
     if (bev == NULL) {
         SSL_free(ssl);
         close(fd);
-        err_set(err, -EIO, "smtp: TLS can't be set up");
+        err_set(err, -EIO, "smtp: failed to set up TLS");
         return NULL;
     }
     bufferevent_openssl_set_allow_dirty_shutdown(bev, 1);
@@ -65,12 +65,12 @@ bool smtp_tls_failed(struct bufferevent *bev, char *ret, size_t ret_n)
 
     ERR_clear_error();
     if (verified != X509_V_OK && SSL_get_verify_mode(ssl) != SSL_VERIFY_NONE) {
-        (void)snprintf(ret, ret_n, "smtp: the server's certificate: %s",
+        (void)snprintf(ret, ret_n, "smtp: cannot verify the server's certificate: %s",
                        X509_verify_cert_error_string(verified));
         return true;
     }
     if (code == 0)
         return false;
-    (void)snprintf(ret, ret_n, "smtp: TLS: %s", why != NULL ? why : "failed");
+    (void)snprintf(ret, ret_n, "smtp: TLS error: %s", why != NULL ? why : "unknown error");
     return true;
 }
