@@ -40,14 +40,16 @@ static const char *find_data(const struct cli_args *a)
         if (!has_store(default_data_dirs[i]))
             continue;
         if (found != NULL) {
-            (void)cli_fail("this machine has two daemons: --data %s or --data %s?", found,
-                           default_data_dirs[i]);
+            (void)cli_fail("found two data directories on this machine; choose one with --data %s "
+                           "or --data %s",
+                           found, default_data_dirs[i]);
             return NULL;
         }
         found = default_data_dirs[i];
     }
     if (found == NULL)
-        (void)cli_fail("--data DIR is needed: the daemon's --storage.path");
+        (void)cli_fail("no data directory found in the default locations; set --data to the "
+                       "daemon's --storage.path");
     return found;
 }
 
@@ -130,13 +132,13 @@ static void remove_old(const char *directory, const char *series, size_t keep)
     struct err err;
 
     if (list_backups(directory, series, &names, &err) < 0)
-        cli_warn("no older backup is removed: %s", err.text);
+        cli_warn("cannot delete old backups: %s", err.text);
     for (size_t i = 0; i + keep < names.n; i++) {
         struct buf path CLEARED = BUF_EMPTY;
 
         buf_add_fmt(&path, "%s/%s", directory, names.v[i]);
         if (unlink(path.p) < 0)
-            cli_warn("%s is not removed: %s", path.p, strerror(errno));
+            cli_warn("cannot delete the old backup %s: %s", path.p, strerror(errno));
     }
     free_names(&names);
 }
@@ -160,7 +162,9 @@ int backup_find(const char *path, const char *data, struct buf *ret, struct err 
     add_series(&series, data);
     rc = list_backups(path, series.p, &names, err);
     if (rc == 0 && names.n == 0)
-        rc = err_set(err, -ENOENT, "%s has no %s*" BACKUP_SUFFIX ": name the backup that is meant",
+        rc = err_set(err, -ENOENT,
+                     "%s contains no backup named %s*" BACKUP_SUFFIX
+                     "; specify the backup file instead of the directory",
                      path, series.p);
     if (rc == 0)
         buf_add_fmt(ret, "/%s", names.v[names.n - 1]);
@@ -178,7 +182,8 @@ static void note_backup(const char *data)
     buf_add_fmt(&path, "%s/" STORE_BACKUP_FILE, data);
     fd = open(path.p, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (fd < 0 || futimens(fd, NULL) < 0)
-        cli_warn("%s: %s: the daemon does not know of this backup", path.p, strerror(errno));
+        cli_warn("cannot update %s: %s; the daemon will not report this backup as its latest",
+                 path.p, strerror(errno));
     else if (geteuid() == 0 && stat(data, &st) == 0 && fchown(fd, st.st_uid, st.st_gid) < 0)
         cli_warn("%s: %s", path.p, strerror(errno));
     if (fd >= 0)
@@ -197,9 +202,11 @@ static int run_make(const struct cli_args *a)
 
     if (keep_text != NULL &&
         (!str_to_u64(str_from(keep_text), &keep) || keep == 0 || keep > KEEP_MAX))
-        return cli_fail("--keep %s: is no number from 1 to %d", keep_text, KEEP_MAX);
+        return cli_fail("invalid --keep \"%s\": expected a number from 1 to %d", keep_text,
+                        KEEP_MAX);
     if (keep > 0 && !is_directory(to))
-        return cli_fail("--keep is for backups in a folder, and %s is none", to);
+        return cli_fail("--keep requires a directory as the destination, but %s is not a directory",
+                        to);
     data = find_data(a);
     if (data == NULL)
         return 1;
@@ -211,7 +218,8 @@ static int run_make(const struct cli_args *a)
     }
     if (backup_make(data, path.p, cli_on(a, "history"), &manifest, &err) < 0)
         return cli_fail("%s", err.text);
-    printf("%s: %s, %llu rows\n", path.p, manifest.program, (unsigned long long)manifest.rows);
+    printf("%s: created a backup of %s (%llu database records)\n", path.p, manifest.program,
+           (unsigned long long)manifest.rows);
     if (cli_on(a, "verify") && backup_verify(path.p, true) != 0)
         return 1; /* Keep the older backups if verification fails. */
     note_backup(data);
@@ -221,29 +229,31 @@ static int run_make(const struct cli_args *a)
 }
 
 static const struct cli_option make_options[] = {
-    {.name = "data",
-     .value = "DIR",
-     .help = "the daemon's --storage.path; that of the packages when there is only one"},
+    {.name = "data", .value = "DIR", .help = "Data directory of the daemon (its --storage.path)"},
     {.name = "keep",
      .value = "N",
-     .help = "FILE is a folder: keep the N newest backups there, and remove older ones"},
-    {.name = "verify", .help = "then do what backup verify does"},
-    {.name = "history", .help = "with what has happened (history.db)", .fallback = "true"},
+     .help = "Keep only the N newest backups in the destination directory"},
+    {.name = "verify", .help = "Verify the new backup, as \"backup verify\" does"},
+    {.name = "history", .help = "Include the history database", .fallback = "true"},
 };
 
 static const struct cli_option restore_options[] = {
-    {.name = "data", .value = "DIR", .help = "the daemon's --storage.path", .required = true},
-    {.name = "force", .help = "even if a store is there: it is kept beside"},
+    {.name = "data",
+     .value = "DIR",
+     .help = "Data directory of the daemon (its --storage.path)",
+     .required = true},
+    {.name = "force", .help = "Replace an existing database and keep it in DIR/replaced-TIME"},
 };
 
 static const struct cli_option downgrade_options[] = {
-    {.name = "data", .value = "DIR", .help = "the daemon's --storage.path", .required = true},
+    {.name = "data",
+     .value = "DIR",
+     .help = "Data directory of the daemon (its --storage.path)",
+     .required = true},
 };
 
 static const struct cli_option verify_options[] = {
-    {.name = "start",
-     .help = "start its daemon on a copy, where it reaches nobody, and compare what it shows",
-     .fallback = "true"},
+    {.name = "start", .help = "Test the backup by starting an isolated daemon", .fallback = "true"},
 };
 
 static const struct cli_command commands[] = {
@@ -252,10 +262,20 @@ static const struct cli_command commands[] = {
         .args = "FILE",
         .args_min = 1,
         .args_max = 1,
-        .summary = "back up a daemon's data folder while it runs, or not",
-        .text = "Run it on the daemon's machine, as its user or as root. FILE is replaced once the "
-                "backup is\nwhole; in a folder it gets a name with the time. It holds keys: keep "
-                "it as safe as the\noriginal.",
+        .summary = "Back up a daemon's data directory",
+        .text = "Backs up the data directory of an edge or a global node. The daemon can be\n"
+                "running or stopped. Run the command on the daemon's machine, as the daemon's\n"
+                "user or as root. You can omit the word \"make\".\n\n"
+                "Without --data, the command uses /var/lib/tocsin-edge or\n"
+                "/var/lib/tocsin-global, provided that only one of them contains a database.\n\n"
+                "An existing FILE is replaced only after the new backup is complete. If FILE\n"
+                "is a directory, the backup is created there with a timestamp in its name,\n"
+                "and --keep deletes older backups of the same daemon. With --verify, older\n"
+                "backups are deleted only if the new backup passes verification.\n\n"
+                "A backup contains secret keys, so protect it like the data directory. Use\n"
+                "--no-history to make the backup smaller.\n\n"
+                "Example:\n"
+                "  tocsinctl backup /var/backups/tocsin-edge --keep 48 --verify",
         .is_group_default = true,
         .sets = {CLI_SET(make_options)},
         .run = run_make,
@@ -265,9 +285,16 @@ static const struct cli_command commands[] = {
         .args = "FILE",
         .args_min = 1,
         .args_max = 1,
-        .summary = "check a backup: every byte, every row, and that its daemon starts on it",
-        .text = "It is unpacked beside the file, or in TMPDIR. The daemon has no receivers and no "
-                "network\nthen.",
+        .summary = "Verify that a backup is intact and usable",
+        .text = "Checks the integrity of the backup file and of every database record in it.\n"
+                "The command then starts a test daemon on a copy of the data and checks that\n"
+                "the daemon loads all of it. The test daemon has no network access and sends\n"
+                "no notifications.\n\n"
+                "The backup is unpacked in TMPDIR if that variable is set, and otherwise next\n"
+                "to FILE. Use --no-start on a machine where tocsin-edge or tocsin-global is\n"
+                "not installed.\n\n"
+                "Example:\n"
+                "  tocsinctl backup verify edge-backup.tar",
         .sets = {CLI_SET(verify_options)},
         .run = cli_backup_verify,
     },
@@ -276,20 +303,29 @@ static const struct cli_command commands[] = {
         .args = "FILE",
         .args_min = 1,
         .args_max = 1,
-        .summary = "put a backup into a daemon's data folder",
-        .text =
-            "FILE may be a folder: then it is the newest backup there of this host and DIR. The\n"
-            "daemon must not run. After its start the others tell it what has happened "
-            "since: no page\ncomes again, and what was acknowledged stays so.",
+        .summary = "Restore a daemon's data directory from a backup",
+        .text = "Restores a backup into a data directory. Stop the daemon first, and run the\n"
+                "command as the daemon's user or as root. If FILE is a directory, the command\n"
+                "uses the newest backup in it that was made of this host and data directory.\n\n"
+                "When you start the daemon, it catches up on later changes from the other\n"
+                "nodes, so pages are not repeated and acknowledgements are preserved. Changes\n"
+                "that were made after the backup and never reached another node are lost.\n\n"
+                "Example:\n"
+                "  tocsinctl restore /var/backups/tocsin-edge --data /var/lib/tocsin-edge --force",
         .sets = {CLI_SET(restore_options)},
         .run = cli_backup_restore,
     },
     {
         .name = "downgrade",
-        .summary = "make a daemon's data folder one that older programs open",
-        .text = "The daemon must not run. Nothing is lost. The disk needs 4 KB for each alert, and "
-                "15 times\n"
-                "the size of history.db. This version opens the folder, too, and updates it again.",
+        .summary = "Convert a data directory for use with an older version of tocsin",
+        .text = "Converts a data directory to database format 1, which older versions of\n"
+                "tocsin can open. No data is lost. Stop the daemon first, and run the command\n"
+                "as the daemon's user or as root.\n\n"
+                "The conversion needs free disk space of 4 KB per alert plus 15 times the\n"
+                "size of history.db. If you start the current version again, it upgrades the\n"
+                "data directory automatically.\n\n"
+                "Example:\n"
+                "  tocsinctl downgrade --data /var/lib/tocsin-edge",
         .sets = {CLI_SET(downgrade_options)},
         .run = cli_downgrade,
     },

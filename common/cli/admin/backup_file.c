@@ -119,7 +119,8 @@ static int add_history(struct backup_writer *m, struct err *err)
     if (rc == -ENOENT)
         return 0;
     if (rc < 0) {
-        cli_warn("the backup has no history: %s", why.text);
+        cli_warn("cannot copy the history database, so the backup does not include it: %s",
+                 why.text);
         return 0;
     }
     return bundle_add_file(m->bundle, BACKUP_HISTORY, path.p, err);
@@ -198,12 +199,15 @@ static int read_manifest(const char *directory, struct backup_manifest *ret, str
     buf_add_fmt(&path, "%s/" BACKUP_MANIFEST, directory);
     rc = file_read(path.p, MANIFEST_BYTES_MAX, &text, err);
     if (rc < 0)
-        return err_set(err, -EBADMSG, "it has no %s", BACKUP_MANIFEST);
+        return err_set(err, -EBADMSG, "not a valid backup: %s is missing or unreadable",
+                       BACKUP_MANIFEST);
     rc = json_parse_object(buf_str(&text), &o, err);
     if (rc == 0)
         rc = JSON_GET(o, err, INTO("v", &v));
     if (rc == 0 && v != 1)
-        rc = err_set(err, -ENOTSUP, "a newer tocsinctl made it (format %llu, this one knows 1)",
+        rc = err_set(err, -ENOTSUP,
+                     "the backup was created by a newer tocsinctl (format %llu, but this version "
+                     "supports only format 1)",
                      (unsigned long long)v);
     if (rc == 0)
         rc = JSON_GET_FIELDS(o, fields, ret, err);
@@ -226,7 +230,8 @@ int backup_open(const char *path, const char *directory, struct backup_manifest 
         rc = backup_examine(store.p, &found, err);
     if (rc == 0 && (strcmp(declared.program, found.program) != 0 || declared.rows != found.rows ||
                     declared.seq != found.seq))
-        rc = err_set(err, -EBADMSG, "its store is another one than its %s says", BACKUP_MANIFEST);
+        rc = err_set(err, -EBADMSG, "the database in the backup does not match the backup's %s",
+                     BACKUP_MANIFEST);
     if (rc < 0)
         return err_wrap(err, "%s", path);
     *ret = declared;

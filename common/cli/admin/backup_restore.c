@@ -43,7 +43,7 @@ static int move(const char *name, const char *from, const char *to, struct err *
     buf_add_fmt(&a, "%s/%s", from, name);
     buf_add_fmt(&b, "%s/%s", to, name);
     if (rename(a.p, b.p) < 0 && errno != ENOENT)
-        return err_set(err, -errno, "%s to %s: %s", a.p, b.p, strerror(errno));
+        return err_set(err, -errno, "cannot move %s to %s: %s", a.p, b.p, strerror(errno));
     return 0;
 }
 
@@ -60,8 +60,8 @@ static int check_program(const struct restore_state *r, struct err *err)
     if (backup_examine(path.p, &existing, NULL) < 0 || existing.rows == 0 ||
         strcmp(existing.program, r->manifest.program) == 0)
         return 0;
-    return err_set(err, -EINVAL, "%s is a backup of a %s, and %s is the folder of a %s", r->file,
-                   r->manifest.program, r->data, existing.program);
+    return err_set(err, -EINVAL, "%s is a backup of %s, but %s is the data directory of %s",
+                   r->file, r->manifest.program, r->data, existing.program);
 }
 
 /* Moves a file of the data directory to the "replaced-…" subdirectory, which is created on the
@@ -186,12 +186,12 @@ void backup_chown_files(const char *data)
     while ((e = readdir(dir)) != NULL) {
         if (strcmp(e->d_name, "..") != 0 &&
             fchownat(dirfd(dir), e->d_name, st.st_uid, st.st_gid, AT_SYMLINK_NOFOLLOW) < 0)
-            cli_warn("%s/%s does not belong to the folder's owner: %s", data, e->d_name,
-                     strerror(errno));
+            cli_warn("cannot change the owner of %s/%s to the owner of the data directory: %s",
+                     data, e->d_name, strerror(errno));
     }
     (void)closedir(dir);
     if (st.st_uid == 0)
-        cli_warn("%s belongs to root: give it to the daemon's user", data);
+        cli_warn("%s is owned by root; change its owner to the user that runs the daemon", data);
 }
 
 static int restore(struct restore_state *r, const char *work, struct err *err)
@@ -222,7 +222,8 @@ static int lock_data_directory(struct restore_state *r, struct err *err)
     if (rc == 0 && has_store(r->data) && !r->force) {
         close(r->lock);
         return err_set(err, -EEXIST,
-                       "%s has a store: --force puts the backup in its place, and keeps it beside",
+                       "%s already contains a database; use --force to replace it (the old "
+                       "database is kept in a subdirectory)",
                        r->data);
     }
     return rc;
@@ -233,8 +234,8 @@ static void print_restored(const struct restore_state *r)
     struct buf at CLEARED = BUF_EMPTY;
 
     time_add_rfc3339_ms(&at, r->manifest.made_wall_ms);
-    printf("%s has %s: %s of %s, as of %s\n"
-           "Start the daemon: the others tell it what has happened since.\n",
+    printf("restored %s from %s (backup of %s on %s, created %s)\n"
+           "Start the daemon. It will catch up on later changes from the other nodes.\n",
            r->data, r->file, r->manifest.program, r->manifest.host, at.p);
 }
 
@@ -258,7 +259,9 @@ int cli_backup_restore(const struct cli_args *a)
     backup_chown_files(r.data);
     close(r.lock);
     if (r.replaced[0] != '\0')
-        printf("what was there is in %s: delete it when all is well\n", r.replaced);
+        printf("the previous files were moved to %s; delete that directory when you no longer need "
+               "them\n",
+               r.replaced);
     if (rc < 0)
         return cli_fail("%s", err.text);
     print_restored(&r);

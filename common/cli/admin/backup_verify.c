@@ -71,7 +71,8 @@ static int compare(uint64_t expected, uint64_t reported, const char *what, struc
 {
     return reported >= expected
                ? 0
-               : err_set(err, -EBADMSG, "the store has %llu %s, and the daemon shows %llu",
+               : err_set(err, -EBADMSG,
+                         "the backup contains %llu %s, but the test daemon reports only %llu",
                          (unsigned long long)expected, what, (unsigned long long)reported);
 }
 
@@ -110,14 +111,15 @@ static int compare_all(const struct sandbox *a, const struct contents *c, struct
         err);
 
     if (rc == 0 && bad > 0)
-        return err_set(err, -EBADMSG, "the daemon cannot use %llu rows of it",
+        return err_set(err, -EBADMSG,
+                       "the test daemon found %llu damaged database records in the backup",
                        (unsigned long long)bad);
     if (rc == 0 && c->global)
         rc = compare_incidents(a, "", c->incidents, "incidents", err);
     if (rc == 0 && c->global)
         rc = compare_incidents(a, "&state=open", c->open_n, "open incidents", err);
     if (rc == 0 && !c->global)
-        rc = compare_metric(a, "alertmanager_alerts", c->alerts, "alerts that fire", err);
+        rc = compare_metric(a, "alertmanager_alerts", c->alerts, "firing alerts", err);
     if (rc == 0 && !c->global)
         rc = compare_metric(a, "alertmanager_silences", c->silences, "silences", err);
     return rc;
@@ -126,11 +128,11 @@ static int compare_all(const struct sandbox *a, const struct contents *c, struct
 static void print_contents(const struct contents *c)
 {
     if (c->global)
-        printf("it starts: %llu incidents, %llu of them open\n", (unsigned long long)c->incidents,
-               (unsigned long long)c->open_n);
+        printf("the test daemon started and loaded %llu incidents (%llu open)\n",
+               (unsigned long long)c->incidents, (unsigned long long)c->open_n);
     else
-        printf("it starts: %llu alerts that fire, %llu silences\n", (unsigned long long)c->alerts,
-               (unsigned long long)c->silences);
+        printf("the test daemon started and loaded %llu firing alerts and %llu silences\n",
+               (unsigned long long)c->alerts, (unsigned long long)c->silences);
 }
 
 static int try_start(const struct backup_manifest *m, const char *directory, struct err *err)
@@ -184,7 +186,7 @@ static int verify(const char *file, bool start, const char *directory, struct ba
     if (rc == 0 && start) {
         rc = try_start(ret, directory, err);
         if (rc == -ENOENT)
-            err_wrap(err, "--no-start only checks the file");
+            err_wrap(err, "cannot start the test daemon (use --no-start to check only the file)");
     }
     return rc;
 }
@@ -207,8 +209,8 @@ int backup_verify(const char *path, bool start)
     if (rc < 0)
         return cli_fail("%s", err.text);
     time_add_rfc3339_ms(&at, m.made_wall_ms);
-    printf("%s: %s of %s, as of %s, %llu rows: all is well\n", path, m.program, m.host, at.p,
-           (unsigned long long)m.rows);
+    printf("%s: verified successfully (backup of %s on %s, created %s, %llu database records)\n",
+           path, m.program, m.host, at.p, (unsigned long long)m.rows);
     return 0;
 }
 

@@ -51,7 +51,7 @@ static void convert_row(const struct store_db_row *row, void *arg)
     if (!row->good)
         return; /* Skip a damaged row, which the daemon quarantines when it starts. */
     if (stored_alerts_read(&u->stored, row->kind, row->key, row->value, &err) < 0)
-        cli_warn("alerts are left out: %s", err.text);
+        cli_warn("skipping alerts that cannot be read: %s", err.text);
     if (row->kind == EDGE_ROW_ALERT_LOG)
         *VEC_PUSH(&u->ops) = (struct row_op){
             .kind = row->kind, .key = arena_str(u->arena, row->key), .remove = true};
@@ -120,6 +120,6 @@ int cli_downgrade(const struct cli_args *a)
     close(lock);
     if (rc < 0)
         return cli_fail("%s", err.text);
-    printf("%s has store format 1: start the older program\n", data);
+    printf("converted %s to database format 1; you can now start the older version\n", data);
     return 0;
 }

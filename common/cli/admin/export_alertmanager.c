@@ -32,11 +32,12 @@ static void add_silence(struct export *x, struct str value)
     struct err err;
 
     if (silence_row_parse(value, a, &s, &err) < 0) {
-        cli_warn("a silence cannot be read: %s", err.text);
+        cli_warn("skipping a silence that cannot be read: %s", err.text);
     } else if (s.expires_wall_ms > x->now.wall_ms && !edge_record_is_portable(&s)) {
-        cli_warn("silence " STR_FMT " (\"" STR_FMT
-                 "\") is left out: Alertmanager knows no alternatives in one silence",
-                 STR_ARG(s.id), STR_ARG(s.comment));
+        cli_warn(
+            "skipping silence " STR_FMT " (\"" STR_FMT
+            "\"): it has several alternative sets of matchers, which Alertmanager does not support",
+            STR_ARG(s.id), STR_ARG(s.comment));
         x->skipped_n++;
     } else if (s.expires_wall_ms > x->now.wall_ms) {
         edge_record_add_silence(&x->silences, &s);
@@ -54,7 +55,7 @@ static void on_row(uint32_t kind, struct str key, struct str value, void *arg)
     if (kind == EDGE_ROW_SILENCE)
         add_silence(x, value);
     else if (kind == EDGE_ROW_NFLOG && nflog_restore(x->nflog, value, x->now, &err) < 0)
-        cli_warn("an entry of the notification log cannot be read: %s", err.text);
+        cli_warn("skipping a notification log entry that cannot be read: %s", err.text);
 }
 
 static void on_entry(struct str key, const struct nflog_entry *entry, void *arg)
@@ -77,7 +78,7 @@ static int read_store(struct export *x, const char *directory, struct err *err)
     int rc;
 
     if ((size_t)snprintf(path, sizeof(path), "%s/tocsin.db", directory) >= sizeof(path))
-        return err_set(err, -ENAMETOOLONG, "the folder's name is too long");
+        return err_set(err, -ENAMETOOLONG, "the path of the edge's data directory is too long");
     if (access(path, F_OK) < 0)
         return err_set(err, -errno, "%s: %s", path, strerror(errno));
     rc = store_open(&store, &options, &opening, err);
@@ -94,9 +95,11 @@ static int write_file(const char *directory, const char *name, const struct buf 
     char path[STORE_PATH_MAX];
 
     if (b->overflow)
-        return err_set(err, -EFBIG, "%s would have more than 1 GiB", name);
+        return err_set(err, -EFBIG,
+                       "cannot write the %s file: it would exceed the maximum size of 1 GiB", name);
     if ((size_t)snprintf(path, sizeof(path), "%s/%s", directory, name) >= sizeof(path))
-        return err_set(err, -ENAMETOOLONG, "the folder's name is too long");
+        return err_set(err, -ENAMETOOLONG,
+                       "the path of the Alertmanager data directory is too long");
     return file_write_atomic(path, buf_str(b), 0644, err);
 }
 
@@ -114,7 +117,8 @@ static int run(const struct cli_args *a)
     if (rc == 0)
         rc = write_file(a->args[1], "nflog", &x.entries, &err);
     if (rc == 0)
-        printf("%zu silences and %zu notifications\n", x.silences_n, x.entries_n);
+        printf("exported %zu silences and %zu notification log entries\n", x.silences_n,
+               x.entries_n);
     buf_clear(&x.silences);
     buf_clear(&x.entries);
     nflog_free(x.nflog);
@@ -124,13 +128,20 @@ static int run(const struct cli_args *a)
 static const struct cli_command commands[] = {
     {
         .name = "export-alertmanager",
-        .args = "STORE FOLDER",
+        .args = "EDGE_DIR ALERTMANAGER_DIR",
         .args_min = 2,
         .args_max = 2,
-        .summary = "write a stopped edge's silences and notification log for an Alertmanager",
-        .text = "STORE is the edge's --storage.path, FOLDER the Alertmanager's, which must be "
-                "stopped, too: its\nfiles `silences` and `nflog` are replaced. The exit status is "
-                "1 if a silence had to be left out.",
+        .summary = "Export an edge's silences and notification log to Alertmanager",
+        .text = "Writes an edge's silences and notification log in Alertmanager's file\n"
+                "formats, so that you can switch back to Alertmanager. Stop both the edge and\n"
+                "Alertmanager first.\n\n"
+                "EDGE_DIR is the edge's --storage.path, and ALERTMANAGER_DIR is\n"
+                "Alertmanager's --storage.path. The files \"silences\" and \"nflog\" in\n"
+                "ALERTMANAGER_DIR are overwritten.\n\n"
+                "Alertmanager does not support silences with several alternative sets of\n"
+                "matchers. The command skips such silences and exits with status 1.\n\n"
+                "Example:\n"
+                "  tocsinctl export-alertmanager /var/lib/tocsin-edge /var/lib/alertmanager",
         .run = run,
     },
 };

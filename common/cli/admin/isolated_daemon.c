@@ -55,7 +55,9 @@ static int isolate_network(struct err *err)
     if (unshare(geteuid() == 0 ? CLONE_NEWNET : CLONE_NEWUSER | CLONE_NEWNET) < 0)
         return 0;
     rc = enable_loopback();
-    return rc < 0 ? err_set(err, rc, "loopback: %s", strerror(-rc)) : 0;
+    return rc < 0 ? err_set(err, rc, "cannot enable the loopback interface for the test daemon: %s",
+                            strerror(-rc))
+                  : 0;
 }
 
 /* ---- Generated files and arguments ---- */
@@ -108,7 +110,7 @@ static int make_login(const struct files *f, struct cli_http *http, struct err *
     if (crypt_gensalt_rn("$2b$", 4, NULL, 0, salt, sizeof(salt)) != NULL)
         hash = crypt_r(http->password, salt, &data);
     if (hash == NULL || hash[0] == '*')
-        return err_set(err, -EINVAL, "no bcrypt hash can be made");
+        return err_set(err, -EINVAL, "cannot create a bcrypt password hash for the test daemon");
     return file_write_atomic(path_in(f, "web.yml"),
                              arena_fmt(f->arena, "basic_auth_users: {" USER ": \"%s\"}\n", hash),
                              0600, err);
@@ -212,8 +214,9 @@ static int check_exited(struct sandbox *a, const char *program, struct str log, 
         return 0;
     a->pid = 0;
     if (WIFEXITED(status) && WEXITSTATUS(status) == 127 && log.n == 0)
-        return err_set(err, -ENOENT, "%s is neither beside tocsinctl nor in PATH", program);
-    return err_set(err, -EIO, "%s does not start on it: " STR_FMT, program,
+        return err_set(err, -ENOENT, "cannot find %s in the directory of tocsinctl or in PATH",
+                       program);
+    return err_set(err, -EIO, "%s failed to start with the data from the backup: " STR_FMT, program,
                    STR_ARG(last_error_line(log)));
 }
 
@@ -238,7 +241,7 @@ static int wait_until_listening(struct sandbox *a, const char *program, const ch
         if (rc < 0)
             return rc;
         if (clock_mono_ms() > deadline_ms)
-            return err_set(err, -ETIMEDOUT, "%s takes too long to start", program);
+            return err_set(err, -ETIMEDOUT, "timed out waiting for %s to start", program);
         (void)usleep(POLL_US);
     }
 }
@@ -262,8 +265,9 @@ int sandbox_start(struct sandbox *ret, const char *program, const char *director
         a.pid = fork();
         if (a.pid == 0)
             run(log, sibling_path, args);
-        rc = a.pid < 0 ? err_set(err, -errno, "fork: %s", strerror(errno))
-                       : wait_until_listening(&a, program, log, err);
+        rc = a.pid < 0
+                 ? err_set(err, -errno, "cannot start the test daemon: fork: %s", strerror(errno))
+                 : wait_until_listening(&a, program, log, err);
     }
     *ret = a;
     if (rc < 0)
@@ -291,8 +295,8 @@ int sandbox_metric(const struct sandbox *a, const char *name, uint64_t *ret, str
     int rc = cli_http_call(&a->http, "GET", "/metrics", NULL, &response, err);
 
     if (rc == 0 && response.status != 200)
-        rc = err_set(err, -EIO, "/metrics: %s (status %ld)", cli_response_error(&response),
-                     response.status);
+        rc = err_set(err, -EIO, "cannot read the test daemon's metrics: %s (status %ld)",
+                     cli_response_error(&response), response.status);
     *ret = 0;
     rest = buf_str(&response.body);
     while (rc == 0 && rest.n > 0) {

@@ -33,8 +33,8 @@ static int get_days(const struct cli_args *a, const char *option, int64_t fallba
     uint64_t days = (uint64_t)fallback;
 
     if (text != NULL && (!str_to_u64(str_from(text), &days) || days == 0 || days > DAYS_MAX))
-        return err_set(err, -EINVAL, "--%s %s: is no number of days from 1 to %d", option, text,
-                       DAYS_MAX);
+        return err_set(err, -EINVAL, "invalid --%s \"%s\": expected a number of days from 1 to %d",
+                       option, text, DAYS_MAX);
     *ret_ms = (int64_t)days * MS_PER_DAY;
     return 0;
 }
@@ -97,18 +97,21 @@ static int run_init(const struct cli_args *a)
         pki_init(get_dir(a), str_from(domain), &term, crl_until, wall_ms(), cli_on(a, "force"),
                  &err) < 0)
         return cli_fail("%s", err.text);
-    printf("%s/ca.pem  the CA of %s: give it to every edge and global node\n"
-           "%s/ca.crl  its revocation list: the same, and again after each revocation\n"
-           "%s/ca.key  its key: keep it here, offline if you can\n",
-           get_dir(a), domain, get_dir(a), get_dir(a));
+    printf(
+        "%s/ca.pem  CA certificate for %s; copy it to every edge and global node\n"
+        "%s/ca.crl  revocation list; copy it to every node now and after each revocation\n"
+        "%s/ca.key  CA private key; do not copy it to any node, and keep it offline if possible\n",
+        get_dir(a), domain, get_dir(a), get_dir(a));
     return 0;
 }
 
 static int set_name(char *to, struct str name, const char *what, struct err *err)
 {
     if (!identity_name_valid(name))
-        return err_set(err, -EINVAL, "%s \"" STR_FMT "\" is not 1 to %d of a-z 0-9 -", what,
-                       STR_ARG(name), IDENTITY_NAME_MAX);
+        return err_set(err, -EINVAL,
+                       "invalid %s \"" STR_FMT
+                       "\": must be 1 to %d lowercase letters, digits or hyphens",
+                       what, STR_ARG(name), IDENTITY_NAME_MAX);
     memcpy(to, name.p, name.n);
     to[name.n] = '\0';
     return 0;
@@ -124,8 +127,8 @@ static int issue(const struct cli_args *a, struct pki_request *r, int64_t days)
     if (get_validity(a, days, &r->term, &err) < 0 || pki_issue(get_dir(a), r, &entry, &err) < 0)
         return cli_fail("%s", err.text);
     time_add_rfc3339_ms(&uri, entry.term.until_wall_ms);
-    printf("%s  certificate %s, until %s\n", entry.file, entry.serial, uri.p);
-    printf("%.*s.key  its key\n", (int)(strlen(entry.file) - strlen(".pem")), entry.file);
+    printf("%s  certificate %s, expires %s\n", entry.file, entry.serial, uri.p);
+    printf("%.*s.key  private key\n", (int)(strlen(entry.file) - strlen(".pem")), entry.file);
     free(entry.file);
     return 0;
 }
@@ -138,7 +141,8 @@ static int run_issue_site(const struct cli_args *a)
     struct err err;
 
     if (!str_split(&node, '/', &site) || node.p == NULL)
-        return cli_fail("\"%s\" is not SITE/NODE, for example fra1/edge-1", a->args[0]);
+        return cli_fail("invalid argument \"%s\": expected SITE/NODE, such as fra1/edge-1",
+                        a->args[0]);
     if (set_name(r.identity.site, site, "site", &err) < 0 ||
         set_name(r.identity.node, node, "node", &err) < 0 ||
         set_name(r.identity.group, str_from(group != NULL ? group : IDENTITY_GROUP_DEFAULT),
@@ -154,7 +158,7 @@ static int collect(const struct cli_args *a, const char *option, const char **va
 
     while ((value = cli_next(a, option, &at)) != NULL) {
         if (n == SANS_MAX)
-            return cli_fail("more than %d times --%s", SANS_MAX, option);
+            return cli_fail("too many values (maximum %d) for --%s", SANS_MAX, option);
         values[n++] = value;
     }
     *ret_n = n;
@@ -195,7 +199,7 @@ static int run_revoke(const struct cli_args *a)
     if (get_crl_until(a, &crl_until, &err) < 0 ||
         pki_revoke(get_dir(a), str_from(a->args[0]), wall_ms(), crl_until, &n, &err) < 0)
         return cli_fail("%s", err.text);
-    printf("revoked %zu certificate%s; now give %s/ca.crl to every edge and global node\n", n,
+    printf("revoked %zu certificate%s; copy %s/ca.crl to every edge and global node\n", n,
            n == 1 ? "" : "s", get_dir(a));
     return 0;
 }
@@ -208,7 +212,8 @@ static int run_crl(const struct cli_args *a)
     if (get_crl_until(a, &crl_until, &err) < 0 ||
         pki_crl(get_dir(a), wall_ms(), crl_until, &err) < 0)
         return cli_fail("%s", err.text);
-    printf("%s/ca.crl  signed anew: give it to every edge and global node\n", get_dir(a));
+    printf("%s/ca.crl  revocation list renewed; copy it to every edge and global node\n",
+           get_dir(a));
     return 0;
 }
 
@@ -218,12 +223,12 @@ static const char *state_of(const struct pki_entry *e, int64_t now)
         return "revoked";
     if (e->term.until_wall_ms < now)
         return "expired";
-    return e->term.from_wall_ms > now ? "not yet" : "valid";
+    return e->term.from_wall_ms > now ? "not yet valid" : "valid";
 }
 
 static int run_list(const struct cli_args *a)
 {
-    static const char *const columns[] = {"SERIAL", "STATE", "NAME", "UNTIL", "FILE"};
+    static const char *const columns[] = {"SERIAL", "STATE", "NAME", "EXPIRES", "FILE"};
     int64_t now = wall_ms();
     struct pki_index x;
     struct table t;
@@ -250,48 +255,66 @@ static int run_list(const struct cli_args *a)
     return 0;
 }
 
+#define HELP_VALIDITY \
+    "TIME must include a date, and is in UTC unless it specifies a time zone. By\n" \
+    "default, the validity period starts one hour ago to allow for clock skew."
+
 #define OPTION_DIR \
     { \
-        .name = "dir", .value = "DIR", .help = "the PKI's folder (default pki)" \
+        .name = "dir", .value = "DIR", .help = "CA directory (default: pki)" \
     }
 #define OPTION_CRL_DAYS \
     { \
-        .name = "crl-days", .value = "N", .help = "the CRL's nextUpdate, in days (default 90)" \
+        .name = "crl-days", .value = "N", \
+        .help = "Validity of the revocation list, in days (default: 90)" \
     }
 #define OPTION_TIMES(days_default) \
-    {.name = "days", .value = "N", .help = "days from now on (default " days_default ")"}, \
+    {.name = "days", \
+     .value = "N", \
+     .help = "Days until the certificate expires (default: " days_default ")"}, \
         {.name = "not-before", \
          .value = "TIME", \
-         .help = "start, as 2026-01-31T13:00:00Z (default an hour ago)"}, \
+         .help = "Start of the validity period, such as 2026-01-31T13:00:00Z (default: one hour " \
+                 "ago)"}, \
     { \
         .name = "not-after", .value = "TIME", \
-        .help = "end, as 2026-01-31T13:00:00Z; instead of --days" \
+        .help = "Expiry time, such as 2026-01-31T13:00:00Z; overrides --days" \
     }
 #define OPTION_OUT \
     { \
         .name = "out", .value = "PREFIX", \
-        .help = "write PREFIX.pem and PREFIX.key (default in the folder)" \
+        .help = "Write PREFIX.pem and PREFIX.key (default: files in the CA directory)" \
     }
 
 static const struct cli_option init_options[] = {
     OPTION_DIR,
-    {.name = "trust-domain", .value = "NAME", .help = "in all identities (default example.org)"},
+    {.name = "trust-domain",
+     .value = "NAME",
+     .help = "Trust domain for all certificates of this CA (default: example.org)"},
     OPTION_TIMES("3650"),
     OPTION_CRL_DAYS,
-    {.name = "force", .help = "replace an existing CA; all its certificates become void"},
+    {.name = "force", .help = "Replace an existing CA, which invalidates all of its certificates"},
 };
 
 static const struct cli_option site_options[] = {
     OPTION_DIR,
-    {.name = "group", .value = "TEAM", .help = "a team's own edges in the site (default main)"},
+    {.name = "group",
+     .value = "TEAM",
+     .help = "Edge group, for a team that runs its own edges in the site (default: main)"},
     OPTION_TIMES("90"),
     OPTION_OUT,
 };
 
 static const struct cli_option global_options[] = {
     OPTION_DIR,
-    {.name = "dns", .value = "NAME", .help = "a DNS SAN for browsers and tools", .repeat = true},
-    {.name = "ip", .value = "ADDRESS", .help = "an IP SAN", .repeat = true},
+    {.name = "dns",
+     .value = "NAME",
+     .help = "DNS name to add as a subject alternative name",
+     .repeat = true},
+    {.name = "ip",
+     .value = "ADDRESS",
+     .help = "IP address to add as a subject alternative name",
+     .repeat = true},
     OPTION_TIMES("90"),
     OPTION_OUT,
 };
@@ -300,25 +323,34 @@ static const struct cli_option user_options[] = {OPTION_DIR, OPTION_TIMES("365")
 static const struct cli_option crl_options[] = {OPTION_DIR, OPTION_CRL_DAYS};
 static const struct cli_option list_options[] = {OPTION_DIR};
 static const struct cli_option renew_options[] = {
-    {.name = "dir", .value = "DIR", .help = "the PKI's folder", .fallback = "pki"},
-    {.name = "all", .help = "of every node, and the revocation list, whatever ends soon"},
+    {.name = "dir", .value = "DIR", .help = "CA directory", .fallback = "pki"},
+    {.name = "all",
+     .help = "Renew all node certificates and the revocation list if they expire soon"},
     {.name = "within",
      .value = "N",
-     .help = "with --all: that is, within N days",
+     .help = "With --all, renew only files that expire within N days",
      .fallback = "30"},
     {.name = "days",
      .value = "N",
-     .help = "days from now on that the new ones last",
+     .help = "Validity of the new certificates, in days",
      .fallback = "90"},
-    {.name = "push-command", .value = "COMMAND", .help = "brings the new files to their node"},
+    {.name = "push-command",
+     .value = "COMMAND",
+     .help = "Shell command that copies the renewed files to a node"},
 };
 
 static const struct cli_command commands[] = {
     {
         .name = "pki init",
-        .summary = "make a private CA with an empty revocation list",
-        .text = "The identities of edges and global nodes are certificates of this CA. Keep its\n"
-                "folder away from them: they need ca.pem and ca.crl only.",
+        .summary = "Create a private certificate authority (CA)",
+        .text = "Creates a CA that issues the certificates with which edges and global nodes\n"
+                "authenticate each other. Use it if you do not already have a CA.\n\n"
+                "The CA directory contains the certificate (ca.pem), the private key\n"
+                "(ca.key), the revocation list (ca.crl) and an index of issued certificates\n"
+                "(index.tsv). Keep this directory on a separate machine, and copy only ca.pem\n"
+                "and ca.crl to the edges and global nodes.\n\n" HELP_VALIDITY "\n\n"
+                "Example:\n"
+                "  tocsinctl pki init --dir pki --trust-domain example.org",
         .sets = {CLI_SET(init_options)},
         .run = run_init,
     },
@@ -327,10 +359,13 @@ static const struct cli_command commands[] = {
         .args = "SITE/NODE",
         .args_min = 1,
         .args_max = 1,
-        .summary = "issue the certificate of an edge",
-        .text =
-            "It speaks for that site only. Issue it again before it ends, into the same files:\n"
-            "running edges take the new one within 5 seconds.",
+        .summary = "Issue a certificate for an edge",
+        .text = "Issues a certificate and private key for the edge NODE in SITE. The\n"
+                "certificate is authorized only for that site.\n\n"
+                "Before the certificate expires, replace it with \"pki renew\". A running edge\n"
+                "loads the new files within 5 seconds.\n\n" HELP_VALIDITY "\n\n"
+                "Example:\n"
+                "  tocsinctl pki issue site fra1/edge-1 --dir pki --out edge-1",
         .sets = {CLI_SET(site_options)},
         .run = run_issue_site,
     },
@@ -339,10 +374,15 @@ static const struct cli_command commands[] = {
         .args = "NODE",
         .args_min = 1,
         .args_max = 1,
-        .summary = "issue the certificate of a global node",
-        .text =
-            "NODE is its name in the edges' uplink.globals. --dns and --ip are for browsers and\n"
-            "tools; edges look at the name only.",
+        .summary = "Issue a certificate for a global node",
+        .text = "Issues a certificate and private key for a global node. NODE must match the\n"
+                "node's name under uplink.globals in the federation file of each edge.\n\n"
+                "Edges verify only the node name. Add --dns or --ip so that browsers and\n"
+                "tools such as tocsinctl can verify the certificate too.\n\n"
+                "Before the certificate expires, replace it with \"pki renew\". A running node\n"
+                "loads the new files within 5 seconds.\n\n" HELP_VALIDITY "\n\n"
+                "Example:\n"
+                "  tocsinctl pki issue global g1 --dns g1.example.org",
         .sets = {CLI_SET(global_options)},
         .run = run_issue_global,
     },
@@ -351,8 +391,12 @@ static const struct cli_command commands[] = {
         .args = "NAME",
         .args_min = 1,
         .args_max = 1,
-        .summary = "issue a client certificate for the global API",
-        .text = "Acknowledgements made with it are recorded under NAME.",
+        .summary = "Issue a client certificate for a user of the global API",
+        .text = "Issues a client certificate and private key for a person or a script. To\n"
+                "authenticate with them, pass the files to --cert and --key. Acknowledgements\n"
+                "made with the certificate are recorded under NAME.\n\n" HELP_VALIDITY "\n\n"
+                "Example:\n"
+                "  tocsinctl pki issue user ann",
         .sets = {CLI_SET(user_options)},
         .run = run_issue_user,
     },
@@ -361,17 +405,27 @@ static const struct cli_command commands[] = {
         .args = "NAME|SERIAL",
         .args_min = 1,
         .args_max = 1,
-        .summary = "revoke a certificate and sign the revocation list",
-        .text = "NAME is SITE/NODE, NODE, user/NAME, global/NODE or the whole URI; all its\n"
-                "certificates are revoked. Then give ca.crl to every edge and global node.",
+        .summary = "Revoke certificates and update the revocation list",
+        .text = "Revokes the certificate with the given serial number, or all certificates\n"
+                "that were issued for NAME. NAME can be SITE/NODE, NODE, global/NODE,\n"
+                "user/NAME or the full URI in the certificate.\n\n"
+                "The revocation takes effect when you copy the updated ca.crl to every edge\n"
+                "and global node.\n\n"
+                "Example:\n"
+                "  tocsinctl pki revoke fra1/edge-1",
         .sets = {CLI_SET(crl_options)},
         .run = run_revoke,
     },
     {
         .name = "pki crl",
-        .summary = "sign the revocation list anew, before its nextUpdate",
-        .text = "An edge or global node goes on for 7 days with a list past its nextUpdate, then\n"
-                "trusts nobody: run this from a timer, and give ca.crl to every node.",
+        .summary = "Renew the certificate revocation list (CRL)",
+        .text = "Signs the revocation list again with a later expiry date (nextUpdate). Run\n"
+                "this command on a schedule, and copy ca.crl to every edge and global node\n"
+                "afterward.\n\n"
+                "A node continues to use an expired revocation list for 7 days. After that,\n"
+                "it rejects all certificates.\n\n"
+                "Example:\n"
+                "  tocsinctl pki crl --dir pki",
         .sets = {CLI_SET(crl_options)},
         .run = run_crl,
     },
@@ -379,18 +433,34 @@ static const struct cli_command commands[] = {
         .name = "pki renew",
         .args = "[NAME...]",
         .args_max = CLI_ARGS_ANY,
-        .summary = "issue certificates again, into the same files",
-        .text =
-            "Run it from a timer: tocsinctl pki renew --all --push-command ./push\n"
-            "For each node with new files, /bin/sh runs COMMAND with TOCSIN_SITE (empty for a\n"
-            "global node), TOCSIN_NODE, TOCSIN_CERT, TOCSIN_KEY, TOCSIN_CA and TOCSIN_CRL. If it\n"
-            "fails, the next run calls it again. Exits with 1 when something failed.",
+        .summary = "Renew certificates",
+        .text = "Issues new certificates for the same names and overwrites the existing\n"
+                "files. Specify certificates by name, as for \"pki revoke\", or use --all to\n"
+                "renew the node certificates and the revocation list when they are about to\n"
+                "expire. The --all option is meant for a scheduled job, and it skips user\n"
+                "certificates.\n\n"
+                "The push command is run with /bin/sh once for each node that has new files.\n"
+                "If it fails, the next run of \"pki renew\" tries again. It receives these\n"
+                "environment variables:\n\n"
+                "  TOCSIN_SITE   Site of the edge, or empty for a global node\n"
+                "  TOCSIN_NODE   Name of the node\n"
+                "  TOCSIN_CERT   Path of the node's certificate\n"
+                "  TOCSIN_KEY    Path of the node's private key\n"
+                "  TOCSIN_CA     Path of the CA certificate\n"
+                "  TOCSIN_CRL    Path of the revocation list\n\n"
+                "The exit status is 1 if any renewal or push fails.\n\n"
+                "Example:\n"
+                "  tocsinctl pki renew --all --push-command ./push",
         .sets = {CLI_SET(renew_options)},
         .run = cli_pki_renew,
     },
     {
         .name = "pki list",
-        .summary = "list the certificates issued",
+        .summary = "List issued certificates",
+        .text = "Lists every certificate that the CA has issued, with its serial number,\n"
+                "state, name, expiry time and file.\n\n"
+                "Example:\n"
+                "  tocsinctl pki list --dir pki",
         .sets = {CLI_SET(list_options)},
         .run = run_list,
     },

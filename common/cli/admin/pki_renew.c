@@ -34,7 +34,8 @@ static int read_days(const struct cli_args *a, const char *option, int64_t *ret_
     uint64_t days;
 
     if (!str_to_u64(str_from(text), &days) || days == 0 || days > DAYS_MAX)
-        return cli_fail("--%s %s: is no number of days from 1 to %d", option, text, DAYS_MAX);
+        return cli_fail("invalid --%s \"%s\": expected a number of days from 1 to %d", option, text,
+                        DAYS_MAX);
     *ret_ms = (int64_t)days * MS_PER_DAY;
     return 0;
 }
@@ -163,8 +164,8 @@ static void push_marked(struct renewal *r)
             continue;
         }
         time_add_rfc3339_ms(&until, e->term.until_wall_ms);
-        (void)cli_fail("%s: the push command failed (%d); the next run tries again. The node still "
-                       "has what it had before %s, until %s",
+        (void)cli_fail("%s: the push command failed with status %d, so the node may still have its "
+                       "old files; the next run will try again to push %s (expires %s)",
                        name.p, rc, e->file, until.p);
         r->failed++;
     }
@@ -182,13 +183,13 @@ static void renew_one(struct renewal *r, const struct pki_entry *old)
     add_name(&name, &old->identity);
     time_add_rfc3339_ms(&old_until, old->term.until_wall_ms);
     if (mark(r, old, &err) < 0 || pki_renew(r->dir, old, &term, &new, &err) < 0) {
-        (void)cli_fail("%s: %s ends at %s and is not renewed: %s", name.p, old->file, old_until.p,
+        (void)cli_fail("%s: cannot renew %s, which expires %s: %s", name.p, old->file, old_until.p,
                        err.text);
         r->failed++;
         return;
     }
     time_add_rfc3339_ms(&until, new.term.until_wall_ms);
-    printf("%s  %s  until %s\n", name.p, new.file, until.p);
+    printf("%s  %s  renewed, expires %s\n", name.p, new.file, until.p);
     free(new.file);
     r->done++;
 }
@@ -211,12 +212,12 @@ static void renew_crl(struct renewal *r)
     if (rc == 0)
         rc = pki_crl(r->dir, r->now_ms, r->now_ms + TERM_DAYS * MS_PER_DAY, &err);
     if (rc < 0) {
-        (void)cli_fail("%s: is not signed anew: %s", path.p, err.text);
+        (void)cli_fail("cannot renew the revocation list %s: %s", path.p, err.text);
         r->failed++;
         return;
     }
     time_add_rfc3339_ms(&until, pki_crl_until(path.p));
-    printf("revocation list  %s  until %s\n", path.p, until.p);
+    printf("revocation list  %s  renewed, expires %s\n", path.p, until.p);
     r->done++;
 }
 
@@ -230,8 +231,8 @@ static int check_names(const struct renewal *r)
                 is_in_use(&r->index, &r->index.v[i]) &&
                 pki_is_named(&r->index.v[i], str_from(r->args->args[k]), r->index.trust_domain);
         if (!found)
-            return cli_fail("no certificate \"%s\" that is not revoked; \"tocsinctl pki list\" "
-                            "shows what there is",
+            return cli_fail("certificate \"%s\" does not exist or has been revoked; run "
+                            "\"tocsinctl pki list\" to see all certificates",
                             r->args->args[k]);
     }
     return 0;
@@ -257,7 +258,9 @@ static int renew_all(struct renewal *r)
         push_marked(r);
     }
     if (r->done == 0 && r->failed == 0)
-        printf("nothing ends within %lld days\n", (long long)(r->within_ms / MS_PER_DAY));
+        printf("nothing to renew: the node certificates and the revocation list are valid for more "
+               "than %lld days\n",
+               (long long)(r->within_ms / MS_PER_DAY));
     return r->failed > 0;
 }
 
@@ -269,11 +272,12 @@ int cli_pki_renew(const struct cli_args *a)
     int rc;
 
     if (cli_on(a, "all") == (a->args_n > 0))
-        return cli_fail("give names, or --all");
+        return cli_fail("specify either certificate names or --all");
     if (read_days(a, "within", &r.within_ms) != 0 || read_days(a, "days", &r.term_ms) != 0)
         return 1;
     if (r.term_ms <= r.within_ms && cli_on(a, "all"))
-        return cli_fail("--days must be more than --within, or each run renews everything");
+        return cli_fail("--days must be greater than --within; otherwise every run would renew all "
+                        "certificates");
     (void)clock_gettime(CLOCK_REALTIME, &now);
     r.now_ms = (int64_t)now.tv_sec * MS_PER_S;
     if (pki_index_read(r.dir, &r.index, &err) < 0)

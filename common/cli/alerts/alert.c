@@ -234,23 +234,28 @@ static int run_add(const struct cli_args *a)
 /* --- Commands --- */
 
 static const struct cli_option query_options[] = {
-    {.name = "inhibited", .letter = 'i', .help = "show inhibited alerts"},
-    {.name = "silenced", .letter = 's', .help = "show silenced alerts"},
-    {.name = "active", .letter = 'a', .help = "show active alerts"},
-    {.name = "unprocessed", .letter = 'u', .help = "show unprocessed alerts: there are none"},
+    {.name = "inhibited", .letter = 'i', .help = "Show inhibited alerts"},
+    {.name = "silenced", .letter = 's', .help = "Show silenced alerts"},
+    {.name = "active", .letter = 'a', .help = "Show active alerts"},
+    {.name = "unprocessed",
+     .letter = 'u',
+     .help = "Show unprocessed alerts (an edge never has any)"},
     {.name = "receiver",
      .letter = 'r',
      .value = "REGEX",
-     .help = "show alerts that go to such a receiver"},
+     .help = "Show only alerts whose receiver matches this regular expression"},
 };
 
 static const struct cli_option add_options[] = {
-    {.name = "generator-url", .value = "URL", .help = "where the alert comes from"},
-    {.name = "start", .value = "TIME", .help = "as 2026-01-31T13:00:00Z; now when absent"},
+    {.name = "generator-url", .value = "URL", .help = "URL of the system that generated the alert"},
+    {.name = "start", .value = "TIME", .help = "Start time of the alert (default: now)"},
     {.name = "end",
      .value = "TIME",
-     .help = "as 2026-01-31T13:00:00Z; the resolve_timeout when absent"},
-    {.name = "annotation", .value = "NAME=VALUE", .help = "an annotation", .repeat = true},
+     .help = "End time of the alert (default: after the server's resolve_timeout)"},
+    {.name = "annotation",
+     .value = "NAME=VALUE",
+     .help = "Annotation to add to the alert",
+     .repeat = true},
 };
 
 static const struct cli_command commands[] = {
@@ -258,10 +263,12 @@ static const struct cli_command commands[] = {
         .name = "alert query",
         .args = "[MATCHER...]",
         .args_max = CLI_ARGS_ANY,
-        .summary = "show alerts",
-        .text = "All matchers must hold: name=value, !=, =~ or !~. A first one without an operator "
-                "is the\nalertname. Unless -a, -i, -s or -u say otherwise, only active alerts are "
-                "shown.",
+        .summary = "List alerts",
+        .text = "Lists the alerts that match all of the given matchers, sorted by start time.\n"
+                "By default, only active alerts are listed. Use -a, -i, -s and -u to select\n"
+                "other states.\n\n" CLI_HELP_MATCHERS "\n\n"
+                "Example:\n"
+                "  tocsinctl alert query severity=critical --alertmanager.url http://edge-1:9093",
         .is_group_default = true,
         .sets = {CLI_SET(query_options), CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
@@ -271,8 +278,13 @@ static const struct cli_command commands[] = {
         .name = "alert add",
         .args = "NAME=VALUE...",
         .args_max = CLI_ARGS_ANY,
-        .summary = "add an alert",
-        .text = "The labels are name=value; a first one without an operator is the alertname.",
+        .summary = "Send an alert to an edge or Alertmanager",
+        .text = "Sends one alert with the given labels. If the first argument is not in the\n"
+                "form NAME=VALUE, it is used as the alert name.\n\n" CLI_HELP_TIMES "\n\n"
+                "For --start, a time of day or a duration refers to the past. For example,\n"
+                "--start 2h means two hours ago.\n\n"
+                "Example:\n"
+                "  tocsinctl alert add DiskFull node=n1 --annotation summary=\"Disk is full\"",
         .sets = {CLI_SET(add_options), CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
         .run = run_add,

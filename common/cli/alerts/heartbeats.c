@@ -7,8 +7,10 @@
 
 #include <errno.h>
 
-static const struct object_column columns[] = {
-    {"HEARTBEAT", {"name"}}, {"STATE", {"state"}}, {"EVERY", {"every"}}, {"LAST", {"last"}, "-"}};
+static const struct object_column columns[] = {{"HEARTBEAT", {"name"}},
+                                               {"STATE", {"state"}},
+                                               {"INTERVAL", {"every"}},
+                                               {"LAST RECEIVED", {"last"}, "-"}};
 
 static int get(const struct am *am, struct cli_response *ret, struct err *err)
 {
@@ -21,7 +23,7 @@ static int get(const struct am *am, struct cli_response *ret, struct err *err)
     *ret = (struct cli_response){0};
     rc = cli_http_get(&am->http, "/api/v1/heartbeats", ret, err);
     return ret->status == 404 || ret->status == 410
-               ? err_set(err, -ENOTSUP, "this server knows no heartbeats")
+               ? err_set(err, -ENOTSUP, "this server does not support heartbeat monitors")
                : rc;
 }
 
@@ -48,11 +50,12 @@ static int run(const struct cli_args *a)
     if (rc == 0)
         rc = json_get_array(response.json, "heartbeats", &list, &err);
     if (rc == 0 && list == NULL)
-        rc = err_set(&err, -EIO, "the answer has no heartbeats");
+        rc = err_set(&err, -EIO, "the server's response has no \"heartbeats\" field");
     if (rc == 0 && am.output == AM_JSON)
         list_print_json(list);
     else if (rc == 0)
-        objects_print_table(list, columns, ARRAY_SIZE(columns), "no heartbeats are configured");
+        objects_print_table(list, columns, ARRAY_SIZE(columns),
+                            "no heartbeat monitors are configured");
     if (rc == 0 && any_missing(list))
         rc = 1;
     cli_response_clear(&response);
@@ -63,10 +66,15 @@ static int run(const struct cli_args *a)
 static const struct cli_command commands[] = {
     {
         .name = "heartbeats",
-        .args = "",
-        .summary = "list what must be heard of again and again",
-        .text = "Of an edge: alerts that must keep coming. Of a global node: jobs that must post. "
-                "The exit\nstatus is 1 if one is missing.",
+        .summary = "List heartbeat monitors",
+        .text = "Lists each heartbeat monitor with its state and the time of its last\n"
+                "heartbeat. An edge monitors alerts that must arrive regularly, such as\n"
+                "Watchdog. A global node monitors jobs that must check in regularly.\n\n"
+                "Without --alertmanager.url, the command queries the global node that is set\n"
+                "in TOCSIN_GLOBAL_URL or as global.url in tocsinctl.yml.\n\n"
+                "The exit status is 1 if any heartbeat is missing.\n\n"
+                "Example:\n"
+                "  tocsinctl heartbeats --alertmanager.url http://edge-1:9093",
         .sets = {CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
         .run = run,

@@ -43,7 +43,9 @@ static int read_span(const struct cli_args *a, struct go_time *ret_start, struct
 
     zoneinfo_free(zones);
     if (!known)
-        return err_set(err, -EINVAL, "--time-zone %s: no such time zone here", span.zone);
+        return err_set(err, -EINVAL,
+                       "invalid --time-zone \"%s\": not found in this machine's time zone database",
+                       span.zone);
     /* Use the zero time as the default start, so that a past --end gets the specific error below
      * instead of "silence cannot start after it ends". */
     rc = args_span(&span, span.end != NULL ? go_time_zero() : now, ret_start, ret_end, err);
@@ -82,8 +84,8 @@ static int make_body(const struct cli_args *a, struct arena *arena, struct buf *
     silences_warn(&m);
     json_writer_init(&w, b);
     json_open_object(&w);
-    JSON_PUT(&w, KV("comment", comment != NULL ? comment : "planned work"), KV("createdBy", ""),
-             KV("startsAt", args_time_text(arena, start)),
+    JSON_PUT(&w, KV("comment", comment != NULL ? comment : "planned maintenance"),
+             KV("createdBy", ""), KV("startsAt", args_time_text(arena, start)),
              KV("endsAt", args_time_text(arena, end)));
     silences_put_matchers(&w, &m);
     put_repeat(&w, a);
@@ -125,17 +127,20 @@ static void print_preview(struct json_object *o, FILE *to)
     struct str warning = STR_EMPTY;
     bool at_edges = true;
 
-    (void)fprintf(to, "of what fires now: %llu alert%s\n", (unsigned long long)alerts,
-                  alerts == 1 ? "" : "s");
+    (void)fprintf(to, "the maintenance window covers %llu currently firing alert%s\n",
+                  (unsigned long long)alerts, alerts == 1 ? "" : "s");
     print_incidents(o, to);
     if (others > 0)
-        (void)fprintf(to, "%llu more match%s, but belong%s to other teams: they page on\n",
-                      (unsigned long long)others, others == 1 ? "es" : "", others == 1 ? "s" : "");
+        (void)fprintf(to, "not silenced: %llu matching alert%s that belong%s to other teams\n",
+                      (unsigned long long)others, others == 1 ? "" : "s", others == 1 ? "s" : "");
     if (json_get_bool(o, "at_edges", &at_edges, NULL) == 0 && !at_edges)
-        (void)fprintf(to, "pages are kept back, but not what the edges send: name a team\n");
+        (void)fprintf(
+            to,
+            "the maintenance window suppresses pages from the global tier, but not notifications "
+            "from the edges; to suppress both, add a matcher that selects a specific team\n");
     (void)!json_get_array(o, "next", &next, NULL);
     JSON_EACH (next, it)
-        (void)fprintf(to, "again at %s\n", json_object_get_string(it.o));
+        (void)fprintf(to, "repeats at %s\n", json_object_get_string(it.o));
     if (json_get_str(o, "warning", &warning, NULL) == 0 && warning.n > 0)
         cli_warn(STR_FMT, STR_ARG(warning));
 }
@@ -193,12 +198,12 @@ static int run_list(const struct cli_args *a)
         {"STATE", {"state"}},
         {"STARTS", {"starts_at"}},
         {"ENDS", {"ends_at"}},
-        {"EVERY", {"every"}},
+        {"REPEATS EVERY", {"every"}},
         {"ALERTS", {"alerts"}},
-        {"BY", {"created_by"}},
+        {"CREATED BY", {"created_by"}},
         {"MATCHERS", {"matchers"}},
         {"COMMENT", {"comment"}},
-        {"ONLY TEAMS", {"teams"}, "(none)"},
+        {"LIMITED TO TEAMS", {"teams"}, "(none)"},
     };
     struct json_object *list = NULL;
     struct cli_response response = {0};
@@ -214,7 +219,8 @@ static int run_list(const struct cli_args *a)
     if (rc == 0 && http.json)
         objects_print_json(&response);
     else if (rc == 0)
-        objects_print_table(list, columns, ARRAY_SIZE(columns), "nothing is planned or silenced");
+        objects_print_table(list, columns, ARRAY_SIZE(columns),
+                            "no maintenance windows or global silences");
     cli_response_clear(&response);
     cli_http_close(&http);
     return rc < 0 ? cli_fail("%s", err.text) : 0;
@@ -244,23 +250,33 @@ static int run_end(const struct cli_args *a)
 }
 
 static const struct cli_option add_options[] = {
-    {.name = "start", .value = "TIME", .help = "as 2026-01-31T13:00:00Z; now when absent"},
-    {.name = "duration", .letter = 'd', .value = "DURATION", .help = "how long", .fallback = "1h"},
-    {.name = "end", .value = "TIME", .help = "as 2026-01-31T13:00:00Z; goes before --duration"},
-    {.name = "every", .value = "DURATION", .help = "comes back, as 1w or 1d"},
+    {.name = "start", .value = "TIME", .help = "Start time of the window (default: now)"},
+    {.name = "duration",
+     .letter = 'd',
+     .value = "DURATION",
+     .help = "Length of the window",
+     .fallback = "1h"},
+    {.name = "end", .value = "TIME", .help = "End time of the window; overrides --duration"},
+    {.name = "every",
+     .value = "DURATION",
+     .help = "Repeat the window at this interval, such as 1d or 1w"},
     {.name = "time-zone",
      .value = "ZONE",
-     .help = "as Europe/Berlin: of times without an offset, as 2026-01-31 13:00; with --every it "
-             "keeps its hour there"},
-    {.name = "comment", .letter = 'c', .value = "TEXT", .help = "what is done"},
+     .help = "Time zone for --start, --end and --every, such as Europe/Berlin"},
+    {.name = "comment", .letter = 'c', .value = "TEXT", .help = "Reason for the maintenance"},
 };
 
 static const struct cli_command commands[] = {
     {
         .name = "maintenance list",
-        .summary = "list what is planned or silenced, and what it silences now",
-        .text = "Also what has ended within a day, with the alerts that still fire. \"ending\" is "
-                "what has\nlasted for more than a day and has less than one left.",
+        .summary = "List maintenance windows and global silences",
+        .text = "Lists the maintenance windows and other silences on the global tier, with\n"
+                "the number of firing alerts that each one silences. Expired entries stay in\n"
+                "the list for one day, with the number of their alerts that are still firing.\n\n"
+                "The state \"ending\" means that a silence has been active for more than a day\n"
+                "and expires in less than a day.\n\n"
+                "Example:\n"
+                "  tocsinctl maintenance list --global.url https://g1:9193",
         .is_group_default = true,
         .sets = {CLI_SET(cli_http_options)},
         .settings = CLI_SETTINGS_OWN,
@@ -271,9 +287,21 @@ static const struct cli_command commands[] = {
         .args = "MATCHER...",
         .args_min = 1,
         .args_max = CLI_ARGS_ANY,
-        .summary = "announce planned work: nobody is paged for what all matchers hold for",
-        .text = "site=ams1 is a whole datacenter, its silence included. Prints the id; what it "
-                "silences now\ngoes to stderr.",
+        .summary = "Create a maintenance window",
+        .text = "Creates a maintenance window. During the window, no one is paged for alerts\n"
+                "that match all of the given matchers. A matcher such as site=ams1 covers a\n"
+                "whole site, including the alarm that is raised if the site becomes\n"
+                "unreachable.\n\n"
+                "The command prints the ID of the window to standard output, and a summary of\n"
+                "the affected alerts to standard error.\n\n" CLI_HELP_MATCHERS "\n\n" CLI_HELP_TIMES
+                "\n\n"
+                "Use --time-zone to choose a different time zone. A recurring window keeps\n"
+                "its time of day in that zone when daylight saving time starts or ends.\n"
+                "Without --time-zone, a recurring window keeps its time of day in UTC.\n\n"
+                "Examples:\n"
+                "  tocsinctl maintenance add site=ams1 -d 2h -c \"installing new racks\"\n"
+                "  tocsinctl maintenance add team=storage --start \"2026-03-24 02:00\" -d 2h \\\n"
+                "      --every 1w --time-zone Europe/Berlin",
         .sets = {CLI_SET(add_options), CLI_SET(cli_http_options)},
         .settings = CLI_SETTINGS_OWN,
         .run = run_add,
@@ -283,7 +311,13 @@ static const struct cli_command commands[] = {
         .args = "MATCHER...",
         .args_min = 1,
         .args_max = CLI_ARGS_ANY,
-        .summary = "show what add would silence now",
+        .summary = "Show which firing alerts a maintenance window would silence",
+        .text = "Shows the currently firing alerts and incidents that a maintenance window\n"
+                "would cover, without creating the window. The arguments and options are the\n"
+                "same as for \"maintenance add\". With --every, the command also shows the next\n"
+                "three start times.\n\n"
+                "Example:\n"
+                "  tocsinctl maintenance preview site=ams1",
         .sets = {CLI_SET(add_options), CLI_SET(cli_http_options)},
         .settings = CLI_SETTINGS_OWN,
         .run = run_preview,
@@ -293,7 +327,12 @@ static const struct cli_command commands[] = {
         .args = "ID...",
         .args_min = 1,
         .args_max = CLI_ARGS_ANY,
-        .summary = "end it, for good: what still fires is paged",
+        .summary = "End or cancel maintenance windows",
+        .text = "Ends the given maintenance windows immediately. A recurring window does not\n"
+                "repeat again. Paging resumes for any alerts that are still firing.\n\n"
+                "Use \"maintenance list\" to find the ID of a window.\n\n"
+                "Example:\n"
+                "  tocsinctl maintenance end 6f1c0a9b-2d4e-4c57-9a3b-8e5d7f012c64",
         .sets = {CLI_SET(cli_http_options)},
         .settings = CLI_SETTINGS_OWN,
         .run = run_end,

@@ -53,7 +53,8 @@ static int parse_filter(const struct cli_args *a, struct query_filter *ret, stru
     if ((go_duration_parse(str_from(within), &ret->within_ms, NULL) < 0 &&
          duration_parse(str_from(within), &ret->within_ms, NULL) < 0) ||
         ret->within_ms > INT64_MAX / 1000000)
-        return err_set(err, -EINVAL, "--within %s: is no duration such as 8h", within);
+        return err_set(err, -EINVAL,
+                       "invalid --within \"%s\": expected a duration such as 8h or 1d", within);
     return 0;
 }
 
@@ -348,42 +349,54 @@ static int run_expire(const struct cli_args *a)
 /* --- Commands --- */
 
 static const struct cli_option query_options[] = {
-    {.name = "expired", .help = "show expired silences instead of active and pending ones"},
-    {.name = "quiet", .letter = 'q', .help = "show ids only"},
-    {.name = "created-by", .value = "NAME", .help = "show silences of this author"},
-    {.name = "id", .value = "ID", .help = "show the silence of this id"},
+    {.name = "expired", .help = "Show expired silences instead of active and pending silences"},
+    {.name = "quiet", .letter = 'q', .help = "Print only the silence IDs"},
+    {.name = "created-by", .value = "NAME", .help = "Show only silences created by this author"},
+    {.name = "id", .value = "ID", .help = "Show only the silence with this ID"},
     {.name = "within",
      .value = "DURATION",
-     .help = "show silences that end, or with --expired ended, within it"},
+     .help = "Show only silences that expire within this duration, such as 8h"},
 };
 
 static const struct cli_option add_options[] = {
-    {.name = "author", .letter = 'a', .value = "NAME", .help = "who silences (default the user)"},
-    {.name = "duration", .letter = 'd', .value = "DURATION", .help = "how long", .fallback = "1h"},
-    {.name = "start", .value = "TIME", .help = "as 2026-01-31T13:00:00Z; now when absent"},
-    {.name = "end", .value = "TIME", .help = "as 2026-01-31T13:00:00Z; goes before --duration"},
-    {.name = "comment", .letter = 'c', .value = "TEXT", .help = "why"},
-    {.name = "annotation", .value = "NAME=VALUE", .help = "an annotation", .repeat = true},
-    {.name = "require-comment", .help = "refuse to go without --comment", .fallback = "true"},
-};
-
-static const struct cli_option update_options[] = {
-    {.name = "quiet", .letter = 'q', .help = "show ids only"},
+    {.name = "author",
+     .letter = 'a',
+     .value = "NAME",
+     .help = "Author of the silence (default: your user name)"},
     {.name = "duration",
      .letter = 'd',
      .value = "DURATION",
-     .help = "how long, counted from the silence's start"},
-    {.name = "start", .value = "TIME", .help = "as 2026-01-31T13:00:00Z"},
-    {.name = "end", .value = "TIME", .help = "as 2026-01-31T13:00:00Z; goes before --duration"},
-    {.name = "comment", .letter = 'c', .value = "TEXT", .help = "why"},
+     .help = "Duration of the silence",
+     .fallback = "1h"},
+    {.name = "start", .value = "TIME", .help = "Start time of the silence (default: now)"},
+    {.name = "end", .value = "TIME", .help = "End time of the silence; overrides --duration"},
+    {.name = "comment", .letter = 'c', .value = "TEXT", .help = "Reason for the silence"},
+    {.name = "annotation",
+     .value = "NAME=VALUE",
+     .help = "Annotation to add to the silence",
+     .repeat = true},
+    {.name = "require-comment", .help = "Require a comment", .fallback = "true"},
+};
+
+static const struct cli_option update_options[] = {
+    {.name = "quiet", .letter = 'q', .help = "Print only the silence IDs"},
+    {.name = "duration",
+     .letter = 'd',
+     .value = "DURATION",
+     .help = "New duration, measured from the start of the silence"},
+    {.name = "start", .value = "TIME", .help = "New start time"},
+    {.name = "end", .value = "TIME", .help = "New end time; overrides --duration"},
+    {.name = "comment", .letter = 'c', .value = "TEXT", .help = "New comment"},
 };
 
 static const struct cli_option import_options[] = {
-    {.name = "force", .letter = 'f', .help = "make new silences, even of those that exist"},
+    {.name = "force",
+     .letter = 'f',
+     .help = "Always create new silences instead of updating existing ones"},
     {.name = "worker",
      .letter = 'w',
      .value = "N",
-     .help = "how many are sent at the same time",
+     .help = "Number of concurrent requests, up to 64",
      .fallback = "8"},
 };
 
@@ -392,9 +405,16 @@ static const struct cli_command commands[] = {
         .name = "silence query",
         .args = "[MATCHER...]",
         .args_max = CLI_ARGS_ANY,
-        .summary = "show silences",
-        .text = "Shows the silences that have each of these matchers, literally. A first one "
-                "without an\noperator is the alertname.",
+        .summary = "List silences",
+        .text =
+            "Lists active and pending silences, sorted by end time. If you give matchers,\n"
+            "a silence is listed only if it contains each of them literally.\n\n" CLI_HELP_MATCHERS
+            "\n\n"
+            "With --expired, the --within option selects silences that expired within\n"
+            "that duration.\n\n"
+            "Examples:\n"
+            "  tocsinctl silence query DiskFull\n"
+            "  tocsinctl silence query --expired --within 1d",
         .is_group_default = true,
         .sets = {CLI_SET(query_options), CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
@@ -404,9 +424,11 @@ static const struct cli_command commands[] = {
         .name = "silence add",
         .args = "MATCHER...",
         .args_max = CLI_ARGS_ANY,
-        .summary = "silence the alerts that all matchers hold for",
-        .text = "Prints the new silence's id. A first matcher without an operator is the "
-                "alertname.",
+        .summary = "Create a silence",
+        .text = "Silences the alerts that match all of the given matchers, and prints the ID\n"
+                "of the new silence.\n\n" CLI_HELP_MATCHERS "\n\n" CLI_HELP_TIMES "\n\n"
+                "Example:\n"
+                "  tocsinctl silence add DiskFull node=n1 -d 2h -c \"replacing the disk\"",
         .sets = {CLI_SET(add_options), CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
         .run = run_add,
@@ -415,9 +437,13 @@ static const struct cli_command commands[] = {
         .name = "silence update",
         .args = "ID...",
         .args_max = CLI_ARGS_ANY,
-        .summary = "change the time or comment of silences",
-        .text = "What is not given stays. Changing the start of an active silence makes a new one "
-                "with\nanother id, which is shown.",
+        .summary = "Change the start, end or comment of silences",
+        .text = "Updates the given silences and prints the result. Fields that you do not\n"
+                "specify keep their values. If you change the start time of an active\n"
+                "silence, the server replaces it with a new silence that has a different "
+                "ID.\n\n" CLI_HELP_TIMES "\n\n"
+                "Example:\n"
+                "  tocsinctl silence update 6f1c0a9b-2d4e-4c57-9a3b-8e5d7f012c64 --end 18:00",
         .sets = {CLI_SET(update_options), CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
         .run = run_update,
@@ -426,7 +452,11 @@ static const struct cli_command commands[] = {
         .name = "silence expire",
         .args = "ID...",
         .args_max = CLI_ARGS_ANY,
-        .summary = "end silences",
+        .summary = "Expire silences",
+        .text = "Ends the given silences immediately. The command stops at the first silence\n"
+                "that cannot be expired.\n\n"
+                "Example:\n"
+                "  tocsinctl silence expire $(tocsinctl silence query -q DiskFull)",
         .sets = {CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
         .run = run_expire,
@@ -435,9 +465,15 @@ static const struct cli_command commands[] = {
         .name = "silence import",
         .args = "[FILE]",
         .args_max = 1,
-        .summary = "add the silences of a JSON file or of stdin",
-        .text = "The file is what silence query -o json prints. A silence whose id the server does "
-                "not\nknow becomes a new one. Prints the ids.",
+        .summary = "Import silences from a JSON file or standard input",
+        .text = "Imports silences in the format that \"silence query -o json\" prints. Without\n"
+                "FILE, the command reads standard input.\n\n"
+                "If the server already has a silence with the same ID, that silence is\n"
+                "updated. Otherwise, a new silence is created. The resulting IDs are printed\n"
+                "in the order of the input.\n\n"
+                "Example:\n"
+                "  tocsinctl silence query -o json --alertmanager.url http://old:9093 > all.json\n"
+                "  tocsinctl silence import all.json --alertmanager.url http://edge-1:9093",
         .sets = {CLI_SET(import_options), CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
         .run = silences_run_import,

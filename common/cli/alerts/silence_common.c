@@ -115,7 +115,7 @@ int silences_post(const struct am *am, const char *body, struct arena *arena, st
         *ret_id =
             arena_str(arena != NULL ? arena : am->arena, am_text_of(response.json, "silenceID"));
         if (ret_id->n == 0)
-            rc = err_set(err, -EIO, "POST /silences: the answer has no silenceID");
+            rc = err_set(err, -EIO, "POST /silences: the response has no \"silenceID\" field");
         if (am_text_of(response.json, "warning").n > 0)
             cli_warn(STR_FMT, STR_ARG(am_text_of(response.json, "warning")));
     }

@@ -133,10 +133,10 @@ static int read_silences(const char *path, struct json_object **ret, struct err 
     if (rc == 0) {
         rc = json_parse(text, (struct json_opt){.repair_utf8 = true}, ret, err);
         if (rc == 0 && !json_object_is_type(*ret, json_type_array))
-            rc = err_set(err, -EINVAL, "it is no array");
+            rc = err_set(err, -EINVAL, "expected an array of silences");
         for (size_t i = 0; rc == 0 && i < json_object_array_length(*ret); i++)
             if (!json_object_is_type(json_object_array_get_idx(*ret, i), json_type_object))
-                rc = err_set(err, -EINVAL, "element %zu is no object", i);
+                rc = err_set(err, -EINVAL, "array element %zu is not an object", i);
         if (rc < 0)
             rc = err_wrap(err, "couldn't unmarshal input data, is it JSON?");
     }
@@ -173,7 +173,8 @@ int silences_run_import(const struct cli_args *a)
     int status;
 
     if (!str_to_u64(str_from(worker), &workers) || workers < 1 || workers > WORKERS_MAX)
-        return cli_fail("--worker %s: is no number from 1 to %d", worker, WORKERS_MAX);
+        return cli_fail("invalid --worker \"%s\": expected a number from 1 to %d", worker,
+                        WORKERS_MAX);
     if (am_open(a, &am, &err) < 0)
         return cli_fail("%s", err.text);
     if (read_silences(a->args_n > 0 ? a->args[0] : NULL, &silences, &err) < 0 ||

@@ -11,11 +11,10 @@ static void warn_about_ambiguous_syntax(const struct matcher *m)
 
     matcher_add_text(&parsed, m);
     if (matcher_add_suggestion(&suggestion, m) && !str_eq(buf_str(&parsed), buf_str(&suggestion)))
-        cli_warn("%s was taken as it stands; if that is not what you mean, write %s", parsed.p,
-                 suggestion.p);
+        cli_warn("the matcher was parsed as %s; did you mean %s?", parsed.p, suggestion.p);
     else
-        cli_warn("a matcher is written in a way that newer versions read otherwise; it was taken "
-                 "for %s",
+        cli_warn("a matcher uses syntax that newer Alertmanager versions parse differently; it was "
+                 "parsed as %s",
                  parsed.p);
 }
 
@@ -31,8 +30,8 @@ static void warn_about_missing_labels(const struct matchers *m)
             return;
     }
     if (m->n > 0)
-        cli_warn("this silences every alert that has no label " STR_FMT
-                 ", too; if that is not meant, add " STR_FMT "!=\"\"",
+        cli_warn("this silence also matches every alert that has no " STR_FMT
+                 " label; to exclude those alerts, add the matcher " STR_FMT "!=\"\"",
                  STR_ARG(m->v[0].name), STR_ARG(m->v[0].name));
 }
 

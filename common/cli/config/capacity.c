@@ -59,15 +59,16 @@ static int read_quantity(const struct quantity *q, const char *text, double *ret
     if (q->unit_ms == 0) {
         if (!str_to_u64(str_from(text), &number) || (double)number < q->min ||
             (double)number > q->max)
-            return err_set(err, -EINVAL, "--%s %s: is no number from %.0f to %.0f", q->name, text,
-                           q->min, q->max);
+            return err_set(err, -EINVAL, "invalid --%s \"%s\": expected a number from %.0f to %.0f",
+                           q->name, text, q->min, q->max);
         *ret = (double)number;
         return 0;
     }
     duration_add(&max, (int64_t)q->max * q->unit_ms);
     if (duration_parse(str_from(text), &ms, NULL) < 0 || (double)ms < q->min * (double)q->unit_ms ||
         (double)ms > q->max * (double)q->unit_ms)
-        return err_set(err, -EINVAL, "--%s %s: is no duration such as 6h, of at most %s", q->name,
+        return err_set(err, -EINVAL,
+                       "invalid --%s \"%s\": expected a duration such as 6h (maximum %s)", q->name,
                        text, max.p);
     *ret = (double)ms / (double)q->unit_ms;
     return 0;
@@ -100,16 +101,16 @@ int capacity_read(const struct cli_args *a, struct capacity_load *ret, struct er
     }
     fill_defaults(a, &l);
     if (l.groups > l.alerts)
-        return err_set(err, -EINVAL, "--groups: there are more groups than alerts");
+        return err_set(err, -EINVAL, "--groups cannot be greater than --alerts");
     if (l.critical > l.alerts)
-        return err_set(err, -EINVAL, "--critical: these are more than all alerts");
+        return err_set(err, -EINVAL, "--critical cannot be greater than --alerts");
     if (l.incidents > l.critical * l.sites || (l.incidents < 1 && l.critical > 0))
-        return err_set(
-            err, -EINVAL,
-            "--incidents: critical alerts make one incident at least, and at most one each");
+        return err_set(err, -EINVAL,
+                       "--incidents must be between 1 and the number of critical alerts in all "
+                       "sites, or 0 if there are no critical alerts");
     if (l.sites * l.edges > EDGES_MAX)
-        return err_set(err, -EINVAL, "--sites, --edges: there can be at most %d edges in all",
-                       EDGES_MAX);
+        return err_set(err, -EINVAL,
+                       "too many edges: --sites multiplied by --edges cannot exceed %d", EDGES_MAX);
     *ret = l;
     return 0;
 }
@@ -148,20 +149,20 @@ static void add_cpu(struct table *t, double share)
 
 static void print_table(const struct capacity_load *l, const struct capacity_needs *n)
 {
-    static const char *const columns[] = {"Needs", "An edge", "A global node"};
+    static const char *const columns[] = {"Resource", "Per edge", "Per global node"};
     double edges = l->sites * l->edges;
     struct table t;
 
     table_init(&t, columns, ARRAY_SIZE(columns));
     add_row(&t, "memory", n->edge.memory, n->global.memory);
     add_row(&t, "disk", n->edge.store + n->edge.history, n->global.store + n->global.history);
-    add_row(&t, "  of it for the history", n->edge.history, n->global.history);
-    table_add(&t, STR("CPU, of a core"));
+    add_row(&t, "  used by the history", n->edge.history, n->global.history);
+    table_add(&t, STR("CPU (of one core)"));
     add_cpu(&t, n->edge.cpu);
     add_cpu(&t, n->global.cpu);
-    add_row(&t, "between the tiers, an hour", n->link_bytes_hour * l->globals,
+    add_row(&t, "edge-global traffic per hour", n->link_bytes_hour * l->globals,
             n->link_bytes_hour * edges);
-    add_row(&t, "  at once after the cut", n->link_bytes_after_cut * l->globals,
+    add_row(&t, "  backlog after a partition", n->link_bytes_after_cut * l->globals,
             n->link_bytes_after_cut * edges);
     table_print(&t, stdout);
     table_clear(&t);
@@ -172,8 +173,9 @@ static void warn_about_history(const struct capacity_node *n, const char *who, d
     double days = n->history / n->history_hour / 24;
 
     if (n->history < n->history_hour * retention_h)
-        cli_warn("the history of %s reaches only %.*f days back: see --history.max-bytes", who,
-                 days < 10, days);
+        cli_warn("the history on %s will cover only %.*f days; increase --history.max-bytes to "
+                 "keep more",
+                 who, days < 10, days);
 }
 
 /* Warns about each limit that the load reaches and suggests a remedy. */
@@ -183,24 +185,31 @@ static void warn_about_limits(const struct capacity_load *l, const struct capaci
 
     add_bytes(&spool, n->spool);
     if (n->spool > CAPACITY_SPOOL_MAX)
-        cli_warn("the cut fills the spool: edges need spool.max_bytes of at least %s", spool.p);
+        cli_warn("the spool would fill up during the network partition; set spool.max_bytes on the "
+                 "edges to at least %s",
+                 spool.p);
     if (n->edge.cpu > CPU_BUSY)
-        cli_warn("an edge works in one thread and would answer late: %s",
-                 l->sites > 10 ? "let fewer alerts be critical, or divide the site"
-                               : "divide the site");
+        cli_warn("this load is too high for an edge's single processing thread and would delay its "
+                 "responses; %s",
+                 l->sites > 10 ? "reduce the number of critical alerts or split the site"
+                               : "split the site into smaller sites");
     if (n->global.cpu > CPU_BUSY)
-        cli_warn("a global node works in one thread and would page late: let fewer alerts be "
-                 "critical");
+        cli_warn("this load is too high for a global node's single processing thread and would "
+                 "delay pages; reduce the number of critical alerts");
     if (n->members_max > CAPACITY_MEMBERS_MAX)
-        cli_warn("so many alerts fire that global nodes need --alerts.max=%.0f", n->members_max);
+        cli_warn("the number of firing alerts is too high for the default limit; start the global "
+                 "nodes with --alerts.max=%.0f",
+                 n->members_max);
     else if (l->begun > 0 && n->members > MEMBERS_EVICTION_SHARE * n->members_max)
-        cli_warn("global nodes forget early what is over: they keep %.0f alerts", n->members_max);
+        cli_warn("global nodes keep at most %.0f alerts, so they delete resolved alerts before the "
+                 "retention period ends",
+                 n->members_max);
     if (n->retention_h < l->retention_h)
         cli_warn("global nodes keep at most %.0f incidents, so they delete resolved incidents "
                  "after %.1f days instead of %.1f",
                  CAPACITY_INCIDENTS_MAX, n->retention_h / 24, l->retention_h / 24);
-    warn_about_history(&n->edge, "an edge", l->retention_h);
-    warn_about_history(&n->global, "a global node", l->retention_h);
+    warn_about_history(&n->edge, "each edge", l->retention_h);
+    warn_about_history(&n->global, "each global node", l->retention_h);
 }
 
 static void put_bytes(struct json_writer *w, const char *key, double bytes)
@@ -258,7 +267,7 @@ static int run(const struct cli_args *a)
     struct err err;
 
     if (strcmp(output, "table") != 0 && strcmp(output, "json") != 0)
-        return cli_fail("--output %s: is neither table nor json", output);
+        return cli_fail("invalid --output \"%s\": expected table or json", output);
     if (capacity_read(a, &load, &err) < 0)
         return cli_fail("%s", err.text);
     capacity_estimate(&load, &capacity_costs, &needs);
@@ -272,51 +281,67 @@ static int run(const struct cli_args *a)
 }
 
 static const struct cli_option options[] = {
-    {.name = "alerts", .value = "N", .help = "that fire at a time in a site", .fallback = "1000"},
-    {.name = "groups", .value = "N", .help = "that a site notifies them in (default: a tenth)"},
+    {.name = "alerts",
+     .value = "N",
+     .help = "Alerts firing at the same time in each site",
+     .fallback = "1000"},
+    {.name = "groups",
+     .value = "N",
+     .help = "Notification groups in each site (default: 10% of --alerts)"},
     {.name = "critical",
      .value = "N",
-     .help = "alerts of them that go to the global tier (default: a tenth)"},
+     .help =
+         "Firing alerts per site that are forwarded to the global tier (default: 10% of --alerts)"},
     {.name = "incidents",
      .value = "N",
-     .help = "that these make (default: as many as their groups)"},
+     .help = "Open incidents across all sites (default: one per group with critical alerts)"},
     {.name = "new",
      .value = "N",
-     .help = "alerts that begin in a site in an hour (default: as many as fire)"},
+     .help = "New alerts per hour in each site (default: same as --alerts)"},
     {.name = "text",
      .value = "BYTES",
-     .help = "of an alert's labels and annotations",
+     .help = "Size of one alert's labels and annotations",
      .fallback = "500"},
-    {.name = "silences", .value = "N", .help = "at a time", .fallback = "0"},
-    {.name = "sites", .value = "N", .help = "all like this one", .fallback = "1"},
-    {.name = "edges", .value = "N", .help = "in a site", .fallback = "2"},
-    {.name = "globals", .value = "N", .help = "global nodes", .fallback = "2"},
+    {.name = "silences",
+     .value = "N",
+     .help = "Silences that exist at the same time",
+     .fallback = "0"},
+    {.name = "sites", .value = "N", .help = "Number of sites", .fallback = "1"},
+    {.name = "edges", .value = "N", .help = "Number of edges in each site", .fallback = "2"},
+    {.name = "globals", .value = "N", .help = "Number of global nodes", .fallback = "2"},
     {.name = "cut",
      .value = "DURATION",
-     .help = "the longest in which a site reaches no global node",
+     .help = "Longest network partition between a site and the global tier",
      .fallback = "6h"},
     {.name = "retention",
      .value = "DURATION",
-     .help = "of the history, and of incidents that are over",
+     .help = "Retention period for the history and resolved incidents",
      .fallback = "720h"},
     {.name = "resend",
      .value = "DURATION",
-     .help = "after which Prometheus sends an alert again",
+     .help = "Interval at which Prometheus resends firing alerts",
      .fallback = "1m"},
-    {.name = "group-interval", .value = "DURATION", .help = "as in the routes", .fallback = "5m"},
+    {.name = "group-interval",
+     .value = "DURATION",
+     .help = "Value of group_interval in the routes",
+     .fallback = "5m"},
     {.name = "output",
      .letter = 'o',
      .value = "FORMAT",
-     .help = "table, or json for programs",
+     .help = "Output format: table or json",
      .fallback = "table"},
 };
 
 static const struct cli_command commands[] = {
     {
         .name = "capacity",
-        .summary = "say how much memory, disk, CPU and network a load needs",
-        .text = "It asks no daemon, but reckons with what a benchmark has measured. Leave room for "
-                "bad days.",
+        .summary = "Estimate memory, disk, CPU and network requirements",
+        .text = "Estimates the resources that each edge and global node needs for the given\n"
+                "load. The estimate is based on benchmark results and assumes that all sites\n"
+                "are the same size. The command does not contact any server.\n\n"
+                "Add headroom for peak load, such as an alert storm.\n\n"
+                "Example:\n"
+                "  tocsinctl capacity --alerts 10000 --groups 800 --sites 3 --cut 6h",
         .settings = CLI_SETTINGS_OWN,
         .sets = {{.options = options, .n = ARRAY_SIZE(options)}},
         .run = run,

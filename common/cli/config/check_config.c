@@ -69,7 +69,7 @@ static bool print_result(const char *path, const struct config_report *r, struct
     (void)printf("Checking '%s'  %s", path, r->errors.n > 0 ? "FAILED: " : "SUCCESS\n");
     print_reports(r);
     if (other != NULL)
-        (void)printf("%s: by its keys it is %s\n", path, other);
+        (void)printf("%s: this looks like %s\n", path, other);
     return passes(&r->warnings, strict);
 }
 
@@ -104,7 +104,7 @@ static bool print_warnings(const char *path, struct error_list *found, enum stri
                      : strict ? ""
                               : " (warning)");
     if (found->left_out > 0)
-        (void)printf("%s: and %zu more\n", path, found->left_out);
+        (void)printf("%s: %zu more warnings are not shown\n", path, found->left_out);
     error_list_clear(found);
     return good;
 }
@@ -168,8 +168,8 @@ static bool print_peers(const char *path, const struct federation_config *f,
 {
     if (cluster_address == NULL || cluster_address[0] != '\0' || f->peers.expected <= 1)
         return true;
-    (void)printf("%s:%d: %zu peers are expected, but without --cluster.listen-address the edge "
-                 "is in no cluster (warning)\n",
+    (void)printf("%s:%d: peers.expected is %zu, but clustering is disabled because "
+                 "--cluster.listen-address is empty (warning)\n",
                  path, f->peers.line, f->peers.expected);
     return false;
 }
@@ -184,8 +184,8 @@ static bool check_standby_logins(const char *path, const struct federation_confi
 {
     if (logins != LOGINS_NONE || f->standby.steps_n == 0)
         return true;
-    (void)printf("%s: without users in --web.config.file an edge takes no acknowledgements while "
-                 "it stands by (warning)\n",
+    (void)printf("%s: no users are configured in --web.config.file, so no one can acknowledge "
+                 "incidents at the edge while it is on standby (warning)\n",
                  path);
     return !strict;
 }
@@ -229,9 +229,9 @@ struct edge_check {
 static void print_heartbeats(const struct watch_config *w)
 {
     if (w->heartbeats.n > 0)
-        (void)printf(" - %zu heartbeats\n", w->heartbeats.n);
+        (void)printf(" - %zu heartbeat monitors\n", w->heartbeats.n);
     if (w->snitch.url.n > 0)
-        (void)printf(" - a snitch\n");
+        (void)printf(" - dead man's switch\n");
 }
 
 /* Checks the --heartbeats.config file by loading it into the edge's configuration. */
@@ -300,11 +300,11 @@ static bool check_edge(const char *path, const struct edge_check *check)
             (void)printf("Found:\n - site " STR_FMT "\n - %zu global nodes\n",
                          STR_ARG(c->federation->site), c->federation->uplink.globals_n);
             if (c->federation->standby.steps_n > 0)
-                (void)printf(" - %zu standby steps%s\n", c->federation->standby.steps_n,
-                             check->logins == LOGINS_UNKNOWN
-                                 ? ", acknowledged at an edge only by users of its "
-                                   "--web.config.file"
-                                 : "");
+                (void)printf(
+                    " - %zu standby steps%s\n", c->federation->standby.steps_n,
+                    check->logins == LOGINS_UNKNOWN
+                        ? " (acknowledging at the edge requires a user in its --web.config.file)"
+                        : "");
             print_heartbeats(&c->watch);
             good = check_own_receivers(federation_path, c, text, check->strict) && good;
         }
@@ -332,7 +332,7 @@ static bool print_coverage(const char *path, const struct global_config *c, stru
 }
 
 /* Adds a missing-contact finding with the template position removed from the message. The result
- * looks like 'receiver "mail": email[0]: to: user ann has no contact email'. */
+ * looks like 'receiver "mail": email[0]: to: user ann has no contact named "email"'. */
 static void add_missing_contact(const struct person *p, const char *text, const char *missing,
                                 struct error_list *ret)
 {
@@ -400,7 +400,7 @@ static bool print_postgres(const char *path, const struct postgres_config *c,
 
     if (!postgres_is_configured(c))
         return true;
-    (void)printf(" - a history in PostgreSQL\n");
+    (void)printf(" - PostgreSQL history\n");
     error_list_init(&warnings);
     good = check_postgres(c, path, &warnings, &err);
     if (!good)
@@ -548,12 +548,13 @@ static int check_files(const struct paths files[CONFIG_KINDS], struct edge_check
     size_t failed = 0;
 
     if (federations->n + watches->n > 0 && files[CONFIG_OF_EDGE].n != 1)
-        return cli_fail("--%s.config needs exactly one FILE in Alertmanager's format to check %s "
-                        "against",
+        return cli_fail("--%s.config requires exactly one Alertmanager configuration file as an "
+                        "argument, because %s is checked against it",
                         federations->n > 0 ? "federation" : "heartbeats",
                         federations->n > 0 ? federations->v[0] : watches->v[0]);
     if (federations->n > 0 && watches->n > 0)
-        return cli_fail("--heartbeats.config: the federation file has heartbeats and snitch");
+        return cli_fail("--heartbeats.config cannot be combined with --federation.config; put "
+                        "\"heartbeats\" and \"snitch\" in the federation file instead");
     for (enum config_kind_of kind = CONFIG_OF_WEB; kind <= CONFIG_OF_CLUSTER_TLS; kind++) {
         for (size_t i = 0; i < files[kind].n; i++)
             failed += !check_listener(files[kind].v[i], kind, &check);
@@ -590,7 +591,7 @@ static int run(const struct cli_args *a)
         bool has_web = files[CONFIG_OF_WEB].n > 0;
 
         if (!has_web && stdin_is_terminal())
-            return cli_fail("nothing to check: name a file, or give one on standard input");
+            return cli_fail("no files to check; pass a file as an argument or on standard input");
         if (!has_web || (!stdin_is_terminal() && stdin_has_data()))
             *VEC_PUSH(&files[CONFIG_OF_EDGE]) = "/dev/stdin";
     }
@@ -614,24 +615,24 @@ static const struct cli_option options[] = {
     {.name = "federation.config",
      .repeat = true,
      .value = "FILE",
-     .help = "the edge's federation file, checked together with its FILE"},
+     .help = "Federation file of an edge"},
     {.name = "heartbeats.config",
      .repeat = true,
      .value = "FILE",
-     .help = "the same of an edge without a federation file"},
+     .help = "Heartbeats file of an edge that has no federation file"},
     {.name = "cluster.listen-address",
      .value = "ADDRESS",
-     .help = "as the edge is started with: an empty one means that it is in no cluster"},
+     .help = "Cluster address that the edge is started with; empty if clustering is disabled"},
     {.name = "web.config.file",
      .repeat = true,
      .value = "FILE",
-     .help = "a node's web configuration: TLS and logins"},
+     .help = "Web configuration file with TLS settings and users; empty if the node has none"},
     {.name = "global.config",
      .repeat = true,
      .value = "FILE",
-     .help = "a global node's global.yml"},
-    {.name = "strict", .help = "also fail on warnings"},
-    {.name = "pedantic", .help = "also fail on warnings and notes; a new version can add notes"},
+     .help = "Configuration file of the global tier"},
+    {.name = "strict", .help = "Fail on warnings as well as errors"},
+    {.name = "pedantic", .help = "Fail on notes as well as warnings and errors"},
 };
 
 static const struct cli_command commands[] = {
@@ -639,22 +640,33 @@ static const struct cli_command commands[] = {
         .name = "check-config",
         .args = "[FILE...]",
         .args_max = CLI_ARGS_ANY,
-        .summary = "check configuration files as the daemons would",
-        .text = "The kind of each FILE is detected from its keys. Without a FILE, a file in "
-                "Alertmanager's\nformat is read from standard input. Every error is printed with "
-                "its file and line, and makes\nthe exit status 1. With --strict the warnings in "
-                "docs/operate/configuration.md do so too.",
+        .summary = "Validate configuration files",
+        .text = "Validates configuration files and their templates in the same way as the\n"
+                "daemons, without starting a daemon. The type of each FILE is detected from\n"
+                "its keys. If you specify no files, the command reads an Alertmanager\n"
+                "configuration from standard input.\n\n"
+                "To check a federation file or a heartbeats file, also pass the edge's\n"
+                "Alertmanager configuration file.\n\n"
+                "Each problem is printed with its file name and line number. Errors always\n"
+                "cause exit status 1. Warnings describe valid settings that produce a wrong\n"
+                "result, such as a route that no alert can reach, and cause exit status 1\n"
+                "with --strict. Notes are advice, and cause exit status 1 only with\n"
+                "--pedantic. New versions of tocsin can add notes. For details, see\n"
+                "docs/operate/configuration.md.\n\n"
+                "Examples:\n"
+                "  tocsinctl check-config alertmanager.yml --federation.config federation.yml\n"
+                "  tocsinctl check-config --strict --global.config global.yml",
         .sets = {CLI_SET(options), CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
         .run = run,
     },
     {
         .name = "config-reference",
-        .args = "",
-        .summary = "print the reference page of the configuration files",
-        .text =
-            "Markdown, from the tables that read the files: every key with its type, default and "
-            "meaning.",
+        .summary = "Print the configuration reference",
+        .text = "Prints a Markdown document that lists every configuration key with its type,\n"
+                "default value and description.\n\n"
+                "Example:\n"
+                "  tocsinctl config-reference > reference.md",
         .run = print_reference,
     },
 };

@@ -18,8 +18,8 @@ struct check {
 static void add(const struct check *c, const struct label *contact, const char *why)
 {
     error_list_add(c->ret, c->person->line,
-                   "user " STR_FMT ": " STR_FMT " \"" STR_FMT "\" %s: receiver \"" STR_FMT
-                   "\" pages nobody by it",
+                   "user " STR_FMT ": " STR_FMT " \"" STR_FMT "\" %s, so receiver \"" STR_FMT
+                   "\" cannot use it to page this user",
                    STR_ARG(c->person->user.name), STR_ARG(contact->name),
                    STR_ARG(str_sub(contact->value, 0, 60)), why,
                    STR_ARG(str_sub(c->receiver, 0, 100)));
@@ -35,7 +35,7 @@ static void check_phone(const struct check *c, const struct twilio_config *confi
             add(c, it, error);
         else if (number.n > 0 && ascii_is_digit(number.p[0]) &&
                  contact_is_used(config->to, it->name))
-            add(c, it, "has no country, such as +49");
+            add(c, it, "has no country code (for example, +49)");
     }
 }
 
@@ -48,7 +48,7 @@ static void check_address(const struct check *c, const struct email_config *conf
 
         if (contact_is_address(config->to, it->name) &&
             (address_list_parse(c->arena, it->value, &found, &n, &err) < 0 || n == 0))
-            add(c, it, "is no mail address");
+            add(c, it, "is not a valid email address");
     }
 }
 

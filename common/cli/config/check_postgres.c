@@ -15,9 +15,10 @@ bool check_postgres(const struct postgres_config *c, const char *config_file,
     } else if (postgres_dsn_is_world_readable(c, buf_str(&dsn), config_file)) {
         error_list_add(
             warnings, c->line,
-            "the password for PostgreSQL stands in a file that everybody on this machine "
-            "can read%s",
-            c->dsn_file.n > 0 ? "" : ": put it into a dsn_file");
+            "the PostgreSQL password is in a file that every user on this machine can read%s",
+            c->dsn_file.n > 0
+                ? ""
+                : "; move the connection string to a protected file and set dsn_file");
     }
     return true;
 }

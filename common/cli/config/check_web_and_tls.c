@@ -18,7 +18,7 @@ static void check_certificates(const struct tls_server_options *o, struct config
 
     if (tls_server_new(NULL, o, &tls, &err) < 0)
         error_list_add_note(&report->warnings, 1,
-                            "a node on this machine could not load the certificates: %s", err.text);
+                            "cannot load the certificates on this machine: %s", err.text);
     tls_server_free(tls);
 }
 

@@ -13,14 +13,18 @@ static const struct {
 } kinds[] = {
     [CONFIG_OF_EDGE] =
         {&am_config_section,
-         "an edge's file in Alertmanager's format, which is named without an option"},
-    [CONFIG_OF_WATCH] = {&watch_section, "an edge's heartbeats, which --heartbeats.config names"},
+         "an Alertmanager configuration file; pass it as an argument, without an option"},
+    [CONFIG_OF_WATCH] = {&watch_section,
+                         "an edge's heartbeats file; pass it with --heartbeats.config"},
     [CONFIG_OF_FEDERATION] = {&federation_section,
-                              "an edge's federation file, which --federation.config names"},
-    [CONFIG_OF_GLOBAL] = {&global_section, "a global node's file, which --global.config names"},
-    [CONFIG_OF_WEB] = {&web_file_section, "a web configuration, which --web.config.file names"},
-    [CONFIG_OF_CLUSTER_TLS] = {&transport_tls_section,
-                               "a cluster's TLS configuration, which is named without an option"},
+                              "an edge's federation file; pass it with --federation.config"},
+    [CONFIG_OF_GLOBAL] = {&global_section,
+                          "a configuration file for the global tier; pass it with --global.config"},
+    [CONFIG_OF_WEB] = {&web_file_section,
+                       "a web configuration file; pass it with --web.config.file"},
+    [CONFIG_OF_CLUSTER_TLS] =
+        {&transport_tls_section,
+         "a cluster TLS configuration file; pass it as an argument, without an option"},
 };
 
 static size_t count_known(const struct config_section *s, const struct yaml_node *root)

@@ -94,12 +94,12 @@ static void add_suspicious_label(struct buf *b, const struct label *l)
         confusable_name(l->name) != NULL ? confusable_name(l->name) : confusable_name(l->value);
 
     if (problem == NULL && label_name_is_suspicious(l->name))
-        problem = "white space or signs in its name";
+        problem = "whitespace or special characters in its name";
     else if (problem == NULL && has_spaces_or_quotes(l->value))
-        problem = "white space or quotes around its value";
+        problem = "whitespace or quotes around its value";
     if (problem != NULL)
         buf_add_fmt(
-            b, "the label \"" STR_FMT "\"=\"" STR_FMT "\" has %s: hardly any route matches it\n",
+            b, "label \"" STR_FMT "\"=\"" STR_FMT "\" has %s, so routes are unlikely to match it\n",
             STR_ARG(l->name), STR_ARG(l->value), problem);
 }
 
@@ -111,10 +111,10 @@ static void add_typo_hint(struct buf *b, const struct am_config *c, struct label
     s.words = ARENA_ARRAY(s.arena, struct literal, LITERALS_MAX);
     search_config(&s, c);
     if (!s.name_known && s.name.n > 0 && labels_get(all, s.name).n == 0)
-        buf_add_fmt(b, "no route has a label " STR_FMT ": is " STR_FMT " meant?\n",
+        buf_add_fmt(b, "no route uses the label " STR_FMT "; did you mean " STR_FMT "?\n",
                     STR_ARG(l->name), STR_ARG(s.name));
     else if (!s.value_known && s.value.n > 0)
-        buf_add_fmt(b, "no route has " STR_FMT "=\"" STR_FMT "\": is \"" STR_FMT "\" meant?\n",
+        buf_add_fmt(b, "no route uses " STR_FMT "=\"" STR_FMT "\"; did you mean \"" STR_FMT "\"?\n",
                     STR_ARG(l->name), STR_ARG(l->value), STR_ARG(s.value));
     arena_free(s.arena);
 }
@@ -139,7 +139,7 @@ static void add_alertname_hint(struct buf *b, struct labels l)
     struct buf suggestion CLEARED = BUF_EMPTY;
 
     if (matchers_add_suggestion(&suggestion, name))
-        buf_add_fmt(b, "\"" STR_FMT "\" was taken for the alertname: is '%s' meant?\n",
+        buf_add_fmt(b, "\"" STR_FMT "\" was interpreted as the alert name; did you mean '%s'?\n",
                     STR_ARG(name), suggestion.p);
 }
 
@@ -184,7 +184,7 @@ static bool add_syntax_hint(struct buf *b, const struct matcher *m)
     other =
         matcher_add_suggestion(&suggestion, m) && !str_eq(buf_str(&parsed), buf_str(&suggestion));
     if (other)
-        buf_add_fmt(b, "%s was asked for; is %s meant?", parsed.p, suggestion.p);
+        buf_add_fmt(b, "the matcher was parsed as %s; did you mean %s?", parsed.p, suggestion.p);
     return other;
 }
 

@@ -72,17 +72,22 @@ static int choose(const struct cli_args *a, struct receiver_selection *s, struct
     struct str name = receiver_selection_is_named(a) ? str_from(a->args[0]) : STR_EMPTY;
 
     if (user != NULL && s->global == NULL)
-        return err_set(err, -EINVAL, "--user needs --global.config FILE: users are in that file");
+        return err_set(err, -EINVAL,
+                       "--user requires --global.config, because users are defined in the global "
+                       "configuration");
     if (name.n == 0 && user == NULL)
-        return err_set(err, -EINVAL, "name a receiver, or with --user somebody who is paged");
+        return err_set(
+            err, -EINVAL,
+            "specify a receiver to test, or use --user to test a user's contact methods");
     if (user != NULL && (s->person = global_config_find_user(s->global, str_from(user))) == NULL)
-        return err_set(err, -EINVAL, "there is no user \"%s\" in that file", user);
+        return err_set(err, -EINVAL, "user \"%s\" is not defined in the configuration", user);
     if (name.n == 0)
         return 0;
     s->receiver = s->global != NULL ? receivers_find(&s->global->receivers, name)
                                     : edge_config_find_receiver(s->edge, name);
     if (s->receiver == NULL)
-        return err_set(err, -EINVAL, "there is no receiver \"%s\" in that file", a->args[0]);
+        return err_set(err, -EINVAL, "receiver \"%s\" is not defined in the configuration",
+                       a->args[0]);
     s->pages =
         s->pages && (s->global != NULL || receivers_find(&s->edge->am->receivers, name) == NULL);
     return 0;
@@ -98,8 +103,11 @@ int receiver_selection_load(const struct cli_args *a, struct receiver_selection 
     buf_init(&s->text, YAML_BYTES_MAX + 1);
     if ((edge != NULL) == (global != NULL) || (federation != NULL && edge == NULL))
         return err_set(err, -EINVAL,
-                       "say where the receiver is: --config.file FILE, or --global.config FILE%s",
-                       federation != NULL ? "; --federation.config goes with the former" : "");
+                       "specify the file that defines the receiver with either --config.file or "
+                       "--global.config%s",
+                       federation != NULL
+                           ? "; --federation.config can only be used together with --config.file"
+                           : "");
     s->path = global != NULL ? global : federation != NULL ? federation : edge;
     rc = file_read(s->path, YAML_BYTES_MAX, &s->text, err);
     if (rc == 0)

@@ -76,8 +76,9 @@ static int annotations_of(const struct cli_args *a, struct arena *arena, struct 
     const char *v[CLI_GIVEN_MAX], *next;
     size_t n = 0, at = 0;
 
-    v[n++] = "summary=A test of this receiver";
-    v[n++] = "description=Sent by tocsinctl receivers test. Nothing is wrong.";
+    v[n++] = "summary=Test notification";
+    v[n++] = "description=This is a test sent by the command tocsinctl receivers test. No action "
+             "is needed.";
     while (n < ARRAY_SIZE(v) && (next = cli_next(a, "annotation", &at)) != NULL)
         v[n++] = next;
     return args_labels(v, n, "annotations", MATCHER_FALLBACK, arena, ret, err);
@@ -157,7 +158,7 @@ static void print_http(const struct http_config *c)
 
     for (size_t i = 0; i < ARRAY_SIZE(parts); i++) {
         if (parts[i].set)
-            (void)printf("# with http_config's %s\n", parts[i].name);
+            (void)printf("# uses %s from http_config\n", parts[i].name);
     }
 }
 
@@ -167,7 +168,7 @@ static void print_mail(const struct engine_mail *m)
                  STR_ARG(m->port),
                  m->implicit_tls  ? ", TLS"
                  : m->require_tls ? ", STARTTLS"
-                                  : ", in clear text",
+                                  : ", unencrypted",
                  STR_ARG(m->hello));
     if (m->username.n > 0)
         (void)printf("AUTH as " STR_FMT ": <secret>\n", STR_ARG(m->username));
@@ -214,7 +215,7 @@ static bool print_verdict(const struct integration_result *j, const struct redac
     else
         (void)printf("=> %snot sent%s, %s: " STR_FMT "\n\n", cli_color(CLI_RED),
                      cli_color(CLI_PLAIN),
-                     j->verdict == VERDICT_RETRY ? "would be tried again" : "final",
+                     j->verdict == VERDICT_RETRY ? "temporary error" : "permanent error",
                      STR_ARG(buf_str(&clean)));
     return j->verdict == VERDICT_SENT;
 }
@@ -224,7 +225,7 @@ static bool print_verdict(const struct integration_result *j, const struct redac
 static bool print_template_error(struct str ignored, const struct redact *r, struct arena *a)
 {
     if (ignored.n > 0)
-        (void)printf("=> %sa template fails%s: " STR_FMT "\n", cli_color(CLI_RED),
+        (void)printf("=> %stemplate error%s: " STR_FMT "\n", cli_color(CLI_RED),
                      cli_color(CLI_PLAIN), STR_ARG(redact_text(r, ignored, a)));
     return ignored.n > 0;
 }
@@ -245,12 +246,12 @@ static bool test_integration(const struct receiver_integration *to, struct integ
     if (rc < 0) {
         struct str error = redact_text(r, str_from(err.text), call->arena);
 
-        (void)printf("=> %scannot be built%s: " STR_FMT "\n\n", cli_color(CLI_RED),
+        (void)printf("=> %scannot build the request%s: " STR_FMT "\n\n", cli_color(CLI_RED),
                      cli_color(CLI_PLAIN), STR_ARG(error));
         return false;
     }
     if (rc > 0) {
-        (void)printf("=> there is nothing to be sent\n\n");
+        (void)printf("=> nothing to send\n\n");
         return true;
     }
     templates_ok = !print_template_error(call->ignored_error, r, call->arena);
@@ -314,7 +315,8 @@ static bool test_integrations(const struct cli_args *a, const struct receiver_se
             .config = r->v[i].config, .notice = n, .env = &env, .arena = arena};
 
         if (n->resolved && !r->v[i].send_resolved)
-            (void)printf("# %s[%zu]\n=> is told of no ends (send_resolved)\n\n",
+            (void)printf("# %s[%zu]\n"
+                         "=> skipped because send_resolved is false\n\n",
                          r->v[i].integration->name, r->v[i].index);
         else
             good = test_integration(&r->v[i], &call, a) && good;
@@ -352,7 +354,7 @@ static int test_user_rules(const struct cli_args *a, const struct receiver_selec
     for (size_t i = 0; i < p->rules_n && ret >= 0; i++) {
         int rc;
 
-        (void)printf("## " STR_FMT " by " STR_FMT, STR_ARG(p->user.name),
+        (void)printf("## user " STR_FMT ", receiver " STR_FMT, STR_ARG(p->user.name),
                      STR_ARG(p->rules[i].receiver->name));
         if (p->rules[i].after_ms > 0)
             (void)printf(", after %lld s", (long long)(p->rules[i].after_ms / MS_PER_S));
@@ -375,8 +377,8 @@ static void warn_if_user_missing(const struct receiver_selection *s)
         for (size_t n = 0; n < p->rules_n; n++) {
             if (p->rules[n].receiver != s->receiver)
                 continue;
-            cli_warn("users are paged by this receiver, and here is none whose contacts it could "
-                     "read: --user " STR_FMT " shows what that one gets",
+            cli_warn("this receiver pages users, but no user was specified, so contact details are "
+                     "empty; to test with a user's details, add an option such as --user " STR_FMT,
                      STR_ARG(p->user.name));
             return;
         }
@@ -401,23 +403,25 @@ static int run(const struct cli_args *a)
 }
 
 static const struct cli_option options[] = {
-    {.name = "config.file", .value = "FILE", .help = "Alertmanager's file with the receiver"},
+    {.name = "config.file",
+     .value = "FILE",
+     .help = "Alertmanager configuration file that defines the receiver"},
     {.name = "federation.config",
      .value = "FILE",
-     .help = "with it: the edge's federation file, which may have the receiver"},
-    {.name = "global.config", .value = "FILE", .help = "or the global tier's"},
-    {.name = "user",
-     .value = "NAME",
-     .help = "whom the page is for; without RECEIVER it goes to all of this user's"},
-    {.name = "send", .help = "send it; without it the request is only shown"},
-    {.name = "resolved", .help = "the alert has ended"},
+     .help = "Federation file that defines the receiver; requires --config.file"},
+    {.name = "global.config",
+     .value = "FILE",
+     .help = "Global configuration file that defines the receiver"},
+    {.name = "user", .value = "NAME", .help = "User to page; requires --global.config"},
+    {.name = "send", .help = "Send the notification instead of only printing it"},
+    {.name = "resolved", .help = "Test the notification for a resolved alert"},
     {.name = "annotation",
      .value = "NAME=VALUE",
-     .help = "a further annotation of the alert",
+     .help = "Annotation to add to the test alert",
      .repeat = true},
     {.name = "external.url",
      .value = "URL",
-     .help = "where links in the message lead, if not to the web_url of the global tier's file",
+     .help = "Base URL for links; if omitted, web_url in --global.config takes precedence",
      .fallback = "http://localhost:9093"},
 };
 
@@ -426,11 +430,20 @@ static const struct cli_command commands[] = {
         .name = "receivers test",
         .args = "[RECEIVER] [LABEL=VALUE...]",
         .args_max = CLI_ARGS_ANY,
-        .summary = "show what a receiver would be sent, and try whether it takes it",
-        .text = "Each entry of the receiver is shown as the request that leaves, with <secret> in "
-                "place of\nsecrets. Without --send only the first request can be shown of services "
-                "that are asked\nseveral times. Exits with 1 when a template fails, or a message "
-                "can't be built\nor was not accepted.",
+        .summary = "Preview or send a test notification",
+        .text = "Builds a notification for one test alert with the given labels, and prints\n"
+                "the request that each of the receiver's integrations would send. Secrets are\n"
+                "shown as <secret>.\n\n"
+                "With --send, the command sends the requests and reports whether each service\n"
+                "accepted them. Some integrations make several requests, and without --send\n"
+                "only the first request is shown.\n\n"
+                "If you use --user without RECEIVER, the command tests all of that user's\n"
+                "contact methods.\n\n"
+                "The exit status is 1 if a template fails, or if a request cannot be built or\n"
+                "is not accepted.\n\n"
+                "Examples:\n"
+                "  tocsinctl receivers test team-chat team=db --config.file alertmanager.yml\n"
+                "  tocsinctl receivers test --user ann --global.config global.yml --send",
         .sets = {CLI_SET(options)},
         .run = run,
     },

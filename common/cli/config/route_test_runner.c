@@ -34,7 +34,7 @@ static struct labels load_labels(struct config_loader *l, const struct yaml_node
             config_error(l, n->key_lines[i], "invalid label name \"" STR_FMT "\"",
                          STR_ARG(n->keys[i]));
         v[i] = (struct label){.name = arena_str(l->arena, n->keys[i]),
-                              .value = config_str(l, n->items[i], "a label")};
+                              .value = config_str(l, n->items[i], "a label value")};
     }
     return (struct labels){.v = v, .n = labels_sort(v, n->n)};
 }
@@ -51,7 +51,7 @@ static void parse_time(struct config_loader *l, const struct yaml_node *n, void 
 
     c->at_text = config_str(l, n, "time");
     if (c->at_text.n == 0)
-        config_error(l, n->line, "time is empty");
+        config_error(l, n->line, "\"time\" must not be empty");
     else if (time_arg_utc(c->at_text, &c->at_wall_ms, &err) < 0)
         config_error(l, n->line, "%s", err.text);
 }
@@ -72,7 +72,7 @@ static void parse_groups(struct config_loader *l, const struct yaml_node *n, voi
         return;
     *g = (struct groups){.v = ARENA_ARRAY(l->arena, struct labels, n->n), .n = n->n, .given = true};
     for (size_t i = 0; i < n->n; i++)
-        g->v[i] = load_labels(l, n->items[i], "a group");
+        g->v[i] = load_labels(l, n->items[i], "each entry of \"groups\"");
 }
 
 #define KEYS_OF struct route_case
@@ -91,10 +91,13 @@ static struct route_case *load(struct config_loader *l, const struct yaml_node *
     struct route_case *v;
 
     *ret_n = 0;
-    if (root->kind != YAML_NULL && !config_is_list(l, root, "a file of cases"))
+    if (root->kind != YAML_NULL && !config_is_list(l, root, "the test file"))
         return NULL;
     if (root->n == 0 || root->n > ROUTE_CASES_MAX) {
-        config_error(l, root->line, root->n == 0 ? "there are no cases" : "too many cases");
+        if (root->n == 0)
+            config_error(l, root->line, "the file contains no test cases");
+        else
+            config_error(l, root->line, "too many test cases (maximum %d)", ROUTE_CASES_MAX);
         return NULL;
     }
     v = ARENA_ARRAY(l->arena, struct route_case, root->n);
@@ -103,9 +106,10 @@ static struct route_case *load(struct config_loader *l, const struct yaml_node *
         v[i].line = root->items[i]->line;
         config_load(l, root->items[i], &section, &v[i]);
         if (v[i].group.given && v[i].groups.given)
-            config_error(l, v[i].line, "group and groups exclude each other");
+            config_error(l, v[i].line, "\"group\" and \"groups\" are mutually exclusive");
         if (v[i].groups.given && v[i].groups.n != v[i].receivers.n)
-            config_error(l, v[i].line, "groups needs one for each of the receivers");
+            config_error(l, v[i].line,
+                         "\"groups\" must have one entry for each entry in \"receivers\"");
     }
     *ret_n = root->n;
     return v;
@@ -179,14 +183,18 @@ static void add_receivers_diff(struct buf *b, const struct am_config *c, const s
     buf_add_str(b, o->n == 0 ? STR("(none)\n") : STR("\n"));
     for (size_t i = 0; i < k->receivers.n; i++)
         if (receivers_find(&c->receivers, k->receivers.v[i]) == NULL)
-            buf_add_fmt(b, "  note       the configuration has no receiver \"" STR_FMT "\"\n",
-                        STR_ARG(k->receivers.v[i]));
+            buf_add_fmt(
+                b, "  note       receiver \"" STR_FMT "\" is not defined in the configuration\n",
+                STR_ARG(k->receivers.v[i]));
 }
 
 static void add_group_diff(struct buf *b, const struct route *r, const struct labels *expected,
                            struct labels found)
 {
-    buf_add_fmt(b, "  group of " STR_FMT "\n- group      ", STR_ARG(r->receiver->name));
+    buf_add_fmt(b,
+                "  group labels for receiver " STR_FMT "\n"
+                "- group      ",
+                STR_ARG(r->receiver->name));
     labels_add_text(b, *expected);
     buf_add_str(b, STR("\n+ group      "));
     labels_add_text(b, found);
@@ -259,9 +267,9 @@ static int run_all(const struct route_tests *t, const struct am_config *c,
     }
     arena_free(a);
     if (failed > 0)
-        buf_add_fmt(out, "%zu of %zu cases failed\n", failed, n);
+        buf_add_fmt(out, "%zu of %zu test cases failed\n", failed, n);
     else
-        buf_add_fmt(out, "%zu cases passed\n", n);
+        buf_add_fmt(out, "%zu test case%s passed\n", n, n == 1 ? "" : "s");
     return failed > 0;
 }
 

@@ -250,7 +250,9 @@ int routes_run_test(const struct cli_args *a)
     int rc;
 
     if (tests != NULL && a->args_n > 0)
-        return cli_fail("--tests has the labels in its file: %s is one too many", a->args[0]);
+        return cli_fail(
+            "unexpected argument \"%s\": with --tests, labels are read from the test file",
+            a->args[0]);
     if (am_open(a, &am, &err) < 0)
         return cli_fail("%s", err.text);
     rc = routes_load(a, &am, &c, &err);

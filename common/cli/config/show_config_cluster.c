@@ -50,7 +50,7 @@ static int print_config(const struct am *am, struct json_object *status, struct 
     }
     if (!json_object_object_get_ex(status, "config", &config) ||
         !json_object_is_type(config, json_type_object))
-        return err_set(err, -EIO, "GET /status: the answer has no config");
+        return err_set(err, -EIO, "GET /status: the response has no \"config\" field");
     printf(STR_FMT "\n", STR_ARG(am_text_of(config, "original")));
     if (am->output == AM_SIMPLE)
         return 0;
@@ -70,7 +70,7 @@ static int run_config(const struct cli_args *a)
 
 static const struct object_column file_columns[] = {
     {"FILES", {"name"}},
-    {"IN FORCE", {"in_force"}},
+    {"APPLIED", {"in_force"}},
     {"FAILING SINCE", {"failing_since"}, "-"},
     {"REASON", {"reason"}, "-"},
 };
@@ -100,15 +100,17 @@ static int run_files(const struct cli_args *a)
         return cli_fail("%s", err.text);
     rc = cli_http_get(&am.http, "/api/tocsin/v1/files", &response, &err);
     if (response.status == 404)
-        rc = err_set(&err, -ENOTSUP, "this server does not tell of its files");
+        rc = err_set(&err, -ENOTSUP,
+                     "this server does not report the status of its configuration files");
     if (rc == 0)
         rc = json_get_array(response.json, "files", &files, &err);
     if (rc == 0 && files == NULL)
-        rc = err_set(&err, -EIO, "the answer has no files");
+        rc = err_set(&err, -EIO, "the server's response has no \"files\" field");
     if (rc == 0 && am.output == AM_JSON)
         list_print_json(files);
     else if (rc == 0)
-        objects_print_table(files, file_columns, ARRAY_SIZE(file_columns), "no files");
+        objects_print_table(files, file_columns, ARRAY_SIZE(file_columns),
+                            "the server reported no configuration files");
     if (rc == 0 && !all_applied(files))
         rc = 1;
     cli_response_clear(&response);
@@ -220,9 +222,9 @@ static void add_global_nodes(struct tabbed *t, struct json_object *cluster)
             json_object_object_get_ex(o, "answers", &answers) && json_object_get_boolean(answers);
 
         buf_add_str(&text, am_text_of(o, "name"));
-        buf_add_str(&text, responding    ? STR(" answers")
+        buf_add_str(&text, responding    ? STR(" is reachable")
                            : error.n > 0 ? STR(": ")
-                                         : STR(" is not heard"));
+                                         : STR(" is unreachable"));
         buf_add_str(&text, error);
         tabbed_add(t, i == 0 ? STR("Global Nodes:") : STR_EMPTY, CLI_PLAIN);
         tabbed_end(t, buf_str(&text));
@@ -236,7 +238,7 @@ static int print_cluster(const struct am *am, struct json_object *status, struct
 
     if (!json_object_object_get_ex(status, "cluster", &cluster) ||
         !json_object_is_type(cluster, json_type_object))
-        return err_set(err, -EIO, "GET /status: the answer has no cluster");
+        return err_set(err, -EIO, "GET /status: the response has no \"cluster\" field");
     if (am->output == AM_JSON) {
         list_print_json(cluster);
         return 0;
@@ -267,7 +269,7 @@ static int run_cluster(const struct cli_args *a)
 #define CONFIG_FILE \
     { \
         .name = "config.file", .value = "FILE", \
-        .help = "the configuration; goes before --alertmanager.url" \
+        .help = "Configuration file to use instead of the server's configuration" \
     }
 
 static const struct cli_option show_options[] = {CONFIG_FILE};
@@ -276,16 +278,20 @@ static const struct cli_option test_options[] = {
     CONFIG_FILE,
     {.name = "verify.receivers",
      .value = "NAME,...",
-     .help = "fail unless exactly these receivers are found"},
-    {.name = "tree", .help = "draw the routes that are taken"},
-    {.name = "tests", .value = "FILE", .help = "try the cases of this file"},
+     .help = "Exit with status 1 unless exactly these receivers match, in this order"},
+    {.name = "tree", .help = "Print the matching routes as a tree"},
+    {.name = "tests", .value = "FILE", .help = "Run the test cases in this YAML file"},
 };
 
 static const struct cli_command config_commands[] = {
     {
         .name = "config show",
-        .summary = "show the configuration in force",
-        .text = "Extended adds the version, json is the whole status.",
+        .summary = "Show the active configuration",
+        .text = "Prints the configuration that the edge or Alertmanager is currently using.\n"
+                "With -o extended, the command also prints version information. With -o json,\n"
+                "it prints the server's full status.\n\n"
+                "Example:\n"
+                "  tocsinctl config show --alertmanager.url http://edge-1:9093",
         .is_group_default = true,
         .sets = {CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
@@ -293,17 +299,26 @@ static const struct cli_command config_commands[] = {
     },
     {
         .name = "config files",
-        .summary = "tell whether the files of a running daemon are in force",
-        .text = "What can't be read or has a mistake leaves in force what was there before. Exit "
-                "status 1\nwhile that is so. Edges and global nodes answer.",
+        .summary = "Check whether a node has applied its configuration files",
+        .text = "Shows whether a running edge or global node has applied each of its\n"
+                "configuration files. If a file is unreadable or invalid, the node keeps\n"
+                "using the previous version. In that case, the command shows why and since\n"
+                "when the file has failed to load, and exits with status 1.\n\n"
+                "Without --alertmanager.url, the command queries the global node that is set\n"
+                "in TOCSIN_GLOBAL_URL or as global.url in tocsinctl.yml.\n\n"
+                "Example:\n"
+                "  tocsinctl config files --alertmanager.url http://edge-1:9093",
         .sets = {CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
         .run = run_files,
     },
     {
         .name = "config routes show",
-        .summary = "draw the routing tree",
-        .text = "Of a file, or of the server.",
+        .summary = "Show the routing tree",
+        .text = "Prints the routing tree of a configuration file (--config.file) or of a\n"
+                "running server (--alertmanager.url).\n\n"
+                "Example:\n"
+                "  tocsinctl config routes show --config.file alertmanager.yml",
         .is_group_default = true,
         .sets = {CLI_SET(show_options), CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
@@ -313,10 +328,17 @@ static const struct cli_command config_commands[] = {
         .name = "config routes test",
         .args = "[NAME=VALUE...]",
         .args_max = CLI_ARGS_ANY,
-        .summary = "tell which receivers an alert with these labels goes to",
-        .text = "The receivers are printed in the tree's order. With --tests every case of a file "
-                "is\ntried, and each that turns out otherwise is shown: "
-                "docs/operate/route-tests.md.",
+        .summary = "Show which receivers an alert is routed to",
+        .text = "Prints the receivers for an alert with the given labels, in the order of the\n"
+                "routing tree. The routes are read from a configuration file (--config.file)\n"
+                "or from a running server (--alertmanager.url).\n\n"
+                "With --tests, the command runs the test cases in a YAML file instead. Each\n"
+                "case has labels, an optional time, and the expected receivers and groups. If\n"
+                "a case fails, the command prints the difference and exits with status 1. For\n"
+                "the file format, see docs/operate/route-tests.md.\n\n"
+                "Examples:\n"
+                "  tocsinctl config routes test --config.file alertmanager.yml team=db\n"
+                "  tocsinctl config routes test --config.file alertmanager.yml --tests routes.yml",
         .sets = {CLI_SET(test_options), CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
         .run = routes_run_test,
@@ -326,7 +348,14 @@ static const struct cli_command config_commands[] = {
 static const struct cli_command cluster_commands[] = {
     {
         .name = "cluster show",
-        .summary = "show the cluster's status and, extended, its peers",
+        .summary = "Show the cluster status",
+        .text = "Shows the status of the cluster that an edge or Alertmanager belongs to.\n"
+                "With -o extended, the command also lists the peers.\n\n"
+                "For an edge with a federation file, the command shows which global nodes are\n"
+                "reachable. If peers.expected is set, it also shows how many edges are\n"
+                "missing.\n\n"
+                "Example:\n"
+                "  tocsinctl cluster show -o extended --alertmanager.url http://edge-1:9093",
         .is_group_default = true,
         .sets = {CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,

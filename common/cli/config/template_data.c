@@ -21,7 +21,7 @@ static int read_kv(struct arena *a, struct json_object *o, struct tv *ret, struc
     size_t n = 0;
 
     if (!json_object_is_type(o, json_type_object))
-        return err_set(err, -EINVAL, "must be an object of strings");
+        return err_set(err, -EINVAL, "must be an object with string values");
     v = ARENA_ARRAY(a, struct tv_entry, (size_t)json_object_object_length(o));
     json_object_object_foreach(o, key, value)
     {
@@ -55,7 +55,7 @@ static int read_time(struct arena *a, struct json_object *o, struct tv *ret, str
     struct go_time t;
 
     if (!json_object_is_type(o, json_type_string))
-        return err_set(err, -EINVAL, "must be a time");
+        return err_set(err, -EINVAL, "must be an RFC 3339 timestamp");
     if (go_time_parse(&t, STR("2006-01-02T15:04:05Z07:00"), arena_str(a, json_str(o)), err) < 0)
         return -EINVAL;
     *ret = tv_time(a, t);

@@ -107,22 +107,31 @@ static int run(const struct cli_args *a)
 static const struct cli_option options[] = {
     {.name = "template.glob",
      .value = "PATTERN",
-     .help = "the template files",
+     .help = "Glob pattern of the template files to load",
      .repeat = true,
      .required = true},
-    {.name = "template.text", .value = "TEXT", .help = "what is rendered", .required = true},
-    {.name = "template.type", .value = "TYPE", .help = "text or html", .fallback = "text"},
+    {.name = "template.text", .value = "TEXT", .help = "Template text to render", .required = true},
+    {.name = "template.type",
+     .value = "TYPE",
+     .help = "Template type: text or html",
+     .fallback = "text"},
     {.name = "template.data",
      .value = "FILE",
-     .help = "the notification's data in JSON; two made-up alerts when absent"},
+     .help = "JSON file with the notification data (default: two sample alerts)"},
 };
 
 static const struct cli_command commands[] = {
     {
         .name = "template render",
-        .summary = "render a template over a notification's data",
-        .text = "The data has the fields of docs/operate/templates.md, named as a webhook's body "
-                "names\nthem.",
+        .summary = "Render a notification template",
+        .text = "Renders --template.text with the data of a notification. The text can call\n"
+                "any template that is defined in the files given with --template.glob. With\n"
+                "--template.type html, values are escaped according to their HTML context.\n\n"
+                "The data file uses the same field names as the body of a webhook\n"
+                "notification. For the available fields, see docs/operate/templates.md.\n\n"
+                "Example:\n"
+                "  tocsinctl template render --template.glob 'templates/*.tmpl' \\\n"
+                "      --template.text '{{ template \"slack.default.title\" . }}'",
         .sets = {CLI_SET(options), CLI_SET(am_options)},
         .settings = CLI_SETTINGS_AMTOOL,
         .run = run,

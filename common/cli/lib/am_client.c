@@ -16,27 +16,31 @@
 const struct cli_option am_options[AM_OPTIONS_N] = {
     {.name = "alertmanager.url",
      .value = "URL",
-     .help = "the edge or Alertmanager to talk to, as http://localhost:9093"},
+     .help = "URL of the edge or Alertmanager, such as http://localhost:9093"},
     {.name = "output",
      .letter = 'o',
      .value = "FORMAT",
-     .help = "simple, extended or json",
+     .help = "Output format: simple, extended or json",
      .fallback = "simple"},
-    {.name = "timeout", .value = "DURATION", .help = "for the whole command", .fallback = "30s"},
+    {.name = "timeout",
+     .value = "DURATION",
+     .help = "Timeout for the whole command",
+     .fallback = "30s"},
     {.name = "http.config.file",
      .value = "FILE",
-     .help = "credentials, TLS and proxy, as Prometheus' http_config"},
+     .help = "HTTP client settings (credentials, TLS, proxy) in Prometheus http_config format"},
     {.name = "date.format",
      .value = "LAYOUT",
-     .help = "how dates are shown, as a Go layout",
+     .help = "Date format, as a Go time layout",
      .fallback = "2006-01-02 15:04:05 MST"},
     {.name = "version-check",
-     .help = "warn when the server speaks another version of the API",
+     .help = "Warn if the server uses a different API version",
      .fallback = "true"},
-    {.name = "verbose", .letter = 'v', .help = "tell each request on stderr"},
+    {.name = "verbose", .letter = 'v', .help = "Print each HTTP request to standard error"},
     {.name = "enable-feature",
      .value = "LIST",
-     .help = "Alertmanager's features, as classic-mode or utf8-strict-mode"},
+     .help =
+         "Comma-separated Alertmanager feature flags, such as classic-mode or utf8-strict-mode"},
 };
 
 /* --- Options --- */
@@ -139,7 +143,7 @@ int am_connect(const struct cli_args *a, struct am *am, bool check_version, stru
     h->arena = am->arena;
     h->follow = true;
     if (cli_http_set_url(h, with_scheme(am->arena, url), err) < 0)
-        return err_wrap(err, "--alertmanager.url %s", url);
+        return err_wrap(err, "invalid --alertmanager.url \"%s\"", url);
     if (cli_http_timeout(cli_get(a, "timeout"), &h->timeout_ms, err) < 0)
         return err->code;
     h->verbose = cli_on(a, "verbose");
@@ -191,8 +195,7 @@ void am_check_version(const struct cli_args *a, struct json_object *status)
         str_eq_c(major_minor(version), EARLIER_API_VERSION) ||
         str_eq(major_minor(version), major_minor(STR(TOCSIN_VERSION))))
         return;
-    cli_warn("tocsinctl speaks the API of Alertmanager %s, and the server's version is " STR_FMT
-             ".",
+    cli_warn("tocsinctl uses the API of Alertmanager %s, but the server reports version " STR_FMT,
              ALERTMANAGER_VERSION, STR_ARG(version));
 }
 
@@ -213,11 +216,11 @@ static struct str error_message(const struct cli_response *a)
     if (a->status == 401 && a->sent_credentials)
         return str_from(cli_response_error(a));
     if (a->status == 401)
-        return STR("credentials are needed: in the URL or by --http.config.file");
+        return STR("authentication required; add credentials to the URL or use --http.config.file");
     if (a->status == 404)
         return STR("not found");
     message = str_trim(buf_str(&a->body));
-    return message.n > 0 && message.n < 500 ? message : STR("unexpected answer");
+    return message.n > 0 && message.n < 500 ? message : STR("unexpected response");
 }
 
 int am_call(const struct am *am, const char *method, const char *path, const char *body,
@@ -243,7 +246,9 @@ int am_get(const struct am *am, const char *path, enum json_type type, struct cl
     int rc = am_call(am, "GET", path, NULL, ret, err);
 
     if (rc == 0 && (ret->json == NULL || !json_object_is_type(ret->json, type)))
-        rc = err_set(err, -EIO, "GET %s: the answer is no JSON %s: is this an Alertmanager's URL?",
+        rc = err_set(err, -EIO,
+                     "GET %s: the response is not a JSON %s; check that the URL points to an edge "
+                     "or Alertmanager",
                      path, json_type_to_name(type));
     return rc;
 }

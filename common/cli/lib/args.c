@@ -70,7 +70,7 @@ bool cli_takes_next(const struct cli_table *const *tables, size_t tables_n, cons
 static bool add_given(struct cli_args *a, const struct cli_option *o, const char *value)
 {
     if (a->given_n == CLI_GIVEN_MAX) {
-        cli_fail("more than %d options", CLI_GIVEN_MAX);
+        cli_fail("too many options (maximum %d)", CLI_GIVEN_MAX);
         return false;
     }
     a->given[a->given_n++] = (struct cli_given){.option = o, .value = value};
@@ -100,7 +100,7 @@ static bool unknown_option(const struct cli_args *a, const char *text)
     const char *similar = find_similar_option(a, text);
 
     if (similar != NULL)
-        cli_fail("unknown option %s: is --%s meant?", text, similar);
+        cli_fail("unknown option %s; did you mean --%s?", text, similar);
     else
         cli_fail("unknown option %s; see %s %s --help", text, cli_program(), a->command->name);
     return false;
@@ -112,7 +112,7 @@ static bool add_value(struct cli_args *a, const struct cli_option *o, const char
                       char *const *argv, int *at)
 {
     if (value == NULL && *at + 1 >= argc) {
-        cli_fail("option --%s needs a value: --%s %s", o->name, o->name, o->value);
+        cli_fail("option --%s requires a value: --%s %s", o->name, o->name, o->value);
         return false;
     }
     return add_given(a, o, value != NULL ? value : argv[++*at]);
@@ -139,7 +139,7 @@ static bool parse_long(struct cli_args *a, int argc, char *const *argv, int *at)
         return add_value(a, o, value, argc, argv, at);
     if (value == NULL)
         return add_given(a, o, "");
-    cli_fail("option --%s takes no value", o->name);
+    cli_fail("option --%s does not take a value", o->name);
     return false;
 }
 
@@ -176,7 +176,9 @@ static bool check_options(const struct cli_args *a)
                 return false;
             }
             if (o->value == NULL && value != NULL && !settings_parse_bool(value, &on)) {
-                cli_fail("%s: \"%s\" is neither true nor false", o->name, value);
+                cli_fail("option %s has the invalid value \"%s\" in the config file; expected true "
+                         "or false",
+                         o->name, value);
                 return false;
             }
         }
@@ -197,14 +199,16 @@ bool cli_parse(struct cli_args *a, int argc, char *const *argv)
                                   : !parse_letters(a, argc, argv, &i))
                 return false;
         } else if (a->args_n == c->args_max) {
-            cli_fail("too many arguments: %s; see %s %s --help", argv[i], cli_program(), c->name);
+            cli_fail("unexpected argument \"%s\"; see %s %s --help", argv[i], cli_program(),
+                     c->name);
             return false;
         } else {
             a->args[a->args_n++] = argv[i];
         }
     }
     if (a->args_n < c->args_min) {
-        cli_fail("%s needs %s; see %s %s --help", c->name, c->args, cli_program(), c->name);
+        cli_fail("missing argument: \"%s\" requires %s; see %s %s --help", c->name, c->args,
+                 cli_program(), c->name);
         return false;
     }
     return check_options(a);

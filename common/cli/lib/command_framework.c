@@ -219,9 +219,9 @@ static int unknown_command(const struct line *l)
     struct str similar = find_similar_command(l);
 
     if (similar.n > 0)
-        return cli_fail("unknown command %s%s%s: is " STR_FMT " meant?", l->name, space, l->word,
-                        STR_ARG(similar));
-    return cli_fail("unknown command %s%s%s; see %s %s%s--help", l->name, space, l->word,
+        return cli_fail("unknown command \"%s%s%s\"; did you mean \"" STR_FMT "\"?", l->name, space,
+                        l->word, STR_ARG(similar));
+    return cli_fail("unknown command \"%s%s%s\"; see %s %s%s--help", l->name, space, l->word,
                     cli_program(), l->name, space);
 }
 
@@ -231,8 +231,9 @@ static int no_command(const struct line *l)
         return cli_help_group(l->tables, l->tables_n, l->name) && l->help ? 0 : 1;
     if (l->word != NULL)
         return unknown_command(l);
-    return l->rest_n > 0 && !l->help ? cli_fail("which command? See %s --help", cli_program())
-                                     : cli_help_all(l->tables, l->tables_n);
+    return l->rest_n > 0 && !l->help
+               ? cli_fail("no command specified; see %s --help", cli_program())
+               : cli_help_all(l->tables, l->tables_n);
 }
 
 /* Warns if the first argument looks like a subcommand. As in amtool, "silence list" runs "silence
@@ -244,8 +245,9 @@ static void warn_about_verb(const struct line *l, const struct cli_command *c)
 
     for (size_t i = 0; i < ARRAY_SIZE(verbs); i++) {
         if (strcmp(l->word, verbs[i]) == 0)
-            cli_warn("%s is no command: %s was asked for alertname=\"%s\"; see %s %s --help",
-                     l->word, c->name, l->word, cli_program(), l->name);
+            cli_warn("\"%s\" is not a subcommand, so it is used as %s for \"%s\"; see %s %s --help",
+                     l->word, c->settings == CLI_SETTINGS_AMTOOL ? "the alert name" : "an argument",
+                     c->name, cli_program(), l->name);
     }
 }
 
@@ -341,6 +343,6 @@ int cli_main(const struct cli_table *const *tables, size_t tables_n, const char 
     }
     free(l.rest);
     if ((fflush(stdout) != 0 || ferror(stdout)) && status == 0)
-        status = cli_fail("the output cannot be written");
+        status = cli_fail("cannot write to standard output");
     return status;
 }

@@ -32,6 +32,16 @@ struct cli_option_set {
 #define CLI_GIVEN_MAX 256
 #define CLI_ARGS_ANY SIZE_MAX /* Value of args_max that allows any number of arguments. */
 
+/* Paragraphs for the `text` of commands that take matchers or times. */
+#define CLI_HELP_MATCHERS \
+    "A matcher has the form name=value, name!=value, name=~regex or name!~regex.\n" \
+    "If the first argument has no operator, it is used as the alert name, so\n" \
+    "DiskFull means alertname=\"DiskFull\"."
+#define CLI_HELP_TIMES \
+    "TIME can be a timestamp (2026-01-31T13:00:00Z), a date and time\n" \
+    "(\"2026-01-31 13:00\"), a time of day (13:00) or a duration from now (2h). By\n" \
+    "default, a time without a time zone is in local time."
+
 struct cli_args;
 
 /* Selects the files that provide defaults for a command's options. See option_defaults.h. */
@@ -42,7 +52,9 @@ struct cli_command {
     const char *args; /* Arguments as shown in the help, such as "SITE/NODE", or NULL. */
     size_t args_min, args_max;
     const char *summary; /* One-line description. */
-    const char *text;    /* Longer description for --help, or NULL. */
+    /* Longer description for --help, or NULL. Lines are wrapped by hand, and indented lines such as
+     * examples are preformatted. */
+    const char *text;
     /* Whether this is the default command of its group, so that the last word of the name can be
      * omitted. For example, "alert" runs "alert query". */
     bool is_group_default;
@@ -104,7 +116,8 @@ const char *cli_color(enum cli_color c);
 
 /* Prints the usage and the list of commands. The help functions are in help.c. */
 int cli_help_all(const struct cli_table *const *tables, size_t tables_n);
-/* Prints the list of commands followed by the full help of every command. */
+/* Prints the list of commands, the topics that apply to all commands, and the full help of every
+ * command. */
 int cli_help_long(const struct cli_table *const *tables, size_t tables_n);
 int cli_help_command(const struct cli_command *c);
 /* Prints the commands of a group such as "silence" or "config routes", or all commands if `group`

@@ -26,7 +26,7 @@ static const char zsh[] =
 int cli_completion_script(const char *shell)
 {
     if (strcmp(shell, "bash") != 0 && strcmp(shell, "zsh") != 0)
-        return cli_fail("there are completions for bash and zsh only");
+        return cli_fail("shell completion is available only for bash and zsh");
     if (shell[0] == 'b')
         printf("%s %s\n", bash, cli_program());
     else

@@ -19,17 +19,23 @@
 #define PASSWORD_BYTES_MAX KIB(4)
 
 const struct cli_option cli_http_options[CLI_HTTP_OPTIONS_N] = {
-    {.name = "global.url", .value = "URL", .help = "a global node, as https://g1:9193"},
-    {.name = "user", .letter = 'u', .value = "NAME", .help = "basic authentication"},
-    {.name = "password-file", .value = "FILE", .help = "the password of --user"},
-    {.name = "ca", .value = "FILE", .help = "PEM of the server's CA (default the system's)"},
-    {.name = "cert", .value = "FILE", .help = "PEM of a client certificate"},
-    {.name = "key", .value = "FILE", .help = "PEM of its key"},
-    {.name = "timeout", .value = "DURATION", .help = "for a whole request", .fallback = "30s"},
+    {.name = "global.url", .value = "URL", .help = "URL of a global node, such as https://g1:9193"},
+    {.name = "user", .letter = 'u', .value = "NAME", .help = "User name for basic authentication"},
+    {.name = "password-file",
+     .value = "FILE",
+     .help = "File that contains the password for --user"},
+    {.name = "ca",
+     .value = "FILE",
+     .help = "CA certificate for verifying the server, in PEM format (default: the system CAs)"},
+    {.name = "cert", .value = "FILE", .help = "Client certificate, in PEM format"},
+    {.name = "key",
+     .value = "FILE",
+     .help = "Private key of the client certificate, in PEM format"},
+    {.name = "timeout", .value = "DURATION", .help = "Timeout for each request", .fallback = "30s"},
     {.name = "output",
      .letter = 'o',
      .value = "FORMAT",
-     .help = "table or json",
+     .help = "Output format: table or json",
      .fallback = "table"},
 };
 
@@ -95,14 +101,14 @@ static int apply_options(const struct cli_args *a, struct cli_http *h, struct er
 
     if (url == NULL)
         return err_set(err, -EINVAL,
-                       "which global node? Give --global.url URL, set TOCSIN_GLOBAL_URL, or put "
-                       "global.url into ~/.config/tocsin/tocsinctl.yml");
+                       "no global node specified; use --global.url, set TOCSIN_GLOBAL_URL, or set "
+                       "global.url in ~/.config/tocsin/tocsinctl.yml");
     if (cli_http_set_url(h, str_from(url), err) < 0)
-        return err_wrap(err, "the global URL");
+        return err_wrap(err, "invalid global node URL");
     h->json = strcmp(output, "json") == 0;
     if (!h->json && strcmp(output, "table") != 0 && strcmp(output, "simple") != 0 &&
         strcmp(output, "extended") != 0)
-        return err_set(err, -EINVAL, "--output %s: is neither table nor json", output);
+        return err_set(err, -EINVAL, "invalid --output \"%s\": expected table or json", output);
     if (cli_http_timeout(timeout, &h->timeout_ms, err) < 0)
         return err->code;
     if (cli_get(a, "user") != NULL)
@@ -111,7 +117,7 @@ static int apply_options(const struct cli_args *a, struct cli_http *h, struct er
     h->tls.cert = cli_get(a, "cert");
     h->tls.key = cli_get(a, "key");
     if ((h->tls.cert == NULL) != (h->tls.key == NULL))
-        return err_set(err, -EINVAL, "--cert and --key go together");
+        return err_set(err, -EINVAL, "--cert and --key must be used together");
     return password_file != NULL ? read_password(h->arena, password_file, &h->password, err) : 0;
 }
 
@@ -135,12 +141,12 @@ int cli_http_open_with_edge(const struct cli_args *a, const struct cli_http *edg
 
     if (url == NULL)
         return err_set(err, -ENOENT,
-                       "its address is not known: --global.url, or global.url in "
+                       "no global node URL is configured; use --global.url or set global.url in "
                        "~/.config/tocsin/tocsinctl.yml");
     if (password_file != NULL && read_password(h.arena, password_file, &h.password, err) < 0)
         return err->code;
     if (cli_http_set_url(&h, str_from(url), err) < 0)
-        return err_wrap(err, "the global URL");
+        return err_wrap(err, "invalid global node URL");
     *ret = h;
     return 0;
 }
@@ -150,7 +156,10 @@ int cli_http_timeout(const char *text, int64_t *ret_ms, struct err *err)
     int64_t ms;
 
     if (go_duration_parse(str_from(text), &ms, NULL) < 0 || ms <= 0 || ms > MS_PER_DAY)
-        return err_set(err, -EINVAL, "--timeout %s: is no duration such as 10s", text);
+        return err_set(
+            err, -EINVAL,
+            "invalid --timeout \"%s\": expected a positive duration such as 10s (maximum 24h)",
+            text);
     *ret_ms = ms;
     return 0;
 }
@@ -158,7 +167,7 @@ int cli_http_timeout(const char *text, int64_t *ret_ms, struct err *err)
 int cli_http_set_url(struct cli_http *h, struct str url, struct err *err)
 {
     if (!str_starts(url, STR("http://")) && !str_starts(url, STR("https://")))
-        return err_set(err, -EINVAL, "does not start with http:// or https://");
+        return err_set(err, -EINVAL, "the URL must start with http:// or https://");
     extract_userinfo(h, &url);
     /* Drop the fragment of a URL that was copied from the browser. */
     url = str_sub(url, 0, str_find_char(url, '#'));
@@ -371,10 +380,11 @@ static int call_once(const struct cli_http *h, const char *method, const char *u
     if (h->verbose)
         fprintf(stderr, "%s %s: %ld\n", method, url, ret->status);
     if (rc != CURLE_OK)
-        return err_set(err, -EIO, "%s%s", why[0] != '\0' ? why : curl_easy_strerror(rc),
-                       strstr(why, "wrong version number") != NULL
-                           ? ": no TLS is spoken there; is http:// meant?"
-                           : "");
+        return err_set(
+            err, -EIO, "%s%s", why[0] != '\0' ? why : curl_easy_strerror(rc),
+            strstr(why, "wrong version number") != NULL
+                ? "; the server does not appear to use TLS, so try http:// instead of https://"
+                : "");
     if (json_parse(buf_str(&ret->body), (struct json_opt){0}, &ret->json, NULL) < 0)
         ret->json = NULL;
     return 0;
@@ -429,7 +439,7 @@ int cli_http_call(const struct cli_http *h, const char *method, const char *path
     rc = call_once(h, method, url.p, body, ret, err);
     buf_reset(&url);
     if (rc == 0 && find_redirect_url(h, ret, path, &url)) {
-        fprintf(stderr, "tocsinctl: this node does not decide here; asking %s\n", url.p);
+        fprintf(stderr, "tocsinctl: this node cannot handle the request; retrying at %s\n", url.p);
         cli_response_clear(ret);
         rc = call_once(h, method, url.p, body, ret, err);
     }
@@ -441,23 +451,23 @@ const char *cli_response_error(const struct cli_response *a)
     struct json_object *error;
 
     if (a->status == 401 && a->sent_credentials)
-        return "authentication failed: check the user name and the password or token";
+        return "authentication failed; check the user name and the password or token";
     /* Use our own message, because the server cannot name the tocsinctl options. */
     if (a->status == 401)
-        return "credentials are needed: --user and --password-file, or --cert and --key";
+        return "authentication required; use --user and --password-file, or --cert and --key";
     if (a->json != NULL && json_object_is_type(a->json, json_type_object) &&
         json_object_object_get_ex(a->json, "error", &error) &&
         json_object_is_type(error, json_type_string))
         return json_object_get_string(error);
     switch (a->status) {
     case 403:
-        return "not allowed";
+        return "permission denied";
     case 404:
         return "not found";
     case 503:
-        return "the node cannot answer now";
+        return "the node is temporarily unavailable";
     default:
-        return "unexpected answer";
+        return "unexpected response";
     }
 }
 
@@ -473,11 +483,14 @@ int cli_http_get(const struct cli_http *h, const char *path, struct cli_response
      * API. */
     if (str_starts(str_from(path), STR("/api/v1/")) &&
         (ret->status == 410 || (ret->status == 404 && ret->json == NULL)))
-        return err_set(err, -EIO, "only a global node knows this, and %s is none", h->url);
+        return err_set(err, -EIO,
+                       "this command requires a global node, but %s is not a global node", h->url);
     if (ret->status != 200)
         return err_set(err, -EIO, "%s (status %ld)", cli_response_error(ret), ret->status);
     if (ret->json == NULL || !json_object_is_type(ret->json, json_type_object))
-        return err_set(err, -EIO, "the answer is no JSON object: is this a global node's URL?");
+        return err_set(
+            err, -EIO,
+            "the response is not a JSON object; check that the URL points to a global node");
     return 0;
 }
 

@@ -42,10 +42,11 @@ static int add_header(struct arena *a, struct headers *h, struct str name, struc
                       struct err *err)
 {
     if (h->n == HEADERS_MAX)
-        return err_set(err, -E2BIG, "more than %d headers", HEADERS_MAX);
+        return err_set(err, -E2BIG, "too many HTTP headers (maximum %d)", HEADERS_MAX);
     for (size_t i = 0; i < value.n; i++)
         if (value.p[i] == '\r' || value.p[i] == '\n')
-            return err_set(err, -EINVAL, "the header " STR_FMT " has a line break", STR_ARG(name));
+            return err_set(err, -EINVAL, "the value of header " STR_FMT " contains a line break",
+                           STR_ARG(name));
     h->v[h->n++] = arena_fmt(a, STR_FMT ": " STR_FMT, STR_ARG(name), STR_ARG(value)).p;
     return 0;
 }
@@ -144,7 +145,7 @@ static int reject_unsupported(const struct http_config *f, struct err *err)
 
     for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
         if (rows[i].is_set)
-            return err_set(err, -ENOTSUP, "%s is not supported yet", rows[i].name);
+            return err_set(err, -ENOTSUP, "tocsinctl does not support %s", rows[i].name);
     return 0;
 }
 

@@ -117,7 +117,7 @@ static int parse_one(const char *text, enum matcher_mode mode, struct arena *a, 
     if (matcher_parse(str_from(text), mode, a, ret, &why) == 0)
         return 0;
     if (matchers_add_suggestion(&suggestion, str_from(text)))
-        err_set(err, -EINVAL, "%s; write '%s'", why.text, suggestion.p);
+        err_set(err, -EINVAL, "%s; did you mean '%s'?", why.text, suggestion.p);
     else
         err_set(err, -EINVAL, "%s", why.text);
     return -EINVAL;
@@ -162,7 +162,8 @@ int args_labels(const char *const *args, size_t n, const char *what, enum matche
 static int args_duration(const char *text, int64_t *ret_ms, struct err *err)
 {
     if (duration_parse(str_from(text), ret_ms, err) < 0)
-        return err_set(err, -EINVAL, "\"%s\" is no duration such as 30m, 2h or 1d", text);
+        return err_set(err, -EINVAL,
+                       "invalid duration \"%s\": expected a value such as 30m, 2h or 1d", text);
     if (*ret_ms <= 0)
         return err_set(err, -EINVAL, "silence duration must be greater than 0");
     return 0;

@@ -31,10 +31,12 @@ static int check(const struct yaml_node *map, const char *path, struct err *err)
     if (map->kind == YAML_NULL)
         return 0;
     if (map->kind != YAML_MAP)
-        return err_set(err, -EINVAL, "%s:%d: is no map from option to value", path, map->line);
+        return err_set(err, -EINVAL, "%s:%d: expected a map of option names to values", path,
+                       map->line);
     for (size_t i = 0; i < map->n; i++)
         if (map->items[i]->kind != YAML_SCALAR && map->items[i]->kind != YAML_NULL)
-            return err_set(err, -EINVAL, "%s:%d: " STR_FMT " needs a plain value", path,
+            return err_set(err, -EINVAL,
+                           "%s:%d: " STR_FMT " must be a single value, not a list or a map", path,
                            map->key_lines[i], STR_ARG(map->keys[i]));
     return 0; /* Unknown keys are allowed because they may belong to other commands or versions. */
 }

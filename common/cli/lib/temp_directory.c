@@ -28,7 +28,7 @@ int temp_directory_open(struct temp_directory *w, const char *path, struct err *
     int code;
 
     if (snprintf(w->path, sizeof(w->path), "%s", path) >= (int)sizeof(w->path))
-        return err_set(err, -ENAMETOOLONG, "%s: the name is too long", path);
+        return err_set(err, -ENAMETOOLONG, "%s: the path is too long", path);
     if (mkdir(path, 0700) < 0 && errno != EEXIST)
         return err_set(err, -errno, "%s: %s", path, strerror(errno));
     w->fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
@@ -38,7 +38,8 @@ int temp_directory_open(struct temp_directory *w, const char *path, struct err *
         code = errno == EWOULDBLOCK ? -EBUSY : -errno;
         close(w->fd);
         return err_set(err, code, "%s: %s", path,
-                       code == -EBUSY ? "another tocsinctl works there" : strerror(-code));
+                       code == -EBUSY ? "the directory is in use by another tocsinctl process"
+                                      : strerror(-code));
     }
     remove_contents(path);
     return 0;

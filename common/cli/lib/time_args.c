@@ -94,7 +94,7 @@ static bool parse_any(const char *const *forms, size_t n, struct str text, struc
 }
 
 #define NOT_A_TIME \
-    "\"" STR_FMT "\" is not a valid time; write it like 2026-01-31T13:00:00Z, " \
+    "\"" STR_FMT "\" is not a valid time; use a format such as 2026-01-31T13:00:00Z, " \
     "\"2026-01-31 13:00\" or \"Sat, 31 Jan 2026 13:00:00 +0100\""
 
 /* Reports an unparsable time. For text that looks like a duration, such as 1.5h, uses the more
@@ -108,7 +108,7 @@ static int not_a_time_or_duration(struct str text, struct err *err)
         str_contains(STR("smhdwy"), str_sub(text, text.n - 1, text.n)) &&
         duration_parse(text, &ms, &why) < 0)
         return err_set(err, -EINVAL, "%s", why.text);
-    return err_set(err, -EINVAL, NOT_A_TIME ", as Unix time, or as a duration such as 1h30m",
+    return err_set(err, -EINVAL, NOT_A_TIME ", a Unix timestamp, or a duration such as 1h30m",
                    STR_ARG(str_sub(text, 0, 100)));
 }
 
@@ -126,9 +126,8 @@ static int parse(struct str text, struct parsed_time *ret, struct err *err)
         if (resolve_zone_abbreviation(&ret->t))
             return 0;
         return err_set(err, -EINVAL,
-                       "\"" STR_FMT "\": " STR_FMT
-                       " may be several time zones: write the offset, as in "
-                       "2026-01-31T13:00:00+01:00",
+                       "\"" STR_FMT "\": the time zone abbreviation " STR_FMT
+                       " is ambiguous; use a numeric offset, as in 2026-01-31T13:00:00+01:00",
                        STR_ARG(text), STR_ARG(ret->t.zone));
     }
     if (parse_any(dates, ARRAY_SIZE(dates), text, &ret->t))
@@ -241,7 +240,7 @@ int time_arg_utc(struct str text, int64_t *ret_wall_ms, struct err *err)
     struct parsed_time p;
 
     if (parse(text, &p, NULL) < 0 || (p.form != FORM_EXACT && p.form != FORM_DATE))
-        return err_set(err, -EINVAL, NOT_A_TIME ", or as Unix time",
+        return err_set(err, -EINVAL, NOT_A_TIME ", or a Unix timestamp",
                        STR_ARG(str_sub(text, 0, 100)));
     *ret_wall_ms = wall_ms_of(p.t);
     return 0;
